@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/lineage"
 )
 
 // groups makes every command that only has others below it refuse a word that is none
@@ -78,29 +79,21 @@ func needing(what string, rest cobra.PositionalArgs) cobra.PositionalArgs {
 	}
 }
 
-// chartByFlag refuses arguments of a verb that takes a chart.
-func chartByFlag(_ *cobra.Command, args []string) error {
-	if len(args) > 0 {
-		return fmt.Errorf("unexpected argument %q: name the chart with --chart %s", args[0], args[0])
+// byFlag refuses arguments of a verb that takes by a flag what it is about. ARG in the advice
+// stands for the argument.
+func byFlag(advice string) cobra.PositionalArgs {
+	return func(_ *cobra.Command, args []string) error {
+		if len(args) > 0 {
+			return fmt.Errorf("unexpected argument %q: %s", args[0], strings.ReplaceAll(advice, "ARG", args[0]))
+		}
+		return nil
 	}
-	return nil
 }
 
-// filesByFlag refuses arguments of a verb that takes files.
-func filesByFlag(_ *cobra.Command, args []string) error {
-	if len(args) > 0 {
-		return fmt.Errorf("unexpected argument %q: name files with -f", args[0])
-	}
-	return nil
-}
-
-// namespaceByFlag refuses arguments of a verb that takes a namespace.
-func namespaceByFlag(_ *cobra.Command, args []string) error {
-	if len(args) > 0 {
-		return fmt.Errorf("unexpected argument %q: for a namespace use -n %s", args[0], args[0])
-	}
-	return nil
-}
+const (
+	filesByFlag     = "name files with -f"
+	namespaceByFlag = "for a namespace use -n ARG"
+)
 
 // objectOf is the object that arguments name, as KIND/NAME or KIND NAME; "" for none.
 func objectOf(args []string) (string, error) {
@@ -147,3 +140,25 @@ func about(run func(*cobra.Command, named) error) func(*cobra.Command, []string)
 		return run(cmd, asked)
 	}
 }
+
+// named is an object as a user names it: KIND/NAME.
+type named struct{ kind, name string }
+
+func parseNamed(arg string) (named, error) {
+	kind, name, ok := strings.Cut(arg, "/")
+	if !ok || kind == "" || name == "" || strings.Contains(name, "/") {
+		return named{}, fmt.Errorf("%q is not KIND/NAME, such as pod/web-0 or deployment.apps/web", arg)
+	}
+	return named{kind, name}, nil
+}
+
+// is says whether an object of a file is meant. Files do not tell what kubectl would
+// call a kind in short.
+func (n named) is(object *lineage.Object) bool {
+	kind, group, grouped := strings.Cut(strings.ToLower(n.kind), ".")
+	own := strings.ToLower(object.Kind)
+	plural := kind == own+"s" || kind == own+"es" || strings.HasSuffix(own, "y") && kind == strings.TrimSuffix(own, "y")+"ies"
+	return object.Name == n.name && (kind == own || plural) && (!grouped || group == object.Group)
+}
+
+func (n named) String() string { return n.kind + "/" + n.name }

@@ -65,7 +65,7 @@ bad, 4 the cluster could not be read.`,
 
   # for tools that show PolicyReports
   affinityctl audit -A -o policyreport | kubectl apply -f -`,
-		Args: namespaceByFlag,
+		Args: byFlag(namespaceByFlag),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if o.misplaced {
 				return o.placed(cmd)

@@ -9,34 +9,32 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/chart"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/lineage/manifest"
 )
 
 type checkOptions struct {
-	files, classes []string
-	class          string
-	paths          []string
-	crds           []string
-	config         string // the server's
-	chart          chart.Options
-	platform       platformOptions
-	recursive      bool
-	strict         bool
-	creator        string
-	rules          state.Options // as the server's
-	format         output.Choice
+	source          // of a cluster templates ask, with --live
+	classes         []string
+	class, creator  string
+	paths, crds     []string
+	config          string // the server's
+	strict          bool
+	chart           chart.Options
+	platform        chart.Platform // that it is installed on
+	delivery        string
+	values, objects []string // files: of the platform's values, and of what templates look up
+	live            bool
 }
 
 func newCheck() *cobra.Command {
-	o := &checkOptions{format: output.Choice{Format: output.Text, More: []output.Format{junit, sarif, github}}}
+	o := &checkOptions{source: newSource(junit, sarif, github)}
 	cmd := &cobra.Command{
 		Use:   "check (-f FILE | --chart DIR)...",
 		Short: "Judge every Pod and Pod template of manifests or a chart as the server would",
@@ -81,19 +79,18 @@ there is no object in the input, or no file has the class of --class.`,
 
   # with a custom resource of an operator that is not known here
   affinityctl check -f cache.yaml --paths paths.yaml --classes classes/ --class dc1`,
-		Args: filesByFlag,
+		Args: byFlag(filesByFlag),
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}
-	o.bind(cmd)
+	o.flags(cmd)
 	return cmd
 }
 
-func (o *checkOptions) bind(cmd *cobra.Command) {
+func (o *checkOptions) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringArrayVarP(&o.files, "filename", "f", nil, "file or directory to judge, - for standard input; may be repeated")
+	o.bindFiles(cmd, "filename", "f", "file or directory to judge, - for standard input; may be repeated")
 	f.StringArrayVar(&o.classes, "classes", nil, "file or directory of AffinityClasses and other context, which is not judged; may be repeated")
 	f.StringVar(&o.class, "class", "", "hold every Pod to this AffinityClass, whatever release it has")
-	f.BoolVarP(&o.recursive, "recursive", "R", false, "look into the directories of a directory")
 	f.StringArrayVar(&o.paths, "paths", nil, "file that says where kinds of custom resources keep what their Pods get; may be repeated")
 	f.StringArrayVar(&o.crds, "crds", nil, "file or directory of CustomResourceDefinitions, whose schemas show where kinds keep what their Pods get; may be repeated")
 	f.StringVar(&o.config, "server-config", "", "configuration file of the server, with how classes reach charts")
@@ -101,7 +98,8 @@ func (o *checkOptions) bind(cmd *cobra.Command) {
 	f.StringVar(&o.creator, "creator", "", "who creates the Pods, for AffinityExemptions: a user, such as system:serviceaccount:kube-system:job-controller")
 	o.rules.AddRules(f)
 	o.chartFlags(cmd)
-	f.VarP(&o.format, "output", "o", o.format.Usage())
+	*o.Namespace = metav1.NamespaceDefault
+	o.bind(cmd, "namespace of objects that name none")
 }
 
 func (o *checkOptions) run(cmd *cobra.Command) error {
@@ -125,7 +123,7 @@ func (o *checkOptions) run(cmd *cobra.Command) error {
 }
 
 func (o *checkOptions) judge(cmd *cobra.Command) (*check.Report, error) {
-	source := feed.Source{Stdin: cmd.InOrStdin(), Namespace: *o.platform.kube.Namespace, Recursive: o.recursive}
+	source := o.text(cmd, *o.Namespace)
 	table, err := customKinds(o.paths)
 	if err != nil {
 		return nil, err

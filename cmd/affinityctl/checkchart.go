@@ -7,21 +7,12 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"helm.sh/helm/v4/pkg/engine"
 
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/chart"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 )
-
-// platformOptions say what of a platform a chart is installed on.
-type platformOptions struct {
-	delivery string
-	charts   []string
-	values   []string
-	lookup   []string
-	live     bool
-	kube     kubeFlags // of live
-}
 
 // chartFlags are those that have a meaning with --chart alone.
 func (o *checkOptions) chartFlags(cmd *cobra.Command) {
@@ -32,15 +23,11 @@ func (o *checkOptions) chartFlags(cmd *cobra.Command) {
 	f.StringVar(&o.chart.Release, "release-name", "", "name of the release; without it the chart's")
 	f.StringVar(&o.chart.KubeVersion, "kube-version", "", "Kubernetes version that the chart sees")
 	f.StringArrayVar(&o.chart.APIVersions, "api-versions", nil, "further API version that the chart sees, such as monitoring.coreos.com/v1; may be repeated")
-	p := &o.platform
-	f.StringVar(&p.delivery, "delivery", "", "how the class reaches the chart: scheduling, values, postRenderer, none, or a file that deliver has written")
-	f.StringArrayVar(&p.charts, "charts", nil, "folder of the charts that are deployed by HelmReleases of the chart, by name, or NAME=DIR for one of another name; may be repeated")
-	f.StringArrayVar(&p.values, "platform-values", nil, "file of values that the platform gives every chart, such as _cluster and _namespace; may be repeated")
-	f.StringArrayVar(&p.lookup, "lookup", nil, "file or directory of all objects that templates can look up; may be repeated")
-	f.BoolVar(&p.live, "live", false, "have templates look objects up in the cluster, with your rights")
-	p.kube = newKubeFlags()
-	*p.kube.Namespace = metav1.NamespaceDefault
-	p.kube.bind(cmd, "namespace of objects that name none")
+	f.StringVar(&o.delivery, "delivery", "", "how the class reaches the chart: scheduling, values, postRenderer, none, or a file that deliver has written")
+	f.StringArrayVar(&o.platform.Charts, "charts", nil, "folder of the charts that are deployed by HelmReleases of the chart, by name, or NAME=DIR for one of another name; may be repeated")
+	f.StringArrayVar(&o.values, "platform-values", nil, "file of values that the platform gives every chart, such as _cluster and _namespace; may be repeated")
+	f.StringArrayVar(&o.objects, "lookup", nil, "file or directory of all objects that templates can look up; may be repeated")
+	f.BoolVar(&o.live, "live", false, "have templates look objects up in the cluster, with your rights")
 }
 
 // alone refuses flags of a chart where there is none, and those of a connection where no
@@ -48,7 +35,7 @@ func (o *checkOptions) chartFlags(cmd *cobra.Command) {
 func (o *checkOptions) alone(cmd *cobra.Command) (err error) {
 	ofChart := []string{"values", "set", "release-name", "kube-version", "api-versions", "delivery", "charts", "platform-values", "lookup", "live"}
 	cmd.Flags().Visit(func(flag *pflag.Flag) {
-		if _, connects := flag.Annotations[connection]; connects && !o.platform.live {
+		if _, connects := flag.Annotations[connection]; connects && !o.live {
 			err = fmt.Errorf("--%s goes with --live", flag.Name)
 		}
 		if slices.Contains(ofChart, flag.Name) && o.chart.Dir == "" {
@@ -60,7 +47,7 @@ func (o *checkOptions) alone(cmd *cobra.Command) (err error) {
 
 // judgeChart judges what the chart renders, after the files of the input.
 func (o *checkOptions) judgeChart(cmd *cobra.Command, in check.Input) (*check.Report, error) {
-	o.chart.Namespace = *o.platform.kube.Namespace
+	o.chart.Namespace = *o.Namespace
 	loaded, err := chart.Load(o.chart)
 	if err != nil {
 		return nil, err
@@ -76,7 +63,7 @@ func (o *checkOptions) judgeChart(cmd *cobra.Command, in check.Input) (*check.Re
 	if _, err := in.Compiled(class); err != nil {
 		return nil, fmt.Errorf("%w; give its file with --classes", err)
 	}
-	annotations, err := deliveryOf(loaded, o.platform.delivery)
+	annotations, err := deliveryOf(loaded, o.delivery)
 	if err != nil {
 		return nil, err
 	}
@@ -88,12 +75,11 @@ func (o *checkOptions) judgeChart(cmd *cobra.Command, in check.Input) (*check.Re
 	if err != nil {
 		return nil, err
 	}
-	platform, err := o.platform.install(cmd, in.Judged(), o.chart.Namespace)
-	if err != nil {
+	if err := o.install(cmd, in.Judged()); err != nil {
 		return nil, err
 	}
-	rendered, err := platform.Check(cmd.Context(), loaded, release)
-	if err != nil && platform.Lookup.Failed != nil {
+	rendered, err := o.platform.Check(cmd.Context(), loaded, release)
+	if err != nil && o.platform.Lookup.Failed != nil {
 		return nil, unread(err)
 	}
 	if err != nil {
@@ -122,4 +108,33 @@ func classOf(c *chart.Chart, asked, preset string) (string, error) {
 	default:
 		return asked, nil
 	}
+}
+
+// install makes the platform that a chart is installed on.
+func (o *checkOptions) install(cmd *cobra.Command, in check.Input) error {
+	if o.live && len(o.objects) > 0 {
+		return errors.New("--lookup and --live: objects come from files or from a cluster")
+	}
+	objects, err := feed.Source{Stdin: cmd.InOrStdin(), Namespace: o.chart.Namespace}.Read(o.objects)
+	if err != nil {
+		return err
+	}
+	p := &o.platform
+	p.Input, p.Lookup = in, &chart.Lookup{Known: len(o.objects) > 0}
+	p.Lookup.Give(objects)
+	p.Input.Context = append(p.Input.Context, objects...)
+	if o.live {
+		cluster, err := o.connect()
+		if err != nil {
+			return err
+		}
+		p.Lookup.Cluster = engine.NewLookupFunction(cluster.config)
+	}
+	if len(o.values) > 0 || o.live {
+		p.Values, err = p.Lookup.PlatformValues(o.values, o.chart.Namespace)
+	}
+	if p.Lookup.Failed != nil {
+		return unread(err)
+	}
+	return err
 }

@@ -3,7 +3,11 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
 	"strconv"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -94,4 +98,66 @@ func renamed(d *manifest.Document, name string) ([]byte, error) {
 		object.SetUID("") // a copy is another object
 	}
 	return json.Marshal(content)
+}
+
+// whatIf are the priorities asked for, by NAME or kind/NAME.
+type whatIf struct {
+	priorities map[string]int64
+	used       map[string]bool
+}
+
+func priorities(flags []string) (*whatIf, error) {
+	w := &whatIf{map[string]int64{}, map[string]bool{}}
+	for _, flag := range flags {
+		object, number, ok := strings.Cut(flag, "=")
+		value, err := strconv.ParseInt(number, 10, 64)
+		if !ok || object == "" || err != nil {
+			return nil, fmt.Errorf("--priority %q is not OBJECT=NUMBER", flag)
+		}
+		w.priorities[fold(object)] = value
+	}
+	return w, nil
+}
+
+// fold makes the kind of KIND/NAME lower case; kubectl does not mind either.
+func fold(object string) string {
+	kind, name, ok := strings.Cut(object, "/")
+	if !ok {
+		return object
+	}
+	return strings.ToLower(kind) + "/" + name
+}
+
+func (w *whatIf) apply(kind, name string, requests []*placement.Request) []*placement.Request {
+	for _, key := range []string{strings.ToLower(kind) + "/" + name, name} {
+		value, ok := w.priorities[key]
+		if !ok {
+			continue
+		}
+		w.used[key] = true
+		for i := range requests {
+			requests[i] = requests[i].WithPriority(value)
+		}
+		break
+	}
+	return requests
+}
+
+// applyAll is apply of requests that are of objects of their own.
+func (w *whatIf) applyAll(requests []*placement.Request) []*placement.Request {
+	for i := range requests {
+		w.apply(requests[i].Object.Kind, requests[i].Object.Name, requests[i:i+1])
+	}
+	return requests
+}
+
+// unused refuses a priority of what is not in the files: a slip of the pen must
+// not look like an answer.
+func (w *whatIf) unused() error {
+	for _, key := range slices.Sorted(maps.Keys(w.priorities)) {
+		if !w.used[key] {
+			return fmt.Errorf("--priority %s: no such object is asked about", key)
+		}
+	}
+	return nil
 }

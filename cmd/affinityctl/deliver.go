@@ -34,7 +34,7 @@ Exit codes: 0 proposed, 2 the chart cannot be read.`,
   # do they keep every Pod of the chart in its class?
   affinityctl deliver --chart . > delivery.yaml
   affinityctl check --chart . --delivery delivery.yaml --classes classes/ --class dc1`,
-		Args: chartByFlag,
+		Args: byFlag("name the chart with --chart ARG"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if options.Dir == "" {
 				return errors.New("name the chart with --chart DIR")

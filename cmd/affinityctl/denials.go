@@ -36,7 +36,7 @@ It reads every namespace with your own rights, or that of -n alone.
 Exit codes: 0 good, 2 the question was bad, 4 the cluster could not be read.`,
 		Example: `  # of a namespace
   affinityctl denials -n shop`,
-		Args: namespaceByFlag,
+		Args: byFlag(namespaceByFlag),
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}
 	o.bindFiles(cmd, "filename", "f", "file or directory to read instead of a cluster, - for standard input; may be repeated")

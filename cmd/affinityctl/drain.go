@@ -82,9 +82,7 @@ func (o *drainOptions) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	if world.Seen != nil {
-		world.Seen.Class(o.priorityClass)
-	}
+	world.Seen.Class(o.priorityClass)
 	lacking, err := world.Lacking()
 	if err != nil {
 		return err
@@ -96,17 +94,14 @@ func (o *drainOptions) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return fmt.Errorf("node %q not found", node)
 	}
-	if !cmd.Flags().Changed("whole-node") {
-		lacking = append(lacking, preview.Withheld(world.State, candidate.Node)...)
-	}
+	mode, classes, notes := o.mode(cmd, world.State, candidate.Node)
+	lacking = append(lacking, notes...)
 	if budget == nil {
-		var notes []string
 		if budget, notes, err = preview.PoolLimit(world.State, candidate.Node); err != nil {
 			return err
 		}
 		lacking = append(lacking, notes...)
 	}
-	mode, classes := o.mode(cmd, world.State, candidate.Node)
 	audit, err := surge.Audit(&surge.Question{
 		Snapshot: world.Placement(), Survey: world.Survey, Mode: mode, Budget: budget, Scheduler: scheduler, ClassOf: preview.Contracts(world.State), Placeholder: placeholder,
 	})

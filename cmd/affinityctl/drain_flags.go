@@ -65,16 +65,17 @@ func (r *reserving) placeholder(cmd *cobra.Command, to *source) (surge.Placehold
 	return p, nil
 }
 
-// mode is the flag's, else that of the classes of the node, which are given then.
-func (r *reserving) mode(cmd *cobra.Command, read *state.State, node *corev1.Node) (surge.Mode, []string) {
-	whole, classes := r.wholeNode, []string(nil)
+// mode is the flag's, else that of the classes of the node, which are given then, with a note
+// where they differ.
+func (r *reserving) mode(cmd *cobra.Command, read *state.State, node *corev1.Node) (mode surge.Mode, classes, notes []string) {
+	whole := r.wholeNode
 	if !cmd.Flags().Changed("whole-node") {
-		whole, classes = preview.WholeNode(read, node)
+		whole, classes, notes = preview.WholeNode(read, node)
 	}
 	if whole {
-		return surge.WholeNode, classes
+		return surge.WholeNode, classes, nil
 	}
-	return surge.DrainSized, nil
+	return surge.DrainSized, nil, notes
 }
 
 // knownPriority refuses a --priority-class that there is not: the API server would refuse

@@ -20,14 +20,13 @@ for where the server does not run or is away.`,
 }
 
 type vapOptions struct {
-	kubeFlags
-	rules      state.Options
+	source
 	everywhere bool
 	server     string
 }
 
 func newExportVAP() *cobra.Command {
-	o := &vapOptions{kubeFlags: newKubeFlags()}
+	o := &vapOptions{source: newSource()}
 	cmd := &cobra.Command{
 		Use:   "vap",
 		Short: "Write a ValidatingAdmissionPolicy that lets in only what keeps every class in use",
@@ -55,14 +54,14 @@ read.`,
 
   # every governed namespace
   affinityctl export vap -A | kubectl apply --server-side -f -`,
-		Args: namespaceByFlag,
+		Args: byFlag(namespaceByFlag),
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}
 	f := cmd.Flags()
 	f.BoolVarP(&o.everywhere, "all-namespaces", "A", false, "all governed namespaces")
 	f.StringVar(&o.server, "server-namespace", "affinity-system", "namespace of the parameter: one that tenants cannot write in")
 	o.rules.AddFlags(f)
-	o.bind(cmd, "namespace of the Pods; the context's when left out")
+	o.kubeFlags.bind(cmd, "namespace of the Pods; the context's when left out")
 	return cmd
 }
 
@@ -75,7 +74,7 @@ func (o *vapOptions) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	read, err := (&source{rules: o.rules}).policies(cmd.Context(), cluster, "", state.HelmRelease)
+	read, err := o.policies(cmd.Context(), cluster, "", state.HelmRelease)
 	if err != nil {
 		return err
 	}

@@ -28,7 +28,7 @@ question was bad, 4 the cluster could not be read.`,
 
   # in what a pipeline renders
   kustomize build . | affinityctl binary find -f -`,
-		Args: filesByFlag,
+		Args: byFlag(filesByFlag),
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}
 	f := cmd.Flags()
@@ -72,4 +72,16 @@ func (o *findOptions) fromCluster(cmd *cobra.Command, report *binaryReport) erro
 	}
 	report.Sort()
 	return err
+}
+
+func newBinary() *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "binary",
+		Short: "Convert and find binary affinity values",
+		Long: `Convert binary affinity values that are written with weights, and find those that
+are stored. A Pod asks by the annotation affinity.cozystack.io/binary; its form
+with weights is accepted until release 0.3.0.`,
+	}
+	cmd.AddCommand(newConvert(), newFind())
+	return cmd
 }

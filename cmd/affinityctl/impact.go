@@ -55,7 +55,7 @@ was bad, 4 the cluster could not be read.`,
 
   # a class that goes, in a dump of the cluster
   affinityctl impact --delete -f gone.yaml --snapshot dump.yaml`,
-		Args: filesByFlag,
+		Args: byFlag(filesByFlag),
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}
 	f := cmd.Flags()

@@ -99,7 +99,7 @@ func (o *maintainOptions) run(cmd *cobra.Command, args []string) error {
 	}
 	q := &maintenance.Question{
 		Parallel: o.parallel, Rolling: o.rolling, Scheduler: scheduler, Placeholder: placeholder, ClassOf: preview.Contracts(read),
-		Mode: func(node *corev1.Node) surge.Mode { mode, _ := o.mode(cmd, read, node); return mode },
+		Mode: func(node *corev1.Node) surge.Mode { mode, _, _ := o.mode(cmd, read, node); return mode },
 		Told: func(drains int) { line.Say("%d drains gone through", drains) },
 	}
 	site.Ask(q, read, nodes.names)

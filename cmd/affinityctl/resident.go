@@ -46,7 +46,7 @@ func (r *residents) parse(args []string, files int) error {
 		r.name = args[0]
 		var err error
 		if r.asked, err = parseNamed(r.name); err != nil {
-			return filesByFlag(nil, args)
+			return byFlag(filesByFlag)(nil, args)
 		}
 		if !r.asked.is(&lineage.Object{GroupKind: state.Pod, Name: r.asked.name}) && !r.asked.is(&lineage.Object{GroupKind: state.Machine, Name: r.asked.name}) {
 			return fmt.Errorf("%s: only pod/NAME and machine/NAME have a place already; give the file of other kinds with -f", r.name)
@@ -95,7 +95,7 @@ func (r *residents) notes() []string {
 }
 
 // requests are theirs, as if they were made anew, in the order in which they were made.
-// What a dump lacks of what they need is noted; seen is nil of a cluster.
+// What a dump lacks of what they need is noted.
 func (r *residents) requests(seen *preview.Seen) ([]*placement.Request, error) {
 	if r.name != "" && len(r.found) == 0 {
 		return nil, fmt.Errorf("%s not found in namespace %s", r.name, r.namespace)
@@ -111,7 +111,7 @@ func (r *residents) requests(seen *preview.Seen) ([]*placement.Request, error) {
 			return nil, fmt.Errorf("%s/%s: %w", object.GetNamespace(), object.GetName(), err)
 		}
 		requests[i] = request.Anew()
-		if pod, ok := object.(*corev1.Pod); ok && seen != nil {
+		if pod, ok := object.(*corev1.Pod); ok {
 			seen.Asked(pod)
 		}
 	}

@@ -92,11 +92,8 @@ func aligned(header []string, rows []Row) (lines []string, widest int) {
 	var b strings.Builder
 	columns := tabwriter.NewWriter(&b, 0, 0, gap, ' ', 0)
 	for _, row := range append([]Row{{Cells: header}}, rows...) {
-		for i, cell := range row.Cells {
-			if i > 0 {
-				fmt.Fprint(columns, "\t")
-			}
-			fmt.Fprint(columns, control.ReplaceAllString(cell, " "))
+		for _, cell := range row.Cells {
+			fmt.Fprint(columns, control.ReplaceAllString(cell, " ")+"\t")
 		}
 		fmt.Fprintln(columns)
 	}
@@ -154,22 +151,16 @@ func Some(names []string, few int) string { return bounded.Some(names, few, len(
 // Wrap breaks a line between words where it would pass the width, and indents what
 // follows. A word is never broken: names are copied from here.
 func Wrap(line string, width, indent int) string {
-	if width <= 0 || utf8.RuneCountInString(line) <= width {
-		return line + "\n"
-	}
-	lead := line[:len(line)-len(strings.TrimLeft(line, " "))]
-	var lines []string
-	current := lead
-	for _, word := range words.FindAllString(line[len(lead):], -1) {
-		full := utf8.RuneCountInString(current)+utf8.RuneCountInString(strings.TrimRight(word, " ")) > width
-		if full && strings.TrimSpace(current) != "" {
-			lines = append(lines, strings.TrimRight(current, " "))
-			current = strings.Repeat(" ", min(indent, width/2))
+	text, column := "", 0
+	for _, word := range words.FindAllString(line, -1) {
+		if column += utf8.RuneCountInString(word); width > 0 && column > width && text != "" {
+			word = strings.Repeat(" ", min(indent, width/2)) + strings.TrimLeft(word, " ")
+			text, column = text+"\n", utf8.RuneCountInString(word)
 		}
-		current += word
+		text += word
 	}
-	return strings.Join(append(lines, strings.TrimRight(current, " ")), "\n") + "\n"
+	return text + "\n"
 }
 
-// words end with a blank or, in a list without blanks, with a comma.
-var words = regexp.MustCompile(`[^ ,]*[ ,]|[^ ,]+`)
+// words end, in a list without blanks, with a comma.
+var words = regexp.MustCompile(` *[^ ,]*,+| *[^ ,]+`)

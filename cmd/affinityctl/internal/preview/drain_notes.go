@@ -2,7 +2,12 @@ package preview
 
 import (
 	"fmt"
+	"io"
 	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
@@ -101,3 +106,72 @@ func assumed(a *surge.Report) (notes []string) {
 	}
 	return notes
 }
+
+// free says that nobody has to leave.
+func (r *Drain) free() bool { return len(r.Reschedulable)+len(r.Machines) == 0 }
+
+// Alone says that only Machines have to leave, for which a placeholder reserves nothing.
+func (r *Drain) Alone() bool { return len(r.Reschedulable) == 0 && len(r.Machines) > 0 }
+
+// stops says what keeps the drain from being finished.
+func (r *Drain) stops(b *strings.Builder) {
+	if len(r.Stranded) > 0 {
+		fmt.Fprintf(b, "These can go nowhere, and a new node like %s would not take them either:\n", r.Candidate)
+	}
+	few(b, r.Stranded, func(p Pod) string { return p.Pod + ": " + p.Reason })
+	r.budgets(b, "As things stand it cannot be finished, for PodDisruptionBudgets:", true)
+}
+
+// comments are what a person should know who reads what is applied: what stops the drain,
+// the Machines, the price of the labels to which the placeholder keeps, and the notes.
+func (r *Drain) comments() string {
+	var b, all strings.Builder
+	r.stops(&b)
+	r.vms(&b)
+	r.keeps(&b)
+	for _, note := range r.Notes {
+		fmt.Fprintf(&b, "note: %s\n", note)
+	}
+	for line := range strings.Lines(b.String()) {
+		if text := strings.TrimRight(line, "\n"); text != "" {
+			fmt.Fprintf(&all, "# %s\n", text)
+		}
+	}
+	return all.String()
+}
+
+// keeps says what it costs that the placeholder keeps to where the Pods may go.
+func (r *Drain) keeps(b *strings.Builder) {
+	for _, n := range r.Narrowing {
+		if n.BoundBy != "" && len(n.Excluded) > 0 {
+			fmt.Fprintf(b, "\nThe placeholder keeps to %s %s, by which %s is bound: %s instead of %d, without %s. --no-require-same lets it go there.\n",
+				n.Label, n.Value, n.BoundBy, plural(n.Hosts, "host"), n.Hosts+len(n.Excluded), some(n.Excluded))
+		}
+	}
+}
+
+// Manifest writes the placeholder as kubectl applies it. There must be one.
+func (r *Drain) Manifest(w io.Writer) error {
+	content, err := applied(r.audit.Placeholder)
+	if err != nil {
+		return err
+	}
+	text, err := yaml.Marshal(content)
+	if err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(w, "# Reserves room for the drain of %s, %s. Cordon the node before this is\n"+
+		"# created, so that it does not land there, and delete it when the Pods leave.\n%s%s",
+		r.Candidate, r.audit.Mode, r.comments(), text)
+	return err
+}
+
+// applied is a placeholder as kubectl applies it.
+func applied(pod *corev1.Pod) (map[string]any, error) {
+	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(pod)
+	delete(content, "status") // which only the cluster writes
+	return content, err
+}
+
+// HasManifest says whether something is reserved.
+func (r *Drain) HasManifest() bool { return r.audit.Placeholder != nil }

@@ -135,3 +135,13 @@ func (r *Drain) Covered() bool {
 	}
 	return !slices.ContainsFunc(r.audit.Elsewhere, func(p surge.Place) bool { return p.Node == "" })
 }
+
+// newNode is how the Pods would fare on one.
+func newNode(a *surge.Report) NewNode {
+	takes := func(t *surge.Twin) int { return len(a.Leaving) - len(t.Refused) }
+	n := NewNode{Takes: takes(a.New), Refused: each(a.New.Refused, refusedPod)}
+	for _, t := range a.Types {
+		n.Types = append(n.Types, NewType{t.Type, t.Like, takes(t), each(t.Refused, refusedPod)})
+	}
+	return n
+}

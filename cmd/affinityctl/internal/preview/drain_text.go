@@ -1,12 +1,14 @@
 package preview
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
-	v1 "k8s.io/api/core/v1"
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
@@ -35,7 +37,7 @@ func (r *Drain) head(b *strings.Builder) {
 		fmt.Fprintf(b, "Drain of %s: no Pod has to land elsewhere, so nothing is reserved.\n", r.Candidate)
 		return
 	}
-	fmt.Fprintf(b, "Drain of %s: %s to land elsewhere.\n", r.Candidate, leave(len(r.Reschedulable), len(r.Machines)))
+	fmt.Fprintf(b, "Drain of %s: %s to land elsewhere.\n", r.Candidate, movers(len(r.Reschedulable), len(r.Machines), "has", "have"))
 	r.stops(b)
 	if len(r.Reschedulable) == 0 {
 		return
@@ -112,15 +114,23 @@ func excluded(b *strings.Builder, size *surge.Size) {
 func (r *Drain) onHost(b *strings.Builder, host *surge.Host) {
 	all := len(r.Reschedulable)
 	fmt.Fprintf(b, "%s a place on %s;", of(all-len(host.Refused), all), host.Node)
-	indent := " "
-	if len(host.Refused) > 1 {
-		fmt.Fprintln(b)
-		indent = "  "
+	none := func(refused surge.Refused) string {
+		return fmt.Sprintf("%s has none: %s (%s)", refused.Pod, why(refused.Reason), r.audit.Remedy(&refused))
 	}
-	for _, refused := range host.Refused[:min(shown, len(host.Refused))] {
-		fmt.Fprintf(b, "%s%s has none: %s (%s)\n", indent, refused.Pod, why(refused.Reason), r.audit.Remedy(&refused))
+	if len(host.Refused) == 1 {
+		fmt.Fprintln(b, " "+none(host.Refused[0]))
+		return
 	}
-	if more := len(host.Refused) - shown; more > 0 {
+	fmt.Fprintln(b)
+	few(b, host.Refused, none)
+}
+
+// few writes a line for each of the first of many, and how many more there are.
+func few[T any](b *strings.Builder, all []T, line func(T) string) {
+	for _, one := range all[:min(shown, len(all))] {
+		fmt.Fprintf(b, "  %s\n", line(one))
+	}
+	if more := len(all) - shown; more > 0 {
 		fmt.Fprintf(b, "  and %d more\n", more)
 	}
 }
@@ -139,11 +149,11 @@ func why(reason *placement.Reason) string {
 
 func short(key string) string {
 	switch key {
-	case v1.LabelHostname:
+	case corev1.LabelHostname:
 		return "hostname"
-	case v1.LabelTopologyZone:
+	case corev1.LabelTopologyZone:
 		return "zone"
-	case v1.LabelTopologyRegion:
+	case corev1.LabelTopologyRegion:
 		return "region"
 	default:
 		return key
@@ -164,25 +174,36 @@ func (r *Drain) rest(b *strings.Builder) {
 		return
 	}
 	fmt.Fprintf(b, "One after another, %s a place in the rest of the cluster as it is;\n", of(all-len(without), all))
-	for _, e := range without[:min(shown, len(without))] {
-		fmt.Fprintf(b, "  %s has none%s: %s\n", e.Pod, e.hope(), strings.Join(e.Reasons, "; "))
-	}
-	if more := len(without) - shown; more > 0 {
-		fmt.Fprintf(b, "  and %d more\n", more)
-	}
+	few(b, without, func(e Elsewhere) string {
+		return fmt.Sprintf("%s has none%s: %s", e.Pod, hope(e.Possible), strings.Join(e.Reasons, "; "))
+	})
 	r.added(b)
 }
 
-func whole(pods int) string {
-	if pods == 1 {
-		return "it"
+// added says how the Pods would fare on a new node.
+func (r *Drain) added(b *strings.Builder) {
+	all := len(r.Reschedulable)
+	if len(r.NewNode.Refused) == 0 {
+		whole := "all of them"
+		if all == 1 {
+			whole = "it"
+		}
+		fmt.Fprintf(b, "A new node like %s would take %s.\n", r.Candidate, whole)
+		return
 	}
-	return "all of them"
+	fmt.Fprintf(b, "A new node like %s would take %d of %d;\n", r.Candidate, r.NewNode.Takes, all)
+	few(b, r.NewNode.Refused, func(p Pod) string { return "not " + p.Pod + ": " + p.Reason })
+	for _, of := range r.NewNode.Types {
+		if of.Takes > r.NewNode.Takes {
+			fmt.Fprintf(b, "One of type %s, like %s, would take %d.\n", of.Type, of.Node, of.Takes)
+		}
+	}
 }
 
-func (e *Elsewhere) hope() string {
-	if e.Verdict == contended {
-		return ", unless the others land otherwise (" + some(e.Possible) + ")"
+// hope says whether who has no place may have one if the others land otherwise.
+func hope(possible []string) string {
+	if len(possible) > 0 {
+		return ", unless the others land otherwise (" + some(possible) + ")"
 	}
 	return " wherever the others land"
 }
@@ -207,3 +228,63 @@ func of(pods, all int) string {
 }
 
 func some(all []string) string { return output.Some(all, shown) }
+
+// compare shows both sizes side by side.
+func (r *Drain) compare(b *strings.Builder) {
+	var rows []output.Row
+	for _, size := range []struct {
+		mode surge.Mode
+		*Size
+	}{{surge.DrainSized, &r.Compare.DrainSized}, {surge.WholeNode, &r.Compare.WholeNode}} {
+		asks, absorb, excluded := "refused", "-", "-"
+		if size.Requests != nil {
+			asks, absorb, excluded = written(size.Requests, "-"), strconv.Itoa(size.Absorb), strconv.Itoa(size.Excluded)
+		}
+		headroom := "-"
+		if size.Headroom != nil {
+			headroom = strings.TrimSpace(string(size.Headroom.Verdict) + " " + written(size.Headroom.Short, ""))
+		}
+		rows = append(rows, output.Row{Cells: []string{
+			"  " + string(size.mode), asks, absorb, excluded, strconv.Itoa(len(size.Unplaced)), written(size.Extra, "-"), headroom}})
+	}
+	fmt.Fprintln(b)
+	if r.Compare.DrainSized.Headroom != nil || r.Compare.WholeNode.Headroom != nil {
+		fmt.Fprintln(b, "Headroom is a check beforehand, not an invariant: what is in use may change before the placeholder is there.")
+	}
+	b.WriteString(output.Table(0, []string{"  SIZE", "REQUESTS", "NODES", "EXCLUDED", "UNPLACED", "EXTRA", "HEADROOM"}, rows))
+}
+
+// vms says where the Machines could go.
+func (r *Drain) vms(b *strings.Builder) {
+	if len(r.Machines) == 0 {
+		return
+	}
+	title := "Machines have to go too, and a placeholder Pod reserves nothing for them:"
+	if r.Alone() {
+		title = "A placeholder Pod would reserve nothing for Machines:"
+	}
+	fmt.Fprintln(b, "\n"+title)
+	few(b, r.Machines, func(e Elsewhere) string {
+		if e.Node != "" {
+			return e.Pod + " could go to " + e.Node
+		}
+		return fmt.Sprintf("%s has no place%s: %s%s", e.Pod, hope(e.Possible), strings.Join(e.Reasons, "; "), r.renewed(&e))
+	})
+}
+
+// renewed says that a new node would take a Machine that has no place.
+func (r *Drain) renewed(e *Elsewhere) string {
+	if slices.ContainsFunc(r.audit.New.Machines, func(m surge.Refused) bool { return m.Pod.String() == e.Pod }) {
+		return ""
+	}
+	return "; a new node like " + r.Candidate + " would take it"
+}
+
+// movers says how many have to go, with the verb for one and for several.
+func movers(pods, machines int, one, several string) string {
+	parts := slices.DeleteFunc([]string{plural(pods, "Pod"), plural(machines, "Machine")}, func(part string) bool { return strings.HasPrefix(part, "0 ") })
+	if pods+machines == 1 {
+		several = one
+	}
+	return cmp.Or(strings.Join(parts, " and "), "0 Pods") + " " + several
+}

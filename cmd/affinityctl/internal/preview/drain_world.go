@@ -3,11 +3,15 @@ package preview
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass"
@@ -22,8 +26,7 @@ import (
 type World struct {
 	*state.State
 	Survey *surge.Survey
-	// Seen tells what a dump lacks; nil of a cluster, which keeps nothing back.
-	Seen *Seen
+	Seen   *Seen
 
 	candidate string
 }
@@ -35,15 +38,13 @@ func NewWorld(candidate string, seen *Seen) *World {
 
 // Object records what a State does not keep of an object that it is told of.
 func (w *World) Object(kind schema.GroupKind, object client.Object) {
-	if w.Seen != nil {
-		w.Seen.Object(kind, object)
-	}
+	w.Seen.Object(kind, object)
 	switch o := object.(type) {
 	case *corev1.Node:
 		w.Survey.AddNode(o)
 	case *corev1.Pod:
 		w.Survey.AddPod(o)
-		if w.Seen != nil && o.Spec.NodeName == w.candidate {
+		if o.Spec.NodeName == w.candidate {
 			w.Seen.Asked(o)
 		}
 	case *policyv1.PodDisruptionBudget:
@@ -91,10 +92,14 @@ func (w *World) Lacking() ([]string, error) {
 	if w.Held(state.DisruptionBudget) == 0 {
 		notes = append(notes, "the snapshot has no PodDisruptionBudgets: whether one holds up the drain is not known")
 	}
-	if w.Held(state.Machine) == 0 && w.Survey.Hosts(state.Machine.Group) {
-		notes = append(notes, "the snapshot has no Machines, and there are nodes for them: whether one has to leave is not known")
+	return append(notes, lacksMachines(w.State, w.Survey)...), nil
+}
+
+func lacksMachines(dump *state.State, nodes *surge.Survey) []string {
+	if dump.Held(state.Machine) > 0 || !nodes.Hosts(state.Machine.Group) {
+		return nil
 	}
-	return notes, nil
+	return []string{"the snapshot has no Machines, and there are nodes for them: whether one has to leave is not known"}
 }
 
 // Contracts are the nodes of each class, by the name by which Pods bear it.
@@ -106,4 +111,64 @@ func Contracts(read *state.State) func(*corev1.Pod) *corev1.NodeSelector {
 		}
 	}
 	return func(pod *corev1.Pod) *corev1.NodeSelector { return contracts[pod.Labels[policy.ClassLabel]] }
+}
+
+// PoolLimit is the limit of the NodePool that made a node, with what its status says is in
+// use; nil where there is none. What is noted says whose it is, or what is not known.
+func PoolLimit(read *state.State, node *corev1.Node) (*surge.Budget, []string, error) {
+	name := node.Labels[surge.PoolLabel]
+	if name == "" {
+		return nil, nil, nil
+	}
+	if missing := read.Unread("", state.NodePool); missing != nil {
+		return nil, []string{fmt.Sprintf("NodePool %s was not read: whether its limit has headroom for the placeholder is not known (%s)", name, missing)}, nil
+	}
+	pool, ok := state.Object[*unstructured.Unstructured](read, state.NodePool, types.NamespacedName{Name: name})
+	if !ok {
+		return nil, []string{fmt.Sprintf("there is no NodePool %s, which made the node: no new node would be like it", name)}, nil
+	}
+	limit, err := amountsOf(pool, "spec", "limits")
+	if err != nil || len(limit) == 0 {
+		return nil, nil, err
+	}
+	inUse, err := amountsOf(pool, "status", "resources")
+	return &surge.Budget{Limit: limit, InUse: inUse}, []string{"headroom is that of NodePool " + name + ", by its limits and its status"}, err
+}
+
+// amountsOf reads a list of resources.
+func amountsOf(object *unstructured.Unstructured, path ...string) (placement.Amounts, error) {
+	found, _, err := unstructured.NestedMap(object.Object, path...)
+	if err != nil {
+		return nil, fmt.Errorf("NodePool %s: %w", object.GetName(), err)
+	}
+	list := corev1.ResourceList{}
+	for name, value := range found {
+		quantity, err := resource.ParseQuantity(fmt.Sprint(value))
+		if err != nil {
+			return nil, fmt.Errorf("NodePool %s: %s.%s %v: %w", object.GetName(), path[len(path)-1], name, value, err)
+		}
+		list[corev1.ResourceName(name)] = quantity
+	}
+	return placement.Counted(list), nil
+}
+
+// WholeNode says whether the classes of a node ask for a whole node's worth: every class
+// that contains it must. The classes that do are given, sorted, and a note where others do not.
+func WholeNode(read *state.State, node *corev1.Node) (whole bool, asking, notes []string) {
+	var others []string
+	for _, class := range state.Objects[*v1alpha1.AffinityClass](read, state.AffinityClass) {
+		if compiled, err := affinityclass.Compile(class); err != nil || !compiled.Has(node) {
+			continue
+		}
+		if class.Spec.Surge.WholeNodeReservation {
+			asking = append(asking, class.Name)
+		} else {
+			others = append(others, class.Name)
+		}
+	}
+	if len(asking) > 0 && len(others) > 0 {
+		notes = []string{fmt.Sprintf("AffinityClass %s asks for a whole node's worth, and %s does not: --whole-node decides for this drain",
+			strings.Join(asking, ", "), strings.Join(others, ", "))}
+	}
+	return len(asking) > 0 && len(others) == 0, asking, notes
 }

@@ -25,7 +25,7 @@ type Site struct {
 	Of func(node string) bool
 	// Told hears how many objects were read.
 	Told func(objects int)
-	Seen *Seen // tells what a dump lacks; nil of a cluster, which keeps nothing back
+	Seen *Seen // tells what a dump lacks
 
 	read     int
 	pods     map[types.NamespacedName]*corev1.Pod
@@ -47,9 +47,7 @@ func NewSite(of func(string) bool, told func(int), seen *Seen) *Site {
 func (s *Site) Object(kind schema.GroupKind, object client.Object) {
 	s.read++
 	s.Told(s.read)
-	if s.Seen != nil {
-		s.Seen.Object(kind, object)
-	}
+	s.Seen.Object(kind, object)
 	key := client.ObjectKeyFromObject(object)
 	switch o := object.(type) {
 	case *corev1.Pod:
@@ -103,9 +101,7 @@ func (s *Site) Ask(q *maintenance.Question, read *state.State, names []string) {
 	for _, pod := range s.pods {
 		if candidate := on[pod.Spec.NodeName]; candidate != nil {
 			candidate.Pods = append(candidate.Pods, pod)
-			if s.Seen != nil {
-				s.Seen.Asked(pod)
-			}
+			s.Seen.Asked(pod)
 		}
 	}
 	for _, machine := range s.machines {
@@ -156,8 +152,5 @@ func (s *Site) Unread(read *state.State) (unread, notes []string) {
 	for _, node := range state.Objects[*corev1.Node](read, state.Node) {
 		nodes.AddNode(node)
 	}
-	if read.Held(state.Machine) == 0 && nodes.Hosts(state.Machine.Group) {
-		unread = append(unread, "the snapshot has no Machines, and there are nodes for them: whether some have to leave is not known")
-	}
-	return unread, s.Seen.Missing(read)
+	return append(unread, lacksMachines(read, nodes)...), s.Seen.Missing(read)
 }

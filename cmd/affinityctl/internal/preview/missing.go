@@ -17,7 +17,8 @@ import (
 )
 
 // Seen notes what of a dump, and of what was asked of it, bears on others, to tell what an
-// answer had to do without: a part must not be taken for the whole.
+// answer had to do without: a part must not be taken for the whole. Nil is that of a cluster,
+// which keeps nothing back.
 type Seen struct {
 	peopled   map[string]bool // namespaces that have a Pod in it, or are asked about
 	wanted    map[string]bool // PriorityClasses that are asked about
@@ -34,7 +35,7 @@ func Whole() []schema.GroupKind { return []schema.GroupKind{state.Namespace, sta
 // Object notes an object of the dump.
 func (s *Seen) Object(_ schema.GroupKind, object client.Object) {
 	pod, ok := object.(*corev1.Pod)
-	if !ok {
+	if !ok || s == nil {
 		return
 	}
 	s.peopled[pod.Namespace] = true
@@ -46,6 +47,9 @@ func (s *Seen) Object(_ schema.GroupKind, object client.Object) {
 
 // Asked notes a Pod that is to be placed.
 func (s *Seen) Asked(pod *corev1.Pod) {
+	if s == nil {
+		return
+	}
 	s.pods = true
 	s.peopled[pod.Namespace] = true
 	if pod.Spec.PriorityClassName != "" && pod.Spec.Priority == nil {
@@ -56,7 +60,7 @@ func (s *Seen) Asked(pod *corev1.Pod) {
 
 // Class notes the PriorityClass of a Pod that is yet to be made; empty for none.
 func (s *Seen) Class(name string) {
-	if name != "" {
+	if name != "" && s != nil {
 		s.wanted[name] = true
 	}
 }
@@ -78,6 +82,9 @@ func (s *Seen) AskedText(kind schema.GroupKind, namespace string, object []byte)
 
 // Missing says, a sentence each, what the dump lacks that bears on the answer.
 func (s *Seen) Missing(dump *state.State) []string {
+	if s == nil {
+		return nil
+	}
 	var notes []string
 	if dump.Held(state.Pod) == 0 {
 		notes = append(notes, "the snapshot has no Pods: every node is taken for empty")
