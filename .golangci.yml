@@ -324,6 +324,7 @@ linters:
             - "!$test"
           allow: [
             $gostd,
+            github.com/go-json-experiment/json$, github.com/go-json-experiment/json/jsontext$,
             github.com/go-logr/logr$, sigs.k8s.io/controller-runtime/pkg/client$,
             k8s.io/api/core/v1$, k8s.io/apimachinery/pkg/api/errors$, k8s.io/apimachinery/pkg/api/meta$,
             k8s.io/apimachinery/pkg/apis/meta/v1$, k8s.io/apimachinery/pkg/apis/meta/v1/unstructured$,
@@ -479,6 +480,27 @@ linters:
               desc: the shell reaches a verdict through webhook/review
             - pkg: github.com/cozystack/affinityclass/affinityclass/reconcile$
               desc: the shell changes nothing by itself
+        # The decision on what runs.
+        audit:
+          list-mode: strict
+          files:
+            - "**/webhook/audit/*.go" # room
+            - "!$test"
+          allow: [
+            $gostd,
+            github.com/evanphx/json-patch/v5$, github.com/go-json-experiment/json$, github.com/hashicorp/golang-lru/v2$,
+            k8s.io/api/core/v1$, k8s.io/apimachinery/pkg/, k8s.io/client-go/rest$, k8s.io/client-go/util/workqueue$,
+            sigs.k8s.io/controller-runtime/pkg/client$,
+            github.com/cozystack/affinityclass/affinityclass$,
+            github.com/cozystack/affinityclass/affinityclass/binaryaffinity$,
+            github.com/cozystack/affinityclass/affinityclass/bounded$,
+            github.com/cozystack/affinityclass/affinityclass/policy$,
+            github.com/cozystack/affinityclass/affinityclass/state,
+            github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1$,
+            github.com/cozystack/affinityclass/affinityclass/v1alpha1$,
+            github.com/cozystack/affinityclass/affinityclass/workload$,
+            github.com/cozystack/affinityclass/lineage, github.com/cozystack/affinityclass/webhook/review$
+          ]
         # The page has no answer of its own: it asks the verbs, through an interface.
         page:
           list-mode: strict

@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 type adoptOptions struct {
@@ -30,8 +30,8 @@ type adoption struct {
 	Awaited []string `json:"awaited,omitempty"`
 	// Exempt are the Pods that mode deny would refuse, by who creates them: for who would
 	// rather exempt them than mend them.
-	Exempt []exemptible       `json:"exempt,omitempty"`
-	Audit  *check.AuditReport `json:"audit"`
+	Exempt []exemptible  `json:"exempt,omitempty"`
+	Audit  *audit.Report `json:"audit"`
 }
 
 func newAdopt() *cobra.Command {

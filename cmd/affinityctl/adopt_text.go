@@ -16,8 +16,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -31,7 +31,7 @@ type exemptible struct {
 }
 
 // exemptibles are the Pods that are refused, by what controls them.
-func exemptibles(report *check.AuditReport) (found []exemptible) {
+func exemptibles(report *audit.Report) (found []exemptible) {
 	for i := range report.Releases {
 		for _, f := range report.Releases[i].Findings {
 			if f.Verdict != review.Denied {
@@ -61,7 +61,7 @@ func (e *exemptible) String() string {
 // Text is the answer for people.
 func (a *adoption) Text(width int) string {
 	var b strings.Builder
-	b.WriteString(a.Audit.Text(width))
+	b.WriteString(auditText{a.Audit}.Text(width))
 	now := "not governed"
 	if a.Mode != "" {
 		now = "in mode " + string(a.Mode)

@@ -15,9 +15,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/workload"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // policyReport writes the findings as objects that other tools show.
@@ -98,15 +97,16 @@ func (o *auditOptions) run(cmd *cobra.Command) error {
 	return nil
 }
 
-func (o *auditOptions) write(w io.Writer, report *check.AuditReport) error {
+func (o *auditOptions) write(w io.Writer, report *audit.Report) error {
 	if o.format.Format == policyReport {
-		return check.PolicyReports(w, report, time.Now())
+		reports := report.PolicyReports("affinity", "affinityctl", time.Now())
+		return output.Object(w, output.YAML, map[string]any{"apiVersion": "v1", "kind": "List", "items": reports})
 	}
-	return o.format.Write(w, report)
+	return o.format.Write(w, auditText{report})
 }
 
 // audit gives the report, and what it was judged by.
-func (o *auditOptions) audit(cmd *cobra.Command) (*check.AuditReport, *state.State, error) {
+func (o *auditOptions) audit(cmd *cobra.Command) (*audit.Report, *state.State, error) {
 	cluster, err := o.connect()
 	if err != nil {
 		return nil, nil, err
@@ -119,34 +119,17 @@ func (o *auditOptions) audit(cmd *cobra.Command) (*check.AuditReport, *state.Sta
 	if err != nil {
 		return nil, nil, err
 	}
-	line, done := output.NewProgress(cmd.ErrOrStderr()), 0
+	line := output.NewProgress(cmd.ErrOrStderr())
 	defer line.End()
-	err = check.Pods(cmd.Context(), cluster.config, namespace, func(page []check.Pod, left int) error {
-		if err := a.Judge(cmd.Context(), page); err != nil {
-			return err
-		}
-		done += len(page)
-		line.Say("%d Pods judged, %d to go", done, left)
-		return nil
-	})
-	var operated []check.Resource
-	if err == nil {
-		operated, err = cluster.served(workload.Operators().Kinds()...)
-	}
-	if err == nil {
-		err = a.Workloads(cmd.Context(), cluster.config, namespace, operated)
-	}
+	report, err := a.Run(cmd.Context(), cluster.config, cluster.kinds, namespace, func(pods int) { line.Say("%d Pods judged", pods) })
 	if err != nil {
 		return nil, nil, unread(err)
 	}
-	a.End(namespace)
-	report := a.Report()
-	report.Namespace = namespace
 	return report, read, nil
 }
 
 // begin reads what the Pods are judged by.
-func (o *auditOptions) begin(ctx context.Context, cluster *cluster, namespace string) (*check.Audit, *state.State, error) {
+func (o *auditOptions) begin(ctx context.Context, cluster *cluster, namespace string) (*audit.Audit, *state.State, error) {
 	var needed []schema.GroupKind
 	if slices.Contains(o.failOn, "outside") {
 		needed = append(needed, state.Node)
@@ -159,7 +142,7 @@ func (o *auditOptions) begin(ctx context.Context, cluster *cluster, namespace st
 	if err != nil {
 		return nil, nil, err
 	}
-	a := check.NewAudit(decision, read)
+	a := audit.New(decision, read)
 	a.Adopting = o.adopting
 	if missing := read.Unread("", state.Node); missing != nil {
 		a.Note("which Pods are on a node outside their class could not be told: " + missing.Error())
@@ -169,8 +152,8 @@ func (o *auditOptions) begin(ctx context.Context, cluster *cluster, namespace st
 
 // decision judges what is in a namespace, or in all of them, by what was read; an empty mode
 // is that of each namespace.
-func (c *cluster) decision(ctx context.Context, read *state.State, namespace string, mode policy.Mode) (*check.Decision, error) {
-	owners, err := check.ListOwners(ctx, c.Cluster, namespace)
+func (c *cluster) decision(ctx context.Context, read *state.State, namespace string, mode policy.Mode) (*audit.Decision, error) {
+	owners, err := audit.ListOwners(ctx, c.Cluster, namespace)
 	if err != nil {
 		return nil, unread(err)
 	}
@@ -178,9 +161,9 @@ func (c *cluster) decision(ctx context.Context, read *state.State, namespace str
 	if err != nil {
 		return nil, err
 	}
-	options := check.Options{Mode: mode, Now: time.Now(), Running: true, Owners: owners}
+	options := audit.Options{Mode: mode, Now: time.Now(), Running: true, Owners: owners}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
-	return check.NewDecision(read, check.Once(reads, owners), check.NewKinds(workload.Operators(), false), options), nil
+	return audit.NewDecision(read, audit.Once(reads, owners), audit.KnownKinds(), options), nil
 }
 
 // policies reads what decides in a namespace, or in all of them. A policy in part would
@@ -249,7 +232,7 @@ func (f *failOn) String() string { return strings.Join(*f, ",") }
 // Type is shown in the help.
 func (f *failOn) Type() string { return "list" }
 
-func (f *failOn) found(s *check.AuditSummary) bool {
+func (f *failOn) found(s *audit.Summary) bool {
 	counts := map[string]int{"denied": s.Denied, "warned": s.Warned, "outside": s.Outside, "unknown": s.Unknown,
 		"missing": s.Missing, "underived": s.Underived}
 	return slices.ContainsFunc(*f, func(what string) bool { return counts[what] > 0 || what == "unknown" && s.Unread() })

@@ -14,10 +14,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
-	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -91,12 +91,16 @@ func (o *impactOptions) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	report, err := impact.Foretell(cmd.Context(), decision, change, o.gone)
+	changes, err := check.Changes(cmd.Context(), impact.State(), change, o.gone)
+	if err != nil {
+		return err
+	}
+	report, err := impact.Foretell(cmd.Context(), decision, changes...)
 	if err != nil {
 		return err
 	}
 	report.Namespace = *o.Namespace
-	if err := o.format.Write(cmd.OutOrStdout(), report); err != nil {
+	if err := o.format.Write(cmd.OutOrStdout(), impactText{report}); err != nil {
 		return err
 	}
 	if !report.OK() {
@@ -106,7 +110,7 @@ func (o *impactOptions) run(cmd *cobra.Command) error {
 }
 
 // ofCluster reads what a user may. Without the kinds that change there is no answer.
-func (o *impactOptions) ofCluster(cmd *cobra.Command, changed []schema.GroupKind) (*check.Impact, *check.Decision, error) {
+func (o *impactOptions) ofCluster(cmd *cobra.Command, changed []schema.GroupKind) (*audit.Impact, *audit.Decision, error) {
 	ctx, namespace := cmd.Context(), *o.Namespace
 	cluster, err := o.connect()
 	if err == nil && namespace != "" {
@@ -123,7 +127,7 @@ func (o *impactOptions) ofCluster(cmd *cobra.Command, changed []schema.GroupKind
 	if err != nil {
 		return nil, nil, err
 	}
-	impact := check.NewImpact(read, decision.Kinds)
+	impact := audit.NewImpact(read, decision.Kinds)
 	impact.Unread(namespace, state.HelmRelease, state.Node)
 	unlisted, err := cluster.running(ctx, namespace, impact.Add)
 	for _, each := range unlisted {
@@ -132,14 +136,14 @@ func (o *impactOptions) ofCluster(cmd *cobra.Command, changed []schema.GroupKind
 	return impact, decision, err
 }
 
-func (o *impactOptions) ofFiles(cmd *cobra.Command, _ []schema.GroupKind) (*check.Impact, *check.Decision, error) {
+func (o *impactOptions) ofFiles(cmd *cobra.Command, _ []schema.GroupKind) (*audit.Impact, *audit.Decision, error) {
 	rules := o.rules
 	rules.Extent, rules.Tentative = state.TagsOnly, true
 	rules.Whole = append(rules.Whole, state.Namespace, state.Node)
 	read := state.New(rules)
-	files, kinds := feed.NewFiles(read), check.NewKinds(workload.Operators(), false)
+	files, kinds := feed.NewFiles(read), audit.KnownKinds()
 	files.Existing = true
-	impact := check.NewImpact(read, kinds)
+	impact := audit.NewImpact(read, kinds)
 	var known []manifest.Document
 	err := o.text(cmd, metav1.NamespaceDefault).Each(o.files, func(d *manifest.Document) error {
 		if err := files.Add(d); err != nil {
@@ -157,10 +161,10 @@ func (o *impactOptions) ofFiles(cmd *cobra.Command, _ []schema.GroupKind) (*chec
 	}
 	files.Lacking(needed...)
 	impact.Unread("", needed...)
-	options := check.Options{Now: time.Now()}
+	options := audit.Options{Now: time.Now()}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
 	walk := walk{read, manifest.NewIndex(known...)}
-	return impact, check.NewDecision(read, review.Files(walk), kinds, options), warn(cmd.ErrOrStderr(), files.Findings)
+	return impact, audit.NewDecision(read, review.Files(walk), kinds, options), warn(cmd.ErrOrStderr(), files.Findings)
 }
 
 func ofTenant(namespace *corev1.Namespace) bool {

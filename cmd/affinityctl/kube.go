@@ -24,7 +24,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 	"github.com/cozystack/affinityclass/lineage/manifest"
 )
@@ -175,22 +174,6 @@ func (c *cluster) meant(word string) (kinds []schema.GroupVersionKind, err error
 	return kinds, nil
 }
 
-// served are those of the kinds that the cluster serves, as they are listed.
-func (c *cluster) served(kinds ...schema.GroupKind) ([]check.Resource, error) {
-	var found []check.Resource
-	for _, kind := range kinds {
-		mapping, err := c.kinds.RESTMapping(kind)
-		switch {
-		case meta.IsNoMatchError(err):
-		case err != nil:
-			return nil, unread(fmt.Errorf("ask the cluster for its kinds: %w", err))
-		default:
-			found = append(found, check.Resource{GroupVersionKind: mapping.GroupVersionKind, Resource: mapping.Resource.Resource})
-		}
-	}
-	return found, nil
-}
-
 // workloads are the kinds with a Pod template that anybody who may view a namespace may
 // list.
 func workloads() []schema.GroupKind {
@@ -204,9 +187,12 @@ func workloads() []schema.GroupKind {
 // and the Pods that have not finished, and the objects of more kinds. What the user may not
 // list of these is given, unless that is all.
 func (c *cluster) running(ctx context.Context, namespace string, visit func(*manifest.Document) error, more ...schema.GroupKind) (unlisted []error, err error) {
-	kinds, err := c.served(slices.Concat(workloads(), workload.Operators().Kinds(), []schema.GroupKind{state.Pod}, more)...)
+	kinds, err := feed.Served(c.kinds, slices.Concat(workloads(), workload.Operators().Kinds(), []schema.GroupKind{state.Pod}, more)...)
+	if err != nil {
+		return nil, unread(err)
+	}
 	for _, kind := range kinds {
-		err := check.Objects(ctx, c.config, kind, namespace, visit)
+		err := feed.Documents(ctx, c.config, kind, namespace, visit)
 		switch {
 		case isExit(err):
 			return nil, err
@@ -216,7 +202,7 @@ func (c *cluster) running(ctx context.Context, namespace string, visit func(*man
 			return nil, unread(err)
 		}
 	}
-	if err == nil && len(unlisted) == len(kinds) {
+	if len(unlisted) == len(kinds) {
 		err = unread(errors.Join(unlisted...))
 	}
 	return unlisted, err

@@ -7,9 +7,9 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -36,12 +36,12 @@ type releaseItem struct {
 	Outside     int           `json:"outside"` // Pods on a node outside their class
 	Parts       []releasePart `json:"parts,omitempty"`
 
-	all []*check.Standing
+	all []*audit.Standing
 }
 
 // releasePart is a Pod or a Pod template of a release.
 type releasePart struct {
-	Object  check.Object   `json:"object"`
+	Object  audit.Object   `json:"object"`
 	Path    string         `json:"path,omitempty"` // of the template
 	Node    string         `json:"node,omitempty"`
 	Class   string         `json:"class"`
@@ -53,7 +53,7 @@ type releasePart struct {
 }
 
 // newReleaseList sorts what stands so by the releases of a State.
-func newReleaseList(s *state.State, standings []check.Standing, notes []string) *releaseList {
+func newReleaseList(s *state.State, standings []audit.Standing, notes []string) *releaseList {
 	type key struct{ namespace, name string }
 	at, found := map[key]*releaseItem{}, []*releaseItem{}
 	of := func(k key) *releaseItem {
@@ -90,14 +90,14 @@ func (r *releaseItem) describe(s *state.State, release *lineage.Object) {
 		r.Application = kind + " " + name
 	}
 	if policy.Underived(release) {
-		r.Underived, _ = check.Underived(s, release)
+		r.Underived, _ = audit.Underived(s, release)
 	}
 }
 
 // ranks are the verdicts from the best to the worst.
 var ranks = []review.Kind{review.NotGoverned, review.Allowed, review.Warned, review.Denied, review.Unknown}
 
-func (r *releaseItem) add(s *check.Standing) {
+func (r *releaseItem) add(s *audit.Standing) {
 	if s.Path == "" {
 		r.Pods++
 	}
@@ -116,7 +116,7 @@ func (r *releaseItem) add(s *check.Standing) {
 	r.all = append(r.all, s)
 }
 
-func part(s *check.Standing) releasePart {
+func part(s *audit.Standing) releasePart {
 	return releasePart{Object: s.Object, Path: s.Path, Node: s.Node, Class: s.Class, Verdict: s.Verdict, Reason: s.Reason, Outside: s.Outside, Message: s.Message}
 }
 
@@ -149,7 +149,7 @@ func (r *releaseList) Choose(flag func(name string) string) (output.Report, erro
 
 // One gives a release by name with its parts, each with the way up that trace finds; false
 // when there is none.
-func (r *releaseList) One(namespace, name string, trace func(*check.Standing) *lineageReport) (*releaseList, bool) {
+func (r *releaseList) One(namespace, name string, trace func(*audit.Standing) *lineageReport) (*releaseList, bool) {
 	at := slices.IndexFunc(r.Releases, func(one releaseItem) bool { return one.Namespace == namespace && one.Name == name })
 	if at < 0 {
 		return nil, false

@@ -7,8 +7,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // releasesOptions read what impact does, and change nothing.
@@ -89,8 +89,8 @@ func (o *releasesOptions) run(cmd *cobra.Command, args []string) error {
 }
 
 // one is a release with all of its parts.
-func one(cmd *cobra.Command, all *releaseList, name string, decision *check.Decision) (output.Report, error) {
-	found, ok := all.One(all.Namespace, name, func(s *check.Standing) *lineageReport {
+func one(cmd *cobra.Command, all *releaseList, name string, decision *audit.Decision) (output.Report, error) {
+	found, ok := all.One(all.Namespace, name, func(s *audit.Standing) *lineageReport {
 		return newLineageReport(decision.Lineage(cmd.Context(), s))
 	})
 	if !ok {

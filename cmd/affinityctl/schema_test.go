@@ -12,8 +12,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/preview"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 const schemas = "../../docs/schemas"
@@ -22,7 +22,7 @@ const schemas = "../../docs/schemas"
 func answers() map[string]any {
 	return map[string]any{
 		"preview": preview.Report{}, "nodes": nodeList{}, "lineage": lineageReport{},
-		"why": whyReport{}, "audit": check.AuditReport{}, "audit-placed": strangers{}, "adopt": adoption{}, "impact": check.ImpactReport{},
+		"why": whyReport{}, "audit": audit.Report{}, "audit-placed": strangers{}, "adopt": adoption{}, "impact": audit.ImpactReport{},
 		"classes": classList{}, "drain": preview.Drain{}, "maintain": preview.Maintenance{}, "binary": binaryReport{}, "placements": placements{}, "depends": dependence{}, "replay": replay{},
 		"releases": releaseList{}, "tenants": tenantList{}, "denials": denialList{},
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -118,5 +118,5 @@ func (s storedValue) Converted(object []byte) ([]byte, error) {
 	if s.Pod != "" {
 		at = jsontext.Pointer("/"+strings.ReplaceAll(s.Pod, ".", "/")) + at
 	}
-	return check.Patched(object, []review.PatchOp{{Op: "replace", Path: string(at), Value: s.Parsed.Value.String()}})
+	return audit.Patched(object, []review.PatchOp{{Op: "replace", Path: string(at), Value: s.Parsed.Value.String()}})
 }

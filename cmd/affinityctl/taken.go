@@ -12,8 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -52,7 +52,7 @@ func (t *taking) name(ctx context.Context, read *state.State, namespace string) 
 		}
 		class, err := reviewer.Taken(ctx, asked)
 		if err != nil {
-			read.SetUnread(check.ConfigMap, namespace, fmt.Errorf("HelmRelease %s: %w", client.ObjectKeyFromObject(release), err))
+			read.SetUnread(audit.ConfigMap, namespace, fmt.Errorf("HelmRelease %s: %w", client.ObjectKeyFromObject(release), err))
 			continue
 		}
 		named := release.DeepCopy()

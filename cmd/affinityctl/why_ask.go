@@ -19,11 +19,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
-	"github.com/cozystack/affinityclass/affinityclass/workload"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/lineage"
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -36,7 +35,7 @@ type asker struct {
 	known   map[string]error // namespaces that were read, with what that ended with
 	// planned judges what is yet to be, by what is placed now too; stored what exists,
 	// which had its answer to that when it was created.
-	planned, stored *check.Decision
+	planned, stored *audit.Decision
 }
 
 func (o *whyOptions) asker(cmd *cobra.Command) (*asker, error) {
@@ -57,12 +56,12 @@ func (o *whyOptions) asker(cmd *cobra.Command) (*asker, error) {
 	}
 	unserved(a.state, state.AffinityExemption)
 	begin := func(namespace string) review.Reads { return a.lineage.Begin(namespace) }
-	options := check.Options{Mode: policy.Mode(o.mode), Creator: o.creator, Now: time.Now()}
+	options := audit.Options{Mode: policy.Mode(o.mode), Creator: o.creator, Now: time.Now()}
 	options.State = review.NotAsked{}
-	kinds := check.NewKinds(workload.Operators(), false)
-	a.stored = check.NewDecision(a.state, begin, kinds, options)
+	kinds := audit.KnownKinds()
+	a.stored = audit.NewDecision(a.state, begin, kinds, options)
 	options.State = neighbours{found}
-	a.planned = check.NewDecision(a.state, begin, kinds, options)
+	a.planned = audit.NewDecision(a.state, begin, kinds, options)
 	return a, nil
 }
 
@@ -118,7 +117,7 @@ func (a *asker) ofCluster(report *whyReport, arg string) error {
 		return a.ofMachine(report, asked, found.JSON)
 	}
 	err = a.judge(report, found, true)
-	if errors.Is(err, check.ErrNoPod) && found.Object.Namespace != "" {
+	if errors.Is(err, audit.ErrNoPod) && found.Object.Namespace != "" {
 		return a.below(report, found.Object)
 	}
 	if err != nil {
@@ -153,8 +152,8 @@ func (a *asker) ofFiles(report *whyReport, o *whyOptions, stdin io.Reader, stder
 		}
 		err = a.judge(report, d, false)
 		switch {
-		case errors.Is(err, check.ErrNoPod):
-			report.Notes = append(report.Notes, fmt.Sprintf("not judged: %s, %s", d.Object, check.ErrNoPod))
+		case errors.Is(err, audit.ErrNoPod):
+			report.Notes = append(report.Notes, fmt.Sprintf("not judged: %s, %s", d.Object, audit.ErrNoPod))
 		case isExit(err):
 			return err
 		case err != nil:
@@ -187,7 +186,7 @@ func (a *asker) judge(report *whyReport, d *manifest.Document, stored bool) erro
 	return nil
 }
 
-func (a *asker) item(decision *check.Decision, name objectName, request *review.Request) whyItem {
+func (a *asker) item(decision *audit.Decision, name objectName, request *review.Request) whyItem {
 	v := decision.Verdict(a.ctx, request)
 	item := whyOf(name, request, &v)
 	_, item.Governed = decision.Mode(name.Namespace)
@@ -233,7 +232,7 @@ func fromKind(err error, asked string) error {
 	if isExit(err) {
 		return err
 	}
-	if errors.Is(err, check.ErrNoPod) {
+	if errors.Is(err, audit.ErrNoPod) {
 		err = fmt.Errorf("%w; see affinityctl lineage %s, or why of its Pods or workloads", err, asked)
 	}
 	return fmt.Errorf("%s: %w", asked, err)

@@ -10,9 +10,9 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // below answers for an object that has no Pod itself, such as a release or an application,
@@ -58,7 +58,7 @@ func (a *asker) ifBelow(report *whyReport, of *lineage.Object, d *manifest.Docum
 		return nil
 	}
 	err := a.judge(report, d, true)
-	if errors.Is(err, check.ErrNoPod) {
+	if errors.Is(err, audit.ErrNoPod) {
 		return nil // its operator makes none of it
 	}
 	return err
@@ -80,7 +80,7 @@ func (a *asker) ofRelease(report *whyReport, release *lineage.Object) {
 	case class == "":
 		report.Notes = append(report.Notes, release.String()+" names no AffinityClass")
 	case policy.Underived(release) && a.know(release.Namespace) == nil:
-		reason, _ := check.Underived(a.state, release)
+		reason, _ := audit.Underived(a.state, release)
 		report.Notes = append(report.Notes, fmt.Sprintf("%s names AffinityClass %q and was not given it: %s; its Pods are judged by it all the same", release, class, reason))
 	}
 }

@@ -5,7 +5,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -41,7 +41,7 @@ type whyItem struct {
 // whyOf writes a verdict down.
 func whyOf(object objectName, request *review.Request, v *review.Verdict) whyItem {
 	i := whyItem{Object: object, Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Mode: request.Mode, Class: v.Facts.Class(),
-		Release: check.ReleaseOf(v), Message: v.Message, Violations: check.ViolationsOf(request.Template, v), Warnings: append([]string{}, v.Warnings...), repeated: v.Repeated, Labels: []string{}}
+		Release: audit.ReleaseOf(v), Message: v.Message, Violations: audit.ViolationsOf(request.Template, v), Warnings: append([]string{}, v.Warnings...), repeated: v.Repeated, Labels: []string{}}
 	if request.Template != nil {
 		i.Path = request.Template.Path
 	}

@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"bytes"
 	stdjson "encoding/json"
 	"errors"
 	"fmt"
@@ -135,3 +136,18 @@ func (d *Document) release() error {
 
 // itemKind is the kind of a typed list's items: a PodList holds Pods.
 func itemKind(kind string) (item string, isList bool) { return strings.CutSuffix(kind, "List") }
+
+// Served is an object of a kind as an API server has written it, in a list without apiVersion and
+// kind. The text is copied. Messages call what it is from by the name.
+func Served(name string, kind schema.GroupVersionKind, text []byte) (*Document, error) {
+	d := &Document{File: name, Index: 1, Line: 1, JSON: bytes.Clone(text)}
+	h, err := readHead(text)
+	if err != nil {
+		return nil, d.fail(err)
+	}
+	if h.APIVersion == "" && h.Kind == "" && h.Metadata.Name != "" {
+		h.APIVersion, h.Kind = kind.ToAPIVersionAndKind()
+		d.JSON = fmt.Appendf(nil, `{"apiVersion":%q,"kind":%q,%s`, h.APIVersion, h.Kind, text[1:])
+	}
+	return d, d.describe(h, "")
+}

@@ -70,18 +70,18 @@ func (r *Reviewer) Record(ctx context.Context, req *Request, old *Pod) (Verdict,
 	if v.Facts.Err != nil {
 		return v, nil
 	}
-	rec.Pod.Metadata.Annotations = legible(rec.Pod.Metadata.Annotations)
+	rec.Pod.Metadata.Annotations = Legible(rec.Pod.Metadata.Annotations)
 	if old != nil {
 		before := *old
-		before.Metadata.Annotations = legible(old.Metadata.Annotations)
+		before.Metadata.Annotations = Legible(old.Metadata.Annotations)
 		rec.Old = &before
 	}
 	rec.Answer = v.Answer()
 	return v, rec
 }
 
-// legible are the annotations that a decision reads.
-func legible(all map[string]string) map[string]string {
+// Legible are the annotations that a decision reads.
+func Legible(all map[string]string) map[string]string {
 	kept := maps.Clone(all)
 	maps.DeleteFunc(kept, func(key, _ string) bool {
 		return !strings.HasPrefix(key, "affinity.cozystack.io/") && key != lineage.AnnotationMirrorPod
@@ -114,7 +114,7 @@ func hear(ctx context.Context, get lineage.Getter, ref lineage.Ref, live bool) (
 		heard := Heard{Live: live, Ref: ref}
 		if object != nil {
 			kept := *object
-			kept.Annotations = legible(object.Annotations)
+			kept.Annotations = Legible(object.Annotations)
 			heard.Object = &kept
 			rec.Size += int64(object.Size())
 		}

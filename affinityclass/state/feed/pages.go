@@ -1,39 +1,105 @@
 package feed
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
 
+	"github.com/go-json-experiment/json"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/rest"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/lineage/manifest"
 )
 
-// Pages reads a resource page by page, as text, for who decodes of many objects no more
-// than is judged. visit gives the continue token of its page.
-func Pages(ctx context.Context, config *rest.Config, of schema.GroupVersionResource, namespace, selected string, visit func(text []byte) (next string, err error)) error {
+// Resource is a kind of a cluster, with what its objects are called there.
+type Resource struct {
+	schema.GroupVersionKind
+	Resource string
+}
+
+// Served are those of the kinds that a cluster serves, in the version that it prefers.
+func Served(mapper meta.RESTMapper, kinds ...schema.GroupKind) ([]Resource, error) {
+	var found []Resource
+	for _, kind := range kinds {
+		mapping, err := mapper.RESTMapping(kind)
+		switch {
+		case meta.IsNoMatchError(err):
+		case err != nil:
+			return nil, fmt.Errorf("ask the cluster for its kinds: %w", err)
+		default:
+			found = append(found, Resource{mapping.GroupVersionKind, mapping.Resource.Resource})
+		}
+	}
+	return found, nil
+}
+
+// Documents visits the objects of a resource as manifests, as Items does.
+func Documents(ctx context.Context, config *rest.Config, of Resource, namespace string, visit func(*manifest.Document) error) error {
+	_, err := Items(ctx, config, of, namespace, of.documents(visit))
+	return err
+}
+
+// documents makes, of who visits manifests, one who visits what an API server has written.
+func (r Resource) documents(visit func(*manifest.Document) error) func([]byte) error {
+	return func(text []byte) error {
+		document, err := manifest.Served(r.Resource, r.GroupVersionKind, text)
+		if err != nil {
+			return err
+		}
+		return visit(document)
+	}
+}
+
+// Items visits the objects of a resource in JSON, in a namespace or with "" in all; of Pods those
+// that have not finished. One is held at a time, however large a page is, and its text is good
+// until visit returns. It gives the resourceVersion of the list.
+func Items(ctx context.Context, config *rest.Config, of Resource, namespace string, visit func(text []byte) error) (string, error) {
 	reader, err := texts(config, of.GroupVersion())
 	if err != nil {
-		return err
+		return "", err
 	}
-	resource := of.Resource
-	for next, first := "", true; first || next != ""; first = false {
-		result := reader.Get().NamespaceIfScoped(namespace, namespace != "").Resource(resource).
-			Param("limit", strconv.Itoa(Page)).Param("continue", next).Param("fieldSelector", selected).
-			SetHeader("Accept", "application/json").Do(ctx)
-		if err := result.Error(); err != nil { // which has the server's words, as that of Raw has not
-			return fmt.Errorf("list %s: %w", resource, err)
-		}
-		text, err := result.Raw()
-		if err != nil {
-			return fmt.Errorf("list %s: %w", resource, err)
-		}
-		if next, err = visit(text); err != nil {
-			return fmt.Errorf("list %s: %w", resource, err)
+	var last metav1.ListMeta
+	for first := true; first || last.Continue != ""; first = false {
+		request := of.request(reader).NamespaceIfScoped(namespace, namespace != "").Param("limit", strconv.Itoa(Page)).Param("continue", last.Continue)
+		if last, err = readPage(ctx, request, visit); err != nil {
+			return "", fmt.Errorf("list %s: %w", of.Resource, err)
 		}
 	}
-	return nil
+	return last.ResourceVersion, nil
+}
+
+// request asks for the objects that count.
+func (r Resource) request(reader *rest.RESTClient) *rest.Request {
+	request := reader.Get().Resource(r.Resource).SetHeader("Accept", "application/json")
+	if row := state.Lookup(r.GroupKind()); row != nil {
+		request.Param("fieldSelector", row.Fields)
+	}
+	return request
+}
+
+func readPage(ctx context.Context, request *rest.Request, visit func([]byte) error) (metav1.ListMeta, error) {
+	stream, err := request.Stream(ctx)
+	if err != nil {
+		return metav1.ListMeta{}, err
+	}
+	defer stream.Close()
+	type item struct{}
+	var page struct {
+		Metadata metav1.ListMeta `json:"metadata"`
+		Items    []item          `json:"items"`
+	}
+	var refused error // as visit has put it
+	err = json.UnmarshalRead(stream, &page, json.WithUnmarshalers(json.UnmarshalFunc(func(text []byte, _ *item) error {
+		refused = visit(text)
+		return refused
+	})))
+	return page.Metadata, cmp.Or(refused, err)
 }
 
 // texts reads what an API server has of a group as it comes.

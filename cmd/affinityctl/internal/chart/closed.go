@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -51,7 +52,7 @@ var refused = regexp.MustCompile(`(?m)^\s*- at .*$`)
 func (c *closedSchema) result(release *manifest.Document) check.Result {
 	file, line := c.chart.schemaLine()
 	said := strings.TrimPrefix(strings.TrimSpace(refused.FindString(c.err.Error())), "- ")
-	object := check.Object{APIVersion: release.APIVersion, Kind: release.Object.Kind, Namespace: release.Object.Namespace, Name: release.Object.Name}
+	object := audit.Object{APIVersion: release.APIVersion, Kind: release.Object.Kind, Namespace: release.Object.Namespace, Name: release.Object.Name}
 	return check.Result{
 		Object: object, Verdict: review.Denied, Reason: SchemaClosed, Violations: []affinityclass.Violation{},
 		Source: check.Source{File: file, Line: line, End: line},

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // Finder finds an object, or lists those of a namespace where the name is empty; empty
@@ -27,7 +28,7 @@ type Lookup struct {
 	Failed error
 
 	objects []manifest.Document
-	unknown []check.Object
+	unknown []audit.Object
 }
 
 // Give adds objects that lookups find.
@@ -50,7 +51,7 @@ func (l *Lookup) add(documents []manifest.Document) []manifest.Document {
 func (l *Lookup) function() Finder {
 	return func(apiVersion, kind, namespace, name string) (map[string]any, error) {
 		found, err := l.find(apiVersion, kind, namespace, name)
-		if asked := (check.Object{APIVersion: apiVersion, Kind: kind, Namespace: namespace, Name: name}); err == nil &&
+		if asked := (audit.Object{APIVersion: apiVersion, Kind: kind, Namespace: namespace, Name: name}); err == nil &&
 			len(found) == 0 && !l.Known && l.Cluster == nil && !slices.Contains(l.unknown, asked) {
 			l.unknown = append(l.unknown, asked)
 		}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 
-	jsonpatch "github.com/evanphx/json-patch/v5"
 	"github.com/go-json-experiment/json"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -16,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -31,19 +31,19 @@ func (c *checker) ofAdmission(ctx context.Context, document *manifest.Document) 
 		if err != nil {
 			return nil, false, err
 		}
-		verdict = c.reviewer.Class(ctx, &review.ClassRequest{Object: class})
+		verdict = c.Reviewer().Class(ctx, &review.ClassRequest{Object: class})
 	case state.Tenant:
 		tenant, err := read[*tenantv1.Tenant](document)
 		if err != nil {
 			return nil, false, err
 		}
-		verdict = c.reviewer.Tenant(ctx, &review.TenantRequest{Namespace: document.Object.Namespace, Object: tenant})
+		verdict = c.Reviewer().Tenant(ctx, &review.TenantRequest{Namespace: document.Object.Namespace, Object: tenant})
 	case lineage.HelmRelease:
 		req, err := releaseRequest(document)
 		if err != nil {
 			return nil, false, err
 		}
-		verdict = c.told(document.Object.Namespace, func(d *Decision) review.Verdict { return d.reviewer.Release(ctx, req) })
+		verdict = c.Told(document.Object.Namespace, func(r *review.Reviewer) review.Verdict { return r.Release(ctx, req) })
 	default:
 		if !IsApplication(document.Object.GroupKind) {
 			return nil, false, nil
@@ -52,7 +52,7 @@ func (c *checker) ofAdmission(ctx context.Context, document *manifest.Document) 
 		if err := json.Unmarshal(document.JSON, asked.Object); err != nil {
 			return nil, false, at(document, fmt.Errorf("%s: %w", document.Object, err))
 		}
-		verdict = c.told(document.Object.Namespace, func(d *Decision) review.Verdict { return d.reviewer.Application(ctx, asked) })
+		verdict = c.Told(document.Object.Namespace, func(r *review.Reviewer) review.Verdict { return r.Application(ctx, asked) })
 	}
 	return &verdict, true, nil
 }
@@ -115,14 +115,14 @@ func (c *checker) completeOne(ctx context.Context, document *manifest.Document) 
 	if err != nil {
 		return false, err
 	}
-	ops := c.able(req.Namespace).reviewer.CompleteRelease(ctx, req)
+	ops := c.Able(req.Namespace).CompleteRelease(ctx, req)
 	if len(ops) == 0 {
 		ops = c.awaited(ctx, req)
 	}
 	if len(ops) == 0 {
 		return false, nil
 	}
-	if document.JSON, err = Patched(document.JSON, ops); err != nil {
+	if document.JSON, err = audit.Patched(document.JSON, ops); err != nil {
 		return false, at(document, fmt.Errorf("complete %s: %w", document.Object, err))
 	}
 	completed, err := releaseRequest(document)
@@ -145,7 +145,7 @@ func (c *checker) awaited(ctx context.Context, req *review.ReleaseRequest) []rev
 	if known := policy.ReadDerived(req.Object.Metadata.Labels, marked); known.Class != "" || known.Awaited() {
 		return nil
 	}
-	if _, err := c.able(req.Namespace).reviewer.Taken(ctx, req); err == nil {
+	if _, err := c.Able(req.Namespace).Taken(ctx, req); err == nil {
 		return nil
 	}
 	if marked == nil {
@@ -153,19 +153,4 @@ func (c *checker) awaited(ctx context.Context, req *review.ReleaseRequest) []rev
 	}
 	marked[policy.SourceAnnotation] = string(policy.Taken)
 	return []review.PatchOp{{Op: "add", Path: "/metadata/annotations", Value: marked}}
-}
-
-// Patched is an object in JSON as the server would have changed it.
-func Patched(object []byte, ops []review.PatchOp) ([]byte, error) {
-	text, err := json.Marshal(ops)
-	if err != nil {
-		return nil, err
-	}
-	patch, err := jsonpatch.DecodePatch(text)
-	if err != nil {
-		return nil, err
-	}
-	options := jsonpatch.NewApplyOptions()
-	options.EscapeHTML = false // what does not change stays as it was written
-	return patch.ApplyWithOptions(object, options)
 }

@@ -73,7 +73,7 @@ func judge(tb testing.TB, paths []string) *check.Report {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	report, err := check.Run(context.Background(), check.Input{Items: items, Class: "dc1"})
+	report, err := check.Run(context.Background(), check.Input{Kinds: kinds, Items: items, Class: "dc1"})
 	if err != nil {
 		tb.Fatal(err)
 	}

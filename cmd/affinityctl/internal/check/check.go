@@ -1,10 +1,9 @@
-// Package check takes the production decision, package webhook/review, on what nobody sent
-// just now: on every Pod and Pod template of a set of manifests and, for an audit, on the
-// Pods that run in a cluster, as if each were created now.
+// Package check takes the production decision, by package webhook/audit, on a set of manifests,
+// as if each were created now.
 //
 // It decides nothing by itself. Documents are reduced to requests, so that the text of many
-// need not be held at once, and verdicts become reports: for people, for programs and, of
-// manifests, for pipelines. Of a Pod that runs no more is kept than what is wrong with it.
+// need not be held at once, and verdicts become reports: for people, for programs and for
+// pipelines.
 package check
 
 import (
@@ -18,6 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -71,17 +71,17 @@ func (in *Input) checker(ctx context.Context, known []manifest.Document) (*check
 	if err != nil {
 		return nil, nil, err
 	}
-	options := Options{Creator: in.Creator, Now: in.Now}
+	options := audit.Options{Creator: in.Creator, Now: in.Now}
 	options.Class, options.Releases, options.State, options.Deliveries = in.Class, read.Releases(), review.NotAsked{}, in.Deliveries
 	options.Values = given(known)
 	if read.Held(state.Node)+read.Held(state.Pod) > 0 { // of a cluster
 		files.Lacking(state.Node, state.Pod)
 		options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
 	}
-	lackTenants(read)
-	c := &checker{NewDecision(read, review.Files(manifest.NewIndex(known...)), in.Kinds, options)}
+	audit.LackTenants(read)
+	c := &checker{audit.NewDecision(read, review.Files(manifest.NewIndex(known...)), &in.Kinds.Kinds, options), read, in.Kinds}
 	if in.Class != "" { // whatever Tenants allow
-		c.Decision = c.open
+		c.Decision = c.WithoutTenants()
 	}
 	return c, files, c.complete(ctx, known)
 }
@@ -116,7 +116,11 @@ func (in *Input) known() []manifest.Document {
 
 // checker judges items. It may be used by many goroutines at once: all that it
 // knows is complete before the first is judged.
-type checker struct{ *Decision }
+type checker struct {
+	*audit.Decision
+	state *state.State
+	kinds *Kinds
+}
 
 func (c *checker) judge(ctx context.Context, item *Item) ([]Result, error) {
 	verdict, ok, err := c.ofAdmission(ctx, &item.document)

@@ -18,8 +18,8 @@ func (k *Kinds) Define(documents []manifest.Document) error {
 		if err != nil {
 			return at(&documents[i], err)
 		}
-		if !k.custom.Has(schema.GroupKind{Group: entry.Group, Kind: entry.Kind}) {
-			k.custom = k.custom.With(entry)
+		if !k.Custom.Has(schema.GroupKind{Group: entry.Group, Kind: entry.Kind}) {
+			k.Custom = k.Custom.With(entry)
 		}
 	}
 	return nil

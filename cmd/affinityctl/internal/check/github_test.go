@@ -6,11 +6,12 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 func TestRemarksBecomeWorkflowCommands(t *testing.T) {
-	pod := check.Object{Kind: "Pod", Namespace: "shop", Name: "web"}
+	pod := audit.Object{Kind: "Pod", Namespace: "shop", Name: "web"}
 	result := func(verdict review.Kind, source check.Source, violations ...affinityclass.Violation) check.Result {
 		return check.Result{Object: pod, Verdict: verdict, Reason: review.ContractBroken, Message: "50%\nof it", Source: source, Violations: violations}
 	}

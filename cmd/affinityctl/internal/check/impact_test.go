@@ -16,9 +16,9 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -87,16 +87,16 @@ func (w *world) documents(t *testing.T, only ...string) []manifest.Document {
 func (w *world) impact(t *testing.T, seen map[string]int) map[string]string {
 	t.Helper()
 	read, all := w.read(t)
-	kinds := check.NewKinds(workload.Operators(), false)
-	impact := check.NewImpact(read, kinds)
+	kinds := audit.KnownKinds()
+	impact := audit.NewImpact(read, kinds)
 	for i := range all {
 		if err := impact.Add(&all[i]); err != nil {
 			t.Fatal(err)
 		}
 	}
-	options := check.Options{Now: time.Now()}
+	options := audit.Options{Now: time.Now()}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
-	decision := check.NewDecision(read, review.Files(manifest.NewIndex(all...)), kinds, options)
+	decision := audit.NewDecision(read, review.Files(manifest.NewIndex(all...)), kinds, options)
 
 	names := slices.DeleteFunc(keys(w.objects), func(name string) bool { return judged(strings.Fields(name)[0]) })
 	w.change = pick(w.dice, names...)
@@ -112,7 +112,11 @@ func (w *world) impact(t *testing.T, seen map[string]int) map[string]string {
 	} else if labels, ok := w.objects[w.change]["metadata"].(fields)["labels"].(fields); ok && labels[policy.EnforceLabel] == nil && kind == "Namespace" {
 		change[0].JSON = []byte(strings.Replace(string(change[0].JSON), `"labels":{`, `"labels":{"`+policy.EnforceLabel+`":null,`, 1))
 	}
-	report, err := impact.Foretell(t.Context(), decision, change, gone)
+	changes, err := check.Changes(t.Context(), read, change, gone)
+	if err != nil {
+		t.Fatal(err)
+	}
+	report, err := impact.Foretell(t.Context(), decision, changes...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -123,7 +127,7 @@ func judged(kind string) bool {
 	return slices.Contains([]string{"Pod", "Deployment", "HelmRelease"}, kind)
 }
 
-func byObject(report *check.ImpactReport) map[string]string {
+func byObject(report *audit.ImpactReport) map[string]string {
 	found := map[string]string{}
 	for _, c := range report.Changes {
 		for _, who := range creators {
@@ -211,7 +215,7 @@ func decide(t *testing.T, reviewer *review.Reviewer, d *manifest.Document, reque
 		err = json.Unmarshal(d.JSON, asked.Object)
 		if ops := reviewer.CompleteRelease(t.Context(), asked); err == nil && len(ops) > 0 {
 			var text []byte
-			if text, err = check.Patched(d.JSON, ops); err == nil {
+			if text, err = audit.Patched(d.JSON, ops); err == nil {
 				asked.Object = &review.HelmRelease{}
 				err = json.Unmarshal(text, asked.Object)
 			}
@@ -228,7 +232,7 @@ func decide(t *testing.T, reviewer *review.Reviewer, d *manifest.Document, reque
 	default:
 		if err = json.Unmarshal(d.JSON, &request.Pod); err == nil {
 			request.Pod.Spec.NodeName = ""
-			request.Pod, err = check.Completed(request.Pod)
+			request.Pod, err = audit.Completed(request.Pod)
 		}
 	}
 	if err != nil {

@@ -15,13 +15,14 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // report has every kind of verdict, and names that have to be escaped.
 func report() *check.Report {
-	object := func(name string) check.Object {
-		return check.Object{APIVersion: "v1", Kind: "Pod", Namespace: "shop", Name: name}
+	object := func(name string) audit.Object {
+		return audit.Object{APIVersion: "v1", Kind: "Pod", Namespace: "shop", Name: name}
 	}
 	at := func(file string, line, end int) check.Source {
 		return check.Source{File: file, Document: 1, Line: line, End: end}

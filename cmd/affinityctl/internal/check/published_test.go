@@ -3,6 +3,7 @@ package check_test
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -106,27 +108,22 @@ func closed(schema map[string]any) {
 // reported are the reports of an audit with a finding of each kind, in two namespaces.
 func reported(t *testing.T) []map[string]any {
 	t.Helper()
-	found := func(verdict review.Kind, outside bool) check.AuditFinding {
-		return check.AuditFinding{Pod: "web-1", Node: "dc2-a", Verdict: verdict, Reason: review.ContractBroken, Outside: outside}
+	found := func(verdict review.Kind, outside bool) audit.Finding {
+		return audit.Finding{Pod: "web-1", Node: "dc2-a", Verdict: verdict, Reason: review.ContractBroken, Outside: outside}
 	}
-	audit := &check.AuditReport{Namespaces: []string{"clean", "free", "shop"}, Releases: []check.AuditRelease{
-		{Namespace: "free", Mode: policy.Deny, Findings: []check.AuditFinding{found(review.Unknown, false)}},
-		{Namespace: "shop", Release: "shop/web", Class: "dc1", Findings: []check.AuditFinding{found(review.Denied, false), found(review.Warned, false)}},
-		{Namespace: "shop", Release: "shop/db", Class: "dc1", Findings: []check.AuditFinding{found(review.Allowed, true)},
-			Workloads: []check.AuditWorkload{{Kind: "StatefulSet", Name: "db", Missing: 2, Verdict: review.Denied, Reason: review.ContractBroken}}},
+	all := &audit.Report{Namespaces: []string{"clean", "free", "shop"}, Releases: []audit.Release{
+		{Namespace: "free", Mode: policy.Deny, Findings: []audit.Finding{found(review.Unknown, false)}},
+		{Namespace: "shop", Release: "shop/web", Class: "dc1", Findings: []audit.Finding{found(review.Denied, false), found(review.Warned, false)}},
+		{Namespace: "shop", Release: "shop/db", Class: "dc1", Findings: []audit.Finding{found(review.Allowed, true)},
+			Workloads: []audit.Workload{{Kind: "StatefulSet", Name: "db", Missing: 2, Verdict: review.Denied, Reason: review.ContractBroken}}},
 		{Namespace: "shop", Release: "shop/far", Class: "dc9", Underived: "AffinityClass \"dc9\" not found", Lost: true},
 	}}
-	var out bytes.Buffer
-	if err := check.PolicyReports(&out, audit, time.Unix(1, 0)); err != nil {
+	text, err := json.Marshal(all.PolicyReports("affinity", "affinityctl", time.Unix(1, 0)))
+	var reports []map[string]any
+	if err := errors.Join(err, json.Unmarshal(text, &reports)); err != nil {
 		t.Fatal(err)
 	}
-	var list struct {
-		Items []map[string]any `json:"items"`
-	}
-	if err := yaml.Unmarshal(out.Bytes(), &list); err != nil {
-		t.Fatal(err)
-	}
-	return list.Items
+	return reports
 }
 
 // What was found wrong is all in the reports, and a namespace without anything has an empty

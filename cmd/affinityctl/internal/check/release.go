@@ -21,7 +21,7 @@ func (in *Input) Admit(ctx context.Context, release *manifest.Document) (review.
 	if err != nil {
 		return review.Verdict{}, err
 	}
-	return c.able(req.Namespace).reviewer.Release(ctx, req), nil
+	return c.Able(req.Namespace).Release(ctx, req), nil
 }
 
 // Judged is the input once its items are judged: they are known, as all else is.
@@ -39,6 +39,6 @@ func (i *Item) Unchecked(why string) { i.elsewhere = why }
 func (r *Report) Add(results ...Result) {
 	r.Results = append(r.Results, results...)
 	for i := range results {
-		r.Summary.count(results[i].Verdict)
+		r.Summary.Count(results[i].Verdict)
 	}
 }

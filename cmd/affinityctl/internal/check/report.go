@@ -2,22 +2,22 @@ package check
 
 import (
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // Report is the answer of a check; its JSON is documented in docs/.
 type Report struct {
-	Results []Result `json:"results"`
-	Summary Summary  `json:"summary"`
-	Notes   []string `json:"notes,omitempty"` // what of the input was not applied
+	Results []Result       `json:"results"`
+	Summary audit.Verdicts `json:"summary"`
+	Notes   []string       `json:"notes,omitempty"` // what of the input was not applied
 	// Warnings are of fields that were read past: misspelt ones, and those that stand twice.
 	Warnings []string `json:"warnings,omitempty"`
 }
 
 // Result is the verdict on one Pod or Pod template.
 type Result struct {
-	Object     Object                    `json:"object"`
+	Object     audit.Object              `json:"object"`
 	Path       string                    `json:"path"` // of the template; empty for a Pod
 	Class      string                    `json:"class"`
 	Release    string                    `json:"release"`
@@ -50,23 +50,6 @@ type Place struct {
 	Custom                     bool // of an operator's resource, by paths of its own
 }
 
-// Object names what was judged.
-type Object struct {
-	APIVersion string `json:"apiVersion"`
-	Kind       string `json:"kind"`
-	Namespace  string `json:"namespace"`
-	Name       string `json:"name"`
-}
-
-// Summary counts the verdicts.
-type Summary struct {
-	Allowed     int `json:"allowed"`
-	Denied      int `json:"denied"`
-	Warned      int `json:"warned"`
-	NotGoverned int `json:"notGoverned"`
-	Unknown     int `json:"unknown"`
-}
-
 // OK says whether everything may pass.
 func (r *Report) OK() bool { return r.Summary.Denied == 0 && r.Summary.Unknown == 0 }
 
@@ -76,7 +59,7 @@ func newReport(results []Result) *Report {
 		r.Results = []Result{}
 	}
 	for i := range results {
-		r.Summary.count(results[i].Verdict)
+		r.Summary.Count(results[i].Verdict)
 	}
 	return r
 }
@@ -84,9 +67,9 @@ func newReport(results []Result) *Report {
 // result is the verdict on the item, or on a Pod of the template in it.
 func (i *Item) result(template *review.Template, v *review.Verdict) Result {
 	result := Result{
-		Object: Object{i.document.APIVersion, i.document.Object.Kind, v.Facts.Subject.Namespace, v.Facts.Subject.Name},
+		Object: audit.Object{APIVersion: i.document.APIVersion, Kind: i.document.Object.Kind, Namespace: v.Facts.Subject.Namespace, Name: v.Facts.Subject.Name},
 		Class:  v.Facts.Class(), Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Message: v.Message,
-		Release: ReleaseOf(v), Warnings: v.Warnings, Violations: ViolationsOf(template, v), Source: i.source(),
+		Release: audit.ReleaseOf(v), Warnings: v.Warnings, Violations: audit.ViolationsOf(template, v), Source: i.source(),
 	}
 	if template != nil {
 		result.Path = template.Path
@@ -98,46 +81,6 @@ func (i *Item) result(template *review.Template, v *review.Verdict) Result {
 	return result
 }
 
-// ReleaseOf is namespace and name of the release that a verdict rests on; empty for none.
-func ReleaseOf(v *review.Verdict) string {
-	if release := v.Facts.Release; release != nil {
-		return release.Namespace + "/" + release.Name
-	}
-	return ""
-}
-
-// ViolationsOf are those of a verdict, each at its place in the object that has the template,
-// if it is on one.
-func ViolationsOf(template *review.Template, v *review.Verdict) []affinityclass.Violation {
-	found := append([]affinityclass.Violation{}, v.Violations...)
-	for i := range found {
-		if template != nil {
-			found[i].Field = template.Field(found[i].Field)
-		}
-	}
-	return found
-}
-
 func (i *Item) source() Source {
 	return Source{File: i.document.File, Document: i.document.Index, Line: i.document.Line, End: i.document.End}
-}
-
-func objectOf(document *manifest.Document) Object {
-	object := document.Object
-	return Object{document.APIVersion, object.Kind, object.Namespace, object.Name}
-}
-
-func (s *Summary) count(kind review.Kind) {
-	switch kind {
-	case review.Allowed:
-		s.Allowed++
-	case review.Denied:
-		s.Denied++
-	case review.Warned:
-		s.Warned++
-	case review.NotGoverned:
-		s.NotGoverned++
-	case review.Unknown:
-		s.Unknown++
-	}
 }

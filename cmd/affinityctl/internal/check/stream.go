@@ -95,7 +95,7 @@ func (s *Stream) Run(ctx context.Context, source feed.Source, paths []string, to
 				return err
 			}
 			for n := range made[i].results {
-				report.Summary.count(made[i].results[n].Verdict)
+				report.Summary.Count(made[i].results[n].Verdict)
 			}
 			if err := to.Tell(made[i].results); err != nil {
 				return err
@@ -125,7 +125,7 @@ func (j *judged) number(before int) {
 
 // reduce judges an object at once, but for those that were read ahead.
 func (s *Stream) reduce(ctx context.Context, document *manifest.Document) (judged, error) {
-	item, err := s.Item(document)
+	item, err := s.kinds.Item(document)
 	if err != nil || telling[document.Object.GroupKind] {
 		return judged{Item: item}, err
 	}

@@ -8,11 +8,9 @@ import (
 	"strings"
 
 	"github.com/go-json-experiment/json"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass"
-	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -26,18 +24,6 @@ func PodFields() []string {
 		"affinity", "container", "containers", "initContainers", "nodeAffinity", "nodeSelector", "podAntiAffinity",
 		"podSpec", "podTemplate", "tolerations", "topologySpreadConstraints",
 	}
-}
-
-// makes says whether a kind is known to make Pods, or what makes them.
-func (k *Kinds) makes(kind schema.GroupKind) bool {
-	return kind.Group == "apps" || kind.Group == "batch" || k.custom.Has(kind)
-}
-
-// made says whether what controls the object is known to make Pods: then these are judged there.
-func (k *Kinds) made(object *lineage.Object) bool {
-	return slices.ContainsFunc(object.Owners, func(owner metav1.OwnerReference) bool {
-		return owner.Controller != nil && *owner.Controller && k.makes(schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind())
-	})
 }
 
 // podLike is the path of a field by which the object shows that Pods come of it;
@@ -95,11 +81,11 @@ func (i *Item) looksLikeAPod() string {
 }
 
 func (i *Item) notChecked(path, why string) Result {
-	return Unlooked(objectOf(&i.document), i.source(), path, why)
+	return Unlooked(audit.ObjectOf(&i.document), i.source(), path, why)
 }
 
 // Unlooked is the result on an object whose Pods nobody has looked at.
-func Unlooked(object Object, source Source, path, why string) Result {
+func Unlooked(object audit.Object, source Source, path, why string) Result {
 	title := object.Kind + " " + object.Name
 	if object.Namespace != "" {
 		title = object.Kind + " " + object.Namespace + "/" + object.Name

@@ -1,4 +1,4 @@
-package check
+package audit
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -60,9 +61,9 @@ func (i *Impact) Add(d *manifest.Document) error {
 	if i.kinds.made(d.Object) {
 		return nil
 	}
-	requests, err := i.kinds.requests(d)
+	requests, err := i.kinds.Requests(d)
 	for _, request := range requests {
-		i.subjects = append(i.subjects, subject{object: objectOf(d), start: d.Object, request: request})
+		i.subjects = append(i.subjects, subject{object: ObjectOf(d), start: d.Object, request: request})
 	}
 	return err
 }
@@ -80,26 +81,34 @@ func (i *Impact) addPod(d *manifest.Document) error {
 	if request.Pod, err = Completed(pod.Pod); err != nil {
 		return err
 	}
-	i.subjects = append(i.subjects, subject{object: objectOf(d), start: d.Object, request: request, node: pod.Node})
+	i.subjects = append(i.subjects, subject{object: ObjectOf(d), start: d.Object, request: request, node: pod.Node})
 	return nil
 }
 
-// Foretell makes the change in the State, by objects that are written or gone, and says
-// whose verdict is another one then. An error is about the change, with its place.
-func (i *Impact) Foretell(ctx context.Context, decision *Decision, change []manifest.Document, gone bool) (*ImpactReport, error) {
+// Change is an object as it is to be, or that is to go.
+type Change struct {
+	Kind   schema.GroupKind
+	Object client.Object
+	Gone   bool
+}
+
+// Foretell makes the changes in the State, and says whose verdict is another one then. An error
+// is that of ctx, or says what of a change cannot be understood.
+func (i *Impact) Foretell(ctx context.Context, decision *Decision, changes ...Change) (*ImpactReport, error) {
 	for _, release := range i.state.Releases().All() {
 		if !release.Release.Remote && !release.Release.Terminating && policy.OfRelease(release).Class != "" {
 			object := Object{APIVersion: state.Lookup(state.HelmRelease).GroupVersion().String(), Kind: state.HelmRelease.Kind, Namespace: release.Namespace, Name: release.Name}
 			i.subjects = append(i.subjects, subject{object: object, release: release})
 		}
 	}
-	accounts, err := i.accounts(change)
-	if err != nil {
-		return nil, err
-	}
+	accounts := i.accounts(changes)
 	before := i.judge(ctx, decision, accounts)
-	if err := i.apply(ctx, change, gone); err != nil {
-		return nil, err
+	for _, change := range changes {
+		if change.Gone {
+			i.state.Gone(change.Kind, client.ObjectKeyFromObject(change.Object))
+		} else if err := i.state.Set(change.Kind, change.Object); err != nil {
+			return nil, err
+		}
 	}
 	after := i.judge(ctx, decision, accounts)
 	return i.report(accounts, before, after), ctx.Err()
@@ -107,23 +116,18 @@ func (i *Impact) Foretell(ctx context.Context, decision *Decision, change []mani
 
 // accounts are who may create a Pod, as far as it matters: anybody, and everybody whom an
 // exemption names, or will name.
-func (i *Impact) accounts(change []manifest.Document) ([]string, error) {
+func (i *Impact) accounts(changes []Change) []string {
 	found := []string{anybody}
 	for _, exemption := range i.state.Policy().Exemptions() {
 		found = append(found, exemption.Usernames()...)
 	}
-	for n := range change {
-		if change[n].Object.GroupKind != state.AffinityExemption {
-			continue
+	for _, change := range changes {
+		if exemption, ok := change.Object.(*v1alpha1.AffinityExemption); ok {
+			found = append(found, exemption.Spec.Usernames...)
 		}
-		exemption, err := read[*v1alpha1.AffinityExemption](&change[n])
-		if err != nil {
-			return nil, err
-		}
-		found = append(found, exemption.Spec.Usernames...)
 	}
 	slices.Sort(found[1:])
-	return slices.Compact(found), nil
+	return slices.Compact(found)
 }
 
 // judge gives for each subject how it stands, by who creates it. Whom exemptions name counts

@@ -1,4 +1,4 @@
-package check
+package main
 
 import (
 	"cmp"
@@ -6,16 +6,20 @@ import (
 	"strings"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
+// impactText is the answer of impact.
+type impactText struct{ *audit.ImpactReport }
+
 // Text is the report for people.
-func (r *ImpactReport) Text(width int) string {
+func (r impactText) Text(width int) string {
 	var b strings.Builder
 	release, said := "", ""
 	var names []string
 	end := func() {
 		if len(names) > 0 {
-			b.WriteString(output.Wrap("    "+output.Some(names, shown), width, 4))
+			b.WriteString(output.Wrap("    "+output.Some(names, audit.Shown), width, 4))
 		}
 		names = nil
 	}
@@ -26,7 +30,7 @@ func (r *ImpactReport) Text(width int) string {
 			release, said = head, ""
 			b.WriteString(output.Wrap(strings.Replace("HelmRelease "+head, "HelmRelease no", "No", 1), width, 2))
 		}
-		if text := c.sentence(); text != said {
+		if text := c.Sentence(); text != said {
 			end()
 			said = text
 			b.WriteString(output.Wrap("  "+text, width, 4))
@@ -42,30 +46,4 @@ func (r *ImpactReport) Text(width int) string {
 	}
 	b.WriteString(output.Wrap(text, width, 2))
 	return b.String()
-}
-
-// sentence is the change with the words of the worse of the two verdicts.
-func (c *ImpactChange) sentence() string {
-	text := c.Before.text() + " -> " + c.After.text()
-	if c.Creator != "" {
-		text += " if " + c.Creator + " creates it"
-	}
-	if len(c.Unless) > 0 {
-		text += " unless " + output.Some(c.Unless, shown) + " creates it"
-	}
-	if why := cmp.Or(c.After.Message, c.Before.Message); why != "" {
-		text += ": " + why
-	}
-	return text
-}
-
-func (s *Stand) text() string {
-	text := string(s.Verdict)
-	if s.Reason != "" {
-		text += " (" + string(s.Reason) + ")"
-	}
-	if s.Outside {
-		text += ", outside its class"
-	}
-	return text
 }

@@ -1,4 +1,4 @@
-package check
+package audit
 
 import (
 	"context"
@@ -6,10 +6,12 @@ import (
 
 	"github.com/go-json-experiment/json"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/lineage/manifest"
 )
 
@@ -71,16 +73,16 @@ func (w *counted) ofJob() int {
 	return wanted - w.Status.Active
 }
 
-// Workloads judges the templates of workloads that lack Pods, in a namespace or in all: what
+// workloads judges the templates of workloads that lack Pods, in a namespace or in all: what
 // is refused never becomes a Pod that could be looked at. Of a CronJob and of operators'
 // resources it judges the next Pods.
-func (a *Audit) Workloads(ctx context.Context, config *rest.Config, namespace string, operated []Resource) error {
+func (a *Audit) workloads(ctx context.Context, config *rest.Config, mapper meta.RESTMapper, namespace string) error {
 	if err := a.judge(ctx, a.later); err != nil { // every Pod is known by now
 		return err
 	}
 	a.later = nil
 	for _, each := range counts {
-		of := Resource{schema.GroupVersionKind{Group: each.group, Version: "v1", Kind: each.kind}, each.resource}
+		of := feed.Resource{GroupVersionKind: schema.GroupVersionKind{Group: each.group, Version: "v1", Kind: each.kind}, Resource: each.resource}
 		if each.kind == "ReplicaSet" && !a.decision.options.Owners.alone(of.GroupKind()) {
 			continue // each is a Deployment's, and there are many
 		}
@@ -95,7 +97,11 @@ func (a *Audit) Workloads(ctx context.Context, config *rest.Config, namespace st
 			return err
 		}
 	}
-	cronJobs := Resource{schema.GroupVersionKind{Group: "batch", Version: "v1", Kind: "CronJob"}, "cronjobs"}
+	operated, err := feed.Served(mapper, a.decision.Custom.Kinds()...)
+	if err != nil {
+		return err
+	}
+	cronJobs := feed.Resource{GroupVersionKind: schema.GroupVersionKind{Group: "batch", Version: "v1", Kind: "CronJob"}, Resource: "cronjobs"}
 	for _, of := range append(operated, cronJobs) {
 		err := a.objects(ctx, config, of, namespace, func(d *manifest.Document, w *counted) error {
 			if w.Spec.Suspend || a.down[owner{d.Object.GroupKind, d.Object.Namespace, d.Object.Name}] {
@@ -111,8 +117,8 @@ func (a *Audit) Workloads(ctx context.Context, config *rest.Config, namespace st
 }
 
 // objects visits those of a kind. What may not be listed is noted.
-func (a *Audit) objects(ctx context.Context, config *rest.Config, of Resource, namespace string, visit func(*manifest.Document, *counted) error) error {
-	err := Objects(ctx, config, of, namespace, func(d *manifest.Document) error {
+func (a *Audit) objects(ctx context.Context, config *rest.Config, of feed.Resource, namespace string, visit func(*manifest.Document, *counted) error) error {
+	err := feed.Documents(ctx, config, of, namespace, func(d *manifest.Document) error {
 		var w counted
 		if err := json.Unmarshal(d.JSON, &w, json.MatchCaseInsensitiveNames(true)); err != nil && of.Group != "batch" && of.Group != "apps" {
 			w = counted{} // an operator has fields of its own by these names
@@ -135,7 +141,7 @@ func (a *Audit) lacking(ctx context.Context, d *manifest.Document, missing int) 
 	if a.decision.Never(d.Object.Namespace) {
 		return nil
 	}
-	requests, err := a.decision.requests(d)
+	requests, err := a.decision.Requests(d)
 	if err != nil {
 		a.unread(fmt.Sprintf("whether the Pods of %s are refused could not be told: %v", d.Object, err))
 		return nil
@@ -147,7 +153,7 @@ func (a *Audit) lacking(ctx context.Context, d *manifest.Document, missing int) 
 		}
 		a.summary.Missing += max(1, missing)
 		group := a.group(d.Object.Namespace, &v)
-		group.Workloads = append(group.Workloads, AuditWorkload{
+		group.Workloads = append(group.Workloads, Workload{
 			Kind: d.Object.Kind, Name: d.Object.Name, Missing: missing, Verdict: v.Kind, Reason: v.Reason, Code: v.Code,
 			Message: v.Message, Violations: append([]affinityclass.Violation{}, v.Violations...),
 		})

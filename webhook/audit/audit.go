@@ -1,13 +1,16 @@
-package check
+package audit
 
 import (
 	"context"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/rest"
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -16,9 +19,9 @@ import (
 type Audit struct {
 	decision *Decision
 	state    *state.State
-	summary  AuditSummary
-	groups   map[key]*AuditRelease
-	said     map[string]AuditFinding // one of each message: Pods of one template are told the same
+	summary  Summary
+	groups   map[key]*Release
+	said     map[string]Finding // one of each message: Pods of one template are told the same
 	// Adopting lists the releases of a namespace that is not governed yet, too.
 	Adopting bool
 	later    []Pod          // that require something of their neighbours
@@ -30,10 +33,10 @@ type Audit struct {
 
 type key struct{ namespace, release, class string }
 
-// NewAudit makes an Audit of a State that keeps nodes whole, and what is placed as far as it
+// New makes an Audit of a State that keeps nodes whole, and what is placed as far as it
 // bears tags.
-func NewAudit(decision *Decision, s *state.State) *Audit {
-	return &Audit{decision: decision, state: s, groups: map[key]*AuditRelease{}, said: map[string]AuditFinding{}, down: map[owner]bool{}, mended: map[owner]bool{}, exempt: map[string]int{}}
+func New(decision *Decision, s *state.State) *Audit {
+	return &Audit{decision: decision, state: s, groups: map[key]*Release{}, said: map[string]Finding{}, down: map[owner]bool{}, mended: map[owner]bool{}, exempt: map[string]int{}}
 }
 
 // Note adds what the reader should know.
@@ -41,9 +44,36 @@ func (a *Audit) Note(note string) { a.notes = append(a.notes, note) }
 
 const workers = 16 // Pods judged at once; most of the time is spent waiting for owners
 
-// Judge judges a page of Pods of any namespaces, and puts off those whose neighbours may be
+// Run reads and judges what is in a namespace, or with "" in all: Pods, workloads, and the
+// resources of those operators that the mapper knows. judged hears how many Pods were so far.
+func (a *Audit) Run(ctx context.Context, config *rest.Config, mapper meta.RESTMapper, namespace string, judged func(pods int)) (*Report, error) {
+	var page []Pod
+	flush := func() error {
+		defer func() { page = page[:0]; judged(a.summary.Pods) }()
+		return a.page(ctx, page)
+	}
+	err := Pods(ctx, config, namespace, func(pod Pod) error {
+		if page = append(page, pod); len(page) < feed.Page {
+			return nil
+		}
+		return flush()
+	})
+	if err == nil {
+		err = flush()
+	}
+	if err == nil {
+		err = a.workloads(ctx, config, mapper, namespace)
+	}
+	if err != nil {
+		return nil, err
+	}
+	a.end(namespace)
+	return a.report(namespace), nil
+}
+
+// page judges a page of Pods of any namespaces, and puts off those whose neighbours may be
 // on a page to come.
-func (a *Audit) Judge(ctx context.Context, page []Pod) error {
+func (a *Audit) page(ctx context.Context, page []Pod) error {
 	now := make([]Pod, 0, len(page))
 	for i := range page {
 		if err := meet(a.state, &page[i]); err != nil {
@@ -88,7 +118,7 @@ func (a *Audit) verdict(ctx context.Context, pod *Pod) review.Verdict {
 func (a *Audit) fold(pod *Pod, v *review.Verdict) {
 	outside := outside(a.state, pod.Namespace, pod.Node, v)
 	a.summary.Pods++
-	a.summary.count(v.Kind)
+	a.summary.Count(v.Kind)
 	if outside {
 		a.summary.Outside++
 	}
@@ -107,7 +137,7 @@ func (a *Audit) fold(pod *Pod, v *review.Verdict) {
 	}
 	f, known := a.said[v.Message]
 	if !known {
-		f = AuditFinding{Message: v.Message, Violations: ViolationsOf(nil, v)}
+		f = Finding{Message: v.Message, Violations: ViolationsOf(nil, v)}
 		a.said[v.Message] = f
 	}
 	f.Pod, f.Node, f.Outside = pod.Metadata.Name, pod.Node, outside
@@ -116,11 +146,11 @@ func (a *Audit) fold(pod *Pod, v *review.Verdict) {
 	group.Findings = append(group.Findings, f)
 }
 
-func (a *Audit) group(namespace string, v *review.Verdict) *AuditRelease {
+func (a *Audit) group(namespace string, v *review.Verdict) *Release {
 	k := key{namespace, ReleaseOf(v), v.Facts.Class()}
 	if a.groups[k] == nil {
 		labels, _ := a.state.Policy().Namespace(namespace)
-		a.groups[k] = &AuditRelease{Namespace: namespace, Release: k.release, Class: k.class, Mode: labels.Mode}
+		a.groups[k] = &Release{Namespace: namespace, Release: k.release, Class: k.class, Mode: labels.Mode}
 	}
 	return a.groups[k]
 }

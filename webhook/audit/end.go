@@ -1,4 +1,4 @@
-package check
+package audit
 
 import (
 	"errors"
@@ -17,9 +17,9 @@ import (
 // ConfigMap is the kind in which releases may name their class.
 var ConfigMap = schema.GroupKind{Kind: "ConfigMap"}
 
-// End says what rests on all that was read, such as which releases name a class and have not
+// end says what rests on all that was read, such as which releases name a class and have not
 // been given it.
-func (a *Audit) End(namespace string) {
+func (a *Audit) end(namespace string) {
 	if missing := a.state.Unread(namespace, state.HelmRelease); missing != nil {
 		a.unread("which releases are not given their class could not be told: " + missing.Error())
 	}
@@ -37,7 +37,7 @@ func (a *Audit) End(namespace string) {
 		class := policy.OfRelease(release).Class
 		k := key{namespace: release.Namespace, release: release.Namespace + "/" + release.Name, class: class}
 		if a.groups[k] == nil {
-			a.groups[k] = &AuditRelease{Namespace: k.namespace, Release: k.release, Class: class, Mode: governed.Mode}
+			a.groups[k] = &Release{Namespace: k.namespace, Release: k.release, Class: class, Mode: governed.Mode}
 		}
 		a.summary.Underived++
 		a.groups[k].Underived, a.groups[k].Lost = Underived(a.state, release)

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // Deciding are the kinds of a change, each of which decides about other objects where Tenants
@@ -33,42 +35,55 @@ func Deciding(change []manifest.Document, tenants state.TenantSource) ([]schema.
 	return found, nil
 }
 
-// apply has the State know the change.
-func (i *Impact) apply(ctx context.Context, change []manifest.Document, gone bool) error {
-	files := feed.NewFiles(i.state)
+// Changes are what becomes of the objects of a State, which keeps them whole, where documents are
+// applied or deleted. An error names the place of the document.
+func Changes(ctx context.Context, s *state.State, documents []manifest.Document, gone bool) (changes []audit.Change, err error) {
+	options := s.Options()
+	options.Observe = state.Observer{Object: func(kind schema.GroupKind, object client.Object) {
+		changes = append(changes, audit.Change{Kind: kind, Object: object})
+	}}
+	applied := state.New(options)
+	files := feed.NewFiles(applied)
 	files.Existing = true
-	for n := range change {
-		d := change[n]
-		row := state.Lookup(d.Object.GroupKind)
-		name := types.NamespacedName{Namespace: d.Object.Namespace, Name: d.Object.Name}
-		if row.Cluster {
-			name.Namespace = ""
-		}
-		before, there := state.Object[client.Object](i.state, d.Object.GroupKind, name)
-		switch {
-		case gone && !there:
-			return at(&d, fmt.Errorf("%s does not exist", d.Object))
+	for _, d := range documents {
+		switch before := cmp.Or(stored(applied, &d), stored(s, &d)); {
+		case gone && before == nil:
+			return nil, at(&d, fmt.Errorf("%s does not exist", d.Object))
 		case gone:
-			i.state.Gone(d.Object.GroupKind, name)
-			continue
-		case there:
-			var err error
-			if d.JSON, err = merged(before, &d); err != nil {
-				return at(&d, err)
+			changes = append(changes, audit.Change{Kind: d.Object.GroupKind, Object: before, Gone: true})
+		default:
+			if err := apply(ctx, files, before, &d); err != nil {
+				return nil, err
 			}
 		}
-		broken, err := form(ctx, &d)
-		if err == nil && broken != nil {
-			err = at(&d, errors.New(broken.Message))
-		}
-		if err == nil {
-			err = files.Add(&d)
-		}
-		if err != nil {
-			return err
+	}
+	return changes, nil
+}
+
+// stored is the object that a document is about; nil for none.
+func stored(s *state.State, d *manifest.Document) client.Object {
+	name := types.NamespacedName{Namespace: d.Object.Namespace, Name: d.Object.Name}
+	if state.Lookup(d.Object.GroupKind).Cluster {
+		name.Namespace = ""
+	}
+	object, _ := state.Object[client.Object](s, d.Object.GroupKind, name)
+	return object
+}
+
+// apply adds a document to what was there before, if that keeps the rules of its kind.
+func apply(ctx context.Context, files *feed.Files, before client.Object, d *manifest.Document) (err error) {
+	if before != nil {
+		if d.JSON, err = merged(before, d); err != nil {
+			return at(d, err)
 		}
 	}
-	return nil
+	switch broken, err := form(ctx, d); {
+	case err != nil:
+		return err
+	case broken != nil:
+		return at(d, errors.New(broken.Message))
+	}
+	return files.Add(d)
 }
 
 // merged is what becomes of an object that is applied: its metadata is added to, and of a

@@ -1,4 +1,4 @@
-package check
+package audit
 
 import (
 	"context"
@@ -16,7 +16,7 @@ func (a *Audit) mend(ctx context.Context, d *manifest.Document) {
 	if !a.down[of] {
 		return
 	}
-	requests, err := a.decision.requests(d)
+	requests, err := a.decision.Requests(d)
 	a.mended[of] = err == nil && len(requests) > 0 && !slices.ContainsFunc(requests, func(r *review.Request) bool {
 		v := a.decision.Verdict(ctx, r)
 		return !v.Admits()
@@ -35,7 +35,7 @@ func (a *Audit) outdate() {
 			f.Verdict, f.Reason, f.Code, f.Message, f.Violations = review.Allowed, review.ContractKept, 0, "", f.Violations[:0]
 			count++
 		}
-		group.Findings = slices.DeleteFunc(group.Findings, func(f AuditFinding) bool { return a.mended[f.of] && f.Message == "" && !f.Outside })
+		group.Findings = slices.DeleteFunc(group.Findings, func(f Finding) bool { return a.mended[f.of] && f.Message == "" && !f.Outside })
 	}
 	if count > 0 {
 		a.summary.Denied, a.summary.Allowed = a.summary.Denied-count, a.summary.Allowed+count

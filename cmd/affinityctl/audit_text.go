@@ -1,4 +1,4 @@
-package check
+package main
 
 import (
 	"cmp"
@@ -6,16 +6,17 @@ import (
 	"strings"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/webhook/review"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-const shown = 8 // Pods that are named of those with one message
+// auditText is the answer of audit.
+type auditText struct{ *audit.Report }
 
 // Text is the report for people.
-func (r *AuditReport) Text(width int) string {
+func (r auditText) Text(width int) string {
 	var b strings.Builder
 	for i := range r.Releases {
-		r.Releases[i].text(&b, width)
+		releaseFindings(&b, &r.Releases[i], width)
 	}
 	b.WriteString(output.Notes(r.Notes, width))
 	s := r.Summary
@@ -29,14 +30,14 @@ func (r *AuditReport) Text(width int) string {
 }
 
 // scope says what was not looked at: an empty list must not look like more than it is.
-func (r *AuditReport) scope() string {
+func (r auditText) scope() string {
 	if r.Namespace == "" {
 		return "All namespaces were read"
 	}
 	return fmt.Sprintf("Namespace %s alone was read; -A asks all", r.Namespace)
 }
 
-func (r *AuditRelease) text(b *strings.Builder, width int) {
+func releaseFindings(b *strings.Builder, r *audit.Release, width int) {
 	head := "No release, namespace " + r.Namespace
 	if r.Release != "" {
 		head = "HelmRelease " + r.Release
@@ -48,30 +49,23 @@ func (r *AuditRelease) text(b *strings.Builder, width int) {
 	b.WriteString(output.Wrap(head, width, 2))
 	for _, group := range alike(r.Findings) {
 		first := group[0]
-		b.WriteString(output.Wrap(fmt.Sprintf("  %s: %s", first.headline(), first.sentence()), width, 4))
-		b.WriteString(output.Wrap("    "+names(group), width, 4))
+		b.WriteString(output.Wrap(fmt.Sprintf("  %s: %s", headline(&first), first.Sentence()), width, 4))
+		b.WriteString(output.Wrap("    "+podNames(group), width, 4))
 	}
 	if r.Underived != "" {
 		b.WriteString(output.Wrap("  Not given its class: "+r.Underived, width, 4))
 	}
 	for _, w := range r.Workloads {
-		b.WriteString(output.Wrap(fmt.Sprintf("  %s %s %s: %s", w.Kind, w.Name, w.lacks(), w.Message), width, 4))
+		b.WriteString(output.Wrap(fmt.Sprintf("  %s %s %s: %s", w.Kind, w.Name, w.Lacks(), w.Message), width, 4))
 	}
-}
-
-func (w *AuditWorkload) lacks() string {
-	if w.Missing == 0 {
-		return "could have no Pod now"
-	}
-	return fmt.Sprintf("lacks %d Pods", w.Missing)
 }
 
 // alike groups findings that say the same, in the order of their first.
-func alike(all []AuditFinding) [][]AuditFinding {
+func alike(all []audit.Finding) [][]audit.Finding {
 	at := map[string]int{}
-	var groups [][]AuditFinding
+	var groups [][]audit.Finding
 	for _, f := range all {
-		key := f.headline() + f.Message
+		key := headline(&f) + f.Message
 		i, ok := at[key]
 		if !ok {
 			i = len(groups)
@@ -82,7 +76,7 @@ func alike(all []AuditFinding) [][]AuditFinding {
 	return groups
 }
 
-func (f *AuditFinding) headline() string {
+func headline(f *audit.Finding) string {
 	text := string(f.Verdict)
 	if f.Code != 0 {
 		text += fmt.Sprintf(" %d", f.Code)
@@ -93,19 +87,8 @@ func (f *AuditFinding) headline() string {
 	return text
 }
 
-func (f *AuditFinding) sentence() string {
-	switch {
-	case f.Verdict == review.Unknown:
-		return "could not tell: " + f.Message
-	case f.Message != "":
-		return f.Message
-	default:
-		return "its constraints are kept, and the node is none of the class: move it, or label the node"
-	}
-}
-
-// names are the Pods, each with its node where that is what is wrong.
-func names(group []AuditFinding) string {
+// podNames are the Pods, each with its node where that is what is wrong.
+func podNames(group []audit.Finding) string {
 	var all []string
 	for _, f := range group {
 		name := f.Pod
@@ -114,5 +97,5 @@ func names(group []AuditFinding) string {
 		}
 		all = append(all, name)
 	}
-	return output.Some(all, shown)
+	return output.Some(all, audit.Shown)
 }

@@ -1,4 +1,4 @@
-package check
+package audit
 
 import (
 	"context"
@@ -40,9 +40,9 @@ func (o open) Live(ctx context.Context, namespace string, _ []string) (*policy.S
 	return o.Current(ctx, namespace)
 }
 
-// lackTenants records as unread the Tenants of the namespaces that are tenants', where there is
+// LackTenants records as unread the Tenants of the namespaces that are tenants', where there is
 // no object of theirs at all.
-func lackTenants(s *state.State) {
+func LackTenants(s *state.State) {
 	kind := s.Options().Tenants.Kind()
 	if s.Held(kind.GroupKind()) > 0 {
 		return
@@ -58,21 +58,27 @@ func unreadTenants(s *state.State, namespace string) *state.Unread {
 	return s.Unread(namespace, s.Options().Tenants.Kind().GroupKind())
 }
 
-// able is the Decision that can be taken in a namespace: where Tenants could not be read, that
-// in which they have no say.
-func (d *Decision) able(namespace string) *Decision {
+// WithoutTenants is the Decision in which they have no say.
+func (d *Decision) WithoutTenants() *Decision { return d.open }
+
+// Reviewer is whom the Decision asks.
+func (d *Decision) Reviewer() *review.Reviewer { return d.reviewer }
+
+// Able is who can judge in a namespace: where Tenants could not be read, one with whom they have
+// no say.
+func (d *Decision) Able(namespace string) *review.Reviewer {
 	if d.open != nil && unreadTenants(d.state, namespace) != nil {
-		return d.open
+		return d.open.reviewer
 	}
-	return d
+	return d.reviewer
 }
 
-// told is the verdict, also where Tenants could not be read.
-func (d *Decision) told(namespace string, ask func(*Decision) review.Verdict) review.Verdict {
-	if v, unread := d.despite(namespace, ask); unread {
+// Told is the verdict, also where Tenants could not be read.
+func (d *Decision) Told(namespace string, ask func(*review.Reviewer) review.Verdict) review.Verdict {
+	if v, unread := d.despite(namespace, func(open *Decision) review.Verdict { return ask(open.reviewer) }); unread {
 		return v
 	}
-	return ask(d)
+	return ask(d.reviewer)
 }
 
 // despite is the verdict where Tenants could not be read: what is refused without them, else

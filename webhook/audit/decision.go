@@ -1,4 +1,4 @@
-package check
+package audit
 
 import (
 	"context"
@@ -189,7 +189,7 @@ var ErrNoPod = errors.New("it is no Pod and has no Pod template")
 // Asked are the requests that admission would see for an object, or for the Pods of its
 // templates.
 func (d *Decision) Asked(document *manifest.Document) ([]*review.Request, error) {
-	requests, err := d.requests(document)
+	requests, err := d.Requests(document)
 	if err == nil && len(requests) == 0 {
 		err = ErrNoPod
 	}

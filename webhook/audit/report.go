@@ -1,4 +1,4 @@
-package check
+package audit
 
 import (
 	"cmp"
@@ -12,20 +12,20 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// AuditReport is the answer, with its JSON.
-type AuditReport struct {
-	Summary   AuditSummary   `json:"summary"`
-	Namespace string         `json:"namespace,omitempty"` // the one that was read; empty for all
-	Releases  []AuditRelease `json:"releases"`            // with something wrong; sorted by namespace and name
-	Notes     []string       `json:"notes,omitempty"`
+// Report is the answer, with its JSON.
+type Report struct {
+	Summary   Summary   `json:"summary"`
+	Namespace string    `json:"namespace,omitempty"` // the one that was read; empty for all
+	Releases  []Release `json:"releases"`            // with something wrong; sorted by namespace and name
+	Notes     []string  `json:"notes,omitempty"`
 	// Namespaces are all that there are, sorted, where all were read.
 	Namespaces []string `json:"-"`
 }
 
-// AuditSummary counts Pods.
-type AuditSummary struct {
+// Summary counts Pods.
+type Summary struct {
 	Pods int `json:"pods"`
-	Summary
+	Verdicts
 	Outside   int `json:"outside"`   // on a node outside their class, whatever the verdict
 	Missing   int `json:"missing"`   // that a workload lacks and that would be refused; one for those to come
 	Underived int `json:"underived"` // releases, not Pods: they name a class and were not given it
@@ -34,27 +34,27 @@ type AuditSummary struct {
 }
 
 // Unread says that something could not be read, so that what was not found may be there.
-func (s *AuditSummary) Unread() bool { return s.unread }
+func (s *Summary) Unread() bool { return s.unread }
 
-// AuditRelease is a release and what is wrong with its Pods; without a name, the Pods of a
+// Release is a release and what is wrong with its Pods; without a name, the Pods of a
 // namespace that lead to none.
-type AuditRelease struct {
-	Namespace string         `json:"namespace"` // of the Pods
-	Release   string         `json:"release"`   // namespace/name
-	Class     string         `json:"class"`
-	Mode      policy.Mode    `json:"mode"` // of the namespace now; empty when it does not opt in
-	Pods      int            `json:"pods"`
-	Findings  []AuditFinding `json:"findings"`
+type Release struct {
+	Namespace string      `json:"namespace"` // of the Pods
+	Release   string      `json:"release"`   // namespace/name
+	Class     string      `json:"class"`
+	Mode      policy.Mode `json:"mode"` // of the namespace now; empty when it does not opt in
+	Pods      int         `json:"pods"`
+	Findings  []Finding   `json:"findings"`
 	// Workloads lack Pods that would be refused.
-	Workloads []AuditWorkload `json:"workloads,omitempty"`
+	Workloads []Workload `json:"workloads,omitempty"`
 	// Underived is why the release was not given the class that it names.
 	Underived string `json:"underived,omitempty"`
 	// Lost says that it cannot have it: its Pods are refused in every mode.
 	Lost bool `json:"lost,omitempty"`
 }
 
-// AuditWorkload is a workload that lacks Pods, and why they are refused.
-type AuditWorkload struct {
+// Workload is a workload that lacks Pods, and why they are refused.
+type Workload struct {
 	Kind       string                    `json:"kind"`
 	Name       string                    `json:"name"`
 	Missing    int                       `json:"missing"` // Pods; 0 where none is now, and the next would be refused
@@ -65,8 +65,8 @@ type AuditWorkload struct {
 	Violations []affinityclass.Violation `json:"violations"`
 }
 
-// AuditFinding is one Pod, and what is wrong with it.
-type AuditFinding struct {
+// Finding is one Pod, and what is wrong with it.
+type Finding struct {
 	Pod        string                    `json:"pod"`
 	Controller string                    `json:"controller,omitempty"` // kind.group of what controls it
 	Node       string                    `json:"node"`                 // empty for one without
@@ -80,10 +80,10 @@ type AuditFinding struct {
 	of owner // the workload, or what else it comes from
 }
 
-// Report gives what was found so far, in order.
-func (a *Audit) Report() *AuditReport {
+// report gives what was found, in order.
+func (a *Audit) report(namespace string) *Report {
 	a.outdate()
-	r := &AuditReport{Summary: a.summary, Releases: []AuditRelease{}, Notes: a.notes}
+	r := &Report{Summary: a.summary, Namespace: namespace, Releases: []Release{}, Notes: a.notes}
 	for _, namespace := range state.Objects[*corev1.Namespace](a.state, state.Namespace) {
 		r.Namespaces = append(r.Namespaces, namespace.Name)
 	}
@@ -92,12 +92,12 @@ func (a *Audit) Report() *AuditReport {
 			continue
 		}
 		if group.Findings == nil {
-			group.Findings = []AuditFinding{}
+			group.Findings = []Finding{}
 		}
-		slices.SortFunc(group.Findings, func(a, b AuditFinding) int { return cmp.Compare(a.Pod, b.Pod) })
+		slices.SortFunc(group.Findings, func(a, b Finding) int { return cmp.Compare(a.Pod, b.Pod) })
 		r.Releases = append(r.Releases, *group)
 	}
-	slices.SortFunc(r.Releases, func(a, b AuditRelease) int {
+	slices.SortFunc(r.Releases, func(a, b Release) int {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Release, b.Release), cmp.Compare(a.Class, b.Class))
 	})
 	return r

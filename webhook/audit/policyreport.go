@@ -1,16 +1,16 @@
-package check
+package audit
 
 import (
 	"cmp"
-	"io"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -18,11 +18,8 @@ import (
 // The parts of a PolicyReport that are written, by the CRD wgpolicyk8s.io/v1alpha2 of the
 // Kubernetes policy working group, which publishes no Go module.
 type (
-	policyReports struct {
-		metav1.TypeMeta `json:",inline"`
-		Items           []*policyReport `json:"items"`
-	}
-	policyReport struct {
+	// PolicyReport is that of one namespace.
+	PolicyReport struct {
 		metav1.TypeMeta `json:",inline"`
 		Metadata        reportMetadata `json:"metadata"`
 		Summary         map[string]int `json:"summary"` // how many there are of each result
@@ -53,27 +50,37 @@ type (
 	}
 )
 
-// PolicyReports writes what was found as objects for kubectl apply: a report for each
-// namespace that was read, so that one of before does not outlive what it tells of. What
-// passed is not in them, so how much did is not said.
-func PolicyReports(w io.Writer, audit *AuditReport, now time.Time) error {
-	list := policyReports{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "List"}, Items: []*policyReport{}}
-	for _, namespace := range audit.read() {
-		list.Items = append(list.Items, &policyReport{
-			TypeMeta: metav1.TypeMeta{APIVersion: "wgpolicyk8s.io/v1alpha2", Kind: "PolicyReport"},
-			Metadata: reportMetadata{"affinity", namespace}, Summary: map[string]int{}, Results: []policyResult{},
-		})
+// PolicyReportKind is the kind of a PolicyReport.
+var PolicyReportKind = schema.GroupVersionKind{Group: "wgpolicyk8s.io", Version: "v1alpha2", Kind: "PolicyReport"}
+
+// mostResults are told in one report, which has to fit into etcd; its summary counts all.
+const mostResults = 500
+
+// PolicyReports is what was found, as objects of a name that are from a source: one for each
+// namespace that was read, so that one of before does not outlive what it tells of. What passed
+// is not in them, so how much did is not said; that something was not read is an error in each.
+func (r *Report) PolicyReports(name, source string, now time.Time) []*PolicyReport {
+	reports, read := []*PolicyReport{}, r.read()
+	result := policyResult{Source: source, Policy: "affinity", Scored: true, Timestamp: reportTime{Seconds: now.Unix()}}
+	for _, namespace := range read {
+		report := &PolicyReport{Metadata: reportMetadata{name, namespace}, Summary: map[string]int{}, Results: []policyResult{}}
+		report.SetGroupVersionKind(PolicyReportKind)
+		if r.Summary.unread {
+			unread := result
+			unread.Rule, unread.Result, unread.Message = "Unread", "error", "not all could be read, so more may be wrong than is told here; affinityctl audit, or the log of the server, says what"
+			report.add(&Release{}, unread, "v1", "Namespace", namespace, "")
+		}
+		reports = append(reports, report)
 	}
-	for i := range audit.Releases {
-		release := &audit.Releases[i]
-		at, _ := slices.BinarySearchFunc(list.Items, release.Namespace, func(r *policyReport, name string) int { return cmp.Compare(r.Metadata.Namespace, name) })
-		list.Items[at].tell(release, reportTime{Seconds: now.Unix()})
+	for i := range r.Releases {
+		at, _ := slices.BinarySearch(read, r.Releases[i].Namespace)
+		reports[at].tell(&r.Releases[i], result)
 	}
-	return output.Object(w, output.YAML, list)
+	return reports
 }
 
 // read are the namespaces that were read, sorted, and those of what was found.
-func (r *AuditReport) read() []string {
+func (r *Report) read() []string {
 	names := slices.Clone(r.Namespaces)
 	if r.Namespace != "" {
 		names = []string{r.Namespace}
@@ -86,18 +93,18 @@ func (r *AuditReport) read() []string {
 }
 
 // tell adds what is wrong with a release: its Pods, those that it lacks, and itself.
-func (r *policyReport) tell(release *AuditRelease, at reportTime) {
-	result := policyResult{Source: "affinityctl", Policy: cmp.Or(release.Class, "affinity"), Scored: true, Timestamp: at}
+func (r *PolicyReport) tell(release *Release, result policyResult) {
+	result.Policy = cmp.Or(release.Class, result.Policy)
 	for i := range release.Findings {
 		f := &release.Findings[i]
 		found := result
-		found.Rule, found.Result, found.Message = f.Reason, resultOf(f.Verdict), f.sentence()
+		found.Rule, found.Result, found.Message = f.Reason, resultOf(f.Verdict), f.Sentence()
 		r.add(release, found, "v1", "Pod", f.Pod, f.Node)
 	}
 	for i := range release.Workloads {
 		workload := &release.Workloads[i]
 		found := result
-		found.Rule, found.Result, found.Message = workload.Reason, resultOf(workload.Verdict), workload.lacks()+": "+workload.Message
+		found.Rule, found.Result, found.Message = workload.Reason, resultOf(workload.Verdict), workload.Lacks()+": "+workload.Message
 		r.add(release, found, "", workload.Kind, workload.Name, "")
 	}
 	if release.Underived == "" {
@@ -122,10 +129,13 @@ func resultOf(verdict review.Kind) string {
 }
 
 // add is told of an object of the release's namespace; version and node may be empty.
-func (r *policyReport) add(release *AuditRelease, result policyResult, version, kind, name, node string) {
+func (r *PolicyReport) add(release *Release, result policyResult, version, kind, name, node string) {
 	result.Resources = []reportResource{{metav1.TypeMeta{APIVersion: version, Kind: kind}, reportMetadata{name, release.Namespace}}}
 	result.Properties = map[string]string{"release": release.Release, "node": node}
 	maps.DeleteFunc(result.Properties, func(_, value string) bool { return value == "" })
 	r.Summary[result.Result]++
-	r.Results = append(r.Results, result)
+	if len(r.Results) < mostResults {
+		result.Message = bounded.Shorten(result.Message, 1024)
+		r.Results = append(r.Results, result)
+	}
 }

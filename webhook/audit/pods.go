@@ -1,4 +1,4 @@
-package check
+package audit
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/rest"
 
+	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -16,15 +17,6 @@ type Pod struct {
 	review.Pod
 	Namespace, Node string
 	Ending          bool // it is being deleted
-}
-
-// podPage is a page of Pods; nothing is decoded that is not judged.
-type podPage struct {
-	Metadata struct {
-		Continue  string `json:"continue"`
-		Remaining int    `json:"remainingItemCount"`
-	} `json:"metadata"`
-	Items []podItem `json:"items"`
 }
 
 type podItem struct {
@@ -50,29 +42,20 @@ func (i *podItem) pod() Pod {
 func readPod(text []byte) (Pod, bool, error) {
 	var item podItem
 	err := json.Unmarshal(text, &item)
+	item.Metadata.Annotations = review.Legible(item.Metadata.Annotations)
 	return item.pod(), item.Status.Phase == corev1.PodSucceeded || item.Status.Phase == corev1.PodFailed, err
 }
 
-// unfinished picks the Pods that take up room.
-const unfinished = "status.phase!=Succeeded,status.phase!=Failed"
-
-// Pods visits those of a namespace that have not finished, or of all namespaces when it
-// is empty, page by page; the page after is read when visit has returned, and none
-// is kept. left is how many are still to come, as far as the API server tells.
-func Pods(ctx context.Context, config *rest.Config, namespace string, visit func(page []Pod, left int) error) error {
-	return feed.Pages(ctx, config, corev1.SchemeGroupVersion.WithResource("pods"), namespace, unfinished, func(text []byte) (string, error) {
-		var read podPage
-		if err := json.Unmarshal(text, &read); err != nil {
-			return "", err
+// Pods visits those of a namespace that have not finished, or of all namespaces when it is empty.
+// Nothing is decoded that is not judged.
+func Pods(ctx context.Context, config *rest.Config, namespace string, visit func(Pod) error) error {
+	pods := feed.Resource{GroupVersionKind: state.Pod.WithVersion("v1"), Resource: "pods"}
+	_, err := feed.Items(ctx, config, pods, namespace, func(text []byte) error {
+		pod, _, err := readPod(text)
+		if err != nil {
+			return err
 		}
-		return read.Metadata.Continue, visit(read.pods(), read.Metadata.Remaining)
+		return visit(pod)
 	})
-}
-
-func (p *podPage) pods() []Pod {
-	pods := make([]Pod, len(p.Items))
-	for i := range p.Items {
-		pods[i] = p.Items[i].pod()
-	}
-	return pods
+	return err
 }

@@ -1,0 +1,46 @@
+package audit
+
+import (
+	"fmt"
+
+	jsonpatch "github.com/evanphx/json-patch/v5"
+	"github.com/go-json-experiment/json"
+
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// Completed is a Pod with the terms of its binary value, which the server adds to one
+// that is created.
+func Completed(pod review.Pod) (review.Pod, error) {
+	ops := review.Terms(&review.Request{Pod: pod})
+	if len(ops) == 0 {
+		return pod, nil
+	}
+	text, err := json.Marshal(pod)
+	if err == nil {
+		text, err = Patched(text, ops)
+	}
+	var completed review.Pod
+	if err == nil {
+		err = json.Unmarshal(text, &completed)
+	}
+	if err != nil {
+		return pod, fmt.Errorf("complete Pod: %w", err)
+	}
+	return completed, nil
+}
+
+// Patched is an object in JSON as the server would have changed it.
+func Patched(object []byte, ops []review.PatchOp) ([]byte, error) {
+	text, err := json.Marshal(ops)
+	if err != nil {
+		return nil, err
+	}
+	patch, err := jsonpatch.DecodePatch(text)
+	if err != nil {
+		return nil, err
+	}
+	options := jsonpatch.NewApplyOptions()
+	options.EscapeHTML = false // what does not change stays as it was written
+	return patch.ApplyWithOptions(object, options)
+}

@@ -1,0 +1,58 @@
+package audit
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// Shown is how many are named of those of which the same is said.
+const Shown = 8
+
+// Sentence is the change with the words of the worse of the two verdicts.
+func (c *ImpactChange) Sentence() string {
+	text := c.Before.text() + " -> " + c.After.text()
+	if c.Creator != "" {
+		text += " if " + c.Creator + " creates it"
+	}
+	if len(c.Unless) > 0 {
+		text += " unless " + bounded.Some(c.Unless, Shown, len(c.Unless)) + " creates it"
+	}
+	if why := cmp.Or(c.After.Message, c.Before.Message); why != "" {
+		text += ": " + why
+	}
+	return text
+}
+
+func (s *Stand) text() string {
+	text := string(s.Verdict)
+	if s.Reason != "" {
+		text += " (" + string(s.Reason) + ")"
+	}
+	if s.Outside {
+		text += ", outside its class"
+	}
+	return text
+}
+
+// Lacks says how many Pods are missing.
+func (w *Workload) Lacks() string {
+	if w.Missing == 0 {
+		return "could have no Pod now"
+	}
+	return fmt.Sprintf("lacks %d Pods", w.Missing)
+}
+
+// Sentence says what is wrong.
+func (f *Finding) Sentence() string {
+	switch {
+	case f.Verdict == review.Unknown:
+		return "could not tell: " + f.Message
+	case f.Message != "":
+		return f.Message
+	default:
+		return "its constraints are kept, and the node is none of the class: move it, or label the node"
+	}
+}
