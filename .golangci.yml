@@ -352,6 +352,7 @@ linters:
             - "!$test"
           allow: [
             $gostd,
+            github.com/cozystack/affinityclass/webhook/audit$,
             github.com/go-logr/logr$, golang.org/x/time/rate$, sigs.k8s.io/controller-runtime$,
             sigs.k8s.io/controller-runtime/pkg/builder$, sigs.k8s.io/controller-runtime/pkg/cache$,
             sigs.k8s.io/controller-runtime/pkg/client$, sigs.k8s.io/controller-runtime/pkg/controller$,

@@ -30,7 +30,8 @@ type Config struct {
 	Log      logr.Logger
 	// Placements records where Pods went; nil where nobody wants to know.
 	Placements *Placements
-	Views      *Views // nil: none are kept
+	Views      *Views   // nil: none are kept
+	Reports    *Reports // the same
 }
 
 // Run runs the controllers until ctx ends. It may be called again afterwards, by
@@ -74,6 +75,9 @@ func Run(ctx context.Context, config Config) error {
 	}
 	if config.Views != nil {
 		runs = append(runs, func(ctx context.Context) error { return config.Views.Run(ctx, config.Client, config.Log) })
+	}
+	if config.Reports != nil {
+		runs = append(runs, func(ctx context.Context) error { return config.Reports.Run(ctx, config.Client, config.Log) })
 	}
 	return together(ctx, runs...)
 }

@@ -11,9 +11,7 @@ import (
 
 	"github.com/go-logr/logr"
 	"golang.org/x/time/rate"
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -143,8 +141,8 @@ func (v *Views) write(ctx context.Context, writer client.Client, namespace strin
 		err = writer.Create(ctx, object)
 	}
 	switch {
-	case apierrors.IsNotFound(err) && !meta.IsNoMatchError(err), apierrors.IsForbidden(err) && apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause):
-		return nil // the namespace goes
+	case namespaceGoes(err):
+		return nil
 	case err != nil:
 		return fmt.Errorf("write the NamespaceAffinity of %s: %w", namespace, err)
 	}

@@ -57,8 +57,8 @@ deliveries: []
 valuesFrom: [ConfigMap]
 
 # Dry runs of Pods and workloads in governed namespaces are answered with where the
-# Pods could land. Off: the server keeps only Pods with tags in memory, and may not ask
-# what users may do.
+# Pods could land, and those of changes of policy with whose verdict would change. Off: the
+# server keeps only Pods with tags in memory, and may not ask what users may do.
 previews:
   enabled: true
   # ConfigMap of the server's namespace whose key config.yaml is the
@@ -89,6 +89,11 @@ reviewRecords:
 # nodeSelector keeps the classes of all applications of its namespace, whichever it is of: an
 # admission policy of the API server's own judges it.
 failStatic: false
+
+# The elected replica audits the governed namespaces every ten minutes, and writes what it finds
+# into the PolicyReport affinity-webhook of each. The CRD of wgpolicyk8s.io/v1alpha2 comes with
+# whatever shows them. The server may then list the ownerKinds too.
+policyReports: false
 
 binaryAffinity:
   # What becomes of a Pod whose require_with_tag or require_without_tag leaves no node
@@ -193,7 +198,7 @@ ui:
       memory: 1Gi
 
 # Kinds that own Pods, directly or through other kinds; the server may get (their
-# metadata is all it reads) but never list or watch them. Further kinds: here, or
+# metadata is all it reads) but list them only for policyReports. Further kinds: here, or
 # in any ClusterRole labelled affinity.cozystack.io/owner-kinds: "true". Secrets
 # are refused: no Secret owns a Pod.
 ownerKinds:

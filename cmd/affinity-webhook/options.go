@@ -3,6 +3,7 @@ package main
 import (
 	"flag"
 	"runtime/debug"
+	"time"
 
 	"github.com/spf13/cobra"
 	"sigs.k8s.io/controller-runtime/pkg/log/zap"
@@ -30,6 +31,7 @@ type options struct {
 	records       records
 	recordings    string // file
 	static        failStatic
+	reports       time.Duration // between two audits
 
 	qps    float32
 	burst  int
@@ -74,10 +76,11 @@ func (o *options) bind(cmd *cobra.Command) {
 	f.StringVar(&o.ownersRole, "owner-kinds-role", "affinity-webhook-owner-kinds", "ClusterRole that a message asks to extend when an owner's kind is forbidden")
 	o.rules.AddRules(f)
 	f.StringVar(&o.config, "config", "", "configuration file, with how classes reach charts that do not read _scheduling")
-	f.BoolVar(&o.previews, "previews", true, "answer dry runs with where the Pods could land; false keeps only Pods with tags in memory, and asks nothing about users")
+	f.BoolVar(&o.previews, "previews", true, "answer dry runs with where the Pods could land, and with what a change of policy would do; false keeps only Pods with tags in memory, and asks nothing about users")
 	f.StringVar(&o.scheduler, "scheduler-config", "", "file with the KubeSchedulerConfiguration by which previews rank; by default that of a kube-scheduler without one")
 	o.records.addFlags(f)
 	f.StringVar(&o.recordings, "record-reviews", "", "file to write the reviews of Pods to, for affinityctl replay; it is turned over, and those before are compressed")
+	f.DurationVar(&o.reports, "policy-reports", 0, "how often the elected replica audits the governed namespaces and writes a PolicyReport into each; 0 never")
 	f.Var(&o.static, "fail-static", "ConfigMap, namespace/name, that the elected replica keeps for the admission policy that judges Pods while no replica answers")
 	f.Float32Var(&o.qps, "kube-api-qps", 200, "requests a second to the API server")
 	f.IntVar(&o.burst, "kube-api-burst", 400, "requests to the API server beyond the rate in one burst")

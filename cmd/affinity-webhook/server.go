@@ -25,6 +25,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/lineage/cluster"
 	"github.com/cozystack/affinityclass/webhook"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -66,6 +67,8 @@ type server struct {
 	children   *reconcile.Children
 	closed     *reconcile.Closed
 	placements *reconcile.Placements // nil where none are recorded
+	reports    *reconcile.Reports    // the same
+	auditor    *audit.Replica
 	static     failStatic
 	reader     *cluster.Reader
 	live       confirmed
@@ -100,6 +103,9 @@ func newServer(o *options, config *rest.Config) (*server, error) {
 	s.policies, s.places = feed.NewPolicies(s.state, s.live), feed.NewPlaces(s.state, s.watch, s.live)
 	if s.events, s.stopEvents, err = newEvents(config, s.manager.GetScheme()); err != nil {
 		return nil, fmt.Errorf("make the event recorder: %w", err)
+	}
+	if err := s.audit(o, config); err != nil {
+		return nil, err
 	}
 	if err := s.register(o, config, deliveries); err != nil {
 		return nil, err
@@ -167,6 +173,7 @@ func (s *server) register(o *options, api *rest.Config, deliveries delivery.Conf
 	hooks.Register("/validate-application", webhook.ValidateApplication(config))
 	hooks.Register("/validate-tenant", webhook.ValidateTenant(config))
 	hooks.Register("/validate-affinityclass", webhook.ValidateClass(config))
+	hooks.Register("/preview-impact", webhook.PreviewImpact(config, s.auditor))
 	for suffix, mode := range map[string]policy.Mode{"": policy.Deny, "/warn": policy.Warn, "/audit": policy.Audit} {
 		hooks.Register("/validate-pod"+suffix, webhook.ValidatePod(config, mode))
 		hooks.Register("/validate-workload"+suffix, webhook.ValidateWorkload(config, mode))
@@ -198,8 +205,8 @@ func (s *server) reconcile(ctx context.Context) {
 	err := reconcile.Run(ctx, reconcile.Config{
 		State: s.state, Client: s.manager.GetClient(), Changes: s.changes,
 		Usage: s.usage, Children: s.children, Closed: s.closed, Live: s.policies, Recorder: s.events.recorder, Log: log,
-		Placements: s.placements,
-		Views:      &reconcile.Views{Policy: s.state.Policy, Reader: s.live, Placements: s.placements, Every: viewsEvery},
+		Placements: s.placements, Reports: s.reports,
+		Views: &reconcile.Views{Policy: s.state.Policy, Reader: s.live, Placements: s.placements, Every: viewsEvery},
 	})
 	if err != nil && ctx.Err() == nil {
 		log.Error(err, "status and finalizers are not kept, releases not touched")

@@ -28,7 +28,7 @@ func (s *server) keep(o *options, config *rest.Config) error {
 	if o.previews {
 		options.Extent = state.Previews
 	}
-	options.Whole = []schema.GroupKind{state.AffinityClass, state.AffinityExemption, state.Node}
+	options.Whole = []schema.GroupKind{state.AffinityClass, state.AffinityExemption, state.Node, state.Namespace}
 	options.Observe = s.observer()
 	s.state = state.New(options)
 	s.watch = feed.NewWatch(watcher, s.state, s.manager.GetLogger().WithName("state"))

@@ -46,6 +46,8 @@ type Options struct {
 	// what controls them, as far as that is known.
 	Running bool
 	Owners  *Owners // that were listed; nil: none
+	// Governed leaves out the namespaces in which no webhook is asked now.
+	Governed bool
 }
 
 // NewDecision asks a State that changes no more, by the rules that it was made with, and begin
@@ -74,8 +76,12 @@ func (d *Decision) Mode(namespace string) (mode policy.Mode, governed bool) {
 }
 
 // Never says that no webhook can be asked in a namespace, whatever label opts it in: it
-// is one of the platform's own.
+// is one of the platform's own. With Options.Governed it says that none is.
 func (d *Decision) Never(namespace string) bool {
+	if d.options.Governed {
+		known, _ := d.state.Policy().Namespace(namespace)
+		return known.Mode == ""
+	}
 	object, ok := state.Object[*corev1.Namespace](d.state, state.Namespace, types.NamespacedName{Name: namespace})
 	if !ok {
 		return false

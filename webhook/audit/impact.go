@@ -30,7 +30,6 @@ type Impact struct {
 // subject is a Pod, a Pod template or a release.
 type subject struct {
 	object  Object
-	start   *lineage.Object // of its lineage
 	request *review.Request
 	node    string
 	release *lineage.Object
@@ -56,24 +55,24 @@ func (i *Impact) Unread(namespace string, kinds ...schema.GroupKind) {
 // known kind made is judged there. The releases are the State's.
 func (i *Impact) Add(d *manifest.Document) error {
 	if d.Object.GroupKind == state.Pod {
-		return i.addPod(d)
+		pod, finished, err := readPod(d.JSON)
+		if err != nil || finished {
+			return err
+		}
+		pod.Namespace = d.Object.Namespace
+		return i.addPod(pod)
 	}
 	if i.kinds.made(d.Object) {
 		return nil
 	}
 	requests, err := i.kinds.Requests(d)
 	for _, request := range requests {
-		i.subjects = append(i.subjects, subject{object: ObjectOf(d), start: d.Object, request: request})
+		i.subjects = append(i.subjects, subject{object: ObjectOf(d), request: request})
 	}
 	return err
 }
 
-func (i *Impact) addPod(d *manifest.Document) error {
-	pod, finished, err := readPod(d.JSON)
-	if err != nil || finished {
-		return err
-	}
-	pod.Namespace = d.Object.Namespace
+func (i *Impact) addPod(pod Pod) (err error) {
 	if err := meet(i.state, &pod); err != nil {
 		return err
 	}
@@ -81,7 +80,7 @@ func (i *Impact) addPod(d *manifest.Document) error {
 	if request.Pod, err = Completed(pod.Pod); err != nil {
 		return err
 	}
-	i.subjects = append(i.subjects, subject{object: ObjectOf(d), start: d.Object, request: request, node: pod.Node})
+	i.subjects = append(i.subjects, subject{object: Object{"v1", state.Pod.Kind, pod.Namespace, pod.Metadata.Name}, request: request, node: pod.Node})
 	return nil
 }
 

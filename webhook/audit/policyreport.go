@@ -58,14 +58,14 @@ const mostResults = 500
 
 // PolicyReports is what was found, as objects of a name that are from a source: one for each
 // namespace that was read, so that one of before does not outlive what it tells of. What passed
-// is not in them, so how much did is not said; that something was not read is an error in each.
+// is not in them, so how much did is not said; that something was not read is an error in it.
 func (r *Report) PolicyReports(name, source string, now time.Time) []*PolicyReport {
 	reports, read := []*PolicyReport{}, r.read()
 	result := policyResult{Source: source, Policy: "affinity", Scored: true, Timestamp: reportTime{Seconds: now.Unix()}}
 	for _, namespace := range read {
-		report := &PolicyReport{Metadata: reportMetadata{name, namespace}, Summary: map[string]int{}, Results: []policyResult{}}
+		report := &PolicyReport{Metadata: reportMetadata{name, namespace}, Summary: map[string]int{"fail": 0, "warn": 0, "error": 0}, Results: []policyResult{}}
 		report.SetGroupVersionKind(PolicyReportKind)
-		if r.Summary.unread {
+		if slices.Contains(r.Summary.unread, "") || slices.Contains(r.Summary.unread, namespace) {
 			unread := result
 			unread.Rule, unread.Result, unread.Message = "Unread", "error", "not all could be read, so more may be wrong than is told here; affinityctl audit, or the log of the server, says what"
 			report.add(&Release{}, unread, "v1", "Namespace", namespace, "")

@@ -30,11 +30,11 @@ type Summary struct {
 	Missing   int `json:"missing"`   // that a workload lacks and that would be refused; one for those to come
 	Underived int `json:"underived"` // releases, not Pods: they name a class and were not given it
 
-	unread bool
+	unread []string // namespaces of which not all could be read; "" stands for all
 }
 
 // Unread says that something could not be read, so that what was not found may be there.
-func (s *Summary) Unread() bool { return s.unread }
+func (s *Summary) Unread() bool { return len(s.unread) > 0 }
 
 // Release is a release and what is wrong with its Pods; without a name, the Pods of a
 // namespace that lead to none.

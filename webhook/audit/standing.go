@@ -20,7 +20,7 @@ type Standing struct {
 	Release *lineage.Object // accepted as its own; nil for none
 	Stand
 
-	start *lineage.Object
+	request *review.Request
 }
 
 // Standings judges what was taken up as if it were created now, in the mode of its namespace.
@@ -33,7 +33,7 @@ func (i *Impact) Standings(ctx context.Context, decision *Decision) ([]Standing,
 
 func (i *Impact) standing(ctx context.Context, decision *Decision, s *subject) Standing {
 	v := decision.Verdict(ctx, s.request)
-	found := Standing{Object: s.object, Node: s.node, Release: v.Facts.Release, start: s.start, Stand: Stand{
+	found := Standing{Object: s.object, Node: s.node, Release: v.Facts.Release, request: s.request, Stand: Stand{
 		Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Class: v.Facts.Class(), Message: v.Message,
 		Outside: s.node != "" && outside(i.state, s.object.Namespace, s.node, &v),
 	}}
@@ -58,5 +58,9 @@ func (i *Impact) Notes() []string { return i.notes }
 
 // Lineage walks up from what stands so.
 func (d *Decision) Lineage(ctx context.Context, s *Standing) (*lineage.Object, lineage.Outcome) {
-	return s.start, lineage.Trace(ctx, s.start, d.begin(s.Object.Namespace))
+	start := s.request.Subject()
+	if s.request.Template == nil {
+		start.Name = s.Object.Name // and not what all of its siblings are called
+	}
+	return start, lineage.Trace(ctx, start, d.begin(s.Object.Namespace))
 }

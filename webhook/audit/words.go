@@ -13,15 +13,19 @@ const Shown = 8
 
 // Sentence is the change with the words of the worse of the two verdicts.
 func (c *ImpactChange) Sentence() string {
+	if why := cmp.Or(c.After.Message, c.Before.Message); why != "" {
+		return c.headline() + ": " + why
+	}
+	return c.headline()
+}
+
+func (c *ImpactChange) headline() string {
 	text := c.Before.text() + " -> " + c.After.text()
 	if c.Creator != "" {
 		text += " if " + c.Creator + " creates it"
 	}
 	if len(c.Unless) > 0 {
 		text += " unless " + bounded.Some(c.Unless, Shown, len(c.Unless)) + " creates it"
-	}
-	if why := cmp.Or(c.After.Message, c.Before.Message); why != "" {
-		text += ": " + why
 	}
 	return text
 }

@@ -129,7 +129,7 @@ func (a *Audit) objects(ctx context.Context, config *rest.Config, of feed.Resour
 		return visit(d, &w)
 	})
 	if apierrors.IsForbidden(err) {
-		a.unread(fmt.Sprintf("which %s lack Pods because they are refused could not be told: %v", of.Resource, err))
+		a.unread(namespace, fmt.Sprintf("which %s lack Pods because they are refused could not be told: %v", of.Resource, err))
 		return nil
 	}
 	return err
@@ -143,7 +143,7 @@ func (a *Audit) lacking(ctx context.Context, d *manifest.Document, missing int) 
 	}
 	requests, err := a.decision.Requests(d)
 	if err != nil {
-		a.unread(fmt.Sprintf("whether the Pods of %s are refused could not be told: %v", d.Object, err))
+		a.unread(d.Object.Namespace, fmt.Sprintf("whether the Pods of %s are refused could not be told: %v", d.Object, err))
 		return nil
 	}
 	for _, request := range requests {

@@ -120,7 +120,7 @@ func (r *Reviewer) find(ctx context.Context, req *Request, get lineage.Getter) *
 		found.classes = []string{r.options.Class}
 		return found
 	}
-	found.outcome = lineage.Trace(ctx, req.subject(), get)
+	found.outcome = lineage.Trace(ctx, req.Subject(), get)
 	found.classes, found.former = classNames(found.outcome)
 	return found
 }

@@ -133,8 +133,8 @@ func (r *Request) displayName() string {
 	return name
 }
 
-// subject is the object that the walk starts from.
-func (r *Request) subject() *lineage.Object {
+// Subject is the object that the walk starts from.
+func (r *Request) Subject() *lineage.Object {
 	if r.Template != nil {
 		return r.Template.Owner
 	}

@@ -196,6 +196,38 @@ is asked with failurePolicy Ignore.
   expression: "request.operation == 'DELETE' || !has(object.metadata.deletionTimestamp)"
 {{- end }}
 
+{{/* What decides about other objects. */}}
+{{- define "affinity-webhook.policyRules" -}}
+- apiGroups: [cozystack.io]
+  apiVersions: [v1alpha1]
+  operations: [CREATE, UPDATE, DELETE]
+  resources: [affinityclasses, affinityexemptions]
+  scope: Cluster
+{{- if eq .Values.server.tenantSource "tenants" }}
+- apiGroups: [apps.cozystack.io]
+  apiVersions: [v1alpha1]
+  operations: [CREATE, UPDATE, DELETE]
+  resources: [tenants]
+  scope: Namespaced
+{{- end }}
+- apiGroups: [""]
+  apiVersions: [v1]
+  operations: [UPDATE]
+  resources: [namespaces, nodes]
+  scope: Cluster
+{{- end }}
+
+{{/*
+A dry run that changes something of these. No real write waits for it, and neither does a
+controller that looks for drift and finds none.
+*/}}
+{{- define "affinity-webhook.triedPolicy" -}}
+- name: a-dry-run-of-a-change
+  expression: >-
+    request.dryRun && (request.operation != 'UPDATE'
+    || object.?spec != oldObject.?spec || object.metadata.?labels != oldObject.metadata.?labels)
+{{- end }}
+
 {{- define "affinity-webhook.releaseRules" -}}
 - apiGroups: [helm.toolkit.fluxcd.io]
   apiVersions: [v2]

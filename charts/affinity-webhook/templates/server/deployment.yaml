@@ -93,6 +93,9 @@ spec:
             - --placement-records={{ .Values.placementRecords.keep }}
             - --placement-records-namespace={{ .Release.Namespace }}
             {{- end }}
+            {{- if .Values.policyReports }}
+            - --policy-reports=10m
+            {{- end }}
             {{- if .Values.failStatic }}
             - --fail-static={{ .Release.Namespace }}/{{ include "affinity-webhook.fullname" . }}-fail-static
             {{- end }}

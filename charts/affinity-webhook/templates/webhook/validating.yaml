@@ -42,3 +42,8 @@ webhooks:
   {{- include "affinity-webhook.entry" (dict "root" . "name" "warn-affinityclass" "path" "/validate-affinityclass"
     "rules" (list (dict "apiGroups" (list "cozystack.io") "apiVersions" (list "v1alpha1") "operations" (list "CREATE")
     "resources" (list "affinityclasses") "scope" "Cluster")) "onFailure" "Ignore" "timeout" 1) | nindent 2 }}
+  {{- if .Values.previews.enabled }}
+  {{- include "affinity-webhook.entry" (dict "root" . "name" "preview-impact" "path" "/preview-impact"
+    "rules" (include "affinity-webhook.policyRules" . | fromYamlArray) "conditions" (include "affinity-webhook.triedPolicy" .)
+    "onFailure" "Ignore" "timeout" 10) | nindent 2 }}
+  {{- end }}

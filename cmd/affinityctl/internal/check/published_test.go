@@ -20,10 +20,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// published is a schema that others keep; testdata/schemas/README.md says who.
+// published is a schema that others keep; test/testdata/published/README.md says who.
 func published(t *testing.T, file string) []byte {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("testdata", "schemas", file))
+	text, err := os.ReadFile(filepath.Join("../../../../test/testdata/published", file))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,0 +1,93 @@
+package reconcile
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"time"
+
+	"github.com/go-logr/logr"
+	"golang.org/x/time/rate"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// Reports keep a PolicyReport in each governed namespace. Nothing is decided by it.
+type Reports struct {
+	// Audit gives all that there are to be; nil where that is not known. An error may come with them.
+	Audit  func(context.Context) ([]*audit.PolicyReport, error)
+	Reader client.Reader // not cached
+	Every  time.Duration // between the end of one audit and the next
+}
+
+// auditAgain is how soon an audit is asked for that could not begin.
+const auditAgain = 5 * time.Second
+
+// Run keeps them until ctx ends.
+func (r *Reports) Run(ctx context.Context, writer client.Client, log logr.Logger) error {
+	for said := ""; ; {
+		pause, err := r.renew(ctx, writer)
+		if ctx.Err() == nil && err != nil && err.Error() != said { // a cluster without the kind says so each time
+			log.Info("PolicyReports do not tell all now", "error", err.Error())
+		}
+		said = fmt.Sprint(err)
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-time.After(pause):
+		}
+	}
+}
+
+// renew writes each report, whoever may have changed it since, and deletes those of namespaces
+// that are governed no more. It says how long there is until the next time.
+func (r *Reports) renew(ctx context.Context, writer client.Client) (time.Duration, error) {
+	before := &metav1.PartialObjectMetadataList{}
+	before.SetGroupVersionKind(audit.PolicyReportKind)
+	if err := r.Reader.List(ctx, before, client.MatchingFields{"metadata.name": audit.ReportName}); err != nil {
+		return min(r.Every, time.Minute), fmt.Errorf("list PolicyReports: %w", err)
+	}
+	reports, failed := r.Audit(ctx)
+	if reports == nil {
+		return min(r.Every, auditAgain), failed
+	}
+	pace, wanted := rate.NewLimiter(viewsPerSecond, viewsPerSecond), map[string]bool{}
+	for _, report := range reports {
+		wanted[report.Metadata.Namespace] = true
+		failed = cmp.Or(failed, pace.Wait(ctx), applyReport(ctx, writer, report))
+	}
+	for i := range before.Items {
+		if old := &before.Items[i]; !wanted[old.Namespace] {
+			old.SetGroupVersionKind(audit.PolicyReportKind)
+			failed = cmp.Or(failed, client.IgnoreNotFound(writer.Delete(ctx, old)))
+		}
+	}
+	return r.Every, failed
+}
+
+func applyReport(ctx context.Context, writer client.Client, report *audit.PolicyReport) error {
+	object := &unstructured.Unstructured{}
+	text, err := json.Marshal(report)
+	if err == nil {
+		err = object.UnmarshalJSON(text)
+	}
+	if err == nil {
+		err = writer.Apply(ctx, client.ApplyConfigurationFromUnstructured(object), client.FieldOwner(audit.ReportName), client.ForceOwnership)
+	}
+	if err != nil && !namespaceGoes(err) {
+		return fmt.Errorf("write the PolicyReport of %s: %w", report.Metadata.Namespace, err)
+	}
+	return nil
+}
+
+// namespaceGoes says whether a write failed for that.
+func namespaceGoes(err error) bool {
+	return apierrors.IsNotFound(err) && !meta.IsNoMatchError(err) || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause)
+}
