@@ -547,4 +547,56 @@ webhooks:
         resources:
         - affinityclasses
         scope: Cluster
+  - name: preview-impact.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /preview-impact
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 10
+    matchConditions:
+      - name: a-dry-run-of-a-change
+        expression: >-
+          request.dryRun && (request.operation != 'UPDATE'
+          || object.?spec != oldObject.?spec || object.metadata.?labels != oldObject.metadata.?labels)
+    rules:
+      - apiGroups:
+        - cozystack.io
+        apiVersions:
+        - v1alpha1
+        operations:
+        - CREATE
+        - UPDATE
+        - DELETE
+        resources:
+        - affinityclasses
+        - affinityexemptions
+        scope: Cluster
+      - apiGroups:
+        - apps.cozystack.io
+        apiVersions:
+        - v1alpha1
+        operations:
+        - CREATE
+        - UPDATE
+        - DELETE
+        resources:
+        - tenants
+        scope: Namespaced
+      - apiGroups:
+        - ""
+        apiVersions:
+        - v1
+        operations:
+        - UPDATE
+        resources:
+        - namespaces
+        - nodes
+        scope: Cluster
 
