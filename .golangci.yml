@@ -104,7 +104,7 @@ linters:
             - "**/affinityclass/policy/*.go" # room, pure
             - "!$test"
           allow: [
-            bytes$, cmp$, errors$, fmt$, iter$, maps$, math$, slices$, sort$, strconv$, strings$, sync/atomic$, time$,
+            bytes$, cmp$, errors$, fmt$, iter$, maps$, math$, reflect$, slices$, sort$, strconv$, strings$, sync/atomic$, time$,
             unicode$, unicode/utf8$,
             github.com/hashicorp/go-immutable-radix/v2$,
             k8s.io/apimachinery/pkg/apis/meta/v1$, k8s.io/apimachinery/pkg/labels$,

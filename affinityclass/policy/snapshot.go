@@ -9,6 +9,7 @@ package policy
 
 import (
 	"errors"
+	"reflect"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
@@ -51,14 +52,14 @@ type entry struct {
 	err   error
 	spec  v1alpha1.AffinityClassSpec
 
-	generation  int64 // 0 where the class was not read from an API server
 	terminating bool
 }
 
 // same says whether a change of a class is none of what is kept, such as one of its
-// status.
+// status. Its generation does not tell: a class that is made anew has that of the one before, and
+// so has one that was edited in a file.
 func (e *entry) same(class *v1alpha1.AffinityClass) bool {
-	return e.generation != 0 && e.generation == class.Generation && e.terminating == (class.DeletionTimestamp != nil)
+	return reflect.DeepEqual(&e.spec, &class.Spec) && e.terminating == (class.DeletionTimestamp != nil)
 }
 
 // New makes a snapshot of these classes; of two with one name the later wins.
@@ -127,5 +128,5 @@ func (s *Snapshot) Names() []string { return s.classes.names("") }
 
 func compile(class *v1alpha1.AffinityClass) *entry {
 	compiled, err := affinityclass.Compile(class)
-	return &entry{class: compiled, err: err, spec: class.Spec, generation: class.Generation, terminating: class.DeletionTimestamp != nil}
+	return &entry{class: compiled, err: err, spec: *class.Spec.DeepCopy(), terminating: class.DeletionTimestamp != nil}
 }

@@ -17,7 +17,7 @@ spec: {allowedAffinityClasses: [dc1]}
 ---
 apiVersion: cozystack.io/v1alpha1
 kind: AffinityClass
-metadata: {name: dc1}
+metadata: {name: dc1, generation: 1}
 spec: {nodeSelector: {topology.kubernetes.io/zone: dc1}}
 ---
 apiVersion: v1
