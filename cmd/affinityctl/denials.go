@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/json"
@@ -80,9 +79,11 @@ func (o *denialsOptions) ofCluster(cmd *cobra.Command, add func(*corev1.Event)) 
 	return nil
 }
 
+var eventKind = schema.GroupKind{Kind: "Event"}
+
 func (o *denialsOptions) ofFiles(cmd *cobra.Command, add func(*corev1.Event)) error {
-	return o.text(cmd, metav1.NamespaceDefault).Each(o.files, func(d *manifest.Document) error {
-		if d.Object.GroupKind != (schema.GroupKind{Kind: "Event"}) || *o.Namespace != "" && d.Object.Namespace != *o.Namespace {
+	read := func(d *manifest.Document) error {
+		if d == nil || d.Object.GroupKind != eventKind || *o.Namespace != "" && d.Object.Namespace != *o.Namespace {
 			return nil
 		}
 		event := &corev1.Event{}
@@ -91,6 +92,10 @@ func (o *denialsOptions) ofFiles(cmd *cobra.Command, add func(*corev1.Event)) er
 		}
 		add(event)
 		return nil
+	}
+	return o.dump(cmd, read, func(held *feed.Held) error {
+		document, _ := held.Reduced.(*manifest.Document)
+		return read(document)
 	})
 }
 

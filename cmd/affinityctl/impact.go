@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -129,7 +130,17 @@ func (o *impactOptions) ofCluster(cmd *cobra.Command, changed []schema.GroupKind
 	}
 	impact := audit.NewImpact(read, decision.Kinds)
 	impact.Unread(namespace, state.HelmRelease, state.Node)
-	unlisted, err := cluster.running(ctx, namespace, impact.Add)
+	unlisted, err := cluster.each(runningKinds(), func(kind feed.Resource) error {
+		if all, followed := cluster.Mirror.List(kind.GroupKind(), namespace); followed {
+			return visitAll(all, impact.AddHeld)
+		}
+		return feed.Documents(ctx, cluster.config, kind, namespace, impact.Add)
+	})
+	for _, release := range read.Releases().Releases([]string{namespace}) {
+		if into := release.Release.TargetNamespace; into != "" && into != namespace && !release.Release.Remote {
+			impact.Note(fmt.Sprintf("%s deploys into namespace %s, which was not read", release, into))
+		}
+	}
 	for _, each := range unlisted {
 		impact.Note(each.Error())
 	}
@@ -145,16 +156,19 @@ func (o *impactOptions) ofFiles(cmd *cobra.Command, _ []schema.GroupKind) (*audi
 	files.Existing = true
 	impact := audit.NewImpact(read, kinds)
 	var known []manifest.Document
-	err := o.text(cmd, metav1.NamespaceDefault).Each(o.files, func(d *manifest.Document) error {
+	err := o.dump(cmd, func(d *manifest.Document) error {
 		if err := files.Add(d); err != nil {
 			return err
 		}
 		known = append(known, manifest.Document{Object: d.Object, Defaulted: d.Defaulted})
 		return impact.Add(d)
+	}, func(held *feed.Held) error {
+		return errors.Join(read.Set(held.Kind, held.Object), impact.AddHeld(held))
 	})
 	if err != nil {
 		return nil, nil, err
 	}
+	impact.Only(*o.Namespace)
 	needed := []schema.GroupKind{state.AffinityClass, state.Namespace, state.HelmRelease, state.Node, state.Pod}
 	if slices.ContainsFunc(state.Objects[*corev1.Namespace](read, state.Namespace), ofTenant) {
 		needed = append(needed, read.Options().Tenants.Kind().GroupKind())
@@ -163,7 +177,7 @@ func (o *impactOptions) ofFiles(cmd *cobra.Command, _ []schema.GroupKind) (*audi
 	impact.Unread("", needed...)
 	options := audit.Options{Now: time.Now()}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
-	walk := walk{read, manifest.NewIndex(known...)}
+	walk := walk{read, manifest.NewIndex(append(known, ownersIn(mirrorOf(cmd))...)...)}
 	return impact, audit.NewDecision(read, review.Files(walk), kinds, options), warn(cmd.ErrOrStderr(), files.Findings)
 }
 

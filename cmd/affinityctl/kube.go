@@ -23,7 +23,6 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
-	"github.com/cozystack/affinityclass/affinityclass/workload"
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 	"github.com/cozystack/affinityclass/lineage/manifest"
 )
@@ -32,6 +31,7 @@ import (
 // mean there.
 type kubeFlags struct {
 	*genericclioptions.ConfigFlags
+	verb *cobra.Command // that has them
 }
 
 // The rate of calls: a page is one, so these are seldom felt.
@@ -41,7 +41,7 @@ const (
 )
 
 func newKubeFlags() kubeFlags {
-	k := kubeFlags{genericclioptions.NewConfigFlags(true)}
+	k := kubeFlags{ConfigFlags: genericclioptions.NewConfigFlags(true)}
 	k.WrapConfigFn = func(config *rest.Config) *rest.Config {
 		config.QPS, config.Burst = qps, burst
 		return config
@@ -54,6 +54,7 @@ const connection = "connection"
 
 // bind adds them to a verb, with what it takes a namespace for.
 func (k *kubeFlags) bind(cmd *cobra.Command, namespace string) {
+	k.verb = cmd
 	own := pflag.NewFlagSet("", pflag.ContinueOnError)
 	k.AddFlags(own)
 	own.VisitAll(func(flag *pflag.Flag) {
@@ -105,7 +106,7 @@ func (k *kubeFlags) connect() (*cluster, error) {
 	if err != nil {
 		return nil, unread(err)
 	}
-	c.Cluster = feed.Cluster{Reader: reader, Mapper: reader.RESTMapper()}
+	c.Cluster = feed.Cluster{Reader: reader, Mapper: reader.RESTMapper(), Mirror: mirrorOf(k.verb)}
 	return c, nil
 }
 
@@ -172,40 +173,6 @@ func (c *cluster) meant(word string) (kinds []schema.GroupVersionKind, err error
 		}
 	}
 	return kinds, nil
-}
-
-// workloads are the kinds with a Pod template that anybody who may view a namespace may
-// list.
-func workloads() []schema.GroupKind {
-	return []schema.GroupKind{
-		{Kind: "ReplicationController"}, {Group: "apps", Kind: "Deployment"}, {Group: "apps", Kind: "StatefulSet"},
-		{Group: "apps", Kind: "DaemonSet"}, {Group: "apps", Kind: "ReplicaSet"}, {Group: "batch", Kind: "Job"}, {Group: "batch", Kind: "CronJob"},
-	}
-}
-
-// running visits the workloads of a namespace, or with "" of all, the resources of operators
-// and the Pods that have not finished, and the objects of more kinds. What the user may not
-// list of these is given, unless that is all.
-func (c *cluster) running(ctx context.Context, namespace string, visit func(*manifest.Document) error, more ...schema.GroupKind) (unlisted []error, err error) {
-	kinds, err := feed.Served(c.kinds, slices.Concat(workloads(), workload.Operators().Kinds(), []schema.GroupKind{state.Pod}, more)...)
-	if err != nil {
-		return nil, unread(err)
-	}
-	for _, kind := range kinds {
-		err := feed.Documents(ctx, c.config, kind, namespace, visit)
-		switch {
-		case isExit(err):
-			return nil, err
-		case apierrors.IsForbidden(err):
-			unlisted = append(unlisted, err)
-		case err != nil:
-			return nil, unread(err)
-		}
-	}
-	if len(unlisted) == len(kinds) {
-		err = unread(errors.Join(unlisted...))
-	}
-	return unlisted, err
 }
 
 // find reads the object that a user names. A word may stand for kinds of several groups,

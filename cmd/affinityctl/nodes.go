@@ -147,7 +147,7 @@ func (o *nodesOptions) find(cmd *cobra.Command, args []string) (output.Report, e
 	if at < 0 {
 		return nil, fmt.Errorf("node %q not found", name)
 	}
-	node := state.Objects[*corev1.Node](read, state.Node)[at]
+	node := state.Objects[*corev1.Node](read, state.Node)[at].DeepCopy()
 	node.APIVersion, node.Kind = "v1", "Node" // items of a typed list come without
-	return &oneNode{node, &found.Nodes[at], found.Notes}, nil
+	return &oneNode{node, new(found.Nodes[at]), found.Notes}, nil
 }

@@ -52,8 +52,8 @@ type releasePart struct {
 	Lineage *lineageReport `json:"lineage,omitempty"` // where one release is asked about
 }
 
-// newReleaseList sorts what stands so by the releases of a State.
-func newReleaseList(s *state.State, standings []audit.Standing, notes []string) *releaseList {
+// newReleaseList sorts what stands so by releases.
+func newReleaseList(impact *audit.Impact, standings []audit.Standing) *releaseList {
 	type key struct{ namespace, name string }
 	at, found := map[key]*releaseItem{}, []*releaseItem{}
 	of := func(k key) *releaseItem {
@@ -63,8 +63,8 @@ func newReleaseList(s *state.State, standings []audit.Standing, notes []string) 
 		}
 		return at[k]
 	}
-	for _, release := range s.Releases().All() {
-		of(key{release.Namespace, release.Name}).describe(s, release)
+	for _, release := range impact.Releases() {
+		of(key{release.Namespace, release.Name}).describe(impact.State(), release)
 	}
 	for i := range standings {
 		one, k := &standings[i], key{namespace: standings[i].Object.Namespace}
@@ -73,7 +73,7 @@ func newReleaseList(s *state.State, standings []audit.Standing, notes []string) 
 		}
 		of(k).add(one)
 	}
-	r := &releaseList{Releases: []releaseItem{}, Notes: notes}
+	r := &releaseList{Releases: []releaseItem{}, Notes: impact.Notes()}
 	for _, release := range found {
 		r.Releases = append(r.Releases, *release)
 	}

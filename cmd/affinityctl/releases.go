@@ -71,13 +71,13 @@ func (o *releasesOptions) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return unread(err)
 	}
-	all := newReleaseList(impact.State(), standings, impact.Notes())
+	all := newReleaseList(impact, standings)
 	all.Namespace = *o.Namespace
 	var found output.Report
 	if name == "" {
 		found, err = all.Choose(func(flag string) string { return cmd.Flag(flag).Value.String() })
 	} else {
-		found, err = one(cmd, all, name, decision)
+		found, err = one(cmd, all, name, impact, decision)
 	}
 	if err == nil {
 		err = o.format.Write(cmd.OutOrStdout(), found)
@@ -89,9 +89,9 @@ func (o *releasesOptions) run(cmd *cobra.Command, args []string) error {
 }
 
 // one is a release with all of its parts.
-func one(cmd *cobra.Command, all *releaseList, name string, decision *audit.Decision) (output.Report, error) {
+func one(cmd *cobra.Command, all *releaseList, name string, impact *audit.Impact, decision *audit.Decision) (output.Report, error) {
 	found, ok := all.One(all.Namespace, name, func(s *audit.Standing) *lineageReport {
-		return newLineageReport(decision.Lineage(cmd.Context(), s))
+		return newLineageReport(impact.Lineage(cmd.Context(), decision, s))
 	})
 	if !ok {
 		return nil, fmt.Errorf("HelmRelease %s not found in namespace %s", name, all.Namespace)

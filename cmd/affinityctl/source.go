@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/lineage/manifest"
 )
 
 // source is where a verb reads what is there: the files that the user names, else the
@@ -57,7 +58,7 @@ func (s *source) known(cmd *cobra.Command, options state.Options, kinds ...schem
 	if len(s.files) > 0 {
 		files := feed.NewFiles(read)
 		files.Existing = true
-		if err := s.text(cmd, metav1.NamespaceDefault).Each(s.files, files.Add); err != nil {
+		if err := s.dump(cmd, files.Add, func(held *feed.Held) error { return read.Set(held.Kind, held.Object) }); err != nil {
 			return nil, err
 		}
 		files.Lacking(append(kinds, state.Storage(read.Options())...)...)
@@ -72,6 +73,23 @@ func (s *source) known(cmd *cobra.Command, options state.Options, kinds ...schem
 	}
 	unserved(read, state.AffinityClass, state.AffinityExemption)
 	return read, nil
+}
+
+// dump visits the objects of the files: as they are read or, for the page, as it holds them.
+func (s *source) dump(cmd *cobra.Command, read func(*manifest.Document) error, held func(*feed.Held) error) error {
+	if mirror := mirrorOf(cmd); mirror != nil {
+		return visitAll(mirror.Files(), held)
+	}
+	return s.text(cmd, metav1.NamespaceDefault).Each(s.files, read)
+}
+
+func visitAll(all []*feed.Held, visit func(*feed.Held) error) error {
+	for _, held := range all {
+		if err := visit(held); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // reasonOf is why a kind was not read; nil when it was.

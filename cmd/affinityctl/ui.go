@@ -18,7 +18,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/page"
 )
@@ -31,6 +30,7 @@ type uiOptions struct {
 	hosts   []string
 	cmd     *cobra.Command
 	say     func(string)
+	mirror  *feed.Mirror // nil where each question reads by itself
 }
 
 func newUI() *cobra.Command {
@@ -72,9 +72,6 @@ is in use, 4 there is no cluster to read.`,
 func (o *uiOptions) run(cmd *cobra.Command) error {
 	o.cmd, o.say = cmd, teller(cmd.ErrOrStderr())
 	of, err := o.subject()
-	if err == nil && len(o.files) > 0 {
-		_, err = o.known(cmd, state.Options{}) // who looks would be the first to learn that they cannot be read
-	}
 	if err != nil {
 		return err
 	}
@@ -83,6 +80,11 @@ func (o *uiOptions) run(cmd *cobra.Command) error {
 		err = fmt.Errorf("port %d is in use: name another with --port, or none", o.port)
 	}
 	if err != nil {
+		return err
+	}
+	defer listener.Close()
+	fmt.Fprintf(cmd.ErrOrStderr(), "Reading %s.\n", of)
+	if err := o.hold(cmd); err != nil || cmd.Context().Err() != nil {
 		return err
 	}
 	at := listener.Addr().String()
@@ -114,7 +116,7 @@ func (o *uiOptions) subject() (string, error) {
 	case o.proxied && *o.APIServer == "":
 		return "", errors.New("--behind-proxy needs --server: no kubeconfig is read, whose credentials could be taken for the user's")
 	case slices.Contains(o.files, "-"):
-		return "", errors.New("--snapshot -: the page reads its files for each question; name one")
+		return "", errors.New("--snapshot -: name a file")
 	case len(o.files) > 0:
 		names := make([]string, len(o.files))
 		for i, file := range o.files {

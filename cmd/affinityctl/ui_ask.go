@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
@@ -42,6 +43,7 @@ func (o *uiOptions) Ask(ctx context.Context, user page.User, verb []string, stdi
 	root.SetIn(strings.NewReader(stdin))
 	root.SetOut(taken)
 	root.SetErr(&said)
+	ctx = context.WithValue(ctx, mirrorKey{}, o.mirror)
 	code := run(context.WithValue(ctx, judgedKey{}, judgedForPage), root, &said)
 	answer := page.Answer{Report: taken.report, Error: strings.TrimPrefix(strings.TrimSpace(said.String()), "error: "), Code: code}
 	if code == exitCluster {
@@ -99,14 +101,27 @@ func (o *uiOptions) Watch(ctx context.Context, user page.User, resources []strin
 		changed(err)
 		return
 	}
+	shown := map[schema.GroupKind]bool{}
 	for _, resource := range resources {
-		of, err := found.kinds.ResourceFor(schema.ParseGroupResource(resource).WithVersion(""))
+		of := schema.ParseGroupResource(resource)
+		kind, err := found.kinds.KindFor(of.WithVersion(""))
+		_, followed := o.mirror.List(kind.GroupKind(), metav1.NamespaceDefault)
 		switch {
 		case meta.IsNoMatchError(err): // there is none of it
 		case err != nil:
 			changed(err)
+		case followed:
+			shown[kind.GroupKind()] = true
 		default:
-			go feed.Changes(ctx, found.config, of, changed)
+			go feed.Changes(ctx, found.config, feed.Resource{GroupVersionKind: kind, Resource: of.Resource}, changed)
 		}
+	}
+	if o.mirror != nil {
+		o.mirror.Listen(ctx, func(kind schema.GroupKind, err error) {
+			if err == nil && len(shown) > 0 || shown[kind] { // a verdict rests on more kinds than are shown
+				changed(err)
+			}
+		})
+		changed(nil) // of what came before somebody listened
 	}
 }

@@ -1,10 +1,13 @@
 package main
 
 import (
+	"encoding/json"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"github.com/spf13/cobra"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/page"
@@ -31,5 +34,39 @@ func TestThePageIsNotAskedForMorePodsThanItCanHold(t *testing.T) {
 		if (answer.Report != nil) != (tt.want == "") || !strings.Contains(answer.Error, tt.want) {
 			t.Errorf("%s: %q", tt.name, answer.Error)
 		}
+	}
+}
+
+// With the race detector this also shows that no verb writes to what the page holds.
+func TestWhatThePageHoldsIsAnsweredAsWhatIsRead(t *testing.T) {
+	for file, verbs := range map[string][]string{
+		shop:      {"nodes --requests", "nodes node-a", "releases", "releases web -n shop", "classes", "tenants", "denials", "impact -f " + change},
+		drainDump: {"drain n1", "maintain n1 n3", "preview --explain -f " + web},
+	} {
+		held := &uiOptions{source: newSource(), cmd: &cobra.Command{}, say: func(string) {}}
+		held.files = []string{file}
+		held.cmd.SetContext(t.Context())
+		read := *held
+		if err := held.hold(held.cmd); err != nil {
+			t.Fatal(err)
+		}
+		held.files = []string{"/not/read/again"}
+		said := func(by *uiOptions, verb string) string {
+			answer := by.Ask(t.Context(), page.User{}, strings.Fields(verb), "")
+			text, err := json.MarshalIndent(answer.Report, "", " ")
+			if err != nil || answer.Report == nil {
+				t.Errorf("%s: %v: %s", verb, err, answer.Error)
+			}
+			return fmt.Sprint(answer.Code, string(text))
+		}
+		var asking sync.WaitGroup
+		for _, verb := range append(verbs, verbs...) {
+			asking.Go(func() {
+				if diff := cmp.Diff(said(&read, verb), said(held, verb)); diff != "" {
+					t.Errorf("%s: read (-) and held (+):\n%s", verb, diff)
+				}
+			})
+		}
+		asking.Wait()
 	}
 }

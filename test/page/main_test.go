@@ -64,6 +64,12 @@ var address = regexp.MustCompile(`http://\S+`)
 // serve runs affinityctl ui, and gives the address that it prints.
 func serve(t testing.TB, args ...string) string {
 	t.Helper()
+	at, _ := start(t, args...)
+	return at
+}
+
+func start(t testing.TB, args ...string) (at string, pid int) {
+	t.Helper()
 	program, err := controlplane.Binary("affinityctl")
 	if err != nil {
 		t.Fatal(err)
@@ -87,11 +93,11 @@ func serve(t testing.TB, args ...string) string {
 	})
 	for lines := bufio.NewScanner(out); lines.Scan(); {
 		if found := address.FindString(lines.Text()); found != "" {
-			return found
+			return found, cmd.Process.Pid
 		}
 	}
 	t.Fatalf("no address was printed: %s", said.String())
-	return ""
+	return "", 0
 }
 
 // picture keeps what a tab shows for the documents, where make pictures asks for it.

@@ -3,17 +3,20 @@ package page
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/cookiejar"
 	"net/url"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/cozystack/affinityclass/test/controlplane"
+	"github.com/cozystack/affinityclass/test/harness"
 )
 
 // verb is what affinityctl prints, whatever it exits with.
@@ -37,7 +40,12 @@ func verb(t *testing.T, stdin string, args ...string) string {
 
 func TestEachViewHasTheJSONOfItsVerb(t *testing.T) {
 	dump := townFile(t)
-	at := serve(t, "--snapshot", dump)
+	sameJSON(t, serve(t, "--snapshot", dump), "--snapshot", dump)
+}
+
+// sameJSON holds each view to its verb, which reads by itself what a flag names.
+func sameJSON(t *testing.T, at string, from ...string) {
+	t.Helper()
 	jar, err := cookiejar.New(nil)
 	if err != nil {
 		t.Fatal(err)
@@ -63,27 +71,34 @@ func TestEachViewHasTheJSONOfItsVerb(t *testing.T) {
 	}
 	get(at) // for the cookie
 	for path, args := range map[string][]string{
-		"/nodes": {"nodes", "--requests", "--snapshot", dump},
-		"/nodes?class=frankfurt&taint=dedicated&selector=disk=ssd&sort=cpu": {"nodes", "--requests", "--class", "frankfurt", "--taint", "dedicated", "-l", "disk=ssd", "--sort-by", "cpu", "--snapshot", dump},
-		"/nodes/fra1-a":                    {"nodes", "fra1-a", "--snapshot", dump},
-		"/applications":                    {"releases", "--snapshot", dump},
-		"/applications?verdict=Denied":     {"releases", "--verdict", "Denied", "--snapshot", dump},
-		"/applications/tenant-globex/mail": {"releases", "mail", "-n", "tenant-globex", "--snapshot", dump},
-		"/classes":                         {"classes", "-f", dump},
-		"/classes/fast-disk":               {"classes", "fast-disk", "-f", dump},
-		"/tenants":                         {"tenants", "-f", dump},
-		"/denials":                         {"denials", "-f", dump},
-		"/drain?node=fra1-b":               {"drain", "fra1-b", "--snapshot", dump},
-		"/drain?node=fra1-b,fra1-c":        {"maintain", "fra1-b", "fra1-c", "--snapshot", dump},
-		"/preview?object=pod/mail-5d8f-0&namespace=tenant-globex": {"preview", "pod/mail-5d8f-0", "-n", "tenant-globex", "--explain", "--snapshot", dump},
-		"/preview?manifest=" + url.QueryEscape(asked):             {"preview", "--explain", "-f", "-", "--snapshot", dump},
-		"/impact?delete=yes&manifest=" + url.QueryEscape(gone):    {"impact", "--delete", "-f", "-", "--snapshot", dump},
+		"/nodes": {"nodes", "--requests"},
+		"/nodes?class=frankfurt&taint=dedicated&selector=disk=ssd&sort=cpu": {"nodes", "--requests", "--class", "frankfurt", "--taint", "dedicated", "-l", "disk=ssd", "--sort-by", "cpu"},
+		"/nodes/fra1-a":                    {"nodes", "fra1-a"},
+		"/applications":                    {"releases"},
+		"/applications?verdict=Denied":     {"releases", "--verdict", "Denied"},
+		"/applications/tenant-globex/mail": {"releases", "mail", "-n", "tenant-globex"},
+		"/classes":                         {"classes"},
+		"/classes/fast-disk":               {"classes", "fast-disk"},
+		"/tenants":                         {"tenants"},
+		"/denials":                         {"denials"},
+		"/drain?node=fra1-b":               {"drain", "fra1-b"},
+		"/drain?node=fra1-b,fra1-c":        {"maintain", "fra1-b", "fra1-c"},
+		"/preview?object=pod/mail-5d8f-0&namespace=tenant-globex": {"preview", "pod/mail-5d8f-0", "-n", "tenant-globex", "--explain"},
+		"/preview?manifest=" + url.QueryEscape(asked):             {"preview", "--explain", "-f", "-"},
+		"/impact?delete=yes&manifest=" + url.QueryEscape(gone):    {"impact", "--delete", "-f", "-"},
 	} {
 		stdin := map[string]string{"preview": asked, "impact": gone}[args[0]]
-		status, got := get(base + path)
-		if diff := cmp.Diff(verb(t, stdin, args...), got); diff != "" || status != http.StatusOK {
-			t.Errorf("%s: %d: not what affinityctl %v says:\n%s", path, status, args, diff)
+		flag := from[0]
+		if flag == "--snapshot" && slices.Contains([]string{"classes", "tenants", "denials"}, args[0]) {
+			flag = "-f"
 		}
+		want := verb(t, stdin, append(args, flag, from[1])...)
+		harness.Eventually(t, func() error { // a watch may be behind
+			if status, got := get(base + path); got != want || status != http.StatusOK {
+				return fmt.Errorf("%s: %d: not what affinityctl %v says:\n%s", path, status, args, cmp.Diff(want, got))
+			}
+			return nil
+		})
 	}
 }
 

@@ -35,6 +35,7 @@ metadata:
   uid: hr-{{.Name}}
   labels: {apps.cozystack.io/affinity-class: {{.Class}}, apps.cozystack.io/application.group: apps.cozystack.io, apps.cozystack.io/application.kind: {{.Kind}}, apps.cozystack.io/application.name: {{.Name}}}
   annotations: {affinity.cozystack.io/class-source: {{.Source}}}
+spec: {interval: 5m, chartRef: {kind: HelmChart, name: {{.Name}}}}
 status: {conditions: [{type: Ready, status: "True"}]}
 ---
 apiVersion: apps/v1
@@ -50,6 +51,9 @@ spec:
 apiVersion: apps/v1
 kind: ReplicaSet
 metadata: {name: {{.Name}}-5d8f, namespace: {{.Namespace}}, uid: rs-{{.Name}}, ownerReferences: [{apiVersion: apps/v1, kind: Deployment, name: {{.Name}}, uid: d-{{.Name}}, controller: true}]}
+spec:
+  selector: {matchLabels: {app: {{.Name}}}}
+  template: {metadata: {labels: {app: {{.Name}}}}, spec: {containers: [{name: main, image: example.com/{{.Name}}}]}}
 {{- $r := .}}{{range $i, $node := .Pods}}
 ---
 apiVersion: v1

@@ -77,3 +77,13 @@ func TestAChangeIsSeenAndALossIsSaid(t *testing.T) {
 		return strings.Contains(text, "fra9-z") && (strings.Contains(text, "maybe old") || strings.Contains(text, "forbidden"))
 	})
 }
+
+// A browser has six connections to one host, and keeps the views that were left for the way back.
+func TestAViewThatIsLeftHoldsNoConnection(t *testing.T) {
+	at := serve(t, "--kubeconfig", apiserver.New(t, townText(t)).Kubeconfig(t, ""))
+	tab := open(t, screens[0])
+	base := visit(t, tab, at)
+	value[bool](t, tab, `document.addEventListener("visibilitychange", () => sessionStorage.setItem("closed", events.readyState === EventSource.CLOSED)), true`)
+	do(t, tab, chromedp.Navigate(base+"/tenants"))
+	harness.Holds(t, "the view before listens no more", func() bool { return value[bool](t, tab, `sessionStorage.getItem("closed") === "true"`) })
+}

@@ -46,28 +46,31 @@ spec:
 func TestEveryViewShowsTheTownOnEveryScreen(t *testing.T) {
 	at := serve(t, "--snapshot", townFile(t))
 	for _, s := range screens {
-		t.Run(s.name, func(t *testing.T) {
-			tab := open(t, s)
-			do(t, tab, chromedp.Navigate(at))
-			base, _, _ := strings.Cut(at, "/?")
-			for _, view := range seen {
-				do(t, tab, chromedp.Navigate(base+view.path))
-				text := shown(t, tab)
-				for _, want := range view.shows {
-					if s.name != "narrow" && !strings.Contains(text, want) { // where a label stands before each
-						t.Errorf("%s lacks %q:\n%s", view.path, want, text)
-					}
-				}
-				for _, fault := range faults(t, tab) {
-					t.Errorf("%s: %s", view.path, fault)
-				}
-				if wide := value[int64](t, tab, "document.documentElement.scrollWidth"); wide > s.width {
-					t.Errorf("%s is %d pixels wide on a screen of %d", view.path, wide, s.width)
-				}
-				if view.picture != "" && s.name == "wide" {
-					picture(t, tab, view.picture)
-				}
+		t.Run(s.name, func(t *testing.T) { lookAtAll(t, at, s) })
+	}
+}
+
+func lookAtAll(t *testing.T, at string, s screen) {
+	t.Helper()
+	tab := open(t, s)
+	do(t, tab, chromedp.Navigate(at))
+	base, _, _ := strings.Cut(at, "/?")
+	for _, view := range seen {
+		do(t, tab, chromedp.Navigate(base+view.path))
+		text := shown(t, tab)
+		for _, want := range view.shows {
+			if s.name != "narrow" && !strings.Contains(text, want) { // where a label stands before each
+				t.Errorf("%s lacks %q:\n%s", view.path, want, text)
 			}
-		})
+		}
+		for _, fault := range faults(t, tab) {
+			t.Errorf("%s: %s", view.path, fault)
+		}
+		if wide := value[int64](t, tab, "document.documentElement.scrollWidth"); wide > s.width {
+			t.Errorf("%s is %d pixels wide on a screen of %d", view.path, wide, s.width)
+		}
+		if view.picture != "" && s.name == "wide" {
+			picture(t, tab, view.picture)
+		}
 	}
 }

@@ -7,14 +7,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
-	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/lineage/manifest"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -25,14 +22,7 @@ type Impact struct {
 	kinds    *Kinds
 	subjects []subject
 	notes    []string
-}
-
-// subject is a Pod, a Pod template or a release.
-type subject struct {
-	object  Object
-	request *review.Request
-	node    string
-	release *lineage.Object
+	only     string // the namespace that is asked about; empty: all
 }
 
 // NewImpact is for what a State knows, which keeps namespaces, nodes and whatever is to be
@@ -51,39 +41,6 @@ func (i *Impact) Unread(namespace string, kinds ...schema.GroupKind) {
 	}
 }
 
-// Add takes up a Pod that has not finished, or whatever has Pod templates; what another
-// known kind made is judged there. The releases are the State's.
-func (i *Impact) Add(d *manifest.Document) error {
-	if d.Object.GroupKind == state.Pod {
-		pod, finished, err := readPod(d.JSON)
-		if err != nil || finished {
-			return err
-		}
-		pod.Namespace = d.Object.Namespace
-		return i.addPod(pod)
-	}
-	if i.kinds.made(d.Object) {
-		return nil
-	}
-	requests, err := i.kinds.Requests(d)
-	for _, request := range requests {
-		i.subjects = append(i.subjects, subject{object: ObjectOf(d), request: request})
-	}
-	return err
-}
-
-func (i *Impact) addPod(pod Pod) (err error) {
-	if err := meet(i.state, &pod); err != nil {
-		return err
-	}
-	request := &review.Request{Namespace: pod.Namespace, Creator: pod.creator()}
-	if request.Pod, err = Completed(pod.Pod); err != nil {
-		return err
-	}
-	i.subjects = append(i.subjects, subject{object: Object{"v1", state.Pod.Kind, pod.Namespace, pod.Metadata.Name}, request: request, node: pod.Node})
-	return nil
-}
-
 // Change is an object as it is to be, or that is to go.
 type Change struct {
 	Kind   schema.GroupKind
@@ -94,7 +51,7 @@ type Change struct {
 // Foretell makes the changes in the State, and says whose verdict is another one then. An error
 // is that of ctx, or says what of a change cannot be understood.
 func (i *Impact) Foretell(ctx context.Context, decision *Decision, changes ...Change) (*ImpactReport, error) {
-	for _, release := range i.state.Releases().All() {
+	for _, release := range i.Releases() {
 		if !release.Release.Remote && !release.Release.Terminating && policy.OfRelease(release).Class != "" {
 			object := Object{APIVersion: state.Lookup(state.HelmRelease).GroupVersion().String(), Kind: state.HelmRelease.Kind, Namespace: release.Namespace, Name: release.Name}
 			i.subjects = append(i.subjects, subject{object: object, release: release})
@@ -137,10 +94,13 @@ func (i *Impact) judge(ctx context.Context, decision *Decision, accounts []strin
 		deciders[n] = decision.by(someone(account))
 	}
 	found := make([][]Stand, len(i.subjects))
-	workqueue.ParallelizeUntil(ctx, workers, len(i.subjects), func(at int) {
+	i.each(ctx, func(from, to int) {
 		for n := range accounts {
-			found[at] = append(found[at], i.stand(ctx, deciders[n], &i.subjects[at]))
-			if n == 0 && (found[at][0].rank() == review.Clean || i.subjects[at].release != nil) {
+			v := i.verdict(ctx, deciders[n], &i.subjects[from])
+			for at := from; at < to; at++ {
+				found[at] = append(found[at], i.stand(&i.subjects[at], &v))
+			}
+			if n == 0 && (found[from][0].rank() == review.Clean || i.subjects[from].release != nil) {
 				break
 			}
 		}
@@ -148,22 +108,28 @@ func (i *Impact) judge(ctx context.Context, decision *Decision, accounts []strin
 	return found
 }
 
-func (i *Impact) stand(ctx context.Context, decision *Decision, s *subject) Stand {
-	namespace := s.object.Namespace
-	if _, known := state.Object[*corev1.Namespace](i.state, state.Namespace, types.NamespacedName{Name: namespace}); !known {
-		return Stand{Verdict: review.Unknown, Message: "whether its namespace is governed could not be told: Namespace " + namespace + " was not read"}
+func (i *Impact) verdict(ctx context.Context, decision *Decision, s *subject) review.Verdict {
+	if v, unasked := i.unasked(decision, s.object.Namespace); unasked {
+		return v
 	}
-	if _, governed := decision.Mode(namespace); !governed {
-		return Stand{Verdict: review.NotGoverned}
-	}
-	var v review.Verdict
 	if s.release != nil {
-		v = decision.Anew(ctx, s.release)
-	} else {
-		v = decision.Verdict(ctx, s.request)
+		return decision.Anew(ctx, s.release)
 	}
+	return decision.Verdict(ctx, s.request)
+}
+
+// unasked is the verdict, without a reason, in a namespace where no webhook is known to be asked.
+func (i *Impact) unasked(decision *Decision, namespace string) (review.Verdict, bool) {
+	if _, known := state.Object[*corev1.Namespace](i.state, state.Namespace, types.NamespacedName{Name: namespace}); !known {
+		return review.Verdict{Kind: review.Unknown, Message: "whether its namespace is governed could not be told: Namespace " + namespace + " was not read"}, true
+	}
+	_, governed := decision.Mode(namespace)
+	return review.Verdict{Kind: review.NotGoverned}, !governed
+}
+
+func (i *Impact) stand(s *subject, v *review.Verdict) Stand {
 	return Stand{
-		Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Class: v.Facts.Class(), Message: v.Message,
-		Outside: s.node != "" && outside(i.state, namespace, s.node, &v), release: ReleaseOf(&v),
+		Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Class: v.Facts.Class(), Message: v.Message, Release: v.Facts.Release,
+		Outside: s.node != "" && v.Reason != "" && outside(i.state, s.object.Namespace, s.node, v),
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -45,7 +46,7 @@ type Stand struct {
 	Outside bool          `json:"outside"` // it runs on a node outside its class
 	Message string        `json:"message,omitempty"`
 
-	release string
+	Release *lineage.Object `json:"-"` // accepted as its own; nil for none
 }
 
 func (s *Stand) rank() review.Rank { return review.RankOf(s.Verdict, s.Message) }
@@ -74,7 +75,7 @@ func (i *Impact) report(accounts []string, before, after [][]Stand) *ImpactRepor
 		}
 		for _, found := range byCreator(accounts, before[at], after[at]) {
 			change.Creator, change.Unless, change.Before, change.After = found.Creator, found.Unless, found.Before, found.After
-			change.Release = cmp.Or(found.After.release, found.Before.release)
+			change.Release = nameOf(cmp.Or(found.After.Release, found.Before.Release))
 			r.add(change)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -37,11 +38,17 @@ var errEnough = errors.New("enough owners")
 // not list is left out: its objects are read one by one, where that is allowed.
 func ListOwners(ctx context.Context, c feed.Cluster, namespace string) (*Owners, error) {
 	o := &Owners{known: map[owner]*lineage.Object{}}
+	for _, of := range workload.Operators().Kinds() {
+		o.mirrored(c.Mirror, of, namespace)
+	}
 	for _, each := range []struct{ group, kind, resource string }{
 		{"apps", "ReplicaSet", "replicasets"}, {"apps", "Deployment", "deployments"}, {"apps", "StatefulSet", "statefulsets"},
 		{"apps", "DaemonSet", "daemonsets"}, {"batch", "Job", "jobs"}, {"batch", "CronJob", "cronjobs"},
 	} {
 		of := schema.GroupKind{Group: each.group, Kind: each.kind}
+		if o.mirrored(c.Mirror, of, namespace) {
+			continue
+		}
 		err := c.Each(ctx, feed.Metadata(of.WithVersion("v1")), func(object client.Object) error { return o.keep(of, object) }, client.InNamespace(namespace))
 		switch {
 		case meta.IsNoMatchError(err):
@@ -55,6 +62,17 @@ func ListOwners(ctx context.Context, c feed.Cluster, namespace string) (*Owners,
 		}
 	}
 	return o, nil
+}
+
+// mirrored takes those of a kind from a Mirror that reduces to Templates; false where it has none.
+func (o *Owners) mirrored(mirror *feed.Mirror, of schema.GroupKind, namespace string) bool {
+	all, followed := mirror.List(of, namespace)
+	for _, held := range all {
+		if t, ok := held.Reduced.(*Templates); ok {
+			o.known[owner{of, t.Owner.Object.Namespace, t.Owner.Object.Name}] = t.Owner.Object
+		}
+	}
+	return followed
 }
 
 func (o *Owners) keep(of schema.GroupKind, object client.Object) error {

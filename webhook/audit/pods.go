@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/rest"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -43,7 +44,27 @@ func readPod(text []byte) (Pod, bool, error) {
 	var item podItem
 	err := json.Unmarshal(text, &item)
 	item.Metadata.Annotations = review.Legible(item.Metadata.Annotations)
-	return item.pod(), item.Status.Phase == corev1.PodSucceeded || item.Status.Phase == corev1.PodFailed, err
+	return item.pod(), finished(item.Status.Phase), err
+}
+
+func finished(phase corev1.PodPhase) bool {
+	return phase == corev1.PodSucceeded || phase == corev1.PodFailed
+}
+
+// podOf is readPod of one that is decoded, with which it shares what it can.
+func podOf(whole *corev1.Pod) Pod {
+	pod := Pod{Namespace: whole.Namespace, Node: whole.Spec.NodeName, Ending: whole.DeletionTimestamp != nil}
+	pod.Metadata = review.Metadata{Name: whole.Name, GenerateName: whole.GenerateName, UID: whole.UID,
+		Labels: whole.Labels, Annotations: review.Legible(whole.Annotations), OwnerReferences: whole.OwnerReferences}
+	pod.Spec.NodeSelector, pod.Spec.Tolerations, pod.Spec.SchedulingGates = whole.Spec.NodeSelector, whole.Spec.Tolerations, whole.Spec.SchedulingGates
+	if a := whole.Spec.Affinity; a != nil {
+		pod.Spec.Affinity = &affinityclass.Affinity{PodAffinity: a.PodAffinity, PodAntiAffinity: a.PodAntiAffinity}
+		if n := a.NodeAffinity; n != nil {
+			pod.Spec.Affinity.NodeAffinity = &affinityclass.NodeAffinity{
+				Required: n.RequiredDuringSchedulingIgnoredDuringExecution, Preferred: n.PreferredDuringSchedulingIgnoredDuringExecution}
+		}
+	}
+	return pod
 }
 
 // Pods visits those of a namespace that have not finished, or of all namespaces when it is empty.

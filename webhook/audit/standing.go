@@ -3,51 +3,39 @@ package audit
 import (
 	"context"
 
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/util/workqueue"
-
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // Standing is how a Pod or a Pod template stands to the policy now.
 type Standing struct {
-	Object  Object
-	Path    string // of the template; empty for a Pod
-	Node    string
-	Release *lineage.Object // accepted as its own; nil for none
+	Object Object
+	Path   string // of the template; empty for a Pod
+	Node   string
 	Stand
 
-	request *review.Request
+	subject int
 }
 
 // Standings judges what was taken up as if it were created now, in the mode of its namespace.
 // Where no webhook is asked the release is known all the same.
 func (i *Impact) Standings(ctx context.Context, decision *Decision) ([]Standing, error) {
 	found := make([]Standing, len(i.subjects))
-	workqueue.ParallelizeUntil(ctx, workers, len(i.subjects), func(at int) { found[at] = i.standing(ctx, decision, &i.subjects[at]) })
+	i.each(ctx, func(from, to int) {
+		v := decision.Verdict(ctx, i.subjects[from].request)
+		instead, unasked := i.unasked(decision, i.subjects[from].object.Namespace)
+		for at := from; at < to; at++ {
+			s, f := &i.subjects[at], &found[at]
+			*f = Standing{Object: s.object, Node: s.node, Stand: i.stand(s, &v), subject: at}
+			if s.request.Template != nil {
+				f.Path = s.request.Template.Path
+			}
+			if unasked {
+				f.Verdict, f.Reason, f.Code, f.Message = instead.Kind, "", 0, instead.Message
+			}
+		}
+	})
 	return found, ctx.Err()
-}
-
-func (i *Impact) standing(ctx context.Context, decision *Decision, s *subject) Standing {
-	v := decision.Verdict(ctx, s.request)
-	found := Standing{Object: s.object, Node: s.node, Release: v.Facts.Release, request: s.request, Stand: Stand{
-		Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Class: v.Facts.Class(), Message: v.Message,
-		Outside: s.node != "" && outside(i.state, s.object.Namespace, s.node, &v),
-	}}
-	if s.request.Template != nil {
-		found.Path = s.request.Template.Path
-	}
-	if _, governed := decision.Mode(s.object.Namespace); governed {
-		return found
-	}
-	found.Verdict, found.Reason, found.Code, found.Message = review.NotGoverned, "", 0, ""
-	if _, known := state.Object[*corev1.Namespace](i.state, state.Namespace, types.NamespacedName{Name: s.object.Namespace}); !known {
-		found.Verdict, found.Message = review.Unknown, "whether its namespace is governed could not be told: Namespace "+s.object.Namespace+" was not read"
-	}
-	return found
 }
 
 // State is what the verdicts rest on.
@@ -57,10 +45,11 @@ func (i *Impact) State() *state.State { return i.state }
 func (i *Impact) Notes() []string { return i.notes }
 
 // Lineage walks up from what stands so.
-func (d *Decision) Lineage(ctx context.Context, s *Standing) (*lineage.Object, lineage.Outcome) {
-	start := s.request.Subject()
-	if s.request.Template == nil {
-		start.Name = s.Object.Name // and not what all of its siblings are called
+func (i *Impact) Lineage(ctx context.Context, d *Decision, s *Standing) (*lineage.Object, lineage.Outcome) {
+	of := &i.subjects[s.subject]
+	start := of.request.Subject()
+	if of.request.Template == nil {
+		start.Name, start.UID = s.Object.Name, of.uid // and not those of a sibling
 	}
 	return start, lineage.Trace(ctx, start, d.begin(s.Object.Namespace))
 }

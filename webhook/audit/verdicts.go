@@ -2,6 +2,7 @@ package audit
 
 import (
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/lineage/manifest"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -46,8 +47,10 @@ func (s *Verdicts) Count(kind review.Kind) {
 }
 
 // ReleaseOf is namespace and name of the release that a verdict rests on; empty for none.
-func ReleaseOf(v *review.Verdict) string {
-	if release := v.Facts.Release; release != nil {
+func ReleaseOf(v *review.Verdict) string { return nameOf(v.Facts.Release) }
+
+func nameOf(release *lineage.Object) string {
+	if release != nil {
 		return release.Namespace + "/" + release.Name
 	}
 	return ""

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -44,9 +45,7 @@ func TestNothingSoftensAMalformedValue(t *testing.T) {
 		}, "Pod shop/web-7c-* (Postgres web): " + message + ofSet},
 		{"a Pod of nobody's", func(_ *world, r *review.Request) { r.Pod.Metadata.OwnerReferences = nil }, "Pod shop/web-7c-*: " + message},
 		{"one with scheduling gates", func(_ *world, r *review.Request) {
-			r.Pod.Spec.SchedulingGates = append(r.Pod.Spec.SchedulingGates, struct {
-				Name string `json:"name"`
-			}{"quota"})
+			r.Pod.Spec.SchedulingGates = append(r.Pod.Spec.SchedulingGates, corev1.PodSchedulingGate{Name: "quota"})
 		}, "Pod shop/web-7c-* (Postgres web): " + message + ofSet},
 		{"an owner that is gone", func(w *world, _ *review.Request) { delete(w.cached, "ReplicaSet/web-7c") }, "Pod shop/web-7c-*: " + message},
 		{"an owner that cannot be read", func(w *world, _ *review.Request) { w.failing["ReplicaSet"] = errors.New("timeout") }, "Pod shop/web-7c-*: " + message},

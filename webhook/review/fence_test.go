@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -59,9 +60,7 @@ func TestTheFence(t *testing.T) {
 			w.classes = w.classes.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "acme"})
 		}, review.NotGoverned, review.NoRelease, ""},
 		{"a Pod with gates is told at once and judged later", "", "", func(_ *world, r *review.Request) {
-			r.Pod.Spec.SchedulingGates = append(r.Pod.Spec.SchedulingGates, struct {
-				Name string `json:"name"`
-			}{"g"})
+			r.Pod.Spec.SchedulingGates = append(r.Pod.Spec.SchedulingGates, corev1.PodSchedulingGate{Name: "g"})
 		}, review.Allowed, review.Gated, ""},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -70,9 +71,7 @@ func TestModesSoftenTheContractAlone(t *testing.T) {
 func TestAGatedPodIsOnlyWarnedAbout(t *testing.T) {
 	w, req := shop()
 	req.Pod.Spec.NodeSelector = nil
-	req.Pod.Spec.SchedulingGates = append(req.Pod.Spec.SchedulingGates, struct {
-		Name string `json:"name"`
-	}{"quota"})
+	req.Pod.Spec.SchedulingGates = append(req.Pod.Spec.SchedulingGates, corev1.PodSchedulingGate{Name: "quota"})
 	got := judge(w, req)
 	if got.Kind != review.Allowed || got.Reason != review.Gated || got.Code != 0 || len(got.Warnings) != 2 || w.liveReads != 0 {
 		t.Errorf("got %s %s %d %q after %d live reads", got.Kind, got.Reason, got.Code, got.Warnings, w.liveReads)

@@ -2,7 +2,6 @@ package review
 
 import (
 	"context"
-	"maps"
 	"strings"
 	"time"
 
@@ -80,12 +79,17 @@ func (r *Reviewer) Record(ctx context.Context, req *Request, old *Pod) (Verdict,
 	return v, rec
 }
 
-// Legible are the annotations that a decision reads.
-func Legible(all map[string]string) map[string]string {
-	kept := maps.Clone(all)
-	maps.DeleteFunc(kept, func(key, _ string) bool {
-		return !strings.HasPrefix(key, "affinity.cozystack.io/") && key != lineage.AnnotationMirrorPod
-	})
+// Legible are the annotations that a decision reads; nil for none.
+func Legible(all map[string]string) (kept map[string]string) {
+	for key, value := range all {
+		if !strings.HasPrefix(key, "affinity.cozystack.io/") && key != lineage.AnnotationMirrorPod {
+			continue
+		}
+		if kept == nil {
+			kept = map[string]string{}
+		}
+		kept[key] = value
+	}
 	return kept
 }
 

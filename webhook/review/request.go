@@ -78,11 +78,9 @@ type Pod struct {
 // Spec is the part of a PodSpec that is judged.
 type Spec struct {
 	affinityclass.Constraints
-	NodeName        string              `json:"nodeName"`
-	Tolerations     []corev1.Toleration `json:"tolerations"`
-	SchedulingGates []struct {
-		Name string `json:"name"`
-	} `json:"schedulingGates"`
+	NodeName        string                     `json:"nodeName"`
+	Tolerations     []corev1.Toleration        `json:"tolerations"`
+	SchedulingGates []corev1.PodSchedulingGate `json:"schedulingGates"`
 }
 
 // Unfinished is the part of a new Pod that is read to complete it, with the JSON of a

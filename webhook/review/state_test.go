@@ -323,8 +323,6 @@ func TestATermOfItsOwnIsNotJudgedWhenTheLastGateGoes(t *testing.T) {
 }
 
 func gatedBy(pod review.Pod, gate string) review.Pod {
-	pod.Spec.SchedulingGates = append(pod.Spec.SchedulingGates, struct {
-		Name string `json:"name"`
-	}{gate})
+	pod.Spec.SchedulingGates = append(pod.Spec.SchedulingGates, corev1.PodSchedulingGate{Name: gate})
 	return pod
 }

@@ -4,13 +4,15 @@ import (
 	"context"
 	"testing"
 
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/test/harness"
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
+
+var nodesResource = feed.Resource{GroupVersionKind: state.Node.WithVersion("v1"), Resource: "nodes"}
 
 const node = `{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "a"}}`
 
@@ -21,7 +23,7 @@ func TestChangesAreToldAndSoIsThatNoneCanBe(t *testing.T) {
 	told, ended := make(chan error), make(chan struct{})
 	go func() {
 		defer close(ended)
-		feed.Changes(ctx, cluster.Config(), corev1.SchemeGroupVersion.WithResource("nodes"), func(err error) {
+		feed.Changes(ctx, cluster.Config(), nodesResource, func(err error) {
 			select {
 			case told <- err:
 			case <-ctx.Done():

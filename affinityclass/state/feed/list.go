@@ -19,6 +19,8 @@ import (
 type Cluster struct {
 	Reader client.Reader
 	Mapper meta.RESTMapper
+	// Mirror, where there is one, has the kinds that it follows.
+	Mirror *Mirror
 }
 
 // Page is how many objects one call lists.
@@ -46,6 +48,14 @@ func (c Cluster) List(ctx context.Context, into *state.State, namespace string, 
 }
 
 func (c Cluster) list(ctx context.Context, row *state.Kind, namespace string, each func(client.Object) error) error {
+	if held, followed := c.Mirror.List(row.GroupKind(), namespace); followed {
+		for _, one := range held {
+			if err := each(one.Object); err != nil {
+				return listed(row.Resource, err)
+			}
+		}
+		return nil
+	}
 	options := []client.ListOption{client.InNamespace(namespace)}
 	if row.Fields != "" {
 		selected, err := fields.ParseSelector(row.Fields)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage/manifest"
@@ -57,33 +58,36 @@ var ErrTwice = errors.New("is given twice")
 // Add records one object. A kind that no decision reads is passed over. The error names
 // the place of the object.
 func (f *Files) Add(d *manifest.Document) error {
-	if err := f.add(d); err != nil {
-		var where *manifest.Error
-		if errors.As(err, &where) {
-			return err
-		}
-		return &manifest.Error{File: d.File, Index: d.Index, Line: d.Line, Err: err}
-	}
-	return nil
+	_, err := f.read(d)
+	return err
 }
 
-func (f *Files) add(d *manifest.Document) error {
+// read is Add, and gives the object; nil for one that is passed over.
+func (f *Files) read(d *manifest.Document) (client.Object, error) {
+	object, err := f.add(d)
+	if where := (*manifest.Error)(nil); err != nil && !errors.As(err, &where) {
+		err = &manifest.Error{File: d.File, Index: d.Index, Line: d.Line, Err: err}
+	}
+	return object, err
+}
+
+func (f *Files) add(d *manifest.Document) (client.Object, error) {
 	kind := d.Object.GroupKind
 	if err := state.Refusal(kind, d.JSON); err != nil {
-		return err
+		return nil, err
 	}
 	row := state.Lookup(kind)
 	if row == nil {
-		return nil
+		return nil, nil
 	}
 	if row.Version != versionOf(d) && !row.Preferred && kind != state.HelmRelease {
-		return fmt.Errorf("%s of %s is not known here; use %s", kind.Kind, d.APIVersion, row.GroupVersion())
+		return nil, fmt.Errorf("%s of %s is not known here; use %s", kind.Kind, d.APIVersion, row.GroupVersion())
 	}
 	if f.Existing && d.Object.Name == "" {
-		return fmt.Errorf("%s without metadata.name: a snapshot is of what exists", kind.Kind)
+		return nil, fmt.Errorf("%s without metadata.name: a snapshot is of what exists", kind.Kind)
 	}
 	if err := f.once(d); err != nil {
-		return err
+		return nil, err
 	}
 	object, findings, err := row.Decode(d.JSON, d.Object.Namespace)
 	if err == nil {
@@ -92,7 +96,7 @@ func (f *Files) add(d *manifest.Document) error {
 	if err == nil {
 		err = f.into.Set(kind, object)
 	}
-	return err
+	return object, err
 }
 
 func versionOf(d *manifest.Document) string {

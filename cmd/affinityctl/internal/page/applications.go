@@ -3,6 +3,8 @@ package page
 import (
 	"maps"
 	"slices"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 // releaseList is what the page reads of affinityctl releases.
@@ -88,12 +90,12 @@ func fillApplications(l *look, q question) (any, error) {
 }
 
 type applicationView struct {
-	links
+	pages
 	release
-	Notes []string
-	Graph graph
-	Said  []said
-	Last  *denial
+	Notes  []string
+	Graph  graph
+	Said   []said
+	Denial *denial // its last
 }
 
 // said is a message, and the parts that it is about.
@@ -102,6 +104,9 @@ type said struct {
 	State   chip
 	Objects []string
 }
+
+// Whom names the first of them.
+func (s *said) Whom() string { return output.Some(s.Objects, mostDrawn) }
 
 func messages(parts []part) []said {
 	var all []said
@@ -124,14 +129,16 @@ func fillApplication(l *look, q question) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := applicationView{links: links{l.URL}, Notes: found.Notes}
+	v := applicationView{Notes: found.Notes}
 	if len(found.Releases) > 0 {
 		v.release = found.Releases[0]
 	}
 	v.Graph, v.Said = lineageOf(v.Parts), messages(v.Parts)
+	v.Parts, v.pages = paged(l, v.Parts)
+	v.Said = v.Said[:min(len(v.Said), rowsOfPage)] // the table has the state of each
 	denials, err := read[denialsView](l, question{verb: []string{"denials", "--namespace=" + v.Namespace}})
 	if at := slices.IndexFunc(denials.Denials, func(d denial) bool { return d.Release == v.Name }); at >= 0 {
-		v.Last = &denials.Denials[at]
+		v.Denial = &denials.Denials[at]
 	} else if err != nil {
 		v.Notes = append(v.Notes, "What was refused lately is not known: "+err.Error())
 	}

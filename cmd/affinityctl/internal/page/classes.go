@@ -140,7 +140,7 @@ func fillClasses(l *look, q question) (any, error) {
 
 type classView struct {
 	class
-	links
+	pages
 	Map      zones
 	Running  []release
 	Problems []string
@@ -151,7 +151,7 @@ func fillClass(l *look, q question) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &classView{class: found, links: links{l.URL}}
+	v := &classView{class: found}
 	nodes, err := read[nodeList](l, views[0].question)
 	if err != nil {
 		v.Problems = append(v.Problems, "Its nodes are not known: "+err.Error())
@@ -162,6 +162,6 @@ func fillClass(l *look, q question) (any, error) {
 	if err != nil {
 		v.Problems = append(v.Problems, "What runs in it is not known: "+err.Error())
 	}
-	v.Running = running.Releases
+	v.Running, v.pages = paged(l, running.Releases)
 	return v, nil
 }

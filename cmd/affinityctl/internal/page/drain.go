@@ -82,6 +82,7 @@ func fillDrain(l *look, q question) (any, error) {
 	for i := range nodes.Nodes {
 		v.Nodes, v.Classes = append(v.Nodes, nodes.Nodes[i].Name), append(v.Classes, nodes.Nodes[i].Classes...)
 	}
+	v.Nodes = v.Nodes[:min(len(v.Nodes), mostTiles)] // any other can be typed
 	slices.Sort(v.Classes)
 	v.Classes = slices.Compact(v.Classes)
 	if len(q.verb) == 0 {

@@ -63,7 +63,7 @@ func (l *look) renew(lost error) news {
 		return news{At: l.at.Format(time.TimeOnly), Lost: lost.Error()}
 	}
 	select {
-	case <-time.After(gather + (share-1)*l.took):
+	case <-time.After(max(gather, time.Until(l.at.Add(l.took+rest(l.user, l.took))))):
 	case <-l.Context().Done():
 	}
 	l.since, l.took, l.at = time.Now(), 0, time.Now()

@@ -31,7 +31,7 @@ func (o *asked) old(user User, since time.Time) bool {
 	}
 	select {
 	case <-o.done:
-		counts := share * o.took()
+		counts := rest(user, o.took())
 		if user.Token != "" {
 			counts = min(counts, ofMany)
 		}
@@ -39,6 +39,15 @@ func (o *asked) old(user User, since time.Time) bool {
 	default:
 		return false
 	}
+}
+
+// rest is for how long a question is not asked again that took so long. What the one user of a page
+// is answered within a second is held, or small, and is to be renewed as soon.
+func rest(user User, took time.Duration) time.Duration {
+	if user.Token == "" && took < time.Second {
+		return min(share*took, time.Second)
+	}
+	return share * took
 }
 
 func (o *asked) took() time.Duration { return o.ended.Sub(o.began) }

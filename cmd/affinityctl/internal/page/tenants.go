@@ -3,6 +3,7 @@ package page
 type tenantsView struct {
 	Tenants []tenant
 	Notes   []string
+	pages
 }
 
 type tenant struct {
@@ -21,6 +22,7 @@ func fillTenants(l *look, q question) (any, error) {
 	for i := range found.Tenants {
 		found.Tenants[i].Depth = min(found.Tenants[i].Depth-top, mostDeep)
 	}
+	found.Tenants, found.pages = paged(l, found.Tenants)
 	return &found, err
 }
 

@@ -16,8 +16,13 @@ const renew = ({sum, html}) => {
   if (at >= 0) links()[at]?.focus({preventScroll: true});
 };
 
-if ("live" in view.dataset) {
-  const events = new EventSource(location.href);
+// listen hears of changes while the view is seen. A browser has six connections to one host: views
+// in other tabs, and those that it keeps for the way back, must not hold them.
+let events;
+const listen = () => {
+  events?.close();
+  if (document.hidden) return;
+  events = new EventSource(location.href);
   events.onmessage = ({data}) => {
     const news = JSON.parse(data);
     if (news.html) renew(news);
@@ -28,6 +33,11 @@ if ("live" in view.dataset) {
     state.textContent = "Not live: affinityctl does not answer. What you see may be old.";
     state.classList.add("lost");
   };
+};
+
+if ("live" in view.dataset) {
+  listen();
+  document.addEventListener("visibilitychange", listen);
 }
 
 document.querySelectorAll(".filter select").forEach(each => each.addEventListener("change", () => each.form.requestSubmit()));

@@ -1,0 +1,122 @@
+package feed
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/lineage/manifest"
+)
+
+// Mirror holds what files or a cluster have, decoded, for who makes many States of the same: each
+// then costs no reading. Fill it by Add, or by Follow. It is safe for concurrent use, and what it
+// gives is shared and not to be changed.
+type Mirror struct {
+	// Reduce gives what is kept of an object whose kind no State reads.
+	Reduce func(*manifest.Document) any
+
+	mu        sync.RWMutex
+	files     []*Held                      // in their order
+	lists     map[schema.GroupKind][]*Held // in that of the API server; of kinds that are followed now
+	listeners map[*listener]struct{}
+}
+
+// Held is an object of a Mirror.
+type Held struct {
+	Kind    schema.GroupKind
+	Object  client.Object // of a kind that a State reads; else nil
+	Reduced any           // of any other
+	key     string        // namespace/name
+}
+
+// Add holds an object of files. The error is that of Files.Add.
+func (m *Mirror) Add(files *Files, d *manifest.Document) error {
+	object, err := files.read(d)
+	if err != nil {
+		return err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.files = append(m.files, m.hold(d, object, m.files))
+	return nil
+}
+
+// Files are the objects of the files.
+func (m *Mirror) Files() []*Held {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	return m.files
+}
+
+// List gives the objects of a kind in a namespace, or with "" in all. False says that the kind is
+// not followed just now, as in a nil Mirror: then the cluster has to be asked.
+func (m *Mirror) List(kind schema.GroupKind, namespace string) ([]*Held, bool) {
+	if m == nil {
+		return nil, false
+	}
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	list, followed := m.lists[kind]
+	if namespace != "" {
+		from, _ := find(list, namespace+"/")
+		to, _ := find(list, namespace+string('/'+1))
+		list = list[from:to]
+	}
+	return slices.Clone(list), followed
+}
+
+func find(list []*Held, key string) (int, bool) {
+	return slices.BinarySearchFunc(list, key, func(h *Held, key string) int { return strings.Compare(h.key, key) })
+}
+
+func keyOf(d *manifest.Document) string { return d.Object.Namespace + "/" + d.Object.Name }
+
+// hold makes what is kept of an object that comes after others.
+func (m *Mirror) hold(d *manifest.Document, object client.Object, before []*Held) *Held {
+	held := &Held{Kind: d.Object.GroupKind, Object: object, key: keyOf(d)}
+	if object == nil {
+		held.Reduced = m.Reduce(d)
+	} else if held.Kind != state.Node { // which is shown as it is
+		object.SetManagedFields(nil)
+	}
+	if pod, ok := object.(*corev1.Pod); ok && len(before) > 0 {
+		if sibling, ok := before[len(before)-1].Object.(*corev1.Pod); ok {
+			sharePod(pod, sibling)
+		}
+	}
+	return held
+}
+
+// sharePod has a Pod share what it has alike with another: those of one template stand together,
+// and are most of a cluster. BenchmarkLargeCluster of test/page carries it.
+func sharePod(pod, with *corev1.Pod) {
+	share(&pod.Labels, with.Labels)
+	share(&pod.Annotations, with.Annotations)
+	share(&pod.OwnerReferences, with.OwnerReferences)
+	share(&pod.Spec.NodeSelector, with.Spec.NodeSelector)
+	share(&pod.Spec.Affinity, with.Spec.Affinity)
+	share(&pod.Spec.Tolerations, with.Spec.Tolerations)
+	for i := range min(len(pod.Spec.Containers), len(with.Spec.Containers)) { // each mounts a token by a name of its own
+		share(&pod.Spec.Containers[i].Env, with.Spec.Containers[i].Env)
+		share(&pod.Spec.Containers[i].Resources, with.Spec.Containers[i].Resources)
+	}
+	for i := range min(len(pod.Spec.Volumes), len(with.Spec.Volumes)) {
+		share(&pod.Spec.Volumes[i].VolumeSource, with.Spec.Volumes[i].VolumeSource)
+	}
+	for i := range min(len(pod.Status.ContainerStatuses), len(with.Status.ContainerStatuses)) {
+		share(&pod.Status.ContainerStatuses[i].Resources, with.Status.ContainerStatuses[i].Resources)
+		share(&pod.Status.ContainerStatuses[i].AllocatedResources, with.Status.ContainerStatuses[i].AllocatedResources)
+	}
+}
+
+func share[T any](own *T, other T) {
+	if reflect.DeepEqual(*own, other) {
+		*own = other
+	}
+}

@@ -1,0 +1,118 @@
+package page
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/test/controlplane"
+	"github.com/cozystack/affinityclass/test/harness"
+	"github.com/cozystack/affinityclass/test/platform"
+)
+
+func kubectl(t testing.TB, cp *controlplane.ControlPlane, args ...string) []byte {
+	t.Helper()
+	program, err := controlplane.Binary("kubectl")
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), program, append(args, "--kubeconfig", cp.Kubeconfig(), "--cache-dir", t.TempDir())...)
+	cmd.Stderr = t.Output()
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return out
+}
+
+// dumpOf is a file with what kubectl prints of a cluster.
+func dumpOf(t testing.TB, cp *controlplane.ControlPlane) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "dump.json")
+	text := kubectl(t, cp, "get", "affinityclasses,namespaces,tenants,nodes,helmreleases,deployments,replicasets,pods,events", "-A", "-o", "json")
+	if err := os.WriteFile(file, text, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
+// townCluster is the town on a real API server. No controller runs, so it stays as it is written.
+func townCluster(t *testing.T) *platform.Platform {
+	t.Helper()
+	p, err := platform.Prepare(t.Context(), controlplane.ForTest(t, controlplane.Options{Components: controlplane.APIOnly()}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	documents, err := manifest.Read("town", strings.NewReader(townText(t)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	uids := map[types.UID]types.UID{}
+	for _, d := range documents {
+		object := &unstructured.Unstructured{}
+		if err := object.UnmarshalJSON(d.JSON); err != nil {
+			t.Fatal(err)
+		}
+		for i := range d.Object.Owners {
+			d.Object.Owners[i].UID = uids[d.Object.Owners[i].UID]
+		}
+		object.SetOwnerReferences(d.Object.Owners)
+		harness.Eventually(t, func() error { return p.Client.Create(t.Context(), object) }) // its kind may be new
+		uids[d.Object.UID] = object.GetUID()
+	}
+	return p
+}
+
+// changeIsSeen adds a node while a tab shows the nodes, and says after how long it is shown.
+func changeIsSeen(t testing.TB, tab context.Context, p *platform.Platform) time.Duration {
+	t.Helper()
+	harness.Holds(t, "the page says that it is live", func() bool { return strings.Contains(shown(t, tab), "· live") })
+	before := time.Now()
+	if err := p.Client.Create(t.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "added"}}); err != nil {
+		t.Fatal(err)
+	}
+	harness.Holds(t, "the new node is shown", func() bool { return value[bool](t, tab, `!!document.querySelector('a[href="/nodes/added"]')`) })
+	return time.Since(before)
+}
+
+func TestThePageFollowsARealCluster(t *testing.T) {
+	p := townCluster(t)
+	cp, from := p.ControlPlane, []string{"--kubeconfig", p.ControlPlane.Kubeconfig()}
+	at := serve(t, from...)
+	t.Run("every view", func(t *testing.T) { lookAtAll(t, at, screen{"cluster", 1280, 800, false, 1}) })
+	t.Run("the JSON of its dump", func(t *testing.T) {
+		dump := dumpOf(t, cp)
+		sameJSON(t, serve(t, "--snapshot", dump), "--snapshot", dump)
+	})
+
+	tab := open(t, screens[0])
+	visit(t, tab, at)
+	t.Logf("a change was seen after %s", changeIsSeen(t, tab, p).Round(10*time.Millisecond))
+	kubectl(t, cp, "delete", "pod", "cart-5d8f-1", "-n", "tenant-acme-shop", "--force")
+	kubectl(t, cp, "patch", "pod", "cart-5d8f-2", "-n", "tenant-acme-shop", "--subresource=status", "-p", `{"status":{"phase":"Failed"}}`)
+	kubectl(t, cp, "label", "ns", "tenant-acme", "affinity.cozystack.io/enforce=warn", "--overwrite")
+	t.Run("the JSON of what it has become", func(t *testing.T) { sameJSON(t, at, from...) })
+
+	if err := cp.Kill(controlplane.APIServer); err != nil {
+		t.Fatal(err)
+	}
+	harness.Holds(t, "the page says that it may be old", func() bool { return strings.Contains(shown(t, tab), "maybe old") })
+	if err := cp.Restart(t.Context(), controlplane.APIServer); err != nil {
+		t.Fatal(err)
+	}
+	kubectl(t, cp, "delete", "node", "added")
+	harness.Holds(t, "the page is live again", func() bool {
+		text := shown(t, tab)
+		return strings.Contains(text, "· live") && strings.Contains(text, "11 nodes")
+	})
+}

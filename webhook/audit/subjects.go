@@ -1,0 +1,135 @@
+package audit
+
+import (
+	"context"
+	"maps"
+	"reflect"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/workqueue"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// subject is a Pod, a Pod template or a release.
+type subject struct {
+	object  Object
+	request *review.Request
+	node    string
+	uid     types.UID // of a Pod
+	release *lineage.Object
+}
+
+// Templates are what is judged of an object that is no Pod, and what a walk reads of it: for who
+// keeps it for many questions.
+type Templates struct {
+	Owner    manifest.Document // without its text
+	requests []*review.Request
+	err      error
+}
+
+// Templates reduces a document. What another known kind made is judged there.
+func (k *Kinds) Templates(d *manifest.Document) *Templates {
+	t := &Templates{Owner: *d}
+	if !k.made(d.Object) {
+		t.requests, t.err = k.Requests(d)
+	}
+	t.Owner.JSON, t.Owner.Object.Annotations = nil, review.Legible(d.Object.Annotations)
+	return t
+}
+
+// Add takes up a Pod that has not finished, or whatever has Pod templates. The releases are the
+// State's.
+func (i *Impact) Add(d *manifest.Document) error {
+	if d.Object.GroupKind != state.Pod {
+		return i.addTemplates(i.kinds.Templates(d))
+	}
+	pod, finished, err := readPod(d.JSON)
+	if err != nil || finished {
+		return err
+	}
+	pod.Namespace = d.Object.Namespace
+	return i.addPod(pod)
+}
+
+// AddHeld is Add of an object of a Mirror that reduces to Templates.
+func (i *Impact) AddHeld(held *feed.Held) error {
+	if templates, ok := held.Reduced.(*Templates); ok {
+		return i.addTemplates(templates)
+	}
+	if pod, ok := held.Object.(*corev1.Pod); ok && !finished(pod.Status.Phase) {
+		return i.addPod(podOf(pod))
+	}
+	return nil
+}
+
+func (i *Impact) addTemplates(t *Templates) error {
+	for _, request := range t.requests {
+		i.subjects = append(i.subjects, subject{object: ObjectOf(&t.Owner), request: new(*request)}) // a Decision writes to it
+	}
+	return t.err
+}
+
+// addPod has a Pod share the request of the one before it where it asks the same, as the Pods of
+// one template do: they are judged once.
+func (i *Impact) addPod(pod Pod) (err error) {
+	if err := meet(i.state, &pod); err != nil {
+		return err
+	}
+	s := subject{object: Object{"v1", state.Pod.Kind, pod.Namespace, pod.Metadata.Name}, node: pod.Node, uid: pod.Metadata.UID}
+	if last := len(i.subjects) - 1; last >= 0 && pod.asksAs(i.subjects[last].request) {
+		s.request = i.subjects[last].request
+	} else {
+		s.request = &review.Request{Namespace: pod.Namespace, Creator: pod.creator()}
+		s.request.Pod, err = Completed(pod.Pod)
+	}
+	i.subjects = append(i.subjects, s)
+	return err
+}
+
+// asksAs says whether the Pod differs from that of a request in nothing that a verdict rests on or
+// names. Messages call it by its generateName; who it is counts among its neighbours alone.
+func (p *Pod) asksAs(other *review.Request) bool {
+	own, theirs := &p.Metadata, &other.Pod.Metadata
+	return other.Template == nil && own.GenerateName != "" && own.GenerateName == theirs.GenerateName && p.Namespace == other.Namespace &&
+		maps.Equal(own.Labels, theirs.Labels) && maps.Equal(own.Annotations, theirs.Annotations) && !p.requires() &&
+		reflect.DeepEqual(&own.OwnerReferences, &theirs.OwnerReferences) && reflect.DeepEqual(&p.Spec, &other.Pod.Spec)
+}
+
+// each visits the subjects from one up to another that share a request, on all processors.
+func (i *Impact) each(ctx context.Context, visit func(from, to int)) {
+	var starts []int
+	for at, s := range i.subjects {
+		if at == 0 || s.request == nil || s.request != i.subjects[at-1].request {
+			starts = append(starts, at)
+		}
+	}
+	starts = append(starts, len(i.subjects))
+	workqueue.ParallelizeUntil(ctx, workers, len(starts)-1, func(n int) { visit(starts[n], starts[n+1]) })
+}
+
+// Only leaves the releases of a namespace, and what runs there or where these deploy; "" leaves all.
+func (i *Impact) Only(namespace string) {
+	if i.only = namespace; namespace == "" {
+		return
+	}
+	wanted := map[string]bool{namespace: true}
+	for _, release := range i.Releases() {
+		wanted[release.Release.TargetNamespace] = true
+	}
+	i.subjects = slices.DeleteFunc(i.subjects, func(s subject) bool { return !wanted[s.object.Namespace] })
+}
+
+// Releases are those that are judged, by namespace and name.
+func (i *Impact) Releases() []*lineage.Object {
+	if i.only == "" {
+		return i.state.Releases().All()
+	}
+	return i.state.Releases().Releases([]string{i.only})
+}
