@@ -76,7 +76,7 @@ test-short:
 
 ## test-long: the recorded sizes of the random tests, for hours; prints what goes into docs/
 .PHONY: test-long
-test-long: control-plane programs
+test-long: control-plane programs bin/chromium
 	failed=0; \
 	AFFINITYCLASS_TEST_SIZE=long go test -count=1 -p 1 -v -timeout 12h ./... || failed=1; \
 	AFFINITYCLASS_TEST_SIZE=long go -C test/conformance test -count=1 -v -timeout 2h ./... || failed=1; \
@@ -87,6 +87,11 @@ test-long: control-plane programs
 .PHONY: soak
 soak: control-plane programs
 	AFFINITYCLASS_SOAK=$(or $(SOAK),20m) go test -count=1 -timeout 3h -run '^TestSoak$$' -v ./test/fault
+
+## test-upgrade: to this commit from the release before and back, by their images and charts: make test-upgrade FROM=v0.1.0
+.PHONY: test-upgrade
+test-upgrade: control-plane programs bin/release
+	@$(step) "two releases, and the way between them: up to 15 minutes the first time" test/tools/upgrade.sh $(FROM)
 
 ## fuzz: every fuzz target for FUZZTIME (10m) each; a part of test-long
 .PHONY: fuzz
@@ -106,12 +111,13 @@ e2e-certmanager: control-plane programs bin/certmanager
 
 ## bench: the benchmarks, as ratios measured in one run
 .PHONY: bench
-bench: control-plane programs
+bench: control-plane programs bin/chromium
 	go build -o $(bin)/bench ./test/bench
 	$(bin)/bench
 	go -C test/conformance test -run '^$$' -bench . -cpu 1 -timeout 30m
 	go -C test/tools/kubeconform build -buildvcs=false -o $(bin)/kubeconform github.com/yannh/kubeconform/cmd/kubeconform
 	go -C test/tools/kubeconform run -buildvcs=false . $(bin)/affinityctl $(bin)/kubeconform
+	go test -run '^$$' -bench . -benchtime 1x -timeout 60m ./test/page
 	go test -run '^$$' -bench . -benchmem -timeout 60m $(unit_packages)
 
 ## lint: golangci-lint with the rules of the rooms

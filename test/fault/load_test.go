@@ -5,11 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"golang.org/x/time/rate"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -31,11 +33,21 @@ type maker func(ctx context.Context, q quality) (outcome, string)
 // on the answers.
 func begin(t *testing.T, makers ...maker) *load {
 	t.Helper()
+	return beginWith(t, []quality{good, bad}, makers...)
+}
+
+// usual is what a cluster is asked for where all is well: one Pod of eleven is to be refused.
+var usual = append(slices.Repeat([]quality{good}, 10), bad)
+
+// beginWith has each maker make such Pods, in turn.
+func beginWith(t *testing.T, turns []quality, makers ...maker) *load {
+	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	l := &load{tally: newTally(), end: cancel}
 	for _, each := range makers {
 		l.makers.Go(func() {
-			for q := good; ctx.Err() == nil; q = other(q) {
+			for n := 0; ctx.Err() == nil; n++ {
+				q := turns[n%len(turns)]
 				outcome, said := each(context.WithoutCancel(ctx), q)
 				l.add(answer{q, outcome}, said)
 				time.Sleep(5 * time.Millisecond)
@@ -44,13 +56,6 @@ func begin(t *testing.T, makers ...maker) *load {
 	}
 	t.Cleanup(l.stop)
 	return l
-}
-
-func other(q quality) quality {
-	if q == good {
-		return bad
-	}
-	return good
 }
 
 // stop returns when each Pod that was begun has its answer.
@@ -76,6 +81,14 @@ func (l *load) works(t *testing.T) {
 	t.Helper()
 	l.more(t, 5, good, admitted)
 	l.more(t, 5, bad, refused(http.StatusForbidden))
+}
+
+// paced is a maker that waits for its turn.
+func paced(pace *rate.Limiter, each maker) maker {
+	return func(ctx context.Context, q quality) (outcome, string) {
+		time.Sleep(pace.Reserve().Delay())
+		return each(ctx, q)
+	}
 }
 
 // creating makes real Pods of an application.

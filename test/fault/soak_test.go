@@ -1,12 +1,14 @@
 package fault_test
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"slices"
 	"testing"
 	"time"
 
+	"golang.org/x/time/rate"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -21,7 +23,7 @@ type sample struct {
 	goroutines float64
 }
 
-// Two replicas under load, while classes and releases change, one of them is killed every
+// Two replicas under load, while classes, Tenants and releases change, one of them is killed every
 // minute and the certificate is replaced thrice. `make soak` runs it; it prints what goes
 // into docs/measurements.md.
 func TestSoak(t *testing.T) {
@@ -33,21 +35,22 @@ func TestSoak(t *testing.T) {
 	stays.survives(t)
 	service.serve(goes.name, goes.URL)
 	t.Cleanup(func() { service.withdraw(goes.name) })
-	space := governed(t, "soak")
+	tenant, space, pace := tenantOf(t, "soak", "dc1", "dc2"), "tenant-soak", rate.NewLimiter(200, 200)
 	var makers []maker
-	for i := range 8 {
-		makers = append(makers, trying(newApp(t, space, fmt.Sprint("soak-", i))))
+	for i := range 24 {
+		makers = append(makers, paced(pace, passing(newApp(t, space, fmt.Sprint("soak-", i)))))
 	}
-	l, samples := begin(t, makers...), []sample{}
+	l, samples := beginWith(t, usual, makers...), []sample{}
 	l.works(t)
 	began, killed, issued := time.Now(), 0, 0
 	for n := 0; time.Since(began) < lasts; n++ {
-		unrest(t, space, n)
+		unrest(t, tenant, space, n)
 		at := time.Since(began)
 		now := stays.scrape(t)
 		samples = append(samples, sample{at, now["go_memstats_heap_alloc_bytes"] / (1 << 20), now["go_goroutines"]})
 		if int(at/time.Minute) > killed {
 			killed++
+			cutUntil(t, connected(goes.name)) // or it would not be missed
 			bounce(t, goes)
 		}
 		if issued < 3 && at > lasts/4*time.Duration(issued+1) {
@@ -71,8 +74,8 @@ func bounce(t *testing.T, s server) {
 	service.serve(s.name, s.URL)
 }
 
-// unrest changes a class that comes and goes, and the class of a release that makes no Pods.
-func unrest(t *testing.T, space string, n int) {
+// unrest changes a class that comes and goes, the default of the Tenant, and the class of a release that makes no Pods.
+func unrest(t *testing.T, tenant client.Object, space string, n int) {
 	t.Helper()
 	restless := app{namespace: space, name: "restless", class: "dc1"}
 	if n == 0 {
@@ -82,9 +85,29 @@ func unrest(t *testing.T, space string, n int) {
 	do(t, func() error {
 		return world.Client.Patch(t.Context(), restless.release(), client.RawPatch(types.MergePatchType, []byte(text)))
 	})
-	passing := class(fmt.Sprint("passing-", n))
-	put(t, passing)
-	do(t, func() error { return world.Client.Delete(t.Context(), passing) })
+	text = fmt.Sprintf(`{"spec":{"defaultAffinityClass":"dc%d"}}`, 1+n%2)
+	do(t, func() error {
+		return world.Client.Patch(t.Context(), tenant, client.RawPatch(types.MergePatchType, []byte(text)))
+	})
+	brief := class(fmt.Sprint("brief-", n))
+	put(t, brief)
+	do(t, func() error { return world.Client.Delete(t.Context(), brief) })
+}
+
+// passing creates Pods on a node, so that each replica has them in its State, and deletes them again.
+func passing(a app) maker {
+	return func(ctx context.Context, q quality) (outcome, string) {
+		pod := a.pod(q)
+		pod.Spec.NodeName = "soak"
+		got, said := create(ctx, pod)
+		if got != admitted {
+			return got, said
+		}
+		if err := client.IgnoreNotFound(world.Client.Delete(ctx, pod)); err != nil && q == good {
+			return failed, err.Error()
+		}
+		return got, said
+	}
 }
 
 // flat wants neither memory nor goroutines to grow: by the least of each minute, since

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -30,6 +31,17 @@ func namespace(t *testing.T, name string, labels map[string]string) string {
 		t.Fatal(err)
 	}
 	return name
+}
+
+// tenantOf puts a Tenant below the root, and its namespace.
+func tenantOf(t *testing.T, name string, allowed ...string) *tenantv1.Tenant {
+	t.Helper()
+	do(t, func() error { return client.IgnoreAlreadyExists(cp.CreateNamespace(t.Context(), tenantv1.Root, nil)) })
+	tenant := &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: tenantv1.Root, Name: name}}
+	tenant.Spec.AllowedAffinityClasses = allowed
+	put(t, tenant)
+	governed(t, "tenant-"+name)
+	return tenant
 }
 
 func do(t *testing.T, act func() error) {

@@ -55,15 +55,20 @@ func Manifests(dir string) ([]*unstructured.Unstructured, error) {
 // Rendered are the objects that templates of the server's chart make, with values as --set
 // has them.
 func Rendered(ctx context.Context, values []string, templates ...string) ([]*unstructured.Unstructured, error) {
-	helm, err := controlplane.Binary("helm")
-	if err != nil {
-		return nil, err
-	}
 	root, err := controlplane.Root()
 	if err != nil {
 		return nil, err
 	}
-	args := []string{"template", Server, filepath.Join(root, "charts", Server), "--namespace", Namespace}
+	return RenderedChart(ctx, filepath.Join(root, "charts", Server), values, templates...)
+}
+
+// RenderedChart is Rendered of the chart of any version: a folder, or an archive.
+func RenderedChart(ctx context.Context, chart string, values []string, templates ...string) ([]*unstructured.Unstructured, error) {
+	helm, err := controlplane.Binary("helm")
+	if err != nil {
+		return nil, err
+	}
+	args := []string{"template", Server, chart, "--namespace", Namespace}
 	for _, value := range values {
 		args = append(args, "--set", value)
 	}
