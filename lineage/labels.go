@@ -28,14 +28,5 @@ func IsApplication(release *Object) bool {
 
 // FluxLabels are those of an object that a walk reads, where it is no release; nil for none.
 func FluxLabels(labels map[string]string) map[string]string {
-	var kept map[string]string
-	for _, key := range []string{LabelFluxName, LabelFluxNamespace} {
-		if value, ok := labels[key]; ok {
-			if kept == nil {
-				kept = make(map[string]string, 2)
-			}
-			kept[key] = value
-		}
-	}
-	return kept
+	return only(labels, LabelFluxName, LabelFluxNamespace)
 }

@@ -8,8 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// FromMeta describes an object by its metadata. The result shares the maps and
-// the owners with it.
+// FromMeta describes an object by its metadata. The result shares the maps with
+// it, and has of the owners those that a walk may come to.
 func FromMeta(kind schema.GroupKind, meta metav1.Object) *Object {
 	return &Object{
 		GroupKind:   kind,
@@ -18,18 +18,15 @@ func FromMeta(kind schema.GroupKind, meta metav1.Object) *Object {
 		UID:         meta.GetUID(),
 		Labels:      meta.GetLabels(),
 		Annotations: meta.GetAnnotations(),
-		Owners:      meta.GetOwnerReferences(),
+		Owners:      followed(meta.GetOwnerReferences()),
 	}
 }
 
-// lastApplied is what kubectl leaves on an object: as large as the object, and read by nobody.
-const lastApplied = "kubectl.kubernetes.io/last-applied-configuration"
-
-// FromRelease describes a decoded HelmRelease.
+// FromRelease describes a decoded HelmRelease, with the labels and annotations that are read of one.
 func FromRelease(meta metav1.Object, content map[string]any) *Object {
 	object := FromMeta(HelmRelease, meta)
 	object.Release = ReadRelease(content)
-	delete(object.Annotations, lastApplied)
+	object.Labels, object.Annotations = only(object.Labels, releaseLabels...), only(object.Annotations, releaseAnnotations...)
 	return object
 }
 

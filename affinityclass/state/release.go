@@ -1,7 +1,6 @@
 package state
 
 import (
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -9,8 +8,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// cutRelease keeps what lineage reads of it: the metadata without field managers and
-// last applied configuration, spec.targetNamespace, that there is a spec.kubeConfig, of which
+// cutRelease keeps what lineage reads of it: of the metadata what
+// lineage.FromRelease has, spec.targetNamespace, that there is a spec.kubeConfig, of which
 // kinds spec.valuesFrom is, the name of the chart, status.observedGeneration and the Ready
 // condition. Values, which may be large or
 // secret, are dropped, but for the class that they name and what a platform's Tenant says
@@ -20,8 +19,12 @@ func cutRelease(options Options, object client.Object) {
 	if !ok {
 		return
 	}
-	unstructured.RemoveNestedField(release.Object, "metadata", "managedFields")
-	unstructured.RemoveNestedField(release.Object, "metadata", "annotations", corev1.LastAppliedConfigAnnotation)
+	read := lineage.FromRelease(release, release.Object)
+	release.SetLabels(read.Labels)
+	release.SetAnnotations(read.Annotations)
+	release.SetOwnerReferences(read.Owners)
+	release.SetManagedFields(nil)
+	release.SetFinalizers(nil)
 	kept := map[string]any{
 		"apiVersion": release.Object["apiVersion"], "kind": release.Object["kind"], "metadata": release.Object["metadata"],
 	}

@@ -1,9 +1,17 @@
 package state
 
 import (
+	"fmt"
+	"maps"
 	"strings"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	apilabels "k8s.io/apimachinery/pkg/labels"
+
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -36,5 +44,30 @@ func TestTheClassThatAReleaseNamesOutlastsTheCut(t *testing.T) {
 				t.Errorf("%s: the cut leaves %s, %v", name, text, err)
 			}
 		}
+	}
+}
+
+// An update that adds them is not reviewed, so nothing else bounds them.
+func TestOfAReleaseNoMoreIsKeptThanIsRead(t *testing.T) {
+	labels, annotations := map[string]string{policy.ClassLabel: "dc1", lineage.LabelFluxName: "above"}, map[string]string{}
+	for _, key := range []string{policy.ClassAnnotation, policy.SourceAnnotation, policy.PreviousAnnotation, policy.ResolveAnnotation,
+		delivery.FormAnnotation, delivery.ValuesAnnotation, delivery.RecordAnnotation, delivery.InjectAnnotation} {
+		annotations[key] = "read"
+	}
+	many, owners := map[string]string{}, []metav1.OwnerReference{{Name: strings.Repeat("long", 1<<18)}}
+	for i := range 10_000 {
+		many[fmt.Sprint("affinity.cozystack.io/", i)] = ""
+		owners = append(owners, metav1.OwnerReference{Name: fmt.Sprint(i), Controller: new(i == 5000)})
+	}
+	release := &unstructured.Unstructured{}
+	release.SetLabels(apilabels.Merge(many, labels))
+	release.SetAnnotations(apilabels.Merge(many, annotations))
+	release.SetOwnerReferences(owners)
+	Lookup(HelmRelease).Cut(Options{}, release)
+	if text, err := release.MarshalJSON(); err != nil || len(text) > 4<<10 {
+		t.Fatalf("%d bytes are kept: %v", len(text), err)
+	}
+	if !maps.Equal(release.GetLabels(), labels) || !maps.Equal(release.GetAnnotations(), annotations) || metav1.GetControllerOf(release) == nil {
+		t.Errorf("not all is kept that is read: %v", release)
 	}
 }

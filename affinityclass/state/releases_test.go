@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -80,10 +81,10 @@ func TestAChildIsAsTheCacheHoldsIt(t *testing.T) {
 	c := newReleases()
 	c.set(describe(childOf("web-db", "", "web")))
 	moved := childOf("web-db", "", "web")
-	moved.SetAnnotations(map[string]string{"note": "new"})
+	moved.SetAnnotations(map[string]string{policy.ClassAnnotation: "new"})
 	c.set(describe(moved))
 	held, _ := c.Release("shop", "web-db")
-	if got := c.Children("shop", "web"); len(got) != 1 || got[0] != held || held.Annotations["note"] != "new" {
+	if got := c.Children("shop", "web"); len(got) != 1 || got[0] != held || held.Annotations[policy.ClassAnnotation] != "new" {
 		t.Errorf("the child is %v, the release %v", got, held)
 	}
 	c.remove(client.ObjectKeyFromObject(moved))

@@ -58,8 +58,8 @@ func TestACutKeepsWhatIsReadAndNothingElse(t *testing.T) {
 		"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease",
 		"metadata": map[string]any{
 			"name": "web", "namespace": "shop", "generation": int64(7), "deletionTimestamp": "2026-01-01T00:00:00Z",
-			"labels":        map[string]any{"a": "b"},
-			"annotations":   map[string]any{"c": "d", "kubectl.kubernetes.io/last-applied-configuration": "{}"},
+			"labels":        map[string]any{lineage.LabelFluxName: "b"},
+			"annotations":   map[string]any{policy.ClassAnnotation: "d", "kubectl.kubernetes.io/last-applied-configuration": "{}"},
 			"managedFields": []any{map[string]any{"manager": "helm"}},
 		},
 		"spec": map[string]any{
@@ -88,7 +88,7 @@ func TestACutKeepsWhatIsReadAndNothingElse(t *testing.T) {
 		"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease",
 		"metadata": map[string]any{
 			"name": "web", "namespace": "shop", "generation": int64(7), "deletionTimestamp": "2026-01-01T00:00:00Z",
-			"labels": map[string]any{"a": "b"}, "annotations": map[string]any{"c": "d"},
+			"labels": map[string]any{lineage.LabelFluxName: "b"}, "annotations": map[string]any{policy.ClassAnnotation: "d"},
 		},
 		"spec": map[string]any{
 			"targetNamespace": "zoo", "kubeConfig": map[string]any{}, "chartRef": map[string]any{"name": "traefik"},
