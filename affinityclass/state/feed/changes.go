@@ -18,7 +18,7 @@ const metadataAlone = "application/json;as=PartialObjectMetadata%s;g=meta.k8s.io
 
 // Changes calls changed for each change of a resource in any namespace until ctx ends, and with
 // the error when none can be told just now; when they can again, changed is called too, since
-// some may have passed. It ends at once where the user may not watch the resource.
+// some may have passed. It ends soon where the user may not watch the resource.
 func Changes(ctx context.Context, config *rest.Config, of Resource, changed func(error)) {
 	lost := false
 	persist(ctx, of.Resource, changed, func() error {
@@ -34,16 +34,17 @@ func Changes(ctx context.Context, config *rest.Config, of Resource, changed func
 	})
 }
 
-// persist follows a resource again and again until ctx ends, or until that is not allowed. After a
-// failure it rests, and the longer the longer the try took: it may have listed a large cluster.
+// persist follows a resource again and again until ctx ends, or until that is not allowed several
+// times in a row: an API server that is coming up forbids what it will allow. After a failure it
+// rests, and the longer the longer the try took: it may have listed a large cluster.
 func persist(ctx context.Context, resource string, failed func(error), follow func() error) {
-	for ctx.Err() == nil {
+	for refused := 0; refused < 5 && ctx.Err() == nil; {
 		began := time.Now()
 		err := follow()
-		if apierrors.IsForbidden(err) || apierrors.IsMethodNotSupported(err) || ctx.Err() != nil {
-			return
+		if refused++; !apierrors.IsForbidden(err) && !apierrors.IsMethodNotSupported(err) {
+			refused = 0
 		}
-		if err != nil {
+		if err != nil && ctx.Err() == nil {
 			failed(fmt.Errorf("watch %s: %w", resource, err))
 		}
 		pause(ctx, look+min(time.Since(began), 5*look))

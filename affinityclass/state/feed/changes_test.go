@@ -2,9 +2,13 @@ package feed_test
 
 import (
 	"context"
+	"errors"
+	"sync/atomic"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
@@ -44,4 +48,23 @@ func TestChangesAreToldAndSoIsThatNoneCanBe(t *testing.T) {
 	}
 	stop()
 	<-ended
+}
+
+func TestAMirrorSaysThatItWasForbiddenAndGoesOn(t *testing.T) {
+	cluster, mirror := apiserver.New(t, node), &feed.Mirror{}
+	var refusals atomic.Int32
+	mirror.Listen(t.Context(), func(_ schema.GroupKind, err error) {
+		if apierrors.IsForbidden(err) {
+			refusals.Add(1)
+		}
+	})
+	cluster.Refuse(func(string) *apierrors.StatusError {
+		return apierrors.NewForbidden(corev1.Resource("nodes"), "", errors.New("coming up"))
+	})
+	mirror.Follow(t.Context(), cluster.Config(), nodesResource)
+	if _, followed := mirror.List(state.Node, ""); followed || refusals.Load() == 0 {
+		t.Errorf("followed: %v, after %d refusals", followed, refusals.Load())
+	}
+	cluster.Refuse(func(string) *apierrors.StatusError { return nil })
+	harness.Holds(t, "the node is held", func() bool { all, _ := mirror.List(state.Node, ""); return len(all) == 1 })
 }
