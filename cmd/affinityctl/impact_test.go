@@ -1,9 +1,12 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
+
+	corev1 "k8s.io/api/core/v1"
 )
 
 const change = "testdata/world/change.yaml"
@@ -89,5 +92,16 @@ func TestImpactNeverCountsWhatItCouldNotReadAsGood(t *testing.T) {
 		if code != 1 || !strings.Contains(out+errs, "not in the files") {
 			t.Errorf("%s: exit code %d:\n%s%s", lacking, code, out, errs)
 		}
+	}
+}
+
+func TestImpactTakesAwayWhatWasAppliedBeforeAndIsNoMore(t *testing.T) {
+	cluster := served(t, shop)
+	const labels = `"labels":{"topology.kubernetes.io/zone":"dc1"}`
+	cluster.Add(t, fmt.Appendf(nil, `{"apiVersion":"v1","kind":"Node","metadata":{"name":"node-a",%s,"annotations":{%q:%q}}}`,
+		labels, corev1.LastAppliedConfigAnnotation, `{"metadata":{`+labels+`}}`))
+	code, out, errs := invoke(t, "{apiVersion: v1, kind: Node, metadata: {name: node-a, labels: {disk: fast}}}", "impact", "-f", "-", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
+	if code != 1 || !strings.Contains(out, "outside its class") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }

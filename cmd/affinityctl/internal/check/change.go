@@ -10,8 +10,10 @@ import (
 	jsonpatch "github.com/evanphx/json-patch/v5"
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/jsonmergepatch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -94,6 +96,12 @@ func merged(before client.Object, d *manifest.Document) ([]byte, error) {
 		return d.JSON, nil
 	}
 	text, err := json.Marshal(before)
+	if last := before.GetAnnotations()[corev1.LastAppliedConfigAnnotation]; err == nil && last != "" {
+		var patch []byte // takes away what was applied before, and is no more
+		if patch, err = jsonmergepatch.CreateThreeWayJSONMergePatch([]byte(last), d.JSON, text); err == nil {
+			text, err = jsonpatch.MergePatch(text, patch)
+		}
+	}
 	if err != nil {
 		return nil, err
 	}
