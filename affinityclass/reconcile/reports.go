@@ -21,8 +21,8 @@ import (
 
 // Reports keep a PolicyReport in each governed namespace. Nothing is decided by it.
 type Reports struct {
-	// Audit gives all that there are to be; nil where that is not known. An error may come with them.
-	Audit  func(context.Context) ([]*audit.PolicyReport, error)
+	// Audit hands over each that there is to be, as audit.Replica does.
+	Audit  func(context.Context, func(*audit.PolicyReport, error)) error
 	Reader client.Reader // not cached
 	Every  time.Duration // between the end of one audit and the next
 }
@@ -54,14 +54,14 @@ func (r *Reports) renew(ctx context.Context, writer client.Client) (time.Duratio
 	if err := r.Reader.List(ctx, before, client.MatchingFields{"metadata.name": audit.ReportName}); err != nil {
 		return min(r.Every, time.Minute), fmt.Errorf("list PolicyReports: %w", err)
 	}
-	reports, failed := r.Audit(ctx)
-	if reports == nil {
-		return min(r.Every, auditAgain), failed
-	}
+	var failed error
 	pace, wanted := rate.NewLimiter(viewsPerSecond, viewsPerSecond), map[string]bool{}
-	for _, report := range reports {
+	err := r.Audit(ctx, func(report *audit.PolicyReport, unread error) {
 		wanted[report.Metadata.Namespace] = true
-		failed = cmp.Or(failed, pace.Wait(ctx), applyReport(ctx, writer, report))
+		failed = cmp.Or(failed, pace.Wait(ctx), applyReport(ctx, writer, report), unread)
+	})
+	if err != nil {
+		return min(r.Every, auditAgain), err
 	}
 	for i := range before.Items {
 		if old := &before.Items[i]; !wanted[old.Namespace] {

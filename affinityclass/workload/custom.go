@@ -118,6 +118,10 @@ func (t *Table) Find(kind schema.GroupKind, object []byte) ([]Fragments, bool, e
 // alwaysThere is what every workload has, with defaults if the object says nothing.
 const alwaysThere = "spec"
 
+// mostOfARole is how many bytes the Pods of one role may have together, each counted with a KiB more:
+// a tenant can write 400,000 of them into one object.
+const mostOfARole = 1 << 20
+
 func (r *Role) find(object []byte) ([]Fragments, *PathError) {
 	root := place{value: object}
 	places, err := root.below(r.At)
@@ -128,6 +132,7 @@ func (r *Role) find(object []byte) ([]Fragments, *PathError) {
 		places = []place{{path: alwaysThere, value: []byte("{}")}}
 	}
 	var found []Fragments
+	size := 0
 	for _, at := range places {
 		there, err := r.has(at)
 		if err != nil {
@@ -139,6 +144,9 @@ func (r *Role) find(object []byte) ([]Fragments, *PathError) {
 		pod, err := r.fragments(root, at)
 		if err != nil {
 			return nil, err
+		}
+		if size += 1<<10 + len(pod.JSON); size > mostOfARole {
+			return nil, &PathError{Path: r.At, What: "has more Pod templates, or larger ones, than are judged"}
 		}
 		found = append(found, pod)
 	}

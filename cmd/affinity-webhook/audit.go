@@ -8,7 +8,6 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/reconcile"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/lineage/cluster"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
@@ -25,7 +24,7 @@ func (s *server) audit(o *options, config *rest.Config) error {
 		return err
 	}
 	s.auditor = &audit.Replica{
-		State: s.state, Cluster: feed.Cluster{Reader: s.live, Mapper: s.manager.GetRESTMapper()}, Config: config, Lineage: reader,
+		State: s.state, Mapper: s.manager.GetRESTMapper(), Config: config, Lineage: reader,
 		Synced: func() bool {
 			return s.watch.HasSynced(state.AffinityClass, state.AffinityExemption, state.Tenant, state.Namespace, state.HelmRelease, state.Node)
 		},

@@ -15,6 +15,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
@@ -49,8 +51,8 @@ It reads with your own rights, Pods and releases page by page. An AffinityExempt
 who creates a Pod. That follows from what controls it where that is a built-in workload;
 others are taken to be created by whom an exemption names that says by ownerKind or
 podSelector which Pods it is for, and how many these are is noted. Where one says neither, a
-Pod that would be denied and that it could spare counts as unknown. Pods that are being
-deleted are left out, and so are those of before their workload was changed, where what takes
+Pod that would be denied and that it could spare counts as unknown. Pods that are to end within
+ten minutes are left out, and so are those of before their workload was changed, where what takes
 their place would pass. --fail-on says what makes the exit code 1: one or more of denied,
 missing, outside, underived, unknown and warned, or none.
 
@@ -119,9 +121,13 @@ func (o *auditOptions) audit(cmd *cobra.Command) (*audit.Report, *state.State, e
 	if err != nil {
 		return nil, nil, err
 	}
+	operated, err := feed.Served(cluster.kinds, workload.Operators().Kinds()...)
+	if err != nil {
+		return nil, nil, unread(err)
+	}
 	line := output.NewProgress(cmd.ErrOrStderr())
 	defer line.End()
-	report, err := a.Run(cmd.Context(), cluster.config, cluster.kinds, namespace, func(pods int) { line.Say("%d Pods judged", pods) })
+	report, err := a.Run(cmd.Context(), cluster.config, operated, namespace, func(pods int) { line.Say("%d Pods judged", pods) })
 	if err != nil {
 		return nil, nil, unread(err)
 	}

@@ -12,10 +12,8 @@ import (
 
 // saidOf are the files of affinityctl whose sentences are in the table of messages.
 var saidOf = []string{
-	"cmd/affinityctl/adopt_text.go", "cmd/affinityctl/adopt_steps.go", "cmd/affinityctl/why_below.go",
-	"cmd/affinityctl/internal/check/audit_end.go", "cmd/affinityctl/internal/check/audit_text.go", "cmd/affinityctl/internal/check/audit_workloads.go",
-	"cmd/affinityctl/internal/check/audit_outdated.go",
-	"cmd/affinityctl/internal/check/impact.go", "cmd/affinityctl/internal/check/impact_text.go",
+	"cmd/affinityctl/adopt_text.go", "cmd/affinityctl/why_below.go", "cmd/affinityctl/audit_text.go", "cmd/affinityctl/impact_text.go",
+	"webhook/audit/end.go", "webhook/audit/workloads.go", "webhook/audit/outdated.go", "webhook/audit/impact.go", "webhook/audit/words.go",
 }
 
 // hole is what a sentence is filled with: a verb of fmt, or in the table an ellipsis.

@@ -4,13 +4,10 @@ import (
 	"context"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/rest"
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -23,12 +20,13 @@ type Audit struct {
 	groups   map[key]*Release
 	said     map[string]Finding // one of each message: Pods of one template are told the same
 	// Adopting lists the releases of a namespace that is not governed yet, too.
-	Adopting bool
-	later    []Pod          // that require something of their neighbours
-	down     map[owner]bool // whose Pods are listed as refused
-	mended   map[owner]bool // those of them that would make others by now
-	notes    []string
-	exempt   map[string]int // Pods, by the exemption that lets them through
+	Adopting   bool
+	later      []Pod          // that require something of their neighbours
+	down       map[owner]bool // whose Pods are listed as refused
+	mended     map[owner]bool // those of them that would make others by now
+	notes      []string
+	most, held int            // the weight of what may be judged, 0 for any, and of what was
+	exempt     map[string]int // Pods, by the exemption that lets them through
 }
 
 type key struct{ namespace, release, class string }
@@ -43,33 +41,6 @@ func New(decision *Decision, s *state.State) *Audit {
 func (a *Audit) Note(note string) { a.notes = append(a.notes, note) }
 
 const workers = 16 // Pods judged at once; most of the time is spent waiting for owners
-
-// Run reads and judges what is in a namespace, or with "" in all: Pods, workloads, and the
-// resources of those operators that the mapper knows. judged hears how many Pods were so far.
-func (a *Audit) Run(ctx context.Context, config *rest.Config, mapper meta.RESTMapper, namespace string, judged func(pods int)) (*Report, error) {
-	var page []Pod
-	flush := func() error {
-		defer func() { page = page[:0]; judged(a.summary.Pods) }()
-		return a.page(ctx, page)
-	}
-	err := Pods(ctx, config, namespace, func(pod Pod) error {
-		if page = append(page, pod); len(page) < feed.Page {
-			return nil
-		}
-		return flush()
-	})
-	if err == nil {
-		err = flush()
-	}
-	if err == nil {
-		err = a.workloads(ctx, config, mapper, namespace)
-	}
-	if err != nil {
-		return nil, err
-	}
-	a.end(namespace)
-	return a.report(namespace), nil
-}
 
 // page judges a page of Pods of any namespaces, and puts off those whose neighbours may be
 // on a page to come.
@@ -107,6 +78,9 @@ func (a *Audit) judge(ctx context.Context, page []Pod) error {
 func (a *Audit) verdict(ctx context.Context, pod *Pod) review.Verdict {
 	if a.decision.Never(pod.Namespace) {
 		return review.Verdict{Kind: review.NotGoverned, Reason: review.NoRelease}
+	}
+	if pod.unread != nil {
+		return review.Verdict{Kind: review.Unknown, Reason: Unread, Message: pod.unread.Error()}
 	}
 	completed, err := Completed(pod.Pod)
 	if err != nil {

@@ -46,8 +46,6 @@ type Options struct {
 	// what controls them, as far as that is known.
 	Running bool
 	Owners  *Owners // that were listed; nil: none
-	// Governed leaves out the namespaces in which no webhook is asked now.
-	Governed bool
 }
 
 // NewDecision asks a State that changes no more, by the rules that it was made with, and begin
@@ -76,12 +74,8 @@ func (d *Decision) Mode(namespace string) (mode policy.Mode, governed bool) {
 }
 
 // Never says that no webhook can be asked in a namespace, whatever label opts it in: it
-// is one of the platform's own. With Options.Governed it says that none is.
+// is one of the platform's own.
 func (d *Decision) Never(namespace string) bool {
-	if d.options.Governed {
-		known, _ := d.state.Policy().Namespace(namespace)
-		return known.Mode == ""
-	}
 	object, ok := state.Object[*corev1.Namespace](d.state, state.Namespace, types.NamespacedName{Name: namespace})
 	if !ok {
 		return false
@@ -105,10 +99,13 @@ func (d *Decision) Verdict(ctx context.Context, request *review.Request) review.
 	if v.Kind == review.Unknown && v.Facts.Err != nil {
 		v.Message = v.Facts.Err.Error()
 	}
-	if v.Kind != review.Denied {
-		return v
+	if v.Kind == review.Denied {
+		return d.unlessExempt(ctx, request, v)
 	}
-	return d.unlessExempt(ctx, request, v)
+	if d.options.Creator == "" {
+		v, _ = d.running(request, v) // of who is exempt nothing is said in a milder mode either
+	}
+	return v
 }
 
 // by is the same Decision of Pods that an account creates.

@@ -17,13 +17,7 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
-// mostPods are held and judged for one dry run.
-const mostPods = 10_000
-
-var (
-	errTooMany = fmt.Errorf("there are more than %d Pods to judge", mostPods)
-	errBusy    = errors.New("that of another change is being worked out")
-)
+var errBusy = errors.New("that of another change is being worked out")
 
 // Foretell says whose verdict would change if an object in JSON were stored, or gone: a line that
 // counts, then one for each release and what becomes of it, the worse first. It judges releases and
@@ -52,19 +46,27 @@ func (r *Replica) Foretell(ctx context.Context, kind schema.GroupKind, text []by
 
 func (r *Replica) impact(ctx context.Context, change Change) (*ImpactReport, error) {
 	known := r.State.Fork()
-	decision := r.decision(known, Options{Owners: &Owners{}})
+	decision := r.decision(known)
 	impact := NewImpact(known, decision.Kinds)
 	labelled := ""
 	if change.Kind == state.Namespace {
 		labelled = change.Object.GetName()
 		impact.noteTaken(labelled)
 	}
+	held, of := 0, map[string]int{}
 	add := func(pod Pod) error {
 		if _, governed := decision.Mode(pod.Namespace); !governed && pod.Namespace != labelled {
 			return nil
 		}
-		if len(impact.subjects) == mostPods {
-			return errTooMany
+		before, more := of[pod.Namespace], weight(&pod.Pod)
+		if of[pod.Namespace] += more; before+more > mostHeld/2 { // the others are still to be told of
+			if before <= mostHeld/2 {
+				impact.Note(fmt.Sprintf("not all of namespace %s was judged: %v", pod.Namespace, errTooMuch))
+			}
+			return nil
+		}
+		if held += more; held > mostHeld {
+			return errTooMuch
 		}
 		return impact.addPod(pod)
 	}

@@ -29,9 +29,9 @@ func (a *Audit) end(namespace string) {
 	for _, exemption := range slices.Sorted(maps.Keys(a.exempt)) {
 		a.Note(fmt.Sprintf("%d Pods are outside their class or tenant and are let through, if whom it names creates them, by AffinityExemption %s", a.exempt[exemption], exemption))
 	}
-	for _, release := range a.state.Releases().All() {
+	for _, release := range releasesIn(a.state, namespace) {
 		governed, _ := a.state.Policy().Namespace(release.Namespace)
-		if governed.Mode == "" && !a.Adopting || !policy.Underived(release) || namespace != "" && release.Namespace != namespace || a.decision.Never(release.Namespace) {
+		if governed.Mode == "" && !a.Adopting || !policy.Underived(release) || a.decision.Never(release.Namespace) {
 			continue
 		}
 		class := policy.OfRelease(release).Class

@@ -67,7 +67,10 @@ func (i *Impact) Foretell(ctx context.Context, decision *Decision, changes ...Ch
 		}
 	}
 	after := i.judge(ctx, decision, accounts)
-	return i.report(accounts, before, after), ctx.Err()
+	if ctx.Err() != nil {
+		return nil, ctx.Err() // not all were judged
+	}
+	return i.report(accounts, before, after), nil
 }
 
 // accounts are who may create a Pod, as far as it matters: anybody, and everybody whom an

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
@@ -70,7 +71,7 @@ func roleRequest(object *lineage.Object, role *workload.Fragments) (*review.Requ
 	request := &review.Request{Namespace: object.Namespace, Template: &review.Template{
 		Owner: object, Path: role.Path, Fields: fields(role),
 	}}
-	if err := json.Unmarshal(role.JSON, &request.Pod); err != nil {
+	if err := bounded.Unmarshal(role.JSON, &request.Pod, 0); err != nil {
 		return nil, fmt.Errorf("%s: read the constraints of %s: %w", object, role.Path, err)
 	}
 	return request, nil

@@ -84,23 +84,9 @@ func (o *Owners) keep(of schema.GroupKind, object client.Object) error {
 		return errEnough
 	}
 	kept := lineage.FromMeta(of, found)
-	kept.Annotations, kept.Labels = nil, fluxLabels(found.Labels)
+	kept.Annotations, kept.Labels = nil, lineage.FluxLabels(found.Labels)
 	o.known[owner{of, kept.Namespace, kept.Name}] = kept
 	return nil
-}
-
-// fluxLabels are those by which a walk goes on from a workload.
-func fluxLabels(all map[string]string) map[string]string {
-	var kept map[string]string
-	for _, key := range []string{lineage.LabelFluxName, lineage.LabelFluxNamespace} {
-		if value, ok := all[key]; ok {
-			if kept == nil {
-				kept = map[string]string{}
-			}
-			kept[key] = value
-		}
-	}
-	return kept
 }
 
 // alone says whether there may be one of the kind that nothing controls.

@@ -2,12 +2,15 @@ package audit
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/rest"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -17,7 +20,8 @@ import (
 type Pod struct {
 	review.Pod
 	Namespace, Node string
-	Ending          bool // it is being deleted
+	Ending          bool  // it is being deleted, and soon gone
+	unread          error // why no more is known of it than who and where it is
 }
 
 type podItem struct {
@@ -25,6 +29,7 @@ type podItem struct {
 		review.Metadata
 		Namespace         string `json:"namespace"`
 		DeletionTimestamp string `json:"deletionTimestamp"`
+		Grace             int64  `json:"deletionGracePeriodSeconds"`
 	} `json:"metadata"`
 	Spec struct {
 		review.Spec
@@ -35,25 +40,46 @@ type podItem struct {
 	} `json:"status"`
 }
 
+// longestGrace is how many seconds a Pod may have to end and not be judged. Whoever deletes it says
+// how many, and may say a year.
+const longestGrace = 600
+
 func (i *podItem) pod() Pod {
-	return Pod{Pod: review.Pod{Metadata: i.Metadata.Metadata, Spec: i.Spec.Spec}, Namespace: i.Metadata.Namespace, Node: i.Spec.NodeName, Ending: i.Metadata.DeletionTimestamp != ""}
+	return Pod{Pod: review.Pod{Metadata: i.Metadata.Metadata, Spec: i.Spec.Spec}, Namespace: i.Metadata.Namespace, Node: i.Spec.NodeName, Ending: i.Metadata.DeletionTimestamp != "" && i.Metadata.Grace <= longestGrace}
 }
 
-// readPod reads one in JSON, and whether it has finished.
+// readPod reads one in JSON, and whether it has finished. One that no review would read is unread.
 func readPod(text []byte) (Pod, bool, error) {
 	var item podItem
-	err := json.Unmarshal(text, &item)
-	item.Metadata.Annotations = review.Legible(item.Metadata.Annotations)
-	return item.pod(), finished(item.Status.Phase), err
+	unread := bounded.Unmarshal(text, &item, 0)
+	if unread == nil {
+		item.Metadata.Annotations = review.Legible(item.Metadata.Annotations)
+		return item.pod(), finished(item.Status.Phase), nil
+	}
+	var head struct {
+		Metadata struct{ Name, Namespace string }
+		Spec     struct{ NodeName string }
+	}
+	err := json.Unmarshal(text, &head, json.MatchCaseInsensitiveNames(true), jsontext.AllowDuplicateNames(true))
+	pod := Pod{Namespace: head.Metadata.Namespace, Node: head.Spec.NodeName}
+	pod.Metadata.Name, pod.unread = head.Metadata.Name, fmt.Errorf("read Pod %s/%s: %.300s", pod.Namespace, head.Metadata.Name, unread.Error())
+	return pod, false, err
+}
+
+// weight is about what a Pod takes in memory with its verdict, in bytes: 4 KiB for a common one.
+func weight(pod *review.Pod) int {
+	const each, value = 1 << 10, 96
+	text, _ := json.Marshal(pod) // it was read of JSON
+	return each + len(text) + value*bounded.Values(text)
 }
 
 func finished(phase corev1.PodPhase) bool {
 	return phase == corev1.PodSucceeded || phase == corev1.PodFailed
 }
 
-// podOf is readPod of one that is decoded, with which it shares what it can.
+// podOf is what an Impact judges of a Pod that is decoded, with which it shares what it can.
 func podOf(whole *corev1.Pod) Pod {
-	pod := Pod{Namespace: whole.Namespace, Node: whole.Spec.NodeName, Ending: whole.DeletionTimestamp != nil}
+	pod := Pod{Namespace: whole.Namespace, Node: whole.Spec.NodeName}
 	pod.Metadata = review.Metadata{Name: whole.Name, GenerateName: whole.GenerateName, UID: whole.UID,
 		Labels: whole.Labels, Annotations: review.Legible(whole.Annotations), OwnerReferences: whole.OwnerReferences}
 	pod.Spec.NodeSelector, pod.Spec.Tolerations, pod.Spec.SchedulingGates = whole.Spec.NodeSelector, whole.Spec.Tolerations, whole.Spec.SchedulingGates

@@ -67,7 +67,7 @@ func (r *Report) PolicyReports(name, source string, now time.Time) []*PolicyRepo
 		report.SetGroupVersionKind(PolicyReportKind)
 		if slices.Contains(r.Summary.unread, "") || slices.Contains(r.Summary.unread, namespace) {
 			unread := result
-			unread.Rule, unread.Result, unread.Message = "Unread", "error", "not all could be read, so more may be wrong than is told here; affinityctl audit, or the log of the server, says what"
+			unread.Rule, unread.Result, unread.Message = Unread, "error", "not all could be read, so more may be wrong than is told here; affinityctl audit, or the log of the server, says what"
 			report.add(&Release{}, unread, "v1", "Namespace", namespace, "")
 		}
 		reports = append(reports, report)
@@ -99,6 +99,11 @@ func (r *PolicyReport) tell(release *Release, result policyResult) {
 		f := &release.Findings[i]
 		found := result
 		found.Rule, found.Result, found.Message = f.Reason, resultOf(f.Verdict), f.Sentence()
+		if f.Reason == review.Exempt {
+			found.Result = "skip"
+		} else if f.Outside {
+			found.Result = "fail"
+		}
 		r.add(release, found, "v1", "Pod", f.Pod, f.Node)
 	}
 	for i := range release.Workloads {

@@ -1,18 +1,20 @@
 package audit
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"maps"
-	"slices"
+	"fmt"
 	"sync/atomic"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/client-go/rest"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage/cluster"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -22,7 +24,7 @@ import (
 type Replica struct {
 	State  *state.State
 	Synced func() bool // whether the State has all that it follows
-	feed.Cluster
+	Mapper meta.RESTMapper
 	Config *rest.Config
 	// Lineage is not the reader of reviews: their turns are not to be taken.
 	Lineage *cluster.Reader
@@ -32,47 +34,68 @@ type Replica struct {
 
 var errUnsynced = errors.New("the cluster has not been read yet")
 
-func (r *Replica) decision(known *state.State, options Options) *Decision {
-	options.Now, options.Running = time.Now(), true
+// What one namespace may cost an audit, and a dry run in all: tenants write what is judged.
+const (
+	mostHeld = 48 << 20 // bytes of Pods, by their weight: more than 10,000 common ones
+	patience = 30 * time.Second
+)
+
+// decision asks a fork of the State.
+func (r *Replica) decision(known *state.State) *Decision {
+	options := Options{Now: time.Now(), Running: true}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: known}}
-	return NewDecision(known, Once(r.Lineage, options.Owners), KnownKinds(), options)
+	return NewDecision(known, Once(r.Lineage, &Owners{}), KnownKinds(), options)
 }
 
 // ReportName is the name, and the source, of the PolicyReports that the server writes.
 const ReportName = "affinity-webhook"
 
-// PolicyReports are those of the governed namespaces, each judged in its own mode; nil while it
-// is not known which these are. The error says what could not be read; the reports then say that
-// there is such a thing.
-func (r *Replica) PolicyReports(ctx context.Context) ([]*PolicyReport, error) {
+// PolicyReports audits each governed namespace by itself and in its own mode, so that nothing in one
+// can spoil the report of another. take is given each report, and what could not be read for it; the
+// report then says that there is such a thing. The error says that not all namespaces had their turn.
+func (r *Replica) PolicyReports(ctx context.Context, take func(*PolicyReport, error)) error {
 	if !r.Synced() {
-		return nil, errUnsynced
+		return errUnsynced
 	}
-	known := r.State.Fork()
-	report, err := r.audit(ctx, known)
-	if err != nil {
-		report = &Report{Summary: Summary{unread: []string{""}}}
-	} else if report.Summary.Unread() {
-		err = errors.New(bounded.Some(report.Notes, Shown, len(report.Notes)))
+	operated, undiscovered := feed.Served(r.Mapper, workload.Operators().Kinds()...)
+	known, forked := r.State.Fork(), time.Now()
+	for namespace := range known.Policy().Governed() {
+		if ctx.Err() != nil {
+			break
+		}
+		if time.Since(forked) > time.Second {
+			known, forked = r.State.Fork(), time.Now()
+		}
+		report, err := r.audit(ctx, known, operated, namespace)
+		if err = cmp.Or(err, undiscovered); err != nil {
+			report.Summary.unread, err = []string{namespace}, fmt.Errorf("namespace %s: %w", namespace, err)
+		}
+		report.redact()
+		take(report.PolicyReports(ReportName, ReportName, time.Now())[0], err)
 	}
-	report.Namespaces = slices.Collect(maps.Keys(maps.Collect(known.Policy().Governed())))
-	report.redact()
-	return report.PolicyReports(ReportName, ReportName, time.Now()), err
+	return ctx.Err()
 }
 
-func (r *Replica) audit(ctx context.Context, known *state.State) (*Report, error) {
-	owners, err := ListOwners(ctx, r.Cluster, "")
+// audit gives what was found, also where not all could be read.
+func (r *Replica) audit(ctx context.Context, known *state.State, operated []feed.Resource, namespace string) (*Report, error) {
+	ctx, stop := context.WithTimeout(ctx, patience)
+	defer stop()
+	a := New(r.decision(known), known)
+	a.most = mostHeld
+	report, err := a.Run(ctx, r.Config, operated, namespace, func(int) {})
 	if err != nil {
-		return nil, err
+		return a.report(namespace), err
 	}
-	return New(r.decision(known, Options{Owners: owners, Governed: true}), known).Run(ctx, r.Config, r.Mapper, "", func(int) {})
+	if report.Summary.Unread() {
+		err = errors.New(bounded.Some(report.Notes, Shown, len(report.Notes)))
+	}
+	return report, err
 }
 
 // redact leaves what the people of a governed namespace may be told. Why something could not be
 // told names accounts, and has the words of a read that was made with the server's rights.
 func (r *Report) redact() {
 	const untold = "affinityctl why says what it rests on"
-	r.Releases = slices.DeleteFunc(r.Releases, func(release Release) bool { return release.Mode == "" })
 	for _, release := range r.Releases {
 		for i := range release.Findings {
 			if f := &release.Findings[i]; f.Verdict == review.Unknown {

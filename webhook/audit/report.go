@@ -84,8 +84,10 @@ type Finding struct {
 func (a *Audit) report(namespace string) *Report {
 	a.outdate()
 	r := &Report{Summary: a.summary, Namespace: namespace, Releases: []Release{}, Notes: a.notes}
-	for _, namespace := range state.Objects[*corev1.Namespace](a.state, state.Namespace) {
-		r.Namespaces = append(r.Namespaces, namespace.Name)
+	if namespace == "" {
+		for _, namespace := range state.Objects[*corev1.Namespace](a.state, state.Namespace) {
+			r.Namespaces = append(r.Namespaces, namespace.Name)
+		}
 	}
 	for _, group := range a.groups {
 		if len(group.Findings)+len(group.Workloads) == 0 && group.Underived == "" {

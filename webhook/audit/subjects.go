@@ -2,6 +2,7 @@ package audit
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -48,7 +49,8 @@ func (k *Kinds) Templates(d *manifest.Document) *Templates {
 // State's.
 func (i *Impact) Add(d *manifest.Document) error {
 	if d.Object.GroupKind != state.Pod {
-		return i.addTemplates(i.kinds.Templates(d))
+		i.addTemplates(i.kinds.Templates(d))
+		return nil
 	}
 	pod, finished, err := readPod(d.JSON)
 	if err != nil || finished {
@@ -61,7 +63,7 @@ func (i *Impact) Add(d *manifest.Document) error {
 // AddHeld is Add of an object of a Mirror that reduces to Templates.
 func (i *Impact) AddHeld(held *feed.Held) error {
 	if templates, ok := held.Reduced.(*Templates); ok {
-		return i.addTemplates(templates)
+		i.addTemplates(templates)
 	}
 	if pod, ok := held.Object.(*corev1.Pod); ok && !finished(pod.Status.Phase) {
 		return i.addPod(podOf(pod))
@@ -69,16 +71,22 @@ func (i *Impact) AddHeld(held *feed.Held) error {
 	return nil
 }
 
-func (i *Impact) addTemplates(t *Templates) error {
+func (i *Impact) addTemplates(t *Templates) {
 	for _, request := range t.requests {
 		i.subjects = append(i.subjects, subject{object: ObjectOf(&t.Owner), request: new(*request)}) // a Decision writes to it
 	}
-	return t.err
+	if t.err != nil { // of one object, which must not keep all others from being judged
+		i.Note(fmt.Sprintf("%s: %v", t.Owner.Object, t.err))
+	}
 }
 
 // addPod has a Pod share the request of the one before it where it asks the same, as the Pods of
 // one template do: they are judged once.
 func (i *Impact) addPod(pod Pod) (err error) {
+	if pod.unread != nil {
+		i.Note(pod.unread.Error())
+		return nil
+	}
 	if err := meet(i.state, &pod); err != nil {
 		return err
 	}
@@ -127,9 +135,12 @@ func (i *Impact) Only(namespace string) {
 }
 
 // Releases are those that are judged, by namespace and name.
-func (i *Impact) Releases() []*lineage.Object {
-	if i.only == "" {
-		return i.state.Releases().All()
+func (i *Impact) Releases() []*lineage.Object { return releasesIn(i.state, i.only) }
+
+// releasesIn are those of a namespace, or with "" of all.
+func releasesIn(s *state.State, namespace string) []*lineage.Object {
+	if namespace == "" {
+		return s.Releases().All()
 	}
-	return i.state.Releases().Releases([]string{i.only})
+	return s.Releases().Releases([]string{namespace})
 }

@@ -52,6 +52,10 @@ func (w *Workload) Lacks() string {
 // Sentence says what is wrong.
 func (f *Finding) Sentence() string {
 	switch {
+	case f.Reason == review.Exempt:
+		return "it is outside its class or tenant by an AffinityExemption"
+	case f.Verdict == review.Unknown && f.Outside:
+		return "its node is in no class of its tenant; could not tell more: " + f.Message
 	case f.Verdict == review.Unknown:
 		return "could not tell: " + f.Message
 	case f.Message != "":

@@ -3,10 +3,11 @@ package audit
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
@@ -76,7 +77,7 @@ func (w *counted) ofJob() int {
 // workloads judges the templates of workloads that lack Pods, in a namespace or in all: what
 // is refused never becomes a Pod that could be looked at. Of a CronJob and of operators'
 // resources it judges the next Pods.
-func (a *Audit) workloads(ctx context.Context, config *rest.Config, mapper meta.RESTMapper, namespace string) error {
+func (a *Audit) workloads(ctx context.Context, config *rest.Config, operated []feed.Resource, namespace string) error {
 	if err := a.judge(ctx, a.later); err != nil { // every Pod is known by now
 		return err
 	}
@@ -97,12 +98,8 @@ func (a *Audit) workloads(ctx context.Context, config *rest.Config, mapper meta.
 			return err
 		}
 	}
-	operated, err := feed.Served(mapper, a.decision.Custom.Kinds()...)
-	if err != nil {
-		return err
-	}
 	cronJobs := feed.Resource{GroupVersionKind: schema.GroupVersionKind{Group: "batch", Version: "v1", Kind: "CronJob"}, Resource: "cronjobs"}
-	for _, of := range append(operated, cronJobs) {
+	for _, of := range append(slices.Clip(operated), cronJobs) {
 		err := a.objects(ctx, config, of, namespace, func(d *manifest.Document, w *counted) error {
 			if w.Spec.Suspend || a.down[owner{d.Object.GroupKind, d.Object.Namespace, d.Object.Name}] {
 				return nil
@@ -120,7 +117,7 @@ func (a *Audit) workloads(ctx context.Context, config *rest.Config, mapper meta.
 func (a *Audit) objects(ctx context.Context, config *rest.Config, of feed.Resource, namespace string, visit func(*manifest.Document, *counted) error) error {
 	err := feed.Documents(ctx, config, of, namespace, func(d *manifest.Document) error {
 		var w counted
-		if err := json.Unmarshal(d.JSON, &w, json.MatchCaseInsensitiveNames(true)); err != nil && of.Group != "batch" && of.Group != "apps" {
+		if err := json.Unmarshal(d.JSON, &w, json.MatchCaseInsensitiveNames(true), jsontext.AllowDuplicateNames(true)); err != nil && of.Group != "batch" && of.Group != "apps" {
 			w = counted{} // an operator has fields of its own by these names
 		} else if err != nil {
 			return err
@@ -147,6 +144,9 @@ func (a *Audit) lacking(ctx context.Context, d *manifest.Document, missing int) 
 		return nil
 	}
 	for _, request := range requests {
+		if err := a.hold(&request.Pod); err != nil {
+			return err
+		}
 		v := a.decision.Verdict(ctx, request)
 		if v.Admits() {
 			continue

@@ -39,7 +39,8 @@ func RankOf(kind Kind, message string) Rank {
 // Outside says whether a Pod of the verdict runs outside its class on a node; where it has none,
 // outside all that its tenant may use. Of a release that changes its class nobody can say.
 func (v *Verdict) Outside(policies *policy.Snapshot, namespace string, node *corev1.Node) bool {
-	if node == nil || v.Kind == Unknown || v.Reason == ClassChanging {
+	ownerless := v.Reason == OwnerForbidden || v.Reason == OwnerUnreadable // the fence needs no lineage
+	if node == nil || v.Kind == Unknown && (!ownerless || policies.Tenancy(namespace).Missing) || v.Reason == ClassChanging {
 		return false
 	}
 	has := func(name string) bool {

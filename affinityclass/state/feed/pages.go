@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -94,8 +95,9 @@ func readPage(ctx context.Context, request *rest.Request, visit func([]byte) err
 		Metadata metav1.ListMeta `json:"metadata"`
 		Items    []item          `json:"items"`
 	}
-	var refused error // as visit has put it
-	err = json.UnmarshalRead(stream, &page, json.WithUnmarshalers(json.UnmarshalFunc(func(text []byte, _ *item) error {
+	twice := jsontext.AllowDuplicateNames(true) // keys that are no UTF-8 are stored by protobuf, and served alike
+	var refused error                           // as visit has put it
+	err = json.UnmarshalRead(stream, &page, twice, json.WithUnmarshalers(json.UnmarshalFunc(func(text []byte, _ *item) error {
 		refused = visit(text)
 		return refused
 	})))

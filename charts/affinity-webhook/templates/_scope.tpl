@@ -196,12 +196,17 @@ is asked with failurePolicy Ignore.
   expression: "request.operation == 'DELETE' || !has(object.metadata.deletionTimestamp)"
 {{- end }}
 
-{{/* What decides about other objects. */}}
+{{/* What decides about other objects. A class that anything rests on cannot be deleted. */}}
 {{- define "affinity-webhook.policyRules" -}}
 - apiGroups: [cozystack.io]
   apiVersions: [v1alpha1]
+  operations: [CREATE, UPDATE]
+  resources: [affinityclasses]
+  scope: Cluster
+- apiGroups: [cozystack.io]
+  apiVersions: [v1alpha1]
   operations: [CREATE, UPDATE, DELETE]
-  resources: [affinityclasses, affinityexemptions]
+  resources: [affinityexemptions]
   scope: Cluster
 {{- if eq .Values.server.tenantSource "tenants" }}
 - apiGroups: [apps.cozystack.io]

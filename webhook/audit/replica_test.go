@@ -1,0 +1,130 @@
+package audit_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"path"
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/rest"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/lineage/cluster"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// world has two tenants who may use node in, and not node out.
+const world = `
+{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: c}, spec: {nodeSelector: {pool: c}}}
+---
+{apiVersion: cozystack.io/v1alpha1, kind: AffinityExemption, metadata: {name: e}, spec: {usernames: [jane], reason: r, podSelector: {matchLabels: {spared: "yes"}}}}
+---
+{apiVersion: v1, kind: Node, metadata: {name: in, labels: {pool: c}}}
+---
+{apiVersion: v1, kind: Node, metadata: {name: out}}
+---
+{apiVersion: apps.cozystack.io/v1alpha1, kind: Tenant, metadata: {name: a, namespace: tenant-root}, spec: {allowedAffinityClasses: [c]}}
+---
+{apiVersion: apps.cozystack.io/v1alpha1, kind: Tenant, metadata: {name: b, namespace: tenant-root}, spec: {allowedAffinityClasses: [c]}}
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: tenant-a, labels: {affinity.cozystack.io/enforce: %s}}}
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: tenant-b, labels: {affinity.cozystack.io/enforce: deny}}}
+`
+
+func pod(namespace, node, metadata string) string {
+	return fmt.Sprintf(`{"metadata":{"name":"p","namespace":%q%s},"spec":{"nodeName":%q}}`, namespace, metadata, node)
+}
+
+// replica has an API server that lists objects of a resource in tenant-a to the letter, as the played
+// one would not, and a Pod of tenant-b that is outside. Whatever else it is asked calls other.
+func replica(t *testing.T, mode, resource, objects string, other func()) *audit.Replica {
+	t.Helper()
+	s := state.New(state.Options{Whole: []schema.GroupKind{state.Node, state.Namespace}})
+	if err := (feed.Source{Stdin: strings.NewReader(fmt.Sprintf(world, mode))}).Each([]string{"-"}, feed.NewFiles(s).Add); err != nil {
+		t.Fatal(err)
+	}
+	lists := map[string]string{"tenant-a/" + resource: objects, "tenant-b/pods": pod("tenant-b", "out", ""), "v1/pods": objects + "," + pod("tenant-b", "out", "")}
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !r.URL.Query().Has("limit") {
+			other()
+			http.Error(w, "away", http.StatusServiceUnavailable)
+			return
+		}
+		fmt.Fprintf(w, `{"items":[%s]}`, lists[path.Base(path.Dir(r.URL.Path))+"/"+path.Base(r.URL.Path)])
+	}))
+	t.Cleanup(server.Close)
+	config := &rest.Config{Host: server.URL}
+	reader, err := cluster.New(cluster.Options{Config: config})
+	if err != nil {
+		t.Fatal(err)
+	}
+	operator := schema.GroupVersion{Group: "clickhouse.altinity.com", Version: "v1"}
+	mapper := meta.NewDefaultRESTMapper([]schema.GroupVersion{operator})
+	mapper.Add(operator.WithKind("ClickHouseInstallation"), meta.RESTScopeNamespace)
+	return &audit.Replica{State: s, Synced: func() bool { return true }, Mapper: mapper, Config: config, Lineage: reader}
+}
+
+func many(count int, text string) string { return strings.Repeat(text+",", count-1) + text }
+
+func tolerant(tolerations int) string {
+	return `{"metadata":{"name":"p","namespace":"tenant-a"},"spec":{"nodeSelector":{"pool":"c"},"tolerations":[` + many(tolerations, "{}") + `]}}`
+}
+
+const owned = `,"ownerReferences":[{"apiVersion":"apps/v1","kind":"ReplicaSet","name":"s","uid":"u"}]`
+
+func TestWhatATenantWritesShowsInItsOwnReportAlone(t *testing.T) {
+	const spared, ending, named = `,"labels":{"spared":"yes"}`, `,"deletionTimestamp":"2099-01-01T00:00:00Z","deletionGracePeriodSeconds":`, `{"metadata":{"name":"x","namespace":"tenant-a"},`
+	for _, tt := range []struct{ name, mode, resource, objects, want string }{
+		{"a Pod that ends soon", "deny", "pods", pod("tenant-a", "out", ending+"30"), ""},
+		{"a Pod that has a year to end", "deny", "pods", pod("tenant-a", "out", ending+"31536000"), "fail FenceBroken"},
+		{"an owner that cannot be read, inside", "deny", "pods", pod("tenant-a", "in", owned), "error OwnerUnreadable"},
+		{"an owner that cannot be read, outside", "deny", "pods", pod("tenant-a", "out", owned), "fail OwnerUnreadable"},
+		{"exempt in warn", "warn", "pods", pod("tenant-a", "in", spared), ""},
+		{"exempt in audit", "audit", "pods", pod("tenant-a", "in", spared), ""},
+		{"exempt and outside", "deny", "pods", pod("tenant-a", "out", spared), "skip Exempt"},
+		{"a key twice in a Pod", "deny", "pods", pod("tenant-a", "in", `,"x":{"\ufffd":"","\ufffd":""}`), "error Unread"},
+		{"a key twice in a workload", "deny", "deployments", named + `"spec":{"template":{"x":{"\ufffd":"","\ufffd":""}}}}`, "error Unread"},
+		{"a Pod of too many elements", "deny", "pods", tolerant(20_000), "error Unread"},
+		{"too many large Pods", "deny", "pods", many(40, tolerant(16_000)), "error Unread"},
+		{"too many templates", "deny", "clickhouseinstallations", named + `"spec":{"templates":{"podTemplates":[` + many(40_000, "{}") + `]}}}`, "error Unread"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			got := map[string]string{}
+			err := replica(t, tt.mode, tt.resource, tt.objects, func() {}).PolicyReports(t.Context(), func(report *audit.PolicyReport, _ error) {
+				for _, result := range report.Results {
+					got[report.Metadata.Namespace] += fmt.Sprint(result.Result, " ", result.Rule)
+				}
+			})
+			if err != nil || got["tenant-a"] != tt.want || got["tenant-b"] != "fail FenceBroken" {
+				t.Errorf("got %.200q, want %q of tenant-a: %v", got, tt.want, err)
+			}
+		})
+	}
+}
+
+const joined = `{"metadata":{"name":"out","labels":{"pool":"c"}}}`
+
+func TestADryRunTellsOfOthersBesideANamespaceThatIsTooLarge(t *testing.T) {
+	lines, err := replica(t, "deny", "pods", many(40, tolerant(16_000)), func() {}).Foretell(t.Context(), state.Node, []byte(joined), false)
+	for _, want := range []string{"1 could not be told", "namespace tenant-b: Denied", "not all of namespace tenant-a was judged"} {
+		if !strings.Contains(strings.Join(lines, "\n"), want) {
+			t.Errorf("%q lack %q: %v", lines, want, err)
+		}
+	}
+}
+
+func TestADryRunThatRunsOutOfTimeSaysSo(t *testing.T) {
+	ctx, end := context.WithCancel(t.Context())
+	defer end()
+	if lines, err := replica(t, "deny", "pods", pod("tenant-a", "in", owned), end).Foretell(ctx, state.Node, []byte(joined), false); !errors.Is(err, context.Canceled) {
+		t.Errorf("%q: %v", lines, err)
+	}
+}
