@@ -573,9 +573,18 @@ webhooks:
         operations:
         - CREATE
         - UPDATE
-        - DELETE
         resources:
         - affinityclasses
+        scope: Cluster
+      - apiGroups:
+        - cozystack.io
+        apiVersions:
+        - v1alpha1
+        operations:
+        - CREATE
+        - UPDATE
+        - DELETE
+        resources:
         - affinityexemptions
         scope: Cluster
       - apiGroups:
