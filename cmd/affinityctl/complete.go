@@ -20,13 +20,17 @@ import (
 )
 
 // completions gives a shell the values that flags take. No verb takes a file but by a
-// flag, so none is offered as an argument.
+// flag, so none is offered as an argument. Cobra keeps what it is told here, and with it the verb,
+// until the program ends.
 func completions(cmd *cobra.Command) error {
 	if cmd.ValidArgsFunction == nil {
 		cmd.ValidArgsFunction = cobra.NoFileCompletions
 	}
 	var failed error
 	cmd.LocalNonPersistentFlags().VisitAll(func(flag *pflag.Flag) {
+		if namespace, ok := flag.Value.(namespaceFlag); ok && failed == nil {
+			failed = namespace.of.completes(cmd)
+		}
 		values := valuesOf(flag)
 		if len(values) == 0 || failed != nil {
 			return

@@ -59,7 +59,7 @@ func (k *kubeFlags) bind(cmd *cobra.Command, namespace string) {
 	k.AddFlags(own)
 	own.VisitAll(func(flag *pflag.Flag) {
 		if flag.Name == "namespace" {
-			flag.Usage = namespace
+			flag.Usage, flag.Value = namespace, namespaceFlag{flag.Value, k}
 		} else {
 			flag.Annotations = map[string][]string{connection: nil}
 		}
@@ -69,9 +69,12 @@ func (k *kubeFlags) bind(cmd *cobra.Command, namespace string) {
 		cmd.Flags().AddFlag(flag)
 	})
 	cmd.SetUsageFunc(usage)
-	if err := k.completes(cmd); err != nil {
-		panic(err) // a flag that was just added is there
-	}
+}
+
+// namespaceFlag leads from a verb to the flags of its connection.
+type namespaceFlag struct {
+	pflag.Value
+	of *kubeFlags
 }
 
 // cluster is a cluster that is read with the user's own rights, and never written.

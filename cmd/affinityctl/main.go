@@ -90,11 +90,16 @@ func run(ctx context.Context, root *cobra.Command, stderr io.Writer) int {
 	root.InitDefaultCompletionCmd()
 	root.InitDefaultHelpCmd()
 	groups(root)
-	root.SetFlagErrorFunc(badFlag)
 	if err := completions(root); err != nil {
 		fmt.Fprintf(stderr, "error: %v\n", err)
 		return exitBad
 	}
+	return execute(ctx, root, stderr)
+}
+
+// execute is run without what a shell needs.
+func execute(ctx context.Context, root *cobra.Command, stderr io.Writer) int {
+	root.SetFlagErrorFunc(badFlag)
 	err := root.ExecuteContext(ctx)
 	if err == nil {
 		return 0

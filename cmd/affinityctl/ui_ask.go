@@ -44,7 +44,7 @@ func (o *uiOptions) Ask(ctx context.Context, user page.User, verb []string, stdi
 	root.SetOut(taken)
 	root.SetErr(&said)
 	ctx = context.WithValue(ctx, mirrorKey{}, o.mirror)
-	code := run(context.WithValue(ctx, judgedKey{}, judgedForPage), root, &said)
+	code := execute(context.WithValue(ctx, judgedKey{}, judgedForPage), root, &said)
 	answer := page.Answer{Report: taken.report, Error: strings.TrimPrefix(strings.TrimSpace(said.String()), "error: "), Code: code}
 	if code == exitCluster {
 		o.say(answer.Error)

@@ -3,9 +3,11 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
+	"weak"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/spf13/cobra"
@@ -68,5 +70,14 @@ func TestWhatThePageHoldsIsAnsweredAsWhatIsRead(t *testing.T) {
 			})
 		}
 		asking.Wait()
+	}
+}
+
+func TestNothingIsLeftOfAQuestionToThePage(t *testing.T) {
+	o := &uiOptions{source: newSource(), cmd: &cobra.Command{}, say: func(string) {}}
+	o.files = []string{dump}
+	answer := weak.Make(o.Ask(t.Context(), page.User{}, []string{"nodes"}, "").Report.(*nodeList))
+	if runtime.GC(); answer.Value() != nil {
+		t.Error("the verb is still held, with its answer")
 	}
 }
