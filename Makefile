@@ -21,8 +21,16 @@ kube_ldflags = -s -w $(foreach stamp,$(kube_stamps),\
 	-X k8s.io/component-base/version.$(stamp) -X k8s.io/client-go/pkg/version.$(stamp))
 
 components := etcd kube-apiserver kube-controller-manager kube-scheduler kubectl
-modules_tested := test/cluster/fluxlike test/cluster/pgop test/conformance
+modules_tested := test/conformance test/cluster/pgop test/cluster/fluxlike
 unit_packages = $$(go list ./... | grep -v '/affinityclass/test/')
+
+# Tests that go through many cases, or count bytes, on one goroutine: the race detector would
+# find nothing in them, in six times as long.
+counting := $(subst $() ,|,TestSubsetAgreesWithTheSchedulersMatcher TestHostileFormulasCostNoMoreThanTheBudget \
+	TestDeliveryIsDerivedReplacedAndRemoved TestADrainedSnapshotAnswersAsAfterTheDrain TestTogetherIsRankOnEachNode \
+	TestALimitBoundsWhateverAPodAsksMuchOf TestAnOverlayWithNodesSetOrGoneAnswersAsASnapshot TestEventsLeaveNoTrace \
+	TestAPageIsNotTakenForTheList TestWhatOneRequestMayCost TestNoFieldTakesMuchMoreMemoryThanItsText)
+counting_packages = $$(grep -rlE --include='*_test.go' '^func ($(counting))\(' . | xargs dirname | sort -u)
 
 ## help: these lines
 .PHONY: help
@@ -56,20 +64,18 @@ pictures: programs bin/chromium
 .PHONY: test
 test: control-plane programs bin/chromium
 	@$(step) "unit tests with the race detector: compiling them takes up to 10 minutes the first time" \
-		go test -race -timeout 20m $(unit_packages)
-	@$(step) "tests on the control plane: up to 20 minutes" \
-		go test -count=1 -p 1 -timeout 40m ./test/...
-	@$(step) "tests of fluxlike on the control plane: up to 5 minutes the first time" \
-		go -C test/cluster/fluxlike test -count=1 ./...
-	@$(step) "tests of pgop on the control plane: up to 3 minutes the first time" \
-		go -C test/cluster/pgop test -count=1 ./...
-	@$(step) "placement against kube-scheduler's own plugins: up to 5 minutes the first time" \
-		go -C test/conformance test -count=1 -timeout 20m ./...
+		go test -race -timeout 20m -skip '^($(counting))$$' $(unit_packages)
+	@$(step) "the unit tests that count, without it: up to 3 minutes" \
+		go test -run '^($(counting))$$' $(counting_packages)
+	@$(step) "tests on the control plane, two packages at a time: up to 15 minutes" \
+		go test -count=1 -p 2 -timeout 40m ./test/...
+	@$(step) "fluxlike, pgop, and placement against kube-scheduler's own plugins: up to 10 minutes the first time" \
+		xargs -P 2 -I {} env GOGC=400 go -C {} test -count=1 -timeout 20m ./... < <(printf '%s\n' $(modules_tested))
 
-## test-short: unit tests alone, in seconds once compiled; says what it leaves out
+## test-short: unit tests alone, in two minutes once compiled; says what it leaves out
 .PHONY: test-short
 test-short:
-	go test -timeout 10m $(unit_packages)
+	GOGC=400 go test -timeout 10m $(unit_packages)
 	@echo "Left out, and part of make test: the race detector, and what needs a control plane or Kubernetes itself:"
 	@go list -f '{{if or .TestGoFiles .XTestGoFiles}}  {{.ImportPath}}{{end}}' ./test/... | grep .
 	@printf '  %s\n' $(modules_tested)

@@ -35,10 +35,12 @@ func (cp *ControlPlane) component(name string) (Process, error) {
 		return Process{}, err
 	}
 	return Process{
-		Name:  name,
-		Path:  path,
-		Args:  append(args, cp.options.Flags[name]...),
-		Env:   []string{"HOME=" + cp.dir}, // KWOK and kubectl read configuration from there
+		Name: name,
+		Path: path,
+		Args: append(args, cp.options.Flags[name]...),
+		// KWOK and kubectl read configuration from HOME. The collector at its usual pace runs for
+		// every few requests of so small a cluster.
+		Env:   []string{"HOME=" + cp.dir, "GOGC=300"},
 		Ready: cp.probe(name),
 	}, nil
 }

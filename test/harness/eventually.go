@@ -9,15 +9,16 @@ import (
 // patience is far more than anything takes: a busy machine is no fault.
 const patience = 2 * time.Minute
 
-// Eventually asks until there is no error left, for two minutes at most.
+// Eventually asks until there is no error left, for two minutes at most, and the more seldom the
+// longer it waits: who answers shares the processor with what is waited for.
 func Eventually(t testing.TB, ask func() error) {
 	t.Helper()
-	for deadline := time.Now().Add(patience); ; time.Sleep(10 * time.Millisecond) {
+	for began := time.Now(); ; time.Sleep(min(10*time.Millisecond+time.Since(began)/5, time.Second/2)) {
 		err := ask()
 		if err == nil {
 			return
 		}
-		if time.Now().After(deadline) {
+		if time.Since(began) > patience {
 			t.Fatalf("after %s: %v", patience, err)
 		}
 	}
