@@ -87,7 +87,7 @@ func patch(field string, have, want map[string]string, keep LabelSet) []PatchOp 
 }
 
 func pathOf(parent, key string) string {
-	return parent + "/" + strings.NewReplacer("~", "~0", "/", "~1").Replace(key)
+	return parent + "/" + inPointer.Replace(key)
 }
 
 const maxLabelValue = 63 // characters; k8s.io/apimachinery validation.LabelValueMaxLength
@@ -102,3 +102,6 @@ func labelValue(value string) string {
 	head := strings.TrimRight(value[:maxLabelValue-9], "-_.")
 	return head + "-" + hex.EncodeToString(digest[:4])
 }
+
+// inPointer escapes a key for a JSON pointer (RFC 6901).
+var inPointer = strings.NewReplacer("~", "~0", "/", "~1")
