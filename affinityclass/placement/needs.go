@@ -1,6 +1,8 @@
 package placement
 
 import (
+	"iter"
+
 	v1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
@@ -19,6 +21,17 @@ func Requests(pod *v1.Pod) Amounts { return amountsOf(podinfo.PodRequests(pod, p
 
 // InUse is what a Pod that has a node takes of it, a resize under way included.
 func InUse(pod *v1.Pod) Amounts { return amountsOf(podinfo.PodRequests(pod, podinfo.InUse())) }
+
+// Takes is InUse without a map, for who goes through all Pods of a cluster.
+func Takes(pod *v1.Pod) iter.Seq2[v1.ResourceName, int64] {
+	return func(yield func(v1.ResourceName, int64) bool) {
+		for _, n := range podinfo.PodRequests(pod, podinfo.InUse()) {
+			if !yield(v1.ResourceName(n.Name), n.Amount) {
+				return
+			}
+		}
+	}
+}
 
 func amountsOf(needs []podinfo.ResourceAmount) Amounts {
 	all := make(Amounts, len(needs))

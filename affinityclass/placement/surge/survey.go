@@ -56,9 +56,12 @@ func (s *Survey) AddPod(pod *v1.Pod) {
 		return
 	}
 	r := resident{node: pod.Spec.NodeName, own: own(pod), owned: len(pod.OwnerReferences) > 0}
-	takes := placement.InUse(pod)
-	for i, name := range raised() {
-		r.takes[i] = takes[name]
+	for taken, amount := range placement.Takes(pod) {
+		for i, name := range raised() {
+			if name == taken {
+				r.takes[i] = amount
+			}
+		}
 	}
 	if r.node == s.name {
 		r.whole = pod

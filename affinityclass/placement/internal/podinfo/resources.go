@@ -60,6 +60,13 @@ func AmountsOf(list v1.ResourceList) []ResourceAmount {
 // ephemeral-storage, then the rest by name. Of a placed Pod the status counts too,
 // which says what a resize has not given back yet.
 func PodRequests(pod *v1.Pod, options resource.PodResourcesOptions) []ResourceAmount {
+	if needs, plain := plainRequests(pod); plain && options.NonMissingContainerRequests == nil {
+		return needs
+	}
+	return anyRequests(pod, options)
+}
+
+func anyRequests(pod *v1.Pod, options resource.PodResourcesOptions) []ResourceAmount {
 	needs := slices.DeleteFunc(AmountsOf(resource.PodRequests(pod, options)), func(n ResourceAmount) bool {
 		return n.Amount == 0 || !Counted(v1.ResourceName(n.Name))
 	})
