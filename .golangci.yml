@@ -489,13 +489,14 @@ linters:
             - "!$test"
           allow: [
             $gostd,
-            github.com/evanphx/json-patch/v5$, github.com/go-json-experiment/json$, github.com/hashicorp/golang-lru/v2$,
+            github.com/evanphx/json-patch/v5$, github.com/go-json-experiment/json, github.com/hashicorp/golang-lru/v2$,
             k8s.io/api/core/v1$, k8s.io/apimachinery/pkg/, k8s.io/client-go/rest$, k8s.io/client-go/util/workqueue$,
             sigs.k8s.io/controller-runtime/pkg/client$,
             github.com/cozystack/affinityclass/affinityclass$,
             github.com/cozystack/affinityclass/affinityclass/binaryaffinity$,
             github.com/cozystack/affinityclass/affinityclass/bounded$,
             github.com/cozystack/affinityclass/affinityclass/policy$,
+            github.com/cozystack/affinityclass/affinityclass/delivery$,
             github.com/cozystack/affinityclass/affinityclass/state,
             github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1$,
             github.com/cozystack/affinityclass/affinityclass/v1alpha1$,
@@ -510,6 +511,7 @@ linters:
             - "!$test"
           allow: [
             $gostd,
+            github.com/go-json-experiment/json,
             github.com/hashicorp/golang-lru/v2$, k8s.io/apimachinery/pkg/api/resource$, sigs.k8s.io/yaml$,
             github.com/cozystack/affinityclass/cmd/affinityctl/internal/output$
           ]

@@ -37,7 +37,7 @@ func (r requested) see(kind schema.GroupKind, object client.Object) {
 		r[pod.Spec.NodeName] = placement.Amounts{}
 	}
 	r[pod.Spec.NodeName][corev1.ResourcePods]++
-	for name, amount := range placement.InUse(pod) {
+	for name, amount := range placement.Takes(pod) {
 		r[pod.Spec.NodeName][name] += amount
 	}
 }
@@ -83,7 +83,7 @@ func (l *nodeList) Choose(flag func(name string) string) (output.Report, error) 
 		return nil, fmt.Errorf("--selector %q: %w", flag("selector"), err)
 	}
 	class, taint, by := flag("class"), flag("taint"), cmp.Or(flag("sort-by"), "name")
-	chosen := &nodeList{Nodes: []nodeItem{}, Notes: l.Notes}
+	chosen := &nodeList{Nodes: make([]nodeItem, 0, len(l.Nodes)), Notes: l.Notes}
 	for _, n := range l.Nodes {
 		tainted := taint == "" || slices.ContainsFunc(n.Taints, func(t string) bool { return isTaint(t, taint) })
 		if tainted && (class == "" || slices.Contains(n.Classes, class)) && selector.Matches(apilabels.Set(n.Labels)) {

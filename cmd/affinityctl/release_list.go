@@ -128,7 +128,7 @@ func (r *releaseList) Choose(flag func(name string) string) (output.Report, erro
 		return nil, fmt.Errorf("--verdict %q is none of %v", verdict, ranks)
 	}
 	chosen := *r
-	chosen.Releases = []releaseItem{}
+	chosen.Releases = make([]releaseItem, 0, len(r.Releases))
 	for _, release := range r.Releases { // a copy, whose parts are its own
 		if class != "" && release.Class != class || verdict != "" && release.Verdict != verdict {
 			continue

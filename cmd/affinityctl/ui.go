@@ -9,7 +9,9 @@ import (
 	"log"
 	"net"
 	"net/http"
+	"os"
 	"path/filepath"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -69,6 +71,10 @@ is in use, 4 there is no cluster to read.`,
 	return cmd
 }
 
+// garbage is how much may gather beside what the page holds, in percent of it. The runtime's 100
+// would double a large cluster.
+const garbage = 50
+
 func (o *uiOptions) run(cmd *cobra.Command) error {
 	o.cmd, o.say = cmd, teller(cmd.ErrOrStderr())
 	of, err := o.subject()
@@ -83,21 +89,24 @@ func (o *uiOptions) run(cmd *cobra.Command) error {
 		return err
 	}
 	defer listener.Close()
+	if _, set := os.LookupEnv("GOGC"); !set {
+		defer debug.SetGCPercent(debug.SetGCPercent(garbage))
+	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "Reading %s.\n", of)
 	if err := o.hold(cmd); err != nil || cmd.Context().Err() != nil {
 		return err
 	}
 	at := listener.Addr().String()
 	config := page.Config{Source: o, Of: of, Still: len(o.files) > 0, Hosts: o.hosts, Say: o.say}
-	if o.proxied {
-		fmt.Fprintf(cmd.OutOrStdout(), "The page answers on %s, with the bearer token of each request.\n", at)
-	} else {
+	opened := fmt.Sprintf("The page answers on %s, with the bearer token of each request.\n", at)
+	if !o.proxied {
 		_, port, _ := net.SplitHostPort(at)
 		config.Token, config.Hosts = rand.Text(), []string{at, "localhost:" + port}
-		fmt.Fprintf(cmd.OutOrStdout(), "The page is at\n  http://%s/?token=%s\nIt reads with your own rights and writes nothing. Ctrl-C ends it.\n", at, config.Token)
+		opened = fmt.Sprintf("The page is at\n  http://%s/?token=%s\nIt reads with your own rights and writes nothing. Ctrl-C ends it.\n", at, config.Token)
 	}
 	handler := page.New(config)
-	go page.Open(handler)
+	page.Open(cmd.Context(), handler)
+	fmt.Fprint(cmd.OutOrStdout(), opened)
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute, IdleTimeout: 2 * time.Minute,
 		MaxHeaderBytes: 64 << 10, ErrorLog: log.New(io.Discard, "", 0)}
 	context.AfterFunc(cmd.Context(), func() { _ = server.Close() })

@@ -14,19 +14,21 @@ import (
 
 // meet notes a Pod that bears tags: others may require to be with it, or without.
 func meet(s *state.State, pod *Pod) error {
-	placed := &corev1.Pod{}
+	var tags map[string]string
 	for key, value := range pod.Metadata.Labels {
 		if !strings.HasPrefix(key, binaryaffinity.TagPrefix) {
 			continue
 		}
-		if placed.Labels == nil {
-			placed.Labels = map[string]string{}
+		if tags == nil {
+			tags = map[string]string{}
 		}
-		placed.Labels[key] = value
+		tags[key] = value
 	}
-	if placed.Labels == nil {
+	if tags == nil {
 		return nil
 	}
+	placed := &corev1.Pod{}
+	placed.Labels = tags
 	placed.Namespace, placed.Name, placed.UID, placed.Spec.NodeName = pod.Namespace, pod.Metadata.Name, pod.Metadata.UID, pod.Node
 	return s.Set(state.Pod, placed)
 }

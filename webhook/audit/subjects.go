@@ -97,6 +97,9 @@ func (i *Impact) addPod(pod Pod) (err error) {
 		s.request = &review.Request{Namespace: pod.Namespace, Creator: pod.creator()}
 		s.request.Pod, err = Completed(pod.Pod)
 	}
+	if len(i.subjects) == cap(i.subjects) {
+		i.subjects = slices.Grow(i.subjects, len(i.subjects)) // append would copy them five times over
+	}
 	i.subjects = append(i.subjects, s)
 	return err
 }
@@ -107,7 +110,7 @@ func (p *Pod) asksAs(other *review.Request) bool {
 	own, theirs := &p.Metadata, &other.Pod.Metadata
 	return other.Template == nil && own.GenerateName != "" && own.GenerateName == theirs.GenerateName && p.Namespace == other.Namespace &&
 		maps.Equal(own.Labels, theirs.Labels) && maps.Equal(own.Annotations, theirs.Annotations) && !p.requires() &&
-		reflect.DeepEqual(&own.OwnerReferences, &theirs.OwnerReferences) && reflect.DeepEqual(&p.Spec, &other.Pod.Spec)
+		reflect.DeepEqual(own.OwnerReferences, theirs.OwnerReferences) && reflect.DeepEqual(p.Spec, other.Pod.Spec)
 }
 
 // each visits the subjects from one up to another that share a request, on all processors.

@@ -18,6 +18,8 @@ type question struct {
 	verb   []string
 	stdin  string
 	choice map[string]string // by flag: what is chosen of the report
+	// drawn says that the answer is for a view that says as of when it is, and renews itself.
+	drawn bool
 }
 
 // answers keeps what the verbs said last, so that a filter or the next page costs no reading.
@@ -45,7 +47,8 @@ func newAnswers(source Source, still bool) *answers {
 }
 
 // get gives the answer to a question that was asked after a moment; with the zero time to one
-// that was asked lately. So one user has a large cluster read a tenth of the time at most.
+// that was asked lately. So one of many users has a large cluster read a tenth of the time at most.
+// A view does not wait for a slow answer while it has one of the last half minute.
 func (a *answers) get(ctx context.Context, user User, q question, since time.Time) (*asked, error) {
 	text, err := json.Marshal([]any{user.Token, q.verb, q.stdin})
 	if err != nil {
@@ -63,9 +66,12 @@ func (a *answers) get(ctx context.Context, user User, q question, since time.Tim
 			a.mu.Unlock()
 			return nil, err
 		}
-		one = &asked{began: time.Now(), done: make(chan struct{})}
+		one = &asked{began: time.Now(), done: make(chan struct{}), before: one.last()}
 		known.Add(key, one)
 		go a.ask(one, own, user, q)
+	}
+	if last := one.last(); q.drawn && since.IsZero() && last != nil && last.slow() && time.Since(last.began) < ofMany {
+		one = last
 	}
 	a.mu.Unlock()
 	select {
@@ -86,7 +92,10 @@ func (a *answers) ask(one *asked, own *queue, user User, q question) {
 			one.Answer = Answer{Error: fmt.Sprintf("affinityctl %s has a fault: %v", q.verb[0], fault), Code: codeCluster}
 		}
 		one.ended = time.Now()
+		a.mu.Lock()
+		one.before = nil
 		close(one.done)
+		a.mu.Unlock()
 		a.turns.leave(user, own)
 	}()
 	one.Answer = a.source.Ask(ctx, user, q.verb, q.stdin)

@@ -10,6 +10,9 @@ import (
 	"strings"
 	"time"
 
+	fast "github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
@@ -19,9 +22,9 @@ type look struct {
 	*http.Request
 	view  *view
 	user  User
-	since time.Time // of the change that it is to show; zero: none
-	at    time.Time // when the oldest of the answers was asked for
-	took  time.Duration
+	since time.Time     // of the change that it is to show; zero: none
+	at    time.Time     // when the oldest of the answers was asked for
+	took  time.Duration // the slowest of them
 }
 
 func (p *Page) look(r *http.Request, v *view) *look {
@@ -51,13 +54,14 @@ func (l *look) report(q question) (output.Report, error) {
 	if one.began.Before(l.at) {
 		l.at = one.began
 	}
-	l.took += one.took()
+	l.took = max(l.took, one.took())
 	return one.chosen(q)
 }
 
 // read gives the JSON of an answer in the form in which a view needs it.
 func read[T any](l *look, q question) (T, error) {
 	var into T
+	q.drawn = len(l.view.watch) > 0
 	report, err := l.report(q)
 	if err != nil {
 		return into, err
@@ -66,7 +70,7 @@ func read[T any](l *look, q question) (T, error) {
 	if err != nil {
 		return into, err
 	}
-	return into, json.Unmarshal(text, &into)
+	return into, fast.Unmarshal(text, &into, fast.MatchCaseInsensitiveNames(true), jsontext.AllowDuplicateNames(true))
 }
 
 // frame is what stands around each view.

@@ -22,8 +22,25 @@ func newMemory(size int) *memory {
 type asked struct {
 	began, ended time.Time
 	done         chan struct{}
+	before       *asked // the answer before, until this one is there
 	Answer
 }
+
+// last is the newest answer that there is to the question; nil for none.
+func (o *asked) last() *asked {
+	if o == nil {
+		return nil
+	}
+	select {
+	case <-o.done:
+		return o
+	default:
+		return o.before
+	}
+}
+
+// slow says that an answer is worth showing while the next is on its way.
+func (o *asked) slow() bool { return o.Report != nil && o.took() > 100*time.Millisecond }
 
 func (o *asked) old(user User, since time.Time) bool {
 	if !since.IsZero() {
@@ -42,10 +59,10 @@ func (o *asked) old(user User, since time.Time) bool {
 }
 
 // rest is for how long a question is not asked again that took so long. What the one user of a page
-// is answered within a second is held, or small, and is to be renewed as soon.
+// asks of is held, so no cluster is to be spared.
 func rest(user User, took time.Duration) time.Duration {
-	if user.Token == "" && took < time.Second {
-		return min(share*took, time.Second)
+	if user.Token == "" {
+		return max(took, min(share*took, time.Second))
 	}
 	return share * took
 }

@@ -76,9 +76,12 @@ func New(config Config) http.Handler {
 	return &guard{Config: config, page: p, next: mux}
 }
 
-// Open asks the question of the first view, so that it is answered when somebody looks.
-func Open(handler http.Handler) {
+// Open asks the question of the first view, so that it is answered when somebody looks. It waits
+// for a moment at most.
+func Open(ctx context.Context, handler http.Handler) {
+	ctx, stop := context.WithTimeout(ctx, 2*time.Second)
+	defer stop()
 	if g, ok := handler.(*guard); ok && g.Token != "" {
-		_, _ = g.page.answers.get(context.Background(), User{}, views[0].question, time.Time{}) // who looks is told of an error
+		_, _ = g.page.answers.get(ctx, User{}, views[0].question, time.Time{}) // who looks is told of an error
 	}
 }
