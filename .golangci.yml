@@ -176,7 +176,7 @@ linters:
             - "**/affinityclass/placement/*.go" # room, pure
             - "!$test"
           allow: [
-            cmp$, fmt$, maps$, math$, slices$, strings$, k8s.io/api/core/v1$, k8s.io/apimachinery/pkg/api/resource$,
+            cmp$, fmt$, iter$, maps$, math$, slices$, strings$, k8s.io/api/core/v1$, k8s.io/apimachinery/pkg/api/resource$,
             k8s.io/apimachinery/pkg/labels$, k8s.io/apimachinery/pkg/types$,
             github.com/cozystack/affinityclass/affinityclass/binaryaffinity$,
             github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster$,

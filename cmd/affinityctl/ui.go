@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/page"
@@ -30,7 +31,7 @@ type uiOptions struct {
 	port    int
 	proxied bool
 	hosts   []string
-	cmd     *cobra.Command
+	set     []*pflag.Flag // those that the user gave
 	say     func(string)
 	mirror  *feed.Mirror // nil where each question reads by itself
 }
@@ -76,7 +77,8 @@ is in use, 4 there is no cluster to read.`,
 const garbage = 50
 
 func (o *uiOptions) run(cmd *cobra.Command) error {
-	o.cmd, o.say = cmd, teller(cmd.ErrOrStderr())
+	o.say = teller(cmd.ErrOrStderr())
+	cmd.Flags().Visit(func(flag *pflag.Flag) { o.set = append(o.set, flag) })
 	of, err := o.subject()
 	if err != nil {
 		return err

@@ -61,10 +61,10 @@ var ofProxied = []string{"server", "certificate-authority", "tls-server-name", "
 // the token of the user is the only credential.
 func (o *uiOptions) given(verb *pflag.FlagSet, user page.User) []string {
 	var args []string
-	o.cmd.Flags().Visit(func(flag *pflag.Flag) {
+	for _, flag := range o.set {
 		_, connects := flag.Annotations[connection]
 		if verb.Lookup(flag.Name) == nil || flag.Name == "namespace" || flag.Name == "snapshot" || o.proxied && connects && !slices.Contains(ofProxied, flag.Name) {
-			return
+			continue
 		}
 		values := []string{flag.Value.String()}
 		if list, ok := flag.Value.(pflag.SliceValue); ok {
@@ -73,7 +73,7 @@ func (o *uiOptions) given(verb *pflag.FlagSet, user page.User) []string {
 		for _, value := range values {
 			args = append(args, "--"+flag.Name+"="+value)
 		}
-	})
+	}
 	if o.proxied {
 		args = append(args, "--kubeconfig="+os.DevNull, "--token="+user.Token)
 	}

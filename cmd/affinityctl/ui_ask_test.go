@@ -17,7 +17,7 @@ import (
 
 // Whoever can send a link to a user of the page can send it any number.
 func TestThePageIsNotAskedForMorePodsThanItCanHold(t *testing.T) {
-	o := &uiOptions{source: newSource(), cmd: &cobra.Command{}, say: func(string) {}}
+	o := &uiOptions{source: newSource(), say: func(string) {}}
 	o.files = []string{dump}
 	const pod, many = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"containers":[{"name":"c"}]}}`, "Pods are too many to place at once"
 	const deployment = `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"%s"},"spec":{"replicas":%d,"template":{"spec":{"containers":[{"name":"c"}]}}}}` + "\n---\n"
@@ -45,11 +45,12 @@ func TestWhatThePageHoldsIsAnsweredAsWhatIsRead(t *testing.T) {
 		shop:      {"nodes --requests", "nodes node-a", "releases", "releases web -n shop", "classes", "tenants", "denials", "impact -f " + change},
 		drainDump: {"drain n1", "maintain n1 n3", "preview --explain -f " + web},
 	} {
-		held := &uiOptions{source: newSource(), cmd: &cobra.Command{}, say: func(string) {}}
+		held := &uiOptions{source: newSource(), say: func(string) {}}
 		held.files = []string{file}
-		held.cmd.SetContext(t.Context())
+		cmd := &cobra.Command{}
+		cmd.SetContext(t.Context())
 		read := *held
-		if err := held.hold(held.cmd); err != nil {
+		if err := held.hold(cmd); err != nil {
 			t.Fatal(err)
 		}
 		held.files = []string{"/not/read/again"}
@@ -74,7 +75,7 @@ func TestWhatThePageHoldsIsAnsweredAsWhatIsRead(t *testing.T) {
 }
 
 func TestNothingIsLeftOfAQuestionToThePage(t *testing.T) {
-	o := &uiOptions{source: newSource(), cmd: &cobra.Command{}, say: func(string) {}}
+	o := &uiOptions{source: newSource(), say: func(string) {}}
 	o.files = []string{dump}
 	answer := weak.Make(o.Ask(t.Context(), page.User{}, []string{"nodes"}, "").Report.(*nodeList))
 	if runtime.GC(); answer.Value() != nil {

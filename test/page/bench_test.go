@@ -59,7 +59,7 @@ func BenchmarkLargeCluster(b *testing.B) {
 }
 
 // painted is when the browser first showed something of a view, in seconds, and its bytes.
-func painted(b *testing.B, tab context.Context, address string) (seconds, size float64) {
+func painted(b testing.TB, tab context.Context, address string) (seconds, size float64) {
 	b.Helper()
 	do(b, tab, chromedp.Navigate(address))
 	found := value[[]float64](b, tab, `new Promise(done => new PerformanceObserver(paints => {
