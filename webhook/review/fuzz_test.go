@@ -68,7 +68,7 @@ func affinityOf(a *corev1.Affinity) *affinityclass.Affinity {
 	}
 	part := &affinityclass.Affinity{PodAffinity: a.PodAffinity, PodAntiAffinity: a.PodAntiAffinity}
 	if node := a.NodeAffinity; node != nil {
-		part.NodeAffinity = &affinityclass.NodeAffinity{Required: node.RequiredDuringSchedulingIgnoredDuringExecution}
+		part.NodeAffinity = &affinityclass.NodeAffinity{Required: node.RequiredDuringSchedulingIgnoredDuringExecution, Preferred: node.PreferredDuringSchedulingIgnoredDuringExecution}
 	}
 	return part
 }
