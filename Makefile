@@ -24,12 +24,13 @@ components := etcd kube-apiserver kube-controller-manager kube-scheduler kubectl
 modules_tested := test/conformance test/cluster/pgop test/cluster/fluxlike
 unit_packages = $$(go list ./... | grep -v '/affinityclass/test/')
 
-# Tests that go through many cases, or count bytes, on one goroutine: the race detector would
-# find nothing in them, in six times as long.
+# Tests that go through many cases, or count bytes: the race detector would find nothing in
+# them that it does not in others, in six times as long.
 counting := $(subst $() ,|,TestSubsetAgreesWithTheSchedulersMatcher TestHostileFormulasCostNoMoreThanTheBudget \
 	TestDeliveryIsDerivedReplacedAndRemoved TestADrainedSnapshotAnswersAsAfterTheDrain TestTogetherIsRankOnEachNode \
 	TestALimitBoundsWhateverAPodAsksMuchOf TestAnOverlayWithNodesSetOrGoneAnswersAsASnapshot TestEventsLeaveNoTrace \
-	TestAPageIsNotTakenForTheList TestWhatOneRequestMayCost TestNoFieldTakesMuchMoreMemoryThanItsText)
+	TestAPageIsNotTakenForTheList TestWhatOneRequestMayCost TestNoFieldTakesMuchMoreMemoryThanItsText \
+	TestConvertAnswersTheCorpus TestCommandsOfTheDocumentsRun TestExamplesRun)
 counting_packages = $$(grep -rlE --include='*_test.go' '^func ($(counting))\(' . | xargs dirname | sort -u)
 
 ## help: these lines
@@ -115,11 +116,11 @@ e2e-certmanager: control-plane programs bin/certmanager
 	@$(step) "certificates issued, injected and renewed: up to 5 minutes the first time" \
 		go -C test/certmanager test -count=1 -timeout 20m -v ./...
 
-## bench: the benchmarks, as ratios measured in one run
+## bench: the benchmarks, as ratios measured in one run; BEFORE=PATH names the server of another commit
 .PHONY: bench
 bench: control-plane programs bin/chromium
 	go build -o $(bin)/bench ./test/bench
-	$(bin)/bench
+	$(bin)/bench -before "$(BEFORE)"
 	go -C test/conformance test -run '^$$' -bench . -cpu 1 -timeout 30m
 	go -C test/tools/kubeconform build -buildvcs=false -o $(bin)/kubeconform github.com/yannh/kubeconform/cmd/kubeconform
 	go -C test/tools/kubeconform run -buildvcs=false . $(bin)/affinityctl $(bin)/kubeconform

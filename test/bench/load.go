@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"slices"
 	"sync"
@@ -137,15 +138,19 @@ func compare(ctx context.Context, o options, c crowd, s servers, body []byte) er
 	ours := newTarget("affinity-webhook", s.ours, s.ca, c)
 	a := newTarget("controller-runtime's stock webhook", s.stock, s.ca, c)
 	b := newTarget("a bare handler", s.bare, s.ca, c)
+	all := []*target{ours, a, b}
+	for _, name := range slices.Sorted(maps.Keys(s.variants)) {
+		all = append(all, newTarget(name, s.variants[name], s.ca, c))
+	}
 	ours.pid, a.pid, b.pid = s.pids[s.ours], s.pids[s.stock], s.pids[s.bare]
-	for _, t := range []*target{ours, a, b} { // connections and caches
+	for _, t := range all { // connections and caches
 		if err := t.load(ctx, body, o.each/2); err != nil {
 			return err
 		}
 		t.turns = nil
 	}
 	for range o.rounds {
-		for _, t := range []*target{ours, a, b} {
+		for _, t := range all {
 			if err := t.load(ctx, body, o.each); err != nil {
 				return err
 			}
@@ -159,5 +164,8 @@ func compare(ctx context.Context, o options, c crowd, s servers, body []byte) er
 		fmt.Printf("  processor   %.2f of (a)'s time, %.2f of (b)'s\n", ours.ratioTo(a, each), ours.ratioTo(b, each))
 	}
 	fmt.Printf("  (a) is %.2f of (b)\n", a.ratioTo(b, rate))
+	for _, t := range all[3:] {
+		fmt.Printf("  %-11s throughput %.2f of ours, p50 %.2f, p99 %.2f\n", t.name, t.ratioTo(ours, rate), t.ratioTo(ours, p50), t.ratioTo(ours, p99))
+	}
 	return nil
 }

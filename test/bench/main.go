@@ -29,7 +29,7 @@ type options struct {
 	clients int
 	alone   bool
 	baseline,
-	address, certs, profile string
+	address, certs, profile, before string
 }
 
 func main() {
@@ -37,6 +37,7 @@ func main() {
 	flag.IntVar(&o.rounds, "rounds", 9, "turns of each server; medians are printed")
 	flag.DurationVar(&o.each, "each", 2*time.Second, "length of one turn")
 	flag.IntVar(&o.clients, "clients", 0, "clients at once, each with a connection; 0: every case that there is")
+	flag.StringVar(&o.before, "before", "", "affinity-webhook of another commit, to be loaded by turns too")
 	flag.BoolVar(&o.alone, "alone", false, "compare the handlers alone, without a control plane")
 	flag.StringVar(&o.profile, "profile", "", "with -alone: write the processor time of each server to PROFILE.SERVER")
 	flag.StringVar(&o.baseline, "serve", "", "be a server: stock, bare or memory")
@@ -70,7 +71,7 @@ func measure(ctx context.Context, o options) (err error) {
 			err = stopped
 		}
 	}()
-	p, err := platform.Install(ctx, cp, platform.Options{Env: []string{"MEMORY_LIMIT=536870912"}}) // as by the chart
+	p, err := platform.Install(ctx, cp, platform.Options{Env: chartEnv})
 	if err != nil {
 		return err
 	}
@@ -79,6 +80,9 @@ func measure(ctx context.Context, o options) (err error) {
 		return err
 	}
 	servers, err := start(ctx, p)
+	if err == nil {
+		servers.variants, err = variants(ctx, p, o.before)
+	}
 	if err != nil {
 		return err
 	}

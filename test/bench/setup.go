@@ -128,6 +128,7 @@ func reviewOf(pod *corev1.Pod) ([]byte, error) {
 // servers are the URLs of what is compared.
 type servers struct {
 	ours, stock, bare string
+	variants          map[string]string // of ours, by what they are
 	ca                []byte
 	pids              map[string]int // by URL, where they are known
 }
