@@ -2,6 +2,7 @@ package lineage
 
 import (
 	"context"
+	"maps"
 	"path/filepath"
 	"testing"
 
@@ -15,6 +16,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
@@ -47,13 +49,13 @@ func TestTheReleaseCacheOutlivesFlux(t *testing.T) {
 			return ok && got.Release.Remote && got.Release.TargetNamespace == "shop" && !got.Release.Ready
 		})
 		changed := release()
-		changed.SetLabels(map[string]string{"a": "b"})
+		changed.SetLabels(map[string]string{lineage.LabelApplicationName: "web", "unread": "x"})
 		if err := c.Patch(t.Context(), changed, client.Merge); err != nil {
 			t.Fatal(err)
 		}
 		harness.Holds(t, "its change is watched "+round, func() bool {
 			got, ok := releases.Release("default", "web")
-			return ok && got.Labels["a"] == "b"
+			return ok && maps.Equal(got.Labels, map[string]string{lineage.LabelApplicationName: "web"})
 		})
 		flux(t, func(config *rest.Config, options envtest.CRDInstallOptions) ([]*apiextensionsv1.CustomResourceDefinition, error) {
 			return nil, envtest.UninstallCRDs(config, options)
