@@ -18,7 +18,7 @@ var seen = []struct {
 	{"/nodes/fra1-a", "", []string{"fra1-a", "tenant-acme/postgres", "postgres-5d8f-0", "kubelet is posting ready status", "topology.kubernetes.io/zone"}},
 	{"/applications", "", []string{"6 releases", "tenant-acme/reports", "Report reports", "denied", "1 outside", "the tenant's default"}},
 	{"/applications?verdict=Denied", "", []string{"1 release,", "reports"}},
-	{"/applications/tenant-acme/reports", "application", []string{"reports-5d8f-0", "outside its class", "set it in spec.nodeSelector"}},
+	{"/applications/tenant-acme/reports", "application", []string{"reports-5d8f-0", "outside its class", "set it in spec.nodeSelector", "14 times"}},
 	{"/classes", "", []string{"Either datacenter in Frankfurt", "topology.kubernetes.io/region is fra", "disk is nvme and topology.kubernetes.io/zone is not ams1", "warned about"}},
 	{"/classes/frankfurt", "", []string{"7 nodes", "nodeSelector: topology.kubernetes.io/region: fra", "tenant-acme-shop/cart"}},
 	{"/tenants", "", []string{"tenant-acme-shop frankfurt", "frankfurt of tenant-acme", "every Pod has to stay on nodes of fast-disk or frankfurt"}},

@@ -138,6 +138,9 @@ func TestNamesAreTextWhateverTheyAre(t *testing.T) {
 		if strings.Contains(body, "<script>alert") || strings.ContainsAny(body, "\u202e\u0007") {
 			t.Errorf("%s: raw in %s", target, body)
 		}
+		if !strings.Contains(target, "?") && (w.Code != http.StatusOK || strings.Contains(body, "is not known")) {
+			t.Errorf("%s is not drawn whole: %d\n%s", target, w.Code, body)
+		}
 		if w.Code == 200 && !strings.Contains(body, "[U+202E]") {
 			t.Errorf("%s: what turns the text is not shown:\n%s", target, body)
 		}

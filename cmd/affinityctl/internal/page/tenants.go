@@ -1,8 +1,12 @@
 package page
 
-type tenantsView struct {
+type tenantList struct {
 	Tenants []tenant
 	Notes   []string
+}
+
+type tenantsView struct {
+	tenantList
 	pages
 }
 
@@ -14,7 +18,7 @@ type tenant struct {
 }
 
 func fillTenants(l *look, q question) (any, error) {
-	found, err := read[tenantsView](l, q)
+	found, err := read[tenantList](l, q)
 	top := mostDeep
 	for _, t := range found.Tenants {
 		top = min(top, t.Depth)
@@ -22,14 +26,17 @@ func fillTenants(l *look, q question) (any, error) {
 	for i := range found.Tenants {
 		found.Tenants[i].Depth = min(found.Tenants[i].Depth-top, mostDeep)
 	}
-	found.Tenants, found.pages = paged(l, found.Tenants)
-	return &found, err
+	v := &tenantsView{tenantList: found}
+	v.Tenants, v.pages = paged(l, found.Tenants)
+	return v, err
 }
 
 const mostDeep = 6 // for which the style sheet has room
 
+type denialList struct{ Denials []denial }
+
 type denialsView struct {
-	Denials []denial
+	denialList
 	pages
 }
 
@@ -40,7 +47,7 @@ type denial struct {
 }
 
 func fillDenials(l *look, q question) (any, error) {
-	found, err := read[struct{ Denials []denial }](l, q)
+	found, err := read[denialList](l, q)
 	v := &denialsView{}
 	v.Denials, v.pages = paged(l, found.Denials)
 	return v, err
