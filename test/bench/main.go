@@ -71,7 +71,7 @@ func measure(ctx context.Context, o options) (err error) {
 			err = stopped
 		}
 	}()
-	p, err := platform.Install(ctx, cp, platform.Options{Env: chartEnv})
+	p, err := platform.Install(ctx, cp, platform.Options{Flags: withRecords, Env: chartEnv})
 	if err != nil {
 		return err
 	}

@@ -10,10 +10,13 @@ import (
 // chartEnv is what the chart tells the server.
 var chartEnv = []string{"MEMORY_LIMIT=536870912"}
 
-// variants runs our server once more while it records reviews and, if one is named, the program of
-// another commit. It gives their URLs.
+// withRecords has the server that is compared, which is the elected one, keep records of placements.
+var withRecords = []string{"--placement-records=1h", "--placement-records-namespace=" + platform.Namespace}
+
+// variants runs our server without those records, with a recording of reviews for replay and, if
+// one is named, the program of another commit. It gives their URLs.
 func variants(ctx context.Context, p *platform.Platform, before string) (map[string]string, error) {
-	flags := map[string][]string{"recording": {"--record-reviews=" + filepath.Join(p.ControlPlane.Dir(), "reviews.jsonl")}}
+	flags := map[string][]string{"no-records": nil, "for-replay": {"--record-reviews=" + filepath.Join(p.ControlPlane.Dir(), "reviews.jsonl")}}
 	if before != "" {
 		flags["before"] = nil
 	}
