@@ -43,30 +43,41 @@ func BenchmarkPreview(b *testing.B) {
 
 // BenchmarkGrowth previews in a small and in a large cluster by turns and reports
 // how many times longer the large one takes; as many as it has more nodes, 15, is
-// linear. Both clusters are held the whole time, so that the collector has the
+// linear. All clusters are held the whole time, so that the collector has the
 // same work; of the turns the shortest count, which nothing else interrupted.
+//
+// One small cluster fits into the processor's caches. The figure "uncached" is against fifteen of
+// them in turn, which take as much memory as the large one.
 func BenchmarkGrowth(b *testing.B) {
-	small, large := city(1000), city(15000)
+	small, large := make([]*placement.Snapshot, 15), city(15000)
+	for i := range small {
+		small[i] = city(1000)
+	}
 	for name, p := range newcomers() {
 		r := request(b, p)
 		b.Run(name, func(b *testing.B) {
-			one, other := time.Hour, time.Hour
+			one, all, other := time.Hour, time.Hour, time.Hour
 			for b.Loop() {
-				for range 15 {
-					one = min(one, took(small, r))
-				}
-				other = min(other, took(large, r))
+				one, all, other = min(one, took(r, small[0])), min(all, took(r, small...)), min(other, took(r, large))
 			}
 			b.ReportMetric(float64(other)/float64(one), "growth")
+			b.ReportMetric(15*float64(other)/float64(all), "uncached")
 			b.ReportMetric(float64(other.Microseconds()), "large-µs")
 		})
 	}
 }
 
-func took(s *placement.Snapshot, r *placement.Request) time.Duration {
-	start := time.Now()
-	s.Preview(r, placement.Options{})
-	return time.Since(start)
+// took is the shortest of three turns through the snapshots.
+func took(r *placement.Request, snapshots ...*placement.Snapshot) time.Duration {
+	least := time.Hour
+	for range 3 {
+		start := time.Now()
+		for _, s := range snapshots {
+			s.Preview(r, placement.Options{})
+		}
+		least = min(least, time.Since(start))
+	}
+	return least
 }
 
 // An event takes the same time however many Pods there are.
