@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -45,10 +46,27 @@ func addNodes(t *testing.T, specs ...controlplane.NodeSpec) {
 	})
 }
 
-// cordon keeps new Pods from a node.
-func cordon(t *testing.T, name string) {
+// cordon returns when the scheduler has heard of it: nodes and Pods reach it by two watches, and
+// on a busy machine one placeholder of 200 came first.
+func cordon(t *testing.T, names ...string) {
 	t.Helper()
-	change(t, name, func(n *corev1.Node) { n.Spec.Unschedulable = true })
+	for _, name := range names {
+		change(t, name, func(n *corev1.Node) { n.Spec.Unschedulable = true })
+	}
+	want := fmt.Sprintf(" %d node(s) were unschedulable", len(cordoned(t)))
+	harness.Holds(t, "the scheduler says that"+want, func() bool { return strings.Contains(refusal(t), want) })
+}
+
+// refusal is what the scheduler says of a Pod that no node takes.
+func refusal(t *testing.T) string {
+	t.Helper()
+	probe := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: space, GenerateName: "probe-"}, Spec: service("probe", "none", "0", 1).Spec.Template.Spec}
+	create(t, probe)
+	defer release(t, probe)
+	harness.Holds(t, "the probe is refused", func() bool {
+		return api.Get(t.Context(), client.ObjectKeyFromObject(probe), probe) == nil && unschedulable(probe)
+	})
+	return fmt.Sprint(probe.Status.Conditions)
 }
 
 func uncordon(t *testing.T, name string) {

@@ -2,15 +2,18 @@ package surge_test
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
@@ -33,7 +36,11 @@ func TestTheScriptIsCarriedOutByAShell(t *testing.T) {
 	}
 	settle(t)
 	plan := program(t, "affinityctl", nil, "maintain", "rack-1", "rack-2", "-o", "script", "--require-same", "pool", "--image", "example.com/pause:1", "-n", space)
-	log := run(t, plan)
+	stopsWhereTheCordonComesLate(t, plan)
+	log, err := run(t, plan)
+	if err != nil {
+		t.Fatal(err)
+	}
 	if got := strings.Fields(log); len(got) != 2 || !strings.Contains(log, "rack-1: \n") || !strings.Contains(log, "rack-2: \n") {
 		t.Errorf("maintained, and who was there:\n%s\nby the plan\n%s", log, plan)
 	}
@@ -48,6 +55,22 @@ func TestTheScriptIsCarriedOutByAShell(t *testing.T) {
 			t.Errorf("%s is cordoned: %v, %v", name, node.Spec.Unschedulable, err)
 		}
 	}
+}
+
+// A plan without its cordon is one of which the scheduler has not heard yet.
+func stopsWhereTheCordonComesLate(t *testing.T, plan []byte) {
+	t.Helper()
+	cordon(t, "rack-3", "rack-4")
+	if _, err := run(t, regexp.MustCompile(`(?m)^kubectl.* cordon .*$`).ReplaceAll(plan, nil)); err == nil || strings.Contains(err.Error(), "evicting") {
+		t.Fatalf("the plan went on with its placeholder on one of its nodes: %v", err)
+	}
+	placed := pods(t, client.MatchingLabels{"app.kubernetes.io/name": surge.AppName})
+	if len(placed) != 1 || placed[0].Spec.NodeName == "" {
+		t.Fatalf("the plan ended for another reason: %v", placed)
+	}
+	release(t, &placed[0])
+	uncordon(t, "rack-3")
+	uncordon(t, "rack-4")
 }
 
 // ready says that a node is: there is no kubelet to do so.
@@ -65,7 +88,7 @@ func ready(t *testing.T, name string) {
 }
 
 // run gives a script to a shell and returns what was noted of the maintenance.
-func run(t *testing.T, plan []byte) string {
+func run(t *testing.T, plan []byte) (string, error) {
 	t.Helper()
 	kubectl, err := controlplane.Binary("kubectl")
 	if err != nil {
@@ -84,11 +107,8 @@ func run(t *testing.T, plan []byte) string {
 		"MAINTAIN=" + command, "LOG=" + log,
 	}
 	if err := shell.Run(); err != nil {
-		t.Fatalf("%v\n%s\nof\n%s", err, out.String(), plan)
+		return "", fmt.Errorf("%w\n%s\nof\n%s", err, out.String(), plan)
 	}
 	noted, err := os.ReadFile(log)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(noted)
+	return string(noted), err
 }

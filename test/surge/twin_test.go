@@ -64,9 +64,11 @@ func TestANewNodeTakesWhatWasSaid(t *testing.T) {
 		for _, r := range report.New.Refused {
 			got[r.Pod.Name] = "refused"
 		}
+		var names []string
 		for _, spec := range specs {
-			cordon(t, spec.Name)
+			names = append(names, spec.Name)
 		}
+		cordon(t, names...)
 		twin := candidate
 		twin.Name = "twin-new"
 		twin.Labels = map[string]string{driver: twin.Name}

@@ -74,6 +74,7 @@ func (s *script) step(number int, report *MaintenanceStep, plan *maintenance.Ste
 		if err := s.reserve(&plan.Placeholders[i], report.Placeholders[i].landing()); err != nil {
 			return err
 		}
+		s.elsewhere(&plan.Placeholders[i], plan.Cordon)
 	}
 	s.release(plan, false)
 	for _, leaver := range report.Pods {
@@ -115,6 +116,18 @@ func (s *script) reserve(p *maintenance.Placeholder, landing string) error {
 	s.run("apply", "-f", "-")
 	s.run("wait", "--namespace="+p.Pod.Namespace, "pod/"+p.Pod.Name, "--for=condition=PodScheduled", "--timeout=30m")
 	return nil
+}
+
+// elsewhere ends the script where a placeholder is on a node that was just cordoned: a busy
+// scheduler may hear of the Pod first. The Pod itself cannot refuse a node by its name, since
+// Karpenter then provisions none for it.
+func (s *script) elsewhere(p *maintenance.Placeholder, cordoned []string) {
+	if len(cordoned) == 0 {
+		return
+	}
+	selector := "--field-selector=metadata.name=" + p.Pod.Name + ",spec.nodeName!=" + strings.Join(cordoned, ",spec.nodeName!=")
+	s.note("fails if the scheduler heard of the cordon too late: plan again with --resume")
+	fmt.Fprintf(&s.text, "test -n \"$(%s get pods %s %s --output=name)\"\n", s.call, quote("--namespace="+p.Pod.Namespace), quote(selector))
 }
 
 // release deletes the placeholders that yield to the Pods, or the others.
