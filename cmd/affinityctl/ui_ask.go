@@ -2,11 +2,14 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"io"
+	"maps"
 	"os"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -101,7 +104,7 @@ func (o *uiOptions) Watch(ctx context.Context, user page.User, resources []strin
 		changed(err)
 		return
 	}
-	shown := map[schema.GroupKind]bool{}
+	shown, tell := map[schema.GroupKind]bool{}, together(changed)
 	for _, resource := range resources {
 		of := schema.ParseGroupResource(resource)
 		kind, err := found.kinds.KindFor(of.WithVersion(""))
@@ -109,19 +112,34 @@ func (o *uiOptions) Watch(ctx context.Context, user page.User, resources []strin
 		switch {
 		case meta.IsNoMatchError(err): // there is none of it
 		case err != nil:
-			changed(err)
+			tell(resource, err)
 		case followed:
 			shown[kind.GroupKind()] = true
 		default:
-			go feed.Changes(ctx, found.config, feed.Resource{GroupVersionKind: kind, Resource: of.Resource}, changed)
+			go feed.Changes(ctx, found.config, feed.Resource{GroupVersionKind: kind, Resource: of.Resource}, func(err error) { tell(resource, err) })
 		}
 	}
 	if o.mirror != nil {
 		o.mirror.Listen(ctx, func(kind schema.GroupKind, err error) {
 			if err == nil && len(shown) > 0 || shown[kind] { // a verdict rests on more kinds than are shown
-				changed(err)
+				tell(kind.String(), err)
 			}
 		})
-		changed(nil) // of what came before somebody listened
+		tell("", nil) // of what came before somebody listened
+	}
+}
+
+// together tells of several watches as of one, which is lost for as long as one of them is.
+func together(changed func(error)) func(watch string, err error) {
+	var mu sync.Mutex
+	lost := map[string]error{}
+	return func(watch string, err error) {
+		mu.Lock()
+		defer mu.Unlock()
+		lost[watch] = err
+		for _, other := range slices.Sorted(maps.Keys(lost)) {
+			err = cmp.Or(err, lost[other])
+		}
+		changed(err)
 	}
 }

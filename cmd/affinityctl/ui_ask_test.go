@@ -2,8 +2,10 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -80,5 +82,16 @@ func TestNothingIsLeftOfAQuestionToThePage(t *testing.T) {
 	answer := weak.Make(o.Ask(t.Context(), page.User{}, []string{"nodes"}, "").Report.(*nodeList))
 	if runtime.GC(); answer.Value() != nil {
 		t.Error("the verb is still held, with its answer")
+	}
+}
+
+func TestAChangeOfOneKindDoesNotHideThatAnotherIsNotWatched(t *testing.T) {
+	var told []error
+	tell, refused := together(func(err error) { told = append(told, err) }), errors.New("forbidden")
+	tell("nodes", refused)
+	tell("pods", nil)
+	tell("nodes", nil)
+	if !slices.Equal(told, []error{refused, refused, nil}) {
+		t.Errorf("told %v", told)
 	}
 }

@@ -17,19 +17,15 @@ import (
 const metadataAlone = "application/json;as=PartialObjectMetadata%s;g=meta.k8s.io;v=v1,application/json"
 
 // Changes calls changed for each change of a resource in any namespace until ctx ends, and with
-// the error when none can be told just now; when they can again, changed is called too, since
-// some may have passed. It ends soon where the user may not watch the resource.
+// the error when none can be told just now; each time that it begins to watch, changed is called too,
+// since some may have passed. It ends soon where the user may not watch the resource.
 func Changes(ctx context.Context, config *rest.Config, of Resource, changed func(error)) {
-	lost := false
 	persist(ctx, of.Resource, changed, func() error {
-		defer func() { lost = true }()
 		version, err := versionNow(ctx, config, of)
 		if err != nil {
 			return err
 		}
-		if lost {
-			changed(nil)
-		}
+		changed(nil)
 		return watchFrom(ctx, config, of, fmt.Sprintf(metadataAlone, ""), version, func(bool, []byte) error { changed(nil); return nil })
 	})
 }

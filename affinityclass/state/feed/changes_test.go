@@ -34,6 +34,9 @@ func TestChangesAreToldAndSoIsThatNoneCanBe(t *testing.T) {
 			}
 		})
 	}()
+	if err := <-told; err != nil {
+		t.Errorf("what may have changed before the watch: %v", err)
+	}
 	harness.Holds(t, "the nodes are listed and watched", func() bool { return cluster.Asked("/api/v1/nodes") == 2 })
 	cluster.Add(t, []byte(node))
 	if err := <-told; err != nil {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"sync/atomic"
 	"time"
 )
 
@@ -20,6 +21,29 @@ const (
 	pulse  = 20 * time.Second       // by which both ends know that the other is there
 )
 
+// signal has the last word of a watch. However much that says, it never waits.
+type signal struct {
+	pending chan struct{}
+	lost    atomic.Pointer[error]
+}
+
+func (s *signal) tell(lost error) {
+	s.lost.Store(&lost)
+	select {
+	case s.pending <- struct{}{}:
+	default:
+	}
+}
+
+// take answers all that was told so far, and says why changes cannot be told; nil where they can.
+func (s *signal) take() error {
+	select {
+	case <-s.pending:
+	default:
+	}
+	return *s.lost.Load()
+}
+
 // live sends the view anew each time that it is another one. Where nothing changes a browser is
 // told not to ask again.
 func (l *look) live(w http.ResponseWriter) {
@@ -28,16 +52,10 @@ func (l *look) live(w http.ResponseWriter) {
 		return
 	}
 	w.Header().Set("Content-Type", "text/event-stream")
-	changes := make(chan error, 2)
-	go l.Source.Watch(l.Context(), l.user, l.view.watch, func(err error) {
-		select {
-		case changes <- err:
-		default: // one is waiting
-		}
-	})
-	if _, _, err := l.content(); err == nil { // as it is shown: by it is known how long the next look takes
-		changes <- nil // something may have changed before the watch began
-	}
+	heard := &signal{pending: make(chan struct{}, 1)}
+	heard.tell(nil) // something may have changed since the view was drawn
+	go l.Source.Watch(l.Context(), l.user, l.view.watch, heard.tell)
+	_, _, _ = l.content() // as it is shown: by it is known how long the next look takes
 	beat, last := time.NewTicker(pulse), news{}
 	defer beat.Stop()
 	for {
@@ -46,9 +64,11 @@ func (l *look) live(w http.ResponseWriter) {
 		case <-l.Context().Done():
 			return
 		case <-beat.C:
-			now = last
-		case err := <-changes:
-			now = l.renew(err)
+			if now = last; last.Lost != "" {
+				now = l.renew(heard) // a look that failed is tried again, though nothing changes
+			}
+		case <-heard.pending:
+			now = l.renew(heard)
 		}
 		if err := send(w, now, now == last); err != nil {
 			return
@@ -58,13 +78,13 @@ func (l *look) live(w http.ResponseWriter) {
 }
 
 // renew looks again, and rests for longer the longer the last look took.
-func (l *look) renew(lost error) news {
-	if lost != nil {
-		return news{At: l.at.Format(time.TimeOnly), Lost: lost.Error()}
-	}
+func (l *look) renew(heard *signal) news {
 	select {
 	case <-time.After(max(gather, time.Until(l.at.Add(l.took+rest(l.user, l.took))))):
 	case <-l.Context().Done():
+	}
+	if lost := heard.take(); lost != nil {
+		return news{At: l.at.Format(time.TimeOnly), Lost: lost.Error()}
 	}
 	l.since, l.took, l.at = time.Now(), 0, time.Now()
 	_, content, err := l.content()

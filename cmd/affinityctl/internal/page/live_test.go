@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -28,10 +29,11 @@ func (c *changing) Watch(ctx context.Context, _ User, _ []string, changed func(e
 	}
 }
 
-func TestWhoLooksIsToldOfAChangeAndOfALoss(t *testing.T) {
-	source := &changing{&verbs{says: map[string]string{"nodes": twoNodes}}, make(chan error)}
+// listen opens the stream of the nodes, and gives what reads its next news.
+func listen(t *testing.T, source Source) func() news {
+	t.Helper()
 	server := httptest.NewServer(New(Config{Source: source, Say: func(string) {}}))
-	defer server.Close()
+	t.Cleanup(server.Close)
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, server.URL+"/nodes", http.NoBody)
 	if err != nil {
 		t.Fatal(err)
@@ -42,10 +44,10 @@ func TestWhoLooksIsToldOfAChangeAndOfALoss(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer response.Body.Close()
+	t.Cleanup(func() { _ = response.Body.Close() })
 	lines := bufio.NewScanner(response.Body)
 	lines.Buffer(nil, 1<<20)
-	next := func() (told news) {
+	return func() (told news) {
 		for lines.Scan() {
 			if text, ok := strings.CutPrefix(lines.Text(), "data: "); ok {
 				if err := json.Unmarshal([]byte(text), &told); err != nil {
@@ -57,6 +59,33 @@ func TestWhoLooksIsToldOfAChangeAndOfALoss(t *testing.T) {
 		t.Fatalf("the stream ended: %v", lines.Err())
 		return told
 	}
+}
+
+// restless is a cluster that changes several times while it is read first.
+type restless struct {
+	*changing
+	once sync.Once
+}
+
+func (r *restless) Ask(ctx context.Context, user User, verb []string, stdin string) Answer {
+	r.once.Do(func() {
+		for range 5 {
+			r.changes <- nil
+		}
+	})
+	return r.changing.Ask(ctx, user, verb, stdin)
+}
+
+func TestChangesDuringTheFirstLookDoNotEndTheNews(t *testing.T) {
+	next := listen(t, &restless{changing: &changing{&verbs{says: map[string]string{"nodes": twoNodes}}, make(chan error)}})
+	if told := next(); !strings.Contains(told.HTML, ">a</a>") {
+		t.Errorf("%+v", told)
+	}
+}
+
+func TestWhoLooksIsToldOfAChangeAndOfALoss(t *testing.T) {
+	source := &changing{&verbs{says: map[string]string{"nodes": twoNodes}}, make(chan error)}
+	next := listen(t, source)
 	if told := next(); !strings.Contains(told.HTML, ">a</a>") {
 		t.Errorf("at first: %+v", told)
 	}
