@@ -34,8 +34,8 @@ type options struct {
 
 func main() {
 	o := options{}
-	flag.IntVar(&o.rounds, "rounds", 9, "turns of each server; medians are printed")
-	flag.DurationVar(&o.each, "each", 2*time.Second, "length of one turn")
+	flag.IntVar(&o.rounds, "rounds", 41, "turns of each server; medians are printed")
+	flag.DurationVar(&o.each, "each", time.Second/4, "length of one turn")
 	flag.IntVar(&o.clients, "clients", 0, "clients at once, each with a connection; 0: every case that there is")
 	flag.StringVar(&o.before, "before", "", "affinity-webhook of another commit, to be loaded by turns too")
 	flag.BoolVar(&o.alone, "alone", false, "compare the handlers alone, without a control plane")
