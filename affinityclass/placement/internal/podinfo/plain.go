@@ -45,11 +45,15 @@ func plainRequests(pod *v1.Pod) ([]ResourceAmount, bool) {
 func resized(pod *v1.Pod) bool {
 	for i := range pod.Status.ContainerStatuses {
 		status := &pod.Status.ContainerStatuses[i]
-		at := slices.IndexFunc(pod.Spec.Containers, func(c v1.Container) bool { return c.Name == status.Name })
+		named := func(c v1.Container) bool { return c.Name == status.Name }
+		at := slices.IndexFunc(pod.Spec.Containers, named)
+		if at < 0 || slices.ContainsFunc(pod.Spec.Containers[at+1:], named) {
+			return true
+		}
 		differs := func(told v1.ResourceList) bool {
 			return told != nil && !maps.EqualFunc(told, pod.Spec.Containers[at].Resources.Requests, quantity.Quantity.Equal)
 		}
-		if at < 0 || differs(status.AllocatedResources) || status.Resources != nil && differs(status.Resources.Requests) {
+		if differs(status.AllocatedResources) || status.Resources != nil && differs(status.Resources.Requests) {
 			return true
 		}
 	}

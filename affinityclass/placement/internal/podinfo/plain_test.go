@@ -26,7 +26,7 @@ func TestPlainRequestsAreThoseOfTheLibrary(t *testing.T) {
 	for range 20_000 {
 		pod := &v1.Pod{}
 		for i := range 1 + dice.IntN(2) {
-			name, asked := strconv.Itoa(i), list(nil)
+			name, asked := strconv.Itoa(dice.IntN(1+i)), list(nil) // in a file two may have one name
 			pod.Spec.Containers = append(pod.Spec.Containers, v1.Container{Name: name, Resources: v1.ResourceRequirements{Requests: asked}})
 			if dice.IntN(2) == 0 {
 				pod.Status.ContainerStatuses = append(pod.Status.ContainerStatuses,
