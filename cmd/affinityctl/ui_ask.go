@@ -2,7 +2,6 @@ package main
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"io"
 	"maps"
@@ -136,9 +135,11 @@ func together(changed func(error)) func(watch string, err error) {
 	return func(watch string, err error) {
 		mu.Lock()
 		defer mu.Unlock()
-		lost[watch] = err
-		for _, other := range slices.Sorted(maps.Keys(lost)) {
-			err = cmp.Or(err, lost[other])
+		if lost[watch] = err; err == nil {
+			delete(lost, watch)
+		}
+		if len(lost) > 0 {
+			err = lost[slices.Min(slices.Collect(maps.Keys(lost)))]
 		}
 		changed(err)
 	}

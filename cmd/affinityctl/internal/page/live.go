@@ -1,6 +1,7 @@
 package page
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -33,15 +34,6 @@ func (s *signal) tell(lost error) {
 	case s.pending <- struct{}{}:
 	default:
 	}
-}
-
-// take answers all that was told so far, and says why changes cannot be told; nil where they can.
-func (s *signal) take() error {
-	select {
-	case <-s.pending:
-	default:
-	}
-	return *s.lost.Load()
 }
 
 // live sends the view anew each time that it is another one. Where nothing changes a browser is
@@ -77,21 +69,37 @@ func (l *look) live(w http.ResponseWriter) {
 	}
 }
 
-// renew looks again, and rests for longer the longer the last look took.
+// renew looks again. Where it cannot, what is shown stays as old as it is.
 func (l *look) renew(heard *signal) news {
-	select {
-	case <-time.After(max(gather, time.Until(l.at.Add(l.took+rest(l.user, l.took))))):
-	case <-l.Context().Done():
+	if err := l.await(heard); err != nil {
+		return news{At: l.at.Format(time.TimeOnly), Lost: err.Error()}
 	}
-	if lost := heard.take(); lost != nil {
-		return news{At: l.at.Format(time.TimeOnly), Lost: lost.Error()}
-	}
+	shown := l.at
 	l.since, l.took, l.at = time.Now(), 0, time.Now()
 	_, content, err := l.content()
 	if err != nil {
+		l.at = shown
 		return news{At: l.at.Format(time.TimeOnly), Lost: err.Error()}
 	}
 	return news{Sum: sum(content), HTML: string(content), At: l.at.Format(time.TimeOnly)}
+}
+
+// await rests for longer the longer the last look took, also one that failed. The error comes at
+// once, and says that a watch is lost or that the browser has left.
+func (l *look) await(heard *signal) error {
+	rested := time.After(max(gather, time.Until(cmp.Or(l.since, l.at).Add(l.took+rest(l.user, l.took)))))
+	for {
+		if lost := *heard.lost.Load(); lost != nil {
+			return lost
+		}
+		select {
+		case <-heard.pending: // the next look shows this change too
+		case <-rested:
+			return nil
+		case <-l.Context().Done():
+			return l.Context().Err()
+		}
+	}
 }
 
 func send(w http.ResponseWriter, n news, same bool) error {

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 // changing is a cluster of which the test says when it changes.
@@ -100,4 +102,34 @@ func TestWhoLooksIsToldOfAChangeAndOfALoss(t *testing.T) {
 	if told := next(); told.Lost != "the cluster is away" || told.HTML != "" {
 		t.Errorf("after a loss: %+v", told)
 	}
+}
+
+// drawn is a look at the nodes of a cluster that is away, which were shown an hour ago.
+func drawn(ctx context.Context, lost error) (*look, *signal) {
+	page, heard := &Page{answers: newAnswers(&verbs{}, false)}, &signal{pending: make(chan struct{}, 1)}
+	l := page.look(httptest.NewRequestWithContext(ctx, http.MethodGet, "/nodes", http.NoBody), &views[0])
+	l.at = l.at.Add(-time.Hour)
+	heard.tell(lost)
+	return l, heard
+}
+
+func TestALookThatFailsDoesNotMakeWhatIsShownNewer(t *testing.T) {
+	l, heard := drawn(t.Context(), nil)
+	want := news{At: l.at.Format(time.TimeOnly), Lost: "the cluster is away"}
+	for range 2 {
+		if told := l.renew(heard); told != want {
+			t.Errorf("%+v, want %+v", told, want)
+		}
+	}
+}
+
+func TestALossDoesNotWaitForTheRestAfterASlowLook(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, heard := drawn(t.Context(), errors.New("lost"))
+		l.took = time.Hour
+		began := time.Now()
+		if told := l.renew(heard); told.Lost != "lost" || time.Since(began) > 0 {
+			t.Errorf("%+v after %s", told, time.Since(began))
+		}
+	})
 }
