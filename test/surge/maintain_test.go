@@ -123,9 +123,9 @@ func (c *course) follow(t *testing.T, plan *maintenance.Plan, steps int) []strin
 			return out
 		}
 		step := &plan.Steps[i]
-		for _, name := range step.Cordon {
-			cordon(t, name)
-			out = append(out, name)
+		if len(step.Cordon) > 0 {
+			cordon(t, step.Cordon...)
+			out = append(out, step.Cordon...)
 		}
 		for _, placeholder := range step.Placeholders {
 			c.reserve(t, &placeholder, out)

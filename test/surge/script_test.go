@@ -61,7 +61,8 @@ func TestTheScriptIsCarriedOutByAShell(t *testing.T) {
 func stopsWhereTheCordonComesLate(t *testing.T, plan []byte) {
 	t.Helper()
 	cordon(t, "rack-3", "rack-4")
-	if _, err := run(t, regexp.MustCompile(`(?m)^kubectl.* cordon .*$`).ReplaceAll(plan, nil)); err == nil || strings.Contains(err.Error(), "evicting") {
+	_, err := run(t, regexp.MustCompile(`(?m)^kubectl.* cordon .*$`).ReplaceAll(plan, nil))
+	if err == nil || !strings.Contains(err.Error(), "\nSTOP: ") || strings.Contains(err.Error(), "evicting") {
 		t.Fatalf("the plan went on with its placeholder on one of its nodes: %v", err)
 	}
 	placed := pods(t, client.MatchingLabels{"app.kubernetes.io/name": surge.AppName})

@@ -126,8 +126,9 @@ func (s *script) elsewhere(p *maintenance.Placeholder, cordoned []string) {
 		return
 	}
 	selector := "--field-selector=metadata.name=" + p.Pod.Name + ",spec.nodeName!=" + strings.Join(cordoned, ",spec.nodeName!=")
-	s.note("fails if the scheduler heard of the cordon too late: plan again with --resume")
-	fmt.Fprintf(&s.text, "test -n \"$(%s get pods %s %s --output=name)\"\n", s.call, quote("--namespace="+p.Pod.Namespace), quote(selector))
+	late := quote("STOP: " + p.Pod.Name + " may be on a cordoned node; plan again with --resume")
+	fmt.Fprintf(&s.text, "test -n \"$(%s get pods %s %s --output=name)\" || { echo %s >&2; false; }\n",
+		s.call, quote("--namespace="+p.Pod.Namespace), quote(selector), late)
 }
 
 // release deletes the placeholders that yield to the Pods, or the others.

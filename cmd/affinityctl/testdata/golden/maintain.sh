@@ -15,13 +15,11 @@ kubectl cordon node/n3 node/n1 node/n2
 # reserves room for the Pods of n3, which could land on n4, n5
 printf %s '{"apiVersion":"v1","kind":"Pod","metadata":{"annotations":{"cluster-autoscaler.kubernetes.io/safe-to-evict":"false","karpenter.sh/do-not-disrupt":"true"},"labels":{"app.kubernetes.io/name":"surge-placeholder"},"name":"surge-n3","namespace":"surge"},"spec":{"automountServiceAccountToken":false,"containers":[{"image":"example.com/pause:3","name":"pause","resources":{"requests":{"cpu":"500m"}},"securityContext":{"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]}}}],"enableServiceLinks":false,"securityContext":{"runAsNonRoot":true,"runAsUser":65535,"seccompProfile":{"type":"RuntimeDefault"}},"terminationGracePeriodSeconds":0}}' | kubectl apply -f -
 kubectl wait --namespace=surge pod/surge-n3 --for=condition=PodScheduled --timeout=30m
-# fails if the scheduler heard of the cordon too late: plan again with --resume
-test -n "$(kubectl get pods --namespace=surge '--field-selector=metadata.name=surge-n3,spec.nodeName!=n3,spec.nodeName!=n1,spec.nodeName!=n2' --output=name)"
+test -n "$(kubectl get pods --namespace=surge '--field-selector=metadata.name=surge-n3,spec.nodeName!=n3,spec.nodeName!=n1,spec.nodeName!=n2' --output=name)" || { echo 'STOP: surge-n3 may be on a cordoned node; plan again with --resume' >&2; false; }
 # reserves room for the Pods of n1, which could land on n4, n5
 printf %s '{"apiVersion":"v1","kind":"Pod","metadata":{"annotations":{"cluster-autoscaler.kubernetes.io/safe-to-evict":"false","karpenter.sh/do-not-disrupt":"true"},"labels":{"app.kubernetes.io/name":"surge-placeholder"},"name":"surge-n1","namespace":"surge"},"spec":{"automountServiceAccountToken":false,"containers":[{"image":"example.com/pause:3","name":"pause","resources":{"requests":{"cpu":"2"}},"securityContext":{"allowPrivilegeEscalation":false,"capabilities":{"drop":["ALL"]}}}],"enableServiceLinks":false,"securityContext":{"runAsNonRoot":true,"runAsUser":65535,"seccompProfile":{"type":"RuntimeDefault"}},"terminationGracePeriodSeconds":0}}' | kubectl apply -f -
 kubectl wait --namespace=surge pod/surge-n1 --for=condition=PodScheduled --timeout=30m
-# fails if the scheduler heard of the cordon too late: plan again with --resume
-test -n "$(kubectl get pods --namespace=surge '--field-selector=metadata.name=surge-n1,spec.nodeName!=n3,spec.nodeName!=n1,spec.nodeName!=n2' --output=name)"
+test -n "$(kubectl get pods --namespace=surge '--field-selector=metadata.name=surge-n1,spec.nodeName!=n3,spec.nodeName!=n1,spec.nodeName!=n2' --output=name)" || { echo 'STOP: surge-n1 may be on a cordoned node; plan again with --resume' >&2; false; }
 kubectl delete --namespace=surge pod/surge-n3 --ignore-not-found
 kubectl delete --namespace=surge pod/surge-n1 --ignore-not-found
 # shop/web-1 goes to n5 or 1 other
