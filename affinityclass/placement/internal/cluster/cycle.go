@@ -18,6 +18,7 @@ type Cycle struct {
 	Profile        *Profile // of the Pod's scheduler, or the default one
 	Elsewhere      bool     // no profile has the Pod's scheduler: another decides
 	Idle           bool     // counts the resources in use as free: is it they that bind?
+	whole          bool     // the others on a node are its Pods, all and alone
 	heardNamespace string   // the one namespace whose placed Pods refuse others; empty for all
 	Self           *Placed  // the Pod as it is placed already; nil for most
 	NodeSteps      int      // that the filter takes at each node which is being prepared
@@ -38,17 +39,19 @@ func (o *Overlay) NewCycle(r *podinfo.PodInfo, heard string) *Cycle {
 	if !known {
 		profile = unconfigured.Profiles[v1.DefaultSchedulerName]
 	}
-	return &Cycle{
+	c := &Cycle{
 		Overlay: o, Pod: r, Profile: profile, Elsewhere: !known && r.Kind == podinfo.Pod, heardNamespace: heard, Self: o.itself(r),
 		made: map[string]*Topology{}, unread: map[ObjectKind]bool{}, unsure: map[string]bool{},
 		Bindings: map[*NodeInfo][]Binding{}, Allocations: map[*NodeInfo][]*resourcev1.AllocationResult{},
 	}
+	c.whole = r.Kind == podinfo.Pod && c.Self == nil && r.Daemon.Set == ""
+	return c
 }
 
 // Vacant is the same Pod asked with the resources in use free.
 func (c *Cycle) Vacant() *Cycle {
 	again := *c
-	again.Idle = true
+	again.Idle, again.whole = true, false
 	return &again
 }
 
@@ -65,17 +68,24 @@ func (c *Cycle) Matches(n *NodeInfo) bool {
 // Others is what the others on a node take together, as far as the Pod counts them:
 // kube-scheduler knows nothing of Machines.
 func (c *Cycle) Others(n *NodeInfo) *Load {
+	if c.whole {
+		return &n.pods
+	}
+	return c.others(n)
+}
+
+func (c *Cycle) others(n *NodeInfo) *Load {
 	self := c.selfOn(n)
 	switch {
 	case c.Idle:
 		return &Load{}
 	case self == nil && c.Pod.Kind == podinfo.Pod:
-		return &n.on[podinfo.Pod]
+		return &n.pods
 	}
 	sum := &Load{}
-	sum.add(&n.on[podinfo.Pod], 1)
+	sum.add(&n.pods, 1)
 	if c.Pod.Kind == podinfo.Machine {
-		sum.add(&n.on[podinfo.Machine], 1)
+		sum.add(&n.machines, 1)
 	}
 	if self != nil {
 		sum.add(&self.Usage, -1)
@@ -90,7 +100,7 @@ func (c *Cycle) Neighbouring(n *NodeInfo) int64 {
 	if c.Pod.Kind == podinfo.Pod || c.CountPods {
 		return all
 	}
-	return all - n.on[podinfo.Pod].Count
+	return all - n.pods.Count
 }
 
 // selfOn is what the Pod takes the place of on a node; nil for most.

@@ -29,17 +29,20 @@ func (s *Snapshot) setImages(n *NodeInfo, list []v1.ContainerImage) {
 	}
 }
 
-// ImageBytes adds, by node slot, the bytes of an image to what a node has, and is false when
-// no node has it. An image that few nodes have counts for less, so that not all Pods of it
+// ImageBytes adds, by node slot, the bytes of an image to what nodes have: nil while
+// none has any. An image that few nodes have counts for less, so that not all Pods of it
 // go there.
 // Source: scaledImageScore of kube-scheduler's plugin imagelocality.
-func (o *Overlay) ImageBytes(name string, sums []int64) bool {
+func (o *Overlay) ImageBytes(name string, sums []int64) []int64 {
 	found := o.images[name]
 	if found == nil {
-		return false
+		return sums
+	}
+	if sums == nil {
+		sums = make([]int64, len(o.Slots))
 	}
 	for slot, size := range found.sizes {
 		sums[slot] += int64(float64(size) * (float64(len(found.sizes)) / float64(len(o.Order))))
 	}
-	return true
+	return sums
 }

@@ -13,9 +13,13 @@ import (
 )
 
 // NodeInfo is what filters and scores read of a node, and the sum of what is on it.
-// What every preview reads of every node stands first.
+// Each plugin passes over all nodes: what few of them read is apart, so that the rest stays in
+// the processor's caches. BenchmarkGrowth carries it.
 type NodeInfo struct {
-	Name          string
+	Name string
+	// Node has the name, the labels and the declared features; nil while the node is known only
+	// because something is placed on it.
+	Node          *v1.Node
 	Slot          int32
 	MaxPods       int32 // that it takes
 	Ready         bool
@@ -23,20 +27,28 @@ type NodeInfo struct {
 	Tainted       bool
 	drained       bool // a candidate for nobody, tolerations or not
 	Allocatable   Resources
-	on            [2]Load // what Pods take of it, and what Machines do, by Kind
+	pods          Load // what they take of it
+	*details
+}
 
-	Taints []v1.Taint
-	ports  map[podinfo.HostPort][]*Placed
-	mounts []*Placed // with volumes that may tie a Pod to nodes
-	images []*image  // that are on it
-	// Node has the name, the labels and the declared features; nil while the node is known only because
-	// something is placed on it.
-	Node *v1.Node
+type details struct {
+	machines Load // what they take of it
+	Taints   []v1.Taint
+	ports    map[podinfo.HostPort][]*Placed
+	mounts   []*Placed // with volumes that may tie a Pod to nodes
+	images   []*image  // that are on it
+}
+
+func (n *NodeInfo) load(of podinfo.Kind) *Load {
+	if of == podinfo.Machine {
+		return &n.machines
+	}
+	return &n.pods
 }
 
 // add counts a Pod on the node.
 func (n *NodeInfo) add(p *Placed) {
-	n.on[p.Kind].add(&p.Usage, 1)
+	n.load(p.Kind).add(&p.Usage, 1)
 	if p.Extra == nil {
 		return
 	}
@@ -53,7 +65,7 @@ func (n *NodeInfo) add(p *Placed) {
 
 // remove takes back what add did.
 func (n *NodeInfo) remove(p *Placed) {
-	n.on[p.Kind].add(&p.Usage, -1)
+	n.load(p.Kind).add(&p.Usage, -1)
 	if p.Extra == nil {
 		return
 	}
@@ -67,16 +79,15 @@ func (n *NodeInfo) remove(p *Placed) {
 	}
 }
 
-// clone is one on which others may be placed.
-func (n *NodeInfo) clone() *NodeInfo {
+// Clone is one that may be changed.
+func (n *NodeInfo) Clone() *NodeInfo {
 	next := *n
+	next.details = new(*n.details)
 	next.ports, next.mounts = maps.Clone(n.ports), slices.Clone(n.mounts)
 	for port, by := range next.ports {
 		next.ports[port] = slices.Clone(by)
 	}
-	for kind := range next.on {
-		next.on[kind].more = maps.Clone(next.on[kind].more)
-	}
+	next.pods.more, next.machines.more = maps.Clone(n.pods.more), maps.Clone(n.machines.more)
 	return &next
 }
 
@@ -137,7 +148,7 @@ func (s *nodes) node(name string) *NodeInfo {
 	if n := s.NodeOf(name); n != nil {
 		return n
 	}
-	n := &NodeInfo{Name: name, Slot: int32(len(s.Slots))}
+	n := &NodeInfo{Name: name, Slot: int32(len(s.Slots)), details: &details{}}
 	if last := len(s.freeSlots) - 1; last >= 0 {
 		n.Slot, s.freeSlots = s.freeSlots[last], s.freeSlots[:last]
 		s.Slots[n.Slot] = n
@@ -186,7 +197,7 @@ func (s *Snapshot) RemoveNode(name string) {
 
 // release forgets a node that neither exists nor bears anything.
 func (s *Snapshot) release(n *NodeInfo) {
-	if n.Node != nil || n.on[podinfo.Pod].Count+n.on[podinfo.Machine].Count > 0 {
+	if n.Node != nil || n.pods.Count+n.machines.Count > 0 {
 		return
 	}
 	delete(s.slots, n.Name)

@@ -60,7 +60,7 @@ func (o *Overlay) edit(n *NodeInfo) *NodeInfo {
 	}
 	own := o.Slots[n.Slot]
 	if int(n.Slot) < len(o.Snapshot.Slots) && own == o.Snapshot.Slots[n.Slot] {
-		own = own.clone()
+		own = own.Clone()
 		o.Slots[n.Slot] = own
 		if i, exists := o.find(n.Name); exists {
 			o.Order[i] = own

@@ -180,7 +180,7 @@ func First(rows []Row, n *cluster.NodeInfo) *Reason {
 // Unfit is why a node is none for a Pod that is on it, by what the node is: labels that it
 // selects and the node has no more, and taints that put out whoever does not tolerate them.
 func Unfit(c *cluster.Cycle, n *cluster.NodeInfo) []*Reason {
-	bare := *n
+	bare := n.Clone()
 	bare.Taints = podinfo.Untolerated(n.Taints, nil, v1.TaintEffectNoExecute)
 	rows := []Row{{StageNodeSelector, "", &nodeAffinity{}}, {StageTaints, "", &taintToleration{}}}
 	if c.Pod.Kind == podinfo.Machine {
@@ -191,7 +191,7 @@ func Unfit(c *cluster.Cycle, n *cluster.NodeInfo) []*Reason {
 		if !row.PreFilter(c, nil) {
 			continue
 		}
-		if reason := First([]Row{row}, &bare); reason != nil {
+		if reason := First([]Row{row}, bare); reason != nil {
 			reasons = append(reasons, reason)
 		}
 	}

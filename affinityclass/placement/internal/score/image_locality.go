@@ -15,12 +15,11 @@ const (
 )
 
 func (s *imageLocality) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
-	s.bytes, s.most = make([]int64, len(c.Slots)), bytesAPiece*int64(len(c.Pod.Images))
-	found := false
+	s.most = bytesAPiece * int64(len(c.Pod.Images))
 	for _, name := range c.Pod.Images {
-		found = c.ImageBytes(name, s.bytes) || found
+		s.bytes = c.ImageBytes(name, s.bytes)
 	}
-	return found
+	return s.bytes != nil
 }
 
 func (s *imageLocality) Score(n *cluster.NodeInfo) int64 {

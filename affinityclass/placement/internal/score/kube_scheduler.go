@@ -86,6 +86,10 @@ func looked(c *cluster.Cycle, feasible int) int {
 	return min(feasible, max(nodes*percent/wholeInPercent, fewNodes))
 }
 
+// never is where odds are counted no further. Those of thousands of nodes would become subnormal
+// numbers, with which a processor is slow.
+const never = 1e-18
+
 // setOdds says how likely each candidate is. Of nodes that score alike each is as likely:
 // which of them kube-scheduler takes rests on an order that it alone knows. So does which
 // nodes it looks at, where it does not look at all: a node that scores less wins when none
@@ -99,11 +103,11 @@ func setOdds(list []NodeScore, ranks, many []int32, looked int) {
 	odds, none := make([]float64, len(many)), 1.0
 	for rank, n := range many {
 		before := none
-		for range n {
+		for ; n > 0 && none > never; n-- {
 			none *= float64(max(unseen, 0)) / float64(left)
 			unseen, left = unseen-1, left-1
 		}
-		odds[rank] = (before - none) / float64(n)
+		odds[rank] = (before - none) / float64(many[rank])
 	}
 	for i := range list {
 		list[i].Odds = odds[ranks[i]]
