@@ -20,3 +20,12 @@ jobs:
         with:
           name: inputs
           path: "**/testdata/fuzz/**"
+  new-draws:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - run: AFFINITYCLASS_TEST_SEED=new make test

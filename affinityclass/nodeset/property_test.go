@@ -3,39 +3,22 @@ package nodeset
 import (
 	"encoding/json"
 	"math/rand/v2"
-	"os"
 	"reflect"
 	"strconv"
 	"testing"
 	"time"
+
+	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
 // size is how many random pairs the property test decides; make test-long asks
 // for more.
-func size() int {
-	if os.Getenv("AFFINITYCLASS_TEST_SIZE") == "long" {
-		return 1_000_000
-	}
-	return 100_000
-}
-
-// seed is a new one each run, or the one to repeat.
-func seed(t *testing.T) uint64 {
-	given, ok := os.LookupEnv("AFFINITYCLASS_TEST_SEED")
-	if !ok {
-		return uint64(time.Now().UnixNano())
-	}
-	s, err := strconv.ParseUint(given, 10, 64)
-	if err != nil {
-		t.Fatalf("read AFFINITYCLASS_TEST_SEED: %v", err)
-	}
-	return s
-}
+func size() int { return draws.Size(100_000, 1_000_000) }
 
 // TestSubsetAgreesWithTheSchedulersMatcher decides random pairs and compares each
 // answer with a search through all nodes that could matter.
 func TestSubsetAgreesWithTheSchedulersMatcher(t *testing.T) {
-	s, cases, start := seed(t), size(), time.Now()
+	s, cases, start := draws.Seed(t), size(), time.Now()
 	counts := map[string]int{}
 	most := 0
 	for i := range cases {

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strconv"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	v1 "k8s.io/api/core/v1"
@@ -13,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
 // exodus is a small random cluster whose first node is being drained.
@@ -127,9 +127,7 @@ func (d *exodus) others() []string {
 
 func exoduses(t *testing.T, visit func(*exodus)) {
 	t.Helper()
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	source := rand.New(rand.NewPCG(seed, 0))
+	source := rand.New(rand.NewPCG(draws.Seed(t), 0))
 	for i := range 1000 {
 		d := &exodus{Rand: source}
 		d.build()

@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
 // A table that is copied for each of its entries costs eight times as much an
@@ -87,9 +88,7 @@ func TestWhatAChangeDoesNotTouchStaysFound(t *testing.T) {
 // Snapshots of one origin share what they found, and each must answer by itself alone,
 // in whatever order they are asked and at once.
 func TestSnapshotsThatShareAnswerAlone(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(draws.Seed(t), 0))
 	all := []stage{{policy.New(), nil}}
 	for range 100 { // mostly one of another, with short branches
 		next := all[max(0, len(all)-1-random.IntN(3))].next(random)

@@ -14,16 +14,17 @@ import (
 	"os"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/go-logr/logr"
 	"k8s.io/klog/v2"
 	"k8s.io/kubernetes/pkg/scheduler/metrics"
+
+	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
 var (
 	cases = flag.Int("cases", 0, "how many cases a family has; 0 means the size for CI, or the recorded one with AFFINITYCLASS_TEST_SIZE=long")
-	seed  = flag.Int64("seed", 0, "the number of the first case; 0 means one drawn from the time")
+	seed  = flag.Int64("seed", 0, "the number of the first case; 0 means that of every random test")
 )
 
 func TestMain(m *testing.M) {
@@ -38,7 +39,7 @@ func size(family string) int {
 	switch {
 	case *cases > 0:
 		return *cases
-	case os.Getenv("AFFINITYCLASS_TEST_SIZE") != "long":
+	case !draws.Long():
 		return 2_000
 	case family == mixed:
 		return 100_000
@@ -49,18 +50,19 @@ func size(family string) int {
 	}
 }
 
-func first() int64 {
+func first(t *testing.T) int64 {
+	t.Helper()
 	if *seed != 0 {
 		return *seed
 	}
-	return time.Now().Unix()
+	return int64(draws.Seed(t))
 }
 
 // tolerated is how many failures are printed before a family is given up.
 const tolerated = 3
 
 func TestTheFeasibleNodesAreThoseOfKubeScheduler(t *testing.T) {
-	start := first()
+	start := first(t)
 	for _, family := range families() {
 		t.Run(family, func(t *testing.T) {
 			feasible, bad, n := 0, 0, size(family)

@@ -2,14 +2,15 @@ package conformance_test
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 
+	storagev1 "k8s.io/api/storage/v1"
 	fwk "k8s.io/kube-scheduler/framework"
 	"k8s.io/kubernetes/pkg/scheduler/apis/config"
 	"k8s.io/kubernetes/pkg/scheduler/apis/config/scheme"
@@ -19,6 +20,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/schedulerconfig"
 	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
 // given is what a plugin gives a node: before it is normalised, and with its weight.
@@ -52,7 +54,7 @@ func (s scores) String() string {
 // TestTheScoresAreThoseOfKubeScheduler holds every score of every plugin for every feasible
 // node to the real plugins', with random configurations.
 func TestTheScoresAreThoseOfKubeScheduler(t *testing.T) {
-	start, n := first(), scored()
+	start, n := first(t), scored()
 	nodes, bad, met := 0, 0, map[string]int{}
 	for i := range n {
 		number := start + int64(i)
@@ -85,7 +87,7 @@ func scored() int {
 	switch {
 	case *cases > 0:
 		return *cases
-	case os.Getenv("AFFINITYCLASS_TEST_SIZE") == "long":
+	case draws.Long():
 		return 100_000
 	default:
 		return 3_000
@@ -168,6 +170,12 @@ func drawScored(number int64) *scene {
 	c := draw([]string{mixed, mixed, storage, devices}[uint64(number)%4], number)
 	d := &drawer{Rand: rand.New(rand.NewPCG(uint64(number), 1)), family: mixed}
 	d.score(c)
+	for _, object := range c.storage {
+		// kube-scheduler's VolumeBinding.Score panics where a driver tells a largest size alone.
+		if room, ok := object.(*storagev1.CSIStorageCapacity); ok {
+			room.Capacity = cmp.Or(room.Capacity, room.MaximumVolumeSize)
+		}
+	}
 	return c
 }
 

@@ -2,7 +2,6 @@ package e2e_test
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/test/harness"
+	"github.com/cozystack/affinityclass/test/harness/draws"
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
@@ -31,7 +31,7 @@ func TestANamespaceIsAdoptedAsForetold(t *testing.T) {
 
 // outage is how long the server is away: five minutes in the recorded run.
 func outage() time.Duration {
-	if os.Getenv("AFFINITYCLASS_TEST_SIZE") == "long" {
+	if draws.Long() {
 		return 5 * time.Minute
 	}
 	return 10 * time.Second

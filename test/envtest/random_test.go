@@ -2,7 +2,6 @@ package envtest
 
 import (
 	"math/rand/v2"
-	"os"
 	"strings"
 	"testing"
 
@@ -10,18 +9,14 @@ import (
 
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
 // Random objects, from pieces at and around every limit, so that about half of
 // them are good.
 func TestTheAPIServerAndTheRulesAgreeOnRandomObjects(t *testing.T) {
-	count := 300
-	if os.Getenv("AFFINITYCLASS_TEST_SIZE") == "long" {
-		count = 20_000
-	}
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	count := draws.Size(300, 20_000)
+	random := rand.New(rand.NewPCG(draws.Seed(t), 0))
 	c := admin(t)
 	for what, one := range map[string]func() client.Object{
 		"classes":    func() client.Object { return randomClass(random) },

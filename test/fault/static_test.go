@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"testing"
 
@@ -19,6 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/test/controlplane"
 	"github.com/cozystack/affinityclass/test/harness"
+	"github.com/cozystack/affinityclass/test/harness/draws"
 	"github.com/cozystack/affinityclass/test/platform"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -28,10 +28,7 @@ const staticName = platform.Server + "-fail-static"
 // With failStatic Pods are created while no server answers, and none that it would refuse.
 func TestNothingIsLetInWithoutTheServerThatItWouldRefuse(t *testing.T) {
 	p := failingStatic(t)
-	count := 400
-	if os.Getenv("AFFINITYCLASS_TEST_SIZE") == "long" {
-		count = 2000
-	}
+	count := draws.Size(400, 2000)
 	pods := randomPods(t, count)
 	up := letIn(t, p, pods)
 	do(t, func() error { return p.ControlPlane.Kill(platform.Server) })
@@ -143,9 +140,7 @@ func letIn(t *testing.T, p *platform.Platform, pods []*corev1.Pod) []string {
 // randomPods say something of nodes, of their release, and of what the policy cannot judge.
 func randomPods(t *testing.T, count int) []*corev1.Pod {
 	t.Helper()
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(draws.Seed(t), 0))
 	oneOf := func(words ...string) string { return words[random.IntN(len(words))] }
 	pods := make([]*corev1.Pod, count)
 	for i := range pods {

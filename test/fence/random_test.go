@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -20,29 +18,15 @@ import (
 	watchtools "k8s.io/client-go/tools/watch"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
 // stepsEach is how long a program is.
 const stepsEach = 25
 
 // programs is how many are run: a few, or what the recorded run has.
-func programs() int {
-	if os.Getenv("AFFINITYCLASS_TEST_SIZE") == "long" {
-		return 20_000
-	}
-	return 40
-}
-
-func seed(t *testing.T) uint64 {
-	t.Helper()
-	text := os.Getenv("AFFINITYCLASS_TEST_SEED")
-	if text == "" {
-		return rand.Uint64() >> 1
-	}
-	given, err := strconv.ParseUint(text, 10, 64)
-	must(t, err)
-	return given
-}
+func programs() int { return draws.Size(40, 20_000) }
 
 // guard is told of every form that a Pod takes, and remembers the first in each namespace
 // that could run outside, however soon it went.
@@ -127,8 +111,7 @@ func (g *guard) told(t *testing.T) {
 // that never get a Pod outside there would show nothing of the others.
 func TestNoProgramGetsAPodOutOfTheFence(t *testing.T) {
 	const tenants = 8
-	first, eyes := seed(t), watchPods(t)
-	t.Logf("seed %d: AFFINITYCLASS_TEST_SEED repeats it", first)
+	first, eyes := draws.Seed(t), watchPods(t)
 	var wait sync.WaitGroup
 	var mu sync.Mutex
 	answers := map[metav1.StatusReason]int{}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -31,6 +30,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/test/controlplane"
 	"github.com/cozystack/affinityclass/test/harness"
+	"github.com/cozystack/affinityclass/test/harness/draws"
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
@@ -40,16 +40,12 @@ const recorded = "recorded" // the namespace, and the label of its nodes
 // and holds each record to the events of the API server in the order of their versions: to a
 // preview over those before the binding, and to the tags that were counted by hand.
 func TestEveryRecordIsWhatAPreviewSaidThen(t *testing.T) {
-	count := 300
-	if os.Getenv("AFFINITYCLASS_TEST_SIZE") == "long" {
-		count = 2000
-	}
-	start := seed()
-	t.Logf("AFFINITYCLASS_TEST_SEED=%d", start)
+	count := draws.Size(300, 2000)
+	start := draws.Seed(t)
 	roomFor(t, 2*count)
 	since := followPods(t)
 	stop := recording(t)
-	place(t, drawer{rand.New(rand.NewPCG(uint64(start), 1))}, count)
+	place(t, drawer{rand.New(rand.NewPCG(start, 1))}, count)
 	stop()
 	found := recordsOf(t)
 	then := replay(t, since, count)

@@ -8,13 +8,13 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/test/harness"
+	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
 // size is how many Pods are asked about: AFFINITYCLASS_TEST_PODS says another number.
@@ -22,18 +22,10 @@ func size() int {
 	if n, err := strconv.Atoi(os.Getenv("AFFINITYCLASS_TEST_PODS")); err == nil {
 		return n
 	}
-	if os.Getenv("AFFINITYCLASS_TEST_SIZE") == "long" {
+	if draws.Long() {
 		return 2000
 	}
 	return 100
-}
-
-// seed is given by AFFINITYCLASS_TEST_SEED, to repeat a run.
-func seed() int64 {
-	if n, err := strconv.ParseInt(os.Getenv("AFFINITYCLASS_TEST_SEED"), 10, 64); err == nil {
-		return n
-	}
-	return time.Now().Unix()
 }
 
 // crowd is how many Pods may be placed before old ones have to go.
@@ -43,9 +35,8 @@ const crowd = 40
 const refused = placement.Verdict("refused")
 
 func TestTheSchedulerTakesACandidate(t *testing.T) {
-	start := seed()
-	t.Logf("AFFINITYCLASS_TEST_SEED=%d", start)
-	d, s := drawer{rand.New(rand.NewPCG(uint64(start), 0))}, follow(t)
+	start := draws.Seed(t)
+	d, s := drawer{rand.New(rand.NewPCG(start, 0))}, follow(t)
 	counts, score := map[placement.Verdict]int{}, &tally{}
 	defer score.check(t) // of those that were placed, whatever ends the test
 	var placed []*corev1.Pod

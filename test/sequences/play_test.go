@@ -5,9 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -18,6 +16,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
 // play is one sequence.
@@ -30,27 +30,10 @@ type play struct {
 }
 
 // sizes are the steps of a test run, and of the recorded one.
-func steps() int {
-	if os.Getenv("AFFINITYCLASS_TEST_SIZE") == "long" {
-		return 5000
-	}
-	return 300
-}
-
-func seed(t *testing.T) uint64 {
-	if text := os.Getenv("AFFINITYCLASS_TEST_SEED"); text != "" {
-		given, err := strconv.ParseUint(text, 10, 64)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return given
-	}
-	return rand.Uint64()
-}
+func steps() int { return draws.Size(300, 5000) }
 
 func TestReleasesAreWhatTheRulesMakeOfThem(t *testing.T) {
-	number := seed(t)
-	t.Logf("seed %d: AFFINITYCLASS_TEST_SEED repeats it", number)
+	number := draws.Seed(t)
 	p := &play{ctx: t.Context(), dice: rand.New(rand.NewPCG(number, 0)), model: newModel(), seen: map[string]int{}}
 	taken := 0
 	for ; taken < steps() || len(p.unseen()) > 0 && taken < 10*steps(); taken++ {

@@ -2,24 +2,18 @@ package sequences_test
 
 import (
 	"math/rand/v2"
-	"os"
 	"testing"
 
+	"github.com/cozystack/affinityclass/test/harness/draws"
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
-func pureSteps() int {
-	if os.Getenv("AFFINITYCLASS_TEST_SIZE") == "long" {
-		return 1_000_000
-	}
-	return 20_000
-}
+func pureSteps() int { return draws.Size(20_000, 1_000_000) }
 
 // The same steps and the same model, with the decision alone and no API server: as many
 // as no cluster could take.
 func TestTheDecisionAloneMakesTheSameOfThem(t *testing.T) {
-	number := seed(t)
-	t.Logf("seed %d: AFFINITYCLASS_TEST_SEED repeats it", number)
+	number := draws.Seed(t)
 	alone, err := newMemory()
 	if err != nil {
 		t.Fatal(err)

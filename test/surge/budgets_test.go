@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"strconv"
 	"testing"
 
@@ -18,15 +17,11 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/test/harness"
+	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
 // budgetCases are draws of budgets over the same Pods.
-func budgetCases() int {
-	if os.Getenv("AFFINITYCLASS_TEST_SIZE") == "long" {
-		return 500
-	}
-	return 25
-}
+func budgetCases() int { return draws.Size(25, 500) }
 
 // What the eviction API answers.
 const (
@@ -42,9 +37,8 @@ const (
 // Budgets with minAvailable and maxUnavailable, as numbers and percent, that overlap or not:
 // whom the audit calls held, the eviction API refuses, and nobody else.
 func TestBudgetsHoldWhomTheEvictionAPIRefuses(t *testing.T) {
-	start := seed()
-	t.Logf("AFFINITYCLASS_TEST_SEED=%d", start)
-	d := &drawer{Rand: rand.New(rand.NewPCG(uint64(start), 2))}
+	start := draws.Seed(t)
+	d := &drawer{Rand: rand.New(rand.NewPCG(start, 2))}
 	addNodes(t, inPool(guarded, guarded))
 	for i, name := range []string{"guarded-one", "guarded-two", "guarded-three", unready} {
 		app := service(name, guarded, "10m", int32(i+1))

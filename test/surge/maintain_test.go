@@ -3,7 +3,6 @@ package surge_test
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"testing"
 
@@ -16,14 +15,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/maintenance"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/test/harness"
+	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
-func plans() int {
-	if os.Getenv("AFFINITYCLASS_TEST_SIZE") == "long" {
-		return 100
-	}
-	return 8
-}
+func plans() int { return draws.Size(8, 100) }
 
 // course counts what became of plans.
 type course struct {
@@ -37,9 +32,8 @@ func (c *course) tame() bool { return c.reserved == 0 || c.promised == 0 || c.no
 // may, and on no node of the plan; each Pod that leaves lands where it said the Pod may; and
 // whoever was sure to have a place has one.
 func TestRandomPlansAreCarriedOutAsWritten(t *testing.T) {
-	start := seed()
-	t.Logf("AFFINITYCLASS_TEST_SEED=%d", start)
-	d := &drawer{Rand: rand.New(rand.NewPCG(uint64(start), 1))}
+	start := draws.Seed(t)
+	d := &drawer{Rand: rand.New(rand.NewPCG(start, 1))}
 	specs := d.nodes()
 	addNodes(t, specs...)
 	t.Cleanup(func() { clearAway(t) })

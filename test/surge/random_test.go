@@ -4,9 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"slices"
-	"strconv"
 	"testing"
 	"time"
 
@@ -18,22 +16,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/test/harness"
+	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
-func size() int {
-	if os.Getenv("AFFINITYCLASS_TEST_SIZE") == "long" {
-		return 200
-	}
-	return 20
-}
-
-// seed is given by AFFINITYCLASS_TEST_SEED, to repeat a run.
-func seed() int64 {
-	if n, err := strconv.ParseInt(os.Getenv("AFFINITYCLASS_TEST_SEED"), 10, 64); err == nil {
-		return n
-	}
-	return time.Now().Unix()
-}
+func size() int { return draws.Size(20, 200) }
 
 // services is how many Deployments share the nodes.
 const services = 16
@@ -48,9 +34,8 @@ func (c *tally) tame() bool { return c.absorbed == 0 || c.moved == 0 || c.nowher
 // the audit named, or nowhere; a Pod that the audit gave no place stays Pending; and
 // each that is bound is bound to a node of its accept set.
 func TestRandomDrainsComeOutAsAudited(t *testing.T) {
-	start := seed()
-	t.Logf("AFFINITYCLASS_TEST_SEED=%d", start)
-	d := &drawer{Rand: rand.New(rand.NewPCG(uint64(start), 0))}
+	start := draws.Seed(t)
+	d := &drawer{Rand: rand.New(rand.NewPCG(start, 0))}
 	specs := d.nodes()
 	addNodes(t, specs...)
 	t.Cleanup(func() { clearAway(t) })

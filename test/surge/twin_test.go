@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strconv"
 	"testing"
@@ -20,14 +19,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/test/controlplane"
 	"github.com/cozystack/affinityclass/test/harness"
+	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
-func twins() int {
-	if os.Getenv("AFFINITYCLASS_TEST_SIZE") == "long" {
-		return 200
-	}
-	return 15
-}
+func twins() int { return draws.Size(15, 200) }
 
 // driver is a label by which a storage driver would know a node.
 const driver = "storage.example.com/node"
@@ -35,9 +30,8 @@ const driver = "storage.example.com/node"
 // A node is added as a new one like the candidate is described, while no other takes Pods: it
 // takes those that the audit says, and no others.
 func TestANewNodeTakesWhatWasSaid(t *testing.T) {
-	start := seed()
-	t.Logf("AFFINITYCLASS_TEST_SEED=%d", start)
-	d := &drawer{Rand: rand.New(rand.NewPCG(uint64(start), 3))}
+	start := draws.Seed(t)
+	d := &drawer{Rand: rand.New(rand.NewPCG(start, 3))}
 	specs := d.twinNodes()
 	addNodes(t, specs...)
 	agent := daemonSet()
@@ -49,8 +43,8 @@ func TestANewNodeTakesWhatWasSaid(t *testing.T) {
 			t.Error(err)
 		}
 	})
-	taken, refused := 0, 0
-	for done := 0; done < twins(); {
+	done, taken, refused := 0, 0, 0
+	for done < twins() || refused == 0 && done < 10*twins() {
 		all := d.singles(t)
 		candidate := fullest(specs, all)
 		q := look(t, candidate.Name, surge.DrainSized)
@@ -87,7 +81,7 @@ func TestANewNodeTakesWhatWasSaid(t *testing.T) {
 			uncordon(t, spec.Name)
 		}
 	}
-	t.Logf("%d clusters: %d Pods taken, %d refused", twins(), taken, refused)
+	t.Logf("%d clusters: %d Pods taken, %d refused", done, taken, refused)
 	if taken == 0 || refused == 0 {
 		t.Errorf("%d taken, %d refused: the draw is too tame", taken, refused)
 	}

@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strconv"
 	"testing"
-	"time"
 
 	v1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
 func TestANodeWithAMachineIsNotFreeToDrain(t *testing.T) {
@@ -62,9 +62,7 @@ type leaver struct {
 // Pods and Machines leave one node together, by priority and Pods first: a Machine needs room
 // beside both, and kube-scheduler gives a Pod what Machines have.
 func TestPodsAndMachinesLeaveTogether(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	d := drawer{rand.New(rand.NewPCG(seed, 1))}
+	d := drawer{rand.New(rand.NewPCG(draws.Seed(t), 1))}
 	placed, nowhere := 0, 0
 	for range 300 {
 		q := question(node("n1"), node("n2"), node("n3"), node("n4"))

@@ -4,12 +4,12 @@ import (
 	"math/rand/v2"
 	"strconv"
 	"testing"
-	"time"
 
 	v1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
 // drawer draws candidates; the same source gives the same.
@@ -62,9 +62,7 @@ func (d drawer) pod(i int) *v1.Pod {
 func modes() []surge.Mode { return []surge.Mode{surge.DrainSized, surge.WholeNode} }
 
 func TestPropertiesOfReservations(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	d := drawer{rand.New(rand.NewPCG(seed, 0))}
+	d := drawer{rand.New(rand.NewPCG(draws.Seed(t), 0))}
 	reserved, refused, clamped := 0, 0, 0
 	for range 5000 {
 		c := candidate(d.node())

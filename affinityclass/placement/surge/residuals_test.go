@@ -4,11 +4,11 @@ import (
 	"math/rand/v2"
 	"strconv"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
 func TestResiduals(t *testing.T) {
@@ -39,9 +39,7 @@ func TestResiduals(t *testing.T) {
 // There is no fourth way: an occupied host that takes a whole node's worth does so
 // for one of the reasons that are named.
 func TestEveryOccupiedHostIsExplained(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
-	d := drawer{rand.New(rand.NewPCG(seed, 0))}
+	d := drawer{rand.New(rand.NewPCG(draws.Seed(t), 0))}
 	occupied := 0
 	for range 1000 {
 		objects := []any{node("n1", has(cpu, d.quantity(cpu, 5)), has(memory, d.quantity(memory, 5)))}

@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
 func TestTheSnapshotFollowsEvents(t *testing.T) {
@@ -172,9 +173,7 @@ func (w world) list() []any {
 
 // Whatever was missed, after a list the snapshot is that of the list alone.
 func TestAfterAListNothingOfWhatWasMissedIsLeft(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := rand.New(rand.NewPCG(draws.Seed(t), 0))
 	for _, extent := range []state.Extent{state.TagsOnly, state.Previews} {
 		f, there := feedByHand(extent), world{}
 		if err := f.nodes.Replace(anyOf(node("n0"), node("n1"), node("n2")), "1"); err != nil {

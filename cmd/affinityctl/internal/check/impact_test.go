@@ -2,9 +2,7 @@ package check_test
 
 import (
 	"encoding/json"
-	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -18,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/test/harness/draws"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -26,16 +25,7 @@ import (
 // each Pod, workload and release before it, and after it, by States that know nothing of
 // foretelling.
 func TestWhatIsForetoldIsWhatTheDecisionSaysThen(t *testing.T) {
-	seed, changes, told := rand.Uint64(), 200, map[string]int{}
-	if os.Getenv("AFFINITYCLASS_TEST_SIZE") == "long" {
-		changes = 5000
-	}
-	if text := os.Getenv("AFFINITYCLASS_TEST_SEED"); text != "" {
-		if _, err := fmt.Sscan(text, &seed); err != nil {
-			t.Fatal(err)
-		}
-	}
-	t.Logf("seed %d: AFFINITYCLASS_TEST_SEED repeats it", seed)
+	seed, changes, told := draws.Seed(t), draws.Size(200, 5000), map[string]int{}
 	dice := rand.New(rand.NewPCG(seed, 0))
 	for n := range changes {
 		w := newWorld(dice)
