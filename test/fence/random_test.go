@@ -1,8 +1,10 @@
 package fence_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -26,7 +28,9 @@ import (
 const stepsEach = 25
 
 // programs is how many are run: a few, or what the recorded run has.
-func programs() int { return draws.Size(40, 20_000) }
+func programs() int { return cmp.Or(*many, draws.Size(40, 20_000)) }
+
+var many = flag.Int("programs", 0, "how many random programs are run, for a long run in parts")
 
 // guard is told of every form that a Pod takes, and remembers the first in each namespace
 // that could run outside, however soon it went.
