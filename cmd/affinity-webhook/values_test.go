@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/rest"
@@ -32,9 +33,9 @@ func (s *slowFor) Get(_ context.Context, at client.ObjectKey, object client.Obje
 }
 
 // All reviews read by one client, which makes so many calls a second.
-func TestReleasesOfOneNamespaceTakeNoMoreThanItsShareOfReads(t *testing.T) {
+func TestReleasesOfOneTenantTakeNoMoreThanItsShareOfReads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		reads, err := cluster.New(cluster.Options{Config: &rest.Config{}, Share: cluster.Share{Concurrency: 3}})
+		reads, err := cluster.New(cluster.Options{Config: &rest.Config{}, Share: cluster.Share{Concurrency: 3, Holder: func(namespace string) string { return namespace[:4] }}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -46,6 +47,11 @@ func TestReleasesOfOneNamespaceTakeNoMoreThanItsShareOfReads(t *testing.T) {
 		synctest.Wait()
 		if asked := reader.asked.Load(); asked != 3 {
 			t.Errorf("%d reads of one namespace are under way, want 3", asked)
+		}
+		soon, end := context.WithTimeout(t.Context(), time.Second)
+		defer end()
+		if _, err := values.Values(soon, "loud-too", from); err == nil {
+			t.Error("a second namespace gives the tenant more")
 		}
 		if text, err := values.Values(t.Context(), "quiet", from); err != nil || string(text) != "a: 1" {
 			t.Errorf("another reads %q, %v", text, err)

@@ -45,6 +45,8 @@ type Share struct {
 	// RefreshBurst is how often at once a namespace may ask afresh for kinds that
 	// nobody knows, 3. One answer tells all kinds, so an honest namespace needs few.
 	RefreshBurst int
+	// Holder says whose share a namespace draws on, where several have one together; nil: its own.
+	Holder func(namespace string) string
 }
 
 // Releases looks up releases in memory. The object must not change afterwards.

@@ -38,6 +38,7 @@ func newShares(each Share) *shares {
 		Concurrency: cmp.Or(each.Concurrency, 8),
 
 		RefreshBurst: cmp.Or(each.RefreshBurst, 3),
+		Holder:       each.Holder,
 	}
 	kept, err := lru.New[string, *share](namespacesKept)
 	if err != nil {
@@ -47,6 +48,9 @@ func newShares(each Share) *shares {
 }
 
 func (s *shares) of(namespace string) *share {
+	if s.each.Holder != nil {
+		namespace = s.each.Holder(namespace)
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if kept, ok := s.kept.Get(namespace); ok {
