@@ -333,6 +333,7 @@ linters:
             k8s.io/apimachinery/pkg/util/resourceversion$, k8s.io/apimachinery/pkg/util/wait$, k8s.io/apimachinery/pkg/watch$,
             k8s.io/client-go/kubernetes/scheme$, k8s.io/client-go/rest$, k8s.io/client-go/tools/cache$,
             github.com/cozystack/affinityclass/affinityclass/binaryaffinity$,
+            github.com/cozystack/affinityclass/affinityclass/bounded$,
             github.com/cozystack/affinityclass/affinityclass/delivery$,
             github.com/cozystack/affinityclass/affinityclass/placement$,
             github.com/cozystack/affinityclass/affinityclass/policy$,

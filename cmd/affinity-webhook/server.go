@@ -22,6 +22,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/reconcile"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/lineage/cluster"
 	"github.com/cozystack/affinityclass/webhook"
@@ -47,6 +48,7 @@ func run(ctx context.Context, o *options) error {
 		return fmt.Errorf("find the API server: %w", err)
 	}
 	config.QPS, config.Burst = o.qps, o.burst
+	config.Wrap(feed.Shallow)
 	server, err := newServer(o, config)
 	if err != nil {
 		return err
@@ -95,7 +97,8 @@ func newServer(o *options, config *rest.Config) (*server, error) {
 		All: s.state.Releases().All, In: s.state.Releases().Releases, Policy: s.state.Policy, Deliveries: deliveries,
 	}
 	s.closed.Releases = s.state.Releases()
-	s.reader, err = cluster.New(cluster.Options{Config: config, Releases: s.state.Releases(), Observer: newReadMetrics(metrics.Registry)})
+	s.reader, err = cluster.New(cluster.Options{Config: config, Releases: s.state.Releases(), Observer: newReadMetrics(metrics.Registry),
+		Share: cluster.Share{Holder: tenantv1.Top}})
 	if err != nil {
 		return nil, err
 	}

@@ -44,6 +44,7 @@ func newKubeFlags() kubeFlags {
 	k := kubeFlags{ConfigFlags: genericclioptions.NewConfigFlags(true)}
 	k.WrapConfigFn = func(config *rest.Config) *rest.Config {
 		config.QPS, config.Burst = qps, burst
+		config.Wrap(feed.Shallow)
 		return config
 	}
 	return k

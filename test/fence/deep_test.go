@@ -1,0 +1,37 @@
+package fence_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+)
+
+// Readers of JSON end at 10,000 layers. An object of just so many is stored, and has one more in
+// an event: it ended the watch of all Tenants, and so every narrowing after it.
+func TestAnObjectOfManyLayersKeepsNoClassForItsTenant(t *testing.T) {
+	a := enter(t, "deep", []string{"dc1", "dc2"})
+	child := &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: a.namespace, Name: "child", Finalizers: []string{"example.com/kept"}}}
+	must(t, a.user.Create(a.ctx, child))
+	must(t, a.user.Delete(a.ctx, child)) // from here on nobody reviews it
+	const layers = 9998
+	must(t, a.user.Patch(a.ctx, child, merged(`{"spec":{"x":`+strings.Repeat("[", layers)+strings.Repeat("]", layers)+`}}`)))
+	defer a.change(child, merged(`{"metadata":{"finalizers":null}}`))
+
+	own := &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: tenantv1.Root, Name: "deep"}}
+	must(t, world.Client.Patch(a.ctx, own, merged(`{"spec":{"allowedAffinityClasses":["dc1"]}}`)))
+	a.until("dc2 is withdrawn", func() error {
+		err := a.user.Create(a.ctx, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: a.namespace, Name: "late"}, Spec: corev1.PodSpec{
+			NodeSelector: map[string]string{zone: "dc2"}, Containers: []corev1.Container{{Name: "c", Image: "none"}}}}, client.DryRunAll)
+		if apierrors.IsForbidden(err) && strings.Contains(err.Error(), "may leave") {
+			return nil
+		}
+		return errors.Join(errors.New("the Pod is not refused for it"), err)
+	})
+}
