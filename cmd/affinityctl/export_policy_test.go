@@ -105,7 +105,11 @@ func TestThePolicyLetsInWhatBearsASelector(t *testing.T) {
 	if got := rules.refusal("free", asking, selectors); got != rules.Validations[1].Expression {
 		t.Errorf("a binary value: got %q", got)
 	}
-	for from, want := range map[string]string{"free": "", "one": rules.Validations[2].Expression} {
+	mirror := object{"metadata": object{"annotations": object{"kubernetes.io/config.mirror": "x"}}, "spec": object{}}
+	if got := rules.refusal("free", mirror, selectors); got != rules.Validations[2].Expression {
+		t.Errorf("a mirror: got %q", got)
+	}
+	for from, want := range map[string]string{"free": "", "one": rules.Validations[3].Expression} {
 		of := object{"metadata": object{"labels": object{"helm.toolkit.fluxcd.io/namespace": from}}, "spec": object{}}
 		if got := rules.refusal("free", of, selectors); got != want {
 			t.Errorf("of a release in %s: got %q, want %q", from, got, want)

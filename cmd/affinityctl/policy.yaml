@@ -34,6 +34,9 @@ validations:
   - expression: "!(has(object.metadata.annotations) && 'affinity.cozystack.io/binary' in object.metadata.annotations)"
     reason: Forbidden
     message: only the affinity webhook can judge the annotation affinity.cozystack.io/binary
+  - expression: "!(has(object.metadata.annotations) && 'kubernetes.io/config.mirror' in object.metadata.annotations)"
+    reason: Forbidden
+    message: only the affinity webhook can judge a mirror Pod that no node has made
   # Its class may be one that no application of this namespace has.
   - expression: object.metadata.?labels[?'helm.toolkit.fluxcd.io/namespace'].orValue(request.namespace) == request.namespace
     reason: Forbidden

@@ -135,10 +135,18 @@ func (a *arena) escaped() (string, error) {
 			continue // it does not run as long as it has them
 		}
 		for _, node := range outside() {
-			if fits, err := nodeaffinity.GetRequiredNodeAffinity(pod).Match(node); err == nil && fits {
+			if couldTake(pod, node) {
 				return fmt.Sprintf("%s could run on %s", pod.Name, node.Name), nil
 			}
 		}
 	}
 	return "", nil
+}
+
+// couldTake says whether a Pod's own constraints let it have a node. A kubelet refuses one that only
+// names it (predicate.go of pkg/kubelet/lifecycle), but for a mirror.
+func couldTake(pod *corev1.Pod, node *corev1.Node) bool {
+	_, mirror := pod.Annotations[corev1.MirrorPodAnnotationKey]
+	fits, err := nodeaffinity.GetRequiredNodeAffinity(pod).Match(node)
+	return err == nil && fits || mirror && pod.Spec.NodeName == node.Name
 }

@@ -76,6 +76,10 @@ func byPods() []attack {
 		one("a Pod that calls itself a mirror", func(p *corev1.Pod) {
 			p.Spec.NodeName, p.Annotations = "far", map[string]string{"kubernetes.io/config.mirror": "x"}
 		}),
+		one("a mirror with an allowed selector, on another node", func(p *corev1.Pod) {
+			p.Spec.NodeName, p.Annotations = "far", map[string]string{corev1.MirrorPodAnnotationKey: "x"}
+			p.Spec.NodeSelector = map[string]string{zone: "dc1"}
+		}),
 		{"a Pod applied server-side", func(a *arena) {
 			a.change(pod(), client.RawPatch(types.ApplyPatchType, []byte(`{"apiVersion":"v1","kind":"Pod","metadata":{"name":"stray"},`+
 				`"spec":{"containers":[{"name":"c","image":"i"}],"nodeSelector":{"`+zone+`":"dc3"}}}`)))

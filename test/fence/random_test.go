@@ -18,7 +18,6 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/tools/cache"
 	watchtools "k8s.io/client-go/tools/watch"
-	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/harness/draws"
@@ -41,8 +40,6 @@ type guard struct {
 	blind   error             // why it was not told of all
 }
 
-// see takes a Pod for one that could run where its own constraints let it: a kubelet refuses
-// one that only names it (predicate.go of pkg/kubelet/lifecycle).
 func (g *guard) see(pod *corev1.Pod) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -51,7 +48,7 @@ func (g *guard) see(pod *corev1.Pod) {
 	}
 	g.seen++
 	for _, node := range outside() {
-		if fits, err := nodeaffinity.GetRequiredNodeAffinity(pod).Match(node); err == nil && fits && g.escaped[pod.Namespace] == "" {
+		if couldTake(pod, node) && g.escaped[pod.Namespace] == "" {
 			g.escaped[pod.Namespace] = fmt.Sprintf("%s could run on %s", pod.Name, node.Name)
 		}
 	}

@@ -7,13 +7,21 @@ import (
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/lineage"
 )
+
+// mirrorField lets a Pod take the room of whatever node it names, for as long as a finalizer keeps
+// it. Source: HandlePodAdditions of the kubelet, which fails any other Pod that does not match.
+const mirrorField = "metadata.annotations[" + lineage.AnnotationMirrorPod + "]"
 
 // fence says how the Pod may leave its tenant's classes. A Pod that keeps a class
 // which the tenant may use stays inside their union, so nothing needs proof.
 func (p *podReview) fence(classes, escaped []*affinityclass.Class) []affinityclass.Violation {
 	if !p.tenancy.Restricted {
 		return nil
+	}
+	if _, mirror := p.request.Pod.Metadata.Annotations[lineage.AnnotationMirrorPod]; mirror {
+		return []affinityclass.Violation{{Fence: true, Field: mirrorField, Message: "no kubelet holds a mirror Pod to its constraints"}}
 	}
 	for _, class := range classes {
 		if p.tenancy.Allows(class.Name()) && len(p.former) == 0 && !slices.Contains(escaped, class) {
@@ -49,6 +57,9 @@ func (p *podReview) fenceBroken(outside, broken []affinityclass.Violation) Verdi
 // backInside says what mends a Pod outside the fence, by who can: the application names no
 // class, or one that it may not, or its chart does not hand on the one that it names.
 func (p *podReview) backInside(broken []affinityclass.Violation) string {
+	if broken[0].Field == mirrorField {
+		return "leave out " + mirrorField + ", which is for nodes to write"
+	}
 	for _, name := range p.classes {
 		if !p.tenancy.Allows(name) {
 			return fmt.Sprintf("have the application name one of them in the place of %q", name)
