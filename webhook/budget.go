@@ -6,8 +6,6 @@ import (
 	"slices"
 	"sync"
 	"time"
-
-	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
 // budget is the memory that requests take together, in bytes. A request takes as it
@@ -17,8 +15,6 @@ import (
 //
 // Small requests have a queue of their own, and a quarter of the memory that no other
 // may take: a few large ones, which wait for an owner to be read, hold up none of them.
-// Nor do the large ones of one tenant hold up those of others: once it is known whose they
-// are, they hold no more than a quarter together.
 type budget struct {
 	mu     sync.Mutex
 	free   int64
@@ -32,8 +28,6 @@ type budget struct {
 	// Else large requests that have come in part would keep each other, and all others, from
 	// going on while those that are whole wait for an owner.
 	patience time.Duration
-	part     int64            // of each tenant, for large requests that are judged
-	parts    map[string]int64 // that is held
 }
 
 // share is what one request holds. It is of one goroutine.
@@ -41,7 +35,6 @@ type share struct {
 	budget *budget
 	held   int64
 	small  bool
-	part   *string // the tenant's of which it is a part
 }
 
 // errOverload says that what was asked for was not to be had in time.
@@ -55,7 +48,7 @@ type wait struct {
 }
 
 func newBudget(bytes int64) *budget {
-	return &budget{free: bytes, kept: bytes / 4, part: bytes / 4, parts: map[string]int64{}}
+	return &budget{free: bytes, kept: bytes / 4}
 }
 
 // take adds to the share, waiting no longer than ctx. It fails with errOverload.
@@ -112,43 +105,11 @@ func (s *share) withdraw(w *wait) bool {
 	return true
 }
 
-// of says which namespace the request is about, once it has all that it takes. It fails with
-// errOverload where others of the same tenant hold too much to have it beside them.
-func (s *share) of(namespace string) error {
-	if s.small {
-		return nil
-	}
-	b := s.budget
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	tenant := tenantv1.Top(namespace)
-	held := b.parts[tenant]
-	if held > 0 && held+s.held > b.part {
-		return errOverload
-	}
-	b.parts[tenant], s.part = held+s.held, &tenant
-	return nil
-}
-
-// leavePart takes the share out of its tenant's part.
-func (s *share) leavePart() {
-	if s.part == nil {
-		return
-	}
-	parts := s.budget.parts
-	parts[*s.part] -= s.held
-	if parts[*s.part] <= 0 {
-		delete(parts, *s.part)
-	}
-	s.part = nil
-}
-
 // release gives back all that the share holds.
 func (s *share) release() {
 	b := s.budget
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	s.leavePart()
 	if s.held == 0 {
 		return
 	}

@@ -105,30 +105,21 @@ func TestLargeOnesLeaveWhatIsKeptForSmallOnes(t *testing.T) {
 }
 
 func TestTheLargeOnesOfOneTenantHoldAPartOnly(t *testing.T) {
-	b := newBudget(16)
-	held := func(namespace string, bytes int64) (*share, error) {
-		s := &share{budget: b}
-		if err := s.take(t.Context(), bytes); err != nil {
-			t.Fatal(err)
-		}
-		return s, s.of(namespace)
-	}
-	first, err := held("tenant-a", 5) // alone it may take more than the part
+	p, five, one := NewLoad(Limits{InFlight: 16, Concurrent: 8}).parts, &share{held: 5}, &share{held: 1}
+	first, err := p.enter(t.Context(), "tenant-a", five) // alone it may take more than the part
 	if err != nil {
 		t.Fatal(err)
 	}
-	second, err := held("tenant-a-b", 1)
-	if !errors.Is(err, errOverload) {
+	if _, err := p.enter(t.Context(), "tenant-a-b", one); !errors.Is(err, errPartHeld) {
 		t.Errorf("got %v where the tenant has its part", err)
 	}
-	second.release()
-	third, err := held("tenant-b", 1)
+	other, err := p.enter(t.Context(), "tenant-b", one)
 	if err != nil {
-		t.Errorf("another tenant: %v", err)
+		t.Fatalf("another tenant: %v", err)
 	}
-	first.release()
-	third.release()
-	if b.free != 16 || len(b.parts) != 0 {
-		t.Errorf("something is left: %+v", b)
+	p.leave(first, five)
+	p.leave(other, one)
+	if len(p.of)+len(p.places) != 0 {
+		t.Errorf("something is left: %+v", p)
 	}
 }

@@ -28,8 +28,8 @@ func judging[T any](config *Config, judge func(context.Context, *request[T]) (re
 		if err != nil {
 			return malformed(config, req.UID, err)
 		}
-		if err := in.share.of(req.Namespace); err != nil {
-			return overloaded(config, req.UID, "too many large reviews of this tenant at work")
+		if in.part, err = in.parts.enter(ctx, req.Namespace, &in.share); err != nil {
+			return overloaded(config, req.UID, err.Error())
 		}
 		req.size = in.share.held
 		answer, err := judge(ctx, req)
@@ -74,7 +74,7 @@ func newHandler(config *Config, endpoint endpoint) *handler {
 	}
 	return &handler{
 		endpoint: endpoint, config: config, load: load,
-		intakes: &sync.Pool{New: func() any { return &intake{share: share{budget: load.memory}} }},
+		intakes: &sync.Pool{New: func() any { return &intake{share: share{budget: load.memory}, parts: load.parts} }},
 	}
 }
 
@@ -97,7 +97,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	room()
-	h.send(w, h.answer(ctx, in))
+	h.send(w, h.endpoint(ctx, in))
 }
 
 // room has the stack grow at once to what a review takes. Over HTTP/2 each request has a
@@ -160,16 +160,6 @@ func (h *handler) unreadable(w http.ResponseWriter, err error) {
 		return
 	}
 	h.fail(w, failMalformed, http.StatusBadRequest, "the review could not be read")
-}
-
-func (h *handler) answer(ctx context.Context, in *intake) response {
-	select {
-	case h.load.places <- struct{}{}:
-		defer func() { <-h.load.places }()
-	case <-ctx.Done():
-		return overloaded(h.config, uidOf(in.text.Bytes()), "too many reviews at work")
-	}
-	return h.endpoint(ctx, in)
 }
 
 // send writes an answer; one without a uid is no review, and becomes an HTTP error.

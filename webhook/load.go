@@ -38,14 +38,14 @@ func DefaultLimits() Limits {
 // Load is what all paths of a server together have at work. Make it with NewLoad.
 type Load struct {
 	memory *budget
-	places chan struct{}
+	parts  *parts
 }
 
 // NewLoad makes a Load of these limits.
 func NewLoad(limits Limits) *Load {
 	memory := newBudget(limits.InFlight)
 	memory.patience = limits.Deadline / 6
-	return &Load{memory: memory, places: make(chan struct{}, limits.Concurrent)}
+	return &Load{memory: memory, parts: &parts{bytes: limits.InFlight / 4, places: make(chan struct{}, limits.Concurrent), of: map[string]*part{}}}
 }
 
 // firstRead is how much room there is at first for a body that is yet to come, in bytes:
@@ -68,6 +68,8 @@ const (
 type intake struct {
 	text  bytes.Buffer
 	share share
+	parts *parts
+	part  *part // of its tenant, once it has a place
 	ctx   context.Context
 	body  io.Reader
 }
@@ -99,6 +101,10 @@ func (in *intake) Read(p []byte) (int, error) {
 
 // end gives back the memory, and the intake to the pool for another request.
 func (in *intake) end(pool *sync.Pool) {
+	if in.part != nil {
+		in.parts.leave(in.part, &in.share)
+		in.part = nil
+	}
 	in.share.release()
 	if in.text.Cap() > keptBuffer {
 		return

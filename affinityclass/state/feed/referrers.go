@@ -33,7 +33,7 @@ func (p *Policies) Referrers(ctx context.Context, class string, limit int) (name
 		return nil, 0, err
 	}
 	names = append(names, underived...)
-	tenants, err := p.listTenants(ctx)
+	tenants, _, err := p.listTenants(ctx)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -74,40 +74,40 @@ func (p *Policies) underived(ctx context.Context, class string, limit int) (name
 	return names, nil
 }
 
-// Subtenants lists the Tenants in a namespace, live.
+// Subtenants lists the Tenants in a namespace, live. No more than limit are read, and the others
+// counted by the API server: a tenant says how many and how large they are.
 func (p *Policies) Subtenants(ctx context.Context, namespace string, limit int) (names []string, total int, err error) {
-	tenants, err := p.listTenants(ctx, client.InNamespace(namespace))
-	if err != nil {
-		return nil, 0, err
-	}
+	tenants, more, err := p.listTenants(ctx, client.InNamespace(namespace), client.Limit(limit))
 	for _, tenant := range tenants {
 		names = append(names, tenant.Name)
 	}
 	slices.Sort(names)
-	return names[:min(limit, len(names))], len(names), nil
+	return names[:min(limit, len(names))], len(names) + more, err
 }
 
 // listTenants reads Tenants live; a cluster that serves no such kind has none.
-func (p *Policies) listTenants(ctx context.Context, options ...client.ListOption) ([]policy.Tenant, error) {
+func (p *Policies) listTenants(ctx context.Context, options ...client.ListOption) (tenants []policy.Tenant, more int, err error) {
 	if p.source() == state.FromReleases {
-		options = append(options, client.MatchingLabels{lineage.LabelApplicationKind: state.Tenant.Kind})
+		options = append(options, client.MatchingLabels{lineage.LabelApplicationKind: state.Tenant.Kind}, client.Limit(0)) // not each of these is one
 	}
 	list, err := Cluster{}.emptyList(p.source().Kind())
 	if err == nil {
 		err = p.reader.List(ctx, list, options...)
 	}
 	if meta.IsNoMatchError(err) {
-		return nil, nil
+		return nil, 0, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("list Tenants: %w", err)
+		return nil, 0, fmt.Errorf("list Tenants: %w", err)
 	}
-	var tenants []policy.Tenant
+	if left := list.GetRemainingItemCount(); left != nil {
+		more = int(*left)
+	}
 	err = visit(list, func(object client.Object) error {
 		if tenant, ok := p.source().Read(object); ok {
 			tenants = append(tenants, tenant)
 		}
 		return nil
 	})
-	return tenants, err
+	return tenants, more, err
 }
