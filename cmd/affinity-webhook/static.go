@@ -17,6 +17,8 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -69,12 +71,32 @@ func (f *failStatic) write(ctx context.Context) error {
 	if !f.watch.HasSynced(state.AffinityClass, state.AffinityExemption, f.state.Options().Tenants.Kind().GroupKind(), state.Namespace, state.HelmRelease) {
 		return nil
 	}
-	var governed []string
+	governed := map[string][]string{}
 	for namespace := range f.state.Policy().Governed() {
-		governed = append(governed, namespace)
+		tenant := tenantv1.Top(namespace)
+		governed[tenant] = append(governed[tenant], namespace)
 	}
-	found := f.reviewer.Static(ctx, governed, f.state.Releases().All())
-	return f.keep(ctx, found.Selectors)
+	return f.keep(ctx, f.selectors(ctx, governed, f.state.Releases().All()))
+}
+
+// staticPatience is how long the reads for one tenant may take. What is not known by then has no
+// selector: else releases without a parent could keep those of everybody from being renewed.
+const staticPatience = time.Second
+
+// selectors are those of some namespaces, which are given by tenant.
+func (f *failStatic) selectors(ctx context.Context, governed map[string][]string, all []*lineage.Object) map[string]string {
+	found, releases := map[string]string{}, map[string][]*lineage.Object{}
+	for _, release := range all {
+		for _, tenant := range slices.Compact([]string{tenantv1.Top(release.Namespace), tenantv1.Top(release.Release.TargetNamespace)}) {
+			releases[tenant] = append(releases[tenant], release)
+		}
+	}
+	for tenant, namespaces := range governed {
+		ctx, end := context.WithTimeout(ctx, staticPatience)
+		maps.Copy(found, f.reviewer.Static(ctx, namespaces, releases[tenant]).Selectors)
+		end()
+	}
+	return found
 }
 
 // keep has the ConfigMap say this. What it says otherwise and cannot be told anew is taken out

@@ -6,10 +6,17 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/test/harness/fixed"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // oneConfigMap stores it if it is as small as the API server lets it be, and says nothing refused.
@@ -68,4 +75,30 @@ func TestLongSelectorsLeaveOthersTheirRoom(t *testing.T) {
 	if api.data["narrowed"] != "zone=dc1" || len(api.data) != 11 {
 		t.Errorf("%d are kept, narrowed: %q", len(api.data), api.data["narrowed"])
 	}
+}
+
+// slowOwners have a pace, as live reads do.
+type slowOwners struct{}
+
+func (slowOwners) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
+	select {
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	case <-time.After(20 * time.Millisecond):
+		return &lineage.Object{GroupKind: lineage.HelmRelease, Namespace: ref.Namespace, Name: ref.Name, Release: &lineage.Release{}}, nil
+	}
+}
+
+func TestReleasesThatAreSlowToReadCostTheirOwnSelectorAlone(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, began := failStatic{reviewer: review.New(review.Files(slowOwners{}), fixed.Policies{Policy: policy.New()}, review.Options{})}, time.Now()
+		releases := []*lineage.Object{{Namespace: "quiet", Name: "web", Release: &lineage.Release{}}}
+		for i := range 500 {
+			releases = append(releases, &lineage.Object{Namespace: "loud", Name: fmt.Sprint("r", i), Release: &lineage.Release{}})
+		}
+		got := f.selectors(t.Context(), map[string][]string{"loud": {"loud"}, "quiet": {"quiet"}}, releases)
+		if !cmp.Equal(got, map[string]string{"quiet": ""}) || time.Since(began) > 2*staticPatience {
+			t.Errorf("%v after %s", got, time.Since(began))
+		}
+	})
 }

@@ -38,7 +38,8 @@ as its owners can be read. Other Pods are refused, as the mode of the namespace 
 although the server might let them in.
 
 A namespace whose applications have no such nodeSelector in common, as one with releases in
-two datacenters, is named in a comment and not bound.
+two datacenters, is named in a comment and not bound. That of a restricted tenant is bound all the
+same, to any of the tenant's classes; where no nodeSelector keeps one, every Pod is refused.
 
 It is written of what there is now, and holds as long as releases, Tenants and modes stay. The
 chart's value failStatic installs the same policy, kept current, for the time in which no

@@ -32,15 +32,17 @@ const vapHead = `# Lets a Pod in where its nodeSelector keeps the classes of all
 type object = map[string]any
 
 // writeVAP writes a ValidatingAdmissionPolicy, its parameter in the namespace into, and a binding for
-// each mode that a namespace has. Namespaces that it cannot judge are named, and not bound.
+// each mode that a namespace has. Namespaces that it cannot judge are named, and bound for their fence
+// alone: a tenant can see to it that it cannot.
 func writeVAP(w io.Writer, into string, static review.Static, mode func(namespace string) policy.Mode) error {
+	maps.Copy(static.Selectors, static.Fences)
 	bound := map[policy.Mode][]string{}
 	for _, namespace := range slices.Sorted(maps.Keys(static.Selectors)) {
 		bound[mode(namespace)] = append(bound[mode(namespace)], namespace)
 	}
 	text := vapHead
 	for _, namespace := range slices.Sorted(maps.Keys(static.Without)) {
-		text += fmt.Sprintf("# Not bound: %s: %s\n", namespace, strings.Join(strings.Fields(static.Without[namespace]), " "))
+		text += fmt.Sprintf("# %s: %s: %s\n", instead(static.Fences[namespace]), namespace, strings.Join(strings.Fields(static.Without[namespace]), " "))
 	}
 	policySpec := object{}
 	if err := yaml.Unmarshal(staticPolicy, &policySpec); err != nil {
@@ -64,6 +66,18 @@ func writeVAP(w io.Writer, into string, static review.Static, mode func(namespac
 	}
 	_, err := io.WriteString(w, text)
 	return err
+}
+
+// instead says what holds in a namespace whose applications have no selector in common.
+func instead(fence string) string {
+	switch fence {
+	case "":
+		return "Not bound"
+	case review.NoSelector:
+		return "Every Pod is refused"
+	default:
+		return "Held to its tenant's classes alone"
+	}
 }
 
 func binding(mode policy.Mode, into string, namespaces []string) object {

@@ -31,6 +31,9 @@ type Static struct {
 	Selectors map[string]string
 	// Without says of the other namespaces why no nodeSelector is enough.
 	Without map[string]string
+	// Fences are, of those of them that are restricted, the selectors that keep the fence alone:
+	// NoSelector where none does.
+	Fences map[string]string
 }
 
 // Static finds the selectors of governed namespaces, from memory. A Pod without a binary
@@ -46,16 +49,30 @@ func (r *Reviewer) Static(ctx context.Context, namespaces []string, releases []*
 			}
 		}
 	}
-	s := Static{map[string]string{}, map[string]string{}}
+	s := Static{map[string]string{}, map[string]string{}, map[string]string{}}
 	for _, namespace := range namespaces {
 		selectors, why := r.selectors(ctx, namespace, deployed[namespace])
 		if why != "" {
 			s.Without[namespace] = why
+			if fence := r.fenceAlone(ctx, namespace); fence != "" {
+				s.Fences[namespace] = fence
+			}
 			continue
 		}
 		s.Selectors[namespace] = strings.Join(selectors, "|")
 	}
 	return s
+}
+
+// NoSelector is what no Pod has.
+const NoSelector = "none"
+
+func (r *Reviewer) fenceAlone(ctx context.Context, namespace string) string {
+	selectors, why := r.selectors(ctx, namespace, nil)
+	if why != "" {
+		return NoSelector
+	}
+	return strings.Join(selectors, "|")
 }
 
 func (r *Reviewer) selectors(ctx context.Context, namespace string, releases []*lineage.Object) (selectors []string, why string) {

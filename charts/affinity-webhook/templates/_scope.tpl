@@ -172,7 +172,7 @@ what the values are taken from: that may be another one by now.
     && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers != oldObject.?spec.?postRenderers))
     || (type(object.?spec.?values.orValue(0)) == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({}))
     || (type(object.?spec.?values.orValue(0)) == type({})
-    && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k] != oldObject.spec.values[?k]))
+    && ['affinityClass', '_scheduling'{{ if eq .Values.server.tenantSource "helmreleases" }}, 'allowedAffinityClasses'{{ end }}].exists(k, object.spec.values[?k] != oldObject.spec.values[?k]))
 {{- end }}
 
 {{/*
