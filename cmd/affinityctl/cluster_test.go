@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
@@ -28,7 +29,7 @@ func served(t *testing.T, file string) *apiserver.Server {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return apiserver.New(t, string(text))
+	return apiserver.New(t, strings.ReplaceAll(string(text), "$NOW", time.Now().Format(time.RFC3339)))
 }
 
 func TestAClusterIsPreviewedAsItsDump(t *testing.T) {

@@ -50,7 +50,7 @@ func (a *Audit) page(ctx context.Context, page []Pod) error {
 		if err := meet(a.state, &page[i]); err != nil {
 			return err
 		}
-		if page[i].Ending {
+		if page[i].ending(a.decision.options.Now) {
 			continue // what takes its place is judged by itself
 		}
 		if page[i].requires() {

@@ -3,6 +3,7 @@ package audit
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -20,16 +21,15 @@ import (
 type Pod struct {
 	review.Pod
 	Namespace, Node string
-	Ending          bool  // it is being deleted, and soon gone
-	unread          error // why no more is known of it than who and where it is
+	Ends            time.Time // when it is to be gone; zero unless it is being deleted
+	unread          error     // why no more is known of it than who and where it is
 }
 
 type podItem struct {
 	Metadata struct {
 		review.Metadata
-		Namespace         string `json:"namespace"`
-		DeletionTimestamp string `json:"deletionTimestamp"`
-		Grace             int64  `json:"deletionGracePeriodSeconds"`
+		Namespace         string    `json:"namespace"`
+		DeletionTimestamp time.Time `json:"deletionTimestamp"`
 	} `json:"metadata"`
 	Spec struct {
 		review.Spec
@@ -40,12 +40,14 @@ type podItem struct {
 	} `json:"status"`
 }
 
-// longestGrace is how many seconds a Pod may have to end and not be judged. Whoever deletes it says
-// how many, and may say a year.
-const longestGrace = 600
+// ending says that a Pod is gone any moment now. Whoever deletes it says when, may say a year, and
+// may keep it beyond that by a finalizer.
+func (p *Pod) ending(now time.Time) bool {
+	return !p.Ends.IsZero() && p.Ends.Sub(now).Abs() <= 10*time.Minute
+}
 
 func (i *podItem) pod() Pod {
-	return Pod{Pod: review.Pod{Metadata: i.Metadata.Metadata, Spec: i.Spec.Spec}, Namespace: i.Metadata.Namespace, Node: i.Spec.NodeName, Ending: i.Metadata.DeletionTimestamp != "" && i.Metadata.Grace <= longestGrace}
+	return Pod{Pod: review.Pod{Metadata: i.Metadata.Metadata, Spec: i.Spec.Spec}, Namespace: i.Metadata.Namespace, Node: i.Spec.NodeName, Ends: i.Metadata.DeletionTimestamp}
 }
 
 // readPod reads one in JSON, and whether it has finished. One that no review would read is unread.

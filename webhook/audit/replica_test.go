@@ -9,6 +9,7 @@ import (
 	"path"
 	"strings"
 	"testing"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -78,13 +79,18 @@ func tolerant(tolerations int) string {
 	return `{"metadata":{"name":"p","namespace":"tenant-a"},"spec":{"nodeSelector":{"pool":"c"},"tolerations":[` + many(tolerations, "{}") + `]}}`
 }
 
+func ending(in time.Duration) string {
+	return `,"deletionGracePeriodSeconds":30,"deletionTimestamp":"` + time.Now().Add(in).Format(time.RFC3339) + `"`
+}
+
 const owned = `,"ownerReferences":[{"apiVersion":"apps/v1","kind":"ReplicaSet","name":"s","uid":"u"}]`
 
 func TestWhatATenantWritesShowsInItsOwnReportAlone(t *testing.T) {
-	const spared, ending, named = `,"labels":{"spared":"yes"}`, `,"deletionTimestamp":"2099-01-01T00:00:00Z","deletionGracePeriodSeconds":`, `{"metadata":{"name":"x","namespace":"tenant-a"},`
+	const spared, named = `,"labels":{"spared":"yes"}`, `{"metadata":{"name":"x","namespace":"tenant-a"},`
 	for _, tt := range []struct{ name, mode, resource, objects, want string }{
-		{"a Pod that ends soon", "deny", "pods", pod("tenant-a", "out", ending+"30"), ""},
-		{"a Pod that has a year to end", "deny", "pods", pod("tenant-a", "out", ending+"31536000"), "fail FenceBroken"},
+		{"a Pod that ends soon", "deny", "pods", pod("tenant-a", "out", ending(time.Minute)), ""},
+		{"a Pod that is kept long after its end", "deny", "pods", pod("tenant-a", "out", ending(-time.Hour)), "fail FenceBroken"},
+		{"a Pod that has a year to end", "deny", "pods", pod("tenant-a", "out", ending(365*24*time.Hour)), "fail FenceBroken"},
 		{"an owner that cannot be read, inside", "deny", "pods", pod("tenant-a", "in", owned), "error OwnerUnreadable"},
 		{"an owner that cannot be read, outside", "deny", "pods", pod("tenant-a", "out", owned), "fail OwnerUnreadable"},
 		{"exempt in warn", "warn", "pods", pod("tenant-a", "in", spared), ""},

@@ -139,3 +139,18 @@ func TestAPodOfAPartPassesUntilThePartFollows(t *testing.T) {
 		})
 	}
 }
+
+func TestAPodOutsideTheFenceIsOutsideWhateverItsClass(t *testing.T) {
+	policies := policy.New(class("dc1", "dc1"), class("dc2", "dc2")).WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{"dc1"}})
+	far := &corev1.Node{}
+	far.Labels = map[string]string{"zone": "dc2", "disk": "ssd"}
+	for _, v := range []review.Verdict{
+		{Kind: review.Allowed, Reason: review.ClassChanging, Facts: review.Facts{Classes: []string{"dc1"}}},
+		{Kind: review.Denied, Reason: review.FenceBroken, Facts: review.Facts{Classes: []string{"dc2"}}},
+		{Kind: review.Unknown, Reason: review.ClassAwaited},
+	} {
+		if !v.Outside(policies, "tenant-acme", far) || v.Outside(policies, "shop", far) {
+			t.Errorf("%s: want it outside where there is a fence, and there alone", v.Reason)
+		}
+	}
+}

@@ -36,25 +36,24 @@ func RankOf(kind Kind, message string) Rank {
 	return Clean
 }
 
-// Outside says whether a Pod of the verdict runs outside its class on a node; where it has none,
-// outside all that its tenant may use. Of a release that changes its class nobody can say.
+// Outside says whether a Pod of the verdict runs, on a node, outside all that its tenant may use, or
+// outside its class. The latter nobody can say of a release that changes its class.
 func (v *Verdict) Outside(policies *policy.Snapshot, namespace string, node *corev1.Node) bool {
-	ownerless := v.Reason == OwnerForbidden || v.Reason == OwnerUnreadable // the fence needs no lineage
-	if node == nil || v.Kind == Unknown && (!ownerless || policies.Tenancy(namespace).Missing) || v.Reason == ClassChanging {
+	classless := v.Reason == OwnerForbidden || v.Reason == OwnerUnreadable || v.Reason == ClassAwaited // the fence needs none
+	tenancy := policies.Tenancy(namespace)
+	if node == nil || v.Kind == Unknown && (!classless || tenancy.Missing) {
 		return false
 	}
 	has := func(name string) bool {
 		class, err := policies.Class(name)
 		return err == nil && class.Has(node)
 	}
-	if len(v.Facts.Classes) > 0 {
-		return slices.ContainsFunc(v.Facts.Classes, func(name string) bool {
-			_, err := policies.Class(name)
-			return err == nil && !has(name)
-		})
+	lacks := func(name string) bool {
+		class, err := policies.Class(name)
+		return err == nil && !class.Has(node)
 	}
-	tenancy := policies.Tenancy(namespace)
-	return tenancy.Restricted && !slices.ContainsFunc(tenancy.Allowed, has)
+	return tenancy.Restricted && !slices.ContainsFunc(tenancy.Allowed, has) ||
+		v.Reason != ClassChanging && slices.ContainsFunc(v.Facts.Classes, lacks)
 }
 
 // manager creates all Pods of built-in workloads where it has no accounts for its controllers

@@ -50,7 +50,7 @@ status: {phase: Running}
 # It goes: what takes its place is another.
 apiVersion: v1
 kind: Pod
-metadata: {name: leaving, namespace: shop, uid: p-leaving, deletionTimestamp: "2026-01-01T00:00:00Z", labels: {helm.toolkit.fluxcd.io/name: web}}
+metadata: {name: leaving, namespace: shop, uid: p-leaving, deletionTimestamp: "$NOW", labels: {helm.toolkit.fluxcd.io/name: web}}
 spec: {nodeName: node-a, containers: [{name: c, image: c}]}
 status: {phase: Running}
 ---
