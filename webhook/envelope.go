@@ -108,8 +108,8 @@ func uidOf(body []byte) types.UID {
 			UID types.UID `json:"uid"`
 		} `json:"request"`
 	}
-	if err := json.Unmarshal(body, &in, jsontext.AllowDuplicateNames(true)); err != nil {
-		return ""
-	}
+	// It stands before the object. No fault of that may make the answer an HTTP error: where an
+	// absent server is ignored, its author could choose not to be asked about.
+	_ = json.Unmarshal(body, &in, jsontext.AllowDuplicateNames(true))
 	return in.Request.UID
 }

@@ -55,7 +55,8 @@ func ValidatePod(config Config, mode review.Mode) http.Handler {
 			return review.Verdict{}, errNotAPod
 		}
 		asked := &review.Request{
-			Namespace: req.Namespace, Pod: *req.Object, Creator: req.UserInfo, DryRun: req.DryRun, Mode: mode, Now: time.Now(), Size: req.size,
+			Namespace: req.Namespace, Pod: *req.Object, Creator: req.UserInfo, DryRun: req.DryRun, Mode: mode, Size: req.size,
+			Now: req.Object.Metadata.NotBefore(time.Now()),
 		}
 		_, old := req.objects()
 		switch {

@@ -38,7 +38,7 @@ func TestRequestsThatAreNoReviewOfAPod(t *testing.T) {
 		{"nothing", json, nil, 400, 0},
 		{"an array", json, []byte("[]"), 400, 0},
 		{"an empty object", json, []byte("{}"), 400, 0},
-		{"cut off", json, reviewOf(a.pod(good))[:200], 400, 0},
+		{"cut off after its uid", json, reviewOf(a.pod(good))[:200], 200, 400},
 		{"a review without a request", json, []byte(`{"apiVersion":"admission.k8s.io/v1","kind":"AdmissionReview"}`), 400, 0},
 		{"a review without a uid", json, altered(a, func(r *admissionv1.AdmissionReview) { r.Request.UID = "" }), 400, 0},
 		{"v1beta1", json, altered(a, func(r *admissionv1.AdmissionReview) { r.APIVersion = "admission.k8s.io/v1beta1" }), 400, 0},

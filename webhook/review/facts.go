@@ -45,14 +45,25 @@ func (p *podReview) chain() []lineage.Hop {
 
 // shown is the part of the chain that whoever asks may see: nothing above the first
 // object of another namespace.
-func (p *podReview) shown() []lineage.Hop {
-	chain := p.chain()
+func (p *podReview) shown(chain []lineage.Hop) []lineage.Hop {
 	for i, hop := range chain {
 		if hop.Object != nil && hop.Object.Namespace != "" && hop.Object.Namespace != p.request.Namespace {
 			return chain[:i+1]
 		}
 	}
 	return chain
+}
+
+// releasesShown are the topmost of each branch that whoever asks may see.
+func (p *podReview) releasesShown() (releases []*lineage.Object) {
+	for _, branch := range branches(p.outcome) {
+		release := branch.Release
+		if shown := p.shown(branch.Chain); len(shown) < len(branch.Chain) {
+			release = shown[len(shown)-1].Object
+		}
+		releases = append(releases, release)
+	}
+	return releases
 }
 
 // top is the last owner below the chain's first release.
@@ -95,8 +106,8 @@ func application(release *lineage.Object) string {
 // applications names the application of every release reached.
 func (p *podReview) applications() string {
 	var names []string
-	for _, branch := range branches(p.outcome) {
-		names = append(names, application(branch.Release))
+	for _, release := range p.releasesShown() {
+		names = append(names, application(release))
 	}
 	return strings.Join(names, ", ")
 }

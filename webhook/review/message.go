@@ -15,7 +15,7 @@ import (
 // deny is the denial of the Pod, with what it rests on.
 func (p *podReview) deny(d *denial) Verdict {
 	v := d.of(p.verdict(d.kind, d.reason), p.title())
-	v.Facts.Chain, v.Facts.Top = lineage.ChainString(p.shown()), top(p.chain())
+	v.Facts.Chain, v.Facts.Top = lineage.ChainString(p.shown(p.chain())), top(p.chain())
 	v.Causes = append(v.Causes, p.grounds(v.Facts)...)
 	return v
 }
@@ -55,8 +55,8 @@ func (p *podReview) grounds(facts Facts) []metav1.StatusCause {
 	for _, class := range p.classes {
 		causes = append(causes, metav1.StatusCause{Type: CauseOfClass, Message: class})
 	}
-	for _, branch := range branches(p.outcome) {
-		causes = append(causes, metav1.StatusCause{Type: CauseOfRelease, Message: branch.Release.Namespace + "/" + branch.Release.Name})
+	for _, release := range p.releasesShown() {
+		causes = append(causes, metav1.StatusCause{Type: CauseOfRelease, Message: release.Namespace + "/" + release.Name})
 	}
 	if facts.Chain != "" {
 		causes = append(causes, metav1.StatusCause{Type: CauseOfLineage, Message: facts.Chain})

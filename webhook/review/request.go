@@ -110,12 +110,22 @@ func (r *Request) gated() bool { return r.Template == nil && len(r.Pod.Spec.Sche
 
 // Metadata is the part of an object's metadata that is read.
 type Metadata struct {
-	Name            string                  `json:"name"`
-	GenerateName    string                  `json:"generateName"`
-	UID             types.UID               `json:"uid"`
-	Labels          map[string]string       `json:"labels"`
-	Annotations     map[string]string       `json:"annotations"`
-	OwnerReferences []metav1.OwnerReference `json:"ownerReferences"`
+	Name              string                  `json:"name"`
+	GenerateName      string                  `json:"generateName"`
+	UID               types.UID               `json:"uid"`
+	Labels            map[string]string       `json:"labels"`
+	Annotations       map[string]string       `json:"annotations"`
+	OwnerReferences   []metav1.OwnerReference `json:"ownerReferences"`
+	CreationTimestamp string                  `json:"creationTimestamp,omitempty"`
+}
+
+// NotBefore is a time of our clock, or when the object was created where that is later: the API
+// server has stamped it by its own. So a clock that is behind keeps no exemption in force.
+func (m *Metadata) NotBefore(now time.Time) time.Time {
+	if created, err := time.Parse(time.RFC3339, m.CreationTimestamp); err == nil && created.After(now) {
+		return created
+	}
+	return now
 }
 
 var podKind = schema.GroupKind{Kind: "Pod"}

@@ -1,0 +1,106 @@
+package webhook_test
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/test/harness/fixed"
+	"github.com/cozystack/affinityclass/webhook"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// restricted has the classes dc1 and dc2, of which tenant-a may use the first.
+func restricted() *policy.Snapshot {
+	p := policy.New()
+	for _, name := range []string{"dc1", "dc2"} {
+		class := &v1alpha1.AffinityClass{}
+		class.Name, class.Spec.NodeSelector = name, map[string]string{"zone": name}
+		p = p.With(class)
+	}
+	return p.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "a", Allowed: []string{"dc1"}})
+}
+
+func judgingBy(p *policy.Snapshot, get getter, options review.Options) webhook.Config {
+	config := serve(get).config
+	config.Reviewer = review.New(review.Files(get), fixed.Policies{Policy: p}, options)
+	return config
+}
+
+func listOf(n int, element string) string {
+	return "[" + strings.Repeat(element+",", n-1) + element + "]"
+}
+
+func layers(n int, key, leaf string) string {
+	return strings.Repeat(`{"`+key+`":`, n) + leaf + strings.Repeat("}", n)
+}
+
+// With failStatic an HTTP error leaves the Pod to the policy, which may be behind.
+func TestAPodTooDeepToBeReadIsRefusedByAReview(t *testing.T) {
+	w := post(t, webhook.MutatePod(serve(release).config), podWith(`,"managedFields":[{"fieldsV1":`+layers(9994, "f:a", "{}")+`}]`, ""))
+	if w.Code != http.StatusOK || answer(t, w).Allowed {
+		t.Errorf("HTTP %d %.200s", w.Code, w.Body)
+	}
+}
+
+func TestSmallReviewsOfOneTenantHoldUpNoOther(t *testing.T) {
+	for what, text := range map[string]string{"memory": strings.Repeat(",", 2000) + strings.Repeat("x", 50_000), "places": ""} {
+		synctest.Test(t, func(t *testing.T) {
+			h := webhook.ValidatePod(judgingBy(restricted(), func(ref lineage.Ref) (*lineage.Object, error) {
+				if ref.Namespace == "tenant-a" {
+					<-t.Context().Done()
+				}
+				return release(ref)
+			}, review.Options{}), policy.Deny)
+			for range 520 {
+				go post(t, h, podWith(owners(1)+`,"annotations":{"a":"`+text+`"}`, ""))
+				synctest.Wait()
+			}
+			began := time.Now()
+			if got := answer(t, post(t, h, good())); !got.Allowed || time.Since(began) > 0 {
+				t.Errorf("%s: %+v after %s", what, got.Result, time.Since(began))
+			}
+		})
+	}
+}
+
+func TestADenialNamesNoReleaseAboveOneOfAnotherNamespace(t *testing.T) {
+	h := webhook.ValidatePod(judgingBy(restricted(), func(ref lineage.Ref) (*lineage.Object, error) {
+		o := &lineage.Object{GroupKind: lineage.HelmRelease, Namespace: ref.Namespace, Name: ref.Name, Release: &lineage.Release{}, Labels: map[string]string{policy.ClassLabel: "dc2"}}
+		if ref.Name == "part" {
+			o.Release.TargetNamespace, o.Labels[lineage.LabelFluxName] = "tenant-a", "secret"
+		}
+		return o, nil
+	}, review.Options{}), policy.Deny)
+	told := answer(t, post(t, h, podWith(`,"labels":{"helm.toolkit.fluxcd.io/name":"part","helm.toolkit.fluxcd.io/namespace":"tenant-b"}`, ""))).Result.String()
+	if strings.Contains(told, "secret") || !strings.Contains(told, "tenant-b/part") {
+		t.Error(told)
+	}
+}
+
+// The server's clock says 2000, and the API server's what a Pod is stamped with.
+func TestAWrongClockKeepsNoExemptionInForce(t *testing.T) {
+	for _, tt := range []struct {
+		stamped, expires int
+		exempt           bool
+	}{{2026, 2027, true}, {2026, 2025, false}, {1990, 1995, false}} {
+		synctest.Test(t, func(t *testing.T) {
+			exemption := &v1alpha1.AffinityExemption{}
+			exemption.Name, exemption.Spec.Usernames, exemption.Spec.Reason = "importer", []string{"jane"}, "imports disks"
+			exemption.Spec.Expires = new(metav1.Date(tt.expires, 1, 1, 0, 0, 0, 0, time.UTC))
+			h := webhook.ValidatePod(judgingBy(restricted().WithExemption(exemption), release, review.Options{}), policy.Deny)
+			outside := strings.Replace(podWith(fmt.Sprintf(`,"creationTimestamp":"%d-01-01T00:00:00Z"`, tt.stamped), ""), "dc1", "dc2", 1)
+			if got := answer(t, post(t, h, outside)); got.Allowed != tt.exempt {
+				t.Errorf("%+v: %+v", tt, got)
+			}
+		})
+	}
+}
