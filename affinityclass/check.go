@@ -82,13 +82,28 @@ func (c Constraints) preferredNevers() (fatal, idle []string) {
 	}
 	for _, never := range nodeset.Nevers(nil, all) {
 		at := fmt.Sprintf("%s[%d].preference: ", preferredField, never.Term)
-		if _, err := nodeaffinity.NewPreferredSchedulingTerms(terms[never.Term : never.Term+1]); err != nil {
+		if unreadable(terms[never.Term]) {
 			fatal = append(fatal, at+"kube-scheduler fails at it and leaves the Pod pending, unless one node alone is left: "+never.String())
 		} else {
 			idle = append(idle, at+never.String())
 		}
 	}
 	return fatal, idle
+}
+
+// unreadable asks kube-scheduler's parser of one requirement at a time: of many together it takes
+// the square of their number.
+func unreadable(term corev1.PreferredSchedulingTerm) bool {
+	fails := func(part corev1.NodeSelectorTerm) bool {
+		_, err := nodeaffinity.NewPreferredSchedulingTerms([]corev1.PreferredSchedulingTerm{{Weight: term.Weight, Preference: part}})
+		return err != nil
+	}
+	for one := range slices.Chunk(term.Preference.MatchExpressions, 1) {
+		if fails(corev1.NodeSelectorTerm{MatchExpressions: one}) {
+			return true
+		}
+	}
+	return fails(corev1.NodeSelectorTerm{MatchFields: term.Preference.MatchFields})
 }
 
 // nodes is the set of nodes that the constraints allow.

@@ -3,7 +3,7 @@ package webhook_test
 import (
 	"encoding/json"
 	"fmt"
-	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -140,11 +140,8 @@ func TestWhatOneRequestMayCost(t *testing.T) {
 	hard.config.Reviewer = review.New(review.Files(getter(changing)), fixed.Policies{Policy: hardClasses()}, review.Options{State: review.NotAsked{}})
 	long, escaped := strings.Repeat("x", 3<<19), strings.Repeat(`\u003c`, 3<<19)
 	nested := strings.Repeat(`{"a":`, 100) + `"\u003c` + strings.Repeat("x", 1<<20) + `"` + strings.Repeat("}", 100)
-	for _, tt := range []struct {
-		name string
-		h    http.Handler
-		body string
-	}{
+	for _, tt := range slices.Concat(costlyReleases(), costlyNeighbours(t), []costly{
+		{"a dry run with a preference of 4,900 requirements", webhook.ValidatePod(s.config, policy.Deny), dry(longPreference())},
 		{"a Pod of 1.5 MiB", webhook.ValidatePod(s.config, policy.Deny), podWith("", `,"containers":[{"args":["`+long+`"]}]`)},
 		{"its dry run", webhook.ValidatePod(s.config, policy.Deny), dry(podWith("", `,"containers":[{"args":["`+long+`"]}]`))},
 		{"its update", webhook.ValidatePod(s.config, policy.Deny), asks("", "v1", "pods", `"UPDATE","object":{"spec":{"hostname":"`+long+`"}},"oldObject":{"spec":{"hostname":"`+long+`"}}`)},
@@ -158,12 +155,12 @@ func TestWhatOneRequestMayCost(t *testing.T) {
 		{"the list of a tenant with 10,000 releases", webhook.ValidateTenant(narrowing().config), strings.Replace(asks("apps.cozystack.io", "v1alpha1", "tenants",
 			`"UPDATE","object":{"metadata":{"name":"a"},"spec":{"allowedAffinityClasses":["dc2"]}},"oldObject":{"metadata":{"name":"a"},"spec":{}}`), `"tenant-a"`, `"tenant-root"`, 1)},
 		{"as many elements as are read", webhook.ValidatePod(s.config, policy.Deny), podWith("", `,"tolerations":[`+strings.Repeat("{},", bounded.Elements-100)+`{}]`)},
-	} {
+	}) {
 		t.Run(tt.name, func(t *testing.T) {
 			answer(t, post(t, tt.h, tt.body)) // what is made once
 			fastest := time.Hour
 			var took uint64
-			for range 5 {
+			for range 2 {
 				start := time.Now()
 				took = allocated(func() { answer(t, post(t, tt.h, tt.body)) })
 				fastest = min(fastest, time.Since(start))

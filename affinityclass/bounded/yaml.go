@@ -69,3 +69,12 @@ func (a anchors) size(node *yaml.Node) (written, all int) {
 	}
 	return written, all
 }
+
+// YAMLValues is not less than how many elements the lists and maps of a text in YAML have, aliases
+// apart, told without reading it: each has one of these signs before or in it.
+func YAMLValues(text []byte) (values int) {
+	for _, sign := range []byte("-:?,[{") {
+		values += bytes.Count(text, []byte{sign})
+	}
+	return values
+}

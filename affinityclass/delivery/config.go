@@ -80,6 +80,9 @@ func (c Config) For(chart string, annotations map[string]string) (Delivery, erro
 	}
 	if places != "" && (form == "" || d.Form == Values) {
 		d = Delivery{Form: Values}
+		if len(places) > maxRecord {
+			return d, &Error{ValuesAnnotation, fmt.Errorf("it has %d bytes, and no more than %d are read", len(places), maxRecord)}
+		}
 		written, err := bounded.YAMLToJSONStrict([]byte(places))
 		if err == nil {
 			err = json.Unmarshal(written, &d.Values)

@@ -44,7 +44,11 @@ func readRecord(annotation string) record {
 func (r *record) sound() bool {
 	places := map[string]Part{}
 	for _, p := range r.Places {
-		places[joinPath(p.Path)] = p.Part
+		path := joinPath(p.Path)
+		if !slices.Equal(splitPath(path), p.Path) {
+			return false // another one would be validated
+		}
+		places[path] = p.Part
 	}
 	return len(places) == len(r.Places) && (len(places) == 0 || validatePlaces(places) == nil)
 }

@@ -1,13 +1,14 @@
 package delivery
 
 import (
+	"bytes"
 	"strings"
 	"sync"
 
-	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 )
 
@@ -107,7 +108,7 @@ func withoutOurs(list jsontext.Value) jsontext.Value {
 	var theirs []jsontext.Value
 	for _, each := range all {
 		var r renderer
-		if json.Unmarshal(each, &r) != nil || len(r.Kustomize.Patches) == 0 || !strings.HasPrefix(r.Kustomize.Patches[0].Patch, mark) {
+		if !bytes.Contains(each, []byte(RecordAnnotation)) || bounded.Unmarshal(each, &r, 0) != nil || len(r.Kustomize.Patches) == 0 || !strings.HasPrefix(r.Kustomize.Patches[0].Patch, mark) {
 			theirs = append(theirs, each)
 		}
 	}

@@ -4,10 +4,10 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
 func joinTolerations(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error) {
@@ -45,7 +45,7 @@ func partTolerations(now, was jsontext.Value, class *affinityclass.Scheduling) j
 
 func elements(value jsontext.Value) ([]jsontext.Value, error) {
 	list := []jsontext.Value{}
-	if !empty(value) && json.Unmarshal(value, &list) != nil {
+	if !empty(value) && bounded.Unmarshal(value, &list, 0) != nil {
 		return nil, errors.New("it is no list")
 	}
 	return list, nil

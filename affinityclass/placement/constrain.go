@@ -26,7 +26,12 @@ type Constraint struct {
 	FirstOfGroup []string
 	// Neighbours is how many placed Pods were read.
 	Neighbours int
+	// Cut says that there was too much to look at: nothing else is known then.
+	Cut bool
 }
+
+// constrainSteps bounds what Constrain costs: ten times what a common Pod does on 15,000 nodes.
+const constrainSteps = 10_000_000
 
 // Broken says that it is the requirements that leave no node: those before them
 // left some. A node that another stage dropped says nothing about them, so with
@@ -56,11 +61,14 @@ func (s *Snapshot) Constrain(request *Request) *Constraint {
 	if !request.Binary.Requires() {
 		return nil
 	}
-	c := s.NewOverlay(0).NewCycle(request, "")
+	c := s.NewOverlay(constrainSteps).NewCycle(request, "")
 	stages, left := filter.Run(c, filter.OfTags(), s.Order, false)
 	found := &Constraint{Total: len(s.Order), Left: len(left), Stages: stages, Neighbours: c.NeighboursRead()}
 	found.Before = found.Left + len(found.Refused())
 	found.FirstOfGroup = c.FirstOfGroup()
+	if c.Exhausted() {
+		return &Constraint{Cut: true}
+	}
 	return found
 }
 

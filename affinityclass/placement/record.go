@@ -74,7 +74,7 @@ const recordedNames = 400
 func (s *Snapshot) Record(pod *v1.Pod, options Options) (*Record, error) {
 	free := *pod
 	free.Spec.NodeName = ""
-	request, err := FromPod(&free)
+	request, err := FromPodBounded(&free)
 	if err != nil {
 		return nil, err
 	}

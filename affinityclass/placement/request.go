@@ -26,6 +26,17 @@ type Copies = podinfo.Copies
 // refuses one.
 func FromPod(pod *v1.Pod) (*Request, error) { return podinfo.FromPod(pod) }
 
+// ErrTooMuch says that what a Pod asks of nodes is not held against them, for what that would cost.
+var ErrTooMuch = podinfo.ErrTooMuch
+
+// FromPodBounded is FromPod for who has no time to lose by a stranger's Pod: its error may be ErrTooMuch.
+func FromPodBounded(pod *v1.Pod) (*Request, error) {
+	if err := podinfo.Affordable(pod); err != nil {
+		return nil, err
+	}
+	return FromPod(pod)
+}
+
 // Ties says whether a volume of a Pod may tie it to some nodes, or be in the way of
 // another Pod's.
 func Ties(v *v1.Volume) bool { return podinfo.Ties(v) }

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -103,6 +104,10 @@ func malformedDelivery(err error) *denial {
 		what: field + ": " + clip(err.Error()), todo: "mend it, or leave it out"}
 }
 
+// Below a path of so many bytes or keys a value is replaced whole: each layer reads all below it
+// again, and each operation repeats the path.
+const longestPath, deepestPath = 256, 24
+
 // changes are the operations that make one value of another at a path. Only what differs
 // is named.
 func changes(path string, before, after jsontext.Value) []PatchOp {
@@ -119,7 +124,7 @@ func changes(path string, before, after jsontext.Value) []PatchOp {
 	}
 	old, was := bounded.Fields(before)
 	updated, is := bounded.Fields(after)
-	if !was || !is {
+	if !was || !is || len(path) > longestPath || strings.Count(path, "/") > deepestPath {
 		return []PatchOp{{Op: "add", Path: path, Value: after}}
 	}
 	all := maps.Clone(old)

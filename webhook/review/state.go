@@ -3,6 +3,7 @@ package review
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -51,11 +52,7 @@ func (r *Reviewer) satisfiable(ctx context.Context, p *podReview, v Verdict) Ver
 	if value.Empty() {
 		return v
 	}
-	asked, err := placement.FromPod(p.request.placed(value))
-	if err != nil {
-		return v // which kube-scheduler tells of; no node was looked at
-	}
-	denied, ok := r.constrained(ctx, p, asked, value)
+	denied, ok := r.constrained(ctx, p, value)
 	denied.Facts.Action = string(cmp.Or(r.options.UnsatisfiableRequire, v1alpha1.Deny)) // no class and no mode softens it
 	switch {
 	case ok:
@@ -76,7 +73,7 @@ func (r *Reviewer) deadEnd(p *podReview) string {
 	if !r.asksState() || len(value.RequireWith) == 0 {
 		return ""
 	}
-	asked, err := placement.FromPod(p.request.placed(value))
+	asked, err := placement.FromPodBounded(p.request.placed(value))
 	if err != nil {
 		return ""
 	}
@@ -97,8 +94,8 @@ func firstOfGroup(tags []string) string {
 // constrained is the denial of a Pod whose requirement leaves no node; true when it
 // leaves one. What memory has not is read live, and so is what would deny. A Pod that
 // names its node is read live in any case: no scheduler judges it after us.
-func (r *Reviewer) constrained(ctx context.Context, p *podReview, asked *placement.Request, value binaryaffinity.Value) (Verdict, bool) {
-	now, err := r.neighbours(ctx, p, asked)
+func (r *Reviewer) constrained(ctx context.Context, p *podReview, value binaryaffinity.Value) (Verdict, bool) {
+	now, err := r.neighbours(ctx, p, value)
 	switch {
 	case err != nil:
 		return p.neighboursUnread(err), false
@@ -108,17 +105,23 @@ func (r *Reviewer) constrained(ctx context.Context, p *podReview, asked *placeme
 	return p.requireUnsatisfied(now, value), false
 }
 
-func (r *Reviewer) neighbours(ctx context.Context, p *podReview, asked *placement.Request) (*Neighbours, error) {
+func (r *Reviewer) neighbours(ctx context.Context, p *podReview, value binaryaffinity.Value) (*Neighbours, error) {
 	if then, again := r.options.State.(remembered); again && then.Neighbours != nil {
 		return then.Neighbours, nil
+	}
+	asked, err := placement.FromPodBounded(p.request.placed(value))
+	if err != nil {
+		return nil, err
 	}
 	var now *placement.Constraint
 	known := r.options.State.Read(func(s *placement.Snapshot) { now = s.Constrain(asked) })
 	if !known || now.Broken() || p.request.Pod.Spec.NodeName != "" {
-		var err error
 		if now, err = r.constrainLive(ctx, p.request.Namespace, asked); err != nil {
 			return nil, err
 		}
+	}
+	if now.Cut {
+		return nil, placement.ErrTooMuch
 	}
 	found := neighboursIn(now)
 	if rec, on := ctx.Value(listening{}).(*Recording); on {
@@ -203,7 +206,11 @@ func (r *Request) tryLater() string {
 func (p *podReview) neighboursUnread(err error) Verdict {
 	d := &denial{reason: NeighboursUnreadable, cause: CauseBinary, field: binaryField().String(),
 		what: "whether a node satisfies what it requires of its neighbours"}
-	return p.deny(d.unread(err, tryAgain, NeighboursForbidden))
+	todo := tryAgain
+	if errors.Is(err, placement.ErrTooMuch) {
+		todo = err.Error() + ": give it fewer terms, requirements and tolerations"
+	}
+	return p.deny(d.unread(err, todo, NeighboursForbidden))
 }
 
 // alsoWarn adds a warning, the first, within the bound of how many there may be.

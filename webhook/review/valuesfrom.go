@@ -43,7 +43,8 @@ func (r *ValuesReference) Key() string {
 // Bounds of what is read of a release's references.
 const (
 	maxReferences = 16
-	maxValuesText = 256 << 10 // bytes
+	maxValuesText = 256 << 10            // bytes of each
+	maxValues     = 2 * bounded.Elements // of all together, by bounded.YAMLValues
 )
 
 const classKey = "affinityClass"
@@ -70,10 +71,11 @@ func (r *Reviewer) takeClass(ctx context.Context, req *ReleaseRequest, parent *p
 		return nil
 	}
 	var references []ValuesReference
-	if err := json.Unmarshal(req.Object.Spec.ValuesFrom, &references); err != nil || len(references) > maxReferences {
+	if err := bounded.Unmarshal(req.Object.Spec.ValuesFrom, &references, 0); err != nil || len(references) > maxReferences {
 		return valuesUnread("spec.valuesFrom", fmt.Errorf("it is no list of at most %d references: %w", maxReferences, err))
 	}
 	req.taken = &classRef{}
+	left := maxValues
 	for i := range references {
 		from := &references[i]
 		if from.TargetPath != "" && from.TargetPath != classKey {
@@ -84,7 +86,7 @@ func (r *Reviewer) takeClass(ctx context.Context, req *ReleaseRequest, parent *p
 			req.skip(from, field)
 			continue
 		}
-		ref, err := r.take(ctx, req.Namespace, from, field)
+		ref, err := r.take(ctx, req.Namespace, from, field, &left)
 		switch {
 		case err != nil && strict:
 			req.taken = nil
@@ -114,7 +116,7 @@ func (r *Reviewer) Taken(ctx context.Context, req *ReleaseRequest) (string, erro
 }
 
 // take reads the class that one reference names; nil where it names none.
-func (r *Reviewer) take(ctx context.Context, namespace string, from *ValuesReference, field string) (*classRef, error) {
+func (r *Reviewer) take(ctx context.Context, namespace string, from *ValuesReference, field string, left *int) (*classRef, error) {
 	text, err := r.options.Values.Values(ctx, namespace, *from)
 	switch {
 	case errors.Is(err, ErrNoValues) && from.Optional:
@@ -124,7 +126,7 @@ func (r *Reviewer) take(ctx context.Context, namespace string, from *ValuesRefer
 	case err != nil:
 		return nil, err
 	}
-	class, there, err := classIn(text, from.TargetPath)
+	class, there, err := classIn(text, from.TargetPath, left)
 	if err != nil && from.Kind == secretKind {
 		err = errors.New("it holds no values in YAML") // which the error may quote
 	}
@@ -147,14 +149,18 @@ func (req *ReleaseRequest) skip(from *ValuesReference, field string) {
 
 const secretKind = "Secret"
 
-// classIn is the class that a text of values names, and whether it has the key at all.
-func classIn(text []byte, path string) (class jsontext.Value, there bool, err error) {
+// classIn is the class that a text of values names, and whether it has the key at all. Its
+// values are taken of those that are left to be read.
+func classIn(text []byte, path string, left *int) (class jsontext.Value, there bool, err error) {
 	switch {
 	case len(text) > maxValuesText:
 		return nil, false, fmt.Errorf("it has %d bytes, and no more than %d are looked at", len(text), maxValuesText)
 	case path != "":
 		class, err = json.Marshal(string(text))
 		return class, true, err
+	}
+	if *left -= bounded.YAMLValues(text); *left < 0 {
+		return nil, false, fmt.Errorf("no more than %d values are looked at of all references together", maxValues)
 	}
 	converted, err := bounded.YAMLToJSON(text)
 	if err != nil {

@@ -48,7 +48,8 @@ type PodInfo struct {
 	RequiredAntiAffinity []*Term // required anti-affinity
 	Preferred            []*Term
 	PreferredNodes       *nodeaffinity.PreferredSchedulingTerms
-	preferSteps          int // what preferNodes costs at each node
+	requireSteps         int // what NodeAffinity costs at each node
+	preferSteps          int // and PreferredNodes
 	Claims               []DeviceClaim
 	Volumes              []Volume // that may tie it to some nodes
 
@@ -122,6 +123,9 @@ func FromPod(object *v1.Pod) (*PodInfo, error) { return fromOwn(object.DeepCopy(
 
 // fromSent is of a Pod that is yet to be stored: the API server refuses what cannot be read.
 func fromSent(object *v1.Pod) (*PodInfo, error) {
+	if err := Affordable(object); err != nil {
+		return nil, err
+	}
 	mergeLabelKeys(object)
 	r, err := fromOwn(object)
 	if err == nil && r.Unreadable != nil {
@@ -168,6 +172,7 @@ func fromOwn(object *v1.Pod) (*PodInfo, error) {
 			return nil, fmt.Errorf("read Pod %s/%s: requests of %s: %s is less than nothing", object.Namespace, r.Object.Name, n.Name, Quantity(n.Name, n.Amount))
 		}
 	}
+	r.countSteps()
 	r.Unreadable = r.compile(object)
 	return r, nil
 }
@@ -184,9 +189,6 @@ func (r *PodInfo) compile(object *v1.Pod) error {
 	if a := object.Spec.Affinity; a != nil && a.NodeAffinity != nil {
 		terms := a.NodeAffinity.PreferredDuringSchedulingIgnoredDuringExecution
 		r.PreferredNodes, r.Unranked = nodeaffinity.NewPreferredSchedulingTerms(terms, field.WithPath(field.NewPath("preferredDuringSchedulingIgnoredDuringExecution")))
-		for i := range terms {
-			r.preferSteps += 1 + len(terms[i].Preference.MatchExpressions) + len(terms[i].Preference.MatchFields)
-		}
 	}
 	return nil
 }
