@@ -1,7 +1,6 @@
 package feed
 
 import (
-	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -86,37 +85,10 @@ func (m *Mirror) hold(d *manifest.Document, object client.Object, before []*Held
 		object.SetManagedFields(nil)
 	}
 	if pod, ok := object.(*corev1.Pod); ok && len(before) > 0 {
+		nameToken(&pod.Spec)
 		if sibling, ok := before[len(before)-1].Object.(*corev1.Pod); ok {
 			sharePod(pod, sibling)
 		}
 	}
 	return held
-}
-
-// sharePod has a Pod share what it has alike with another: those of one template stand together,
-// and are most of a cluster. BenchmarkLargeCluster of test/page carries it.
-func sharePod(pod, with *corev1.Pod) {
-	share(&pod.Labels, with.Labels)
-	share(&pod.Annotations, with.Annotations)
-	share(&pod.OwnerReferences, with.OwnerReferences)
-	share(&pod.Spec.NodeSelector, with.Spec.NodeSelector)
-	share(&pod.Spec.Affinity, with.Spec.Affinity)
-	share(&pod.Spec.Tolerations, with.Spec.Tolerations)
-	for i := range min(len(pod.Spec.Containers), len(with.Spec.Containers)) { // each mounts a token by a name of its own
-		share(&pod.Spec.Containers[i].Env, with.Spec.Containers[i].Env)
-		share(&pod.Spec.Containers[i].Resources, with.Spec.Containers[i].Resources)
-	}
-	for i := range min(len(pod.Spec.Volumes), len(with.Spec.Volumes)) {
-		share(&pod.Spec.Volumes[i].VolumeSource, with.Spec.Volumes[i].VolumeSource)
-	}
-	for i := range min(len(pod.Status.ContainerStatuses), len(with.Status.ContainerStatuses)) {
-		share(&pod.Status.ContainerStatuses[i].Resources, with.Status.ContainerStatuses[i].Resources)
-		share(&pod.Status.ContainerStatuses[i].AllocatedResources, with.Status.ContainerStatuses[i].AllocatedResources)
-	}
-}
-
-func share[T any](own *T, other T) {
-	if reflect.DeepEqual(*own, other) {
-		*own = other
-	}
 }
