@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"github.com/cozystack/affinityclass/affinityclass/nodeset"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
@@ -20,10 +21,11 @@ var ErrNoSelector = errors.New("spec has neither nodeSelector nor nodeSelectorTe
 type Class struct {
 	name     string
 	action   v1alpha1.EnforcementAction
-	pairs    []pair               // sorted by key
-	selector *corev1.NodeSelector // of the terms; nil without terms
-	terms    *nodeset.Set         // the same, compiled
-	nodes    nodeset.Set          // pairs and terms
+	pairs    []pair                              // sorted by key
+	selector *corev1.NodeSelector                // of the terms; nil without terms
+	matcher  *nodeaffinity.LazyErrorNodeSelector // the same, for nodes
+	terms    *nodeset.Set                        // the same, compiled
+	nodes    nodeset.Set                         // pairs and terms
 
 	scheduling  Scheduling
 	terminating bool
@@ -52,6 +54,7 @@ func Compile(class *v1alpha1.AffinityClass) (*Class, error) {
 		c.pairs = append(c.pairs, pair{key, value, nodes})
 	}
 	if c.selector != nil {
+		c.matcher = nodeaffinity.NewLazyErrorNodeSelector(c.selector)
 		terms := nodeset.Of(nil, c.selector).Compile()
 		c.terms = &terms
 	}

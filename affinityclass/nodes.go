@@ -2,7 +2,6 @@ package affinityclass
 
 import (
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 )
 
 // Has says whether the node belongs to the class. A term that Kubernetes cannot
@@ -16,6 +15,6 @@ func (c *Class) Has(node *corev1.Node) bool {
 	if c.selector == nil {
 		return true
 	}
-	matches, err := nodeaffinity.NewLazyErrorNodeSelector(c.selector).Match(node)
+	matches, err := c.matcher.Match(node)
 	return matches && err == nil
 }

@@ -97,12 +97,15 @@ func (f *finding) holds(s *Snapshot) bool {
 	return true
 }
 
+// nobodys is the Tenancy of every namespace without a tenant.
+var nobodys Tenancy
+
 // effective walks the path. The lists are intersected now, so no race between a
 // parent and its child can widen one.
 func (s *Snapshot) effective(namespace string) *Tenancy {
 	path := tenantv1.Path(namespace)
 	if governed, _ := s.governed.get(namespace); !governed.Tenant && !s.mapped(path) {
-		return &Tenancy{}
+		return &nobodys
 	}
 	t := &Tenancy{Tenant: true}
 	t.Missing = len(path) == 0

@@ -155,7 +155,7 @@ func (o *impactOptions) ofFiles(cmd *cobra.Command, _ []schema.GroupKind) (*audi
 	files, kinds := feed.NewFiles(read), audit.KnownKinds()
 	files.Existing = true
 	impact := audit.NewImpact(read, kinds)
-	var known []manifest.Document
+	known := ownersIn(mirrorOf(cmd))
 	err := o.dump(cmd, func(d *manifest.Document) error {
 		if err := files.Add(d); err != nil {
 			return err
@@ -177,7 +177,7 @@ func (o *impactOptions) ofFiles(cmd *cobra.Command, _ []schema.GroupKind) (*audi
 	impact.Unread("", needed...)
 	options := audit.Options{Now: time.Now()}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
-	walk := walk{read, manifest.NewIndex(append(known, ownersIn(mirrorOf(cmd))...)...)}
+	walk := walk{read, manifest.NewIndex(known...)}
 	return impact, audit.NewDecision(read, review.Files(walk), kinds, options), warn(cmd.ErrOrStderr(), files.Findings)
 }
 

@@ -110,7 +110,7 @@ func (p *Pod) asksAs(other *review.Request) bool {
 	own, theirs := &p.Metadata, &other.Pod.Metadata
 	return other.Template == nil && own.GenerateName != "" && own.GenerateName == theirs.GenerateName && p.Namespace == other.Namespace &&
 		maps.Equal(own.Labels, theirs.Labels) && maps.Equal(own.Annotations, theirs.Annotations) && !p.requires() &&
-		reflect.DeepEqual(own.OwnerReferences, theirs.OwnerReferences) && reflect.DeepEqual(p.Spec, other.Pod.Spec)
+		reflect.DeepEqual(new(own.OwnerReferences), &theirs.OwnerReferences) && reflect.DeepEqual(new(p.Spec), &other.Pod.Spec)
 }
 
 // each visits the subjects from one up to another that share a request, on all processors.

@@ -128,11 +128,16 @@ func (s *Snapshot) dropTerm(t *sharedTerm, p *Placed) {
 type labelSet string
 
 func newLabelSet(of map[string]string) labelSet {
-	var text strings.Builder
-	for _, key := range slices.Sorted(maps.Keys(of)) {
-		text.WriteString(key + "\x00" + of[key] + "\x00")
+	keys, text := make([]string, 0, 16), make([]byte, 0, 512) // on the stack, for most Pods
+	for key := range of {
+		keys = append(keys, key)
 	}
-	return labelSet(strings.Clone(text.String()))
+	slices.Sort(keys)
+	for _, key := range keys {
+		text = append(append(text, key...), 0)
+		text = append(append(text, of[key]...), 0)
+	}
+	return labelSet(text)
 }
 
 // Lookup returns a label's value, and whether there is one.

@@ -37,7 +37,7 @@ type extra struct {
 
 // extraOf is that of a Pod; nil when it has none. A term that cannot be read bears on nobody.
 func (s *Snapshot) extraOf(object *v1.Pod) *extra {
-	e := &extra{ports: podinfo.HostPorts(object), Volumes: podinfo.Volumes(object)}
+	e := extra{ports: podinfo.HostPorts(object), Volumes: podinfo.Volumes(object)}
 	terms, _ := podinfo.PodTerms(object.Spec.Affinity, object.Namespace)
 	for _, t := range terms {
 		e.Terms = append(e.Terms, s.sharedTerm(t))
@@ -46,7 +46,7 @@ func (s *Snapshot) extraOf(object *v1.Pod) *extra {
 	if e.daemon, made = podinfo.DaemonOf(object); !made && len(e.ports)+len(e.Volumes)+len(e.Terms) == 0 {
 		return nil
 	}
-	return e
+	return new(e)
 }
 
 // Key is its namespace and name.
