@@ -164,6 +164,6 @@ func (s *splitter) closeJSON() (piece, error) {
 	}
 	s.line = l.line + j.lines.before(j.decoder.InputOffset()) - 1 // what remains of its last row is read as one
 	s.in = bufio.NewReader(io.MultiReader(j.decoder.Buffered(), j.from))
-	s.list = nil
+	s.list, s.glued = nil, true
 	return piece{text: text, line: l.line, list: l, envelope: true}, nil
 }

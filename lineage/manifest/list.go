@@ -38,7 +38,7 @@ func (s *splitter) cut(text []byte, line int) bool {
 		return s.cutJSON(text, line)
 	}
 	at := itemsRow.FindIndex(text)
-	if at == nil {
+	if at == nil || s.glued {
 		return false
 	}
 	before, items := text[:at[0]], text[at[1]:]

@@ -127,3 +127,11 @@ func FuzzCut(f *testing.F) {
 		}
 	})
 }
+
+func TestNothingAfterTheFirstValueOfADocumentIsLeftOutInSilence(t *testing.T) {
+	for _, text := range []string{"  apiVersion: v1\n  kind: Pod\nspec: {}\n", jsonA + " # and another\n" + jsonB} {
+		if found, err := Read("f.yaml", strings.NewReader(text)); err == nil {
+			t.Errorf("%q is read as %d objects", text, len(found))
+		}
+	}
+}

@@ -15,6 +15,7 @@ type splitter struct {
 	held  []byte
 	large int   // from how many bytes on a List is cut
 	list  *list // being cut; nil: none is
+	glued bool  // the stream stands at the end of a List in JSON, and no marker has come since
 	size  int   // of the document before, which the next is likely to have too
 }
 
@@ -29,6 +30,8 @@ type piece struct {
 	list *list // that it is of; nil: it is a document
 	// envelope is what remains of the List without its items.
 	envelope bool
+	// glued follows a List in JSON without a marker, as only JSON may.
+	glued bool
 }
 
 // next gives a document that holds more than comments, or a part of one. At the end
@@ -44,14 +47,15 @@ func (s *splitter) next() (piece, error) {
 		row, err := s.row()
 		if err != nil && len(row) == 0 {
 			if content && errors.Is(err, io.EOF) {
-				return piece{text: text, line: line}, nil
+				return piece{text: text, line: line, glued: s.glued}, nil
 			}
 			return piece{line: s.line}, err
 		}
 		if content && (isMarker(row, "---") || isMarker(row, "...")) {
 			s.hold(row)
-			return piece{text: text, line: line}, nil
+			return piece{text: text, line: line, glued: s.glued}, nil
 		}
+		s.glued = s.glued && !isMarker(row, "---") && !isMarker(row, "...")
 		if isMarker(row, "...") {
 			continue
 		}
@@ -65,7 +69,7 @@ func (s *splitter) next() (piece, error) {
 			line = s.line
 		}
 		text = append(text, row...)
-		content = content || holdsContent(row)
+		content = content || holdsContent(row) || s.glued && len(bytes.Trim(row, " \t\r\n")) > 0
 		if small && len(text) > s.large {
 			small = false
 			if s.cut(text, line) {

@@ -30,6 +30,9 @@ func (r *Reader) NextText() (Text, error) {
 // NumberError. With an error it gives those before it.
 func (t Text) Documents() ([]Document, error) {
 	p := &parsing{Text: t}
+	if t.glued { // it is read as it would be after the whole List
+		t.text = append([]byte(`{"kind":"List"}`), t.text...)
+	}
 	found, at, err := values(t.text, t.line)
 	if err != nil {
 		return nil, &Error{File: t.file, Index: 1, Line: at, Err: err}

@@ -2,6 +2,7 @@ package manifest
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -38,13 +39,30 @@ func values(text []byte, line int) (found []value, at int, err error) {
 	converted, ok := plain(text)
 	var twice []string
 	if !ok {
-		if converted, twice, err = yamlOnce(text); err != nil {
+		if converted, twice, err = yamlOnce(text); err == nil {
+			err = leftOver(text)
+		}
+		if err != nil {
 			at, err = yamlError(err)
 			return nil, line + min(at, lastLine(text)), err // the parser may say one past the end
 		}
 	}
 	lines := func() map[int]int { return yamlLines(text, line) }
 	return []value{{json: converted, line: line + firstLine(text), end: line + lastLine(text), lines: lines, twice: twice}}, 0, nil
+}
+
+// leftOver is an error where a text goes on after its first value, as by a row that is indented less
+// than the first: the converter reads no further, and says nothing.
+func leftOver(text []byte) error {
+	decoder := yaml.NewDecoder(bytes.NewReader(text))
+	err := decoder.Decode(&yaml.Node{})
+	if err == nil {
+		err = cmp.Or(decoder.Decode(&yaml.Node{}), errors.New("another document begins within a line"))
+	}
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
+	return err
 }
 
 func jsonValues(text []byte, line int) (found []value, at int, err error) {
