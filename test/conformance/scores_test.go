@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	storagev1 "k8s.io/api/storage/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	fwk "k8s.io/kube-scheduler/framework"
 	"k8s.io/kubernetes/pkg/scheduler/apis/config"
 	"k8s.io/kubernetes/pkg/scheduler/apis/config/scheme"
@@ -170,10 +171,14 @@ func drawScored(number int64) *scene {
 	c := draw([]string{mixed, mixed, storage, devices}[uint64(number)%4], number)
 	d := &drawer{Rand: rand.New(rand.NewPCG(uint64(number), 1)), family: mixed}
 	d.score(c)
+	// kube-scheduler's VolumeBinding.Score panics where a driver tells a largest size alone, and of
+	// two capacities for one node takes whichever a map gives first.
+	told := map[string]*resource.Quantity{}
 	for _, object := range c.storage {
-		// kube-scheduler's VolumeBinding.Score panics where a driver tells a largest size alone.
 		if room, ok := object.(*storagev1.CSIStorageCapacity); ok {
-			room.Capacity = cmp.Or(room.Capacity, room.MaximumVolumeSize)
+			at := room.StorageClassName + room.NodeTopology.String()
+			told[at] = cmp.Or(told[at], room.Capacity, room.MaximumVolumeSize)
+			room.Capacity = told[at]
 		}
 	}
 	return c
