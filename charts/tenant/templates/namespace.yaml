@@ -3,8 +3,13 @@
 {{- if ne $namespace .Release.Namespace }}
 {{- /* Whoever manages the parent chooses these values: they make nothing milder than it is there. */}}
 {{- $mode := .Values.enforce }}
-{{- $above := dig "metadata" "labels" "affinity.cozystack.io/enforce" "" (lookup "v1" "Namespace" "" .Release.Namespace) }}
-{{- if or (eq $above "deny") (and (eq $above "warn") (eq $mode "audit")) }}
+{{- $parent := lookup "v1" "Namespace" "" .Release.Namespace }}
+{{- /* A tenant without the label may be governed by the platform's; a value that means nothing is deny. */}}
+{{- $unlabelled := ternary "audit" "deny" (or (empty $parent) (eq .Release.Namespace "tenant-root")) }}
+{{- $above := dig "metadata" "labels" "affinity.cozystack.io/enforce" $unlabelled $parent }}
+{{- if not (has $above (list "warn" "audit")) }}
+{{- $mode = "deny" }}
+{{- else if eq $mode "audit" }}
 {{- $mode = $above }}
 {{- end }}
 apiVersion: v1
