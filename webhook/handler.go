@@ -3,6 +3,7 @@ package webhook
 import (
 	"context"
 	"errors"
+	"io"
 	"mime"
 	"net/http"
 	"runtime"
@@ -93,7 +94,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	in := h.intakes.Get().(*intake)
 	defer in.end(h.intakes)
 	if err := h.read(ctx, in, w, r); err != nil {
-		h.unreadable(w, err)
+		h.send(w, h.unreadable(uidOf(in.text.Bytes()[:min(in.text.Len(), firstRead)]), err))
 		return
 	}
 	room()
@@ -130,6 +131,7 @@ func (h *handler) read(ctx context.Context, in *intake, w http.ResponseWriter, r
 	}
 	defer stop()
 	if r.ContentLength > h.config.Limits.Body {
+		_, _ = in.text.ReadFrom(io.LimitReader(r.Body, firstRead)) // for its uid
 		return &http.MaxBytesError{Limit: h.config.Limits.Body}
 	}
 	return in.fill(ctx, http.MaxBytesReader(w, r.Body, h.config.Limits.Body), max(0, r.ContentLength))
@@ -149,17 +151,17 @@ func (h *handler) end(ctx context.Context, w http.ResponseWriter, r *http.Reques
 	return func() bool { return true }, err
 }
 
-func (h *handler) unreadable(w http.ResponseWriter, err error) {
+func (h *handler) unreadable(uid types.UID, err error) response {
+	if errors.Is(err, errOverload) {
+		return overloaded(h.config, uid, errNoPlace.Error())
+	}
 	var tooLarge *http.MaxBytesError
 	if errors.As(err, &tooLarge) {
-		h.fail(w, failTooLarge, http.StatusRequestEntityTooLarge, "the review is larger than the server's bound")
-		return
+		h.config.Metrics.failed.WithLabelValues(failTooLarge).Inc()
+		return refuse(uid, http.StatusRequestEntityTooLarge, metav1.StatusReasonRequestEntityTooLarge, "the review is larger than the server's bound")
 	}
-	if errors.Is(err, errOverload) {
-		h.fail(w, failOverload, http.StatusServiceUnavailable, "too many reviews at work")
-		return
-	}
-	h.fail(w, failMalformed, http.StatusBadRequest, "the review could not be read")
+	h.config.Metrics.failed.WithLabelValues(failMalformed).Inc()
+	return refuse("", http.StatusBadRequest, metav1.StatusReasonBadRequest, "the review could not be read") // no fault of the object
 }
 
 // send writes an answer; one without a uid is no review, and becomes an HTTP error.

@@ -217,14 +217,14 @@ func TestBounds(t *testing.T) {
 	s.config.Limits.Body = 1 << 10
 	h := webhook.ValidatePod(s.config, policy.Deny)
 	big := fmt.Sprintf(podReview, "", `,"hostname":"`+strings.Repeat("x", 1<<10)+`"`)
-	if w := post(t, h, big); w.Code != http.StatusRequestEntityTooLarge {
-		t.Errorf("a body of a known length: HTTP %d", w.Code)
+	if w := post(t, h, big); answer(t, w).Result.Code != http.StatusRequestEntityTooLarge {
+		t.Errorf("a body of a known length: %s", w.Body)
 	}
 	r := httptest.NewRequest(http.MethodPost, "/", io.MultiReader(strings.NewReader(big)))
 	r.Header.Set("Content-Type", "application/json")
 	w := httptest.NewRecorder()
-	if h.ServeHTTP(w, r); w.Code != http.StatusRequestEntityTooLarge {
-		t.Errorf("a body of unknown length: HTTP %d", w.Code)
+	if h.ServeHTTP(w, r); answer(t, w).Result.Code != http.StatusRequestEntityTooLarge {
+		t.Errorf("a body of unknown length: %s", w.Body)
 	}
 	r = httptest.NewRequest(http.MethodPost, "/", strings.NewReader(good()))
 	r.Header.Set("Content-Type", "text/plain")
@@ -267,8 +267,8 @@ func TestBytesInFlightAreBoundedOverAllPaths(t *testing.T) {
 	done := make(chan struct{})
 	go func() { defer close(done); post(t, first, good()) }()
 	<-entered
-	if w := post(t, second, good()); w.Code != http.StatusServiceUnavailable {
-		t.Errorf("HTTP %d: a second review was read beyond the bound", w.Code)
+	if got := answer(t, post(t, second, good())); got.Allowed || got.Result.Code != http.StatusServiceUnavailable {
+		t.Errorf("%+v: a second review was read beyond the bound", got)
 	}
 	close(leave)
 	<-done

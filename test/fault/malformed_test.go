@@ -111,9 +111,9 @@ func TestBodiesUpToTheBoundAreJudgedAndLargerOnesRefused(t *testing.T) {
 	}{
 		{"19 MiB, good", 19 * mebi, good, 200, admitted},
 		{"19 MiB, bad", 19 * mebi, bad, 200, refused(http.StatusForbidden)},
-		{"a byte more", 19*mebi + 1, good, 413, silent},
-		{"20 MiB", 20 * mebi, good, 413, silent},
-		{"100 MiB", 100 * mebi, bad, 413, silent},
+		{"a byte more", 19*mebi + 1, good, 200, refused(http.StatusRequestEntityTooLarge)},
+		{"20 MiB", 20 * mebi, good, 200, refused(http.StatusRequestEntityTooLarge)},
+		{"100 MiB", 100 * mebi, bad, 200, refused(http.StatusRequestEntityTooLarge)},
 	} {
 		got, err := send(t.Context(), s.URL+validate, "application/json", sized(t, a.pod(test.q), test.size))
 		if err != nil {
