@@ -38,19 +38,11 @@ func (s *State) dropTenant(tenant policy.Tenant) {
 // setNamespace reads the labels of a namespace, and nothing else of it.
 func (s *State) setNamespace(object *corev1.Namespace) error {
 	s.change(s.WithNamespace(s.Policy(), object))
-	if s.options.Extent == Previews || s.options.Extent == Everything {
-		s.placing.Lock()
-		defer s.placing.Unlock()
-		s.placement.SetNamespace(object)
-	}
 	return nil
 }
 
 func (s *State) namespaceGone(name types.NamespacedName) {
 	s.change(s.Policy().WithoutNamespace(name.Name))
-	s.placing.Lock()
-	defer s.placing.Unlock()
-	s.placement.RemoveNamespace(name.Name)
 }
 
 // WithNamespace is a policy with what the labels of a namespace say.

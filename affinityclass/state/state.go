@@ -5,6 +5,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -51,7 +52,7 @@ type State struct {
 	changes  atomic.Int64
 	releases *Releases
 
-	placing   sync.RWMutex // guards placement; taken after mu
+	placing   sync.RWMutex // guards placement; never awaited under mu, or a slow preview would hold the policy back
 	placement *placement.Snapshot
 
 	mu     sync.RWMutex // guards what follows, and is held while policy changes
@@ -93,9 +94,10 @@ func (s *State) Set(kind schema.GroupKind, object client.Object) error {
 	}
 	err := s.record(row, object)
 	if err == nil && row.part != policies {
-		s.placing.Lock()
-		defer s.placing.Unlock()
-		err = row.set(s, object)
+		s.place(func() { err = row.set(s, object) })
+	}
+	if namespace, is := object.(*corev1.Namespace); is && (s.options.Extent == Previews || s.options.Extent == Everything) {
+		s.place(func() { s.placement.SetNamespace(namespace) })
 	}
 	if err != nil {
 		return fmt.Errorf("read %s %s: %w", kind.Kind, client.ObjectKeyFromObject(object), err)
@@ -137,10 +139,18 @@ func (s *State) Gone(kind schema.GroupKind, name types.NamespacedName) {
 	}
 	s.mu.Unlock()
 	if row.part != policies {
-		s.placing.Lock()
-		defer s.placing.Unlock()
-		row.gone(s, name)
+		s.place(func() { row.gone(s, name) })
 	}
+	if kind == Namespace {
+		s.place(func() { s.placement.RemoveNamespace(name.Name) })
+	}
+}
+
+// place changes what is placed, once nobody reads it.
+func (s *State) place(change func()) {
+	s.placing.Lock()
+	defer s.placing.Unlock()
+	change()
 }
 
 func (s *State) row(kind schema.GroupKind) *Kind {

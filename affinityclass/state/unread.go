@@ -35,13 +35,11 @@ type unreads map[place]error
 // SetUnread records that the objects of a kind, in a namespace or with "" in all, could
 // not be read. A nil reason says that they were.
 func (s *State) SetUnread(kind schema.GroupKind, namespace string, reason error) {
+	if row := s.row(kind); row != nil && (row.part == storage || row.part == devices) && namespace == "" {
+		s.place(func() { s.placement.SetRead(placement.ObjectKind(kind.Kind), reason == nil) })
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if row := s.row(kind); row != nil && (row.part == storage || row.part == devices) && namespace == "" {
-		s.placing.Lock()
-		defer s.placing.Unlock()
-		s.placement.SetRead(placement.ObjectKind(kind.Kind), reason == nil)
-	}
 	if reason == nil {
 		delete(s.unread, place{kind, namespace})
 		return
