@@ -324,6 +324,7 @@ linters:
             - "!$test"
           allow: [
             $gostd,
+            github.com/cozystack/affinityclass/affinityclass/bounded$,
             github.com/go-json-experiment/json$, github.com/go-json-experiment/json/jsontext$,
             github.com/go-logr/logr$, sigs.k8s.io/controller-runtime/pkg/client$,
             k8s.io/api/core/v1$, k8s.io/apimachinery/pkg/api/errors$, k8s.io/apimachinery/pkg/api/meta$,

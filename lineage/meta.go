@@ -30,6 +30,9 @@ func FromRelease(meta metav1.Object, content map[string]any) *Object {
 	return object
 }
 
+// ReleaseKeys are those of a release's labels and annotations that FromRelease reads.
+func ReleaseKeys() []string { return slices.Concat(releaseLabels, releaseAnnotations) }
+
 // ReadRelease takes what a walk needs from a decoded HelmRelease. It is lenient:
 // a field of the wrong type counts as absent, except spec.kubeConfig, where any
 // value but null means a release that deploys to another cluster.

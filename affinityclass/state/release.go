@@ -4,9 +4,26 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
 )
+
+// ReleaseShape has all that is looked at of a release that is cut: no more needs to be decoded.
+func ReleaseShape() bounded.Shape {
+	type of = bounded.Shape
+	list := func(fields ...string) of { return of{bounded.First: of{}.With(fields...)} }
+	keys := of{}.With(lineage.ReleaseKeys()...)
+	return of{
+		"metadata": of{"labels": keys, "annotations": keys, "ownerReferences": list("apiVersion", "kind", "name", "uid", "controller", "blockOwnerDeletion")}.
+			With("namespace", "name", "uid", "resourceVersion", "generation", "creationTimestamp", "deletionTimestamp"),
+		"spec": {
+			"targetNamespace": nil, "kubeConfig": nil, "chart": {"spec": {"chart": nil}}, "chartRef": {"name": nil}, "valuesFrom": list("kind", "targetPath"),
+			"values": {classValue: nil, "_scheduling": nil, allowedValue: list(), defaultValue: nil},
+		},
+		"status": {"observedGeneration": nil, "conditions": list("type", "status", "message")},
+	}.With("apiVersion", "kind")
+}
 
 // cutRelease keeps what lineage reads of it: of the metadata what
 // lineage.FromRelease has, spec.targetNamespace, that there is a spec.kubeConfig, of which
@@ -110,15 +127,15 @@ func cutValues(stored any) any {
 	kept := map[string]any{}
 	for _, key := range []string{allowedValue, defaultValue} {
 		if value, ok := values[key]; ok {
-			kept[key] = bounded(value)
+			kept[key] = shortened(value)
 		}
 	}
 	return kept
 }
 
-// bounded keeps a list as long as one may be; a longer one, which nobody may have, and
+// shortened keeps a list as long as one may be; a longer one, which nobody may have, and
 // a text longer than a name become a text that names nothing.
-func bounded(value any) any {
+func shortened(value any) any {
 	if list, ok := value.([]any); ok && len(list) > tenantv1.MaxAllowedClasses {
 		return ""
 	}

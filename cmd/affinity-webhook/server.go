@@ -48,7 +48,7 @@ func run(ctx context.Context, o *options) error {
 		return fmt.Errorf("find the API server: %w", err)
 	}
 	config.QPS, config.Burst = o.qps, o.burst
-	config.Wrap(feed.Shallow)
+	config.Wrap(feed.Narrow)
 	server, err := newServer(o, config)
 	if err != nil {
 		return err

@@ -1,0 +1,37 @@
+package feed
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+)
+
+type answering string
+
+func (text answering) RoundTrip(*http.Request) (*http.Response, error) {
+	return &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(strings.NewReader(string(text)))}, nil
+}
+
+// Eight releases of 1.4 MB, read at once before their denials, took 721 MiB.
+func TestValuesOfReleasesAreNeverDecodedAndAWatchLosesNothing(t *testing.T) {
+	const releases, values, release = "/apis/helm.toolkit.fluxcd.io/v2/namespaces/a/helmreleases", `"x":[{}]`, `{"spec":{"values":{"x":[{}]}}}`
+	for path, text := range map[string]string{
+		releases + "/web": release,
+		releases:          `{"metadata":{"continue":"c","resourceVersion":"1"},"items":[` + strings.Repeat(release+",", 1500) + release + `]}`,
+		releases + "?watch=true": `{"type":"ADDED","object":` + release + "}\n" +
+			`{"type":"BOOKMARK","object":{"metadata":{"annotations":{"k8s.io/initial-events-end":"true"}}}}` + "\n" +
+			`{"type":"ERROR","object":{"kind":"Status","status":"Failure","reason":"Expired","code":410}}`,
+		"/api/v1/namespaces/helmreleases/configmaps/c": `{"data":{}}`,
+	} {
+		response, err := Narrow(answering(text)).RoundTrip(httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, http.NoBody))
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := io.ReadAll(response.Body)
+		if response.Body.Close() != nil || err != nil || strings.TrimSpace(string(got)) != strings.ReplaceAll(text, values, "") {
+			t.Errorf("%s: %.400s, %v", path, got, err)
+		}
+	}
+}
