@@ -1,6 +1,7 @@
 package review
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -159,7 +160,12 @@ func classIn(text []byte, path string, left *int) (class jsontext.Value, there b
 		class, err = json.Marshal(string(text))
 		return class, true, err
 	}
-	if *left -= bounded.YAMLValues(text); *left < 0 {
+	switch values := bounded.YAMLValues(text); {
+	case values <= *left:
+		*left -= values
+	case !bytes.Contains(text, []byte(classKey)):
+		return nil, false, nil
+	default:
 		return nil, false, fmt.Errorf("no more than %d values are looked at of all references together", maxValues)
 	}
 	converted, err := bounded.YAMLToJSON(text)
