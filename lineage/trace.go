@@ -152,6 +152,8 @@ func (w *walk) owner(ctx context.Context, object *Object, i int, via Via) Outcom
 		return w.unknown(hop, read.err)
 	case hop.Ref.UID != "" && read.object.UID != "" && hop.Ref.UID != read.object.UID:
 		return w.broken(hop, BrokenDangling)
+	case hop.Ref.UID == "" && read.object.UID != "" && read.object.Namespace != object.Namespace:
+		return w.broken(hop, BrokenDangling) // or a name would tell what exists outside one's namespace
 	}
 	hop.Object = read.object
 	return w.climb(ctx, hop)
