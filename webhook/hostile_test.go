@@ -104,3 +104,23 @@ func TestAWrongClockKeepsNoExemptionInForce(t *testing.T) {
 		})
 	}
 }
+
+func TestAnOwnerWithoutAUIDTellsOfNoNamespace(t *testing.T) {
+	told := func(err error) string {
+		return post(t, webhook.MutateRelease(judgingBy(restricted(), func(ref lineage.Ref) (*lineage.Object, error) {
+			return &lineage.Object{GroupKind: ref.GroupKind, Name: ref.Name, UID: "real"}, err
+		}, review.Options{})), asks("helm.toolkit.fluxcd.io", "v2", "helmreleases", `"CREATE","object":{"metadata":{"name":"r",`+
+			`"labels":{"apps.cozystack.io/affinity-class":"!"},"ownerReferences":[{"apiVersion":"v1","kind":"Namespace","name":"tenant-b"}]}}`)).Body.String()
+	}
+	if there, absent := told(nil), told(lineage.ErrNotFound); there != absent {
+		t.Errorf("of one that is there: %s\nof one that is not: %s", there, absent)
+	}
+}
+
+func TestAVastQuantityIsNotPreviewed(t *testing.T) {
+	s, _, _ := previewing()
+	got := answer(t, post(t, webhook.ValidatePod(s.config, policy.Deny), dry(podWith("", `,"overhead":{"memory":"1e999999"}`))))
+	if !got.Allowed || !strings.Contains(fmt.Sprint(got.Warnings), "too large a quantity") {
+		t.Errorf("%+v", got)
+	}
+}

@@ -90,6 +90,7 @@ func land[O any](ctx context.Context, c *Config, body []byte, draft func(O) *rev
 		return []string{"preview: not to be had: the object cannot be read"}
 	}
 	d := draft(in.Request.Object)
+	d.Done = ctx.Done()
 	d.Namespace, d.All = in.Request.Namespace, c.Access.MayListCluster(ctx, in.Request.UserInfo)
 	return c.Reviewer.Preview(d)
 }

@@ -30,8 +30,8 @@ type Constraint struct {
 	Cut bool
 }
 
-// constrainSteps bounds what Constrain costs: ten times what a common Pod does on 15,000 nodes.
-const constrainSteps = 10_000_000
+// constrainSteps bounds what Constrain costs: thirty times what a common Pod does on 15,000 nodes.
+const constrainSteps = 30_000_000
 
 // Broken says that it is the requirements that leave no node: those before them
 // left some. A node that another stage dropped says nothing about them, so with

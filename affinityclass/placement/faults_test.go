@@ -353,3 +353,24 @@ func TestADaemonSetInOneLookTakesItsOwnPlaces(t *testing.T) {
 		t.Errorf("its Pod on b gives up its place, that of another on c does not (-want +got):\n%s", diff)
 	}
 }
+
+func TestPortsInUseAreCountedAndAClosedDoneCutsShort(t *testing.T) {
+	ports := func(from int32) func(*v1.Pod) {
+		return func(p *v1.Pod) {
+			p.Spec.Containers = []v1.Container{{Name: "c"}}
+			for i := range int32(500) {
+				p.Spec.Containers[0].Ports = append(p.Spec.Containers[0].Ports, v1.ContainerPort{HostPort: from + i})
+			}
+		}
+	}
+	s, done := cluster(node("a"), pod("there", on("a"), ports(1))), make(chan struct{})
+	cut := func(p *v1.Pod) bool {
+		return s.Preview(request(t, p), placement.Options{Limit: 100_000, Done: done}).Cut
+	}
+	if !cut(pod("new", ports(1000))) || cut(pod("new")) {
+		t.Error("want a quarter of a million pairs of ports cut short, and a plain Pod not")
+	}
+	if close(done); !cut(pod("new")) {
+		t.Error("it goes on when it is done")
+	}
+}

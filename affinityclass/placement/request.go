@@ -29,6 +29,13 @@ func FromPod(pod *v1.Pod) (*Request, error) { return podinfo.FromPod(pod) }
 // ErrTooMuch says that what a Pod asks of nodes is not held against them, for what that would cost.
 var ErrTooMuch = podinfo.ErrTooMuch
 
+// Outsized says whether an object of the API has more than 2,048 elements in its lists and maps, or
+// a quantity beyond 1e30: more than a server can afford to place, or to hold, for a stranger.
+func Outsized(object any) bool { return podinfo.Outsized(object) }
+
+// PartlyRead is the label for a placed Pod of which less is told than it takes. No Pod Fits beside it.
+const PartlyRead = podinfo.PartlyRead
+
 // FromPodBounded is FromPod for who has no time to lose by a stranger's Pod: its error may be ErrTooMuch.
 func FromPodBounded(pod *v1.Pod) (*Request, error) {
 	if err := podinfo.Affordable(pod); err != nil {
@@ -85,6 +92,9 @@ type Options struct {
 	// a step being about one look at a node or at a placed Pod. The preview that would
 	// cost more is Cut, and those after it are not made. Explain is not counted.
 	Limit int64
+	// Done, where there is a Limit, cuts short as that does once it is closed: for work that steps
+	// count too low. The answer is then no longer the same each time.
+	Done <-chan struct{}
 	// Heard, when not empty, is the one namespace whose placed Pods refuse a request by
 	// their own anti-affinity; those of others are taken to refuse nobody. There may be
 	// more candidates than kube-scheduler finds, and none of them tells of a term that
@@ -96,6 +106,7 @@ func (o Options) overlay(s *Snapshot) *cluster.Overlay { return o.configure(s.Ne
 
 // configure tells an overlay who places Pods.
 func (o Options) configure(overlay *cluster.Overlay) *cluster.Overlay {
+	overlay.Done = o.Done
 	if o.Scheduler != nil {
 		overlay.Scheduler = o.Scheduler
 	}

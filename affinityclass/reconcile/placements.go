@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"context"
 	"encoding/json"
 	"sync"
 	"time"
@@ -81,8 +82,10 @@ func scheduled(pod *corev1.Pod) bool {
 func (p *Placements) record(pod *corev1.Pod, now time.Time) (string, error) {
 	var r *placement.Record
 	var err error
+	ctx, end := context.WithTimeout(context.Background(), 3*time.Second) // all Pods wait
+	defer end()
 	p.State.Placed(func(s *placement.Snapshot) {
-		r, err = s.Record(pod, placement.Options{Limit: recordingSteps, Scheduler: p.Scheduler})
+		r, err = s.Record(pod, placement.Options{Limit: recordingSteps, Done: ctx.Done(), Scheduler: p.Scheduler})
 	})
 	if err != nil {
 		return "", err

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
 // What a cut leaves is what package placement reads of an object, and its
@@ -46,6 +47,13 @@ func cutConditions(conditions []corev1.NodeCondition) (ready []corev1.NodeCondit
 		}
 	}
 	return ready
+}
+
+func cutTenant(_ Options, object client.Object) {
+	if tenant, ok := object.(*tenantv1.Tenant); ok {
+		cutMeta(&tenant.ObjectMeta)
+		tenant.Labels = nil
+	}
 }
 
 func cutNamespace(_ Options, object client.Object) {
@@ -102,11 +110,15 @@ func cutPod(options Options, object client.Object) {
 		ContainerStatuses:     cutStatuses(status.ContainerStatuses),
 		InitContainerStatuses: cutStatuses(status.InitContainerStatuses),
 	}
+	if placement.Outsized(pod) {
+		cutToTags(pod)
+		metav1.SetMetaDataLabel(&pod.ObjectMeta, placement.PartlyRead, "")
+	}
 }
 
 // cutVolumes leaves those that may be in the way of another Pod's.
-func cutVolumes(volumes []corev1.Volume) []corev1.Volume {
-	volumes = slices.DeleteFunc(volumes, func(v corev1.Volume) bool { return !placement.Ties(&v) })
+func cutVolumes(all []corev1.Volume) (volumes []corev1.Volume) {
+	volumes = append(volumes, slices.DeleteFunc(all, func(v corev1.Volume) bool { return !placement.Ties(&v) })...) // all may be far longer
 	for i := range volumes {
 		if volumes[i].Ephemeral != nil {
 			volumes[i].Ephemeral = &corev1.EphemeralVolumeSource{} // its claim is there by now

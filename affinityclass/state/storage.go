@@ -1,7 +1,6 @@
 package state
 
 import (
-	"maps"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -101,9 +100,10 @@ func kept[T client.Object](row Kind, empty func() T) *Kind {
 func cutBut(m *metav1.ObjectMeta, keys ...string) {
 	kept := m.Annotations
 	cutMeta(m)
-	maps.DeleteFunc(kept, func(key, _ string) bool { return !slices.Contains(keys, key) })
-	if len(kept) > 0 {
-		m.Annotations = kept
+	for _, key := range keys {
+		if value, ok := kept[key]; ok {
+			metav1.SetMetaDataAnnotation(m, key, value)
+		}
 	}
 }
 
@@ -113,7 +113,11 @@ func cutClaim(c *corev1.PersistentVolumeClaim) {
 	if owner != nil {
 		c.OwnerReferences = []metav1.OwnerReference{*owner}
 	}
-	c.Status = corev1.PersistentVolumeClaimStatus{Phase: c.Status.Phase}
+	c.Labels, c.Status = nil, corev1.PersistentVolumeClaimStatus{Phase: c.Status.Phase}
+	if placement.Outsized(c) { // a preview says that its selector cannot be read
+		unreadable := &metav1.LabelSelector{MatchLabels: map[string]string{placement.PartlyRead: ""}}
+		c.Spec = corev1.PersistentVolumeClaimSpec{VolumeName: c.Spec.VolumeName, StorageClassName: c.Spec.StorageClassName, Selector: unreadable}
+	}
 }
 
 // cutVolume leaves of a CSI volume its driver and handle, and nothing of its secrets.

@@ -56,7 +56,7 @@ var table = sync.OnceValue(func() map[schema.GroupKind]*Kind {
 func policyRows() []*Kind {
 	classes := Kind{GroupVersionKind: AffinityClass.WithVersion(v1alpha1.GroupVersion.Version), Resource: "affinityclasses", Cluster: true}
 	exemptions := Kind{GroupVersionKind: AffinityExemption.WithVersion(v1alpha1.GroupVersion.Version), Resource: "affinityexemptions", Cluster: true}
-	tenants := Kind{GroupVersionKind: Tenant.WithVersion(tenantv1.GroupVersion.Version), Resource: "tenants", Optional: true}
+	tenants := Kind{GroupVersionKind: Tenant.WithVersion(tenantv1.GroupVersion.Version), Resource: "tenants", Optional: true, cut: cutTenant}
 	namespaces := Kind{GroupVersionKind: Namespace.WithVersion("v1"), Resource: "namespaces", Cluster: true, cut: cutNamespace}
 	releases := Kind{GroupVersionKind: HelmRelease.WithVersion("v2"), Resource: "helmreleases", Optional: true, cut: cutRelease}
 	return []*Kind{

@@ -27,11 +27,16 @@ func (d *dryPods) pods() string {
 	return fmt.Sprintf("%d Pods", d.count)
 }
 
+var errOutsized = errors.New("the object has too many fields and elements, or too large a quantity")
+
 // read makes the requests of a draft, no more than a preview may cost. A DaemonSet is
 // one Pod that is asked of every node, as its controller would. The namespace is the
 // request's: an object that a controller made may come without.
 func (draft *Draft) read() (*dryPods, error) {
 	if pod := draft.Pod; pod != nil {
+		if placement.Outsized(pod) {
+			return nil, errOutsized
+		}
 		pod.Namespace = draft.Namespace
 		forced := pod.Spec.NodeName != ""
 		one, err := placement.FromNewPod(pod)
@@ -39,11 +44,14 @@ func (draft *Draft) read() (*dryPods, error) {
 	}
 	values := bounded.Values(draft.Workload)
 	if values > previewedValues {
-		return nil, errors.New("the object has too many fields and elements")
+		return nil, errOutsized
 	}
 	w, ok, err := placement.ReadWorkload(draft.Workload)
 	if err != nil || !ok {
 		return &dryPods{}, err
+	}
+	if w.Outsized() {
+		return nil, errOutsized
 	}
 	w.SetNamespace(draft.Namespace)
 	count, counted := w.Count()

@@ -21,6 +21,8 @@ type Draft struct {
 	// are told numbers alone, and none that rests on what other namespaces' Pods are
 	// labelled or refuse: names, taints, loads and terms are other people's.
 	All bool
+	// Done cuts the preview short once it is closed.
+	Done <-chan struct{}
 }
 
 // previewWarnings bounds what one preview says. The others bound what it costs: so many
@@ -96,7 +98,7 @@ const oldState = 15 * time.Minute
 
 func (d *dryPods) preview(s *placement.Snapshot, draft *Draft, scheduler *placement.Scheduler) []string {
 	d.bound(s.Nodes())
-	options := placement.Options{Limit: previewSteps, Scheduler: scheduler}
+	options := placement.Options{Limit: previewSteps, Done: draft.Done, Scheduler: scheduler}
 	if !draft.All {
 		options.Heard = draft.Namespace
 	}

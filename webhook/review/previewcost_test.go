@@ -30,8 +30,9 @@ func TestAPreviewOfALargeTemplateTakesLittleMemory(t *testing.T) {
 		want                   string
 	}{
 		{"arguments", "", `,"args":[` + many(`"",`, 900_000) + `]`, tooMuch},
-		{"some arguments", "", `,"args":[` + many(`"`+strings.Repeat("x", 300)+`",`, 8_000) + `]`, told},
-		{"containers", `"initContainers":[` + many(`{},`, 8_000) + `],`, "", told},
+		{"some arguments", "", `,"args":[` + many(`"`+strings.Repeat("x", 1200)+`",`, 2_000) + `]`, told},
+		{"containers", `"initContainers":[` + many(`{},`, 2_000) + `],`, "", told},
+		{"more containers", `"initContainers":[` + many(`{},`, 8_000) + `],`, "", tooMuch},
 		{"environment", "", `,"env":[` + many(`{"name":"a"},`, 2_000) + `]`, told},
 		{"volumes", `"volumes":[` + many(`{"name":"a","emptyDir":{}},`, 2_000) + `],`, "", told},
 		{"tolerations", `"tolerations":[` + many(`{"key":"a","operator":"Exists"},`, 2_000) + `],`, "", told},

@@ -175,6 +175,7 @@ func (c *Cycle) Unmodelled() []string {
 		found[name] = name != podinfo.Eviction || c.expires()
 	}
 	found[podinfo.Allocation] = found[podinfo.Allocation] || c.wantsDevices()
+	found["placed Pods that are too large to be read"] = slices.ContainsFunc(c.partly, c.isNeighbour)
 	maps.DeleteFunc(found, func(_ string, used bool) bool { return !used })
 	return slices.Sorted(maps.Keys(found))
 }

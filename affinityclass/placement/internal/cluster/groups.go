@@ -165,5 +165,5 @@ func (l labelSet) Get(key string) string {
 	return value
 }
 
-// lookSteps is what a group's labels add to what a selector costs.
-func (l labelSet) lookSteps() int { return 2 + len(l)/256 }
+// LookSteps is what a group's labels add to what a selector costs.
+func (l labelSet) LookSteps() int { return 2 + len(l)/256 }

@@ -34,7 +34,7 @@ func (c *Cycle) EachMatching(t *podinfo.Term, f func(*Placed)) {
 
 func (c *Cycle) within(ns *namespace, t *podinfo.Term, f func(*Placed)) {
 	for _, group := range ns.groups {
-		if !c.Spend(t.Steps * group.Labels.lookSteps()) {
+		if !c.Spend(t.Steps * group.Labels.LookSteps()) {
 			return
 		}
 		if !t.Selector.Matches(&group.Labels) {

@@ -91,6 +91,9 @@ func (n *NodeInfo) Clone() *NodeInfo {
 	return &next
 }
 
+// PortsInUse is how many PortHolders looks at.
+func (n *NodeInfo) PortsInUse() int { return len(n.ports) }
+
 // PortHolders are those on the node that exclude a port.
 func (n *NodeInfo) PortHolders(port podinfo.HostPort) []*Placed {
 	var all []*Placed

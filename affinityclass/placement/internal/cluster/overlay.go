@@ -27,6 +27,9 @@ type Overlay struct {
 	// CountPods makes Pods the neighbours and the load of Machines, too.
 	CountPods bool
 
+	// Done, once it is closed, leaves no steps; it counts where there is a limit.
+	Done <-chan struct{}
+
 	limit, spent int64 // steps that one call may take and has taken; no limit is 0
 }
 
@@ -49,7 +52,16 @@ func (o *Overlay) Spend(steps int) bool {
 }
 
 // Exhausted says that more steps were asked for than there were.
-func (o *Overlay) Exhausted() bool { return o.limit > 0 && o.spent > o.limit }
+func (o *Overlay) Exhausted() bool { return o.limit > 0 && (o.spent > o.limit || o.done()) }
+
+func (o *Overlay) done() bool {
+	select {
+	case <-o.Done:
+		return true
+	default:
+		return false
+	}
+}
 
 // edit is a node that may be changed: the overlay's own, in place of the snapshot's.
 func (o *Overlay) edit(n *NodeInfo) *NodeInfo {

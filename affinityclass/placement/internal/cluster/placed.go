@@ -98,6 +98,9 @@ func (s *Snapshot) SetPod(object *v1.Pod) {
 		Usage: Load{Count: 1, Resources: resourcesOf(needs), NonZero: counts},
 	}
 	s.pods[key] = p
+	if _, partly := object.Labels[podinfo.PartlyRead]; partly {
+		s.partly = append(s.partly, p)
+	}
 	s.land(p, key.Namespace, object.Labels, object.Spec.NodeName)
 	if p.Extra != nil && p.Extra.daemon != (podinfo.Daemon{}) {
 		s.daemons[p.Extra.daemon] = p
@@ -109,6 +112,7 @@ func (s *Snapshot) RemovePod(key types.NamespacedName) {
 	s.generation++
 	if p, ok := s.pods[key]; ok {
 		delete(s.pods, key)
+		s.partly = slices.DeleteFunc(s.partly, func(other *Placed) bool { return other == p })
 		if p.Extra != nil && s.daemons[p.Extra.daemon] == p {
 			delete(s.daemons, p.Extra.daemon)
 		}

@@ -25,6 +25,7 @@ type Snapshot struct {
 
 	namespaces map[string]*namespace
 	pods       map[types.NamespacedName]*Placed
+	partly     []*Placed // of them, those that take more than is known
 	machines   map[types.NamespacedName]*Placed
 	daemons    map[podinfo.Daemon]*Placed
 	terms      map[string]*sharedTerm // of placed Pods, by what they mean

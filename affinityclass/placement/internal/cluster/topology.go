@@ -70,6 +70,9 @@ func (c *Cycle) Topology(key string) *Topology {
 	if t, ok := c.made[key]; ok {
 		return t
 	}
+	if c.Exhausted() {
+		return &Topology{} // whatever is found is no answer
+	}
 	kept := key == v1.LabelHostname || key == v1.LabelTopologyZone || key == v1.LabelTopologyRegion
 	found, ok := c.topologies.Load(key)
 	if !ok {

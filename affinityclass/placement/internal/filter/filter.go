@@ -135,11 +135,11 @@ func Run(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo, whole bool) ([
 		}
 		stage := Stage{Name: row.Name}
 		if asked {
-			left, stage.Dropped = drop(row, left)
+			left, stage.Dropped = drop(c, row, left)
 			c.Spend(len(stage.Dropped) * podinfo.DropSteps)
 		}
 		if asked && whole {
-			_, stage.Dropped = drop(row, nodes)
+			_, stage.Dropped = drop(c, row, nodes)
 		}
 		stage.Remaining = len(left)
 		found = append(found, stage)
@@ -148,9 +148,12 @@ func Run(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo, whole bool) ([
 }
 
 // drop tells the nodes that pass a plugin from the others.
-func drop(row Row, nodes []*cluster.NodeInfo) (kept []*cluster.NodeInfo, dropped []Drop) {
+func drop(c *cluster.Cycle, row Row, nodes []*cluster.NodeInfo) (kept []*cluster.NodeInfo, dropped []Drop) {
 	kept = nodes
 	for i, n := range nodes {
+		if c.Exhausted() {
+			return nil, nil
+		}
 		reason := row.Filter(n)
 		switch {
 		case reason == nil && dropped != nil:

@@ -16,6 +16,9 @@ func (f *nodePorts) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 }
 
 func (f *nodePorts) Filter(n *cluster.NodeInfo) *Reason {
+	if !f.Spend(len(f.Pod.Ports) * n.PortsInUse()) {
+		return nil
+	}
 	var reason *Reason
 	for _, port := range f.Pod.Ports {
 		by := slices.DeleteFunc(n.PortHolders(port), f.IsSelf)

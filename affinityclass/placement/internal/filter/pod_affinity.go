@@ -47,7 +47,7 @@ func newAffinityGroup(c *cluster.Cycle, terms []*podinfo.Term) *affinityGroup {
 		}
 	}
 	c.EachMatching(terms[0], func(p *cluster.Placed) {
-		if !c.Spend(steps) || !p.MatchedByAll(terms[1:]) {
+		if !c.Spend(steps*p.Group.Labels.LookSteps()) || !p.MatchedByAll(terms[1:]) {
 			return
 		}
 		for _, d := range g.found {

@@ -46,6 +46,9 @@ func (f *volumeRestrictions) Filter(n *cluster.NodeInfo) *Reason {
 // some cannot be mounted; nil for nobody.
 func (f *volumeRestrictions) user(n *cluster.NodeInfo, disks []*v1.Volume) *Reason {
 	for _, p := range f.Mounts(n) {
+		if !f.Spend(len(p.Extra.Volumes) * (len(disks) + len(f.alone))) {
+			return nil
+		}
 		for i := range p.Extra.Volumes {
 			v := &p.Extra.Volumes[i]
 			if v.Disk != nil {

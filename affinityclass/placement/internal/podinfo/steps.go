@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	v1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 )
 
@@ -45,7 +46,7 @@ func (r *PodInfo) countSteps() {
 	required, preferred := nodeTerms(r.Pod)
 	r.requireSteps = len(r.AffinityText) / 16
 	if _, err := nodeaffinity.NewNodeSelector(&v1.NodeSelector{NodeSelectorTerms: required}); err != nil {
-		r.requireSteps = 2 * len(r.AffinityText)
+		r.requireSteps = 4 * len(r.AffinityText)
 	}
 	for _, term := range preferred {
 		r.preferSteps += 1 + len(term.Preference.MatchExpressions) + len(term.Preference.MatchFields)
@@ -72,11 +73,17 @@ func (r *PodInfo) ScoreSteps() int {
 // MatchSteps is what it costs to ask a term about one set of labels or one namespace.
 func (t *Term) MatchSteps() int {
 	steps := 1 + len(t.Namespaces)/4
-	own, _ := t.Selector.Requirements()
-	steps += len(own)
+	steps += selectorSteps(t.Selector)
 	if t.NamespaceSelector != nil {
-		wide, _ := t.NamespaceSelector.Requirements()
-		steps += len(wide)
+		steps += selectorSteps(t.NamespaceSelector)
+	}
+	return steps
+}
+
+func selectorSteps(selector labels.Selector) (steps int) {
+	all, _ := selector.Requirements()
+	for i := range all {
+		steps += 1 + len(all[i].ValuesUnsorted())/8
 	}
 	return steps
 }

@@ -43,6 +43,11 @@ type Workload struct {
 	features []string
 }
 
+// Outsized says whether its Pods, or their claims, are.
+func (w *Workload) Outsized() bool {
+	return Outsized(&w.template) || Outsized(w.Spec.VolumeClaimTemplates)
+}
+
 // owner is what is read of a workload beside its template.
 type owner struct {
 	metav1.TypeMeta `json:",inline"`
