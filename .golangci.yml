@@ -136,7 +136,7 @@ linters:
             - "**/affinityclass/delivery/*.go" # room, pure
             - "!$test"
           allow: [
-            errors$, fmt$, maps$, slices$, strings$, sync$,
+            bytes$, errors$, fmt$, maps$, slices$, strings$, sync$,
             github.com/go-json-experiment/json$, github.com/go-json-experiment/json/jsontext$,
             k8s.io/api/core/v1$, sigs.k8s.io/yaml$,
             github.com/cozystack/affinityclass/affinityclass$,
@@ -150,7 +150,7 @@ linters:
             - "**/affinityclass/bounded/*.go" # room, pure
             - "!$test"
           allow: [
-            bytes$, errors$, fmt$, slices$, strconv$, strings$, unicode/utf8$,
+            bytes$, errors$, fmt$, io$, slices$, strconv$, strings$, unicode/utf8$,
             github.com/go-json-experiment/json$, github.com/go-json-experiment/json/jsontext$,
             go.yaml.in/yaml/v3$, sigs.k8s.io/yaml$
           ]
@@ -191,7 +191,7 @@ linters:
             - "**/affinityclass/placement/internal/podinfo/*.go" # room, pure
             - "!$test"
           allow: [
-            cmp$, encoding/json$, errors$, fmt$, hash/fnv$, maps$, slices$, strconv$, strings$, k8s.io/api/core/v1$,
+            cmp$, encoding/json$, errors$, fmt$, hash/fnv$, maps$, math$, reflect$, slices$, strconv$, strings$, k8s.io/api/core/v1$,
             k8s.io/api/resource/v1$, k8s.io/apimachinery/pkg/api/resource$,
             k8s.io/apimachinery/pkg/apis/meta/v1$, k8s.io/apimachinery/pkg/labels$,
             k8s.io/apimachinery/pkg/runtime/schema$, k8s.io/apimachinery/pkg/types$, k8s.io/apimachinery/pkg/util/validation/field$,
@@ -310,6 +310,7 @@ linters:
             k8s.io/apimachinery/pkg/runtime/schema$, k8s.io/apimachinery/pkg/types$,
             k8s.io/apimachinery/pkg/util/runtime$, k8s.io/client-go/kubernetes/scheme$,
             github.com/cozystack/affinityclass/affinityclass/binaryaffinity$,
+            github.com/cozystack/affinityclass/affinityclass/bounded$,
             github.com/cozystack/affinityclass/affinityclass/placement$,
             github.com/cozystack/affinityclass/affinityclass/policy$,
             github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1$,
@@ -324,7 +325,6 @@ linters:
             - "!$test"
           allow: [
             $gostd,
-            github.com/cozystack/affinityclass/affinityclass/bounded$,
             github.com/go-json-experiment/json$, github.com/go-json-experiment/json/jsontext$,
             github.com/go-logr/logr$, sigs.k8s.io/controller-runtime/pkg/client$,
             k8s.io/api/core/v1$, k8s.io/apimachinery/pkg/api/errors$, k8s.io/apimachinery/pkg/api/meta$,
