@@ -19,7 +19,7 @@ import (
 // sample is what the replica that stays takes at a moment.
 type sample struct {
 	at         time.Duration
-	heap       float64 // MiB
+	heap       float64 // MiB that the last collection left
 	goroutines float64
 }
 
@@ -47,7 +47,7 @@ func TestSoak(t *testing.T) {
 		unrest(t, tenant, space, n)
 		at := time.Since(began)
 		now := stays.scrape(t)
-		samples = append(samples, sample{at, now["go_memstats_heap_alloc_bytes"] / (1 << 20), now["go_goroutines"]})
+		samples = append(samples, sample{at, now["go_gc_heap_live_bytes"] / (1 << 20), now["go_goroutines"]})
 		if int(at/time.Minute) > killed {
 			killed++
 			cutUntil(t, connected(goes.name)) // or it would not be missed
@@ -111,7 +111,7 @@ func passing(a app) maker {
 }
 
 // flat wants neither memory nor goroutines to grow: by the least of each minute, since
-// garbage comes and goes, and after the first quarter, in which caches fill.
+// reviews come and go, and after the first quarter, in which caches fill.
 func flat(t *testing.T, samples []sample) {
 	t.Helper()
 	last := samples[len(samples)-1].at
@@ -131,6 +131,10 @@ func flat(t *testing.T, samples []sample) {
 	heap := slope(minutes, func(s sample) float64 { return s.heap })
 	goroutines := slope(minutes, func(s sample) float64 { return s.goroutines })
 	t.Logf("the least of each minute: %.1f to %.1f MiB, %.2f MiB an hour; %.0f goroutines, %.1f an hour", minutes[0].heap, minutes[len(minutes)-1].heap, heap, minutes[0].goroutines, goroutines)
+	t.Logf("minute by minute: %.3v", minutes)
+	if minutes[0].heap == 0 {
+		t.Error("the replica does not tell of its memory")
+	}
 	const enough = 10 // minutes for a slope to mean something
 	if len(minutes) >= enough && (heap > 1 || goroutines > 10) {
 		t.Errorf("it grows by %.2f MiB and %.1f goroutines an hour", heap, goroutines)
