@@ -98,7 +98,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	room()
-	h.send(w, h.endpoint(ctx, in))
+	h.send(w, h.answer(ctx, in))
 }
 
 // room has the stack grow at once to what a review takes. Over HTTP/2 each request has a
@@ -162,6 +162,12 @@ func (h *handler) unreadable(uid types.UID, err error) response {
 	}
 	h.config.Metrics.failed.WithLabelValues(failMalformed).Inc()
 	return refuse("", http.StatusBadRequest, metav1.StatusReasonBadRequest, "the review could not be read") // no fault of the object
+}
+
+// answer holds no place beyond the judging: who asked may be slow to take the answer.
+func (h *handler) answer(ctx context.Context, in *intake) response {
+	defer in.leave()
+	return h.endpoint(ctx, in)
 }
 
 // send writes an answer; one without a uid is no review, and becomes an HTTP error.

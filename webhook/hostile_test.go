@@ -124,3 +124,24 @@ func TestAVastQuantityIsNotPreviewed(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+// slowToTake takes no answer until the test ends.
+type slowToTake struct {
+	http.ResponseWriter
+	until <-chan struct{}
+}
+
+func (d slowToTake) Write(text []byte) (int, error) { <-d.until; return len(text), nil }
+
+func TestWhoDoesNotTakeTheAnswerHoldsNoPlace(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		config := serve(release).config
+		config.Limits.Concurrent = 1
+		h := webhook.ValidatePod(config, policy.Deny)
+		go post(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { h.ServeHTTP(slowToTake{w, t.Context().Done()}, r) }), good())
+		synctest.Wait()
+		if got := answer(t, post(t, h, good())); !got.Allowed {
+			t.Error(got.Result.Message)
+		}
+	})
+}

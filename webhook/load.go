@@ -29,8 +29,7 @@ const (
 )
 
 // DefaultLimits are the server's. No object that can be stored has too long a review, even
-// with its old self: where an absent server is ignored, its author could choose not to be
-// asked about.
+// with its old self.
 func DefaultLimits() Limits {
 	return Limits{Body: 2*escaped*stored + 1<<20, InFlight: 128 << 20, Concurrent: 512, Deadline: 3 * time.Second}
 }
@@ -99,12 +98,16 @@ func (in *intake) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// end gives back the memory, and the intake to the pool for another request.
-func (in *intake) end(pool *sync.Pool) {
+// leave gives back the place, where it had one.
+func (in *intake) leave() {
 	if in.part != nil {
 		in.parts.leave(in.part, &in.share)
 		in.part = nil
 	}
+}
+
+// end gives back the memory, and the intake to the pool for another request.
+func (in *intake) end(pool *sync.Pool) {
 	in.share.release()
 	if in.text.Cap() > keptBuffer {
 		return

@@ -33,7 +33,7 @@ func (p *part) bytes(s *share) *int64 {
 }
 
 var (
-	errPartHeld = errors.New("too many large reviews of this tenant at work")
+	errPartHeld = errors.New("too many reviews of this tenant at work")
 	errNoPlace  = errors.New("too many reviews at work")
 )
 
