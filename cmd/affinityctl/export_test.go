@@ -3,6 +3,9 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 func TestExportWritesAPolicyOfWhatThereIs(t *testing.T) {
@@ -24,5 +27,19 @@ func TestExportWritesAPolicyOfWhatThereIs(t *testing.T) {
 	cluster.Forbid("helmreleases")
 	if code, out, _ := invoke(t, "", "export", "vap", "--kubeconfig", config); code != 4 || out != "" {
 		t.Errorf("without the releases: exit code %d, %s", code, out)
+	}
+}
+
+func TestARestrictedTenantIsBoundWhateverItsApplications(t *testing.T) {
+	var out strings.Builder
+	err := writeVAP(&out, "system", review.Static{
+		Selectors: map[string]string{}, Without: map[string]string{"shop": "why", "tenant-a": "why", "tenant-b": "why"},
+		Fences: map[string]string{"tenant-a": "zone=dc1", "tenant-b": review.NoSelector},
+	}, func(string) policy.Mode { return policy.Deny })
+	got := strings.Join(strings.Fields(out.String()), " ")
+	for _, want := range []string{"Not bound: shop", "alone: tenant-a", "refused: tenant-b", "data: tenant-a: zone=dc1 tenant-b: none", "values: - tenant-a - tenant-b"} {
+		if err != nil || !strings.Contains(got, want) {
+			t.Errorf("%v; want %q in\n%s", err, want, &out)
+		}
 	}
 }

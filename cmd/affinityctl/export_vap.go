@@ -32,8 +32,8 @@ const vapHead = `# Lets a Pod in where its nodeSelector keeps the classes of all
 type object = map[string]any
 
 // writeVAP writes a ValidatingAdmissionPolicy, its parameter in the namespace into, and a binding for
-// each mode that a namespace has. Namespaces that it cannot judge are named, and bound for their fence
-// alone: a tenant can see to it that it cannot.
+// each mode that a namespace has. Namespaces that it cannot judge are named. Restricted ones
+// among them are bound for their fence alone, or a tenant could take itself out by one release.
 func writeVAP(w io.Writer, into string, static review.Static, mode func(namespace string) policy.Mode) error {
 	maps.Copy(static.Selectors, static.Fences)
 	bound := map[policy.Mode][]string{}
