@@ -44,7 +44,7 @@ func (s *Snapshot) NewOverlay(limit int64) *Overlay {
 // Spend takes steps before the work is done, and is false once there are none left:
 // then the work is left undone, and what was found so far is no answer. A step is about
 // what it costs to look at one node or one placed Pod once. Steps are counted and not
-// timed, so that the same question of the same snapshot is always answered or always cut
+// timed, so that without Done the same question of the same snapshot is always answered or always cut
 // short.
 func (o *Overlay) Spend(steps int) bool {
 	o.spent += int64(steps)
