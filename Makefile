@@ -6,6 +6,12 @@ SHELL := /usr/bin/env bash -euo pipefail
 step := test/cluster/step.sh
 bin := $(CURDIR)/bin
 
+# Nothing here loads a plugin of kustomize. A program that could is linked by the C linker, with
+# every function of every library: that takes thrice as long, and it starts later.
+no_plugins := kustomize_disable_go_plugin_support
+# make verify vets; go test need not do it again.
+export GOFLAGS := $(shell go env GOFLAGS) -tags=$(no_plugins) -vet=off
+
 # go.mod says which Kubernetes is meant; its binaries must say so too, or what
 # compares versions (kubectl, envtest, feature gates) goes astray.
 kube_version = $(shell sed -n 's|^[[:space:]]*k8s.io/kubernetes \(v[0-9.]*\)$$|\1|p' test/cluster/go.mod)
@@ -179,7 +185,7 @@ without = $(subst -,_,$(addprefix without_,$(notdir $(taken))))
 bin/devkube: test/cluster/go.mod test/cluster/go.sum $(wildcard test/cluster/devkube/*.go)
 	@mkdir -p bin
 	@$(step) "Kubernetes $(kube_version) ($(built)) from Go modules: up to 16 minutes the first time" \
-		go -C test/cluster build -buildvcs=false -tags '$(without)' -ldflags '$(kube_ldflags)' -o $(bin)/devkube ./devkube
+		go -C test/cluster build -buildvcs=false -tags '$(no_plugins) $(without)' -ldflags '$(kube_ldflags)' -o $(bin)/devkube ./devkube
 
 $(addprefix bin/,$(built)): bin/devkube
 	@ln -sf devkube $@
