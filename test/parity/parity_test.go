@@ -20,22 +20,24 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
 var affinityctl string
 
 func TestMain(m *testing.M) { os.Exit(build(m)) }
 
+// build brings the program in bin/ up to date, which takes no time after make programs.
 func build(m *testing.M) int {
-	dir, err := os.MkdirTemp("", "parity")
+	root, err := controlplane.Root()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
-	defer os.RemoveAll(dir)
 	log.SetLogger(logr.Discard())
-	affinityctl = filepath.Join(dir, "affinityctl")
-	command := exec.Command("go", "build", "-o", affinityctl, "github.com/cozystack/affinityclass/cmd/affinityctl")
+	affinityctl = filepath.Join(root, "bin", "affinityctl")
+	command := exec.Command("go", "build", "-buildvcs=false", "-o", affinityctl, "github.com/cozystack/affinityclass/cmd/affinityctl")
 	if out, err := command.CombinedOutput(); err != nil {
 		fmt.Fprintf(os.Stderr, "build affinityctl: %v\n%s", err, out)
 		return 1
