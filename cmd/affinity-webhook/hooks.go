@@ -16,6 +16,7 @@ import (
 type hooks struct {
 	ctrlwebhook.Server
 	clients *clients
+	drain   drain
 	certDir string
 	log     logr.Logger
 }
@@ -29,18 +30,18 @@ func newHooks(o *options) *hooks {
 
 // Register puts a hook on its path, for those who may ask.
 func (h *hooks) Register(path string, hook http.Handler) {
-	h.Server.Register(path, h.clients.only(hook))
+	h.Server.Register(path, h.drain.closing(h.clients.only(hook)))
 }
 
-// Start serves once there is a certificate, until ctx ends. Whoever issues it may be later
-// than we are; a process that ended for that would come back ever later.
+// Start serves once there is a certificate, until ctx has ended and callers are drained. Whoever issues
+// it may be later than we are; a process that ended for that would come back ever later.
 func (h *hooks) Start(ctx context.Context) error {
 	h.clients.announce(h.log)
 	said := ""
 	for {
 		_, err := tls.LoadX509KeyPair(filepath.Join(h.certDir, "tls.crt"), filepath.Join(h.certDir, "tls.key"))
 		if err == nil {
-			return h.Server.Start(ctx)
+			return h.Server.Start(h.drain.after(ctx))
 		}
 		if said != err.Error() {
 			said = err.Error()
