@@ -15,7 +15,7 @@ import (
 )
 
 // documented are the files that docs/security.md has the API server read, in a folder of
-// the test's. Its webhooks have a URL and no Service, so the user is everybody's.
+// the test's. Its webhooks have another Service and port, so the user is everybody's.
 func documented(t *testing.T, dir string) {
 	t.Helper()
 	root, err := controlplane.Root()

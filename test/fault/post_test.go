@@ -21,7 +21,7 @@ import (
 
 const validate, mutate = "/validate-pod", "/mutate-pod"
 
-// caller speaks to servers as the API server does, over HTTP/2.
+// caller speaks to servers as the API server does to a Service, over HTTP/1.1.
 var caller = sync.OnceValue(func() *http.Client {
 	return &http.Client{Timeout: 20 * time.Second, Transport: transport()}
 })
@@ -30,7 +30,7 @@ func transport() *http.Transport {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(cp.CA().CertPEM())
 	return &http.Transport{
-		TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}, ForceAttemptHTTP2: true,
+		TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}, MaxIdleConnsPerHost: 25,
 	}
 }
 

@@ -2,6 +2,7 @@ package fault_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	coordinationv1 "k8s.io/api/coordination/v1"
@@ -19,7 +20,7 @@ func TestAReplicaThatIsAskedToEndFailsNoReview(t *testing.T) {
 	known := newApp(t, governed(t, "drain"), "known")
 	leadTo(t, leaving, known)
 
-	made, straight := begin(t, creating(known)), begin(t, asking(service.url, known), asking(service.url, known))
+	made, straight := begin(t, creating(known)), begin(t, slices.Repeat([]maker{asking(service.url, known)}, 24)...)
 	made.works(t)
 	straight.works(t)
 	service.withdraw(leaving.name)
@@ -28,6 +29,9 @@ func TestAReplicaThatIsAskedToEndFailsNoReview(t *testing.T) {
 		l.works(t)
 		l.stop()
 		l.holds(t)
+		if n := l.of(bad, silent) + l.of(bad, uncalled); n > 0 {
+			t.Errorf("%d Pods that break their class had no answer", n)
+		}
 	}
 	if n := service.connections()[leaving.name]; n > 0 {
 		t.Errorf("%d connections to a replica that has ended", n)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -119,8 +120,24 @@ func (p *Platform) Apply(ctx context.Context, objects ...*unstructured.Unstructu
 	return nil
 }
 
-// pointAt replaces the Service of every webhook by a URL with the same path.
+// loopback is a Service that leads to this machine. By a Service the API server calls as it does
+// in a cluster, over HTTP/1.1; a URL on loopback it would call over HTTP/2.
+// Source: k8s.io/apiserver, pkg/util/webhook/client.go.
+const loopback = "loopback"
+
+func loopbackService() *unstructured.Unstructured {
+	return &unstructured.Unstructured{Object: map[string]any{
+		"apiVersion": "v1", "kind": "Service", "metadata": map[string]any{"namespace": Namespace, "name": loopback},
+		"spec": map[string]any{"type": "ExternalName", "externalName": "127.0.0.1"},
+	}}
+}
+
+// pointAt has every webhook called at the port of a URL on loopback, with the same path.
 func pointAt(object *unstructured.Unstructured, url string, ca []byte) error {
+	address, err := netip.ParseAddrPort(strings.TrimPrefix(url, "https://"))
+	if err != nil {
+		return err
+	}
 	hooks, _, err := unstructured.NestedSlice(object.Object, "webhooks")
 	if err != nil {
 		return err
@@ -131,7 +148,8 @@ func pointAt(object *unstructured.Unstructured, url string, ca []byte) error {
 		if err != nil {
 			return err
 		}
-		content["clientConfig"] = map[string]any{"url": url + path, "caBundle": base64.StdEncoding.EncodeToString(ca)}
+		service := map[string]any{"namespace": Namespace, "name": loopback, "port": int64(address.Port()), "path": path}
+		content["clientConfig"] = map[string]any{"service": service, "caBundle": base64.StdEncoding.EncodeToString(ca)}
 	}
 	return unstructured.SetNestedSlice(object.Object, hooks, "webhooks")
 }

@@ -3,8 +3,8 @@
 // configurations that the chart makes, and the real server as a process.
 //
 // One thing stands in for another: the webhook configurations reach the server
-// by a URL on loopback and a caBundle made for the run, where the chart has a
-// Service and cert-manager. The server is the ServiceAccount that the chart
+// by a Service that names loopback and a caBundle made for the run, where the chart
+// has endpoints and cert-manager. The server is the ServiceAccount that the chart
 // makes, with no more rights than its roles give.
 package platform
 
@@ -97,6 +97,9 @@ func (p *Platform) definitions(ctx context.Context) error {
 	if err := p.ControlPlane.CreateNamespace(ctx, Namespace, nil); err != nil {
 		return err
 	}
+	if err := p.Apply(ctx, loopbackService()); err != nil {
+		return err
+	}
 	for _, dir := range []string{"config/crd", "test/cluster/crd", "config/rbac", "config/readers", "config/policy"} {
 		objects, err := Manifests(dir)
 		if err != nil {
@@ -143,7 +146,7 @@ func (p *Platform) Issue(end time.Time) error {
 	if end.IsZero() {
 		end = time.Now().AddDate(1, 0, 0)
 	}
-	pair, err := p.ControlPlane.CA().IssueServingUntil(end, "127.0.0.1", "localhost")
+	pair, err := p.ControlPlane.CA().IssueServingUntil(end, "127.0.0.1", "localhost", loopback+"."+Namespace+".svc")
 	if err != nil {
 		return err
 	}
