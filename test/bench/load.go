@@ -30,8 +30,15 @@ type turn struct {
 	each     time.Duration // of a processor, for one review
 }
 
-// crowd is who sends reviews: an API server sends all of its own over one connection.
-type crowd struct{ clients, connections int }
+// crowd is who sends reviews. An API server calls a Service over HTTP/1.1, with a connection for
+// each review at work, and a URL on loopback over HTTP/2, with one for all.
+// Source: k8s.io/apiserver, pkg/util/webhook/client.go.
+type crowd struct {
+	clients, connections int
+	protocol             string
+}
+
+const http1, http2 = "HTTP/1.1", "HTTP/2"
 
 func newTarget(name, url string, ca []byte, c crowd) *target {
 	t := &target{name: name, url: url + reviewPath}
@@ -44,7 +51,7 @@ func newTarget(name, url string, ca []byte, c crowd) *target {
 		}
 		t.clients = append(t.clients, &http.Client{Transport: &http.Transport{
 			TLSClientConfig:   &tls.Config{RootCAs: pool, MinVersion: tls.VersionTLS12},
-			ForceAttemptHTTP2: true, // as the API server speaks to webhooks
+			ForceAttemptHTTP2: c.protocol == http2,
 		}})
 	}
 	return t
@@ -121,9 +128,9 @@ func each(t turn) float64 { return float64(t.each) }
 
 // compareAll compares in every case, or in the one that is asked for.
 func compareAll(ctx context.Context, o options, s servers, body []byte) error {
-	cases := []crowd{{64, 64}, {64, 2}, {1, 1}}
+	cases := []crowd{{64, 64, http1}, {1, 1, http1}, {64, 64, http2}, {64, 2, http2}, {1, 1, http2}}
 	if o.clients > 0 {
-		cases = []crowd{{o.clients, o.clients}}
+		cases = []crowd{{o.clients, o.clients, http1}, {o.clients, o.clients, http2}}
 	}
 	for _, c := range cases {
 		if err := compare(ctx, o, c, s, body); err != nil {
@@ -156,7 +163,8 @@ func compare(ctx context.Context, o options, c crowd, s servers, body []byte) er
 			}
 		}
 	}
-	fmt.Printf("warm review of a %d-byte AdmissionReview, %d clients over %d connections, medians of %d rounds\n", len(body), c.clients, c.connections, o.rounds)
+	fmt.Printf("warm review of a %d-byte AdmissionReview, %d clients over %d connections of %s, medians of %d rounds\n",
+		len(body), c.clients, c.connections, c.protocol, o.rounds)
 	fmt.Printf("  throughput  %.2f of (a) %s, %.2f of (b) %s\n", ours.ratioTo(a, rate), a.name, ours.ratioTo(b, rate), b.name)
 	fmt.Printf("  p50         %.2f of (a)'s, %.2f of (b)'s\n", ours.ratioTo(a, p50), ours.ratioTo(b, p50))
 	fmt.Printf("  p99         %.2f of (a)'s, %.2f of (b)'s\n", ours.ratioTo(a, p99), ours.ratioTo(b, p99))
