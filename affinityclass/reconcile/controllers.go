@@ -26,8 +26,9 @@ type Config struct {
 	Children *Children
 	Closed   *Closed
 	Live     Referrers
-	Recorder record.EventRecorder
 	Log      logr.Logger
+	// Recorder is for Events about releases, Conditions for those about classes.
+	Recorder, Conditions record.EventRecorder
 	// Placements records where Pods went; nil where nobody wants to know.
 	Placements *Placements
 	Views      *Views   // nil: none are kept
@@ -38,7 +39,7 @@ type Config struct {
 // a replica that is elected again.
 func Run(ctx context.Context, config Config) error {
 	class, err := config.controller("affinityclass", &classes{
-		state: config.State, writer: config.Client, usage: config.Usage, live: config.Live, recorder: config.Recorder,
+		state: config.State, writer: config.Client, usage: config.Usage, live: config.Live, recorder: config.Conditions,
 	})
 	if err != nil {
 		return err

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"context"
+
 	lru "github.com/hashicorp/golang-lru/v2"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -21,20 +23,26 @@ import (
 // it cannot keep up with rather than hold up a review.
 type events struct {
 	recorder record.EventRecorder
+	classes  record.EventRecorder       // for conditions of classes
 	told     *lru.Cache[told, struct{}] // of values with weights
 }
 
 // told is what is to be told of once, and what was told.
 type told struct{ once, message string }
 
-const toldAtMost = 4096 // what is forgotten is told of again
+// What is forgotten is told of again. A broadcaster forgets an object, also one that is gone, only
+// to make room: among all the others, classes that come and go would add 1 KB each for days.
+const (
+	toldAtMost    = 4096
+	classesAtMost = 64
+)
 
 const (
 	component      = "affinity-webhook"
 	releaseVersion = "helm.toolkit.fluxcd.io/v2"
 )
 
-// newEvents starts a broadcaster; stop ends it. The scheme knows the kinds of the
+// newEvents starts the broadcasters; stop ends them. The scheme knows the kinds of the
 // objects that it is given whole.
 func newEvents(config *rest.Config, scheme *runtime.Scheme) (recorder events, stop func(), err error) {
 	client, err := kubernetes.NewForConfig(config)
@@ -45,10 +53,13 @@ func newEvents(config *rest.Config, scheme *runtime.Scheme) (recorder events, st
 	if err != nil {
 		return events{}, nil, err
 	}
-	broadcaster := record.NewBroadcaster()
-	broadcaster.StartRecordingToSink(&typedcorev1.EventSinkImpl{Interface: client.CoreV1().Events("")})
-	source := corev1.EventSource{Component: component}
-	return events{broadcaster.NewRecorder(scheme, source), told}, broadcaster.Shutdown, nil
+	ctx, stop := context.WithCancel(context.Background())
+	remembering := func(objects int) record.EventRecorder {
+		broadcaster := record.NewBroadcaster(record.WithContext(ctx), record.WithCorrelatorOptions(record.CorrelatorOptions{LRUCacheSize: objects}))
+		broadcaster.StartRecordingToSink(&typedcorev1.EventSinkImpl{Interface: client.CoreV1().Events("")})
+		return broadcaster.NewRecorder(scheme, corev1.EventSource{Component: component})
+	}
+	return events{remembering(toldAtMost), remembering(classesAtMost), told}, stop, nil
 }
 
 // Record records the verdict; it does not block.

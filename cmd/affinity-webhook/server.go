@@ -207,8 +207,8 @@ func (s *server) reconcile(ctx context.Context) {
 	}
 	err := reconcile.Run(ctx, reconcile.Config{
 		State: s.state, Client: s.manager.GetClient(), Changes: s.changes,
-		Usage: s.usage, Children: s.children, Closed: s.closed, Live: s.policies, Recorder: s.events.recorder, Log: log,
-		Placements: s.placements, Reports: s.reports,
+		Usage: s.usage, Children: s.children, Closed: s.closed, Live: s.policies, Log: log,
+		Recorder: s.events.recorder, Conditions: s.events.classes, Placements: s.placements, Reports: s.reports,
 		Views: &reconcile.Views{Policy: s.state.Policy, Reader: s.live, Placements: s.placements, Every: viewsEvery},
 	})
 	if err != nil && ctx.Err() == nil {
