@@ -49,8 +49,9 @@ func malformed(config *Config, uid types.UID, err error) response {
 		why, code, reason = failTooLarge, http.StatusRequestEntityTooLarge, metav1.StatusReasonRequestEntityTooLarge
 	}
 	config.Metrics.failed.WithLabelValues(why).Inc()
-	config.Log.Info("review refused", "uid", uid, "error", err.Error())
-	return refuse(uid, code, reason, err.Error())
+	message := bounded.Shorten(err.Error(), longestError)
+	config.Log.Info("review refused", "uid", uid, "error", message)
+	return refuse(uid, code, reason, message)
 }
 
 // overloaded answers a review for which there is no room now.

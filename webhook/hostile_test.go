@@ -1,6 +1,7 @@
 package webhook_test
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -8,8 +9,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/go-logr/logr/funcr"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
@@ -49,6 +52,31 @@ func TestAPodTooDeepToBeReadIsRefusedByAReview(t *testing.T) {
 	if w.Code != http.StatusOK || answer(t, w).Allowed {
 		t.Errorf("HTTP %d %.200s", w.Code, w.Body)
 	}
+}
+
+func TestNoErrorRepeatsMuchOfWhatATenantWrote(t *testing.T) {
+	long := strings.Repeat("k", 100_000)
+	for what, body := range map[string]string{
+		"a place":  podWith("", `,"nodeSelector":{},"`+long+`":`+names(bounded.Names+1)),
+		"an owner": good(),
+	} {
+		var lines strings.Builder
+		config := serve(func(lineage.Ref) (*lineage.Object, error) { return nil, errors.New(long) }).config
+		config.Log = funcr.New(func(_, line string) { lines.WriteString(line) }, funcr.Options{})
+		w := post(t, webhook.ValidatePod(config, policy.Deny), body)
+		if answer(t, w).Allowed || w.Body.Len() > 4<<10 || lines.Len() > 4<<10 || !strings.Contains(lines.String(), "kkk") {
+			t.Errorf("%s: an answer of %d bytes, and %d in the log: %.300s", what, w.Body.Len(), lines.Len(), lines.String())
+		}
+	}
+}
+
+// names is an object that has so many.
+func names(n int) string {
+	var text strings.Builder
+	for i := range n {
+		fmt.Fprintf(&text, `,"%d":0`, i)
+	}
+	return "{" + text.String()[1:] + "}"
 }
 
 func TestSmallReviewsOfOneTenantHoldUpNoOther(t *testing.T) {

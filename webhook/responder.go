@@ -6,8 +6,12 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
+
+// longestError is how much of an error is told, in bytes: it may repeat what a tenant wrote.
+const longestError = 1 << 10
 
 // responder is the one place that says what a verdict was, beside the response.
 type responder struct{ config *Config }
@@ -75,7 +79,7 @@ func (r responder) log(about told, v *review.Verdict) {
 		fields = append(fields, "tolerated", v.Facts.Tolerated)
 	}
 	if v.Facts.Err != nil {
-		fields = append(fields, "error", v.Facts.Err.Error())
+		fields = append(fields, "error", bounded.Shorten(v.Facts.Err.Error(), longestError))
 	}
 	log.Info("reviewed "+about.resource, fields...)
 }
