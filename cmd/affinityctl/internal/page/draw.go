@@ -10,15 +10,19 @@ import (
 	"net/url"
 	"strconv"
 	"strings"
+	"sync"
 	"unicode"
 )
 
 //go:embed assets
 var assets embed.FS
 
-var templates = template.Must(template.New("").Funcs(template.FuncMap{
-	"join": strings.Join, "path": path, "chip": func(kind, text string) chip { return chip{kind, text} },
-}).ParseFS(assets, "assets/*.html"))
+// templates are parsed when the first is drawn: no other verb waits for it.
+var templates = sync.OnceValue(func() *template.Template {
+	return template.Must(template.New("").Funcs(template.FuncMap{
+		"join": strings.Join, "path": path, "chip": func(kind, text string) chip { return chip{kind, text} },
+	}).ParseFS(assets, "assets/*.html"))
+})
 
 // chip is a short text with a colour of its own.
 type chip struct{ Kind, Text string }
@@ -34,11 +38,11 @@ func path(parts ...string) string {
 
 // draw makes HTML of a template; none of one that there is not.
 func draw(name string, data any) (template.HTML, error) {
-	if templates.Lookup(name) == nil {
+	if templates().Lookup(name) == nil {
 		return "", nil
 	}
 	var text bytes.Buffer
-	if err := templates.ExecuteTemplate(&text, name, data); err != nil {
+	if err := templates().ExecuteTemplate(&text, name, data); err != nil {
 		return "", err
 	}
 	return template.HTML(visible(text.String())), nil // #nosec G203 -- a template has escaped it

@@ -186,7 +186,7 @@ func (p *Page) refuse(w http.ResponseWriter, r *http.Request, status int, why st
 
 func (p *Page) write(w http.ResponseWriter, status int, f frame) {
 	var text bytes.Buffer
-	if err := templates.ExecuteTemplate(&text, "frame", f); err != nil {
+	if err := templates().ExecuteTemplate(&text, "frame", f); err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
 		return
 	}
