@@ -25,16 +25,21 @@ type Object struct {
 	Release *Release
 }
 
-// Size is how many bytes what somebody may write many of takes: the owners and labels. Of each
-// the texts may be one letter long, and the rest takes more.
+// Size is how many bytes what somebody may write much of takes: the owners, labels and annotations,
+// and the name of a chart. Of each the texts may be one letter long, and the rest takes more.
 func (o *Object) Size() int {
 	const perOwner, perLabel = 128, 64
 	bytes := 0
 	for _, owner := range o.Owners {
 		bytes += perOwner + len(owner.APIVersion) + len(owner.Kind) + len(owner.Name) + len(owner.UID)
 	}
-	for key, value := range o.Labels {
-		bytes += perLabel + len(key) + len(value)
+	for _, entries := range []map[string]string{o.Labels, o.Annotations} {
+		for key, value := range entries {
+			bytes += perLabel + len(key) + len(value)
+		}
+	}
+	if o.Release != nil {
+		bytes += len(o.Release.Chart)
 	}
 	return bytes
 }
@@ -62,7 +67,7 @@ type Release struct {
 	Closed bool
 }
 
-// NoClassName stands for a value of spec.values.affinityClass that can name nothing.
+// NoClassName stands for what is written in the place of a class and can name nothing.
 const NoClassName = "(not a string of at most 253 characters)"
 
 // Settled says whether the release is ready in its present form.

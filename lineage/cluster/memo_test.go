@@ -16,12 +16,12 @@ import (
 func TestTheMemoTakesNoMoreThanItsBound(t *testing.T) {
 	const size, most = 16384, 96 << 20 // bytes
 	for _, owners := range []int{1, 10, 20, 31, 32, 500} {
-		memo, before := newMemo(size, time.Hour), heap()
+		memo, before := newMemo(size, time.Hour), Heap()
 		for i := range size {
 			uid := types.UID(fmt.Sprint("u", i))
 			memo.learn(lineage.Ref{Name: "x", UID: uid}, reading{object: crowded(uid, owners), at: time.Now()})
 		}
-		took := int64(heap()) - int64(before)
+		took := int64(Heap()) - int64(before)
 		t.Logf("%d owners each: %d MiB, %d remembered", owners, took>>20, memo.kept.Len())
 		if took > most {
 			t.Errorf("owners with %d owners each take %d MiB", owners, took>>20)
@@ -41,7 +41,8 @@ func crowded(uid types.UID, owners int) *lineage.Object {
 	return object
 }
 
-func heap() uint64 {
+// Heap is how many bytes are in use.
+func Heap() uint64 {
 	var stats runtime.MemStats
 	runtime.GC()
 	runtime.ReadMemStats(&stats)

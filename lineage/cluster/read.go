@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -37,6 +38,7 @@ func refuse(ref lineage.Ref) error {
 
 // read makes one live read in the share of the namespace that asks.
 func (r *Reader) read(ctx context.Context, asker string, ref lineage.Ref) reading {
+	ref.Group = strings.Clone(ref.Group) // it will be remembered, and is a part of an apiVersion of any length
 	share := r.shares.of(asker)
 	found, err := r.kinds.find(ctx, asker, ref.GroupKind)
 	if err != nil {
