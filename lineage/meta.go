@@ -56,12 +56,20 @@ func ReadRelease(content map[string]any) *Release {
 // className reads the class that values name. What cannot name one is told apart from
 // what names none.
 func className(value any) string {
-	const longest = 253 // of the name of any object
 	name, ok := value.(string)
-	if value != nil && (!ok || len(name) > longest) {
+	if value != nil && !ok {
 		return NoClassName
 	}
-	return name
+	return ClassName(name)
+}
+
+// ClassName is a text that names a class, or NoClassName: it is repeated in answers and logs.
+func ClassName(text string) string {
+	const longest = 253 // of the name of any object
+	if len(text) > longest {
+		return NoClassName
+	}
+	return text
 }
 
 // chartOf is the name of the chart in a source, or that of a source of one chart.

@@ -173,3 +173,47 @@ func TestWhoDoesNotTakeTheAnswerHoldsNoPlace(t *testing.T) {
 		}
 	})
 }
+
+// ofNine is a Pod with scheduling gates and nine releases. Those that are being deleted are not
+// reviewed, so that they bear what their tenant likes.
+func ofNine() string {
+	var owners []string
+	for i := range 9 {
+		owners = append(owners, fmt.Sprintf(`{"apiVersion":"helm.toolkit.fluxcd.io/v2","kind":"HelmRelease","name":"r%d","uid":"%d"}`, i, i))
+	}
+	return podWith(`,"ownerReferences":[`+strings.Join(owners, ",")+`]`, `,"schedulingGates":[{"name":"g"}]`)
+}
+
+func bearing(annotations func(release string) map[string]string) *server {
+	return serve(func(ref lineage.Ref) (*lineage.Object, error) {
+		object, err := release(ref)
+		object.Labels, object.Annotations = nil, annotations(ref.Name)
+		return object, err
+	})
+}
+
+// A review of a KiB was answered, and logged, with megabytes.
+func TestALongNameOfAClassIsNotRepeated(t *testing.T) {
+	s := bearing(func(release string) map[string]string {
+		return map[string]string{policy.ClassAnnotation: release + strings.Repeat("x", 250<<10)}
+	})
+	w := post(t, webhook.ValidatePod(s.config, policy.Deny), ofNine())
+	if size := w.Body.Len(); size > 16<<10 || answer(t, w).Allowed {
+		t.Errorf("an answer of %d KiB: %.300s", size>>10, w.Body)
+	}
+}
+
+// Each name made a series, which stays for as long as the server runs.
+func TestNoSeriesComesFromAClassBesideOneThatIsAwaited(t *testing.T) {
+	s := bearing(func(release string) map[string]string {
+		if release == "r0" {
+			return map[string]string{policy.SourceAnnotation: string(policy.Taken)}
+		}
+		return map[string]string{policy.ClassAnnotation: "made-up"}
+	})
+	answer(t, post(t, webhook.ValidatePod(s.config, policy.Deny), ofNine()))
+	families, err := s.registry.Gather()
+	if text := fmt.Sprint(families); err != nil || strings.Contains(text, "made-up") || !strings.Contains(text, string(review.Gated)) {
+		t.Errorf("%.600s, %v", text, err)
+	}
+}

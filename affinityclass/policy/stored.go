@@ -29,7 +29,7 @@ func nameIn(release *lineage.Object) string {
 	if release.Release == nil {
 		return ""
 	}
-	return cmp.Or(release.Release.Class, release.Annotations[ClassAnnotation])
+	return cmp.Or(release.Release.Class, lineage.ClassName(release.Annotations[ClassAnnotation]))
 }
 
 // Underived says whether a stored release lacks what admission derives of its class: it

@@ -1,6 +1,7 @@
 package review
 
 import (
+	"errors"
 	"net/http"
 	"slices"
 
@@ -95,6 +96,10 @@ func (p *podReview) awaited() bool {
 
 // classAwaited answers for such a Pod. One that an exemption lets out of any class is let in.
 func (p *podReview) classAwaited(policies *policy.Snapshot) Verdict {
+	p.classes = slices.DeleteFunc(p.classes, func(name string) bool { // of its other releases: a verdict that admits names none that is made up
+		_, err := policies.Class(name)
+		return errors.Is(err, policy.ErrClassNotFound)
+	})
 	if exemption, ok := p.exemption(policies); ok && !p.request.gated() {
 		return p.exempt(exemption, nil)
 	}
