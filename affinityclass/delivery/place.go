@@ -31,13 +31,5 @@ func same(a, b jsontext.Value) bool {
 	if len(a) == 0 || len(b) == 0 {
 		return len(a) == len(b)
 	}
-	return canonical(a) == canonical(b)
-}
-
-// canonical is how a value is written that may be written in many ways. What is read out of
-// a JSON value has such a form.
-func canonical(value jsontext.Value) string {
-	value = value.Clone()
-	_ = value.Canonicalize()
-	return string(value)
+	return bounded.Canonical(a) == bounded.Canonical(b)
 }

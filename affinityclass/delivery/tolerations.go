@@ -17,9 +17,9 @@ func joinTolerations(was jsontext.Value, class *affinityclass.Scheduling) (jsont
 	}
 	there, before := written(joined), len(joined)
 	for i := range class.Tolerations {
-		if one := text(class.Tolerations[i]); !there[canonical(one)] {
+		if one := text(class.Tolerations[i]); !there[bounded.Canonical(one)] {
 			joined = append(joined, one)
-			there[canonical(one)] = true
+			there[bounded.Canonical(one)] = true
 		}
 	}
 	if len(joined) == before {
@@ -36,10 +36,10 @@ func partTolerations(now, was jsontext.Value, class *affinityclass.Scheduling) j
 	theirs, _ := elements(was)
 	before, ours := written(theirs), map[string]bool{}
 	for i := range class.Tolerations {
-		one := canonical(text(class.Tolerations[i]))
+		one := bounded.Canonical(text(class.Tolerations[i]))
 		ours[one] = !before[one]
 	}
-	list = slices.DeleteFunc(list, func(each jsontext.Value) bool { return ours[canonical(each)] })
+	list = slices.DeleteFunc(list, func(each jsontext.Value) bool { return ours[bounded.Canonical(each)] })
 	return orNothing(list, len(list), was)
 }
 
@@ -55,7 +55,7 @@ func elements(value jsontext.Value) ([]jsontext.Value, error) {
 func written(list []jsontext.Value) map[string]bool {
 	all := make(map[string]bool, len(list))
 	for _, each := range list {
-		all[canonical(each)] = true
+		all[bounded.Canonical(each)] = true
 	}
 	return all
 }

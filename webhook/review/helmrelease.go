@@ -5,6 +5,7 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 )
@@ -89,6 +90,5 @@ func sameJSON(a, b jsontext.Value) bool {
 	if empty(a) || empty(b) {
 		return empty(a) == empty(b)
 	}
-	a, b = a.Clone(), b.Clone()
-	return a.Canonicalize() == nil && b.Canonicalize() == nil && string(a) == string(b)
+	return bounded.Canonical(a) == bounded.Canonical(b)
 }
