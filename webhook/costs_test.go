@@ -67,24 +67,26 @@ func owners(n int) string {
 // crowded has so many releases in every namespace, all of class dc1.
 type crowded int
 
-func (c crowded) Releases([]string) []*lineage.Object {
-	all := make([]*lineage.Object, c)
-	for i := range all {
-		all[i], _ = release(lineage.Ref{Namespace: "tenant-a", Name: fmt.Sprint("r", i)})
+func (c crowded) Releases(namespaces []string) (all []*lineage.Object) {
+	for _, namespace := range namespaces {
+		for i := range c {
+			one, _ := release(lineage.Ref{Namespace: namespace, Name: fmt.Sprint("r", i)})
+			all = append(all, one)
+		}
 	}
 	return all
 }
 
-// narrowing is asked of a Tenant whose list loses the class of all its releases.
+// narrowing is asked of a Tenant whose list loses the class of all its releases, and of those below it.
 func narrowing() *server {
 	s, p := serve(release), policy.New()
-	for _, name := range []string{"dc1", "dc2"} {
+	for i := range 256 {
 		class := &v1alpha1.AffinityClass{}
-		class.Name, class.Spec.NodeSelector = name, map[string]string{"zone": name}
+		class.Name, class.Spec.NodeSelector = fmt.Sprint("dc", i), map[string]string{"zone": fmt.Sprint(i)}
 		p = p.With(class)
 	}
-	p = p.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "a"})
-	s.config.Reviewer = review.New(review.Files(getter(release)), fixed.Policies{Policy: p}, review.Options{State: review.NotAsked{}, Releases: crowded(10_000)})
+	p = p.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "a"}).WithTenant(policy.Tenant{Namespace: "tenant-a", Name: "b", Allowed: p.Names()})
+	s.config.Reviewer = review.New(review.Files(getter(release)), fixed.Policies{Policy: p}, review.Options{State: review.NotAsked{}, Releases: crowded(5000)})
 	return s
 }
 
@@ -127,6 +129,14 @@ func repeating() string {
 	return releaseWith(map[string]string{policy.ClassAnnotation: "dc1", delivery.ValuesAnnotation: places}, "{}")
 }
 
+// disordered has keys that the API server sorts in one way, and the canonical form of JSON in the other.
+func disordered() string {
+	stored := func(leaf string) string {
+		return `{"metadata":{"name":"a"},"spec":{"values":{"_scheduling":` + layers(9000, "\ue000\":1,\"\U00010000", `"`+strings.Repeat(leaf, 1<<20)+`"`) + `}}}`
+	}
+	return asks("helm.toolkit.fluxcd.io", "v2", "helmreleases", `"UPDATE","object":`+stored("a")+`,"oldObject":`+stored("b"))
+}
+
 func releaseWith(annotations map[string]string, values string) string {
 	notes, _ := json.Marshal(annotations)
 	return asks("helm.toolkit.fluxcd.io", "v2", "helmreleases", `"CREATE","object":{"metadata":{"name":"a","annotations":`+string(notes)+`},"spec":{"values":`+values+`}}`)
@@ -154,6 +164,7 @@ func TestWhatOneRequestMayCost(t *testing.T) {
 		{"aliases of a long string", webhook.MutateRelease(s.config), repeating()},
 		{"the list of a tenant with 10,000 releases", webhook.ValidateTenant(narrowing().config), strings.Replace(asks("apps.cozystack.io", "v1alpha1", "tenants",
 			`"UPDATE","object":{"metadata":{"name":"a"},"spec":{"allowedAffinityClasses":["dc2"]}},"oldObject":{"metadata":{"name":"a"},"spec":{}}`), `"tenant-a"`, `"tenant-root"`, 1)},
+		{"two stored classes of 9,000 layers that are out of order", webhook.ValidateRelease(s.config), disordered()},
 		{"as many elements as are read", webhook.ValidatePod(s.config, policy.Deny), podWith("", `,"tolerations":[`+strings.Repeat("{},", bounded.Elements-100)+`{}]`)},
 	}) {
 		t.Run(tt.name, func(t *testing.T) {

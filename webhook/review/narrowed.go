@@ -29,17 +29,15 @@ func (r *Reviewer) narrowed(req *TenantRequest, before *policy.Snapshot) []strin
 		return nil
 	}
 	var tenants, releases []string
-	hit := append(before.Below(governs), governs)
-	for _, namespace := range hit {
-		own, ok := before.TenantOf(namespace)
-		if ok && namespace != governs && loses(&own, before.Tenancy(namespace), after.Tenancy(namespace)) {
+	for _, namespace := range append(before.Below(governs), governs) {
+		was, is := before.Tenancy(namespace), after.Tenancy(namespace) // once: each has the other found anew
+		if own, ok := before.TenantOf(namespace); ok && namespace != governs && loses(&own, was, is) {
 			tenants = append(tenants, own.Namespace+"/"+own.Name)
 		}
-	}
-	for _, release := range r.options.Releases.Releases(hit) {
-		class := policy.OfRelease(release).Class
-		if class != "" && before.Tenancy(release.Namespace).Allows(class) && !after.Tenancy(release.Namespace).Allows(class) {
-			releases = append(releases, release.Namespace+"/"+release.Name)
+		for _, release := range r.options.Releases.Releases([]string{namespace}) {
+			if class := policy.OfRelease(release).Class; class != "" && was.Allows(class) && !is.Allows(class) {
+				releases = append(releases, release.Namespace+"/"+release.Name)
+			}
 		}
 	}
 	slices.Sort(tenants)
