@@ -33,7 +33,23 @@ type labelGroup struct {
 type sharedTerm struct {
 	*podinfo.Term
 	id      string
-	holders []*Placed
+	holders []holder
+	held    int // by all of them, how many times
+}
+
+// holder is a Pod that has a term, and how many times: each counts in scores.
+type holder struct {
+	*Placed
+	times int
+}
+
+// hold notes that a Pod has the term, or has it once more.
+func (t *sharedTerm) hold(p *Placed) {
+	if len(t.holders) == 0 || t.holders[len(t.holders)-1].Placed != p {
+		t.holders = append(t.holders, holder{Placed: p})
+	}
+	t.holders[len(t.holders)-1].times++
+	t.held++
 }
 
 // SetNamespace records a namespace's labels.
@@ -110,7 +126,11 @@ func (s *Snapshot) sharedTerm(of *podinfo.Term) *sharedTerm {
 // dropTerm takes a holder out of its term, and the term out of the index with
 // the last one.
 func (s *Snapshot) dropTerm(t *sharedTerm, p *Placed) {
-	if t.holders = without(t.holders, p); len(t.holders) > 0 {
+	i := slices.IndexFunc(t.holders, func(h holder) bool { return h.Placed == p })
+	if t.holders[i].times--; t.holders[i].times == 0 {
+		t.holders = slices.Delete(t.holders, i, i+1)
+	}
+	if t.held--; t.held > 0 {
 		return
 	}
 	delete(s.terms, t.id)

@@ -68,12 +68,12 @@ func (c *Cycle) EachExisting(refusing bool, f func(*Placed, *podinfo.Term)) {
 		return t.Refuses() == refusing && c.Spend(t.Steps) && t.Matches(&in.Namespace, c.Pod.Labels)
 	}
 	from := func(t *sharedTerm) {
-		if !speaks(t) || !c.Spend(2*len(t.holders)) {
+		if !speaks(t) || !c.Spend(2*t.held) {
 			return
 		}
-		for _, p := range t.holders {
-			if c.isNeighbour(p) && c.Hears(p) {
-				f(p, t.Term)
+		for _, h := range t.holders {
+			for i := 0; i < h.times && c.isNeighbour(h.Placed) && c.Hears(h.Placed); i++ {
+				f(h.Placed, t.Term)
 			}
 		}
 	}

@@ -56,7 +56,9 @@ func (n *NodeInfo) add(p *Placed) {
 		if n.ports == nil {
 			n.ports = map[podinfo.HostPort][]*Placed{}
 		}
-		n.ports[port] = append(n.ports[port], p)
+		if by := n.ports[port]; len(by) == 0 || by[len(by)-1] != p { // sidecars may repeat a port
+			n.ports[port] = append(by, p)
+		}
 	}
 	if len(p.Extra.Volumes) > 0 {
 		n.mounts = append(n.mounts, p)

@@ -159,7 +159,7 @@ func (s *Snapshot) land(p *Placed, inNamespace string, labels map[string]string,
 	p.Group.members = append(p.Group.members, p)
 	if p.Extra != nil {
 		for _, t := range p.Extra.Terms {
-			t.holders = append(t.holders, p)
+			t.hold(p)
 		}
 	}
 }
@@ -182,8 +182,10 @@ func (s *Snapshot) leave(p *Placed) {
 	}
 }
 
-// without takes a Pod out of a list once.
+// without takes a Pod out of a list, if it is there.
 func without(list []*Placed, p *Placed) []*Placed {
-	i := slices.Index(list, p)
-	return slices.Delete(list, i, i+1)
+	if i := slices.Index(list, p); i >= 0 {
+		return slices.Delete(list, i, i+1)
+	}
+	return list
 }
