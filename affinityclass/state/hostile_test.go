@@ -39,7 +39,13 @@ var vast = corev1.ResourceList{corev1.ResourceEphemeralStorage: resource.MustPar
 
 func TestAnOutsizedPodIsNotHeldAndNothingFitsBesideIt(t *testing.T) {
 	disk := corev1.Volume{VolumeSource: corev1.VolumeSource{GCEPersistentDisk: &corev1.GCEPersistentDiskVolumeSource{}}}
+	inits := make([]corev1.Container, 500) // what the sidecar asks is summed anew for each: 1,000 and 500 took seconds
+	inits[0].RestartPolicy, inits[0].Resources.Requests = new(corev1.ContainerRestartPolicyAlways), corev1.ResourceList{}
+	for i := range 10 {
+		inits[0].Resources.Requests[corev1.ResourceName(fmt.Sprint("example.com/", i))] = resource.MustParse("1")
+	}
 	for what, spec := range map[string]corev1.PodSpec{
+		"sidecars":   {InitContainers: inits},
 		"a quantity": {InitContainers: []corev1.Container{{Resources: corev1.ResourceRequirements{Requests: vast}}}},
 		"disks":      {Volumes: slices.Repeat([]corev1.Volume{disk}, 3000)},
 		"namespaces": {Affinity: &corev1.Affinity{PodAffinity: &corev1.PodAffinity{

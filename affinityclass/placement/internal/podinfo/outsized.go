@@ -4,6 +4,7 @@ import (
 	"math"
 	"reflect"
 
+	v1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 )
 
@@ -16,38 +17,61 @@ const PartlyRead = "?partly-read"
 
 // Outsized says whether an object of the API has more elements in its lists and maps than a server
 // can afford of a stranger, or a quantity that no node has: a sum with 1e999999 takes a second.
-func Outsized(object any) bool { return elements(reflect.ValueOf(object)) > mostElements }
+// So it is where init containers times resources are twice as many: what sidecars ask is summed anew
+// for each.
+func Outsized(object any) bool {
+	s := size{resources: map[string]bool{}}
+	s.add(reflect.ValueOf(object))
+	return s.elements > mostElements || s.inits*len(s.resources) > 2*mostElements
+}
 
-func elements(v reflect.Value) (n int) {
+// size is what was counted of an object so far.
+type size struct {
+	elements, inits int
+	resources       map[string]bool
+}
+
+func (s *size) add(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer:
-		return elements(v.Elem())
+		s.add(v.Elem())
 	case reflect.Struct:
-		return ofFields(v)
+		s.addFields(v)
 	case reflect.Map:
-		for each := v.MapRange(); n <= mostElements && each.Next(); {
-			n += 1 + elements(each.Value())
+		for each := v.MapRange(); s.elements <= mostElements && each.Next(); s.elements++ {
+			if v.Type() == reflect.TypeFor[v1.ResourceList]() {
+				s.resources[each.Key().String()] = true
+			}
+			s.add(each.Value())
 		}
 	case reflect.Slice:
-		for i := 0; n <= mostElements && i < v.Len() && v.Type().Elem().Kind() != reflect.Uint8; i++ {
-			n += 1 + elements(v.Index(i))
+		for i := 0; s.elements <= mostElements && i < v.Len() && v.Type().Elem().Kind() != reflect.Uint8; i++ {
+			s.elements++
+			s.add(v.Index(i))
 		}
 	default:
 	}
-	return n
 }
 
-func ofFields(v reflect.Value) (n int) {
+func (s *size) addFields(v reflect.Value) {
 	if q, is := reflect.TypeAssert[resource.Quantity](v); is {
-		if math.Abs(q.AsApproximateFloat64()) < 1e30 {
-			return 0
+		if Vast(&q) {
+			s.elements += mostElements + 1
 		}
-		return mostElements + 1
+		return
+	}
+	if v.Type() == reflect.TypeFor[v1.PodSpec]() {
+		s.inits += v.FieldByName("InitContainers").Len()
 	}
 	for i := range v.NumField() {
 		if field := v.Field(i); field.CanInterface() {
-			n += elements(field)
+			s.add(field)
 		}
 	}
-	return n
+}
+
+// Vast says whether a quantity is 1e30 or more, which no node has.
+func Vast(q *resource.Quantity) bool {
+	size := math.Abs(q.AsApproximateFloat64())
+	return size >= 1e30 || math.IsNaN(size)
 }
