@@ -435,7 +435,7 @@ linters:
             - "!$test"
           allow: [
             bytes$, cmp$, context$, crypto/sha256$, encoding/hex$, encoding/json$, errors$, fmt$, iter$,
-            maps$, math$, net/http$, slices$, sort$, strconv$, strings$, time$, unicode$, unicode/utf8$,
+            maps$, math$, net/http$, slices$, sort$, strconv$, strings$, sync$, time$, unicode$, unicode/utf8$,
             github.com/go-json-experiment/json$, github.com/go-json-experiment/json/jsontext$,
             k8s.io/api/core/v1$, k8s.io/apimachinery/pkg/api/errors$, k8s.io/apimachinery/pkg/apis/meta/v1$,
             k8s.io/apimachinery/pkg/apis/meta/v1/unstructured$, k8s.io/apimachinery/pkg/labels$,

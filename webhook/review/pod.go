@@ -2,6 +2,7 @@ package review
 
 import (
 	"context"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -13,10 +14,11 @@ import (
 
 // Reviewer judges requests. It is safe for concurrent use.
 type Reviewer struct {
-	begin    Begin
-	policies Policies
-	options  Options
-	previews chan struct{} // a place for each that is being made
+	begin     Begin
+	policies  Policies
+	options   Options
+	previews  chan struct{} // a place for each that is being made
+	previewed sync.Map      // the tenants that have one of these places
 }
 
 // Options of a Reviewer. A source that is not given is Unread.

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
 // Draft is an object that somebody only tries: a Pod, which the preview takes, or a
@@ -29,7 +30,7 @@ type Draft struct {
 // times is a node judged; of an object with at most so many values are so many Pods made,
 // of so many bytes and values together, whatever number is asked for; so many steps does
 // placement take while changes wait, some hundred milliseconds; and so many previews are
-// made at a time.
+// made at a time, of one tenant one.
 const (
 	previewWarnings = 4
 	judgedNodes     = 100_000
@@ -58,11 +59,17 @@ func (r *Reviewer) Preview(draft *Draft) []string {
 // tell makes a preview when not too many are being made. The draft is read before the
 // snapshot is held, for a draft may be large and changes wait meanwhile.
 func (r *Reviewer) tell(draft *Draft) []string {
+	const busy = "not to be had now: too many are being made; try again"
+	tenant := tenantv1.Top(draft.Namespace)
+	if _, has := r.previewed.LoadOrStore(tenant, nil); has {
+		return []string{busy}
+	}
+	defer r.previewed.Delete(tenant)
 	select {
 	case r.previews <- struct{}{}:
 		defer func() { <-r.previews }()
 	default:
-		return []string{"not to be had now: too many are being made; try again"}
+		return []string{busy}
 	}
 	pods, err := draft.read()
 	if err != nil {

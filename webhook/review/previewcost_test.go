@@ -75,16 +75,25 @@ func TestFewPreviewsAreMadeAtATime(t *testing.T) {
 	w, _ := shop()
 	state := &within{placedAt: placedAt{cached: stage()}}
 	r := review.New(w.begin, w, review.Options{State: state})
+	const busy, made = "preview: not to be had now: too many are being made; try again", "preview: 2 of 4 nodes"
 	draft := draft(t, "shop", podThat("", "1"), false)
-	var told []string
-	state.more = func() { told = append(told, r.Preview(draft)...) }
-	told = append(told, r.Preview(draft)...)
-	want := []string{
-		"preview: not to be had now: too many are being made; try again",
-		"preview: 2 of 4 nodes", "preview: 2 of 4 nodes",
-	}
-	if diff := cmp.Diff(want, told); diff != "" {
-		t.Errorf("the third at a time is not made, and the others are (-want +got):\n%s", diff)
+	for namespaces, want := range map[string][]string{
+		"tenant-a tenant-b tenant-c": {busy, made, made},
+		"tenant-a tenant-a-b":        {busy, made}, // or one tenant could have all places
+	} {
+		var told []string
+		left := strings.Fields(namespaces)
+		state.more = func() {
+			if len(left) > 0 {
+				next := *draft
+				next.Namespace, next.Pod, left = left[0], draft.Pod.DeepCopy(), left[1:]
+				told = append(told, r.Preview(&next)...)
+			}
+		}
+		state.more()
+		if diff := cmp.Diff(want, told); diff != "" {
+			t.Errorf("%s: the last is not made, and the others are (-want +got):\n%s", namespaces, diff)
+		}
 	}
 	state.more = func() {}
 	if diff := cmp.Diff([]string{"preview: 2 of 4 nodes"}, r.Preview(draft)); diff != "" {
