@@ -1,6 +1,8 @@
 package reconcile
 
 import (
+	"time"
+
 	"golang.org/x/time/rate"
 
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
@@ -14,16 +16,30 @@ const ofTenant = 2
 const sharesKept = 4096
 
 // shares are by tenant, and of the one goroutine that reconciles.
-type shares map[string]*rate.Limiter
+type shares map[string]*share
 
-func (s shares) of(namespace string) *rate.Limiter {
+// share is what the releases of a tenant may take: touches, and a fifth of the goroutine's time,
+// since their tenant can make their admission slow.
+type share struct{ touches, busy *rate.Limiter }
+
+func (s shares) of(namespace string) *share {
 	tenant := tenantv1.Top(namespace)
-	if share, ok := s[tenant]; ok {
-		return share
+	if found, ok := s[tenant]; ok {
+		return found
 	}
 	if len(s) >= sharesKept {
 		clear(s)
 	}
-	s[tenant] = rate.NewLimiter(ofTenant, touchesAtOnce)
+	s[tenant] = &share{rate.NewLimiter(ofTenant, touchesAtOnce), newBusy()}
 	return s[tenant]
+}
+
+// spent says that no time is left just now.
+func (s *share) spent() bool { return s.busy.Tokens() <= 0 }
+
+// take counts the time since a moment.
+func (s *share) take(since time.Time) {
+	for left := time.Since(since).Microseconds(); left > 0; left -= recordingBurst {
+		s.busy.ReserveN(time.Now(), int(min(left, recordingBurst)))
+	}
 }

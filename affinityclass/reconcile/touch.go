@@ -68,7 +68,12 @@ func (t *toucher) Reconcile(ctx context.Context, req ctrlreconcile.Request) (ctr
 		t.trials.forget(req)
 		return ctrlreconcile.Result{}, nil
 	}
+	share, began := t.shares.of(req.Namespace), time.Now()
+	if share.spent() {
+		return ctrlreconcile.Result{RequeueAfter: firstPause}, nil
+	}
 	taken, wait, err := t.try(ctx, req, parent)
+	share.take(began)
 	stray := slices.Concat(taken, t.adopt.awaits(parent), strays(parent, t.releases.Children(req.Namespace, req.Name)))
 	if len(stray) == 0 && err == nil {
 		t.pauses.Forget(req)
@@ -76,13 +81,15 @@ func (t *toucher) Reconcile(ctx context.Context, req ctrlreconcile.Request) (ctr
 	}
 	failures := []error{err}
 	for _, child := range stray[:min(touchesAtOnce, len(stray))] { // others have their turn in between
-		if !t.shares.of(req.Namespace).Allow() {
+		if share.spent() || !share.touches.Allow() {
 			return ctrlreconcile.Result{RequeueAfter: firstPause}, errors.Join(failures...)
 		}
 		if t.bucket.Wait(ctx) != nil {
 			return ctrlreconcile.Result{}, nil // the end: who is elected next looks at every parent
 		}
+		began = time.Now()
 		_, err := t.touch(ctx, child)
+		share.take(began)
 		failures = append(failures, err)
 	}
 	if err := errors.Join(failures...); err != nil {

@@ -33,6 +33,7 @@ type cluster struct {
 	err      error  // of every patch
 	deaf     bool   // to touches, as a replica that is behind
 	taken    string // the class in what releases take values from
+	takes    time.Duration
 }
 
 func (c *cluster) Release(namespace, name string) (*lineage.Object, bool) {
@@ -56,6 +57,7 @@ func (c *cluster) Parents() []types.NamespacedName {
 func (c *cluster) Patch(_ context.Context, object client.Object, patch client.Patch, options ...client.PatchOption) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	time.Sleep(c.takes)
 	data, err := patch.Data(object)
 	if err != nil {
 		return err
@@ -221,6 +223,23 @@ func TestAClassThatNeverSettlesLeavesOthersTheirTurns(t *testing.T) {
 		began := time.Now()
 		if _, err := toucher.Reconcile(t.Context(), web); err != nil || c.classes()["web-db"] != "dc2" || time.Since(began) > 0 {
 			t.Errorf("another's part waited %s for its turn, and has class %s: %v", time.Since(began), c.classes()["web-db"], err)
+		}
+	})
+}
+
+// One goroutine touches for all, and a tenant can make the admission of its releases slow.
+func TestSlowTouchesLeaveOthersTheirTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, toucher := newCluster("shop/web dc2", "shop/web-db dc1 <web", "shop/web-cache dc1 <web")
+		c.deaf, c.takes = true, 3*time.Second
+		const all = 10 * time.Minute
+		for began := time.Now(); time.Since(began) < all; time.Sleep(time.Second / 10) {
+			if _, err := toucher.Reconcile(t.Context(), web); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if took := time.Duration(len(c.patches)) * c.takes; took > all/4 || took < all/6 {
+			t.Errorf("one tenant had %s of %s", took, all)
 		}
 	})
 }
