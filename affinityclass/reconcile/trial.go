@@ -78,7 +78,7 @@ func (t *trials) next() bool {
 	tenant := t.round[0]
 	l := t.lines[tenant]
 	stands, waits := t.places[l.waiting[0]]
-	if waits {
+	if waits = waits && stands.number == l.before; waits { // else it has come again, and stands further back
 		stands.given = true
 	}
 	l.waiting, l.before = l.waiting[1:], l.before+1

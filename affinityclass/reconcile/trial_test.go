@@ -75,3 +75,18 @@ func TestAReleaseIsToldWhenItsTurnIs(t *testing.T) {
 		}
 	})
 }
+
+// Each place that it had left took a turn, so that the line grew for as long as it went on.
+func TestAReleaseThatLeavesAndComesAgainMakesNoLine(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		trials := newTrials()
+		for range 3000 {
+			trials.forget(web)
+			trials.turn(web)
+			time.Sleep(time.Second / 50)
+		}
+		if line := trials.lines["shop"]; line != nil && len(line.waiting) > 50 {
+			t.Errorf("one release stands in %d places", len(line.waiting))
+		}
+	})
+}
