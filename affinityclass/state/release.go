@@ -1,6 +1,8 @@
 package state
 
 import (
+	"strings"
+
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -9,7 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// ReleaseShape has all that is looked at of a release that is cut: no more needs to be decoded.
+// ReleaseShape has all that is read of a release: no more is decoded, and no more is kept. Of its
+// values, which may be large or secret, that is the class, and what a platform's Tenant says of classes.
 func ReleaseShape() bounded.Shape {
 	type of = bounded.Shape
 	list := func(fields ...string) of { return of{bounded.First: of{}.With(fields...)} }
@@ -25,141 +28,69 @@ func ReleaseShape() bounded.Shape {
 	}.With("apiVersion", "kind")
 }
 
-// cutRelease keeps what lineage reads of it: of the metadata what
-// lineage.FromRelease has, spec.targetNamespace, that there is a spec.kubeConfig, of which
-// kinds spec.valuesFrom is, the name of the chart, status.observedGeneration and the Ready
-// condition. Values, which may be large or
-// secret, are dropped, but for the class that they name and what a platform's Tenant says
-// of classes.
+var releaseShape = ReleaseShape()
+
+// classValue is the value by which a release names its class.
+const classValue = "affinityClass"
+
+// cutRelease keeps what has a place in its Shape. What of that is read for little, and may be long,
+// is kept as it was read.
 func cutRelease(options Options, object client.Object) {
 	release, ok := object.(*unstructured.Unstructured)
 	if !ok {
 		return
 	}
 	read := lineage.FromRelease(release, release.Object)
-	release.SetLabels(read.Labels)
+	release.Object, _ = within(releaseShape, release.Object).(map[string]any)
 	release.SetAnnotations(read.Annotations)
 	release.SetOwnerReferences(read.Owners)
-	release.SetManagedFields(nil)
-	release.SetFinalizers(nil)
-	kept := map[string]any{
-		"apiVersion": release.Object["apiVersion"], "kind": release.Object["kind"], "metadata": release.Object["metadata"],
+	spec, _ := release.Object["spec"].(map[string]any)
+	if values, ok := spec["values"].(map[string]any); ok && !options.Tenants.Is(read) {
+		delete(values, allowedValue)
 	}
-	if spec, ok := release.Object["spec"].(map[string]any); ok {
-		kept["spec"] = cutSpec(options, release, spec)
-	}
-	if status, ok := release.Object["status"].(map[string]any); ok {
-		kept["status"] = cutStatus(status)
-	}
-	release.Object = kept
-}
-
-func cutSpec(options Options, release *unstructured.Unstructured, spec map[string]any) map[string]any {
-	kept := map[string]any{}
-	if target, ok := spec["targetNamespace"]; ok {
-		kept["targetNamespace"] = target
-	}
-	if spec["kubeConfig"] != nil {
-		kept["kubeConfig"] = map[string]any{}
-	}
-	if _, tenant := tenantName(release.GetLabels(), release.GetName()); tenant && options.Tenants == FromReleases && spec["values"] != nil {
-		kept["values"] = cutValues(spec["values"])
-	}
-	keepClass(kept, spec)
-	keepDelivery(kept, lineage.ReadRelease(release.Object))
-	return kept
-}
-
-// keepDelivery keeps where a class may be named beside the values, and how it reaches the
-// chart.
-func keepDelivery(kept map[string]any, whole *lineage.Release) {
-	var from []any
-	for _, kind := range whole.TakesFrom {
-		from = append(from, map[string]any{"kind": kind})
-	}
-	if from != nil {
-		kept["valuesFrom"] = from
-	}
-	if name := whole.Chart; name != "" && len(name) <= longestName {
-		kept["chartRef"] = map[string]any{"name": name}
-	}
-	if !whole.Given {
-		return
-	}
-	values, ok := kept["values"].(map[string]any)
-	if !ok {
-		values = map[string]any{}
-		kept["values"] = values
-	}
-	values["_scheduling"] = true
-}
-
-// keepClass keeps of the values the class that they name, and of what names none that it
-// is there.
-func keepClass(kept, spec map[string]any) {
-	values, _ := spec["values"].(map[string]any)
-	class, found := values[classValue]
-	if !found || class == nil {
-		return
-	}
-	if name, ok := class.(string); !ok || len(name) > longestName {
-		class = false
-	}
-	if into, ok := kept["values"].(map[string]any); ok {
-		into[classValue] = class
-		return
-	}
-	kept["values"] = map[string]any{classValue: class}
-}
-
-// classValue is the value by which a release names its class.
-const classValue = "affinityClass"
-
-const longestName = 253 // characters, of any object
-
-// cutValues keeps of the values of a Tenant's release what restricts its namespace.
-// Values that are no object stay what they are, for whoever reads them to see.
-func cutValues(stored any) any {
-	values, ok := stored.(map[string]any)
-	if !ok {
-		return ""
-	}
-	kept := map[string]any{}
-	for _, key := range []string{allowedValue, defaultValue} {
-		if value, ok := values[key]; ok {
-			kept[key] = shortened(value)
+	if spec["valuesFrom"] != nil {
+		from := []any{}
+		for _, kind := range read.Release.TakesFrom {
+			from = append(from, map[string]any{"kind": kind})
 		}
+		spec["valuesFrom"] = from
 	}
-	return kept
+	if status, _ := release.Object["status"].(map[string]any); status["conditions"] != nil {
+		status["conditions"] = []any{readyCondition(read.Release)}
+	}
 }
 
-// shortened keeps a list as long as one may be; a longer one, which nobody may have, and
-// a text longer than a name become a text that names nothing.
-func shortened(value any) any {
-	if list, ok := value.([]any); ok && len(list) > tenantv1.MaxAllowedClasses {
-		return ""
+func readyCondition(of *lineage.Release) map[string]any {
+	switch {
+	case of.Ready:
+		return map[string]any{"type": "Ready", "status": "True"}
+	case of.Closed:
+		return map[string]any{"type": "Ready", "message": "additional properties '_scheduling' not allowed"}
 	}
-	if text, ok := value.(string); ok && len(text) > longestName {
-		return ""
+	return map[string]any{}
+}
+
+// within is what a Shape has of a value. Of a text that is longer than any name, and of a list that is
+// longer than any of classes, one more is kept than these may have: so they still are.
+func within(shape bounded.Shape, value any) any {
+	const longestName = 253
+	switch value := value.(type) {
+	case map[string]any:
+		kept := map[string]any{}
+		for name, of := range shape {
+			if field, there := value[name]; there {
+				kept[name] = within(of, field)
+			}
+		}
+		return kept
+	case []any:
+		kept := []any{}
+		for i := 0; shape[bounded.First] != nil && i < min(len(value), tenantv1.MaxAllowedClasses+1); i++ {
+			kept = append(kept, within(shape[bounded.First], value[i]))
+		}
+		return kept
+	case string:
+		return strings.Clone(value[:min(len(value), longestName+1)])
 	}
 	return value
-}
-
-func cutStatus(status map[string]any) map[string]any {
-	kept := map[string]any{}
-	if observed, ok := status["observedGeneration"]; ok {
-		kept["observedGeneration"] = observed
-	}
-	conditions, _ := status["conditions"].([]any)
-	for _, each := range conditions {
-		condition, _ := each.(map[string]any)
-		if condition["type"] == "Ready" {
-			short := map[string]any{"type": "Ready", "status": condition["status"]}
-			if lineage.Refuses(condition["message"]) {
-				short["message"] = "additional properties '_scheduling' not allowed"
-			}
-			kept["conditions"] = []any{short}
-		}
-	}
-	return kept
 }

@@ -91,8 +91,8 @@ func TestACutKeepsWhatIsReadAndNothingElse(t *testing.T) {
 			"labels": map[string]any{lineage.LabelFluxName: "b"}, "annotations": map[string]any{policy.ClassAnnotation: "d"},
 		},
 		"spec": map[string]any{
-			"targetNamespace": "zoo", "kubeConfig": map[string]any{}, "chartRef": map[string]any{"name": "traefik"},
-			"values": map[string]any{"_scheduling": true}, "valuesFrom": []any{map[string]any{"kind": "ConfigMap"}},
+			"targetNamespace": "zoo", "kubeConfig": map[string]any{}, "chart": map[string]any{"spec": map[string]any{"chart": "traefik"}},
+			"values": map[string]any{"_scheduling": map[string]any{}}, "valuesFrom": []any{map[string]any{"kind": "ConfigMap"}},
 		},
 		"status": map[string]any{
 			"observedGeneration": int64(6), "conditions": []any{map[string]any{"type": "Ready", "status": "True"}},
