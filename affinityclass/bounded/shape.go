@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"strings"
 
 	"github.com/go-json-experiment/json/jsontext"
 )
 
 // Shape names the fields of an object that are read, each with its own Shape; Each or First stands
 // for the elements of a list. What has a nil Shape is read as it is, but a list or an object as empty.
+// A name that ends in a slash stands for all keys of that prefix, as labels have one.
 type Shape map[string]Shape
 
 // The elements of a list: all, or the first thousand.
@@ -89,7 +91,11 @@ func (r *shaped) field(s Shape) error {
 	if err != nil {
 		return err
 	}
-	of, read := s[name.String()]
+	key := name.String()
+	of, read := s[key]
+	if !read {
+		of, read = s[key[:strings.IndexByte(key, '/')+1]]
+	}
 	if !read {
 		return r.from.SkipValue()
 	}

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
@@ -49,6 +50,13 @@ func cutConditions(conditions []corev1.NodeCondition) (ready []corev1.NodeCondit
 	return ready
 }
 
+// TenantShape has what is read of a Tenant, also as an owner.
+func TenantShape() bounded.Shape {
+	shape := ReleaseShape()
+	shape["spec"] = bounded.Shape{allowedValue: {bounded.First: nil}, defaultValue: nil}
+	return shape
+}
+
 func cutTenant(_ Options, object client.Object) {
 	if tenant, ok := object.(*tenantv1.Tenant); ok {
 		cutMeta(&tenant.ObjectMeta)
@@ -63,6 +71,14 @@ func cutNamespace(_ Options, object client.Object) {
 	}
 	cutMeta(&namespace.ObjectMeta)
 	namespace.Spec, namespace.Status = corev1.NamespaceSpec{}, corev1.NamespaceStatus{}
+}
+
+// TagsShape has what is read of a Pod as a neighbour.
+func TagsShape() bounded.Shape {
+	return bounded.Shape{
+		"metadata": bounded.Shape{"labels": {binaryaffinity.TagPrefix: nil}}.With("namespace", "name", "uid", "deletionTimestamp"),
+		"spec":     {"nodeName": nil}, "status": {"phase": nil},
+	}
 }
 
 // cutToTags leaves the tags and the place, which is all that a neighbour is asked.

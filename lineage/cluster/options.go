@@ -80,7 +80,7 @@ type Reader struct {
 	metadata metadata.Interface
 	dynamic  dynamic.Interface
 	kinds    *kinds
-	shares   *shares
+	shares   *Shares
 	memo     *memo
 	releases Releases
 	observer Observer
@@ -116,7 +116,7 @@ func New(options Options) (*Reader, error) {
 		return nil, fmt.Errorf("make a discovery client: %w", err)
 	}
 	options.Timeout = cmp.Or(options.Timeout, 5*time.Second)
-	r.shares = newShares(options.Share)
+	r.shares = NewShares(options.Share)
 	r.kinds = newKinds(served, r, options)
 	r.memo = newMemo(ownersKept, cmp.Or(options.MemoAge, 10*time.Minute))
 	r.flights = NewGroup[asked, reading](Sharing{

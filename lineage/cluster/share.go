@@ -16,9 +16,9 @@ const (
 	refreshEvery   = 10 * time.Second // a namespace may ask once more for kinds that nobody knows
 )
 
-// shares keeps each namespace's part of the live reads. A namespace that has
+// Shares keeps each namespace's part of the live reads. A namespace that has
 // been quiet for longest is forgotten first, and gets a fresh share.
-type shares struct {
+type Shares struct {
 	each Share
 	mu   sync.Mutex
 	kept *lru.Cache[string, *share]
@@ -31,7 +31,8 @@ type share struct {
 	refreshes *rate.Limiter
 }
 
-func newShares(each Share) *shares {
+// NewShares makes Shares of which each is so large.
+func NewShares(each Share) *Shares {
 	each = Share{
 		QPS:         cmp.Or(each.QPS, 50),
 		Burst:       cmp.Or(each.Burst, 100),
@@ -44,10 +45,10 @@ func newShares(each Share) *shares {
 	if err != nil {
 		panic(err) // the size is positive: cannot happen
 	}
-	return &shares{each: each, kept: kept}
+	return &Shares{each: each, kept: kept}
 }
 
-func (s *shares) of(namespace string) *share {
+func (s *Shares) of(namespace string) *share {
 	if s.each.Holder != nil {
 		namespace = s.each.Holder(namespace)
 	}
@@ -69,6 +70,18 @@ func (s *shares) of(namespace string) *share {
 // by another client what a tenant has named. Leave ends the read.
 func (r *Reader) Enter(ctx context.Context, namespace string) (leave func(), err error) {
 	return r.shares.of(namespace).enter(ctx)
+}
+
+// Within is a read that comes out of a namespace's share.
+func Within[V any](shares *Shares, namespace string, read func(context.Context) (V, error)) func(context.Context) (V, error) {
+	return func(ctx context.Context) (none V, _ error) {
+		leave, err := shares.of(namespace).enter(ctx)
+		if err != nil {
+			return none, err
+		}
+		defer leave()
+		return read(ctx)
+	}
 }
 
 // enter waits for a turn and a place, at most until ctx ends; at once if the

@@ -128,7 +128,7 @@ func (c Cluster) Each(ctx context.Context, empty client.ObjectList, each func(cl
 		if !ok {
 			return fmt.Errorf("%T is no list", empty)
 		}
-		if err := c.Reader.List(ctx, list, append(options, client.Limit(Page), client.Continue(next))...); err != nil {
+		if err := c.Reader.List(ctx, list, append([]client.ListOption{client.Limit(Page), client.Continue(next)}, options...)...); err != nil {
 			return err
 		}
 		if err := visit(list, each); err != nil {

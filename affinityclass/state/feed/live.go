@@ -13,15 +13,15 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 )
 
 // Policies is the policy of a State that a watch keeps, and live reads of the same for a
 // review that is about to deny: a State is never proof of a denial. Reviews that ask at
-// once share reads. What a tenant can name makes no read of its own: each is one that all
-// share, or one of the namespace itself, and each has its pace. So no namespace can take
-// the others' turns.
+// once share reads. Each is one that all share, at its pace, or comes out of the share of a
+// tenant, however many Tenants and namespaces it has or names. So none can take the others' turns.
 type Policies struct {
 	state  *state.State
 	reader client.Reader // uncached
@@ -30,13 +30,20 @@ type Policies struct {
 	tenants    *lineagecluster.Group[client.ObjectKey, client.Object]
 	namespaces *lineagecluster.Group[string, *corev1.Namespace]
 	exemptions *lineagecluster.Group[struct{}, []v1alpha1.AffinityExemption]
+
+	ofTenants, ofNamespaces *lineagecluster.Shares // the client has a limit for each kind
+}
+
+// byTenant are shares of the reads of one kind.
+func byTenant() *lineagecluster.Shares {
+	return lineagecluster.NewShares(lineagecluster.Share{Holder: tenantv1.Top})
 }
 
 // NewPolicies reads live through reader, which must not be cached.
 func NewPolicies(s *state.State, reader client.Reader) *Policies {
 	pace := lineagecluster.Sharing{Pace: 20 * time.Millisecond, PaceFactor: 2}
 	return &Policies{
-		state: s, reader: reader,
+		state: s, reader: reader, ofTenants: byTenant(), ofNamespaces: byTenant(),
 		classes:    lineagecluster.NewGroup[struct{}, []v1alpha1.AffinityClass](pace),
 		tenants:    lineagecluster.NewGroup[client.ObjectKey, client.Object](pace),
 		namespaces: lineagecluster.NewGroup[string, *corev1.Namespace](pace),
@@ -137,9 +144,10 @@ func (p *Policies) listExemptions(ctx context.Context) ([]v1alpha1.AffinityExemp
 func (p *Policies) livePath(ctx context.Context, since lineagecluster.Ticket, namespace string) ([]policy.Tenant, error) {
 	var found []policy.Tenant
 	for _, key := range TenantsOf(namespace) {
-		object, err := p.tenants.Do(ctx, key, since, func(ctx context.Context) (client.Object, error) {
+		governs, _ := tenantv1.Namespace(key.Namespace, key.Name)
+		object, err := p.tenants.Do(ctx, key, since, lineagecluster.Within(p.ofTenants, governs, func(ctx context.Context) (client.Object, error) {
 			return p.readTenant(ctx, key)
-		})
+		}))
 		switch {
 		case Absent(err), p.source() == state.FromReleases && meta.IsNoMatchError(err):
 			continue
@@ -166,14 +174,14 @@ func (p *Policies) source() state.TenantSource { return p.state.Options().Tenant
 
 // liveNamespace is a policy with what the labels of a namespace say now.
 func (p *Policies) liveNamespace(ctx context.Context, since lineagecluster.Ticket, name string, known *policy.Snapshot) (*policy.Snapshot, error) {
-	namespace, err := p.namespaces.Do(ctx, name, since, func(ctx context.Context) (*corev1.Namespace, error) {
+	namespace, err := p.namespaces.Do(ctx, name, since, lineagecluster.Within(p.ofNamespaces, name, func(ctx context.Context) (*corev1.Namespace, error) {
 		namespace := &metav1.PartialObjectMetadata{}
 		namespace.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("Namespace"))
 		if err := p.reader.Get(ctx, client.ObjectKey{Name: name}, namespace); err != nil {
 			return nil, &policy.Unread{What: "Namespace " + name, Reason: err}
 		}
 		return &corev1.Namespace{ObjectMeta: namespace.ObjectMeta}, nil
-	})
+	}))
 	if Absent(err) {
 		return known.WithoutNamespace(name), nil // a Tenant comes before its namespace
 	}

@@ -26,6 +26,7 @@ type Places struct {
 	bearers  *lineagecluster.Group[string, []*corev1.Pod] // by namespace
 	live     *lineagecluster.Group[string, *placement.Snapshot]
 	versions *lineagecluster.Group[schema.GroupKind, string]
+	shares   *lineagecluster.Shares
 
 	nodesTook, bearersTook atomic.Int64 // the last lists, in nanoseconds
 }
@@ -43,7 +44,7 @@ const (
 func NewPlaces(s *state.State, watch *Watch, reader client.Reader) *Places {
 	pace := lineagecluster.Sharing{Pace: livePace, PaceFactor: livePaceFactor}
 	return &Places{
-		state: s, watch: watch, reader: reader,
+		state: s, watch: watch, reader: reader, shares: byTenant(),
 		nodes:    lineagecluster.NewGroup[struct{}, []*corev1.Node](pace),
 		bearers:  lineagecluster.NewGroup[string, []*corev1.Pod](pace),
 		live:     lineagecluster.NewGroup[string, *placement.Snapshot](lineagecluster.Sharing{}), // what it waits for is paced
@@ -64,12 +65,12 @@ func (i *Places) Read(f func(*placement.Snapshot)) bool {
 
 // Live is a snapshot of the nodes, and of the Pods of a namespace that are placed and
 // bear a tag, all listed after the call began. Reviews of a namespace that ask at once
-// share it: it is to be read only. It waits for its turn among the lists of the same.
-// Its error is the API server's, or that of ctx.
+// share it: it is to be read only. It waits for its turn among the lists of the same,
+// and in the share of its tenant. Its error is the API server's, or that of ctx.
 func (i *Places) Live(ctx context.Context, namespace string) (*placement.Snapshot, error) {
-	return i.live.Do(ctx, namespace, lineagecluster.Now(), func(ctx context.Context) (*placement.Snapshot, error) {
+	return i.live.Do(ctx, namespace, lineagecluster.Now(), lineagecluster.Within(i.shares, namespace, func(ctx context.Context) (*placement.Snapshot, error) {
 		return i.readLive(ctx, namespace)
-	})
+	}))
 }
 
 func (i *Places) readLive(ctx context.Context, namespace string) (*placement.Snapshot, error) {
@@ -102,7 +103,7 @@ func (i *Places) listNodes(ctx context.Context) ([]*corev1.Node, error) {
 // listBearers lists all placed Pods of a namespace, since no selector says "any tag".
 func (i *Places) listBearers(ctx context.Context, namespace string) ([]*corev1.Pod, error) {
 	defer timed(&i.bearersTook)()
-	return listLive[*corev1.Pod](ctx, i.reader, state.Pod, namespace)
+	return listLive[*corev1.Pod](only(ctx, state.TagsShape()), i.reader, state.Pod, namespace)
 }
 
 // listLive lists the objects of a kind that a watch would follow, cut to all that a constraint

@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -10,10 +11,15 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
+	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 )
+
+// named is the metadata of an object that is only counted and named.
+var named = bounded.Shape{"namespace": nil, "name": nil}
 
 // Referrers lists the HelmReleases and Tenants that name the class, live: up to limit
 // of them, releases before Tenants, and how many there are in all. A cluster that serves no HelmReleases
@@ -21,7 +27,7 @@ import (
 func (p *Policies) Referrers(ctx context.Context, class string, limit int) (names []string, total int, err error) {
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(state.HelmRelease.WithVersion("v2").GroupVersion().WithKind("HelmReleaseList"))
-	err = p.reader.List(ctx, list, client.MatchingLabels{policy.ClassLabel: class})
+	err = p.reader.List(only(ctx, bounded.Shape{"metadata": named}), list, client.MatchingLabels{policy.ClassLabel: class})
 	if err != nil && !meta.IsNoMatchError(err) {
 		return nil, 0, fmt.Errorf("list HelmReleases of AffinityClass %s: %w", class, err)
 	}
@@ -33,12 +39,12 @@ func (p *Policies) Referrers(ctx context.Context, class string, limit int) (name
 		return nil, 0, err
 	}
 	names = append(names, underived...)
-	tenants, _, err := p.listTenants(ctx)
+	tenants, err := p.listTenants(ctx, "", 0)
 	if err != nil {
 		return nil, 0, err
 	}
 	slices.Sort(names)
-	for _, tenant := range tenants {
+	for _, tenant := range tenants.read {
 		if tenant.Default == class || slices.Contains(tenant.Allowed, class) {
 			names = append(names, "Tenant "+tenant.Namespace+"/"+tenant.Name)
 		}
@@ -74,40 +80,51 @@ func (p *Policies) underived(ctx context.Context, class string, limit int) (name
 	return names, nil
 }
 
-// Subtenants lists the Tenants in a namespace, live. No more than limit are read, and the others
-// counted by the API server: a tenant says how many and how large they are.
+// Subtenants lists the Tenants in a namespace, live and in its share. No more than limit are read, and
+// the others counted by the API server: a tenant says how many and how large they are.
 func (p *Policies) Subtenants(ctx context.Context, namespace string, limit int) (names []string, total int, err error) {
-	tenants, more, err := p.listTenants(ctx, client.InNamespace(namespace), client.Limit(limit))
-	for _, tenant := range tenants {
+	tenants, err := lineagecluster.Within(p.ofTenants, namespace, func(ctx context.Context) (listedTenants, error) {
+		return p.listTenants(ctx, namespace, limit)
+	})(ctx)
+	for _, tenant := range tenants.read {
 		names = append(names, tenant.Name)
 	}
 	slices.Sort(names)
-	return names[:min(limit, len(names))], len(names) + more, err
+	return names[:min(limit, len(names))], len(names) + tenants.more, err
 }
 
-// listTenants reads Tenants live; a cluster that serves no such kind has none.
-func (p *Policies) listTenants(ctx context.Context, options ...client.ListOption) (tenants []policy.Tenant, more int, err error) {
+// listedTenants are those that were read, and how many more there are.
+type listedTenants struct {
+	read []policy.Tenant
+	more int
+}
+
+// releasesPage is how many releases that may be Tenants are decoded at once: no schema bounds their lists.
+const releasesPage = 50
+
+// listTenants reads Tenants live, with a limit of 0 all; a cluster that serves no such kind has none.
+func (p *Policies) listTenants(ctx context.Context, namespace string, limit int) (found listedTenants, err error) {
+	options := []client.ListOption{client.InNamespace(namespace)}
 	if p.source() == state.FromReleases {
-		options = append(options, client.MatchingLabels{lineage.LabelApplicationKind: state.Tenant.Kind}, client.Limit(0)) // not each of these is one
+		options, limit = append(options, client.MatchingLabels{lineage.LabelApplicationKind: state.Tenant.Kind}, client.Limit(releasesPage)), 0 // not each is one
+	} else {
+		ctx = only(ctx, bounded.Shape{"metadata": named, "spec": state.TenantShape()["spec"]})
 	}
-	list, err := Cluster{}.emptyList(p.source().Kind())
-	if err == nil {
-		err = p.reader.List(ctx, list, options...)
-	}
-	if meta.IsNoMatchError(err) {
-		return nil, 0, nil
-	}
-	if err != nil {
-		return nil, 0, fmt.Errorf("list Tenants: %w", err)
-	}
-	if left := list.GetRemainingItemCount(); left != nil {
-		more = int(*left)
-	}
-	err = visit(list, func(object client.Object) error {
+	keep := func(object client.Object) error {
 		if tenant, ok := p.source().Read(object); ok {
-			tenants = append(tenants, tenant)
+			found.read = append(found.read, tenant)
 		}
 		return nil
-	})
-	return tenants, more, err
+	}
+	list, err := Cluster{}.emptyList(p.source().Kind())
+	if err == nil && limit == 0 {
+		err = Cluster{Reader: p.reader}.Each(ctx, list, keep, options...)
+	} else if err == nil {
+		err = cmp.Or(p.reader.List(ctx, list, append(options, client.Limit(limit))...), visit(list, keep))
+		found.more = int(*cmp.Or(list.GetRemainingItemCount(), new(int64)))
+	}
+	if err != nil && !meta.IsNoMatchError(err) {
+		return listedTenants{}, fmt.Errorf("list Tenants: %w", err)
+	}
+	return found, nil
 }

@@ -1,11 +1,13 @@
 package feed
 
 import (
+	"context"
 	"net/http"
 	"regexp"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -15,34 +17,60 @@ import (
 // list or a watch by its depth: see bounded.Shallow. What is read so is not to be written back whole.
 func Shallow(next http.RoundTripper) http.RoundTripper { return shallow{next: next} }
 
-// Narrow is Shallow for who needs of releases no more than a watch keeps: the rest of them is
-// never decoded, in whatever way they are read.
+// Narrow is Shallow for who needs of releases and Tenants no more than a watch keeps: the rest of
+// them is never decoded, in whatever way they are read.
 func Narrow(next http.RoundTripper) http.RoundTripper {
-	object := state.ReleaseShape().With("code", "reason", "message") // of an event that tells of an error
+	return shallow{next, map[string]bounded.Shape{
+		state.HelmRelease.Group + "/helmreleases": answerOf(state.ReleaseShape), state.Tenant.Group + "/tenants": answerOf(state.TenantShape),
+	}}
+}
+
+// answerOf is the Shape of one object of a Shape, of an event and of a list.
+func answerOf(shape func() bounded.Shape) bounded.Shape {
+	object := shape().With("code", "reason", "message") // of an event that tells of an error
 	object["details"] = bounded.Shape{"retryAfterSeconds": nil, "causes": {bounded.First: {"reason": nil, "message": nil}}}
 	object["metadata"]["annotations"].With(metav1.InitialEventsAnnotationKey)
 
-	answer := state.ReleaseShape().With("type") // one release, an event or a list
+	answer := shape().With("type")
 	answer["object"], answer["items"] = object, bounded.Shape{bounded.Each: object}
 	answer["metadata"].With("continue", "remainingItemCount")
-	return shallow{next, answer}
+	return answer
+}
+
+type listShape struct{} // a key of contexts
+
+// only has no more than a Shape decoded of each object of a list that is read through Shallow.
+func only(ctx context.Context, of bounded.Shape) context.Context {
+	return context.WithValue(ctx, listShape{}, bounded.Shape{
+		"apiVersion": nil, "kind": nil, "metadata": {"continue": nil, "remainingItemCount": nil}, "items": {bounded.Each: of},
+	})
 }
 
 type shallow struct {
-	next     http.RoundTripper
-	releases bounded.Shape // nil: they are read whole
+	next   http.RoundTripper
+	shapes map[string]bounded.Shape // by group/resource; others are read whole
 }
 
-var ofReleases = regexp.MustCompile(`/apis/helm\.toolkit\.fluxcd\.io/[^/]+/(namespaces/[^/]+/)?helmreleases(/|$)`)
+var (
+	ofResource = regexp.MustCompile(`/apis/([^/]+)/[^/]+/(?:namespaces/[^/]+/)?([^/]+)`)
+	isList     = regexp.MustCompile(`/(api|apis/[^/]+)/[^/]+/(namespaces/[^/]+/)?[^/]+$`) // and neither discovery nor /readyz, which a list may ask on its way
+)
 
 func (s shallow) RoundTrip(request *http.Request) (*http.Response, error) {
+	var shape bounded.Shape
+	if asked, ok := request.Context().Value(listShape{}).(bounded.Shape); ok && isList.MatchString(request.URL.Path) {
+		shape, request = asked, request.Clone(request.Context())
+		request.Header.Set("Accept", strings.ReplaceAll(request.Header.Get("Accept"), runtime.ContentTypeProtobuf, runtime.ContentTypeJSON))
+	} else if at := ofResource.FindStringSubmatch(request.URL.Path); at != nil {
+		shape = s.shapes[at[1]+"/"+at[2]]
+	}
 	response, err := s.next.RoundTrip(request)
-	if err != nil || !strings.HasPrefix(response.Header.Get("Content-Type"), "application/json") {
+	if err != nil || !strings.HasPrefix(response.Header.Get("Content-Type"), runtime.ContentTypeJSON) {
 		return response, err
 	}
 	response.Body = bounded.Shallow(response.Body)
-	if s.releases != nil && request.Method == http.MethodGet && response.StatusCode == http.StatusOK && ofReleases.MatchString(request.URL.Path) {
-		response.Body, response.ContentLength = s.releases.Of(response.Body), -1
+	if shape != nil && request.Method == http.MethodGet && response.StatusCode == http.StatusOK {
+		response.Body, response.ContentLength = shape.Of(response.Body), -1
 	}
 	return response, nil
 }

@@ -23,7 +23,8 @@ func TestValuesOfReleasesAreNeverDecodedAndAWatchLosesNothing(t *testing.T) {
 		releases + "?watch=true": `{"type":"ADDED","object":` + release + "}\n" +
 			`{"type":"BOOKMARK","object":{"metadata":{"annotations":{"k8s.io/initial-events-end":"true"}}}}` + "\n" +
 			`{"type":"ERROR","object":{"kind":"Status","status":"Failure","reason":"Expired","code":410}}`,
-		"/api/v1/namespaces/helmreleases/configmaps/c": `{"data":{}}`,
+		"/apis/apps.cozystack.io/v1alpha1/namespaces/a/tenants/b": `{"metadata":{"name":"b","labels":{` + values + `}},"spec":{"allowedAffinityClasses":[]}}`,
+		"/api/v1/namespaces/helmreleases/configmaps/c":            `{"data":{}}`,
 	} {
 		response, err := Narrow(answering(text)).RoundTrip(httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, http.NoBody))
 		if err != nil {

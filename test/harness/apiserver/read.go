@@ -134,21 +134,27 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, at target) {
 	limit, _ := strconv.Atoi(query.Get("limit"))
 	limit = cmp.Or(s.page, limit)
 	unfinished := query.Get("fieldSelector") != ""
-	all, items, next := s.objects[at.kind.Resource], []json.RawMessage{}, ""
+	all, items, next, left := s.objects[at.kind.Resource], []json.RawMessage{}, "", 0
 	for i := from; i < len(all); i++ {
 		if o := all[i]; at.namespace != "" && o.namespace != at.namespace || !selector.Matches(labels.Set(o.labels)) ||
 			unfinished && (o.phase == "Succeeded" || o.phase == "Failed") {
 			continue
 		}
 		if limit > 0 && len(items) == limit {
-			next = strconv.Itoa(i)
-			break
+			if next = cmp.Or(next, strconv.Itoa(i)); unfinished || !selector.Empty() {
+				break // what is selected is not counted
+			}
+			left++
+			continue
 		}
 		items = append(items, asMetadata(r, all[i].json))
 	}
 	s.largest = max(s.largest, len(items))
-	list := map[string]any{"apiVersion": at.kind.GroupVersion().String(), "kind": at.kind.Kind + "List", "items": items,
-		"metadata": map[string]any{"continue": next, "resourceVersion": strconv.Itoa(len(s.events))}}
+	meta := map[string]any{"continue": next, "resourceVersion": strconv.Itoa(len(s.events))}
+	if left > 0 {
+		meta["remainingItemCount"] = left
+	}
+	list := map[string]any{"apiVersion": at.kind.GroupVersion().String(), "kind": at.kind.Kind + "List", "items": items, "metadata": meta}
 	if wantsMetadata(r) {
 		list["apiVersion"], list["kind"] = "meta.k8s.io/v1", "PartialObjectMetadataList"
 	}

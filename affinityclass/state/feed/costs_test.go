@@ -1,0 +1,127 @@
+package feed
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"runtime"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/test/harness/apiserver"
+)
+
+// The client lets 200 reads of a kind through in a second, whoever asks: a tenant that named many
+// Tenants in dry runs, or had many namespaces, took them all.
+func TestLiveReadsComeOutOfTheirTenantsShare(t *testing.T) {
+	r, l := &reader{}, &lister{size: 1}
+	for what, begin := range map[string]func() func(context.Context, string){
+		"Tenants": func() func(context.Context, string) {
+			_, p := policiesOf(r)
+			return func(ctx context.Context, in string) { _, _ = p.Live(ctx, in, nil) }
+		},
+		"namespaces": func() func(context.Context, string) {
+			_, p := policiesOf(r)
+			return func(ctx context.Context, in string) { _, _ = p.Current(ctx, in) }
+		},
+		"subtenants": func() func(context.Context, string) {
+			_, p := policiesOf(r)
+			return func(ctx context.Context, in string) { _, _, _ = p.Subtenants(ctx, in, 1) }
+		},
+		"Pods": func() func(context.Context, string) {
+			p := NewPlaces(nil, nil, l)
+			return func(ctx context.Context, in string) { _, _ = p.Live(ctx, in) }
+		},
+	} {
+		crowd := func(t *testing.T) {
+			read, reads := begin(), func() int32 { return r.reads.Swap(0) + l.podLists.Swap(0) }
+			var all sync.WaitGroup
+			for i := range 2000 {
+				all.Go(func() { read(t.Context(), fmt.Sprint("tenant-loud-", i)) })
+			}
+			time.Sleep(time.Second)
+			if made := reads(); made > 400 {
+				t.Errorf("%s: %d reads for one tenant in a second", what, made)
+			}
+			began := time.Now()
+			if read(t.Context(), "tenant-quiet"); time.Since(began) > time.Second/4 {
+				t.Errorf("%s: another waited for %s", what, time.Since(began))
+			}
+			all.Wait()
+			time.Sleep(time.Minute) // until every pace has ended
+			reads()
+		}
+		t.Run(what, func(t *testing.T) { synctest.Test(t, crowd) })
+	}
+}
+
+// narrowed reads as the server does. The API server of the tests answers in JSON, and a real one
+// in protobuf where that is accepted, of which nothing can be left out.
+func narrowed(t *testing.T, server *apiserver.Server) client.Client {
+	t.Helper()
+	server.Before(func(r *http.Request) {
+		if accepted := r.Header.Get("Accept"); strings.Contains(accepted, "protobuf") && (strings.HasSuffix(r.URL.Path, "/pods") || strings.HasSuffix(r.URL.Path, "/helmreleases")) {
+			t.Errorf("%s is asked for as %s", r.URL.Path, accepted)
+		}
+	})
+	config := server.Config()
+	config.Wrap(Narrow)
+	reader, err := client.New(config, client.Options{Scheme: state.Scheme()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return reader
+}
+
+// heaviest notes the most memory that an answer held, once it was decoded.
+type heaviest struct {
+	client.Reader
+	bytes int64
+}
+
+func (h *heaviest) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+	before := heap()
+	err := h.Reader.List(ctx, list, options...)
+	h.bytes = max(h.bytes, int64(heap())-int64(before))
+	runtime.KeepAlive(list)
+	return err
+}
+
+func TestOfAListNothingIsDecodedThatIsNotRead(t *testing.T) {
+	server, labels := apiserver.New(t, "{apiVersion: v1, kind: Node, metadata: {name: a}}"), ""
+	for i := range 2000 {
+		labels += fmt.Sprintf(`"l%d":"",`, i)
+	}
+	for i := range 20 {
+		object := `{"apiVersion":%q,"kind":%q,"metadata":{"namespace":"tenant-a","name":"o%d","labels":{` + labels + `%s}},"spec":{%s}}`
+		server.Add(t, fmt.Appendf(nil, object, "v1", "Pod", i, `"tag.affinity.cozystack.io/db":""`, `"nodeName":"a"`))
+		server.Add(t, fmt.Appendf(nil, object, "apps.cozystack.io/v1alpha1", "Tenant", i, `"a":""`, `"allowedAffinityClasses":["dc1"]`))
+		server.Add(t, fmt.Appendf(nil, object, "helm.toolkit.fluxcd.io/v2", "HelmRelease", i, `"apps.cozystack.io/affinity-class":"dc1"`, ""))
+	}
+	r := &heaviest{Reader: narrowed(t, server)}
+	placed, err := NewPlaces(nil, nil, r).Live(t.Context(), "tenant-a")
+	if err != nil || placed.Pods() != 20 || r.bytes > 1<<20 {
+		t.Fatalf("the Pods before a 409 held %d KiB: %v", r.bytes>>10, err)
+	}
+	_, total, err := NewPolicies(state.New(state.Options{}), r).Referrers(t.Context(), "dc1", 1)
+	if err != nil || total != 40 || r.bytes > 1<<20 {
+		t.Errorf("%d referrers of a class held %d KiB: %v", total, r.bytes>>10, err)
+	}
+}
+
+func TestNoMoreSubtenantsAreReadThanAreNamed(t *testing.T) {
+	server := apiserver.New(t, "")
+	for i := range 20 {
+		server.Add(t, fmt.Appendf(nil, `{"apiVersion":"apps.cozystack.io/v1alpha1","kind":"Tenant","metadata":{"namespace":"tenant-a","name":"t%02d"}}`, i))
+	}
+	names, total, err := NewPolicies(state.New(state.Options{}), narrowed(t, server)).Subtenants(t.Context(), "tenant-a", 2)
+	if got := fmt.Sprint(names, total, err, server.Largest()); got != "[t00 t01] 20 <nil> 2" {
+		t.Errorf("names, how many there are, the error, the longest list: %s", got)
+	}
+}
