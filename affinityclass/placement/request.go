@@ -2,6 +2,7 @@ package placement
 
 import (
 	v1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
@@ -32,6 +33,9 @@ var ErrTooMuch = podinfo.ErrTooMuch
 // Outsized says whether an object of the API has more than 2,048 elements in its lists and maps, or
 // a quantity beyond 1e30: more than a server can afford to place, or to hold, for a stranger.
 func Outsized(object any) bool { return podinfo.Outsized(object) }
+
+// Vast says whether a quantity is 1e30 or more, which no node has.
+func Vast(q *resource.Quantity) bool { return podinfo.Vast(q) }
 
 // PartlyRead is the label for a placed Pod of which less is told than it takes. No Pod Fits beside it.
 const PartlyRead = podinfo.PartlyRead

@@ -11,8 +11,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
@@ -123,5 +125,24 @@ func TestNoMoreSubtenantsAreReadThanAreNamed(t *testing.T) {
 	names, total, err := NewPolicies(state.New(state.Options{}), narrowed(t, server)).Subtenants(t.Context(), "tenant-a", 2)
 	if got := fmt.Sprint(names, total, err, server.Largest()); got != "[t00 t01] 20 <nil> 2" {
 		t.Errorf("names, how many there are, the error, the longest list: %s", got)
+	}
+}
+
+// Each sum with it took a second.
+func TestAVastQuantityIsReadAsOneThatNoNodeHasEither(t *testing.T) {
+	const text = `{"apiVersion":"v1","kind":"Pod","metadata":{"namespace":"shop","name":"a"},"spec":{"containers":[{"resources":{"requests":{"cpu":"1","memory":"1e999999"}}}]}}`
+	server, s := apiserver.New(t, text), state.New(state.Options{Whole: state.Placing()})
+	reader, err := client.New(server.Config(), client.Options{Scheme: state.Scheme()})
+	if err == nil {
+		err = Cluster{Reader: reader, Mapper: reader.RESTMapper()}.List(t.Context(), s, "", state.Pod)
+	}
+	decoded, _, refused := state.Lookup(state.Pod).Decode([]byte(text), "")
+	if err != nil || refused != nil {
+		t.Fatal(err, refused)
+	}
+	for _, pod := range []*corev1.Pod{state.Objects[*corev1.Pod](s, state.Pod)[0], decoded.(*corev1.Pod)} {
+		if asks := pod.Spec.Containers[0].Resources.Requests; asks.Memory().AsApproximateFloat64() > 1e32 || asks.Cpu().Value() != 1 || !placement.Outsized(pod) {
+			t.Errorf("it asks for %s and %s", asks.Cpu(), asks.Memory())
+		}
 	}
 }

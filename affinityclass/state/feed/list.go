@@ -66,7 +66,7 @@ func (c Cluster) list(ctx context.Context, row *state.Kind, namespace string, ea
 	}
 	list, err := c.emptyList(row)
 	if err == nil {
-		err = c.Each(ctx, list, each, options...)
+		err = c.Each(ctx, list, func(object client.Object) error { state.Tame(object); return each(object) }, options...)
 	}
 	if row.Optional && meta.IsNoMatchError(err) {
 		return nil
