@@ -513,7 +513,6 @@ linters:
             - "!$test"
           allow: [
             $gostd,
-            github.com/go-json-experiment/json,
             github.com/hashicorp/golang-lru/v2$, k8s.io/apimachinery/pkg/api/resource$, sigs.k8s.io/yaml$,
             github.com/cozystack/affinityclass/cmd/affinityctl/internal/output$
           ]

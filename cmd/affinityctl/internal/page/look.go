@@ -2,16 +2,12 @@ package page
 
 import (
 	"bytes"
-	"encoding/json"
 	"errors"
 	"html/template"
 	"io"
 	"net/http"
 	"strings"
 	"time"
-
-	fast "github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
@@ -60,17 +56,12 @@ func (l *look) report(q question) (output.Report, error) {
 
 // read gives the JSON of an answer in the form in which a view needs it.
 func read[T any](l *look, q question) (T, error) {
-	var into T
 	q.drawn = len(l.view.watch) > 0
 	report, err := l.report(q)
 	if err != nil {
-		return into, err
+		return *new(T), err
 	}
-	text, err := json.Marshal(report)
-	if err != nil {
-		return into, err
-	}
-	return into, fast.Unmarshal(text, &into, fast.MatchCaseInsensitiveNames(true), jsontext.AllowDuplicateNames(true))
+	return pick[T](report)
 }
 
 // frame is what stands around each view.
