@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -90,7 +91,7 @@ func (o *uiOptions) given(verb *pflag.FlagSet, user page.User) []string {
 }
 
 // Watch tells of changes of resources with the rights of a user.
-func (o *uiOptions) Watch(ctx context.Context, user page.User, resources []string, changed func(error)) {
+func (o *uiOptions) Watch(ctx context.Context, user page.User, resources []string, changed func(time.Time, error)) {
 	cmd, flags := &cobra.Command{}, newKubeFlags()
 	flags.bind(cmd, "")
 	cmd.Flags().StringArray("snapshot", nil, "")
@@ -100,7 +101,7 @@ func (o *uiOptions) Watch(ctx context.Context, user page.User, resources []strin
 		found, err = flags.connect()
 	}
 	if err != nil {
-		changed(err)
+		changed(time.Now(), err)
 		return
 	}
 	shown, tell := map[schema.GroupKind]bool{}, together(changed)
@@ -111,36 +112,40 @@ func (o *uiOptions) Watch(ctx context.Context, user page.User, resources []strin
 		switch {
 		case meta.IsNoMatchError(err): // there is none of it
 		case err != nil:
-			tell(resource, err)
+			tell(resource, time.Now(), err)
 		case followed:
 			shown[kind.GroupKind()] = true
 		default:
-			go feed.Changes(ctx, found.config, feed.Resource{GroupVersionKind: kind, Resource: of.Resource}, func(err error) { tell(resource, err) })
+			go feed.Changes(ctx, found.config, feed.Resource{GroupVersionKind: kind, Resource: of.Resource}, func(err error) { tell(resource, time.Now(), err) })
 		}
 	}
 	if o.mirror != nil {
-		o.mirror.Listen(ctx, func(kind schema.GroupKind, err error) {
+		last := o.mirror.Listen(ctx, func(kind schema.GroupKind, err error) {
 			if err == nil && len(shown) > 0 || shown[kind] { // a verdict rests on more kinds than are shown
-				tell(kind.String(), err)
+				tell(kind.String(), time.Now(), err)
 			}
 		})
-		tell("", nil) // of what came before somebody listened
+		tell("", last, nil) // of what came before somebody listened
 	}
 }
 
 // together tells of several watches as of one, which is lost for as long as one of them is.
-func together(changed func(error)) func(watch string, err error) {
+func together(changed func(time.Time, error)) func(watch string, at time.Time, err error) {
 	var mu sync.Mutex
+	var last time.Time
 	lost := map[string]error{}
-	return func(watch string, err error) {
+	return func(watch string, at time.Time, err error) {
 		mu.Lock()
 		defer mu.Unlock()
+		if at.After(last) {
+			last = at
+		}
 		if lost[watch] = err; err == nil {
 			delete(lost, watch)
 		}
 		if len(lost) > 0 {
 			err = lost[slices.Min(slices.Collect(maps.Keys(lost)))]
 		}
-		changed(err)
+		changed(last, err)
 	}
 }

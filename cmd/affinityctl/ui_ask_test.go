@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 	"weak"
 
 	"github.com/google/go-cmp/cmp"
@@ -87,10 +88,10 @@ func TestNothingIsLeftOfAQuestionToThePage(t *testing.T) {
 
 func TestAChangeOfOneKindDoesNotHideThatAnotherIsNotWatched(t *testing.T) {
 	var told []error
-	tell, refused := together(func(err error) { told = append(told, err) }), errors.New("forbidden")
-	tell("nodes", refused)
-	tell("pods", nil)
-	tell("nodes", nil)
+	tell, refused := together(func(_ time.Time, err error) { told = append(told, err) }), errors.New("forbidden")
+	tell("nodes", time.Now(), refused)
+	tell("pods", time.Now(), nil)
+	tell("nodes", time.Now(), nil)
 	if !slices.Equal(told, []error{refused, refused, nil}) {
 		t.Errorf("told %v", told)
 	}

@@ -3,8 +3,10 @@ package feed_test
 import (
 	"context"
 	"errors"
+	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -70,4 +72,16 @@ func TestAMirrorSaysThatItWasForbiddenAndGoesOn(t *testing.T) {
 	}
 	cluster.Refuse(func(string) *apierrors.StatusError { return nil })
 	harness.Holds(t, "the node is held", func() bool { all, _ := mirror.List(state.Node, ""); return len(all) == 1 })
+}
+
+func TestWhoBeginsToListenIsToldWhenTheMirrorChangedLast(t *testing.T) {
+	cluster, mirror := apiserver.New(t, node), &feed.Mirror{}
+	mirror.Follow(t.Context(), cluster.Config(), nodesResource)
+	before := time.Now()
+	cluster.Add(t, []byte(strings.Replace(node, `"a"`, `"b"`, 1)))
+	harness.Holds(t, "the node is held", func() bool { all, _ := mirror.List(state.Node, ""); return len(all) == 2 })
+	after := time.Now()
+	if last := mirror.Listen(t.Context(), func(schema.GroupKind, error) {}); last.Before(before) || last.After(after) {
+		t.Errorf("at %s, want from %s to %s", last, before, after)
+	}
 }

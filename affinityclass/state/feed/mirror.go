@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -23,6 +24,7 @@ type Mirror struct {
 	mu        sync.RWMutex
 	files     []*Held                      // in their order
 	lists     map[schema.GroupKind][]*Held // in that of the API server; of kinds that are followed now
+	changed   time.Time                    // when one of these did last
 	listeners map[*listener]struct{}
 }
 

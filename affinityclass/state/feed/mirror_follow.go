@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
@@ -93,6 +94,7 @@ func (m *Mirror) change(kind schema.GroupKind, lists func()) {
 		m.lists = map[schema.GroupKind][]*Held{}
 	}
 	lists()
+	m.changed = time.Now()
 	m.mu.Unlock()
 	m.tell(kind, nil)
 }
@@ -106,8 +108,9 @@ func (m *Mirror) tell(kind schema.GroupKind, err error) {
 }
 
 // Listen has told called until ctx ends: when the Mirror has a change of a kind, and with the error
-// when it can have none just now. told must not block, nor ask the Mirror.
-func (m *Mirror) Listen(ctx context.Context, told listener) {
+// when it can have none just now. told must not block, nor ask the Mirror. It gives the time of the
+// last change before.
+func (m *Mirror) Listen(ctx context.Context, told listener) time.Time {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.listeners == nil {
@@ -119,4 +122,5 @@ func (m *Mirror) Listen(ctx context.Context, told listener) {
 		defer m.mu.Unlock()
 		delete(m.listeners, &told)
 	})
+	return m.changed
 }

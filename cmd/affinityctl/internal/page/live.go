@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"sync/atomic"
 	"time"
 )
@@ -26,9 +27,11 @@ const (
 type signal struct {
 	pending chan struct{}
 	lost    atomic.Pointer[error]
+	changed atomic.Pointer[time.Time]
 }
 
-func (s *signal) tell(lost error) {
+func (s *signal) tell(changed time.Time, lost error) {
+	s.changed.Store(&changed)
 	s.lost.Store(&lost)
 	select {
 	case s.pending <- struct{}{}:
@@ -45,7 +48,7 @@ func (l *look) live(w http.ResponseWriter) {
 	}
 	w.Header().Set("Content-Type", "text/event-stream")
 	heard := &signal{pending: make(chan struct{}, 1)}
-	heard.tell(nil) // something may have changed since the view was drawn
+	heard.tell(time.Time{}, nil) // the browser may have an older view
 	go l.Source.Watch(l.Context(), l.user, l.view.watch, heard.tell)
 	_, _, _ = l.content() // as it is shown: by it is known how long the next look takes
 	beat, last := time.NewTicker(pulse), news{}
@@ -57,10 +60,10 @@ func (l *look) live(w http.ResponseWriter) {
 			return
 		case <-beat.C:
 			if now = last; last.Lost != "" {
-				now = l.renew(heard) // a look that failed is tried again, though nothing changes
+				now = l.renew(heard, time.Now()) // a look that failed is tried again, though nothing changes
 			}
 		case <-heard.pending:
-			now = l.renew(heard)
+			now = l.renew(heard, time.Time{})
 		}
 		if err := send(w, now, now == last); err != nil {
 			return
@@ -69,13 +72,15 @@ func (l *look) live(w http.ResponseWriter) {
 	}
 }
 
-// renew looks again. Where it cannot, what is shown stays as old as it is.
-func (l *look) renew(heard *signal) news {
+// renew looks again, with answers that were asked for after the last change and after a moment.
+// Where it cannot, what is shown stays as old as it is.
+func (l *look) renew(heard *signal, since time.Time) news {
 	if err := l.await(heard); err != nil {
 		return news{At: l.at.Format(time.TimeOnly), Lost: err.Error()}
 	}
 	shown := l.at
-	l.since, l.took, l.at = time.Now(), 0, time.Now()
+	l.since = slices.MaxFunc([]time.Time{since, *heard.changed.Load()}, time.Time.Compare)
+	l.began, l.took, l.at = time.Now(), 0, time.Now()
 	_, content, err := l.content()
 	if err != nil {
 		l.at = shown
@@ -87,7 +92,7 @@ func (l *look) renew(heard *signal) news {
 // await rests for longer the longer the last look took, also one that failed. The error comes at
 // once, and says that a watch is lost or that the browser has left.
 func (l *look) await(heard *signal) error {
-	rested := time.After(max(gather, time.Until(cmp.Or(l.since, l.at).Add(l.took+rest(l.user, l.took)))))
+	rested := time.After(max(gather, time.Until(cmp.Or(l.began, l.at).Add(l.took+rest(l.user, l.took)))))
 	for {
 		if lost := *heard.lost.Load(); lost != nil {
 			return lost

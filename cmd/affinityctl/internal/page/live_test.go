@@ -20,11 +20,11 @@ type changing struct {
 	changes chan error
 }
 
-func (c *changing) Watch(ctx context.Context, _ User, _ []string, changed func(error)) {
+func (c *changing) Watch(ctx context.Context, _ User, _ []string, changed func(time.Time, error)) {
 	for {
 		select {
 		case err := <-c.changes:
-			changed(err)
+			changed(time.Now(), err)
 		case <-ctx.Done():
 			return
 		}
@@ -109,7 +109,7 @@ func drawn(ctx context.Context, lost error) (*look, *signal) {
 	page, heard := &Page{answers: newAnswers(&verbs{}, false)}, &signal{pending: make(chan struct{}, 1)}
 	l := page.look(httptest.NewRequestWithContext(ctx, http.MethodGet, "/nodes", http.NoBody), &views[0])
 	l.at = l.at.Add(-time.Hour)
-	heard.tell(lost)
+	heard.tell(time.Now(), lost)
 	return l, heard
 }
 
@@ -117,7 +117,7 @@ func TestALookThatFailsDoesNotMakeWhatIsShownNewer(t *testing.T) {
 	l, heard := drawn(t.Context(), nil)
 	want := news{At: l.at.Format(time.TimeOnly), Lost: "the cluster is away"}
 	for range 2 {
-		if told := l.renew(heard); told != want {
+		if told := l.renew(heard, time.Time{}); told != want {
 			t.Errorf("%+v, want %+v", told, want)
 		}
 	}
@@ -128,8 +128,25 @@ func TestALossDoesNotWaitForTheRestAfterASlowLook(t *testing.T) {
 		l, heard := drawn(t.Context(), errors.New("lost"))
 		l.took = time.Hour
 		began := time.Now()
-		if told := l.renew(heard); told.Lost != "lost" || time.Since(began) > 0 {
+		if told := l.renew(heard, time.Time{}); told.Lost != "lost" || time.Since(began) > 0 {
 			t.Errorf("%+v after %s", told, time.Since(began))
+		}
+	})
+}
+
+func TestARenewalAsksAgainOnlyWhatIsOlderThanTheLastChange(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l, heard := drawn(t.Context(), nil)
+		source := &verbs{says: map[string]string{"nodes": twoNodes}}
+		l.answers = newAnswers(source, false)
+		for want := 1; want <= 2; want++ {
+			time.Sleep(time.Minute)
+			heard.tell(time.Now(), nil)
+			for range 2 { // as of two tabs
+				if told := l.renew(heard, time.Time{}); told.HTML == "" || len(source.asked) != want {
+					t.Errorf("%d questions after %d changes: %+v", len(source.asked), want, told.Lost)
+				}
+			}
 		}
 	})
 }

@@ -19,6 +19,7 @@ type look struct {
 	view  *view
 	user  User
 	since time.Time     // of the change that it is to show; zero: none
+	began time.Time     // of the last renewal; zero: none
 	at    time.Time     // when the oldest of the answers was asked for
 	took  time.Duration // the slowest of them
 }

@@ -19,8 +19,9 @@ type Source interface {
 	// Ask runs a verb with the rights of a user.
 	Ask(ctx context.Context, user User, verb []string, stdin string) Answer
 	// Watch calls changed whenever an object of the resources is another one, and with an
-	// error when that cannot be told just now, until ctx ends.
-	Watch(ctx context.Context, user User, resources []string, changed func(error))
+	// error when that cannot be told just now, until ctx ends; and once when it begins. An answer
+	// that was asked for after last has all changes so far.
+	Watch(ctx context.Context, user User, resources []string, changed func(last time.Time, lost error))
 }
 
 // User is who asks.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 )
 
 // report is what a verb of the tests answers; its JSON is the text.
@@ -40,7 +41,7 @@ func (v *verbs) Ask(_ context.Context, user User, verb []string, _ string) Answe
 	return Answer{Report: report(said)}
 }
 
-func (v *verbs) Watch(context.Context, User, []string, func(error)) {}
+func (v *verbs) Watch(context.Context, User, []string, func(time.Time, error)) {}
 
 const (
 	host  = "127.0.0.1:8005"
