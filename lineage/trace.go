@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -20,10 +21,18 @@ const (
 // Trace walks from the object to its release. It reads each reference once and
 // visits each object once; what the outcome means is said at each Outcome.
 func Trace(ctx context.Context, object *Object, get Getter) Outcome {
-	const usual = 8
-	w := &walk{get: get, path: make([]Hop, 0, usual), reads: make([]reading, 0, usual), done: make([]visited, 0, usual)}
-	return w.visit(ctx, &Hop{Ref: object.ref(), Object: object})
+	w := walks.Get().(*walk)
+	w.get, w.path, w.reads, w.done = get, w.room.path[:0], w.room.reads[:0], w.room.done[:0]
+	outcome := w.visit(ctx, &Hop{Ref: object.ref(), Object: object})
+	*w = walk{}
+	walks.Put(w)
+	return outcome
 }
+
+// walks are empty ones: their room is half of what a review would else allocate.
+var walks = sync.Pool{New: func() any { return new(walk) }}
+
+const usual = 8 // hops
 
 // walk is the state of one Trace. Slices, not maps: a walk is short, and a warm
 // one should cost next to nothing. Hops are handed on by pointer: a review's stack would
@@ -33,6 +42,11 @@ type walk struct {
 	path  []Hop // from the object to where the walk is now
 	reads []reading
 	done  []visited
+	room  struct { // for the three, of which no outcome keeps a part
+		path  [usual]Hop
+		reads [usual]reading
+		done  [usual]visited
+	}
 }
 
 type reading struct {
@@ -73,6 +87,9 @@ func (w *walk) judge(ctx context.Context, object *Object) Outcome {
 	outcome := w.owners(ctx, object)
 	if isUnmanaged(outcome) {
 		outcome = w.label(ctx, object, outcome)
+	}
+	if end, ok := outcome.(Unmanaged); ok && end.Top == object && object.deploysHere() {
+		return Resolved{Release: object, Chain: end.Chain} // as most walks end: a second copy is spared
 	}
 	if isUnmanaged(outcome) && object.deploysHere() {
 		return Resolved{Release: object, Chain: w.chain()}

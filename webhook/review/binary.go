@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"sync"
 	"unicode"
 
 	"k8s.io/apimachinery/pkg/util/validation/field"
@@ -13,7 +14,7 @@ import (
 )
 
 // binaryField is where a Pod bears its binary value.
-func binaryField() *field.Path { return binaryaffinity.Path(nil) }
+var binaryField = sync.OnceValue(func() *field.Path { return binaryaffinity.Path(nil) })
 
 // readBinary reads what the Pod asks of its neighbours, once. A Pod that
 // exists already is not asked again.
