@@ -1,10 +1,6 @@
 package state
 
-import (
-	"maps"
-
-	corev1 "k8s.io/api/core/v1"
-)
+import "maps"
 
 // Fork is a State of its own with the policy, the releases and what is kept whole of this one as
 // they are now, for who asks what would be. No Pod is placed in it, and nobody observes it.
@@ -21,9 +17,6 @@ func (s *State) Fork() *State {
 	s.mu.RUnlock()
 	for _, release := range s.releases.All() {
 		fork.releases.set(release)
-	}
-	for _, node := range Objects[*corev1.Node](fork, Node) {
-		fork.placement.SetNode(node)
 	}
 	return fork
 }

@@ -47,9 +47,11 @@ func Object[T client.Object](s *State, kind schema.GroupKind, name types.Namespa
 func Objects[T client.Object](s *State, kind schema.GroupKind) []T {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	objects := make([]T, 0, len(s.whole[kind]))
-	for _, name := range slices.SortedFunc(maps.Keys(s.whole[kind]), byName) {
-		if typed, ok := s.whole[kind][name].(T); ok {
+	whole := s.whole[kind]
+	objects, names := make([]T, 0, len(whole)), slices.AppendSeq(make([]types.NamespacedName, 0, len(whole)), maps.Keys(whole))
+	slices.SortFunc(names, byName)
+	for _, name := range names {
+		if typed, ok := whole[name].(T); ok {
 			objects = append(objects, typed)
 		}
 	}

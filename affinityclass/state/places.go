@@ -28,7 +28,27 @@ func counts(options Options, object client.Object) bool {
 	return options.Extent != TagsOnly || len(binaryaffinity.TagsOf(pod.Labels)) > 0
 }
 
-func (s *State) setNode(node *corev1.Node) error { s.placement.SetNode(node); return nil }
+func (s *State) setNode(node *corev1.Node) error {
+	if !s.putOff.Load() {
+		s.placement.SetNode(node)
+	}
+	return nil
+}
+
+// placeNodes gives the placement the nodes that were put off.
+func (s *State) placeNodes() {
+	if !s.putOff.Load() {
+		return
+	}
+	s.place(func() {
+		if s.putOff.Load() { // else another one was first
+			for _, node := range Objects[*corev1.Node](s, Node) {
+				s.placement.SetNode(node)
+			}
+			s.putOff.Store(false)
+		}
+	})
+}
 
 func (s *State) nodeGone(name types.NamespacedName) { s.placement.RemoveNode(name.Name) }
 

@@ -1,9 +1,9 @@
 package state
 
 import (
-	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -124,7 +124,10 @@ func nameOf(release *lineage.Object) types.NamespacedName {
 }
 
 func byName(a, b types.NamespacedName) int {
-	return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
+	if a.Namespace != b.Namespace {
+		return strings.Compare(a.Namespace, b.Namespace)
+	}
+	return strings.Compare(a.Name, b.Name)
 }
 
 func sorted(of map[types.NamespacedName]*lineage.Object) []*lineage.Object {

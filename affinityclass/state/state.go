@@ -54,6 +54,9 @@ type State struct {
 
 	placing   sync.RWMutex // guards placement; never awaited under mu, or a slow preview would hold the policy back
 	placement *placement.Snapshot
+	// putOff says that the nodes are kept whole alone so far: of a State without the extent for
+	// previews, few ever ask what is placed.
+	putOff atomic.Bool
 
 	mu     sync.RWMutex // guards what follows, and is held while policy changes
 	whole  map[schema.GroupKind]map[types.NamespacedName]client.Object
@@ -77,6 +80,7 @@ func New(options Options) *State {
 	for _, kind := range options.Whole {
 		s.whole[kind] = map[types.NamespacedName]client.Object{}
 	}
+	s.putOff.Store(options.keepsWhole(Node) && (options.Extent == PoliciesOnly || options.Extent == TagsOnly))
 	s.policy.Store(policy.New())
 	for _, kind := range Storage(options) { // until SetUnread says otherwise
 		s.placement.SetRead(placement.ObjectKind(kind.Kind), false)
@@ -180,13 +184,17 @@ func (s *State) Releases() *Releases { return s.releases }
 // Placed calls f with what is placed where, and holds changes back meanwhile. f must not
 // keep the snapshot, nor call the State.
 func (s *State) Placed(f func(*placement.Snapshot)) {
+	s.placeNodes()
 	s.placing.RLock()
 	defer s.placing.RUnlock()
 	f(s.placement)
 }
 
 // Placement is what is placed where, of a State that changes no more.
-func (s *State) Placement() *placement.Snapshot { return s.placement }
+func (s *State) Placement() *placement.Snapshot {
+	s.placeNodes()
+	return s.placement
+}
 
 // Held is how often an object of the kind was set.
 func (s *State) Held(kind schema.GroupKind) int {

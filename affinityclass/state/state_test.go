@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
@@ -121,5 +122,26 @@ func TestASourceOfTenantsIsOneOfItsWords(t *testing.T) {
 	}
 	if err := source.Set("helmreleases"); err != nil || source != state.FromReleases {
 		t.Errorf("%v, %v", source, err)
+	}
+}
+
+func TestNodesThatAreKeptWholeArePlacedForWhoeverAsks(t *testing.T) {
+	for name, placed := range map[string]func(*state.State) []string{
+		"Placement": func(s *state.State) []string { return s.Placement().NodeNames() },
+		"Placed": func(s *state.State) (names []string) {
+			s.Placed(func(p *placement.Snapshot) { names = p.NodeNames() })
+			return names
+		},
+		"of a Fork": func(s *state.State) []string { return s.Fork().Placement().NodeNames() },
+	} {
+		s := state.New(state.Options{Extent: state.TagsOnly, Whole: []schema.GroupKind{state.Node}})
+		set(t, s, state.Node, `{"metadata":{"name":"before"}}`)
+		set(t, s, state.Node, `{"metadata":{"name":"gone"}}`)
+		s.Gone(state.Node, types.NamespacedName{Name: "gone"})
+		first := placed(s)
+		set(t, s, state.Node, `{"metadata":{"name":"later"}}`)
+		if diff := cmp.Diff([][]string{{"before"}, {"before", "later"}}, [][]string{first, placed(s)}); diff != "" {
+			t.Errorf("%s:\n%s", name, diff)
+		}
 	}
 }
