@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 )
 
 const change = "testdata/world/change.yaml"
@@ -102,6 +104,19 @@ func TestImpactTakesAwayWhatWasAppliedBeforeAndIsNoMore(t *testing.T) {
 		labels, corev1.LastAppliedConfigAnnotation, `{"metadata":{`+labels+`}}`))
 	code, out, errs := invoke(t, "{apiVersion: v1, kind: Node, metadata: {name: node-a, labels: {disk: fast}}}", "impact", "-f", "-", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
 	if code != 1 || !strings.Contains(out, "outside its class") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+func TestImpactOfANodeReachesWhoRequiresItsPodsFromElsewhere(t *testing.T) {
+	cluster := served(t, shop)
+	const pod = `{"apiVersion":"v1","kind":"Pod","metadata":{"namespace":"free","name":%q,%s},"spec":{"nodeName":%q}}`
+	cluster.Add(t, []byte(`{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"free","labels":{"affinity.cozystack.io/enforce":"deny"}}}`))
+	cluster.Add(t, []byte(`{"apiVersion":"v1","kind":"Node","metadata":{"name":"last","labels":{"kubernetes.io/hostname":"last"}},"status":{"conditions":[{"type":"Ready","status":"True"}]}}`))
+	cluster.Add(t, fmt.Appendf(nil, pod, "bearer", fmt.Sprintf(`"labels":{%q:"true"}`, binaryaffinity.TagPrefix+"db"), "last"))
+	cluster.Add(t, fmt.Appendf(nil, pod, "follower", fmt.Sprintf(`"annotations":{%q:%q}`, binaryaffinity.Annotation, `{"require_with_tag":["db"]}`), ""))
+	code, out, errs := invoke(t, "{apiVersion: v1, kind: Node, metadata: {name: last}}", "impact", "--delete", "-f", "-", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
+	if code != 1 || !strings.Contains(out, "follower") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }

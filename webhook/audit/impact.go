@@ -21,6 +21,7 @@ type Impact struct {
 	state    *state.State
 	kinds    *Kinds
 	subjects []subject
+	last     Pod // that was taken up: here, since comparing would put each on the heap
 	notes    []string
 	only     string // the namespace that is asked about; empty: all
 }
@@ -58,7 +59,8 @@ func (i *Impact) Foretell(ctx context.Context, decision *Decision, changes ...Ch
 		}
 	}
 	accounts := i.accounts(changes)
-	before := i.judge(ctx, decision, accounts)
+	before := make([][]Stand, len(i.subjects))
+	i.judge(ctx, decision, accounts, before, func(subject) bool { return true })
 	for _, change := range changes {
 		if change.Gone {
 			i.state.Gone(change.Kind, client.ObjectKeyFromObject(change.Object))
@@ -66,11 +68,27 @@ func (i *Impact) Foretell(ctx context.Context, decision *Decision, changes ...Ch
 			return nil, err
 		}
 	}
-	after := i.judge(ctx, decision, accounts)
+	after := slices.Clone(before)
+	i.judge(ctx, decision, accounts, after, reachedBy(changes))
 	if ctx.Err() != nil {
 		return nil, ctx.Err() // not all were judged
 	}
 	return i.report(accounts, before, after), nil
+}
+
+// reachedBy tells who may stand otherwise after changes. A node bears on the Pods that run there,
+// and on those that require something of their neighbours.
+func reachedBy(changes []Change) func(subject) bool {
+	nodes := map[string]bool{}
+	for _, change := range changes {
+		if change.Kind != state.Node {
+			return func(subject) bool { return true }
+		}
+		nodes[change.Object.GetName()] = true
+	}
+	return func(s subject) bool {
+		return nodes[s.node] || s.request != nil && (&Pod{Pod: s.request.Pod}).requires()
+	}
 }
 
 // accounts are who may create a Pod, as far as it matters: anybody, and everybody whom an
@@ -89,26 +107,32 @@ func (i *Impact) accounts(changes []Change) []string {
 	return slices.Compact(found)
 }
 
-// judge gives for each subject how it stands, by who creates it. Whom exemptions name counts
-// only where something is wrong.
-func (i *Impact) judge(ctx context.Context, decision *Decision, accounts []string) [][]Stand {
+// judge finds how the subjects stand that are meant, by who creates them. Whom exemptions name
+// counts only where something is wrong.
+func (i *Impact) judge(ctx context.Context, decision *Decision, accounts []string, found [][]Stand, meant func(subject) bool) {
 	deciders := make([]*Decision, len(accounts))
 	for n, account := range accounts {
 		deciders[n] = decision.by(someone(account))
 	}
-	found := make([][]Stand, len(i.subjects))
 	i.each(ctx, func(from, to int) {
+		if !slices.ContainsFunc(i.subjects[from:to], meant) {
+			return
+		}
+		clear(found[from:to])
 		for n := range accounts {
 			v := i.verdict(ctx, deciders[n], &i.subjects[from])
 			for at := from; at < to; at++ {
-				found[at] = append(found[at], i.stand(&i.subjects[at], &v))
+				if stand := i.stand(&i.subjects[at], &v); n == 0 && at > from && stand == found[at-1][0] {
+					found[at] = slices.Clip(found[at-1]) // as most of one template stand
+				} else {
+					found[at] = append(found[at], stand)
+				}
 			}
 			if n == 0 && (found[from][0].rank() == review.Clean || i.subjects[from].release != nil) {
 				break
 			}
 		}
 	})
-	return found
 }
 
 func (i *Impact) verdict(ctx context.Context, decision *Decision, s *subject) review.Verdict {

@@ -91,7 +91,8 @@ func (i *Impact) addPod(pod Pod) (err error) {
 		return err
 	}
 	s := subject{object: Object{"v1", state.Pod.Kind, pod.Namespace, pod.Metadata.Name}, node: pod.Node, uid: pod.Metadata.UID}
-	if last := len(i.subjects) - 1; last >= 0 && pod.asksAs(i.subjects[last].request) {
+	i.last = pod
+	if last := len(i.subjects) - 1; last >= 0 && i.last.asksAs(i.subjects[last].request) {
 		s.request = i.subjects[last].request
 	} else {
 		s.request = &review.Request{Namespace: pod.Namespace, Creator: pod.creator()}
@@ -110,7 +111,7 @@ func (p *Pod) asksAs(other *review.Request) bool {
 	own, theirs := &p.Metadata, &other.Pod.Metadata
 	return other.Template == nil && own.GenerateName != "" && own.GenerateName == theirs.GenerateName && p.Namespace == other.Namespace &&
 		maps.Equal(own.Labels, theirs.Labels) && maps.Equal(own.Annotations, theirs.Annotations) && !p.requires() &&
-		reflect.DeepEqual(new(own.OwnerReferences), &theirs.OwnerReferences) && reflect.DeepEqual(new(p.Spec), &other.Pod.Spec)
+		reflect.DeepEqual(&own.OwnerReferences, &theirs.OwnerReferences) && reflect.DeepEqual(&p.Spec, &other.Pod.Spec)
 }
 
 // each visits the subjects from one up to another that share a request, on all processors.
