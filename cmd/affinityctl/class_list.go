@@ -13,6 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/lineage"
 )
 
 // classList is the answer about all classes.
@@ -85,14 +86,14 @@ type classItem struct {
 // classItems answers for every class of a State that keeps classes, nodes and Tenants whole,
 // sorted by name.
 func classItems(s *state.State) []classItem {
-	found := []classItem{}
+	found, nodes, releases := []classItem{}, state.Objects[*corev1.Node](s, state.Node), s.Releases().All()
 	for _, class := range state.Objects[*v1alpha1.AffinityClass](s, state.AffinityClass) {
-		found = append(found, describeClass(s, class))
+		found = append(found, describeClass(s, class, nodes, releases))
 	}
 	return found
 }
 
-func describeClass(s *state.State, class *v1alpha1.AffinityClass) classItem {
+func describeClass(s *state.State, class *v1alpha1.AffinityClass, nodes []*corev1.Node, releases []*lineage.Object) classItem {
 	c := classItem{Name: class.Name, Description: class.Spec.Description, Selector: class.Spec.NodeSelector,
 		Terms: class.Spec.NodeSelectorTerms, Nodes: []string{}, Releases: []string{}, Tenants: []string{}}
 	compiled, err := s.Policy().Class(class.Name)
@@ -101,12 +102,12 @@ func describeClass(s *state.State, class *v1alpha1.AffinityClass) classItem {
 		return c
 	}
 	c.Action = compiled.Action()
-	for _, node := range state.Objects[*corev1.Node](s, state.Node) {
+	for _, node := range nodes {
 		if compiled.Has(node) {
 			c.Nodes = append(c.Nodes, node.Name)
 		}
 	}
-	for _, release := range s.Releases().All() {
+	for _, release := range releases {
 		if policy.OfRelease(release).Class == class.Name {
 			c.Releases = append(c.Releases, release.Namespace+"/"+release.Name)
 		}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -155,7 +156,7 @@ func (o *impactOptions) ofFiles(cmd *cobra.Command, _ []schema.GroupKind) (*audi
 	files, kinds := feed.NewFiles(read), audit.KnownKinds()
 	files.Existing = true
 	impact := audit.NewImpact(read, kinds)
-	known := ownersIn(mirrorOf(cmd))
+	var known []manifest.Document
 	err := o.dump(cmd, func(d *manifest.Document) error {
 		if err := files.Add(d); err != nil {
 			return err
@@ -177,7 +178,7 @@ func (o *impactOptions) ofFiles(cmd *cobra.Command, _ []schema.GroupKind) (*audi
 	impact.Unread("", needed...)
 	options := audit.Options{Now: time.Now()}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
-	walk := walk{read, manifest.NewIndex(known...)}
+	walk := walk{read, cmp.Or(holdingOf(cmd).owners, manifest.NewIndex(known...))}
 	return impact, audit.NewDecision(read, review.Files(walk), kinds, options), warn(cmd.ErrOrStderr(), files.Findings)
 }
 

@@ -110,7 +110,7 @@ func (k *kubeFlags) connect() (*cluster, error) {
 	if err != nil {
 		return nil, unread(err)
 	}
-	c.Cluster = feed.Cluster{Reader: reader, Mapper: reader.RESTMapper(), Mirror: mirrorOf(k.verb)}
+	c.Cluster = feed.Cluster{Reader: reader, Mapper: reader.RESTMapper(), Mirror: holdingOf(k.verb).mirror}
 	return c, nil
 }
 

@@ -89,10 +89,11 @@ func quantities(all corev1.ResourceList) string {
 // nodeItems answers for every node of a State that keeps nodes whole, sorted by name. A class
 // that cannot be compiled has no nodes.
 func nodeItems(s *state.State) []nodeItem {
-	found := []nodeItem{}
-	for _, node := range state.Objects[*corev1.Node](s, state.Node) {
+	nodes, classes := state.Objects[*corev1.Node](s, state.Node), s.Policy().Names()
+	found := make([]nodeItem, 0, len(nodes))
+	for _, node := range nodes {
 		n := describeNode(node)
-		for _, name := range s.Policy().Names() {
+		for _, name := range classes {
 			if class, err := s.Policy().Class(name); err == nil && class.Has(node) {
 				n.Classes = append(n.Classes, name)
 			}
@@ -104,8 +105,10 @@ func nodeItems(s *state.State) []nodeItem {
 
 func describeNode(node *corev1.Node) nodeItem {
 	n := nodeItem{Name: node.Name, Ready: string(corev1.ConditionUnknown), Schedulable: !node.Spec.Unschedulable,
-		Taints: []string{}, Addresses: []string{}, Classes: []string{}, Labels: map[string]string{}}
-	maps.Copy(n.Labels, node.Labels)
+		Taints: []string{}, Addresses: []string{}, Classes: []string{}, Labels: node.Labels}
+	if n.Labels == nil {
+		n.Labels = map[string]string{}
+	}
 	for _, c := range node.Status.Conditions {
 		if c.Type == corev1.NodeReady {
 			n.Ready = string(c.Status)

@@ -33,12 +33,14 @@ func (r requested) see(kind schema.GroupKind, object client.Object) {
 	if kind != state.Pod || !ok || pod.Spec.NodeName == "" || pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
 		return
 	}
-	if r[pod.Spec.NodeName] == nil {
-		r[pod.Spec.NodeName] = placement.Amounts{}
+	sum := r[pod.Spec.NodeName]
+	if sum == nil {
+		sum = placement.Amounts{}
+		r[pod.Spec.NodeName] = sum
 	}
-	r[pod.Spec.NodeName][corev1.ResourcePods]++
+	sum[corev1.ResourcePods]++
 	for name, amount := range placement.Takes(pod) {
-		r[pod.Spec.NodeName][name] += amount
+		sum[name] += amount
 	}
 }
 

@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -58,7 +59,13 @@ func (s *source) known(cmd *cobra.Command, options state.Options, kinds ...schem
 	if len(s.files) > 0 {
 		files := feed.NewFiles(read)
 		files.Existing = true
-		if err := s.dump(cmd, files.Add, func(held *feed.Held) error { return read.Set(held.Kind, held.Object) }); err != nil {
+		err := s.dump(cmd, files.Add, func(held *feed.Held) error {
+			if held.Kind == state.HelmRelease && !slices.Contains(kinds, held.Kind) {
+				return nil // many, and dear to read
+			}
+			return read.Set(held.Kind, held.Object)
+		})
+		if err != nil {
 			return nil, err
 		}
 		files.Lacking(append(kinds, state.Storage(read.Options())...)...)
@@ -77,7 +84,7 @@ func (s *source) known(cmd *cobra.Command, options state.Options, kinds ...schem
 
 // dump visits the objects of the files: as they are read or, for the page, as it holds them.
 func (s *source) dump(cmd *cobra.Command, read func(*manifest.Document) error, held func(*feed.Held) error) error {
-	if mirror := mirrorOf(cmd); mirror != nil {
+	if mirror := holdingOf(cmd).mirror; mirror != nil {
 		return visitAll(mirror.Files(), held)
 	}
 	return s.text(cmd, metav1.NamespaceDefault).Each(s.files, read)

@@ -26,10 +26,10 @@ type taking struct {
 
 func (t *taking) see(kind schema.GroupKind, object client.Object) {
 	release, ok := object.(*unstructured.Unstructured)
-	if !ok || kind != state.HelmRelease || release.GetLabels()[policy.ClassLabel] != "" {
+	if !ok || kind != state.HelmRelease {
 		return
 	}
-	if from, _, _ := unstructured.NestedFieldNoCopy(release.Object, "spec", "valuesFrom"); from != nil {
+	if from, _, _ := unstructured.NestedFieldNoCopy(release.Object, "spec", "valuesFrom"); from != nil && release.GetLabels()[policy.ClassLabel] == "" {
 		t.releases = append(t.releases, release)
 	}
 }

@@ -27,13 +27,13 @@ import (
 
 type uiOptions struct {
 	source
+	holding
 	address string
 	port    int
 	proxied bool
 	hosts   []string
 	set     []*pflag.Flag // those that the user gave
 	say     func(string)
-	mirror  *feed.Mirror // nil where each question reads by itself
 }
 
 func newUI() *cobra.Command {

@@ -46,7 +46,7 @@ func (o *uiOptions) Ask(ctx context.Context, user page.User, verb []string, stdi
 	root.SetIn(strings.NewReader(stdin))
 	root.SetOut(taken)
 	root.SetErr(&said)
-	ctx = context.WithValue(ctx, mirrorKey{}, o.mirror)
+	ctx = context.WithValue(ctx, holdingKey{}, o.holding)
 	code := execute(context.WithValue(ctx, judgedKey{}, judgedForPage), root, &said)
 	answer := page.Answer{Report: taken.report, Error: strings.TrimPrefix(strings.TrimSpace(said.String()), "error: "), Code: code}
 	if code == exitCluster {

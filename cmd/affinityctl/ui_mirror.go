@@ -17,16 +17,20 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// mirrorKey has, in the context of a verb that the page asks, the Mirror of what it shows.
-type mirrorKey struct{}
+// holding is what the page holds for all questions; nothing where each reads by itself.
+type holding struct {
+	mirror *feed.Mirror
+	owners *manifest.Index // of files
+}
 
-// mirrorOf is nil for a verb that reads by itself.
-func mirrorOf(verb *cobra.Command) *feed.Mirror {
-	if verb == nil || verb.Context() == nil {
-		return nil
+// holdingKey has it in the context of a verb that the page asks.
+type holdingKey struct{}
+
+func holdingOf(verb *cobra.Command) (held holding) {
+	if verb != nil && verb.Context() != nil {
+		held, _ = verb.Context().Value(holdingKey{}).(holding)
 	}
-	mirror, _ := verb.Context().Value(mirrorKey{}).(*feed.Mirror)
-	return mirror
+	return held
 }
 
 // hold reads what the page shows, once for all questions. Behind a proxy nothing of a cluster is
@@ -59,6 +63,7 @@ func (o *uiOptions) holdFiles(cmd *cobra.Command) error {
 	if err != nil && cmd.Context().Err() == nil {
 		return err
 	}
+	o.owners = manifest.NewIndex(ownersIn(o.mirror)...)
 	return warn(cmd.ErrOrStderr(), files.Findings)
 }
 
@@ -87,9 +92,6 @@ func (o *uiOptions) holdCluster(ctx context.Context) error {
 // ownersIn are the objects of a Mirror's files that a walk may come to: of Pods and the other
 // kinds of a State those alone of which some object names one as its owner.
 func ownersIn(mirror *feed.Mirror) (known []manifest.Document) {
-	if mirror == nil {
-		return nil
-	}
 	named := map[string]bool{}
 	for _, held := range mirror.Files() {
 		var owners []metav1.OwnerReference
