@@ -74,7 +74,7 @@ is in use, 4 there is no cluster to read.`,
 
 // garbage is how much may gather beside what the page holds, in percent of it. The runtime's 100
 // would double a large cluster.
-const garbage = 25
+const garbage = 35
 
 func (o *uiOptions) run(cmd *cobra.Command) error {
 	o.say = teller(cmd.ErrOrStderr())
