@@ -15,6 +15,7 @@ import (
 
 	"github.com/go-logr/logr"
 	"github.com/spf13/cobra"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 )
 
@@ -41,6 +42,7 @@ func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	log.SetLogger(logr.Discard())          // the client library complains, at length, of having none
+	utilruntime.ErrorHandlers = nil        // by which it logs, beside, the errors that it gives
 	slog.SetLogLoggerLevel(slog.LevelWarn) // Helm's library tells of every link that it follows
 	code := run(ctx, called(newRoot(), os.Args[0]), os.Stderr)
 	stop()
