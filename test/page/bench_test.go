@@ -22,6 +22,7 @@ var largeViews = []string{
 	"/nodes", "/nodes?class=zone-1&sort=cpu", "/nodes?selector=kubernetes.io/os%3Dlinux&page=7", "/applications", "/applications?class=zone-2",
 	"/applications/space-7/app-7", "/nodes/node-7", "/classes", "/classes/zone-3", "/tenants", "/denials", "/drain", "/drain?node=node-7",
 	"/preview?manifest=" + url.QueryEscape(strings.ReplaceAll(asked, "region: fra", "zone: zone-1")), "/impact?what=label&of=node-7&to=topology.kubernetes.io/zone%3Dzone-1",
+	"/impact?what=class&of=zone-1&to=topology.kubernetes.io/zone%3Dzone-1,a%3Db", "/impact?what=mode&of=space-7&to=warn",
 }
 
 // BenchmarkLargeCluster looks at each view of 5,000 nodes and 50,000 Pods once, on a real API
