@@ -100,7 +100,7 @@ func toFill(c *cluster.Cycle, n *cluster.NodeInfo, taken map[podinfo.Resource]in
 		}
 	}
 	if c.Pod.Kind == podinfo.Pod {
-		fill(int64(n.MaxPods)-on.Count-1, pods)
+		fill(n.MaxPods-on.Count-1, pods)
 	}
 	for _, asked := range c.Pod.Requests {
 		fill(n.Allocatable.Of(asked.Resource)-on.Of(asked.Resource)-asked.Amount, taken[asked.Resource])

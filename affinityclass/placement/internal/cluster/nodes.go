@@ -3,7 +3,6 @@ package cluster
 import (
 	"cmp"
 	"maps"
-	"math"
 	"slices"
 	"sync"
 
@@ -13,21 +12,26 @@ import (
 )
 
 // NodeInfo is what filters and scores read of a node, and the sum of what is on it.
-// Each plugin passes over all nodes: what few of them read is apart, so that the rest stays in
-// the processor's caches. BenchmarkGrowth carries it.
+// Each plugin passes over all nodes, and most read no more than a flag or the slot: what few of
+// them read is apart, so that the rest stays in the processor's caches. BenchmarkGrowth carries it.
 type NodeInfo struct {
 	Name string
 	// Node has the name, the labels and the declared features; nil while the node is known only
 	// because something is placed on it.
 	Node          *v1.Node
 	Slot          int32
-	MaxPods       int32 // that it takes
 	Ready         bool
 	Unschedulable bool
 	Tainted       bool
 	drained       bool // a candidate for nobody, tolerations or not
-	Allocatable   Resources
-	pods          Load // what they take of it
+	*room
+}
+
+// room is what the plugins of resources read.
+type room struct {
+	MaxPods     int64 // that it takes
+	Allocatable Resources
+	pods        Load // what they take of it
 	*details
 }
 
@@ -84,6 +88,7 @@ func (n *NodeInfo) remove(p *Placed) {
 // Clone is one that may be changed.
 func (n *NodeInfo) Clone() *NodeInfo {
 	next := *n
+	next.room = new(*n.room)
 	next.details = new(*n.details)
 	next.ports, next.mounts = maps.Clone(n.ports), slices.Clone(n.mounts)
 	for port, by := range next.ports {
@@ -117,7 +122,7 @@ func (n *NodeInfo) read(object *v1.Node) {
 	n.Ready = slices.ContainsFunc(object.Status.Conditions, func(c v1.NodeCondition) bool {
 		return c.Type == v1.NodeReady && c.Status == v1.ConditionTrue
 	})
-	n.MaxPods = int32(min(object.Status.Allocatable.Pods().Value(), math.MaxInt32))
+	n.MaxPods = object.Status.Allocatable.Pods().Value()
 	n.Allocatable = resourcesOf(slices.DeleteFunc(podinfo.AmountsOf(object.Status.Allocatable), func(one podinfo.ResourceAmount) bool {
 		return !podinfo.Counted(v1.ResourceName(one.Name))
 	}))
@@ -128,9 +133,9 @@ func (n *NodeInfo) read(object *v1.Node) {
 type nodes struct {
 	slots      map[string]int32 // by name
 	Slots      []*NodeInfo      // by NodeInfo.Slot; nil where free
-	freeSlots  []int32
-	Order      []*NodeInfo // nodes that exist, by name
-	topologies *sync.Map   // *Topology by key, until a node changes its labels
+	free       []*NodeInfo      // to be used again, with their slots
+	Order      []*NodeInfo      // nodes that exist, by name
+	topologies *sync.Map        // *Topology by key, until a node changes its labels
 }
 
 // NodeOf is the node of a name; nil where there is none.
@@ -153,15 +158,26 @@ func (s *nodes) node(name string) *NodeInfo {
 	if n := s.NodeOf(name); n != nil {
 		return n
 	}
-	n := &NodeInfo{Name: name, Slot: int32(len(s.Slots)), details: &details{}}
-	if last := len(s.freeSlots) - 1; last >= 0 {
-		n.Slot, s.freeSlots = s.freeSlots[last], s.freeSlots[:last]
-		s.Slots[n.Slot] = n
-	} else {
-		s.Slots = append(s.Slots, n)
+	if len(s.free) == 0 {
+		s.grow()
 	}
-	s.slots[name] = n.Slot
+	n := s.free[len(s.free)-1]
+	*n.room = room{details: &details{}}
+	*n = NodeInfo{Name: name, Slot: n.Slot, room: n.room}
+	s.free, s.Slots[n.Slot], s.slots[name] = s.free[:len(s.free)-1], n, n.Slot
 	return n
+}
+
+// grow adds free slots. Their nodes lie side by side, so that a pass over all of them reads
+// memory in order: BenchmarkGrowth carries it.
+func (s *nodes) grow() {
+	many := min(len(s.Slots)+1, 256)
+	infos, rooms := make([]NodeInfo, many), make([]room, many)
+	for i := range infos {
+		infos[i] = NodeInfo{Slot: int32(len(s.Slots)), room: &rooms[i]}
+		s.Slots, s.free = append(s.Slots, nil), append(s.free, &infos[i])
+	}
+	slices.Reverse(s.free)
 }
 
 // set records what a node says of itself.
@@ -207,5 +223,5 @@ func (s *Snapshot) release(n *NodeInfo) {
 	}
 	delete(s.slots, n.Name)
 	s.Slots[n.Slot] = nil
-	s.freeSlots = append(s.freeSlots, n.Slot)
+	s.free = append(s.free, n)
 }

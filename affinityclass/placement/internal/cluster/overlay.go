@@ -194,7 +194,8 @@ func (o *Overlay) SetNode(object *v1.Node, like string) {
 
 // RemoveNode takes a node away, and all that is on it.
 func (o *Overlay) RemoveNode(name string) {
-	o.nodes = &nodes{slots: maps.Clone(o.slots), Slots: slices.Clone(o.Slots), freeSlots: o.freeSlots, Order: slices.Clone(o.Order), topologies: &sync.Map{}}
+	// It has no free nodes: they are the snapshot's, and would be written to.
+	o.nodes = &nodes{slots: maps.Clone(o.slots), Slots: slices.Clone(o.Slots), Order: slices.Clone(o.Order), topologies: &sync.Map{}}
 	n := o.NodeOf(name)
 	if n == nil {
 		return

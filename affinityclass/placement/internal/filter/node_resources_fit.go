@@ -40,7 +40,7 @@ func (f *nodeResourcesFit) Filter(n *cluster.NodeInfo) *Reason {
 			short = append(short, Amount{r.Name, r.Amount, free})
 		}
 	}
-	if room := int64(n.MaxPods) - others.Count; f.Pod.Kind == podinfo.Pod && room < 1 {
+	if room := n.MaxPods - others.Count; f.Pod.Kind == podinfo.Pod && room < 1 {
 		short = append(short, Amount{string(v1.ResourcePods), 1, room})
 	}
 	if short == nil {
