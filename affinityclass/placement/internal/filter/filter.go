@@ -149,24 +149,25 @@ func Run(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo, whole bool) ([
 
 // drop tells the nodes that pass a plugin from the others.
 func drop(c *cluster.Cycle, row Row, nodes []*cluster.NodeInfo) (kept []*cluster.NodeInfo, dropped []Drop) {
-	kept = nodes
+	from, plugin := 0, row.Plugin // those from here on have passed, and are not among the kept yet
 	for i, n := range nodes {
 		if c.Exhausted() {
 			return nil, nil
 		}
-		reason := row.Filter(n)
-		switch {
-		case reason == nil && dropped != nil:
-			kept = append(kept, n)
-		case reason != nil:
-			if dropped == nil {
-				kept = append(make([]*cluster.NodeInfo, 0, len(nodes)), nodes[:i]...)
-			}
-			reason.Stage = row.Name
-			dropped = append(dropped, Drop{n.Name, reason})
+		reason := plugin.Filter(n)
+		if reason == nil {
+			continue
 		}
+		if kept == nil {
+			kept = make([]*cluster.NodeInfo, 0, len(nodes))
+		}
+		reason.Stage = row.Name
+		kept, dropped, from = append(kept, nodes[from:i]...), append(dropped, Drop{n.Name, reason}), i+1
 	}
-	return kept, dropped
+	if dropped == nil {
+		return nodes, nil
+	}
+	return append(kept, nodes[from:]...), dropped
 }
 
 // First is why the first plugin that drops a node does; nil when none does.

@@ -1,6 +1,8 @@
 package filter
 
 import (
+	"slices"
+
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
@@ -11,7 +13,8 @@ type nodeUnschedulable struct{ reason *Reason }
 
 func (f *nodeUnschedulable) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 	f.reason = &Reason{Rule: "node unschedulable", Mend: "uncordon the node"}
-	return c.Pod.Kind == podinfo.Machine || !c.Pod.ToleratesCordon()
+	return (c.Pod.Kind == podinfo.Machine || !c.Pod.ToleratesCordon()) &&
+		slices.ContainsFunc(c.Order, func(n *cluster.NodeInfo) bool { return n.Unschedulable })
 }
 
 func (f *nodeUnschedulable) Filter(n *cluster.NodeInfo) *Reason {

@@ -2,6 +2,7 @@ package filter
 
 import (
 	"fmt"
+	"slices"
 
 	v1 "k8s.io/api/core/v1"
 
@@ -24,7 +25,7 @@ type untolerated struct {
 
 func (f *taintToleration) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 	f.tolerations, f.reasons = c.Pod.Tolerations, reasons[untolerated]{}
-	return true
+	return slices.ContainsFunc(c.Order, func(n *cluster.NodeInfo) bool { return n.Tainted })
 }
 
 func (f *taintToleration) Filter(n *cluster.NodeInfo) *Reason {

@@ -27,8 +27,8 @@ func (f *volumeRestrictions) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) 
 			f.alone = append(f.alone, claim.Name)
 		}
 	}
-	for _, n := range c.Slots {
-		if len(f.alone) > 0 && f.used == nil && n != nil && c.Spend(1) {
+	for i := 0; len(f.alone) > 0 && f.used == nil && i < len(c.Slots); i++ {
+		if n := c.Slots[i]; n != nil && c.Spend(1) {
 			f.used = f.user(n, nil)
 		}
 	}
