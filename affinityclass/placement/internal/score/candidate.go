@@ -51,39 +51,52 @@ type scores [2 + maxPlugins]int64
 type table struct {
 	*cluster.Cycle
 	plugins []Row
-	numbers map[scores]int32
 	rows    []scores
-	last    int32
 }
 
-// number is that of a node's row. Nodes next to each other often score alike.
-func (t *table) number(n *cluster.NodeInfo) int32 {
+// number is that of each node's row. Nodes next to each other often score alike.
+func (t *table) number(nodes []*cluster.NodeInfo) []int32 {
 	var row scores
-	if t.Pod.Binary.Prefers() {
-		if sight := t.Neighbours().At(n); sight.InstanceCount > 0 {
-			row[0], row[1] = sight.Score, 1+int64(n.Slot)
+	of, numbers, prefers := make([]int32, len(nodes)), map[scores]int32{}, t.Pod.Binary.Prefers()
+	for at, n := range nodes {
+		alike := at > 0
+		set := func(column int, value int64) { alike, row[column] = alike && row[column] == value, value }
+		if prefers {
+			tier, whose := t.tier(n)
+			set(0, tier)
+			set(1, whose)
 		}
+		for i := range t.plugins {
+			set(2+i, t.plugins[i].Score(n))
+		}
+		if alike {
+			of[at] = of[at-1]
+			continue
+		}
+		number, known := numbers[row]
+		if !known {
+			number = int32(len(t.rows))
+			numbers[row], t.rows = number, append(t.rows, row)
+		}
+		of[at] = number
 	}
-	for i := range t.plugins {
-		row[2+i] = t.plugins[i].Score(n)
+	return of
+}
+
+// tier is how a row begins.
+func (t *table) tier(n *cluster.NodeInfo) (tier, whose int64) {
+	if sight := t.Neighbours().At(n); sight.InstanceCount > 0 {
+		return sight.Score, 1 + int64(n.Slot)
 	}
-	if len(t.rows) > 0 && t.rows[t.last] == row {
-		return t.last
-	}
-	number, known := t.numbers[row]
-	if !known {
-		number = int32(len(t.rows))
-		t.numbers[row], t.rows = number, append(t.rows, row)
-	}
-	t.last = number
-	return number
+	return 0, 0
 }
 
 // list is what is shown of each row.
 func (t *table) list() []NodeScore {
-	list := make([]NodeScore, len(t.rows))
+	list, terms := make([]NodeScore, len(t.rows)), make([]Term, len(t.rows)*len(t.plugins))
 	for i, row := range t.rows {
-		list[i].Tier, list[i].Terms = row[0], make([]Term, 0, len(t.plugins))
+		list[i].Tier, list[i].Terms = row[0], terms[:0:len(t.plugins)]
+		terms = terms[len(t.plugins):]
 		if t.Pod.Binary.Prefers() {
 			sight := t.Neighbours().Sights[int32(row[1]-1)] // of nobody's it is empty
 			list[i].Affinity = &Affinity{sight.InstanceCount, sight.Considered}

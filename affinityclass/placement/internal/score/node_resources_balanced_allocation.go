@@ -10,8 +10,7 @@ import (
 // with the Pod than without it. A Pod that asks for none of them is not scored.
 type nodeResourcesBalancedAllocation struct {
 	*cluster.Cycle
-	resources     []resource
-	with, without []float64 // of the node that is scored
+	resources []resource
 }
 
 func (s *nodeResourcesBalancedAllocation) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
@@ -30,16 +29,16 @@ func (s *nodeResourcesBalancedAllocation) PreScore(c *cluster.Cycle, _ []*cluste
 
 func (s *nodeResourcesBalancedAllocation) Score(n *cluster.NodeInfo) int64 {
 	others := s.Others(n)
-	s.with, s.without = s.with[:0], s.without[:0]
+	with, without := make([]float64, 0, 4), make([]float64, 0, 4) // on the stack, for most profiles
 	for i := range s.resources {
 		r := &s.resources[i]
 		if capacity := float64(n.Allocatable.Of(r.Resource)); capacity != 0 {
 			used := others.Of(r.Resource)
-			s.with = append(s.with, min(float64(used+r.request)/capacity, 1))
-			s.without = append(s.without, min(float64(used)/capacity, 1))
+			with = append(with, min(float64(used+r.request)/capacity, 1))
+			without = append(without, min(float64(used)/capacity, 1))
 		}
 	}
-	return MaxNodeScore/2 + (MaxNodeScore/2+evenness(s.with)-evenness(s.without))/2
+	return MaxNodeScore/2 + (MaxNodeScore/2+evenness(with)-evenness(without))/2
 }
 
 // evenness of what is used of each resource, as shares of 1, is MaxNodeScore where all are

@@ -15,10 +15,12 @@ import (
 type nodeResourcesFit struct {
 	*cluster.Cycle
 	resources []resource
+	shape     []cluster.ShapePoint // of RequestedToCapacityRatio; nil of the others
+	most      bool                 // MostAllocated
 }
 
 func (s *nodeResourcesFit) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
-	s.Cycle = c
+	s.Cycle, s.shape, s.most = c, c.Profile.Strategy.Shape, c.Profile.Strategy.Type == "MostAllocated"
 	s.resources = resourcesOf(c.Profile.Strategy.Resources, s.requests())
 	return true
 }
@@ -38,17 +40,17 @@ func (s *nodeResourcesFit) Score(n *cluster.NodeInfo) int64 {
 		} else {
 			requested += others.Of(r.Resource)
 		}
-		if score := s.score(requested, capacity); score > 0 || s.Profile.Strategy.Shape == nil {
+		if score := s.score(requested, capacity); score > 0 || s.shape == nil {
 			sum, weights = sum+score*r.weight, weights+r.weight
 		}
 	}
 	switch {
 	case weights == 0:
 		return 0
-	case s.Profile.Strategy.Shape != nil:
+	case s.shape != nil:
 		return int64(math.Round(float64(sum) / float64(weights)))
 	default:
-		return sum / weights
+		return quotient(sum, weights)
 	}
 }
 
@@ -69,14 +71,23 @@ func (s *nodeResourcesFit) requests() map[string]int64 {
 // score is that of one resource.
 func (s *nodeResourcesFit) score(requested, capacity int64) int64 {
 	requested = min(requested, capacity) // of which Pods that ask for nothing may count for more
-	switch s.Profile.Strategy.Type {
-	case "MostAllocated":
-		return requested * MaxNodeScore / capacity
-	case "RequestedToCapacityRatio":
-		return onShape(s.Profile.Strategy.Shape, requested*100/capacity)
+	switch {
+	case s.shape != nil:
+		return onShape(s.shape, quotient(requested*100, capacity))
+	case s.most:
+		return quotient(requested*MaxNodeScore, capacity)
 	default:
-		return (capacity - requested) * MaxNodeScore / capacity
+		return quotient((capacity-requested)*MaxNodeScore, capacity)
 	}
+}
+
+// quotient is a / b. Of numbers this small that of floats has the same whole part, and many
+// processors find it several times as fast: BenchmarkPreview carries it.
+func quotient(a, b int64) int64 {
+	if (a|b)>>52 != 0 {
+		return a / b
+	}
+	return int64(float64(a) / float64(b))
 }
 
 // onShape is the score at a utilisation in percent, on the straight line between two points.

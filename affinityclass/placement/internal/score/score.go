@@ -89,10 +89,8 @@ func Rank(c *cluster.Cycle, left []*cluster.NodeInfo, profile Profile) ([]Candid
 	if !c.Spend(len(left) * c.Pod.ScoreSteps()) {
 		return nil, 0
 	}
-	rows, of := &table{Cycle: c, plugins: plugins, numbers: map[scores]int32{}}, make([]int32, len(left))
-	for i, n := range left {
-		of[i] = rows.number(n)
-	}
+	rows := &table{Cycle: c, plugins: plugins}
+	of := rows.number(left)
 	found := rows.list()
 	ranks := ranksOf(found, profile == LeastLoaded)
 	many := make([]int32, slices.Max(ranks)+1) // candidates of each rank
