@@ -14,6 +14,13 @@ import (
 // never among them, nor is the number of Pods.
 type Amounts map[v1.ResourceName]int64
 
+// Add adds others to them.
+func (a Amounts) Add(more Amounts) {
+	for name, amount := range more {
+		a[name] += amount
+	}
+}
+
 // Requests is what a Pod will ask when it is created again: init and sidecar
 // containers, overhead and Pod-level requests. Zero requests are left out.
 // Source: PodRequests of k8s.io/component-helpers/resource.

@@ -75,7 +75,7 @@ func newPlanner(q *Question) (*planner, error) {
 				p.evicted = append(p.evicted, evicted{key, pod, request.Anew(), node.Node.Name})
 			}
 		}
-		add(p.all, placement.Allocatable(node.Node))
+		p.all.Add(placement.Allocatable(node.Node))
 	}
 	for _, machine := range q.Machines {
 		key := types.NamespacedName{Namespace: machine.Object.Namespace, Name: machine.Object.Name}
@@ -99,10 +99,4 @@ func (q *Question) marks() []string {
 		return slices.ContainsFunc(nodes, func(n *v1.Node) bool { return n.Name == host.Name })
 	})
 	return surge.Marks(nodes, others, leaving)
-}
-
-func add(sum, more placement.Amounts) {
-	for name, amount := range more {
-		sum[name] += amount
-	}
 }

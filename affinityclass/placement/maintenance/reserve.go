@@ -60,7 +60,7 @@ func (r *rehearsal) candidate(i int, now *round) *surge.Candidate {
 func (r *rehearsal) reserved(group []int, now *round) placement.Amounts {
 	sum := placement.Amounts{}
 	for _, i := range group {
-		add(sum, surge.Reserve(r.candidate(i, now), r.Mode(r.Nodes[i].Node)).Requests)
+		sum.Add(surge.Reserve(r.candidate(i, now), r.Mode(r.Nodes[i].Node)).Requests)
 	}
 	return sum
 }

@@ -179,7 +179,7 @@ func (a *audit) emptied() *placement.Overlay {
 // stands leaves out the placeholder that is there already. It is known by its
 // whole name: a label anyone may set.
 func (a *audit) stands() {
-	key := types.NamespacedName{Namespace: a.Placeholder.Namespace, Name: nameFor(a.candidate.Node.Name)}
+	key := a.Placeholder.Key(a.candidate.Node.Name)
 	if a.report.Standing = a.Survey.standing(key); a.report.Standing == "" {
 		return
 	}
@@ -193,17 +193,22 @@ func (a *audit) hosts() []Host {
 	slices.Sort(all)
 	var hosts []Host
 	for _, lodging := range a.drained.Together(a.requests, slices.Compact(all)) {
-		hosts = append(hosts, Host{Node: lodging.Node, Refused: a.refusals(lodging)})
+		refused, _ := a.refusals(lodging)
+		hosts = append(hosts, Host{lodging.Node, refused})
 	}
 	return hosts
 }
 
-func (a *audit) refusals(of placement.OnNode) []Refused {
-	var all []Refused
-	for _, refused := range of.Refused {
-		all = append(all, Refused{Pod: a.report.Leaving[refused.Request], Reason: refused.Reason, Class: Classify(refused.Reason)})
+// refusals names those that a node refuses: the Pods that leave, and the Machines after them.
+func (a *audit) refusals(of placement.OnNode) (pods, machines []Refused) {
+	for _, r := range of.Refused {
+		if machine := r.Request - len(a.requests); machine >= 0 {
+			machines = append(machines, Refused{a.machines[machine], r.Reason, Classify(r.Reason)})
+		} else {
+			pods = append(pods, Refused{a.report.Leaving[r.Request], r.Reason, Classify(r.Reason)})
+		}
 	}
-	return all
+	return pods, machines
 }
 
 // request makes a placeholder of a size into a request.

@@ -58,10 +58,7 @@ func (a *audit) others() []*v1.Node {
 func (a *audit) wanted(pod *v1.Pod, request *placement.Request) []*v1.NodeSelector {
 	var all []*v1.NodeSelector
 	if labels := pod.Spec.NodeSelector; len(labels) > 0 {
-		var term v1.NodeSelectorTerm
-		for _, key := range slices.Sorted(maps.Keys(labels)) {
-			term.MatchExpressions = append(term.MatchExpressions, v1.NodeSelectorRequirement{Key: key, Operator: v1.NodeSelectorOpIn, Values: []string{labels[key]}})
-		}
+		term := sameAs(labels, slices.Sorted(maps.Keys(labels))...)
 		all = append(all, &v1.NodeSelector{NodeSelectorTerms: []v1.NodeSelectorTerm{term}})
 	}
 	if of := pod.Spec.Affinity; of != nil && of.NodeAffinity != nil && of.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution != nil {

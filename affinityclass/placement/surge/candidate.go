@@ -34,7 +34,7 @@ func (c *Candidate) Reschedulable() []*v1.Pod {
 func (c *Candidate) drain() placement.Amounts {
 	sum := placement.Amounts{}
 	for _, pod := range c.Reschedulable() {
-		add(sum, placement.Requests(pod))
+		sum.Add(placement.Requests(pod))
 	}
 	return sum
 }
@@ -54,16 +54,10 @@ func overhead(pods []*v1.Pod) placement.Amounts {
 	sum := placement.Amounts{}
 	for _, pod := range pods {
 		if own(pod) && !finished(pod) {
-			add(sum, placement.InUse(pod))
+			sum.Add(placement.InUse(pod))
 		}
 	}
 	return sum
-}
-
-func add(sum, more placement.Amounts) {
-	for name, amount := range more {
-		sum[name] += amount
-	}
 }
 
 func finished(pod *v1.Pod) bool {

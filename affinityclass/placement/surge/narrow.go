@@ -54,7 +54,7 @@ func (a *audit) narrowing(label string) (*Narrowing, error) {
 	without.Same = slices.DeleteFunc(slices.Clone(without.Same), func(l string) bool { return l == label })
 	without.within = only(without.within, func(key string) bool { return key != label })
 	n := &Narrowing{Label: label, Value: node.Labels[label], Required: true}
-	asked := []v1.NodeSelectorTerm{sameAs(node, label)}
+	asked := []v1.NodeSelectorTerm{sameAs(node.Labels, label)}
 	if bound := only(with.within, func(key string) bool { return key == label }); len(bound) > 0 {
 		asked, n.Value = bound, valuesOf(bound)
 	} else if !slices.Contains(with.Same, label) {

@@ -2,7 +2,6 @@ package surge
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -88,7 +87,7 @@ func (p *Placeholder) required(node *v1.Node) (*v1.Affinity, error) {
 		}
 	}
 	if len(labels) > 0 {
-		terms = conjunction([]v1.NodeSelectorTerm{sameAs(node, slices.Compact(labels)...)}, terms)
+		terms = conjunction([]v1.NodeSelectorTerm{sameAs(node.Labels, slices.Compact(labels)...)}, terms)
 	}
 	if len(terms) == 0 {
 		return nil, nil
@@ -133,7 +132,7 @@ func resources(requests placement.Amounts) v1.ResourceRequirements {
 	if hugeAlone(requests) {
 		all.Requests[v1.ResourceCPU] = resource.MustParse("0")
 	}
-	for _, name := range slices.Sorted(maps.Keys(requests)) {
+	for name := range requests {
 		if strings.Contains(string(name), "/") || strings.HasPrefix(string(name), v1.ResourceHugePagesPrefix) {
 			if all.Limits == nil {
 				all.Limits = v1.ResourceList{}

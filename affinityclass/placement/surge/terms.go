@@ -61,11 +61,11 @@ func meets(node *v1.Node, terms []v1.NodeSelectorTerm) bool {
 	return ok && err == nil
 }
 
-// sameAs asks for the node's values of some labels.
-func sameAs(node *v1.Node, labels ...string) v1.NodeSelectorTerm {
+// sameAs asks for these values of some labels.
+func sameAs(values map[string]string, labels ...string) v1.NodeSelectorTerm {
 	var term v1.NodeSelectorTerm
 	for _, label := range labels {
-		term.MatchExpressions = append(term.MatchExpressions, v1.NodeSelectorRequirement{Key: label, Operator: v1.NodeSelectorOpIn, Values: []string{node.Labels[label]}})
+		term.MatchExpressions = append(term.MatchExpressions, v1.NodeSelectorRequirement{Key: label, Operator: v1.NodeSelectorOpIn, Values: []string{values[label]}})
 	}
 	return term
 }

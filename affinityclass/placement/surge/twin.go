@@ -94,17 +94,8 @@ func (a *audit) twin(like *v1.Node) (*Twin, error) {
 		with.Place(request, node.Name)
 	}
 	twin := &Twin{Like: like.Name, Type: like.Labels[v1.LabelInstanceTypeStable]}
-	names, all := a.everybody()
-	for _, lodging := range with.Together(all, []string{node.Name}) {
-		for _, r := range lodging.Refused {
-			refused := Refused{Pod: names[r.Request], Reason: r.Reason, Class: Classify(r.Reason)}
-			if r.Request < len(a.requests) {
-				twin.Refused = append(twin.Refused, refused)
-			} else {
-				twin.Machines = append(twin.Machines, refused)
-			}
-		}
-	}
+	_, all := a.everybody()
+	twin.Refused, twin.Machines = a.refusals(with.Together(all, []string{node.Name})[0])
 	for i := range a.report.Elsewhere { // a quota holds on every node
 		place := &a.report.Elsewhere[i]
 		if over := place.OverQuota(); over != nil && twin.Takes(place.Pod) {
