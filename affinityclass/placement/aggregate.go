@@ -47,16 +47,23 @@ func (p *Preview) Aggregate() string {
 	return strings.Join(p.Reasons(), "; ")
 }
 
+// groups counts every dropped node by the reason of its first failing stage.
 func (p *Preview) groups() []group {
-	counts := map[string]int{}
+	counts, seen := map[string]int{}, map[string]bool{}
 	texts := map[*Reason]string{} // reasons are shared: each is written once
-	for _, drop := range p.first() {
-		text, ok := texts[drop.Reason]
-		if !ok {
-			text = drop.Reason.Summary()
-			texts[drop.Reason] = text
+	for _, stage := range p.Stages {
+		for _, drop := range stage.Dropped {
+			if seen[drop.Node] {
+				continue
+			}
+			if p.Matrix != nil { // else a node is dropped once anyway
+				seen[drop.Node] = true
+			}
+			if texts[drop.Reason] == "" {
+				texts[drop.Reason] = drop.Reason.Summary()
+			}
+			counts[texts[drop.Reason]]++
 		}
-		counts[text]++
 	}
 	groups := make([]group, 0, len(counts))
 	for text, nodes := range counts {
@@ -66,21 +73,4 @@ func (p *Preview) groups() []group {
 		return cmp.Or(cmp.Compare(b.nodes, a.nodes), cmp.Compare(a.text, b.text))
 	})
 	return groups
-}
-
-// first is every dropped node with the reason of its first failing stage.
-func (p *Preview) first() []Drop {
-	seen := map[string]bool{}
-	var drops []Drop
-	for _, stage := range p.Stages {
-		for _, drop := range stage.Dropped {
-			if p.Matrix == nil {
-				drops = append(drops, drop) // dropped once anyway
-			} else if !seen[drop.Node] {
-				seen[drop.Node] = true
-				drops = append(drops, drop)
-			}
-		}
-	}
-	return drops
 }

@@ -114,15 +114,11 @@ func (d *Overlay) Possible(r *Request, others []*Request) []string {
 	for i, other := range others {
 		help[i] = o.Assumed(other)
 	}
-	var rows []filter.Row
-	for _, row := range filter.Plugins(c) {
-		if !row.PreFilter(c, among) {
-			continue
-		}
+	rows := filter.Asked(c, filter.Plugins(c), among)
+	for _, row := range rows {
 		if f, depends := row.Plugin.(filter.PreFilterExtensions); depends {
 			f.Relax(slices.DeleteFunc(slices.Clone(help), func(p *cluster.Placed) bool { return !c.Knows(p) || !f.Concerns(p) }))
 		}
-		rows = append(rows, row)
 	}
 	var names []string
 	for _, n := range among {

@@ -100,8 +100,12 @@ func OfTags() []Row { return append(ofNode(), Row{StageTags, "", &nodeTags{}}) }
 
 // Capacity are the plugins that judge the resources of nodes.
 func Capacity(c *cluster.Cycle, nodes []*cluster.NodeInfo) []Row {
-	return slices.DeleteFunc([]Row{{Plugin: &nodeResourcesFit{}}, {Plugin: &cpuPinning{}}, {Plugin: &nodeVolumeLimits{}}},
-		func(row Row) bool { return !row.PreFilter(c, nodes) })
+	return Asked(c, []Row{{Plugin: &nodeResourcesFit{}}, {Plugin: &cpuPinning{}}, {Plugin: &nodeVolumeLimits{}}}, nodes)
+}
+
+// Asked are those of some plugins whose PreFilter finds something to judge.
+func Asked(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo) []Row {
+	return slices.DeleteFunc(rows, func(row Row) bool { return !row.PreFilter(c, nodes) })
 }
 
 // Stage is one filter and the nodes it dropped. Without Explain a node is
@@ -191,10 +195,7 @@ func Unfit(c *cluster.Cycle, n *cluster.NodeInfo) []*Reason {
 		rows = append(rows, Row{"architecture", "", &architecture{}})
 	}
 	var reasons []*Reason
-	for _, row := range rows {
-		if !row.PreFilter(c, nil) {
-			continue
-		}
+	for _, row := range Asked(c, rows, nil) {
 		if reason := First([]Row{row}, bare); reason != nil {
 			reasons = append(reasons, reason)
 		}
