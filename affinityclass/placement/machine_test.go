@@ -134,7 +134,7 @@ func TestDeviceHints(t *testing.T) {
 		slices []*resourcev1.ResourceSlice
 		want   int64
 	}{
-		{"one owner is a hint", allocated, []*resourcev1.ResourceSlice{slice("s1", new("a")), slice("s2", new("a"))}, placement.DeviceHintBonus},
+		{"one owner is a hint", allocated, []*resourcev1.ResourceSlice{slice("s1", new("a")), slice("s2", new("a"))}, 30},
 		{"an unallocated claim is none", unallocated, []*resourcev1.ResourceSlice{slice("s1", new("a"))}, 0},
 		{"a pool without a node is none", allocated, []*resourcev1.ResourceSlice{slice("s1", nil)}, 0},
 		{"a pool of two nodes is none", allocated, []*resourcev1.ResourceSlice{slice("s1", new("a")), slice("s2", new("b"))}, 0},

@@ -51,22 +51,13 @@ const KubeScheduler = score.KubeScheduler
 //	preferredAffinity     + weight of each satisfied preferred Pod affinity term
 //	preferredAntiAffinity − weight of each satisfied preferred Pod anti-affinity term
 //	topologySpread        − matching Pods in the node's domain, for every constraint
-//	taints                − PreferNoSchedulePenalty for an untolerated PreferNoSchedule taint
-//	deviceHint            + DeviceHintBonus when an allocated claim's devices are on the node
+//	taints                − 30 for untolerated PreferNoSchedule taints, however many
+//	deviceHint            + 30 when an allocated claim's devices are on the node
 //	nodeAffinity          + weight of each matching preferred node affinity term
 const LeastLoaded = score.LeastLoaded
 
 // Profiles are all that there are, the default one first.
 func Profiles() []Profile { return []Profile{KubeScheduler, LeastLoaded} }
-
-const (
-	// PreferNoSchedulePenalty is what an untolerated PreferNoSchedule taint
-	// costs a node, once, however many it bears.
-	PreferNoSchedulePenalty = score.PreferNoSchedulePenalty
-	// DeviceHintBonus is what a node gains by owning the devices that are
-	// already allocated to the Pod's claims. A hint, never an allocation.
-	DeviceHintBonus = score.DeviceHintBonus
-)
 
 type (
 	// Reason is why a stage drops a node, in fields; Summary, String and Fix write it for

@@ -24,7 +24,7 @@ func (s *deviceHint) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 
 func (s *deviceHint) Score(n *cluster.NodeInfo) int64 {
 	if s.on[n.Name] {
-		return DeviceHintBonus
+		return deviceHintBonus
 	}
 	return 0
 }

@@ -29,10 +29,7 @@ func kubeScheduler(p *cluster.Profile) []Row {
 // normalize brings scores to 0 up to MaxNodeScore by the greatest of them.
 // Source: DefaultNormalizeScore of kube-scheduler's package helper.
 func normalize(scores []int64) {
-	most := int64(0)
-	for _, score := range scores {
-		most = max(most, score)
-	}
+	most := slices.Max(scores)
 	for i := range scores {
 		if most > 0 {
 			scores[i] = MaxNodeScore * scores[i] / most

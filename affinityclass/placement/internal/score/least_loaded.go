@@ -1,11 +1,6 @@
 package score
 
-import (
-	v1 "k8s.io/api/core/v1"
-
-	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
-	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
-)
+import "github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 
 // leastLoaded are the plugins of Kairon's rules, each with its own weight in it.
 func leastLoaded() []Row {
@@ -18,12 +13,12 @@ func leastLoaded() []Row {
 }
 
 const (
-	// PreferNoSchedulePenalty is what an untolerated PreferNoSchedule taint
+	// preferNoSchedulePenalty is what an untolerated PreferNoSchedule taint
 	// costs a node, once, however many it bears.
-	PreferNoSchedulePenalty = 30
-	// DeviceHintBonus is what a node gains by owning the devices that are
+	preferNoSchedulePenalty = 30
+	// deviceHintBonus is what a node gains by owning the devices that are
 	// already allocated to the Pod's claims. A hint, never an allocation.
-	DeviceHintBonus = 30
+	deviceHintBonus = 30
 )
 
 // load prefers nodes with few neighbours.
@@ -91,19 +86,14 @@ func (s *matchingPods) Score(n *cluster.NodeInfo) int64 {
 }
 
 // softTaints is whether the Pod does not tolerate a soft taint of the node.
-type softTaints struct{ tolerations []v1.Toleration }
-
-func (s *softTaints) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
-	s.tolerations = c.Pod.Tolerations
-	return true
-}
+type softTaints struct{ taintToleration }
 
 func (s *softTaints) Score(n *cluster.NodeInfo) int64 {
-	if n.Tainted && len(podinfo.Untolerated(n.Taints, s.tolerations, v1.TaintEffectPreferNoSchedule)) > 0 {
-		return -PreferNoSchedulePenalty
-	}
-	return 0
+	return -preferNoSchedulePenalty * min(s.taintToleration.Score(n), 1)
 }
+
+// NormalizeScore leaves the scores as they are.
+func (*softTaints) NormalizeScore([]int64) {}
 
 // softNodes is preferred node affinity, as it is before it is normalised.
 type softNodes struct{ nodeAffinity }
