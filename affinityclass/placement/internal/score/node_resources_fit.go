@@ -16,11 +16,12 @@ type nodeResourcesFit struct {
 	*cluster.Cycle
 	resources []resource
 	shape     []cluster.ShapePoint // of RequestedToCapacityRatio; nil of the others
-	most      bool                 // MostAllocated
+	least     bool                 // LeastAllocated: what is left scores, not what is taken
 }
 
 func (s *nodeResourcesFit) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
-	s.Cycle, s.shape, s.most = c, c.Profile.Strategy.Shape, c.Profile.Strategy.Type == "MostAllocated"
+	s.Cycle, s.shape = c, c.Profile.Strategy.Shape
+	s.least = s.shape == nil && c.Profile.Strategy.Type != "MostAllocated"
 	s.resources = resourcesOf(c.Profile.Strategy.Resources, s.requests())
 	return true
 }
@@ -40,7 +41,15 @@ func (s *nodeResourcesFit) Score(n *cluster.NodeInfo) int64 {
 		} else {
 			requested += others.Of(r.Resource)
 		}
-		if score := s.score(requested, capacity); score > 0 || s.shape == nil {
+		part := min(requested, capacity) // of which Pods that ask for nothing may count for more
+		if s.least {
+			part = capacity - part
+		}
+		score := quotient(part*MaxNodeScore, capacity)
+		if s.shape != nil {
+			score = onShape(s.shape, score)
+		}
+		if score > 0 || s.shape == nil {
 			sum, weights = sum+score*r.weight, weights+r.weight
 		}
 	}
@@ -66,19 +75,6 @@ func (s *nodeResourcesFit) requests() map[string]int64 {
 	counted := podinfo.ContainerRequests(s.Pod.Pod)
 	all[string(v1.ResourceCPU)], all[string(v1.ResourceMemory)] = counted[0], counted[1]
 	return all
-}
-
-// score is that of one resource.
-func (s *nodeResourcesFit) score(requested, capacity int64) int64 {
-	requested = min(requested, capacity) // of which Pods that ask for nothing may count for more
-	switch {
-	case s.shape != nil:
-		return onShape(s.shape, quotient(requested*100, capacity))
-	case s.most:
-		return quotient(requested*MaxNodeScore, capacity)
-	default:
-		return quotient((capacity-requested)*MaxNodeScore, capacity)
-	}
 }
 
 // quotient is a / b. Of numbers this small that of floats has the same whole part, and many
