@@ -439,7 +439,7 @@ spec:
         - fieldPath: .metadata
           message: 'the name must be a DNS label of at most 63 characters: it is copied
             into a label value'
-          rule: '!format.dns1123Label().validate(self.metadata.name).hasValue()'
+          rule: self.metadata.name.matches('^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$')
     served: true
     storage: true
     subresources:
