@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	"github.com/go-json-experiment/json"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -37,6 +38,16 @@ func ValidateRelease(config Config) http.Handler {
 		}
 		return config.Reviewer.Release(ctx, asked), nil
 	})))
+}
+
+// RefuseTouch refuses whatever it is asked. The API server asks here about what the server's own
+// account sends of a release beyond a touch, which the server never does.
+func RefuseTouch(config Config) http.Handler {
+	return newHandler(&config, judging(&config, func(_ context.Context, req *request[struct{}]) (response, error) {
+		config.Log.Info("WARNING: the server's account sent more of a release than a touch", "uid", req.UID, "namespace", req.Namespace)
+		return refuse(req.UID, http.StatusForbidden, metav1.StatusReasonForbidden,
+			"the affinity webhook changes of a HelmRelease only the annotation by which it is derived anew"), nil
+	}))
 }
 
 func releaseRequest(req *request[review.HelmRelease]) (*review.ReleaseRequest, error) {

@@ -172,6 +172,7 @@ func (s *server) register(o *options, api *rest.Config, deliveries delivery.Conf
 	hooks := s.manager.GetWebhookServer()
 	hooks.Register("/mutate-pod", webhook.MutatePod(config))
 	hooks.Register("/mutate-helmrelease", webhook.MutateRelease(config))
+	hooks.Register("/refuse-touch", webhook.RefuseTouch(config))
 	hooks.Register("/validate-helmrelease", webhook.ValidateRelease(config))
 	hooks.Register("/validate-application", webhook.ValidateApplication(config))
 	hooks.Register("/validate-tenant", webhook.ValidateTenant(config))

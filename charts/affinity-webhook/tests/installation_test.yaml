@@ -8,7 +8,7 @@ templates:
   - policy/namespace-labels.yaml
   - policy/namespace-mode.yaml
   - policy/class-finalizer.yaml
-  - policy/release-touch.yaml
+  - webhook/release-touch.yaml
   - monitoring/servicemonitor.yaml
 tests:
   - it: keeps the CRDs, whatever becomes of the release
@@ -93,26 +93,15 @@ tests:
           value: {key: affinity.cozystack.io/enforce, operator: NotIn, values: [audit, deny, warn]}
         documentIndex: 1
 
-  - it: confines its own account wherever the server is installed
-    template: policy/release-touch.yaml
-    documentSelector: {path: kind, value: ValidatingAdmissionPolicy}
+  - it: confines its own account wherever the server is installed, before its own webhooks are asked
+    template: webhook/release-touch.yaml
     release: {name: other, namespace: zoo}
     asserts:
-      - equal: {path: spec.failurePolicy, value: Fail}
-      - equal: {path: metadata.name, value: other-affinity-webhook-release-touch}
-      - equal:
-          path: spec.matchConditions
-          value:
-            - name: by-the-server
-              expression: request.userInfo.username == "system:serviceaccount:zoo:other-affinity-webhook"
-      - equal:
-          path: spec.matchConstraints.resourceRules
-          value:
-            - apiGroups: [helm.toolkit.fluxcd.io]
-              apiVersions: [v2]
-              operations: [CREATE, UPDATE, DELETE]
-              resources: [helmreleases, helmreleases/status]
-              scope: Namespaced
+      - equal: {path: metadata.name, value: 0-other-affinity-webhook-release-touch}
+      - equal: {path: "webhooks[0].failurePolicy", value: Fail}
+      - equal: {path: "webhooks[0].reinvocationPolicy", value: Never}
+      - notExists: {path: "webhooks[0].namespaceSelector"}
+      - equal: {path: "webhooks[0].matchConditions[0].expression", value: 'request.userInfo.username == "system:serviceaccount:zoo:other-affinity-webhook"'}
 
   - it: confines what its account changes of classes
     template: policy/class-finalizer.yaml
@@ -125,10 +114,10 @@ tests:
       - equal: {path: "spec.matchConstraints.resourceRules[0].resources", value: [affinityclasses]}
 
   - it: refuses what its account may not do
-    template: policy/release-touch.yaml
+    template: policy/class-finalizer.yaml
     documentSelector: {path: kind, value: ValidatingAdmissionPolicyBinding}
     asserts:
-      - equal: {path: spec.policyName, value: affinity-webhook-release-touch}
+      - equal: {path: spec.policyName, value: affinity-webhook-class-finalizer}
       - equal: {path: spec.validationActions, value: [Deny]}
 
   - it: has no ServiceMonitor unless asked

@@ -4,8 +4,7 @@ narrower right. This policy narrows it to that finalizer. It is evaluated by the
 server itself, and so holds whatever the server does. What else is excepted in metadata
 is written by the API server.
 */}}
-{{- $account := include "affinity-webhook.fullname" . -}}
-{{- $name := printf "%s-class-finalizer" $account -}}
+{{- $name := printf "%s-class-finalizer" (include "affinity-webhook.fullname" .) -}}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -30,7 +29,7 @@ spec:
         scope: Cluster
   matchConditions:
     - name: by-the-server
-      expression: request.userInfo.username == {{ printf "system:serviceaccount:%s:%s" .Release.Namespace $account | toJson }}
+      expression: {{ include "affinity-webhook.byTheServer" . }}
   variables:
     - name: update
       expression: request.operation == 'UPDATE'
@@ -44,8 +43,8 @@ spec:
       expression: "has(variables.after.metadata.finalizers) ? variables.after.metadata.finalizers : dyn([])"
     - name: changed
       expression: >-
-        {{- include "affinity-webhook.changedKeys" (list "before" "after" "" (list "metadata")) | nindent 8 }} +
-        {{- include "affinity-webhook.changedKeys" (list "before.metadata" "after.metadata" "metadata." (list "finalizers" "generation" "managedFields" "resourceVersion")) | nindent 8 }} +
+        {{- include "affinity-webhook.changedKeys" (list "variables.before" "variables.after" "" (list "metadata")) | nindent 8 }} +
+        {{- include "affinity-webhook.changedKeys" (list "variables.before.metadata" "variables.after.metadata" "metadata." (list "finalizers" "generation" "managedFields" "resourceVersion")) | nindent 8 }} +
         (variables.heldBefore.filter(f, !(f in variables.heldAfter)) + variables.heldAfter.filter(f, !(f in variables.heldBefore)))
         .filter(f, f != 'affinity.cozystack.io/in-use').map(f, 'metadata.finalizers ' + f)
   validations:

@@ -33,4 +33,40 @@ subjects:
   - kind: ServiceAccount
     name: {{ include "affinity-webhook.fullname" . }}
     namespace: {{ .Release.Namespace }}
+---
+# RBAC cannot confine a create to a name, and the server's own configuration stands here too.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- include "affinity-webhook.labels" . | nindent 4 }}
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    matchPolicy: Equivalent
+    resourceRules:
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [CREATE, DELETE]
+        resources: [configmaps]
+        scope: Namespaced
+  matchConditions:
+    - name: by-the-server
+      expression: {{ include "affinity-webhook.byTheServer" . }}
+  validations:
+    - expression: "(object != null ? object : oldObject).metadata.name.matches('^placements-[a-z0-9]{5}$')"
+      reason: Forbidden
+      message: the affinity webhook creates and deletes no ConfigMaps but its records of placements
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- include "affinity-webhook.labels" . | nindent 4 }}
+spec:
+  policyName: {{ $name }}
+  validationActions:
+    - Deny
 {{- end }}
