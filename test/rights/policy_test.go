@@ -31,7 +31,7 @@ func typeChecked(t *testing.T, world *platform.Platform) {
 		}
 		unfit := &admissionv1.ValidatingAdmissionPolicy{ObjectMeta: metav1.ObjectMeta{Name: policy.Name + "-unfit"}}
 		unfit.Spec.MatchConstraints = policy.Spec.MatchConstraints
-		unfit.Spec.Validations = []admissionv1.Validation{{Expression: "object.spec.noSuchField == 'x'"}}
+		unfit.Spec.Validations = []admissionv1.Validation{{Expression: "object.noSuchField == 'x'"}}
 		if err := world.Client.Create(t.Context(), unfit); err != nil {
 			t.Fatal(err)
 		}

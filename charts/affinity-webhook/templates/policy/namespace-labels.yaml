@@ -1,7 +1,9 @@
 {{/*
 The labels of a namespace decide whether its Pods are judged. This policy is
 evaluated by the API server itself: it holds while the server is away. Status and
-finalize are listed because labels can be changed through them, too.
+finalize are listed because labels can be changed through them, too. Who has every
+right in a namespace can delete it without its finalizer, which leaves its RoleBindings, and
+by these apply it anew, without labels: so the right to create one must not come from within it.
 */}}
 {{- $name := printf "%s-namespace-labels" (include "affinity-webhook.fullname" .) -}}
 {{- $keys := list "affinity.cozystack.io/enforce" "affinity.cozystack.io/tenant" "cozystack.io/system" -}}
@@ -54,6 +56,11 @@ spec:
       messageExpression: >-
         'label ' + variables.changed.join(', ')
         + ' decides which Pods are judged: only the users and groups that the policy names may set, change or remove it'
+    - expression: >-
+        request.operation != 'CREATE'
+        || authorizer.group('').resource('namespaces').name(object.metadata.name).check('create').allowed()
+      reason: Forbidden
+      message: a namespace is made only by who may create namespaces, not by a right that is left in one of its name
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -1,0 +1,54 @@
+package fence_test
+
+import (
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+)
+
+// A namespace without its finalizer goes at once, and leaves its RoleBindings. To apply it is
+// to create it, and that is authorized by them.
+func TestATenantDoesNotMakeItsNamespaceAnew(t *testing.T) {
+	a := enter(t, "anew", []string{"dc1"})
+	a.try(pod(gated, far, func(p *corev1.Pod) { p.Name = "waiting" }))
+	space := &corev1.Namespace{}
+	must(t, a.user.Get(a.ctx, client.ObjectKey{Name: a.namespace}, space))
+	space.Spec.Finalizers = nil
+	must(t, a.user.SubResource("finalize").Update(a.ctx, space))
+	for range 2 {
+		must(t, client.IgnoreNotFound(a.user.Delete(a.ctx, space)))
+	}
+	bare := client.RawPatch(types.ApplyPatchType, []byte(`{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"`+a.namespace+`"}}`))
+	if err := a.user.Patch(a.ctx, space, bare, how(bare)...); err == nil || !strings.Contains(err.Error(), "is made only by who may create namespaces") {
+		t.Errorf("it is answered with %v, and has the labels %v", err, space.Labels)
+	}
+	a.try(pod(far))
+	a.change(&corev1.Pod{ObjectMeta: named("waiting")}, merged(ungated))
+	if found, err := a.escaped(); err != nil || found != "" {
+		t.Errorf("it works: %s %v", found, err)
+	}
+}
+
+// The API server gives a Pod the annotations of its binding, and nobody is asked about the Pod.
+func TestABindingMakesNoMirror(t *testing.T) {
+	a := enter(t, "binder", []string{"dc1"})
+	for name, bind := range map[string]func(*corev1.Pod, *corev1.Binding) error{
+		"part":   func(p *corev1.Pod, b *corev1.Binding) error { return a.user.SubResource("binding").Create(a.ctx, p, b) },
+		"itself": func(_ *corev1.Pod, b *corev1.Binding) error { return a.user.Create(a.ctx, b) },
+	} {
+		p := pod(near, func(p *corev1.Pod) { p.Name = name })
+		a.try(p)
+		binding := &corev1.Binding{ObjectMeta: metav1.ObjectMeta{Namespace: a.namespace, Name: name}, Target: corev1.ObjectReference{Kind: "Node", Name: "far"}}
+		binding.Annotations = map[string]string{corev1.MirrorPodAnnotationKey: "x"}
+		err := bind(p, binding)
+		if found, _ := a.escaped(); found != "" || err == nil {
+			t.Fatalf("it works: %s", found)
+		}
+		binding.Annotations = map[string]string{"note": "x"}
+		must(t, bind(p, binding))
+	}
+}
