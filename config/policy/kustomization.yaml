@@ -3,6 +3,6 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:
   - class-finalizer.yaml
+  - mirror-binding.yaml
   - namespace-labels.yaml
   - namespace-mode.yaml
-  - release-touch.yaml

@@ -49,6 +49,11 @@ spec:
       messageExpression: >-
         'label ' + variables.changed.join(', ')
         + ' decides which Pods are judged: only the users and groups that the policy names may set, change or remove it'
+    - expression: >-
+        request.operation != 'CREATE'
+        || authorizer.group('').resource('namespaces').name(object.metadata.name).check('create').allowed()
+      reason: Forbidden
+      message: a namespace is made only by who may create namespaces, not by a right that is left in one of its name
 
 ---
 apiVersion: admissionregistration.k8s.io/v1

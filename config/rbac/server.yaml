@@ -74,8 +74,8 @@ rules:
       - list
       - watch
   # Where lineage ends: from the cache, and live before a denial. The parts of an
-  # application are patched to have them follow its class: an admission policy
-  # confines that to what is derived.
+  # application are patched to have them follow its class: a webhook configuration
+  # confines that to one annotation.
   - apiGroups:
       - helm.toolkit.fluxcd.io
     resources:
