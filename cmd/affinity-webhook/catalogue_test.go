@@ -60,7 +60,7 @@ func served(t *testing.T) catalogue {
 	webhook.NewMetrics(c)
 	newReadMetrics(c)
 	c.MustRegister(newSnapshotAge(func() time.Time { return time.Time{} }), newInventoryAge(func() time.Duration { return 0 }), newCertificateExpiry(t.TempDir()),
-		newUnknownModes(func() []string { return nil }))
+		newUnknownModes(func() []string { return nil }), newWatchAges(nil))
 	if len(c) < 8 {
 		t.Fatalf("only %d metrics are served: %v", len(c), c)
 	}

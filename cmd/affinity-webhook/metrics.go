@@ -69,6 +69,25 @@ func newInventoryAge(age func() time.Duration) prometheus.Collector {
 	}, func() float64 { return age().Seconds() })
 }
 
+// watchAges tells how long the API server has been silent of each resource of the policy.
+type watchAges struct {
+	silences func() map[string]time.Duration
+	desc     *prometheus.Desc
+}
+
+func newWatchAges(silences func() map[string]time.Duration) watchAges {
+	return watchAges{silences, prometheus.NewDesc("affinity_watch_age_seconds",
+		"Seconds since the API server last told of classes, exemptions, Tenants, namespaces or releases; absent for those that were never read.", []string{"resource"}, nil)}
+}
+
+func (w watchAges) Describe(out chan<- *prometheus.Desc) { out <- w.desc }
+
+func (w watchAges) Collect(out chan<- prometheus.Metric) {
+	for resource, silence := range w.silences() {
+		out <- prometheus.MustNewConstMetric(w.desc, prometheus.GaugeValue, silence.Seconds(), resource)
+	}
+}
+
 // newSnapshotAge tells how long the policy has stood unchanged.
 func newSnapshotAge(changed func() time.Time) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{

@@ -104,6 +104,7 @@ func newServer(o *options, config *rest.Config) (*server, error) {
 	}
 	s.live = confirmed{s.manager.GetAPIReader(), s.reader.Ready}
 	s.policies, s.places = feed.NewPolicies(s.state, s.live), feed.NewPlaces(s.state, s.watch, s.live)
+	s.policies.Watch = s.watch
 	if s.events, s.stopEvents, err = newEvents(config, s.manager.GetScheme()); err != nil {
 		return nil, fmt.Errorf("make the event recorder: %w", err)
 	}
@@ -263,7 +264,7 @@ func (s *server) start() error {
 	if err := s.manager.Add(s.watch); err != nil {
 		return err
 	}
-	metrics.Registry.MustRegister(newSnapshotAge(s.watch.Changed), newInventoryAge(s.watch.Age), s.expiry,
+	metrics.Registry.MustRegister(newSnapshotAge(s.watch.Changed), newInventoryAge(s.watch.Age), newWatchAges(s.watch.Silences), s.expiry,
 		newUnknownModes(func() []string { return s.state.Policy().UnknownModes() }))
 	if err := s.manager.AddHealthzCheck("alive", func(*http.Request) error { return nil }); err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -86,5 +87,37 @@ func TestWhatIsRefusedKeepsNothingYoung(t *testing.T) {
 	}
 	if i.Age() < time.Hour {
 		t.Errorf("nothing could be read, and it is %v old", i.Age())
+	}
+}
+
+// ending begins every watch and ends it at once, and lists nothing: so it is where an object
+// cannot be read.
+type ending struct {
+	refusing
+	listed chan struct{}
+}
+
+func (e ending) List(ctx context.Context, _ client.ObjectList, _ ...client.ListOption) error {
+	select {
+	case e.listed <- struct{}{}:
+	case <-ctx.Done():
+	}
+	return errors.New("unreadable")
+}
+
+func (ending) Watch(context.Context, client.ObjectList, ...client.ListOption) (watch.Interface, error) {
+	w := watch.NewFakeWithChanSize(1, false)
+	w.Error(&metav1.Status{Status: metav1.StatusFailure, Code: 500, Message: "unreadable"})
+	return w, nil
+}
+
+func TestAListThatBeginsAndNeverEndsKeepsNothingYoung(t *testing.T) {
+	e := ending{listed: make(chan struct{})}
+	i := watching(e)
+	silence(i, time.Hour)
+	go i.kinds[state.Namespace].run(t.Context(), logr.Discard())
+	<-e.listed // after it was tried as a stream
+	if heard := time.Since(time.Unix(0, i.kinds[state.Namespace].heard.Load())); heard < time.Hour {
+		t.Errorf("nothing could be read, and it was heard of %v ago", heard)
 	}
 }

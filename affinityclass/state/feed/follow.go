@@ -117,7 +117,7 @@ func (f *follow) watch(ctx context.Context, options metav1.ListOptions) (watch.I
 		w, err = f.client.Watch(ctx, list, asked)
 		return err
 	})
-	if err == nil {
+	if err == nil && options.SendInitialEvents == nil { // else it is a list, which counts once it is whole
 		f.hear()
 	}
 	return w, err

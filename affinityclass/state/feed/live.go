@@ -23,6 +23,9 @@ import (
 // once share reads. Each is one that all share, at its pace, or comes out of the share of a
 // tenant, however many Tenants and namespaces it has or names. So none can take the others' turns.
 type Policies struct {
+	// Watch keeps the State; nil where that is complete.
+	Watch *Watch
+
 	state  *state.State
 	reader client.Reader // uncached
 
@@ -52,10 +55,11 @@ func NewPolicies(s *state.State, reader client.Reader) *Policies {
 }
 
 // Current is the policy as the watches last told it. Of a namespace that they did not
-// tell of yet the labels and Tenants are read first: it may be new, and a tenant's.
+// tell of yet the labels and Tenants are read first: it may be new, and a tenant's. So
+// they are while Tenants have not been read at all: a replica may be asked before it is ready.
 func (p *Policies) Current(ctx context.Context, namespace string) (*policy.Snapshot, error) {
 	known := p.state.Policy()
-	if _, ok := known.Namespace(namespace); ok {
+	if _, ok := known.Namespace(namespace); ok && (p.Watch == nil || p.Watch.HasSynced(p.source().Kind().GroupKind())) {
 		return known, nil
 	}
 	since := lineagecluster.Now()

@@ -83,7 +83,7 @@ func (w *Watch) told() {
 }
 
 // Age is how long ago the API server was last heard of the kind of what is placed that it
-// has been silent of the longest: a list read, a watch begun, an event or a bookmark. It
+// has been silent of the longest: a list read, a watch gone on with, an event or a bookmark. It
 // is 0 while some kind was never read. A watch that is healthy is begun anew within ten
 // minutes.
 func (w *Watch) Age() time.Duration {
@@ -100,6 +100,18 @@ func (w *Watch) Age() time.Duration {
 		age = max(age, time.Since(time.Unix(0, heard)))
 	}
 	return age
+}
+
+// Silences are, by resource, how long ago the API server was last heard of each kind of the
+// policy, as for Age. One that was never read is not among them.
+func (w *Watch) Silences() map[string]time.Duration {
+	silences := map[string]time.Duration{}
+	for _, kind := range state.Kinds(state.Options{Extent: state.PoliciesOnly, Tenants: w.state.Options().Tenants}) {
+		if heard := w.kinds[kind.GroupKind()].heard.Load(); heard != 0 {
+			silences[kind.Resource] = time.Since(time.Unix(0, heard))
+		}
+	}
+	return silences
 }
 
 // fieldsOf are those by which the objects of a kind are followed.

@@ -18,7 +18,7 @@ tests:
       - isKind: {of: PrometheusRule}
       - equal: {path: metadata.namespace, value: affinity-system}
       - equal: {path: metadata.labels.release, value: prometheus}
-      - lengthEqual: {path: "spec.groups[0].rules", count: 8}
+      - lengthEqual: {path: "spec.groups[0].rules", count: 9}
       - equal: {path: "spec.groups[0].rules[0].alert", value: AffinityWebhookAbsent}
       - equal: {path: "spec.groups[0].rules[0].labels.severity", value: critical}
 

@@ -59,6 +59,15 @@ groups:
           description: >-
             A watch or a list of nodes, Pods or namespaces fails; the server's log says which. Previews
             of dry runs are of that time, and a Pod with require_with_tag is held against live lists.
+      - alert: AffinityWatchStopped
+        expr: max by (resource) (affinity_watch_age_seconds) > 900
+        labels:
+          severity: critical
+        annotations:
+          summary: The affinity webhook has heard nothing of {{ $labels.resource }} for {{ $value | humanizeDuration }}
+          description: >-
+            Their watch fails; the server's log says why. What was allowed then is let in still: a class that
+            was withdrawn from a tenant since, or an exemption that was deleted.
       - alert: AffinityUnknownMode
         expr: max by (namespace) (affinity_unknown_mode) > 0
         labels:
