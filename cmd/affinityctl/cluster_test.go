@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
@@ -112,5 +114,20 @@ func TestDevicesThatMayNotBeReadLeaveDoubt(t *testing.T) {
 	code, out, errs := invoke(t, train, "preview", "-f", "-", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
 	if code != 1 || !strings.Contains(out, "may fit") || !strings.Contains(out, "not read: ResourceSlice\n") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+// A platform may serve Tenants by an API server of its own.
+func TestTenantsWhoseAPIServerIsAwayAreNotNone(t *testing.T) {
+	cluster := served(t, shop)
+	cluster.Stale("apps.cozystack.io")
+	cluster.Refuse(func(path string) *apierrors.StatusError {
+		if strings.HasPrefix(path, "/apis/apps.cozystack.io/") {
+			return apierrors.NewServiceUnavailable("away")
+		}
+		return nil
+	})
+	if code, out, errs := invoke(t, "", "tenants", "--kubeconfig", cluster.Kubeconfig(t, "shop")); code != 4 {
+		t.Errorf("exit code %d, want 4:\n%s%s", code, out, errs)
 	}
 }

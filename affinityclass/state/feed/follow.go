@@ -74,7 +74,7 @@ const look = 2 * time.Second
 // await waits until the API server serves the kind; false when ctx ended before.
 func (f *follow) await(ctx context.Context, log logr.Logger) bool {
 	for {
-		_, err := f.client.RESTMapper().RESTMapping(f.kind.GroupKind(), f.kind.Version)
+		err := mapped(f.client.RESTMapper(), f.kind)
 		f.absent.Store(f.kind.Optional && meta.IsNoMatchError(err))
 		if err == nil {
 			return true

@@ -1,6 +1,7 @@
 package feed
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -69,9 +70,21 @@ func (c Cluster) list(ctx context.Context, row *state.Kind, namespace string, ea
 		err = c.Each(ctx, list, func(object client.Object) error { state.Tame(object); return each(object) }, options...)
 	}
 	if row.Optional && meta.IsNoMatchError(err) {
-		return nil
+		if err = cmp.Or(mapped(c.Mapper, row), err); meta.IsNoMatchError(err) {
+			return nil
+		}
 	}
 	return listed(row.Resource, err)
+}
+
+// mapped says why a kind cannot be asked for. That there is no such kind is believed at the second
+// time: at the first a mapper reads all groups at once, and takes one whose API server is away for none.
+func mapped(mapper meta.RESTMapper, row *state.Kind) error {
+	_, err := mapper.RESTMapping(row.GroupKind(), row.Version)
+	if meta.IsNoMatchError(err) {
+		_, err = mapper.RESTMapping(row.GroupKind(), row.Version)
+	}
+	return err
 }
 
 // listed says what could not be listed. A server without a kind that every cluster has is
