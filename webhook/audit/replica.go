@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -93,10 +94,15 @@ func (r *Replica) audit(ctx context.Context, known *state.State, operated []feed
 }
 
 // redact leaves what the people of a governed namespace may be told. Why something could not be
-// told names accounts, and has the words of a read that was made with the server's rights.
+// told names accounts, and has the words of a read that was made with the server's rights. A release
+// of another namespace may be one above that which deploys here.
 func (r *Report) redact() {
 	const untold = "affinityctl why says what it rests on"
-	for _, release := range r.Releases {
+	for n := range r.Releases {
+		release := &r.Releases[n]
+		if !strings.HasPrefix(release.Release, release.Namespace+"/") {
+			release.Release = ""
+		}
 		for i := range release.Findings {
 			if f := &release.Findings[i]; f.Verdict == review.Unknown {
 				f.Message = untold

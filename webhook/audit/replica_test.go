@@ -63,7 +63,7 @@ func replica(t *testing.T, mode, resource, objects string, other func()) *audit.
 	}))
 	t.Cleanup(server.Close)
 	config := &rest.Config{Host: server.URL}
-	reader, err := cluster.New(cluster.Options{Config: config})
+	reader, err := cluster.New(cluster.Options{Config: config, Releases: s.Releases()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,5 +132,33 @@ func TestADryRunThatRunsOutOfTimeSaysSo(t *testing.T) {
 	defer end()
 	if lines, err := replica(t, "deny", "pods", pod("tenant-a", "in", owned), end).Foretell(ctx, state.Node, []byte(joined), false); !errors.Is(err, context.Canceled) {
 		t.Errorf("%q: %v", lines, err)
+	}
+}
+
+// A release of another namespace deploys into tenant-a, and is a part of one that its people
+// know nothing of.
+func TestAReportNamesNoReleaseOfAnotherNamespace(t *testing.T) {
+	const releases = `
+{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: treasure, namespace: tenant-b}}
+---
+{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: part, namespace: tenant-b, labels: {helm.toolkit.fluxcd.io/name: treasure}}, spec: {targetNamespace: tenant-a}}
+---
+{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: own, namespace: tenant-a}}
+`
+	of := func(namespace, name string) string {
+		return pod("tenant-a", "out", fmt.Sprintf(`,"labels":{"helm.toolkit.fluxcd.io/namespace":%q,"helm.toolkit.fluxcd.io/name":%q}`, namespace, name))
+	}
+	r := replica(t, "deny", "pods", of("tenant-b", "part")+","+of("tenant-a", "own"), func() {})
+	if err := (feed.Source{Stdin: strings.NewReader(releases)}).Each([]string{"-"}, feed.NewFiles(r.State).Add); err != nil {
+		t.Fatal(err)
+	}
+	var told string
+	err := r.PolicyReports(t.Context(), func(report *audit.PolicyReport, _ error) {
+		if report.Metadata.Namespace == "tenant-a" {
+			told = fmt.Sprint(report.Results)
+		}
+	})
+	if err != nil || strings.Count(told, "FenceBroken") != 2 || !strings.Contains(told, "release:tenant-a/own") || strings.Contains(told, "treasure") {
+		t.Errorf("tenant-a is told %s: %v", told, err)
 	}
 }
