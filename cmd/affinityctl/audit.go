@@ -179,20 +179,17 @@ func (s *source) policies(ctx context.Context, cluster *cluster, namespace strin
 	rules := s.rules
 	rules.Extent, rules.Tentative = state.TagsOnly, true
 	rules.Whole = append(rules.Whole, state.Namespace, state.Node)
-	taken := &taking{cluster: cluster}
+	taken := &taking{cluster: cluster, asked: append(slices.Clip(s.labelled), namespace)}
 	rules.Observe.Object = taken.see
 	read := state.New(rules)
 	tenants := read.Options().Tenants.Kind().GroupKind()
 	kinds := []schema.GroupKind{state.AffinityClass, state.AffinityExemption, state.Node}
 	if namespace == "" {
-		kinds = append(kinds, state.Namespace, tenants)
+		kinds = append(kinds, state.Namespace)
 	}
 	err := cluster.List(ctx, read, "", kinds...)
-	if err == nil && tenants != state.HelmRelease {
-		err = cluster.List(ctx, read, namespace, state.HelmRelease)
-	}
-	if err == nil && namespace != "" {
-		err = cluster.path(ctx, read, namespace)
+	if err == nil {
+		err = cluster.tenancy(ctx, read, namespace)
 	}
 	if err != nil {
 		return nil, unread(err)

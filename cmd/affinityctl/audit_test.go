@@ -87,3 +87,17 @@ func TestAuditNeverCountsWhatItCouldNotReadAsGood(t *testing.T) {
 		t.Errorf("exit code %d: %s", code, errs)
 	}
 }
+
+func TestAuditOfANamespaceReadsItsReleasesWhateverTenantsAreReadFrom(t *testing.T) {
+	for _, source := range []string{"tenants", "helmreleases"} {
+		cluster := served(t, "testdata/world/adopted.yaml")
+		args := []string{"audit", "--tenant-source", source, "--kubeconfig", cluster.Kubeconfig(t, "late"), "--fail-on"}
+		if code, out, errs := invoke(t, "", append(args, "underived")...); code != 1 {
+			t.Errorf("%s: exit code %d, want 1:\n%s%s", source, code, out, errs)
+		}
+		cluster.ForbidLists("helmreleases")
+		if code, out, errs := invoke(t, "", append(args, "unknown")...); code != 1 || !strings.Contains(out, "which releases are not given their class could not be told") {
+			t.Errorf("%s, not to be listed: exit code %d, want 1:\n%s%s", source, code, out, errs)
+		}
+	}
+}

@@ -42,16 +42,9 @@ func (o *classesOptions) fromCluster(cmd *cobra.Command, options state.Options) 
 		}
 	}
 	read := state.New(options)
-	tenants := read.Options().Tenants.Kind().GroupKind()
-	if o.here == "" {
-		kinds = append(kinds, tenants)
-	}
 	err = cluster.List(cmd.Context(), read, "", kinds...)
-	if err == nil && (o.here == "" || tenants != state.HelmRelease) {
-		err = cluster.List(cmd.Context(), read, o.here, state.HelmRelease)
-	}
-	if err == nil && o.here != "" {
-		err = cluster.path(cmd.Context(), read, o.here)
+	if err == nil {
+		err = cluster.tenancy(cmd.Context(), read, o.here)
 	}
 	if err != nil {
 		return nil, unread(err)

@@ -84,7 +84,7 @@ func (o *impactOptions) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	o.rules.Whole = kinds
+	o.rules.Whole, o.labelled = kinds, namespacesAmong(change)
 	read := o.ofCluster
 	if len(o.files) > 0 {
 		read = o.ofFiles
@@ -111,6 +111,15 @@ func (o *impactOptions) run(cmd *cobra.Command) error {
 	return nil
 }
 
+func namespacesAmong(documents []manifest.Document) (names []string) {
+	for i := range documents {
+		if object := documents[i].Object; object.GroupKind == state.Namespace {
+			names = append(names, object.Name)
+		}
+	}
+	return names
+}
+
 // ofCluster reads what a user may. Without the kinds that change there is no answer.
 func (o *impactOptions) ofCluster(cmd *cobra.Command, changed []schema.GroupKind) (*audit.Impact, *audit.Decision, error) {
 	ctx, namespace := cmd.Context(), *o.Namespace
@@ -130,7 +139,7 @@ func (o *impactOptions) ofCluster(cmd *cobra.Command, changed []schema.GroupKind
 		return nil, nil, err
 	}
 	impact := audit.NewImpact(read, decision.Kinds)
-	impact.Unread(namespace, state.HelmRelease, state.Node)
+	impact.Unread(namespace, state.HelmRelease, state.Node, audit.ConfigMap)
 	unlisted, err := cluster.each(runningKinds(), func(kind feed.Resource) error {
 		if all, followed := cluster.Mirror.List(kind.GroupKind(), namespace); followed {
 			return visitAll(all, impact.AddHeld)
@@ -170,6 +179,9 @@ func (o *impactOptions) ofFiles(cmd *cobra.Command, _ []schema.GroupKind) (*audi
 		return nil, nil, err
 	}
 	impact.Only(*o.Namespace)
+	for _, namespace := range o.labelled {
+		impact.NoteTaken(namespace)
+	}
 	needed := []schema.GroupKind{state.AffinityClass, state.Namespace, state.HelmRelease, state.Node, state.Pod}
 	if slices.ContainsFunc(state.Objects[*corev1.Namespace](read, state.Namespace), ofTenant) {
 		needed = append(needed, read.Options().Tenants.Kind().GroupKind())

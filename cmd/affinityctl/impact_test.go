@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
 const change = "testdata/world/change.yaml"
@@ -118,5 +119,39 @@ func TestImpactOfANodeReachesWhoRequiresItsPodsFromElsewhere(t *testing.T) {
 	code, out, errs := invoke(t, "{apiVersion: v1, kind: Node, metadata: {name: last}}", "impact", "--delete", "-f", "-", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
 	if code != 1 || !strings.Contains(out, "follower") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+// takesValues is a namespace that is not governed, with a release that names its class in a ConfigMap and a
+// Pod that does not keep it.
+const takesValues = `{apiVersion: v1, kind: Namespace, metadata: {name: late}}
+---
+{apiVersion: v1, kind: Node, metadata: {name: n1}}
+---
+{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {zone: dc1}}}
+---
+{apiVersion: v1, kind: ConfigMap, metadata: {name: values, namespace: late}, data: {values.yaml: "affinityClass: dc1"}}
+---
+{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: web, namespace: late}, spec: {valuesFrom: [{kind: ConfigMap, name: values}]}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: p, namespace: late, labels: {helm.toolkit.fluxcd.io/name: web}}}
+`
+
+func TestImpactOfAModeMindsTheClassThatAReleaseTakesFromElsewhere(t *testing.T) {
+	const denying = `{apiVersion: v1, kind: Namespace, metadata: {name: late, labels: {affinity.cozystack.io/enforce: deny}}}`
+	open, closed := apiserver.New(t, takesValues), apiserver.New(t, takesValues)
+	closed.Forbid("configmaps")
+	for _, tt := range []struct {
+		name, says string
+		args       []string
+	}{
+		{"of a cluster", "ContractBroken", []string{"--kubeconfig", open.Kubeconfig(t, "late")}},
+		{"where it may not be read", "HelmRelease late/web: spec.valuesFrom", []string{"-n", "late", "--kubeconfig", closed.Kubeconfig(t, "late")}},
+		{"of files", "may name a class", []string{"--snapshot", write(t, takesValues)}},
+	} {
+		code, out, errs := invoke(t, denying, append([]string{"impact", "-f", "-"}, tt.args...)...)
+		if code != 1 || !strings.Contains(strings.Join(strings.Fields(out), " "), tt.says) {
+			t.Errorf("%s: exit code %d, want 1 and %q:\n%s%s", tt.name, code, tt.says, out, errs)
+		}
 	}
 }

@@ -23,6 +23,7 @@ type source struct {
 	recursive bool
 	rules     state.Options // as the server's
 	format    output.Choice
+	labelled  []string // namespaces that are asked about as if they were governed
 }
 
 // newSource is that of a verb that answers in these formats, beside those of every verb.

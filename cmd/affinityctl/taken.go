@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/go-json-experiment/json"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -20,6 +21,7 @@ import (
 // taking are the releases that take values from elsewhere, where their class may be named.
 type taking struct {
 	cluster  *cluster
+	asked    []string // namespaces whose releases count though they are not governed
 	releases []*unstructured.Unstructured
 	known    map[string][]byte // texts of values: releases of a namespace often share one
 }
@@ -39,7 +41,7 @@ func (t *taking) see(kind schema.GroupKind, object client.Object) {
 func (t *taking) name(ctx context.Context, read *state.State, namespace string) error {
 	reviewer := review.New(nil, nil, review.Options{Values: t})
 	for _, release := range t.releases {
-		if !wants(read, release, namespace) {
+		if !t.wants(read, release) {
 			continue
 		}
 		text, err := release.MarshalJSON()
@@ -68,12 +70,12 @@ func (t *taking) name(ctx context.Context, read *state.State, namespace string) 
 
 // wants says whether a release would be given a class that is named elsewhere: it has none, and
 // none of what it is a part of.
-func wants(read *state.State, release *unstructured.Unstructured, namespace string) bool {
+func (t *taking) wants(read *state.State, release *unstructured.Unstructured) bool {
 	known, ok := read.Releases().Release(release.GetNamespace(), release.GetName())
 	if !ok || known.Release.Remote || known.Release.Terminating || policy.OfRelease(known).Class != "" {
 		return false
 	}
-	if governed, _ := read.Policy().Namespace(known.Namespace); governed.Mode == "" && known.Namespace != namespace {
+	if governed, _ := read.Policy().Namespace(known.Namespace); governed.Mode == "" && !slices.Contains(t.asked, known.Namespace) {
 		return false
 	}
 	name, part := lineage.FluxRelease(known)

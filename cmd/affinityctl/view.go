@@ -6,16 +6,31 @@ import (
 	"slices"
 
 	"github.com/go-json-experiment/json"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
+
+// tenancy reads the releases of a namespace and the Tenants that have a say there, or with "" all of
+// both. Where Tenants are releases, what is unread of the ones must not count as read with the others.
+func (c *cluster) tenancy(ctx context.Context, into *state.State, namespace string) error {
+	if namespace == "" {
+		return c.List(ctx, into, "", slices.Compact([]schema.GroupKind{into.Options().Tenants.Kind().GroupKind(), state.HelmRelease})...)
+	}
+	if err := c.path(ctx, into, namespace); err != nil || into.Unread(namespace, state.HelmRelease) != nil {
+		return err
+	}
+	return c.List(ctx, into, namespace, state.HelmRelease)
+}
 
 // path reads a namespace with the Tenants that have a say in it. Who has rights there alone may
 // read neither these nor exemptions: then it is taken from what the server tells the people of
@@ -33,10 +48,8 @@ func (c *cluster) path(ctx context.Context, into *state.State, namespace string)
 		return nil //nolint:nilerr // what is unread stays so, with its own reason
 	}
 	if isForbidden(tenants) {
-		for _, tenant := range standIns(told) {
-			if err := into.Set(state.Tenant, tenant); err != nil {
-				return err
-			}
+		if err := standIn(into, told); err != nil {
+			return err
 		}
 		into.SetUnread(state.Tenant, namespace, nil)
 	}
@@ -64,25 +77,35 @@ func (c *cluster) view(ctx context.Context, namespace string) (*v1alpha1.Namespa
 	return told, err
 }
 
-// standIns are Tenants that leave a namespace what those on its path leave it: that of the
-// namespace says all of it. None where one of them is lost.
-func standIns(told *v1alpha1.NamespaceAffinity) []*tenantv1.Tenant {
-	if !told.Status.Tenant || told.Status.Closed {
-		return nil
+// standIn sets Tenants that leave a namespace what those on its path leave it: that of the
+// namespace says all of it, and those above stay where they are known, for their own namespaces.
+func standIn(into *state.State, told *v1alpha1.NamespaceAffinity) error {
+	if told.Status.Closed { // a tenant's without its Tenant, though it may be one by its name alone
+		labels := map[string]string{policy.EnforceLabel: told.Status.Mode, policy.TenantLabel: "true"}
+		return into.Set(state.Namespace, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: told.Namespace, Labels: labels}})
 	}
-	var found []*tenantv1.Tenant
-	for _, key := range feed.TenantsOf(told.Namespace) {
-		found = append(found, &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}})
+	path := tenantv1.Path(told.Namespace)
+	for i, key := range feed.TenantsOf(told.Namespace) {
+		tenant := &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
+		if _, known := into.Policy().TenantOf(path[i]); !told.Status.Tenant || known && path[i] != told.Namespace {
+			continue
+		}
+		if path[i] == told.Namespace {
+			tenant.Spec = specOf(&told.Status)
+		}
+		if err := into.Set(state.Tenant, tenant); err != nil {
+			return err
+		}
 	}
-	if len(found) == 0 {
-		return nil
+	return nil
+}
+
+func specOf(told *v1alpha1.NamespaceAffinityStatus) tenantv1.TenantSpec {
+	spec := tenantv1.TenantSpec{DefaultAffinityClass: told.DefaultClass}
+	if told.Restricted {
+		spec.AllowedAffinityClasses = append([]string{}, told.AllowedClasses...)
 	}
-	own := &found[len(found)-1].Spec
-	own.DefaultAffinityClass = told.Status.DefaultClass
-	if told.Status.Restricted {
-		own.AllowedAffinityClasses = append([]string{}, told.Status.AllowedClasses...)
-	}
-	return found
+	return spec
 }
 
 // placed are the records of a namespace as its people are told of them: not what else there was

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 )
@@ -48,6 +49,47 @@ func TestWhatTheServerTellsANamespaceAnswersItsPeople(t *testing.T) {
 				if got != code || strings.Contains(strings.Join(strings.Fields(out), " "), tt.says) != told {
 					t.Errorf("told %v: exit code %d, want %d and %q:\n%s%s", told, got, code, tt.says, out, errs)
 				}
+			}
+		})
+	}
+}
+
+// toldOf is a cluster whose user reads neither Tenants nor exemptions, with namespaces that are
+// tenants' by their names alone, each told what holds there.
+func toldOf(t *testing.T, status map[string]string) string {
+	t.Helper()
+	cluster := served(t, web)
+	for _, object := range strings.Split(acme, "---\n")[1:3] {
+		cluster.Add(t, []byte(object))
+	}
+	for namespace, told := range status {
+		cluster.Add(t, fmt.Appendf(nil, `{"apiVersion":"v1","kind":"Namespace","metadata":{"name":%q,"labels":{"affinity.cozystack.io/enforce":"deny"}}}`, namespace))
+		cluster.Add(t, fmt.Appendf(nil, `{"apiVersion":"cozystack.io/v1alpha1","kind":"NamespaceAffinity","metadata":{"name":"namespace","namespace":%q},
+"status":{"mode":"deny","tenant":true,"restricted":true,%s}}`, namespace, told))
+	}
+	cluster.Forbid("tenants", "affinityexemptions", "nodes")
+	return cluster.Kubeconfig(t, "default")
+}
+
+func podIn(namespace, zone string) string {
+	return fmt.Sprintf("---\n{apiVersion: v1, kind: Pod, metadata: {name: in-%s, namespace: %s}, spec: {nodeSelector: {zone: %[1]s}}}\n", zone, namespace)
+}
+
+func TestWhatANamespaceIsToldOpensNoFence(t *testing.T) {
+	const dc1 = `"allowedClasses":["dc1"]`
+	for _, tt := range []struct {
+		name       string
+		status     map[string]string
+		pods, says string
+	}{
+		{"of the one above", map[string]string{"tenant-a": dc1, "tenant-a-b": dc1},
+			podIn("tenant-a", "dc1") + podIn("tenant-a-b", "dc1") + podIn("tenant-a", "dc2"), "may leave its tenant's"},
+		{"of one whose Tenant is lost", map[string]string{"tenant-a-b": `"closed":true`}, podIn("tenant-a-b", "dc1"), "does not exist"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			code, out, errs := invoke(t, tt.pods, "why", "-f", "-", "--kubeconfig", toldOf(t, tt.status))
+			if code != 1 || !strings.Contains(strings.Join(strings.Fields(out), " "), tt.says) {
+				t.Errorf("exit code %d, want 1 and %q:\n%s%s", code, tt.says, out, errs)
 			}
 		})
 	}

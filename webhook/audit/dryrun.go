@@ -51,7 +51,7 @@ func (r *Replica) impact(ctx context.Context, change Change) (*ImpactReport, err
 	labelled := ""
 	if change.Kind == state.Namespace {
 		labelled = change.Object.GetName()
-		impact.noteTaken(labelled)
+		impact.NoteTaken(labelled)
 	}
 	held, of := 0, map[string]int{}
 	add := func(pod Pod) error {
@@ -101,9 +101,9 @@ func (c *Change) reach(known *policy.Snapshot) []string {
 	return below
 }
 
-// noteTaken notes the releases of a namespace that is not governed whose class may stand in what
+// NoteTaken notes the releases of a namespace that is not governed whose class may stand in what
 // they take values from: nobody has looked there yet.
-func (i *Impact) noteTaken(namespace string) {
+func (i *Impact) NoteTaken(namespace string) {
 	if known, _ := i.state.Policy().Namespace(namespace); known.Mode != "" {
 		return
 	}
