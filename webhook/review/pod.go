@@ -128,7 +128,7 @@ func (r *Reviewer) find(ctx context.Context, req *Request, get lineage.Getter) *
 }
 
 func (r *Reviewer) review(req *Request) *podReview {
-	found := &podReview{request: req, options: r.options}
+	found := &podReview{request: req, options: &r.options}
 	found.readBinary()
 	return found
 }

@@ -17,7 +17,7 @@ import (
 // of the classes that govern the Pod.
 type podReview struct {
 	request *Request
-	options Options
+	options *Options
 	binary  binaryaffinity.Parsed      // what the Pod asks of its neighbours
 	invalid field.ErrorList            // why that cannot be read; paths are those of a Pod
 	outcome lineage.Outcome            // nil when a class was given and no walk was made
