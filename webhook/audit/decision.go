@@ -12,7 +12,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
@@ -127,15 +126,11 @@ func (d *Decision) Anew(ctx context.Context, release *lineage.Object) review.Ver
 	}
 	written := &review.HelmRelease{}
 	written.Metadata.Metadata = review.Metadata{Name: release.Name, UID: release.UID, OwnerReferences: release.Owners, Labels: maps.Clone(release.Labels)}
-	written.Metadata.Annotations = map[string]string{delivery.InjectAnnotation: "false"} // how the class reaches the chart is not asked
 	delete(written.Metadata.Labels, policy.ClassLabel)
 	if class := policy.OfRelease(release); class.Source != policy.Parent {
 		written.Spec.Values = fmt.Appendf(nil, `{"affinityClass":%q}`, class.Class)
 	}
-	v := d.reviewer.Release(ctx, &review.ReleaseRequest{Namespace: release.Namespace, Object: written})
-	if v.Reason == review.ClassUnderived { // which the mutating side would have mended
-		v.Kind, v.Reason, v.Code, v.Message = review.Allowed, review.ClassDerived, 0, ""
-	}
+	v := d.reviewer.Release(ctx, &review.ReleaseRequest{Namespace: release.Namespace, Object: written, ClassOnly: true})
 	v.Facts.Release = release
 	return v
 }

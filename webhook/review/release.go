@@ -19,6 +19,9 @@ type ReleaseRequest struct {
 	Namespace   string
 	Object, Old *HelmRelease
 	DryRun      bool
+	// ClassOnly asks whether the release can have its class: neither how that reaches the chart,
+	// nor whether the release bears it.
+	ClassOnly bool
 
 	taken   *classRef // from what it takes values from; nil: not read
 	skipped string    // what of that is not read, and may name a class
@@ -113,7 +116,7 @@ func (r *Reviewer) derive(ctx context.Context, req *ReleaseRequest, get lineage.
 		d.asStored()
 	}
 	d.untouched = d.denial == nil && !d.tenancy.Tenant && d.derived.Source == "" && !req.marked()
-	if d.denial == nil && !d.untouched {
+	if d.denial == nil && !d.untouched && !req.ClassOnly {
 		d.denial = d.deliver(r.options.Deliveries)
 	}
 	return d
@@ -147,7 +150,9 @@ func (d *derivation) judge(parent *parentage, policies *policy.Snapshot) *denial
 	if class.Terminating() && !d.bore(class.Name()) {
 		return classGoing(&ref)
 	}
-	d.scheduling, _ = json.Marshal(class.Scheduling(), json.Deterministic(true))
+	if !d.req.ClassOnly {
+		d.scheduling, _ = json.Marshal(class.Scheduling(), json.Deterministic(true))
+	}
 	return nil
 }
 
@@ -190,7 +195,7 @@ func (d *derivation) verdict() Verdict {
 		v = d.req.verdict(NotGoverned, NoClass)
 		v.Warnings = d.unnamed(v.Facts.Subject.title())
 		return v
-	case len(d.patch()) > 0:
+	case !d.req.ClassOnly && len(d.patch()) > 0:
 		return v.deny(&denial{kind: Unknown, reason: ClassUnderived, code: http.StatusServiceUnavailable,
 			what: "it does not bear what is derived of its class", todo: askAgain})
 	}
