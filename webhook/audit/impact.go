@@ -20,7 +20,7 @@ import (
 type Impact struct {
 	state    *state.State
 	kinds    *Kinds
-	subjects []subject
+	subjects []*subject
 	last     Pod // that was taken up: here, since comparing would put each on the heap
 	notes    []string
 	only     string // the namespace that is asked about; empty: all
@@ -42,25 +42,18 @@ func (i *Impact) Unread(namespace string, kinds ...schema.GroupKind) {
 	}
 }
 
-// Change is an object as it is to be, or that is to go.
-type Change struct {
-	Kind   schema.GroupKind
-	Object client.Object
-	Gone   bool
-}
-
 // Foretell makes the changes in the State, and says whose verdict is another one then. An error
 // is that of ctx, or says what of a change cannot be understood.
 func (i *Impact) Foretell(ctx context.Context, decision *Decision, changes ...Change) (*ImpactReport, error) {
 	for _, release := range i.Releases() {
 		if !release.Release.Remote && !release.Release.Terminating && policy.OfRelease(release).Class != "" {
 			object := Object{APIVersion: state.Lookup(state.HelmRelease).GroupVersion().String(), Kind: state.HelmRelease.Kind, Namespace: release.Namespace, Name: release.Name}
-			i.subjects = append(i.subjects, subject{object: object, release: release})
+			i.subjects = append(i.subjects, &subject{object: object, release: release})
 		}
 	}
 	accounts := i.accounts(changes)
 	before := make([][]Stand, len(i.subjects))
-	i.judge(ctx, decision, accounts, before, func(subject) bool { return true })
+	i.judge(ctx, decision, accounts, before, func(int) bool { return true })
 	for _, change := range changes {
 		if change.Gone {
 			i.state.Gone(change.Kind, client.ObjectKeyFromObject(change.Object))
@@ -68,27 +61,12 @@ func (i *Impact) Foretell(ctx context.Context, decision *Decision, changes ...Ch
 			return nil, err
 		}
 	}
-	after := slices.Clone(before)
-	i.judge(ctx, decision, accounts, after, reachedBy(changes))
+	after, reached := slices.Clone(before), reachedBy(i.state, changes)
+	i.judge(ctx, decision, accounts, after, func(at int) bool { return before[at] == nil || reached(i.subjects[at], &before[at][0]) })
 	if ctx.Err() != nil {
 		return nil, ctx.Err() // not all were judged
 	}
 	return i.report(accounts, before, after), nil
-}
-
-// reachedBy tells who may stand otherwise after changes. A node bears on the Pods that run there,
-// and on those that require something of their neighbours.
-func reachedBy(changes []Change) func(subject) bool {
-	nodes := map[string]bool{}
-	for _, change := range changes {
-		if change.Kind != state.Node {
-			return func(subject) bool { return true }
-		}
-		nodes[change.Object.GetName()] = true
-	}
-	return func(s subject) bool {
-		return nodes[s.node] || s.request != nil && (&Pod{Pod: s.request.Pod}).requires()
-	}
 }
 
 // accounts are who may create a Pod, as far as it matters: anybody, and everybody whom an
@@ -109,20 +87,24 @@ func (i *Impact) accounts(changes []Change) []string {
 
 // judge finds how the subjects stand that are meant, by who creates them. Whom exemptions name
 // counts only where something is wrong.
-func (i *Impact) judge(ctx context.Context, decision *Decision, accounts []string, found [][]Stand, meant func(subject) bool) {
+func (i *Impact) judge(ctx context.Context, decision *Decision, accounts []string, found [][]Stand, meant func(at int) bool) {
 	deciders := make([]*Decision, len(accounts))
 	for n, account := range accounts {
 		deciders[n] = decision.by(someone(account))
 	}
 	i.each(ctx, func(from, to int) {
-		if !slices.ContainsFunc(i.subjects[from:to], meant) {
+		first := from
+		for first < to && !meant(first) {
+			first++
+		}
+		if first == to {
 			return
 		}
 		clear(found[from:to])
 		for n := range accounts {
-			v := i.verdict(ctx, deciders[n], &i.subjects[from])
+			v := i.verdict(ctx, deciders[n], i.subjects[from])
 			for at := from; at < to; at++ {
-				if stand := i.stand(&i.subjects[at], &v); n == 0 && at > from && stand == found[at-1][0] {
+				if stand := i.stand(i.subjects[at], &v); n == 0 && at > from && stand == found[at-1][0] {
 					found[at] = slices.Clip(found[at-1]) // as most of one template stand
 				} else {
 					found[at] = append(found[at], stand)

@@ -25,7 +25,7 @@ func (i *Impact) Standings(ctx context.Context, decision *Decision) ([]Standing,
 		v := decision.Verdict(ctx, i.subjects[from].request)
 		instead, unasked := i.unasked(decision, i.subjects[from].object.Namespace)
 		for at := from; at < to; at++ {
-			s, f := &i.subjects[at], &found[at]
+			s, f := i.subjects[at], &found[at]
 			*f = Standing{Object: s.object, Node: s.node, Stand: i.stand(s, &v), subject: at}
 			if s.request.Template != nil {
 				f.Path = s.request.Template.Path
@@ -46,7 +46,7 @@ func (i *Impact) Notes() []string { return i.notes }
 
 // Lineage walks up from what stands so.
 func (i *Impact) Lineage(ctx context.Context, d *Decision, s *Standing) (*lineage.Object, lineage.Outcome) {
-	of := &i.subjects[s.subject]
+	of := i.subjects[s.subject]
 	start := of.request.Subject()
 	if of.request.Template == nil {
 		start.Name, start.UID = s.Object.Name, of.uid // and not those of a sibling

@@ -73,7 +73,7 @@ func (i *Impact) AddHeld(held *feed.Held) error {
 
 func (i *Impact) addTemplates(t *Templates) {
 	for _, request := range t.requests {
-		i.subjects = append(i.subjects, subject{object: ObjectOf(&t.Owner), request: new(*request)}) // a Decision writes to it
+		i.subjects = append(i.subjects, &subject{object: ObjectOf(&t.Owner), request: new(*request)}) // a Decision writes to it
 	}
 	if t.err != nil { // of one object, which must not keep all others from being judged
 		i.Note(fmt.Sprintf("%s: %v", t.Owner.Object, t.err))
@@ -90,16 +90,13 @@ func (i *Impact) addPod(pod Pod) (err error) {
 	if err := meet(i.state, &pod); err != nil {
 		return err
 	}
-	s := subject{object: Object{"v1", state.Pod.Kind, pod.Namespace, pod.Metadata.Name}, node: pod.Node, uid: pod.Metadata.UID}
+	s := &subject{object: Object{"v1", state.Pod.Kind, pod.Namespace, pod.Metadata.Name}, node: pod.Node, uid: pod.Metadata.UID}
 	i.last = pod
 	if last := len(i.subjects) - 1; last >= 0 && i.last.asksAs(i.subjects[last].request) {
 		s.request = i.subjects[last].request
 	} else {
 		s.request = &review.Request{Namespace: pod.Namespace, Creator: pod.creator()}
 		s.request.Pod, err = Completed(pod.Pod)
-	}
-	if len(i.subjects) == cap(i.subjects) {
-		i.subjects = slices.Grow(i.subjects, len(i.subjects)) // append would copy them five times over
 	}
 	i.subjects = append(i.subjects, s)
 	return err
@@ -135,7 +132,7 @@ func (i *Impact) Only(namespace string) {
 	for _, release := range i.Releases() {
 		wanted[release.Release.TargetNamespace] = true
 	}
-	i.subjects = slices.DeleteFunc(i.subjects, func(s subject) bool { return !wanted[s.object.Namespace] })
+	i.subjects = slices.DeleteFunc(i.subjects, func(s *subject) bool { return !wanted[s.object.Namespace] })
 }
 
 // Releases are those that are judged, by namespace and name.
