@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -50,32 +51,33 @@ func TestLargeReviewsThatWaitHoldUpNobodyElse(t *testing.T) {
 		"many elements": `"overhead":[` + strings.Repeat("{},", 100_000) + "{}]",
 		"many bytes":    `"hostname":"` + strings.Repeat("x", 6<<20) + `"`,
 	} {
-		t.Run(name, func(t *testing.T) {
-			leave := make(chan struct{})
-			s := serve(func(ref lineage.Ref) (*lineage.Object, error) {
-				if ref.Name == "slow" {
-					<-leave
-				}
-				return release(ref)
-			})
-			s.config.Limits.Deadline = 12 * time.Second // whoever waits for the large ones is refused then
-			s.config.Load = webhook.NewLoad(s.config.Limits)
-			h := webhook.ValidatePod(s.config, policy.Deny)
-			large := strings.Replace(fmt.Sprintf(podReview, "", ","+field), `"name":"db"`, `"name":"slow"`, 1)
-			var all sync.WaitGroup
-			for range 30 {
-				all.Go(func() { post(t, h, large) })
-			}
-			time.Sleep(500 * time.Millisecond) // for as many as can to hold what they need
-			others := strings.NewReplacer(`"namespace":"shop"`, `"namespace":"bank"`, `"name":"slow"`, `"name":"db"`,
-				`"containers"`, `"nodeSelector":{"zone":"dc1"},"containers"`).Replace(large)
-			for whose, body := range map[string]string{"a small one": good(), "another tenant's": others} {
-				if got := answer(t, post(t, h, body)); !got.Allowed {
-					t.Errorf("%s: %+v", whose, got.Result)
-				}
-			}
-			close(leave)
-			all.Wait()
-		})
+		t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { othersPassBeside(t, field) }) })
 	}
+}
+
+func othersPassBeside(t *testing.T, field string) {
+	leave := make(chan struct{})
+	s := serve(func(ref lineage.Ref) (*lineage.Object, error) {
+		if ref.Name == "slow" {
+			<-leave
+		}
+		return release(ref)
+	})
+	s.config.Load = webhook.NewLoad(s.config.Limits)
+	h := webhook.ValidatePod(s.config, policy.Deny)
+	large := strings.Replace(fmt.Sprintf(podReview, "", ","+field), `"name":"db"`, `"name":"slow"`, 1)
+	var all sync.WaitGroup
+	for range 30 {
+		all.Go(func() { post(t, h, large) })
+	}
+	time.Sleep(s.config.Limits.Deadline * 5 / 6) // until those that were read in part have given up
+	others := strings.NewReplacer(`"namespace":"shop"`, `"namespace":"bank"`, `"name":"slow"`, `"name":"db"`,
+		`"containers"`, `"nodeSelector":{"zone":"dc1"},"containers"`).Replace(large)
+	for whose, body := range map[string]string{"a small one": good(), "another tenant's": others} {
+		if got := answer(t, post(t, h, body)); !got.Allowed {
+			t.Errorf("%s: %+v", whose, got.Result)
+		}
+	}
+	close(leave)
+	all.Wait()
 }
