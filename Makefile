@@ -36,7 +36,9 @@ counting := $(subst $() ,|,TestSubsetAgreesWithTheSchedulersMatcher TestHostileF
 	TestDeliveryIsDerivedReplacedAndRemoved TestADrainedSnapshotAnswersAsAfterTheDrain TestTogetherIsRankOnEachNode \
 	TestALimitBoundsWhateverAPodAsksMuchOf TestAnOverlayWithNodesSetOrGoneAnswersAsASnapshot TestEventsLeaveNoTrace \
 	TestAPageIsNotTakenForTheList TestWhatOneRequestMayCost TestNoFieldTakesMuchMoreMemoryThanItsText \
-	TestConvertAnswersTheCorpus TestCommandsOfTheDocumentsRun TestExamplesRun)
+	TestConvertAnswersTheCorpus TestCommandsOfTheDocumentsRun TestExamplesRun \
+	TestManyReleasesToBeTriedLeaveOtherTenantsTheirTurns TestAnUpdateCostsTheSameAtAHundredThousandPods \
+	TestAPlacedPodTakesLessThanAKilobyte TestAReviewCostsTheSameAmongManyClasses TestWhatIsForetoldIsWhatTheDecisionSaysThen)
 counting_packages = $$(grep -rlE --include='*_test.go' '^func ($(counting))\(' . | xargs dirname | sort -u)
 
 ## help: these lines
