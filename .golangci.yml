@@ -383,7 +383,7 @@ linters:
             - "**/lineage/*.go" # room, pure
             - "!$test"
           allow: [
-            bytes$, cmp$, context$, errors$, fmt$, iter$, maps$, math$, slices$, sort$, strconv$, strings$,
+            bytes$, cmp$, context$, errors$, fmt$, iter$, maps$, math$, slices$, sort$, strconv$, strings$, sync$,
             unicode$, unicode/utf8$,
             k8s.io/apimachinery/pkg/apis/meta/v1$, k8s.io/apimachinery/pkg/runtime/schema$,
             k8s.io/apimachinery/pkg/types$
