@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"golang.org/x/time/rate"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -82,16 +84,27 @@ func unrest(t *testing.T, tenant client.Object, space string, n int) {
 		put(t, restless.release())
 	}
 	text := fmt.Sprintf(`{"metadata":{"labels":{%q:"dc%d"}}}`, policy.ClassLabel, 1+n%2)
-	do(t, func() error {
+	insist(t, func() error {
 		return world.Client.Patch(t.Context(), restless.release(), client.RawPatch(types.MergePatchType, []byte(text)))
 	})
 	text = fmt.Sprintf(`{"spec":{"defaultAffinityClass":"dc%d"}}`, 1+n%2)
-	do(t, func() error {
+	insist(t, func() error {
 		return world.Client.Patch(t.Context(), tenant, client.RawPatch(types.MergePatchType, []byte(text)))
 	})
 	brief := class(fmt.Sprint("brief-", n))
 	put(t, brief)
-	do(t, func() error { return world.Client.Delete(t.Context(), brief) })
+	insist(t, func() error { return world.Client.Delete(t.Context(), brief) })
+}
+
+// insist does something once more where the answer says so (503), and tells of it.
+func insist(t *testing.T, act func() error) {
+	t.Helper()
+	do(t, func() error {
+		return retry.OnError(retry.DefaultBackoff, func(err error) bool {
+			t.Log(err)
+			return apierrors.IsServiceUnavailable(err)
+		}, act)
+	})
 }
 
 // passing creates Pods on a node, so that each replica has them in its State, and deletes them again.
