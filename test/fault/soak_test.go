@@ -3,8 +3,8 @@ package fault_test
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"os"
-	"slices"
 	"testing"
 	"time"
 
@@ -14,16 +14,8 @@ import (
 	"k8s.io/client-go/util/retry"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/test/platform"
 )
-
-// sample is what the replica that stays takes at a moment.
-type sample struct {
-	at         time.Duration
-	heap       float64 // MiB that the last collection left
-	goroutines float64
-}
 
 // Two replicas under load, while classes, Tenants and releases change, one of them is killed every
 // minute and the certificate is replaced thrice. `make soak` runs it; it prints what goes
@@ -37,13 +29,9 @@ func TestSoak(t *testing.T) {
 	stays.survives(t)
 	service.serve(goes.name, goes.URL)
 	t.Cleanup(func() { service.withdraw(goes.name) })
-	tenant, space, pace := tenantOf(t, "soak", "dc1", "dc2"), "tenant-soak", rate.NewLimiter(200, 200)
-	var makers []maker
-	for i := range 24 {
-		makers = append(makers, paced(pace, passing(newApp(t, space, fmt.Sprint("soak-", i)))))
-	}
-	l, samples := beginWith(t, usual, makers...), []sample{}
-	l.works(t)
+	tenant, space := tenantOf(t, "soak", "dc1", "dc2"), "tenant-soak"
+	l, straight := soaking(t, space)
+	var samples []sample
 	began, killed, issued := time.Now(), 0, 0
 	for n := 0; time.Since(began) < lasts; n++ {
 		unrest(t, tenant, space, n)
@@ -62,9 +50,41 @@ func TestSoak(t *testing.T) {
 		time.Sleep(200 * time.Millisecond)
 	}
 	l.stop()
+	straight.stop()
 	l.holds(t, uncalled) // by a replica that has just been killed
-	t.Logf("%s: %.0f creations a second, %d kills, %d certificates", lasts, float64(l.total())/time.Since(began).Seconds(), killed, issued)
+	straight.holds(t, silent)
+	seconds := time.Since(began).Seconds()
+	t.Logf("%s: %.0f creations a second and %.0f reviews beside them, %d kills, %d certificates",
+		lasts, float64(l.total())/seconds, float64(straight.total())/seconds, killed, issued)
 	flat(t, samples)
+}
+
+// soaking has 200 Pods a second judged. An API server on two cores creates and deletes a third of
+// them; reviews that are sent straight to the replicas stand in for what it does not get to.
+func soaking(t *testing.T, space string) (made, straight *load) {
+	t.Helper()
+	pace := rate.NewLimiter(200, 200)
+	var makers, askers []maker
+	for i := range 24 {
+		a := app{namespace: space, name: fmt.Sprint("soak-", i), class: "dc1"}
+		put(t, naming(a))
+		a = a.under(t, a.name)
+		makers, askers = append(makers, paced(pace, passing(a))), append(askers, paced(pace, asking(service.url, a)))
+		a.class = "dc2" // inside the fence
+		if got, said := create(t.Context(), a.pod(good), client.DryRunAll); got != refused(http.StatusForbidden) {
+			t.Fatalf("its class does not hold a Pod: %s %s", got, said)
+		}
+	}
+	made, straight = beginWith(t, usual, makers...), beginWith(t, usual, askers...)
+	made.works(t)
+	return made, straight
+}
+
+// naming is a release that names its class in its values: in a tenant's namespace the label is derived.
+func naming(a app) client.Object {
+	release := a.release()
+	release.Object["spec"].(map[string]any)["values"] = map[string]any{"affinityClass": a.class}
+	return release
 }
 
 // bounce kills a replica and starts it again.
@@ -81,9 +101,9 @@ func unrest(t *testing.T, tenant client.Object, space string, n int) {
 	t.Helper()
 	restless := app{namespace: space, name: "restless", class: "dc1"}
 	if n == 0 {
-		put(t, restless.release())
+		put(t, naming(restless))
 	}
-	text := fmt.Sprintf(`{"metadata":{"labels":{%q:"dc%d"}}}`, policy.ClassLabel, 1+n%2)
+	text := fmt.Sprintf(`{"spec":{"values":{"affinityClass":"dc%d"}}}`, 1+n%2)
 	insist(t, func() error {
 		return world.Client.Patch(t.Context(), restless.release(), client.RawPatch(types.MergePatchType, []byte(text)))
 	})
@@ -121,50 +141,4 @@ func passing(a app) maker {
 		}
 		return got, said
 	}
-}
-
-// flat wants neither memory nor goroutines to grow: by the least of each minute, since
-// reviews come and go, and after the first quarter, in which caches fill.
-func flat(t *testing.T, samples []sample) {
-	t.Helper()
-	last := samples[len(samples)-1].at
-	var minutes []sample
-	for _, s := range samples {
-		if s.at < last/4 {
-			continue
-		}
-		minute := int((s.at - last/4) / time.Minute)
-		if minute >= len(minutes) {
-			minutes = append(minutes, s)
-			continue
-		}
-		minutes[minute].heap = min(minutes[minute].heap, s.heap)
-		minutes[minute].goroutines = min(minutes[minute].goroutines, s.goroutines)
-	}
-	heap := slope(minutes, func(s sample) float64 { return s.heap })
-	goroutines := slope(minutes, func(s sample) float64 { return s.goroutines })
-	t.Logf("the least of each minute: %.1f to %.1f MiB, %.2f MiB an hour; %.0f goroutines, %.1f an hour", minutes[0].heap, minutes[len(minutes)-1].heap, heap, minutes[0].goroutines, goroutines)
-	t.Logf("minute by minute: %.3v", minutes)
-	if minutes[0].heap == 0 {
-		t.Error("the replica does not tell of its memory")
-	}
-	const enough = 10 // minutes for a slope to mean something
-	if len(minutes) >= enough && (heap > 1 || goroutines > 10) {
-		t.Errorf("it grows by %.2f MiB and %.1f goroutines an hour", heap, goroutines)
-	}
-}
-
-// slope is the median of the slopes between all pairs (Theil and Sen), an hour.
-func slope(samples []sample, of func(sample) float64) float64 {
-	if len(samples) < 2 {
-		return 0
-	}
-	var slopes []float64
-	for i, a := range samples {
-		for _, b := range samples[i+1:] {
-			slopes = append(slopes, (of(b)-of(a))/(b.at-a.at).Hours())
-		}
-	}
-	slices.Sort(slopes)
-	return slopes[len(slopes)/2]
 }
