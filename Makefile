@@ -7,7 +7,7 @@ step := test/cluster/step.sh
 bin := $(CURDIR)/bin
 
 # Nothing here loads a plugin of kustomize. A program that could is linked by the C linker, with
-# every function of every library: that takes thrice as long, and it starts later.
+# every function of every library: affinityctl is then larger by more than a quarter.
 no_plugins := kustomize_disable_go_plugin_support
 # make verify vets; go test need not do it again.
 export GOFLAGS := $(shell go env GOFLAGS) -tags=$(no_plugins) -vet=off
