@@ -12,7 +12,9 @@ import (
 )
 
 // What the API server passes on of a Pod with very many elements: it takes requests of
-// 3 MiB, and has a Pod validated by its own rules between the two webhooks.
+// 3 MiB, and has a Pod validated by its own rules between the two webhooks. Of the million terms
+// that would fit, it alone takes most of the 34 s that it gives a creation, before it asks
+// anybody: package webhook sends those to the handlers.
 func TestAPodOfVeryManyElementsIsRefusedAndTakesLittleMemory(t *testing.T) {
 	s := first()
 	s.survives(t)
@@ -31,7 +33,7 @@ func TestAPodOfVeryManyElementsIsRefusedAndTakesLittleMemory(t *testing.T) {
 			p.Spec.Tolerations = slices.Repeat([]corev1.Toleration{{Operator: "Exists"}}, 140_000)
 		},
 			refused(http.StatusRequestEntityTooLarge), "spec.tolerations["},
-		{"1,000,000 empty terms", func(p *corev1.Pod) { p.Spec.Affinity = toNodes(make([]corev1.NodeSelectorTerm, 1_000_000)) },
+		{"200,000 empty terms", func(p *corev1.Pod) { p.Spec.Affinity = toNodes(make([]corev1.NodeSelectorTerm, 200_000)) },
 			refused(http.StatusRequestEntityTooLarge), "nodeSelectorTerms["},
 		{"50,000 owners", func(p *corev1.Pod) {
 			for i := range 50_000 {
