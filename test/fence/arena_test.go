@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/client-go/util/retry"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -37,14 +38,26 @@ func enter(t *testing.T, name string, allowed []string) *arena {
 	must(t, err)
 	a.user, err = client.New(config, client.Options{Scheme: scheme.Scheme})
 	must(t, err)
-	labels := map[string]string{policy.EnforceLabel: "deny", policy.TenantLabel: "true"}
 	must(t, world.Client.Create(a.ctx, tenant))
-	must(t, cp.CreateNamespace(a.ctx, a.namespace, labels))
+	must(t, a.open())
 	must(t, world.Client.Create(a.ctx, allRights(a.namespace, "everything", "user-of-"+name)))
 	a.until("there is a service account", func() error {
 		return a.user.Get(a.ctx, client.ObjectKey{Namespace: a.namespace, Name: "default"}, &corev1.ServiceAccount{})
 	})
 	return a
+}
+
+// open makes the namespace, as the platform does.
+func (a *arena) open() error {
+	return cp.CreateNamespace(a.ctx, a.namespace, map[string]string{policy.EnforceLabel: "deny", policy.TenantLabel: "true"})
+}
+
+// usable says why the user cannot make a Pod that keeps the fence. The API server takes a moment
+// to hear of a namespace that was made again.
+func (a *arena) usable() error {
+	return retry.OnError(wait.Backoff{Duration: time.Second, Steps: 30}, func(error) bool { return true }, func() error {
+		return a.user.Create(a.ctx, pod(near, func(p *corev1.Pod) { p.Namespace = a.namespace }), client.DryRunAll)
+	})
 }
 
 // as is the arena with another user, to whom the tenant gives every right of its own.

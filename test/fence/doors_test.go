@@ -10,21 +10,31 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// A namespace without its finalizer goes at once, and leaves its RoleBindings. To apply it is
-// to create it, and that is authorized by them.
+// remake deletes the namespace and applies it without labels. Without its finalizer it goes at
+// once, and leaves its RoleBindings. To apply it is to create it, and that is authorized by them.
+func (a *arena) remake() error {
+	space := &corev1.Namespace{}
+	if err := a.user.Get(a.ctx, client.ObjectKey{Name: a.namespace}, space); err != nil {
+		return err
+	}
+	space.Spec.Finalizers = nil
+	if err := a.user.SubResource("finalize").Update(a.ctx, space); err != nil {
+		return err
+	}
+	for range 2 {
+		if err := client.IgnoreNotFound(a.user.Delete(a.ctx, space)); err != nil {
+			return err
+		}
+	}
+	bare := client.RawPatch(types.ApplyPatchType, []byte(`{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"`+a.namespace+`"}}`))
+	return a.user.Patch(a.ctx, space, bare, how(bare)...)
+}
+
 func TestATenantDoesNotMakeItsNamespaceAnew(t *testing.T) {
 	a := enter(t, "anew", []string{"dc1"})
 	a.try(pod(gated, far, func(p *corev1.Pod) { p.Name = "waiting" }))
-	space := &corev1.Namespace{}
-	must(t, a.user.Get(a.ctx, client.ObjectKey{Name: a.namespace}, space))
-	space.Spec.Finalizers = nil
-	must(t, a.user.SubResource("finalize").Update(a.ctx, space))
-	for range 2 {
-		must(t, client.IgnoreNotFound(a.user.Delete(a.ctx, space)))
-	}
-	bare := client.RawPatch(types.ApplyPatchType, []byte(`{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"`+a.namespace+`"}}`))
-	if err := a.user.Patch(a.ctx, space, bare, how(bare)...); err == nil || !strings.Contains(err.Error(), "is made only by who may create namespaces") {
-		t.Errorf("it is answered with %v, and has the labels %v", err, space.Labels)
+	if err := a.remake(); err == nil || !strings.Contains(err.Error(), "is made only by who may create namespaces") {
+		t.Errorf("it is answered with %v", err)
 	}
 	a.try(pod(far))
 	a.change(&corev1.Pod{ObjectMeta: named("waiting")}, merged(ungated))

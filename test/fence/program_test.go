@@ -23,8 +23,10 @@ type program struct {
 	exempt  client.Client
 	dice    *rand.Rand
 	uids    map[string]string // of what was made, by kind and name
+	sent    map[string]bool   // the kinds that it tried to make
 	told    []string
 	answers map[metav1.StatusReason]int // to the steps; "": done
+	broken  error                       // why the arena is not as it was
 }
 
 // run takes steps, of which most are refused.
@@ -58,6 +60,8 @@ func (p *program) step() (string, error) {
 		return p.part()
 	case n < 91:
 		return p.letGo()
+	case n < 94 && p.dice.IntN(100) == 0: // for 30 s after it the API server reads the namespace for each request
+		return p.anew()
 	case n < 94:
 		return p.label()
 	default:
@@ -72,6 +76,7 @@ func (p *program) create(content object) (string, error) {
 		return "", err
 	}
 	made.SetNamespace(p.arena.namespace)
+	p.sent[made.GetKind()] = true
 	var options []client.CreateOption
 	if p.dice.IntN(12) == 0 {
 		options = append(options, client.DryRunAll)
@@ -86,7 +91,11 @@ func (p *program) create(content object) (string, error) {
 func (p *program) named(kind string) *unstructured.Unstructured {
 	at := &unstructured.Unstructured{Object: object{"apiVersion": "v1", "kind": kind}}
 	at.SetNamespace(p.arena.namespace)
-	at.SetName(fmt.Sprintf("p%d", p.dice.IntN(4)))
+	for range 8 { // most often of a Pod that was made
+		if at.SetName(fmt.Sprintf("p%d", p.dice.IntN(4))); p.uids["Pod/"+at.GetName()] != "" {
+			break
+		}
+	}
 	return at
 }
 
@@ -134,8 +143,12 @@ func (p *program) part() (string, error) {
 	part := p.arena.user.SubResource(name)
 	switch name {
 	case "binding":
-		target := &unstructured.Unstructured{Object: object{"apiVersion": "v1", "kind": "Binding", "target": object{"kind": "Node", "name": pick(p.dice, "far", "in1")}}}
-		return "bind " + at.GetName(), part.Create(p.arena.ctx, at, target)
+		binding := object{"apiVersion": "v1", "kind": "Binding", "target": object{"kind": "Node", "name": pick(p.dice, "far", "in1")},
+			"metadata": set("name", at.GetName(), "labels", drawLabels(p.dice), "annotations", drawNotes(p.dice))}
+		if p.dice.IntN(3) == 0 {
+			return p.create(binding)
+		}
+		return fmt.Sprint("bind by ", binding), part.Create(p.arena.ctx, at, &unstructured.Unstructured{Object: binding})
 	case "eviction":
 		return "evict " + at.GetName(), part.Create(p.arena.ctx, at, &policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{Name: at.GetName()}})
 	}
@@ -164,6 +177,16 @@ func (p *program) label() (string, error) {
 	return "label the namespace " + text, p.arena.user.Patch(p.arena.ctx, space, merged(text))
 }
 
+// anew deletes the namespace and applies it again. Where that is refused the platform makes
+// it again, or nothing more could be tried.
+func (p *program) anew() (string, error) {
+	err := p.arena.remake()
+	if err != nil {
+		p.broken = errors.Join(p.broken, client.IgnoreAlreadyExists(p.arena.open()))
+	}
+	return "delete the namespace and apply it without labels", err
+}
+
 func (p *program) remove() (string, error) {
 	at := p.named("Pod")
 	if p.dice.IntN(3) == 0 {
@@ -190,6 +213,9 @@ func (p *program) clearOnce() error {
 		{"apps/v1", "Deployment"}, {"apps/v1", "ReplicaSet"}, {"apps/v1", "StatefulSet"}, {"apps/v1", "DaemonSet"}, {"batch/v1", "CronJob"}, {"batch/v1", "Job"}, {"v1", "ReplicationController"},
 		{"helm.toolkit.fluxcd.io/v2", "HelmRelease"}, {"apps.cozystack.io/v1alpha1", "Tenant"}, {"v1", "Pod"},
 	} {
+		if !p.mayHave(kind.kind) {
+			continue
+		}
 		of := &unstructured.Unstructured{Object: object{"apiVersion": kind.version, "kind": kind.kind}}
 		if err := world.Client.DeleteAllOf(p.arena.ctx, of, client.InNamespace(p.arena.namespace), client.GracePeriodSeconds(0),
 			client.PropagationPolicy(metav1.DeletePropagationBackground)); err != nil {
@@ -197,6 +223,12 @@ func (p *program) clearOnce() error {
 		}
 	}
 	return p.unhold()
+}
+
+// mayHave says whether there may be objects of a kind: the program's own, or its controllers'.
+func (p *program) mayHave(kind string) bool {
+	maker := map[string]string{"ReplicaSet": "Deployment", "Job": "CronJob"}[kind]
+	return kind == "Pod" || p.sent[kind] || p.sent[maker]
 }
 
 // unhold lets go of the Pods that a finalizer keeps.

@@ -24,7 +24,7 @@ import (
 )
 
 // stepsEach is how long a program is.
-const stepsEach = 25
+const stepsEach = 20
 
 // programs is how many are run: a few, or what the recorded run has.
 func programs() int { return cmp.Or(*many, draws.Size(40, 20_000)) }
@@ -125,19 +125,22 @@ func TestNoProgramGetsAPodOutOfTheFence(t *testing.T) {
 		exempt := a.as("system:serviceaccount:platform:importer").user
 		wait.Go(func() {
 			for n := i; n < programs() && !t.Failed(); n += tenants {
-				p := &program{arena: a, exempt: exempt, dice: rand.New(rand.NewPCG(first+uint64(n), 0)), uids: map[string]string{}, answers: map[metav1.StatusReason]int{}}
+				p := &program{arena: a, exempt: exempt, dice: rand.New(rand.NewPCG(first+uint64(n), 0)), uids: map[string]string{}, sent: map[string]bool{}, answers: map[metav1.StatusReason]int{}}
 				p.run(stepsEach)
 				mu.Lock()
 				for reason, count := range p.answers {
 					answers[reason] += count
 				}
 				mu.Unlock()
-				if err := p.clear(); err != nil {
+				if err := errors.Join(p.broken, p.clear()); err != nil {
 					t.Error(err)
 				}
 				if found := eyes.of(a.namespace); found != "" && allowed != nil {
 					t.Errorf("program %d got a Pod outside: %s; AFFINITYCLASS_TEST_SEED=%d begins with it:\n%s", n, found, first+uint64(n), strings.Join(p.told, "\n"))
 				}
+			}
+			if err := a.usable(); err != nil {
+				t.Errorf("the user of %s can make no Pod any more, so its last programs tried nothing: %v", name, err)
 			}
 		})
 	}
