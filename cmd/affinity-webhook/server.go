@@ -104,7 +104,7 @@ func newServer(o *options, config *rest.Config) (*server, error) {
 	}
 	s.live = confirmed{s.manager.GetAPIReader(), s.reader.Ready}
 	s.policies, s.places = feed.NewPolicies(s.state, s.live), feed.NewPlaces(s.state, s.watch, s.live)
-	s.policies.Watch = s.watch
+	s.policies.Watch, s.watch.Ready = s.watch, s.reader.Ready
 	if s.events, s.stopEvents, err = newEvents(config, s.manager.GetScheme()); err != nil {
 		return nil, fmt.Errorf("make the event recorder: %w", err)
 	}

@@ -46,10 +46,34 @@ func TestAWatchOfThePolicyThatHasStoppedIsShown(t *testing.T) {
 
 // A replica that is not ready may be asked all the same: one that was restarted keeps its address.
 func TestAReplicaThatHasNotReadTheTenantsOpensNoFence(t *testing.T) {
-	space := "tenant-" + tenantOf(t, "unread", "dc1").Name // a tenant's by its name alone
+	t.Run("they are not to be had", func(t *testing.T) { withoutTenants(t, "unread", func(f *front) { f.refuse("tenants") }) })
+	t.Run("the API server is coming up", func(t *testing.T) { withoutTenants(t, "unserved", (*front).comeUp) })
+}
+
+// comeUp plays an API server that is not ready, and does not know of Tenants yet.
+func (f *front) comeUp() {
+	f.do(func(w http.ResponseWriter, r *http.Request) bool {
+		switch {
+		case r.URL.Path == "/readyz":
+			turnAway(w, http.StatusInternalServerError, metav1.StatusReasonInternalError)
+		case r.URL.Path == "/apis":
+			w.Header().Set("Content-Type", "application/json")
+			fmt.Fprint(w, `{"kind":"APIGroupList","apiVersion":"v1","groups":[]}`)
+		case strings.HasPrefix(r.URL.Path, "/apis/apps.cozystack.io"):
+			http.NotFound(w, r)
+		default:
+			return false
+		}
+		return true
+	})
+}
+
+func withoutTenants(t *testing.T, name string, hide func(*front)) {
+	t.Helper()
+	space := "tenant-" + tenantOf(t, name, "dc1").Name // a tenant's by its name alone
 	f := newFront(t)
-	f.refuse("tenants")
-	s, process := another(t, "unread", f.options(t))
+	hide(f)
+	s, process := another(t, name, f.options(t))
 	process.Ready = controlplane.HTTPReady(s.Probes+"/readyz?exclude=classes", cp.CA())
 	do(t, func() error { return cp.Run(t.Context(), process) })
 	stray := podOf(space, "stray-")

@@ -22,6 +22,9 @@ type Watch struct {
 	// Bound, where it is set before the start, is told of each Pod that is bound while it is
 	// followed, whole, and before the State has it there. Pods wait for it, and must not be kept.
 	Bound func(*corev1.Pod)
+	// Ready, where it is set before the start, asks whether the API server has come up: until then
+	// it serves fewer kinds than it will.
+	Ready func(context.Context) error
 
 	state   *state.State
 	log     logr.Logger
