@@ -2,6 +2,7 @@ package feed
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -9,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -58,8 +60,12 @@ func NewPolicies(s *state.State, reader client.Reader) *Policies {
 // tell of yet the labels and Tenants are read first: it may be new, and a tenant's. So
 // they are while Tenants have not been read at all: a replica may be asked before it is ready.
 func (p *Policies) Current(ctx context.Context, namespace string) (*policy.Snapshot, error) {
-	known := p.state.Policy()
-	if _, ok := known.Namespace(namespace); ok && (p.Watch == nil || p.Watch.HasSynced(p.source().Kind().GroupKind())) {
+	complete := p.hasRead(p.source().Kind().GroupKind()) // first: a snapshot from before may lack some
+	known, err := p.known()
+	if err != nil {
+		return nil, err
+	}
+	if _, ok := known.Namespace(namespace); ok && complete {
 		return known, nil
 	}
 	since := lineagecluster.Now()
@@ -74,6 +80,21 @@ func (p *Policies) Current(ctx context.Context, namespace string) (*policy.Snaps
 	return fresh, err
 }
 
+var errNotYet = errors.New("their first list is not complete")
+
+// known is the policy of the State, once that has all namespaces: no exemption covers an account
+// of one that is governed.
+func (p *Policies) known() (*policy.Snapshot, error) {
+	if !p.hasRead(state.Namespace) {
+		return nil, &policy.Unread{What: "the namespaces", Reason: errNotYet}
+	}
+	return p.state.Policy(), nil
+}
+
+func (p *Policies) hasRead(kind schema.GroupKind) bool {
+	return p.Watch == nil || p.Watch.HasSynced(kind)
+}
+
 // Live is the policy with the named classes, those that the Tenants of the namespace
 // allow, these Tenants and all exemptions, read after the call began; reviews that ask
 // at once share reads. Which other namespaces are governed is as the watch last told
@@ -85,7 +106,11 @@ func (p *Policies) Live(ctx context.Context, namespace string, names []string) (
 	if err != nil {
 		return nil, err
 	}
-	governed, err := p.liveNamespace(ctx, since, namespace, p.state.Policy())
+	known, err := p.known()
+	if err != nil {
+		return nil, err
+	}
+	governed, err := p.liveNamespace(ctx, since, namespace, known)
 	if err != nil {
 		return nil, err
 	}
