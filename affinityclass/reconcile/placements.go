@@ -1,8 +1,10 @@
 package reconcile
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"sync"
 	"time"
 
@@ -36,14 +38,19 @@ type Placements struct {
 }
 
 // The bounds of what recording takes: a fifth of one processor, but for five seconds at
-// once; steps of one preview; and records in memory, of at most a KiB each.
+// once; steps of one preview; and records in memory, of a KiB each where fewer candidates
+// make them so, and never of more than a ConfigMap holds of recordsInOne.
 const (
 	recordingShare = 200_000
 	recordingBurst = 5_000_000
 	recordingSteps = 3_000_000
 	mostWaiting    = 20_000
 	recordSize     = 1 << 10
+	longestRecord  = 2 << 10
 )
+
+// errTooLong is of a Pod with a label of any length: nobody looks at those that its binding gives it.
+var errTooLong = errors.New("the record is too long")
 
 // Bound records a Pod that was just bound, where this replica is elected. One that named its
 // node itself was placed by nobody.
@@ -95,13 +102,16 @@ func (p *Placements) record(pod *corev1.Pod, now time.Time) (string, error) {
 		node, known := state.Object[*corev1.Node](p.State, state.Node, types.NamespacedName{Name: r.Node})
 		r.Outside = known && !class.Has(node)
 	}
-	p.recent.add(r)
 	text, err := json.Marshal(r)
 	for err == nil && len(text) > recordSize && len(r.Best) > 0 {
 		r.Best = r.Best[:len(r.Best)/2]
 		text, err = json.Marshal(r)
 	}
-	return string(text), err
+	if err != nil || len(text) > longestRecord {
+		return "", cmp.Or(err, errTooLong)
+	}
+	p.recent.add(r)
+	return string(text), nil
 }
 
 // release is the one of the Pod's namespace whose application the Pod's labels name; empty

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
+	"golang.org/x/time/rate"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -106,6 +107,25 @@ func TestOnlyTheElectedReplicaRecordsAndItWritesWhatIsLeft(t *testing.T) {
 	}
 	if got[0].Candidates != 200 || len(got[0].Best) >= 200 {
 		t.Errorf("%d candidates, %d named: want all counted, and as many named as there is room", got[0].Candidates, len(got[0].Best))
+	}
+}
+
+// The API server gives a Pod the labels of its binding, and does not look at them.
+func TestALabelOfAnyLengthKeepsNobodysRecordFromBeingStored(t *testing.T) {
+	p, c := recording(t, 1)
+	p.elect(rate.NewLimiter(rate.Inf, recordingBurst))
+	long := bound("shop", "long", "node-000")
+	long.Labels[policy.ClassLabel] = strings.Repeat("x", corev1.MaxSecretSize) // as much as a ConfigMap holds
+	p.Bound(long)
+	p.Bound(bound("shop", "next", "node-000"))
+	if p.lost != 1 || len(p.of("shop")) != 1 {
+		t.Errorf("%d Pods are lost, and %d shown to their namespace", p.lost, len(p.of("shop")))
+	}
+	if err := p.write(t.Context(), c); err != nil {
+		t.Fatal(err)
+	}
+	if got := kept(t, c); len(got) != 1 || got[0].Pod != "next" {
+		t.Errorf("%d records", len(got))
 	}
 }
 
