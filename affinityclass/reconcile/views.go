@@ -100,18 +100,15 @@ func (v *Views) look(ctx context.Context, writer client.Client) error {
 	return err
 }
 
-// read learns what the replica before has written.
+// read learns what the replica before has written. Of other names a tenant may have made any number.
 func (v *Views) read(ctx context.Context) error {
 	list := &v1alpha1.NamespaceAffinityList{}
-	if err := v.Reader.List(ctx, list); err != nil {
+	if err := v.Reader.List(ctx, list, client.MatchingFields{"metadata.name": v1alpha1.NamespaceAffinityName}); err != nil {
 		return fmt.Errorf("list NamespaceAffinities: %w", err)
 	}
 	v.written = map[string]string{}
 	for i := range list.Items {
 		item := &list.Items[i]
-		if item.Name != v1alpha1.NamespaceAffinityName {
-			continue
-		}
 		text, err := json.Marshal(item.Status)
 		if err != nil {
 			return err

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
@@ -35,6 +36,28 @@ func told(t *testing.T, c client.Client, namespace string) string {
 	return string(text)
 }
 
+// viewed is a cluster that selects NamespaceAffinities by name, as every API server does.
+func viewed(t *testing.T) *fake.ClientBuilder {
+	t.Helper()
+	return fake.NewClientBuilder().WithScheme(newScheme(t)).
+		WithIndex(&v1alpha1.NamespaceAffinity{}, "metadata.name", func(object client.Object) []string { return []string{object.GetName()} })
+}
+
+// Who has every right in a namespace can make any number of them, of 1.5 MiB each.
+func TestNoNamespaceAffinityOfAnotherNameIsRead(t *testing.T) {
+	ours, theirs := &v1alpha1.NamespaceAffinity{}, &v1alpha1.NamespaceAffinity{}
+	ours.Namespace, ours.Name, theirs.Namespace, theirs.Name = "shop", v1alpha1.NamespaceAffinityName, "shop", "ballast"
+	read := 0
+	c := viewed(t).WithObjects(ours, theirs).WithInterceptorFuncs(interceptor.Funcs{
+		List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
+			defer func() { read += meta.LenList(list) }()
+			return c.List(ctx, list, options...)
+		}}).Build()
+	if err := (&Views{Reader: c}).read(t.Context()); err != nil || read != 1 {
+		t.Errorf("%d are read, %v", read, err)
+	}
+}
+
 func TestANamespaceIsToldWhatHoldsThereAndNothingOfOthers(t *testing.T) {
 	exemption := &v1alpha1.AffinityExemption{Spec: v1alpha1.AffinityExemptionSpec{
 		Usernames: []string{"jane", "system:serviceaccount:cdi:cdi-sa", "system:serviceaccount:tenant-hidden:robot"}, Namespaces: []string{"tenant-hidden", "tenant-shop"}, Reason: "disks"}}
@@ -46,7 +69,7 @@ func TestANamespaceIsToldWhatHoldsThereAndNothingOfOthers(t *testing.T) {
 		WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "shop", Allowed: []string{"dc1"}, Default: "dc1"}).
 		WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "hidden", Allowed: []string{"secret"}}).
 		WithExemption(exemption).WithExemption(elsewhere)
-	c := fake.NewClientBuilder().WithScheme(newScheme(t)).Build()
+	c := viewed(t).Build()
 	p := &Placements{Keep: time.Hour}
 	look := func(v *Views) {
 		t.Helper()
