@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -67,17 +68,32 @@ func TestAnOutsizedPodIsNotHeldAndNothingFitsBesideIt(t *testing.T) {
 	}
 }
 
-func TestNothingOutsizedIsHeldOfAClaimOrATenant(t *testing.T) {
+func TestNothingOutsizedIsHeldOfWhatStandsInANamespace(t *testing.T) {
 	labelled := metav1.ObjectMeta{Labels: map[string]string{}}
 	for i := range 3000 {
 		labelled.Labels[fmt.Sprint(i)] = ""
 	}
-	claim, tenant := &corev1.PersistentVolumeClaim{ObjectMeta: labelled}, &tenantv1.Tenant{ObjectMeta: labelled}
-	claim.Spec.Resources.Requests = vast
-	Lookup(PersistentVolumeClaim).Cut(Options{}, claim)
-	Lookup(Tenant).Cut(Options{}, tenant)
-	if placement.Outsized(claim) || placement.Outsized(tenant) {
-		t.Errorf("%.200v, %.200v", claim, tenant)
+	hostile := []client.Object{
+		&corev1.PersistentVolumeClaim{Spec: corev1.PersistentVolumeClaimSpec{Resources: corev1.VolumeResourceRequirements{Requests: vast}}},
+		&storagev1.CSIStorageCapacity{NodeTopology: &metav1.LabelSelector{MatchLabels: labelled.Labels}},
+		&storagev1.CSIStorageCapacity{Capacity: vast.StorageEphemeral()},
+		&storagev1.CSIStorageCapacity{MaximumVolumeSize: vast.StorageEphemeral()},
+	}
+	options := Options{Extent: Previews}
+	for _, kind := range Kinds(options) {
+		if kind.Cluster {
+			continue
+		}
+		plain := kind.New()
+		plain.SetLabels(labelled.Labels)
+		for i, object := range append(hostile, plain) {
+			if !kind.Is(object) {
+				continue
+			}
+			if kind.Cut(options, object); placement.Outsized(object) || len(object.GetLabels()) == len(labelled.Labels) {
+				t.Errorf("%s %d is held as it is", kind.Kind, i)
+			}
+		}
 	}
 }
 

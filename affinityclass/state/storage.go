@@ -54,8 +54,7 @@ func storageRows() []*Kind {
 		storageRow(StorageClass, "storageclasses", true, func() *storagev1.StorageClass { return &storagev1.StorageClass{} }, cutStorageClass),
 		storageRow(CSINode, "csinodes", true, func() *storagev1.CSINode { return &storagev1.CSINode{} }, cutCSINode),
 		storageRow(CSIDriver, "csidrivers", true, func() *storagev1.CSIDriver { return &storagev1.CSIDriver{} }, cutCSIDriver),
-		storageRow(CSIStorageCapacity, "csistoragecapacities", false, func() *storagev1.CSIStorageCapacity { return &storagev1.CSIStorageCapacity{} },
-			func(c *storagev1.CSIStorageCapacity) { cutMeta(&c.ObjectMeta) }),
+		storageRow(CSIStorageCapacity, "csistoragecapacities", false, func() *storagev1.CSIStorageCapacity { return &storagev1.CSIStorageCapacity{} }, cutCapacity),
 		storageRow(VolumeAttachment, "volumeattachments", true, func() *storagev1.VolumeAttachment { return &storagev1.VolumeAttachment{} }, cutAttachment),
 	}
 }
@@ -141,6 +140,14 @@ func cutCSINode(n *storagev1.CSINode) { cutBut(&n.ObjectMeta, corev1.MigratedPlu
 func cutCSIDriver(d *storagev1.CSIDriver) {
 	cutMeta(&d.ObjectMeta)
 	d.Spec = storagev1.CSIDriverSpec{StorageCapacity: d.Spec.StorageCapacity, PreventPodSchedulingIfMissing: d.Spec.PreventPodSchedulingIfMissing}
+}
+
+// cutCapacity leaves no room in one that no driver wrote: it stands in a namespace, which may be a tenant's.
+func cutCapacity(c *storagev1.CSIStorageCapacity) {
+	cutMeta(&c.ObjectMeta)
+	if c.Labels = nil; placement.Outsized(c) {
+		c.NodeTopology, c.Capacity, c.MaximumVolumeSize = nil, nil, nil
+	}
 }
 
 func cutAttachment(a *storagev1.VolumeAttachment) {
