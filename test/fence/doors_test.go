@@ -1,6 +1,7 @@
 package fence_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -61,4 +62,21 @@ func TestABindingMakesNoMirror(t *testing.T) {
 		binding.Annotations = map[string]string{"note": "x"}
 		must(t, bind(p, binding))
 	}
+}
+
+// Every replica holds the labels of each namespace: 120,000 fit into one, and take 10 MiB.
+func TestATenantDoesNotFillItsNamespaceWithLabels(t *testing.T) {
+	a := enter(t, "labeller", nil)
+	space, labels := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: a.namespace}}, make([]string, 1025)
+	for i := range labels {
+		labels[i] = fmt.Sprintf(`"l%d":""`, i)
+	}
+	many := merged(`{"metadata":{"labels":{` + strings.Join(labels, ",") + `}}}`)
+	for _, err := range []error{a.user.Patch(a.ctx, space, many, client.DryRunAll), a.user.Status().Patch(a.ctx, space, many, client.DryRunAll)} {
+		if err == nil || !strings.Contains(err.Error(), "1,024 labels") {
+			t.Errorf("it is answered with %v", err)
+		}
+	}
+	must(t, world.Client.Patch(a.ctx, space, many))
+	must(t, a.user.Patch(a.ctx, space, merged(`{"metadata":{"annotations":{"note":"what is there holds nothing up"}}}`)))
 }

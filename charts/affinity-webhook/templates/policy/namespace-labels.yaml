@@ -4,6 +4,7 @@ evaluated by the API server itself: it holds while the server is away. Status an
 finalize are listed because labels can be changed through them, too. Who has every
 right in a namespace can delete it without its finalizer, which leaves its RoleBindings, and
 by these apply it anew, without labels: so the right to create one must not come from within it.
+Every replica holds the labels of each namespace, so their number has a bound.
 */}}
 {{- $name := printf "%s-namespace-labels" (include "affinity-webhook.fullname" .) -}}
 {{- $keys := list "affinity.cozystack.io/enforce" "affinity.cozystack.io/tenant" "cozystack.io/system" -}}
@@ -61,6 +62,9 @@ spec:
         || authorizer.group('').resource('namespaces').name(object.metadata.name).check('create').allowed()
       reason: Forbidden
       message: a namespace is made only by who may create namespaces, not by a right that is left in one of its name
+    - expression: variables.after.size() <= 1024 || variables.after.size() <= variables.before.size()
+      reason: Forbidden
+      message: a namespace is given no more than 1,024 labels
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
