@@ -54,6 +54,9 @@ spec:
         || authorizer.group('').resource('namespaces').name(object.metadata.name).check('create').allowed()
       reason: Forbidden
       message: a namespace is made only by who may create namespaces, not by a right that is left in one of its name
+    - expression: variables.after.size() <= 1024 || variables.after.size() <= variables.before.size()
+      reason: Forbidden
+      message: a namespace is given no more than 1,024 labels
 
 ---
 apiVersion: admissionregistration.k8s.io/v1
