@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 	"sync"
 	"sync/atomic"
@@ -88,43 +89,70 @@ func New(options Options) *State {
 	return s
 }
 
-// Set records that an object exists in this form, which replaces the one before. The
-// object must not change afterwards. A kind that is in no row of the table is passed
-// over. The error says what of the object cannot be understood.
-func (s *State) Set(kind schema.GroupKind, object client.Object) error {
+// Set records that objects of a kind exist in this form, which replaces the one before. They
+// must not change afterwards. A kind that is in no row of the table is passed over. The error
+// says what of an object cannot be understood; those after it may not have been set.
+func (s *State) Set(kind schema.GroupKind, objects ...client.Object) error {
 	row := s.row(kind)
-	if row == nil {
+	switch {
+	case row == nil:
 		return nil
+	case len(objects) > 1 && row.part != policies && kind != Node: // which may be put off, and placed from the record
+		placed := make(chan error)
+		go func() { placed <- s.setPlaced(row, objects) }()
+		return cmp.Or(s.record(row, objects), <-placed)
 	}
-	err := s.record(row, object)
-	if err == nil && row.part != policies {
-		s.place(func() { err = row.set(s, object) })
+	if err := s.record(row, objects); err != nil {
+		return err
 	}
-	if namespace, is := object.(*corev1.Namespace); is && (s.options.Extent == Previews || s.options.Extent == Everything) {
-		s.place(func() { s.placement.SetNamespace(namespace) })
-	}
-	if err != nil {
-		return fmt.Errorf("read %s %s: %w", kind.Kind, client.ObjectKeyFromObject(object), err)
-	}
-	return nil
+	return s.setPlaced(row, objects)
 }
 
 // record keeps what does not bear on a placement, which somebody may be reading for long.
-func (s *State) record(row *Kind, object client.Object) error {
+func (s *State) record(row *Kind, objects []client.Object) error {
 	kind := row.GroupKind()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if whole := s.whole[kind]; whole != nil {
-		whole[client.ObjectKeyFromObject(object)] = object
-	}
-	s.held[kind]++
-	if told := s.options.Observe.Object; told != nil {
-		told(kind, object)
-	}
-	if row.part != policies {
+	s.held[kind] += len(objects)
+	whole, told := s.whole[kind], s.options.Observe.Object
+	return row.each(objects, func(object client.Object) error {
+		if whole != nil {
+			whole[client.ObjectKeyFromObject(object)] = object
+		}
+		if told != nil {
+			told(kind, object)
+		}
+		if row.part != policies {
+			return nil
+		}
+		return row.set(s, object)
+	})
+}
+
+// setPlaced keeps what does.
+func (s *State) setPlaced(row *Kind, objects []client.Object) (err error) {
+	set := func(object client.Object) error { return row.set(s, object) }
+	if row.GroupKind() == Namespace && (s.options.Extent == Previews || s.options.Extent == Everything) {
+		set = func(object client.Object) error {
+			if namespace, is := object.(*corev1.Namespace); is {
+				s.placement.SetNamespace(namespace)
+			}
+			return nil
+		}
+	} else if row.part == policies {
 		return nil
 	}
-	return row.set(s, object)
+	s.place(func() { err = row.each(objects, set) })
+	return err
+}
+
+func (k *Kind) each(objects []client.Object, set func(client.Object) error) error {
+	for _, object := range objects {
+		if err := set(object); err != nil {
+			return fmt.Errorf("read %s %s: %w", k.Kind, client.ObjectKeyFromObject(object), err)
+		}
+	}
+	return nil
 }
 
 // Gone records that no object of the kind has the name.

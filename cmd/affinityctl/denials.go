@@ -93,9 +93,11 @@ func (o *denialsOptions) ofFiles(cmd *cobra.Command, add func(*corev1.Event)) er
 		add(event)
 		return nil
 	}
-	return o.dump(cmd, read, func(held *feed.Held) error {
-		document, _ := held.Reduced.(*manifest.Document)
-		return read(document)
+	return o.dump(cmd, read, func(all []*feed.Held) error {
+		return visitAll(all, func(held *feed.Held) error {
+			document, _ := held.Reduced.(*manifest.Document)
+			return read(document)
+		})
 	})
 }
 

@@ -172,8 +172,8 @@ func (o *impactOptions) ofFiles(cmd *cobra.Command, _ []schema.GroupKind) (*audi
 		}
 		known = append(known, manifest.Document{Object: d.Object, Defaulted: d.Defaulted})
 		return impact.Add(d)
-	}, func(held *feed.Held) error {
-		return errors.Join(read.Set(held.Kind, held.Object), impact.AddHeld(held))
+	}, func(held []*feed.Held) error {
+		return errors.Join(feed.Set(read, held), visitAll(held, impact.AddHeld))
 	})
 	if err != nil {
 		return nil, nil, err

@@ -60,11 +60,11 @@ func (s *source) known(cmd *cobra.Command, options state.Options, kinds ...schem
 	if len(s.files) > 0 {
 		files := feed.NewFiles(read)
 		files.Existing = true
-		err := s.dump(cmd, files.Add, func(held *feed.Held) error {
-			if held.Kind == state.HelmRelease && !slices.Contains(kinds, held.Kind) {
-				return nil // many, and dear to read
+		err := s.dump(cmd, files.Add, func(held []*feed.Held) error {
+			if !slices.Contains(kinds, state.HelmRelease) {
+				return feed.Set(read, held, state.HelmRelease) // many, and dear to read
 			}
-			return read.Set(held.Kind, held.Object)
+			return feed.Set(read, held)
 		})
 		if err != nil {
 			return nil, err
@@ -84,9 +84,9 @@ func (s *source) known(cmd *cobra.Command, options state.Options, kinds ...schem
 }
 
 // dump visits the objects of the files: as they are read or, for the page, as it holds them.
-func (s *source) dump(cmd *cobra.Command, read func(*manifest.Document) error, held func(*feed.Held) error) error {
+func (s *source) dump(cmd *cobra.Command, read func(*manifest.Document) error, held func([]*feed.Held) error) error {
 	if mirror := holdingOf(cmd).mirror; mirror != nil {
-		return visitAll(mirror.Files(), held)
+		return held(mirror.Files())
 	}
 	return s.text(cmd, metav1.NamespaceDefault).Each(s.files, read)
 }

@@ -90,7 +90,7 @@ func (a *Audit) verdict(ctx context.Context, pod *Pod) review.Verdict {
 }
 
 func (a *Audit) fold(pod *Pod, v *review.Verdict) {
-	outside := outside(a.state, pod.Namespace, pod.Node, v)
+	outside := outside(a.state, pod.Namespace, v)(pod.Node)
 	a.summary.Pods++
 	a.summary.Count(v.Kind)
 	if outside {
@@ -131,7 +131,10 @@ func (a *Audit) group(namespace string, v *review.Verdict) *Release {
 
 // outside says whether a Pod of the verdict stands on a node outside its class, or, without
 // one, outside every class that its tenant allows.
-func outside(s *state.State, namespace, on string, v *review.Verdict) bool {
-	node, _ := state.Object[*corev1.Node](s, state.Node, types.NamespacedName{Name: on})
-	return v.Outside(s.Policy(), namespace, node)
+func outside(s *state.State, namespace string, v *review.Verdict) func(node string) bool {
+	beyond := v.Outside(s.Policy(), namespace)
+	return func(on string) bool {
+		node, _ := state.Object[*corev1.Node](s, state.Node, types.NamespacedName{Name: on})
+		return beyond(node)
+	}
 }

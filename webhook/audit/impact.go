@@ -11,6 +11,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -21,7 +22,9 @@ type Impact struct {
 	state    *state.State
 	kinds    *Kinds
 	subjects []*subject
-	last     Pod // that was taken up: here, since comparing would put each on the heap
+	last     Pod       // that was taken up: here, since comparing would put each on the heap
+	kin      *feed.Kin // of the Pods that ask
+	asked    *review.Request
 	notes    []string
 	only     string // the namespace that is asked about; empty: all
 }
@@ -102,9 +105,9 @@ func (i *Impact) judge(ctx context.Context, decision *Decision, accounts []strin
 		}
 		clear(found[from:to])
 		for n := range accounts {
-			v := i.verdict(ctx, deciders[n], i.subjects[from])
+			standOn := i.stands(i.subjects[from], i.verdict(ctx, deciders[n], i.subjects[from]))
 			for at := from; at < to; at++ {
-				if stand := i.stand(i.subjects[at], &v); n == 0 && at > from && stand == found[at-1][0] {
+				if stand := standOn(i.subjects[at].node); n == 0 && at > from && stand == found[at-1][0] {
 					found[at] = slices.Clip(found[at-1]) // as most of one template stand
 				} else {
 					found[at] = append(found[at], stand)
@@ -136,9 +139,15 @@ func (i *Impact) unasked(decision *Decision, namespace string) (review.Verdict, 
 	return review.Verdict{Kind: review.NotGoverned}, !governed
 }
 
-func (i *Impact) stand(s *subject, v *review.Verdict) Stand {
-	return Stand{
-		Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Class: v.Facts.Class(), Message: v.Message, Release: v.Facts.Release,
-		Outside: s.node != "" && v.Reason != "" && outside(i.state, s.object.Namespace, s.node, v),
+// stands gives the Stand, on their nodes, of the subjects that share the request of one.
+func (i *Impact) stands(s *subject, v review.Verdict) func(node string) Stand {
+	stand := Stand{Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Class: v.Facts.Class(), Message: v.Message, Release: v.Facts.Release}
+	beyond := func(string) bool { return false }
+	if v.Reason != "" && s.request != nil && s.request.Template == nil {
+		beyond = outside(i.state, s.object.Namespace, &v)
+	}
+	return func(node string) Stand {
+		stand.Outside = node != "" && beyond(node)
+		return stand
 	}
 }

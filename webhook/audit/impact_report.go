@@ -68,21 +68,24 @@ func (c *ImpactChange) unknown() bool {
 func (i *Impact) report(accounts []string, before, after [][]Stand) *ImpactReport {
 	r := &ImpactReport{Changes: []ImpactChange{}, Notes: i.notes}
 	r.Summary.Judged = len(i.subjects)
-	for at := range i.subjects {
-		change := ImpactChange{Object: i.subjects[at].object}
-		if request := i.subjects[at].request; request != nil && request.Template != nil {
-			change.Path = request.Template.Path
-		}
-		for _, found := range byCreator(accounts, before[at], after[at]) {
-			change.Creator, change.Unless, change.Before, change.After = found.Creator, found.Unless, found.Before, found.After
-			change.Release = nameOf(cmp.Or(found.After.Release, found.Before.Release))
-			r.add(change)
+	var changes []*ImpactChange // which are large, and dear to move
+	for at, s := range i.subjects {
+		for _, change := range byCreator(accounts, before[at], after[at]) {
+			change.Object, change.Release = s.object, nameOf(cmp.Or(change.After.Release, change.Before.Release))
+			if s.request != nil && s.request.Template != nil {
+				change.Path = s.request.Template.Path
+			}
+			changes = append(changes, &change)
 		}
 	}
-	slices.SortStableFunc(r.Changes, func(a, b ImpactChange) int {
+	slices.SortStableFunc(changes, func(a, b *ImpactChange) int {
 		return cmp.Or(cmp.Compare(a.Release, b.Release), cmp.Compare(a.Object.Namespace, b.Object.Namespace),
 			cmp.Compare(a.Object.Kind, b.Object.Kind), cmp.Compare(a.Object.Name, b.Object.Name))
 	})
+	r.Changes = slices.Grow(r.Changes, len(changes))
+	for _, change := range changes {
+		r.add(*change)
+	}
 	return r
 }
 

@@ -22,11 +22,11 @@ type Standing struct {
 func (i *Impact) Standings(ctx context.Context, decision *Decision) ([]Standing, error) {
 	found := make([]Standing, len(i.subjects))
 	i.each(ctx, func(from, to int) {
-		v := decision.Verdict(ctx, i.subjects[from].request)
+		standOn := i.stands(i.subjects[from], decision.Verdict(ctx, i.subjects[from].request))
 		instead, unasked := i.unasked(decision, i.subjects[from].object.Namespace)
 		for at := from; at < to; at++ {
 			s, f := i.subjects[at], &found[at]
-			*f = Standing{Object: s.object, Node: s.node, Stand: i.stand(s, &v), subject: at}
+			*f = Standing{Object: s.object, Node: s.node, Stand: standOn(s.node), subject: at}
 			if s.request.Template != nil {
 				f.Path = s.request.Template.Path
 			}

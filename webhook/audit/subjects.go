@@ -65,10 +65,19 @@ func (i *Impact) AddHeld(held *feed.Held) error {
 	if templates, ok := held.Reduced.(*Templates); ok {
 		i.addTemplates(templates)
 	}
-	if pod, ok := held.Object.(*corev1.Pod); ok && !finished(pod.Status.Phase) {
-		return i.addPod(podOf(pod))
+	pod, ok := held.Object.(*corev1.Pod)
+	if !ok || finished(pod.Status.Phase) {
+		return nil
 	}
-	return nil
+	if held.Kin == i.kin {
+		i.subjects = append(i.subjects, &subject{object: Object{"v1", state.Pod.Kind, pod.Namespace, pod.Name}, node: pod.Spec.NodeName, uid: pod.UID, request: i.asked})
+		return nil
+	}
+	err := i.addPod(podOf(pod))
+	if err == nil && i.last.anonymous() && tagsOf(pod.Labels) == nil { // else each is met
+		i.kin, i.asked = held.Kin, i.subjects[len(i.subjects)-1].request
+	}
+	return err
 }
 
 func (i *Impact) addTemplates(t *Templates) {
@@ -102,12 +111,16 @@ func (i *Impact) addPod(pod Pod) (err error) {
 	return err
 }
 
+// anonymous says that no verdict rests on who the Pod is, or names it: messages call it by its
+// generateName, and who it is counts among its neighbours alone.
+func (p *Pod) anonymous() bool { return p.Metadata.GenerateName != "" && !p.requires() }
+
 // asksAs says whether the Pod differs from that of a request in nothing that a verdict rests on or
-// names. Messages call it by its generateName; who it is counts among its neighbours alone.
+// names.
 func (p *Pod) asksAs(other *review.Request) bool {
 	own, theirs := &p.Metadata, &other.Pod.Metadata
-	return other.Template == nil && own.GenerateName != "" && own.GenerateName == theirs.GenerateName && p.Namespace == other.Namespace &&
-		maps.Equal(own.Labels, theirs.Labels) && maps.Equal(own.Annotations, theirs.Annotations) && !p.requires() &&
+	return other.Template == nil && own.GenerateName == theirs.GenerateName && p.Namespace == other.Namespace &&
+		maps.Equal(own.Labels, theirs.Labels) && maps.Equal(own.Annotations, theirs.Annotations) && p.anonymous() &&
 		reflect.DeepEqual(&own.OwnerReferences, &theirs.OwnerReferences) && reflect.DeepEqual(&p.Spec, &other.Pod.Spec)
 }
 

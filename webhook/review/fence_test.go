@@ -149,7 +149,7 @@ func TestAPodOutsideTheFenceIsOutsideWhateverItsClass(t *testing.T) {
 		{Kind: review.Denied, Reason: review.FenceBroken, Facts: review.Facts{Classes: []string{"dc2"}}},
 		{Kind: review.Unknown, Reason: review.ClassAwaited},
 	} {
-		if !v.Outside(policies, "tenant-acme", far) || v.Outside(policies, "shop", far) {
+		if !v.Outside(policies, "tenant-acme")(far) || v.Outside(policies, "shop")(far) {
 			t.Errorf("%s: want it outside where there is a fence, and there alone", v.Reason)
 		}
 	}

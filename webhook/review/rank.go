@@ -6,6 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 )
 
@@ -36,24 +37,36 @@ func RankOf(kind Kind, message string) Rank {
 	return Clean
 }
 
-// Outside says whether a Pod of the verdict runs, on a node, outside all that its tenant may use, or
-// outside its class. The latter nobody can say of a release that changes its class.
-func (v *Verdict) Outside(policies *policy.Snapshot, namespace string, node *corev1.Node) bool {
+// Outside says of nodes whether a Pod of the verdict runs there outside all that its tenant may use,
+// or outside its class. The latter nobody can say of a release that changes its class.
+func (v *Verdict) Outside(policies *policy.Snapshot, namespace string) func(*corev1.Node) bool {
 	classless := v.Reason == OwnerForbidden || v.Reason == OwnerUnreadable || v.Reason == ClassAwaited // the fence needs none
 	tenancy := policies.Tenancy(namespace)
-	if node == nil || v.Kind == Unknown && (!classless || tenancy.Missing) {
-		return false
+	if v.Kind == Unknown && (!classless || tenancy.Missing) {
+		return func(*corev1.Node) bool { return false }
 	}
-	has := func(name string) bool {
-		class, err := policies.Class(name)
-		return err == nil && class.Has(node)
+	var allowed, own []*affinityclass.Class
+	if tenancy.Restricted {
+		allowed = existing(policies, tenancy.Allowed)
 	}
-	lacks := func(name string) bool {
-		class, err := policies.Class(name)
-		return err == nil && !class.Has(node)
+	if v.Reason != ClassChanging {
+		own = existing(policies, v.Facts.Classes)
 	}
-	return tenancy.Restricted && !slices.ContainsFunc(tenancy.Allowed, has) ||
-		v.Reason != ClassChanging && slices.ContainsFunc(v.Facts.Classes, lacks)
+	return func(node *corev1.Node) bool {
+		has := func(class *affinityclass.Class) bool { return class.Has(node) }
+		lacks := func(class *affinityclass.Class) bool { return !class.Has(node) }
+		return node != nil && (tenancy.Restricted && !slices.ContainsFunc(allowed, has) || slices.ContainsFunc(own, lacks))
+	}
+}
+
+// existing are the classes of names that there are.
+func existing(policies *policy.Snapshot, names []string) (found []*affinityclass.Class) {
+	for _, name := range names {
+		if class, err := policies.Class(name); err == nil {
+			found = append(found, class)
+		}
+	}
+	return found
 }
 
 // manager creates all Pods of built-in workloads where it has no accounts for its controllers

@@ -40,7 +40,11 @@ func (c Cluster) List(ctx context.Context, into *state.State, namespace string, 
 		if row.Cluster {
 			in = ""
 		}
-		into.SetUnread(kind, in, c.list(ctx, row, in, func(object client.Object) error { return into.Set(kind, object) }))
+		if held, followed := c.Mirror.List(kind, in); followed {
+			into.SetUnread(kind, in, listed(row.Resource, Set(into, held)))
+		} else {
+			into.SetUnread(kind, in, c.list(ctx, row, in, func(object client.Object) error { return into.Set(kind, object) }))
+		}
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -49,14 +53,6 @@ func (c Cluster) List(ctx context.Context, into *state.State, namespace string, 
 }
 
 func (c Cluster) list(ctx context.Context, row *state.Kind, namespace string, each func(client.Object) error) error {
-	if held, followed := c.Mirror.List(row.GroupKind(), namespace); followed {
-		for _, one := range held {
-			if err := each(one.Object); err != nil {
-				return listed(row.Resource, err)
-			}
-		}
-		return nil
-	}
 	options := []client.ListOption{client.InNamespace(namespace)}
 	if row.Fields != "" {
 		selected, err := fields.ParseSelector(row.Fields)

@@ -33,8 +33,14 @@ type Held struct {
 	Kind    schema.GroupKind
 	Object  client.Object // of a kind that a State reads; else nil
 	Reduced any           // of any other
-	key     string        // namespace/name
+	// Kin is one and the same of Pods that differ in no more than who and where they are, and in
+	// their status. Nil of other kinds.
+	Kin *Kin
+	key string // namespace/name
 }
+
+// Kin is compared by its address.
+type Kin byte
 
 // Add holds an object of files. The error is that of Files.Add.
 func (m *Mirror) Add(files *Files, d *manifest.Document) error {
@@ -72,6 +78,23 @@ func (m *Mirror) List(kind schema.GroupKind, namespace string) ([]*Held, bool) {
 	return slices.Clone(list), followed
 }
 
+// Set gives a State what is held, but for some kinds. The error is that of State.Set.
+func Set(into *state.State, all []*Held, but ...schema.GroupKind) error {
+	run := make([]client.Object, 0, len(all))
+	for at, held := range all {
+		if held.Object != nil && !slices.Contains(but, held.Kind) {
+			run = append(run, held.Object)
+		}
+		if len(run) > 0 && (at+1 == len(all) || all[at+1].Kind != held.Kind) {
+			if err := into.Set(held.Kind, run...); err != nil {
+				return err
+			}
+			run = run[:0]
+		}
+	}
+	return nil
+}
+
 func find(list []*Held, key string) (int, bool) {
 	return slices.BinarySearchFunc(list, key, func(h *Held, key string) int { return strings.Compare(h.key, key) })
 }
@@ -86,11 +109,9 @@ func (m *Mirror) hold(d *manifest.Document, object client.Object, before []*Held
 	} else if held.Kind != state.Node { // which is shown as it is
 		object.SetManagedFields(nil)
 	}
-	if pod, ok := object.(*corev1.Pod); ok && len(before) > 0 {
+	if pod, ok := object.(*corev1.Pod); ok {
 		nameToken(&pod.Spec)
-		if sibling, ok := before[len(before)-1].Object.(*corev1.Pod); ok {
-			sharePod(pod, sibling)
-		}
+		held.Kin = kinOf(pod, before)
 	}
 	return held
 }

@@ -2,23 +2,31 @@ package feed
 
 import (
 	"reflect"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 )
 
-// sharePod has a Pod share what it has alike with another: those of one template stand together,
-// and are most of a cluster. BenchmarkLargeCluster of test/page carries it.
-func sharePod(pod, with *corev1.Pod) {
-	share(&pod.Labels, with.Labels)
-	share(&pod.Annotations, with.Annotations)
-	share(&pod.OwnerReferences, with.OwnerReferences)
-	pod.TypeMeta = with.TypeMeta
-	share(&pod.Namespace, with.Namespace)
-	share(&pod.GenerateName, with.GenerateName)
+// kinOf has a Pod share what it has alike with the one before it: those of one template stand
+// together, and are most of a cluster. BenchmarkLargeCluster of test/page carries it.
+func kinOf(pod *corev1.Pod, before []*Held) *Kin {
+	if len(before) > 0 {
+		last := before[len(before)-1]
+		if sibling, ok := last.Object.(*corev1.Pod); ok && sharePod(pod, sibling) {
+			return last.Kin
+		}
+	}
+	return new(Kin)
+}
+
+// sharePod says whether the two are kin.
+func sharePod(pod, with *corev1.Pod) bool {
 	node := pod.Spec.NodeName
-	pod.Spec.NodeName = with.Spec.NodeName
-	if !share(&pod.Spec, with.Spec) {
+	pod.TypeMeta, pod.Spec.NodeName = with.TypeMeta, with.Spec.NodeName
+	alike := []bool{share(&pod.Spec, with.Spec), share(&pod.Namespace, with.Namespace), share(&pod.GenerateName, with.GenerateName),
+		share(&pod.Labels, with.Labels), share(&pod.Annotations, with.Annotations), share(&pod.OwnerReferences, with.OwnerReferences)}
+	if !alike[0] {
 		shareParts(&pod.Spec, &with.Spec)
 	}
 	pod.Spec.NodeName = node
@@ -26,6 +34,7 @@ func sharePod(pod, with *corev1.Pod) {
 		share(&pod.Status.ContainerStatuses[i].Resources, with.Status.ContainerStatuses[i].Resources)
 		share(&pod.Status.ContainerStatuses[i].AllocatedResources, with.Status.ContainerStatuses[i].AllocatedResources)
 	}
+	return !slices.Contains(alike, false)
 }
 
 func shareParts(own, with *corev1.PodSpec) {
