@@ -34,6 +34,7 @@ type uiOptions struct {
 	hosts   []string
 	set     []*pflag.Flag // those that the user gave
 	say     func(string)
+	pace    *pace // nil where the user sets it
 }
 
 func newUI() *cobra.Command {
@@ -72,10 +73,6 @@ is in use, 4 there is no cluster to read.`,
 	return cmd
 }
 
-// garbage is how much may gather beside what the page holds, in percent of it. The runtime's 100
-// would double a large cluster.
-const garbage = 35
-
 func (o *uiOptions) run(cmd *cobra.Command) error {
 	o.say = teller(cmd.ErrOrStderr())
 	cmd.Flags().Visit(func(flag *pflag.Flag) { o.set = append(o.set, flag) })
@@ -92,7 +89,8 @@ func (o *uiOptions) run(cmd *cobra.Command) error {
 	}
 	defer listener.Close()
 	if _, set := os.LookupEnv("GOGC"); !set {
-		defer debug.SetGCPercent(debug.SetGCPercent(garbage))
+		o.pace = &pace{set: debug.SetGCPercent}
+		defer debug.SetGCPercent(debug.SetGCPercent(garbageAtRest))
 	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "Reading %s.\n", of)
 	if err := o.hold(cmd); err != nil || cmd.Context().Err() != nil {

@@ -36,6 +36,7 @@ const judgedForPage = 100_000
 
 // Ask runs a verb as a shell would, on what the page shows.
 func (o *uiOptions) Ask(ctx context.Context, user page.User, verb []string, stdin string) page.Answer {
+	defer o.pace.ask()()
 	root, taken := newRoot(), &taker{Writer: io.Discard}
 	asked, _, err := root.Find(verb[:1])
 	if err != nil {

@@ -96,3 +96,14 @@ func TestAChangeOfOneKindDoesNotHideThatAnotherIsNotWatched(t *testing.T) {
 		t.Errorf("told %v", told)
 	}
 }
+
+func TestGarbageGathersUntilTheLastQuestionIsAnswered(t *testing.T) {
+	var told []int
+	p := &pace{set: func(percent int) int { told = append(told, percent); return 0 }}
+	first, second := p.ask(), p.ask()
+	first()
+	second()
+	if !slices.Equal(told, []int{garbageAsked, garbageAsked, garbageAsked, garbageAtRest}) {
+		t.Errorf("told %v", told)
+	}
+}
