@@ -50,7 +50,8 @@ func (l *look) live(w http.ResponseWriter) {
 	heard := &signal{pending: make(chan struct{}, 1)}
 	heard.tell(time.Time{}, nil) // the browser may have an older view
 	go l.Source.Watch(l.Context(), l.user, l.view.watch, heard.tell)
-	_, _, _ = l.content() // as it is shown: by it is known how long the next look takes
+	l.since = time.Unix(0, 0) // any answer will do: the watch tells whether there is a newer one
+	_, _, _ = l.content()     // as it is shown: by it is known how long the next look takes
 	beat, last := time.NewTicker(pulse), news{}
 	defer beat.Stop()
 	for {
