@@ -28,7 +28,7 @@ type releaseItem struct {
 	Class       string        `json:"class"`
 	Source      policy.Source `json:"source"`              // explicit, default or parent; empty without a class
 	Underived   string        `json:"underived,omitempty"` // why it was not given the class that it names
-	Verdict     review.Kind   `json:"verdict"`             // the worst of its Pods and Pod templates
+	Verdict     review.Kind   `json:"verdict"`             // the worst of its Pods and Pod templates; empty where none was found
 	Pods        int           `json:"pods"`
 	Denied      int           `json:"denied"`  // Pods and templates that would be refused now
 	Warned      int           `json:"warned"`  // the same of warnings
@@ -58,7 +58,7 @@ func newReleaseList(impact *audit.Impact, standings []audit.Standing) *releaseLi
 	at, found := map[key]*releaseItem{}, []*releaseItem{}
 	of := func(k key) *releaseItem {
 		if at[k] == nil {
-			at[k] = &releaseItem{Namespace: k.namespace, Name: k.name, Verdict: review.NotGoverned}
+			at[k] = &releaseItem{Namespace: k.namespace, Name: k.name}
 			found = append(found, at[k])
 		}
 		return at[k]
@@ -114,6 +114,11 @@ func (r *releaseItem) add(s *audit.Standing) {
 	}
 	r.Verdict = ranks[max(slices.Index(ranks, r.Verdict), slices.Index(ranks, s.Verdict))]
 	r.all = append(r.all, s)
+}
+
+// told says whether all was read, and of all that was it could be told.
+func (r *releaseList) told() bool {
+	return len(r.Notes) == 0 && !slices.ContainsFunc(r.Releases, func(one releaseItem) bool { return one.Unknown > 0 })
 }
 
 func part(s *audit.Standing) releasePart {

@@ -18,7 +18,7 @@ func (r *releaseList) Text(width int) string {
 	for i := range r.Releases {
 		one := &r.Releases[i]
 		rows = append(rows, output.Row{Note: one.note(), Cells: []string{one.Namespace, cmp.Or(one.Name, "-"), cmp.Or(one.Application, "-"),
-			cmp.Or(one.Class, "-"), cmp.Or(string(one.Source), "-"), string(one.Verdict), strconv.Itoa(one.Pods)}})
+			cmp.Or(one.Class, "-"), cmp.Or(string(one.Source), "-"), cmp.Or(string(one.Verdict), "-"), strconv.Itoa(one.Pods)}})
 	}
 	return output.Table(width, []string{"NAMESPACE", "RELEASE", "APPLICATION", "CLASS", "SOURCE", "VERDICT", "PODS"}, rows) + output.Notes(r.Notes, width)
 }

@@ -28,8 +28,8 @@ It reads every namespace with your own rights, or that of -n alone; or, with --s
 such as what "kubectl get -A -o yaml" prints of affinityclasses, affinityexemptions, tenants,
 namespaces, nodes, helmreleases, pods and workloads. What was not read is said in a note.
 
-Exit codes: 0 good, 1 part of the answer could not be read, 2 the question was bad, or there
-is no release of that name, 4 the cluster could not be read.`,
+Exit codes: 0 good, 1 part of the answer could not be read, or a verdict could not be told,
+2 the question was bad, or there is no release of that name, 4 the cluster could not be read.`,
 		Example: `  # every release
   affinityctl releases
 
@@ -82,7 +82,7 @@ func (o *releasesOptions) run(cmd *cobra.Command, args []string) error {
 	if err == nil {
 		err = o.format.Write(cmd.OutOrStdout(), found)
 	}
-	if err == nil && len(all.Notes) > 0 {
+	if err == nil && !all.told() {
 		return exit{code: exitNo}
 	}
 	return err

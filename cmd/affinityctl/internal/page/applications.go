@@ -51,6 +51,9 @@ func (r *release) State() chip {
 	if r.Underived != "" && r.Verdict != "Denied" {
 		return chip{"warned", "not derived"}
 	}
+	if r.Verdict == "" {
+		return chip{"", "no Pod found"}
+	}
 	return verdict(r.Verdict)
 }
 

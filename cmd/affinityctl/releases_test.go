@@ -1,0 +1,28 @@
+package main
+
+import (
+	"os"
+	"strings"
+	"testing"
+)
+
+// A dump lacks the resources of operators unless somebody names them.
+func TestReleasesNeverCountsWhatItCouldNotTellAsGood(t *testing.T) {
+	world, err := os.ReadFile(shop)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const operated = `
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: bank, labels: {affinity.cozystack.io/enforce: deny}}}
+---
+{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: db, namespace: bank, labels: {apps.cozystack.io/affinity-class: dc1}}}
+---
+{apiVersion: v1, kind: Pod, spec: {containers: [{name: c}]},
+ metadata: {name: db-1, namespace: bank, ownerReferences: [{apiVersion: postgresql.cnpg.io/v1, kind: Cluster, name: db, uid: u, controller: true}]}}
+`
+	code, out, errs := invoke(t, string(world)+operated, "releases", "-n", "bank", "--snapshot", "-")
+	if code != 1 || errs != "" || !strings.Contains(out, "1 unknown") || strings.Contains(out, "NotGoverned") {
+		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
+	}
+}
