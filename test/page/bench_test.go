@@ -30,10 +30,10 @@ var largeViews = []string{
 func BenchmarkLargeCluster(b *testing.B) {
 	p := large(b)
 	began := time.Now()
-	kubectl(b, p.ControlPlane, "get", "nodes,pods", "-A")
+	kubectl(b, p.ControlPlane.Kubeconfig(), "get", "nodes,pods", "-A")
 	listed := time.Since(began)
 	fmt.Printf("kubectl get nodes,pods -A: %.1f s\n", listed.Seconds())
-	dump := dumpOf(b, p.ControlPlane)
+	dump := dumpOf(b, p.ControlPlane.Kubeconfig())
 	whole, placed := stateSize(b, dump, state.Node, state.Pod, state.HelmRelease), stateSize(b, dump)
 	fmt.Printf("a State of it: %.0f MiB with nodes, Pods and releases whole, as the verbs of the page read them; %.0f MiB without\n", whole, placed)
 	for _, from := range [][]string{{"--kubeconfig", p.ControlPlane.Kubeconfig()}, {"--snapshot", dump}} {

@@ -20,13 +20,13 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
-func kubectl(t testing.TB, cp *controlplane.ControlPlane, args ...string) []byte {
+func kubectl(t testing.TB, kubeconfig string, args ...string) []byte {
 	t.Helper()
 	program, err := controlplane.Binary("kubectl")
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), program, append(args, "--kubeconfig", cp.Kubeconfig(), "--cache-dir", t.TempDir())...)
+	cmd := exec.CommandContext(t.Context(), program, append(args, "--kubeconfig", kubeconfig, "--cache-dir", t.TempDir())...)
 	cmd.Stderr = t.Output()
 	out, err := cmd.Output()
 	if err != nil {
@@ -36,10 +36,10 @@ func kubectl(t testing.TB, cp *controlplane.ControlPlane, args ...string) []byte
 }
 
 // dumpOf is a file with what kubectl prints of a cluster.
-func dumpOf(t testing.TB, cp *controlplane.ControlPlane) string {
+func dumpOf(t testing.TB, kubeconfig string) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "dump.json")
-	text := kubectl(t, cp, "get", "affinityclasses,namespaces,tenants,nodes,helmreleases,deployments,replicasets,pods,events", "-A", "-o", "json")
+	text := kubectl(t, kubeconfig, "get", "affinityclasses,namespaces,tenants,nodes,helmreleases,deployments,replicasets,statefulsets,pods,events", "-A", "-o", "json")
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -91,16 +91,16 @@ func TestThePageFollowsARealCluster(t *testing.T) {
 	at := serve(t, from...)
 	t.Run("every view", func(t *testing.T) { lookAtAll(t, at, screen{"cluster", 1280, 800, false, 1}) })
 	t.Run("the JSON of its dump", func(t *testing.T) {
-		dump := dumpOf(t, cp)
+		dump := dumpOf(t, cp.Kubeconfig())
 		sameJSON(t, serve(t, "--snapshot", dump), "--snapshot", dump)
 	})
 
 	tab := open(t, screens[0])
 	visit(t, tab, at)
 	t.Logf("a change was seen after %s", changeIsSeen(t, tab, p).Round(10*time.Millisecond))
-	kubectl(t, cp, "delete", "pod", "cart-5d8f-1", "-n", "tenant-acme-shop", "--force")
-	kubectl(t, cp, "patch", "pod", "cart-5d8f-2", "-n", "tenant-acme-shop", "--subresource=status", "-p", `{"status":{"phase":"Failed"}}`)
-	kubectl(t, cp, "label", "ns", "tenant-acme", "affinity.cozystack.io/enforce=warn", "--overwrite")
+	kubectl(t, cp.Kubeconfig(), "delete", "pod", "cart-5d8f-1", "-n", "tenant-acme-shop", "--force")
+	kubectl(t, cp.Kubeconfig(), "patch", "pod", "cart-5d8f-2", "-n", "tenant-acme-shop", "--subresource=status", "-p", `{"status":{"phase":"Failed"}}`)
+	kubectl(t, cp.Kubeconfig(), "label", "ns", "tenant-acme", "affinity.cozystack.io/enforce=warn", "--overwrite")
 	t.Run("the JSON of what it has become", func(t *testing.T) { sameJSON(t, at, from...) })
 
 	if err := cp.Kill(controlplane.APIServer); err != nil {
@@ -110,7 +110,7 @@ func TestThePageFollowsARealCluster(t *testing.T) {
 	if err := cp.Restart(t.Context(), controlplane.APIServer); err != nil {
 		t.Fatal(err)
 	}
-	kubectl(t, cp, "delete", "node", "added")
+	kubectl(t, cp.Kubeconfig(), "delete", "node", "added")
 	harness.Holds(t, "the page is live again", func() bool {
 		text := shown(t, tab)
 		return strings.Contains(text, "· live") && strings.Contains(text, "11 nodes")

@@ -1,6 +1,7 @@
 package page
 
 import (
+	"context"
 	"net/url"
 	"strings"
 	"testing"
@@ -63,14 +64,20 @@ func lookAtAll(t *testing.T, at string, s screen) {
 				t.Errorf("%s lacks %q:\n%s", view.path, want, text)
 			}
 		}
-		for _, fault := range faults(t, tab) {
-			t.Errorf("%s: %s", view.path, fault)
-		}
-		if wide := value[int64](t, tab, "document.documentElement.scrollWidth"); wide > s.width {
-			t.Errorf("%s is %d pixels wide on a screen of %d", view.path, wide, s.width)
-		}
+		legible(t, tab, s, view.path)
 		if view.picture != "" && s.name == "wide" {
 			picture(t, tab, view.picture)
 		}
+	}
+}
+
+// legible holds what a tab shows to the rules of accessibility, and to its screen.
+func legible(t *testing.T, tab context.Context, s screen, path string) {
+	t.Helper()
+	for _, fault := range faults(t, tab) {
+		t.Errorf("%s: %s", path, fault)
+	}
+	if wide := value[int64](t, tab, "document.documentElement.scrollWidth"); wide > s.width {
+		t.Errorf("%s is %d pixels wide on a screen of %d", path, wide, s.width)
 	}
 }

@@ -1,0 +1,52 @@
+package page
+
+import (
+	"net/url"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/chromedp/chromedp"
+
+	"github.com/cozystack/affinityclass/test/controlplane"
+)
+
+// demoDump plays the story of make demo, and gives a dump of what it leaves.
+func demoDump(t *testing.T) string {
+	t.Helper()
+	dir := filepath.Join(t.TempDir(), "plane")
+	defer func() { _ = controlplane.Stop(dir) }() // nothing is there if it did not start
+	if out, err := exec.CommandContext(t.Context(), "go", "run", "../demo", "-dir", dir, "up").CombinedOutput(); err != nil {
+		t.Fatalf("%v:\n%s", err, out)
+	}
+	return dumpOf(t, filepath.Join(dir, "admin.kubeconfig"))
+}
+
+// What real controllers wrote, where the town is written by hand.
+func TestEveryViewShowsTheDumpOfTheDemo(t *testing.T) {
+	at, narrow := serve(t, "--snapshot", demoDump(t)), screens[2]
+	tab := open(t, narrow)
+	base := visit(t, tab, at)
+	for path, want := range map[string]string{
+		"/nodes":                    "6 nodes",
+		"/nodes?class=dc1&sort=cpu": "3 nodes",
+		"/nodes/dc1-a":              "What runs here",
+		"/applications":             "TCPBalancer proxy",
+		"/applications/shop/web":    "Deployment web",
+		"/classes":                  "Nodes of datacenter 1 or 2",
+		"/classes/dc1":              "tenant-acme-lab/site",
+		"/tenants":                  "every Pod has to stay on nodes of dc1 or dc2",
+		"/denials":                  "shop/proxy ContractBroken",
+		"/drain?node=dc1-a":         "could land on",
+		"/drain?class=dc1":          "these are all nodes of AffinityClass dc1",
+		"/impact?what=label&of=dc1-a&to=topology.kubernetes.io/zone%3Ddc2":                                                            "get worse",
+		"/preview?manifest=" + url.QueryEscape(strings.NewReplacer("region: fra", "zone: dc1", "tenant-acme", "shop").Replace(asked)): "Pod shop/search-0 fits",
+	} {
+		do(t, tab, chromedp.Navigate(base+path))
+		if text := shown(t, tab); !strings.Contains(text, want) {
+			t.Errorf("%s lacks %q:\n%s", path, want, text)
+		}
+		legible(t, tab, narrow, path)
+	}
+}
