@@ -97,13 +97,13 @@ func TestAChangeOfOneKindDoesNotHideThatAnotherIsNotWatched(t *testing.T) {
 	}
 }
 
-func TestGarbageGathersUntilTheLastQuestionIsAnswered(t *testing.T) {
+func TestGarbageGathersWhileOneQuestionIsOnItsWay(t *testing.T) {
 	var told []int
 	p := &pace{set: func(percent int) int { told = append(told, percent); return 0 }}
 	first, second := p.ask(), p.ask()
 	first()
 	second()
-	if !slices.Equal(told, []int{garbageAsked, garbageAsked, garbageAsked, garbageAtRest}) {
+	if !slices.Equal(told, []int{garbageAsked, garbageAtRest, garbageAsked, garbageAtRest}) {
 		t.Errorf("told %v", told)
 	}
 }

@@ -6,7 +6,7 @@ import "sync"
 // time would double a large cluster; and a collection of one takes half as long as a question.
 const (
 	garbageAtRest = 30
-	garbageAsked  = 100
+	garbageAsked  = 80
 )
 
 // pace has garbage collected while somebody reads an answer, and not while they wait for one.
@@ -28,7 +28,7 @@ func (p *pace) count(questions int) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.open += questions; p.open > 0 {
+	if p.open += questions; p.open == 1 { // with several, what each holds would count for the page's
 		p.set(garbageAsked)
 	} else {
 		p.set(garbageAtRest)
