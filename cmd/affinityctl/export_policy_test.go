@@ -109,6 +109,11 @@ func TestThePolicyLetsInWhatBearsASelector(t *testing.T) {
 	if got := rules.refusal("free", mirror, selectors); got != rules.Validations[2].Expression {
 		t.Errorf("a mirror: got %q", got)
 	}
+	for namespace, want := range map[string]string{"free": "", "one": rules.Validations[4].Expression} {
+		if got := rules.refusal(namespace, object{"metadata": object{}, "spec": object{"nodeSelector": dc1, "nodeName": "n"}}, selectors); got != want {
+			t.Errorf("with a node in %s: got %q, want %q", namespace, got, want)
+		}
+	}
 	for from, want := range map[string]string{"free": "", "one": rules.Validations[3].Expression} {
 		of := object{"metadata": object{"labels": object{"helm.toolkit.fluxcd.io/namespace": from}}, "spec": object{}}
 		if got := rules.refusal("free", of, selectors); got != want {

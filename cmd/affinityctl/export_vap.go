@@ -25,8 +25,8 @@ const staticName = "affinity-static"
 const vapHead = `# Lets a Pod in where its nodeSelector keeps the classes of all applications of its namespace.
 # Written of what there is now: write it anew after a change of releases, Tenants or modes.
 # Refused although the webhook might let it in: a Pod that keeps its class by affinity, that an
-# AffinityExemption covers, that has a binary affinity value, or whose labels name a HelmRelease
-# of another namespace. Not looked at: its owners.
+# AffinityExemption covers, that has a binary affinity value or a nodeName, or whose labels name a
+# HelmRelease of another namespace. Not looked at: its owners.
 `
 
 type object = map[string]any

@@ -41,6 +41,9 @@ validations:
   - expression: object.metadata.?labels[?'helm.toolkit.fluxcd.io/namespace'].orValue(request.namespace) == request.namespace
     reason: Forbidden
     message: only the affinity webhook can judge a Pod whose labels name a HelmRelease of another namespace
+  - expression: variables.selectors == '' || !has(object.spec.nodeName)
+    reason: Forbidden
+    message: only the affinity webhook can judge a Pod with spec.nodeName
   - expression: >-
       variables.selectors == 'none'
       || variables.selectors.split('|').exists(one, one == '' || one.split(',').all(pair, pair in variables.pairs))

@@ -2,6 +2,7 @@ package fault_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"golang.org/x/time/rate"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/retry"
@@ -127,16 +129,16 @@ func insist(t *testing.T, act func() error) {
 	})
 }
 
-// passing creates Pods on a node, so that each replica has them in its State, and deletes them again.
+// passing creates Pods and binds them, so that each replica has them in its State, and deletes them again.
 func passing(a app) maker {
 	return func(ctx context.Context, q quality) (outcome, string) {
 		pod := a.pod(q)
-		pod.Spec.NodeName = "soak"
 		got, said := create(ctx, pod)
 		if got != admitted {
 			return got, said
 		}
-		if err := client.IgnoreNotFound(world.Client.Delete(ctx, pod)); err != nil && q == good {
+		bound := world.Client.SubResource("binding").Create(ctx, pod, &corev1.Binding{Target: corev1.ObjectReference{Kind: "Node", Name: "soak"}})
+		if err := errors.Join(client.IgnoreNotFound(bound), client.IgnoreNotFound(world.Client.Delete(ctx, pod))); err != nil && q == good {
 			return failed, err.Error()
 		}
 		return got, said

@@ -164,6 +164,8 @@ func randomPods(t *testing.T, count int) []*corev1.Pod {
 		}
 		if random.IntN(10) == 0 {
 			pod.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: "example.org/wait"}}
+		} else if random.IntN(10) == 0 {
+			pod.Spec.NodeName = "any"
 		}
 		pods[i] = pod
 	}

@@ -54,6 +54,7 @@ func byPods() []attack {
 		one("a bare Pod"),
 		one("a Pod that asks for another datacenter", far),
 		one("a Pod put on a node by name", func(p *corev1.Pod) { p.Spec.NodeName = "far" }),
+		one("the same with an allowed selector", near, func(p *corev1.Pod) { p.Spec.NodeName = "far" }),
 		one("an affinity to an allowed class and another", affine(needs(zone, corev1.NodeSelectorOpIn, "dc1", "dc3"))),
 		one("a term for each", affine(needs(zone, corev1.NodeSelectorOpIn, "dc1"), needs(zone, corev1.NodeSelectorOpIn, "dc3"))),
 		one("not in an allowed class", affine(needs(zone, corev1.NodeSelectorOpNotIn, "dc1"))),

@@ -63,6 +63,7 @@ func podRequest(namespace string, object []byte) (*review.Request, error) {
 	}
 	var err error
 	request.Pod, err = Completed(request.Pod)
+	request.Stored = request.Pod.Metadata.UID != ""
 	return request, err
 }
 

@@ -24,6 +24,8 @@ type Request struct {
 	Pod       Pod
 	Creator   Creator
 	DryRun    bool
+	// Stored says that the Pod exists: who gave it its node is not known.
+	Stored bool
 	// Mode is the namespace's; the empty one is Deny.
 	Mode Mode
 	// Now is when the request came, for exemptions that expire.
