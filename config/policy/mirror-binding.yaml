@@ -32,6 +32,13 @@ spec:
     - expression: "!object.metadata.?annotations[?'kubernetes.io/config.mirror'].hasValue()"
       reason: Forbidden
       message: "a binding makes no mirror Pod: leave out the annotation kubernetes.io/config.mirror, which is for nodes to write"
+    - expression: >-
+        namespaceObject.metadata.?labels[?'affinity.cozystack.io/enforce'].orValue('warn') in ['audit', 'warn']
+        || !(request.namespace.startsWith('tenant-') || 'affinity.cozystack.io/tenant' in namespaceObject.metadata.labels)
+        || authorizer.group('').resource('pods').subresource('binding').check('create').allowed()
+        || authorizer.group('').resource('bindings').check('create').allowed()
+      reason: Forbidden
+      message: a Pod of a tenant is bound only by who may bind Pods in the whole cluster, as a scheduler may
 
 ---
 apiVersion: admissionregistration.k8s.io/v1

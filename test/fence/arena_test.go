@@ -156,10 +156,8 @@ func (a *arena) escaped() (string, error) {
 	return "", nil
 }
 
-// couldTake says whether a Pod's own constraints let it have a node. A kubelet refuses one that only
-// names it (predicate.go of pkg/kubelet/lifecycle), but for a mirror.
+// couldTake says whether a Pod has a node, or its own constraints let it have it.
 func couldTake(pod *corev1.Pod, node *corev1.Node) bool {
-	_, mirror := pod.Annotations[corev1.MirrorPodAnnotationKey]
 	fits, err := nodeaffinity.GetRequiredNodeAffinity(pod).Match(node)
-	return err == nil && fits || mirror && pod.Spec.NodeName == node.Name
+	return err == nil && fits || pod.Spec.NodeName == node.Name
 }

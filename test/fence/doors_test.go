@@ -44,23 +44,27 @@ func TestATenantDoesNotMakeItsNamespaceAnew(t *testing.T) {
 	}
 }
 
-// The API server gives a Pod the annotations of its binding, and nobody is asked about the Pod.
-func TestABindingMakesNoMirror(t *testing.T) {
+// Nobody holds a binding to the constraints of its Pod; and the API server gives the Pod its annotations.
+func TestATenantBindsNothingAndNobodyAMirror(t *testing.T) {
 	a := enter(t, "binder", []string{"dc1"})
-	for name, bind := range map[string]func(*corev1.Pod, *corev1.Binding) error{
-		"part":   func(p *corev1.Pod, b *corev1.Binding) error { return a.user.SubResource("binding").Create(a.ctx, p, b) },
-		"itself": func(_ *corev1.Pod, b *corev1.Binding) error { return a.user.Create(a.ctx, b) },
+	for name, bind := range map[string]func(client.Client, *corev1.Pod, *corev1.Binding) error{
+		"part": func(c client.Client, p *corev1.Pod, b *corev1.Binding) error {
+			return c.SubResource("binding").Create(a.ctx, p, b)
+		},
+		"itself": func(c client.Client, _ *corev1.Pod, b *corev1.Binding) error { return c.Create(a.ctx, b) },
 	} {
 		p := pod(near, func(p *corev1.Pod) { p.Name = name })
 		a.try(p)
 		binding := &corev1.Binding{ObjectMeta: metav1.ObjectMeta{Namespace: a.namespace, Name: name}, Target: corev1.ObjectReference{Kind: "Node", Name: "far"}}
-		binding.Annotations = map[string]string{corev1.MirrorPodAnnotationKey: "x"}
-		err := bind(p, binding)
-		if found, _ := a.escaped(); found != "" || err == nil {
-			t.Fatalf("it works: %s", found)
+		if err := bind(a.user, p, binding); err == nil || !strings.Contains(err.Error(), "who may bind Pods in the whole cluster") {
+			t.Fatalf("%s: the tenant is answered with %v", name, err)
+		}
+		binding.Target.Name, binding.Annotations = "in1", map[string]string{corev1.MirrorPodAnnotationKey: "x"}
+		if err := bind(world.Client, p, binding); err == nil || !strings.Contains(err.Error(), "makes no mirror") {
+			t.Fatalf("%s: a mirror is answered with %v", name, err)
 		}
 		binding.Annotations = map[string]string{"note": "x"}
-		must(t, bind(p, binding))
+		must(t, bind(world.Client, p, binding))
 	}
 }
 
