@@ -12,6 +12,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/chart"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 func newDeliver() *cobra.Command {
@@ -87,7 +88,7 @@ func writeDelivery(w io.Writer, d delivery.Delivery, notes []string) error {
 		return err
 	}
 	for _, note := range notes {
-		fmt.Fprintf(w, "# %s\n", note)
+		fmt.Fprint(w, output.Comments(note))
 	}
 	_, err = w.Write(text)
 	return err

@@ -17,6 +17,8 @@ import (
 	"github.com/spf13/cobra"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 // The exit codes, the same for every verb.
@@ -111,7 +113,7 @@ func execute(ctx context.Context, root *cobra.Command, stderr io.Writer) int {
 		end = exit{code: exitBad, err: err}
 	}
 	if end.err != nil {
-		fmt.Fprintf(stderr, "error: %v\n", end.err)
+		fmt.Fprintf(stderr, "error: %s\n", output.Visible(end.err.Error()))
 	}
 	return end.code
 }

@@ -84,7 +84,7 @@ func (c *Choice) Write(w io.Writer, report Report) error {
 		return nil
 	}
 	if c.Format == Text {
-		_, err := io.WriteString(w, report.Text(Width(w)))
+		_, err := io.WriteString(w, Visible(report.Text(Width(w))))
 		return err
 	}
 	return Object(w, c.Format, report)

@@ -4,14 +4,14 @@ import (
 	"bytes"
 	"embed"
 	"encoding/hex"
-	"fmt"
 	"hash/maphash"
 	"html/template"
 	"net/url"
 	"strconv"
 	"strings"
 	"sync"
-	"unicode"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 //go:embed assets
@@ -45,28 +45,7 @@ func draw(name string, data any) (template.HTML, error) {
 	if err := templates().ExecuteTemplate(&text, name, data); err != nil {
 		return "", err
 	}
-	return template.HTML(visible(text.String())), nil // #nosec G203 -- a template has escaped it
-}
-
-// visible shows characters that are not seen and that change what is seen around them, such as
-// those that turn the direction of a text, by their numbers.
-func visible(text string) string {
-	if strings.IndexFunc(text, hidden) < 0 {
-		return text
-	}
-	var b strings.Builder
-	for _, r := range text {
-		if hidden(r) {
-			fmt.Fprintf(&b, "[U+%04X]", r)
-		} else {
-			b.WriteRune(r)
-		}
-	}
-	return b.String()
-}
-
-func hidden(r rune) bool {
-	return r != '\n' && r != '\t' && (unicode.Is(unicode.Cc, r) || unicode.Is(unicode.Cf, r) || r == '\u2028' || r == '\u2029')
+	return template.HTML(output.Visible(text.String())), nil // #nosec G203 -- a template has escaped it
 }
 
 var seed = maphash.MakeSeed()

@@ -184,5 +184,5 @@ func (p *Page) write(w http.ResponseWriter, status int, f frame) {
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(status)
-	_, _ = io.WriteString(w, visible(text.String())) // a browser that has gone needs none
+	_, _ = io.WriteString(w, output.Visible(text.String())) // a browser that has gone needs none
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 // notes are what stands beside the answer: what a whole node's worth does not
@@ -125,19 +126,14 @@ func (r *Drain) stops(b *strings.Builder) {
 // comments are what a person should know who reads what is applied: what stops the drain,
 // the Machines, the price of the labels to which the placeholder keeps, and the notes.
 func (r *Drain) comments() string {
-	var b, all strings.Builder
+	var b strings.Builder
 	r.stops(&b)
 	r.vms(&b)
 	r.keeps(&b)
 	for _, note := range r.Notes {
 		fmt.Fprintf(&b, "note: %s\n", note)
 	}
-	for line := range strings.Lines(b.String()) {
-		if text := strings.TrimRight(line, "\n"); text != "" {
-			fmt.Fprintf(&all, "# %s\n", text)
-		}
-	}
-	return all.String()
+	return output.Comments(b.String())
 }
 
 // keeps says what it costs that the placeholder keeps to where the Pods may go.
