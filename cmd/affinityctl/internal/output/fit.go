@@ -151,15 +151,17 @@ func Some(names []string, few int) string { return bounded.Some(names, few, len(
 // Wrap breaks a line between words where it would pass the width, and indents what
 // follows. A word is never broken: names are copied from here.
 func Wrap(line string, width, indent int) string {
-	text, column := "", 0
+	var text strings.Builder
+	column := 0
 	for _, word := range words.FindAllString(line, -1) {
-		if column += utf8.RuneCountInString(word); width > 0 && column > width && text != "" {
+		if column += utf8.RuneCountInString(word); width > 0 && column > width && text.Len() > 0 {
 			word = strings.Repeat(" ", min(indent, width/2)) + strings.TrimLeft(word, " ")
-			text, column = text+"\n", utf8.RuneCountInString(word)
+			column = utf8.RuneCountInString(word)
+			text.WriteByte('\n')
 		}
-		text += word
+		text.WriteString(word)
 	}
-	return text + "\n"
+	return text.String() + "\n"
 }
 
 // words end, in a list without blanks, with a comma.

@@ -1,6 +1,7 @@
 package output_test
 
 import (
+	"runtime"
 	"strings"
 	"testing"
 	"unicode/utf8"
@@ -72,5 +73,17 @@ func TestLinesBreakBetweenWordsAlone(t *testing.T) {
 		if !strings.Contains(got, long) {
 			t.Errorf("at %d columns the name is torn:\n%s", width, got)
 		}
+	}
+}
+
+// The message of an Event may have a MiB.
+func TestALongLineIsNotCopiedForEachWord(t *testing.T) {
+	line := strings.Repeat("word ", 4000)
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	output.Wrap(line, 80, 2)
+	runtime.ReadMemStats(&after)
+	if taken := after.TotalAlloc - before.TotalAlloc; taken > 200*uint64(len(line)) {
+		t.Errorf("%d bytes for a line of %d", taken, len(line))
 	}
 }
