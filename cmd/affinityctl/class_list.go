@@ -26,7 +26,7 @@ type classList struct {
 // Text is the list for people.
 func (l *classList) Text(width int) string {
 	if len(l.Classes) == 0 {
-		return "No AffinityClasses found.\n"
+		return "No AffinityClasses found.\n" + output.Notes(l.Notes, width)
 	}
 	if l.seen.here != "" {
 		return l.hereText(width)
@@ -43,7 +43,8 @@ func (l *classList) Text(width int) string {
 // oneClass is the answer about one.
 type oneClass struct {
 	classItem
-	seen sight
+	Notes []string `json:"notes,omitempty"` // what was not read
+	seen  sight
 }
 
 // Text is all that is known of the class, for people.
@@ -58,7 +59,7 @@ func (c *oneClass) Text(width int) string {
 			fmt.Fprintf(&b, "%-13s%s\n", line[0]+":", line[1])
 		}
 	}
-	return b.String() + output.Notes(c.seen.notes, width)
+	return b.String() + output.Notes(c.Notes, width)
 }
 
 // names counts and lists.

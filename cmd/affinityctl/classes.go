@@ -9,7 +9,6 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 type classesOptions struct {
@@ -83,22 +82,14 @@ func (o *classesOptions) run(cmd *cobra.Command, args []string) error {
 		inNamespace(read, o.here, found.Classes)
 	}
 	if len(args) == 0 {
-		return o.write(cmd, found)
+		return o.tell(cmd, found, o.notes)
 	}
 	name := oneName(args, "class", "affinityclass", "affinityclasses")
 	at := slices.IndexFunc(found.Classes, func(c classItem) bool { return c.Name == name })
 	if at < 0 {
 		return fmt.Errorf("AffinityClass %q not found", name)
 	}
-	return o.write(cmd, &oneClass{found.Classes[at], o.sight})
-}
-
-func (o *classesOptions) write(cmd *cobra.Command, found output.Report) error {
-	err := o.format.Write(cmd.OutOrStdout(), found)
-	if err == nil && len(o.notes) > 0 {
-		return exit{code: exitNo}
-	}
-	return err
+	return o.tell(cmd, &oneClass{found.Classes[at], o.notes, o.sight}, o.notes)
 }
 
 func (o *classesOptions) read(cmd *cobra.Command) (*state.State, error) {
@@ -116,6 +107,7 @@ func (o *classesOptions) read(cmd *cobra.Command) (*state.State, error) {
 		from, kind schema.GroupKind
 		note       string
 	}{
+		{state.AffinityClass, state.AffinityClass, "the files have no AffinityClasses: which there are is not known"},
 		{state.Node, state.Node, "the files have no Nodes: which belong to a class is not known"},
 		{state.HelmRelease, state.HelmRelease, "the files have no HelmReleases: which name a class is not known"},
 		{tenants, state.Tenant, "the files have no Tenants: which refer to a class is not known"},

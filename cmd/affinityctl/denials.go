@@ -32,7 +32,8 @@ are kept for an hour, unless the API server is told otherwise. Nothing is writte
 
 It reads every namespace with your own rights, or that of -n alone.
 
-Exit codes: 0 good, 2 the question was bad, 4 the cluster could not be read.`,
+Exit codes: 0 good, 1 the files have no Events, 2 the question was bad, 4 the cluster could not
+be read.`,
 		Example: `  # of a namespace
   affinityctl denials -n shop`,
 		Args: byFlag(namespaceByFlag),
@@ -52,24 +53,27 @@ func (o *denialsOptions) run(cmd *cobra.Command) error {
 	if len(o.files) > 0 {
 		read = o.ofFiles
 	}
-	if err := read(cmd, found.add); err != nil {
+	if err := read(cmd, found); err != nil {
 		return err
 	}
 	slices.SortStableFunc(found.Denials, func(a, b denial) int { return cmp.Compare(b.Last, a.Last) })
-	return o.format.Write(cmd.OutOrStdout(), found)
+	return o.tell(cmd, found, found.Notes)
 }
 
 // server is the component that an Event of the admission server names.
 const server = "affinity-webhook"
 
-func (o *denialsOptions) ofCluster(cmd *cobra.Command, add func(*corev1.Event)) error {
+func (o *denialsOptions) ofCluster(cmd *cobra.Command, found *denialList) error {
 	cluster, err := o.connect()
+	if err == nil && *o.Namespace != "" {
+		err = cluster.hasNamespace(cmd.Context())
+	}
 	if err != nil {
 		return err
 	}
 	err = cluster.Each(cmd.Context(), &corev1.EventList{}, func(object client.Object) error {
 		if event, ok := object.(*corev1.Event); ok {
-			add(event)
+			found.add(event)
 		}
 		return nil
 	}, client.InNamespace(*o.Namespace), client.MatchingFields{"source": server})
@@ -81,22 +85,26 @@ func (o *denialsOptions) ofCluster(cmd *cobra.Command, add func(*corev1.Event)) 
 
 var eventKind = schema.GroupKind{Kind: "Event"}
 
-func (o *denialsOptions) ofFiles(cmd *cobra.Command, add func(*corev1.Event)) error {
-	read := func(d *manifest.Document) error {
-		if d == nil || d.Object.GroupKind != eventKind || *o.Namespace != "" && d.Object.Namespace != *o.Namespace {
+func (o *denialsOptions) ofFiles(cmd *cobra.Command, found *denialList) error {
+	found.Notes = []string{"the files have no Events: what was refused is not known"}
+	read := func(kind schema.GroupKind, d *manifest.Document) error {
+		if kind != eventKind {
+			return nil
+		}
+		if found.Notes = nil; d == nil || *o.Namespace != "" && d.Object.Namespace != *o.Namespace {
 			return nil
 		}
 		event := &corev1.Event{}
 		if err := json.UnmarshalCaseSensitivePreserveInts(d.JSON, event); err != nil {
 			return err
 		}
-		add(event)
+		found.add(event)
 		return nil
 	}
-	return o.dump(cmd, read, func(all []*feed.Held) error {
+	return o.dump(cmd, func(d *manifest.Document) error { return read(d.Object.GroupKind, d) }, func(all []*feed.Held) error {
 		return visitAll(all, func(held *feed.Held) error {
 			document, _ := held.Reduced.(*manifest.Document)
-			return read(document)
+			return read(held.Kind, document)
 		})
 	})
 }
@@ -105,6 +113,7 @@ func (o *denialsOptions) ofFiles(cmd *cobra.Command, add func(*corev1.Event)) er
 type denialList struct {
 	Namespace string   `json:"namespace,omitempty"` // the one that was read; empty for all
 	Denials   []denial `json:"denials"`
+	Notes     []string `json:"notes,omitempty"` // what the files lack
 }
 
 // denial is one message, and the objects that it was told of.
@@ -148,7 +157,7 @@ func (l *denialList) add(e *corev1.Event) {
 // Text is the list for people.
 func (l *denialList) Text(width int) string {
 	if len(l.Denials) == 0 {
-		return "Nothing was refused lately.\n"
+		return cmp.Or(output.Notes(l.Notes, width), "Nothing was refused lately.\n")
 	}
 	rows := make([]output.Row, 0, len(l.Denials))
 	for _, d := range l.Denials {

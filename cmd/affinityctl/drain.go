@@ -41,7 +41,8 @@ the flag, it does so when every AffinityClass that contains the node sets
 spec.surge.wholeNodeReservation.
 
 Exit codes: 0 whatever was found, 1 with --require-absorb when some Pod has no
-place or nothing can be reserved (-o manifest prints nothing then), and with
+place, nothing can be reserved, or a dump lacks the PodDisruptionBudgets or the
+Machines (-o manifest prints nothing then), and with
 -o manifest when the reservation is refused, 2 the question was bad, 4 the cluster could not be read.`,
 		Example: `  # what would happen to the Pods of n1
   affinityctl drain n1
@@ -109,14 +110,14 @@ func (o *drainOptions) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	report := preview.NewDrain(audit, preview.Known{Lacking: lacking, Classes: classes})
-	return o.answer(cmd, report)
+	return o.answer(cmd, report, report.Covered() && len(world.Untold()) == 0)
 }
 
 // answer writes the report, or says why not; with 1 where it is not what --require-absorb asks.
-func (o *drainOptions) answer(cmd *cobra.Command, report *preview.Drain) error {
-	short := o.absorb && !report.Covered()
+func (o *drainOptions) answer(cmd *cobra.Command, report *preview.Drain, sure bool) error {
+	short := o.absorb && !sure
 	if short && o.format.Format == manifestFormat && report.HasManifest() {
-		return exit{code: exitNo, err: fmt.Errorf("no placeholder for %s is printed: it would not give every Pod a place, as --require-absorb asks; -o text says why", report.Candidate)}
+		return exit{code: exitNo, err: fmt.Errorf("no placeholder for %s is printed: it is not sure to give every Pod a place, as --require-absorb asks; -o text says why", report.Candidate)}
 	}
 	if err := o.write(cmd, report); err != nil {
 		return err

@@ -16,6 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/lineage/manifest"
@@ -194,8 +195,9 @@ func (o *impactOptions) ofFiles(cmd *cobra.Command, _ []schema.GroupKind) (*audi
 	return impact, audit.NewDecision(read, review.Files(walk), kinds, options), warn(cmd.ErrOrStderr(), files.Findings)
 }
 
+// ofTenant says whether a namespace is a tenant's, or by its name may be.
 func ofTenant(namespace *corev1.Namespace) bool {
-	return namespace.Labels[policy.TenantLabel] == "true"
+	return namespace.Labels[policy.TenantLabel] == "true" || tenantv1.Path(namespace.Name) != nil
 }
 
 // walk reads the hops of a lineage from files, and the releases as a State has them now.

@@ -36,7 +36,7 @@ type nodeItem struct {
 // Text is the list for people.
 func (l *nodeList) Text(width int) string {
 	if len(l.Nodes) == 0 {
-		return "No nodes found.\n"
+		return "No nodes found.\n" + output.Notes(l.Notes, width)
 	}
 	header := []string{"NAME", "READY", "SCHEDULABLE", "TAINTS", "ADDRESSES", "CLASSES"}
 	rows := make([]output.Row, 0, len(l.Nodes))

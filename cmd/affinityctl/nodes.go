@@ -21,6 +21,7 @@ type nodesOptions struct {
 	watch    bool
 	every    time.Duration // between two showings with --watch
 	requests bool
+	notes    []string // what the snapshot lacks
 }
 
 func newNodes() *cobra.Command {
@@ -39,8 +40,8 @@ to, of a cluster or, with --snapshot, of what
 With --requests also what their Pods request of what they have; that reads the Pods of
 all namespaces.
 
-Exit codes: 0 good, 2 the question was bad, or there is no node of that name,
-4 the cluster could not be read.`,
+Exit codes: 0 good, 1 the snapshot lacks part of the answer, 2 the question was bad, or there
+is no node of that name, 4 the cluster could not be read.`,
 		Example: `  # every node of the cluster, again and again
   affinityctl nodes --watch
 
@@ -75,7 +76,7 @@ func (o *nodesOptions) run(cmd *cobra.Command, args []string) error {
 	}
 	found, err := o.find(cmd, args)
 	if err == nil {
-		err = o.format.Write(cmd.OutOrStdout(), found)
+		err = o.tell(cmd, found, o.notes)
 	}
 	if err != nil || !o.watch {
 		return err
@@ -118,6 +119,10 @@ func (o *nodesOptions) again(cmd *cobra.Command, args []string) error {
 	return o.format.Write(cmd.OutOrStdout(), found)
 }
 
+var nodesLack = map[schema.GroupKind]string{
+	state.Node: "Nodes: which there are", state.AffinityClass: "AffinityClasses: to which the nodes belong", state.Pod: "Pods: what they request",
+}
+
 // find reads the nodes and the classes, and answers about all nodes or the one named.
 func (o *nodesOptions) find(cmd *cobra.Command, args []string) (output.Report, error) {
 	options, kinds := state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{state.Node}}, []schema.GroupKind{state.Node, state.AffinityClass}
@@ -130,13 +135,13 @@ func (o *nodesOptions) find(cmd *cobra.Command, args []string) (output.Report, e
 	if err != nil {
 		return nil, err
 	}
-	found := &nodeList{Nodes: nodeItems(read)}
-	if reasonOf(read, state.AffinityClass) != nil {
-		found.Notes = []string{"the snapshot has no AffinityClasses: to which the nodes belong is not known"}
+	for _, kind := range kinds {
+		if reasonOf(read, kind) != nil {
+			o.notes = append(o.notes, "the snapshot has no "+nodesLack[kind]+" is not known")
+		}
 	}
-	if o.requests && reasonOf(read, state.Pod) != nil {
-		found.Notes = append(found.Notes, "the snapshot has no Pods: what they request is not known")
-	} else if o.requests {
+	found := &nodeList{Nodes: nodeItems(read), Notes: o.notes}
+	if o.requests && reasonOf(read, state.Pod) == nil {
 		asked.tell(read, found.Nodes)
 	}
 	if len(args) == 0 {

@@ -100,6 +100,15 @@ func visitAll(all []*feed.Held, visit func(*feed.Held) error) error {
 	return nil
 }
 
+// tell writes an answer, and ends with 1 where there are notes of what it had to do without.
+func (s *source) tell(cmd *cobra.Command, found output.Report, notes []string) error {
+	err := s.format.Write(cmd.OutOrStdout(), found)
+	if err == nil && len(notes) > 0 {
+		return exit{code: exitNo}
+	}
+	return err
+}
+
 // reasonOf is why a kind was not read; nil when it was.
 func reasonOf(s *state.State, kind schema.GroupKind) error {
 	if missing := s.Unread("", kind); missing != nil {

@@ -28,7 +28,8 @@ func newTenants() *cobra.Command {
 list and those above it, the class that its applications get by default, and whose Tenants
 these come from. Nothing is written.
 
-Exit codes: 0 good, 2 the question was bad, 4 the cluster could not be read.`,
+Exit codes: 0 good, 1 the files lack part of the answer, 2 the question was bad, 4 the cluster
+could not be read.`,
 		Example: `  # the tree of a cluster
   affinityctl tenants
 
@@ -58,7 +59,7 @@ func (o *tenantsOptions) run(cmd *cobra.Command) error {
 			found.Notes = append(found.Notes, "not known: "+missing.Error())
 		}
 	}
-	return o.format.Write(cmd.OutOrStdout(), found)
+	return o.tell(cmd, found, found.Notes)
 }
 
 // tenantList is the answer about all Tenants.

@@ -140,6 +140,7 @@ func fillApplication(l *look, q question) (any, error) {
 	v.Parts, v.pages = paged(l, v.Parts)
 	v.Said = v.Said[:min(len(v.Said), rowsOfPage)] // the table has the state of each
 	denials, err := read[denialList](l, question{verb: []string{"denials", "--namespace=" + v.Namespace}})
+	v.Notes = append(v.Notes, denials.Notes...)
 	if at := slices.IndexFunc(denials.Denials, func(d denial) bool { return d.Release == v.Name }); at >= 0 {
 		v.Denial = &denials.Denials[at]
 	} else if err != nil {

@@ -147,11 +147,14 @@ type classView struct {
 }
 
 func fillClass(l *look, q question) (any, error) {
-	found, err := read[class](l, q)
+	found, err := read[struct {
+		class
+		Notes []string
+	}](l, q)
 	if err != nil {
 		return nil, err
 	}
-	v := &classView{class: found}
+	v := &classView{class: found.class, Problems: found.Notes}
 	nodes, err := read[nodeList](l, views[0].question)
 	if err != nil {
 		v.Problems = append(v.Problems, "Its nodes are not known: "+err.Error())
@@ -162,6 +165,7 @@ func fillClass(l *look, q question) (any, error) {
 	if err != nil {
 		v.Problems = append(v.Problems, "What runs in it is not known: "+err.Error())
 	}
+	v.Problems = append(v.Problems, running.Notes...)
 	v.Running, v.pages = paged(l, running.Releases)
 	return v, nil
 }

@@ -137,7 +137,7 @@ type nodeView struct {
 	Node     node
 	Whole    wholeNode
 	Releases []release
-	Missing  string // why these are not known
+	Notes    []string // what is not known of these
 }
 
 func fillNode(l *look, q question) (any, error) {
@@ -155,9 +155,8 @@ func fillNode(l *look, q question) (any, error) {
 		v.Node = all.Nodes[at]
 	}
 	on, err := read[releaseList](l, question{verb: []string{"releases"}, choice: map[string]string{"node": name}})
-	if err != nil {
-		v.Missing = err.Error()
+	if v.Releases, v.Notes = on.Releases, on.Notes; err != nil {
+		v.Notes = []string{"Not known: " + err.Error()}
 	}
-	v.Releases = on.Releases
 	return &v, nil
 }

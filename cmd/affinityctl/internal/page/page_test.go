@@ -214,3 +214,22 @@ func TestManyPreviewsDoNotPushOutTheNodes(t *testing.T) {
 		t.Errorf("%d questions, the last is %q", len(source.asked), source.asked[len(source.asked)-1])
 	}
 }
+
+func TestAViewTellsWhatAnyOfItsAnswersLacks(t *testing.T) {
+	source := &verbs{says: map[string]string{"nodes": twoNodes,
+		"releases": `{"releases":[],"notes":["Pods were not read"]}`,
+		"classes":  `{"name":"dc1","notes":["Tenants were not read"]}`,
+		"denials":  `{"denials":[],"notes":["Events were not read"]}`,
+	}}
+	handler := open(t, source)
+	for target, kinds := range map[string][]string{
+		"/nodes/a": {"Pods"}, "/classes/dc1": {"Pods", "Tenants"}, "/denials": {"Events"}, "/applications/shop/web": {"Pods", "Events"},
+	} {
+		body := call(handler, "GET", target, "", nil).Body.String()
+		for _, kind := range kinds {
+			if strings.Count(body, kind+" were not read") != 1 {
+				t.Errorf("%s does not say once that %s were not read", target, kind)
+			}
+		}
+	}
+}

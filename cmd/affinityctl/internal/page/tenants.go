@@ -33,7 +33,10 @@ func fillTenants(l *look, q question) (any, error) {
 
 const mostDeep = 6 // for which the style sheet has room
 
-type denialList struct{ Denials []denial }
+type denialList struct {
+	Denials []denial
+	Notes   []string
+}
 
 type denialsView struct {
 	denialList
@@ -48,7 +51,7 @@ type denial struct {
 
 func fillDenials(l *look, q question) (any, error) {
 	found, err := read[denialList](l, q)
-	v := &denialsView{}
+	v := &denialsView{denialList: found}
 	v.Denials, v.pages = paged(l, found.Denials)
 	return v, err
 }

@@ -88,11 +88,18 @@ func (w *World) Lacking() ([]string, error) {
 	if w.Held(state.Pod) == 0 {
 		return nil, ErrNoPods
 	}
-	notes := w.Seen.Missing(w.State)
+	return append(w.Seen.Missing(w.State), w.Untold()...), nil
+}
+
+// Untold is the part of that which may stop a drain.
+func (w *World) Untold() (notes []string) {
+	if w.Seen == nil {
+		return nil
+	}
 	if w.Held(state.DisruptionBudget) == 0 {
 		notes = append(notes, "the snapshot has no PodDisruptionBudgets: whether one holds up the drain is not known")
 	}
-	return append(notes, lacksMachines(w.State, w.Survey)...), nil
+	return append(notes, lacksMachines(w.State, w.Survey)...)
 }
 
 func lacksMachines(dump *state.State, nodes *surge.Survey) []string {

@@ -1,0 +1,69 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+const lonelyNode = `{apiVersion: v1, kind: Node, metadata: {name: n1}, status: {allocatable: {cpu: "4", pods: "9"}}}` + "\n---\n"
+
+func TestWhatADumpLacksIsNotTakenForNone(t *testing.T) {
+	const class = "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {a: b}}}\n---\n"
+	for _, tt := range []struct{ args, dump, says string }{
+		{"denials -f -", lonelyNode, "note: the files have no Events"},
+		{"tenants -f -", class, "note: not known: tenants"},
+		{"classes -f -", lonelyNode, "note: the files have no AffinityClasses"},
+		{"classes dc1 -f - -o json", class, "the files have no Nodes"},
+		{"nodes --snapshot -", class, "note: the snapshot has no Nodes"},
+		{"nodes --snapshot - --class dc1", lonelyNode, "note: the snapshot has no AffinityClasses"},
+		{"nodes n1 --snapshot -", lonelyNode, "note: the snapshot has no AffinityClasses"},
+	} {
+		if code, out, errs := invoke(t, tt.dump, strings.Fields(tt.args)...); code != 1 || !strings.Contains(out, tt.says) {
+			t.Errorf("%s: exit code %d, want 1 and %q:\n%s%s", tt.args, code, tt.says, out, errs)
+		}
+	}
+}
+
+func TestDenialsOfANamespaceThatThereIsNot(t *testing.T) {
+	kubeconfig := served(t, shop).Kubeconfig(t, "shop")
+	for namespace, want := range map[string]int{"shop": 0, "shpo": 2} {
+		if code, out, errs := invoke(t, "", "denials", "-n", namespace, "--kubeconfig", kubeconfig); code != want {
+			t.Errorf("%s: exit code %d: %s%s", namespace, code, out, errs)
+		}
+	}
+}
+
+func TestADumpWithoutTenantsTellsNothingOfWhoIsOneByName(t *testing.T) {
+	const dump = lonelyNode + `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {a: b}}}
+---
+{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: web, namespace: NAME}}
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: NAME, labels: {affinity.cozystack.io/enforce: deny}}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: NAME}, spec: {nodeName: n1, containers: [{name: a}]}}
+`
+	for namespace, want := range map[string]int{"shop": 0, "tenant-acme": 1} {
+		code, out, errs := invoke(t, strings.ReplaceAll(dump, "NAME", namespace), "releases", "--snapshot", "-")
+		if code != want || strings.Contains(out, "Unknown") != (want == 1) {
+			t.Errorf("%s: exit code %d: %s%s", namespace, code, out, errs)
+		}
+	}
+}
+
+func TestADrainIsNotSureByADumpThatLacksWhatStopsOne(t *testing.T) {
+	const pod = "{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: shop}, spec: {nodeName: n1, containers: [{name: a}]}}\n---\n"
+	const budget = "{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: a, namespace: other}}\n"
+	other := func(metadata string) string { return strings.Replace(lonelyNode, "name: n1", metadata, 1) }
+	for _, tt := range []struct {
+		name, dump string
+		code       int
+	}{
+		{"nothing", other("name: n2") + budget, 0},
+		{"budgets", other("name: n2"), 1},
+		{"Machines", other(`name: n2, labels: {kairon.zyvor.dev/capable: "true"}`) + budget, 1},
+	} {
+		if code, out, errs := invoke(t, lonelyNode+pod+tt.dump, "drain", "n1", "--snapshot", "-", "--require-absorb"); code != tt.code {
+			t.Errorf("it lacks %s: exit code %d: %s%s", tt.name, code, out, errs)
+		}
+	}
+}
