@@ -124,6 +124,10 @@ func (o *uiOptions) subject() (string, error) {
 		return "", fmt.Errorf("--address %s: the page shows your rights to whoever reaches it, so it answers on a loopback address alone, unless it is --behind-proxy", o.address)
 	case o.proxied && *o.APIServer == "":
 		return "", errors.New("--behind-proxy needs --server: no kubeconfig is read, whose credentials could be taken for the user's")
+	case o.proxied && !strings.HasPrefix(*o.APIServer, "https://"):
+		return "", errors.New("--behind-proxy needs a --server with https://: to any other the token of a user is not sent")
+	case o.proxied && len(o.files) > 0:
+		return "", errors.New("--behind-proxy would show a --snapshot to whoever names any token, since no API server is asked: leave one out")
 	case slices.Contains(o.files, "-"):
 		return "", errors.New("--snapshot -: name a file")
 	case len(o.files) > 0:

@@ -127,3 +127,23 @@ func TestTheProgramAloneSaysThatAClusterIsAway(t *testing.T) {
 		t.Errorf("%s", said)
 	}
 }
+
+// Of a dump no API server is asked, and to one without TLS no token is sent.
+func TestBehindAProxyNothingIsShownForWhichNoTokenIsLookedAt(t *testing.T) {
+	for args, want := range map[string]string{
+		"--server=https://127.0.0.1:1":                    "The page answers on",
+		"--server=https://127.0.0.1:1 --snapshot=" + shop: "whoever names any token",
+		"--server=http://127.0.0.1:1":                     "https://",
+	} {
+		var said bytes.Buffer
+		root := newRoot()
+		root.SetArgs(strings.Fields("ui --behind-proxy " + args))
+		ended, end := context.WithCancel(t.Context())
+		defer end()
+		root.SetOut(io.MultiWriter(&said, interrupter(end)))
+		root.SetErr(&said)
+		if code := run(ended, root, &said); !strings.Contains(said.String(), want) {
+			t.Errorf("%s: exit code %d: %s", args, code, &said)
+		}
+	}
+}
