@@ -55,12 +55,13 @@ type Config struct {
 // Page is the handler of all views.
 type Page struct {
 	Config
-	answers *answers
+	answers   *answers
+	listening *turns // views that are renewed, each with watches of its own
 }
 
 // New makes the handler.
 func New(config Config) http.Handler {
-	p := &Page{config, newAnswers(config.Source, config.Still)}
+	p := &Page{config, newAnswers(config.Source, config.Still), newTurns()}
 	mux := http.NewServeMux()
 	mux.Handle("GET /assets/", http.FileServerFS(assets))
 	mux.Handle("GET /{$}", http.RedirectHandler("/nodes", http.StatusSeeOther))

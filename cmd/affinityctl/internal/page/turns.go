@@ -54,6 +54,11 @@ func (t *turns) wait(own *queue) {
 func (t *turns) leave(user User, own *queue) {
 	<-t.all
 	<-own.turns
+	t.forget(user, own)
+}
+
+// forget is leave of what has had no turn.
+func (t *turns) forget(user User, own *queue) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if own.open--; own.open == 0 {

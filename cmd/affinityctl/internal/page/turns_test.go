@@ -73,3 +73,32 @@ func TestAWithdrawnRightIsNoticedSoon(t *testing.T) {
 		}
 	})
 }
+
+// Each view that listens holds watches of the whole cluster.
+func TestOneUserListensToFewViews(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		handler := New(Config{Source: &verbs{says: map[string]string{"tenants": "{}"}}, Say: func(string) {}})
+		listen := func(ctx context.Context, token string) int {
+			return call(handler, "GET", "/tenants", "", func(r *http.Request) {
+				*r = *r.WithContext(ctx)
+				r.Header.Set("Accept", "text/event-stream")
+				r.Header.Set("Authorization", "Bearer "+token)
+			}).Code
+		}
+		staying, leave := context.WithCancel(t.Context())
+		for range unsaid {
+			go listen(staying, "greedy")
+		}
+		synctest.Wait()
+		gone, end := context.WithCancel(t.Context())
+		end()
+		if own, other := listen(gone, "greedy"), listen(gone, "other"); own != http.StatusTooManyRequests || other != http.StatusOK {
+			t.Errorf("one more: %d, that of another user: %d", own, other)
+		}
+		leave()
+		synctest.Wait()
+		if code := listen(gone, "greedy"); code != http.StatusOK {
+			t.Errorf("when the others are closed: %d", code)
+		}
+	})
+}
