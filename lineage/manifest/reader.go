@@ -98,7 +98,7 @@ func (r *parsing) add(s value) error {
 		if h.Metadata.Continue != "" {
 			return document.fail(ErrPage)
 		}
-		return r.list(document, value{json: h.Items, line: s.line, lines: s.lines, apiVersion: h.APIVersion, kind: item, twice: s.twice})
+		return r.list(document, value{json: h.Items, line: s.line, lines: s.lines, apiVersion: h.APIVersion, kind: item, twice: s.twice, depth: s.depth + 1})
 	}
 	if err := document.describe(h, r.namespace); err != nil {
 		return err
@@ -107,8 +107,17 @@ func (r *parsing) add(s value) error {
 	return nil
 }
 
+// Each List is a copy of all that is in it, and each item gets one of what its List calls it.
+const (
+	deepestList = 8
+	longestType = 512 // of apiVersion and kind together, which Kubernetes keeps shorter
+)
+
 // list adds the items one by one.
 func (r *parsing) list(document Document, s value) error {
+	if s.depth > deepestList {
+		return document.fail(fmt.Errorf("more than %d lists stand in one another", deepestList))
+	}
 	if slices.Contains(s.twice, "items") {
 		return document.fail(errTwoItems)
 	}
@@ -127,7 +136,7 @@ func (r *parsing) list(document Document, s value) error {
 		if !known {
 			line = s.line
 		}
-		if err := r.add(value{json: bytes.TrimSpace(item), line: line, apiVersion: s.apiVersion, kind: s.kind, twice: within(i, s.twice)}); err != nil {
+		if err := r.add(value{json: bytes.TrimSpace(item), line: line, apiVersion: s.apiVersion, kind: s.kind, twice: within(i, s.twice), depth: s.depth}); err != nil {
 			return err
 		}
 	}
@@ -136,6 +145,9 @@ func (r *parsing) list(document Document, s value) error {
 
 // name writes into the object the apiVersion and kind that its list gave it.
 func (d *Document) name(s value) error {
+	if len(s.apiVersion)+len(s.kind) > longestType {
+		return d.fail(fmt.Errorf("apiVersion and kind of its list have more than %d bytes", longestType))
+	}
 	var fields map[string]stdjson.RawMessage
 	if err := stdjson.Unmarshal(d.JSON, &fields); err != nil {
 		return d.fail(err)

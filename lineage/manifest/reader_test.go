@@ -307,3 +307,21 @@ func TestADocumentThatHoldsNothingHidesNoneAfterIt(t *testing.T) {
 		}
 	}
 }
+
+// Each list is a copy of all that is in it, and each item gets one of what its list calls it.
+func TestListsMakeLittleMoreThanTheirText(t *testing.T) {
+	nested := func(depth int) string {
+		return strings.Repeat(`{"apiVersion":"v1","kind":"List","items":[`, depth) + `{"apiVersion":"v1","kind":"Pod"}` + strings.Repeat("]}", depth)
+	}
+	long := strings.Repeat("a", 1000)
+	for text, read := range map[string]bool{
+		nested(3): true, nested(100): false,
+		`{"apiVersion":"v1","kind":"PodList","items":[{}]}`:           true,
+		`{"apiVersion":"` + long + `","kind":"PodList","items":[{}]}`: false,
+		`{"apiVersion":"v1","kind":"` + long + `List","items":[{}]}`:  false,
+	} {
+		if _, err := manifest.Read("a", strings.NewReader(text)); (err == nil) != read {
+			t.Errorf("%.60s of %d bytes: %v", text, len(text), err)
+		}
+	}
+}

@@ -21,6 +21,7 @@ type value struct {
 	// What an item of a typed list leaves to the list.
 	apiVersion, kind string
 	twice            []string // paths of fields that stand twice
+	depth            int      // how many Lists it is in
 }
 
 // values reads a text that begins at a line as a row of JSON values if it is that, else as
