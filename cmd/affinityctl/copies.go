@@ -11,6 +11,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage/manifest"
@@ -24,14 +25,14 @@ const judgedAtOnce = 5000 * 5000
 // judgedKey has another number in a context, where the memory is not the asker's own.
 type judgedKey struct{}
 
-// mostPods is how many Pods that allows on so many nodes. What a Pod takes by itself is counted
-// for a hundred nodes.
-func mostPods(ctx context.Context, nodes int) int {
+// mostPods is how many Pods of an object that allows on so many nodes. What a Pod takes by itself
+// is counted for a hundred nodes, or for one with each value and each 256 bytes of a large object.
+func mostPods(ctx context.Context, nodes int, object []byte) int {
 	judged, ok := ctx.Value(judgedKey{}).(int)
 	if !ok {
 		judged = judgedAtOnce
 	}
-	return max(1, judged/max(100, nodes))
+	return max(1, judged/max(100, nodes, bounded.Values(object)+len(object)/256))
 }
 
 // placed makes the requests of an object; false when its kind has no Pod.

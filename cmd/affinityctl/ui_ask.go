@@ -39,6 +39,9 @@ func (o *uiOptions) Ask(ctx context.Context, user page.User, verb []string, stdi
 	defer o.pace.ask()()
 	root, taken := newRoot(), &taker{Writer: io.Discard}
 	asked, _, err := root.Find(verb[:1])
+	if err == nil {
+		err = modest(stdin)
+	}
 	if err != nil {
 		return page.Answer{Error: err.Error(), Code: exitBad}
 	}

@@ -66,8 +66,7 @@ func (o *previewOptions) world(cmd *cobra.Command) (w *world, err error) {
 
 // requests makes the Pods that the files ask for.
 func (o *previewOptions) requests(cmd *cobra.Command, w *world, asked *whatIf) ([]*placement.Request, error) {
-	nodes := w.Placement().NodeNames()
-	copies := placement.Copies{Nodes: nodes, Most: mostPods(cmd.Context(), len(nodes))}
+	copies := placement.Copies{Nodes: w.Placement().NodeNames()}
 	if cmd.Flags().Changed("replicas") {
 		if o.replicas < 0 {
 			return nil, fmt.Errorf("--replicas %d is less than 0", o.replicas)
@@ -87,8 +86,9 @@ func (o *previewOptions) requests(cmd *cobra.Command, w *world, asked *whatIf) (
 		if err := w.expect(d); err != nil {
 			return err
 		}
+		copies.Most = mostPods(cmd.Context(), len(copies.Nodes), d.JSON)
 		found, ok, err := placed(d, copies)
-		if err == nil {
+		if ok {
 			err = copies.Bound(len(all) + len(found))
 		}
 		if err != nil || !ok {
