@@ -73,6 +73,7 @@ func (i *Impact) AddHeld(held *feed.Held) error {
 		i.subjects = append(i.subjects, &subject{object: Object{"v1", state.Pod.Kind, pod.Namespace, pod.Name}, node: pod.Spec.NodeName, uid: pod.UID, request: i.asked})
 		return nil
 	}
+	i.kin = nil // those who share a request stand together: a Decision writes to it
 	err := i.addPod(podOf(pod))
 	if err == nil && i.last.anonymous() && tagsOf(pod.Labels) == nil { // else each is met
 		i.kin, i.asked = held.Kin, i.subjects[len(i.subjects)-1].request

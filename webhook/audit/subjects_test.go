@@ -1,0 +1,28 @@
+package audit
+
+import (
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+)
+
+// A watch may put any Pod between two of a kin. A Decision writes to its request who creates the
+// Pod, and subjects that do not stand together are judged at the same time.
+func TestOnlyPodsThatStandTogetherShareARequest(t *testing.T) {
+	impact, kin := NewImpact(state.New(state.Options{}), KnownKinds()), new(feed.Kin)
+	held := func(name, generated string, kin *feed.Kin) *feed.Held {
+		return &feed.Held{Kind: state.Pod, Kin: kin, Object: &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, GenerateName: generated}}}
+	}
+	for _, pod := range []*feed.Held{held("web-a", "web-", kin), held("web-b", "web-", kin), held("web-c", "", new(feed.Kin)), held("web-d", "web-", kin)} {
+		if err := impact.AddHeld(pod); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if s := impact.subjects; s[1].request != s[0].request || s[3].request == s[0].request {
+		t.Errorf("the requests are %p, %p, %p and %p", s[0].request, s[1].request, s[2].request, s[3].request)
+	}
+}
