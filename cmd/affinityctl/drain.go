@@ -41,8 +41,8 @@ the flag, it does so when every AffinityClass that contains the node sets
 spec.surge.wholeNodeReservation.
 
 Exit codes: 0 whatever was found, 1 with --require-absorb when some Pod has no
-place, nothing can be reserved, or a dump lacks the PodDisruptionBudgets or the
-Machines (-o manifest prints nothing then), and with
+place, nothing can be reserved, or PodDisruptionBudgets, Machines or the node's
+NodePool were not read (-o manifest prints nothing then), and with
 -o manifest when the reservation is refused, 2 the question was bad, 4 the cluster could not be read.`,
 		Example: `  # what would happen to the Pods of n1
   affinityctl drain n1
@@ -97,7 +97,9 @@ func (o *drainOptions) run(cmd *cobra.Command, args []string) error {
 	}
 	mode, classes, notes := o.mode(cmd, world.State, candidate.Node)
 	lacking = append(lacking, notes...)
+	sure := len(world.Untold()) == 0
 	if budget == nil {
+		sure = sure && (candidate.Node.Labels[surge.PoolLabel] == "" || world.Unread("", state.NodePool) == nil)
 		if budget, notes, err = preview.PoolLimit(world.State, candidate.Node); err != nil {
 			return err
 		}
@@ -110,7 +112,7 @@ func (o *drainOptions) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	report := preview.NewDrain(audit, preview.Known{Lacking: lacking, Classes: classes})
-	return o.answer(cmd, report, report.Covered() && len(world.Untold()) == 0)
+	return o.answer(cmd, report, report.Covered() && sure)
 }
 
 // answer writes the report, or says why not; with 1 where it is not what --require-absorb asks.

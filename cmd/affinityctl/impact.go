@@ -13,10 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
-	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/lineage/manifest"
@@ -184,7 +182,7 @@ func (o *impactOptions) ofFiles(cmd *cobra.Command, _ []schema.GroupKind) (*audi
 		impact.NoteTaken(namespace)
 	}
 	needed := []schema.GroupKind{state.AffinityClass, state.Namespace, state.HelmRelease, state.Node, state.Pod}
-	if slices.ContainsFunc(state.Objects[*corev1.Namespace](read, state.Namespace), ofTenant) {
+	if slices.ContainsFunc(state.Objects[*corev1.Namespace](read, state.Namespace), audit.OfTenant) {
 		needed = append(needed, read.Options().Tenants.Kind().GroupKind())
 	}
 	files.Lacking(needed...)
@@ -193,11 +191,6 @@ func (o *impactOptions) ofFiles(cmd *cobra.Command, _ []schema.GroupKind) (*audi
 	options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
 	walk := walk{read, cmp.Or(holdingOf(cmd).owners, manifest.NewIndex(known...))}
 	return impact, audit.NewDecision(read, review.Files(walk), kinds, options), warn(cmd.ErrOrStderr(), files.Findings)
-}
-
-// ofTenant says whether a namespace is a tenant's, or by its name may be.
-func ofTenant(namespace *corev1.Namespace) bool {
-	return namespace.Labels[policy.TenantLabel] == "true" || tenantv1.Path(namespace.Name) != nil
 }
 
 // walk reads the hops of a lineage from files, and the releases as a State has them now.

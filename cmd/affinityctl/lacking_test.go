@@ -67,3 +67,30 @@ func TestADrainIsNotSureByADumpThatLacksWhatStopsOne(t *testing.T) {
 		}
 	}
 }
+
+func TestADrainIsNotSureWithoutThePoolOfItsNode(t *testing.T) {
+	dump := strings.Replace(lonelyNode, "name: n1", "name: n1, labels: {karpenter.sh/nodepool: general}", 1) + strings.Replace(lonelyNode, "n1", "n2", 1) + `
+{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: shop}, spec: {nodeName: n1, containers: [{name: a}]}}
+---
+{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: a, namespace: other}}
+`
+	for flag, want := range map[string]int{"--limit=": 1, "--limit=cpu=64": 0} {
+		if code, out, errs := invoke(t, dump, "drain", "n1", "--snapshot", "-", "--require-absorb", flag); code != want {
+			t.Errorf("%s: exit code %d: %s%s", flag, code, out, errs)
+		}
+	}
+}
+
+func TestFilesWithoutTenantsTellNothingOfWhoIsOneByName(t *testing.T) {
+	const files = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {a: b}}}
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: NAME, labels: {affinity.cozystack.io/enforce: deny}}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: NAME}, spec: {containers: [{name: a}]}}
+`
+	for namespace, unknown := range map[string]bool{"shop": false, "tenant-acme": true} {
+		if code, out, errs := invoke(t, strings.ReplaceAll(files, "NAME", namespace), "check", "-f", "-"); strings.Contains(out, "its tenant may refuse it") != unknown || unknown && code != 1 {
+			t.Errorf("%s: exit code %d: %s%s", namespace, code, out, errs)
+		}
+	}
+}

@@ -48,10 +48,15 @@ func LackTenants(s *state.State) {
 		return
 	}
 	for _, namespace := range state.Objects[*corev1.Namespace](s, state.Namespace) {
-		if known, _ := s.Policy().Namespace(namespace.Name); known.Tenant {
+		if OfTenant(namespace) {
 			s.SetUnread(kind.GroupKind(), namespace.Name, fmt.Errorf("%s: %w", kind.Resource, state.ErrNotInFiles))
 		}
 	}
+}
+
+// OfTenant says whether a namespace is a tenant's, or by its name may be.
+func OfTenant(namespace *corev1.Namespace) bool {
+	return namespace.Labels[policy.TenantLabel] == "true" || tenantv1.Path(namespace.Name) != nil
 }
 
 func unreadTenants(s *state.State, namespace string) *state.Unread {
