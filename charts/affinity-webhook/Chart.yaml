@@ -4,8 +4,8 @@ description: An admission server that checks that every Pod of an application la
 type: application
 version: 0.1.0
 appVersion: 0.1.0
-# The rules of the CRD use the CEL format library, which 1.31 brought.
-kubeVersion: ">=1.31.0-0"
+# The rules of the CRD use the CEL format library, which an API server takes from 1.32 on.
+kubeVersion: ">=1.32.0-0"
 home: https://github.com/cozystack/affinityclass
 sources:
   - https://github.com/cozystack/affinityclass
