@@ -73,31 +73,35 @@ func askDrain(r *http.Request, q question) (question, error) {
 	return q, nil
 }
 
-func fillDrain(l *look, q question) (any, error) {
+func fillDrain(l *look, q question) (_ any, err error) {
 	v := &drainView{links: links{l.URL}, Node: l.FormValue("node")}
-	nodes, err := read[nodeList](l, views[0].question)
+	switch { // first: the nodes may be shown as they were, and asked for anew beside it
+	case len(q.verb) == 0:
+	case q.verb[0] == "maintain":
+		v.Plan, err = read[*plan](l, q)
+	default:
+		v.drainReport, err = read[drainReport](l, q)
+	}
 	if err != nil {
 		return nil, err
 	}
-	for i := range nodes.Nodes {
-		v.Nodes, v.Classes = append(v.Nodes, nodes.Nodes[i].Name), append(v.Classes, nodes.Nodes[i].Classes...)
+	nodes, err := read[nodeList](l, views[0].question)
+	v.among(nodes.Nodes)
+	return v, err
+}
+
+// among gives the view what there is to choose from, and what a drain does to the other nodes.
+func (v *drainView) among(nodes []node) {
+	for i := range nodes {
+		v.Nodes, v.Classes = append(v.Nodes, nodes[i].Name), append(v.Classes, nodes[i].Classes...)
 	}
 	v.Nodes = v.Nodes[:min(len(v.Nodes), mostTiles)] // any other can be typed
 	slices.Sort(v.Classes)
 	v.Classes = slices.Compact(v.Classes)
-	if len(q.verb) == 0 {
-		return v, nil
+	if v.Candidate != "" {
+		v.Before = room(nodes, func(n *node) bool { return n.Name != v.Candidate })
+		v.After = after(nodes, v.Candidate, v.Compare.DrainSized.Requests)
 	}
-	if q.verb[0] == "maintain" {
-		v.Plan, err = read[*plan](l, q)
-		return v, err
-	}
-	if v.drainReport, err = read[drainReport](l, q); err != nil {
-		return nil, err
-	}
-	v.Before = room(nodes.Nodes, func(n *node) bool { return n.Name != v.Candidate })
-	v.After = after(nodes.Nodes, v.Candidate, v.Compare.DrainSized.Requests)
-	return v, nil
 }
 
 // after is what the other nodes have to carry when all that leaves runs there.
