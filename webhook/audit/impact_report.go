@@ -70,6 +70,9 @@ func (i *Impact) report(accounts []string, before, after [][]Stand) *ImpactRepor
 	r.Summary.Judged = len(i.subjects)
 	var changes []*ImpactChange // which are large, and dear to move
 	for at, s := range i.subjects {
+		if was := before[at]; &was[0] == &after[at][0] && len(was) == 1 && was[0].rank() != review.Untold {
+			continue // as most: it was not judged again
+		}
 		for _, change := range byCreator(accounts, before[at], after[at]) {
 			change.Object, change.Release = s.object, nameOf(cmp.Or(change.After.Release, change.Before.Release))
 			if s.request != nil && s.request.Template != nil {
