@@ -38,7 +38,8 @@ counting := $(subst $() ,|,TestSubsetAgreesWithTheSchedulersMatcher TestHostileF
 	TestAPageIsNotTakenForTheList TestWhatOneRequestMayCost TestNoFieldTakesMuchMoreMemoryThanItsText \
 	TestConvertAnswersTheCorpus TestCommandsOfTheDocumentsRun TestExamplesRun \
 	TestManyReleasesToBeTriedLeaveOtherTenantsTheirTurns TestAnUpdateCostsTheSameAtAHundredThousandPods \
-	TestAPlacedPodTakesLessThanAKilobyte TestAReviewCostsTheSameAmongManyClasses TestWhatIsForetoldIsWhatTheDecisionSaysThen)
+	TestAPlacedPodTakesLessThanAKilobyte TestAReviewCostsTheSameAmongManyClasses TestWhatIsForetoldIsWhatTheDecisionSaysThen \
+	TestALongLineIsNotCopiedForEachWord)
 counting_packages = $$(grep -rlE --include='*_test.go' '^func ($(counting))\(' . | xargs dirname | sort -u)
 
 ## help: these lines
