@@ -23,8 +23,7 @@ type Impact struct {
 	kinds    *Kinds
 	subjects []*subject
 	last     Pod       // that was taken up: here, since comparing would put each on the heap
-	kin      *feed.Kin // of the Pods that ask
-	asked    *review.Request
+	kin      *feed.Kin // of the last subject, where its kin may share its request
 	notes    []string
 	only     string // the namespace that is asked about; empty: all
 }

@@ -14,19 +14,8 @@ import (
 
 // meet notes a Pod that bears tags: others may require to be with it, or without.
 func meet(s *state.State, pod *Pod) error {
-	tags := tagsOf(pod.Metadata.Labels)
-	if tags == nil {
-		return nil
-	}
-	placed := &corev1.Pod{}
-	placed.Labels = tags
-	placed.Namespace, placed.Name, placed.UID, placed.Spec.NodeName = pod.Namespace, pod.Metadata.Name, pod.Metadata.UID, pod.Node
-	return s.Set(state.Pod, placed)
-}
-
-// tagsOf are the labels that are tags; nil for none.
-func tagsOf(labels map[string]string) (tags map[string]string) {
-	for key, value := range labels {
+	var tags map[string]string
+	for key, value := range pod.Metadata.Labels {
 		if !strings.HasPrefix(key, binaryaffinity.TagPrefix) {
 			continue
 		}
@@ -35,7 +24,13 @@ func tagsOf(labels map[string]string) (tags map[string]string) {
 		}
 		tags[key] = value
 	}
-	return tags
+	if tags == nil {
+		return nil
+	}
+	placed := &corev1.Pod{}
+	placed.Labels = tags
+	placed.Namespace, placed.Name, placed.UID, placed.Spec.NodeName = pod.Namespace, pod.Metadata.Name, pod.Metadata.UID, pod.Node
+	return s.Set(state.Pod, placed)
 }
 
 // requires says whether the Pod could come back only beside, or away from, others. A value

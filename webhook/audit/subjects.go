@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 
+	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/lineage"
@@ -63,6 +64,7 @@ func (i *Impact) Add(d *manifest.Document) error {
 // AddHeld is Add of an object of a Mirror that reduces to Templates.
 func (i *Impact) AddHeld(held *feed.Held) error {
 	if templates, ok := held.Reduced.(*Templates); ok {
+		i.kin = nil
 		i.addTemplates(templates)
 	}
 	pod, ok := held.Object.(*corev1.Pod)
@@ -70,13 +72,15 @@ func (i *Impact) AddHeld(held *feed.Held) error {
 		return nil
 	}
 	if held.Kin == i.kin {
-		i.subjects = append(i.subjects, &subject{object: Object{"v1", state.Pod.Kind, pod.Namespace, pod.Name}, node: pod.Spec.NodeName, uid: pod.UID, request: i.asked})
+		sibling := *i.subjects[len(i.subjects)-1]
+		sibling.object.Name, sibling.node, sibling.uid = pod.Name, pod.Spec.NodeName, pod.UID
+		i.subjects = append(i.subjects, &sibling)
 		return nil
 	}
 	i.kin = nil // those who share a request stand together: a Decision writes to it
 	err := i.addPod(podOf(pod))
-	if err == nil && i.last.anonymous() && tagsOf(pod.Labels) == nil { // else each is met
-		i.kin, i.asked = held.Kin, i.subjects[len(i.subjects)-1].request
+	if err == nil && i.last.anonymous() && len(binaryaffinity.TagsOf(pod.Labels)) == 0 { // else each is met
+		i.kin = held.Kin
 	}
 	return err
 }
