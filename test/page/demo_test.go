@@ -31,16 +31,16 @@ func TestEveryViewShowsTheDumpOfTheDemo(t *testing.T) {
 	for path, want := range map[string]string{
 		"/nodes":                    "6 nodes",
 		"/nodes?class=dc1&sort=cpu": "3 nodes",
-		"/nodes/dc1-a":              "What runs here",
+		"/nodes/dc1-a":              "kubelet is posting ready status",
 		"/applications":             "TCPBalancer proxy",
 		"/applications/shop/web":    "Deployment web",
 		"/classes":                  "Nodes of datacenter 1 or 2",
 		"/classes/dc1":              "tenant-acme-lab/site",
 		"/tenants":                  "every Pod has to stay on nodes of dc1 or dc2",
 		"/denials":                  "shop/proxy ContractBroken",
-		"/drain?node=dc1-a":         "could land on",
+		"/drain?node=dc1-a":         "asks for nothing, as they do, and could land on",
 		"/drain?class=dc1":          "these are all nodes of AffinityClass dc1",
-		"/impact?what=label&of=dc1-a&to=topology.kubernetes.io/zone%3Ddc2":                                                            "get worse",
+		"/impact?what=class&of=dc1&to=topology.kubernetes.io/zone%3Ddc2":                                                              "requires nodeSelector topology.kubernetes.io/zone=dc2",
 		"/preview?manifest=" + url.QueryEscape(strings.NewReplacer("region: fra", "zone: dc1", "tenant-acme", "shop").Replace(asked)): "Pod shop/search-0 fits",
 	} {
 		do(t, tab, chromedp.Navigate(base+path))
