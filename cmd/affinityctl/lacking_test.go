@@ -94,3 +94,20 @@ func TestFilesWithoutTenantsTellNothingOfWhoIsOneByName(t *testing.T) {
 		}
 	}
 }
+
+// The node of a Pod that exists may be the scheduler's; that of a manifest is its author's.
+func TestANodeNameBreaksTheFenceUnlessThePodExists(t *testing.T) {
+	const files = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {a: b}}}
+---
+{apiVersion: apps.cozystack.io/v1alpha1, kind: Tenant, metadata: {name: acme, namespace: tenant-root}, spec: {allowedAffinityClasses: [dc1]}}
+---
+{apiVersion: v1, kind: Namespace, metadata: {name: tenant-acme, labels: {affinity.cozystack.io/enforce: deny}}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: tenant-acme, uid: "UID"}, spec: {nodeName: n1, nodeSelector: {a: b}, containers: [{name: a}]}}
+`
+	for uid, want := range map[string]int{"": 1, "u": 0} {
+		if code, out, errs := invoke(t, strings.Replace(files, "UID", uid, 1), "check", "-f", "-"); code != want || strings.Contains(out, "spec.nodeName") != (want == 1) {
+			t.Errorf("uid %q: exit code %d: %s%s", uid, code, out, errs)
+		}
+	}
+}
