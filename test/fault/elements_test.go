@@ -13,7 +13,7 @@ import (
 
 // What the API server passes on of a Pod with very many elements: it takes requests of
 // 3 MiB, and has a Pod validated by its own rules between the two webhooks. Of the million terms
-// that would fit, it alone takes most of the 34 s that it gives a creation, before it asks
+// that would fit, it alone may take longer than create waits, before it asks
 // anybody: package webhook sends those to the handlers.
 func TestAPodOfVeryManyElementsIsRefusedAndTakesLittleMemory(t *testing.T) {
 	s := first()
