@@ -193,6 +193,7 @@ func TestWhatIsNotAReviewOfAPodIsRefusedWithAReason(t *testing.T) {
 		{"a subresource", strings.Replace(good(), `"operation"`, `"subResource":"ephemeralcontainers","operation"`, 1), 200, 400},
 		{"no object", strings.Replace(good(), `"object":{`, `"object":null,"x":{`, 1), 200, 400},
 		{"a selector that is no map", strings.Replace(good(), `{"zone":"dc1"}`, `["zone"]`, 1), 200, 400},
+		{"a name that stands twice where nobody reads", strings.Replace(good(), `"nodeSelector"`, `"volumes":[{"name":"a","name":"b"}],"nodeSelector"`, 1), 200, 400},
 		{"a name that stands twice", strings.Replace(good(), `"nodeSelector"`, `"nodeSelector":{},"nodeSelector"`, 1), 200, 400},
 	}
 	for _, tt := range tests {

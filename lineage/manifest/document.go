@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/json"
 
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -86,6 +87,10 @@ type head struct {
 		Continue        string                  `json:"continue"` // of a list that is one page of several
 	} `json:"metadata"`
 	Items stdjson.RawMessage `json:"items"` // of a list
+
+	Spec   bounded.Unread `json:"spec"`
+	Status bounded.Unread `json:"status"`
+	Data   bounded.Unread `json:"data"`
 }
 
 // readHead asks the fast reader first. What that refuses, the API server's may take, or

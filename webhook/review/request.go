@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 )
@@ -75,6 +76,8 @@ type Creator struct {
 type Pod struct {
 	Metadata Metadata `json:"metadata"`
 	Spec     Spec     `json:"spec"`
+
+	Status bounded.Unread `json:"status,omitzero"`
 }
 
 // Spec is the part of a PodSpec that is judged.
@@ -83,6 +86,14 @@ type Spec struct {
 	NodeName        string                     `json:"nodeName"`
 	Tolerations     []corev1.Toleration        `json:"tolerations"`
 	SchedulingGates []corev1.PodSchedulingGate `json:"schedulingGates"`
+	Bulk
+}
+
+// Bulk is what most of the text of a PodSpec is.
+type Bulk struct {
+	Containers     bounded.Unread `json:"containers,omitzero"`
+	InitContainers bounded.Unread `json:"initContainers,omitzero"`
+	Volumes        bounded.Unread `json:"volumes,omitzero"`
 }
 
 // Unfinished is the part of a new Pod that is read to complete it, with the JSON of a
@@ -94,6 +105,7 @@ type Unfinished struct {
 			PodAffinity     *corev1.PodAffinity     `json:"podAffinity"`
 			PodAntiAffinity *corev1.PodAntiAffinity `json:"podAntiAffinity"`
 		} `json:"affinity"`
+		Bulk
 	} `json:"spec"`
 }
 
@@ -119,11 +131,15 @@ type Metadata struct {
 	Annotations       map[string]string       `json:"annotations"`
 	OwnerReferences   []metav1.OwnerReference `json:"ownerReferences"`
 	CreationTimestamp string                  `json:"creationTimestamp,omitempty"`
+	ManagedFields     bounded.Unread          `json:"managedFields,omitzero"`
 }
 
 // NotBefore is a time of our clock, or when the object was created where that is later: the API
 // server has stamped it by its own. So a clock that is behind keeps no exemption in force.
 func (m *Metadata) NotBefore(now time.Time) time.Time {
+	if m.CreationTimestamp == "" {
+		return now
+	}
 	if created, err := time.Parse(time.RFC3339, m.CreationTimestamp); err == nil && created.After(now) {
 		return created
 	}

@@ -24,6 +24,7 @@ func NewTemplate(namespace, group string, object []byte) (*Request, error) {
 			Metadata
 			Generation int64 `json:"generation"`
 		} `json:"metadata"`
+		Spec bounded.Unread `json:"spec"`
 	}
 	if err := bounded.Unmarshal(object, &head, 0); err != nil {
 		return nil, fmt.Errorf("read the object: %w", err)
