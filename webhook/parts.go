@@ -61,6 +61,11 @@ func (p *parts) leave(own *part, s *share) {
 }
 
 func occupy(ctx context.Context, places chan<- struct{}) bool {
+	select { // without the cost of a wait, where there is a place
+	case places <- struct{}{}:
+		return true
+	default:
+	}
 	select {
 	case places <- struct{}{}:
 		return true

@@ -2,6 +2,7 @@ package policy_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -66,9 +67,9 @@ func TestClassName(t *testing.T) {
 	if why := policy.MalformedName("dc1"); why != "" {
 		t.Errorf("dc1 is malformed: %s", why)
 	}
-	for _, name := range []string{"Dc1", "dc.1", "dc_1", "-dc1"} {
+	for _, name := range []string{"Dc1", "dc.1", "dc_1", "-dc1", "dc1-", "", "dc1\n", strings.Repeat("a", 64)} {
 		if policy.MalformedName(name) == "" {
-			t.Errorf("%s can be a label value, and not the name of a class", name)
+			t.Errorf("%q is taken for the name of a class", name)
 		}
 	}
 }

@@ -9,23 +9,21 @@ import (
 
 // readMetrics counts how lineage was read; it is a cluster.Observer.
 type readMetrics struct {
-	live *prometheus.CounterVec
-	memo *prometheus.CounterVec
+	live      *prometheus.CounterVec
+	hit, miss prometheus.Counter // looked up once: each hop of each review counts
 }
 
 func newReadMetrics(registry prometheus.Registerer) readMetrics {
-	m := readMetrics{
-		live: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "affinity_lineage_live_reads_total",
-			Help: "Reads of owners and releases that went to the API server, by kind and result.",
-		}, []string{"kind", "result"}),
-		memo: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "affinity_lineage_memo_total",
-			Help: "Reads of owners and releases that memory answered (hit) or not (miss).",
-		}, []string{"result"}),
-	}
-	registry.MustRegister(m.live, m.memo)
-	return m
+	live := prometheus.NewCounterVec(prometheus.CounterOpts{
+		Name: "affinity_lineage_live_reads_total",
+		Help: "Reads of owners and releases that went to the API server, by kind and result.",
+	}, []string{"kind", "result"})
+	memo := prometheus.NewCounterVec(prometheus.CounterOpts{
+		Name: "affinity_lineage_memo_total",
+		Help: "Reads of owners and releases that memory answered (hit) or not (miss).",
+	}, []string{"result"})
+	registry.MustRegister(live, memo)
+	return readMetrics{live, memo.WithLabelValues("hit"), memo.WithLabelValues("miss")}
 }
 
 // LiveRead counts a call to the API server.
@@ -35,11 +33,11 @@ func (m readMetrics) LiveRead(kind schema.GroupKind, result string) {
 
 // Memo counts a question put to memory.
 func (m readMetrics) Memo(hit bool) {
-	result := "miss"
 	if hit {
-		result = "hit"
+		m.hit.Inc()
+	} else {
+		m.miss.Inc()
 	}
-	m.memo.WithLabelValues(result).Inc()
 }
 
 // unknownModes tells which namespaces have a mode that means nothing.
