@@ -59,6 +59,7 @@ func served(t *testing.T) catalogue {
 	c := catalogue{}
 	webhook.NewMetrics(c)
 	newReadMetrics(c)
+	newHooks(&options{}, c)
 	c.MustRegister(newSnapshotAge(func() time.Time { return time.Time{} }), newInventoryAge(func() time.Duration { return 0 }), newCertificateExpiry(t.TempDir()),
 		newUnknownModes(func() []string { return nil }), newWatchAges(nil))
 	if len(c) < 8 {

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/go-logr/logr"
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/pflag"
 )
 
@@ -84,12 +85,13 @@ func (c *clients) verify(chain []*x509.Certificate) error {
 }
 
 // only answers nobody without a certificate, and reads nothing of what they send.
-func (c *clients) only(hook http.Handler) http.Handler {
+func (c *clients) only(hook http.Handler, refused prometheus.Counter) http.Handler {
 	if c.ca == "" {
 		return hook
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.TLS == nil || len(r.TLS.PeerCertificates) == 0 {
+			refused.Inc()
 			w.Header().Set("Connection", "close")
 			http.Error(w, "only clients with a certificate are answered: have the API server call with one", http.StatusUnauthorized)
 			return

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/go-logr/logr"
+	"github.com/prometheus/client_golang/prometheus"
 	ctrl "sigs.k8s.io/controller-runtime"
 	ctrlwebhook "sigs.k8s.io/controller-runtime/pkg/webhook"
 )
@@ -15,22 +16,32 @@ import (
 // hooks is the server of the webhooks' port.
 type hooks struct {
 	ctrlwebhook.Server
-	clients *clients
-	drain   drain
-	certDir string
-	log     logr.Logger
+	paths     *http.ServeMux
+	clients   *clients
+	strangers prometheus.Counter
+	drain     drain
+	certDir   string
+	log       logr.Logger
 }
 
-func newHooks(o *options) *hooks {
+func newHooks(o *options, registry prometheus.Registerer) *hooks {
+	strangers := prometheus.NewCounter(prometheus.CounterOpts{
+		Name: "affinity_unauthorized_total",
+		Help: "Requests that were refused for want of the certificate that --client-ca asks for.",
+	})
+	registry.MustRegister(strangers)
+	paths := http.NewServeMux()
 	server := ctrlwebhook.NewServer(ctrlwebhook.Options{
 		Host: o.webhookHost, Port: o.webhookPort, CertDir: o.certDir, TLSOpts: []func(*tls.Config){modern, o.clients.demand},
+		WebhookMux: paths,
 	})
-	return &hooks{Server: server, clients: &o.clients, certDir: o.certDir, log: ctrl.Log.WithName("webhook")}
+	return &hooks{Server: server, paths: paths, clients: &o.clients, strangers: strangers, certDir: o.certDir, log: ctrl.Log.WithName("webhook")}
 }
 
-// Register puts a hook on its path, for those who may ask.
+// Register puts a hook on its path, for those who may ask. It goes without the metrics of
+// controller-runtime, which take a thirtieth of a review to tell what ours and the API server's do.
 func (h *hooks) Register(path string, hook http.Handler) {
-	h.Server.Register(path, h.drain.closing(h.clients.only(hook)))
+	h.paths.Handle(path, h.drain.closing(h.clients.only(hook, h.strangers)))
 }
 
 // Start serves once there is a certificate, until ctx has ended and callers are drained. Whoever issues

@@ -10,16 +10,20 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/testutil"
+
 	"github.com/cozystack/affinityclass/test/controlplane"
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
 // port is a webhook's port on loopback, whose only hook counts who gets through.
 type port struct {
-	dir   string
-	url   string
-	trust *x509.CertPool
-	heard int
+	dir       string
+	url       string
+	trust     *x509.CertPool
+	heard     int
+	strangers prometheus.Counter
 }
 
 func authority(t *testing.T, name string) *controlplane.Authority {
@@ -48,7 +52,8 @@ func open(t *testing.T, names ...string) *port {
 	p := &port{dir: t.TempDir(), url: fmt.Sprintf("https://127.0.0.1:%d/hook", free), trust: x509.NewCertPool()}
 	o := &options{webhookHost: "127.0.0.1", webhookPort: free, certDir: p.dir}
 	o.clients = clients{ca: filepath.Join(p.dir, "clients.crt"), names: names}
-	server := newHooks(o)
+	server := newHooks(o, prometheus.NewRegistry())
+	p.strangers = server.strangers
 	server.Register("/hook", http.HandlerFunc(func(http.ResponseWriter, *http.Request) { p.heard++ }))
 	ended := make(chan error, 1)
 	go func() { ended <- server.Start(t.Context()) }()
@@ -119,6 +124,9 @@ func TestOnlyClientsOfTheCAAreAnswered(t *testing.T) {
 		if got := p.ask(t, tt.by, tt.user); got != tt.want || (p.heard > before) != (tt.want == "200 OK") {
 			t.Errorf("%s is answered with %s, want %s", tt.name, got, tt.want)
 		}
+	}
+	if counted := testutil.ToFloat64(p.strangers); counted != 1 {
+		t.Errorf("%v requests are counted as unauthorized, and one was", counted)
 	}
 	p.write(t, "clients.crt", theirs.CertPEM())
 	if got := p.ask(t, theirs, "kube-apiserver"); got != "200 OK" {

@@ -131,7 +131,7 @@ func newManager(o *options, config *rest.Config) (manager.Manager, error) {
 		Metrics:                 metricsserver.Options{BindAddress: o.metricsAddr},
 		HealthProbeBindAddress:  o.probeAddr,
 		GracefulShutdownTimeout: &drain,
-		WebhookServer:           newHooks(o),
+		WebhookServer:           newHooks(o, metrics.Registry),
 	})
 }
 
