@@ -19,34 +19,39 @@ type Change struct {
 	Gone   bool
 }
 
-// reached says whether a subject that stood so may stand otherwise.
-type reached func(s *subject, before *Stand) bool
+// reached says whether some of the subjects that share a request, and stand so, may stand otherwise.
+type reached func(alike []*subject, before *Stand) bool
 
-// reachedBy tells whom changes may reach that were made in a State. It errs on the side of yes.
+func everybody([]*subject, *Stand) bool { return true }
+
+// reachedBy tells whom changes may reach that are to be made in a State. It errs on the side of yes.
 func reachedBy(now *state.State, changes []Change) reached {
 	each := make([]reached, len(changes))
 	for n := range changes {
 		each[n] = changes[n].reaches(now)
 	}
-	return func(s *subject, before *Stand) bool {
-		ofNeighbours := s.request != nil && (&Pod{Pod: s.request.Pod}).requires() // which may be anywhere
-		return ofNeighbours || slices.ContainsFunc(each, func(reaches reached) bool { return reaches(s, before) })
+	return func(alike []*subject, before *Stand) bool {
+		request := alike[0].request
+		ofNeighbours := request != nil && (&Pod{Pod: request.Pod}).requires() // which may be anywhere
+		return ofNeighbours || slices.ContainsFunc(each, func(reaches reached) bool { return reaches(alike, before) })
 	}
 }
 
 func (c *Change) reaches(now *state.State) reached {
 	switch name := c.Object.GetName(); {
 	case c.Kind == state.Node:
-		return func(s *subject, _ *Stand) bool { return s.node == name }
+		return func(alike []*subject, _ *Stand) bool {
+			return slices.ContainsFunc(alike, func(s *subject) bool { return s.node == name })
+		}
 	case c.Kind == state.Namespace && !slices.ContainsFunc(releasesIn(now, name), deploysElsewhere):
-		return func(s *subject, _ *Stand) bool { return s.object.Namespace == name }
+		return func(alike []*subject, _ *Stand) bool { return alike[0].object.Namespace == name }
 	case c.Kind == state.AffinityClass:
-		return func(s *subject, before *Stand) bool {
+		return func(alike []*subject, before *Stand) bool {
 			return before.rank() != review.Clean || before.Reason == review.ClassChanging ||
-				now.Policy().Tenancy(s.object.Namespace).Restricted || slices.Contains(strings.Split(before.Class, ","), name)
+				now.Policy().Tenancy(alike[0].object.Namespace).Restricted || slices.Contains(strings.Split(before.Class, ","), name)
 		}
 	}
-	return func(*subject, *Stand) bool { return true }
+	return everybody
 }
 
 func deploysElsewhere(release *lineage.Object) bool {

@@ -53,9 +53,13 @@ func (i *Impact) Foretell(ctx context.Context, decision *Decision, changes ...Ch
 			i.subjects = append(i.subjects, &subject{object: object, release: release})
 		}
 	}
-	accounts := i.accounts(changes)
-	before := make([][]Stand, len(i.subjects))
-	i.judge(ctx, decision, accounts, before, func(int) bool { return true })
+	accounts, reached := i.accounts(changes), reachedBy(i.state, changes)
+	deciders := make([]*Decision, len(accounts))
+	for n, account := range accounts {
+		deciders[n] = decision.by(someone(account))
+	}
+	before, again := make([][]Stand, len(i.subjects)), make([]bool, len(i.subjects))
+	i.each(ctx, func(from, to int) { again[from] = i.judge(ctx, deciders, i.subjects[from:to], before[from:to], reached) })
 	for _, change := range changes {
 		if change.Gone {
 			i.state.Gone(change.Kind, client.ObjectKeyFromObject(change.Object))
@@ -63,8 +67,12 @@ func (i *Impact) Foretell(ctx context.Context, decision *Decision, changes ...Ch
 			return nil, err
 		}
 	}
-	after, reached := slices.Clone(before), reachedBy(i.state, changes)
-	i.judge(ctx, decision, accounts, after, func(at int) bool { return before[at] == nil || reached(i.subjects[at], &before[at][0]) })
+	after := slices.Clone(before)
+	i.each(ctx, func(from, to int) {
+		if again[from] {
+			i.judge(ctx, deciders, i.subjects[from:to], after[from:to], everybody)
+		}
+	})
 	if ctx.Err() != nil {
 		return nil, ctx.Err() // not all were judged
 	}
@@ -87,36 +95,34 @@ func (i *Impact) accounts(changes []Change) []string {
 	return slices.Compact(found)
 }
 
-// judge finds how the subjects stand that are meant, by who creates them. Whom exemptions name
-// counts only where something is wrong.
-func (i *Impact) judge(ctx context.Context, decision *Decision, accounts []string, found [][]Stand, meant func(at int) bool) {
-	deciders := make([]*Decision, len(accounts))
-	for n, account := range accounts {
-		deciders[n] = decision.by(someone(account))
+// judge finds how subjects stand that share a request, by who creates them, and says whether they are
+// reached. Whom exemptions name counts only where something is wrong, and the node of a Pod only where
+// something may be told of it.
+func (i *Impact) judge(ctx context.Context, deciders []*Decision, alike []*subject, found [][]Stand, reached reached) bool {
+	standOn := i.stands(alike[0], i.verdict(ctx, deciders[0], alike[0]))
+	anywhere := standOn("")
+	again, clean := reached(alike, &anywhere), anywhere.rank() == review.Clean
+	for at, s := range alike {
+		stand := anywhere
+		if again || !clean {
+			stand = standOn(s.node)
+		}
+		if at > 0 && stand == found[at-1][0] {
+			found[at] = found[at-1] // as most of one template stand
+		} else {
+			found[at] = []Stand{stand}
+		}
 	}
-	i.each(ctx, func(from, to int) {
-		first := from
-		for first < to && !meant(first) {
-			first++
+	if clean || alike[0].release != nil {
+		return again
+	}
+	for _, decision := range deciders[1:] {
+		standOn := i.stands(alike[0], i.verdict(ctx, decision, alike[0]))
+		for at, s := range alike {
+			found[at] = append(slices.Clip(found[at]), standOn(s.node))
 		}
-		if first == to {
-			return
-		}
-		clear(found[from:to])
-		for n := range accounts {
-			standOn := i.stands(i.subjects[from], i.verdict(ctx, deciders[n], i.subjects[from]))
-			for at := from; at < to; at++ {
-				if stand := standOn(i.subjects[at].node); n == 0 && at > from && stand == found[at-1][0] {
-					found[at] = slices.Clip(found[at-1]) // as most of one template stand
-				} else {
-					found[at] = append(found[at], stand)
-				}
-			}
-			if n == 0 && (found[from][0].rank() == review.Clean || i.subjects[from].release != nil) {
-				break
-			}
-		}
-	})
+	}
+	return again
 }
 
 func (i *Impact) verdict(ctx context.Context, decision *Decision, s *subject) review.Verdict {
