@@ -1,6 +1,7 @@
 package crd
 
 import (
+	"bytes"
 	"embed"
 	"fmt"
 	"sync"
@@ -30,25 +31,32 @@ type kind struct {
 	cel        *cel.Validator
 }
 
-// kinds are the definitions, each compiled when it is first asked for.
-var kinds = sync.OnceValue(func() map[schema.GroupVersionKind]func() *kind {
+// kinds are the definitions by their kind, each read and compiled when it is first asked for: the
+// name of a kind is found without reading the file.
+var kinds = sync.OnceValue(func() map[string]func() []*kind {
 	files, err := definitions.ReadDir(".")
 	must(err)
-	all := map[schema.GroupVersionKind]func() *kind{}
+	all := map[string]func() []*kind{}
 	for _, file := range files {
 		text, err := definitions.ReadFile(file.Name())
 		must(err)
-		definition := &apiextensionsv1.CustomResourceDefinition{}
-		must(yaml.UnmarshalStrict(text, definition))
-		for i := range definition.Spec.Versions {
-			version := &definition.Spec.Versions[i]
-			gvk := schema.GroupVersionKind{Group: definition.Spec.Group, Version: version.Name, Kind: definition.Spec.Names.Kind}
-			namespaced := definition.Spec.Scope == apiextensionsv1.NamespaceScoped
-			all[gvk] = sync.OnceValue(func() *kind { return compile(gvk, namespaced, version) })
-		}
+		_, names, _ := bytes.Cut(text, []byte("\n    kind: "))
+		name, _, _ := bytes.Cut(names, []byte("\n"))
+		all[string(name)] = sync.OnceValue(func() []*kind { return versions(text) })
 	}
 	return all
 })
+
+func versions(text []byte) (all []*kind) {
+	definition := &apiextensionsv1.CustomResourceDefinition{}
+	must(yaml.UnmarshalStrict(text, definition))
+	for i := range definition.Spec.Versions {
+		version := &definition.Spec.Versions[i]
+		gvk := schema.GroupVersionKind{Group: definition.Spec.Group, Version: version.Name, Kind: definition.Spec.Names.Kind}
+		all = append(all, compile(gvk, definition.Spec.Scope == apiextensionsv1.NamespaceScoped, version))
+	}
+	return all
+}
 
 func compile(gvk schema.GroupVersionKind, namespaced bool, version *apiextensionsv1.CustomResourceDefinitionVersion) *kind {
 	internal := &apiextensions.CustomResourceValidation{}

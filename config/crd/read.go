@@ -20,11 +20,14 @@ type object struct {
 }
 
 func find(apiVersion, name string) (*kind, bool) {
-	compiled, known := kinds()[schema.FromAPIVersionAndKind(apiVersion, name)]
-	if !known {
-		return nil, false
+	if versions, known := kinds()[name]; known {
+		for _, k := range versions() {
+			if k.gvk == schema.FromAPIVersionAndKind(apiVersion, name) {
+				return k, true
+			}
+		}
 	}
-	return compiled(), true
+	return nil, false
 }
 
 func read(text []byte) (*kind, *object, error) {
