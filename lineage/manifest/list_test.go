@@ -2,6 +2,7 @@ package manifest
 
 import (
 	"io"
+	"slices"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -77,6 +78,26 @@ func TestACutListIsReadAsAWholeOneIs(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// So an API server writes a List, and jq -c.
+func TestAListOnOneLineIsNotHeldWhole(t *testing.T) {
+	const items = 40_000
+	list := `{"apiVersion":"v1","items":[` + strings.Repeat(jsonA+",", items-1) + jsonA + `],"kind":"List"}`
+	other := `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"c"},"data":{"a":"` + strings.Repeat("a", 2*large) + `"}}`
+	in := strings.NewReader("# a dump\n---\n" + jsonA + "\n---\n" + other + "\n...\n" + list + "\n" + jsonA)
+	var lines []int
+	for document, err := range NewReader("f.json", in).All() {
+		if err != nil {
+			t.Fatal(err)
+		}
+		if lines = append(lines, document.Line); len(lines) == 3 && in.Len() < len(list)/2 {
+			t.Errorf("at its first item no more than %d bytes are left of a List of %d", in.Len(), len(list))
+		}
+	}
+	if len(lines) != items+3 || lines[2] != 7 || lines[items+1] != 7 || lines[items+2] != 8 {
+		t.Errorf("%d objects, at the lines %v", len(lines), slices.Compact(lines))
 	}
 }
 

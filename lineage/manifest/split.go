@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"errors"
 	"io"
+	"math"
 )
 
 // splitter cuts a stream of YAML into the texts of its documents, and a large List
@@ -44,7 +45,15 @@ func (s *splitter) next() (piece, error) {
 	defer func() { s.size = len(text) }()
 	line, content, begun, small := 0, false, false, true
 	for {
-		row, err := s.row()
+		row, err := s.rowUpTo(s.large)
+		if errors.Is(err, bufio.ErrBufferFull) { // as a List is that an API server has written
+			if len(text) == 0 && s.cutJSON(row, s.line) {
+				return s.nextItem()
+			}
+			var rest []byte
+			rest, err = s.in.ReadBytes('\n')
+			row = append(row, rest...)
+		}
 		if err != nil && len(row) == 0 {
 			if content && errors.Is(err, io.EOF) {
 				return piece{text: text, line: line, glued: s.glued}, nil
@@ -80,7 +89,10 @@ func (s *splitter) next() (piece, error) {
 }
 
 // row reads one line with its end, without a byte order mark. It is good until the next.
-func (s *splitter) row() ([]byte, error) {
+func (s *splitter) row() ([]byte, error) { return s.rowUpTo(math.MaxInt) }
+
+// rowUpTo is row, but of a line that has more bytes it may give the beginning, with bufio.ErrBufferFull.
+func (s *splitter) rowUpTo(most int) ([]byte, error) {
 	if s.held != nil {
 		row := s.held
 		s.held = nil
@@ -89,9 +101,11 @@ func (s *splitter) row() ([]byte, error) {
 	row, err := s.in.ReadSlice('\n')
 	if errors.Is(err, bufio.ErrBufferFull) {
 		row = bytes.Clone(row)
-		var rest []byte
-		rest, err = s.in.ReadBytes('\n')
-		row = append(row, rest...)
+	}
+	for errors.Is(err, bufio.ErrBufferFull) && len(row) <= most {
+		var more []byte
+		more, err = s.in.ReadSlice('\n')
+		row = append(row, more...)
 	}
 	if len(row) > 0 {
 		s.line++
