@@ -18,12 +18,15 @@ func known(text []byte, into any) bool {
 }
 
 func knownIn(from *jsontext.Decoder, of reflect.Type) bool {
+	kind := from.PeekKind()
+	if kind != '{' && kind != '[' {
+		return from.SkipValue() == nil
+	}
 	for of.Kind() == reflect.Pointer || of.Kind() == reflect.Slice {
 		of = of.Elem()
 	}
-	kind := from.PeekKind()
 	named, inside := namesOf(of), of.Kind() == reflect.Map
-	if !inside && named == nil || kind != '{' && kind != '[' {
+	if !inside && named == nil {
 		return from.SkipValue() == nil
 	}
 	if _, err := from.ReadToken(); err != nil {

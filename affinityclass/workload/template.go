@@ -1,10 +1,12 @@
 package workload
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
+	"io"
 	"strings"
 
-	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
@@ -47,31 +49,52 @@ func Find(kind schema.GroupKind, object []byte) (Template, bool, error) {
 	if at == "" {
 		return Template{}, false, nil
 	}
-	value := jsontext.Value(object)
 	fields := strings.Split(at, ".")
-	for i, field := range fields {
-		next, what := member(value, field)
-		if what != "" {
-			return Template{}, false, &PathError{Kind: kind, Path: strings.Join(fields[:i+1], "."), What: what}
-		}
-		value = next
+	value, found, what := member(object, fields)
+	if what != "" {
+		return Template{}, false, &PathError{Kind: kind, Path: strings.Join(fields[:found+1], "."), What: what}
 	}
 	return Template{Path: at, JSON: value}, true, nil
 }
 
-// member is the object under a field, or what is wrong with it.
-func member(value jsontext.Value, field string) (jsontext.Value, string) {
-	var object map[string]jsontext.Value
-	if err := json.Unmarshal(value, &object); err != nil {
-		return nil, "cannot be read: its parent is not an object"
+const unreadable = "cannot be read: its parent is not an object"
+
+// member is the object under fields within one another, a part of the text; or how many of them were
+// found, and what is wrong with the next. The text is read once, and to its end.
+func member(text []byte, fields []string) (value []byte, found int, what string) {
+	read := jsontext.NewDecoder(bytes.NewBuffer(text)) // reads in place
+	for ; found < len(fields) && what == ""; found++ {
+		what = enter(read, fields[found])
 	}
-	next, ok := object[field]
-	switch {
-	case !ok:
-		return nil, "is missing"
-	case next.Kind() != '{':
-		return nil, "is not an object"
-	default:
-		return next, ""
+	if what == "" {
+		value, _ = read.ReadValue() // its error is met again below
+		end := int(read.InputOffset())
+		value = text[end-len(value) : end : end]
 	}
+	for {
+		if _, err := read.ReadToken(); err != nil {
+			if !errors.Is(err, io.EOF) || read.StackDepth() > 0 {
+				return nil, 0, unreadable
+			}
+			return value, found - 1, what
+		}
+	}
+}
+
+// enter reads the object that comes next up to the value of a field, or says what is wrong with that.
+func enter(read *jsontext.Decoder, field string) string {
+	if begin, err := read.ReadToken(); err != nil || begin.Kind() != jsontext.KindBeginObject {
+		return unreadable
+	}
+	for read.PeekKind() == jsontext.KindString {
+		if name, err := read.ReadToken(); err == nil && name.String() == field {
+			if read.PeekKind() != jsontext.KindBeginObject {
+				return "is not an object"
+			}
+			return ""
+		} else if err != nil || read.SkipValue() != nil {
+			return unreadable
+		}
+	}
+	return "is missing"
 }

@@ -25,8 +25,7 @@ func plain(text []byte) (json []byte, ok bool) {
 // themselves, and tabs. Of what Unicode takes for the end of a line, only \n is one here.
 func printable(text []byte) bool {
 	for i := 0; i < len(text); i++ {
-		b := text[i]
-		if ' ' <= b && b <= '~' || b == '\n' || b == '\t' {
+		if kinds[text[i]]&rare == 0 {
 			continue
 		}
 		r, size := utf8.DecodeRune(text[i:])
@@ -46,6 +45,7 @@ type plainText struct {
 	out    []byte // JSON so far
 	tabs   bool   // there are any
 	fields []field
+	moved  []byte // room for those that are sorted
 	depth  int
 }
 
@@ -61,15 +61,29 @@ const deep = 100
 // advance goes to the next line that holds more than a comment.
 func (p *plainText) advance() {
 	for len(p.rest) > 0 {
-		var row []byte
-		row, p.rest, _ = bytes.Cut(p.rest, []byte("\n"))
-		content := bytes.TrimLeft(row, " ")
-		if len(content) > 0 && content[0] != '#' {
-			p.line, p.indent = bytes.TrimRight(content, " "), len(row)-len(content)
+		row := p.rest
+		if end := bytes.IndexByte(row, '\n'); end >= 0 {
+			row, p.rest = row[:end], row[end+1:]
+		} else {
+			p.rest = nil
+		}
+		if content := unindented(row); len(content) > 0 && content[0] != '#' {
+			if p.line, p.indent = content, len(row)-len(content); content[len(content)-1] == ' ' {
+				p.line = bytes.TrimRight(content, " ")
+			}
 			return
 		}
 	}
 	p.line, p.indent = nil, -1
+}
+
+// unindented is bytes.TrimLeft of blanks, which the compiler does not take in.
+func unindented(text []byte) []byte {
+	at := 0
+	for at < len(text) && text[at] == ' ' {
+		at++
+	}
+	return text[at:]
 }
 
 // node is the block that begins with the line.
@@ -119,14 +133,14 @@ func (p *plainText) sort(fields []field) bool {
 		return true
 	}
 	start := fields[0].start
-	written := bytes.Clone(p.out[start:])
+	p.moved = append(p.moved[:0], p.out[start:]...)
 	slices.SortFunc(fields, func(a, b field) int { return bytes.Compare(a.key, b.key) })
 	p.out = p.out[:start]
 	for i, f := range fields {
 		if i > 0 && bytes.Equal(fields[i-1].key, f.key) {
 			return false
 		}
-		p.out = append(p.out, written[f.start-start:f.end-start]...)
+		p.out = append(p.out, p.moved[f.start-start:f.end-start]...)
 	}
 	return true
 }
@@ -170,7 +184,7 @@ func (p *plainText) sequence(indent int) bool {
 
 // item is what stands after a dash, and may be the first line of a block.
 func (p *plainText) item(indent int) bool {
-	text := bytes.TrimLeft(p.line[1:], " ")
+	text := unindented(p.line[1:])
 	if len(text) == 0 || text[0] == '#' {
 		p.advance()
 		return p.below(indent)

@@ -11,6 +11,34 @@ import (
 // keyLength is up to where a key is read here; the library's limit is 1024.
 const keyLength = 1000
 
+// What a byte may be in a text; most are none of it.
+const (
+	rare    = 1 << iota // no printable one of ASCII, nor a tab or the end of a line
+	escaped             // in JSON, by encoding/json
+	parting             // may end an unquoted text
+)
+
+var kinds = func() (of [256]uint8) {
+	for b := range of {
+		if (b < ' ' || b > '~') && b != '\n' && b != '\t' {
+			of[b] = rare
+		}
+	}
+	for _, b := range "\"\\\t<>&" {
+		of[b] = escaped
+	}
+	of['#'], of[':'] = parting, parting
+	return of
+}()
+
+// kindsIn are those of all bytes of a text together.
+func kindsIn(text []byte) (all uint8) {
+	for _, b := range text {
+		all |= kinds[b]
+	}
+	return all
+}
+
 // cutKey divides a line at the colon of its key. A key that might be no string, or is
 // quoted, is none here.
 func cutKey(line []byte) (key, value []byte, ok bool) {
@@ -26,7 +54,7 @@ func cutKey(line []byte) (key, value []byte, ok bool) {
 	}
 	key = line[:at-1]
 	ok = len(key) > 0 && len(key) < keyLength && key[len(key)-1] != ' ' && isText(key)
-	return key, bytes.TrimLeft(line[at:], " "), ok
+	return key, unindented(line[at:]), ok
 }
 
 // isText says that what stands unquoted can be nothing but a string that ends with its
@@ -41,12 +69,16 @@ func isText(text []byte) bool {
 	if len(text) <= len("false") && letter && isWord(text) || digit && !hasLetter(text) {
 		return false
 	}
-	return !bytes.Contains(text, []byte(" #")) && !bytes.Contains(text, []byte(": ")) && text[len(text)-1] != ':'
+	return kindsIn(text)&parting == 0 || !bytes.Contains(text, []byte(" #")) && !bytes.Contains(text, []byte(": ")) && text[len(text)-1] != ':'
 }
 
-// isWord knows what YAML 1.1 takes for a boolean or null, in any case.
+// isWord knows what YAML 1.1 takes for a boolean or null, in any case, among texts of five bytes at most.
 func isWord(text []byte) bool {
-	switch string(bytes.ToLower(text)) {
+	var lower [len("false")]byte
+	for i, b := range text {
+		lower[i] = b | 0x20 // of what is no letter it makes none
+	}
+	switch string(lower[:len(text)]) {
 	case "y", "n", "yes", "no", "on", "off", "true", "false", "null":
 		return true
 	}
@@ -177,6 +209,9 @@ func appendString(out, text []byte) []byte {
 
 // appendText writes what stands between the quotes.
 func appendText(out, text []byte) []byte {
+	if kindsIn(text)&escaped == 0 {
+		return append(out, text...)
+	}
 	written := 0
 	for i, b := range text {
 		switch b {

@@ -107,10 +107,12 @@ func lastLine(text []byte) int {
 
 // firstLine is the line of the first content, from 0.
 func firstLine(text []byte) int {
-	for i, row := range bytes.SplitAfter(text, []byte("\n")) {
+	before := 0
+	for row := range bytes.Lines(text) {
 		if holdsContent(row) {
-			return i
+			return before
 		}
+		before++
 	}
 	return 0
 }
