@@ -11,34 +11,42 @@ spec:
   failurePolicy: Fail
   matchConstraints:
     matchPolicy: Equivalent
-    namespaceSelector:
-      matchExpressions:
-        - key: kubernetes.io/metadata.name
-          operator: NotIn
-          values:
-            - affinity-system
-            - kube-system
-        - key: cozystack.io/system
-          operator: NotIn
-          values:
-            - "true"
     resourceRules:
       - apiGroups: [""]
         apiVersions: [v1]
         operations: [CREATE]
         resources: [bindings, pods/binding]
         scope: Namespaced
+      - apiGroups: [""]
+        apiVersions: [v1]
+        operations: [UPDATE]
+        resources: [pods/status]
+        scope: Namespaced
+  matchConditions:
+    - name: binds-or-nominates
+      expression: >-
+        request.operation == 'CREATE'
+        || (has(dyn(object).status.nominatedNodeName)
+        && dyn(object).status.?nominatedNodeName != dyn(oldObject).status.?nominatedNodeName)
+  variables:
+    - name: tenant
+      expression: request.namespace.startsWith('tenant-') || 'affinity.cozystack.io/tenant' in namespaceObject.metadata.labels
   validations:
     - expression: "!object.metadata.?annotations[?'kubernetes.io/config.mirror'].hasValue()"
       reason: Forbidden
       message: "a binding makes no mirror Pod: leave out the annotation kubernetes.io/config.mirror, which is for nodes to write"
     - expression: >-
-        namespaceObject.metadata.?labels[?'affinity.cozystack.io/enforce'].orValue('warn') in ['audit', 'warn']
-        || !(request.namespace.startsWith('tenant-') || 'affinity.cozystack.io/tenant' in namespaceObject.metadata.labels)
+        request.operation != 'CREATE' || !variables.tenant
         || authorizer.group('').resource('pods').subresource('binding').check('create').allowed()
         || authorizer.group('').resource('bindings').check('create').allowed()
       reason: Forbidden
       message: a Pod of a tenant is bound only by who may bind Pods in the whole cluster, as a scheduler may
+    - expression: >-
+        request.operation == 'CREATE' || !variables.tenant
+        || authorizer.group('').resource('pods').subresource('status').check('patch').allowed()
+        || authorizer.group('').resource('pods').subresource('status').check('update').allowed()
+      reason: Forbidden
+      message: a node is nominated for a Pod of a tenant only by who may write pods/status in the whole cluster, as a scheduler may
 
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -53,4 +61,23 @@ spec:
   policyName: affinity-webhook-mirror-binding
   validationActions:
     - Deny
+  matchResources:
+    namespaceSelector:
+      matchExpressions:
+        - key: affinity.cozystack.io/enforce
+          operator: Exists
+        - key: affinity.cozystack.io/enforce
+          operator: NotIn
+          values:
+            - audit
+            - warn
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+            - affinity-system
+            - kube-system
+        - key: cozystack.io/system
+          operator: NotIn
+          values:
+            - "true"
 
