@@ -9,6 +9,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/test/platform"
 )
 
 // remake deletes the namespace and applies it without labels. Without its finalizer it goes at
@@ -66,6 +69,43 @@ func TestATenantBindsNothingAndNobodyAMirror(t *testing.T) {
 		binding.Annotations = map[string]string{"note": "x"}
 		must(t, bind(world.Client, p, binding))
 	}
+}
+
+// kube-scheduler keeps the room of whatever node is nominated for a Pod, and never looks at one with a gate.
+func TestATenantNominatesNoNode(t *testing.T) {
+	a := enter(t, "nominator", []string{"dc1"})
+	p, nominated := pod(near, gated), merged(`{"status":{"nominatedNodeName":"far"}}`)
+	a.try(p)
+	if err := a.user.Status().Patch(a.ctx, p, nominated); err == nil || !strings.Contains(err.Error(), "in the whole cluster") {
+		t.Fatalf("the tenant is answered with %v", err)
+	}
+	must(t, world.Client.Status().Patch(a.ctx, p, nominated))
+	must(t, a.user.Status().Patch(a.ctx, p, merged(`{"status":{"message":"the rest is left to it"}}`)))
+	must(t, a.user.Status().Patch(a.ctx, p, merged(`{"status":{"nominatedNodeName":null}}`)))
+}
+
+func TestATenantBindsNothingWhereThePlatformsLabelGoverns(t *testing.T) {
+	const key = "platform.example.org/tenant"
+	policies, err := platform.Rendered(t.Context(), []string{"platformNamespaces.labelKey=" + key}, "policy/mirror-binding.yaml")
+	must(t, err)
+	must(t, world.Apply(t.Context(), policies...))
+	a, p := enter(t, "governed", []string{"dc1"}), pod(near)
+	a.try(p)
+	label := func(labels string) {
+		must(t, world.Client.Patch(a.ctx, &corev1.Namespace{ObjectMeta: named(a.namespace)}, merged(`{"metadata":{"labels":{`+labels+`}}}`)))
+	}
+	bind := func() error {
+		return a.user.SubResource("binding").Create(a.ctx, p, &corev1.Binding{Target: corev1.ObjectReference{Kind: "Node", Name: "far"}}, client.DryRunAll)
+	}
+	label(`"` + policy.EnforceLabel + `":null`)
+	a.until("it may bind where nothing governs", bind)
+	label(`"` + key + `":"a"`)
+	a.until("it may not", func() error {
+		if err := bind(); err == nil || !strings.Contains(err.Error(), "in the whole cluster") {
+			return fmt.Errorf("it is answered with %v", err) //nolint:errorlint // which may be nil
+		}
+		return nil
+	})
 }
 
 // Every replica holds the labels of each namespace: 120,000 fit into one, and take 10 MiB.
