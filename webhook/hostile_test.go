@@ -153,6 +153,27 @@ func TestAVastQuantityIsNotPreviewed(t *testing.T) {
 	}
 }
 
+// The API server reads 999999999999999999e2000000000 at once, and writes it with twenty digits: then it
+// is read as a number of that many.
+func TestAQuantityThatIsSlowToReadIsNotRead(t *testing.T) {
+	s, _, _ := previewing()
+	pods, workloads := webhook.ValidatePod(s.config, policy.Deny), webhook.ValidateWorkload(s.config, policy.Deny)
+	for _, quantity := range []string{"99999999999999999900e1999998", "1e-2000000", strings.Repeat("7", 100_000)} {
+		overhead := `"overhead":{"memory":"` + quantity + `"}`
+		for _, tt := range []costly{
+			{"a Pod", pods, podWith("", ","+overhead)},
+			{"a workload", workloads, asks("apps", "v1", "deployments", `"CREATE","object":{"apiVersion":"apps/v1","kind":"Deployment","spec":{"template":{"spec":{`+overhead+`}}}}`)},
+		} {
+			var told string
+			judged := allocated(func() { post(t, tt.h, tt.body) })
+			previewed := allocated(func() { told = post(t, tt.h, dry(tt.body)).Body.String() })
+			if !strings.Contains(told, `"allowed":true`) || !strings.Contains(told, "too large a quantity") || previewed > judged+1<<19 {
+				t.Errorf("%s with %.30s: %d KiB without a preview, %d KiB for %s", tt.name, quantity, judged>>10, previewed>>10, told)
+			}
+		}
+	}
+}
+
 // slowToTake takes no answer until the test ends.
 type slowToTake struct {
 	http.ResponseWriter

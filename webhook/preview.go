@@ -81,6 +81,9 @@ func land[O any](ctx context.Context, c *Config, body []byte, draft func(O) *rev
 			Object    O      `json:"object"`
 		} `json:"request"`
 	}
+	if bounded.SlowQuantity(body) {
+		return []string{"preview: not to be had: the object has too large a quantity"}
+	}
 	err := bounded.Unmarshal(body, &in, objectDepth)
 	var many *bounded.TooMany
 	switch {
