@@ -99,6 +99,12 @@ func longPreference() string {
 	return podWith("", `,"affinity":{"nodeAffinity":{`+preferredTerms+`:[{"weight":1,"preference":{"matchExpressions":[`+strings.Repeat(exists+",", 4900)+never+`]}}]}}`)
 }
 
+// contradiction can be read, and leaves no steps to say which of its requirements are to blame.
+func contradiction() string {
+	return podWith("", `,"affinity":{"nodeAffinity":{`+requiredTerms+`:{"nodeSelectorTerms":[{"matchExpressions":[`+
+		strings.Repeat(exists+",", 2400)+`{"key":"a","operator":"DoesNotExist"}]}]}}}`)
+}
+
 func TestAPodIsNotLetInForBeingTooMuchToLookAt(t *testing.T) {
 	for _, tt := range costlyNeighbours(t) {
 		if got := answer(t, post(t, tt.h, tt.body)); got.Allowed || !strings.Contains(got.Result.Message, "give it fewer terms") {

@@ -79,6 +79,9 @@ func blame(from *corev1.NodeSelectorTerm, pairs term, m *meter) (at, why string)
 // clash names the key on which requirements contradict each other or the nodeSelector.
 func clash(demands []demand, pairs term, m *meter) string {
 	for _, of := range demands {
+		if !m.spend(len(demands) / wordsAStep) {
+			break
+		}
 		var same []demand
 		for _, d := range demands {
 			if d.key == of.key {
