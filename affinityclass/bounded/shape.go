@@ -2,6 +2,7 @@ package bounded
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"strings"
@@ -26,6 +27,15 @@ func (s Shape) With(fields ...string) Shape {
 	for _, field := range fields {
 		s[field] = nil
 	}
+	return s
+}
+
+const or = "[or]"
+
+// Or has a value that is of another kind than this JSON, and not null, be read as this: for who
+// decodes into types, and must not fail at one object of many.
+func (s Shape) Or(instead string) Shape {
+	s[or] = Shape{instead: nil}
 	return s
 }
 
@@ -60,6 +70,11 @@ func (r *shaped) Read(p []byte) (int, error) {
 }
 
 func (r *shaped) value(s Shape) error {
+	for instead := range s[or] {
+		if kind := r.from.PeekKind(); kind != 'n' && kind != jsontext.Value(instead).Kind() {
+			return cmp.Or(r.from.SkipValue(), r.to.WriteValue(jsontext.Value(instead)))
+		}
+	}
 	kind, err := r.token()
 	if kind != '{' && kind != '[' {
 		return err

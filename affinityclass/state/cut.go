@@ -50,10 +50,11 @@ func cutConditions(conditions []corev1.NodeCondition) (ready []corev1.NodeCondit
 	return ready
 }
 
-// TenantShape has what is read of a Tenant, also as an owner.
+// TenantShape has what is read of a Tenant, also as an owner. A platform's own may be of any form: what
+// is no list of names allows nothing.
 func TenantShape() bounded.Shape {
-	shape := ReleaseShape()
-	shape["spec"] = bounded.Shape{allowedValue: {bounded.First: nil}, defaultValue: nil}
+	shape, name := ReleaseShape(), bounded.Shape{}.Or(`""`)
+	shape["spec"] = bounded.Shape{allowedValue: bounded.Shape{bounded.First: name}.Or("[]"), defaultValue: name}.Or(`{"` + allowedValue + `":[]}`)
 	return shape
 }
 

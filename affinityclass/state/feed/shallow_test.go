@@ -1,11 +1,15 @@
 package feed
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
 type answering string
@@ -33,6 +37,25 @@ func TestValuesOfReleasesAreNeverDecodedAndAWatchLosesNothing(t *testing.T) {
 		got, err := io.ReadAll(response.Body)
 		if response.Body.Close() != nil || err != nil || strings.TrimSpace(string(got)) != strings.ReplaceAll(text, values, "") {
 			t.Errorf("%s: %.400s, %v", path, got, err)
+		}
+	}
+}
+
+// Where Tenants are a platform's own, no schema of ours has looked at them. One that could not be
+// decoded ended the watch of all, so that a class which was withdrawn afterwards stayed usable.
+func TestATenantOfAnotherFormAllowsNothingAndEndsNoList(t *testing.T) {
+	server := apiserver.New(t, "")
+	closed := []string{`[]`, `{"allowedAffinityClasses":"dc1"}`, `{"allowedAffinityClasses":{"dc1":1}}`, `{"allowedAffinityClasses":["dc1",7,["dc2"]]}`}
+	for i, spec := range append(closed, `{"allowedAffinityClasses":["dc1"],"defaultAffinityClass":7}`, `{"allowedAffinityClasses":null}`, `null`) {
+		server.Add(t, fmt.Appendf(nil, `{"apiVersion":"apps.cozystack.io/v1alpha1","kind":"Tenant","metadata":{"namespace":"tenant-root","name":"t%d"},"spec":%s}`, i, spec))
+	}
+	s, reader := state.New(state.Options{}), narrowed(t, server)
+	if err := (Cluster{Reader: reader, Mapper: reader.RESTMapper()}).List(t.Context(), s, "", state.Tenant); err != nil || s.Unread("", state.Tenant) != nil {
+		t.Fatal(err, s.Unread("", state.Tenant))
+	}
+	for i, namespace := range s.Policy().TenantNamespaces() {
+		if got := s.Policy().Tenancy(namespace); got.Allows("dc1") != (i >= len(closed)) || got.Default != "" {
+			t.Errorf("%s: %+v", namespace, got)
 		}
 	}
 }
