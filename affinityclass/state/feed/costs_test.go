@@ -4,7 +4,9 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"path"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -12,6 +14,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
@@ -68,7 +71,7 @@ func TestLiveReadsComeOutOfTheirTenantsShare(t *testing.T) {
 func narrowed(t *testing.T, server *apiserver.Server) client.Client {
 	t.Helper()
 	server.Before(func(r *http.Request) {
-		if accepted := r.Header.Get("Accept"); strings.Contains(accepted, "protobuf") && (strings.HasSuffix(r.URL.Path, "/pods") || strings.HasSuffix(r.URL.Path, "/helmreleases")) {
+		if accepted := r.Header.Get("Accept"); strings.Contains(accepted, "protobuf") && slices.Contains([]string{"pods", "helmreleases", "o"}, path.Base(r.URL.Path)) {
 			t.Errorf("%s is asked for as %s", r.URL.Path, accepted)
 		}
 	})
@@ -114,6 +117,34 @@ func TestOfAListNothingIsDecodedThatIsNotRead(t *testing.T) {
 	_, total, err := NewPolicies(state.New(state.Options{}), r).Referrers(t.Context(), "dc1", 1)
 	if err != nil || total != 40 || r.bytes > 1<<20 {
 		t.Errorf("%d referrers of a class held %d KiB: %v", total, r.bytes>>10, err)
+	}
+}
+
+func (h *heaviest) Get(ctx context.Context, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
+	before := heap()
+	err := h.Reader.Get(ctx, key, object, options...)
+	h.bytes = max(h.bytes, int64(heap())-int64(before))
+	runtime.KeepAlive(object)
+	return err
+}
+
+// A small review names nine owners, or sixteen ConfigMaps, and has each read anew.
+func TestOfAnOwnerAndOfValuesNothingIsDecodedThatIsNotRead(t *testing.T) {
+	var many strings.Builder
+	for i := range 50_000 {
+		fmt.Fprintf(&many, `"l%d":"",`, i)
+	}
+	server, at := apiserver.New(t, ""), client.ObjectKey{Namespace: "tenant-a", Name: "o"}
+	server.Add(t, fmt.Appendf(nil, `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"namespace":"tenant-a","name":"o"},"data":{%s"values.yaml":"x"}}`, &many))
+	server.Add(t, fmt.Appendf(nil, `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"namespace":"tenant-a","name":"o","uid":"u",`+
+		`"labels":{%s"helm.toolkit.fluxcd.io/name":"r"},"ownerReferences":[{"apiVersion":"v1","kind":"Pod","name":"p","uid":"v"}]}}`, &many))
+	r := &heaviest{Reader: narrowed(t, server)}
+	if text, _, err := Text(t.Context(), r, "ConfigMap", at, "values.yaml"); err != nil || string(text) != "x" || r.bytes > 1<<20 {
+		t.Errorf("the values %q held %d KiB: %v", text, r.bytes>>10, err)
+	}
+	owner := &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: "apps/v1", Kind: "Deployment"}}
+	if err := r.Get(t.Context(), at, owner); err != nil || len(owner.Labels) != 1 || owner.UID != "u" || len(owner.OwnerReferences) != 1 {
+		t.Errorf("an owner has %d labels and %v: %v", len(owner.Labels), owner.OwnerReferences, err)
 	}
 }
 

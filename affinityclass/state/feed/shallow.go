@@ -17,10 +17,10 @@ import (
 // list or a watch by its depth: see bounded.Shallow. What is read so is not to be written back whole.
 func Shallow(next http.RoundTripper) http.RoundTripper { return shallow{next: next} }
 
-// Narrow is Shallow for who needs of releases and Tenants no more than a watch keeps: the rest of
-// them is never decoded, in whatever way they are read.
+// Narrow is Shallow for who needs of releases and Tenants no more than a watch keeps, and of the
+// metadata of an object in a namespace no more than of theirs: the rest is never decoded.
 func Narrow(next http.RoundTripper) http.RoundTripper {
-	return shallow{next, map[string]bounded.Shape{
+	return shallow{next, state.ReleaseShape(), map[string]bounded.Shape{
 		state.HelmRelease.Group + "/helmreleases": answerOf(state.ReleaseShape), state.Tenant.Group + "/tenants": answerOf(state.TenantShape),
 	}}
 }
@@ -37,39 +37,57 @@ func answerOf(shape func() bounded.Shape) bounded.Shape {
 	return answer
 }
 
-type listShape struct{} // a key of contexts
+type askedShape struct{} // a key of contexts
 
 // only has no more than a Shape decoded of each object of a list that is read through Shallow.
 func only(ctx context.Context, of bounded.Shape) context.Context {
-	return context.WithValue(ctx, listShape{}, bounded.Shape{
+	return context.WithValue(ctx, askedShape{}, bounded.Shape{
 		"apiVersion": nil, "kind": nil, "metadata": {"continue": nil, "remainingItemCount": nil}, "items": {bounded.Each: of},
 	})
 }
 
 type shallow struct {
 	next   http.RoundTripper
+	owner  bounded.Shape
 	shapes map[string]bounded.Shape // by group/resource; others are read whole
 }
 
 var (
 	ofResource = regexp.MustCompile(`/apis/([^/]+)/[^/]+/(?:namespaces/[^/]+/)?([^/]+)`)
-	isList     = regexp.MustCompile(`/(api|apis/[^/]+)/[^/]+/(namespaces/[^/]+/)?[^/]+$`) // and neither discovery nor /readyz, which a list may ask on its way
+	isList     = regexp.MustCompile(`/(api|apis/[^/]+)/[^/]+/(namespaces/[^/]+/)?[^/]+$`) // and neither discovery nor /readyz, which a read may ask on its way
+	isObject   = regexp.MustCompile(`/namespaces/[^/]+/[^/]+/[^/]+$`)
 )
 
+// shape is that of the answer; nil for all of it.
+func (s shallow) shape(request *http.Request) bounded.Shape {
+	path := request.URL.Path
+	asked, _ := request.Context().Value(askedShape{}).(bounded.Shape)
+	switch {
+	case request.Method != http.MethodGet:
+		return nil
+	case asked != nil && (isList.MatchString(path) || isObject.MatchString(path)):
+		return asked
+	case strings.Contains(request.Header.Get("Accept"), "as=PartialObjectMetadata;") && isObject.MatchString(path):
+		return s.owner
+	}
+	if at := ofResource.FindStringSubmatch(path); at != nil {
+		return s.shapes[at[1]+"/"+at[2]]
+	}
+	return nil
+}
+
 func (s shallow) RoundTrip(request *http.Request) (*http.Response, error) {
-	var shape bounded.Shape
-	if asked, ok := request.Context().Value(listShape{}).(bounded.Shape); ok && isList.MatchString(request.URL.Path) {
-		shape, request = asked, request.Clone(request.Context())
+	shape := s.shape(request)
+	if shape != nil { // of protobuf nothing can be left out
+		request = request.Clone(request.Context())
 		request.Header.Set("Accept", strings.ReplaceAll(request.Header.Get("Accept"), runtime.ContentTypeProtobuf, runtime.ContentTypeJSON))
-	} else if at := ofResource.FindStringSubmatch(request.URL.Path); at != nil {
-		shape = s.shapes[at[1]+"/"+at[2]]
 	}
 	response, err := s.next.RoundTrip(request)
 	if err != nil || !strings.HasPrefix(response.Header.Get("Content-Type"), runtime.ContentTypeJSON) {
 		return response, err
 	}
 	response.Body = bounded.Shallow(response.Body)
-	if shape != nil && request.Method == http.MethodGet && response.StatusCode == http.StatusOK {
+	if shape != nil && response.StatusCode == http.StatusOK {
 		response.Body, response.ContentLength = shape.Of(response.Body), -1
 	}
 	return response, nil
