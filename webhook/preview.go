@@ -93,7 +93,9 @@ func land[O any](ctx context.Context, c *Config, body []byte, draft func(O) *rev
 		return []string{"preview: not to be had: the object cannot be read"}
 	}
 	d := draft(in.Request.Object)
-	d.Done = ctx.Done()
 	d.Namespace, d.All = in.Request.Namespace, c.Access.MayListCluster(ctx, in.Request.UserInfo)
+	ctx, end := context.WithTimeout(ctx, c.Limits.Deadline/3) // reviews of others may have to wait for it
+	defer end()
+	d.Done = ctx.Done()
 	return c.Reviewer.Preview(d)
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -145,6 +146,37 @@ func TestWorkloadsArePreviewedToo(t *testing.T) {
 			t.Errorf("%s: in a dry run a preview: %t, in a real request: %t", kind, previewed(true), previewed(false))
 		}
 	}
+}
+
+// queued gives nobody a turn, and notes whose was asked for.
+type queued struct {
+	oneNode
+	asked *[]string
+}
+
+func (q queued) ReadFor(done <-chan struct{}, namespace string, _ func(*placement.Snapshot)) bool {
+	*q.asked = append(*q.asked, namespace)
+	<-done
+	return false
+}
+
+func (queued) Live(ctx context.Context, _ string) (*placement.Snapshot, error) { return nil, ctx.Err() }
+
+// The reviews of others wait for a preview, and have to be answered after it.
+func TestWhatIsPlacedIsReadInTurnsAndByAPreviewForASecond(t *testing.T) {
+	requiring := strings.Replace(costlyNeighbours(t)[1].body, listOf(5000, `{"matchExpressions":[`+never+`]}`), "[]", 1)
+	synctest.Test(t, func(t *testing.T) {
+		var asked []string
+		config := judgingBy(restricted(), release, review.Options{State: queued{oneNode{&atomic.Int32{}}, &asked}})
+		config.Access = &access{}
+		h, began := webhook.ValidatePod(config, policy.Deny), time.Now()
+		if got := answer(t, post(t, h, dry(good()))); !strings.Contains(fmt.Sprint(got.Warnings), "try again") || time.Since(began) != time.Second {
+			t.Errorf("after %s: %q", time.Since(began), got.Warnings)
+		}
+		if got := answer(t, post(t, h, requiring)); got.Allowed || fmt.Sprint(asked) != "[shop tenant-a]" {
+			t.Errorf("in the turns of %s: %+v", asked, got)
+		}
+	})
 }
 
 // broken is a state that cannot be read without a panic.

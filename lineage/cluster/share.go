@@ -69,13 +69,18 @@ func (s *Shares) of(namespace string) *share {
 // Enter waits, as long as ctx lasts, for the namespace's share of live reads: for whoever reads
 // by another client what a tenant has named. Leave ends the read.
 func (r *Reader) Enter(ctx context.Context, namespace string) (leave func(), err error) {
-	return r.shares.of(namespace).enter(ctx)
+	return r.shares.Enter(ctx, namespace)
+}
+
+// Enter waits, as long as ctx lasts, for a place in the namespace's share. Leave gives it back.
+func (s *Shares) Enter(ctx context.Context, namespace string) (leave func(), err error) {
+	return s.of(namespace).enter(ctx)
 }
 
 // Within is a read that comes out of a namespace's share.
 func Within[V any](shares *Shares, namespace string, read func(context.Context) (V, error)) func(context.Context) (V, error) {
 	return func(ctx context.Context) (none V, _ error) {
-		leave, err := shares.of(namespace).enter(ctx)
+		leave, err := shares.Enter(ctx, namespace)
 		if err != nil {
 			return none, err
 		}

@@ -89,7 +89,7 @@ func (r *Reviewer) Template(ctx context.Context, req *Request) Verdict {
 	if v.Kind == Denied && len(v.Warnings) == 0 {
 		found.repeat(&v)
 	}
-	if text := r.deadEnd(found); text != "" {
+	if text := r.deadEnd(ctx, found); text != "" {
 		v = v.alsoWarn(text)
 	}
 	return found.announce(v)

@@ -82,10 +82,15 @@ func (r *Reviewer) tell(draft *Draft) []string {
 		return []string{"not previewed: it asks about Pods of other namespaces, which you may not list"}
 	}
 	var told []string
-	if !r.options.State.Read(func(s *placement.Snapshot) { told = pods.preview(s, draft, r.options.Scheduler) }) {
+	if r.read(draft.Done, draft.Namespace, func(s *placement.Snapshot) { told = pods.preview(s, draft, r.options.Scheduler) }) {
+		return r.dated(told)
+	}
+	select {
+	case <-draft.Done: // it has had no turn
+		return []string{busy}
+	default:
 		return []string{"not to be had yet: nodes and Pods have not been read completely"}
 	}
-	return r.dated(told)
 }
 
 // dated says beside a preview when it rests on what was long ago. It is second, so that

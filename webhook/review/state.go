@@ -37,7 +37,20 @@ type Aged interface {
 type Following interface {
 	// ReadSince is Read of a snapshot that has all that was stored before the call; false
 	// when that could not be shown in time, and what f saw is nothing then.
-	ReadSince(ctx context.Context, f func(*placement.Snapshot)) bool
+	ReadSince(ctx context.Context, namespace string, f func(*placement.Snapshot)) bool
+}
+
+// Shared is a State that many tenants ask, each in its turn.
+type Shared interface {
+	// ReadFor is Read in the turn of a namespace; false also when done is closed before that.
+	ReadFor(done <-chan struct{}, namespace string, f func(*placement.Snapshot)) bool
+}
+
+func (r *Reviewer) read(done <-chan struct{}, namespace string, f func(*placement.Snapshot)) bool {
+	if shared, ok := r.options.State.(Shared); ok {
+		return shared.ReadFor(done, namespace, f)
+	}
+	return r.options.State.Read(f)
 }
 
 // satisfiable asks of a Pod that is let in whether the present state leaves it a node,
@@ -68,7 +81,7 @@ func (r *Reviewer) satisfiable(ctx context.Context, p *podReview, v Verdict) Ver
 // deadEnd is what to say of a template whose first Pod would wait for its own like: it
 // requires a tag that it bears itself and that no placed Pod does. Memory is enough for a
 // warning, and nothing is said without.
-func (r *Reviewer) deadEnd(p *podReview) string {
+func (r *Reviewer) deadEnd(ctx context.Context, p *podReview) string {
 	value := p.required()
 	if !r.asksState() || len(value.RequireWith) == 0 {
 		return ""
@@ -78,7 +91,7 @@ func (r *Reviewer) deadEnd(p *podReview) string {
 		return ""
 	}
 	var first []string
-	r.options.State.Read(func(s *placement.Snapshot) { first = s.Constrain(asked).FirstOfGroup })
+	r.read(ctx.Done(), p.request.Namespace, func(s *placement.Snapshot) { first = s.Constrain(asked).FirstOfGroup })
 	if len(first) == 0 {
 		return ""
 	}
@@ -114,7 +127,7 @@ func (r *Reviewer) neighbours(ctx context.Context, p *podReview, value binaryaff
 		return nil, err
 	}
 	var now *placement.Constraint
-	known := r.options.State.Read(func(s *placement.Snapshot) { now = s.Constrain(asked) })
+	known := r.read(ctx.Done(), p.request.Namespace, func(s *placement.Snapshot) { now = s.Constrain(asked) })
 	if !known || now.Broken() || p.request.Pod.Spec.NodeName != "" {
 		if now, err = r.constrainLive(ctx, p.request.Namespace, asked); err != nil {
 			return nil, err
@@ -133,7 +146,7 @@ func (r *Reviewer) neighbours(ctx context.Context, p *podReview, value binaryaff
 // constrainLive asks what was read, or is known to hold, since the call began.
 func (r *Reviewer) constrainLive(ctx context.Context, namespace string, asked *placement.Request) (*placement.Constraint, error) {
 	var now *placement.Constraint
-	if s, ok := r.options.State.(Following); ok && s.ReadSince(ctx, func(s *placement.Snapshot) { now = s.Constrain(asked) }) {
+	if s, ok := r.options.State.(Following); ok && s.ReadSince(ctx, namespace, func(s *placement.Snapshot) { now = s.Constrain(asked) }) {
 		return now, nil
 	}
 	live, err := r.options.State.Live(ctx, namespace)

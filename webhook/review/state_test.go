@@ -207,7 +207,7 @@ type following struct {
 	late bool
 }
 
-func (f *following) ReadSince(_ context.Context, read func(*placement.Snapshot)) bool {
+func (f *following) ReadSince(_ context.Context, _ string, read func(*placement.Snapshot)) bool {
 	read(snapshotOf(f.live))
 	return !f.late
 }

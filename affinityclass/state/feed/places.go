@@ -26,7 +26,8 @@ type Places struct {
 	bearers  *lineagecluster.Group[string, []*corev1.Pod] // by namespace
 	live     *lineagecluster.Group[string, *placement.Snapshot]
 	versions *lineagecluster.Group[schema.GroupKind, string]
-	shares   *lineagecluster.Shares
+	shares   *lineagecluster.Shares // of the lists
+	turns    *lineagecluster.Shares // at the snapshot
 
 	nodesTook, bearersTook atomic.Int64 // the last lists, in nanoseconds
 }
@@ -44,7 +45,7 @@ const (
 func NewPlaces(s *state.State, watch *Watch, reader client.Reader) *Places {
 	pace := lineagecluster.Sharing{Pace: livePace, PaceFactor: livePaceFactor}
 	return &Places{
-		state: s, watch: watch, reader: reader, shares: byTenant(),
+		state: s, watch: watch, reader: reader, shares: byTenant(), turns: oneByOne(),
 		nodes:    lineagecluster.NewGroup[struct{}, []*corev1.Node](pace),
 		bearers:  lineagecluster.NewGroup[string, []*corev1.Pod](pace),
 		live:     lineagecluster.NewGroup[string, *placement.Snapshot](lineagecluster.Sharing{}), // what it waits for is paced

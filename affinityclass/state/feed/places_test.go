@@ -165,7 +165,7 @@ func TestMemoryThatHasCaughtUpIsAsGoodAsAList(t *testing.T) {
 			}
 		}
 		read := func() (pods int, ok bool) {
-			ok = i.ReadSince(t.Context(), func(s *placement.Snapshot) { pods = s.Pods() })
+			ok = i.ReadSince(t.Context(), "shop", func(s *placement.Snapshot) { pods = s.Pods() })
 			return pods, ok
 		}
 		if _, ok := read(); ok {

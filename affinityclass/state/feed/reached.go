@@ -17,7 +17,7 @@ import (
 // glance is how often it is looked whether a watch has reached a version.
 const glance = 5 * time.Millisecond
 
-// ReadSince is Read of a snapshot that has all that was stored before the call, and so is
+// ReadSince is ReadFor of a snapshot that has all that was stored before the call, and so is
 // as good as a list read live. It reports false when that could not be shown in time, and
 // what f saw is nothing then.
 //
@@ -25,7 +25,7 @@ const glance = 5 * time.Millisecond
 // everything before (https://kep.k8s.io/2340 does the same within the API server). The
 // larger a cluster, the more is told of it, and the sooner that is; a quiet one is small,
 // and is listed. So nobody waits here for longer than the last lists took.
-func (i *Places) ReadSince(ctx context.Context, f func(*placement.Snapshot)) bool {
+func (i *Places) ReadSince(ctx context.Context, namespace string, f func(*placement.Snapshot)) bool {
 	patience := time.Duration(i.nodesTook.Load() + i.bearersTook.Load())
 	if patience < livePace || !i.watch.HasSynced(Placed()...) {
 		return false
@@ -41,8 +41,8 @@ func (i *Places) ReadSince(ctx context.Context, f func(*placement.Snapshot)) boo
 		}
 		stored[kind] = version
 	}
-	i.state.Placed(f)
-	return i.watch.kinds[state.Node].has(stored[state.Node]) && i.watch.kinds[state.Pod].has(stored[state.Pod])
+	return i.ReadFor(ctx.Done(), namespace, f) &&
+		i.watch.kinds[state.Node].has(stored[state.Node]) && i.watch.kinds[state.Pod].has(stored[state.Pod])
 }
 
 // version is that of the newest that the API server has stored, of whatever kind. Without
