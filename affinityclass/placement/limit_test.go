@@ -2,6 +2,7 @@ package placement_test
 
 import (
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -103,6 +104,25 @@ func TestALimitIsSharedByTheRequests(t *testing.T) {
 	for range 5 {
 		if again := placement.Rank(s, requests, placement.Options{Limit: 12_000}); len(again) != len(cut) {
 			t.Errorf("now %d previews, before %d", len(again), len(cut))
+		}
+	}
+}
+
+// No step is counted for the tags of each neighbour. Were they gone through, this took very many minutes.
+func TestThousandsOfTagsOfANeighbourAreNotGoneThrough(t *testing.T) {
+	var tags []string
+	for i := range 20_063 {
+		tags = append(tags, strconv.Itoa(100_000+i))
+	}
+	s, bearer := cluster(node("a")), pod("bearer", bears(tags[:20_000]...))
+	for i := range 10 {
+		bearer.Name, bearer.Spec.NodeName = strconv.Itoa(i), "a"
+		s.SetPod(bearer.DeepCopy())
+	}
+	r := request(t, pod("newcomer", binary(`{"require_without_tag":["`+strings.Join(tags[19_999:], `","`)+`"]}`), translated))
+	for range 10_000 {
+		if !s.Constrain(r).Broken() {
+			t.Fatal("the last tag is not seen")
 		}
 	}
 }

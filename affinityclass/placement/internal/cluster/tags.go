@@ -72,13 +72,12 @@ func (of *Neighbours) Look(pods []*binaryaffinity.Placed) binaryaffinity.Sight {
 	return of.ask.Look(slices.Values(pods))
 }
 
-// Concern says whether the value speaks of one of some tags at all. It spares reading
+// Concern says whether the value speaks of one of some sorted tags at all. It spares reading
 // those who make no difference, and decides nothing.
 func (of *Neighbours) Concern(tags []string) bool {
-	return slices.ContainsFunc(tags, func(tag string) bool {
-		return slices.ContainsFunc(binaryaffinity.Words(), func(word binaryaffinity.Word) bool {
-			return slices.Contains(of.ask.Value.Tags(word), tag)
-		})
+	bearer := binaryaffinity.Placed{Tags: tags} // they may be thousands, and those of a value are few
+	return len(tags) > 0 && slices.ContainsFunc(binaryaffinity.Words(), func(word binaryaffinity.Word) bool {
+		return slices.ContainsFunc(of.ask.Value.Tags(word), bearer.Bears)
 	})
 }
 
