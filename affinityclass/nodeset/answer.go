@@ -1,6 +1,7 @@
 package nodeset
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -34,6 +35,9 @@ type Witness struct {
 	Name string
 }
 
+// shownLabels are as many as String shows: a Pod may require thousands.
+const shownLabels = 32
+
 // String shows the witness as key=value pairs sorted by key, the name before
 // them as metadata.name; "no labels" when there is nothing to show.
 func (w Witness) String() string {
@@ -41,7 +45,10 @@ func (w Witness) String() string {
 	if w.Name != "" {
 		parts = append(parts, nodeNameField+"="+w.Name)
 	}
-	for _, key := range slices.Sorted(maps.Keys(w.Labels)) {
+	for i, key := range slices.Sorted(maps.Keys(w.Labels)) {
+		if i == shownLabels {
+			return fmt.Sprintf("%s and %d labels more", strings.Join(parts, ", "), len(w.Labels)-i)
+		}
 		parts = append(parts, key+"="+w.Labels[key])
 	}
 	if len(parts) == 0 {

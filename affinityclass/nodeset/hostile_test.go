@@ -155,3 +155,11 @@ func anyOf(n int, term func(i int) corev1.NodeSelectorTerm) formula {
 	}
 	return formula{Selector: s}
 }
+
+// It stands in a message, in the log and in the audit log of the API server.
+func TestAWitnessOfThousandsOfLabelsIsShownInPart(t *testing.T) {
+	got := Witness{Name: "n1", Labels: pairs(3000)}.String()
+	if strings.Count(got, "=") != 1+shownLabels || !strings.HasSuffix(got, "=v and 2968 labels more") {
+		t.Errorf("%d bytes: %.100s", len(got), got)
+	}
+}
