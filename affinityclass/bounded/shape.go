@@ -12,7 +12,7 @@ import (
 
 // Shape names the fields of an object that are read, each with its own Shape; Each or First stands
 // for the elements of a list. What has a nil Shape is read as it is, but a list or an object as empty.
-// A name that ends in a slash stands for all keys of that prefix, as labels have one.
+// A name that ends in a slash stands for the first thousand keys of that prefix, as labels have one.
 type Shape map[string]Shape
 
 // The elements of a list: all, or the first thousand.
@@ -79,13 +79,13 @@ func (r *shaped) value(s Shape) error {
 	if kind != '{' && kind != '[' {
 		return err
 	}
-	for n := 0; err == nil; n++ {
+	for n, prefixed := 0, 0; err == nil; n++ {
 		switch next := r.from.PeekKind(); {
 		case next == '}' || next == ']':
 			_, err = r.token()
 			return err
 		case kind == '{':
-			err = r.field(s)
+			err = r.field(s, &prefixed)
 		default:
 			err = r.element(s, n)
 		}
@@ -101,15 +101,17 @@ func (r *shaped) token() (jsontext.Kind, error) {
 	return token.Kind(), r.to.WriteToken(token)
 }
 
-func (r *shaped) field(s Shape) error {
+func (r *shaped) field(s Shape, prefixed *int) error {
 	name, err := r.from.ReadToken()
 	if err != nil {
 		return err
 	}
 	key := name.String()
 	of, read := s[key]
-	if !read {
-		of, read = s[key[:strings.IndexByte(key, '/')+1]]
+	if !read && *prefixed < first {
+		if of, read = s[key[:strings.IndexByte(key, '/')+1]]; read {
+			*prefixed++
+		}
 	}
 	if !read {
 		return r.from.SkipValue()

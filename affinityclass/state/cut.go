@@ -1,6 +1,7 @@
 package state
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -16,6 +17,16 @@ import (
 
 // What a cut leaves is what package placement reads of an object, and its
 // resourceVersion, by which a reflector goes on. Cutting twice is cutting once.
+
+const (
+	mostBytes = 32 << 10 // of what is left of a tenant's object; some thirty times a common Pod
+	mostTags  = 1000     // the first by name, as TagsShape has them; more are more than mostBytes
+)
+
+// outsized says whether what a cut has left is still too much to be held.
+func outsized(object interface{ Size() int }) bool {
+	return placement.Outsized(object) || object.Size() > mostBytes // a vast quantity is slow to be measured
+}
 
 func cutMeta(m *metav1.ObjectMeta) {
 	*m = metav1.ObjectMeta{
@@ -96,6 +107,12 @@ func cutToTags(pod *corev1.Pod) {
 		tags[key] = value
 	}
 	pod.Labels = tags
+	if len(tags) > mostTags {
+		pod.Labels = map[string]string{}
+		for _, key := range slices.Sorted(maps.Keys(tags))[:mostTags] {
+			pod.Labels[key] = tags[key]
+		}
+	}
 	pod.Spec = corev1.PodSpec{NodeName: pod.Spec.NodeName}
 	pod.Status = corev1.PodStatus{Phase: pod.Status.Phase}
 }
@@ -127,7 +144,7 @@ func cutPod(options Options, object client.Object) {
 		ContainerStatuses:     cutStatuses(status.ContainerStatuses),
 		InitContainerStatuses: cutStatuses(status.InitContainerStatuses),
 	}
-	if placement.Outsized(pod) {
+	if outsized(pod) {
 		cutToTags(pod)
 		metav1.SetMetaDataLabel(&pod.ObjectMeta, placement.PartlyRead, "")
 	}

@@ -113,9 +113,12 @@ func cutClaim(c *corev1.PersistentVolumeClaim) {
 		c.OwnerReferences = []metav1.OwnerReference{*owner}
 	}
 	c.Labels, c.Status = nil, corev1.PersistentVolumeClaimStatus{Phase: c.Status.Phase}
-	if placement.Outsized(c) { // a preview says that its selector cannot be read
+	if outsized(c) { // a preview says that its selector cannot be read
 		unreadable := &metav1.LabelSelector{MatchLabels: map[string]string{placement.PartlyRead: ""}}
 		c.Spec = corev1.PersistentVolumeClaimSpec{VolumeName: c.Spec.VolumeName, StorageClassName: c.Spec.StorageClassName, Selector: unreadable}
+	}
+	if c.Size() > mostBytes { // names that nothing has
+		c.Annotations, c.OwnerReferences, c.Spec.VolumeName, c.Status.Phase = nil, nil, "", ""
 	}
 }
 
@@ -145,7 +148,7 @@ func cutCSIDriver(d *storagev1.CSIDriver) {
 // cutCapacity leaves no room in one that no driver wrote: it stands in a namespace, which may be a tenant's.
 func cutCapacity(c *storagev1.CSIStorageCapacity) {
 	cutMeta(&c.ObjectMeta)
-	if c.Labels = nil; placement.Outsized(c) {
+	if c.Labels = nil; outsized(c) {
 		c.NodeTopology, c.Capacity, c.MaximumVolumeSize = nil, nil, nil
 	}
 }
