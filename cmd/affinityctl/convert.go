@@ -9,7 +9,6 @@ import (
 	"os"
 
 	"github.com/spf13/cobra"
-	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
@@ -128,8 +127,8 @@ func convert(stderr io.Writer, d *manifest.Document) ([]byte, error) {
 	if !found || !stored.Parsed.Weighted {
 		return d.JSON, nil
 	}
-	fmt.Fprintf(stderr, "%s: document %d, line %d: %s: %s: %s becomes %s\n",
-		d.File, d.Index, d.Line, nameOf(refOf(d)), stored.Path, stored.Value, stored.Parsed.Value)
+	fmt.Fprintln(stderr, output.Visible(fmt.Sprintf("%s: document %d, line %d: %s: %s: %s becomes %s",
+		d.File, d.Index, d.Line, nameOf(refOf(d)), stored.Path, stored.Value, stored.Parsed.Value)))
 	return stored.Converted(d.JSON)
 }
 
@@ -145,14 +144,10 @@ func (o *convertOptions) write(w io.Writer, objects []json.RawMessage) error {
 
 func documents(w io.Writer, objects []json.RawMessage) error {
 	for i, object := range objects {
-		text, err := yaml.JSONToYAML(object)
-		if err != nil {
-			return err
-		}
 		if i > 0 {
-			text = append([]byte("---\n"), text...)
+			fmt.Fprintln(w, "---") // if that fails, so does what follows
 		}
-		if _, err := w.Write(text); err != nil {
+		if err := output.Object(w, output.YAML, object); err != nil {
 			return err
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -42,7 +43,7 @@ func writeVAP(w io.Writer, into string, static review.Static, mode func(namespac
 	}
 	text := vapHead
 	for _, namespace := range slices.Sorted(maps.Keys(static.Without)) {
-		text += fmt.Sprintf("# %s: %s: %s\n", instead(static.Fences[namespace]), namespace, strings.Join(strings.Fields(static.Without[namespace]), " "))
+		text += fmt.Sprintf("# %s: %s: %s\n", instead(static.Fences[namespace]), namespace, output.Line(static.Without[namespace]))
 	}
 	policySpec := object{}
 	if err := yaml.Unmarshal(staticPolicy, &policySpec); err != nil {

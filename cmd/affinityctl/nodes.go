@@ -104,7 +104,7 @@ func (o *nodesOptions) again(cmd *cobra.Command, args []string) error {
 	case cmd.Context().Err() != nil:
 		return nil
 	case errors.As(err, &end) && end.code == exitCluster:
-		fmt.Fprintf(cmd.ErrOrStderr(), "error: %v\n", err)
+		fmt.Fprintf(cmd.ErrOrStderr(), "error: %s\n", output.Visible(err.Error()))
 		return nil
 	case err != nil:
 		return err

@@ -125,7 +125,7 @@ func (s *source) text(cmd *cobra.Command, namespace string) feed.Source {
 // warn tells of fields that were read past.
 func warn(stderr io.Writer, findings []feed.Located) error {
 	for i := range findings {
-		if _, err := fmt.Fprint(stderr, output.Wrap("warning: "+findings[i].String(), output.Width(stderr), 2)); err != nil {
+		if _, err := fmt.Fprint(stderr, output.Wrap("warning: "+output.Visible(findings[i].String()), output.Width(stderr), 2)); err != nil {
 			return err
 		}
 	}

@@ -21,7 +21,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/page"
 )
 
@@ -159,7 +161,7 @@ func teller(w io.Writer) func(string) {
 	return func(fault string) {
 		last := <-said
 		if fault != last && fault != "" {
-			fmt.Fprintf(w, "error: %s\n", fault)
+			fmt.Fprintf(w, "error: %s\n", output.Line(bounded.Shorten(fault, 1<<10))) // it may repeat what anybody asked
 		}
 		said <- fault
 	}

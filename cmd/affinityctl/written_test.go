@@ -1,11 +1,17 @@
 package main
 
 import (
+	"bytes"
+	"fmt"
+	"io"
 	"strings"
 	"testing"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/yaml"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // The API server takes any text for the name of a claim, and YAML has more ends of a line than one.
@@ -39,6 +45,57 @@ func TestNoTenantWritesToTheTerminal(t *testing.T) {
 		_, out, errs := invoke(t, stdin, verb, "-f", "-")
 		if said := out + errs; strings.ContainsAny(said, "\x1b\r\u009b") || !strings.Contains(said, "[U+001B][2J") {
 			t.Errorf("%s: %q", verb, said)
+		}
+	}
+}
+
+func TestNoAuthorOfAFileWritesToTheTerminal(t *testing.T) {
+	const named = `{apiVersion: v1, kind: Pod, metadata: {name: "\e[2J\x9b", namespace: shop, annotations: {affinity.cozystack.io/binary: '%s'}}, spec: {nodeName: n1, contianers: []}}` + "\n---\n"
+	malformed := fmt.Sprintf(named, "{")
+	for args, stdin := range map[string]string{
+		"check -f -":                               malformed + strings.Repeat("#"+strings.Repeat(" ", 1<<10)+"\n---\n", streamed>>10),
+		"check -f - -o github":                     malformed,
+		"nodes --snapshot -":                       malformed,
+		"binary convert":                           fmt.Sprintf(named, `{"a":1}`),
+		"maintain n1 -f - -o script --image pause": malformed + lonelyNode,
+	} {
+		_, out, errs := invoke(t, stdin, strings.Fields(args)...)
+		if said := out + errs; strings.ContainsAny(said, "\x1b\u009b") || !strings.Contains(said, "[2J[U+009B]") {
+			t.Errorf("%s: %.600q", args, said)
+		}
+	}
+}
+
+func TestNoUserOfThePageWritesItsLog(t *testing.T) {
+	var log bytes.Buffer
+	teller(&log)("read namespace a\nerror: \x1b[2J" + strings.Repeat("a", 60<<10))
+	if said := log.String(); strings.Count(said, "\n") != 1 || strings.Contains(said, "\x1b") || len(said) > 2<<10 {
+		t.Errorf("%d bytes: %.60q", len(said), said)
+	}
+}
+
+// YAML has no place for some characters, not even in a comment: kubectl would apply nothing.
+func TestNoTenantSpoilsThePolicyOfAll(t *testing.T) {
+	for _, kind := range []string{"\x1b", "\uffff", "\xff"} {
+		var out bytes.Buffer
+		static := review.Static{Selectors: map[string]string{}, Without: map[string]string{"shop": "its owner's kind " + kind + " is not served"}}
+		err := writeVAP(&out, "system", static, func(string) policy.Mode { return policy.Deny })
+		for applied := yaml.NewYAMLOrJSONDecoder(&out, 4096); err == nil; { // as kubectl reads
+			err = applied.Decode(new(any))
+		}
+		if err != io.EOF { //nolint:errorlint // as it is given
+			t.Errorf("%q: %v", kind, err)
+		}
+	}
+}
+
+func TestNoTenantSpoilsWhatProgramsRead(t *testing.T) {
+	const event = `{apiVersion: v1, kind: Event, metadata: {name: a, namespace: shop}, type: Warning, source: {component: affinity-webhook}, reason: "\x7f\x85\x9b\uffff"}`
+	for _, format := range []string{"json", "yaml"} {
+		code, out, errs := invoke(t, event, "denials", "-f", "-", "-o", format)
+		var read denialList
+		if err := yaml.Unmarshal([]byte(out), &read); code != 0 || err != nil || read.Denials[0].Reason != "\x7f\u0085\u009b\uffff" {
+			t.Errorf("%s: exit code %d, %v: %q %s", format, code, err, out, errs)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -35,6 +36,6 @@ func GitHub(w io.Writer, report *Report) error {
 	for _, warning := range report.Warnings {
 		fmt.Fprintf(&b, "::warning::%s\n", inMessage.Replace(warning))
 	}
-	_, err := io.WriteString(w, b.String())
+	_, err := io.WriteString(w, output.Visible(b.String()))
 	return err
 }

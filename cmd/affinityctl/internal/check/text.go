@@ -70,7 +70,7 @@ func (r *Rows) Flush() error {
 	if len(r.waiting) == 0 {
 		return nil
 	}
-	_, err := io.WriteString(r.out, r.table.Part(r.waiting))
+	_, err := io.WriteString(r.out, output.Visible(r.table.Part(r.waiting)))
 	r.written += len(r.waiting)
 	r.waiting = nil
 	return err

@@ -3,6 +3,7 @@
 package output
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -93,14 +94,17 @@ func (c *Choice) Write(w io.Writer, report Report) error {
 // Object writes value as JSON or YAML.
 func Object(w io.Writer, format Format, value any) error {
 	if format == YAML {
-		text, err := yaml.Marshal(value)
-		if err != nil {
+		var written bytes.Buffer
+		if err := json.NewEncoder(escaping{&written}).Encode(value); err != nil {
 			return err
 		}
-		_, err = w.Write(text)
+		text, err := yaml.JSONToYAML(written.Bytes())
+		if err == nil {
+			_, err = w.Write(text)
+		}
 		return err
 	}
-	encoder := json.NewEncoder(w)
+	encoder := json.NewEncoder(escaping{w})
 	encoder.SetEscapeHTML(false)
 	encoder.SetIndent("", "  ")
 	return encoder.Encode(value)

@@ -1,9 +1,12 @@
 package output
 
 import (
+	"bytes"
 	"fmt"
+	"io"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 )
 
 // Visible shows characters that are not seen and that change what is seen around them, such as
@@ -25,8 +28,31 @@ func Visible(text string) string {
 }
 
 func hidden(r rune) bool {
-	return r != '\n' && r != '\t' && (unicode.Is(unicode.Cc, r) || unicode.Is(unicode.Cf, r) || r == '\u2028' || r == '\u2029')
+	return r != '\n' && r != '\t' && !unicode.IsGraphic(r) || r == unicode.ReplacementChar // of a byte that is no UTF-8
 }
+
+// escaping writes JSON with escapes for what JSON may have as it is, and neither a terminal nor a
+// reader of YAML. It is given whole characters.
+type escaping struct{ io.Writer }
+
+func (e escaping) Write(text []byte) (int, error) {
+	rest := text
+	for {
+		at := bytes.IndexFunc(rest, func(r rune) bool { return r > '~' && r <= 0xFFFF && hidden(r) })
+		if at < 0 {
+			_, err := e.Writer.Write(rest)
+			return len(text), err
+		}
+		r, size := utf8.DecodeRune(rest[at:])
+		if _, err := fmt.Fprintf(e.Writer, `%s\u%04x`, rest[:at], r); err != nil {
+			return 0, err
+		}
+		rest = rest[at+size:]
+	}
+}
+
+// Line is a text that is Visible, on one line.
+func Line(text string) string { return Visible(strings.Join(strings.Fields(text), " ")) }
 
 // Comments are the lines of a text as comments of YAML, which nothing in them can end.
 func Comments(text string) string {

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/maintenance"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 const head = `#!/bin/sh
@@ -28,7 +29,7 @@ func (m *Maintenance) Script(w io.Writer, kubectlFlags []string) error {
 	for _, flag := range kubectlFlags {
 		s.call += " " + quote(flag)
 	}
-	fmt.Fprintf(&s.text, head, comment(m.headline()))
+	fmt.Fprintf(&s.text, head, output.Line(m.headline()))
 	for i := range m.Stops {
 		s.note("STOPS IT: %s", m.Stops[i].String())
 	}
@@ -51,7 +52,7 @@ type script struct {
 }
 
 func (s *script) note(format string, values ...any) {
-	fmt.Fprintf(&s.text, "# %s\n", comment(fmt.Sprintf(format, values...)))
+	fmt.Fprintf(&s.text, "# %s\n", output.Line(fmt.Sprintf(format, values...)))
 }
 
 // run is a line that calls kubectl.
@@ -168,8 +169,3 @@ func quote(text string) string {
 	}
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
 }
-
-var control = regexp.MustCompile(`[[:cntrl:]]+`)
-
-// comment keeps a text on its line.
-func comment(text string) string { return control.ReplaceAllString(text, " ") }
