@@ -14,9 +14,15 @@ import (
 // kustomization is an element of spec.postRenderers.
 type kustomization struct {
 	Kustomize struct {
-		Patches []types.Patch `json:"patches"`
+		Patches []patch       `json:"patches"`
 		Images  []types.Image `json:"images"`
 	} `json:"kustomize"`
+}
+
+// patch has the fields that Flux has. Kustomize knows a path too, and would fetch it.
+type patch struct {
+	Patch  string          `json:"patch"`
+	Target *types.Selector `json:"target"`
 }
 
 // postRendered is an object after what its release has it go through, by kustomize itself. It
@@ -36,9 +42,9 @@ func postRendered(document *manifest.Document, renderers []kustomization) (*mani
 
 func (k *kustomization) apply(object []byte) ([]byte, error) {
 	files := filesys.MakeFsInMemory()
-	settings, err := json.Marshal(types.Kustomization{
-		TypeMeta:  types.TypeMeta{APIVersion: types.KustomizationVersion, Kind: types.KustomizationKind},
-		Resources: []string{"object.json"}, Patches: k.Kustomize.Patches, Images: k.Kustomize.Images,
+	settings, err := json.Marshal(map[string]any{
+		"apiVersion": types.KustomizationVersion, "kind": types.KustomizationKind,
+		"resources": []string{"object.json"}, "patches": k.Kustomize.Patches, "images": k.Kustomize.Images,
 	})
 	if err != nil {
 		return nil, err
