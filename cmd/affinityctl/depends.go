@@ -88,6 +88,13 @@ func podsOf(cmd *cobra.Command, cluster *cluster, of *lineage.Object, all []*cor
 	if err != nil {
 		return nil, err
 	}
+	var spaces []string
+	if of.GroupKind != state.Node && of.GroupKind != state.Pod {
+		var unlisted []error
+		if spaces, unlisted = cluster.spacesOf(cmd.Context(), reads, of); len(unlisted) > 0 {
+			return nil, unlisted[0]
+		}
+	}
 	var found []*corev1.Pod
 	for _, pod := range all {
 		switch {
@@ -99,9 +106,8 @@ func podsOf(cmd *cobra.Command, cluster *cluster, of *lineage.Object, all []*cor
 			if pod.UID == of.UID {
 				found = append(found, pod)
 			}
-		case pod.Namespace == spaceOf(of):
-			start := lineage.FromMeta(state.Pod, pod)
-			way := newLineageReport(start, lineage.Trace(cmd.Context(), start, reads.Begin(pod.Namespace)))
+		case of.Namespace == "" || slices.Contains(spaces, pod.Namespace):
+			way := wayUp(cmd.Context(), reads, lineage.FromMeta(state.Pod, pod))
 			if passes(way, of) {
 				found = append(found, pod)
 			} else if way.Outcome == "Unknown" {

@@ -195,8 +195,7 @@ func (a *asker) item(decision *audit.Decision, name objectName, request *review.
 	if request.Template == nil {
 		item.Relabel(decision.Labels(a.ctx, request))
 	}
-	start := subjectOf(request)
-	item.Lineage = newLineageReport(start, lineage.Trace(a.ctx, start, a.lineage.Begin(name.Namespace)))
+	item.Lineage = wayUp(a.ctx, a.lineage, subjectOf(request))
 	return item
 }
 

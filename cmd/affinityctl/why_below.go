@@ -1,16 +1,22 @@
 package main
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/lineage"
+	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 	"github.com/cozystack/affinityclass/lineage/manifest"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
@@ -19,12 +25,16 @@ import (
 // by what runs for it: the workloads, operators' resources and Pods whose lineage passes
 // through it. Of those that make one another the first is asked.
 func (a *asker) below(report *whyReport, of *lineage.Object) error {
-	unlisted, err := a.cluster.running(a.ctx, spaceOf(of), func(d *manifest.Document) error { return a.ifBelow(report, of, d) })
-	if err != nil {
-		return err
+	spaces, unlisted := a.cluster.spacesOf(a.ctx, a.lineage, of)
+	for _, space := range spaces {
+		more, err := a.cluster.running(a.ctx, space, func(d *manifest.Document) error { return a.ifBelow(report, of, d) })
+		if err != nil {
+			return err
+		}
+		unlisted = append(unlisted, more...)
 	}
 	for _, each := range unlisted {
-		report.Notes = append(report.Notes, "not looked at: "+each.Error())
+		report.unlooked(each.Error())
 	}
 	if of.GroupKind == lineage.HelmRelease {
 		a.ofRelease(report, of)
@@ -32,19 +42,36 @@ func (a *asker) below(report *whyReport, of *lineage.Object) error {
 	switch {
 	case len(report.Items) > 0:
 		return nil
-	case len(unlisted) > 0:
-		return unread(fmt.Errorf("could not tell what runs for %s: %w", of, errors.Join(unlisted...)))
+	case report.partial:
+		return unread(fmt.Errorf("could not tell what runs for %s: %s", of, output.Some(report.Notes, audit.Shown)))
 	}
-	report.Notes = append(report.Notes, fmt.Sprintf("no Pod, workload or operator's resource in namespace %s leads to %s", spaceOf(of), of))
+	report.Notes = append(report.Notes, fmt.Sprintf("no Pod, workload or operator's resource in namespace %s leads to %s", strings.Join(spaces, ", "), of))
 	return nil
 }
 
-// spaceOf is where the parts of an object are.
-func spaceOf(of *lineage.Object) string {
-	if of.Release != nil && of.Release.TargetNamespace != "" {
-		return of.Release.TargetNamespace
+// spacesOf are the namespaces in which the parts of an object may be: its own, and those into which
+// it or a release among its parts deploys. Where releases could not be listed there may be more.
+func (c *cluster) spacesOf(ctx context.Context, reads *lineagecluster.Reader, of *lineage.Object) (spaces []string, unlisted []error) {
+	spaces = []string{of.Namespace}
+	for at := 0; at < len(spaces); at++ {
+		read := state.New(state.Options{Extent: state.PoliciesOnly})
+		if err := cmp.Or(c.List(ctx, read, spaces[at], state.HelmRelease), need(read, spaces[at], state.HelmRelease)); err != nil {
+			unlisted = append(unlisted, err)
+		}
+		for _, release := range append(read.Releases().All(), of) {
+			if release.Release == nil || release.Release.TargetNamespace == "" || release.Release.Remote || slices.Contains(spaces, release.Release.TargetNamespace) {
+				continue
+			}
+			if way := wayUp(ctx, reads, release); passes(way, of) || way.Outcome == "Unknown" {
+				spaces = append(spaces, release.Release.TargetNamespace)
+			}
+		}
 	}
-	return of.Namespace
+	return spaces, unlisted
+}
+
+func wayUp(ctx context.Context, reads *lineagecluster.Reader, from *lineage.Object) *lineageReport {
+	return newLineageReport(from, lineage.Trace(ctx, from, reads.Begin(from.Namespace)))
 }
 
 // ifBelow judges an object that leads to the one asked about, unless another one made it that is
@@ -54,7 +81,13 @@ func (a *asker) ifBelow(report *whyReport, of *lineage.Object, d *manifest.Docum
 		kind := schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind()
 		return owner.Controller != nil && *owner.Controller && (slices.Contains(workloads(), kind) || workload.Operators().Has(kind))
 	})
-	if made || !passes(newLineageReport(d.Object, lineage.Trace(a.ctx, d.Object, a.lineage.Begin(d.Object.Namespace))), of) {
+	if made {
+		return nil
+	}
+	if way := wayUp(a.ctx, a.lineage, d.Object); !passes(way, of) {
+		if way.Outcome == "Unknown" {
+			report.unlooked(fmt.Sprintf("%s, which may be a part of it: %s", d.Object, way.Why))
+		}
 		return nil
 	}
 	err := a.judge(report, d, true)

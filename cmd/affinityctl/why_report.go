@@ -13,6 +13,13 @@ import (
 type whyReport struct {
 	Items []whyItem `json:"items"`
 	Notes []string  `json:"notes,omitempty"` // what was not considered
+
+	partial bool // Pods may come of it
+}
+
+// unlooked notes what was not looked at, and may be refused.
+func (r *whyReport) unlooked(what string) {
+	r.Notes, r.partial = append(r.Notes, "not looked at: "+what), true
 }
 
 // whyItem is the verdict on one Pod or Pod template.
@@ -66,10 +73,13 @@ func (i *whyItem) Relabel(ops []review.PatchOp) {
 	slices.Sort(i.Labels)
 }
 
-// Worst is the answer that counts: Unknown over Denied over the rest. What no webhook
-// is asked about is refused by none.
+// Worst is the answer that counts: Unknown over Denied over what was not looked at over the rest.
+// What no webhook is asked about is refused by none.
 func (r *whyReport) Worst() review.Kind {
 	worst := review.Allowed
+	if r.partial {
+		worst = review.Unknown
+	}
 	for n := range r.Items {
 		switch i := &r.Items[n]; {
 		case i.Verdict == review.Unknown:
