@@ -51,6 +51,8 @@ An object without a namespace gets that of -n, else that of the kubeconfig's
 context, or "default" where a snapshot is asked.
 
 Claims, volumes and StorageClasses among the manifests count as made with the Pods.
+Of a release, an operator's resource or another kind of which Pods seem to come, it is not
+known whether these fit.
 
 Exit codes: 0 every Pod fits, 1 one can never, as things stand, or may fit and it is not
 known, 2 the question was bad, 3 one would fit if resources were free, 4 the cluster
@@ -135,6 +137,9 @@ func (o *previewOptions) run(cmd *cobra.Command, args []string) error {
 		return exit{code: exitNo}
 	case placement.NoCapacity:
 		return exit{code: exitCapacity}
+	}
+	if len(world.unlooked) > 0 {
+		return exit{code: exitNo}
 	}
 	return nil
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/lineage"
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 	"github.com/cozystack/affinityclass/lineage/manifest"
@@ -152,6 +153,8 @@ func (a *asker) ofFiles(report *whyReport, o *whyOptions, stdin io.Reader, stder
 		}
 		err = a.judge(report, d, false)
 		switch {
+		case errors.Is(err, audit.ErrNoPod) && check.MakesPods(d):
+			report.unlooked(fmt.Sprintf("%s, of which Pods may come: ask affinityctl check", d.Object))
 		case errors.Is(err, audit.ErrNoPod):
 			report.Notes = append(report.Notes, fmt.Sprintf("not judged: %s, %s", d.Object, audit.ErrNoPod))
 		case isExit(err):
@@ -181,6 +184,7 @@ func (a *asker) judge(report *whyReport, d *manifest.Document, stored bool) erro
 	}
 	name := nameObject(d.Object)
 	for _, request := range requests {
+		request.Stored = request.Stored && stored // a file may name any uid
 		report.Items = append(report.Items, a.item(decision, name, request))
 	}
 	return nil

@@ -14,8 +14,11 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/preview"
 	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // world is what is there, of files or of a cluster.
@@ -24,10 +27,14 @@ type world struct {
 	seen      *preview.Seen // nil of a cluster, which keeps nothing back
 	namespace string        // of objects that name none
 	spared    int           // Pods that no controller would make
+	unlooked  []string      // objects of the files whose Pods are not known
 }
 
 func (w *world) notes() []string {
 	var notes []string
+	if len(w.unlooked) > 0 {
+		notes = append(notes, "not looked at, since it is not known what their Pods ask for: "+output.Some(w.unlooked, audit.Shown))
+	}
 	if w.spared > 0 {
 		notes = append(notes, fmt.Sprintf("no Pod of a DaemonSet for %d node(s) that its selector, affinity or tolerations leave out", w.spared))
 	}
@@ -90,6 +97,8 @@ func (o *previewOptions) requests(cmd *cobra.Command, w *world, asked *whatIf) (
 		found, ok, err := placed(d, copies)
 		if ok {
 			err = copies.Bound(len(all) + len(found))
+		} else if err == nil && check.MakesPods(d) {
+			w.unlooked = append(w.unlooked, d.Object.String())
 		}
 		if err != nil || !ok {
 			return err

@@ -75,6 +75,15 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 	return item, nil
 }
 
+// MakesPods says whether Pods may come of an object, by what is known of its kind or by its look.
+func MakesPods(document *manifest.Document) bool {
+	if kind := document.Object.GroupKind; kind == lineage.HelmRelease || IsApplication(kind) {
+		return true
+	}
+	item, err := NewKinds(workload.Operators(), false).Item(document)
+	return err != nil || len(item.requests) > 0 || item.unchecked+item.elsewhere != ""
+}
+
 // Number counts the item on from the objects before it in its file.
 func (i *Item) Number(before int) {
 	i.document.Index += before
