@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
@@ -156,7 +157,7 @@ func (o *impactOptions) ofCluster(cmd *cobra.Command, changed []schema.GroupKind
 	return impact, decision, err
 }
 
-func (o *impactOptions) ofFiles(cmd *cobra.Command, _ []schema.GroupKind) (*audit.Impact, *audit.Decision, error) {
+func (o *impactOptions) ofFiles(cmd *cobra.Command, changed []schema.GroupKind) (*audit.Impact, *audit.Decision, error) {
 	rules := o.rules
 	rules.Extent, rules.Tentative = state.TagsOnly, true
 	rules.Whole = append(rules.Whole, state.Namespace, state.Node)
@@ -174,6 +175,9 @@ func (o *impactOptions) ofFiles(cmd *cobra.Command, _ []schema.GroupKind) (*audi
 	}, func(held []*feed.Held) error {
 		return errors.Join(feed.Set(read, held), visitAll(held, impact.AddHeld))
 	})
+	if _, has := state.Object[*corev1.Namespace](read, state.Namespace, types.NamespacedName{Name: *o.Namespace}); err == nil && *o.Namespace != "" && !has && read.Held(state.Namespace) > 0 {
+		err = fmt.Errorf("namespace %s not found in the files", *o.Namespace)
+	}
 	if err != nil {
 		return nil, nil, err
 	}
@@ -184,6 +188,9 @@ func (o *impactOptions) ofFiles(cmd *cobra.Command, _ []schema.GroupKind) (*audi
 	needed := []schema.GroupKind{state.AffinityClass, state.Namespace, state.HelmRelease, state.Node, state.Pod}
 	if slices.ContainsFunc(state.Objects[*corev1.Namespace](read, state.Namespace), audit.OfTenant) {
 		needed = append(needed, read.Options().Tenants.Kind().GroupKind())
+	}
+	if slices.Contains(changed, state.AffinityExemption) { // one of its name may cover more
+		needed = append(needed, state.AffinityExemption)
 	}
 	files.Lacking(needed...)
 	impact.Unread("", needed...)

@@ -43,7 +43,7 @@ func (c *Change) reaches(now *state.State) reached {
 		return func(alike []*subject, _ *Stand) bool {
 			return slices.ContainsFunc(alike, func(s *subject) bool { return s.node == name })
 		}
-	case c.Kind == state.Namespace && !slices.ContainsFunc(releasesIn(now, name), deploysElsewhere):
+	case c.Kind == state.Namespace && len(ExemptionsOf(now.Policy(), name)) == 0 && !slices.ContainsFunc(releasesIn(now, name), deploysElsewhere):
 		return func(alike []*subject, _ *Stand) bool { return alike[0].object.Namespace == name }
 	case c.Kind == state.AffinityClass:
 		return func(alike []*subject, before *Stand) bool {

@@ -2,10 +2,12 @@ package audit
 
 import (
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -79,4 +81,15 @@ func (d *Decision) running(request *review.Request, v review.Verdict) (review.Ve
 	v.Kind, v.Reason, v.Code, v.Message, v.Violations, v.Causes = review.Allowed, review.Exempt, 0, "", nil, nil
 	v.Facts.Exempt = exemption.Name() + ": " + exemption.Reason()
 	return v, true
+}
+
+// ExemptionsOf are those that name an account of a namespace: once that is governed, it is exempt
+// nowhere.
+func ExemptionsOf(known *policy.Snapshot, namespace string) (names []string) {
+	for _, exemption := range known.Exemptions() {
+		if slices.ContainsFunc(exemption.Usernames(), func(account string) bool { return strings.HasPrefix(account, "system:serviceaccount:"+namespace+":") }) {
+			names = append(names, exemption.Name())
+		}
+	}
+	return names
 }

@@ -6,11 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -78,14 +76,10 @@ func (r *Replica) impact(ctx context.Context, change Change) (*ImpactReport, err
 	return impact.Foretell(ctx, decision, change)
 }
 
-// reach are the namespaces in which a verdict may change; "" stands for all. The accounts of a
-// namespace that is governed are exempt nowhere.
+// reach are the namespaces in which a verdict may change; "" stands for all.
 func (c *Change) reach(known *policy.Snapshot) []string {
 	name := c.Object.GetName()
-	exempts := func(e *affinityclass.Exemption) bool {
-		return slices.ContainsFunc(e.Usernames(), func(account string) bool { return strings.HasPrefix(account, "system:serviceaccount:"+name+":") })
-	}
-	if c.Kind == state.Namespace && !slices.ContainsFunc(known.Exemptions(), exempts) {
+	if c.Kind == state.Namespace && len(ExemptionsOf(known, name)) == 0 {
 		return []string{name}
 	}
 	governs, ok := (&policy.Tenant{Namespace: c.Object.GetNamespace(), Name: name}).Governs()

@@ -132,6 +132,9 @@ func (i *Impact) verdict(ctx context.Context, decision *Decision, s *subject) re
 	if s.release != nil {
 		return decision.Anew(ctx, s.release)
 	}
+	if s.request.Template != nil && len(s.request.Pod.Spec.SchedulingGates) == 0 { // no exemption covers gates
+		s.request.Maker = controls(s.request)
+	}
 	return decision.Verdict(ctx, s.request)
 }
 

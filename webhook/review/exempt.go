@@ -14,7 +14,7 @@ const afterGates = "; it is judged now that its last scheduling gate goes, and n
 // Pod that exists nobody can tell who made it: neither whoever updates it nor anything
 // that it bears is evidence of that.
 func (p *podReview) exemption(policies *policy.Snapshot) (*affinityclass.Exemption, bool) {
-	if p.request.Template != nil || p.request.ready != nil {
+	if p.request.Template != nil && p.request.Maker == nil || p.request.ready != nil {
 		return nil, false
 	}
 	return policies.Exempt(p.request.creation(), p.request.Now)

@@ -36,6 +36,9 @@ type Request struct {
 	// Template is set when Pod is the template of another object, which the walk
 	// to the release then starts from.
 	Template *Template
+	// Maker is set where Creator is who makes the Pods of the Template: it is the kind that controls
+	// them.
+	Maker *schema.GroupKind
 	// ready is set when the Pod exists and its last scheduling gate goes: what it was
 	// judged by at its creation is not judged again.
 	ready *ready
@@ -171,7 +174,7 @@ func (r *Request) Subject() *lineage.Object {
 	}
 }
 
-// creation is what exemptions look at. Templates have no creator.
+// creation is what exemptions look at.
 func (r *Request) creation() affinityclass.Creation {
 	meta := &r.Pod.Metadata
 	c := affinityclass.Creation{Username: r.Creator.Username, Namespace: r.Namespace, Labels: meta.Labels}
@@ -180,6 +183,9 @@ func (r *Request) creation() affinityclass.Creation {
 			kind := schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind()
 			c.Controller = &kind
 		}
+	}
+	if r.Maker != nil {
+		c.Controller = r.Maker
 	}
 	return c
 }

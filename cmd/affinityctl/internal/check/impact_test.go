@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -217,7 +218,8 @@ func decide(t *testing.T, reviewer *review.Reviewer, d *manifest.Document, reque
 	case "Deployment":
 		var template *review.Request
 		if template, err = review.NewTemplate(request.Namespace, "apps", d.JSON); err == nil {
-			request.Pod, request.Template = template.Pod, template.Template
+			template.Pod.Metadata.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "Deployment", Name: d.Object.Name, Controller: new(true)}}
+			request.Pod, err = audit.Completed(template.Pod)
 		}
 	default:
 		if err = json.Unmarshal(d.JSON, &request.Pod); err == nil {

@@ -20,7 +20,7 @@ type world struct {
 	change  string
 }
 
-var spaces, zones, creators = []string{"shop", "bank", "tenant-a"}, []string{"z1", "z2", "z3"}, []string{"someone", "jane", "joe"}
+var spaces, zones, creators = []string{"shop", "bank", "tenant-a"}, []string{"z1", "z2", "z3"}, []string{"someone", "jane", "system:serviceaccount:bank:joe"}
 
 func newWorld(dice *rand.Rand) *world {
 	w := &world{dice: dice, objects: map[string]fields{}}
@@ -92,7 +92,7 @@ func (w *world) random(named string) fields {
 	case "AffinityClass":
 		return made("cozystack.io/v1alpha1", kind, "", name, fields{"nodeSelector": fields{"zone": pick(w.dice, zones...)}, "enforcementAction": pick(w.dice, "Deny", "Deny", "Warn", "Audit")})
 	case "AffinityExemption":
-		return made("cozystack.io/v1alpha1", kind, "", name, fields{"usernames": []any{pick(w.dice, "jane", "joe")}, "namespaces": []any{pick(w.dice, spaces...)}, "reason": "r"})
+		return made("cozystack.io/v1alpha1", kind, "", name, fields{"usernames": []any{pick(w.dice, creators[1:]...)}, "namespaces": []any{pick(w.dice, spaces...)}, "reason": "r"})
 	case "Tenant":
 		spec := fields{}
 		if w.dice.IntN(3) > 0 {
