@@ -7,9 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
@@ -32,6 +34,9 @@ type adoption struct {
 	// rather exempt them than mend them.
 	Exempt []exemptible  `json:"exempt,omitempty"`
 	Audit  *audit.Report `json:"audit"`
+	// Ends are the AffinityExemptions that name an account of a namespace which is not governed yet:
+	// once it is, that account is exempt nowhere.
+	Ends []string `json:"ends,omitempty"`
 }
 
 func newAdopt() *cobra.Command {
@@ -119,20 +124,42 @@ func (o *adoptOptions) look(cmd *cobra.Command, namespace string) (*adoption, er
 		a.Mode = mode
 		a.Awaited, _ = awaited(read, namespace)
 	}
-	switch steps := []policy.Mode{"", policy.Audit, policy.Warn, policy.Deny}; {
-	case a.Mode == "" && len(a.lost()) == 0: // what is refused in every mode is refused in this one too
-		a.Next = policy.Audit
-	case a.Mode != "" && a.Mode != policy.Deny && !a.blocked():
+	switch steps := []policy.Mode{policy.Audit, policy.Warn, policy.Deny}; {
+	case a.Mode == "":
+		return a, o.first(cmd, a, read, object)
+	case a.Mode != policy.Deny && !a.blocked():
 		a.Next = steps[slices.Index(steps, a.Mode)+1]
 	}
 	return a, nil
 }
 
+// first makes audit the next mode of a namespace that is not governed, unless that refuses
+// something too, here or elsewhere.
+func (o *adoptOptions) first(cmd *cobra.Command, a *adoption, read *state.State, namespace *corev1.Namespace) error {
+	metav1.SetMetaDataLabel(&namespace.ObjectMeta, policy.EnforceLabel, string(policy.Audit))
+	if _, could := o.rules.Scope.ModeOf(namespace.Name, namespace.Labels); !could {
+		return fmt.Errorf("namespace %s is never governed: it is excluded by name, or one of the platform's own", namespace.Name)
+	}
+	mild := o.auditOptions
+	mild.mode = policy.Audit
+	report, _, err := mild.audit(cmd)
+	if err != nil {
+		return err
+	}
+	if a.Ends = audit.ExemptionsOf(read.Policy(), namespace.Name); len(a.Ends)+len(a.lost()) == 0 && !refuses(&report.Summary) {
+		a.Next = policy.Audit
+	}
+	return nil
+}
+
+// refuses says whether something is refused, or that could not be told.
+func refuses(s *audit.Summary) bool { return s.Denied+s.Unknown+s.Missing > 0 || s.Unread() }
+
 // blocked says whether mode deny would refuse something, now or while releases are upgraded, or
 // that could not be told.
 func (a *adoption) blocked() bool {
 	s := &a.Audit.Summary
-	return len(a.Awaited)+s.Denied+s.Unknown+s.Missing > 0 || s.Unread() || a.Mode != "" && s.Underived > 0
+	return len(a.Awaited) > 0 || refuses(s) || a.Mode != "" && s.Underived > 0
 }
 
 // lost are the releases whose class cannot be had: their Pods are refused in every mode.

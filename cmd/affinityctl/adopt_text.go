@@ -83,6 +83,10 @@ func (a *adoption) todo() string {
 		return fmt.Sprintf("Next: kubectl label namespace %s %s=%s --overwrite, or this command with --apply", a.Audit.Namespace, policy.EnforceLabel, a.Next)
 	case len(lost) > 0:
 		return "Mend first, since their Pods would be refused in every mode: " + output.Some(lost, 5)
+	case len(a.Ends) > 0:
+		return "Once it is governed its accounts are exempt nowhere; take them out of AffinityExemption " + output.Some(a.Ends, 5) + " first, and see by affinityctl impact whom that hits"
+	case a.Mode == "":
+		return "Mend first what is refused in every mode, or could not be told: affinityctl audit --mode audit lists it"
 	case len(a.Awaited) > 0:
 		return "Releases are being given their class, or are upgraded with it; ask again when they are ready: " + output.Some(a.Awaited, 5)
 	case a.blocked():
