@@ -52,9 +52,9 @@ who creates a Pod. That follows from what controls it where that is a built-in w
 others are taken to be created by whom an exemption names that says by ownerKind or
 podSelector which Pods it is for, and how many these are is noted. Where one says neither, a
 Pod that would be denied and that it could spare counts as unknown. Pods that are to end within
-ten minutes are left out, and so are those of before their workload was changed, where what takes
-their place would pass. --fail-on says what makes the exit code 1: one or more of denied,
-missing, outside, underived, unknown and warned, or none.
+ten minutes are left out, and so are those of before their workload was changed, where that is
+being rolled out and what takes their place would pass. --fail-on says what makes the exit
+code 1: one or more of denied, missing, outside, underived, unknown and warned, or none.
 
 Exit codes: 0 nothing of --fail-on was found, 1 something was, 2 the question was
 bad, 4 the cluster could not be read.`,
@@ -151,7 +151,12 @@ func (o *auditOptions) begin(ctx context.Context, cluster *cluster, namespace st
 	a := audit.New(decision, read)
 	a.Adopting = o.adopting
 	if missing := read.Unread("", state.Node); missing != nil {
-		a.Note("which Pods are on a node outside their class could not be told: " + missing.Error())
+		note := "which Pods are on a node outside their class could not be told: " + missing.Error()
+		if o.format.Format == policyReport { // which has no notes
+			a.NoteUnread(namespace, note)
+		} else {
+			a.Note(note)
+		}
 	}
 	return a, read, nil
 }

@@ -7,22 +7,22 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
-	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/preview"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // strangers are the Pods and Machines on nodes that they could not enter now.
 type strangers struct {
-	Placed []stranger `json:"placed"` // by whom they belong to
+	Placed []stranger `json:"placed"`          // by whom they belong to
+	Notes  []string   `json:"notes,omitempty"` // what could not be told
 }
 
 // stranger is one of them.
@@ -38,7 +38,7 @@ type stranger struct {
 // settled is what has a node.
 type settled struct {
 	*placement.Request
-	owner, class string
+	owner string
 }
 
 // placed lists who could not enter its node now.
@@ -53,7 +53,7 @@ func (o *auditOptions) placed(cmd *cobra.Command) error {
 	}
 	var all []settled
 	var broken error
-	read := state.New(state.Options{Whole: []schema.GroupKind{state.Node}, Observe: state.Observer{Object: func(kind schema.GroupKind, object client.Object) {
+	read := state.New(state.Options{Observe: state.Observer{Object: func(kind schema.GroupKind, object client.Object) {
 		if kind != state.Pod && kind != state.Machine || nodeOf(object) == "" {
 			return
 		}
@@ -62,42 +62,50 @@ func (o *auditOptions) placed(cmd *cobra.Command) error {
 			broken = cmp.Or(broken, fmt.Errorf("%s/%s: %w", object.GetNamespace(), object.GetName(), err))
 			return
 		}
-		all = append(all, settled{request, ownerOf(object), object.GetLabels()[policy.ClassLabel]})
+		all = append(all, settled{request, ownerOf(object)})
 	}}})
-	err = cluster.List(cmd.Context(), read, "", state.Node, state.AffinityClass)
+	err = cluster.List(cmd.Context(), read, "", state.Node)
 	if err == nil {
 		err = cluster.List(cmd.Context(), read, namespace, state.Pod, state.Machine)
 	}
 	if err = cmp.Or(err, broken); err != nil {
 		return unread(err)
 	}
-	unserved(read, state.AffinityClass)
-	if err := need(read, namespace, state.Node, state.AffinityClass, state.Pod, state.Machine); err != nil {
+	if err := need(read, namespace, state.Node, state.Pod, state.Machine); err != nil {
 		return err
 	}
-	found := strangersAmong(read, all)
+	report, _, err := o.audit(cmd) // the class of a Pod is that of its lineage, whatever its labels say
+	if err != nil {
+		return err
+	}
+	found := strangersAmong(read, all, report)
 	if err := o.format.Write(cmd.OutOrStdout(), found); err != nil {
 		return err
 	}
-	if len(found.Placed) > 0 && !slices.Contains(o.failOn, "none") {
+	if len(found.Placed)+len(found.Notes) > 0 && !slices.Contains(o.failOn, "none") {
 		return exit{code: exitNo}
 	}
 	return nil
 }
 
-func strangersAmong(read *state.State, all []settled) *strangers {
-	nodes := map[string]*corev1.Node{}
-	for _, node := range state.Objects[*corev1.Node](read, state.Node) {
-		nodes[node.Name] = node
+func strangersAmong(read *state.State, all []settled, report *audit.Report) *strangers {
+	outside := map[[2]string]bool{}
+	for i := range report.Releases {
+		for _, f := range report.Releases[i].Findings {
+			outside[[2]string{report.Releases[i].Namespace, f.Pod}] = f.Outside
+		}
 	}
 	found := &strangers{Placed: []stranger{}}
+	if untold := report.Summary.Unknown; untold > 0 {
+		found.Notes = []string{fmt.Sprintf("%d Pods may be outside their class, of which not all could be told: affinityctl audit says why", untold)}
+	}
 	for _, s := range all {
 		var why []string
 		for _, reason := range read.Placement().Unfit(s.Request) {
 			why = append(why, reason.Summary())
 		}
-		if class, err := read.Policy().Class(s.class); s.class != "" && err == nil && nodes[s.NodeName] != nil && !class.Has(nodes[s.NodeName]) {
-			why = append(why, "outside class "+s.class)
+		if s.Object.Kind == state.Pod.Kind && outside[[2]string{s.Object.Namespace, s.Object.Name}] {
+			why = append(why, "outside its class")
 		}
 		if len(why) > 0 {
 			found.Placed = append(found.Placed, stranger{s.owner, s.Object.Kind, s.Object.Namespace, s.Object.Name, s.NodeName, why})
@@ -124,11 +132,11 @@ func ownerOf(object client.Object) string {
 // Text is a line for each, for people.
 func (s *strangers) Text(width int) string {
 	if len(s.Placed) == 0 {
-		return "Everything that has a node could enter it now.\n"
+		return cmp.Or(output.Notes(s.Notes, width), "Everything that has a node could enter it now.\n")
 	}
 	rows := make([]output.Row, 0, len(s.Placed))
 	for _, p := range s.Placed {
 		rows = append(rows, output.Row{Cells: []string{p.Namespace, cmp.Or(p.Owner, "-"), p.Kind + " " + p.Name, p.Node}, Note: strings.Join(p.Why, "; ")})
 	}
-	return output.Table(width, []string{"NAMESPACE", "OWNER", "PLACED", "NODE"}, rows)
+	return output.Table(width, []string{"NAMESPACE", "OWNER", "PLACED", "NODE"}, rows) + output.Notes(s.Notes, width)
 }

@@ -26,12 +26,16 @@ kind: AffinityClass
 metadata: {name: dc1}
 spec: {nodeSelector: {zone: a}}
 ---
+apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata: {name: web, namespace: shop, labels: {apps.cozystack.io/affinity-class: dc1}}
+---
 apiVersion: v1
 kind: Pod
 metadata:
   name: web-1
   namespace: shop
-  labels: {apps.cozystack.io/affinity-class: dc1, apps.cozystack.io/application.kind: App, apps.cozystack.io/application.name: web}
+  labels: {helm.toolkit.fluxcd.io/name: web, apps.cozystack.io/application.kind: App, apps.cozystack.io/application.name: web}
 spec: {nodeName: n1, nodeSelector: {zone: a}, containers: [{name: a}]}
 ---
 apiVersion: v1

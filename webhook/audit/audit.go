@@ -132,6 +132,9 @@ func (a *Audit) group(namespace string, v *review.Verdict) *Release {
 // outside says whether a Pod of the verdict stands on a node outside its class, or, without
 // one, outside every class that its tenant allows.
 func outside(s *state.State, namespace string, v *review.Verdict) func(node string) bool {
+	if (v.Reason == Unread || v.Reason == review.BinaryLost || v.Reason == CreatorUnknown) && unreadTenants(s, namespace) == nil {
+		v = &review.Verdict{Facts: v.Facts} // where it may be is known all the same
+	}
 	beyond := v.Outside(s.Policy(), namespace)
 	return func(on string) bool {
 		node, _ := state.Object[*corev1.Node](s, state.Node, types.NamespacedName{Name: on})

@@ -95,6 +95,9 @@ func (d *Decision) Verdict(ctx context.Context, request *review.Request) review.
 	}
 	request.Mode, _ = d.Mode(request.Namespace)
 	request.Now, request.Creator.Username = d.options.Now, d.options.Creator
+	if request.Creator.Groups != nil && d.state.Policy().Tenancy(request.Namespace).Restricted {
+		request.Creator.Groups = nil // a tenant can write all that a mirror Pod is known by
+	}
 	v := d.reviewer.Pod(ctx, request)
 	if v.Kind == review.Unknown && v.Facts.Err != nil {
 		v.Message = v.Facts.Err.Error()

@@ -21,10 +21,10 @@ var ConfigMap = schema.GroupKind{Kind: "ConfigMap"}
 // been given it.
 func (a *Audit) end(namespace string) {
 	if missing := a.state.Unread(namespace, state.HelmRelease); missing != nil {
-		a.unread(namespace, "which releases are not given their class could not be told: "+missing.Error())
+		a.NoteUnread(namespace, "which releases are not given their class could not be told: "+missing.Error())
 	}
 	if missing := a.state.Unread(namespace, ConfigMap); missing != nil {
-		a.unread(namespace, "whether each release names a class could not be told: "+missing.Error())
+		a.NoteUnread(namespace, "whether each release names a class could not be told: "+missing.Error())
 	}
 	for _, exemption := range slices.Sorted(maps.Keys(a.exempt)) {
 		a.Note(fmt.Sprintf("%d Pods are outside their class or tenant and are let through, if whom it names creates them, by AffinityExemption %s", a.exempt[exemption], exemption))
@@ -83,8 +83,8 @@ func unusable(s *state.State, release *lineage.Object) (why string, lost bool) {
 	return "", false
 }
 
-// unread notes what is no answer because it could not be read, in a namespace or with "" in all.
-func (a *Audit) unread(namespace, note string) {
+// NoteUnread notes what is no answer because it could not be read, in a namespace or with "" in all.
+func (a *Audit) NoteUnread(namespace, note string) {
 	a.summary.unread = append(a.summary.unread, namespace)
 	a.Note(note)
 }

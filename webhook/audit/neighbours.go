@@ -41,7 +41,7 @@ func (p *Pod) requires() bool {
 }
 
 // creator is who made the Pod, as far as it shows. The mirror of a static Pod is owned by its
-// node, which alone can have made it so.
+// node.
 func (p *Pod) creator() review.Creator {
 	_, mirror := p.Metadata.Annotations[lineage.AnnotationMirrorPod]
 	for _, owner := range p.Metadata.OwnerReferences {

@@ -23,13 +23,16 @@ type counted struct {
 		Parallelism *int `json:"parallelism"`
 		Completions *int `json:"completions"`
 		Suspend     bool `json:"suspend"`
+
+		Paused         bool
+		UpdateStrategy struct{ RollingUpdate struct{ Partition int } }
 	} `json:"spec"`
 	Status struct {
 		Replicas, UpdatedReplicas                      int
 		DesiredNumberScheduled, CurrentNumberScheduled int
 		Active, Succeeded                              int
 		CompletionTime                                 string
-		Conditions                                     []struct{ Type, Status string }
+		Conditions                                     []condition
 	} `json:"status"`
 }
 
@@ -49,6 +52,13 @@ var counts = []struct {
 }
 
 func (w *counted) ofReplicas() int { return or1(w.Spec.Replicas) - w.Status.Replicas }
+
+// halted says that its template is not being rolled out: a Pod that goes may be made of one before.
+func (w *counted) halted() bool {
+	return w.Spec.Paused || w.Spec.UpdateStrategy.RollingUpdate.Partition > 0 || slices.Contains(w.Status.Conditions, condition{"Progressing", "False"})
+}
+
+type condition struct{ Type, Status string }
 
 func or1(number *int) int {
 	if number == nil {
@@ -122,11 +132,13 @@ func (a *Audit) objects(ctx context.Context, config *rest.Config, of feed.Resour
 		} else if err != nil {
 			return err
 		}
-		a.mend(ctx, d)
+		if !w.halted() {
+			a.mend(ctx, d)
+		}
 		return visit(d, &w)
 	})
 	if apierrors.IsForbidden(err) {
-		a.unread(namespace, fmt.Sprintf("which %s lack Pods because they are refused could not be told: %v", of.Resource, err))
+		a.NoteUnread(namespace, fmt.Sprintf("which %s lack Pods because they are refused could not be told: %v", of.Resource, err))
 		return nil
 	}
 	return err
@@ -140,7 +152,7 @@ func (a *Audit) lacking(ctx context.Context, d *manifest.Document, missing int) 
 	}
 	requests, err := a.decision.Requests(d)
 	if err != nil {
-		a.unread(d.Object.Namespace, fmt.Sprintf("whether the Pods of %s are refused could not be told: %v", d.Object, err))
+		a.NoteUnread(d.Object.Namespace, fmt.Sprintf("whether the Pods of %s are refused could not be told: %v", d.Object, err))
 		return nil
 	}
 	for _, request := range requests {
