@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -200,11 +199,11 @@ func (c *cluster) find(ctx context.Context, asked named) (*manifest.Document, er
 		if err != nil {
 			return nil, unread(err)
 		}
-		documents, err := manifest.Read(asked.String(), bytes.NewReader(text))
+		document, err := manifest.Served(asked.String(), kind, text)
 		if err != nil {
 			return nil, unread(err)
 		}
-		return &documents[0], nil
+		return document, nil
 	}
 	return nil, exit{code: exitNo, err: fmt.Errorf("%s not found in namespace %s", asked, c.namespace)}
 }

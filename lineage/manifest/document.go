@@ -68,7 +68,7 @@ var (
 	ErrNoKind       = errors.New("the object has no kind")
 	ErrNotAnObject  = errors.New("the document is not an object")
 	ErrPage         = errors.New("the list is one page of several (metadata.continue is set), which must not be taken for the whole")
-	ErrNoList       = errors.New("it has items and is no List; something so large is read item by item, as a List alone can be")
+	ErrNoList       = errors.New("it has items and is no List: kubectl would take them in its place")
 )
 
 // head is what is read of every object. It is decoded case-sensitively, as the

@@ -100,6 +100,9 @@ func (r *parsing) add(s value) error {
 		}
 		return r.list(document, value{json: h.Items, line: s.line, lines: s.lines, apiVersion: h.APIVersion, kind: item, twice: s.twice, depth: s.depth + 1})
 	}
+	if bytes.IndexByte(h.Items, '{') >= 0 {
+		return document.fail(ErrNoList)
+	}
 	if err := document.describe(h, r.namespace); err != nil {
 		return err
 	}

@@ -41,15 +41,21 @@ func (o open) Live(ctx context.Context, namespace string, _ []string) (*policy.S
 }
 
 // LackTenants records as unread the Tenants of the namespaces that are tenants', where there is
-// no object of theirs at all.
-func LackTenants(s *state.State) {
+// no object of theirs at all. What it gives does the same for one of which the name alone is known.
+func LackTenants(s *state.State) (named func(namespace string)) {
 	kind := s.Options().Tenants.Kind()
 	if s.Held(kind.GroupKind()) > 0 {
-		return
+		return func(string) {}
 	}
+	lacking := fmt.Errorf("%s: %w", kind.Resource, state.ErrNotInFiles)
 	for _, namespace := range state.Objects[*corev1.Namespace](s, state.Namespace) {
 		if OfTenant(namespace) {
-			s.SetUnread(kind.GroupKind(), namespace.Name, fmt.Errorf("%s: %w", kind.Resource, state.ErrNotInFiles))
+			s.SetUnread(kind.GroupKind(), namespace.Name, lacking)
+		}
+	}
+	return func(namespace string) {
+		if tenantv1.Path(namespace) != nil {
+			s.SetUnread(kind.GroupKind(), namespace, lacking)
 		}
 	}
 }

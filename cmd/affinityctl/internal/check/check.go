@@ -78,8 +78,8 @@ func (in *Input) checker(ctx context.Context, known []manifest.Document) (*check
 		files.Lacking(state.Node, state.Pod)
 		options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
 	}
-	audit.LackTenants(read)
-	c := &checker{audit.NewDecision(read, review.Files(manifest.NewIndex(known...)), &in.Kinds.Kinds, options), read, in.Kinds}
+	meet := audit.LackTenants(read)
+	c := &checker{audit.NewDecision(read, review.Files(manifest.NewIndex(known...)), &in.Kinds.Kinds, options), read, in.Kinds, meet}
 	if in.Class != "" { // whatever Tenants allow
 		c.Decision = c.WithoutTenants()
 	}
@@ -120,9 +120,11 @@ type checker struct {
 	*audit.Decision
 	state *state.State
 	kinds *Kinds
+	meet  func(namespace string) // before anything of it is judged
 }
 
 func (c *checker) judge(ctx context.Context, item *Item) ([]Result, error) {
+	c.meet(item.document.Object.Namespace)
 	verdict, ok, err := c.ofAdmission(ctx, &item.document)
 	switch {
 	case err != nil:

@@ -43,7 +43,10 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 	case state.AffinityClass, state.AffinityExemption, state.Tenant, state.Namespace, lineage.HelmRelease, ApplicationDefinition:
 		return item, nil // a State reads them, and the last says of which chart an application is
 	}
-	var err error
+	err := state.Refusal(document.Object.GroupKind, document.JSON)
+	if err != nil {
+		return Item{}, at(document, err)
+	}
 	if item.findings, err = feed.Inspect(document, k.strict); err != nil {
 		return Item{}, err
 	}
