@@ -41,9 +41,9 @@ the flag, it does so when every AffinityClass that contains the node sets
 spec.surge.wholeNodeReservation.
 
 Exit codes: 0 whatever was found, 1 with --require-absorb when some Pod has no
-place, nothing can be reserved, or PodDisruptionBudgets, Machines or the node's
-NodePool were not read (-o manifest prints nothing then), and with
--o manifest when the reservation is refused, 2 the question was bad, 4 the cluster could not be read.`,
+place, nothing can be reserved, or PodDisruptionBudgets, Machines, Namespaces that a term
+selects or the node's NodePool were not read (-o manifest prints nothing then), and
+with -o manifest when the reservation is refused, 2 the question was bad, 4 the cluster could not be read.`,
 		Example: `  # what would happen to the Pods of n1
   affinityctl drain n1
 
@@ -97,7 +97,7 @@ func (o *drainOptions) run(cmd *cobra.Command, args []string) error {
 	}
 	mode, classes, notes := o.mode(cmd, world.State, candidate.Node)
 	lacking = append(lacking, notes...)
-	sure := len(world.Untold()) == 0
+	sure := world.Told()
 	if budget == nil {
 		sure = sure && (candidate.Node.Labels[surge.PoolLabel] == "" || world.Unread("", state.NodePool) == nil)
 		if budget, notes, err = preview.PoolLimit(world.State, candidate.Node); err != nil {

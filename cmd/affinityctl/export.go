@@ -1,10 +1,13 @@
 package main
 
 import (
+	"fmt"
+
 	"github.com/spf13/cobra"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -46,10 +49,11 @@ chart's value failStatic installs the same policy, kept current, for the time in
 server answers.
 
 It reads with your own rights, and needs those to list HelmReleases of all namespaces.
-Nothing is written to the cluster.
+Nothing is written to the cluster. Once applied it takes the place of the one before, also
+for the namespaces that it does not name.
 
-Exit codes: 0 the policy was written, 2 the question was bad, 4 the cluster could not be
-read.`,
+Exit codes: 0 the policy was written, 1 it was, and a release may name a class in what could
+not be read, 2 the question was bad, 4 the cluster could not be read.`,
 		Example: `  # the namespace of the kubeconfig's context
   affinityctl export vap
 
@@ -94,5 +98,9 @@ func (o *vapOptions) run(cmd *cobra.Command) error {
 		}
 	}
 	reviewer := review.New(func(namespace string) review.Reads { return reads.Begin(namespace) }, state.Fixed{State: read}, review.Options{})
-	return writeVAP(cmd.OutOrStdout(), o.server, reviewer.Static(cmd.Context(), governed, read.Releases().All()), mode)
+	err = writeVAP(cmd.OutOrStdout(), o.server, reviewer.Static(cmd.Context(), governed, read.Releases().All()), mode)
+	if missing := read.Unread("", audit.ConfigMap); err == nil && missing != nil { // one release must not keep all from having a policy
+		return exit{code: exitNo, err: fmt.Errorf("the policy lacks the class that a release may name in what could not be read: %w", missing)}
+	}
+	return err
 }

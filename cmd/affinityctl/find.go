@@ -52,7 +52,7 @@ func (o *findOptions) run(cmd *cobra.Command) error {
 	if err := o.format.Write(cmd.OutOrStdout(), report); err != nil {
 		return err
 	}
-	if report.Summary.Weighted > 0 || len(report.Unlisted) > 0 {
+	if report.Summary.Weighted+report.Summary.Unreadable > 0 || len(report.Unlisted) > 0 {
 		return exit{code: exitNo}
 	}
 	return nil

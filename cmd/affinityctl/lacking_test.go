@@ -3,6 +3,8 @@ package main
 import (
 	"strings"
 	"testing"
+
+	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
 const lonelyNode = `{apiVersion: v1, kind: Node, metadata: {name: n1}, status: {allocatable: {cpu: "4", pods: "9"}}}` + "\n---\n"
@@ -108,6 +110,44 @@ func TestANodeNameBreaksTheFenceUnlessThePodExists(t *testing.T) {
 	for uid, want := range map[string]int{"": 1, "u": 0} {
 		if code, out, errs := invoke(t, strings.Replace(files, "UID", uid, 1), "check", "-f", "-"); code != want || strings.Contains(out, "spec.nodeName") != (want == 1) {
 			t.Errorf("uid %q: exit code %d: %s%s", uid, code, out, errs)
+		}
+	}
+}
+
+func TestAPolicyIsNotWholeWithoutWhatReleasesTakeValuesFrom(t *testing.T) {
+	cluster := apiserver.New(t, strings.Replace(takesValues, "{name: late}", "{name: late, labels: {affinity.cozystack.io/enforce: deny}}", 1))
+	args := []string{"export", "vap", "--kubeconfig", cluster.Kubeconfig(t, "late")}
+	if code, out, errs := invoke(t, "", args...); code != 0 || !strings.Contains(out, "late: zone=dc1") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+	cluster.Forbid("configmaps")
+	if code, out, errs := invoke(t, "", args...); code != 1 || !strings.Contains(errs, "HelmRelease late/web") || !strings.Contains(out, "kind: ConfigMap") {
+		t.Errorf("without ConfigMaps: exit code %d: %s", code, errs)
+	}
+}
+
+func TestAValueThatCannotBeReadMayHaveWeights(t *testing.T) {
+	if code, out, errs := invoke(t, `{"apiVersion":"v1","kind":"Pod",`+asking(`{"a":1,`)[1:]+"}", "binary", "find", "-f", "-"); code != 1 {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+func TestNoDrainIsSureWithoutTheNamespacesThatATermSelects(t *testing.T) {
+	const dump = lonelyNode + `{apiVersion: v1, kind: Node, metadata: {name: n2, labels: {host: n2}}, status: {allocatable: {pods: "9"}}}
+---
+{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: a, namespace: other}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: shop, ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: a, controller: true}]}, spec: {nodeName: n1}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: b, namespace: shop}, spec: {nodeName: n2,
+  affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: host, labelSelector: {}, namespaceSelector: {matchLabels: {a: b}}}]}}}}
+---
+`
+	for more, want := range map[string]int{"": 1, "{apiVersion: v1, kind: Namespace, metadata: {name: shop}}": 0} {
+		for _, verb := range []string{"drain", "maintain"} {
+			if code, out, errs := invoke(t, dump+more, verb, "n1", "--snapshot", "-", "--require-absorb"); code != want {
+				t.Errorf("%s with %q: exit code %d: %s%s", verb, more, code, out, errs)
+			}
 		}
 	}
 }

@@ -88,14 +88,15 @@ func (w *World) Lacking() ([]string, error) {
 	if w.Held(state.Pod) == 0 {
 		return nil, ErrNoPods
 	}
-	return append(w.Seen.Missing(w.State), w.Untold()...), nil
+	return append(w.Seen.Missing(w.State), w.untold()...), nil
 }
 
-// Untold is the part of that which may stop a drain.
-func (w *World) Untold() (notes []string) {
-	if w.Seen == nil {
-		return nil
-	}
+// Told says that nothing is lacking which may stop a drain.
+func (w *World) Told() bool {
+	return w.Seen == nil || len(w.untold())+len(w.Seen.unselected(w.State)) == 0
+}
+
+func (w *World) untold() (notes []string) {
 	if w.Held(state.DisruptionBudget) == 0 {
 		notes = append(notes, "the snapshot has no PodDisruptionBudgets: whether one holds up the drain is not known")
 	}

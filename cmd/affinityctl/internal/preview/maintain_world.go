@@ -152,5 +152,6 @@ func (s *Site) Unread(read *state.State) (unread, notes []string) {
 	for _, node := range state.Objects[*corev1.Node](read, state.Node) {
 		nodes.AddNode(node)
 	}
-	return append(unread, lacksMachines(read, nodes)...), s.Seen.Missing(read)
+	unread = slices.Concat(unread, lacksMachines(read, nodes), s.Seen.unselected(read))
+	return unread, slices.DeleteFunc(s.Seen.Missing(read), func(note string) bool { return slices.Contains(unread, note) })
 }

@@ -89,9 +89,7 @@ func (s *Seen) Missing(dump *state.State) []string {
 	if dump.Held(state.Pod) == 0 {
 		notes = append(notes, "the snapshot has no Pods: every node is taken for empty")
 	}
-	if lost := lacking(dump, state.Namespace, s.peopled); s.selecting && len(lost) > 0 {
-		notes = append(notes, fmt.Sprintf("the snapshot lacks %s: a namespaceSelector is taken not to match there, unless it matches all", counted("Namespace", lost)))
-	}
+	notes = append(notes, s.unselected(dump)...)
 	if lost := lacking(dump, state.PriorityClass, s.wanted); len(lost) > 0 {
 		notes = append(notes, fmt.Sprintf("the snapshot lacks %s: priority 0 is assumed", counted("PriorityClass", lost)))
 	}
@@ -99,6 +97,14 @@ func (s *Seen) Missing(dump *state.State) []string {
 		notes = append(notes, "the snapshot has no ResourceQuotas: none is considered")
 	}
 	return notes
+}
+
+// unselected is the part of that by which a term may keep a Pod off a node unseen.
+func (s *Seen) unselected(dump *state.State) []string {
+	if lost := lacking(dump, state.Namespace, s.peopled); s.selecting && len(lost) > 0 {
+		return []string{fmt.Sprintf("the snapshot lacks %s: a namespaceSelector is taken not to match there, unless it matches all", counted("Namespace", lost))}
+	}
+	return nil
 }
 
 // lacking are the names of which the dump has no object, sorted.
