@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/json"
 
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/lineage/manifest"
@@ -28,7 +29,8 @@ func newDenials() *cobra.Command {
 		Short: "Show what the admission server refused or warned about lately, and what to do",
 		Long: `Show what the admission server refused or warned about, the newest first, by the Events
 that it left: each message once for all objects that it was told of, with how often. Events
-are kept for an hour, unless the API server is told otherwise. Nothing is written.
+are kept for an hour, unless the API server is told otherwise. Nothing is written. Whoever may
+write Events in a namespace can write such ones too: "affinityctl why" is the evidence.
 
 It reads every namespace with your own rights, or that of -n alone.
 
@@ -48,7 +50,7 @@ func (o *denialsOptions) run(cmd *cobra.Command) error {
 	if err := feed.Once(o.files...); err != nil {
 		return err
 	}
-	found := &denialList{Namespace: *o.Namespace, Denials: []denial{}}
+	found := &denialList{Namespace: *o.Namespace, Denials: []denial{}, at: map[[3]string]int{}, named: map[[4]string]bool{}}
 	read := o.ofCluster
 	if len(o.files) > 0 {
 		read = o.ofFiles
@@ -63,6 +65,12 @@ func (o *denialsOptions) run(cmd *cobra.Command) error {
 // server is the component that an Event of the admission server names.
 const server = "affinity-webhook"
 
+// Whoever may write Events can name the server too, and write 1.5 MiB into each.
+const (
+	eventsAtOnce = 50
+	longestText  = 1 << 10 // as the server's messages
+)
+
 func (o *denialsOptions) ofCluster(cmd *cobra.Command, found *denialList) error {
 	cluster, err := o.connect()
 	if err == nil && *o.Namespace != "" {
@@ -76,7 +84,7 @@ func (o *denialsOptions) ofCluster(cmd *cobra.Command, found *denialList) error 
 			found.add(event)
 		}
 		return nil
-	}, client.InNamespace(*o.Namespace), client.MatchingFields{"source": server})
+	}, client.InNamespace(*o.Namespace), client.MatchingFields{"source": server}, client.Limit(eventsAtOnce))
 	if err != nil {
 		return unread(fmt.Errorf("list events: %w", err))
 	}
@@ -114,6 +122,9 @@ type denialList struct {
 	Namespace string   `json:"namespace,omitempty"` // the one that was read; empty for all
 	Denials   []denial `json:"denials"`
 	Notes     []string `json:"notes,omitempty"` // what the files lack
+
+	at    map[[3]string]int  // by namespace, reason and message, while it is read
+	named map[[4]string]bool // the same, and an object
 }
 
 // denial is one message, and the objects that it was told of.
@@ -132,12 +143,12 @@ func (l *denialList) add(e *corev1.Event) {
 	if e.Source.Component != server || e.Type != corev1.EventTypeWarning {
 		return
 	}
-	at := slices.IndexFunc(l.Denials, func(d denial) bool {
-		return d.Namespace == e.Namespace && d.Reason == e.Reason && d.Message == e.Message
-	})
-	if at < 0 {
-		at = len(l.Denials)
-		l.Denials = append(l.Denials, denial{Namespace: e.Namespace, Objects: []string{}, Reason: e.Reason, Message: e.Message})
+	short := func(text string) string { return strings.ReplaceAll(bounded.Shorten(text, longestText), "\n", " ") }
+	reason, message, name := short(e.Reason), short(e.Message), short(e.InvolvedObject.Kind+"/"+e.InvolvedObject.Name)
+	at, known := l.at[[3]string{e.Namespace, reason, message}]
+	if !known {
+		at, l.at[[3]string{e.Namespace, reason, message}] = len(l.Denials), len(l.Denials)
+		l.Denials = append(l.Denials, denial{Namespace: e.Namespace, Objects: []string{}, Reason: reason, Message: message})
 	}
 	d := &l.Denials[at]
 	first, last := e.FirstTimestamp.UTC().Format(time.RFC3339), e.LastTimestamp.UTC().Format(time.RFC3339)
@@ -146,11 +157,11 @@ func (l *denialList) add(e *corev1.Event) {
 		d.First = first
 	}
 	if e.InvolvedObject.Kind == "HelmRelease" {
-		d.Release = e.InvolvedObject.Name
+		d.Release = short(e.InvolvedObject.Name)
 		return
 	}
-	if name := e.InvolvedObject.Kind + "/" + e.InvolvedObject.Name; !slices.Contains(d.Objects, name) {
-		d.Objects = append(d.Objects, name)
+	if key := [4]string{e.Namespace, reason, message, name}; !l.named[key] {
+		l.named[key], d.Objects = true, append(d.Objects, name)
 	}
 }
 
