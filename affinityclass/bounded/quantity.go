@@ -1,6 +1,9 @@
 package bounded
 
-import "bytes"
+import (
+	"bytes"
+	"strings"
+)
 
 // SlowQuantity says whether some string of a text in JSON would take long to be read as a
 // resource.Quantity, told without reading one. Its parser writes out all the digits that a text
@@ -21,4 +24,17 @@ func SlowQuantity(text []byte) bool {
 		}
 	}
 	return false
+}
+
+// Dear says whether one text would take long to be read as a quantity, or to be added to one: it has
+// hundreds of digits, or five in its exponent. It is for who does not bound quantities once they are read.
+func Dear(text string) bool {
+	const digits = "0123456789"
+	text = strings.TrimSpace(text)
+	suffix := strings.TrimLeft(text, "+-."+digits)
+	if len(text)-len(suffix) > 200 {
+		return true
+	}
+	exponent := strings.TrimLeft(suffix, "eE+-")
+	return len(suffix) < len(text) && len(exponent) >= 5 && strings.Trim(exponent, digits) == ""
 }

@@ -1,8 +1,11 @@
 package main
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/lineage/manifest"
@@ -27,6 +30,22 @@ func modest(text string) error {
 		if size += len(d.JSON); size > bytesForPage {
 			return fmt.Errorf("the text stands for more than %d bytes: ask affinityctl in a shell", bytesForPage)
 		}
+		if dear := dearIn(d.JSON); dear != "" {
+			return fmt.Errorf("%q would take long to be read, if it is a quantity: ask affinityctl in a shell", bounded.Shorten(dear, 40))
+		}
 	}
 	return nil
+}
+
+// dearIn is the first value of an object that is bounded.Dear; empty for none.
+func dearIn(object []byte) string {
+	for values := jsontext.NewDecoder(bytes.NewReader(object), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)); ; {
+		value, err := values.ReadToken()
+		if err != nil {
+			return ""
+		}
+		if text := value.String(); bounded.Dear(text) {
+			return text
+		}
+	}
 }

@@ -77,7 +77,7 @@ func TestPreviewRefusesWhatItCannotAnswer(t *testing.T) {
 		{"a node that there is not", []string{"-f", web, "--snapshot", dump, "--node", "node-a", "--node", "node-z"}, `there is no node "node-z"`},
 		{"a snapshot without nodes", []string{"-f", web, "--snapshot", web}, "the snapshot has no Nodes"},
 		{"standard input for both", []string{"-f", "-", "--snapshot", "-"}, "can be read only once"},
-		{"a quota that is none", []string{"-f", web, "--snapshot", write(t, "apiVersion: v1\nkind: Node\nmetadata: {name: a}\n---\napiVersion: kairon.zyvor.dev/v1\nkind: MachineQuota\nmetadata: {name: q}\nspec: {maxTotalCpu: lots}\n")},
+		{"a quota that is none", []string{"-f", web, "--snapshot", write(t, "apiVersion: v1\nkind: Node\nmetadata: {name: a}\n---\napiVersion: kairon.zyvor.dev/v1\nkind: MachineQuota\nmetadata: {name: q}\nspec: {maxTotalCpu: [1]}\n")},
 			"document 2, line 5: read MachineQuota"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
