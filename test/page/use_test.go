@@ -87,3 +87,17 @@ func TestAViewThatIsLeftHoldsNoConnection(t *testing.T) {
 	do(t, tab, chromedp.Navigate(base+"/tenants"))
 	harness.Holds(t, "the view before listens no more", func() bool { return value[bool](t, tab, `sessionStorage.getItem("closed") === "true"`) })
 }
+
+// Where a page sends no referrer, a browser names no origin of its forms either.
+func TestAFormOfThePageIsNotTakenForAnotherSites(t *testing.T) {
+	at := serve(t, "--snapshot", townFile(t))
+	tab := open(t, screens[0])
+	do(t, tab, chromedp.Navigate(visit(t, tab, at)+"/preview"))
+	value[bool](t, tab, `document.querySelector("[name=object]").value = "pod/postgres-5d8f-0", document.querySelector("[name=namespace]").value = "tenant-acme", true`)
+	if _, err := chromedp.RunResponse(tab, chromedp.Click(chromedp.CSS("form.ask button"))); err != nil {
+		t.Fatal(err)
+	}
+	if text := shown(t, tab); !strings.Contains(text, "Each node") {
+		t.Error(text)
+	}
+}
