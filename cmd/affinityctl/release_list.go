@@ -32,6 +32,7 @@ type releaseItem struct {
 	Pods        int           `json:"pods"`
 	Denied      int           `json:"denied"`  // Pods and templates that would be refused now
 	Warned      int           `json:"warned"`  // the same of warnings
+	Spared      int           `json:"spared"`  // that break their class and are let in: in mode audit, by an exemption, or with scheduling gates
 	Unknown     int           `json:"unknown"` // of which it could not be told
 	Outside     int           `json:"outside"` // Pods on a node outside their class
 	Parts       []releasePart `json:"parts,omitempty"`
@@ -108,6 +109,10 @@ func (r *releaseItem) add(s *audit.Standing) {
 		r.Warned++
 	case review.Unknown:
 		r.Unknown++
+	case review.Allowed:
+		if s.Message != "" || s.Reason == review.Exempt {
+			r.Spared++
+		}
 	}
 	if s.Outside {
 		r.Outside++

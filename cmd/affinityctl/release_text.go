@@ -35,6 +35,9 @@ func (r *releaseItem) note() string {
 	if wrong := r.Denied + r.Warned + r.Unknown + r.Outside; wrong > 0 && len(r.Parts) == 0 {
 		lines = append(lines, fmt.Sprintf("%d denied, %d warned, %d unknown; %d on a node outside its class", r.Denied, r.Warned, r.Unknown, r.Outside))
 	}
+	if r.Spared > 0 {
+		lines = append(lines, fmt.Sprintf("%d break their class or tenant, and are let through", r.Spared))
+	}
 	return strings.Join(lines, "\n  ")
 }
 

@@ -26,3 +26,10 @@ func TestReleasesNeverCountsWhatItCouldNotTellAsGood(t *testing.T) {
 		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
 	}
 }
+
+func TestReleasesTellsWhatIsOnlyLetThrough(t *testing.T) {
+	code, out, errs := invoke(t, strings.Replace(spared, "enforce: deny", "enforce: audit", 1), "releases", "--snapshot", "-")
+	if code != 0 || !strings.Contains(out, "2 break their class") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}

@@ -15,7 +15,7 @@ type releaseList struct {
 
 type release struct {
 	Namespace, Name, Application, Class, Source, Underived, Verdict string
-	Pods, Denied, Warned, Unknown, Outside                          int
+	Pods, Denied, Warned, Spared, Unknown, Outside                  int
 	Parts                                                           []part
 }
 
@@ -54,16 +54,22 @@ func (r *release) State() chip {
 	if r.Verdict == "" {
 		return chip{"", "no Pod found"}
 	}
-	return verdict(r.Verdict)
+	return verdict(r.Verdict, r.Spared > 0)
 }
 
-func verdict(name string) chip {
+// verdict is green only of what keeps its class: not of what is let in although it does not.
+func verdict(name string, spared bool) chip {
+	if name == "Allowed" && spared {
+		return chip{"warned", "let through"}
+	}
 	kinds := map[string]string{"Allowed": "kept", "Warned": "warned", "Denied": "denied", "Unknown": "denied"}
 	return chip{kinds[name], words[name]}
 }
 
 // State is the verdict on the part.
-func (p *part) State() chip { return verdict(p.Verdict) }
+func (p *part) State() chip {
+	return (&stand{Verdict: p.Verdict, Reason: p.Reason, Message: p.Message}).State()
+}
 
 type applicationsView struct {
 	releaseList

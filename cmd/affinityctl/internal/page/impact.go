@@ -28,7 +28,7 @@ type stand struct {
 }
 
 // State is the verdict as people say it.
-func (s *stand) State() chip { return verdict(s.Verdict) }
+func (s *stand) State() chip { return verdict(s.Verdict, s.Message != "" || s.Reason == "Exempt") }
 
 type impactView struct {
 	impactReport

@@ -233,3 +233,18 @@ func TestAViewTellsWhatAnyOfItsAnswersLacks(t *testing.T) {
 		}
 	}
 }
+
+func TestWhatBreaksItsClassIsNotShownAsKept(t *testing.T) {
+	for reason, kept := range map[string]bool{`"ContractKept"`: true, `"ContractBroken","message":"it is only recorded"`: false, `"Exempt"`: false} {
+		stand := `"verdict":"Allowed","reason":` + reason
+		handler := open(t, &verbs{says: map[string]string{"denials": "{}",
+			"releases": fmt.Sprintf(`{"releases":[{"name":"web","verdict":"Allowed","spared":%d,"parts":[{%s}]}]}`, map[bool]int{false: 1}[kept], stand),
+			"impact":   `{"changes":[{"before":{"verdict":"Denied"},"after":{` + stand + `}}]}`,
+		}})
+		for _, target := range []string{"/applications", "/applications/shop/web", "/impact?manifest=a"} {
+			if body := call(handler, "GET", target, "", nil).Body.String(); strings.Contains(body, `class="chip kept"`) != kept || strings.Contains(body, "let through") == kept {
+				t.Errorf("%s of %s: kept is not %t", target, reason, kept)
+			}
+		}
+	}
+}
