@@ -11,7 +11,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -96,14 +95,7 @@ func (o *uiOptions) given(verb *pflag.FlagSet, user page.User) []string {
 
 // Watch tells of changes of resources with the rights of a user.
 func (o *uiOptions) Watch(ctx context.Context, user page.User, resources []string, changed func(time.Time, error)) {
-	cmd, flags := &cobra.Command{}, newKubeFlags()
-	flags.bind(cmd, "")
-	cmd.Flags().StringArray("snapshot", nil, "")
-	err := cmd.ParseFlags(o.given(cmd.Flags(), user))
-	var found *cluster
-	if err == nil {
-		found, err = flags.connect()
-	}
+	found, err := o.connectAs(user)
 	if err != nil {
 		changed(time.Now(), err)
 		return

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/page"
 )
 
-// A form has a MiB, and behind a proxy it is read before any token is looked at.
+// A form has a MiB, and behind a proxy it is read before any right is asked for.
 func TestATextThatThePageIsGivenStandsForLittleMore(t *testing.T) {
 	o := &uiOptions{source: newSource(), say: func(string) {}}
 	o.files = []string{dump}

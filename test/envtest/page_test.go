@@ -121,7 +121,7 @@ func TestThePageShowsEachWhatHeMayRead(t *testing.T) {
 		{"joe", "/applications?namespace=page-a", 502, ""},
 		{"joe", "/applications?namespace=page-b", 200, "secret-of-page-b"},
 		{"nobody", "/applications", 401, ""},
-		{"forged", "/applications", 502, ""},
+		{"forged", "/applications", 401, ""},
 	} {
 		request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, at+tt.path, http.NoBody)
 		if err != nil {

@@ -30,8 +30,8 @@ type answers struct {
 	turns  *turns
 
 	mu    sync.Mutex
-	known *memory
-	texts *memory // of questions about a text, of which there are any number, with large answers
+	known *memory[*asked]
+	texts *memory[*asked] // of questions about a text, of which there are any number, with large answers
 }
 
 const (
@@ -43,7 +43,7 @@ const (
 )
 
 func newAnswers(source Source, still bool) *answers {
-	return &answers{source: source, still: still, turns: newTurns(), known: newMemory(kept), texts: newMemory(ofTexts)}
+	return &answers{source: source, still: still, turns: newTurns(), known: newMemory[*asked](kept), texts: newMemory[*asked](ofTexts)}
 }
 
 // get gives the answer to a question that was asked after a moment; with the zero time to one

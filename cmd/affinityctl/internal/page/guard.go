@@ -2,6 +2,7 @@ package page
 
 import (
 	"context"
+	"crypto/sha256"
 	"crypto/subtle"
 	"errors"
 	"fmt"
@@ -14,9 +15,12 @@ import (
 // guard lets in who may look, and nobody whom a foreign site has sent.
 type guard struct {
 	Config
-	page *Page
-	next http.Handler
+	page   *Page
+	next   http.Handler
+	shares *memory[string]
 }
+
+const tokensKept = 4096
 
 // longest is how many bytes a form may have.
 const longest = 1 << 20
@@ -70,11 +74,11 @@ func (g *guard) foreign(r *http.Request) (int, string) {
 // user is who asks; false when the answer is written already.
 func (g *guard) user(w http.ResponseWriter, r *http.Request) (User, bool) {
 	if g.Token == "" {
-		token, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
-		if !ok || token == "" {
-			g.page.refuse(w, r, http.StatusUnauthorized, "No bearer token came with the request: the proxy before this page has to pass on the user's own.")
+		user, err := g.bearer(r)
+		if err != nil {
+			g.page.refuse(w, r, statusOf(err), err.Error())
 		}
-		return User{token}, ok && token != ""
+		return user, err == nil
 	}
 	query, name := r.URL.Query(), "affinityctl-"+r.Host[strings.LastIndex(r.Host, ":")+1:] // a cookie is sent to every port
 	if given := query.Get("token"); given != "" && g.is(given) {
@@ -88,6 +92,27 @@ func (g *guard) user(w http.ResponseWriter, r *http.Request) (User, bool) {
 	}
 	g.page.refuse(w, r, http.StatusUnauthorized, "This browser does not have the token: open the address that affinityctl ui shows in the terminal. It is another one each time.")
 	return User{}, false
+}
+
+// bearer is the user whose token came with a request. What it may read is not remembered here.
+func (g *guard) bearer(r *http.Request) (User, error) {
+	token, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
+	if !ok || token == "" {
+		return User{}, &fault{http.StatusUnauthorized, "No bearer token came with the request: the proxy before this page has to pass on the user's own."}
+	}
+	sum := sha256.Sum256([]byte(token))
+	if share, known := g.shares.Get(sum); known {
+		return User{token, share}, nil
+	}
+	switch share, err := g.Source.Share(r.Context(), token); {
+	case err != nil:
+		return User{}, &fault{http.StatusBadGateway, err.Error()}
+	case share == "":
+		return User{}, &fault{http.StatusUnauthorized, "The API server does not take your token: log in anew."}
+	default:
+		g.shares.Add(sum, share)
+		return User{token, share}, nil
+	}
 }
 
 func (g *guard) is(token string) bool {

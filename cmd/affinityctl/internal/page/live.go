@@ -46,12 +46,6 @@ func (l *look) live(w http.ResponseWriter) {
 		w.WriteHeader(http.StatusNoContent)
 		return
 	}
-	own, err := l.listening.enter(l.user)
-	if err != nil {
-		http.Error(w, err.Error(), statusOf(err))
-		return
-	}
-	defer l.listening.forget(l.user, own)
 	w.Header().Set("Content-Type", "text/event-stream")
 	heard := &signal{pending: make(chan struct{}, 1)}
 	heard.tell(time.Time{}, nil) // the browser may have an older view

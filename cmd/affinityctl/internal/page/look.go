@@ -100,12 +100,22 @@ func (l *look) content() (form, content template.HTML, err error) {
 const longestURL = 6000
 
 func (p *Page) serve(w http.ResponseWriter, r *http.Request, v *view) {
+	l, accepts, counted := p.look(r, v), r.Header.Get("Accept"), p.asking
+	listens := strings.Contains(accepts, "text/event-stream")
+	if listens {
+		counted = p.listening
+	}
+	own, err := counted.enter(l.user)
+	if err != nil {
+		p.refuse(w, r, statusOf(err), err.Error())
+		return
+	}
+	defer counted.forget(l.user, own)
 	if err := r.ParseForm(); err != nil {
 		p.refuse(w, r, http.StatusRequestEntityTooLarge, "What was asked could not be read: "+err.Error())
 		return
 	}
-	l, accepts := p.look(r, v), r.Header.Get("Accept")
-	if strings.Contains(accepts, "text/event-stream") {
+	if listens {
 		l.live(w)
 		return
 	}

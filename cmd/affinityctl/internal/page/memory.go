@@ -7,11 +7,11 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 )
 
-// memory has the last questions.
-type memory = lru.Cache[[sha256.Size]byte, *asked]
+// memory has what is known of the last questions, or tokens, by their sums.
+type memory[V any] = lru.Cache[[sha256.Size]byte, V]
 
-func newMemory(size int) *memory {
-	m, err := lru.New[[sha256.Size]byte, *asked](size)
+func newMemory[V any](size int) *memory[V] {
+	m, err := lru.New[[sha256.Size]byte, V](size)
 	if err != nil {
 		panic(err) // the size is positive
 	}

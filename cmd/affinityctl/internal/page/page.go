@@ -16,6 +16,8 @@ import (
 
 // Source asks the verbs, and says when to ask again. It is used by many goroutines.
 type Source interface {
+	// Share says whose turns the questions of a token take; empty where the token is nobody's.
+	Share(ctx context.Context, token string) (string, error)
 	// Ask runs a verb with the rights of a user.
 	Ask(ctx context.Context, user User, verb []string, stdin string) Answer
 	// Watch calls changed whenever an object of the resources is another one, and with an
@@ -27,6 +29,7 @@ type Source interface {
 // User is who asks.
 type User struct {
 	Token string // for the API server; empty for the user of the kubeconfig
+	Share string // one and the same of all tokens that somebody can have
 }
 
 // Answer is what a verb said.
@@ -57,11 +60,12 @@ type Page struct {
 	Config
 	answers   *answers
 	listening *turns // views that are renewed, each with watches of its own
+	asking    *turns // other requests, each with its form and its drawing
 }
 
 // New makes the handler.
 func New(config Config) http.Handler {
-	p := &Page{config, newAnswers(config.Source, config.Still), newTurns()}
+	p := &Page{config, newAnswers(config.Source, config.Still), newTurns(), newTurns()}
 	mux := http.NewServeMux()
 	mux.Handle("GET /assets/", http.FileServerFS(assets))
 	mux.Handle("GET /{$}", http.RedirectHandler("/nodes", http.StatusSeeOther))
@@ -75,7 +79,7 @@ func New(config Config) http.Handler {
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
 		p.refuse(w, r, http.StatusNotFound, "There is no such page. The views are in the menu.")
 	})
-	return &guard{Config: config, page: p, next: mux}
+	return &guard{Config: config, page: p, next: mux, shares: newMemory[string](tokensKept)}
 }
 
 // Open asks the question of the first view, so that it is answered when somebody looks. It waits

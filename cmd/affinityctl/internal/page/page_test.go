@@ -41,6 +41,12 @@ func (v *verbs) Ask(_ context.Context, user User, verb []string, _ string) Answe
 	return Answer{Report: report(said)}
 }
 
+// Share takes what stands before a dot for who has the token.
+func (v *verbs) Share(_ context.Context, token string) (string, error) {
+	who, _, _ := strings.Cut(token, ".")
+	return who, nil
+}
+
 func (v *verbs) Watch(context.Context, User, []string, func(time.Time, error)) {}
 
 const (

@@ -16,7 +16,7 @@ const (
 type turns struct {
 	all chan struct{}
 	mu  sync.Mutex
-	own map[User]*queue // of those who wait for an answer
+	own map[string]*queue // by share, of those who wait for an answer
 }
 
 type queue struct {
@@ -25,7 +25,7 @@ type queue struct {
 }
 
 func newTurns() *turns {
-	return &turns{all: make(chan struct{}, together), own: map[User]*queue{}}
+	return &turns{all: make(chan struct{}, together), own: map[string]*queue{}}
 }
 
 // enter counts a question, which is to leave when it is answered. The error says that its user
@@ -33,10 +33,10 @@ func newTurns() *turns {
 func (t *turns) enter(user User) (*queue, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	own := t.own[user]
+	own := t.own[user.Share]
 	if own == nil {
 		own = &queue{turns: make(chan struct{}, ofOne)}
-		t.own[user] = own
+		t.own[user.Share] = own
 	}
 	if own.open == unsaid {
 		return nil, &fault{http.StatusTooManyRequests, fmt.Sprintf("You have asked %d questions that have no answer yet: wait for one.", unsaid)}
@@ -62,6 +62,6 @@ func (t *turns) forget(user User, own *queue) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if own.open--; own.open == 0 {
-		delete(t.own, user)
+		delete(t.own, user.Share)
 	}
 }

@@ -27,7 +27,7 @@ func TestSlowQuestionsOfOneUserHoldUpNobodyElse(t *testing.T) {
 		leave()
 		var err error
 		for i := range 100 {
-			_, err = a.get(gone, User{"greedy"}, question{verb: []string{"preview"}, stdin: strconv.Itoa(i)}, time.Time{})
+			_, err = a.get(gone, User{"greedy", "greedy"}, question{verb: []string{"preview"}, stdin: strconv.Itoa(i)}, time.Time{})
 			synctest.Wait()
 		}
 		if statusOf(err) != http.StatusTooManyRequests {
@@ -35,7 +35,7 @@ func TestSlowQuestionsOfOneUserHoldUpNobodyElse(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if _, err := a.get(ctx, User{"other"}, question{verb: []string{"nodes"}}, time.Time{}); err != nil {
+		if _, err := a.get(ctx, User{"other", "other"}, question{verb: []string{"nodes"}}, time.Time{}); err != nil {
 			t.Errorf("another user is not answered: %v", err)
 		}
 		time.Sleep(time.Hour) // all end
@@ -61,7 +61,7 @@ func TestAWithdrawnRightIsNoticedSoon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAnswers(&withdrawn{}, false)
 		for after, allowed := range []bool{true, true, false} {
-			one, err := a.get(t.Context(), User{"jane"}, question{verb: []string{"nodes"}}, time.Time{})
+			one, err := a.get(t.Context(), User{"jane", "jane"}, question{verb: []string{"nodes"}}, time.Time{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -100,5 +100,30 @@ func TestOneUserListensToFewViews(t *testing.T) {
 		if code := listen(gone, "greedy"); code != http.StatusOK {
 			t.Errorf("when the others are closed: %d", code)
 		}
+	})
+}
+
+// Each request holds its form, and is drawn, although all wait for one answer.
+func TestOneUserHasFewRequestsAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		handler := New(Config{Source: busy{&verbs{}}, Say: func(string) {}})
+		ask := func(ctx context.Context, token string) int {
+			return call(handler, "GET", "/tenants", "", func(r *http.Request) {
+				*r = *r.WithContext(ctx)
+				r.Header.Set("Authorization", "Bearer "+token)
+			}).Code
+		}
+		for range unsaid {
+			go ask(t.Context(), "greedy")
+		}
+		synctest.Wait()
+		soon, end := context.WithTimeout(t.Context(), time.Second)
+		defer end()
+		for token, refused := range map[string]bool{"greedy": true, "greedy.again": true, "other": false} {
+			if code := ask(soon, token); (code == http.StatusTooManyRequests) != refused {
+				t.Errorf("%s: %d", token, code)
+			}
+		}
+		time.Sleep(time.Hour) // all end
 	})
 }
