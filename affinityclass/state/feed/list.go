@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -13,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
@@ -43,13 +45,24 @@ func (c Cluster) List(ctx context.Context, into *state.State, namespace string, 
 		if held, followed := c.Mirror.List(kind, in); followed {
 			into.SetUnread(kind, in, listed(row.Resource, Set(into, held)))
 		} else {
-			into.SetUnread(kind, in, c.list(ctx, row, in, func(object client.Object) error { return into.Set(kind, object) }))
+			into.SetUnread(kind, in, c.list(shaped(ctx, into, kind), row, in, func(object client.Object) error { return into.Set(kind, object) }))
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 	}
 	return nil
+}
+
+// shaped has no more decoded of releases than a State reads, and what they take values from: a tenant
+// can fill each with what takes sixty times its text.
+func shaped(ctx context.Context, into *state.State, kind schema.GroupKind) context.Context {
+	if kind != state.HelmRelease || slices.Contains(into.Options().Whole, kind) {
+		return ctx
+	}
+	shape := state.ReleaseShape()
+	shape["spec"]["valuesFrom"][bounded.First].With("name", "valuesKey", "optional")
+	return only(ctx, shape)
 }
 
 func (c Cluster) list(ctx context.Context, row *state.Kind, namespace string, each func(client.Object) error) error {
