@@ -125,10 +125,12 @@ func messages(parts []part) []said {
 			continue
 		}
 		at := slices.IndexFunc(all, func(s said) bool { return s.Message == p.Message })
-		if at < 0 {
+		if at < 0 && len(all) < rowsOfPage { // the table has the state of each
 			at, all = len(all), append(all, said{Message: p.Message, State: p.State()})
 		}
-		all[at].Objects = append(all[at].Objects, p.Object.Kind+" "+p.Object.Name)
+		if at >= 0 {
+			all[at].Objects = append(all[at].Objects, p.Object.Kind+" "+p.Object.Name)
+		}
 	}
 	return all
 }
@@ -144,7 +146,6 @@ func fillApplication(l *look, q question) (any, error) {
 	}
 	v.Graph, v.Said = lineageOf(v.Parts), messages(v.Parts)
 	v.Parts, v.pages = paged(l, v.Parts)
-	v.Said = v.Said[:min(len(v.Said), rowsOfPage)] // the table has the state of each
 	denials, err := read[denialList](l, question{verb: []string{"denials", "--namespace=" + v.Namespace}})
 	v.Notes = append(v.Notes, denials.Notes...)
 	if at := slices.IndexFunc(denials.Denials, func(d denial) bool { return d.Release == v.Name }); at >= 0 {

@@ -44,9 +44,10 @@ func (t *tree) child(b box) *tree {
 // lineageOf draws the way from a release down to its Pods and their nodes.
 func lineageOf(parts []part) graph {
 	root, drawn, g := &tree{}, 0, graph{}
+	makers := makersOf(parts)
 	for i := range parts {
 		p := &parts[i]
-		if p.Path != "" && slices.ContainsFunc(parts, func(other part) bool { return other.Path == "" && other.below(p.Object) }) {
+		if p.Path != "" && makers[[2]string{p.Object.Kind, p.Object.Name}] {
 			continue // its Pods stand for it
 		}
 		if drawn == mostDrawn {
@@ -69,11 +70,18 @@ func lineageOf(parts []part) graph {
 	return g
 }
 
-// below says whether a part was made by an object.
-func (p *part) below(o object) bool {
-	return slices.ContainsFunc(p.Lineage.Branches, func(b branch) bool {
-		return slices.ContainsFunc(b.Hops, func(h hop) bool { return h.Kind == o.Kind && h.Name == o.Name })
-	})
+// makersOf are the objects above the Pods, by kind and name.
+func makersOf(parts []part) map[[2]string]bool {
+	makers := map[[2]string]bool{}
+	for i := range parts {
+		for _, b := range parts[i].Lineage.Branches {
+			for _, h := range b.Hops {
+				key := [2]string{h.Kind, h.Name}
+				makers[key] = makers[key] || parts[i].Path == ""
+			}
+		}
+	}
+	return makers
 }
 
 // place puts what an object made beside it, one below the other, and gives where the next may be.
