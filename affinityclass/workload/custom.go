@@ -79,6 +79,9 @@ func (t *Table) Has(kind schema.GroupKind) bool {
 	return ok
 }
 
+// Described says whether all is known of the Pods of a kind: a schema may leave them open.
+func (t *Table) Described(kind schema.GroupKind) bool { return t.Has(kind) && !t.entries[kind].Shown }
+
 // Bare says whether an object of the kind without any role may have Pods: its schema has
 // places for their constraints, and it is the only one to tell.
 func (t *Table) Bare(kind schema.GroupKind) bool {

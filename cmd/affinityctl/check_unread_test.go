@@ -20,3 +20,20 @@ func TestCheckPassesNothingThatItHasNotRead(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckPassesNoPodThatNoReviewWouldRead(t *testing.T) {
+	pod := `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"tolerations":[{}` + strings.Repeat(",{}", 20_000) + "]}}"
+	if code, out, errs := invoke(t, pod, "check", "-f", "-"); code != 2 || !strings.Contains(errs, "spec.tolerations[") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+func TestADefinitionThatShowsNothingHidesNoPods(t *testing.T) {
+	open := write(t, `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: caches.a.org}, spec: {group: a.org, names: {kind: Cache},
+  versions: [{name: v1, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}`)
+	for spec, want := range map[string]int{"{size: 1}": 0, "{nodeSelector: {a: b}}": 1} {
+		if code, out, errs := invoke(t, "{apiVersion: a.org/v1, kind: Cache, metadata: {name: a}, spec: "+spec+"}", "check", "-f", "-", "--crds", open); code != want {
+			t.Errorf("%s: exit code %d: %s%s", spec, code, out, errs)
+		}
+	}
+}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/go-json-experiment/json"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -58,7 +57,7 @@ func (k *Kinds) Requests(document *manifest.Document) ([]*review.Request, error)
 // podRequest is about a Pod in JSON, completed.
 func podRequest(namespace string, object []byte) (*review.Request, error) {
 	request := &review.Request{Namespace: namespace}
-	if err := json.Unmarshal(object, &request.Pod); err != nil {
+	if err := bounded.Unmarshal(object, &request.Pod, 0); err != nil {
 		return nil, fmt.Errorf("read Pod: %w", err)
 	}
 	var err error

@@ -67,11 +67,11 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 	case item.requests != nil:
 	case k.Custom.Bare(kind):
 		item.Unchecked("its CustomResourceDefinition has places for the constraints of Pods, and it sets none")
-	case k.Custom.Has(kind) || isBuiltIn(kind):
+	case k.Custom.Described(kind) || isBuiltIn(kind):
 	case ofKubernetes(kind.Group):
 		item.Unchecked(misnamed(document))
 	default:
-		if item.unchecked = podLike(document.JSON); item.unchecked == "" && k.Custom.Operates(kind.Group) {
+		if item.unchecked = podLike(document.JSON); item.unchecked == "" && k.Custom.Operates(kind.Group) && !k.Custom.Has(kind) {
 			item.Unchecked("its operator makes Pods, and of kind " + kind.String() + " it is not known whether any come of it; describe the kind in a file for --paths, or give its definition with --crds")
 		}
 	}
