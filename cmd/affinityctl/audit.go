@@ -65,7 +65,7 @@ bad, 4 the cluster could not be read.`,
   affinityctl audit -A --fail-on denied,outside,unknown -o json
 
   # for tools that show PolicyReports
-  affinityctl audit -A -o policyreport | kubectl apply -f -`,
+  affinityctl audit -A -o policyreport | kubectl apply --server-side -f -`,
 		Args: byFlag(namespaceByFlag),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if o.misplaced {

@@ -41,17 +41,18 @@ func TestATemplateThatIsNotRolledOutMendsNoPod(t *testing.T) {
 	const world = `{apiVersion: apps/v1, kind: %[1]s, metadata: {name: web, namespace: tenant-acme, uid: w},
   spec: {template: {spec: {nodeSelector: {zone: a}}}, %[2]s}, status: {replicas: 1, updatedReplicas: 1, %[3]s}}
 ---
-{apiVersion: v1, kind: Pod, metadata: {name: old, namespace: tenant-acme, ownerReferences: [{apiVersion: apps/v1, kind: %[1]s, name: web, uid: w, controller: true}]}}`
+{apiVersion: v1, kind: Pod, metadata: {name: old, namespace: tenant-acme, ownerReferences: [{apiVersion: apps/v1, kind: %[1]s, name: web, uid: w, controller: true}]}, spec: {nodeName: "%[4]s"}}`
 	for _, tt := range []struct {
-		kind, spec, status string
-		code               int
+		kind, spec, status, node string
+		code                     int
 	}{
-		{"Deployment", "", "", 0},
-		{"Deployment", "paused: true", "", 1},
-		{"Deployment", "", "conditions: [{type: Progressing, status: 'False'}]", 1},
-		{"StatefulSet", "updateStrategy: {rollingUpdate: {partition: 1}}", "", 1},
+		{"Deployment", "", "", "n1", 0},
+		{"Deployment", "", "", "", 1}, // it may still go anywhere
+		{"Deployment", "paused: true", "", "n1", 1},
+		{"Deployment", "", "conditions: [{type: Progressing, status: 'False'}]", "n1", 1},
+		{"StatefulSet", "updateStrategy: {rollingUpdate: {partition: 1}}", "", "n1", 1},
 	} {
-		cluster := apiserver.New(t, fenced+fmt.Sprintf(world, tt.kind, tt.spec, tt.status))
+		cluster := apiserver.New(t, fenced+fmt.Sprintf(world, tt.kind, tt.spec, tt.status, tt.node))
 		if code, out, errs := invoke(t, "", "audit", "--kubeconfig", cluster.Kubeconfig(t, "tenant-acme")); code != tt.code {
 			t.Errorf("%s %s%s: exit code %d: %s%s", tt.kind, tt.spec, tt.status, code, out, errs)
 		}
@@ -63,5 +64,18 @@ func TestAPolicyReportSaysThatNodesWereNotRead(t *testing.T) {
 	cluster.Forbid("nodes")
 	if code, out, errs := invoke(t, "", "audit", "-o", "policyreport", "--kubeconfig", cluster.Kubeconfig(t, "tenant-acme")); code != 1 || !strings.Contains(out, "rule: Unread") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+// It is applied with the rights of whoever audits, and read by the people of each namespace.
+func TestAPolicyReportTellsANamespaceNothingOfOthers(t *testing.T) {
+	cluster := apiserver.New(t, far+sparesImporters+`{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, spec: {targetNamespace: far},
+  metadata: {name: part, namespace: shop, labels: {helm.toolkit.fluxcd.io/name: web}}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: vm, namespace: far, ownerReferences: [{apiVersion: acme.cert-manager.io/v1, kind: Challenge, name: c, uid: c}]}}`)
+	cluster.Forbid("challenges")
+	_, out, errs := invoke(t, "", "audit", "-o", "policyreport", "--kubeconfig", cluster.Kubeconfig(t, "far"))
+	if !strings.Contains(out, "name: cache") || !strings.Contains(out, "name: vm") || strings.Contains(out, "shop/web") || strings.Contains(out, "forbidden") {
+		t.Errorf("%s%s", out, errs)
 	}
 }

@@ -23,13 +23,14 @@ func (a *Audit) mend(ctx context.Context, d *manifest.Document) {
 	})
 }
 
-// outdate takes such Pods from what is listed, unless they stand outside their class.
+// outdate takes such Pods from what is listed, unless they stand outside their class, or have no
+// node and may still go there.
 func (a *Audit) outdate() {
 	count := 0
 	for _, group := range a.groups {
 		for i := range group.Findings {
 			f := &group.Findings[i]
-			if !a.mended[f.of] || f.Verdict != review.Denied || f.Reason != review.ContractBroken && f.Reason != review.FenceBroken {
+			if !a.mended[f.of] || f.Node == "" || f.Verdict != review.Denied || f.Reason != review.ContractBroken && f.Reason != review.FenceBroken {
 				continue
 			}
 			f.Verdict, f.Reason, f.Code, f.Message, f.Violations = review.Allowed, review.ContractKept, 0, "", f.Violations[:0]

@@ -59,7 +59,9 @@ const mostResults = 500
 // PolicyReports is what was found, as objects of a name that are from a source: one for each
 // namespace that was read, so that one of before does not outlive what it tells of. What passed
 // is not in them, so how much did is not said; that something was not read is an error in it.
+// They are for the people of these namespaces: the Report is redacted.
 func (r *Report) PolicyReports(name, source string, now time.Time) []*PolicyReport {
+	r.redact()
 	reports, read := []*PolicyReport{}, r.read()
 	result := policyResult{Source: source, Policy: "affinity", Scored: true, Timestamp: reportTime{Seconds: now.Unix()}}
 	for _, namespace := range read {

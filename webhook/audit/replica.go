@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -17,7 +16,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage/cluster"
-	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // Replica audits for a replica of the server: by the State that it keeps, with namespaces and
@@ -71,7 +69,6 @@ func (r *Replica) PolicyReports(ctx context.Context, take func(*PolicyReport, er
 		if err = cmp.Or(err, undiscovered); err != nil {
 			report.Summary.unread, err = []string{namespace}, fmt.Errorf("namespace %s: %w", namespace, err)
 		}
-		report.redact()
 		take(report.PolicyReports(ReportName, ReportName, time.Now())[0], err)
 	}
 	return ctx.Err()
@@ -91,27 +88,4 @@ func (r *Replica) audit(ctx context.Context, known *state.State, operated []feed
 		err = errors.New(bounded.Some(report.Notes, Shown, len(report.Notes)))
 	}
 	return report, err
-}
-
-// redact leaves what the people of a governed namespace may be told. Why something could not be
-// told names accounts, and has the words of a read that was made with the server's rights. A release
-// of another namespace may be one above that which deploys here.
-func (r *Report) redact() {
-	const untold = "affinityctl why says what it rests on"
-	for n := range r.Releases {
-		release := &r.Releases[n]
-		if !strings.HasPrefix(release.Release, release.Namespace+"/") {
-			release.Release = ""
-		}
-		for i := range release.Findings {
-			if f := &release.Findings[i]; f.Verdict == review.Unknown {
-				f.Message = untold
-			}
-		}
-		for i := range release.Workloads {
-			if w := &release.Workloads[i]; w.Verdict == review.Unknown {
-				w.Message = untold
-			}
-		}
-	}
 }
