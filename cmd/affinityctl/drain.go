@@ -32,7 +32,8 @@ such a dump lacks is noted, and one without any Pods is refused.
 Nothing is written and nothing is evicted: -o manifest prints the
 placeholder, to be applied once the node is cordoned. Its image is the one of
 --image; what the nodes tell of their images is not taken for it, as anyone who
-may run a Pod has a say in that.
+may run a Pod has a say in that. Admission is not asked: "affinityctl audit -A" says
+which Pods it would not let come back.
 
 The placeholder asks for what the Pods request. With --whole-node it asks for all
 that the node has beside its DaemonSets, which narrows the set of occupied hosts

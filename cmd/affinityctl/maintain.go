@@ -41,10 +41,11 @@ the order given would cost is told beside. Of a cluster, read with your own righ
 or with --snapshot of what "kubectl get -A -o yaml
 nodes,pods,namespaces,resourcequotas,priorityclasses,poddisruptionbudgets,affinityclasses"
 printed; what could not be read is named, and then the plan is not known to work.
-Nothing is written: -o script prints the commands of kubectl, for you to run.
+Nothing is written: -o script prints the commands of kubectl, for you to run. Admission is
+not asked: "affinityctl audit -A" says which Pods it would not let come back.
 
 Exit codes: 0 whatever was found, 1 with --require-absorb when the plan is not sure
-to work, 2 the question was bad, 4 the cluster could not be read.`,
+to work (-o script prints nothing then), 2 the question was bad, 4 the cluster could not be read.`,
 		Example: `  # two nodes, and what would become of their Pods
   affinityctl maintain n1 n2
 
@@ -138,10 +139,13 @@ func (o *maintainOptions) asked(args []string) error {
 // write gives the plan, and fails where it has to be sure and is not.
 func (o *maintainOptions) write(cmd *cobra.Command, plan *preview.Maintenance) error {
 	var err error
-	if o.format.Format == scriptFormat {
-		err = plan.Script(cmd.OutOrStdout(), o.sameCluster())
-	} else {
+	switch {
+	case o.format.Format != scriptFormat:
 		err = o.format.Write(cmd.OutOrStdout(), plan)
+	case o.sure && !plan.Works:
+		return exit{code: exitNo, err: errors.New("no script is printed: the plan is not sure to work, as --require-absorb asks; -o text says why")}
+	default:
+		err = plan.Script(cmd.OutOrStdout(), o.sameCluster())
 	}
 	if err == nil && o.sure && !plan.Works {
 		return exit{code: exitNo}

@@ -185,3 +185,11 @@ func TestTheGuideShowsWhatMaintainSays(t *testing.T) {
 		}
 	}
 }
+
+// A shell at the end of a pipe does not wait for the exit code.
+func TestNoScriptIsPrintedOfAPlanThatHasToWorkAndMayNot(t *testing.T) {
+	code, out, errs := invoke(t, "", "maintain", "n1", "n3", "-f", drainDump, "--require-absorb", "-o", "script", "--image", "pause")
+	if code != 1 || out != "" || !strings.Contains(errs, "-o text says why") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
