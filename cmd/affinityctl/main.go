@@ -43,6 +43,7 @@ func (e exit) Unwrap() error { return e.err }
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	context.AfterFunc(ctx, stop)           // a second signal ends what heeds no context
 	log.SetLogger(logr.Discard())          // the client library complains, at length, of having none
 	utilruntime.ErrorHandlers = nil        // by which it logs, beside, the errors that it gives
 	slog.SetLogLoggerLevel(slog.LevelWarn) // Helm's library tells of every link that it follows

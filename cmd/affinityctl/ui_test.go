@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/cozystack/affinityclass/test/harness"
 )
 
 func TestThePageDoesNotOpenOnFilesThatCannotBeRead(t *testing.T) {
@@ -146,4 +148,25 @@ func TestBehindAProxyNothingIsShownForWhichNoTokenIsLookedAt(t *testing.T) {
 			t.Errorf("%s: exit code %d: %s", args, code, &said)
 		}
 	}
+}
+
+func TestAVerbThatHeedsNoContextCanBeInterrupted(t *testing.T) {
+	if os.Getenv("AFFINITYCLASS_TEST_READS") != "" { // the process below
+		os.Args = []string{"affinityctl", "check", "-f", "-"}
+		main()
+	}
+	program := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
+	program.Env = append(os.Environ(), "AFFINITYCLASS_TEST_READS=yes")
+	in, err := program.StdinPipe()
+	if err == nil {
+		err = program.Start()
+	}
+	if err == nil {
+		_, err = in.Write(make([]byte, 1<<20)) // more than a pipe holds: it reads by now
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	go func() { _ = program.Wait() }()
+	harness.Holds(t, "it has ended", func() bool { return program.Process.Signal(os.Interrupt) != nil })
 }
