@@ -60,7 +60,7 @@ func (a *answers) get(ctx context.Context, user User, q question, since time.Tim
 	}
 	a.mu.Lock()
 	one, ok := known.Get(key)
-	if !ok || !a.still && one.old(user, since) {
+	if !ok || !a.still && one.old(user, since, q.drawn) {
 		own, err := a.turns.enter(user)
 		if err != nil {
 			a.mu.Unlock()

@@ -42,15 +42,17 @@ func (o *asked) last() *asked {
 // slow says that an answer is worth showing while the next is on its way.
 func (o *asked) slow() bool { return o.Report != nil && o.took() > 100*time.Millisecond }
 
-func (o *asked) old(user User, since time.Time) bool {
+// old says that the question is to be asked again. A view that renews itself does so when something
+// has changed, so a look at it need not take the processor from the browser that draws it.
+func (o *asked) old(user User, since time.Time, drawn bool) bool {
 	if !since.IsZero() {
 		return o.began.Before(since)
 	}
 	select {
 	case <-o.done:
 		counts := rest(user, o.took())
-		if user.Token != "" {
-			counts = min(counts, ofMany)
+		if user.Token != "" || drawn {
+			counts = min(share*o.took(), ofMany)
 		}
 		return time.Since(o.ended) > counts
 	default:

@@ -74,6 +74,22 @@ func TestAWithdrawnRightIsNoticedSoon(t *testing.T) {
 	})
 }
 
+func TestALookAtAViewThatRenewsItselfAsksATenthOfTheTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		source := &withdrawn{}
+		a := newAnswers(source, false)
+		for look, want := range []int{1, 1, 2} { // the answer is 0, 25 and 50 seconds old
+			if _, err := a.get(t.Context(), User{}, question{verb: []string{"nodes"}, drawn: true}, time.Time{}); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(25 * time.Second)
+			if synctest.Wait(); source.asked != want {
+				t.Errorf("after look %d it was asked %d times, want %d", look, source.asked, want)
+			}
+		}
+	})
+}
+
 // Each view that listens holds watches of the whole cluster.
 func TestOneUserListensToFewViews(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
