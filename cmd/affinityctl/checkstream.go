@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"runtime"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -13,6 +14,10 @@ import (
 
 // streamed is from how many bytes on objects are judged as they are read, and none is held.
 const streamed = 4 << 20
+
+// ballast is how many bytes more of garbage may gather meanwhile. So little is held that the collector
+// would run all the time, and take a fifth of it; a higher GOGC would multiply what is held.
+const ballast = 24 << 20
 
 // judgeFiles judges a large input as it is read, where no object is needed for another, and else
 // when all of it is there.
@@ -53,6 +58,7 @@ func (o *checkOptions) judgeFiles(cmd *cobra.Command, source feed.Source, in che
 
 // stream answers people as it judges. The error is ErrHeld where all has to be held at once.
 func (o *checkOptions) stream(cmd *cobra.Command, source func() feed.Source, in *check.Input, rows *check.Rows) (*check.Report, error) {
+	defer runtime.KeepAlive(make([]byte, ballast))
 	s, err := in.NewStream(cmd.Context(), source(), o.files)
 	if err != nil {
 		return nil, check.ErrHeld // what is wrong is said by who holds all, with its place

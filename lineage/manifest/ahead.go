@@ -2,6 +2,7 @@ package manifest
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 )
@@ -10,26 +11,54 @@ import (
 // reads no other: it looks for the kinds' names after the word kind. Objects of other kinds may be
 // among them, and one that is written in an odd way may be missing: who goes by them reads
 // the stream as well, and holds against them what comes. Their places are not the stream's.
+// Of an io.SectionReader two halves are looked through at once: the first answer waits for this.
 func Ahead(in io.Reader, kinds map[string]bool, options ...Option) ([]Document, error) {
-	a := &ahead{kinds: kinds, options: options}
+	first := &ahead{kinds: kinds, options: options, left: aheadMost}
+	file, _ := in.(*io.SectionReader)
+	half := middle(file)
+	if half == 0 {
+		err := first.read(in)
+		return first.found, err
+	}
+	first.left /= 2
+	second, failed := new(*first), make(chan error)
+	go func() { failed <- second.read(io.NewSectionReader(file, half, file.Size()-half)) }()
+	err := cmp.Or(first.read(io.NewSectionReader(file, 0, half)), <-failed)
+	return append(first.found, second.found...), err
+}
+
+// middle is where a document begins near that of a file; 0 for nowhere.
+func middle(file *io.SectionReader) int64 {
+	if file == nil {
+		return 0
+	}
+	text := make([]byte, 64<<10)
+	read, _ := file.ReadAt(text, file.Size()/2) // an error is met again
+	if at := nextDocument(text[:read]); at+len("---") < read {
+		return file.Size()/2 + int64(at)
+	}
+	return 0
+}
+
+func (a *ahead) read(in io.Reader) error {
 	buffer := make([]byte, aheadAtOnce)
 	held := 0
 	for {
 		read, err := io.ReadFull(in, buffer[held:])
 		ended := errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF)
 		if err != nil && !ended {
-			return nil, err
+			return err
 		}
 		text := buffer[:held+read]
 		if ended {
-			return a.found, a.look(text)
+			return a.look(text)
 		}
 		whole := lastDocument(text, len(text)-1)
 		if whole == 0 {
-			return nil, ErrTooMuchAhead
+			return ErrTooMuchAhead
 		}
 		if err := a.look(text[:whole]); err != nil {
-			return nil, err
+			return err
 		}
 		held = copy(buffer, text[whole:])
 	}
@@ -51,7 +80,7 @@ type ahead struct {
 	kinds   map[string]bool
 	options []Option
 	found   []Document
-	size    int // of what was read
+	left    int // bytes that may be read
 }
 
 // look reads those of whole documents that mention a kind.
@@ -65,7 +94,7 @@ func (a *ahead) look(text []byte) error {
 			continue
 		}
 		start, end := lastDocument(text, from), from+nextDocument(text[from:])
-		if a.size += end - start; a.size > aheadMost {
+		if a.left -= end - start; a.left < 0 {
 			return ErrTooMuchAhead
 		}
 		documents, err := Read("", bytes.NewReader(text[start:end]), a.options...)

@@ -126,9 +126,10 @@ func (s *splitter) hold(row []byte) { s.held = row }
 // isMarker reports whether a line begins with the marker and ends or goes on
 // with white space after it.
 func isMarker(row []byte, marker string) bool {
-	rest, found := bytes.CutPrefix(row, []byte(marker))
-	return found && (len(rest) == 0 || bytes.IndexByte([]byte(" \t\r\n"), rest[0]) >= 0)
+	return len(row) >= len(marker) && string(row[:len(marker)]) == marker && (len(row) == len(marker) || isBlank(row[len(marker)]))
 }
+
+func isBlank(b byte) bool { return b == ' ' || b == '\t' || b == '\r' || b == '\n' }
 
 // holdsContent reports whether a line is more than white space, a comment, a
 // directive or a bare marker.

@@ -80,7 +80,7 @@ func (s Source) texts(paths []string, visit func(name string, text io.Reader) er
 }
 
 func (s Source) open(file string, visit func(name string, text io.Reader) error) error {
-	name, in := "standard input", s.Stdin
+	name, in, size := "standard input", s.Stdin, int64(0)
 	if file != stdin {
 		opened, err := os.Open(file)
 		if err != nil {
@@ -88,13 +88,22 @@ func (s Source) open(file string, visit func(name string, text io.Reader) error)
 		}
 		defer opened.Close()
 		name, in = file, opened
+		if info, err := opened.Stat(); err == nil && info.Mode().IsRegular() {
+			size = info.Size()
+		}
 	}
 	text, err := Plain(in)
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
+	if _, packed := text.(*gzip.Reader); !packed && size > largeFile {
+		text = io.NewSectionReader(in.(io.ReaderAt), 0, size)
+	}
 	return visit(name, text)
 }
+
+// largeFile is from how many bytes on a file may be read at two places at once.
+const largeFile = 4 << 20
 
 // Plain undoes gzip, which is known by its first two bytes.
 func Plain(in io.Reader) (io.Reader, error) {
