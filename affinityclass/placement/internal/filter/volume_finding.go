@@ -14,6 +14,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
+// claimSteps is what a claim costs at a node. A selector is read anew there, at a step for each byte.
+const claimSteps = 8
+
 // find is a volume for each claim that waits for a node, the smallest claim first, or why
 // there is none for one of them.
 func (f *volumeBinding) find(n *cluster.NodeInfo) ([]cluster.Binding, *Reason) {
@@ -34,7 +37,11 @@ func (f *volumeBinding) find(n *cluster.NodeInfo) ([]cluster.Binding, *Reason) {
 	})
 	taken := map[string]*v1.PersistentVolume{}
 	for _, claim := range free {
-		pv, err := volume.FindMatchingVolume(claim, f.volumes[volume.GetPersistentVolumeClaimClass(claim)], n.Node, taken, true, true)
+		among, selector := f.volumes[volume.GetPersistentVolumeClaimClass(claim)], claim.Spec.Selector.Size()
+		if !f.Spend(claimSteps + selector + len(among)*(1+selector/64)) {
+			return nil, nil
+		}
+		pv, err := volume.FindMatchingVolume(claim, among, n.Node, taken, true, true)
 		switch {
 		case err != nil:
 			return nil, ofClaim(claim, "has a selector that cannot be read")
@@ -89,6 +96,9 @@ func (f *volumeBinding) space(claim *v1.PersistentVolumeClaim, class *storagev1.
 		}
 		if most == nil || most.Value() < size.Value() || c.NodeTopology == nil {
 			continue
+		}
+		if !f.Spend(c.NodeTopology.Size()) {
+			return nil, nil
 		}
 		if nodes, err := metav1.LabelSelectorAsSelector(c.NodeTopology); err == nil && nodes.Matches(labels.Set(n.Node.Labels)) {
 			return c, nil

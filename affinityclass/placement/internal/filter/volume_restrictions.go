@@ -53,7 +53,7 @@ func (f *volumeRestrictions) user(n *cluster.NodeInfo, disks []*v1.Volume) *Reas
 			v := &p.Extra.Volumes[i]
 			if v.Disk != nil {
 				for _, disk := range disks {
-					if f.Hears(p) && excludes(disk, v.Disk) {
+					if f.Hears(p) && f.Spend(monitors(disk)*monitors(v.Disk)/16) && excludes(disk, v.Disk) {
 						return &Reason{Rule: "volume " + disk.Name + " is a disk that a Pod there has mounted", Blocking: p.Key()}
 					}
 				}
@@ -87,4 +87,12 @@ func excludes(a, b *v1.Volume) bool {
 	default:
 		return false
 	}
+}
+
+// monitors is how many a disk of Ceph names: each is compared with each of another.
+func monitors(disk *v1.Volume) int {
+	if disk.RBD == nil {
+		return 0
+	}
+	return len(disk.RBD.CephMonitors)
 }
