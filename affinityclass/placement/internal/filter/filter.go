@@ -151,6 +151,9 @@ func Run(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo, whole bool) ([
 	return found, left
 }
 
+// commonRule is how long the text of a reason may be at no cost, in bytes.
+const commonRule = 256
+
 // drop tells the nodes that pass a plugin from the others.
 func drop(c *cluster.Cycle, row Row, nodes []*cluster.NodeInfo) (kept []*cluster.NodeInfo, dropped []Drop) {
 	from, plugin := 0, row.Plugin // those from here on have passed, and are not among the kept yet
@@ -164,6 +167,9 @@ func drop(c *cluster.Cycle, row Row, nodes []*cluster.NodeInfo) (kept []*cluster
 		}
 		if kept == nil {
 			kept = make([]*cluster.NodeInfo, 0, len(nodes))
+		}
+		if last := len(dropped) - 1; last < 0 || dropped[last].Reason != reason {
+			c.Spend(max(0, len(reason.Rule)-commonRule) / 4) // it is held, and may repeat anything of the Pod
 		}
 		reason.Stage = row.Name
 		kept, dropped, from = append(kept, nodes[from:i]...), append(dropped, Drop{n.Name, reason}), i+1
