@@ -238,3 +238,12 @@ func TestNoSeriesComesFromAClassBesideOneThatIsAwaited(t *testing.T) {
 		t.Errorf("%.600s, %v", text, err)
 	}
 }
+
+// The schema of a platform's own Tenants may take any name.
+func TestNoDenialRepeatsALongNameOfAClass(t *testing.T) {
+	body := strings.Replace(asks("apps.cozystack.io", "v1alpha1", "tenants",
+		`"CREATE","object":{"metadata":{"name":"b"},"spec":{"defaultAffinityClass":"`+strings.Repeat("k", 100_000)+`"}}`), `"shop"`, `"tenant-a"`, 1)
+	if w := post(t, webhook.ValidateTenant(judgingBy(restricted(), release, review.Options{})), body); w.Body.Len() > 4<<10 || !strings.Contains(w.Body.String(), "kkk") {
+		t.Errorf("an answer of %d bytes: %.300s", w.Body.Len(), w.Body)
+	}
+}

@@ -17,6 +17,7 @@ func ClassName(labels map[string]string) (string, bool) {
 // MalformedName says why name cannot be the name of an AffinityClass, a DNS
 // label of at most 63 characters; empty when it can.
 func MalformedName(name string) string {
+	name = name[:min(len(name), validation.DNS1123LabelMaxLength+1)] // half a second for each MiB
 	if plainName(name) {
 		return ""
 	}

@@ -44,9 +44,9 @@ func (r *classRef) another() string {
 // String is the class with its place, for people.
 func (r *classRef) String() string {
 	if r.ofPod() {
-		return fmt.Sprintf("AffinityClass %q", r.class)
+		return fmt.Sprintf("AffinityClass %q", quoted(r.class))
 	}
-	return fmt.Sprintf("AffinityClass %q (%s)", r.class, r.field)
+	return fmt.Sprintf("AffinityClass %q (%s)", quoted(r.class), r.field)
 }
 
 // malformed says whether a person has to mend it before anything can be decided.
