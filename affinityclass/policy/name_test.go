@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 )
 
-// Reviews and the watch of releases ask of any value. By a regular expression this took an hour.
+// Reviews ask of any value. By a regular expression this took an hour.
 func TestALongNameIsNotGoneThrough(t *testing.T) {
 	long := strings.Repeat("a", 1<<20)
 	for range 10_000 {
