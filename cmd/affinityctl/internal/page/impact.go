@@ -84,7 +84,7 @@ func askImpact(r *http.Request, q question) (question, error) {
 }
 
 func fillImpact(l *look, q question) (any, error) {
-	v := &impactView{Asked: len(q.verb) > 0, Manifest: l.FormValue("manifest"), Gone: l.FormValue("delete") != "",
+	v := &impactView{Asked: len(q.verb) > 0, Manifest: l.manifest(), Gone: l.FormValue("delete") != "",
 		What: l.FormValue("what"), Of: l.FormValue("of"), To: l.FormValue("to")}
 	if !v.Asked {
 		return v, nil

@@ -37,6 +37,9 @@ func (l *look) question() (question, error) {
 	return l.view.ask(l.Request, l.view.question)
 }
 
+// manifest is that of a form, as it is given back: a carriage return would be shown by its number.
+func (l *look) manifest() string { return strings.ReplaceAll(l.FormValue("manifest"), "\r\n", "\n") }
+
 // errNothing says that a form is still empty.
 var errNothing = errors.New("nothing is asked yet: fill in the form")
 

@@ -254,3 +254,13 @@ func TestWhatBreaksItsClassIsNotShownAsKept(t *testing.T) {
 		}
 	}
 }
+
+// A browser ends the lines of a form as DOS did.
+func TestAFormIsGivenBackAsItWasWritten(t *testing.T) {
+	handler := open(t, &verbs{says: map[string]string{"preview": "{}", "impact": "{}"}})
+	for _, target := range []string{"/preview", "/impact"} {
+		if body := call(handler, "GET", target+"?manifest=a%0D%0Ab", "", nil).Body.String(); !strings.Contains(body, ">a\nb</textarea>") {
+			t.Errorf("%s: %s", target, body[strings.Index(body, "<textarea"):][:120])
+		}
+	}
+}

@@ -122,7 +122,7 @@ func askPreview(r *http.Request, q question) (question, error) {
 }
 
 func fillPreview(l *look, q question) (any, error) {
-	v := &previewView{Manifest: l.FormValue("manifest"), Object: l.FormValue("object"), Asked: len(q.verb) > 0, pages: pages{links: links{l.URL}}}
+	v := &previewView{Manifest: l.manifest(), Object: l.FormValue("object"), Asked: len(q.verb) > 0, pages: pages{links: links{l.URL}}}
 	if !v.Asked {
 		return v, nil
 	}
