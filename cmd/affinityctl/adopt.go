@@ -140,6 +140,9 @@ func (o *adoptOptions) first(cmd *cobra.Command, a *adoption, read *state.State,
 	if _, could := o.rules.Scope.ModeOf(namespace.Name, namespace.Labels); !could {
 		return fmt.Errorf("namespace %s is never governed: it is excluded by name, or one of the platform's own", namespace.Name)
 	}
+	if err := need(read, "", state.AffinityExemption); err != nil {
+		return err
+	}
 	mild := o.auditOptions
 	mild.mode = policy.Audit
 	report, _, err := mild.audit(cmd)

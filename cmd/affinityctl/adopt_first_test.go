@@ -16,6 +16,7 @@ func TestAdoptTakesNoFirstStepThatRefusesWhatRuns(t *testing.T) {
 		{"nothing", "", "", "Next: ", 0},
 		{"a value that cannot be read", "{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: cdi, annotations: {affinity.cozystack.io/binary: '{'}}}", "", "in every mode", 1},
 		{"releases that were not read", "", "helmreleases", "in every mode", 1},
+		{"exemptions that were not read", "", "affinityexemptions", "list affinityexemptions", 4},
 		{"an account of it is exempt", spared + sparesImporters, "", "AffinityExemption importers", 1},
 		{"no webhook can be asked there", "{apiVersion: v1, kind: Namespace, metadata: {name: cdi, labels: {cozystack.io/system: 'true'}}}", "", "never governed", 2},
 	} {
