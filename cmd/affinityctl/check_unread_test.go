@@ -37,3 +37,14 @@ func TestADefinitionThatShowsNothingHidesNoPods(t *testing.T) {
 		}
 	}
 }
+
+// It is let in, and will be refused when its gate goes.
+func TestAPipelineIsToldOfWhatBreaksItsClassBehindAGate(t *testing.T) {
+	const pod = "{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {schedulingGates: [{name: queue}]}}"
+	for format, want := range map[string]string{"github": "::warning ", "sarif": `"level": "warning"`, "junit": "<system-out>warning: "} {
+		code, out, errs := invoke(t, pod, "check", "-f", "-", "--classes", "testdata/classes.yaml", "--class", "dc1", "-o", format)
+		if code != 0 || !strings.Contains(out, want) {
+			t.Errorf("%s: exit code %d: %s%s", format, code, out, errs)
+		}
+	}
+}

@@ -18,7 +18,7 @@ type remark struct {
 
 // remarks of a result, one for each violation; none when there is nothing to tell.
 func remarks(r *Result) []remark {
-	if r.Verdict == review.Allowed || r.Verdict == review.NotGoverned {
+	if r.Verdict == review.Allowed && r.Reason != review.Gated || r.Verdict == review.NotGoverned {
 		return nil
 	}
 	if len(r.Violations) == 0 {
@@ -30,6 +30,9 @@ func remarks(r *Result) []remark {
 	}
 	return found
 }
+
+// passes says that it is let in: what is remarked of it is a warning.
+func (r *Result) passes() bool { return r.Verdict != review.Denied && r.Verdict != review.Unknown }
 
 // told is what is wrong, and what mends it.
 func told(r *Result, violation affinityclass.Violation) string {

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // What a workflow command of GitHub Actions escapes: in its message, and in a property, by the
@@ -23,7 +22,7 @@ func GitHub(w io.Writer, report *Report) error {
 	for i := range report.Results {
 		for _, found := range remarks(&report.Results[i]) {
 			level, source := "error", found.result.Source
-			if found.result.Verdict == review.Warned {
+			if found.result.passes() {
 				level = "warning"
 			}
 			fmt.Fprintf(&b, "::%s file=%s,line=%d,", level, inProperty.Replace(source.File), max(1, source.Line))

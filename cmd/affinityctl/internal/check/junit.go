@@ -30,7 +30,7 @@ type (
 		Time       string     `xml:"time,attr"`
 		Properties struct{}   `xml:"properties"`
 		Cases      []testCase `xml:"testcase"`
-		Out        string     `xml:"system-out"`
+		Out        []byte     `xml:"system-out"`
 		Err        string     `xml:"system-err"`
 	}
 	testCase struct {
@@ -83,9 +83,9 @@ func (t *testSuites) suite(file string, at time.Time) *testSuite {
 
 func (s *testSuite) add(r *Result) {
 	found := remarks(r)
-	if r.Verdict == review.Warned {
+	if r.passes() {
 		for i := range found {
-			s.Out += fmt.Sprintf("warning: %s\n", found[i].text)
+			s.Out = fmt.Appendf(s.Out, "warning: %s\n", found[i].text)
 		}
 		found = nil
 	}

@@ -95,7 +95,7 @@ func SARIF(w io.Writer, report *Report) error {
 
 func (r *sarifRun) add(f *remark) {
 	level := "error"
-	if f.result.Verdict == review.Warned {
+	if f.result.passes() {
 		level = "warning"
 	}
 	source := f.result.Source
