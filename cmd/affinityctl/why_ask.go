@@ -56,7 +56,7 @@ func (o *whyOptions) asker(cmd *cobra.Command) (*asker, error) {
 		return nil, err
 	}
 	unserved(a.state, state.AffinityExemption)
-	begin := func(namespace string) review.Reads { return a.lineage.Begin(namespace) }
+	begin := found.asServer(a.ctx, func(namespace string) review.Reads { return a.lineage.Begin(namespace) })
 	options := audit.Options{Mode: policy.Mode(o.mode), Creator: o.creator, Now: time.Now()}
 	options.State = review.NotAsked{}
 	kinds := audit.KnownKinds()

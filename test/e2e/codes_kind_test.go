@@ -2,6 +2,8 @@ package e2e_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -21,6 +23,16 @@ func TestAnOwnerOfAKindForbiddenToUsIsRefusedUntilTheAdminAllowsIt(t *testing.T)
 	pod := podOf(space, "part", owner("example.org/v1", "Widget", "thing", widget.GetUID()))
 	refused(t, pod, ownerRefusal(403, "Pod codes-kind/part: its owner's kind Widget.example.org may not be read by the affinity webhook; "+
 		"have the platform admin add the kind to ClusterRole affinity-webhook-owner-kinds (chart value ownerKinds)"))
+	file := filepath.Join(t.TempDir(), "pod.json")
+	must(t, os.WriteFile(file, fmt.Appendf(nil, `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"part",
+"ownerReferences":[{"apiVersion":"example.org/v1","kind":"Widget","name":"thing","uid":%q}]}}`, widget.GetUID()), 0o600))
+	foretold := func(want int) {
+		t.Helper()
+		if out, said, code := affinityctl(t, cp.Kubeconfig(), "why", "-f", file, "-n", space); code != want {
+			t.Errorf("affinityctl why ends with %d, want %d: %s%s", code, want, out, said)
+		}
+	}
+	foretold(4)
 
 	role := &rbacv1.ClusterRole{
 		ObjectMeta: metav1.ObjectMeta{Name: "widgets-as-owners", Labels: map[string]string{"affinity.cozystack.io/owner-kinds": "true"}},
@@ -29,6 +41,7 @@ func TestAnOwnerOfAKindForbiddenToUsIsRefusedUntilTheAdminAllowsIt(t *testing.T)
 	create(t, role)
 	t.Cleanup(func() { remove(t, role) })
 	admitted(t, pod)
+	foretold(0)
 }
 
 func TestAnOwnerOfAKindThatNobodyServesIsRefused(t *testing.T) {
