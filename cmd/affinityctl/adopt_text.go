@@ -150,11 +150,13 @@ func (o *adoptOptions) await(cmd *cobra.Command, namespace string) (bool, error)
 // upgraded with it, and how many steps that is for all of them.
 func awaited(read *state.State, namespace string) (names []string, steps int) {
 	for _, release := range read.Releases().Releases([]string{namespace}) {
-		r, left := release.Release, 0
+		r, marks, left := release.Release, policy.OfRelease(release), 0
+		// After an upgrade that failed Pods still pass by the class of before, and so tell nothing.
+		upgrading := r.ObservedGeneration < r.Generation || !r.Ready && len(marks.Previous) > 0
 		switch {
 		case read.Policy().Awaits(release):
 			left = 2
-		case policy.OfRelease(release).Class != "" && 0 < r.ObservedGeneration && r.ObservedGeneration < r.Generation && !r.Remote && !r.Terminating:
+		case marks.Class != "" && 0 < r.ObservedGeneration && upgrading && !r.Remote && !r.Terminating:
 			left = 1 // one that no controller ever looked at is not
 		default:
 			continue

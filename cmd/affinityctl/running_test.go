@@ -56,6 +56,8 @@ func TestAdoptForetellsAndAwaitsWhatBecomesOfRunningReleases(t *testing.T) {
 		}},
 		{"it is derived", []string{governedShop}, 1, []string{"is in mode audit. Releases are being given their class, or are upgraded with it; ask again when they are ready: web"}},
 		{"its chart is upgraded", []string{governedShop, upgraded}, 1, []string{"ask again when they are ready: web"}},
+		{"its upgrade has failed, and its Pods pass as those of before", []string{governedShop, strings.NewReplacer(`"observedGeneration":1`, `"observedGeneration":2`, `"True"`, `"False"`,
+			`"explicit"`, `"explicit","affinity.cozystack.io/previous-class":"-"`).Replace(upgraded)}, 1, []string{"ask again when they are ready: web"}},
 		{"all that breaks its class is exempt", []string{governedShop, strings.Replace(upgraded, `"observedGeneration":1`, `"observedGeneration":2`, 1), exempting("agents", ofAgents), exempting("databases", ofDatabases)}, 0, []string{
 			"2 allowed, 0 denied, 0 warned, 0 not governed, 0 unknown", "1 Pods are outside their class or tenant and are let through, if whom it names creates them, by AffinityExemption agents: ours", "enforce=warn",
 		}},
