@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"sync"
 	"testing"
 	"time"
 
@@ -32,8 +33,10 @@ func TestSoak(t *testing.T) {
 	service.serve(goes.name, goes.URL)
 	t.Cleanup(func() { service.withdraw(goes.name) })
 	tenant, space := tenantOf(t, "soak", "dc1", "dc2"), "tenant-soak"
-	l, straight := soaking(t, space)
+	var working sync.RWMutex
+	l, straight := soaking(t, space, &working)
 	var samples []sample
+	var idle []float64 // goroutines, after each quarter
 	began, killed, issued := time.Now(), 0, 0
 	for n := 0; time.Since(began) < lasts; n++ {
 		unrest(t, tenant, space, n)
@@ -47,10 +50,12 @@ func TestSoak(t *testing.T) {
 		}
 		if issued < 3 && at > lasts/4*time.Duration(issued+1) {
 			issued++
+			idle = append(idle, atRest(t, stays, &working))
 			do(t, func() error { return stays.Issue(time.Time{}) })
 		}
 		time.Sleep(200 * time.Millisecond)
 	}
+	idle = append(idle, atRest(t, stays, &working))
 	l.stop()
 	straight.stop()
 	l.holds(t, uncalled) // by a replica that has just been killed
@@ -58,20 +63,27 @@ func TestSoak(t *testing.T) {
 	seconds := time.Since(began).Seconds()
 	t.Logf("%s: %.0f creations a second and %.0f reviews beside them, %d kills, %d certificates",
 		lasts, float64(l.total())/seconds, float64(straight.total())/seconds, killed, issued)
-	flat(t, samples)
+	flat(t, samples, idle)
 }
 
 // soaking has 200 Pods a second judged. An API server on two cores creates and deletes a third of
 // them; reviews that are sent straight to the replicas stand in for what it does not get to.
-func soaking(t *testing.T, space string) (made, straight *load) {
+func soaking(t *testing.T, space string, working *sync.RWMutex) (made, straight *load) {
 	t.Helper()
 	pace := rate.NewLimiter(200, 200)
+	counted := func(each maker) maker {
+		return paced(pace, func(ctx context.Context, q quality) (outcome, string) {
+			working.RLock()
+			defer working.RUnlock()
+			return each(ctx, q)
+		})
+	}
 	var makers, askers []maker
 	for i := range 24 {
 		a := app{namespace: space, name: fmt.Sprint("soak-", i), class: "dc1"}
 		put(t, naming(a))
 		a = a.under(t, a.name)
-		makers, askers = append(makers, paced(pace, passing(a))), append(askers, paced(pace, asking(service.url, a)))
+		makers, askers = append(makers, counted(passing(a))), append(askers, counted(asking(service.url, a)))
 		a.class = "dc2" // inside the fence
 		if got, said := create(t.Context(), a.pod(good), client.DryRunAll); got != refused(http.StatusForbidden) {
 			t.Fatalf("its class does not hold a Pod: %s %s", got, said)
