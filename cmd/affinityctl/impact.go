@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/lineage/manifest"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -93,9 +94,12 @@ func (o *impactOptions) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	changes, err := check.Changes(cmd.Context(), impact.State(), change, o.gone)
+	changes, slips, err := check.Changes(cmd.Context(), impact.State(), change, o.gone)
 	if err != nil {
 		return err
+	}
+	for _, slip := range slips {
+		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", output.Line(slip))
 	}
 	report, err := impact.Foretell(cmd.Context(), decision, changes...)
 	if err != nil {

@@ -51,12 +51,27 @@ func TestImpactTakesAFileAsApplyDoes(t *testing.T) {
 	}
 }
 
+// homeless is applied wherever the context of kubectl stands.
+const homeless = "{apiVersion: apps.cozystack.io/v1alpha1, kind: Tenant, metadata: {name: acme}, spec: {allowedAffinityClasses: []}}"
+
+func TestImpactWarnsOfASlipByWhichNothingChanges(t *testing.T) {
+	for metadata, want := range map[string]string{
+		"name: shop, label: {affinity.cozystack.io/enforce: deny}":  `unknown field "metadata.label"`,
+		"name: shpo, labels: {affinity.cozystack.io/enforce: deny}": `shpo is not there, and is taken for a new one`,
+	} {
+		if _, out, errs := invoke(t, "{apiVersion: v1, kind: Namespace, metadata: {"+metadata+"}}", "impact", "-f", "-", "--snapshot", shop); !strings.Contains(errs, want) {
+			t.Errorf("no warning of %s: %s%s", want, out, errs)
+		}
+	}
+}
+
 func TestImpactRefusesWhatIsNoChange(t *testing.T) {
 	for name, tt := range map[string]struct{ change, want string }{
 		"nothing":                  {"", "no object was given"},
 		"a Pod":                    {"{apiVersion: v1, kind: Pod, metadata: {name: a}}", "Pod default/a decides about no other object"},
 		"a class that is refused":  {"{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}, spec: {}}", "document 1, line 1: AffinityClass a: spec"},
 		"a field that is misspelt": {"{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}, spec: {nodeSelector: {a: b}, describe: x}}", "describe"},
+		"a Tenant of no namespace": {homeless, "Tenant acme names no namespace"},
 		"a deletion of nothing":    {"{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}}", "AffinityClass a does not exist"},
 	} {
 		args := []string{"impact", "-f", "-", "--snapshot", shop}

@@ -32,14 +32,18 @@ func Deciding(change []manifest.Document, tenants state.TenantSource) ([]schema.
 		if !slices.Contains(all, kind) {
 			return nil, at(&change[i], fmt.Errorf("%s decides about no other object: a change is of %v", change[i].Object, all))
 		}
+		if change[i].Defaulted && !state.Lookup(kind).Cluster { // kubectl would take that of its context
+			return nil, at(&change[i], fmt.Errorf("%s %s names no namespace: write metadata.namespace", kind.Kind, change[i].Object.Name))
+		}
 		found = append(found, kind)
 	}
 	return found, nil
 }
 
 // Changes are what becomes of the objects of a State, which keeps them whole, where documents are
-// applied or deleted. An error names the place of the document.
-func Changes(ctx context.Context, s *state.State, documents []manifest.Document, gone bool) (changes []audit.Change, err error) {
+// applied or deleted. An error names the place of the document. The slips are those of the pen, maybe,
+// by which less changes than was meant.
+func Changes(ctx context.Context, s *state.State, documents []manifest.Document, gone bool) (changes []audit.Change, slips []string, err error) {
 	options := s.Options()
 	options.Observe = state.Observer{Object: func(kind schema.GroupKind, object client.Object) {
 		changes = append(changes, audit.Change{Kind: kind, Object: object})
@@ -50,16 +54,22 @@ func Changes(ctx context.Context, s *state.State, documents []manifest.Document,
 	for _, d := range documents {
 		switch before := cmp.Or(stored(applied, &d), stored(s, &d)); {
 		case gone && before == nil:
-			return nil, at(&d, fmt.Errorf("%s does not exist", d.Object))
+			return nil, nil, at(&d, fmt.Errorf("%s does not exist", d.Object))
 		case gone:
 			changes = append(changes, audit.Change{Kind: d.Object.GroupKind, Object: before, Gone: true})
 		default:
 			if err := apply(ctx, files, before, &d); err != nil {
-				return nil, err
+				return nil, nil, err
+			}
+			if kind := d.Object.GroupKind; before == nil && kind != state.AffinityExemption { // which counts by any name
+				slips = append(slips, fmt.Sprintf("%s %s is not there, and is taken for a new one", kind.Kind, d.Object.Name))
 			}
 		}
 	}
-	return changes, nil
+	for i := range files.Findings {
+		slips = append(slips, files.Findings[i].String())
+	}
+	return changes, slips, nil
 }
 
 // stored is the object that a document is about; nil for none.

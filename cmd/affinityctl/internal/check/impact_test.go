@@ -103,7 +103,7 @@ func (w *world) impact(t *testing.T, seen map[string]int) map[string]string {
 	} else if labels, ok := w.objects[w.change]["metadata"].(fields)["labels"].(fields); ok && labels[policy.EnforceLabel] == nil && kind == "Namespace" {
 		change[0].JSON = []byte(strings.Replace(string(change[0].JSON), `"labels":{`, `"labels":{"`+policy.EnforceLabel+`":null,`, 1))
 	}
-	changes, err := check.Changes(t.Context(), read, change, gone)
+	changes, _, err := check.Changes(t.Context(), read, change, gone)
 	if err != nil {
 		t.Fatal(err)
 	}
