@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/cookiejar"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -169,4 +170,12 @@ func TestAVerbThatHeedsNoContextCanBeInterrupted(t *testing.T) {
 	}
 	go func() { _ = program.Wait() }()
 	harness.Holds(t, "it has ended", func() bool { return program.Process.Signal(os.Interrupt) != nil })
+}
+
+func TestThePageWarnsOfWhatAVerbWarnsOf(t *testing.T) {
+	at, _ := opened(t, "--snapshot", shop)
+	misspelt := url.QueryEscape("{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {nodeselector: {a: b}, containers: [{name: a}]}}")
+	if status, text := looked(t, strings.Replace(at, "/?", "/preview?manifest="+misspelt+"&", 1)); status != http.StatusOK || !strings.Contains(text, "did you mean &#34;nodeSelector") {
+		t.Errorf("%d: %s", status, text)
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"html/template"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,6 +23,7 @@ type look struct {
 	began time.Time     // of the last renewal; zero: none
 	at    time.Time     // when the oldest of the answers was asked for
 	took  time.Duration // the slowest of them
+	said  []string      // what their verbs warned of
 }
 
 func (p *Page) look(r *http.Request, v *view) *look {
@@ -55,6 +57,7 @@ func (l *look) report(q question) (output.Report, error) {
 		l.at = one.began
 	}
 	l.took = max(l.took, one.took())
+	l.said = slices.AppendSeq(l.said, strings.Lines(one.Error))
 	return one.chosen(q)
 }
 
@@ -88,15 +91,15 @@ func (l *look) content() (form, content template.HTML, err error) {
 	if err != nil {
 		return "", "", err
 	}
+	l.said = nil
 	data, err := l.view.fill(l, q)
 	if err != nil {
 		return "", "", err
 	}
-	form, err = draw(l.view.template+"-form", data)
-	if err == nil {
-		content, err = draw(l.view.template, data)
-	}
-	return form, content, err
+	form, ofForm := draw(l.view.template+"-form", data)
+	warnings, ofWarnings := draw("notes", l.said)
+	content, err = draw(l.view.template, data)
+	return form, warnings + content, errors.Join(ofForm, ofWarnings, err)
 }
 
 // longestURL is what every proxy lets through.

@@ -35,7 +35,7 @@ type User struct {
 // Answer is what a verb said.
 type Answer struct {
 	Report output.Report // nil where there is none
-	Error  string        // why there is none, or not all of it
+	Error  string        // why there is none; beside one, what the verb warned of
 	Code   int           // with which the verb would end
 }
 
