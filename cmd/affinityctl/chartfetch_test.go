@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -15,6 +16,15 @@ func TestAChartHasNothingFetchedByAPostRenderer(t *testing.T) {
 	dir := chartOf(t, map[string]string{"templates/part.yaml": `{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: part},
   spec: {chartRef: {name: part}, postRenderers: [{kustomize: {patches: [{path: "` + elsewhere.URL + `/the-secret"}]}}]}}`})
 	if code, out, errs := checkChart(t, dir, "--class", "dc1", "--charts", "part="+filepath.Clean(part)); code != 1 {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+func TestAnObjectIsJudgedWhereAPostRendererPutsIt(t *testing.T) {
+	part := chartOf(t, map[string]string{"templates/pod.yaml": pod("other", "dc1")})
+	dir := chartOf(t, map[string]string{"templates/part.yaml": `{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: part},
+  spec: {chartRef: {name: part}, postRenderers: [{kustomize: {patches: [{target: {kind: Pod}, patch: '- {op: add, path: /metadata/namespace, value: tenant-acme}'}]}}]}}`})
+	if code, out, errs := checkChart(t, dir, "--class", "dc1", "--charts", "part="+filepath.Clean(part), "-o", "json"); !strings.Contains(out, `"namespace": "tenant-acme"`) {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }

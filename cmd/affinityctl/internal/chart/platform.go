@@ -112,7 +112,7 @@ func (p *Platform) objects(c *Chart, templates []Template, release *manifest.Doc
 			return nil, err
 		}
 		for d := range documents {
-			document, err := postRendered(&documents[d], spec.PostRenderers)
+			document, err := postRendered(&documents[d], spec.PostRenderers, c.options.Namespace)
 			if err == nil {
 				document, err = labelled(document, release.Object)
 			}

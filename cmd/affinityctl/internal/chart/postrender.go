@@ -1,7 +1,9 @@
 package chart
 
 import (
+	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 
 	"sigs.k8s.io/kustomize/api/krusty"
@@ -27,14 +29,18 @@ type patch struct {
 
 // postRendered is an object after what its release has it go through, by kustomize itself. It
 // goes object by object, so that each keeps its place in the templates.
-func postRendered(document *manifest.Document, renderers []kustomization) (*manifest.Document, error) {
+func postRendered(document *manifest.Document, renderers []kustomization, namespace string) (*manifest.Document, error) {
 	for i := range renderers {
 		text, err := renderers[i].apply(document.JSON)
 		if err != nil {
 			return nil, fmt.Errorf("spec.postRenderers[%d]: %w", i, err)
 		}
+		made, err := manifest.Read(document.File, bytes.NewReader(text), manifest.DefaultNamespace(namespace)) // a patch may say what and where it is
+		if err != nil || len(made) != 1 {
+			return nil, errors.Join(fmt.Errorf("spec.postRenderers[%d]: %d objects come of one", i, len(made)), err)
+		}
 		changed := *document
-		changed.JSON = text
+		changed.JSON, changed.APIVersion, changed.Object, changed.Defaulted = made[0].JSON, made[0].APIVersion, made[0].Object, made[0].Defaulted
 		document = &changed
 	}
 	return document, nil
