@@ -172,9 +172,9 @@ func (c *cluster) decision(ctx context.Context, read *state.State, namespace str
 	if err != nil {
 		return nil, err
 	}
-	options := audit.Options{Mode: mode, Now: time.Now(), Running: true, Owners: owners}
+	options := audit.Options{Mode: mode, Now: time.Now(), Running: true, Owners: owners, Refusal: c.refusals(ctx)}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
-	return audit.NewDecision(read, c.asServer(ctx, audit.Once(reads, owners)), audit.KnownKinds(), options), nil
+	return audit.NewDecision(read, audit.Once(reads, owners), audit.KnownKinds(), options), nil
 }
 
 // policies reads what decides in a namespace, or in all of them. A policy in part would

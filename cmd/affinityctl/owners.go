@@ -16,19 +16,18 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
-	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // ownerKinds selects the ClusterRoles that say which kinds of owners the server may read.
 const ownerKinds = "affinity.cozystack.io/owner-kinds=true"
 
-// asServer has reviews read no owner that the server may not: it refuses the Pods of such a one
-// in every mode. Where no such role can be seen, the server is taken to read what the user does.
-func (c *cluster) asServer(ctx context.Context, begin review.Begin) review.Begin {
+// refusals say why the server reads no owner of a kind. Where no such role can be seen, it is taken
+// to read what the user does.
+func (c *cluster) refusals(ctx context.Context) func(schema.GroupKind) error {
 	rules := sync.OnceValues(func() ([]rbacv1.PolicyRule, error) { return c.ownerRules(ctx) })
 	others := []schema.GroupKind{state.HelmRelease, state.Tenant, state.Namespace, audit.ConfigMap} // that it reads for other ends
 	var known sync.Map
-	refusal := func(kind schema.GroupKind) error {
+	return func(kind schema.GroupKind) error {
 		if kind.Group == "apps" || kind.Group == "batch" || slices.Contains(others, kind) { // as most, of which no role is asked
 			return nil
 		}
@@ -39,10 +38,6 @@ func (c *cluster) asServer(ctx context.Context, begin review.Begin) review.Begin
 		}
 		err, _ := found.(error)
 		return err
-	}
-	return func(namespace string) review.Reads {
-		reads := begin(namespace)
-		return permitted{reads, reads, refusal}
 	}
 }
 
@@ -80,20 +75,4 @@ func (c *cluster) refusal(kind schema.GroupKind, rules func() ([]rbacv1.PolicyRu
 		return fmt.Errorf("its owner's kind %s is %w to the affinity webhook; have the platform admin add it to the chart's value ownerKinds", kind, lineage.ErrForbidden)
 	}
 	return nil
-}
-
-// permitted are the reads of a review, but for the kinds that are refused.
-type permitted struct {
-	reads   review.Reads
-	get     lineage.Getter
-	refusal func(schema.GroupKind) error
-}
-
-func (p permitted) Live() lineage.Getter { return permitted{p.reads, p.reads.Live(), p.refusal} }
-
-func (p permitted) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
-	if err := p.refusal(ref.GroupKind); err != nil {
-		return nil, err
-	}
-	return p.get.Get(ctx, ref)
 }

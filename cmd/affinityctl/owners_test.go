@@ -36,3 +36,21 @@ func TestNoPodPassesByAnOwnerThatTheServerMayNotRead(t *testing.T) {
 		}
 	}
 }
+
+// No Pod is there to show it: each was refused.
+func TestNoResourcePassesOfWhichTheServerMayNotReadTheKind(t *testing.T) {
+	cluster := apiserver.New(t, "{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: warn}}}")
+	cluster.Serve(chains.Kind{GroupVersionKind: schema.FromAPIVersionAndKind("rbac.authorization.k8s.io/v1", "ClusterRole"), Resource: "clusterroles", ClusterScoped: true})
+	cluster.Serve(chains.Kind{GroupVersionKind: schema.FromAPIVersionAndKind("argoproj.io/v1alpha1", "Rollout"), Resource: "rollouts"})
+	cluster.Add(t, []byte(`{"apiVersion":"argoproj.io/v1alpha1","kind":"Rollout","metadata":{"name":"a","namespace":"shop","uid":"a"},"spec":{"template":{"spec":{}}}}`))
+	for group, passes := range map[string]bool{"argoproj.io": true, "example.org": false} {
+		cluster.Add(t, fmt.Appendf(nil, `{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"ClusterRole","metadata":{"name":"a","labels":{"affinity.cozystack.io/owner-kinds":"true"}},
+"rules":[{"apiGroups":[%q],"resources":["*"],"verbs":["get"]}]}`, group))
+		for _, verb := range []string{"why rollout/a", "audit", "adopt shop", "releases"} {
+			code, out, errs := invoke(t, "", append(strings.Fields(verb), "--kubeconfig", cluster.Kubeconfig(t, "shop"))...)
+			if (code == 0) != passes || verb != "releases" && strings.Contains(out, "ownerKinds") == passes {
+				t.Errorf("%s, the server reads %s: exit code %d: %s%s", verb, group, code, out, errs)
+			}
+		}
+	}
+}

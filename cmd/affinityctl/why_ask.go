@@ -56,8 +56,8 @@ func (o *whyOptions) asker(cmd *cobra.Command) (*asker, error) {
 		return nil, err
 	}
 	unserved(a.state, state.AffinityExemption)
-	begin := found.asServer(a.ctx, func(namespace string) review.Reads { return a.lineage.Begin(namespace) })
-	options := audit.Options{Mode: policy.Mode(o.mode), Creator: o.creator, Now: time.Now()}
+	begin := func(namespace string) review.Reads { return a.lineage.Begin(namespace) }
+	options := audit.Options{Mode: policy.Mode(o.mode), Creator: o.creator, Now: time.Now(), Refusal: found.refusals(a.ctx)}
 	options.State = review.NotAsked{}
 	kinds := audit.KnownKinds()
 	a.stored = audit.NewDecision(a.state, begin, kinds, options)

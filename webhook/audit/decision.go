@@ -10,6 +10,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -46,13 +47,16 @@ type Options struct {
 	// what controls them, as far as that is known.
 	Running bool
 	Owners  *Owners // that were listed; nil: none
+	// Refusal is why the server reads no owner of a kind, and so refuses its Pods in every mode, whatever
+	// can be read here. Nil: it reads what can.
+	Refusal func(schema.GroupKind) error
 }
 
 // NewDecision asks a State that changes no more, by the rules that it was made with, and begin
 // for lineage.
 func NewDecision(s *state.State, begin review.Begin, kinds *Kinds, options Options) *Decision {
 	known := state.Fixed{State: s}
-	options.Binary = s.Options().Binary
+	options.Binary, begin = s.Options().Binary, asServer(begin, options.Refusal)
 	by := func(policies review.Policies, without *Decision) *Decision {
 		return &Decision{kinds, review.New(begin, policies, options.Options), review.New(begin, sparing{policies}, options.Options), without, s, options, begin}
 	}
@@ -98,7 +102,7 @@ func (d *Decision) Verdict(ctx context.Context, request *review.Request) review.
 	if request.Creator.Groups != nil && d.state.Policy().Tenancy(request.Namespace).Restricted {
 		request.Creator.Groups = nil // a tenant can write all that a mirror Pod is known by
 	}
-	v := d.reviewer.Pod(ctx, request)
+	v := d.reviewer.Pod(ctx, d.asSent(request))
 	if v.Kind == review.Unknown && v.Facts.Err != nil {
 		v.Message = v.Facts.Err.Error()
 	}
