@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/go-json-experiment/json"
 	corev1 "k8s.io/api/core/v1"
@@ -40,12 +41,16 @@ func (c *cluster) path(ctx context.Context, into *state.State, namespace string)
 		return err
 	}
 	tenants, exemptions := into.Unread(namespace, state.Tenant), into.Unread("", state.AffinityExemption)
-	if !isForbidden(tenants) && !isForbidden(exemptions) {
+	ungoverned, unfenced := isOpen(into, namespace)
+	if !isForbidden(tenants) && !isForbidden(exemptions) && !ungoverned && !unfenced {
 		return nil
 	}
 	told, err := c.view(ctx, namespace)
 	if err != nil {
 		return nil //nolint:nilerr // what is unread stays so, with its own reason
+	}
+	if !isForbidden(tenants) && (ungoverned || unfenced && told.Status.Restricted) {
+		return fmt.Errorf("the affinity webhook holds namespace %s to more than these flags do, says its NamespaceAffinity: give --platform-label and --tenant-source as the server has them", namespace)
 	}
 	if isForbidden(tenants) {
 		if err := standIn(into, told); err != nil {
@@ -68,6 +73,13 @@ func (c *cluster) path(ctx context.Context, into *state.State, namespace string)
 	return nil
 }
 
+// isOpen says what a namespace is not held to by what was read: a server with other flags may differ.
+func isOpen(read *state.State, namespace string) (ungoverned, unfenced bool) {
+	own, _ := read.Policy().Namespace(namespace)
+	fenceRead := tenantv1.Path(namespace) != nil && read.Unread(namespace, read.Options().Tenants.Kind().GroupKind()) == nil
+	return own.Mode == "" && read.Unread(namespace, state.Namespace) == nil, fenceRead && !read.Policy().Tenancy(namespace).Restricted
+}
+
 func isForbidden(missing *state.Unread) bool { return missing != nil && apierrors.IsForbidden(missing) }
 
 // view is what the server tells the people of a namespace.
@@ -80,9 +92,12 @@ func (c *cluster) view(ctx context.Context, namespace string) (*v1alpha1.Namespa
 // standIn sets Tenants that leave a namespace what those on its path leave it: that of the
 // namespace says all of it, and those above stay where they are known, for their own namespaces.
 func standIn(into *state.State, told *v1alpha1.NamespaceAffinity) error {
-	if told.Status.Closed { // a tenant's without its Tenant, though it may be one by its name alone
-		labels := map[string]string{policy.EnforceLabel: told.Status.Mode, policy.TenantLabel: "true"}
-		return into.Set(state.Namespace, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: told.Namespace, Labels: labels}})
+	// It may be governed by a label of the platform's, and a tenant's without its Tenant by its name alone.
+	if ungoverned, _ := isOpen(into, told.Namespace); ungoverned || told.Status.Closed {
+		labels := map[string]string{policy.EnforceLabel: told.Status.Mode, policy.TenantLabel: strconv.FormatBool(told.Status.Tenant || told.Status.Closed)}
+		if err := into.Set(state.Namespace, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: told.Namespace, Labels: labels}}); err != nil || told.Status.Closed {
+			return err
+		}
 	}
 	path := tenantv1.Path(told.Namespace)
 	for i, key := range feed.TenantsOf(told.Namespace) {

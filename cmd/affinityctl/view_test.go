@@ -94,3 +94,31 @@ func TestWhatANamespaceIsToldOpensNoFence(t *testing.T) {
 		})
 	}
 }
+
+// Whoever forgets a flag of the server's would be told that nothing is refused there, and adopt would
+// make the mode milder.
+func TestNoNamespaceIsOpenThatTheServerHoldsByOtherRules(t *testing.T) {
+	const tenants = `{"apiVersion":"apps.cozystack.io/v1alpha1","kind":"Tenant","metadata":{"name":"acme","namespace":"tenant-root"}}`
+	for _, tt := range []struct {
+		label, forbidden string
+		verbs            []string
+		code             int
+		says             string
+	}{
+		{"example.org/governed", "", []string{"why pod/disk", "audit", "adopt tenant-acme --apply"}, 4, "--platform-label"},
+		{"affinity.cozystack.io/enforce", "", []string{"why pod/disk", "audit"}, 4, "--tenant-source"},
+		{"example.org/governed", "tenants", []string{"why pod/disk"}, 1, "may leave its tenant's"},
+	} {
+		cluster := served(t, web)
+		for _, object := range append(strings.Split(strings.Replace(acme, "affinity.cozystack.io/enforce", tt.label, 1), "---\n"), tenants, viewOfAcme) {
+			cluster.Add(t, []byte(object))
+		}
+		cluster.Forbid(tt.forbidden)
+		for _, verb := range tt.verbs {
+			code, out, errs := invoke(t, "", append(strings.Fields(verb), "--kubeconfig", cluster.Kubeconfig(t, "tenant-acme"))...)
+			if code != tt.code || !strings.Contains(strings.Join(strings.Fields(out+errs), " "), tt.says) {
+				t.Errorf("%s, %+v: exit code %d:\n%s%s", verb, tt, code, out, errs)
+			}
+		}
+	}
+}
