@@ -46,7 +46,7 @@ Exit codes: 0 good, 1 part of the answer could not be read, or a verdict could n
 	f.String("verdict", "", "only releases of this verdict: NotGoverned, Allowed, Warned, Denied or Unknown")
 	f.String("node", "", "only releases with Pods on this node, and these Pods")
 	o.bindFiles(cmd, "snapshot", "", "file or directory to read instead of a cluster, - for standard input; may be repeated")
-	o.rules.AddFlags(f)
+	o.rules.AddRules(f)
 	o.bind(cmd, "namespace to look at; all when left out, and default for a NAME")
 	return cmd
 }

@@ -70,7 +70,7 @@ is in use, 4 there is no cluster to read.`,
 	f.BoolVar(&o.proxied, "behind-proxy", false, "answer each request with the bearer token that comes with it, and with nothing else")
 	f.StringArrayVar(&o.hosts, "host", nil, "name, with its port if it has one, by which a proxy calls the page; may be repeated; any when left out")
 	o.bindFiles(cmd, "snapshot", "", "file or directory to read instead of a cluster; may be repeated")
-	o.rules.AddFlags(f)
+	o.rules.AddRules(f)
 	o.kubeFlags.bind(cmd, "ignored: all namespaces are shown that you may read")
 	return cmd
 }

@@ -179,3 +179,13 @@ func TestThePageWarnsOfWhatAVerbWarnsOf(t *testing.T) {
 		t.Errorf("%d: %s", status, text)
 	}
 }
+
+func TestThePageRefusesWhatTheServerIsToldToRefuse(t *testing.T) {
+	dump := write(t, `{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: deny}}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: shop, annotations: {affinity.cozystack.io/binary: '{"a":-7}'}}}`)
+	at, _ := opened(t, "--snapshot", dump, "--refuse-weights")
+	if status, text := looked(t, strings.Replace(at, "/?", "/applications?", 1)); status != http.StatusOK || !strings.Contains(text, "chip denied") {
+		t.Errorf("%d: %s", status, text)
+	}
+}

@@ -37,7 +37,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- $image }}
 {{- end }}
 
-{{/* The flags that say how namespaces and Tenants are read: the same for whoever decides. */}}
+{{/* The flags that say how namespaces, Tenants and binary values are read: the same for whoever decides. */}}
 {{- define "affinity-webhook.rules" -}}
 - --tenant-source={{ .Values.server.tenantSource }}
 - --excluded-namespaces={{ list "kube-system" .Release.Namespace | concat .Values.excludedNamespaces | uniq | sortAlpha | join "," }}
@@ -46,5 +46,9 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 - --platform-label={{ .labelKey }}{{ with .labelValues }}={{ join "," . }}{{ end }}
 - --platform-mode={{ .mode }}
 {{- end }}
+{{- end }}
+- --unsatisfiable-require={{ .Values.binaryAffinity.unsatisfiableRequire }}
+{{- if .Values.binaryAffinity.refuseWeights }}
+- --refuse-weights
 {{- end }}
 {{- end }}

@@ -72,9 +72,9 @@ tests:
             - --owner-kinds-role=affinity-webhook-owner-kinds
             - --tenant-source=helmreleases
             - --excluded-namespaces=affinity-system,kube-system
+            - --unsatisfiable-require=Deny
             - --lineage-labels=false
             - --previews=true
-            - --unsatisfiable-require=Deny
             - --kube-api-qps=50
             - --kube-api-burst=90
             - --zap-log-level=3

@@ -23,10 +23,12 @@ tests:
   - it: takes the rules of the server
     set:
       server.tenantSource: helmreleases
+      binaryAffinity.refuseWeights: true
       ui: {enabled: true, hosts: [affinity.example.com], from: [{podSelector: {}}]}
     documentSelector: {path: kind, value: Deployment}
     asserts:
       - contains: {path: "spec.template.spec.containers[0].args", content: --tenant-source=helmreleases}
+      - contains: {path: "spec.template.spec.containers[0].args", content: --refuse-weights}
       - contains: {path: "spec.template.spec.containers[0].args", content: --host=affinity.example.com}
 
   - it: is reached by the proxy alone

@@ -102,10 +102,6 @@ spec:
             {{- if .Values.reviewRecords.enabled }}
             - --record-reviews=/reviews/$(POD_NAME)/reviews.jsonl
             {{- end }}
-            - --unsatisfiable-require={{ .Values.binaryAffinity.unsatisfiableRequire }}
-            {{- if .Values.binaryAffinity.refuseWeights }}
-            - --refuse-weights
-            {{- end }}
             - --kube-api-qps={{ .Values.server.kubeAPI.qps }}
             - --kube-api-burst={{ .Values.server.kubeAPI.burst }}
             - --zap-log-level={{ .Values.server.logLevel }}
