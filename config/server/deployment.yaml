@@ -74,9 +74,9 @@ spec:
             - --owner-kinds-role=affinity-webhook-owner-kinds
             - --tenant-source=tenants
             - --excluded-namespaces=affinity-system,kube-system
+            - --unsatisfiable-require=Deny
             - --lineage-labels=true
             - --previews=true
-            - --unsatisfiable-require=Deny
             - --kube-api-qps=200
             - --kube-api-burst=400
             - --zap-log-level=info
