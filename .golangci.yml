@@ -58,7 +58,7 @@ linters:
             - "**/config/crd/*.go" # room, pure
             - "!$test"
           allow: [
-            context$, embed$, fmt$, sync$,
+            bytes$, context$, embed$, fmt$, sync$,
             k8s.io/apiextensions-apiserver/pkg/apis/apiextensions$,
             k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1$,
             k8s.io/apiextensions-apiserver/pkg/apiserver/schema, k8s.io/apiextensions-apiserver/pkg/apiserver/validation$,
@@ -122,7 +122,7 @@ linters:
             - "**/affinityclass/workload/*.go" # room, pure
             - "!$test"
           allow: [
-            bytes$, cmp$, errors$, fmt$, iter$, maps$, math$, slices$, sort$, strconv$, strings$, unicode$,
+            bytes$, cmp$, errors$, fmt$, io$, iter$, maps$, math$, slices$, sort$, strconv$, strings$, unicode$,
             unicode/utf8$,
             github.com/go-json-experiment/json$, github.com/go-json-experiment/json/jsontext$,
             k8s.io/api/apps/v1$, k8s.io/api/batch/v1$, k8s.io/api/core/v1$,
@@ -150,7 +150,7 @@ linters:
             - "**/affinityclass/bounded/*.go" # room, pure
             - "!$test"
           allow: [
-            bytes$, errors$, fmt$, io$, slices$, strconv$, strings$, unicode/utf8$,
+            bytes$, cmp$, errors$, fmt$, io$, slices$, strconv$, strings$, unicode/utf8$,
             github.com/go-json-experiment/json$, github.com/go-json-experiment/json/jsontext$,
             go.yaml.in/yaml/v3$, sigs.k8s.io/yaml$
           ]

@@ -72,6 +72,11 @@ could not be read.`,
 		ValidArgsFunction: o.objects("machine/", "pod/"),
 		RunE:              o.run,
 	}
+	o.flags(cmd)
+	return cmd
+}
+
+func (o *previewOptions) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringArrayVarP(&o.wanted, "filename", "f", nil, "file or directory with what is to be placed, - for standard input; may be repeated")
 	o.bindFiles(cmd, "snapshot", "", "file or directory to read instead of a cluster; may be repeated")
@@ -86,7 +91,6 @@ could not be read.`,
 	schedulerFlag(f, &o.scheduler)
 	o.residents.flags(f)
 	o.bind(cmd, "namespace of objects that name none")
-	return cmd
 }
 
 func (o *previewOptions) run(cmd *cobra.Command, args []string) error {

@@ -50,7 +50,7 @@ func TestNoTenantWritesToTheTerminal(t *testing.T) {
 }
 
 func TestNoAuthorOfAFileWritesToTheTerminal(t *testing.T) {
-	const named = `{apiVersion: v1, kind: Pod, metadata: {name: "\e[2J\x9b", namespace: shop, annotations: {affinity.cozystack.io/binary: '%s'}}, spec: {nodeName: n1, contianers: []}}` + "\n---\n"
+	const named = `{apiVersion: v1, kind: Pod, metadata: {name: "\e[2J\x9b", namespace: shop, annotations: {affinity.cozystack.io/binary: '%s'}}, spec: {nodeName: n1, container: []}}` + "\n---\n"
 	malformed := fmt.Sprintf(named, "{")
 	for args, stdin := range map[string]string{
 		"check -f -":                               malformed + strings.Repeat("#"+strings.Repeat(" ", 1<<10)+"\n---\n", streamed>>10),
@@ -83,7 +83,7 @@ func TestNoTenantSpoilsThePolicyOfAll(t *testing.T) {
 		for applied := yaml.NewYAMLOrJSONDecoder(&out, 4096); err == nil; { // as kubectl reads
 			err = applied.Decode(new(any))
 		}
-		if err != io.EOF { //nolint:errorlint // as it is given
+		if err != io.EOF {
 			t.Errorf("%q: %v", kind, err)
 		}
 	}

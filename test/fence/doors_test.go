@@ -102,7 +102,7 @@ func TestATenantBindsNothingWhereThePlatformsLabelGoverns(t *testing.T) {
 	label(`"` + key + `":"a"`)
 	a.until("it may not", func() error {
 		if err := bind(); err == nil || !strings.Contains(err.Error(), "in the whole cluster") {
-			return fmt.Errorf("it is answered with %v", err) //nolint:errorlint // which may be nil
+			return fmt.Errorf("it is answered with %v", err)
 		}
 		return nil
 	})

@@ -59,7 +59,9 @@ func (i *Impact) Foretell(ctx context.Context, decision *Decision, changes ...Ch
 		deciders[n] = decision.by(someone(account))
 	}
 	before, again := make([][]Stand, len(i.subjects)), make([]bool, len(i.subjects))
-	i.each(ctx, func(from, to int) { again[from] = i.judge(ctx, deciders, i.subjects[from:to], before[from:to], reached) })
+	i.each(ctx, func(from, to int) {
+		again[from] = i.judge(ctx, deciders, i.subjects[from:to], before[from:to], reached)
+	})
 	for _, change := range changes {
 		if change.Gone {
 			i.state.Gone(change.Kind, client.ObjectKeyFromObject(change.Object))
