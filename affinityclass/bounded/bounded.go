@@ -2,7 +2,7 @@
 // than a bound: what is read takes memory by its bytes and by at most so many elements
 // of lists and maps, however little each of them takes in the text. Of YAML it reads no more
 // aliases than repeat a bound. Of a text that is repeated to people it keeps the first
-// characters.
+// characters. Of a quantity it tells whether it is too slow to be read.
 //
 // What nobody reads is passed over at no cost, but for the names of objects: a name that
 // stands twice in one object is refused, and so all of an object are remembered.
