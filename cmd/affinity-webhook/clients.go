@@ -48,7 +48,7 @@ func (c *clients) announce(log logr.Logger) {
 }
 
 // demand asks for certificates. One that is not good ends the connection. A client that has
-// none, such as our own probe, is refused only when it asks something.
+// none is refused when it asks something, and told why.
 func (c *clients) demand(config *tls.Config) {
 	if c.ca == "" {
 		return

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
@@ -24,6 +25,8 @@ type port struct {
 	trust     *x509.CertPool
 	heard     int
 	strangers prometheus.Counter
+	drain     *drain
+	stop      func()
 }
 
 func authority(t *testing.T, name string) *controlplane.Authority {
@@ -53,10 +56,11 @@ func open(t *testing.T, names ...string) *port {
 	o := &options{webhookHost: "127.0.0.1", webhookPort: free, certDir: p.dir}
 	o.clients = clients{ca: filepath.Join(p.dir, "clients.crt"), names: names}
 	server := newHooks(o, prometheus.NewRegistry())
-	p.strangers = server.strangers
+	ctx, stop := context.WithCancel(t.Context())
+	p.strangers, p.drain, p.stop = server.strangers, &server.drain, stop
 	server.Register("/hook", http.HandlerFunc(func(http.ResponseWriter, *http.Request) { p.heard++ }))
 	ended := make(chan error, 1)
-	go func() { ended <- server.Start(t.Context()) }()
+	go func() { ended <- server.Start(ctx) }()
 	t.Cleanup(func() {
 		if err := <-ended; err != nil {
 			t.Error(err)
@@ -77,8 +81,8 @@ func open(t *testing.T, names ...string) *port {
 	return p
 }
 
-// ask calls the hook on a new connection; of a failed one it gives the error.
-func (p *port) ask(t *testing.T, by *controlplane.Authority, user string) string {
+// as is how a user of a CA connects; without a CA, somebody without a certificate.
+func (p *port) as(t *testing.T, by *controlplane.Authority, user string) *tls.Config {
 	t.Helper()
 	config := &tls.Config{RootCAs: p.trust}
 	if by != nil {
@@ -92,7 +96,21 @@ func (p *port) ask(t *testing.T, by *controlplane.Authority, user string) string
 		}
 		config.Certificates = []tls.Certificate{certificate}
 	}
-	transport := &http.Transport{TLSClientConfig: config, ForceAttemptHTTP2: true}
+	return config
+}
+
+// known is how somebody connects who is answered.
+func (p *port) known(t *testing.T) *tls.Config {
+	t.Helper()
+	ca := authority(t, "clients")
+	p.write(t, "clients.crt", ca.CertPEM())
+	return p.as(t, ca, "kube-apiserver")
+}
+
+// ask calls the hook on a new connection; of a failed one it gives the error.
+func (p *port) ask(t *testing.T, by *controlplane.Authority, user string) string {
+	t.Helper()
+	transport := &http.Transport{TLSClientConfig: p.as(t, by, user), ForceAttemptHTTP2: true}
 	defer transport.CloseIdleConnections()
 	response, err := (&http.Client{Transport: transport}).Post(p.url, "application/json", strings.NewReader("{}"))
 	if err != nil {

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
@@ -13,9 +12,6 @@ import (
 )
 
 var errNoCertificate = errors.New("the file holds no PEM certificate")
-
-// modern is what the API server speaks to us: TLS 1.2 or later.
-func modern(c *tls.Config) { c.MinVersion = tls.VersionTLS12 }
 
 // certificateExpiry tells in how many seconds the certificate on disk expires,
 // negative when it has; the server reloads that file by itself. It reads the
