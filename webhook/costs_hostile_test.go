@@ -69,15 +69,31 @@ func (e emptyNodes) Live(context.Context, string) (*placement.Snapshot, error) {
 	return e.Snapshot, nil
 }
 
+func nodesOfDC1(n int) emptyNodes {
+	nodes := emptyNodes{placement.NewSnapshot()}
+	for i := range n {
+		nodes.SetNode(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("n", i), Labels: map[string]string{"zone": "dc1"}}})
+	}
+	return nodes
+}
+
+// costlyResources is the dry run of a Pod that each node is short of 1,500 times.
+func costlyResources() costly {
+	requests := make([]string, 1500)
+	for i := range requests {
+		requests[i] = fmt.Sprintf(`"example.org/r%d":"1"`, i)
+	}
+	config := judgingBy(restricted(), release, review.Options{State: nodesOfDC1(900)})
+	config.Access = &access{}
+	return costly{"a dry run that asks 900 nodes for 1,500 resources", webhook.ValidatePod(config, policy.Deny),
+		dry(podWith("", `,"containers":[{"resources":{"requests":{`+strings.Join(requests, ",")+`}}}]`))}
+}
+
 const never, exists = `{"key":"a","operator":"Gt","values":["x"]}`, `{"key":"a","operator":"Exists"}`
 
 // costlyNeighbours have a binary value, for which their terms are held against 200 nodes.
 func costlyNeighbours(t *testing.T) []costly {
 	t.Helper()
-	nodes := emptyNodes{placement.NewSnapshot()}
-	for i := range 200 {
-		nodes.SetNode(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("n", i), Labels: map[string]string{"zone": "dc1"}}})
-	}
 	with := func(terms string) string {
 		var pod review.Pod
 		if err := json.Unmarshal([]byte(`{"metadata":{"name":"a","annotations":{"affinity.cozystack.io/binary":"{\"require_without_tag\":[\"x\"]}"}},`+
@@ -88,7 +104,7 @@ func costlyNeighbours(t *testing.T) []costly {
 		text, _ := json.Marshal(pod)
 		return asks("", "v1", "pods", `"CREATE","object":`+string(text))
 	}
-	h := webhook.ValidatePod(judgingBy(restricted(), release, review.Options{State: nodes}), policy.Deny)
+	h := webhook.ValidatePod(judgingBy(restricted(), release, review.Options{State: nodesOfDC1(200)}), policy.Deny)
 	return []costly{
 		{"a binary value, and a term of 8,000 requirements", h, with(`[{"matchExpressions":` + listOf(8000, exists) + `}]`)},
 		{"a binary value, and 5,000 terms that cannot be read", h, with(listOf(5000, `{"matchExpressions":[`+never+`]}`))},

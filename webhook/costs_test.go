@@ -151,6 +151,7 @@ func TestWhatOneRequestMayCost(t *testing.T) {
 	long, escaped := strings.Repeat("x", 3<<19), strings.Repeat(`\u003c`, 3<<19)
 	nested := strings.Repeat(`{"a":`, 100) + `"\u003c` + strings.Repeat("x", 1<<20) + `"` + strings.Repeat("}", 100)
 	for _, tt := range slices.Concat(costlyReleases(), costlyNeighbours(t), []costly{
+		costlyResources(),
 		{"a term of 2,400 requirements that contradict each other", webhook.ValidatePod(s.config, policy.Deny), contradiction()},
 		{"a dry run with a preference of 4,900 requirements", webhook.ValidatePod(s.config, policy.Deny), dry(longPreference())},
 		{"a Pod of 1.5 MiB", webhook.ValidatePod(s.config, policy.Deny), podWith("", `,"containers":[{"args":["`+long+`"]}]`)},

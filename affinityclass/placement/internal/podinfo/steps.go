@@ -60,9 +60,11 @@ const nodeSteps = 8
 // DropSteps is what it costs more to word why a node is dropped, as most are apart.
 const DropSteps = 40
 
-// FilterSteps is what it costs to filter one node.
+// FilterSteps is what it costs to filter one node. Each resource that a node is short of is kept
+// with its reason, so those beyond the usual few count for their memory.
 func (r *PodInfo) FilterSteps() int {
-	return nodeSteps + len(r.NodeSelector) + r.requireSteps + len(r.Tolerations) + 2*len(r.Requests) + 4*len(r.Ports)
+	resources := 2*len(r.Requests) + 14*max(0, len(r.Requests)-2*FixedResources)
+	return nodeSteps + len(r.NodeSelector) + r.requireSteps + len(r.Tolerations) + resources + 4*len(r.Ports)
 }
 
 // ScoreSteps is what it costs to score one node.
