@@ -27,6 +27,7 @@ const (
 	UnknownField   Problem = "unknown field"
 	UnknownValue   Problem = "unknown value" // the path ends with it
 	DuplicateField Problem = "duplicate field"
+	Illegible      Problem = "taken for the worst, since this cannot be read:"
 )
 
 func (f Finding) String() string {

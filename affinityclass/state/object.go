@@ -26,7 +26,7 @@ func (k *Kind) Decode(text []byte, namespace string) (client.Object, []Finding, 
 	}
 	if isUntyped {
 		untyped.Object = content
-		Tame(untyped)
+		findings = append(findings, Tame(untyped)...)
 	}
 	if object.GetNamespace() == "" && !k.Cluster {
 		object.SetNamespace(namespace)

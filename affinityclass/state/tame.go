@@ -1,6 +1,8 @@
 package state
 
 import (
+	"fmt"
+	"math"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -13,7 +15,11 @@ import (
 
 // Tame has a Pod or a claim that is read whole ask for 1e30 where it asks for more. No node has
 // either, and each sum with 1e999999 takes a second.
-func Tame(object any) {
+//
+// The API server may have looked at no field of a custom resource, and one tenant's must not end the
+// answers about all. So a Machine that cannot be read asks for more than any node has, and such a
+// MachineQuota allows nothing; the findings say why.
+func Tame(object any) []Finding {
 	switch object := object.(type) {
 	case *corev1.Pod:
 		tamePod(object)
@@ -21,33 +27,56 @@ func Tame(object any) {
 		tame(object.Spec.Resources.Requests, object.Spec.Resources.Limits)
 	case *unstructured.Unstructured:
 		switch object.GroupVersionKind().GroupKind() {
-		case Machine: // more than any node has
-			tameTexts(object, "1T", []string{"spec", "resources"}, "cpu", "vcpus")
-			tameTexts(object, "1P", []string{"spec", "resources"}, "memory")
+		case Machine:
+			node, _, _ := unstructured.NestedString(object.Object, "spec", "nodeName")
+			return worstOf(object, illegibleMachine(object), map[string]any{"nodeName": node, "resources": map[string]any{"cpu": "1T", "memory": "1P"}})
 		case MachineQuota:
-			tameTexts(object, "0", []string{"spec"}, "maxMachines", "maxTotalCpu", "maxTotalMemory")
+			return worstOf(object, illegible(object, "spec", "maxMachines", "maxTotalCpu", "maxTotalMemory"), map[string]any{"maxMachines": "0"})
 		}
 	}
+	return nil
 }
 
-// tameTexts puts the worst in the place of quantities that cannot be read. Those of a custom resource
-// are texts to the API server, and one tenant's must not end the answers about all.
-func tameTexts(object *unstructured.Unstructured, worst string, path []string, names ...string) {
-	found, _, _ := unstructured.NestedFieldNoCopy(object.Object, path...)
-	fields, _ := found.(map[string]any)
+func worstOf(object *unstructured.Unstructured, fault string, spec map[string]any) []Finding {
+	if fault == "" {
+		return nil
+	}
+	object.Object["spec"] = spec
+	return []Finding{{Path: bounded.Shorten(fault, 200), Problem: Illegible}}
+}
+
+func illegibleMachine(machine *unstructured.Unstructured) string {
+	if path := illegible(machine, "spec.resources", "cpu", "vcpus", "memory"); path != "" {
+		return path
+	}
+	text, err := machine.MarshalJSON()
+	if err == nil {
+		_, _, err = placement.FromObject(text, placement.Copies{})
+	}
+	if err != nil {
+		return err.Error()
+	}
+	return ""
+}
+
+// illegible is the path of the first of some fields that is there, and no quantity to reckon with.
+func illegible(object *unstructured.Unstructured, at string, names ...string) string {
 	for _, name := range names {
-		if text, ok := fields[name].(string); ok && !isQuantity(text) {
-			fields[name] = worst
+		value, _, err := unstructured.NestedFieldNoCopy(object.Object, append(strings.Split(at, "."), name)...)
+		if err != nil || value != nil && !isQuantity(fmt.Sprint(value)) {
+			return at + "." + name
 		}
 	}
+	return ""
 }
 
+// isQuantity says whether a text is one that is read at once, and whose thousandths fit 64 bits.
 func isQuantity(text string) bool {
 	if bounded.Dear(text) {
 		return false
 	}
-	_, err := resource.ParseQuantity(strings.TrimSpace(text))
-	return err == nil
+	amount, err := resource.ParseQuantity(strings.TrimSpace(text))
+	return err == nil && math.Abs(amount.AsApproximateFloat64()) < math.MaxInt64/1000
 }
 
 func tamePod(pod *corev1.Pod) {

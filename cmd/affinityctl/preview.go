@@ -55,8 +55,8 @@ Of a release, an operator's resource or another kind of which Pods seem to come,
 known whether these fit.
 
 Exit codes: 0 every Pod fits, 1 one can never, as things stand, or may fit and it is not
-known, 2 the question was bad, 3 one would fit if resources were free, 4 the cluster
-could not be read.`,
+known, as of a snapshot without Pods, 2 the question was bad, 3 one would fit if resources
+were free, 4 the cluster could not be read.`,
 		Example: `  # where the Pods of a Deployment could go
   affinityctl preview -f web.yaml
 
@@ -142,7 +142,7 @@ func (o *previewOptions) run(cmd *cobra.Command, args []string) error {
 	case placement.NoCapacity:
 		return exit{code: exitCapacity}
 	}
-	if len(world.unlooked) > 0 {
+	if len(world.unlooked) > 0 || world.seen.Unsure(world.State, o.countPods) {
 		return exit{code: exitNo}
 	}
 	return nil

@@ -27,15 +27,26 @@ func TestNoTenantsMachineEndsTheDrainsOfAll(t *testing.T) {
 ---
 {apiVersion: v1, kind: Pod, metadata: {name: a, namespace: shop}, spec: {nodeName: n1, containers: [{name: a}]}}
 ---
-{apiVersion: kairon.zyvor.dev/v1, kind: Machine, metadata: {name: m, namespace: other}, spec: {nodeName: n1, resources: {cpu: "AMOUNT"}}}
+{apiVersion: kairon.zyvor.dev/v1, kind: Machine, metadata: {name: m, namespace: other}, spec: {nodeName: n1, MACHINE}}
 ---
-{apiVersion: kairon.zyvor.dev/v1, kind: MachineQuota, metadata: {name: m, namespace: third}, spec: {maxTotalCpu: "AMOUNT"}}
+{apiVersion: kairon.zyvor.dev/v1, kind: MachineQuota, metadata: {name: m, namespace: third}, spec: QUOTA}
 `
-	for amount, want := range map[string]string{"1": "other/m could go to n2", "lots": "other/m has no place", "1e-999999": "other/m has no place"} {
-		text := strings.ReplaceAll(world, "AMOUNT", amount)
+	for _, tt := range []struct{ machine, quota, warns string }{
+		{`resources: {cpu: "1"}`, `{maxTotalCpu: "1"}`, ""},
+		{`resources: {cpu: lots}`, `{maxTotalCpu: lots}`, "spec.maxTotalCpu"},
+		{`resources: {cpu: "1e-999999"}`, `{maxTotalCpu: "1e-999999"}`, "spec.resources.cpu"},
+		{`resources: {cpu: "1e18"}`, `{maxTotalCpu: [1]}`, "spec.resources.cpu"},
+		{`priority: high`, `none`, "spec.priority"},
+		{`placement: {affinity: [{}]}`, `{}`, "topologyKey: required"},
+	} {
+		text, want := strings.NewReplacer("MACHINE", tt.machine, "QUOTA", tt.quota).Replace(world), "other/m has no place"
+		if tt.warns == "" {
+			want = "other/m could go to n2"
+		}
 		for _, from := range []string{"--snapshot=" + write(t, text), "--kubeconfig=" + apiserver.New(t, text).Kubeconfig(t, "")} {
-			if code, out, errs := invoke(t, "", "drain", "n1", from); code != 0 || !strings.Contains(out, want) {
-				t.Errorf("%s, %s: exit code %d: %s%s", amount, from, code, out, errs)
+			code, out, errs := invoke(t, "", "drain", "n1", from)
+			if code != 0 || !strings.Contains(out, want) || strings.HasPrefix(from, "--snapshot") && !strings.Contains(errs, tt.warns) {
+				t.Errorf("%+v, %s: exit code %d: %s%s", tt, from, code, out, errs)
 			}
 		}
 	}

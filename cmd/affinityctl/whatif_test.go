@@ -44,20 +44,21 @@ func TestPreviewSaysWhatASnapshotLacks(t *testing.T) {
 	for _, tt := range []struct {
 		name, snapshot, pod string
 		notes               []string
+		code                int
 	}{
-		{"a whole one needs no note", node + running + bank + quota, plain + "spec: {" + selecting + "}", nil},
-		{"nor does one without what nobody asks for", node + running + quota, plain, nil},
-		{"Pods", node + quota, plain, []string{"no Pods: every node is taken for empty"}},
-		{"quotas", node + running, plain, []string{"no ResourceQuotas: none is considered"}},
-		{"namespaces that a term asks for", node + running + quota, plain + "spec: {" + selecting + "}", []string{"lacks Namespace bank, default"}},
-		{"namespaces that a neighbour asks for", node + wary + quota, plain, []string{"lacks Namespace bank, default"}},
-		{"the priority class", node + running + quota, plain + "spec: {priorityClassName: gold}", []string{"lacks PriorityClass gold: priority 0"}},
+		{"a whole one needs no note", node + running + bank + quota, plain + "spec: {" + selecting + "}", nil, 0},
+		{"nor does one without what nobody asks for", node + running + quota, plain, nil, 0},
+		{"Pods", node + quota, plain, []string{"no Pods: every node is taken for empty"}, 1},
+		{"quotas", node + running, plain, []string{"no ResourceQuotas: none is considered"}, 0},
+		{"namespaces that a term asks for", node + running + quota, plain + "spec: {" + selecting + "}", []string{"lacks Namespace bank, default"}, 1},
+		{"namespaces that a neighbour asks for", node + wary + quota, plain, []string{"lacks Namespace bank, default"}, 1},
+		{"the priority class", node + running + quota, plain + "spec: {priorityClassName: gold}", []string{"lacks PriorityClass gold: priority 0"}, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			file := write(t, tt.snapshot)
-			_, out, errs := invoke(t, tt.pod, "preview", "-f", "-", "--snapshot", file)
-			if errs != "" || strings.Count(out, "note: ") != len(tt.notes) {
-				t.Errorf("stderr %q, want %d notes:\n%s", errs, len(tt.notes), out)
+			code, out, errs := invoke(t, tt.pod, "preview", "-f", "-", "--snapshot", file)
+			if code != tt.code || errs != "" || strings.Count(out, "note: ") != len(tt.notes) {
+				t.Errorf("exit code %d, stderr %q, want %d and %d notes:\n%s", code, errs, tt.code, len(tt.notes), out)
 			}
 			for _, note := range tt.notes {
 				if !strings.Contains(out, note) {
@@ -77,8 +78,6 @@ func TestPreviewRefusesWhatItCannotAnswer(t *testing.T) {
 		{"a node that there is not", []string{"-f", web, "--snapshot", dump, "--node", "node-a", "--node", "node-z"}, `there is no node "node-z"`},
 		{"a snapshot without nodes", []string{"-f", web, "--snapshot", web}, "the snapshot has no Nodes"},
 		{"standard input for both", []string{"-f", "-", "--snapshot", "-"}, "can be read only once"},
-		{"a quota that is none", []string{"-f", web, "--snapshot", write(t, "apiVersion: v1\nkind: Node\nmetadata: {name: a}\n---\napiVersion: kairon.zyvor.dev/v1\nkind: MachineQuota\nmetadata: {name: q}\nspec: {maxTotalCpu: [1]}\n")},
-			"document 2, line 5: read MachineQuota"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := invoke(t, "", append([]string{"preview"}, tt.args...)...)

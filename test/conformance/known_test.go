@@ -66,6 +66,7 @@ func TestBothSidesAgreeOnWhatIsEasilyMistaken(t *testing.T) {
 			spreads(func(*v1.TopologySpreadConstraint) {}), []string{"a", "b"}},
 		{"the host port of a sidecar is taken", hasSidecar, hasPort, []string{"b"}},
 		{"a request of zero fits an over-committed node", asks("2"), asks("0"), []string{"a", "b"}},
+		{"processors whose thousandths do not fit 64 bits count as none", plain, asks("1e18"), []string{"a", "b"}},
 		{"nothing free is not enough for anything", asks("1"), asks("1m"), []string{"b"}},
 		{"the whole Pod's request replaces its containers'", asks("500m"), func(p *v1.Pod) {
 			asks("100m")(p)

@@ -99,6 +99,12 @@ func (s *Seen) Missing(dump *state.State) []string {
 	return notes
 }
 
+// Unsure says whether the dump lacks what every cluster has, and what could take a Pod's place.
+// Quotas are not among that: a cluster without any has none in its dump.
+func (s *Seen) Unsure(dump *state.State, machinesCountPods bool) bool {
+	return s != nil && (dump.Held(state.Pod) == 0 && (s.pods || machinesCountPods) || len(s.unselected(dump)) > 0)
+}
+
 // unselected is the part of that by which a term may keep a Pod off a node unseen.
 func (s *Seen) unselected(dump *state.State) []string {
 	if lost := lacking(dump, state.Namespace, s.peopled); s.selecting && len(lost) > 0 {
