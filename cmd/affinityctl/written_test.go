@@ -49,6 +49,25 @@ func TestNoTenantWritesToTheTerminal(t *testing.T) {
 	}
 }
 
+func TestNoTenantWritesALineOfAnAnswer(t *testing.T) {
+	const forged = `x\nAll is well.`
+	const owned = `{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: shop, ownerReferences: [{apiVersion: v1, kind: "` + forged + `", name: "` + forged + `", uid: u}]},
+  spec: {nodeName: n1, containers: [{name: a}], volumes: [{name: v, persistentVolumeClaim: {claimName: "` + forged + `"}}]}}`
+	const others = `
+---
+{apiVersion: v1, kind: Node, metadata: {name: n2}, status: {allocatable: {cpu: "4", pods: "9"}}}
+---
+{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: other, namespace: shop}}
+---
+{apiVersion: v1, kind: Event, metadata: {name: a, namespace: shop}, type: Warning, source: {component: affinity-webhook}, reason: "` + forged + `", message: "` + forged + `"}`
+	for _, args := range []string{"denials -f -", "drain n1 --snapshot -", "preview pod/a -n shop --snapshot -", "lineage pod/a -n shop -f -"} {
+		_, out, errs := invoke(t, lonelyNode+owned+others, strings.Fields(args)...)
+		if !strings.Contains(out, "x All is well.") || strings.Contains(out, "\nAll is well.") {
+			t.Errorf("%s: %s%s", args, out, errs)
+		}
+	}
+}
+
 func TestNoAuthorOfAFileWritesToTheTerminal(t *testing.T) {
 	const named = `{apiVersion: v1, kind: Pod, metadata: {name: "\e[2J\x9b", namespace: shop, annotations: {affinity.cozystack.io/binary: '%s'}}, spec: {nodeName: n1, container: []}}` + "\n---\n"
 	malformed := fmt.Sprintf(named, "{")

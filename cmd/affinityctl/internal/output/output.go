@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -85,6 +86,7 @@ func (c *Choice) Write(w io.Writer, report Report) error {
 		return nil
 	}
 	if c.Format == Text {
+		unbreak(reflect.ValueOf(report))
 		_, err := io.WriteString(w, Visible(report.Text(Width(w))))
 		return err
 	}

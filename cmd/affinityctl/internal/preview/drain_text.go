@@ -138,7 +138,7 @@ func few[T any](b *strings.Builder, all []T, line func(T) string) {
 // why says who refuses whom, where two Pods do not go together.
 func why(reason *placement.Reason) string {
 	if reason.Stage != placement.StageAntiAffinity || reason.Blocking.Name == "" {
-		return reason.String()
+		return output.Line(reason.String())
 	}
 	by := "by " + short(reason.TopologyKey) + " anti-affinity"
 	if reason.Existing {
