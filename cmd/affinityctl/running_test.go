@@ -104,3 +104,14 @@ func TestWhetherAReleaseNamesAClassMayNotBeKnown(t *testing.T) {
 		t.Errorf("exit code %d:\n%s", code, out)
 	}
 }
+
+func TestWhyOfAModeFindsTheClassThatNoWebhookHasGivenYet(t *testing.T) {
+	for forbidden, want := range map[string]int{"": exitNo, "configmaps": exitCluster} {
+		cluster := served(t, "testdata/world/running.yaml")
+		cluster.Forbid(forbidden)
+		code, out, errs := invoke(t, "", "why", "pod/ledger-1", "--mode", "deny", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
+		if code != want || code == exitNo && !strings.Contains(out, "dc1") {
+			t.Errorf("without %q: exit code %d, want %d: %s%s", forbidden, code, want, out, errs)
+		}
+	}
+}

@@ -33,6 +33,7 @@ type asker struct {
 	cluster *cluster
 	lineage *lineagecluster.Reader
 	state   *state.State
+	taken   *taking          // where namespaces are taken for governed
 	known   map[string]error // namespaces that were read, with what that ended with
 	// planned judges what is yet to be, by what is placed now too; stored what exists,
 	// which had its answer to that when it was created.
@@ -45,18 +46,22 @@ func (o *whyOptions) asker(cmd *cobra.Command) (*asker, error) {
 		return nil, err
 	}
 	a := &asker{ctx: cmd.Context(), cluster: found, known: map[string]error{}}
-	if a.lineage, err = found.lineage(nil); err != nil {
-		return nil, err
-	}
 	rules := o.rules
 	rules.Extent, rules.Tentative = state.PoliciesOnly, true
 	rules.Whole = []schema.GroupKind{state.Namespace, state.AffinityClass}
+	if o.mode != "" {
+		a.taken = &taking{cluster: found}
+		rules.Observe.Object = a.taken.see
+	}
 	a.state = state.New(rules)
+	if a.lineage, err = found.lineage(a.state.Releases()); err != nil {
+		return nil, err
+	}
 	if err := found.List(a.ctx, a.state, "", state.AffinityClass, state.AffinityExemption); err != nil {
 		return nil, err
 	}
 	unserved(a.state, state.AffinityExemption)
-	begin := func(namespace string) review.Reads { return a.lineage.Begin(namespace) }
+	begin := audit.Once(a.lineage, &audit.Owners{})
 	options := audit.Options{Mode: policy.Mode(o.mode), Creator: o.creator, Now: time.Now(), Refusal: found.refusals(a.ctx)}
 	options.State = review.NotAsked{}
 	kinds := audit.KnownKinds()
@@ -96,12 +101,31 @@ func (a *asker) know(namespace string) error {
 		if missing := a.state.Unread(namespace, a.state.Options().Tenants.Kind().GroupKind()); err == nil && missing != nil && !apierrors.IsForbidden(missing) {
 			err = missing // forbidden, the verdict says so
 		}
+		if err == nil {
+			err = a.govern(namespace)
+		}
 		if err != nil {
 			err = unread(fmt.Errorf("could not tell: %w", err))
 		}
 		a.known[namespace] = err
 	}
 	return a.known[namespace]
+}
+
+// govern gives the releases of a namespace that is only taken for governed the classes that they
+// name in what they take values from: no webhook has.
+func (a *asker) govern(namespace string) error {
+	if governed, _ := a.state.Policy().Namespace(namespace); a.taken == nil || governed.Mode != "" {
+		return nil
+	}
+	a.taken.asked = []string{namespace}
+	if err := cmp.Or(a.cluster.List(a.ctx, a.state, namespace, state.HelmRelease), a.taken.name(a.ctx, a.state, namespace)); err != nil {
+		return err
+	}
+	if missing := a.state.Unread(namespace, state.HelmRelease, audit.ConfigMap); missing != nil {
+		return missing
+	}
+	return nil
 }
 
 // ofCluster judges an object of the cluster.
