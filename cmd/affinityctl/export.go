@@ -53,7 +53,8 @@ Nothing is written to the cluster. Once applied it takes the place of the one be
 for the namespaces that it does not name.
 
 Exit codes: 0 the policy was written, 1 it was, and a release may name a class in what could
-not be read, 2 the question was bad, 4 the cluster could not be read.`,
+not be read, or the server holds a namespace to more, 2 the question was bad, 4 the cluster
+could not be read.`,
 		Example: `  # the namespace of the kubeconfig's context
   affinityctl export vap
 
@@ -101,6 +102,9 @@ func (o *vapOptions) run(cmd *cobra.Command) error {
 	err = writeVAP(cmd.OutOrStdout(), o.server, reviewer.Static(cmd.Context(), governed, read.Releases().All()), mode)
 	if missing := read.Unread("", audit.ConfigMap); err == nil && missing != nil { // one release must not keep all from having a policy
 		return exit{code: exitNo, err: fmt.Errorf("the policy lacks the class that a release may name in what could not be read: %w", missing)}
+	}
+	if missing := read.Unread("", audit.NamespaceAffinity); err == nil && missing != nil {
+		return exit{code: exitNo, err: missing}
 	}
 	return err
 }

@@ -143,7 +143,7 @@ func (o *impactOptions) ofCluster(cmd *cobra.Command, changed []schema.GroupKind
 		return nil, nil, err
 	}
 	impact := audit.NewImpact(read, decision.Kinds)
-	impact.Unread(namespace, state.HelmRelease, state.Node, audit.ConfigMap)
+	impact.Unread(namespace, state.HelmRelease, state.Node, audit.ConfigMap, audit.NamespaceAffinity)
 	unlisted, err := cluster.each(runningKinds(), func(kind feed.Resource) error {
 		if all, followed := cluster.Mirror.List(kind.GroupKind(), namespace); followed {
 			return visitAll(all, impact.AddHeld)
@@ -170,14 +170,15 @@ func (o *impactOptions) ofFiles(cmd *cobra.Command, changed []schema.GroupKind) 
 	files.Existing = true
 	impact := audit.NewImpact(read, kinds)
 	var known []manifest.Document
+	var told serverRules
 	err := o.dump(cmd, func(d *manifest.Document) error {
 		if err := files.Add(d); err != nil {
 			return err
 		}
 		known = append(known, manifest.Document{Object: d.Object, Defaulted: d.Defaulted})
-		return impact.Add(d)
+		return errors.Join(told.add(d), impact.Add(d))
 	}, func(held []*feed.Held) error {
-		return errors.Join(feed.Set(read, held), visitAll(held, impact.AddHeld))
+		return errors.Join(feed.Set(read, held), visitAll(held, told.addHeld), visitAll(held, impact.AddHeld))
 	})
 	if _, has := state.Object[*corev1.Namespace](read, state.Namespace, types.NamespacedName{Name: *o.Namespace}); err == nil && *o.Namespace != "" && !has && read.Held(state.Namespace) > 0 {
 		err = fmt.Errorf("namespace %s not found in the files", *o.Namespace)
@@ -197,7 +198,8 @@ func (o *impactOptions) ofFiles(cmd *cobra.Command, changed []schema.GroupKind) 
 		needed = append(needed, state.AffinityExemption)
 	}
 	files.Lacking(needed...)
-	impact.Unread("", needed...)
+	told.against(read)
+	impact.Unread("", append(needed, audit.NamespaceAffinity)...)
 	options := audit.Options{Now: time.Now()}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
 	walk := walk{read, cmp.Or(holdingOf(cmd).owners, manifest.NewIndex(known...))}

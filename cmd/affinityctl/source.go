@@ -76,6 +76,9 @@ func (s *source) known(cmd *cobra.Command, options state.Options, kinds ...schem
 	if err == nil {
 		err = cluster.List(cmd.Context(), read, "", append(kinds, state.Storage(read.Options())...)...)
 	}
+	if err == nil && slices.Contains(kinds, read.Options().Tenants.Kind().GroupKind()) {
+		err = cluster.compare(cmd.Context(), read)
+	}
 	if err != nil {
 		return nil, err
 	}

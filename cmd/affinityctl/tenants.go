@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 type tenantsOptions struct{ source }
@@ -58,6 +59,9 @@ func (o *tenantsOptions) run(cmd *cobra.Command) error {
 		if missing := reasonOf(read, kind); errors.Is(missing, state.ErrNotInFiles) {
 			found.Notes = append(found.Notes, "not known: "+missing.Error())
 		}
+	}
+	if differs := reasonOf(read, audit.NamespaceAffinity); differs != nil {
+		found.Notes = append(found.Notes, differs.Error())
 	}
 	return o.tell(cmd, found, found.Notes)
 }

@@ -41,6 +41,9 @@ func (o *uiOptions) hold(cmd *cobra.Command) error {
 		if d.Object.GroupKind == eventKind && bytes.Contains(d.JSON, []byte(server)) {
 			return new(*d)
 		}
+		if told := heldToOf(d); told != nil {
+			return told
+		}
 		return kinds.Templates(d)
 	}}
 	switch {
@@ -78,7 +81,7 @@ func (o *uiOptions) holdCluster(ctx context.Context) error {
 	for _, row := range state.Kinds(state.New(o.rules).Options()) {
 		kinds = append(kinds, row.GroupKind())
 	}
-	served, err := feed.Served(cluster.kinds, kinds...)
+	served, err := feed.Served(cluster.kinds, append(kinds, audit.NamespaceAffinity)...)
 	if err != nil {
 		o.say(err.Error())
 	}

@@ -25,7 +25,10 @@ import (
 // both. Where Tenants are releases, what is unread of the ones must not count as read with the others.
 func (c *cluster) tenancy(ctx context.Context, into *state.State, namespace string) error {
 	if namespace == "" {
-		return c.List(ctx, into, "", slices.Compact([]schema.GroupKind{into.Options().Tenants.Kind().GroupKind(), state.HelmRelease})...)
+		if err := c.List(ctx, into, "", slices.Compact([]schema.GroupKind{into.Options().Tenants.Kind().GroupKind(), state.HelmRelease})...); err != nil {
+			return err
+		}
+		return c.compare(ctx, into)
 	}
 	if err := c.path(ctx, into, namespace); err != nil || into.Unread(namespace, state.HelmRelease) != nil {
 		return err
@@ -50,7 +53,7 @@ func (c *cluster) path(ctx context.Context, into *state.State, namespace string)
 		return nil //nolint:nilerr // what is unread stays so, with its own reason
 	}
 	if !isForbidden(tenants) && (ungoverned || unfenced && told.Status.Restricted) {
-		return fmt.Errorf("the affinity webhook holds namespace %s to more than these flags do, says its NamespaceAffinity: give --platform-label and --tenant-source as the server has them", namespace)
+		return stricter(namespace)
 	}
 	if isForbidden(tenants) {
 		if err := standIn(into, told); err != nil {

@@ -99,6 +99,7 @@ func TestWhatANamespaceIsToldOpensNoFence(t *testing.T) {
 // make the mode milder.
 func TestNoNamespaceIsOpenThatTheServerHoldsByOtherRules(t *testing.T) {
 	const tenants = `{"apiVersion":"apps.cozystack.io/v1alpha1","kind":"Tenant","metadata":{"name":"acme","namespace":"tenant-root"}}`
+	ofAll := []string{"audit -A", "releases", "export vap -A", "impact -f " + write(t, strings.Split(acme, "---\n")[1])}
 	for _, tt := range []struct {
 		label, forbidden string
 		verbs            []string
@@ -107,6 +108,8 @@ func TestNoNamespaceIsOpenThatTheServerHoldsByOtherRules(t *testing.T) {
 	}{
 		{"example.org/governed", "", []string{"why pod/disk", "audit", "adopt tenant-acme --apply"}, 4, "--platform-label"},
 		{"affinity.cozystack.io/enforce", "", []string{"why pod/disk", "audit"}, 4, "--tenant-source"},
+		{"example.org/governed", "", ofAll, 1, "--platform-label"},
+		{"affinity.cozystack.io/enforce", "", append(ofAll, "tenants", "classes dc1"), 1, "--tenant-source"},
 		{"example.org/governed", "tenants", []string{"why pod/disk"}, 1, "may leave its tenant's"},
 	} {
 		cluster := served(t, web)

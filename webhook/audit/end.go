@@ -17,6 +17,9 @@ import (
 // ConfigMap is the kind in which releases may name their class.
 var ConfigMap = schema.GroupKind{Kind: "ConfigMap"}
 
+// NamespaceAffinity is unread in a State that was read by milder rules than the server's.
+var NamespaceAffinity = schema.GroupKind{Group: state.AffinityClass.Group, Kind: "NamespaceAffinity"}
+
 // end says what rests on all that was read, such as which releases name a class and have not
 // been given it.
 func (a *Audit) end(namespace string) {
@@ -25,6 +28,9 @@ func (a *Audit) end(namespace string) {
 	}
 	if missing := a.state.Unread(namespace, ConfigMap); missing != nil {
 		a.NoteUnread(namespace, "whether each release names a class could not be told: "+missing.Error())
+	}
+	if missing := a.state.Unread(namespace, NamespaceAffinity); missing != nil {
+		a.NoteUnread(namespace, missing.Error())
 	}
 	for _, exemption := range slices.Sorted(maps.Keys(a.exempt)) {
 		a.Note(fmt.Sprintf("%d Pods are outside their class or tenant and are let through, if whom it names creates them, by AffinityExemption %s", a.exempt[exemption], exemption))
