@@ -2,7 +2,6 @@ package state
 
 import (
 	"fmt"
-	"math"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -76,7 +75,8 @@ func isQuantity(text string) bool {
 		return false
 	}
 	amount, err := resource.ParseQuantity(strings.TrimSpace(text))
-	return err == nil && math.Abs(amount.AsApproximateFloat64()) < math.MaxInt64/1000
+	size := amount.AsApproximateFloat64()
+	return err == nil && max(size, -size) < 1<<63/1000
 }
 
 func tamePod(pod *corev1.Pod) {
