@@ -42,6 +42,9 @@ var templates = map[schema.GroupKind]string{
 	{Kind: "ReplicationController"}:      "spec.template",
 }
 
+// Path is where a kind keeps its Pod template, such as spec.template; empty when it has none.
+func Path(kind schema.GroupKind) string { return templates[kind] }
+
 // Find returns the Pod template of an object given as JSON; false when its kind
 // has none. The error is a *PathError when the kind should have one.
 func Find(kind schema.GroupKind, object []byte) (Template, bool, error) {

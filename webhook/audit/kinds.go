@@ -1,7 +1,6 @@
 package audit
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
@@ -32,11 +31,11 @@ func (k *Kinds) Requests(document *manifest.Document) ([]*review.Request, error)
 		request, err := podRequest(document.Object.Namespace, document.JSON)
 		return []*review.Request{request}, err
 	}
-	request, err := review.NewTemplate(object.Namespace, object.Group, document.JSON)
-	if err == nil {
-		request.Template.Owner = object // the same, held once
-	}
-	if !errors.Is(err, review.ErrNoTemplate) {
+	if workload.Path(object.GroupKind) != "" {
+		request, err := review.NewTemplate(object.Namespace, object.Group, document.JSON)
+		if err == nil {
+			request.Template.Owner = object // the same, held once
+		}
 		return []*review.Request{request}, err
 	}
 	roles, _, err := k.Custom.Find(object.GroupKind, document.JSON)

@@ -18,35 +18,65 @@ var ErrNoTemplate = errors.New("only objects with a Pod template are looked at h
 // JSON, in a namespace. The error is ErrNoTemplate, a bounded.TooMany, or says what
 // cannot be read.
 func NewTemplate(namespace, group string, object []byte) (*Request, error) {
+	if req := usualTemplate(namespace, group, object); req != nil {
+		return req, nil
+	}
 	var head struct {
-		Kind     string `json:"kind"`
-		Metadata struct {
-			Metadata
-			Generation int64 `json:"generation"`
-		} `json:"metadata"`
+		templateOwner
 		Spec bounded.Unread `json:"spec"`
 	}
 	if err := bounded.Unmarshal(object, &head, 0); err != nil {
 		return nil, fmt.Errorf("read the object: %w", err)
 	}
-	kind := schema.GroupKind{Group: group, Kind: head.Kind}
-	template, ok, err := workload.Find(kind, object)
+	template, ok, err := workload.Find(schema.GroupKind{Group: group, Kind: head.Kind}, object)
 	if err != nil {
 		return nil, err
 	}
 	if !ok {
 		return nil, ErrNoTemplate
 	}
-	meta := &head.Metadata
-	req := &Request{Namespace: namespace, Template: &Template{
-		Path: template.Path, Generation: meta.Generation,
-		Owner: &lineage.Object{GroupKind: kind, Namespace: namespace, Name: meta.Name, UID: meta.UID,
-			Labels: meta.Labels, Annotations: meta.Annotations, Owners: meta.OwnerReferences},
-	}}
+	req := head.request(namespace, group, template.Path)
 	if err := bounded.Unmarshal(template.JSON, &req.Pod, 0); err != nil {
 		return nil, unread(template.Path, err)
 	}
 	return req, nil
+}
+
+// usualTemplate reads most workloads in one pass, where the general way takes three: those of
+// modest size with a template at spec.template. Of all else, and of what is wrong, it gives nil.
+func usualTemplate(namespace, group string, object []byte) *Request {
+	const usual = "spec.template"
+	var all struct {
+		templateOwner
+		Spec struct {
+			Template *Pod `json:"template"`
+		} `json:"spec"`
+	}
+	if bounded.Values(object) > bounded.Elements || bounded.Unmarshal(object, &all, 0) != nil ||
+		all.Spec.Template == nil || workload.Path(schema.GroupKind{Group: group, Kind: all.Kind}) != usual {
+		return nil
+	}
+	req := all.request(namespace, group, usual)
+	req.Pod = *all.Spec.Template
+	return req
+}
+
+// templateOwner is what is read of an object beside its template.
+type templateOwner struct {
+	Kind     string `json:"kind"`
+	Metadata struct {
+		Metadata
+		Generation int64 `json:"generation"`
+	} `json:"metadata"`
+}
+
+func (o *templateOwner) request(namespace, group, path string) *Request {
+	meta := &o.Metadata
+	return &Request{Namespace: namespace, Template: &Template{
+		Path: path, Generation: meta.Generation,
+		Owner: &lineage.Object{GroupKind: schema.GroupKind{Group: group, Kind: o.Kind}, Namespace: namespace, Name: meta.Name, UID: meta.UID,
+			Labels: meta.Labels, Annotations: meta.Annotations, Owners: meta.OwnerReferences},
+	}}
 }
 
 // unread says why a template at a path of its object cannot be read.
