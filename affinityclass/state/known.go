@@ -20,7 +20,8 @@ func known(text []byte, into any) bool {
 func knownIn(from *jsontext.Decoder, of reflect.Type) bool {
 	kind := from.PeekKind()
 	if kind != '{' && kind != '[' {
-		return from.SkipValue() == nil
+		_, err := from.ReadValue()
+		return err == nil
 	}
 	for of.Kind() == reflect.Pointer || of.Kind() == reflect.Slice {
 		of = of.Elem()

@@ -18,6 +18,7 @@ type Work[T any] struct {
 
 // part is one text of a file, read beside others.
 type part[T any] struct {
+	text  manifest.Text
 	first bool // of its file
 	made  []T
 	err   error
@@ -47,10 +48,15 @@ func Visit[T any](s Source, paths []string, work Work[T], take func([]T) error) 
 	stop := make(chan struct{})
 	defer close(stop)
 	parts := make(chan *part[T], ahead*runtime.GOMAXPROCS(0))
+	unread := make(chan *part[T], cap(parts))
+	for range runtime.GOMAXPROCS(0) { // a goroutine for each text would grow its stack anew
+		go work.all(unread)
+	}
 	var failed error // before there was a text
 	go func() {
 		defer close(parts)
-		failed = s.files(paths, func(reader *manifest.Reader) error { return work.begin(reader, parts, stop) })
+		defer close(unread)
+		failed = s.files(paths, func(reader *manifest.Reader) error { return begin(reader, parts, unread, stop) })
 	}()
 	before := 0
 	for p := range parts {
@@ -76,13 +82,13 @@ func Visit[T any](s Source, paths []string, work Work[T], take func([]T) error) 
 var errStopped = errors.New("stopped")
 
 // begin begins to read the texts of a file, as many at a time as there is room for parts.
-func (w Work[T]) begin(reader *manifest.Reader, parts chan<- *part[T], stop <-chan struct{}) error {
+func begin[T any](reader *manifest.Reader, parts, unread chan<- *part[T], stop <-chan struct{}) error {
 	for first := true; ; first = false {
 		text, err := reader.NextText()
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
-		p := &part[T]{first: first, err: err, done: make(chan struct{})}
+		p := &part[T]{text: text, first: first, err: err, done: make(chan struct{})}
 		select {
 		case parts <- p:
 		case <-stop:
@@ -92,10 +98,14 @@ func (w Work[T]) begin(reader *manifest.Reader, parts chan<- *part[T], stop <-ch
 			close(p.done)
 			return err
 		}
-		go func() {
-			defer close(p.done)
-			p.made, p.err = w.reduce(text)
-		}()
+		unread <- p
+	}
+}
+
+func (w Work[T]) all(unread <-chan *part[T]) {
+	for p := range unread {
+		p.made, p.err = w.reduce(p.text)
+		close(p.done)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"sync"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -29,8 +30,17 @@ const gone = "extensions"
 // isBuiltIn says whether a kind is one of Kubernetes itself, whose workloads are all known,
 // or ours.
 func isBuiltIn(kind schema.GroupKind) bool {
-	return slices.Contains(further, kind) || kind.Group != gone && len(scheme.Scheme.VersionsForGroupKind(kind)) > 0
+	return slices.Contains(further, kind) || kind.Group != gone && typed()[kind]
 }
+
+// typed are the kinds that the client has types for. Its scheme looks through all at each question.
+var typed = sync.OnceValue(func() map[schema.GroupKind]bool {
+	kinds := map[schema.GroupKind]bool{}
+	for kind := range scheme.Scheme.AllKnownTypes() {
+		kinds[kind.GroupKind()] = true
+	}
+	return kinds
+})
 
 // ofKubernetes says whether all kinds of the group are known.
 func ofKubernetes(group string) bool {

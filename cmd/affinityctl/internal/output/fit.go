@@ -83,8 +83,14 @@ func (t *Rolling) widen(above []string, rows []Row) {
 	}
 }
 
-// control characters may be in what a file calls an object, and would move the columns.
-var control = regexp.MustCompile(`[[:cntrl:]]`)
+// blank takes the place of control characters: they may be in what a file calls an object, and
+// would move the columns.
+func blank(r rune) rune {
+	if r < ' ' || r == 0x7f {
+		return ' '
+	}
+	return r
+}
 
 // aligned are the header and the rows in columns, and how wide the widest of them is.
 func aligned(header []string, rows []Row) (lines []string, widest int) {
@@ -93,7 +99,7 @@ func aligned(header []string, rows []Row) (lines []string, widest int) {
 	columns := tabwriter.NewWriter(&b, 0, 0, gap, ' ', 0)
 	for _, row := range append([]Row{{Cells: header}}, rows...) {
 		for _, cell := range row.Cells {
-			fmt.Fprint(columns, control.ReplaceAllString(cell, " ")+"\t")
+			fmt.Fprint(columns, strings.Map(blank, cell)+"\t")
 		}
 		fmt.Fprintln(columns)
 	}
@@ -151,10 +157,13 @@ func Some(names []string, few int) string { return bounded.Some(names, few, len(
 // Wrap breaks a line between words where it would pass the width, and indents what
 // follows. A word is never broken: names are copied from here.
 func Wrap(line string, width, indent int) string {
+	if width == 0 {
+		return strings.TrimRight(line, " ") + "\n"
+	}
 	var text strings.Builder
 	column := 0
 	for _, word := range words.FindAllString(line, -1) {
-		if column += utf8.RuneCountInString(word); width > 0 && column > width && text.Len() > 0 {
+		if column += utf8.RuneCountInString(word); column > width && text.Len() > 0 {
 			word = strings.Repeat(" ", min(indent, width/2)) + strings.TrimLeft(word, " ")
 			column = utf8.RuneCountInString(word)
 			text.WriteByte('\n')
