@@ -1,6 +1,9 @@
 package main
 
-import "sync"
+import (
+	"sync"
+	"time"
+)
 
 // How much garbage may gather beside what the page holds, in percent of it. The runtime's 100 all the
 // time would double a large cluster; and a collection of one takes half as long as a question.
@@ -8,6 +11,10 @@ const (
 	garbageAtRest = 30
 	garbageAsked  = 80
 )
+
+// drawing is how long it may take to draw an answer. The collection after a question is overdue as
+// it begins, so whoever allocates meanwhile has to wait for it.
+const drawing = 100 * time.Millisecond
 
 // pace has garbage collected while somebody reads an answer, and not while they wait for one.
 type pace struct {
@@ -28,9 +35,20 @@ func (p *pace) count(questions int) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.open += questions; p.open == 1 { // with several, what each holds would count for the page's
+	switch p.open += questions; p.open {
+	case 0:
+		time.AfterFunc(drawing, p.rest)
+	case 1:
 		p.set(garbageAsked)
-	} else {
+	default: // with several, what each holds would count for the page's
+		p.set(garbageAtRest)
+	}
+}
+
+func (p *pace) rest() {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.open == 0 {
 		p.set(garbageAtRest)
 	}
 }
