@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/test/platform"
 )
 
 var largeViews = []string{
@@ -25,7 +27,7 @@ var largeViews = []string{
 	"/impact?what=class&of=zone-1&to=topology.kubernetes.io/zone%3Dzone-1,a%3Db", "/impact?what=mode&of=space-7&to=warn",
 }
 
-// BenchmarkLargeCluster looks at each view of 5,000 nodes and 50,000 Pods once, on a real API
+// BenchmarkLargeCluster looks at each view of 5,000 nodes and 50,000 Pods, on a real API
 // server and on its dump, beside kubectl get of the same.
 func BenchmarkLargeCluster(b *testing.B) {
 	p := large(b)
@@ -37,25 +39,68 @@ func BenchmarkLargeCluster(b *testing.B) {
 	whole, placed := stateSize(b, dump, state.Node, state.Pod, state.HelmRelease), stateSize(b, dump)
 	fmt.Printf("a State of it: %.0f MiB with nodes, Pods and releases whole, as the verbs of the page read them; %.0f MiB without\n", whole, placed)
 	for _, from := range [][]string{{"--kubeconfig", p.ControlPlane.Kubeconfig()}, {"--snapshot", dump}} {
-		began := time.Now()
-		at, pid := start(b, from...)
-		fmt.Printf("%s: open after %.1f s\n", from[0], time.Since(began).Seconds())
-		tab := open(b, screens[0])
-		base, token, _ := strings.Cut(at, "/?")
-		for i, path := range largeViews {
-			if i == 0 {
-				path += "?" + token
-			}
-			paint, size := painted(b, tab, base+path)
-			fmt.Printf("  %-50.50s first paint %.2f s, %.2f of kubectl's time, %3.0f KiB\n", largeViews[i], paint, paint/listed.Seconds(), size/1024)
+		var all figures
+		for round := range largeRounds {
+			b.Run(fmt.Sprint(from[0], round), func(b *testing.B) { all.look(b, p, from, whole) })
 		}
-		peak := resident(b, pid)
-		fmt.Printf("  largest resident set %.0f MiB, %.2f of the State\n", peak, peak/whole)
-		if from[0] == "--kubeconfig" {
-			do(b, tab, chromedp.Navigate(base+"/nodes"))
-			fmt.Printf("  a change is seen after %.1f s\n", changeIsSeen(b, tab, p).Seconds())
-			do(b, tab, chromedp.Navigate("about:blank"))
+		all.print(from[0], listed)
+	}
+}
+
+// largeRounds is how often a page is started anew and looked at: one look differs from the next by half.
+const largeRounds = 5
+
+// figures are what was measured in each round, by what it is of.
+type figures struct {
+	names []string
+	of    map[string][]float64
+}
+
+func (f *figures) add(name string, value float64) {
+	if f.of == nil {
+		f.of = map[string][]float64{}
+	}
+	if f.of[name] == nil {
+		f.names = append(f.names, name)
+	}
+	f.of[name] = append(f.of[name], value)
+}
+
+func (f *figures) look(b *testing.B, p *platform.Platform, from []string, stateMiB float64) {
+	began := time.Now()
+	at, pid := start(b, from...)
+	f.add("open after, s", time.Since(began).Seconds())
+	tab := open(b, screens[0])
+	base, token, _ := strings.Cut(at, "/?")
+	largest := 0.0
+	for i, path := range largeViews {
+		if i == 0 {
+			path += "?" + token
 		}
+		paint, size := painted(b, tab, base+path)
+		f.add(largeViews[i], paint)
+		largest = max(largest, size/1024)
+	}
+	f.add("largest response, KiB", largest)
+	f.add("largest resident set, of the State", resident(b, pid)/stateMiB)
+	if from[0] == "--kubeconfig" {
+		do(b, tab, chromedp.Navigate(base+"/nodes"))
+		f.add("a change is seen after, s", changeIsSeen(b, tab, p).Seconds())
+		do(b, tab, chromedp.Navigate("about:blank"))
+		kubectl(b, p.ControlPlane.Kubeconfig(), "delete", "node", "added")
+	}
+}
+
+func (f *figures) print(from string, kubectl time.Duration) {
+	fmt.Printf("%s: least, median and most of %d rounds; of a view its first paint in s, and the median of kubectl's time\n", from, largeRounds)
+	for _, name := range f.names {
+		values := slices.Sorted(slices.Values(f.of[name]))
+		median := values[len(values)/2]
+		fmt.Printf("  %-50.50s %6.2f %6.2f %6.2f", name, values[0], median, values[len(values)-1])
+		if strings.HasPrefix(name, "/") {
+			fmt.Printf(" %6.3f", median/kubectl.Seconds())
+		}
+		fmt.Println()
 	}
 }
 
