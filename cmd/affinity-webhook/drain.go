@@ -15,10 +15,12 @@ import (
 // it sends just as the server closes one is lost, and no client sends a POST again.
 type drain struct {
 	begun atomic.Bool
-	open  sync.Map // net.Conn to *caller
+	heard atomic.Bool // a request, since the last beat
+	open  sync.Map    // net.Conn to *caller
 }
 
-// A drain looks at the connections once a beat, until there is none or longestDrain is over.
+// A drain looks at the connections once a beat, until there is none and nobody has asked, or
+// longestDrain is over.
 const (
 	beat         = 250 * time.Millisecond
 	longestDrain = 3 * time.Second
@@ -32,7 +34,9 @@ const goodbye = "HTTP/1.1 100 Continue\r\n\r\n"
 type caller struct {
 	mu     sync.Mutex
 	busy   bool
-	rested int // beats since it was last used
+	rested bool // since the last look
+
+	dismissed sync.Once
 }
 
 // follow is the ConnState of the server.
@@ -52,13 +56,14 @@ func (d *drain) follow(conn net.Conn, state http.ConnState) {
 func (c *caller) used(busy bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.busy, c.rested = busy, 0
+	c.busy, c.rested = busy, false
 }
 
 // closing has each answer end its connection once the drain has begun.
 func (d *drain) closing(hook http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if d.begun.Load() {
+			d.heard.Store(true)
 			w.Header().Set("Connection", "close")
 		}
 		hook.ServeHTTP(w, r)
@@ -70,10 +75,10 @@ func (d *drain) run() (left int) {
 	d.begun.Store(true)
 	for range longestDrain / beat {
 		for conn, c := range d.open.Range {
-			go d.dismiss(conn.(*tls.Conn), c.(*caller))
+			c.(*caller).dismissed.Do(func() { go d.dismiss(conn.(*tls.Conn), c.(*caller)) })
 		}
 		time.Sleep(beat)
-		if left = d.count(); left == 0 {
+		if left = d.count(); !d.heard.Swap(false) && left == 0 {
 			break
 		}
 	}
@@ -87,16 +92,25 @@ func (d *drain) count() (n int) {
 	return n
 }
 
-// dismiss says goodbye to a caller that has rested for a whole beat: a connection that was made
-// just now is about to be used. HTTP/2 has a goodbye of its own, which Shutdown says.
+// dismiss says goodbye to a caller that has rested for a whole beat since its handshake: a connection
+// that was made just now is about to be used. HTTP/2 has a goodbye of its own, which Shutdown says.
 func (d *drain) dismiss(conn *tls.Conn, c *caller) {
-	if state := conn.ConnectionState(); state.NegotiatedProtocol == "h2" {
+	if conn.Handshake() != nil || conn.ConnectionState().NegotiatedProtocol == "h2" {
 		d.open.Delete(conn)
-		return
 	}
+	for _, open := d.open.Load(conn); open && !c.told(conn); _, open = d.open.Load(conn) {
+		time.Sleep(beat)
+	}
+}
+
+// told says goodbye if the caller has rested since the last look. No answer begins meanwhile.
+func (c *caller) told(conn io.Writer) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.rested++; c.rested == 2 && !c.busy {
-		_, _ = io.WriteString(conn, goodbye) // if not, the caller is gone
+	if !c.rested {
+		c.rested = !c.busy
+		return false
 	}
+	_, _ = io.WriteString(conn, goodbye) // if not, the caller is gone
+	return true
 }

@@ -3,10 +3,14 @@ package main
 import (
 	"bufio"
 	"crypto/tls"
+	"net"
 	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 // The worst moment for a review: it is sent just as the server gives up its connection.
@@ -77,5 +81,41 @@ func TestADrainEndsBesideACallerThatStays(t *testing.T) {
 	defer conn.Close()
 	if left := p.drain.run(); left != 1 {
 		t.Errorf("%d connections are left, want 1", left)
+	}
+}
+
+// Each answer closes its connection, so there may be none between two reviews.
+func TestADrainLastsWhileCallersAreSentAway(t *testing.T) {
+	for asks, lasts := range map[time.Duration]time.Duration{0: beat, 4 * beat: 5 * beat, time.Minute: longestDrain} {
+		synctest.Test(t, func(t *testing.T) {
+			d, began, lasted := &drain{}, time.Now(), make(chan time.Duration, 1)
+			go func() { d.run(); lasted <- time.Since(began) }()
+			for time.Sleep(beat / 2); time.Since(began) < asks; time.Sleep(beat) {
+				d.closing(http.NotFoundHandler()).ServeHTTP(httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, "/", nil))
+			}
+			if got := <-lasted; got != lasts {
+				t.Errorf("asked for %v, it lasts %v, want %v", asks, got, lasts)
+			}
+		})
+	}
+}
+
+// A client tries no request again on a connection that it has just made.
+func TestNoGoodbyeFollowsASlowHandshakeAtOnce(t *testing.T) {
+	p := open(t)
+	at, _ := url.Parse(p.url)
+	plain, err := net.Dial("tcp", at.Host)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer plain.Close()
+	config := p.known(t)
+	config.ServerName = at.Hostname()
+	p.stop()
+	time.Sleep(3 * beat)
+	began := time.Now()
+	_, _ = tls.Client(plain, config).Read(make([]byte, 1))
+	if after := time.Since(began); after < beat {
+		t.Errorf("it is told to go after %v", after)
 	}
 }
