@@ -1,8 +1,14 @@
 package main
 
 import (
+	"errors"
 	"strings"
 	"testing"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
 // said is what a verb says of namespace shop of testdata/world/running.yaml, with more objects.
@@ -106,12 +112,27 @@ func TestWhetherAReleaseNamesAClassMayNotBeKnown(t *testing.T) {
 }
 
 func TestWhyOfAModeFindsTheClassThatNoWebhookHasGivenYet(t *testing.T) {
-	for forbidden, want := range map[string]int{"": exitNo, "configmaps": exitCluster} {
+	const unread = "whether each release names a class"
+	for forbidden, want := range map[string]string{"": "dc1", "configmaps": unread, "helmreleases": unread} {
 		cluster := served(t, "testdata/world/running.yaml")
 		cluster.Forbid(forbidden)
 		code, out, errs := invoke(t, "", "why", "pod/ledger-1", "--mode", "deny", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
-		if code != want || code == exitNo && !strings.Contains(out, "dc1") {
-			t.Errorf("without %q: exit code %d, want %d: %s%s", forbidden, code, want, out, errs)
+		if code == 0 || !strings.Contains(out, want) {
+			t.Errorf("without %q: exit code %d, want %q: %s%s", forbidden, code, want, out, errs)
 		}
+	}
+}
+
+func TestWhyOfAModeDoesNotForgetThatTenantsAreUnread(t *testing.T) {
+	cluster := apiserver.New(t, "{apiVersion: v1, kind: Namespace, metadata: {name: tenant-x}}")
+	cluster.Refuse(func(path string) *apierrors.StatusError {
+		if !strings.Contains(path, "tenant-root/helmreleases") {
+			return nil
+		}
+		return apierrors.NewForbidden(schema.GroupResource{Resource: "helmreleases"}, "", errors.New("no"))
+	})
+	code, out, errs := invoke(t, podIn("tenant-x", "dc1"), "why", "-f", "-", "--mode", "deny", "--tenant-source", "helmreleases", "--kubeconfig", cluster.Kubeconfig(t, ""))
+	if code != exitCluster || !strings.Contains(out, "Unknown") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }

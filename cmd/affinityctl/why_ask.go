@@ -34,6 +34,7 @@ type asker struct {
 	lineage *lineagecluster.Reader
 	state   *state.State
 	taken   *taking          // where namespaces are taken for governed
+	unread  []string         // of these, and not reported yet
 	known   map[string]error // namespaces that were read, with what that ended with
 	// planned judges what is yet to be, by what is placed now too; stored what exists,
 	// which had its answer to that when it was created.
@@ -113,19 +114,20 @@ func (a *asker) know(namespace string) error {
 }
 
 // govern gives the releases of a namespace that is only taken for governed the classes that they
-// name in what they take values from: no webhook has.
+// name in what they take values from: no webhook has. Where releases are the source of Tenants,
+// what is unread of these is not changed by it.
 func (a *asker) govern(namespace string) error {
-	if governed, _ := a.state.Policy().Namespace(namespace); a.taken == nil || governed.Mode != "" {
+	governed, _ := a.state.Policy().Namespace(namespace)
+	if a.taken == nil || governed.Mode != "" || a.state.Unread(namespace, state.HelmRelease) != nil {
 		return nil
 	}
 	a.taken.asked = []string{namespace}
-	if err := cmp.Or(a.cluster.List(a.ctx, a.state, namespace, state.HelmRelease), a.taken.name(a.ctx, a.state, namespace)); err != nil {
-		return err
-	}
+	err := cmp.Or(a.cluster.List(a.ctx, a.state, namespace, state.HelmRelease), a.taken.name(a.ctx, a.state, namespace))
 	if missing := a.state.Unread(namespace, state.HelmRelease, audit.ConfigMap); missing != nil {
-		return missing
+		a.unread = append(a.unread, "whether each release names a class: "+missing.Error())
 	}
-	return nil
+	a.state.SetUnread(state.HelmRelease, namespace, nil)
+	return err
 }
 
 // ofCluster judges an object of the cluster.
@@ -206,6 +208,10 @@ func (a *asker) judge(report *whyReport, d *manifest.Document, stored bool) erro
 	if err != nil {
 		return err
 	}
+	for _, what := range a.unread {
+		report.unlooked(what)
+	}
+	a.unread = nil
 	name := nameObject(d.Object)
 	for _, request := range requests {
 		request.Stored = request.Stored && stored // a file may name any uid
