@@ -30,7 +30,7 @@ func Tame(object any) []Finding {
 			node, _, _ := unstructured.NestedString(object.Object, "spec", "nodeName")
 			return worstOf(object, illegibleMachine(object), map[string]any{"nodeName": node, "resources": map[string]any{"cpu": "1T", "memory": "1P"}})
 		case MachineQuota:
-			return worstOf(object, illegible(object, "spec", "maxMachines", "maxTotalCpu", "maxTotalMemory"), map[string]any{"maxMachines": "0"})
+			return worstOf(object, illegible(object, 1e30, "spec", "maxMachines", "maxTotalCpu", "maxTotalMemory"), map[string]any{"maxMachines": "0"})
 		}
 	}
 	return nil
@@ -45,7 +45,7 @@ func worstOf(object *unstructured.Unstructured, fault string, spec map[string]an
 }
 
 func illegibleMachine(machine *unstructured.Unstructured) string {
-	if path := illegible(machine, "spec.resources", "cpu", "vcpus", "memory"); path != "" {
+	if path := illegible(machine, 1<<63/1000, "spec.resources", "cpu", "vcpus", "memory"); path != "" { // thousandths are counted in 64 bits
 		return path
 	}
 	text, err := machine.MarshalJSON()
@@ -58,25 +58,24 @@ func illegibleMachine(machine *unstructured.Unstructured) string {
 	return ""
 }
 
-// illegible is the path of the first of some fields that is there, and no quantity to reckon with.
-func illegible(object *unstructured.Unstructured, at string, names ...string) string {
+// illegible is the path of the first of some fields that is there, and no quantity below a bound.
+func illegible(object *unstructured.Unstructured, below float64, at string, names ...string) string {
 	for _, name := range names {
 		value, _, err := unstructured.NestedFieldNoCopy(object.Object, append(strings.Split(at, "."), name)...)
-		if err != nil || value != nil && !isQuantity(fmt.Sprint(value)) {
+		if err != nil || value != nil && !isQuantity(fmt.Sprint(value), below) {
 			return at + "." + name
 		}
 	}
 	return ""
 }
 
-// isQuantity says whether a text is one that is read at once, and whose thousandths fit 64 bits.
-func isQuantity(text string) bool {
+func isQuantity(text string, below float64) bool {
 	if bounded.Dear(text) {
 		return false
 	}
 	amount, err := resource.ParseQuantity(strings.TrimSpace(text))
 	size := amount.AsApproximateFloat64()
-	return err == nil && max(size, -size) < 1<<63/1000
+	return err == nil && max(size, -size) < below
 }
 
 func tamePod(pod *corev1.Pod) {

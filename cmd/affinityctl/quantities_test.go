@@ -32,7 +32,7 @@ func TestNoTenantsMachineEndsTheDrainsOfAll(t *testing.T) {
 {apiVersion: kairon.zyvor.dev/v1, kind: MachineQuota, metadata: {name: m, namespace: third}, spec: QUOTA}
 `
 	for _, tt := range []struct{ machine, quota, warns string }{
-		{`resources: {cpu: "1"}`, `{maxTotalCpu: "1"}`, ""},
+		{`resources: {cpu: "1"}`, `{maxTotalCpu: "1", maxTotalMemory: 1Ei}`, ""},
 		{`resources: {cpu: lots}`, `{maxTotalCpu: lots}`, "spec.maxTotalCpu"},
 		{`resources: {cpu: "1e-999999"}`, `{maxTotalCpu: "1e-999999"}`, "spec.resources.cpu"},
 		{`resources: {cpu: "1e18"}`, `{maxTotalCpu: [1]}`, "spec.resources.cpu"},
@@ -45,7 +45,7 @@ func TestNoTenantsMachineEndsTheDrainsOfAll(t *testing.T) {
 		}
 		for _, from := range []string{"--snapshot=" + write(t, text), "--kubeconfig=" + apiserver.New(t, text).Kubeconfig(t, "")} {
 			code, out, errs := invoke(t, "", "drain", "n1", from)
-			if code != 0 || !strings.Contains(out, want) || strings.HasPrefix(from, "--snapshot") && !strings.Contains(errs, tt.warns) {
+			if code != 0 || !strings.Contains(out, want) || strings.HasPrefix(from, "--snapshot") && !strings.Contains(errs, tt.warns) || tt.warns == "" && errs != "" {
 				t.Errorf("%+v, %s: exit code %d: %s%s", tt, from, code, out, errs)
 			}
 		}
