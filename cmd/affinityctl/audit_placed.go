@@ -74,11 +74,14 @@ func (o *auditOptions) placed(cmd *cobra.Command) error {
 	if err := need(read, namespace, state.Node, state.Pod, state.Machine); err != nil {
 		return err
 	}
-	report, _, err := o.audit(cmd) // the class of a Pod is that of its lineage, whatever its labels say
+	report, judgedBy, err := o.audit(cmd) // the class of a Pod is that of its lineage, whatever its labels say
 	if err != nil {
 		return err
 	}
 	found := strangersAmong(read, all, report)
+	if differs := stricterIn(judgedBy, namespace); differs != nil {
+		found.Notes = append(found.Notes, differs.Error())
+	}
 	if err := o.format.Write(cmd.OutOrStdout(), found); err != nil {
 		return err
 	}

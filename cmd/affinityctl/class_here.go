@@ -13,7 +13,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // classHere is what a class is to one namespace.
@@ -61,7 +60,7 @@ func (o *classesOptions) fromCluster(cmd *cobra.Command, options state.Options) 
 		}
 		o.unseen(missing.Kind, "not known, since you may not read it: "+missing.Error())
 	}
-	if differs := reasonOf(read, audit.NamespaceAffinity); differs != nil {
+	if differs := stricterIn(read, ""); differs != nil {
 		o.unseen(state.Tenant, differs.Error())
 	}
 	return read, nil

@@ -103,8 +103,8 @@ func (o *vapOptions) run(cmd *cobra.Command) error {
 	if missing := read.Unread("", audit.ConfigMap); err == nil && missing != nil { // one release must not keep all from having a policy
 		return exit{code: exitNo, err: fmt.Errorf("the policy lacks the class that a release may name in what could not be read: %w", missing)}
 	}
-	if missing := read.Unread("", audit.NamespaceAffinity); err == nil && missing != nil {
-		return exit{code: exitNo, err: missing}
+	if differs := stricterIn(read, only); err == nil && differs != nil {
+		return exit{code: exitNo, err: differs}
 	}
 	return err
 }

@@ -198,8 +198,11 @@ func (o *impactOptions) ofFiles(cmd *cobra.Command, changed []schema.GroupKind) 
 		needed = append(needed, state.AffinityExemption)
 	}
 	files.Lacking(needed...)
+	impact.Unread("", needed...)
 	told.against(read)
-	impact.Unread("", append(needed, audit.NamespaceAffinity)...)
+	if differs := stricterIn(read, *o.Namespace); differs != nil {
+		impact.Note(differs.Error())
+	}
 	options := audit.Options{Now: time.Now()}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
 	walk := walk{read, cmp.Or(holdingOf(cmd).owners, manifest.NewIndex(known...))}

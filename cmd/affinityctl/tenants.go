@@ -15,7 +15,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 type tenantsOptions struct{ source }
@@ -60,7 +59,7 @@ func (o *tenantsOptions) run(cmd *cobra.Command) error {
 			found.Notes = append(found.Notes, "not known: "+missing.Error())
 		}
 	}
-	if differs := reasonOf(read, audit.NamespaceAffinity); differs != nil {
+	if differs := stricterIn(read, ""); differs != nil {
 		found.Notes = append(found.Notes, differs.Error())
 	}
 	return o.tell(cmd, found, found.Notes)

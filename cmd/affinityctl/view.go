@@ -53,7 +53,7 @@ func (c *cluster) path(ctx context.Context, into *state.State, namespace string)
 		return nil //nolint:nilerr // what is unread stays so, with its own reason
 	}
 	if !isForbidden(tenants) && (ungoverned || unfenced && told.Status.Restricted) {
-		return stricter(namespace)
+		return stricter{namespace}
 	}
 	if isForbidden(tenants) {
 		if err := standIn(into, told); err != nil {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
 // acme is the namespace of a tenant whose people may read neither Tenants nor exemptions.
@@ -99,7 +101,7 @@ func TestWhatANamespaceIsToldOpensNoFence(t *testing.T) {
 // make the mode milder.
 func TestNoNamespaceIsOpenThatTheServerHoldsByOtherRules(t *testing.T) {
 	const tenants = `{"apiVersion":"apps.cozystack.io/v1alpha1","kind":"Tenant","metadata":{"name":"acme","namespace":"tenant-root"}}`
-	ofAll := []string{"audit -A", "releases", "export vap -A", "impact -f " + write(t, strings.Split(acme, "---\n")[1])}
+	ofAll := []string{"audit -A", "audit -A --placed", "releases", "export vap -A", "impact -f " + write(t, strings.Split(acme, "---\n")[1])}
 	for _, tt := range []struct {
 		label, forbidden string
 		verbs            []string
@@ -122,6 +124,29 @@ func TestNoNamespaceIsOpenThatTheServerHoldsByOtherRules(t *testing.T) {
 			if code != tt.code || !strings.Contains(strings.Join(strings.Fields(out+errs), " "), tt.says) {
 				t.Errorf("%s, %+v: exit code %d:\n%s%s", verb, tt, code, out, errs)
 			}
+		}
+	}
+}
+
+func TestNoFlagIsAskedForThatWouldChangeNothing(t *testing.T) {
+	const closed = `{apiVersion: v1, kind: Namespace, metadata: {name: tenant-lost, labels: {affinity.cozystack.io/enforce: deny, affinity.cozystack.io/tenant: "true"}}}
+---
+{apiVersion: cozystack.io/v1alpha1, kind: NamespaceAffinity, metadata: {name: namespace, namespace: tenant-lost}, status: {mode: deny, restricted: true, closed: true}}
+---
+{apiVersion: apps.cozystack.io/v1alpha1, kind: Tenant, metadata: {name: other, namespace: tenant-root}}
+`
+	const stricter = `---
+{apiVersion: v1, kind: Namespace, metadata: {name: other}}
+---
+{apiVersion: cozystack.io/v1alpha1, kind: NamespaceAffinity, metadata: {name: namespace, namespace: other}, status: {mode: deny}}
+`
+	of, dump := " --kubeconfig="+apiserver.New(t, closed+stricter).Kubeconfig(t, ""), " --snapshot="+write(t, closed+stricter)
+	for verb, asks := range map[string]bool{
+		"tenants" + of: false, "export vap -n tenant-lost" + of: false, "releases -n tenant-lost" + dump: false,
+		"export vap -n other" + of: true, "releases" + dump: true,
+	} {
+		if _, out, errs := invoke(t, "", strings.Fields(verb)...); strings.Contains(out+errs, "--tenant-source") != asks {
+			t.Errorf("%s: %s%s", verb, out, errs)
 		}
 	}
 }
