@@ -64,7 +64,7 @@ func (o *asked) old(user User, since time.Time, drawn bool) bool {
 // asks of is held, so no cluster is to be spared.
 func rest(user User, took time.Duration) time.Duration {
 	if user.Token == "" {
-		return max(took, min(share*took, time.Second))
+		return max(took, min(share*took, time.Second/2))
 	}
 	return share * took
 }
