@@ -90,6 +90,12 @@ reached() {
 	[ -z "$dead" ] || { printf '%s\n' "$dead"; return 1; }
 }
 
+# What make test does not run would else break unseen.
+compiled() {
+	go -C "$root/test/certmanager" test -c -o /dev/null ./e2e &&
+		go -C "$tools/kubeconform" build -buildvcs=false -o /dev/null .
+}
+
 # Neither shellcheck nor pyflakes is asked, whoever has them: all get one answer.
 workflows() {
 	(cd "$root" && "$root/bin/actionlint" -shellcheck= -pyflakes=)
@@ -104,6 +110,7 @@ check "generated files are up to date" generated
 check "charts lint, render and pass their tests" charts
 check "the image's program is static" static
 check "a release is the same wherever it is made, and its image starts" go -C "$tools/release" test -count=1 ./...
+check "the tests and benchmarks that are run by hand compile" compiled
 check "the linter is content" "$tools/lint.sh"
 
 say "verify: $(cd "$root" && go list ./... | grep -vc /test/) rooms"

@@ -107,7 +107,7 @@ func (w *world) renew(t *testing.T, certificate string) {
 		}
 		apiutil.SetCertificateCondition(&found, found.Generation, certmanagerv1.CertificateConditionIssuing,
 			cmmeta.ConditionTrue, "ManuallyTriggered", "Certificate re-issuance manually triggered")
-		return w.Client.Status().Update(ctx, &found)
+		return w.Client.Status().Update(t.Context(), &found)
 	})
 }
 
