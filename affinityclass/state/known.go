@@ -13,14 +13,16 @@ func known(text []byte, into any) bool {
 	var last []byte // string
 	next, open := schemaOf(reflect.TypeOf(into)), make([]*names, 1, 16)
 	for at := 0; at < len(text); at++ {
-		switch ok := true; text[at] {
+		switch text[at] {
 		case '"':
 			last = quoted(text[at+1:])
 			at += len(last) + 1
 		case ':':
-			if next, ok = open[len(open)-1].below(last); !ok {
+			below, ok := open[len(open)-1].below(last)
+			if !ok {
 				return false
 			}
+			next = below
 		case '{':
 			open = append(open, next)
 		case '}':
