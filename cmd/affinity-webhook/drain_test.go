@@ -18,11 +18,7 @@ func TestAReviewThatCrossesTheEndOfItsConnectionIsAnswered(t *testing.T) {
 	for name, used := range map[string]bool{"idle": true, "dialled and never used": false} {
 		t.Run(name, func(t *testing.T) {
 			p := open(t)
-			at, _ := url.Parse(p.url)
-			conn, err := tls.Dial("tcp", at.Host, p.known(t))
-			if err != nil {
-				t.Fatal(err)
-			}
+			conn := p.dial(t)
 			defer conn.Close()
 			answers := bufio.NewReader(conn)
 			if used && post(t, conn, answers) {
@@ -35,6 +31,17 @@ func TestAReviewThatCrossesTheEndOfItsConnectionIsAnswered(t *testing.T) {
 			}
 		})
 	}
+}
+
+// dial connects as somebody who is answered.
+func (p *port) dial(t *testing.T) *tls.Conn {
+	t.Helper()
+	at, _ := url.Parse(p.url)
+	conn, err := tls.Dial("tcp", at.Host, p.known(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return conn
 }
 
 // post asks on a connection, and says whether the answer closes it.
@@ -73,11 +80,7 @@ func TestTheClientOfTheAPIServerClosesItsConnectionsItself(t *testing.T) {
 
 func TestADrainEndsBesideACallerThatStays(t *testing.T) {
 	p := open(t)
-	at, _ := url.Parse(p.url)
-	conn, err := tls.Dial("tcp", at.Host, p.known(t))
-	if err != nil {
-		t.Fatal(err)
-	}
+	conn := p.dial(t)
 	defer conn.Close()
 	if left := p.drain.run(); left != 1 {
 		t.Errorf("%d connections are left, want 1", left)
