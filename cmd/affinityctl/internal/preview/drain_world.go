@@ -53,7 +53,7 @@ func (w *World) Object(kind schema.GroupKind, object client.Object) {
 		if kind != state.Machine {
 			return
 		}
-		if machine, err := RequestOf(o); err == nil { // else the State says what is wrong with it
+		if machine, err := RequestOf(o); err == nil { // state.Tame leaves none that cannot be read
 			w.Survey.AddMachine(machine)
 		}
 	}
