@@ -20,6 +20,8 @@ type question struct {
 	choice map[string]string // by flag: what is chosen of the report
 	// drawn says that the answer is for a view that says as of when it is, and renews itself.
 	drawn bool
+	// large says that a form can ask any number like it, each with an answer as large as the cluster.
+	large bool
 }
 
 // answers keeps what the verbs said last, so that a filter or the next page costs no reading.
@@ -31,19 +33,19 @@ type answers struct {
 
 	mu    sync.Mutex
 	known *memory[*asked]
-	texts *memory[*asked] // of questions about a text, of which there are any number, with large answers
+	large *memory[*asked]
 }
 
 const (
 	kept     = 32               // answers,
-	ofTexts  = 4                // and of those about a text
+	ofLarge  = 2                // and of the large ones: what is shown, and what it is compared with
 	patience = 5 * time.Minute  // for one
 	share    = 10               // an answer counts for so many times as long as it took
 	ofMany   = 30 * time.Second // and no longer where many ask: a right may have been withdrawn
 )
 
 func newAnswers(source Source, still bool) *answers {
-	return &answers{source: source, still: still, turns: newTurns(), known: newMemory[*asked](kept), texts: newMemory[*asked](ofTexts)}
+	return &answers{source: source, still: still, turns: newTurns(), known: newMemory[*asked](kept), large: newMemory[*asked](ofLarge)}
 }
 
 // get gives the answer to a question that was asked after a moment; with the zero time to one
@@ -55,8 +57,8 @@ func (a *answers) get(ctx context.Context, user User, q question, since time.Tim
 		return nil, err
 	}
 	key, known := sha256.Sum256(text), a.known
-	if q.stdin != "" {
-		known = a.texts
+	if q.large {
+		known = a.large
 	}
 	a.mu.Lock()
 	one, ok := known.Get(key)

@@ -63,13 +63,14 @@ func askDrain(r *http.Request, q question) (question, error) {
 	class := r.FormValue("class")
 	switch {
 	case class != "":
-		return question{verb: []string{"maintain", "--class=" + class}}, nil
+		q.verb = []string{"maintain", "--class=" + class}
 	case len(nodes) > 1:
-		return question{verb: append([]string{"maintain", "--"}, nodes...)}, nil
-	case len(nodes) == 0:
-		return question{}, nil
+		q.verb = append([]string{"maintain", "--"}, nodes...)
+	case len(nodes) == 1:
+		q.verb = append(slices.Clone(q.verb), "--", nodes[0])
+	default:
+		q.verb = nil
 	}
-	q.verb = append(slices.Clone(q.verb), "--", nodes[0])
 	return q, nil
 }
 

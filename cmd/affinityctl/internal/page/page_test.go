@@ -208,16 +208,25 @@ func TestAFilterCostsNoQuestion(t *testing.T) {
 	}
 }
 
-func TestManyPreviewsDoNotPushOutTheNodes(t *testing.T) {
-	source := &verbs{says: map[string]string{"nodes": twoNodes, "preview": "{}"}}
-	handler := open(t, source)
-	call(handler, "GET", "/nodes", "", nil)
-	for i := range 2 * kept {
-		call(handler, "GET", fmt.Sprint("/preview?manifest=", i), "", nil)
-	}
-	call(handler, "GET", "/nodes", "", nil)
-	if len(source.asked) != 1+2*kept {
-		t.Errorf("%d questions, the last is %q", len(source.asked), source.asked[len(source.asked)-1])
+func TestFewLargeAnswersAreKeptAndPushOutNoOther(t *testing.T) {
+	for _, form := range []string{"/preview?manifest=", "/preview?object=pod/p", "/drain?node=n", "/drain?node=a,n", "/drain?class=c", "/impact?manifest="} {
+		source := &verbs{says: map[string]string{"nodes": twoNodes, "preview": "{}", "drain": "{}", "maintain": "{}", "impact": "{}"}}
+		handler := open(t, source)
+		asks := func(target string) bool {
+			before := len(source.asked)
+			call(handler, "GET", target, "", nil)
+			return len(source.asked) > before
+		}
+		asks("/nodes")
+		for i := range 2 * kept {
+			asks(fmt.Sprint(form, i))
+		}
+		if asks("/nodes") || asks(fmt.Sprint(form, 2*kept-2)) {
+			t.Errorf("%s: %q is asked again", form, source.asked[len(source.asked)-1])
+		}
+		if !asks(fmt.Sprint(form, 2*kept-3)) {
+			t.Errorf("%s: more than two answers are kept", form)
+		}
 	}
 }
 

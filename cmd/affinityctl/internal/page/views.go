@@ -42,11 +42,11 @@ func init() { // what fills a view may link to others
 		{path: "/denials", menu: "Denials", title: "Denials", template: "denials", watch: []string{"events"},
 			question: question{verb: []string{"denials"}}, ask: choose(), fill: fillDenials},
 		{path: "/preview", posts: true, menu: "Preview", title: "Preview", template: "preview",
-			question: question{verb: []string{"preview", "--explain"}}, ask: askPreview, fill: fillPreview},
+			question: question{verb: []string{"preview", "--explain"}, large: true}, ask: askPreview, fill: fillPreview},
 		{path: "/drain", menu: "Drain", title: "Drain", template: "drain", watch: []string{"nodes", "pods"},
-			question: question{verb: []string{"drain"}}, ask: askDrain, fill: fillDrain},
+			question: question{verb: []string{"drain"}, large: true}, ask: askDrain, fill: fillDrain},
 		{path: "/impact", posts: true, menu: "Impact", title: "Impact", template: "impact",
-			question: question{verb: []string{"impact", "--filename=-"}}, ask: askImpact, fill: fillImpact},
+			question: question{verb: []string{"impact", "--filename=-"}, large: true}, ask: askImpact, fill: fillImpact},
 	}
 }
 
