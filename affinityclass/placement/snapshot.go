@@ -20,6 +20,9 @@ func NewSnapshot() *Snapshot {
 	return &Snapshot{cluster.NewSnapshot()}
 }
 
+// Resident is a placed Pod, with what it takes of its node: cpu in thousandths, memory in bytes.
+type Resident = cluster.Resident
+
 // ObjectKind is a kind of objects that are kept as they are.
 type ObjectKind = cluster.ObjectKind
 

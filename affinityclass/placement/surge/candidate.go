@@ -67,7 +67,7 @@ func finished(pod *v1.Pod) bool {
 // daemon says whether a DaemonSet made the Pod; a kind of that name in another group
 // makes no Pod for every node.
 func daemon(pod *v1.Pod) bool {
-	owner := metav1.GetControllerOf(pod)
+	owner := metav1.GetControllerOfNoCopy(pod)
 	return owner != nil && owner.Kind == "DaemonSet" && strings.HasPrefix(owner.APIVersion, "apps/")
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	v1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
@@ -28,10 +29,10 @@ func (a *audit) residuals() []Residual {
 	var found []Residual
 	own := overhead(a.candidate.Pods)
 	room := placement.Allocatable(a.candidate.Node)
-	occupied := a.Survey.occupancies(a.standing)
+	occupied := a.occupancies(a.report.WholeNode.Absorb)
 	for _, name := range a.report.WholeNode.Absorb {
 		node, there := a.Survey.nodes[name], occupied[name]
-		if node == nil || there == nil || there.workload == 0 {
+		if node == nil || there.workload == 0 {
 			continue
 		}
 		var larger, lighter []string
@@ -52,6 +53,34 @@ func (a *audit) residuals() []Residual {
 		}
 		if len(there.weightless) > 0 {
 			found = append(found, Residual{name, WeightlessPods, some(there.weightless)})
+		}
+	}
+	return found
+}
+
+// occupancy is what there is on a node.
+type occupancy struct {
+	own        placement.Amounts      // what the node runs by itself requests of what raised names
+	workload   int                    // Pods that the node does not run by itself
+	weightless []types.NamespacedName // of those, the ones that request neither cpu nor memory
+}
+
+// occupancies are those of some nodes. The placeholder that stands already is no workload.
+func (a *audit) occupancies(nodes []string) map[string]*occupancy {
+	found := map[string]*occupancy{}
+	for _, node := range nodes {
+		found[node] = &occupancy{own: placement.Amounts{}}
+	}
+	for r := range a.Snapshot.Residents(nodes) {
+		switch on := found[r.Node]; {
+		case a.Survey.pods[r.Pod].own:
+			on.own[v1.ResourceCPU] += r.CPU
+			on.own[v1.ResourceMemory] += r.Memory
+		case r.Pod != a.standing:
+			on.workload++
+			if r.CPU == 0 && r.Memory == 0 {
+				on.weightless = append(on.weightless, r.Pod)
+			}
 		}
 	}
 	return found

@@ -18,8 +18,8 @@ var ErrNoNode = errors.New("no such node")
 
 // Survey is what an audit reads beside the snapshot: the candidate and its Pods,
 // and of the other hosts what explains that they take a whole node's worth. It is
-// filled object by object, and keeps the nodes and the candidate's Pods. An object
-// that is given again takes the place of the first, as in the snapshot.
+// filled object by object, and keeps the nodes and the candidate's Pods; of most others the
+// snapshot knows enough. An object that is given again takes the place of the first, as there.
 type Survey struct {
 	name    string
 	nodes   map[string]*v1.Node
@@ -29,12 +29,11 @@ type Survey struct {
 	machines map[types.NamespacedName]*placement.Request
 }
 
-// resident is a Pod on a node, as far as it explains what the node takes.
+// resident is what the snapshot does not say of a Pod on a node.
 type resident struct {
-	node       string
-	own, owned bool     // the node runs it by itself; it has an owner
-	takes      [2]int64 // of what raised names, in that order
-	whole      *v1.Pod  // of the candidate's alone
+	node      string
+	own, bare bool    // the node runs it by itself; it has no owner
+	whole     *v1.Pod // of the candidate's alone
 }
 
 // NewSurvey begins a survey for the drain of a node.
@@ -50,23 +49,15 @@ func (s *Survey) AddNode(node *v1.Node) { s.nodes[node.Name] = node }
 
 // AddPod records a Pod; one that has no node or is finished does not count.
 func (s *Survey) AddPod(pod *v1.Pod) {
-	key := keyOf(pod)
-	if pod.Spec.NodeName == "" || finished(pod) {
-		delete(s.pods, key)
-		return
-	}
-	r := resident{node: pod.Spec.NodeName, own: own(pod), owned: len(pod.OwnerReferences) > 0}
-	for taken, amount := range placement.Takes(pod) {
-		for i, name := range raised() {
-			if name == taken {
-				r.takes[i] = amount
-			}
-		}
-	}
+	r := resident{node: pod.Spec.NodeName, own: own(pod), bare: len(pod.OwnerReferences) == 0}
 	if r.node == s.name {
 		r.whole = pod
 	}
-	s.pods[key] = r
+	if r.node == "" || finished(pod) || r == (resident{node: r.node}) {
+		delete(s.pods, keyOf(pod))
+		return
+	}
+	s.pods[keyOf(pod)] = r
 }
 
 // AddMachine records a Machine.
@@ -114,41 +105,10 @@ func (s *Survey) Candidate() (*Candidate, error) {
 // standing is the node of a Pod that nobody owns; empty when there is none of that
 // name.
 func (s *Survey) standing(key types.NamespacedName) string {
-	if r := s.pods[key]; !r.owned {
+	if r := s.pods[key]; r.bare {
 		return r.node
 	}
 	return ""
-}
-
-// occupancy is what there is on a node.
-type occupancy struct {
-	own        placement.Amounts      // what the node runs by itself requests of what raised names
-	workload   int                    // Pods that the node does not run by itself
-	weightless []types.NamespacedName // of those, the ones that request neither cpu nor memory
-}
-
-// occupancies are those of the nodes that have Pods. The Pod left out is no workload.
-func (s *Survey) occupancies(without types.NamespacedName) map[string]*occupancy {
-	found := map[string]*occupancy{}
-	for key, r := range s.pods {
-		on := found[r.node]
-		if on == nil {
-			on = &occupancy{own: placement.Amounts{}}
-			found[r.node] = on
-		}
-		switch {
-		case r.own:
-			for i, name := range raised() {
-				on.own[name] += r.takes[i]
-			}
-		case key != without:
-			on.workload++
-			if r.takes == [2]int64{} {
-				on.weightless = append(on.weightless, key)
-			}
-		}
-	}
-	return found
 }
 
 func keyOf(pod *v1.Pod) types.NamespacedName {

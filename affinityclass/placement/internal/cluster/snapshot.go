@@ -5,8 +5,10 @@
 package cluster
 
 import (
+	"iter"
 	"sync"
 
+	v1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -55,6 +57,29 @@ func (s *Snapshot) Generation() uint64 { return s.generation }
 
 // Pods is how many Pods are placed, Machines not counted.
 func (s *Snapshot) Pods() int { return len(s.pods) }
+
+// Resident is a placed Pod, with what it takes of its node: cpu in thousandths, memory in bytes.
+type Resident struct {
+	Pod         types.NamespacedName
+	Node        string
+	CPU, Memory int64
+}
+
+// Residents are the Pods on some nodes, in no order.
+func (s *Snapshot) Residents(nodes []string) iter.Seq[Resident] {
+	asked := map[*NodeInfo]bool{}
+	for _, name := range nodes {
+		asked[s.NodeOf(name)] = true
+	}
+	cpu, memory := podinfo.ResourceOf(string(v1.ResourceCPU)), podinfo.ResourceOf(string(v1.ResourceMemory))
+	return func(yield func(Resident) bool) {
+		for key, p := range s.pods {
+			if len(asked) == 0 || asked[p.Node] && !yield(Resident{key, p.Node.Name, p.Usage.Of(cpu), p.Usage.Of(memory)}) {
+				return
+			}
+		}
+	}
+}
 
 // Nodes is how many nodes there are.
 func (s *Snapshot) Nodes() int { return len(s.Order) }
