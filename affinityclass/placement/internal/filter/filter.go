@@ -154,6 +154,9 @@ func Run(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo, whole bool) ([
 // commonRule is how long the text of a reason may be at no cost, in bytes.
 const commonRule = 256
 
+// manyDropped are so many nodes that most of the others will follow.
+const manyDropped = 64
+
 // drop tells the nodes that pass a plugin from the others.
 func drop(c *cluster.Cycle, row Row, nodes []*cluster.NodeInfo) (kept []*cluster.NodeInfo, dropped []Drop) {
 	from, plugin := 0, row.Plugin // those from here on have passed, and are not among the kept yet
@@ -170,6 +173,9 @@ func drop(c *cluster.Cycle, row Row, nodes []*cluster.NodeInfo) (kept []*cluster
 		}
 		if last := len(dropped) - 1; last < 0 || dropped[last].Reason != reason {
 			c.Spend(max(0, len(reason.Rule)-commonRule) / 4) // it is held, and may repeat anything of the Pod
+		}
+		if len(dropped) == manyDropped { // append would leave four times as much behind
+			dropped = slices.Grow(dropped, len(nodes)-i)
 		}
 		reason.Stage = row.Name
 		kept, dropped, from = append(kept, nodes[from:i]...), append(dropped, Drop{n.Name, reason}), i+1

@@ -1,6 +1,8 @@
 package filter
 
 import (
+	"slices"
+
 	v1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
@@ -11,7 +13,8 @@ import (
 // resources, and one more Pod. The first that is short names the node.
 type nodeResourcesFit struct {
 	*cluster.Cycle
-	requests []resourceRequest
+	requests           []resourceRequest
+	reasons[[2]Amount] // of nodes that are short of no more than two
 }
 
 type resourceRequest struct {
@@ -20,7 +23,7 @@ type resourceRequest struct {
 }
 
 func (f *nodeResourcesFit) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
-	f.Cycle, f.requests = c, make([]resourceRequest, 0, len(c.Pod.Requests))
+	f.Cycle, f.reasons, f.requests = c, reasons[[2]Amount]{}, make([]resourceRequest, 0, len(c.Pod.Requests))
 	for _, n := range c.Pod.Requests {
 		if !c.Profile.Ignores(n.Name) {
 			f.requests = append(f.requests, resourceRequest{n, n.Number == podinfo.FixedResources && c.Storage.DeviceResource(n.Name)})
@@ -30,7 +33,8 @@ func (f *nodeResourcesFit) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bo
 }
 
 func (f *nodeResourcesFit) Filter(n *cluster.NodeInfo) *Reason {
-	var short []Amount
+	var few [2]Amount
+	short := few[:0]
 	others := f.Others(n)
 	for i := range f.requests {
 		r := &f.requests[i]
@@ -43,8 +47,12 @@ func (f *nodeResourcesFit) Filter(n *cluster.NodeInfo) *Reason {
 	if room := n.MaxPods - others.Count; f.Pod.Kind == podinfo.Pod && room < 1 {
 		short = append(short, Amount{string(v1.ResourcePods), 1, room})
 	}
-	if short == nil {
+	write := func() *Reason { return &Reason{Short: slices.Clone(short), Alone: len(short) == 1} }
+	switch {
+	case len(short) == 0:
 		return nil
+	case len(short) > len(few):
+		return write()
 	}
-	return &Reason{Short: short, Alone: len(short) == 1}
+	return f.of(few, write)
 }
