@@ -23,6 +23,9 @@ type Cycle struct {
 	Self           *Placed  // the Pod as it is placed already; nil for most
 	NodeSteps      int      // that the filter takes at each node which is being prepared
 	made           map[string]*Topology
+	// nameless stands in for each node where the affinity reads labels alone: the matcher makes a
+	// map of every name.
+	nameless *v1.Node
 	// Bindings are what the filter found for the claims of volumes that wait, by node, and
 	// Allocations what each of DeviceClaims has, or would be given there. Scores go by them.
 	Bindings     map[*NodeInfo][]Binding
@@ -45,6 +48,9 @@ func (o *Overlay) NewCycle(r *podinfo.PodInfo, heard string) *Cycle {
 		Bindings: map[*NodeInfo][]Binding{}, Allocations: map[*NodeInfo][]*resourcev1.AllocationResult{},
 	}
 	c.whole = r.Kind == podinfo.Pod && c.Self == nil && r.Daemon.Set == ""
+	if r.AffinityOfLabels() {
+		c.nameless = &v1.Node{}
+	}
 	return c
 }
 
@@ -61,7 +67,11 @@ func (c *Cycle) Matches(n *NodeInfo) bool {
 	if !c.Pod.Selects() {
 		return true
 	}
-	ok, _ := c.Pod.NodeAffinity.Match(n.Node)
+	node := n.Node
+	if c.nameless != nil && node != nil {
+		node, c.nameless.Labels = c.nameless, node.Labels
+	}
+	ok, _ := c.Pod.NodeAffinity.Match(node)
 	return ok
 }
 

@@ -116,6 +116,15 @@ func (r *PodInfo) Crosses() bool {
 // Selects says whether it has a node selector or required node affinity.
 func (r *PodInfo) Selects() bool { return r.AffinityText != "" || len(r.NodeSelector) > 0 }
 
+// AffinityOfLabels says that it has a required node affinity, of which no term reads a field.
+func (r *PodInfo) AffinityOfLabels() bool {
+	if r.Pod == nil {
+		return false
+	}
+	required, _ := nodeTerms(r.Pod)
+	return len(required) > 0 && !slices.ContainsFunc(required, func(t v1.NodeSelectorTerm) bool { return len(t.MatchFields) > 0 })
+}
+
 // FromPod makes a request of a Pod as the API server stores it. The error says what no API
 // server stores. A Pod with selectors that cannot be read finds no node, as kube-scheduler
 // fails at it. A binary value that cannot be read asks nothing: only admission refuses one.
