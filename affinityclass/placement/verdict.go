@@ -73,6 +73,8 @@ type (
 	// Candidate is a node that passed every stage, with its score. Candidates that score alike
 	// share it; it must not be changed.
 	Candidate = score.Candidate
+	// NodeScore is how a candidate ranks; those that score alike share one.
+	NodeScore = score.NodeScore
 	// Term is what one plugin gives.
 	Term = score.Term
 	// Affinity counts the neighbours that made a binary score.

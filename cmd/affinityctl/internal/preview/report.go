@@ -81,7 +81,7 @@ type Row struct {
 // New makes the report of previews, in their order. Text shows so many reasons of each; 0
 // is all.
 func New(previews []*placement.Preview, reasons int) *Report {
-	report := &Report{Items: each(previews, item)}
+	report := &Report{Items: each(previews, newAlike().item)}
 	for i := range report.Items {
 		report.Items[i].most = reasons
 	}
@@ -106,46 +106,19 @@ func (r *Report) Worst() placement.Verdict {
 	return worst
 }
 
-func item(p *placement.Preview) Item {
+func (a *alike) item(p *placement.Preview) Item {
 	i := Item{
 		Object: p.Object, Verdict: p.Verdict, Code: p.Verdict.Code(), Transient: p.Transient,
 		Winner: p.Winner, Tie: list(p.Tie()), Profile: p.Profile, Scheduler: p.Scheduler, Priority: p.Priority, Forced: p.Forced,
 		Informative: p.Informative, InformativeReason: p.InformativeReason, AffineNode: p.AffineNode, FirstOfGroup: p.FirstOfGroup, Full: p.Full,
 		CandidateCount: len(p.Candidates), Unmodelled: list(p.Unmodelled), UnmodelledPoints: p.UnmodelledPoints, Unread: list(p.Unread),
-		Candidates: each(p.Candidates, candidate), Stages: each(p.Stages, stage), Matrix: each(p.Matrix, row),
+		Candidates: each(p.Candidates, a.candidate), Stages: each(p.Stages, a.stage), Matrix: each(p.Matrix, a.row),
 		Reasons: list(p.AllReasons()), total: p.Total, unknown: p.Unknown(),
 	}
 	if p.Shortfall != nil {
 		i.Shortfall = p.Shortfall.Short()
 	}
 	return i
-}
-
-func candidate(c placement.Candidate) Candidate {
-	found := Candidate{Node: c.Node, Tier: c.Tier, Score: c.Score, Odds: c.Odds, Terms: map[string]int64{}}
-	for _, t := range c.Terms {
-		found.Terms[t.Name] = t.Value
-	}
-	if c.Affinity != nil {
-		found.Affinity = Affinity{&c.Affinity.InstanceCount, list(c.Affinity.Considered)}
-	}
-	return found
-}
-
-func stage(s placement.Stage) Stage {
-	found := Stage{Stage: s.Name, Remaining: s.Remaining, Dropped: make(map[string]string, len(s.Dropped))}
-	for _, d := range s.Dropped {
-		found.Dropped[d.Node] = d.Reason.String()
-	}
-	return found
-}
-
-func row(n placement.NodeReport) Row {
-	found := Row{Node: n.Node, Reasons: make(map[string]string, len(n.Reasons)), Fix: n.Fix}
-	for _, r := range n.Reasons {
-		found.Reasons[r.Stage] = r.String()
-	}
-	return found
 }
 
 // each makes one thing of each other, and never null: readers of JSON may count on a list.
