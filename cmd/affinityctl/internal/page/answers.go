@@ -32,20 +32,25 @@ type answers struct {
 	turns  *turns
 
 	mu    sync.Mutex
+	open  map[digest]*asked // on their way
 	known *memory[*asked]
 	large *memory[*asked]
 }
 
 const (
-	kept     = 32               // answers,
-	ofLarge  = 2                // and of the large ones: what is shown, and what it is compared with
+	kept     = 32               // answers, beside the large ones of forms
 	patience = 5 * time.Minute  // for one
 	share    = 10               // an answer counts for so many times as long as it took
 	ofMany   = 30 * time.Second // and no longer where many ask: a right may have been withdrawn
 )
 
-func newAnswers(source Source, still bool) *answers {
-	return &answers{source: source, still: still, turns: newTurns(), known: newMemory[*asked](kept), large: newMemory[*asked](ofLarge)}
+func newAnswers(config Config) *answers {
+	large := ofOne // what is shown, and the view before, which listens until it is gone
+	if config.Token == "" {
+		large = together
+	}
+	return &answers{source: config.Source, still: config.Still, turns: newTurns(),
+		open: map[digest]*asked{}, known: newMemory[*asked](kept), large: newMemory[*asked](large)}
 }
 
 // get gives the answer to a question that was asked after a moment; with the zero time to one
@@ -56,21 +61,18 @@ func (a *answers) get(ctx context.Context, user User, q question, since time.Tim
 	if err != nil {
 		return nil, err
 	}
-	key, known := sha256.Sum256(text), a.known
-	if q.large {
-		known = a.large
-	}
+	key := sha256.Sum256(text)
 	a.mu.Lock()
-	one, ok := known.Get(key)
-	if !ok || !a.still && one.old(user, since, q.drawn) {
+	one := a.find(key)
+	if one == nil || !a.still && one.old(user, since, q.drawn) {
 		own, err := a.turns.enter(user)
 		if err != nil {
 			a.mu.Unlock()
 			return nil, err
 		}
 		one = &asked{began: time.Now(), done: make(chan struct{}), before: one.last()}
-		known.Add(key, one)
-		go a.ask(one, own, user, q)
+		a.open[key] = one
+		go a.ask(key, one, own, user, q)
 	}
 	if last := one.last(); q.drawn && since.IsZero() && last != nil && last.slow() && time.Since(last.began) < ofMany {
 		one = last
@@ -85,7 +87,7 @@ func (a *answers) get(ctx context.Context, user User, q question, since time.Tim
 }
 
 // ask goes on when the one who asked has left: the next one gets the answer.
-func (a *answers) ask(one *asked, own *queue, user User, q question) {
+func (a *answers) ask(key digest, one *asked, own *queue, user User, q question) {
 	a.turns.wait(own)
 	ctx, stop := context.WithTimeout(context.Background(), patience)
 	defer stop()
@@ -97,6 +99,7 @@ func (a *answers) ask(one *asked, own *queue, user User, q question) {
 		a.mu.Lock()
 		one.before = nil
 		close(one.done)
+		a.keep(key, one, user, q)
 		a.mu.Unlock()
 		a.turns.leave(user, own)
 	}()

@@ -106,7 +106,7 @@ func TestWhoLooksIsToldOfAChangeAndOfALoss(t *testing.T) {
 
 // drawn is a look at the nodes of a cluster that is away, which were shown an hour ago.
 func drawn(ctx context.Context, lost error) (*look, *signal) {
-	page, heard := &Page{answers: newAnswers(&verbs{}, false)}, &signal{pending: make(chan struct{}, 1)}
+	page, heard := &Page{answers: newAnswers(Config{Source: &verbs{}})}, &signal{pending: make(chan struct{}, 1)}
 	l := page.look(httptest.NewRequestWithContext(ctx, http.MethodGet, "/nodes", http.NoBody), &views[0])
 	l.at = l.at.Add(-time.Hour)
 	heard.tell(time.Now(), lost)
@@ -138,7 +138,7 @@ func TestARenewalAsksAgainOnlyWhatIsOlderThanTheLastChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, heard := drawn(t.Context(), nil)
 		source := &verbs{says: map[string]string{"nodes": twoNodes}}
-		l.answers = newAnswers(source, false)
+		l.answers = newAnswers(Config{Source: source})
 		for want := 1; want <= 2; want++ {
 			time.Sleep(time.Minute)
 			heard.tell(time.Now(), nil)

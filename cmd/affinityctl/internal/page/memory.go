@@ -1,21 +1,64 @@
 package page
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"time"
 
 	lru "github.com/hashicorp/golang-lru/v2"
 )
 
+type digest = [sha256.Size]byte
+
 // memory has what is known of the last questions, or tokens, by their sums.
-type memory[V any] = lru.Cache[[sha256.Size]byte, V]
+type memory[V any] = lru.Cache[digest, V]
 
 func newMemory[V any](size int) *memory[V] {
-	m, err := lru.New[[sha256.Size]byte, V](size)
+	m, err := lru.New[digest, V](size)
 	if err != nil {
 		panic(err) // the size is positive
 	}
 	return m
+}
+
+// find is the question as it was asked last; nil for none. The lock is held.
+func (a *answers) find(key digest) *asked {
+	large, _ := a.large.Get(key)
+	other, _ := a.known.Get(key)
+	return cmp.Or(a.open[key], large, other)
+}
+
+// keep remembers an answer, unless the question was asked again meanwhile. One for a token is
+// forgotten when it counts no more: there are any number of tokens. The lock is held.
+func (a *answers) keep(key digest, one *asked, user User, q question) {
+	if a.open[key] != one {
+		return
+	}
+	delete(a.open, key)
+	a.forget(key)
+	if q.large && one.Report != nil {
+		a.large.Add(key, one)
+	} else {
+		a.known.Add(key, one)
+	}
+	if ended := one.ended; user.Token != "" { // the timer is not to hold the answer
+		time.AfterFunc(ofMany, func() { a.expire(key, ended) })
+	}
+}
+
+func (a *answers) expire(key digest, ended time.Time) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	large, _ := a.large.Peek(key)
+	other, _ := a.known.Peek(key)
+	if one := cmp.Or(large, other); one != nil && one.ended.Equal(ended) {
+		a.forget(key)
+	}
+}
+
+func (a *answers) forget(key digest) {
+	a.large.Remove(key)
+	a.known.Remove(key)
 }
 
 // asked is a question that is, or was, on its way.

@@ -65,7 +65,7 @@ type Page struct {
 
 // New makes the handler.
 func New(config Config) http.Handler {
-	p := &Page{config, newAnswers(config.Source, config.Still), newTurns(), newTurns()}
+	p := &Page{config, newAnswers(config), newTurns(), newTurns()}
 	mux := http.NewServeMux()
 	mux.Handle("GET /assets/", http.FileServerFS(assets))
 	mux.Handle("GET /{$}", http.RedirectHandler("/nodes", http.StatusSeeOther))

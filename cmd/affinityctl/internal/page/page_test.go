@@ -198,7 +198,7 @@ func TestBehindAProxyEachAsksWithHisOwnToken(t *testing.T) {
 func TestAFilterCostsNoQuestion(t *testing.T) {
 	source := &verbs{says: map[string]string{"nodes": twoNodes}}
 	handler := open(t, source)
-	for _, target := range []string{"/nodes", "/nodes?class=dc1", "/nodes?sort=cpu&page=7"} {
+	for _, target := range []string{"/nodes", "/nodes?class=dc1", "/nodes?sort=cpu&page=7", "/nodes?namespace=any"} {
 		if w := call(handler, "GET", target, "", nil); w.Code != 200 {
 			t.Errorf("%s: %d", target, w.Code)
 		}
@@ -221,7 +221,7 @@ func TestFewLargeAnswersAreKeptAndPushOutNoOther(t *testing.T) {
 		for i := range 2 * kept {
 			asks(fmt.Sprint(form, i))
 		}
-		if asks("/nodes") || asks(fmt.Sprint(form, 2*kept-2)) {
+		if asks("/nodes") || asks(fmt.Sprint(form, 2*kept-2, "&page=2")) {
 			t.Errorf("%s: %q is asked again", form, source.asked[len(source.asked)-1])
 		}
 		if !asks(fmt.Sprint(form, 2*kept-3)) {

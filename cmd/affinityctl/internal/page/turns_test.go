@@ -22,7 +22,7 @@ func (busy) Ask(ctx context.Context, user User, _ []string, _ string) Answer {
 
 func TestSlowQuestionsOfOneUserHoldUpNobodyElse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := newAnswers(busy{}, false)
+		a := newAnswers(Config{Source: busy{}})
 		gone, leave := context.WithCancel(t.Context())
 		leave()
 		var err error
@@ -59,7 +59,7 @@ func (w *withdrawn) Ask(context.Context, User, []string, string) Answer {
 
 func TestAWithdrawnRightIsNoticedSoon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := newAnswers(&withdrawn{}, false)
+		a := newAnswers(Config{Source: &withdrawn{}})
 		for after, allowed := range []bool{true, true, false} {
 			one, err := a.get(t.Context(), User{"jane", "jane"}, question{verb: []string{"nodes"}}, time.Time{})
 			if err != nil {
@@ -77,7 +77,7 @@ func TestAWithdrawnRightIsNoticedSoon(t *testing.T) {
 func TestALookAtAViewThatRenewsItselfAsksATenthOfTheTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source := &withdrawn{}
-		a := newAnswers(source, false)
+		a := newAnswers(Config{Source: source})
 		for look, want := range []int{1, 1, 2} { // the answer is 0, 25 and 50 seconds old
 			if _, err := a.get(t.Context(), User{}, question{verb: []string{"nodes"}, drawn: true}, time.Time{}); err != nil {
 				t.Fatal(err)

@@ -15,11 +15,13 @@ type view struct {
 	template string   // in assets; with "-form" after it, what stays while the rest is renewed
 	watch    []string // resources that change it; none: it is asked by a form
 	question question
-	// ask makes the question of a request; nil: it is always the same.
-	ask func(r *http.Request, q question) (question, error)
+	ask      asker // nil: the question is always the same
 	// fill gives the template its data.
 	fill func(l *look, q question) (any, error)
 }
+
+// asker makes the question of a request.
+type asker func(r *http.Request, q question) (question, error)
 
 var views []view
 
@@ -30,7 +32,7 @@ func init() { // what fills a view may link to others
 		{path: "/nodes/{name}", title: "Node", template: "node", watch: []string{"nodes", "pods"},
 			question: question{verb: []string{"nodes", "--"}}, ask: named, fill: fillNode},
 		{path: "/applications", menu: "Applications", title: "Applications", template: "applications", watch: []string{"helmreleases.helm.toolkit.fluxcd.io", "pods"},
-			question: question{verb: []string{"releases"}}, ask: choose("class", "verdict", "node"), fill: fillApplications},
+			question: question{verb: []string{"releases"}}, ask: inNamespace(choose("class", "verdict", "node")), fill: fillApplications},
 		{path: "/applications/{namespace}/{name}", title: "Application", template: "application", watch: []string{"helmreleases.helm.toolkit.fluxcd.io", "pods"},
 			question: question{verb: []string{"releases"}}, ask: named, fill: fillApplication},
 		{path: "/classes", menu: "Classes", title: "Classes", template: "classes", watch: []string{"affinityclasses.cozystack.io", "nodes", "pods"},
@@ -40,7 +42,7 @@ func init() { // what fills a view may link to others
 		{path: "/tenants", menu: "Tenants", title: "Tenants", template: "tenants", watch: []string{"tenants.apps.cozystack.io", "affinityclasses.cozystack.io"},
 			question: question{verb: []string{"tenants"}}, fill: fillTenants},
 		{path: "/denials", menu: "Denials", title: "Denials", template: "denials", watch: []string{"events"},
-			question: question{verb: []string{"denials"}}, ask: choose(), fill: fillDenials},
+			question: question{verb: []string{"denials"}}, ask: inNamespace(choose()), fill: fillDenials},
 		{path: "/preview", posts: true, menu: "Preview", title: "Preview", template: "preview",
 			question: question{verb: []string{"preview", "--explain"}, large: true}, ask: askPreview, fill: fillPreview},
 		{path: "/drain", menu: "Drain", title: "Drain", template: "drain", watch: []string{"nodes", "pods"},
@@ -51,16 +53,24 @@ func init() { // what fills a view may link to others
 }
 
 // choose takes the flags by which a part of the report is chosen from the URL.
-func choose(flags ...string) func(*http.Request, question) (question, error) {
+func choose(flags ...string) asker {
 	return func(r *http.Request, q question) (question, error) {
 		q.choice = map[string]string{}
 		for _, flag := range flags {
 			q.choice[flag] = r.FormValue(strings.TrimSuffix(flag, "-by"))
 		}
+		return q, nil
+	}
+}
+
+// inNamespace asks about the namespace of the URL, if it has one. A verb that ignores it would
+// have its whole answer kept once for each name.
+func inNamespace(ask asker) asker {
+	return func(r *http.Request, q question) (question, error) {
 		if namespace := strings.TrimSpace(r.FormValue("namespace")); namespace != "" {
 			q.verb = append(slices.Clone(q.verb), "--namespace="+namespace)
 		}
-		return q, nil
+		return ask(r, q)
 	}
 }
 
