@@ -91,13 +91,14 @@ func (o *uiOptions) run(cmd *cobra.Command) error {
 	}
 	defer listener.Close()
 	if _, set := os.LookupEnv("GOGC"); !set {
-		o.pace = &pace{set: debug.SetGCPercent}
-		defer debug.SetGCPercent(debug.SetGCPercent(garbageAtRest))
+		o.pace = &pace{collector: ofRuntime{}}
+		defer debug.SetGCPercent(debug.SetGCPercent(beyondAtRest))
 	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "Reading %s.\n", of)
 	if err := o.hold(cmd); err != nil || cmd.Context().Err() != nil {
 		return err
 	}
+	o.pace.rest()
 	at := listener.Addr().String()
 	config := page.Config{Source: o, Of: of, Still: len(o.files) > 0, Hosts: o.hosts, Say: o.say}
 	opened := fmt.Sprintf("The page answers on %s, with the bearer token of each request.\n", at)

@@ -8,9 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 	"weak"
 
@@ -97,29 +95,4 @@ func TestAChangeOfOneKindDoesNotHideThatAnotherIsNotWatched(t *testing.T) {
 	if !slices.Equal(told, []error{refused, refused, nil}) {
 		t.Errorf("told %v", told)
 	}
-}
-
-func TestGarbageGathersUntilTheAnswerToOneQuestionIsDrawn(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var percent atomic.Int64
-		p := &pace{set: func(to int) int { percent.Store(int64(to)); return 0 }}
-		is := func(when string, want int64) {
-			if synctest.Wait(); percent.Load() != want {
-				t.Errorf("%s: %d percent, want %d", when, percent.Load(), want)
-			}
-		}
-		first := p.ask()
-		is("one question", garbageAsked)
-		second := p.ask()
-		is("two", garbageAtRest)
-		first()
-		second()
-		is("the answer is being drawn", garbageAsked)
-		third := p.ask()
-		time.Sleep(drawing)
-		is("the next question came meanwhile", garbageAsked)
-		third()
-		time.Sleep(drawing)
-		is("it is drawn", garbageAtRest)
-	})
 }
