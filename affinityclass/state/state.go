@@ -33,6 +33,9 @@ type Options struct {
 	// Whole are kinds of which each object is kept as it was set, for Objects: as its feed
 	// leaves it, which is whole of lists and files, and cut of a watch.
 	Whole []schema.GroupKind
+	// Placed, where it is set, has the nodes and the Pods that the State will be given, and nothing
+	// else. It becomes its placement, and they are not placed again.
+	Placed *placement.Snapshot
 	// Observe is told of each change of a release and of a Tenant, under the lock of the
 	// State: it must not block, nor ask the State.
 	Observe Observer
@@ -74,7 +77,7 @@ func New(options Options) *State {
 		options.Extent = Everything
 	}
 	s := &State{
-		options: options, releases: newReleases(), placement: placement.NewSnapshot(),
+		options: options, releases: newReleases(), placement: cmp.Or(options.Placed, placement.NewSnapshot()),
 		whole: map[schema.GroupKind]map[types.NamespacedName]client.Object{},
 		held:  map[schema.GroupKind]int{}, unread: unreads{},
 	}
@@ -139,7 +142,7 @@ func (s *State) setPlaced(row *Kind, objects []client.Object) (err error) {
 			}
 			return nil
 		}
-	} else if row.part == policies {
+	} else if row.part == policies || row.part == places && s.options.Placed != nil {
 		return nil
 	}
 	s.place(func() { err = row.each(objects, set) })

@@ -56,6 +56,7 @@ func (s *source) state(cmd *cobra.Command, options state.Options, kinds ...schem
 // known is the same for who can do without some of the kinds: the State says what is unread.
 func (s *source) known(cmd *cobra.Command, options state.Options, kinds ...schema.GroupKind) (*state.State, error) {
 	options.Scope, options.Tenants = s.rules.Scope, s.rules.Tenants
+	mirror := holdingOf(cmd).placed(&options)
 	read := state.New(options)
 	if len(s.files) > 0 {
 		files := feed.NewFiles(read)
@@ -74,6 +75,7 @@ func (s *source) known(cmd *cobra.Command, options state.Options, kinds ...schem
 	}
 	cluster, err := s.connect()
 	if err == nil {
+		cluster.Mirror = mirror
 		err = cluster.List(cmd.Context(), read, "", append(kinds, state.Storage(read.Options())...)...)
 	}
 	if err == nil && slices.Contains(kinds, read.Options().Tenants.Kind().GroupKind()) {

@@ -45,12 +45,14 @@ func (o *uiOptions) Ask(ctx context.Context, user page.User, verb []string, stdi
 		return page.Answer{Error: err.Error(), Code: exitBad}
 	}
 	var said bytes.Buffer
+	var loan feed.Loan
 	root.SetArgs(slices.Concat(verb[:1], o.given(asked.Flags(), user), verb[1:]))
 	root.SetIn(strings.NewReader(stdin))
 	root.SetOut(taken)
 	root.SetErr(&said)
-	ctx = context.WithValue(ctx, holdingKey{}, o.holding)
+	ctx = context.WithValue(ctx, holdingKey{}, holding{o.mirror, o.owners, &loan})
 	code := execute(context.WithValue(ctx, judgedKey{}, judgedForPage), root, &said)
+	loan.Return() // not after a panic, which may have left it half changed
 	answer := page.Answer{Report: taken.report, Error: strings.TrimPrefix(strings.TrimSpace(said.String()), "error: "), Code: code}
 	if code == exitCluster {
 		o.say(answer.Error)

@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/spf13/cobra"
 
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/page"
 )
 
@@ -74,6 +75,31 @@ func TestWhatThePageHoldsIsAnsweredAsWhatIsRead(t *testing.T) {
 			})
 		}
 		asking.Wait()
+		for _, verb := range slices.Backward(verbs) { // each with what the one before was lent
+			if diff := cmp.Diff(said(&read, verb), said(held, verb)); diff != "" {
+				t.Errorf("%s, alone: read (-) and held (+):\n%s", verb, diff)
+			}
+		}
+	}
+}
+
+func TestQuestionsToThePageShareOnePlacement(t *testing.T) {
+	o, cmd := &uiOptions{source: newSource(), say: func(string) {}}, &cobra.Command{}
+	o.files = []string{drainDump}
+	cmd.SetContext(t.Context())
+	if err := o.hold(cmd); err != nil {
+		t.Fatal(err)
+	}
+	changes := func() uint64 {
+		var loan feed.Loan
+		defer loan.Return()
+		loan.Take(o.mirror)
+		return loan.Placed.Generation()
+	}
+	before := changes()
+	o.Ask(t.Context(), page.User{}, []string{"maintain", "n1", "n3"}, "")
+	if changes() <= before { // a plan sets its nodes as they will be, and back
+		t.Error("the plan was made of another placement, or that was not returned")
 	}
 }
 

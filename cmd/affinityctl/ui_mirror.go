@@ -21,6 +21,17 @@ import (
 type holding struct {
 	mirror *feed.Mirror
 	owners *manifest.Index // of files
+	loan   *feed.Loan      // of one question, until it is answered
+}
+
+// placed spares a State of all that is placed the placing of nodes and Pods, where it can. It gives
+// the Mirror from which the State is to be filled.
+func (h holding) placed(options *state.Options) *feed.Mirror {
+	if h.loan == nil || options.Extent != "" || !h.loan.Take(h.mirror) {
+		return h.mirror
+	}
+	options.Placed = h.loan.Placed
+	return h.loan.Mirror
 }
 
 // holdingKey has it in the context of a verb that the page asks.
@@ -35,7 +46,7 @@ func holdingOf(verb *cobra.Command) (held holding) {
 
 // hold reads what the page shows, once for all questions. Behind a proxy nothing of a cluster is
 // held: each user may see another part of it.
-func (o *uiOptions) hold(cmd *cobra.Command) error {
+func (o *uiOptions) hold(cmd *cobra.Command) (err error) {
 	kinds := audit.KnownKinds()
 	mirror := &feed.Mirror{Reduce: func(d *manifest.Document) any {
 		if d.Object.GroupKind == eventKind && bytes.Contains(d.JSON, []byte(server)) {
@@ -49,12 +60,15 @@ func (o *uiOptions) hold(cmd *cobra.Command) error {
 	switch {
 	case len(o.files) > 0:
 		o.mirror = mirror
-		return o.holdFiles(cmd)
+		err = o.holdFiles(cmd)
 	case !o.proxied:
 		o.mirror = mirror
-		return o.holdCluster(cmd.Context())
+		err = o.holdCluster(cmd.Context())
 	}
-	return nil
+	if first := new(feed.Loan); err == nil && first.Take(o.mirror) { // so that no question has to place them all
+		first.Return()
+	}
+	return err
 }
 
 func (o *uiOptions) holdFiles(cmd *cobra.Command) error {

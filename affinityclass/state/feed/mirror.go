@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -26,6 +27,9 @@ type Mirror struct {
 	lists     map[schema.GroupKind][]*Held // in that of the API server; of kinds that are followed now
 	changed   time.Time                    // when one of these did last
 	listeners map[*listener]struct{}
+
+	serial atomic.Uint64         // of the last that was held
+	spare  atomic.Pointer[spare] // nil while it is lent
 }
 
 // Held is an object of a Mirror.
@@ -36,7 +40,9 @@ type Held struct {
 	// Kin is one and the same of Pods that differ in no more than who and where they are, and in
 	// their status. Nil of other kinds.
 	Kin *Kin
-	key string // namespace/name
+
+	key    string // namespace/name
+	serial uint64 // which no other has, nor another version of it
 }
 
 // Kin is compared by its address.
@@ -103,7 +109,7 @@ func keyOf(d *manifest.Document) string { return d.Object.Namespace + "/" + d.Ob
 
 // hold makes what is kept of an object that comes after others.
 func (m *Mirror) hold(d *manifest.Document, object client.Object, before []*Held) *Held {
-	held := &Held{Kind: d.Object.GroupKind, Object: object, key: keyOf(d)}
+	held := &Held{Kind: d.Object.GroupKind, Object: object, key: keyOf(d), serial: m.serial.Add(1)}
 	if object == nil {
 		held.Reduced = m.Reduce(d)
 	} else if held.Kind != state.Node { // which is shown as it is

@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	v1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
@@ -48,7 +47,18 @@ func NewSnapshot() *Snapshot {
 		terms:      map[string]*sharedTerm{},
 		wideTerms:  map[*sharedTerm]struct{}{},
 		images:     map[string]*image{},
-		storage:    &store{objects: map[ObjectKind]map[types.NamespacedName]metav1.Object{}, read: map[ObjectKind]bool{}},
+		storage:    newStore(),
+	}
+}
+
+// Strip forgets all but the nodes and the Pods.
+func (s *Snapshot) Strip() {
+	s.storage = newStore()
+	for key := range s.machines {
+		s.RemoveMachine(key)
+	}
+	for name := range s.namespaces {
+		s.RemoveNamespace(name)
 	}
 }
 

@@ -41,6 +41,10 @@ type store struct {
 	read    map[ObjectKind]bool
 }
 
+func newStore() *store {
+	return &store{objects: map[ObjectKind]map[types.NamespacedName]metav1.Object{}, read: map[ObjectKind]bool{}}
+}
+
 // Set records an object of an ObjectKind. It is copied.
 func (s *Snapshot) Set(object metav1.Object) { s.put(kindOf(object), copyOf(object)) }
 

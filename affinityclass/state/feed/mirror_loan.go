@@ -1,0 +1,108 @@
+package feed
+
+import (
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+)
+
+// Loan is the nodes and Pods of a Mirror, placed, for one who asks at a time. It goes from one to
+// the next, and costs each what has changed since; who finds it gone places them all. So no question
+// waits for another, and no watch for a question. The zero Loan is not taken.
+type Loan struct {
+	// Placed is for state.Options. Nodes and Pods that are changed in it have to be put back.
+	Placed *placement.Snapshot
+	// Mirror has what there was at that moment, and changes no more.
+	Mirror *Mirror
+
+	from *Mirror
+	*spare
+}
+
+// spare is a placement, and what it has.
+type spare struct {
+	placed      *placement.Snapshot
+	nodes, pods []version
+}
+
+// version tells a Held from others, and does not keep it.
+type version struct {
+	key    string
+	serial uint64
+}
+
+// Take makes the Loan. False says that it is taken already, or that the Mirror does not have nodes
+// and Pods just now, as a nil one.
+func (l *Loan) Take(from *Mirror) bool {
+	if from == nil || l.from != nil {
+		return false
+	}
+	now := from.frozen()
+	nodes, hasNodes := now.all(state.Node)
+	pods, hasPods := now.all(state.Pod)
+	if !hasNodes || !hasPods {
+		return false
+	}
+	s := from.spare.Swap(nil)
+	if s == nil {
+		s = &spare{placed: placement.NewSnapshot()}
+	}
+	s.nodes = catchUp(s.nodes, nodes, s.placed.SetNode, func(name types.NamespacedName) { s.placed.RemoveNode(name.Name) })
+	s.pods = catchUp(s.pods, pods, s.placed.SetPod, s.placed.RemovePod)
+	*l = Loan{s.placed, now, from, s}
+	return true
+}
+
+// Return leaves it to the next one, if it was taken. Nothing of it may be read afterwards.
+func (l *Loan) Return() {
+	if l.from != nil {
+		l.placed.Strip()
+		l.from.spare.Store(l.spare)
+		*l = Loan{}
+	}
+}
+
+func (m *Mirror) frozen() *Mirror {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	now := &Mirror{files: m.files, lists: map[schema.GroupKind][]*Held{}}
+	for kind, list := range m.lists {
+		now.lists[kind] = slices.Clone(list)
+	}
+	return now
+}
+
+// all are the objects of a kind in a Mirror that changes no more, be it of files or of a cluster.
+func (m *Mirror) all(kind schema.GroupKind) ([]*Held, bool) {
+	if list, followed := m.lists[kind]; len(m.files) == 0 {
+		return list, followed
+	}
+	return slices.DeleteFunc(slices.Clone(m.files), func(held *Held) bool { return held.Kind != kind }), true
+}
+
+// catchUp tells of what is gone or new since, and gives what there is now. Both lists are by their
+// keys, unless nothing has changed or there was nothing.
+func catchUp[T any](had []version, now []*Held, set func(T), gone func(types.NamespacedName)) []version {
+	has := make([]version, 0, len(now))
+	for len(had) > 0 || len(now) > 0 {
+		switch {
+		case len(had) > 0 && len(now) > 0 && had[0].serial == now[0].serial:
+			has, had, now = append(has, had[0]), had[1:], now[1:]
+		case len(now) == 0 || len(had) > 0 && had[0].key <= now[0].key:
+			namespace, name, _ := strings.Cut(had[0].key, "/")
+			gone(types.NamespacedName{Namespace: namespace, Name: name})
+			had = had[1:]
+		default:
+			if object, is := now[0].Object.(T); is {
+				set(object)
+			}
+			has, now = append(has, version{now[0].key, now[0].serial}), now[1:]
+		}
+	}
+	return has
+}
