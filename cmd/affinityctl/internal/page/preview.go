@@ -130,44 +130,64 @@ func fillPreview(l *look, q question) (any, error) {
 	if v.previewReport, err = read[previewReport](l, q); err != nil {
 		return nil, err
 	}
-	rows := matrix(v.Items[:min(len(v.Items), mostColumns)])
-	v.More = max(0, len(v.Items)-mostColumns)
-	v.Rows, v.pages = paged(l, rows)
+	columns := v.Items[:min(len(v.Items), mostColumns)]
+	v.More = len(v.Items) - len(columns)
+	v.Rows, v.pages = paged(l, ranked(columns))
+	for i := range columns {
+		columns[i].fill(v.Rows, i, len(columns))
+	}
 	return v, nil
 }
 
-// matrix has a row for each node, those that would be taken first.
-func matrix(items []previewItem) []nodeRow {
-	at, rows := map[string]int{}, []nodeRow{}
-	for column := range items {
-		item := &items[column]
-		scores, worst, best := map[string]int64{}, int64(math.MaxInt64), int64(math.MinInt64)
-		for _, c := range item.Candidates {
-			scores[c.Node] = c.Score
-			worst, best = min(worst, c.Score), max(best, c.Score)
-		}
-		for _, row := range item.Matrix {
+// ranked has an empty row for each node, those that would be taken first.
+func ranked(items []previewItem) (rows []nodeRow) {
+	at := map[string]int{}
+	for i := range items {
+		for _, row := range items[i].Matrix {
 			if _, known := at[row.Node]; !known {
-				at[row.Node] = len(rows)
-				rows = append(rows, nodeRow{Node: row.Node, Cells: make([]cell, len(items))})
+				at[row.Node], rows = len(rows), append(rows, nodeRow{Node: row.Node})
 			}
-			c := cell{Pod: item.Object.Name, Kind: "no", Fix: row.Fix, Number: column + 1}
-			for _, stage := range sorted(row.Reasons) {
-				c.Text = cmp.Or(c.Text, strings.ReplaceAll(stage, "_", " "))
-				c.Why = append(c.Why, row.Reasons[stage])
+		}
+		for _, c := range items[i].Candidates {
+			if n, known := at[c.Node]; known {
+				rows[n].rank += 1 + c.Score
 			}
-			to := &rows[at[row.Node]]
-			if score, fits := scores[row.Node]; fits {
-				c.Kind, c.Text, c.Heat = "fits", strconv.FormatInt(score, 10), 5-int(4*(best-score)/max(best-worst, 1))
-				to.rank += 1 + score
-			}
-			if row.Node == item.Winner {
-				c.Kind = "winner"
-				to.rank += 1 << 32
-			}
-			to.Cells[column] = c
+		}
+		if n, known := at[items[i].Winner]; known {
+			rows[n].rank += 1 << 32
 		}
 	}
 	slices.SortStableFunc(rows, func(a, b nodeRow) int { return cmp.Compare(b.rank, a.rank) })
 	return rows
+}
+
+// fill gives the rows that are shown their cell of the Pod, which has one of so many columns.
+func (i *previewItem) fill(rows []nodeRow, column, columns int) {
+	cells := map[string]*cell{}
+	for n := range rows {
+		if column == 0 {
+			rows[n].Cells = make([]cell, columns)
+		}
+		cells[rows[n].Node] = &rows[n].Cells[column]
+	}
+	for _, row := range i.Matrix {
+		if c := cells[row.Node]; c != nil {
+			*c = cell{Pod: i.Object.Name, Kind: "no", Fix: row.Fix, Number: column + 1}
+			for _, stage := range sorted(row.Reasons) {
+				c.Text, c.Why = cmp.Or(c.Text, strings.ReplaceAll(stage, "_", " ")), append(c.Why, row.Reasons[stage])
+			}
+		}
+	}
+	worst, best := int64(math.MaxInt64), int64(math.MinInt64)
+	for _, fits := range i.Candidates {
+		worst, best = min(worst, fits.Score), max(best, fits.Score)
+	}
+	for _, fits := range i.Candidates {
+		if c := cells[fits.Node]; c != nil {
+			c.Kind, c.Text, c.Heat = "fits", strconv.FormatInt(fits.Score, 10), 5-int(4*(best-fits.Score)/max(best-worst, 1))
+		}
+	}
+	if c := cells[i.Winner]; c != nil {
+		c.Kind = "winner"
+	}
 }
