@@ -112,7 +112,9 @@ func (m *Mirror) hold(d *manifest.Document, object client.Object, before []*Held
 	held := &Held{Kind: d.Object.GroupKind, Object: object, key: keyOf(d), serial: m.serial.Add(1)}
 	if object == nil {
 		held.Reduced = m.Reduce(d)
-	} else if held.Kind != state.Node { // which is shown as it is
+	} else if node, is := object.(*corev1.Node); is { // which is shown as it is
+		node.Labels = shareTexts(node.Labels)
+	} else {
 		object.SetManagedFields(nil)
 	}
 	if pod, ok := object.(*corev1.Pod); ok {

@@ -1,9 +1,11 @@
 package feed
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
+	"unique"
 
 	corev1 "k8s.io/api/core/v1"
 )
@@ -56,6 +58,17 @@ func share[T any](own *T, other T) bool {
 		*own = other
 	}
 	return alike
+}
+
+// shareTexts gives labels of which nodes have the keys and values in common. A selector is asked of
+// every node, and would wait for the memory of each one's own.
+func shareTexts(labels map[string]string) map[string]string {
+	shared := maps.Clone(labels)
+	clear(shared)
+	for key, value := range labels {
+		shared[unique.Make(key).Value()] = unique.Make(value).Value()
+	}
+	return shared
 }
 
 // tokenVolume is how the API server begins the name of that of a Pod; the rest it draws.
