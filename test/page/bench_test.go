@@ -8,6 +8,7 @@ import (
 	"os"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -23,8 +24,28 @@ import (
 var largeViews = []string{
 	"/nodes", "/nodes?class=zone-1&sort=cpu", "/nodes?selector=kubernetes.io/os%3Dlinux&page=7", "/applications", "/applications?class=zone-2",
 	"/applications/space-7/app-7", "/nodes/node-7", "/classes", "/classes/zone-3", "/tenants", "/denials", "/drain", "/drain?node=node-7",
-	"/preview?manifest=" + url.QueryEscape(strings.ReplaceAll(asked, "region: fra", "zone: zone-1")), "/impact?what=label&of=node-7&to=topology.kubernetes.io/zone%3Dzone-1",
+	previewOf("search", 6), "/impact?what=label&of=node-7&to=topology.kubernetes.io/zone%3Dzone-1",
 	"/impact?what=class&of=zone-1&to=topology.kubernetes.io/zone%3Dzone-1,a%3Db", "/impact?what=mode&of=space-7&to=warn",
+}
+
+func previewOf(name string, cpu int) string {
+	return "/preview?manifest=" + url.QueryEscape(strings.NewReplacer("region: fra", "zone: zone-1", "search", name, `"6"`, fmt.Sprint(cpu)).Replace(asked))
+}
+
+// longVisit is of somebody who goes on asking, each time of something else. 20 Pods are the most
+// of which the page previews so many nodes.
+var longVisit = []struct {
+	name  string
+	times int
+	path  func(n int) string
+}{
+	{"a drain", 32, func(n int) string { return fmt.Sprint("/drain?node=node-", 100+n) }},
+	{"a plan of three nodes", 3, func(n int) string { return fmt.Sprintf("/drain?node=node-1%[1]d,node-2%[1]d,node-3%[1]d", n) }},
+	{"a class", 4, func(n int) string {
+		return fmt.Sprint("/impact?what=class&of=zone-1&to=topology.kubernetes.io/zone%3Dzone-1,a%3D", n)
+	}},
+	{"20 Pods that fit", 3, func(n int) string { return previewOf(fmt.Sprint("small-", n), 6) + "&replicas=20" }},
+	{"20 Pods that fit nowhere", 3, func(n int) string { return previewOf(fmt.Sprint("large-", n), 60) + "&replicas=20" }},
 }
 
 // BenchmarkLargeCluster looks at each view of 5,000 nodes and 50,000 Pods, on a real API
@@ -67,7 +88,10 @@ func (f *figures) add(name string, value float64) {
 }
 
 func (f *figures) look(b *testing.B, p *platform.Platform, from []string, stateMiB float64) {
-	began := time.Now()
+	began, before := time.Now(), stolen(b)
+	defer func() {
+		f.add("share of the processors that the host took", float64(stolen(b)-before)/float64(time.Since(began)))
+	}()
 	at, pid := start(b, from...)
 	f.add("open after, s", time.Since(began).Seconds())
 	tab := open(b, screens[0])
@@ -81,8 +105,16 @@ func (f *figures) look(b *testing.B, p *platform.Platform, from []string, stateM
 		f.add(largeViews[i], paint)
 		largest = max(largest, size/1024)
 	}
-	f.add("largest response, KiB", largest)
 	f.add("largest resident set, of the State", resident(b, pid)/stateMiB)
+	for _, view := range longVisit {
+		for n := range view.times {
+			paint, size := painted(b, tab, base+view.path(n))
+			f.add("/ and then "+view.name, paint)
+			largest = max(largest, size/1024)
+		}
+	}
+	f.add("largest resident set by now, of the State", resident(b, pid)/stateMiB)
+	f.add("largest response, KiB", largest)
 	if from[0] == "--kubeconfig" {
 		do(b, tab, chromedp.Navigate(base+"/nodes"))
 		f.add("a change is seen after, s", changeIsSeen(b, tab, p).Seconds())
@@ -145,4 +177,20 @@ func resident(b *testing.B, pid int) (mib float64) {
 		b.Fatal(err, unread)
 	}
 	return mib / 1024
+}
+
+// stolen is for how long a processor has waited for the host, on average. Where that is much, the
+// times say nothing of the page.
+func stolen(b *testing.B) time.Duration {
+	b.Helper()
+	const field, tick = 8, 10 * time.Millisecond // Source: proc_stat(5).
+	stat, err := os.ReadFile("/proc/stat")
+	if err != nil {
+		b.Fatal(err)
+	}
+	ticks, err := strconv.Atoi(strings.Fields(string(stat))[field])
+	if err != nil {
+		b.Fatal(err)
+	}
+	return time.Duration(ticks) * tick / time.Duration(runtime.NumCPU())
 }
