@@ -6,7 +6,7 @@ import "maps"
 // they are now, for who asks what would be. No Pod is placed in it, and nobody observes it.
 func (s *State) Fork() *State {
 	options := s.options
-	options.Extent, options.Tentative, options.Observe, options.Placed = TagsOnly, true, Observer{}, nil
+	options.Extent, options.Tentative, options.Observe = TagsOnly, true, Observer{}
 	fork := New(options)
 	s.mu.RLock()
 	fork.policy.Store(s.Policy())

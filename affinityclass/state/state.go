@@ -58,6 +58,7 @@ type State struct {
 
 	placing   sync.RWMutex // guards placement; never awaited under mu, or a slow preview would hold the policy back
 	placement *placement.Snapshot
+	given     bool // it had the nodes and Pods from the start
 	// putOff says that the nodes are kept whole alone so far: of a State without the extent for
 	// previews, few ever ask what is placed.
 	putOff atomic.Bool
@@ -81,6 +82,7 @@ func New(options Options) *State {
 		whole: map[schema.GroupKind]map[types.NamespacedName]client.Object{},
 		held:  map[schema.GroupKind]int{}, unread: unreads{},
 	}
+	s.given, s.options.Placed = options.Placed != nil, nil // no other State is to be made with it
 	for _, kind := range options.Whole {
 		s.whole[kind] = map[types.NamespacedName]client.Object{}
 	}
@@ -142,7 +144,7 @@ func (s *State) setPlaced(row *Kind, objects []client.Object) (err error) {
 			}
 			return nil
 		}
-	} else if row.part == policies || row.part == places && s.options.Placed != nil {
+	} else if row.part == policies || row.part == places && s.given {
 		return nil
 	}
 	s.place(func() { err = row.each(objects, set) })
@@ -234,5 +236,5 @@ func (s *State) Held(kind schema.GroupKind) int {
 	return s.held[kind]
 }
 
-// Options are those that the State was made with.
+// Options are those that the State was made with, but for Placed.
 func (s *State) Options() Options { return s.options }

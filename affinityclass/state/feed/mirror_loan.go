@@ -12,7 +12,7 @@ import (
 )
 
 // Loan is the nodes and Pods of a Mirror, placed, for one who asks at a time. It goes from one to
-// the next, and costs each what has changed since; who finds it gone places them all. So no question
+// the next, and each places what has changed since; who finds it gone places them all. So no question
 // waits for another, and no watch for a question. The zero Loan is not taken.
 type Loan struct {
 	// Placed is for state.Options. Nodes and Pods that are changed in it have to be put back.
