@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	v1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
@@ -172,5 +173,36 @@ func TestTiesAreSpreadByTheNameOfThePod(t *testing.T) {
 	}
 	if len(won) != 3 {
 		t.Errorf("only %v ever won", won)
+	}
+}
+
+// While a DaemonSet surges it has two Pods on a node.
+func TestWhichPodOfADaemonSetGivesWayDoesNotRestOnTheirOrder(t *testing.T) {
+	next := requests(t, workload("apps/v1", "DaemonSet", `"template":{"spec":{"containers":[{"name":"main","ports":[{"containerPort":9100,"hostPort":9100}]}]}}`), "a")[0]
+	owned := func(p *v1.Pod) {
+		p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "DaemonSet", Name: "web", Controller: new(true)}}
+	}
+	stays, leaves := pod("web-y", on("a"), hostPort(9100), owned), pod("web-x", on("a"), owned)
+	leaves.DeletionTimestamp = &metav1.Time{}
+	for _, order := range [][]any{{node("a"), stays, leaves}, {node("a"), leaves, stays}} {
+		s := cluster(order...)
+		for _, when := range []string{"beside the other", "once the other has gone"} {
+			if p := s.Preview(next, placement.Options{}); p.Verdict != placement.Fits {
+				t.Errorf("%s: %s", when, p.Aggregate())
+			}
+			remove(s, leaves)
+		}
+	}
+}
+
+func TestWhoIsSaidToHaveAClaimDoesNotRestOnTheOrderOfTheNodes(t *testing.T) {
+	alone := func(c *v1.PersistentVolumeClaim) {
+		c.Spec.AccessModes = []v1.PersistentVolumeAccessMode{v1.ReadWriteOncePod}
+	}
+	for _, nodes := range [][2]string{{"a", "b"}, {"b", "a"}} {
+		s := zones(volume("pv-1", "z1"), claim("data", "pv-1", "local", alone), pod("one", on(nodes[0]), mounts("data")), pod("two", on(nodes[1]), mounts("data")))
+		if p := s.Preview(request(t, pod("db", mounts("data"))), placement.Options{Explain: true}); p.Matrix[0].Fix != "move shop/one away" {
+			t.Errorf("on %q: %s", nodes, p.Matrix[0].Fix)
+		}
 	}
 }

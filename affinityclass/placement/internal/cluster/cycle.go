@@ -116,7 +116,7 @@ func (c *Cycle) Neighbouring(n *NodeInfo) int64 {
 // selfOn is what the Pod takes the place of on a node; nil for most.
 func (c *Cycle) selfOn(n *NodeInfo) *Placed {
 	if c.Pod.Daemon.Set != "" {
-		p := c.daemons[podinfo.Daemon{Namespace: c.Pod.Daemon.Namespace, Set: c.Pod.Daemon.Set, Node: n.Name}]
+		p := c.daemons.at(podinfo.Daemon{Namespace: c.Pod.Daemon.Namespace, Set: c.Pod.Daemon.Set, Node: n.Name})
 		if c.isGone(p) {
 			return nil
 		}

@@ -144,7 +144,7 @@ func (o *Overlay) itself(r *podinfo.PodInfo) *Placed {
 	key := types.NamespacedName{Namespace: r.Object.Namespace, Name: r.Object.Name}
 	switch {
 	case r.Daemon.Set != "":
-		p = o.daemons[r.Daemon]
+		p = o.daemons.at(r.Daemon)
 	case r.Generated:
 	case r.Kind == podinfo.Machine:
 		p = o.machines[key]

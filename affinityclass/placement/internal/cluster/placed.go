@@ -102,9 +102,7 @@ func (s *Snapshot) SetPod(object *v1.Pod) {
 		s.partly = append(s.partly, p)
 	}
 	s.land(p, key.Namespace, object.Labels, object.Spec.NodeName)
-	if p.Extra != nil && p.Extra.daemon != (podinfo.Daemon{}) {
-		s.daemons[p.Extra.daemon] = p
-	}
+	s.daemons.add(p)
 }
 
 // RemovePod forgets a Pod.
@@ -113,9 +111,7 @@ func (s *Snapshot) RemovePod(key types.NamespacedName) {
 	if p, ok := s.pods[key]; ok {
 		delete(s.pods, key)
 		s.partly = slices.DeleteFunc(s.partly, func(other *Placed) bool { return other == p })
-		if p.Extra != nil && s.daemons[p.Extra.daemon] == p {
-			delete(s.daemons, p.Extra.daemon)
-		}
+		s.daemons.remove(p)
 		s.leave(p)
 	}
 }

@@ -28,7 +28,7 @@ type Snapshot struct {
 	pods       map[types.NamespacedName]*Placed
 	partly     []*Placed // of them, those that take more than is known
 	machines   map[types.NamespacedName]*Placed
-	daemons    map[podinfo.Daemon]*Placed
+	daemons    daemons
 	terms      map[string]*sharedTerm // of placed Pods, by what they mean
 	wideTerms  map[*sharedTerm]struct{}
 
@@ -43,7 +43,7 @@ func NewSnapshot() *Snapshot {
 		namespaces: map[string]*namespace{},
 		pods:       map[types.NamespacedName]*Placed{},
 		machines:   map[types.NamespacedName]*Placed{},
-		daemons:    map[podinfo.Daemon]*Placed{},
+		daemons:    daemons{},
 		terms:      map[string]*sharedTerm{},
 		wideTerms:  map[*sharedTerm]struct{}{},
 		images:     map[string]*image{},

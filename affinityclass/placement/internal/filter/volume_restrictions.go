@@ -27,9 +27,11 @@ func (f *volumeRestrictions) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) 
 			f.alone = append(f.alone, claim.Name)
 		}
 	}
-	for i := 0; len(f.alone) > 0 && f.used == nil && i < len(c.Slots); i++ {
+	for i := 0; len(f.alone) > 0 && i < len(c.Slots); i++ {
 		if n := c.Slots[i]; n != nil && c.Spend(1) {
-			f.used = f.user(n, nil)
+			if user := f.user(n, nil); user != nil && (f.used == nil || user.Blocking.Name < f.used.Blocking.Name) { // slots come as nodes did
+				f.used = user
+			}
 		}
 	}
 	return len(f.alone)+len(f.disks) > 0
