@@ -154,7 +154,7 @@ func Run(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo, whole bool) ([
 // commonRule is how long the text of a reason may be at no cost, in bytes.
 const commonRule = 256
 
-// manyDropped are so many nodes that most of the others will follow.
+// manyDropped are enough nodes to guess how many of the others will follow, with a quarter to spare.
 const manyDropped = 64
 
 // drop tells the nodes that pass a plugin from the others.
@@ -175,7 +175,7 @@ func drop(c *cluster.Cycle, row Row, nodes []*cluster.NodeInfo) (kept []*cluster
 			c.Spend(max(0, len(reason.Rule)-commonRule) / 4) // it is held, and may repeat anything of the Pod
 		}
 		if len(dropped) == manyDropped { // append would leave four times as much behind
-			dropped = slices.Grow(dropped, len(nodes)-i)
+			dropped = slices.Grow(dropped, min(i, manyDropped*5/4)*(len(nodes)-i)/i)
 		}
 		reason.Stage = row.Name
 		kept, dropped, from = append(kept, nodes[from:i]...), append(dropped, Drop{n.Name, reason}), i+1
