@@ -38,14 +38,15 @@ type answers struct {
 }
 
 const (
-	kept     = 32               // answers, beside the large ones of forms
-	patience = 5 * time.Minute  // for one
-	share    = 10               // an answer counts for so many times as long as it took
-	ofMany   = 30 * time.Second // and no longer where many ask: a right may have been withdrawn
+	kept      = 32               // answers, beside the large ones of forms
+	keptLarge = 2                // of these, for one user: what is shown, and the view before, which listens until it is gone
+	patience  = 5 * time.Minute  // for one
+	share     = 10               // an answer counts for so many times as long as it took
+	ofMany    = 30 * time.Second // and no longer where many ask: a right may have been withdrawn
 )
 
 func newAnswers(config Config) *answers {
-	large := ofOne // what is shown, and the view before, which listens until it is gone
+	large := keptLarge
 	if config.Token == "" {
 		large = together
 	}
