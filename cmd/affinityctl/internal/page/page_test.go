@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -177,7 +178,6 @@ func TestAFormThatIsTooLongIsRefused(t *testing.T) {
 
 func TestBehindAProxyEachAsksWithHisOwnToken(t *testing.T) {
 	source := &verbs{says: map[string]string{"nodes": twoNodes}}
-	handler := New(Config{Source: source, Of: "a cluster", Say: func(string) {}})
 	as := func(token string) func(*http.Request) {
 		return func(r *http.Request) {
 			if token != "" {
@@ -185,11 +185,14 @@ func TestBehindAProxyEachAsksWithHisOwnToken(t *testing.T) {
 			}
 		}
 	}
-	for token, status := range map[string]int{"": 401, "jane": 200, "joe": 200} {
-		if w := call(handler, "GET", "/nodes", "", as(token)); w.Code != status {
-			t.Errorf("%q: %d", token, w.Code)
+	synctest.Test(t, func(t *testing.T) { // by the real clock an answer of a microsecond may be old within one look
+		handler := New(Config{Source: source, Of: "a cluster", Say: func(string) {}})
+		for token, status := range map[string]int{"": 401, "jane": 200, "joe": 200} {
+			if w := call(handler, "GET", "/nodes", "", as(token)); w.Code != status {
+				t.Errorf("%q: %d", token, w.Code)
+			}
 		}
-	}
+	})
 	if len(source.users) != 2 || source.users[0] == source.users[1] {
 		t.Errorf("one was given the answer of the other: %v", source.users)
 	}
