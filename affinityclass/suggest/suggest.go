@@ -1,0 +1,21 @@
+// Package suggest finds the name that a user probably meant to type, for "did you mean" hints.
+package suggest
+
+import (
+	"strings"
+
+	"github.com/agext/levenshtein"
+)
+
+// Closest returns the candidate with the smallest case-insensitive edit distance from name, or
+// "" if every candidate is more than maxDistance edits away. The first candidate wins a tie.
+func Closest[S ~string](name string, candidates []S, maxDistance int) S {
+	name = strings.ToLower(name)
+	var closest S
+	for _, candidate := range candidates {
+		if distance := levenshtein.Distance(name, strings.ToLower(string(candidate)), nil); distance <= maxDistance {
+			closest, maxDistance = candidate, distance-1
+		}
+	}
+	return closest
+}
