@@ -265,14 +265,16 @@ author who is answered.
 {{/*
 One entry of a webhook configuration: a dict of root, name, path, the rendered
 namespaceSelector and matchConditions, and rules. There is no objectSelector, for
-whoever makes an object chooses its labels; and no caBundle, for cert-manager
-injects it.
+whoever makes an object chooses its labels.
 */}}
 {{- define "affinity-webhook.entry" -}}
 - name: {{ .name }}.affinity.cozystack.io
   admissionReviewVersions:
     - v1
   clientConfig:
+    {{- with include "affinity-webhook.caBundle" .root }}
+    caBundle: {{ . }}
+    {{- end }}
     service:
       name: {{ include "affinity-webhook.fullname" .root }}
       namespace: {{ .root.Release.Namespace }}

@@ -7,8 +7,7 @@ metadata:
   name: {{ include "affinity-webhook.fullname" . }}
   labels:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
-  annotations:
-    cert-manager.io/inject-ca-from: {{ .Release.Namespace }}/{{ include "affinity-webhook.fullname" . }}
+  {{- include "affinity-webhook.caInjection" . }}
 webhooks:
   {{- include "affinity-webhook.entry" (dict "root" . "name" "mutate-pod" "path" "/mutate-pod" "rules" $rules
     "selector" (include "affinity-webhook.optedIn" .) "conditions" $conditions "onFailure" $onFailure) | nindent 2 }}

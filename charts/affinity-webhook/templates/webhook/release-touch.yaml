@@ -24,8 +24,7 @@ metadata:
   name: 0-{{ $account }}-release-touch
   labels:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
-  annotations:
-    cert-manager.io/inject-ca-from: {{ .Release.Namespace }}/{{ $account }}
+  {{- include "affinity-webhook.caInjection" . }}
 webhooks:
   {{- include "affinity-webhook.entry" (dict "root" . "name" "release-touch" "path" "/refuse-touch" "conditions" (include "affinity-webhook.beyondATouch" .)
     "rules" (list (dict "apiGroups" (list "helm.toolkit.fluxcd.io") "apiVersions" (list "*") "operations" (list "UPDATE")

@@ -5,8 +5,7 @@ metadata:
   name: {{ include "affinity-webhook.fullname" . }}
   labels:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
-  annotations:
-    cert-manager.io/inject-ca-from: {{ .Release.Namespace }}/{{ include "affinity-webhook.fullname" . }}
+  {{- include "affinity-webhook.caInjection" . }}
 webhooks:
   {{- range $kind := list "Pod" "Workload" }}
   {{- $name := print "validate-" (lower $kind) }}
