@@ -6,7 +6,7 @@
 // of the Getter give equal outcomes.
 //
 // Its neighbours supply the Getter: lineage/cluster reads a live cluster,
-// lineage/manifest reads decoded files. webhook/review turns an Outcome into a
+// affinityclass/manifest reads decoded files. webhook/review turns an Outcome into a
 // verdict; it alone knows who made the request, so it alone decides that a
 // mirror Pod is not governed.
 //

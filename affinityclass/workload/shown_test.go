@@ -7,7 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
 
 func TestEveryKindOfTheTableHasAGoodAndABadManifest(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"maps"
 
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/lineage/manifest"
 )
 
 // definition says of which chart the platform makes a release for a kind of application.

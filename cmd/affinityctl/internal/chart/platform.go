@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/lineage/manifest"
 )
 
 // Platform installs charts as a platform would: each from a HelmRelease that admission

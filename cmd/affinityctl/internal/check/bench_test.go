@@ -11,10 +11,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
-	"github.com/cozystack/affinityclass/lineage/manifest"
 )
 
 // The size of a large input: what a cluster's worth of rendered charts comes to.

@@ -3,8 +3,8 @@ package check
 import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
-	"github.com/cozystack/affinityclass/lineage/manifest"
 )
 
 // Define has kinds that nothing is known of read by their CustomResourceDefinitions, if

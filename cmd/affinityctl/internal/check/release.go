@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 

@@ -10,8 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/lineage/manifest"
 )
 
 // told says of each document its number, line and object.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
 
 // A page of a list says nothing of what is on the others.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
 
 func TestAliasesThatRepeatMuchAreRefused(t *testing.T) {
