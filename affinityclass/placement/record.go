@@ -72,7 +72,7 @@ const recordedNames = 400
 // Record judges a Pod that was just bound against the snapshot from before. The error says
 // why there is none: the Pod cannot be read, or there was too much to look at.
 func (s *Snapshot) Record(pod *v1.Pod, options Options) (*Record, error) {
-	if Outsized(pod) {
+	if ExceedsLimits(pod) {
 		return nil, ErrTooMuch
 	}
 	free := *pod

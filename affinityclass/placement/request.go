@@ -30,12 +30,12 @@ func FromPod(pod *v1.Pod) (*Request, error) { return podinfo.FromPod(pod) }
 // ErrTooMuch says that what a Pod asks of nodes is not held against them, for what that would cost.
 var ErrTooMuch = podinfo.ErrTooMuch
 
-// Outsized says whether an object of the API has more than 2,048 elements in its lists and maps, or
+// ExceedsLimits says whether an object of the API has more than 2,048 elements in its lists and maps, or
 // a quantity beyond 1e30: more than a server can afford to place, or to hold, for a stranger.
-func Outsized(object any) bool { return podinfo.Outsized(object) }
+func ExceedsLimits(object any) bool { return podinfo.ExceedsLimits(object) }
 
-// Vast says whether a quantity is 1e30 or more, which no node has.
-func Vast(q *resource.Quantity) bool { return podinfo.Vast(q) }
+// IsHugeQuantity says whether a quantity is 1e30 or more, which no node has.
+func IsHugeQuantity(q *resource.Quantity) bool { return podinfo.IsHugeQuantity(q) }
 
 // PartlyRead is the label for a placed Pod of which less is told than it takes. No Pod Fits beside it.
 const PartlyRead = podinfo.PartlyRead
@@ -48,9 +48,9 @@ func FromPodBounded(pod *v1.Pod) (*Request, error) {
 	return FromPod(pod)
 }
 
-// Ties says whether a volume of a Pod may tie it to some nodes, or be in the way of
+// VolumeAffectsPlacement says whether a volume of a Pod may tie it to some nodes, or be in the way of
 // another Pod's.
-func Ties(v *v1.Volume) bool { return podinfo.Ties(v) }
+func VolumeAffectsPlacement(v *v1.Volume) bool { return podinfo.VolumeAffectsPlacement(v) }
 
 // FromObject makes the requests of an object in JSON: a Pod or a Machine gives
 // one, a workload one for each Pod it would start. The rules of a Machine are Kairon's

@@ -15,11 +15,11 @@ const mostElements = 2048
 // than it says: while there is one, no Pod Fits.
 const PartlyRead = "?partly-read"
 
-// Outsized says whether an object of the API has more elements in its lists and maps than a server
+// ExceedsLimits says whether an object of the API has more elements in its lists and maps than a server
 // can afford of a stranger, or a quantity that no node has: a sum with 1e999999 takes a second.
 // So it is where init containers times resources are twice as many: what sidecars ask is summed anew
 // for each.
-func Outsized(object any) bool {
+func ExceedsLimits(object any) bool {
 	s := size{resources: map[string]bool{}}
 	s.add(reflect.ValueOf(object))
 	return s.elements > mostElements || s.inits*len(s.resources) > 2*mostElements
@@ -55,7 +55,7 @@ func (s *size) add(v reflect.Value) {
 
 func (s *size) addFields(v reflect.Value) {
 	if q, is := reflect.TypeAssert[resource.Quantity](v); is {
-		if Vast(&q) {
+		if IsHugeQuantity(&q) {
 			s.elements += mostElements + 1
 		}
 		return
@@ -70,8 +70,8 @@ func (s *size) addFields(v reflect.Value) {
 	}
 }
 
-// Vast says whether a quantity is 1e30 or more, which no node has.
-func Vast(q *resource.Quantity) bool {
+// IsHugeQuantity says whether a quantity is 1e30 or more, which no node has.
+func IsHugeQuantity(q *resource.Quantity) bool {
 	size := math.Abs(q.AsApproximateFloat64())
 	return size >= 1e30 || math.IsNaN(size)
 }

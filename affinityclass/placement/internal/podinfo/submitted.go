@@ -118,7 +118,7 @@ func cutTemplate(pod *v1.Pod) {
 		Containers: cutContainers(s.Containers), InitContainers: cutContainers(s.InitContainers),
 		Resources: s.Resources, Overhead: s.Overhead, RuntimeClassName: s.RuntimeClassName,
 		ResourceClaims: s.ResourceClaims, HostNetwork: s.HostNetwork,
-		Volumes: slices.DeleteFunc(s.Volumes, func(v v1.Volume) bool { return v.Image == nil && !Ties(&v) }),
+		Volumes: slices.DeleteFunc(s.Volumes, func(v v1.Volume) bool { return v.Image == nil && !VolumeAffectsPlacement(&v) }),
 	}
 }
 

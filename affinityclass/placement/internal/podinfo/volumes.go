@@ -40,15 +40,15 @@ func Volumes(object *v1.Pod) []Volume {
 				one.Template = &v1.PersistentVolumeClaim{ObjectMeta: *t.ObjectMeta.DeepCopy(), Spec: *t.Spec.DeepCopy()}
 			}
 			all = append(all, one)
-		case Ties(v):
+		case VolumeAffectsPlacement(v):
 			all = append(all, Volume{name: v.Name, Disk: v.DeepCopy()})
 		}
 	}
 	return all
 }
 
-// Ties says whether a volume may tie a Pod to some nodes, or be in the way of another Pod's.
-func Ties(v *v1.Volume) bool {
+// VolumeAffectsPlacement says whether a volume may tie a Pod to some nodes, or be in the way of another Pod's.
+func VolumeAffectsPlacement(v *v1.Volume) bool {
 	return v.PersistentVolumeClaim != nil || v.Ephemeral != nil || v.GCEPersistentDisk != nil || v.AWSElasticBlockStore != nil ||
 		v.ISCSI != nil || v.RBD != nil || v.AzureDisk != nil || v.Cinder != nil || v.PortworxVolume != nil
 }

@@ -43,9 +43,9 @@ type Workload struct {
 	features []string
 }
 
-// Outsized says whether its Pods, or their claims, are.
-func (w *Workload) Outsized() bool {
-	return Outsized(&w.template) || Outsized(w.Spec.VolumeClaimTemplates)
+// ExceedsLimits says whether its Pods, or their claims, are.
+func (w *Workload) ExceedsLimits() bool {
+	return ExceedsLimits(&w.template) || ExceedsLimits(w.Spec.VolumeClaimTemplates)
 }
 
 // owner is what is read of a workload beside its template.
