@@ -15,17 +15,19 @@ import (
 // costs no copy: what is given is shared and not to be changed. It is safe for
 // concurrent use.
 type Releases struct {
-	mu       sync.RWMutex
-	byName   map[types.NamespacedName]*lineage.Object
-	inside   map[string]map[types.NamespacedName]*lineage.Object // by namespace
-	children map[types.NamespacedName]map[types.NamespacedName]*lineage.Object
+	mu        sync.RWMutex
+	byName    map[types.NamespacedName]*lineage.Object
+	inside    map[string]map[types.NamespacedName]*lineage.Object // by namespace
+	deploying map[string]map[types.NamespacedName]*lineage.Object // by each namespace that the release deploys into
+	children  map[types.NamespacedName]map[types.NamespacedName]*lineage.Object
 }
 
 func newReleases() *Releases {
 	return &Releases{
-		byName:   map[types.NamespacedName]*lineage.Object{},
-		inside:   map[string]map[types.NamespacedName]*lineage.Object{},
-		children: map[types.NamespacedName]map[types.NamespacedName]*lineage.Object{},
+		byName:    map[types.NamespacedName]*lineage.Object{},
+		inside:    map[string]map[types.NamespacedName]*lineage.Object{},
+		deploying: map[string]map[types.NamespacedName]*lineage.Object{},
+		children:  map[types.NamespacedName]map[types.NamespacedName]*lineage.Object{},
 	}
 }
 
@@ -46,6 +48,14 @@ func (r *Releases) Releases(namespaces []string) []*lineage.Object {
 		found = append(found, sorted(r.inside[namespace])...)
 	}
 	return found
+}
+
+// Deploying returns the releases that may deploy into a namespace (see lineage.Object.DeploysInto),
+// sorted by namespace and name.
+func (r *Releases) Deploying(namespace string) []*lineage.Object {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return sorted(r.deploying[namespace])
 }
 
 // All are the releases of every namespace, by namespace and name.
@@ -79,7 +89,10 @@ func (r *Releases) set(release *lineage.Object) (before *lineage.Object) {
 	before = r.byName[name]
 	r.byName[name] = release
 	put(r.inside, name.Namespace, name, release)
-	r.unparent(before)
+	r.unindex(before)
+	for _, namespace := range deployNamespaces(release) {
+		put(r.deploying, namespace, name, release)
+	}
 	if parent, ok := lineage.FluxRelease(release); ok {
 		put(r.children, parent, name, release)
 	}
@@ -95,11 +108,24 @@ func (r *Releases) remove(name types.NamespacedName) (before *lineage.Object) {
 	}
 	delete(r.byName, name)
 	take(r.inside, name.Namespace, name)
-	r.unparent(before)
+	r.unindex(before)
 	return before
 }
 
-func (r *Releases) unparent(release *lineage.Object) {
+// deployNamespaces returns the namespaces that a release may deploy into.
+func deployNamespaces(release *lineage.Object) []string {
+	if release == nil || release.Release == nil {
+		return nil
+	}
+	return slices.DeleteFunc([]string{release.Namespace, release.Release.TargetNamespace},
+		func(namespace string) bool { return !release.DeploysInto(namespace) })
+}
+
+// unindex removes a release, which may be nil, from the deploying and children indexes.
+func (r *Releases) unindex(release *lineage.Object) {
+	for _, namespace := range deployNamespaces(release) {
+		take(r.deploying, namespace, nameOf(release))
+	}
 	if parent, ok := lineage.FluxRelease(release); ok {
 		take(r.children, parent, nameOf(release))
 	}

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 
@@ -90,6 +91,48 @@ func TestAChildIsAsTheCacheHoldsIt(t *testing.T) {
 	c.remove(client.ObjectKeyFromObject(moved))
 	if got := c.Children("shop", "web"); len(got) != 0 {
 		t.Errorf("a deletion that was missed leaves %v", got)
+	}
+}
+
+func TestReleases_Deploying(t *testing.T) {
+	s := New(Options{})
+	for _, step := range []struct {
+		name string
+		spec map[string]any // nil deletes the release
+		want []string       // the namespaces that it deploys into
+	}{
+		{"no target", map[string]any{}, []string{"shop"}},
+		{"its own namespace as the target", map[string]any{"targetNamespace": "shop"}, []string{"shop"}},
+		{"another target", map[string]any{"targetNamespace": "a"}, []string{"a", "shop"}},
+		{"a remote cluster", map[string]any{"targetNamespace": "a", "kubeConfig": map[string]any{}}, nil},
+		{"a changed target", map[string]any{"targetNamespace": "b"}, []string{"b", "shop"}},
+		{"deleted", nil, nil},
+	} {
+		release := childOf("web", "", "")
+		release.Object["spec"] = step.spec
+		if step.spec == nil {
+			s.Gone(HelmRelease, client.ObjectKeyFromObject(release))
+		} else if err := s.Set(HelmRelease, release); err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, namespace := range []string{"", "a", "b", "shop"} {
+			releases, err := Fixed{s}.Deploying(t.Context(), namespace)
+			if err != nil {
+				t.Fatal(err)
+			}
+			for range releases {
+				got = append(got, namespace)
+			}
+		}
+		if diff := cmp.Diff(step.want, got); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", step.name, diff)
+		}
+	}
+
+	s.SetUnread(HelmRelease, "shop", ErrNotInFiles)
+	if _, err := (Fixed{s}).Deploying(t.Context(), "shop"); !errors.Is(err, ErrNotInFiles) {
+		t.Errorf("with unread HelmReleases: got error %v, want %v", err, ErrNotInFiles)
 	}
 }
 

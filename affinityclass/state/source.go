@@ -5,6 +5,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/lineage"
 )
 
 // Fixed is a State that changes no more, as a review asks it: nothing is newer than what
@@ -22,6 +23,15 @@ func (f Fixed) Current(_ context.Context, namespace string) (*policy.Snapshot, e
 // Live is Current.
 func (f Fixed) Live(ctx context.Context, namespace string, _ []string) (*policy.Snapshot, error) {
 	return f.Current(ctx, namespace)
+}
+
+// Deploying returns the releases that may deploy into a namespace, or an *Unread error if the
+// HelmReleases could not be read.
+func (f Fixed) Deploying(_ context.Context, namespace string) ([]*lineage.Object, error) {
+	if unread := f.Unread(namespace, HelmRelease); unread != nil {
+		return nil, unread
+	}
+	return f.Releases().Deploying(namespace), nil
 }
 
 // Neighbours is a Fixed State that is asked what is placed where.

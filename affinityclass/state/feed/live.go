@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/lineage"
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 )
 
@@ -89,6 +90,15 @@ func (p *Policies) known() (*policy.Snapshot, error) {
 		return nil, &policy.Unread{What: "the namespaces", Reason: errNotYet}
 	}
 	return p.state.Policy(), nil
+}
+
+// Deploying returns the cached releases that may deploy into a namespace. It fails until the
+// HelmRelease watch has synced.
+func (p *Policies) Deploying(_ context.Context, namespace string) ([]*lineage.Object, error) {
+	if !p.hasRead(state.HelmRelease) {
+		return nil, &policy.Unread{What: "the HelmReleases", Reason: errNotYet}
+	}
+	return p.state.Releases().Deploying(namespace), nil
 }
 
 func (p *Policies) hasRead(kind schema.GroupKind) bool {

@@ -33,3 +33,20 @@ func TestThereIsNoPolicyBeforeAllNamespacesAreRead(t *testing.T) {
 		t.Errorf("with all of it: %v", err)
 	}
 }
+
+func TestPolicies_DeployingFailsUntilReleasesAreSynced(t *testing.T) {
+	s, p := policiesOf(&reader{})
+	p.Watch = NewWatch(nil, s, logr.Discard())
+	if _, err := p.Deploying(t.Context(), "shop"); !errors.Is(err, errNotYet) {
+		t.Errorf("before the first list: got error %v, want %v", err, errNotYet)
+	}
+	release := state.Lookup(state.HelmRelease).New()
+	release.SetNamespace("shop")
+	release.SetName("web")
+	if err := p.Watch.kinds[state.HelmRelease].Replace(anyOf(release), "1"); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := p.Deploying(t.Context(), "shop"); err != nil || len(got) != 1 {
+		t.Errorf("after the first list: got %v, %v, want one release", got, err)
+	}
+}
