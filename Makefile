@@ -1,131 +1,157 @@
 SHELL := /usr/bin/env bash -euo pipefail
 .DEFAULT_GOAL := help
-# Two builds at once would only take each other's cores.
+# Each Go build already uses every core.
 .NOTPARALLEL:
 
 step := test/cluster/step.sh
 bin := $(CURDIR)/bin
 
-# Nothing here loads a plugin of kustomize. A program that could is linked by the C linker, with
-# every function of every library: affinityctl is then larger by more than a quarter.
+# No kustomize plugin is ever loaded. Plugin support needs the C linker and disables dead code
+# elimination, which makes affinityctl more than a quarter larger.
 no_plugins := kustomize_disable_go_plugin_support
-# make verify vets; go test need not do it again.
+# make verify runs go vet, so go test skips it.
 export GOFLAGS := $(shell go env GOFLAGS) -tags=$(no_plugins) -vet=off
 
-# go.mod says which Kubernetes is meant; its binaries must say so too, or what
-# compares versions (kubectl, envtest, feature gates) goes astray.
+# The Kubernetes binaries are stamped with the version in go.mod, because kubectl, envtest and
+# feature gates compare versions.
 kube_version = $(shell sed -n 's|^[[:space:]]*k8s.io/kubernetes \(v[0-9.]*\)$$|\1|p' test/cluster/go.mod)
 kube_major = $(patsubst v%,%,$(word 1,$(subst ., ,$(kube_version))))
 kube_minor = $(word 2,$(subst ., ,$(kube_version)))
 kwok_version = $(shell sed -n 's|^.*sigs.k8s.io/kwok \(v[0-9.]*\).*$$|\1|p' test/cluster/kwok/go.mod)
 
-# Fixed values where a release has a commit and a date of its own: the same
-# sources give the same binary.
+# A fixed commit and date make the build reproducible.
 kube_stamps = gitVersion=$(kube_version) gitMajor=$(kube_major) gitMinor=$(kube_minor) \
 	gitCommit=0000000000000000000000000000000000000000 gitTreeState=clean buildDate=1970-01-01T00:00:00Z
 kube_ldflags = -s -w $(foreach stamp,$(kube_stamps),\
 	-X k8s.io/component-base/version.$(stamp) -X k8s.io/client-go/pkg/version.$(stamp))
 
 components := etcd kube-apiserver kube-controller-manager kube-scheduler kubectl
-modules_tested := test/conformance test/cluster/pgop test/cluster/fluxlike
-unit_packages = $$(go list ./... | grep -v '/affinityclass/test/')
 
-# Tests that go through many cases, or count bytes: the race detector would find nothing in
-# them that it does not in others, in six times as long.
-counting := $(subst $() ,|,TestSubsetAgreesWithTheSchedulersMatcher TestHostileFormulasCostNoMoreThanTheBudget \
-	TestDeliveryIsDerivedReplacedAndRemoved TestADrainedSnapshotAnswersAsAfterTheDrain TestTogetherIsRankOnEachNode \
-	TestALimitBoundsWhateverAPodAsksMuchOf TestAnOverlayWithNodesSetOrGoneAnswersAsASnapshot TestEventsLeaveNoTrace \
-	TestAPageIsNotTakenForTheList TestWhatOneRequestMayCost TestNoFieldTakesMuchMoreMemoryThanItsText \
-	TestConvertAnswersTheCorpus TestCommandsOfTheDocumentsRun TestExamplesRun \
-	TestManyReleasesToBeTriedLeaveOtherTenantsTheirTurns TestAnUpdateCostsTheSameAtAHundredThousandPods \
-	TestAPlacedPodTakesLessThanAKilobyte TestAReviewCostsTheSameAmongManyClasses TestWhatIsForetoldIsWhatTheDecisionSaysThen \
-	TestALongLineIsNotCopiedForEachWord)
-counting_packages = $$(grep -rlE --include='*_test.go' '^func ($(counting))\(' . | xargs dirname | sort -u)
+# Test tiers. A tier is a list of patterns over the directories that hold tests, in any module.
+# check-tiers fails when such a directory matches no tier.
+test_dirs := $(sort $(patsubst ./%,%,$(dir $(shell \
+	find . \( -path ./bin -o -path ./dist -o -name '.?*' -o -name testdata \) -prune -o -name '*_test.go' -print))))
+# dirs returns the test directories at or below those in $(1), in that order.
+dirs = $(foreach top,$(1),$(filter $(top)/%,$(test_dirs)))
+packages = $(addprefix ./,$(1:/=))
 
-## help: these lines
+unit_dirs := $(filter-out test/%,$(test_dirs)) $(call dirs,test/harness)
+quick_dirs := $(call dirs,test/smoke test/parity test/docs test/compat)
+# The slowest packages come first, so that both cores stay busy until the end.
+integration_dirs := $(call dirs,$(addprefix test/,fault e2e charts fence surge install demo page \
+	placement sequences envtest rights controlplane lineage operators))
+integration_modules := test/conformance test/cluster/pgop test/cluster/fluxlike
+# These modules are tested by e2e-certmanager (part of test-long) and by verify.
+other_modules := test/certmanager test/tools/release
+untiered_dirs := $(filter-out $(unit_dirs) $(quick_dirs) $(integration_dirs) \
+	$(call dirs,$(integration_modules) $(other_modules)),$(test_dirs))
+
+unit_packages := $(call packages,$(unit_dirs))
+# A package counts as concurrent if its code or its tests start a goroutine.
+starts_goroutine := (^|[{;])[[:space:]]*go [[:alpha:]_][[:alnum:]_.]*\(|\.Go\(|AfterFunc\(|ParallelizeUntil\(
+concurrent_packages = $(call packages,$(sort $(dir $(shell grep -lE '$(starts_goroutine)' $(addsuffix *.go,$(unit_dirs))))))
+
+## help: list the targets
 .PHONY: help
 help:
-	@sed -n 's/^## //p' $(MAKEFILE_LIST) | awk -F': ' '{ printf "  make %-16s %s\n", $$1, $$2 }'
+	@sed -n 's/^## \([^:]*\): /\1\t/p' $(MAKEFILE_LIST) | awk -F'\t' '{ printf "  make %-17s %s\n", $$1, $$2 }'
 
-## demo: start a control plane on loopback, play the story, leave it running
+## demo: start a local control plane, run a guided tour, and leave the cluster running
 .PHONY: demo
 demo: control-plane programs
-	@$(step) "the demo's own program: up to a minute the first time" go build -buildvcs=false -o bin/demo ./test/demo
+	@$(step) "build the demo: up to a minute the first time" go build -buildvcs=false -o bin/demo ./test/demo
 	@bin/demo up
 
-## demo-down: end what the demo left running
+## demo-down: stop the demo cluster
 .PHONY: demo-down
 demo-down:
 	@go run ./test/demo down
 
-## demo-ui: show the running demo in a browser, until interrupted
+## demo-ui: serve the web UI for the demo cluster until interrupted
 .PHONY: demo-ui
 demo-ui: demo
 	@KUBECONFIG=$(CURDIR)/.demo/admin.kubeconfig bin/affinityctl ui
 
-## pictures: take those of docs/ anew, by the tests of the page
+## pictures: regenerate the web UI screenshots in docs/pictures
 .PHONY: pictures
 pictures: programs bin/chromium
 	@mkdir -p docs/pictures
-	@AFFINITYCLASS_PICTURES=$(CURDIR)/docs/pictures $(step) "the page in a browser: up to 5 minutes" \
+	@AFFINITYCLASS_PICTURES=$(CURDIR)/docs/pictures $(step) "take screenshots: up to 5 minutes" \
 		go test -count=1 -run TestEveryView ./test/page
 
-## test: everything that must pass, on a fresh machine too
+## test: run the unit, race, smoke, parity, docs and compatibility tests
 .PHONY: test
-test: control-plane programs bin/chromium
-	@$(step) "unit tests with the race detector: compiling them takes up to 10 minutes the first time" \
-		go test -race -timeout 20m -skip '^($(counting))$$' $(unit_packages)
-	@$(step) "the unit tests that count, without it: up to 3 minutes" \
-		go test -run '^($(counting))$$' $(counting_packages)
-	@$(step) "tests on the control plane, two packages at a time: up to 15 minutes" \
-		go test -count=1 -p 2 -timeout 40m ./test/...
-	@$(step) "fluxlike, pgop, and placement against kube-scheduler's own plugins: up to 10 minutes the first time" \
-		xargs -P 2 -I {} env GOGC=400 go -C {} test -count=1 -timeout 20m ./... < <(printf '%s\n' $(modules_tested))
+test: check-tiers control-plane programs
+	@$(step) "unit tests: up to 10 minutes the first time" \
+		go test -timeout 20m $(unit_packages)
+	@$(step) "race detector on the concurrent packages: up to 10 minutes the first time" \
+		go test -race -short -timeout 20m $(concurrent_packages)
+	@$(step) "smoke, parity, docs and compatibility tests: up to 5 minutes" \
+		go test -count=1 -p 2 -timeout 20m $(call packages,$(quick_dirs))
 
-## test-short: unit tests alone, in two minutes once compiled; says what it leaves out
+## test-short: run only the unit tests, which need no control plane
 .PHONY: test-short
 test-short:
 	GOGC=400 go test -timeout 10m $(unit_packages)
-	@echo "Left out, and part of make test: the race detector, and what needs a control plane or Kubernetes itself:"
-	@go list -f '{{if or .TestGoFiles .XTestGoFiles}}  {{.ImportPath}}{{end}}' ./test/... | grep .
-	@printf '  %s\n' $(modules_tested)
+	@echo "Not run: the race detector and the tests under test/. Use make test and make test-integration."
 
-## test-long: the recorded sizes of the random tests, for hours; prints what goes into docs/
+## test-integration: run the remaining control plane, browser and scheduler conformance tests
+.PHONY: test-integration
+test-integration: check-tiers control-plane programs bin/chromium
+	@$(step) "integration tests, two packages at a time: up to 20 minutes" \
+		go test -count=1 -p 2 -timeout 40m $(call packages,$(integration_dirs))
+	@$(step) "scheduler conformance, fluxlike and pgop: up to 10 minutes the first time" \
+		xargs -P 2 -I {} env GOGC=400 go -C {} test -count=1 -timeout 20m ./... < <(printf '%s\n' $(integration_modules))
+
+## test-long: run the random and load tests at full size, then soak, cert-manager and fuzz tests (hours)
 .PHONY: test-long
-test-long: control-plane programs bin/chromium
+test-long: check-tiers control-plane programs bin/chromium bin/certmanager
 	failed=0; \
 	AFFINITYCLASS_TEST_SIZE=long go test -count=1 -p 1 -v -timeout 12h ./... || failed=1; \
 	AFFINITYCLASS_TEST_SIZE=long go -C test/conformance test -count=1 -v -timeout 2h ./... || failed=1; \
+	go test -race -short -timeout 1h $(unit_packages) || failed=1; \
+	$(run_soak) || failed=1; \
+	$(run_certmanager) || failed=1; \
 	test/tools/fuzz.sh || failed=1; \
 	exit $$failed
 
-## soak: two replicas under load, faults and changes for SOAK (20m); prints what goes into docs/
-.PHONY: soak
-soak: control-plane programs
-	AFFINITYCLASS_SOAK=$(or $(SOAK),20m) go test -count=1 -timeout 3h -run '^TestSoak$$' -v ./test/fault
+## check-tiers: fail if a test package belongs to no test tier
+.PHONY: check-tiers
+check-tiers:
+	@if [ -n "$(strip $(untiered_dirs))" ]; then \
+		echo "No test tier runs these packages: $(strip $(untiered_dirs))" >&2; \
+		echo "Add each to quick_dirs, integration_dirs or integration_modules in the Makefile." >&2; \
+		exit 1; \
+	fi
 
-## test-upgrade: to this commit from the release before and back, by their images and charts: make test-upgrade FROM=v0.1.0
+## soak: run two replicas under load, faults and policy changes for SOAK (default 20m)
+.PHONY: soak
+run_soak = AFFINITYCLASS_SOAK=$(or $(SOAK),20m) go test -count=1 -timeout 3h -run '^TestSoak$$' -v ./test/fault
+soak: control-plane programs
+	$(run_soak)
+
+## test-upgrade: upgrade from release FROM (default: the previous tag) to this commit, then roll back
 .PHONY: test-upgrade
 test-upgrade: control-plane programs bin/release
-	@$(step) "two releases, and the way between them: up to 15 minutes the first time" test/tools/upgrade.sh $(FROM)
+	@$(step) "build both releases, upgrade and roll back: up to 15 minutes the first time" test/tools/upgrade.sh $(FROM)
 
-## fuzz: every fuzz target for FUZZTIME (10m) each; a part of test-long
+## fuzz: run each fuzz target for FUZZTIME (default 10m)
 .PHONY: fuzz
 fuzz:
 	test/tools/fuzz.sh
 
-## selfscore: how often the real scheduler takes the node that a preview names, of 2,000 Pods; for minutes
+## selfscore: measure on 2,000 Pods how often the real scheduler picks the node that a preview predicts
 .PHONY: selfscore
 selfscore: control-plane programs
 	AFFINITYCLASS_TEST_PODS=2000 go test -count=1 -v -timeout 1h -run TestTheSchedulerTakesACandidate ./test/placement
 
-## e2e-certmanager: the chart with cert-manager's own controllers, for minutes; not part of test
+## e2e-certmanager: test the chart with the real cert-manager controllers
 .PHONY: e2e-certmanager
+run_certmanager = go -C test/certmanager test -count=1 -timeout 20m -v ./...
 e2e-certmanager: control-plane programs bin/certmanager
-	@$(step) "certificates issued, injected and renewed: up to 5 minutes the first time" \
-		go -C test/certmanager test -count=1 -timeout 20m -v ./...
+	@$(step) "issue, inject and renew certificates: up to 5 minutes the first time" $(run_certmanager)
 
-## bench: the benchmarks, as ratios measured in one run; BEFORE=PATH names the server of another commit
+## bench: run the benchmarks; BEFORE=PATH also measures a server built from another commit
 .PHONY: bench
 bench: control-plane programs bin/chromium
 	go build -o $(bin)/bench ./test/bench
@@ -136,39 +162,40 @@ bench: control-plane programs bin/chromium
 	go test -run '^$$' -bench . -benchtime 1x -timeout 60m ./test/page
 	go test -run '^$$' -bench . -benchmem -timeout 60m $(unit_packages)
 
-## lint: golangci-lint with the rules of the rooms
+## lint: run golangci-lint, including the import rules
 .PHONY: lint
 lint:
 	@$(step) "lint: up to 10 minutes the first time" test/tools/lint.sh
 
-## generate: CRDs and deep copies, from the types
+## generate: regenerate the CRDs, deep copy functions and other generated files
 .PHONY: generate
 generate:
 	@$(step) "generate: up to 5 minutes the first time" test/tools/generate.sh
 
-## verify: generated files are up to date, charts render
+## verify: run the static checks (formatting, generated files, charts, compatibility, lint)
 .PHONY: verify
 verify:
 	@$(step) "verify: up to 15 minutes the first time" test/tools/verify.sh
 
 platforms ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 
-# Where image and charts are published, and so what the charts run: registry.example/owner.
+# The registry path of the image and charts, such as registry.example/owner. Released charts
+# pull the image from there.
 REPOSITORY ?= cozystack
 
-## release: all that is published of a version, into dist/: make release VERSION=v0.2.0 REPOSITORY=…
+## release: build the release artifacts into dist/ (make release VERSION=v0.2.0 REPOSITORY=...)
 .PHONY: release
 release: bin/release
 	@$(step) "release $(VERSION): up to 10 minutes a platform the first time" \
 		bin/release make "$(VERSION)" "dist/$(VERSION)" "$(REPOSITORY)" $(platforms)
 
-# Published with: bin/release publish dist/v0.2.0 REPOSITORY
+# To publish a release, run: bin/release publish dist/v0.2.0 REPOSITORY
 .PHONY: bin/release
 bin/release:
 	@mkdir -p bin
 	@go -C test/tools/release build -buildvcs=false -o $(bin)/release .
 
-## control-plane: build Kubernetes, KWOK, Helm and what plays operators into bin/, from Go modules
+## control-plane: build Kubernetes, KWOK, Helm and the stand-in operators into bin/
 .PHONY: control-plane
 control-plane: $(addprefix bin/,$(components)) bin/kwok bin/kwok-stages bin/fluxlike bin/helm bin/pgop
 
@@ -179,8 +206,8 @@ programs:
 	@$(step) "affinity-webhook and affinityctl: up to 5 minutes the first time" \
 		go build -buildvcs=false -o bin/ ./cmd/...
 
-# Programs of the control plane that are there already, in KUBEBUILDER_ASSETS or on the PATH,
-# are taken if they are of this version; the others are built.
+# Control plane binaries in KUBEBUILDER_ASSETS or on the PATH are reused if their version
+# matches. The others are built.
 taken := $(shell test/cluster/taken.sh $(kube_version) $(components))
 built := $(filter-out $(notdir $(taken)),$(components))
 without = $(subst -,_,$(addprefix without_,$(notdir $(taken))))
@@ -195,7 +222,7 @@ $(addprefix bin/,$(built)): bin/devkube
 
 ifneq ($(taken),)
 $(addprefix bin/,$(notdir $(taken))):
-	@echo "==> $(@F) is there already: $(filter %/$(@F),$(taken))"
+	@echo "==> $(@F) reused from $(filter %/$(@F),$(taken))"
 	@mkdir -p bin && ln -sf $(filter %/$(@F),$(taken)) $@
 endif
 
@@ -210,19 +237,18 @@ bin/fluxlike: test/cluster/fluxlike/go.mod test/cluster/fluxlike/go.sum $(filter
 	@$(step) "fluxlike, with the Helm SDK: up to 4 minutes the first time" \
 		go -C test/cluster/fluxlike build -buildvcs=false -o $(bin)/fluxlike .
 
-# After fluxlike, which has compiled the same library.
+# This is quick after fluxlike, which compiles the same Helm library.
 bin/helm: test/tools/helm/go.mod test/tools/helm/go.sum
 	@mkdir -p bin
 	@$(step) "helm: up to 2 minutes the first time" \
 		go -C test/tools/helm build -buildvcs=false -o $(bin)/helm helm.sh/helm/v4/cmd/helm
 
-# The browser that the tests of the page look with: the one on the PATH, else the system's
-# package.
+# The web UI tests use the Chromium on the PATH. If there is none, root installs it with apt-get.
 bin/chromium:
 	@mkdir -p bin
 	@command -v chromium >/dev/null || { [ "$$(id -u)" = 0 ] && command -v apt-get >/dev/null && \
 		$(step) "Chromium from the system's packages: up to 3 minutes" sh -c 'apt-get update -qq && apt-get install -y -qq chromium'; } || \
-		{ echo "The tests of the page need Chromium: install the package chromium, as by: sudo apt-get install chromium" >&2; exit 1; }
+		{ echo "The web UI tests need Chromium. Install it, for example with: sudo apt-get install chromium" >&2; exit 1; }
 	@ln -sf "$$(command -v chromium)" $@
 
 bin/pgop: test/cluster/pgop/go.mod test/cluster/pgop/go.sum $(filter-out %_test.go,$(wildcard test/cluster/pgop/*.go))
@@ -235,9 +261,9 @@ bin/certmanager: test/certmanager/go.mod test/certmanager/go.sum $(wildcard test
 	@$(step) "cert-manager's controllers: up to 5 minutes the first time" \
 		nice go -C test/certmanager build -buildvcs=false -ldflags '-s -w' -o $(bin)/certmanager .
 
-# KWOK does nothing without stages. Its module carries them; the build of
-# bin/kwok has put it into the module cache. Added to the fast ones are those
-# that break nodes and Pods on demand, by a label, and those for volumes.
+# KWOK needs stages that describe how nodes, Pods and volumes change state. They are copied from
+# its module, which building bin/kwok downloads. The chaos stages break a node or Pod that has a
+# certain label.
 bin/kwok-stages: bin/kwok
 	@rm -rf $@ $@.new && mkdir -p $@.new
 	@stages=$$(go -C test/cluster/kwok list -m -f '{{.Dir}}' sigs.k8s.io/kwok)/kustomize/stage; \

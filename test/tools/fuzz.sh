@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs every fuzz target of the main module, one after the other, FUZZTIME each (10m). What
-# fails is written to the package's testdata/fuzz, where each test run tries it again.
+# Runs each fuzz target of the main module in turn, for FUZZTIME (default 10m). Failing inputs
+# are saved in the package's testdata/fuzz, where ordinary test runs replay them.
 set -uo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 failed=0
