@@ -20,7 +20,7 @@ type Fields struct {
 // it, by kind: no role of it is optional, and none stands in a list.
 func (t *Table) Settable() []Fields {
 	found := []Fields{ofPodSpec(schema.GroupKind{Kind: "Pod"}, "spec")}
-	for kind, path := range templates {
+	for kind, path := range templatePaths {
 		found = append(found, ofPodSpec(kind, path+".spec"))
 	}
 	for _, kind := range slices.SortedFunc(maps.Keys(t.entries), byKind) {

@@ -29,26 +29,10 @@ func (e *PathError) Error() string {
 	return fmt.Sprintf("%s: %s %s", e.Kind.Kind, e.Path, e.What)
 }
 
-// templates are where each kind keeps its Pod template.
-// Source: the API types of k8s.io/api, groups core, apps and batch.
-var templates = map[schema.GroupKind]string{
-	{Group: "apps", Kind: "DaemonSet"}:   "spec.template",
-	{Group: "apps", Kind: "Deployment"}:  "spec.template",
-	{Group: "apps", Kind: "ReplicaSet"}:  "spec.template",
-	{Group: "apps", Kind: "StatefulSet"}: "spec.template",
-	{Group: "batch", Kind: "CronJob"}:    "spec.jobTemplate.spec.template",
-	{Group: "batch", Kind: "Job"}:        "spec.template",
-	{Kind: "PodTemplate"}:                "template",
-	{Kind: "ReplicationController"}:      "spec.template",
-}
-
-// Path is where a kind keeps its Pod template, such as spec.template; empty when it has none.
-func Path(kind schema.GroupKind) string { return templates[kind] }
-
 // Find returns the Pod template of an object given as JSON; false when its kind
 // has none. The error is a *PathError when the kind should have one.
 func Find(kind schema.GroupKind, object []byte) (Template, bool, error) {
-	at := templates[kind]
+	at := templatePaths[kind]
 	if at == "" {
 		return Template{}, false, nil
 	}
