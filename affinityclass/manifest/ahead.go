@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"io"
+	"unicode"
 )
 
 // Ahead gives the objects of some kinds that a stream may hold, wherever they stand in it, and
@@ -110,7 +111,7 @@ func (a *ahead) look(text []byte) error {
 func (a *ahead) mentions(after []byte) bool {
 	if rest, ok := bytes.CutPrefix(after, []byte(": ")); ok {
 		line, _, _ := bytes.Cut(rest[:min(len(rest), around)], []byte("\n"))
-		if line = bytes.TrimRight(line, " \r"); len(line) > 0 && len(line) < around && isText(line) {
+		if line = bytes.TrimRight(line, " \r"); len(line) > 0 && len(line) < around && !bytes.ContainsFunc(line, func(r rune) bool { return !unicode.IsLetter(r) }) {
 			return a.kinds[string(line)]
 		}
 	}

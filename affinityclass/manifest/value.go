@@ -37,16 +37,13 @@ func values(text []byte, line int) (found []value, at int, err error) {
 			return nil, at, err
 		}
 	}
-	converted, ok := plain(text)
-	var twice []string
-	if !ok {
-		if converted, twice, err = yamlOnce(text); err == nil {
-			err = leftOver(text)
-		}
-		if err != nil {
-			at, err = yamlError(err)
-			return nil, line + min(at, lastLine(text)), err // the parser may say one past the end
-		}
+	converted, twice, err := yamlOnce(text)
+	if err == nil {
+		err = leftOver(text)
+	}
+	if err != nil {
+		at, err = yamlError(err)
+		return nil, line + min(at, lastLine(text)), err // the parser may say one past the end
 	}
 	lines := func() map[int]int { return yamlLines(text, line) }
 	return []value{{json: converted, line: line + firstLine(text), end: line + lastLine(text), lines: lines, twice: twice}}, 0, nil
