@@ -14,7 +14,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/affinityclass/suggest"
 )
 
 // further are the kinds of Kubernetes that its client has no types for, and ours.
@@ -56,7 +56,7 @@ func misnamed(document *manifest.Document) string {
 	for _, k := range known {
 		names = append(names, k.Kind)
 	}
-	at := slices.Index(names, output.Nearest(kind.Kind, names))
+	at := slices.Index(names, suggest.Closest(kind.Kind, names, len(kind.Kind)/2))
 	if at < 0 {
 		return text
 	}
