@@ -49,7 +49,7 @@ func ReadRelease(content map[string]any) *Release {
 	release.Chart, release.Given = chartOf(spec), child(spec, "values")["_scheduling"] != nil
 	release.TargetNamespace, _ = spec["targetNamespace"].(string)
 	release.Class = className(child(spec, "values")["affinityClass"])
-	release.Closed = !release.Ready && Refuses(readyCondition(status["conditions"])["message"])
+	release.Closed = !release.Ready && IsClosedSchemaMessage(readyCondition(status["conditions"])["message"])
 	return release
 }
 
@@ -127,9 +127,9 @@ func readyCondition(conditions any) map[string]any {
 	return nil
 }
 
-// Refuses says whether a message of a condition is Helm's about a schema of values that
+// IsClosedSchemaMessage says whether a message of a condition is Helm's about a schema of values that
 // forbids the key _scheduling.
-func Refuses(message any) bool {
+func IsClosedSchemaMessage(message any) bool {
 	text, _ := message.(string)
 	return strings.Contains(text, "_scheduling") && strings.Contains(text, "dditional propert")
 }

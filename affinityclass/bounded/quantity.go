@@ -26,9 +26,9 @@ func SlowQuantity(text []byte) bool {
 	return false
 }
 
-// Dear says whether one text would take long to be read as a quantity, or to be added to one: it has
+// IsExpensiveQuantity says whether one text would take long to be read as a quantity, or to be added to one: it has
 // hundreds of digits, or five in its exponent. It is for who does not bound quantities once they are read.
-func Dear(text string) bool {
+func IsExpensiveQuantity(text string) bool {
 	const digits = "0123456789"
 	text = strings.TrimSpace(text)
 	suffix := strings.TrimLeft(text, "+-."+digits)

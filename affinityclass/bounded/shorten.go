@@ -22,9 +22,9 @@ func Shorten(text string, most int) string {
 	return strings.TrimSpace(text[:end]) + mark
 }
 
-// Some names the first few of a list, and says how many more there are of a total that may
+// JoinTruncated names the first few of a list, and says how many more there are of a total that may
 // be larger than the list.
-func Some(names []string, few, total int) string {
+func JoinTruncated(names []string, few, total int) string {
 	few = min(few, len(names))
 	text := strings.Join(names[:few], ", ")
 	if total > few {

@@ -111,8 +111,8 @@ func joinPath(steps []string) string {
 	return strings.Join(escaped, ".")
 }
 
-// Closed is what to do about a chart whose schema of values refuses SchedulingKey.
-const Closed = "the schema of its chart refuses " + SchedulingKey + " among the values, so that it cannot be installed in a class; deliver the class in another form, by the annotation " +
+// ClosedSchemaAdvice is what to do about a chart whose schema of values refuses SchedulingKey.
+const ClosedSchemaAdvice = "the schema of its chart refuses " + SchedulingKey + " among the values, so that it cannot be installed in a class; deliver the class in another form, by the annotation " +
 	FormAnnotation + ": " + string(Values) + ", " + string(PostRenderer) + " or " + string(None) + "; affinityctl deliver proposes one"
 
 // Error is about an annotation of a release.

@@ -1,0 +1,6 @@
+package delivery
+
+// Closed is the former name of [ClosedSchemaAdvice].
+//
+// Deprecated: Use ClosedSchemaAdvice.
+const Closed = ClosedSchemaAdvice
