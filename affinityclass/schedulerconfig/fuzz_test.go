@@ -8,9 +8,9 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/schedulerconfig"
-	"github.com/cozystack/affinityclass/lineage/manifest"
 )
 
 // FuzzRead wants an error, or a configuration by which a Pod can be placed.

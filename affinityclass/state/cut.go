@@ -25,7 +25,7 @@ const (
 
 // outsized says whether what a cut has left is still too much to be held.
 func outsized(object interface{ Size() int }) bool {
-	return placement.Outsized(object) || object.Size() > mostBytes // a vast quantity is slow to be measured
+	return placement.ExceedsLimits(object) || object.Size() > mostBytes // a vast quantity is slow to be measured
 }
 
 func cutMeta(m *metav1.ObjectMeta) {
@@ -152,7 +152,7 @@ func cutPod(options Options, object client.Object) {
 
 // cutVolumes leaves those that may be in the way of another Pod's.
 func cutVolumes(all []corev1.Volume) (volumes []corev1.Volume) {
-	volumes = append(volumes, slices.DeleteFunc(all, func(v corev1.Volume) bool { return !placement.Ties(&v) })...) // all may be far longer
+	volumes = append(volumes, slices.DeleteFunc(all, func(v corev1.Volume) bool { return !placement.VolumeAffectsPlacement(&v) })...) // all may be far longer
 	for i := range volumes {
 		if volumes[i].Ephemeral != nil {
 			volumes[i].Ephemeral = &corev1.EphemeralVolumeSource{} // its claim is there by now

@@ -57,7 +57,7 @@ func TestAnOutsizedPodIsNotHeldAndNothingFitsBesideIt(t *testing.T) {
 		cutPod(s.Options(), pod)
 		cutPod(s.Options(), pod)
 		next, err := placement.FromPod(&corev1.Pod{})
-		if err != nil || placement.Outsized(pod) || s.Set(Node, node) != nil || s.Set(Pod, pod) != nil {
+		if err != nil || placement.ExceedsLimits(pod) || s.Set(Node, node) != nil || s.Set(Pod, pod) != nil {
 			t.Fatalf("%s: %d bytes are kept, %v", what, pod.Size(), err)
 		}
 		beside := s.Placement().Preview(next, placement.Options{}).Verdict
@@ -90,7 +90,7 @@ func TestNothingOutsizedIsHeldOfWhatStandsInANamespace(t *testing.T) {
 			if !kind.Is(object) {
 				continue
 			}
-			if kind.Cut(options, object); placement.Outsized(object) || len(object.GetLabels()) == len(labelled.Labels) {
+			if kind.Cut(options, object); placement.ExceedsLimits(object) || len(object.GetLabels()) == len(labelled.Labels) {
 				t.Errorf("%s %d is held as it is", kind.Kind, i)
 			}
 		}

@@ -103,7 +103,7 @@ func tamePod(pod *corev1.Pod) {
 func tame(lists ...corev1.ResourceList) {
 	for _, list := range lists {
 		for name, amount := range list {
-			if placement.Vast(&amount) {
+			if placement.IsHugeQuantity(&amount) {
 				list[name] = *resource.NewScaledQuantity(int64(amount.Sign()), 30)
 			}
 		}

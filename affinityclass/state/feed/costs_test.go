@@ -173,7 +173,7 @@ func TestAVastQuantityIsReadAsOneThatNoNodeHasEither(t *testing.T) {
 		t.Fatal(err, refused)
 	}
 	for _, pod := range []*corev1.Pod{state.Objects[*corev1.Pod](s, state.Pod)[0], decoded.(*corev1.Pod)} {
-		if asks := pod.Spec.Containers[0].Resources.Requests; asks.Memory().AsApproximateFloat64() > 1e32 || asks.Cpu().Value() != 1 || !placement.Outsized(pod) {
+		if asks := pod.Spec.Containers[0].Resources.Requests; asks.Memory().AsApproximateFloat64() > 1e32 || asks.Cpu().Value() != 1 || !placement.ExceedsLimits(pod) {
 			t.Errorf("it asks for %s and %s", asks.Cpu(), asks.Memory())
 		}
 	}

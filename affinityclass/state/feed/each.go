@@ -7,7 +7,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
 
 // Each visits the objects of every path in order, and keeps none of them. "-" is standard

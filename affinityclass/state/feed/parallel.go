@@ -5,7 +5,7 @@ import (
 	"io"
 	"runtime"
 
-	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
 
 // Work is what is made of each object. Both may be called by many goroutines.

@@ -3,9 +3,9 @@ package feed
 import (
 	"fmt"
 
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/schedulerconfig"
-	"github.com/cozystack/affinityclass/lineage/manifest"
 )
 
 // Scheduler reads the configuration of kube-scheduler from a file; "" stands for none, and
