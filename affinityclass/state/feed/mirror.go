@@ -13,6 +13,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 )
 
 // Mirror holds what files or a cluster have, decoded, for who makes many States of the same: each
@@ -49,8 +50,8 @@ type Held struct {
 type Kin byte
 
 // Add holds an object of files. The error is that of Files.Add.
-func (m *Mirror) Add(files *Files, d *manifest.Document) error {
-	object, err := files.read(d)
+func (m *Mirror) Add(loader *files.Loader, d *manifest.Document) error {
+	object, err := loader.Load(d)
 	if err != nil {
 		return err
 	}

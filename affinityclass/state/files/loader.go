@@ -1,4 +1,4 @@
-package feed
+package files
 
 import (
 	"bytes"
@@ -12,28 +12,28 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
-// Files makes the events of a State of objects that stand in files.
-type Files struct {
+// Loader makes the events of a State of objects that stand in files.
+type Loader struct {
 	into *state.State
 	// Existing says that the files are a dump of what exists: then an object has a name.
 	Existing bool
 	// Strict makes an error of each finding.
 	Strict bool
 	// Findings are what was found so far, where Strict is not set.
-	Findings []Located
+	Findings []LocatedFinding
 
 	seen map[id]seen
 }
 
-// Located is a finding and where it stands.
-type Located struct {
+// LocatedFinding is a finding and where it stands.
+type LocatedFinding struct {
 	File        string
 	Index, Line int
 	Object      string
 	state.Finding
 }
 
-func (l *Located) String() string {
+func (l *LocatedFinding) String() string {
 	return fmt.Sprintf("%s: document %d, line %d: %s: %s", l.File, l.Index, l.Line, l.Object, l.Finding)
 }
 
@@ -48,22 +48,22 @@ type seen struct {
 	text        []byte
 }
 
-// NewFiles is for files none of which was read yet.
-func NewFiles(into *state.State) *Files { return &Files{into: into, seen: map[id]seen{}} }
+// NewLoader is for files none of which was read yet.
+func NewLoader(into *state.State) *Loader { return &Loader{into: into, seen: map[id]seen{}} }
 
-// ErrTwice says that two objects of the files have one name, of a kind where that would
+// ErrDuplicate says that two objects of the files have one name, of a kind where that would
 // decide what is allowed.
-var ErrTwice = errors.New("is given twice")
+var ErrDuplicate = errors.New("is given twice")
 
 // Add records one object. A kind that no decision reads is passed over. The error names
 // the place of the object.
-func (f *Files) Add(d *manifest.Document) error {
-	_, err := f.read(d)
+func (f *Loader) Add(d *manifest.Document) error {
+	_, err := f.Load(d)
 	return err
 }
 
-// read is Add, and gives the object; nil for one that is passed over.
-func (f *Files) read(d *manifest.Document) (client.Object, error) {
+// Load is Add, and gives the object; nil for one that is passed over.
+func (f *Loader) Load(d *manifest.Document) (client.Object, error) {
 	object, err := f.add(d)
 	if where := (*manifest.Error)(nil); err != nil && !errors.As(err, &where) {
 		err = &manifest.Error{File: d.File, Index: d.Index, Line: d.Line, Err: err}
@@ -71,7 +71,7 @@ func (f *Files) read(d *manifest.Document) (client.Object, error) {
 	return object, err
 }
 
-func (f *Files) add(d *manifest.Document) (client.Object, error) {
+func (f *Loader) add(d *manifest.Document) (client.Object, error) {
 	kind := d.Object.GroupKind
 	if err := state.Refusal(kind, d.JSON); err != nil {
 		return nil, err
@@ -105,7 +105,7 @@ func versionOf(d *manifest.Document) string {
 }
 
 // once refuses a second object of a name, unless it is the same to the letter.
-func (f *Files) once(d *manifest.Document) error {
+func (f *Loader) once(d *manifest.Document) error {
 	kind := d.Object.GroupKind
 	if kind != state.AffinityClass && kind != state.AffinityExemption && !f.into.Options().Tenants.Is(d.Object) {
 		return nil
@@ -120,20 +120,20 @@ func (f *Files) once(d *manifest.Document) error {
 		return nil
 	}
 	return fmt.Errorf("%s %w: it stands in %s, document %d, line %d, too, and differs",
-		d.Object, ErrTwice, before.file, before.index, before.line)
+		d.Object, ErrDuplicate, before.file, before.index, before.line)
 }
 
 // found keeps findings, or makes an error of the first. A field of ours that is not known
 // might change what the object means, and kubectl has the API server refuse it.
-func (f *Files) found(d *manifest.Document, findings []state.Finding) error {
+func (f *Loader) found(d *manifest.Document, findings []state.Finding) error {
 	located, err := locate(d, findings, f.Strict || d.Object.Group == state.AffinityClass.Group)
 	f.Findings = append(f.Findings, located...)
 	return err
 }
 
 // locate is the one choice of what is an error and what a warning.
-func locate(d *manifest.Document, findings []state.Finding, strict bool) ([]Located, error) {
-	var located []Located
+func locate(d *manifest.Document, findings []state.Finding, strict bool) ([]LocatedFinding, error) {
+	var located []LocatedFinding
 	for _, path := range d.Twice {
 		findings = append(findings, state.Finding{Path: path, Problem: state.DuplicateField})
 	}
@@ -141,7 +141,7 @@ func locate(d *manifest.Document, findings []state.Finding, strict bool) ([]Loca
 		if strict {
 			return nil, fmt.Errorf("%s: %s", d.Object, finding)
 		}
-		located = append(located, Located{d.File, d.Index, d.Line, d.Object.String(), finding})
+		located = append(located, LocatedFinding{d.File, d.Index, d.Line, d.Object.String(), finding})
 	}
 	return located, nil
 }
@@ -149,7 +149,7 @@ func locate(d *manifest.Document, findings []state.Finding, strict bool) ([]Loca
 // Inspect looks for fields of an object that would be read past. Where strict is set the
 // first is an error, with its place. Of an object that cannot be read it finds nothing:
 // whoever reads it says what is wrong.
-func Inspect(d *manifest.Document, strict bool) ([]Located, error) {
+func Inspect(d *manifest.Document, strict bool) ([]LocatedFinding, error) {
 	gv, err := schema.ParseGroupVersion(d.APIVersion)
 	if err != nil {
 		return nil, nil
@@ -167,7 +167,7 @@ func Inspect(d *manifest.Document, strict bool) ([]Located, error) {
 
 // Lacking records as unread the kinds of which the files have no object, and as read the
 // others.
-func (f *Files) Lacking(kinds ...schema.GroupKind) {
+func (f *Loader) Lacking(kinds ...schema.GroupKind) {
 	for _, kind := range kinds {
 		var reason error
 		if f.into.Held(kind) == 0 {

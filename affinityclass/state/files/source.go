@@ -1,14 +1,88 @@
-package feed
+package files
 
 import (
 	"bufio"
 	"compress/gzip"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
+	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
+
+// Source reads manifests.
+type Source struct {
+	Stdin     io.Reader
+	Namespace string // of objects that name none
+	Recursive bool   // look into the directories of a directory
+}
+
+const stdin = "-"
+
+// CheckStdinOnce refuses paths that name standard input twice: the second time it is empty,
+// which must not look like a file with nothing in it.
+func CheckStdinOnce(paths ...string) error {
+	if at := slices.Index(paths, stdin); at >= 0 && slices.Contains(paths[at+1:], stdin) {
+		return errors.New("standard input (-) can be read only once")
+	}
+	return nil
+}
+
+// expand lists the files that a path stands for.
+func (s Source) expand(path string) ([]string, error) {
+	if path == stdin {
+		return []string{path}, nil
+	}
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, err
+	}
+	if !info.IsDir() {
+		return []string{path}, nil
+	}
+	files, err := s.list(path)
+	if err == nil && len(files) == 0 {
+		err = fmt.Errorf("%s: no file ends in .json, .yaml or .yml", path)
+	}
+	return files, err
+}
+
+func (s Source) list(dir string) ([]string, error) {
+	var files []string
+	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case entry.IsDir() && path != dir && !s.Recursive:
+			return filepath.SkipDir
+		case !entry.IsDir() && slices.Contains([]string{".json", ".yaml", ".yml"}, filepath.Ext(strings.TrimSuffix(path, ".gz"))):
+			files = append(files, path)
+		}
+		return nil
+	})
+	return files, err
+}
+
+// Size is how many bytes there are in the files that the paths stand for; of standard input none.
+func (s Source) Size(paths []string) (size int64, err error) {
+	for _, path := range paths {
+		files, err := s.expand(path)
+		if err != nil {
+			return 0, err
+		}
+		for _, file := range files {
+			if info, err := os.Stat(file); file != stdin && err == nil {
+				size += info.Size()
+			}
+		}
+	}
+	return size, nil
+}
 
 // Each visits the objects of every path in order, and keeps none of them. "-" is standard
 // input; of a directory the files ending in .json, .yaml or .yml count, by name. A file may
@@ -40,17 +114,6 @@ func (s Source) Read(paths []string) ([]manifest.Document, error) {
 		return nil, err
 	}
 	return documents, nil
-}
-
-// Ahead gives the objects of some kinds, wherever they stand in the files, and reads little
-// else: see manifest.Ahead.
-func (s Source) Ahead(paths []string, kinds map[string]bool) (found []manifest.Document, err error) {
-	err = s.texts(paths, func(_ string, text io.Reader) error {
-		some, err := manifest.Ahead(text, kinds, manifest.DefaultNamespace(s.Namespace))
-		found = append(found, some...)
-		return err
-	})
-	return found, err
 }
 
 // files reads every file that the paths stand for, in order.
@@ -92,7 +155,7 @@ func (s Source) open(file string, visit func(name string, text io.Reader) error)
 			size = info.Size()
 		}
 	}
-	text, err := Plain(in)
+	text, err := Decompress(in)
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
@@ -105,8 +168,8 @@ func (s Source) open(file string, visit func(name string, text io.Reader) error)
 // largeFile is from how many bytes on a file may be read at two places at once.
 const largeFile = 4 << 20
 
-// Plain undoes gzip, which is known by its first two bytes.
-func Plain(in io.Reader) (io.Reader, error) {
+// Decompress undoes gzip, which is known by its first two bytes.
+func Decompress(in io.Reader) (io.Reader, error) {
 	buffered := bufio.NewReader(in)
 	if start, err := buffered.Peek(2); err != nil || start[0] != 0x1f || start[1] != 0x8b {
 		return buffered, nil // too short to be gzip, or unreadable: the reader will say

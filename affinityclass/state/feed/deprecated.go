@@ -1,0 +1,74 @@
+package feed
+
+import (
+	"io"
+
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
+)
+
+// Source reads manifests from files.
+//
+// Deprecated: Use files.Source.
+type Source = files.Source
+
+// Files loads manifests into a State.
+//
+// Deprecated: Use files.Loader.
+type Files = files.Loader
+
+// Located is a finding with its position in a file.
+//
+// Deprecated: Use files.LocatedFinding.
+type Located = files.LocatedFinding
+
+// Work converts documents for Parallel and Visit.
+//
+// Deprecated: Use files.Work.
+type Work[T any] = files.Work[T]
+
+// ErrTwice reports two different objects with the same name.
+//
+// Deprecated: Use files.ErrDuplicate.
+var ErrTwice = files.ErrDuplicate
+
+// NewFiles returns a loader for a State.
+//
+// Deprecated: Use files.NewLoader.
+func NewFiles(into *state.State) *Files { return files.NewLoader(into) }
+
+// Inspect reports unknown and duplicate fields.
+//
+// Deprecated: Use files.Inspect.
+func Inspect(d *manifest.Document, strict bool) ([]Located, error) { return files.Inspect(d, strict) }
+
+// Once rejects paths that name standard input twice.
+//
+// Deprecated: Use files.CheckStdinOnce.
+func Once(paths ...string) error { return files.CheckStdinOnce(paths...) }
+
+// Plain decompresses gzip input.
+//
+// Deprecated: Use files.Decompress.
+func Plain(in io.Reader) (io.Reader, error) { return files.Decompress(in) }
+
+// Deliveries reads the delivery configuration.
+//
+// Deprecated: Use files.ReadDeliveryConfig.
+func Deliveries(file string) (delivery.Config, error) { return files.ReadDeliveryConfig(file) }
+
+// Parallel decodes files on all processors and returns the results.
+//
+// Deprecated: Use files.Parallel.
+func Parallel[T any](s Source, paths []string, work Work[T]) ([]T, error) {
+	return files.Parallel(s, paths, work)
+}
+
+// Visit decodes files on all processors and streams the results.
+//
+// Deprecated: Use files.Visit.
+func Visit[T any](s Source, paths []string, work Work[T], take func([]T) error) error {
+	return files.Visit(s, paths, work, take)
+}
