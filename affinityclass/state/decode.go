@@ -46,7 +46,7 @@ func Decode(text []byte, into any) ([]Finding, error) {
 	if err != nil {
 		return nil, err
 	}
-	Tame(into)
+	ClampQuantities(into)
 	var findings []Finding
 	for _, each := range strict {
 		findings = append(findings, findingOf(each, into))

@@ -26,7 +26,7 @@ func (k *Kind) Decode(text []byte, namespace string) (client.Object, []Finding, 
 	}
 	if isUntyped {
 		untyped.Object = content
-		findings = append(findings, Tame(untyped)...)
+		findings = append(findings, ClampQuantities(untyped)...)
 	}
 	if object.GetNamespace() == "" && !k.Cluster {
 		object.SetNamespace(namespace)

@@ -12,13 +12,13 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// Tame has a Pod or a claim that is read whole ask for 1e30 where it asks for more. No node has
+// ClampQuantities has a Pod or a claim that is read whole ask for 1e30 where it asks for more. No node has
 // either, and each sum with 1e999999 takes a second.
 //
 // The API server may have looked at no field of a custom resource, and one tenant's must not end the
 // answers about all. So a Machine that cannot be read asks for more than any node has, and such a
 // MachineQuota allows nothing; the findings say why.
-func Tame(object any) []Finding {
+func ClampQuantities(object any) []Finding {
 	switch object := object.(type) {
 	case *corev1.Pod:
 		tamePod(object)

@@ -56,7 +56,7 @@ func TestChangesAreToldAndSoIsThatNoneCanBe(t *testing.T) {
 }
 
 func TestAMirrorSaysThatItWasForbiddenAndGoesOn(t *testing.T) {
-	cluster, mirror := apiserver.New(t, node), &feed.Mirror{}
+	cluster, mirror := apiserver.New(t, node), &feed.ObjectCache{}
 	var refusals atomic.Int32
 	mirror.Listen(t.Context(), func(_ schema.GroupKind, err error) {
 		if apierrors.IsForbidden(err) {
@@ -75,7 +75,7 @@ func TestAMirrorSaysThatItWasForbiddenAndGoesOn(t *testing.T) {
 }
 
 func TestWhoBeginsToListenIsToldWhenTheMirrorChangedLast(t *testing.T) {
-	cluster, mirror := apiserver.New(t, node), &feed.Mirror{}
+	cluster, mirror := apiserver.New(t, node), &feed.ObjectCache{}
 	mirror.Follow(t.Context(), cluster.Config(), nodesResource)
 	before := time.Now()
 	cluster.Add(t, []byte(strings.Replace(node, `"a"`, `"b"`, 1)))

@@ -77,7 +77,7 @@ func narrowed(t *testing.T, server *apiserver.Server) client.Client {
 		}
 	})
 	config := server.Config()
-	config.Wrap(Narrow)
+	config.Wrap(FieldFilterTransport)
 	reader, err := client.New(config, client.Options{Scheme: state.Scheme()})
 	if err != nil {
 		t.Fatal(err)
@@ -140,7 +140,7 @@ func TestOfAnOwnerAndOfValuesNothingIsDecodedThatIsNotRead(t *testing.T) {
 	server.Add(t, fmt.Appendf(nil, `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"namespace":"tenant-a","name":"o","uid":"u",`+
 		`"labels":{%s"helm.toolkit.fluxcd.io/name":"r"},"ownerReferences":[{"apiVersion":"v1","kind":"Pod","name":"p","uid":"v"}]}}`, &many))
 	r := &heaviest{Reader: narrowed(t, server)}
-	if text, _, err := Text(t.Context(), r, "ConfigMap", at, "values.yaml"); err != nil || string(text) != "x" || r.bytes > 1<<20 {
+	if text, _, err := ReadValuesKey(t.Context(), r, "ConfigMap", at, "values.yaml"); err != nil || string(text) != "x" || r.bytes > 1<<20 {
 		t.Errorf("the values %q held %d KiB: %v", text, r.bytes>>10, err)
 	}
 	owner := &metav1.PartialObjectMetadata{TypeMeta: metav1.TypeMeta{APIVersion: "apps/v1", Kind: "Deployment"}}
@@ -188,7 +188,7 @@ func TestAVerbDecodesOfReleasesWhatItReads(t *testing.T) {
 		server.Add(t, fmt.Appendf(nil, `{"apiVersion":"helm.toolkit.fluxcd.io/v2","kind":"HelmRelease","metadata":{"namespace":"a","name":"o%d","labels":{%s"a":""}}}`, i, labels))
 	}
 	config := server.Config()
-	config.Wrap(Shallow)
+	config.Wrap(DepthLimitTransport)
 	reader, err := client.New(config, client.Options{Scheme: state.Scheme()})
 	if err != nil {
 		t.Fatal(err)

@@ -1,7 +1,11 @@
 package feed
 
 import (
+	"context"
 	"io"
+	"net/http"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
@@ -71,4 +75,36 @@ func Parallel[T any](s Source, paths []string, work Work[T]) ([]T, error) {
 // Deprecated: Use files.Visit.
 func Visit[T any](s Source, paths []string, work Work[T], take func([]T) error) error {
 	return files.Visit(s, paths, work, take)
+}
+
+// Mirror caches decoded objects.
+//
+// Deprecated: Use ObjectCache.
+type Mirror = ObjectCache
+
+// Held is one object in an ObjectCache.
+//
+// Deprecated: Use CachedObject.
+type Held = CachedObject
+
+// Loan gives one caller exclusive use of a cached placement snapshot.
+//
+// Deprecated: Use SnapshotLease.
+type Loan = SnapshotLease
+
+// Shallow limits the nesting depth of API responses.
+//
+// Deprecated: Use DepthLimitTransport.
+func Shallow(next http.RoundTripper) http.RoundTripper { return DepthLimitTransport(next) }
+
+// Narrow strips unused fields from API responses.
+//
+// Deprecated: Use FieldFilterTransport.
+func Narrow(next http.RoundTripper) http.RoundTripper { return FieldFilterTransport(next) }
+
+// Text reads one key of a ConfigMap or Secret.
+//
+// Deprecated: Use ReadValuesKey.
+func Text(ctx context.Context, reader client.Reader, kind string, at client.ObjectKey, key string) ([]byte, bool, error) {
+	return ReadValuesKey(ctx, reader, kind, at, key)
 }

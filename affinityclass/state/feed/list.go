@@ -23,7 +23,7 @@ type Cluster struct {
 	Reader client.Reader
 	Mapper meta.RESTMapper
 	// Mirror, where there is one, has the kinds that it follows.
-	Mirror *Mirror
+	Mirror *ObjectCache
 }
 
 // Page is how many objects one call lists.
@@ -76,7 +76,7 @@ func (c Cluster) list(ctx context.Context, row *state.Kind, namespace string, ea
 	}
 	list, err := c.emptyList(row)
 	if err == nil {
-		err = c.Each(ctx, list, func(object client.Object) error { state.Tame(object); return each(object) }, options...)
+		err = c.Each(ctx, list, func(object client.Object) error { state.ClampQuantities(object); return each(object) }, options...)
 	}
 	if row.Optional && meta.IsNoMatchError(err) {
 		if err = cmp.Or(mapped(c.Mapper, row), err); meta.IsNoMatchError(err) {

@@ -16,25 +16,25 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 )
 
-// Mirror holds what files or a cluster have, decoded, for who makes many States of the same: each
+// ObjectCache holds what files or a cluster have, decoded, for who makes many States of the same: each
 // then costs no reading. Fill it by Add, or by Follow. It is safe for concurrent use, and what it
 // gives is shared and not to be changed.
-type Mirror struct {
+type ObjectCache struct {
 	// Reduce gives what is kept of an object whose kind no State reads.
 	Reduce func(*manifest.Document) any
 
 	mu        sync.RWMutex
-	files     []*Held                      // in their order
-	lists     map[schema.GroupKind][]*Held // in that of the API server; of kinds that are followed now
-	changed   time.Time                    // when one of these did last
+	files     []*CachedObject                      // in their order
+	lists     map[schema.GroupKind][]*CachedObject // in that of the API server; of kinds that are followed now
+	changed   time.Time                            // when one of these did last
 	listeners map[*listener]struct{}
 
 	serial atomic.Uint64         // of the last that was held
 	spare  atomic.Pointer[spare] // nil while it is lent
 }
 
-// Held is an object of a Mirror.
-type Held struct {
+// CachedObject is an object of a Mirror.
+type CachedObject struct {
 	Kind    schema.GroupKind
 	Object  client.Object // of a kind that a State reads; else nil
 	Reduced any           // of any other
@@ -50,7 +50,7 @@ type Held struct {
 type Kin byte
 
 // Add holds an object of files. The error is that of Files.Add.
-func (m *Mirror) Add(loader *files.Loader, d *manifest.Document) error {
+func (m *ObjectCache) Add(loader *files.Loader, d *manifest.Document) error {
 	object, err := loader.Load(d)
 	if err != nil {
 		return err
@@ -62,7 +62,7 @@ func (m *Mirror) Add(loader *files.Loader, d *manifest.Document) error {
 }
 
 // Files are the objects of the files.
-func (m *Mirror) Files() []*Held {
+func (m *ObjectCache) Files() []*CachedObject {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return m.files
@@ -70,7 +70,7 @@ func (m *Mirror) Files() []*Held {
 
 // List gives the objects of a kind in a namespace, or with "" in all. False says that the kind is
 // not followed just now, as in a nil Mirror: then the cluster has to be asked.
-func (m *Mirror) List(kind schema.GroupKind, namespace string) ([]*Held, bool) {
+func (m *ObjectCache) List(kind schema.GroupKind, namespace string) ([]*CachedObject, bool) {
 	if m == nil {
 		return nil, false
 	}
@@ -86,7 +86,7 @@ func (m *Mirror) List(kind schema.GroupKind, namespace string) ([]*Held, bool) {
 }
 
 // Set gives a State what is held, but for some kinds. The error is that of State.Set.
-func Set(into *state.State, all []*Held, but ...schema.GroupKind) error {
+func Set(into *state.State, all []*CachedObject, but ...schema.GroupKind) error {
 	run := make([]client.Object, 0, len(all))
 	for at, held := range all {
 		if held.Object != nil && !slices.Contains(but, held.Kind) {
@@ -102,15 +102,15 @@ func Set(into *state.State, all []*Held, but ...schema.GroupKind) error {
 	return nil
 }
 
-func find(list []*Held, key string) (int, bool) {
-	return slices.BinarySearchFunc(list, key, func(h *Held, key string) int { return strings.Compare(h.key, key) })
+func find(list []*CachedObject, key string) (int, bool) {
+	return slices.BinarySearchFunc(list, key, func(h *CachedObject, key string) int { return strings.Compare(h.key, key) })
 }
 
 func keyOf(d *manifest.Document) string { return d.Object.Namespace + "/" + d.Object.Name }
 
 // hold makes what is kept of an object that comes after others.
-func (m *Mirror) hold(d *manifest.Document, object client.Object, before []*Held) *Held {
-	held := &Held{Kind: d.Object.GroupKind, Object: object, key: keyOf(d), serial: m.serial.Add(1)}
+func (m *ObjectCache) hold(d *manifest.Document, object client.Object, before []*CachedObject) *CachedObject {
+	held := &CachedObject{Kind: d.Object.GroupKind, Object: object, key: keyOf(d), serial: m.serial.Add(1)}
 	if object == nil {
 		held.Reduced = m.Reduce(d)
 	} else if node, is := object.(*corev1.Node); is { // which is shown as it is

@@ -19,7 +19,7 @@ type listener func(schema.GroupKind, error)
 
 // Follow keeps the objects of resources as a cluster has them until ctx ends, and returns when
 // each was read, or could not be. A kind that may not be watched is given up.
-func (m *Mirror) Follow(ctx context.Context, config *rest.Config, resources ...Resource) {
+func (m *ObjectCache) Follow(ctx context.Context, config *rest.Config, resources ...Resource) {
 	var tried sync.WaitGroup
 	for _, of := range resources {
 		tried.Add(1)
@@ -33,8 +33,8 @@ func (m *Mirror) Follow(ctx context.Context, config *rest.Config, resources ...R
 }
 
 // follow lists a kind and has it for as long as no change is missed.
-func (m *Mirror) follow(ctx context.Context, config *rest.Config, of Resource, listed func()) error {
-	var list []*Held
+func (m *ObjectCache) follow(ctx context.Context, config *rest.Config, of Resource, listed func()) error {
+	var list []*CachedObject
 	version, err := Items(ctx, config, of, "", of.documents(func(d *manifest.Document) error {
 		object, err := decoded(d)
 		if err == nil {
@@ -54,7 +54,7 @@ func (m *Mirror) follow(ctx context.Context, config *rest.Config, of Resource, l
 	})
 }
 
-func (m *Mirror) event(d *manifest.Document, gone bool) error {
+func (m *ObjectCache) event(d *manifest.Document, gone bool) error {
 	object, err := decoded(d)
 	if err != nil {
 		return err
@@ -79,7 +79,7 @@ func decoded(d *manifest.Document) (object client.Object, err error) {
 	return object, err
 }
 
-func (m *Mirror) put(list []*Held, d *manifest.Document, object client.Object) []*Held {
+func (m *ObjectCache) put(list []*CachedObject, d *manifest.Document, object client.Object) []*CachedObject {
 	at, there := find(list, keyOf(d))
 	if there {
 		list[at] = m.hold(d, object, list[:at+1])
@@ -88,10 +88,10 @@ func (m *Mirror) put(list []*Held, d *manifest.Document, object client.Object) [
 	return slices.Insert(list, at, m.hold(d, object, list[:at]))
 }
 
-func (m *Mirror) change(kind schema.GroupKind, lists func()) {
+func (m *ObjectCache) change(kind schema.GroupKind, lists func()) {
 	m.mu.Lock()
 	if m.lists == nil {
-		m.lists = map[schema.GroupKind][]*Held{}
+		m.lists = map[schema.GroupKind][]*CachedObject{}
 	}
 	lists()
 	m.changed = time.Now()
@@ -99,7 +99,7 @@ func (m *Mirror) change(kind schema.GroupKind, lists func()) {
 	m.tell(kind, nil)
 }
 
-func (m *Mirror) tell(kind schema.GroupKind, err error) {
+func (m *ObjectCache) tell(kind schema.GroupKind, err error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	for told := range m.listeners {
@@ -110,7 +110,7 @@ func (m *Mirror) tell(kind schema.GroupKind, err error) {
 // Listen has told called until ctx ends: when the Mirror has a change of a kind, and with the error
 // when it can have none just now. told must not block, nor ask the Mirror. It gives the time of the
 // last change before.
-func (m *Mirror) Listen(ctx context.Context, told listener) time.Time {
+func (m *ObjectCache) Listen(ctx context.Context, told listener) time.Time {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.listeners == nil {

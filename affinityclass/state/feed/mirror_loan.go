@@ -11,16 +11,16 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
-// Loan is the nodes and Pods of a Mirror, placed, for one who asks at a time. It goes from one to
+// SnapshotLease is the nodes and Pods of a Mirror, placed, for one who asks at a time. It goes from one to
 // the next, and each places what has changed since; who finds it gone places them all. So no question
 // waits for another, and no watch for a question. The zero Loan is not taken.
-type Loan struct {
+type SnapshotLease struct {
 	// Placed is for state.Options. Nodes and Pods that are changed in it have to be put back.
 	Placed *placement.Snapshot
 	// Mirror has what there was at that moment, and changes no more.
-	Mirror *Mirror
+	Mirror *ObjectCache
 
-	from *Mirror
+	from *ObjectCache
 	*spare
 }
 
@@ -38,7 +38,7 @@ type version struct {
 
 // Take makes the Loan. False says that it is taken already, or that the Mirror does not have nodes
 // and Pods just now, as a nil one.
-func (l *Loan) Take(from *Mirror) bool {
+func (l *SnapshotLease) Take(from *ObjectCache) bool {
 	if from == nil || l.from != nil {
 		return false
 	}
@@ -54,23 +54,23 @@ func (l *Loan) Take(from *Mirror) bool {
 	}
 	s.nodes = catchUp(s.nodes, nodes, s.placed.SetNode, func(name types.NamespacedName) { s.placed.RemoveNode(name.Name) })
 	s.pods = catchUp(s.pods, pods, s.placed.SetPod, s.placed.RemovePod)
-	*l = Loan{s.placed, now, from, s}
+	*l = SnapshotLease{s.placed, now, from, s}
 	return true
 }
 
 // Return leaves it to the next one, if it was taken. Nothing of it may be read afterwards.
-func (l *Loan) Return() {
+func (l *SnapshotLease) Return() {
 	if l.from != nil {
 		l.placed.Strip()
 		l.from.spare.Store(l.spare)
-		*l = Loan{}
+		*l = SnapshotLease{}
 	}
 }
 
-func (m *Mirror) frozen() *Mirror {
+func (m *ObjectCache) frozen() *ObjectCache {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	now := &Mirror{files: m.files, lists: map[schema.GroupKind][]*Held{}}
+	now := &ObjectCache{files: m.files, lists: map[schema.GroupKind][]*CachedObject{}}
 	for kind, list := range m.lists {
 		now.lists[kind] = slices.Clone(list)
 	}
@@ -78,16 +78,16 @@ func (m *Mirror) frozen() *Mirror {
 }
 
 // all are the objects of a kind in a Mirror that changes no more, be it of files or of a cluster.
-func (m *Mirror) all(kind schema.GroupKind) ([]*Held, bool) {
+func (m *ObjectCache) all(kind schema.GroupKind) ([]*CachedObject, bool) {
 	if list, followed := m.lists[kind]; len(m.files) == 0 {
 		return list, followed
 	}
-	return slices.DeleteFunc(slices.Clone(m.files), func(held *Held) bool { return held.Kind != kind }), true
+	return slices.DeleteFunc(slices.Clone(m.files), func(held *CachedObject) bool { return held.Kind != kind }), true
 }
 
 // catchUp tells of what is gone or new since, and gives what there is now. Both lists are by their
 // keys, unless nothing has changed or there was nothing.
-func catchUp[T any](had []version, now []*Held, set func(T), gone func(types.NamespacedName)) []version {
+func catchUp[T any](had []version, now []*CachedObject, set func(T), gone func(types.NamespacedName)) []version {
 	has := make([]version, 0, len(now))
 	for len(had) > 0 || len(now) > 0 {
 		switch {

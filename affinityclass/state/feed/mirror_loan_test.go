@@ -18,12 +18,12 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
-func followed() *Mirror {
-	return &Mirror{lists: map[schema.GroupKind][]*Held{state.Node: nil, state.Pod: nil}}
+func followed() *ObjectCache {
+	return &ObjectCache{lists: map[schema.GroupKind][]*CachedObject{state.Node: nil, state.Pod: nil}}
 }
 
 // stir has some nodes and Pods come, change and go.
-func stir(t *testing.T, m *Mirror, random *rand.Rand) {
+func stir(t *testing.T, m *ObjectCache, random *rand.Rand) {
 	t.Helper()
 	for range random.IntN(8) {
 		text := fmt.Sprintf(`{"apiVersion":"v1","kind":"Node","metadata":{"name":"n%d"},"status":{"allocatable":{"cpu":"%d","pods":"9"}}}`, random.IntN(5), random.IntN(9))
@@ -43,7 +43,7 @@ func stir(t *testing.T, m *Mirror, random *rand.Rand) {
 }
 
 // placedBy tells what a State of these options has placed that is filled from a Mirror.
-func placedBy(t *testing.T, m *Mirror, options state.Options) (told []string) {
+func placedBy(t *testing.T, m *ObjectCache, options state.Options) (told []string) {
 	t.Helper()
 	s := state.New(options)
 	if err := (Cluster{Mirror: m}).List(t.Context(), s, "", state.Node, state.Pod); err != nil {
@@ -59,7 +59,7 @@ func placedBy(t *testing.T, m *Mirror, options state.Options) (told []string) {
 
 func TestALoanHasWhatThereWasWhenItWasTaken(t *testing.T) {
 	m, random := followed(), rand.New(rand.NewPCG(1, 2))
-	var loans [2]Loan // which are returned in any order
+	var loans [2]SnapshotLease // which are returned in any order
 	var wanted [2][]string
 	for round := range 500 {
 		stir(t, m, random)
@@ -77,7 +77,7 @@ func TestALoanHasWhatThereWasWhenItWasTaken(t *testing.T) {
 }
 
 func TestALoanCostsWhatHasChanged(t *testing.T) {
-	m, random, loan := followed(), rand.New(rand.NewPCG(1, 2)), Loan{}
+	m, random, loan := followed(), rand.New(rand.NewPCG(1, 2)), SnapshotLease{}
 	for range 20 {
 		stir(t, m, random)
 	}
@@ -94,13 +94,13 @@ func TestALoanCostsWhatHasChanged(t *testing.T) {
 func TestNothingIsLentOfAKindThatIsNotFollowed(t *testing.T) {
 	m := followed()
 	delete(m.lists, state.Pod)
-	if loan := new(Loan); loan.Take(m) || loan.Take(nil) {
+	if loan := new(SnapshotLease); loan.Take(m) || loan.Take(nil) {
 		t.Error("it is lent")
 	}
 }
 
 func TestWhatOneAddsToALoanIsNotLentOn(t *testing.T) {
-	m, loan := followed(), Loan{}
+	m, loan := followed(), SnapshotLease{}
 	loan.Take(m)
 	loan.Placed.Expect(&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "data"}})
 	loan.Placed.SetRead(placement.PersistentVolumes, true)

@@ -12,7 +12,7 @@ import (
 
 // kinOf has a Pod share what it has alike with the one before it: those of one template stand
 // together, and are most of a cluster. BenchmarkLargeCluster of test/page carries it.
-func kinOf(pod *corev1.Pod, before []*Held) *Kin {
+func kinOf(pod *corev1.Pod, before []*CachedObject) *Kin {
 	if len(before) > 0 {
 		last := before[len(before)-1]
 		if sibling, ok := last.Object.(*corev1.Pod); ok && sharePod(pod, sibling) {

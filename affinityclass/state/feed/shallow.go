@@ -13,13 +13,13 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
-// Shallow wraps the transport to an API server, for rest.Config.Wrap, so that no object can end a
+// DepthLimitTransport wraps the transport to an API server, for rest.Config.Wrap, so that no object can end a
 // list or a watch by its depth: see bounded.Shallow. What is read so is not to be written back whole.
-func Shallow(next http.RoundTripper) http.RoundTripper { return shallow{next: next} }
+func DepthLimitTransport(next http.RoundTripper) http.RoundTripper { return shallow{next: next} }
 
-// Narrow is Shallow for who needs of releases and Tenants no more than a watch keeps, and of the
+// FieldFilterTransport is Shallow for who needs of releases and Tenants no more than a watch keeps, and of the
 // metadata of an object in a namespace no more than of theirs: the rest is never decoded.
-func Narrow(next http.RoundTripper) http.RoundTripper {
+func FieldFilterTransport(next http.RoundTripper) http.RoundTripper {
 	return shallow{next, state.ReleaseShape(), map[string]bounded.Shape{
 		state.HelmRelease.Group + "/helmreleases": answerOf(state.ReleaseShape), state.Tenant.Group + "/tenants": answerOf(state.TenantShape),
 	}}

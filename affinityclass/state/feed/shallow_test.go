@@ -30,7 +30,7 @@ func TestValuesOfReleasesAreNeverDecodedAndAWatchLosesNothing(t *testing.T) {
 		"/apis/apps.cozystack.io/v1alpha1/namespaces/a/tenants/b": `{"metadata":{"name":"b","labels":{` + values + `}},"spec":{"allowedAffinityClasses":[]}}`,
 		"/api/v1/namespaces/helmreleases/configmaps/c":            `{"data":{}}`,
 	} {
-		response, err := Narrow(answering(text)).RoundTrip(httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, http.NoBody))
+		response, err := FieldFilterTransport(answering(text)).RoundTrip(httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, http.NoBody))
 		if err != nil {
 			t.Fatal(err)
 		}

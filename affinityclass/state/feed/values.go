@@ -11,9 +11,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
-// Text is what stands in a ConfigMap or a Secret under a key, read anew each time; false
+// ReadValuesKey is what stands in a ConfigMap or a Secret under a key, read anew each time; false
 // where there is no such object or key. The reader must not be cached.
-func Text(ctx context.Context, reader client.Reader, kind string, at client.ObjectKey, key string) ([]byte, bool, error) {
+func ReadValuesKey(ctx context.Context, reader client.Reader, kind string, at client.ObjectKey, key string) ([]byte, bool, error) {
 	ctx = context.WithValue(ctx, askedShape{}, bounded.Shape{"data": {key: nil}, "binaryData": {key: nil}}.With("apiVersion", "kind"))
 	data := map[string][]byte{}
 	var err error
