@@ -49,7 +49,7 @@ func spoken(t *testing.T) map[string]string {
 		t.Fatal("docs/affinityctl.md does not describe drain")
 	}
 	texts["docs/affinityctl.md"] = help
-	for _, name := range []string{"README.md", "charts/affinity-webhook/values.yaml", "docs/classes.md", "docs/messages.md", "docs/map.md", "docs/measurements.md", "docs/placement.md"} {
+	for _, name := range []string{"README.md", "charts/affinity-webhook/values.yaml", "docs/classes.md", "docs/messages.md", "docs/architecture.md", "docs/measurements.md", "docs/placement.md"} {
 		for line := range strings.Lines(read(t, name)) {
 			if strings.Contains(line, "urge") || strings.Contains(line, "hole-node") || strings.Contains(line, "whole node") {
 				texts[name] += line
