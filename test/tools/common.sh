@@ -1,17 +1,16 @@
-# Shared by the scripts beside it; sourced, never run.
-# Each tool lives in a module of its own, so that its dependencies never bend the
-# project's go.mod. Tools are built into bin/ with the ordinary Go build cache:
-# slow once, a second afterwards.
+# Helper functions that the scripts in this directory source.
+# Each tool has its own Go module, which keeps its dependencies out of the project's
+# go.mod. Tools are built into bin/; after the first build they come from the build cache.
 
 tools=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=$(cd "$tools/../.." && pwd)
 
 say() { printf '==> %s\n' "$*" >&2; }
 
-# build MODULE PACKAGE NAME FIRST-BUILD-TIME puts the tool NAME into bin/.
+# build MODULE PACKAGE NAME FIRST-BUILD-TIME builds PACKAGE as bin/NAME.
 build() {
 	if [ ! -x "$root/bin/$3" ]; then
-		say "building $3 (the first time on two cores: $4)"
+		say "building $3 (the first build takes about $4 on two cores)"
 	fi
 	(cd "$tools/$1" && go build -o "$root/bin/$3" "$2")
 }
@@ -40,7 +39,7 @@ build_helm_unittest() {
 	build unittest github.com/helm-unittest/helm-unittest/cmd/helm-unittest helm-unittest "1 min"
 }
 
-# modules prints the folder of every Go module of the repository.
+# modules prints the directory of every Go module in the repository.
 modules() {
 	(cd "$root" && find . -name go.mod -not -path './bin/*' -not -path './.demo/*' -exec dirname {} \; | sort)
 }

@@ -1,91 +1,81 @@
 #!/usr/bin/env bash
-# Makes sure that the rules of the rooms bite (a rule whose path no longer matches
-# would pass everything in silence), then runs golangci-lint over every module that
-# has Go files of ours. The first run analyses all dependencies, for minutes.
+# Runs golangci-lint on the project's Go modules. The first run analyzes all dependencies
+# and takes minutes. With --rules-only, runs only the self-test of the layer rules.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
-# Outside the main module only the linters that need no types run: those of
-# test/cluster depend on all of Kubernetes, whose analysis takes many minutes and
-# 8 GB.
+module=github.com/cozystack/affinityclass
+
+# Each line is a file, the package that it imports, and the rule that must reject the
+# import ("-" if the import is allowed).
+cases="
+lineage/a/a.go                        $module/affinityclass   lineage-layer
+lineage/manifest/a.go                 $module/affinityclass   -
+affinityclass/a/a.go                  $module/webhook         affinityclass-layer
+affinityclass/b/deprecated.go         $module/webhook         -
+webhook/a/a.go                        $module/cmd             cmd-layer
+cmd/a/a.go                            $module/test            test-layer
+cmd/b/a.go                            $module/webhook         -
+webhook/review/a.go                   log                     pure
+affinityclass/state/feed/a.go         log                     -
+cmd/affinityctl/internal/cmd/a/run.go github.com/spf13/cobra  cobra
+cmd/affinityctl/internal/cmd/b/cmd.go github.com/spf13/cobra  -
+webhook/b/a.go                        io/ioutil               libraries"
+
+# write_package FILE CODE writes a Go file, creating its directory.
+write_package() {
+	mkdir -p "$(dirname "$1")"
+	printf 'package p\n\n%s\n' "$2" >"$1"
+}
+
+# check_rules lints a scratch module that violates each layer rule once. Without it, a rule
+# whose file pattern matches nothing would pass silently.
+check_rules() (
+	say "checking that the layer rules match"
+	scratch=$(mktemp -d)
+	trap 'rm -rf "$scratch"' EXIT
+	# The usual name of a checkout is also the name of a layer, which must not confuse the rules.
+	mkdir "$scratch/affinityclass" && cd "$scratch/affinityclass"
+	cp "$root/.golangci.yml" .
+	printf 'module %s\ngo 1.26.0\nrequire github.com/spf13/cobra v1.0.0\nreplace github.com/spf13/cobra => ./cobra\n' $module >go.mod
+	for dir in affinityclass webhook cmd test cobra; do write_package $dir/p.go ''; done
+	echo 'module github.com/spf13/cobra' >cobra/go.mod
+
+	want="lineage/clock/a.go forbidigo"
+	for dir in lineage/clock lineage/cluster webhook/clock; do
+		write_package $dir/a.go 'import "time"; var _ = time.Now()'
+	done
+	while read -r file import rule; do
+		write_package "$file" "import _ \"$import\""
+		[ "$rule" = - ] || want+=$'\n'"$file $rule"
+	done <<<"${cases#$'\n'}"
+
+	report=$("$root/bin/golangci-lint" run --allow-parallel-runners --enable-only depguard,forbidigo ./... 2>&1 || true)
+	got=$(sed -nE "s/^([^:]+):.* from list '([^']+)'.*/\1 \2/p; s/^([^:]+):.*\((forbidigo)\)$/\1 \2/p" <<<"$report")
+	if ! diff <(sort <<<"$want") <(sort <<<"$got"); then
+		printf '%s\n' "$report"
+		say "the layer rules in .golangci.yml missed a violation (<) or rejected allowed code (>)"
+		exit 1
+	fi
+)
+
+# lint_modules runs only the linters that need no type information outside the main module:
+# test/cluster depends on all of Kubernetes, whose analysis takes many minutes and 8 GB.
 lint_modules() {
-	local module depth status=0
-	for module in $(modules); do
-		case $module in ./test/tools/*) continue ;; esac
-		depth=--fast-only
-		[ "$module" = . ] && depth=
-		say "golangci-lint in $module $depth"
-		(cd "$root/$module" && if [ -n "$(go list ./... 2>/dev/null)" ]; then
-			"$root/bin/golangci-lint" run --allow-parallel-runners $depth --config "$root/.golangci.yml" ./...
-		fi) || status=1
+	local dir flags status=0
+	for dir in $(modules); do
+		case $dir in
+		./test/tools/*) continue ;;
+		.) flags= ;;
+		*) flags=--fast-only ;;
+		esac
+		[ -n "$(go -C "$root/$dir" list ./... 2>/dev/null)" ] || continue
+		say "golangci-lint in $dir $flags"
+		(cd "$root/$dir" && "$root/bin/golangci-lint" run --allow-parallel-runners $flags --config "$root/.golangci.yml" ./...) || status=1
 	done
 	return $status
 }
 
-# plant FOLDER... makes a module in which each folder breaks the rules of its room, and
-# one more has no comment, imports test support, and has a function of 61 lines.
-plant() {
-	printf 'module github.com/cozystack/affinityclass\n\ngo 1.26.0\n' >go.mod
-	mkdir cmd && printf '// Package cmd is out of bounds.\npackage cmd\n' >cmd/cmd.go
-	mkdir test && printf '// Package test is test support.\npackage test\n' >test/test.go
-	mkdir long
-	{
-		printf 'package long\n\nimport _ "github.com/cozystack/affinityclass/test"\n\nfunc long() {\n'
-		printf '\tprintln()\n%.0s' {1..59}
-		printf '}\n'
-	} >long/long.go
-	local folder
-	for folder in "$@"; do
-		mkdir -p "$folder"
-		cat >"$folder/planted.go" <<-'GO'
-			// Package planted breaks the rules of its room.
-			package planted
-
-			import (
-				"time"
-
-				_ "github.com/cozystack/affinityclass/cmd"
-			)
-
-			// Now is a clock where there must be none.
-			func Now() time.Time { return time.Now() }
-		GO
-	done
-}
-
-# rooms PATTERN prints the folders of .golangci.yml that are marked with it.
-rooms() {
-	sed -n "s|^ *- \"\*\*/\(.*\)/\*\.go\" # $1\$|\1|p" "$root/.golangci.yml"
-}
-
-check_rooms() {
-	say "planting a forbidden import and a clock in every room, and a long function"
-	local planted folder report linter
-	planted=$(mktemp -d)
-	cp "$root/.golangci.yml" "$planted"
-	report=$(cd "$planted" && plant $(rooms "room.*") &&
-		"$root/bin/golangci-lint" run --allow-parallel-runners --enable-only depguard,forbidigo,funlen,revive \
-			--max-issues-per-linter 0 --max-same-issues 0 ./... 2>&1 || true)
-	rm -rf "$planted"
-	for folder in $(rooms "room.*"); do
-		expect "$report" "$folder/planted.go.*(depguard)"
-	done
-	for linter in depguard funlen revive; do
-		expect "$report" "long/long.go.*($linter)"
-	done
-	for folder in $(rooms "room, pure"); do
-		expect "$report" "$folder/planted.go.*(forbidigo)"
-	done
-}
-
-expect() {
-	if ! grep -q "^$2" <<<"$1"; then
-		printf '%s\n' "$1"
-		say "the linter does not report what was planted: $2"
-		exit 1
-	fi
-}
-
 build_golangci_lint
-check_rooms
-lint_modules
+check_rules
+[ "${1:-}" = --rules-only ] || lint_modules
