@@ -43,8 +43,8 @@ func controller(kind *schema.GroupKind) string {
 // spared finds the exemption that lets the Pods of a running workload through. Who creates them
 // follows from a built-in kind. Of others it is taken to be whom the exemption names, if that
 // says by ownerKind or podSelector which Pods it is for.
-func (d *Decision) spared(request *review.Request) (found *affinityclass.Exemption, follows bool) {
-	creation := affinityclass.Creation{Namespace: request.Namespace, Controller: controls(request), Labels: request.Pod.Metadata.Labels}
+func (d *Decision) spared(request *review.Request, labels map[string]string) (found *affinityclass.Exemption, follows bool) {
+	creation := affinityclass.Creation{Namespace: request.Namespace, Controller: controls(request), Labels: labels}
 	var accounts []string
 	if creation.Controller != nil {
 		accounts = review.Creators(*creation.Controller)
@@ -74,7 +74,7 @@ func (d *Decision) running(request *review.Request, v review.Verdict) (review.Ve
 	if !d.options.Running || !slices.Contains(breaks, v.Reason) {
 		return v, false
 	}
-	exemption, follows := d.spared(request)
+	exemption, follows := d.spared(request, v.Facts.Labels)
 	if exemption == nil {
 		return v, follows
 	}

@@ -13,10 +13,10 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
-	"github.com/cozystack/affinityclass/lineage/manifest"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -47,9 +47,11 @@ type Options struct {
 	// what controls them, as far as that is known.
 	Running bool
 	Owners  *Owners // that were listed; nil: none
-	// Refusal is why the server reads no owner of a kind, and so refuses its Pods in every mode, whatever
-	// can be read here. Nil: it reads what can.
+	// Refusal returns why the server may not read owners of a kind, or nil if it may. Such owners
+	// count as unreadable even if the caller can read them. A nil Refusal refuses nothing.
 	Refusal func(schema.GroupKind) error
+
+	serverCredentials bool // owners are read with the server's own RBAC permissions
 }
 
 // NewDecision asks a State that changes no more, by the rules that it was made with, and begin
@@ -103,6 +105,9 @@ func (d *Decision) Verdict(ctx context.Context, request *review.Request) review.
 		request.Creator.Groups = nil // a tenant can write all that a mirror Pod is known by
 	}
 	v := d.reviewer.Pod(ctx, d.asSent(request))
+	if d.failedLocally(&v) {
+		v.Kind, v.Warnings, v.Repeated = review.Unknown, v.Warnings[:len(v.Warnings)-v.Repeated], 0
+	}
 	if v.Kind == review.Unknown && v.Facts.Err != nil {
 		v.Message = v.Facts.Err.Error()
 	}
@@ -113,6 +118,22 @@ func (d *Decision) Verdict(ctx context.Context, request *review.Request) review.
 		v, _ = d.running(request, v) // of who is exempt nothing is said in a milder mode either
 	}
 	return v
+}
+
+// failedLocally reports whether a verdict admits a Pod despite a read that failed here but may
+// succeed on the server. The Pod was not evaluated, so the verdict must not be reported as the server's.
+func (d *Decision) failedLocally(v *review.Verdict) bool {
+	if v.Kind != review.Warned || v.Facts.Err == nil {
+		return false
+	}
+	switch v.Reason {
+	case review.OwnerForbidden:
+		_, refused := errors.AsType[serverRefusal](v.Facts.Err)
+		return !refused && !d.options.serverCredentials && !errors.Is(v.Facts.Err, lineage.ErrNoKind)
+	case review.OwnerUnreadable, review.ClassForbidden, review.ClassUnreadable:
+		return true
+	}
+	return false
 }
 
 // by is the same Decision of Pods that an account creates.
@@ -174,7 +195,7 @@ func spares(ctx context.Context, reviewer *review.Reviewer, request *review.Requ
 	asked := *request
 	asked.Creator.Username = account
 	verdict := reviewer.Pod(ctx, &asked)
-	return verdict.Reason == review.Exempt
+	return verdict.Reason == review.Exempt || verdict.Reason == review.OwnerBroken && verdict.Admits()
 }
 
 // someone is an account that an exemption's username stands for.

@@ -33,10 +33,15 @@ func (p permitted) Live() lineage.Getter { return permitted{p.reads, p.reads.Liv
 
 func (p permitted) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
 	if err := p.refusal(ref.GroupKind); err != nil {
-		return nil, err
+		return nil, serverRefusal{err}
 	}
 	return p.get.Get(ctx, ref)
 }
+
+// serverRefusal is an error that the server would get too.
+type serverRefusal struct{ error }
+
+func (e serverRefusal) Unwrap() error { return e.error }
 
 // asSent is the request, unless it is about a template of such a kind: that walk would begin above
 // the read that fails. Then it is about a Pod of it.

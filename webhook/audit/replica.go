@@ -41,7 +41,8 @@ const (
 
 // decision asks a fork of the State.
 func (r *Replica) decision(known *state.State) *Decision {
-	options := Options{Now: time.Now(), Running: true}
+	options := Options{Now: time.Now(), Running: true, serverCredentials: true}
+	options.Deployers = state.Fixed{State: known}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: known}}
 	return NewDecision(known, Once(r.Lineage, &Owners{}), KnownKinds(), options)
 }

@@ -51,7 +51,7 @@ func TestAReleaseMayComeBeforeWhatItTakesValuesFrom(t *testing.T) {
 	shop.classes, shop.liveClasses = w.classes, w.classes
 	shop.cached["HelmRelease/web"] = asStored(t, early)
 	shop.live["HelmRelease/web"] = shop.cached["HelmRelease/web"]
-	for mode, want := range map[policy.Mode]review.Kind{policy.Deny: review.Unknown, policy.Warn: review.Warned, policy.Audit: review.Allowed} {
+	for mode, want := range map[policy.Mode]review.Kind{policy.Deny: review.Unknown, policy.Warn: review.Warned, policy.Audit: review.Warned} {
 		req.Mode = mode
 		if v := judge(shop, req); v.Kind != want || v.Reason != review.ClassAwaited {
 			t.Errorf("in %s a Pod is answered with %s %s: %s", mode, v.Kind, v.Reason, v.Message)

@@ -104,7 +104,11 @@ func (p *podReview) classAwaited(policies *policy.Snapshot) Verdict {
 		return p.exempt(exemption, nil)
 	}
 	p.action = p.request.Mode.Milder(v1alpha1.Deny)
-	return p.soften(p.deny(&denial{kind: Unknown, reason: ClassAwaited, code: http.StatusServiceUnavailable,
+	v := p.deny(&denial{kind: Unknown, reason: ClassAwaited, code: http.StatusServiceUnavailable,
 		what: "the AffinityClass of its release is not known yet, since something that the release takes its values from did not exist",
-		todo: "see that all of its spec.valuesFrom exists, or name the class in its " + valuesField}))
+		todo: "see that all of its spec.valuesFrom exists, or name the class in its " + valuesField})
+	if !enforces(p.request.Mode) {
+		return v // Reviewer.tolerate turns it into a warning
+	}
+	return p.soften(v)
 }

@@ -2,6 +2,7 @@ package review
 
 import (
 	"fmt"
+	"maps"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -17,7 +18,31 @@ func (p *podReview) exemption(policies *policy.Snapshot) (*affinityclass.Exempti
 	if p.request.Template != nil && p.request.Maker == nil || p.request.ready != nil {
 		return nil, false
 	}
-	return policies.Exempt(p.request.creation(), p.request.Now)
+	creation := p.request.creation()
+	creation.Labels = p.exemptionLabels()
+	return policies.Exempt(creation, p.request.Now)
+}
+
+// exemptionLabels returns the labels that an exemption's podSelector is matched against. A Pod
+// keeps the labels that its controller gave it, so the class and application labels may be forged.
+// They are replaced here by the values that the lineage gives.
+func (p *podReview) exemptionLabels() map[string]string {
+	keys, derived := ClassLabels(), map[string]string(nil)
+	if !p.options.ExternalApplicationLabels {
+		keys = append(keys, ApplicationLabels()...)
+	}
+	if !p.assumed {
+		derived = p.labels()
+	}
+	labels := map[string]string{}
+	maps.Copy(labels, p.request.Pod.Metadata.Labels)
+	for _, key := range keys {
+		delete(labels, key)
+		if value, ok := derived[key]; ok {
+			labels[key] = value
+		}
+	}
+	return labels
 }
 
 // exempt is the verdict on a Pod that an exemption lets through as it is created.

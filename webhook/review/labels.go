@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -33,16 +34,45 @@ func ApplicationLabels() LabelSet {
 // ClassLabels is the label derived from the class.
 func ClassLabels() LabelSet { return LabelSet{policy.ClassLabel} }
 
-// Labels is the patch that gives a Pod the labels of its release and class. It
-// never denies: where nothing can be derived it only removes what the Pod's
-// writer put there, and the validating side judges.
+// Labels returns the patch of DeriveLabels without its warnings.
 func (r *Reviewer) Labels(ctx context.Context, req *Request, keep LabelSet) []PatchOp {
+	ops, _ := r.DeriveLabels(ctx, req, keep)
+	return ops
+}
+
+// DeriveLabels returns the patch that gives a Pod the labels of its release and class, for the
+// keys in keep. It never denies.
+//
+// On a Pod without a controller, wrong values are replaced or removed. A Pod with a controller
+// keeps the labels that it arrived with: they may be part of the controller's selector, and a
+// controller that does not see its Pods creates more without end. A mismatch is a warning there.
+func (r *Reviewer) DeriveLabels(ctx context.Context, req *Request, keep LabelSet) (ops []PatchOp, warnings []string) {
 	if req.mirror() {
-		return nil
+		return nil, nil
 	}
 	found := r.find(ctx, req, r.begin(req.Namespace))
-	return patch("labels", req.Pod.Metadata.Labels, found.labels(), keep)
+	have, want := req.Pod.Metadata.Labels, found.labels()
+	if !slices.ContainsFunc(req.Pod.Metadata.OwnerReferences, controls) {
+		return patch("labels", have, want, keep), nil
+	}
+	var missing LabelSet
+	for _, key := range keep {
+		value, present := have[key]
+		derived, known := want[key]
+		switch {
+		case !present:
+			missing = append(missing, key)
+		case found.unresolved() || known && value == derived:
+		case known:
+			warnings = append(warnings, clip(fmt.Sprintf("label %s is %q, but the Pod's release gives %q; %s", key, quoted(value), derived, labelIgnored)))
+		default:
+			warnings = append(warnings, clip(fmt.Sprintf("label %s is %q, but no release gives the Pod that label; %s", key, quoted(value), labelIgnored)))
+		}
+	}
+	return patch("labels", have, want, missing), warnings
 }
+
+const labelIgnored = "it is kept for the controller's selector and does not affect the AffinityClass"
 
 // labels are what can be derived for certain: nothing from several releases.
 func (p *podReview) labels() map[string]string {

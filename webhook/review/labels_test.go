@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -37,7 +38,8 @@ func TestLabels(t *testing.T) {
 		{"other labels stay, ours are added beside them", func(_ *world, r *review.Request) { r.Pod.Metadata.Labels = map[string]string{"app": "web"} }, allLabels(),
 			[]review.PatchOp{set("affinity-class", "dc1"), set("application.group", "apps.cozystack.io"), set("application.kind", "Postgres"), set("application.name", "web")}},
 		{"a second pass changes nothing", func(_ *world, r *review.Request) { r.Pod.Metadata.Labels = derived }, allLabels(), nil},
-		{"what a user wrote there is replaced", func(_ *world, r *review.Request) {
+		{"a wrong value on a Pod without a controller is replaced", func(_ *world, r *review.Request) {
+			r.Pod.Metadata.OwnerReferences[0].Controller = nil
 			r.Pod.Metadata.Labels = map[string]string{policy.ClassLabel: "dc2"}
 		}, review.ClassLabels(), []review.PatchOp{set("affinity-class", "dc1")}},
 		{"and removed where nothing can be derived", func(_ *world, r *review.Request) {
@@ -62,6 +64,61 @@ func TestLabels(t *testing.T) {
 				t.Error(diff)
 			}
 		})
+	}
+}
+
+func TestDeriveLabels_KeepsLabelsOfControlledPod(t *testing.T) {
+	for name, tt := range map[string]struct {
+		change   func(*world)
+		label    string
+		adds     int
+		warnings int
+	}{
+		"matching value":   {func(*world) {}, "dc1", 3, 0},
+		"other value":      {func(*world) {}, "dc2", 3, 1},
+		"no release":       {func(w *world) { delete(w.cached, "HelmRelease/web") }, "dc2", 0, 1},
+		"unreadable owner": {func(w *world) { w.failing["ReplicaSet"] = lineage.ErrForbidden }, "dc2", 0, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, req := shop()
+			tt.change(w)
+			req.Pod.Metadata.Labels = map[string]string{policy.ClassLabel: tt.label}
+			ops, warnings := review.New(w.begin, w, review.Options{}).DeriveLabels(t.Context(), req, allLabels())
+			for _, op := range ops {
+				if op.Op != "add" || op.Key == policy.ClassLabel {
+					t.Errorf("the patch changes a label that the Pod arrived with: %+v", op)
+				}
+			}
+			if len(ops) != tt.adds || len(warnings) != tt.warnings {
+				t.Errorf("got patch %+v and warnings %q, want %d operations and %d warnings", ops, warnings, tt.adds, tt.warnings)
+			}
+		})
+	}
+}
+
+// A controlled Pod keeps forged labels, so exemptions must not believe them.
+func TestPod_ExemptionIgnoresForgedApplicationLabel(t *testing.T) {
+	for _, tt := range []struct {
+		selected string
+		external bool
+		want     review.Reason
+	}{
+		{"Importer", false, review.ContractBroken},
+		{"Postgres", false, review.Exempt},
+		{"Importer", true, review.Exempt},
+	} {
+		exemption := &v1alpha1.AffinityExemption{}
+		exemption.Name, exemption.Spec.Usernames, exemption.Spec.Reason = "e", []string{"operator"}, "test"
+		exemption.Spec.PodSelector = &v1alpha1.PodSelector{MatchLabels: map[string]string{lineage.LabelApplicationKind: tt.selected}}
+		w, req := shop()
+		w.classes = w.classes.WithExemption(exemption)
+		w.liveClasses = w.classes
+		req.Creator.Username, req.Pod.Spec.NodeSelector = "operator", nil
+		req.Pod.Metadata.Labels = map[string]string{lineage.LabelApplicationKind: "Importer"}
+		got := review.New(w.begin, w, review.Options{ExternalApplicationLabels: tt.external}).Pod(t.Context(), req)
+		if got.Reason != tt.want {
+			t.Errorf("%+v: got %s %s", tt, got.Kind, got.Reason)
+		}
 	}
 }
 

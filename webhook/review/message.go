@@ -16,6 +16,7 @@ import (
 func (p *podReview) deny(d *denial) Verdict {
 	v := d.of(p.verdict(d.kind, d.reason), p.title())
 	v.Facts.Chain, v.Facts.Top = lineage.ChainString(p.shown(p.chain())), top(p.chain())
+	v.Facts.Labels = p.exemptionLabels()
 	v.Causes = append(v.Causes, p.grounds(v.Facts)...)
 	return v
 }

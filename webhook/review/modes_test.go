@@ -1,6 +1,7 @@
 package review_test
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -50,7 +51,7 @@ func TestTheMilderOfNamespaceAndClassDecides(t *testing.T) {
 	}
 }
 
-func TestModesSoftenTheContractAlone(t *testing.T) {
+func TestPod_WarnAndAuditNeverDeny(t *testing.T) {
 	for name, tt := range map[string]struct {
 		change func(*world, *review.Request)
 		reason review.Reason
@@ -58,12 +59,21 @@ func TestModesSoftenTheContractAlone(t *testing.T) {
 		"a malformed class":         {func(w *world, _ *review.Request) { w.cached["HelmRelease/web"] = release("web", "Dc_1") }, review.ClassMalformed},
 		"a class that is not there": {func(w *world, _ *review.Request) { w.classes, w.liveClasses = policy.New(), policy.New() }, review.ClassNotFound},
 		"an owner that is gone":     {func(w *world, _ *review.Request) { delete(w.cached, "ReplicaSet/web-7c") }, review.OwnerBroken},
+		"a forbidden owner":         {func(w *world, _ *review.Request) { w.failing["ReplicaSet"] = lineage.ErrForbidden }, review.OwnerForbidden},
+		"an owner that times out":   {func(w *world, _ *review.Request) { w.failing["ReplicaSet"] = context.DeadlineExceeded }, review.OwnerUnreadable},
+		"unreadable classes": {func(w *world, _ *review.Request) {
+			w.classes, w.liveClassesErr = policy.New(), context.DeadlineExceeded
+		}, review.ClassUnreadable},
 	} {
-		w, req := shop()
-		req.Mode = policy.Audit
-		tt.change(w, req)
-		if got := judge(w, req); got.Kind != review.Denied || got.Reason != tt.reason {
-			t.Errorf("%s: got %s %s", name, got.Kind, got.Reason)
+		for _, mode := range policy.Modes() {
+			w, req := shop()
+			req.Mode = mode
+			tt.change(w, req)
+			got := judge(w, req)
+			warned := got.Kind == review.Warned && len(got.Warnings) > 0 && got.Wrong()
+			if got.Reason != tt.reason || got.Admits() != (mode != policy.Deny) || got.Admits() != warned {
+				t.Errorf("%s in %s: got %s %s with warnings %q", name, mode, got.Kind, got.Reason, got.Warnings)
+			}
 		}
 	}
 }

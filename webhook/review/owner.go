@@ -37,7 +37,7 @@ func (p *podReview) ownerUnread(outcome lineage.Unknown) Verdict {
 	}
 	d.reason, d.code = OwnerForbidden, http.StatusForbidden
 	d.what = fmt.Sprintf("its owner's kind %s may not be read by the affinity webhook", kindText(outcome))
-	d.todo = fmt.Sprintf("have the platform admin add the kind to ClusterRole %s (chart value ownerKinds)", p.options.OwnerKindsRole)
+	d.todo = fmt.Sprintf("add it to the chart value extraOwnerKinds (ClusterRole %s)", p.options.OwnerKindsRole)
 	switch {
 	case outcome.Hop.Ref.GroupKind == secret:
 		d.todo = "remove the owner reference: Secrets are never read"

@@ -34,6 +34,12 @@ type Options struct {
 	Subtenants Subtenants
 	// Releases is asked whom a narrowed Tenant hits.
 	Releases Releases
+	// Deployers is asked when a Pod's owner is unreadable or missing. Without it, deny mode
+	// rejects every such Pod.
+	Deployers Deployers
+	// ExternalApplicationLabels is set when another webhook derives the application labels of
+	// Pods. Exemptions then match those labels as the Pod has them.
+	ExternalApplicationLabels bool
 	// Nodes are those that are known, for whoever writes a class that none belongs to.
 	Nodes func() []*corev1.Node
 	policy.Binary
@@ -70,21 +76,26 @@ func (r *Reviewer) Pod(ctx context.Context, req *Request) Verdict {
 		return verdict
 	}
 	verdict := r.judge(ctx, found)
-	if verdict.Kind == Denied {
-		verdict = r.judgeLive(ctx, req, reads.Live())
-	} else {
-		verdict = found.announce(verdict)
+	var live lineage.Getter
+	if verdict.Kind == Denied || found.unresolved() {
+		live = reads.Live()
 	}
+	if verdict.Kind == Denied {
+		found = r.find(ctx, req, live)
+		verdict = r.judgeLive(ctx, found)
+	}
+	verdict = found.announce(r.tolerate(ctx, found, verdict, reads, live))
 	return r.satisfiable(ctx, found, verdict)
 }
 
 // Template looks at the Pod template of a workload, from memory, and only warns:
 // whoever writes it learns at once what its Pods will be told.
 func (r *Reviewer) Template(ctx context.Context, req *Request) Verdict {
-	found := r.find(ctx, req, r.begin(req.Namespace))
+	reads := r.begin(req.Namespace)
+	found := r.find(ctx, req, reads)
 	v, denied := found.denyBinary()
 	if !denied {
-		v = r.judge(ctx, found)
+		v = r.tolerate(ctx, found, r.judge(ctx, found), reads, nil)
 	}
 	if v.Kind == Denied && len(v.Warnings) == 0 {
 		found.repeat(&v)
@@ -95,16 +106,15 @@ func (r *Reviewer) Template(ctx context.Context, req *Request) Verdict {
 	return found.announce(v)
 }
 
-func (r *Reviewer) judgeLive(ctx context.Context, req *Request, live lineage.Getter) Verdict {
-	found := r.find(ctx, req, live)
+func (r *Reviewer) judgeLive(ctx context.Context, found *podReview) Verdict {
 	if v, ok := found.unfollowed(); ok {
 		return v
 	}
-	policies, err := r.policies.Live(ctx, req.Namespace, found.classesAsked())
+	policies, err := r.policies.Live(ctx, found.request.Namespace, found.classesAsked())
 	if err != nil {
 		return found.policyUnread(err)
 	}
-	return found.announce(found.judge(policies))
+	return found.judge(policies)
 }
 
 func (r *Reviewer) judge(ctx context.Context, found *podReview) Verdict {

@@ -158,7 +158,7 @@ func TestPodVerdicts(t *testing.T) {
 			"Pod shop/web-7c-*: its owner, a ReplicaSet.apps, could not be read now; this may say nothing about the Pod itself: try again"},
 		{"a forbidden kind names the role to extend", func(w *world, _ *review.Request) { w.failing["ReplicaSet"] = lineage.ErrForbidden },
 			review.Unknown, review.OwnerForbidden, 403,
-			"Pod shop/web-7c-*: its owner's kind ReplicaSet.apps may not be read by the affinity webhook; have the platform admin add the kind to ClusterRole affinity-webhook-owner-kinds (chart value ownerKinds)"},
+			"Pod shop/web-7c-*: its owner's kind ReplicaSet.apps may not be read by the affinity webhook; add it to the chart value extraOwnerKinds (ClusterRole affinity-webhook-owner-kinds)"},
 		{"a kind nobody serves is lasting too", func(w *world, _ *review.Request) { w.failing["ReplicaSet"] = lineage.ErrNoKind },
 			review.Unknown, review.OwnerForbidden, 403,
 			"Pod shop/web-7c-*: its owner's kind ReplicaSet.apps is not served by this cluster; remove the owner reference, or have the platform admin install the kind"},

@@ -28,6 +28,8 @@ type podReview struct {
 	asked   affinityclass.Asked        // about its nodes
 	// unexempt is the exemption that would cover the Pod if it had no scheduling gates.
 	unexempt *affinityclass.Exemption
+	// assumed is set when outcome is one possible lineage of a Pod whose owner is unresolved.
+	assumed bool
 }
 
 // judge turns it into a verdict by classes and tenants as these policies

@@ -23,7 +23,10 @@ type Recording struct {
 
 	Hops       []Heard     `json:"hops"`                 // owners and releases, in the order of reading
 	Neighbours *Neighbours `json:"neighbours,omitempty"` // where it was asked of them
-	Answer     Answer      `json:"answer"`
+	// Deployers are the releases that the Pod might belong to, by the namespace that they deploy
+	// into. It is set only if an owner of the Pod is missing.
+	Deployers map[string][]*lineage.Object `json:"deployers,omitempty"`
+	Answer    Answer                       `json:"answer"`
 
 	Size int64 `json:"-"` // bytes that it may take in memory
 }
@@ -127,9 +130,42 @@ func hear(ctx context.Context, get lineage.Getter, ref lineage.Ref, live bool) (
 	return object, err
 }
 
+// recordDeployers adds the releases that deploy into a namespace to the recording, if there is one.
+func recordDeployers(ctx context.Context, namespace string, releases []*lineage.Object) {
+	rec, on := ctx.Value(listening{}).(*Recording)
+	if !on {
+		return
+	}
+	kept := make([]*lineage.Object, 0, len(releases))
+	for _, release := range releases {
+		stripped := *release
+		stripped.Annotations = Legible(release.Annotations)
+		kept = append(kept, &stripped)
+		rec.Size += int64(stripped.Size())
+	}
+	if rec.Deployers == nil {
+		rec.Deployers = map[string][]*lineage.Object{}
+	}
+	rec.Deployers[namespace] = kept
+}
+
+// recordedDeployers serves the lists of a recording.
+type recordedDeployers map[string][]*lineage.Object
+
+func (r recordedDeployers) Deploying(_ context.Context, namespace string) ([]*lineage.Object, error) {
+	releases, ok := r[namespace]
+	if !ok {
+		return nil, errNotRecorded
+	}
+	return releases, nil
+}
+
 // Replay answers the review again, by a policy, with the Options that count of the server's.
 func (rec *Recording) Replay(ctx context.Context, by *policy.Snapshot, options Options) Verdict {
-	options.State = remembered{rec.Neighbours}
+	options.State, options.Deployers = remembered{rec.Neighbours}, nil
+	if rec.Deployers != nil {
+		options.Deployers = recordedDeployers(rec.Deployers)
+	}
 	r := New(func(string) Reads { return replayed{rec.Hops, false} }, always{by}, options)
 	return r.Judge(ctx, &Request{Namespace: rec.Namespace, Pod: rec.Pod, Creator: rec.Creator, DryRun: rec.DryRun, Mode: rec.Mode, Now: rec.Now}, rec.Old)
 }

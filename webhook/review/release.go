@@ -19,6 +19,9 @@ type ReleaseRequest struct {
 	Namespace   string
 	Object, Old *HelmRelease
 	DryRun      bool
+	// Mode is the mode of the namespace; empty means deny. In warn and audit mode, a release that
+	// names no class is never denied.
+	Mode Mode
 	// ClassOnly asks whether the release can have its class: neither how that reaches the chart,
 	// nor whether the release bears it.
 	ClassOnly bool
@@ -62,7 +65,11 @@ func (r *Reviewer) Release(ctx context.Context, req *ReleaseRequest) Verdict {
 	if req.deleted() || req.same() {
 		return req.verdict(Allowed, Unchanged)
 	}
-	return r.decide(ctx, req).verdict()
+	v := r.decide(ctx, req).verdict()
+	if ref := req.classRef(); !v.Admits() && !enforces(req.Mode) && ref.class == "" && !ref.malformed() {
+		return v.admitWithWarning(notEnforced(req.Mode))
+	}
+	return v
 }
 
 // decide derives from memory, and denies only what is read live.
@@ -109,7 +116,7 @@ func (r *Reviewer) derive(ctx context.Context, req *ReleaseRequest, get lineage.
 	parent := r.parentOf(ctx, req, get)
 	if parent.denial == nil {
 		namespace, _ := policies.Namespace(req.Namespace)
-		parent.denial = r.takeClass(ctx, req, &parent, namespace.Mode != policy.Warn && namespace.Mode != policy.Audit)
+		parent.denial = r.takeClass(ctx, req, &parent, enforces(namespace.Mode) && enforces(req.Mode))
 	}
 	d.derived = policy.Derive(req.choice(&parent, d.tenancy))
 	if d.denial = d.judge(&parent, policies); d.denial != nil && d.unchanged() {

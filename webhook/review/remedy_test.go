@@ -142,7 +142,7 @@ func TestWeightsMayBeRefusedAlready(t *testing.T) {
 	w, req := shop()
 	req.Pod.Metadata.Annotations = map[string]string{binaryaffinity.Annotation: `{"db":5}`}
 	req.Template = &review.Template{Owner: w.cached["ReplicaSet/web-7c"], Path: "spec.template"}
-	if v := judge(w, req); !v.Admits() || !strings.Contains(v.Warnings[0], "accepted until release "+binaryaffinity.WeightsEnd) {
+	if v := judge(w, req); !v.Admits() || !strings.Contains(v.Warnings[0], "has weights, which are deprecated") {
 		t.Errorf("%s: %q", v.Reason, v.Warnings)
 	}
 	v := review.New(w.begin, w, review.Options{Binary: policy.Binary{RefuseWeights: true}}).Pod(t.Context(), req)

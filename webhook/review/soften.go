@@ -2,8 +2,10 @@ package review
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
@@ -29,6 +31,32 @@ func (p *podReview) soften(denial Verdict) Verdict {
 		denial.Kind, denial.Code, denial.Reason = Allowed, 0, Gated
 	}
 	return denial
+}
+
+// enforces reports whether a mode denies anything. The empty mode is deny.
+func enforces(mode Mode) bool { return mode != policy.Warn && mode != policy.Audit }
+
+// notEnforced explains why a namespace in warn or audit mode admits what deny mode would not.
+func notEnforced(mode Mode) string {
+	return fmt.Sprintf("admitted because the namespace is in %s mode, but deny mode would reject it", mode)
+}
+
+// admitWithWarning turns a denial into a warning. The reason and code stay those of the denial.
+// The problem, the fix and the explanation are separate warnings if one would be too long.
+func (v Verdict) admitWithWarning(explanation string) Verdict {
+	v.Kind = Warned
+	problem := printable(v.Message)
+	v.Message += "; " + explanation
+	switch cut := strings.LastIndex(problem, "; "); {
+	case len(v.Message) <= maxWarningLength:
+		v.Warnings = []string{printable(v.Message)}
+	case len(problem) <= maxWarningLength || cut < 0:
+		v.Warnings = []string{clip(problem), explanation}
+	default:
+		v.Warnings = []string{clip(problem[:cut]), clip(problem[cut+len("; "):]), explanation}
+	}
+	v.Repeated = len(v.Warnings)
+	return v
 }
 
 // repeat has the warnings say what is wrong.

@@ -71,7 +71,7 @@ func (r *Reviewer) satisfiable(ctx context.Context, p *podReview, v Verdict) Ver
 	case ok:
 		return v
 	case r.options.UnsatisfiableRequire == v1alpha1.Warn, p.request.gated():
-		v.Facts.Tolerated, v.Facts.Err = denied.Reason, denied.Facts.Err
+		v.Facts.Tolerated, v.Facts.Err = denied.Reason, cmp.Or(v.Facts.Err, denied.Facts.Err)
 		return v.alsoWarn(denied.Message)
 	}
 	denied.Warnings = v.Warnings

@@ -13,8 +13,9 @@ import (
 // Kind is the closed set of verdicts.
 type Kind string
 
-// The verdicts. Warned means exactly: the contract is broken, and the class or
-// the namespace says Warn. Unknown is "could not tell", which admits nothing.
+// The verdicts. Warned admits the object with a warning: it violates a class that is not enforced,
+// or it could not be evaluated and that is no reason to deny it. Unknown means that the verdict
+// could not be determined, and admits nothing.
 const (
 	NotGoverned Kind = "NotGoverned"
 	Allowed     Kind = "Allowed"
@@ -27,7 +28,9 @@ const (
 // can be a metric's label.
 type Reason string
 
-// The reasons, with the verdict each belongs to.
+// The reasons, with the verdict that each has in deny mode. In warn and audit mode, a Pod is Warned
+// instead of Denied or Unknown, except for the reasons about its binary affinity. The three owner
+// reasons are also Warned in deny mode if no owner could change the verdict.
 const (
 	MirrorPod       Reason = "MirrorPod"       // NotGoverned
 	NoRelease       Reason = "NoRelease"       // NotGoverned
@@ -102,6 +105,9 @@ type Facts struct {
 	// when Pods are missing. Top and Chain are filled in only where something is wrong.
 	Top   *Owner
 	Chain string
+	// Labels are the Pod's labels as an exemption's podSelector sees them. Like Top and Chain,
+	// they are set only if something is wrong.
+	Labels map[string]string
 	// Weighted is set where a value with weights was accepted.
 	Weighted *Weighted
 	Hops     int

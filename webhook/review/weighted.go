@@ -6,12 +6,10 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Weighted tells of a binary value with weights that was accepted, which it will be
-// until release binaryaffinity.WeightsEnd.
+// Weighted describes a deprecated binary-affinity value with weights that was accepted.
 type Weighted struct {
 	Message string // with what to write instead
 	// Self is the Pod or the workload that bears it, whom to tell where there is
@@ -72,7 +70,7 @@ func (p *podReview) nevers() []string {
 }
 
 func (p *podReview) weights() string {
-	return p.inTemplate(binaryField().String()) + " has weights, which are accepted until release " + binaryaffinity.WeightsEnd + " and whose magnitude is dropped"
+	return p.inTemplate(binaryField().String()) + " has weights, which are deprecated; only their sign is used"
 }
 
 func (p *podReview) tellsOfWeights() bool {

@@ -1,0 +1,155 @@
+package review_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// Deploying lists the cached releases, or fails if reads of "HelmReleaseList" do.
+func (w *world) Deploying(_ context.Context, namespace string) (releases []*lineage.Object, err error) {
+	for _, key := range slices.Sorted(maps.Keys(w.cached)) {
+		if w.cached[key].DeploysInto(namespace) {
+			releases = append(releases, w.cached[key])
+		}
+	}
+	return releases, w.failing["HelmReleaseList"]
+}
+
+func TestPod_UnresolvedOwnerInDenyMode(t *testing.T) {
+	unconstrained := func(r *review.Request) { r.Pod.Spec.NodeSelector = nil }
+	fenced := func(w *world, r *review.Request) {
+		r.Namespace = "tenant-root"
+		w.classes = w.classes.WithNamespace(r.Namespace, policy.Namespace{Mode: policy.Deny, Tenant: true}).
+			WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "root", Allowed: []string{"dc1"}})
+		w.liveClasses = w.classes
+	}
+	// part is a release in another namespace that deploys here, and whose own owner is gone.
+	part := func(w *world) {
+		child := object(lineage.HelmRelease, "web", object(replicaSet, "gone"))
+		child.Namespace, child.Release = "platform", &lineage.Release{TargetNamespace: "shop"}
+		w.cached["HelmRelease/web"] = child
+	}
+	tests := map[string]struct {
+		change   func(*world, *review.Request)
+		admitted bool
+	}{
+		"no class and no fence": {func(w *world, r *review.Request) {
+			w.cached["HelmRelease/web"] = release("web", "")
+			unconstrained(r)
+		}, true},
+		"satisfies the only class in use": {func(*world, *review.Request) {}, true},
+		"violates the only class in use":  {func(_ *world, r *review.Request) { unconstrained(r) }, false},
+		"satisfies one class of two":      {func(w *world, _ *review.Request) { w.cached["HelmRelease/z"] = release("z", "dc2") }, false},
+		"a release names a missing class": {func(w *world, _ *review.Request) { w.cached["HelmRelease/z"] = release("z", "dc9") }, false},
+		"a release in another namespace deploys here": {func(w *world, _ *review.Request) {
+			other := release("z", "dc2")
+			other.Namespace, other.Release.TargetNamespace = "platform", "shop"
+			w.cached["HelmRelease/z"] = other
+		}, false},
+		"violates a class that only warns": {func(w *world, r *review.Request) {
+			lenient := class("dc1", "dc1")
+			lenient.Spec.EnforcementAction = v1alpha1.Warn
+			w.classes, w.liveClasses = policy.New(lenient), policy.New(lenient)
+			unconstrained(r)
+		}, true},
+		"the violated class is in use only in the cache": {func(w *world, r *review.Request) {
+			w.live = maps.Clone(w.cached)
+			w.live["HelmRelease/web"] = release("web", "")
+			unconstrained(r)
+		}, true},
+		"inside the fence":  {fenced, true},
+		"outside the fence": {func(w *world, r *review.Request) { fenced(w, r); unconstrained(r) }, false},
+		"a release has an unresolved owner, and no class is in use": {func(w *world, r *review.Request) { part(w); unconstrained(r) }, true},
+		"a release has an unresolved owner, and may inherit a class": {func(w *world, _ *review.Request) {
+			part(w)
+			parent := release("z", "dc2")
+			parent.Namespace = "platform"
+			w.cached["HelmRelease/z"] = parent
+		}, false},
+		"releases cannot be listed": {func(w *world, _ *review.Request) { w.failing["HelmReleaseList"] = errors.New("not synced") }, false},
+		"a release cannot be read":  {func(w *world, _ *review.Request) { w.failing["HelmRelease"] = errors.New("timeout") }, false},
+	}
+	for name, tt := range tests {
+		for reason, failure := range map[review.Reason]error{
+			review.OwnerForbidden: lineage.ErrForbidden, review.OwnerUnreadable: context.DeadlineExceeded, review.OwnerBroken: lineage.ErrNotFound,
+		} {
+			t.Run(name+"/"+string(reason), func(t *testing.T) {
+				w, req := shop()
+				w.failing["ReplicaSet"] = failure
+				tt.change(w, req)
+				got := review.New(w.begin, w, review.Options{Deployers: w}).Pod(t.Context(), req)
+				if got.Admits() != tt.admitted {
+					t.Fatalf("got %s %s: %s", got.Kind, got.Reason, got.Message)
+				}
+				if tt.admitted && (got.Kind != review.Warned || got.Reason != reason || len(got.Warnings) == 0) {
+					t.Errorf("got %s %s with warnings %q, want Warned %s", got.Kind, got.Reason, got.Warnings, reason)
+				}
+				if undetermined := w.failing["HelmReleaseList"] != nil || w.failing["HelmRelease"] != nil; undetermined && got.Kind != review.Unknown {
+					t.Errorf("got %s, want Unknown", got.Kind)
+				}
+			})
+		}
+	}
+}
+
+// The Pod names a release that is too new for the list of deploying releases.
+func TestPod_UnresolvedOwnerChecksReleaseNamedByLabel(t *testing.T) {
+	w, req := shop()
+	w.failing["ReplicaSet"] = lineage.ErrForbidden
+	req.Pod.Metadata.Labels, req.Pod.Spec.NodeSelector = map[string]string{lineage.LabelFluxName: "web"}, nil
+	if got := review.New(w.begin, w, review.Options{Deployers: &world{}}).Pod(t.Context(), req); got.Admits() {
+		t.Errorf("got %s: %s", got.Kind, got.Message)
+	}
+}
+
+func TestPod_WarningsKeepTheFixWhenLong(t *testing.T) {
+	w, req := shop()
+	w.failing["ReplicaSet"] = lineage.ErrForbidden
+	req.Mode, req.Pod.Metadata.GenerateName = policy.Audit, strings.Repeat("a", 200)
+	got := judge(w, req)
+	if !strings.Contains(strings.Join(got.Warnings, "\n"), "extraOwnerKinds") {
+		t.Errorf("the warnings do not name the chart value: %q", got.Warnings)
+	}
+}
+
+func TestReplay_MissingOwnerGivesRecordedAnswer(t *testing.T) {
+	for _, selector := range []map[string]string{nil, {"zone": "dc1", "disk": "ssd"}} {
+		w, req := shop()
+		delete(w.cached, "ReplicaSet/web-7c")
+		req.Pod.Spec.NodeSelector = selector
+		want, recorded := review.New(review.Overheard(w.begin), w, review.Options{Deployers: w}).Record(t.Context(), req, nil)
+		text, err := json.Marshal(recorded)
+		var loaded review.Recording
+		if err := errors.Join(err, json.Unmarshal(text, &loaded)); err != nil {
+			t.Fatal(err)
+		}
+		got := loaded.Replay(t.Context(), w.classes, review.Options{})
+		if got.Kind != want.Kind || got.Reason != review.OwnerBroken || got.Admits() != (selector != nil) {
+			t.Errorf("selector %v: replayed %s %s, recorded %s %s", selector, got.Kind, got.Reason, want.Kind, want.Reason)
+		}
+	}
+}
+
+func TestRelease_WarnAndAuditAdmitReleaseWithoutClass(t *testing.T) {
+	const owned = `{"metadata":{"name":"part","ownerReferences":[{"apiVersion":"apps/v1","kind":"ReplicaSet","name":"gone","uid":"u"}]},"spec":{"values":`
+	for values, namesClass := range map[string]bool{`{}`: false, `{"affinityClass":"dc1"}`: true} {
+		for _, mode := range policy.Modes() {
+			w, _ := shop()
+			req := &review.ReleaseRequest{Namespace: "shop", Mode: mode, Object: decodeRelease(t, owned+values+"}}")}
+			got := review.New(w.begin, w, review.Options{}).Release(t.Context(), req)
+			if want := mode != policy.Deny && !namesClass; got.Admits() != want || got.Reason != review.OwnerBroken || want && len(got.Warnings) == 0 {
+				t.Errorf("values %s in %s: got %s %s with warnings %q", values, mode, got.Kind, got.Reason, got.Warnings)
+			}
+		}
+	}
+}
