@@ -1,6 +1,5 @@
 {{/*
-Which namespaces and Pods are judged. Every webhook takes its scope from here, so
-that none can differ.
+Selectors, match conditions and rules for the webhooks. They are defined once so that all entries agree.
 */}}
 
 {{/* The values of affinity.cozystack.io/enforce that the server knows. */}}
@@ -11,8 +10,8 @@ that none can differ.
 {{- end }}
 
 {{/*
-Namespaces never judged. kubernetes.io/metadata.name is set by the API server and
-cannot be changed; a namespace without the other label passes NotIn.
+Namespaces that are never governed. The API server sets kubernetes.io/metadata.name, so it cannot
+be forged. A namespace without the cozystack.io/system label passes NotIn.
 */}}
 {{- define "affinity-webhook.exclusions" -}}
 - key: kubernetes.io/metadata.name
@@ -25,7 +24,7 @@ cannot be changed; a namespace without the other label passes NotIn.
     - "true"
 {{- end }}
 
-{{/* Whoever sets the label opts in: a value that means nothing counts as deny. */}}
+{{/* Namespaces that have the enforce label, with any value. An unknown value counts as deny. */}}
 {{- define "affinity-webhook.optedIn" -}}
 matchExpressions:
   - key: affinity.cozystack.io/enforce
@@ -34,9 +33,8 @@ matchExpressions:
 {{- end }}
 
 {{/*
-The namespaces of one mode. The mode reaches the server as a path: so it is the
-one by which the API server selected the webhook, never one that a cache of ours
-remembers.
+The namespaces of one mode. The server learns the mode from the URL path, so it uses the mode by
+which the API server selected the webhook and not a cached one.
 */}}
 {{- define "affinity-webhook.inMode" -}}
 matchExpressions:
@@ -56,8 +54,8 @@ matchExpressions:
 {{- end }}
 
 {{/*
-The platform's namespaces, less those that the selector above already matches:
-nothing is reviewed twice.
+The namespaces that platformNamespaces selects, without those that have the enforce label, so
+that nothing is reviewed twice.
 */}}
 {{- define "affinity-webhook.platform" -}}
 matchExpressions:
@@ -74,7 +72,26 @@ matchExpressions:
   {{- include "affinity-webhook.exclusions" . | nindent 2 }}
 {{- end }}
 
-{{/* The suffix of a path and of a name for a mode: deny has none. */}}
+{{/*
+The governed namespaces, as a list of disjoint scopes: one for each mode, and one for
+platformNamespaces. A scope has a suffix for the webhook's name, a suffix for its path, a
+namespaceSelector, and whether it enforces. Only scopes that enforce fail closed.
+*/}}
+{{- define "affinity-webhook.scopes" -}}
+{{- $scopes := list }}
+{{- range $mode := list "deny" "warn" "audit" }}
+{{- $scopes = append $scopes (dict "name" (include "affinity-webhook.modeName" $mode) "path" (include "affinity-webhook.modePath" $mode)
+  "selector" (include "affinity-webhook.inMode" (dict "root" $ "mode" $mode)) "enforces" (eq $mode "deny")) }}
+{{- end }}
+{{- if .Values.platformNamespaces.labelKey }}
+{{- $mode := .Values.platformNamespaces.mode }}
+{{- $scopes = append $scopes (dict "name" "-platform" "path" (include "affinity-webhook.modePath" $mode)
+  "selector" (include "affinity-webhook.platform" .) "enforces" (eq $mode "deny")) }}
+{{- end }}
+{{- toJson $scopes }}
+{{- end }}
+
+{{/* The suffixes of a path and of a webhook name for a mode. Deny has none. */}}
 {{- define "affinity-webhook.modePath" -}}
 {{- if ne . "deny" }}/{{ . }}{{ end -}}
 {{- end }}
@@ -83,9 +100,8 @@ matchExpressions:
 {{- end }}
 
 {{/*
-A node may make a mirror of a static Pod that already runs: refusing it changes
-nothing but what people see. Anybody may write the annotation, so it counts only
-from a node, and as it is created: whoever changes a Pod did not make it by that.
+Skips mirror Pods. The static Pod already runs, so a denial would only hide it. Anyone can write
+the annotation, so it counts only when a node creates the Pod.
 */}}
 {{- define "affinity-webhook.notAMirror" -}}
 - name: not-a-mirror-pod-made-by-a-node
@@ -97,8 +113,8 @@ from a node, and as it is created: whoever changes a Pod did not make it by that
 {{- end }}
 
 {{/*
-Of updates, only those by which a Pod's last scheduling gate goes or its binary value
-changes.
+Matches a new Pod, and an update that removes the last scheduling gate or changes the
+binary-affinity annotation.
 */}}
 {{- define "affinity-webhook.finalPod" -}}
 {{ include "affinity-webhook.notAMirror" . }}
@@ -114,18 +130,29 @@ changes.
     || object.metadata.?annotations[?'affinity.cozystack.io/binary'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary']
 {{- end }}
 
+{{/* A CEL expression: the Pod has a binary-affinity annotation. */}}
+{{- define "affinity-webhook.hasBinaryAffinity" -}}
+object.metadata.?annotations[?'affinity.cozystack.io/binary'].hasValue()
+{{- end }}
+
+{{/* A CEL expression: the HelmRelease names a class, in its annotation or its values. */}}
+{{- define "affinity-webhook.releaseNamesClass" -}}
+object.metadata.?annotations[?'affinity.cozystack.io/class'].orValue('') != ''
+|| (type(object.?spec.?values.orValue(0)) == type({}) && 'affinityClass' in object.spec.values
+&& object.spec.values.affinityClass != null && object.spec.values.affinityClass != '')
+{{- end }}
+
 {{/*
-The mutating side was asked: it marks what it answers. Who marks a Pod by hand has it judged
-by the validating side, or refused while nobody answers.
+A CEL expression: the mutating webhook has marked the Pod, so the server was up. A forged mark
+gains nothing, because the validating webhook then evaluates the Pod and fails closed.
 */}}
 {{- define "affinity-webhook.asked" -}}
 has(object.metadata.annotations) && 'affinity.cozystack.io/asked' in object.metadata.annotations
 {{- end }}
 
 {{/*
-A person's or a tool's change of a template, and in a dry run of anything that a
-preview depends on. What the controllers of Kubernetes make comes from a template that
-was looked at already, and so does a ReplicaSet that is really made.
+Matches a new or changed Pod template, and any spec change in a dry run. It skips what the
+Kubernetes controllers create and real ReplicaSets: their templates were checked on the owner.
 */}}
 {{- define "affinity-webhook.changedTemplate" -}}
 - name: not-by-a-controller-of-kubernetes
@@ -143,11 +170,10 @@ was looked at already, and so does a ReplicaSet that is really made.
 {{- end }}
 
 {{/*
-A release of which nothing changes that its class is derived from, or that is derived,
-and one that is being deleted: our absence must not hold up a finalizer, nor the
-release controller's own updates. Only two keys of the values are compared, since the
-rest may be large, unless the class stands at places of the chart's own, or is named in
-what the values are taken from: that may be another one by now.
+Matches a new HelmRelease, and an update of anything that its class is derived from or that the
+server derives. Other updates and deletions are skipped, so an outage blocks neither finalizers nor
+helm-controller. Values can be large, so only the relevant keys are compared, unless the class is
+delivered at chart-specific paths or named in valuesFrom.
 */}}
 {{- define "affinity-webhook.changedRelease" -}}
 - name: not-being-deleted
@@ -176,9 +202,8 @@ what the values are taken from: that may be another one by now.
 {{- end }}
 
 {{/*
-A release in the middle of a change of class, whose spec changes again: if it has become
-ready meanwhile, its former class is to be forgotten. Missing one costs little, so this
-is asked with failurePolicy Ignore.
+Matches a spec change of a release that still records its previous class. If the release has become
+ready since, the server drops that record. Missing one is harmless, so the entry fails open.
 */}}
 {{- define "affinity-webhook.settledRelease" -}}
 - name: not-being-deleted
@@ -190,13 +215,13 @@ is asked with failurePolicy Ignore.
     && object.?spec != oldObject.?spec
 {{- end }}
 
-{{/* Our absence must not hold up the finalizers of what is being deleted. */}}
+{{/* Skips updates of an object that is being deleted, so an outage does not block its finalizers. */}}
 {{- define "affinity-webhook.notGoing" -}}
 - name: not-being-deleted
   expression: "request.operation == 'DELETE' || !has(object.metadata.deletionTimestamp)"
 {{- end }}
 
-{{/* What decides about other objects. A class that anything rests on cannot be deleted. */}}
+{{/* The resources whose changes can change verdicts. Deleting a class cannot: one in use is protected. */}}
 {{- define "affinity-webhook.policyRules" -}}
 - apiGroups: [cozystack.io]
   apiVersions: [v1alpha1]
@@ -223,8 +248,8 @@ is asked with failurePolicy Ignore.
 {{- end }}
 
 {{/*
-A dry run that changes something of these. No real write waits for it, and neither does a
-controller that looks for drift and finds none.
+Matches a dry run that changes something. Real writes and drift checks that find no drift do not
+wait for the preview.
 */}}
 {{- define "affinity-webhook.triedPolicy" -}}
 - name: a-dry-run-of-a-change
@@ -242,13 +267,14 @@ controller that looks for drift and finds none.
 {{- end }}
 
 {{- define "affinity-webhook.validateHelmRelease" -}}
-{{- include "affinity-webhook.entry" (dict "root" .root "name" .name "path" "/validate-helmrelease" "selector" .selector
+{{- include "affinity-webhook.entry" (dict "root" .root "name" .name "path" (.path | default "/validate-helmrelease") "selector" .selector
+  "onFailure" .onFailure "only" .only
   "rules" (include "affinity-webhook.releaseRules" . | fromYamlArray) "conditions" (include "affinity-webhook.changedRelease" .root)) }}
 {{- end }}
 
 {{/*
-Applications are judged as releases when a release is made of them; here it is their
-author who is answered.
+Validates the class that an application names, so that its author sees the error. The HelmRelease
+that is created from it is validated too, which is why this entry can fail open.
 */}}
 {{- define "affinity-webhook.validateApplication" -}}
 {{- $rules := list (dict "apiGroups" (list "apps.cozystack.io") "apiVersions" (list "*") "operations" (list "CREATE" "UPDATE") "resources" (list "*") "scope" "Namespaced") }}
@@ -263,9 +289,9 @@ author who is answered.
 {{- end }}
 
 {{/*
-One entry of a webhook configuration: a dict of root, name, path, the rendered
-namespaceSelector and matchConditions, and rules. There is no objectSelector, for
-whoever makes an object chooses its labels.
+One webhook entry. The argument is a dict of root, name, path and rules, and optionally selector
+and conditions (both rendered), only (one more match condition), onFailure and timeout. There is
+no objectSelector, because the author of an object chooses its labels.
 */}}
 {{- define "affinity-webhook.entry" -}}
 - name: {{ .name }}.affinity.cozystack.io
@@ -291,6 +317,9 @@ whoever makes an object chooses its labels.
   {{- with .conditions }}
   matchConditions:
     {{- . | nindent 4 }}
+    {{- with $.only }}
+    {{- list . | toYaml | nindent 4 }}
+    {{- end }}
   {{- end }}
   rules:
     {{- toYaml .rules | nindent 4 }}
@@ -298,8 +327,10 @@ whoever makes an object chooses its labels.
 
 {{- define "affinity-webhook.validatePod" -}}
 {{- $rules := list (dict "apiGroups" (list "") "apiVersions" (list "v1") "operations" (list "CREATE" "UPDATE") "resources" (list "pods") "scope" "Namespaced") }}
+{{- /* The fail-static policy covers deny namespaces only, and their entry has no extra condition. */}}
+{{- $conditions := include "affinity-webhook.finalPod" (ternary (dict "Values" (dict "failStatic" false)) .root (hasKey . "only")) }}
 {{- include "affinity-webhook.entry" (dict "root" .root "name" .name "path" .path "selector" .selector "rules" $rules
-  "conditions" (include "affinity-webhook.finalPod" .root)) }}
+  "conditions" $conditions "onFailure" .onFailure "only" .only) }}
 {{- end }}
 
 {{- define "affinity-webhook.validateWorkload" -}}

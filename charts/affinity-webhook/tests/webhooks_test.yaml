@@ -1,4 +1,4 @@
-suite: who is judged
+suite: webhook configurations
 release:
   name: affinity-webhook
   namespace: affinity-system
@@ -18,11 +18,11 @@ tests:
           path: metadata.annotations["cert-manager.io/inject-ca-from"]
           value: affinity-system/affinity-webhook
 
-  - it: has no objectSelector, for a tenant chooses the labels of its Pods
+  - it: has no objectSelector, because a tenant chooses the labels of its Pods
     asserts:
       - notExists: {path: "webhooks[0].objectSelector"}
 
-  - it: labels Pods in every mode, never the system's
+  - it: never mutates Pods of system namespaces
     template: webhook/mutating.yaml
     set:
       excludedNamespaces: [cert-manager]
@@ -31,25 +31,26 @@ tests:
           path: webhooks[0].namespaceSelector.matchExpressions
           value:
             - {key: affinity.cozystack.io/enforce, operator: Exists}
+            - {key: affinity.cozystack.io/enforce, operator: NotIn, values: [audit, warn]}
             - {key: kubernetes.io/metadata.name, operator: NotIn, values: [affinity-system, cert-manager, kube-system]}
             - {key: cozystack.io/system, operator: NotIn, values: ["true"]}
 
-  - it: judges each mode on a path of its own
+  - it: uses a separate path for each mode
     template: webhook/validating.yaml
     asserts:
       - equal: {path: "webhooks[0].name", value: validate-pod.affinity.cozystack.io}
       - equal: {path: "webhooks[0].clientConfig.service.path", value: /validate-pod}
       - equal: {path: "webhooks[0].namespaceSelector.matchExpressions[0].operator", value: Exists}
       - equal: {path: "webhooks[0].namespaceSelector.matchExpressions[1]", value: {key: affinity.cozystack.io/enforce, operator: NotIn, values: [audit, warn]}}
-      - equal: {path: "webhooks[1].name", value: validate-pod-warn.affinity.cozystack.io}
-      - equal: {path: "webhooks[1].clientConfig.service.path", value: /validate-pod/warn}
-      - equal: {path: "webhooks[1].namespaceSelector.matchExpressions[0].values", value: [warn]}
-      - equal: {path: "webhooks[2].name", value: validate-pod-audit.affinity.cozystack.io}
-      - equal: {path: "webhooks[2].clientConfig.service.path", value: /validate-pod/audit}
-      - equal: {path: "webhooks[2].namespaceSelector.matchExpressions[0].values", value: [audit]}
-      - equal: {path: "webhooks[2].namespaceSelector.matchExpressions[1].values", value: [affinity-system, kube-system]}
+      - equal: {path: "webhooks[?(@.name == 'validate-pod-warn.affinity.cozystack.io')].name", value: validate-pod-warn.affinity.cozystack.io}
+      - equal: {path: "webhooks[?(@.name == 'validate-pod-warn.affinity.cozystack.io')].clientConfig.service.path", value: /validate-pod/warn}
+      - equal: {path: "webhooks[?(@.name == 'validate-pod-warn.affinity.cozystack.io')].namespaceSelector.matchExpressions[0].values", value: [warn]}
+      - equal: {path: "webhooks[?(@.name == 'validate-pod-audit.affinity.cozystack.io')].name", value: validate-pod-audit.affinity.cozystack.io}
+      - equal: {path: "webhooks[?(@.name == 'validate-pod-audit.affinity.cozystack.io')].clientConfig.service.path", value: /validate-pod/audit}
+      - equal: {path: "webhooks[?(@.name == 'validate-pod-audit.affinity.cozystack.io')].namespaceSelector.matchExpressions[0].values", value: [audit]}
+      - equal: {path: "webhooks[?(@.name == 'validate-pod-audit.affinity.cozystack.io')].namespaceSelector.matchExpressions[1].values", value: [affinity-system, kube-system]}
 
-  - it: leaves Pods to a policy of which nobody was asked, where it is told to
+  - it: leaves unmarked Pods to the admission policy with failStatic
     set:
       failStatic: true
     asserts:
@@ -60,53 +61,53 @@ tests:
       - equal: {path: "webhooks[0].matchConditions[1].name", value: asked-when-it-was-created}
         template: webhook/validating.yaml
 
-  - it: only warns about workloads, and never stands in their way
+  - it: fails open for workloads
     template: webhook/validating.yaml
     asserts:
-      - equal: {path: "webhooks[3].name", value: validate-workload.affinity.cozystack.io}
-      - equal: {path: "webhooks[3].clientConfig.service.path", value: /validate-workload}
-      - equal: {path: "webhooks[5].clientConfig.service.path", value: /validate-workload/audit}
-      - equal: {path: "webhooks[3].failurePolicy", value: Ignore}
-      - equal: {path: "webhooks[3].timeoutSeconds", value: 1}
-      - equal: {path: "webhooks[3].rules[0].resources", value: [daemonsets, deployments, replicasets, statefulsets]}
-      - equal: {path: "webhooks[3].rules[1].resources", value: [cronjobs, jobs]}
+      - equal: {path: "webhooks[?(@.name == 'validate-workload.affinity.cozystack.io')].name", value: validate-workload.affinity.cozystack.io}
+      - equal: {path: "webhooks[?(@.name == 'validate-workload.affinity.cozystack.io')].clientConfig.service.path", value: /validate-workload}
+      - equal: {path: "webhooks[?(@.name == 'validate-workload-audit.affinity.cozystack.io')].clientConfig.service.path", value: /validate-workload/audit}
+      - equal: {path: "webhooks[?(@.name == 'validate-workload.affinity.cozystack.io')].failurePolicy", value: Ignore}
+      - equal: {path: "webhooks[?(@.name == 'validate-workload.affinity.cozystack.io')].timeoutSeconds", value: 1}
+      - equal: {path: "webhooks[?(@.name == 'validate-workload.affinity.cozystack.io')].rules[0].resources", value: [daemonsets, deployments, replicasets, statefulsets]}
+      - equal: {path: "webhooks[?(@.name == 'validate-workload.affinity.cozystack.io')].rules[1].resources", value: [cronjobs, jobs]}
 
-  - it: judges releases where it judges their Pods, and never in the way of a finalizer
+  - it: validates releases, except those being deleted
     template: webhook/validating.yaml
     asserts:
-      - equal: {path: "webhooks[6].name", value: validate-helmrelease.affinity.cozystack.io}
-      - equal: {path: "webhooks[6].failurePolicy", value: Fail}
-      - equal: {path: "webhooks[6].namespaceSelector.matchExpressions[0]", value: {key: affinity.cozystack.io/enforce, operator: Exists}}
-      - equal: {path: "webhooks[6].matchConditions[0].name", value: not-being-deleted}
-      - equal: {path: "webhooks[6].matchConditions[1].name", value: created-or-another-class}
+      - equal: {path: "webhooks[?(@.name == 'validate-helmrelease.affinity.cozystack.io')].name", value: validate-helmrelease.affinity.cozystack.io}
+      - equal: {path: "webhooks[?(@.name == 'validate-helmrelease.affinity.cozystack.io')].failurePolicy", value: Fail}
+      - equal: {path: "webhooks[?(@.name == 'validate-helmrelease.affinity.cozystack.io')].namespaceSelector.matchExpressions[0]", value: {key: affinity.cozystack.io/enforce, operator: Exists}}
+      - equal: {path: "webhooks[?(@.name == 'validate-helmrelease.affinity.cozystack.io')].matchConditions[0].name", value: not-being-deleted}
+      - equal: {path: "webhooks[?(@.name == 'validate-helmrelease.affinity.cozystack.io')].matchConditions[1].name", value: created-or-another-class}
 
-  - it: answers the author of an application, and never stands in the way of one
+  - it: validates applications and fails open for them
     template: webhook/validating.yaml
     asserts:
-      - equal: {path: "webhooks[7].name", value: validate-application.affinity.cozystack.io}
-      - equal: {path: "webhooks[7].failurePolicy", value: Ignore}
-      - equal: {path: "webhooks[7].rules[0].resources", value: ["*"]}
-      - equal: {path: "webhooks[7].matchConditions[0].expression", value: request.resource.resource != 'tenants'}
+      - equal: {path: "webhooks[?(@.name == 'validate-application.affinity.cozystack.io')].name", value: validate-application.affinity.cozystack.io}
+      - equal: {path: "webhooks[?(@.name == 'validate-application.affinity.cozystack.io')].failurePolicy", value: Ignore}
+      - equal: {path: "webhooks[?(@.name == 'validate-application.affinity.cozystack.io')].rules[0].resources", value: ["*"]}
+      - equal: {path: "webhooks[?(@.name == 'validate-application.affinity.cozystack.io')].matchConditions[0].expression", value: request.resource.resource != 'tenants'}
 
-  - it: judges Tenants and the deletion of classes everywhere
+  - it: validates Tenants and class deletions in all namespaces
     template: webhook/validating.yaml
     asserts:
-      - equal: {path: "webhooks[8].name", value: validate-tenant.affinity.cozystack.io}
-      - notExists: {path: "webhooks[8].namespaceSelector"}
-      - equal: {path: "webhooks[8].failurePolicy", value: Fail}
-      - equal: {path: "webhooks[8].rules[0].operations", value: [CREATE, UPDATE, DELETE]}
-      - equal: {path: "webhooks[9].name", value: validate-affinityclass.affinity.cozystack.io}
-      - notExists: {path: "webhooks[9].namespaceSelector"}
-      - equal: {path: "webhooks[9].failurePolicy", value: Fail}
-      - equal: {path: "webhooks[9].rules[0].operations", value: [DELETE]}
+      - equal: {path: "webhooks[?(@.name == 'validate-tenant.affinity.cozystack.io')].name", value: validate-tenant.affinity.cozystack.io}
+      - notExists: {path: "webhooks[?(@.name == 'validate-tenant.affinity.cozystack.io')].namespaceSelector"}
+      - equal: {path: "webhooks[?(@.name == 'validate-tenant.affinity.cozystack.io')].failurePolicy", value: Fail}
+      - equal: {path: "webhooks[?(@.name == 'validate-tenant.affinity.cozystack.io')].rules[0].operations", value: [CREATE, UPDATE, DELETE]}
+      - equal: {path: "webhooks[?(@.name == 'validate-affinityclass.affinity.cozystack.io')].name", value: validate-affinityclass.affinity.cozystack.io}
+      - notExists: {path: "webhooks[?(@.name == 'validate-affinityclass.affinity.cozystack.io')].namespaceSelector"}
+      - equal: {path: "webhooks[?(@.name == 'validate-affinityclass.affinity.cozystack.io')].failurePolicy", value: Fail}
+      - equal: {path: "webhooks[?(@.name == 'validate-affinityclass.affinity.cozystack.io')].rules[0].operations", value: [DELETE]}
 
-  - it: completes releases, and forgets a former class only where that costs nothing
+  - it: mutates releases, and fails open when it only drops the previous class
     template: webhook/mutating.yaml
     asserts:
-      - equal: {path: "webhooks[1].name", value: mutate-helmrelease.affinity.cozystack.io}
-      - equal: {path: "webhooks[1].failurePolicy", value: Fail}
-      - equal: {path: "webhooks[2].name", value: settle-helmrelease.affinity.cozystack.io}
-      - equal: {path: "webhooks[2].failurePolicy", value: Ignore}
+      - equal: {path: "webhooks[?(@.name == 'mutate-helmrelease.affinity.cozystack.io')].name", value: mutate-helmrelease.affinity.cozystack.io}
+      - equal: {path: "webhooks[?(@.name == 'mutate-helmrelease.affinity.cozystack.io')].failurePolicy", value: Fail}
+      - equal: {path: "webhooks[?(@.name == 'settle-helmrelease.affinity.cozystack.io')].name", value: settle-helmrelease.affinity.cozystack.io}
+      - equal: {path: "webhooks[?(@.name == 'settle-helmrelease.affinity.cozystack.io')].failurePolicy", value: Ignore}
 
   - it: excludes its own namespace once, wherever it is installed
     release:
@@ -124,7 +125,7 @@ tests:
           value:
             - {apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods], scope: Namespaced}
 
-  - it: judges Pods at their creation, when their last gate goes and when their binary value changes
+  - it: validates Pods on creation, on removal of the last gate and on a binary-affinity change
     template: webhook/validating.yaml
     asserts:
       - equal:
@@ -144,31 +145,72 @@ tests:
           any: true
           content: {name: validate-pod-platform.affinity.cozystack.io}
 
-  - it: takes the platform's namespaces that the other entries leave
+  - it: selects platform namespaces that have no enforce label
     template: webhook/validating.yaml
     set:
       platformNamespaces: {labelKey: platform.example.org/tenant, mode: warn}
     asserts:
-      - equal: {path: "webhooks[3].name", value: validate-pod-platform.affinity.cozystack.io}
-      - equal: {path: "webhooks[3].clientConfig.service.path", value: /validate-pod/warn}
-      - equal: {path: "webhooks[7].name", value: validate-workload-platform.affinity.cozystack.io}
+      - equal: {path: "webhooks[?(@.name == 'validate-pod-platform.affinity.cozystack.io')].name", value: validate-pod-platform.affinity.cozystack.io}
+      - equal: {path: "webhooks[?(@.name == 'validate-pod-platform.affinity.cozystack.io')].clientConfig.service.path", value: /validate-pod/warn}
+      - equal: {path: "webhooks[?(@.name == 'validate-workload-platform.affinity.cozystack.io')].name", value: validate-workload-platform.affinity.cozystack.io}
       - equal:
-          path: webhooks[3].namespaceSelector.matchExpressions
+          path: "webhooks[?(@.name == 'validate-pod-platform.affinity.cozystack.io')].namespaceSelector.matchExpressions"
           value:
             - {key: platform.example.org/tenant, operator: Exists}
             - {key: affinity.cozystack.io/enforce, operator: DoesNotExist}
             - {key: kubernetes.io/metadata.name, operator: NotIn, values: [affinity-system, kube-system]}
             - {key: cozystack.io/system, operator: NotIn, values: ["true"]}
 
-  - it: takes only the named values of the platform's label
+  - it: selects only the listed values of the platform's label
     template: webhook/mutating.yaml
     set:
       platformNamespaces: {labelKey: platform.example.org/kind, labelValues: [tenant]}
     asserts:
-      - equal: {path: "webhooks[1].name", value: mutate-pod-platform.affinity.cozystack.io}
-      - equal: {path: "webhooks[1].clientConfig.service.path", value: /mutate-pod}
+      - equal: {path: "webhooks[?(@.name == 'mutate-pod-platform.affinity.cozystack.io')].name", value: mutate-pod-platform.affinity.cozystack.io}
+      - equal: {path: "webhooks[?(@.name == 'mutate-pod-platform.affinity.cozystack.io')].clientConfig.service.path", value: /mutate-pod}
       - equal: {path: "webhooks[0].reinvocationPolicy", value: IfNeeded}
-      - equal: {path: "webhooks[1].reinvocationPolicy", value: IfNeeded}
+      - equal: {path: "webhooks[?(@.name == 'mutate-pod-platform.affinity.cozystack.io')].reinvocationPolicy", value: IfNeeded}
       - equal:
-          path: webhooks[1].namespaceSelector.matchExpressions[0]
+          path: "webhooks[?(@.name == 'mutate-pod-platform.affinity.cozystack.io')].namespaceSelector.matchExpressions[0]"
           value: {key: platform.example.org/kind, operator: In, values: [tenant]}
+
+  - it: fails open in warn and audit, except for binary affinity and releases that name a class
+    set:
+      platformNamespaces: {labelKey: platform.example.org/tenant, mode: audit}
+    asserts:
+      - equal: {path: "webhooks[?(@.name == 'mutate-pod-warn.affinity.cozystack.io')].failurePolicy", value: Ignore}
+        template: webhook/mutating.yaml
+      - equal: {path: "webhooks[?(@.name == 'mutate-helmrelease-warn.affinity.cozystack.io')].failurePolicy", value: Ignore}
+        template: webhook/mutating.yaml
+      - equal: {path: "webhooks[?(@.name == 'validate-pod-warn.affinity.cozystack.io')].failurePolicy", value: Ignore}
+        template: webhook/validating.yaml
+      - equal: {path: "webhooks[?(@.name == 'validate-pod-warn-binary.affinity.cozystack.io')].failurePolicy", value: Fail}
+        template: webhook/validating.yaml
+      - equal: {path: "webhooks[?(@.name == 'validate-helmrelease-warn.affinity.cozystack.io')].failurePolicy", value: Ignore}
+        template: webhook/validating.yaml
+      - equal: {path: "webhooks[?(@.name == 'validate-helmrelease-warn-class.affinity.cozystack.io')].failurePolicy", value: Fail}
+        template: webhook/validating.yaml
+      - equal: {path: "webhooks[?(@.name == 'mutate-pod-audit.affinity.cozystack.io')].failurePolicy", value: Ignore}
+        template: webhook/mutating.yaml
+      - equal: {path: "webhooks[?(@.name == 'mutate-helmrelease-audit.affinity.cozystack.io')].failurePolicy", value: Ignore}
+        template: webhook/mutating.yaml
+      - equal: {path: "webhooks[?(@.name == 'validate-pod-audit.affinity.cozystack.io')].failurePolicy", value: Ignore}
+        template: webhook/validating.yaml
+      - equal: {path: "webhooks[?(@.name == 'validate-pod-audit-binary.affinity.cozystack.io')].failurePolicy", value: Fail}
+        template: webhook/validating.yaml
+      - equal: {path: "webhooks[?(@.name == 'validate-helmrelease-audit.affinity.cozystack.io')].failurePolicy", value: Ignore}
+        template: webhook/validating.yaml
+      - equal: {path: "webhooks[?(@.name == 'validate-helmrelease-audit-class.affinity.cozystack.io')].failurePolicy", value: Fail}
+        template: webhook/validating.yaml
+      - equal: {path: "webhooks[?(@.name == 'mutate-pod-platform.affinity.cozystack.io')].failurePolicy", value: Ignore}
+        template: webhook/mutating.yaml
+      - equal: {path: "webhooks[?(@.name == 'mutate-helmrelease-platform.affinity.cozystack.io')].failurePolicy", value: Ignore}
+        template: webhook/mutating.yaml
+      - equal: {path: "webhooks[?(@.name == 'validate-pod-platform.affinity.cozystack.io')].failurePolicy", value: Ignore}
+        template: webhook/validating.yaml
+      - equal: {path: "webhooks[?(@.name == 'validate-pod-platform-binary.affinity.cozystack.io')].failurePolicy", value: Fail}
+        template: webhook/validating.yaml
+      - equal: {path: "webhooks[?(@.name == 'validate-helmrelease-platform.affinity.cozystack.io')].failurePolicy", value: Ignore}
+        template: webhook/validating.yaml
+      - equal: {path: "webhooks[?(@.name == 'validate-helmrelease-platform-class.affinity.cozystack.io')].failurePolicy", value: Fail}
+        template: webhook/validating.yaml

@@ -1,6 +1,11 @@
-{{- $rules := list (dict "apiGroups" (list "") "apiVersions" (list "v1") "operations" (list "CREATE") "resources" (list "pods") "scope" "Namespaced") }}
-{{- $conditions := include "affinity-webhook.notAMirror" . }}
-{{- $onFailure := ternary "Ignore" "Fail" .Values.failStatic }}
+{{- /*
+In warn and audit namespaces every mutating webhook fails open. Where a missing mutation matters,
+for a Pod with binary affinity or a HelmRelease that names a class, the validating webhook rejects
+the object instead.
+*/}}
+{{- $scopes := include "affinity-webhook.scopes" . | fromJsonArray }}
+{{- $pods := list (dict "apiGroups" (list "") "apiVersions" (list "v1") "operations" (list "CREATE") "resources" (list "pods") "scope" "Namespaced") }}
+{{- $releases := include "affinity-webhook.releaseRules" . | fromYamlArray }}
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
 metadata:
@@ -9,25 +14,17 @@ metadata:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
   {{- include "affinity-webhook.caInjection" . }}
 webhooks:
-  {{- include "affinity-webhook.entry" (dict "root" . "name" "mutate-pod" "path" "/mutate-pod" "rules" $rules
-    "selector" (include "affinity-webhook.optedIn" .) "conditions" $conditions "onFailure" $onFailure) | nindent 2 }}
-    reinvocationPolicy: IfNeeded
-  {{- if .Values.platformNamespaces.labelKey }}
-  {{- include "affinity-webhook.entry" (dict "root" . "name" "mutate-pod-platform" "path" "/mutate-pod" "rules" $rules
-    "selector" (include "affinity-webhook.platform" .) "conditions" $conditions "onFailure" $onFailure) | nindent 2 }}
+  {{- range $scopes }}
+  {{- include "affinity-webhook.entry" (dict "root" $ "name" (print "mutate-pod" .name) "path" (print "/mutate-pod" .path) "rules" $pods
+    "selector" .selector "conditions" (include "affinity-webhook.notAMirror" $)
+    "onFailure" (ternary "Fail" "Ignore" (and .enforces (not $.Values.failStatic)))) | nindent 2 }}
     reinvocationPolicy: IfNeeded
   {{- end }}
-  {{- $releases := include "affinity-webhook.releaseRules" . | fromYamlArray }}
-  {{- $root := . }}
-  {{- $scopes := dict "" (include "affinity-webhook.optedIn" .) }}
-  {{- if .Values.platformNamespaces.labelKey }}
-  {{- $scopes = set $scopes "-platform" (include "affinity-webhook.platform" .) }}
-  {{- end }}
-  {{- range $suffix, $selector := $scopes }}
-  {{- include "affinity-webhook.entry" (dict "root" $root "name" (print "mutate-helmrelease" $suffix) "path" "/mutate-helmrelease" "rules" $releases
-    "selector" $selector "conditions" (include "affinity-webhook.changedRelease" $root)) | nindent 2 }}
+  {{- range $scopes }}
+  {{- include "affinity-webhook.entry" (dict "root" $ "name" (print "mutate-helmrelease" .name) "path" (print "/mutate-helmrelease" .path) "rules" $releases
+    "selector" .selector "conditions" (include "affinity-webhook.changedRelease" $) "onFailure" (ternary "Fail" "Ignore" .enforces)) | nindent 2 }}
     reinvocationPolicy: IfNeeded
-  {{- include "affinity-webhook.entry" (dict "root" $root "name" (print "settle-helmrelease" $suffix) "path" "/mutate-helmrelease" "rules" $releases
-    "selector" $selector "conditions" (include "affinity-webhook.settledRelease" $root) "onFailure" "Ignore") | nindent 2 }}
+  {{- include "affinity-webhook.entry" (dict "root" $ "name" (print "settle-helmrelease" .name) "path" (print "/mutate-helmrelease" .path) "rules" $releases
+    "selector" .selector "conditions" (include "affinity-webhook.settledRelease" $) "onFailure" "Ignore") | nindent 2 }}
     reinvocationPolicy: IfNeeded
   {{- end }}

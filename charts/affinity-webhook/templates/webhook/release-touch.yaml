@@ -1,10 +1,10 @@
 {{/*
-The server may patch HelmReleases, to have them derived anew: RBAC knows no narrower right.
-This narrows it to the annotation by which it does that. No admission policy can: one is asked
-after our own mutating webhook, and cannot tell what that derived from what was sent. So it is a
-mutating webhook, whose name sorts it before the others. The API server itself evaluates the
-conditions; what meets them is refused, by the server or for want of it. It is a configuration
-of its own, to stay when the glass is broken.
+The server patches an annotation on HelmReleases to make admission derive their class again. RBAC
+cannot limit a patch to one annotation, so this webhook does. An admission policy cannot: it runs
+after our mutating webhook and cannot distinguish derived fields from submitted ones. This is
+therefore a mutating webhook, with a name that sorts first. The API server evaluates the conditions,
+and a request that matches them is rejected whether or not the server is up. The configuration is
+separate, so that it stays when an admin deletes the other two in an emergency.
 */}}
 {{- $account := include "affinity-webhook.fullname" . -}}
 {{- define "affinity-webhook.beyondATouch" -}}

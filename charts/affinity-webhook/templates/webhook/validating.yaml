@@ -1,4 +1,4 @@
-{{- $root := . }}
+{{- $scopes := include "affinity-webhook.scopes" . | fromJsonArray }}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
 metadata:
@@ -7,28 +7,40 @@ metadata:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
   {{- include "affinity-webhook.caInjection" . }}
 webhooks:
-  {{- range $kind := list "Pod" "Workload" }}
-  {{- $name := print "validate-" (lower $kind) }}
-  {{- $entry := print "affinity-webhook.validate" $kind }}
-  {{- range $mode := list "deny" "warn" "audit" }}
-  {{- include $entry (dict "root" $root "selector" (include "affinity-webhook.inMode" (dict "root" $root "mode" $mode))
-    "name" (print $name (include "affinity-webhook.modeName" $mode))
-    "path" (print "/" $name (include "affinity-webhook.modePath" $mode))) | nindent 2 }}
+  {{- $binary := include "affinity-webhook.hasBinaryAffinity" . }}
+  {{- range $scopes }}
+  {{- $name := print "validate-pod" .name }}
+  {{- $path := print "/validate-pod" .path }}
+  {{- if .enforces }}
+  {{- include "affinity-webhook.validatePod" (dict "root" $ "name" $name "path" $path "selector" .selector) | nindent 2 }}
+  {{- else }}
+  {{- /* Warn and audit fail open, except for a Pod that asks for the binary-affinity check. */}}
+  {{- include "affinity-webhook.validatePod" (dict "root" $ "name" $name "path" $path "selector" .selector "onFailure" "Ignore"
+    "only" (dict "name" "no-binary-affinity" "expression" (printf "!(%s)" $binary))) | nindent 2 }}
+  {{- include "affinity-webhook.validatePod" (dict "root" $ "name" (print $name "-binary") "path" $path "selector" .selector
+    "only" (dict "name" "binary-affinity" "expression" $binary)) | nindent 2 }}
   {{- end }}
-  {{- with $root.Values.platformNamespaces }}
-  {{- if .labelKey }}
-  {{- include $entry (dict "root" $root "selector" (include "affinity-webhook.platform" $root)
-    "name" (print $name "-platform") "path" (print "/" $name (include "affinity-webhook.modePath" .mode))) | nindent 2 }}
+  {{- end }}
+  {{- range $scopes }}
+  {{- include "affinity-webhook.validateWorkload" (dict "root" $ "name" (print "validate-workload" .name)
+    "path" (print "/validate-workload" .path) "selector" .selector) | nindent 2 }}
+  {{- end }}
+  {{- $named := include "affinity-webhook.releaseNamesClass" . | replace "\n" " " }}
+  {{- range $scopes }}
+  {{- $name := print "validate-helmrelease" .name }}
+  {{- if .enforces }}
+  {{- include "affinity-webhook.validateHelmRelease" (dict "root" $ "name" $name "selector" .selector) | nindent 2 }}
+  {{- else }}
+  {{- /* Warn and audit fail open, except for a release that names a class. */}}
+  {{- include "affinity-webhook.validateHelmRelease" (dict "root" $ "name" $name "path" (print "/validate-helmrelease" .path) "selector" .selector
+    "onFailure" "Ignore" "only" (dict "name" "names-no-class" "expression" (printf "!(%s)" $named))) | nindent 2 }}
+  {{- include "affinity-webhook.validateHelmRelease" (dict "root" $ "name" (print $name "-class") "selector" .selector
+    "only" (dict "name" "names-a-class" "expression" $named)) | nindent 2 }}
   {{- end }}
   {{- end }}
-  {{- end }}
-  {{- range $kind := list "HelmRelease" "Application" }}
-  {{- $name := print "validate-" (lower $kind) }}
-  {{- $entry := print "affinity-webhook.validate" $kind }}
-  {{- include $entry (dict "root" $root "selector" (include "affinity-webhook.optedIn" $root) "name" $name) | nindent 2 }}
-  {{- if $root.Values.platformNamespaces.labelKey }}
-  {{- include $entry (dict "root" $root "selector" (include "affinity-webhook.platform" $root) "name" (print $name "-platform")) | nindent 2 }}
-  {{- end }}
+  {{- include "affinity-webhook.validateApplication" (dict "root" . "name" "validate-application" "selector" (include "affinity-webhook.optedIn" .)) | nindent 2 }}
+  {{- if .Values.platformNamespaces.labelKey }}
+  {{- include "affinity-webhook.validateApplication" (dict "root" . "name" "validate-application-platform" "selector" (include "affinity-webhook.platform" .)) | nindent 2 }}
   {{- end }}
   {{- include "affinity-webhook.entry" (dict "root" . "name" "validate-tenant" "path" "/validate-tenant"
     "rules" (list (dict "apiGroups" (list "apps.cozystack.io") "apiVersions" (list "v1alpha1") "operations" (list "CREATE" "UPDATE" "DELETE")
@@ -37,7 +49,7 @@ webhooks:
   {{- include "affinity-webhook.entry" (dict "root" . "name" "validate-affinityclass" "path" "/validate-affinityclass"
     "rules" (list (dict "apiGroups" (list "cozystack.io") "apiVersions" (list "v1alpha1") "operations" (list "DELETE")
     "resources" (list "affinityclasses") "scope" "Cluster"))) | nindent 2 }}
-  {{- /* Only warned, of a class that no node belongs to: nobody waits for us to make one. */}}
+  {{- /* Only warns about a class that matches no node, so it fails open. */}}
   {{- include "affinity-webhook.entry" (dict "root" . "name" "warn-affinityclass" "path" "/validate-affinityclass"
     "rules" (list (dict "apiGroups" (list "cozystack.io") "apiVersions" (list "v1alpha1") "operations" (list "CREATE")
     "resources" (list "affinityclasses") "scope" "Cluster")) "onFailure" "Ignore" "timeout" 1) | nindent 2 }}
