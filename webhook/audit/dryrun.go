@@ -124,7 +124,7 @@ func (r *ImpactReport) lines() []string {
 			}
 		}
 		for _, text := range said {
-			lines = append(lines, text+": "+bounded.Some(names[text], 3, len(names[text])))
+			lines = append(lines, text+": "+bounded.JoinTruncated(names[text], 3, len(names[text])))
 		}
 	}
 	return append(lines, r.Notes...)

@@ -41,11 +41,11 @@ func ListOwners(ctx context.Context, c feed.Cluster, namespace string) (*Owners,
 	for _, of := range workload.Operators().Kinds() {
 		o.mirrored(c.Mirror, of, namespace)
 	}
-	for _, each := range []struct{ group, kind, resource string }{
-		{"apps", "ReplicaSet", "replicasets"}, {"apps", "Deployment", "deployments"}, {"apps", "StatefulSet", "statefulsets"},
-		{"apps", "DaemonSet", "daemonsets"}, {"batch", "Job", "jobs"}, {"batch", "CronJob", "cronjobs"},
-	} {
-		of := schema.GroupKind{Group: each.group, Kind: each.kind}
+	for _, each := range workload.BuiltIn() {
+		of := each.GroupKind()
+		if of.Kind == "ReplicationController" {
+			continue // too rare to be worth a list
+		}
 		if o.mirrored(c.Mirror, of, namespace) {
 			continue
 		}
@@ -58,14 +58,14 @@ func ListOwners(ctx context.Context, c feed.Cluster, namespace string) (*Owners,
 		case apierrors.IsForbidden(err):
 			o.part = true
 		case err != nil:
-			return nil, fmt.Errorf("list %s: %w", each.resource, err)
+			return nil, fmt.Errorf("list %s: %w", each.Plural, err)
 		}
 	}
 	return o, nil
 }
 
 // mirrored takes those of a kind from a Mirror that reduces to Templates; false where it has none.
-func (o *Owners) mirrored(mirror *feed.Mirror, of schema.GroupKind, namespace string) bool {
+func (o *Owners) mirrored(mirror *feed.ObjectCache, of schema.GroupKind, namespace string) bool {
 	all, followed := mirror.List(of, namespace)
 	for _, held := range all {
 		if t, ok := held.Reduced.(*Templates); ok {

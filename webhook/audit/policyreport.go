@@ -8,50 +8,12 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/policyreport"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
-
-// The parts of a PolicyReport that are written, by the CRD wgpolicyk8s.io/v1alpha2 of the
-// Kubernetes policy working group, which publishes no Go module.
-type (
-	// PolicyReport is that of one namespace.
-	PolicyReport struct {
-		metav1.TypeMeta `json:",inline"`
-		Metadata        reportMetadata `json:"metadata"`
-		Summary         map[string]int `json:"summary"` // how many there are of each result
-		Results         []policyResult `json:"results"`
-	}
-	reportMetadata struct {
-		Name      string `json:"name"`
-		Namespace string `json:"namespace"`
-	}
-	policyResult struct {
-		Source     string            `json:"source"`
-		Policy     string            `json:"policy"`
-		Rule       review.Reason     `json:"rule"`
-		Result     string            `json:"result"`
-		Scored     bool              `json:"scored"`
-		Message    string            `json:"message"`
-		Resources  []reportResource  `json:"resources"`
-		Timestamp  reportTime        `json:"timestamp"`
-		Properties map[string]string `json:"properties,omitempty"`
-	}
-	reportResource struct {
-		metav1.TypeMeta `json:",inline"`
-		reportMetadata  `json:",inline"`
-	}
-	reportTime struct {
-		Seconds int64 `json:"seconds"`
-		Nanos   int32 `json:"nanos"`
-	}
-)
-
-// PolicyReportKind is the kind of a PolicyReport.
-var PolicyReportKind = schema.GroupVersionKind{Group: "wgpolicyk8s.io", Version: "v1alpha2", Kind: "PolicyReport"}
 
 // mostResults are told in one report, which has to fit into etcd; its summary counts all.
 const mostResults = 500
@@ -60,23 +22,23 @@ const mostResults = 500
 // namespace that was read, so that one of before does not outlive what it tells of. What passed
 // is not in them, so how much did is not said; that something was not read is an error in it.
 // They are for the people of these namespaces: the Report is redacted.
-func (r *Report) PolicyReports(name, source string, now time.Time) []*PolicyReport {
+func (r *Report) PolicyReports(name, source string, now time.Time) []*policyreport.Report {
 	r.redact()
-	reports, read := []*PolicyReport{}, r.read()
-	result := policyResult{Source: source, Policy: "affinity", Scored: true, Timestamp: reportTime{Seconds: now.Unix()}}
+	reports, read := []*policyreport.Report{}, r.read()
+	result := policyreport.Result{Source: source, Policy: "affinity", Scored: true, Timestamp: policyreport.Timestamp{Seconds: now.Unix()}}
 	for _, namespace := range read {
-		report := &PolicyReport{Metadata: reportMetadata{name, namespace}, Summary: map[string]int{"fail": 0, "warn": 0, "error": 0}, Results: []policyResult{}}
-		report.SetGroupVersionKind(PolicyReportKind)
+		report := &policyreport.Report{Metadata: policyreport.Metadata{Name: name, Namespace: namespace}, Summary: map[string]int{"fail": 0, "warn": 0, "error": 0}, Results: []policyreport.Result{}}
+		report.SetGroupVersionKind(policyreport.GroupVersionKind)
 		if slices.Contains(r.Summary.unread, "") || slices.Contains(r.Summary.unread, namespace) {
 			unread := result
 			unread.Rule, unread.Result, unread.Message = Unread, "error", "not all could be read, so more may be wrong than is told here; affinityctl audit, or the log of the server, says what"
-			report.add(&Release{}, unread, "v1", "Namespace", namespace, "")
+			addResult(report, &Release{}, unread, "v1", "Namespace", namespace, "")
 		}
 		reports = append(reports, report)
 	}
 	for i := range r.Releases {
 		at, _ := slices.BinarySearch(read, r.Releases[i].Namespace)
-		reports[at].tell(&r.Releases[i], result)
+		addReleaseResults(reports[at], &r.Releases[i], result)
 	}
 	return reports
 }
@@ -95,7 +57,7 @@ func (r *Report) read() []string {
 }
 
 // tell adds what is wrong with a release: its Pods, those that it lacks, and itself.
-func (r *PolicyReport) tell(release *Release, result policyResult) {
+func addReleaseResults(r *policyreport.Report, release *Release, result policyreport.Result) {
 	result.Policy = cmp.Or(release.Class, result.Policy)
 	for i := range release.Findings {
 		f := &release.Findings[i]
@@ -106,13 +68,13 @@ func (r *PolicyReport) tell(release *Release, result policyResult) {
 		} else if f.Outside {
 			found.Result = "fail"
 		}
-		r.add(release, found, "v1", "Pod", f.Pod, f.Node)
+		addResult(r, release, found, "v1", "Pod", f.Pod, f.Node)
 	}
 	for i := range release.Workloads {
 		workload := &release.Workloads[i]
 		found := result
 		found.Rule, found.Result, found.Message = workload.Reason, resultOf(workload.Verdict), workload.Lacks()+": "+workload.Message
-		r.add(release, found, "", workload.Kind, workload.Name, "")
+		addResult(r, release, found, "", workload.Kind, workload.Name, "")
 	}
 	if release.Underived == "" {
 		return
@@ -122,7 +84,7 @@ func (r *PolicyReport) tell(release *Release, result policyResult) {
 		result.Result = "fail"
 	}
 	_, name, _ := strings.Cut(release.Release, "/")
-	r.add(release, result, lineage.HelmRelease.Group+"/v2", lineage.HelmRelease.Kind, name, "")
+	addResult(r, release, result, lineage.HelmRelease.Group+"/v2", lineage.HelmRelease.Kind, name, "")
 }
 
 func resultOf(verdict review.Kind) string {
@@ -136,8 +98,11 @@ func resultOf(verdict review.Kind) string {
 }
 
 // add is told of an object of the release's namespace; version and node may be empty.
-func (r *PolicyReport) add(release *Release, result policyResult, version, kind, name, node string) {
-	result.Resources = []reportResource{{metav1.TypeMeta{APIVersion: version, Kind: kind}, reportMetadata{name, release.Namespace}}}
+func addResult(r *policyreport.Report, release *Release, result policyreport.Result, version, kind, name, node string) {
+	result.Resources = []policyreport.Resource{{
+		TypeMeta: metav1.TypeMeta{APIVersion: version, Kind: kind},
+		Metadata: policyreport.Metadata{Name: name, Namespace: release.Namespace},
+	}}
 	result.Properties = map[string]string{"release": release.Release, "node": node}
 	maps.DeleteFunc(result.Properties, func(_, value string) bool { return value == "" })
 	r.Summary[result.Result]++

@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/policyreport"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
@@ -47,13 +48,10 @@ func (r *Replica) decision(known *state.State) *Decision {
 	return NewDecision(known, Once(r.Lineage, &Owners{}), KnownKinds(), options)
 }
 
-// ReportName is the name, and the source, of the PolicyReports that the server writes.
-const ReportName = "affinity-webhook"
-
 // PolicyReports audits each governed namespace by itself and in its own mode, so that nothing in one
 // can spoil the report of another. take is given each report, and what could not be read for it; the
 // report then says that there is such a thing. The error says that not all namespaces had their turn.
-func (r *Replica) PolicyReports(ctx context.Context, take func(*PolicyReport, error)) error {
+func (r *Replica) PolicyReports(ctx context.Context, take func(*policyreport.Report, error)) error {
 	if !r.Synced() {
 		return errUnsynced
 	}
@@ -70,7 +68,7 @@ func (r *Replica) PolicyReports(ctx context.Context, take func(*PolicyReport, er
 		if err = cmp.Or(err, undiscovered); err != nil {
 			report.Summary.unread, err = []string{namespace}, fmt.Errorf("namespace %s: %w", namespace, err)
 		}
-		take(report.PolicyReports(ReportName, ReportName, time.Now())[0], err)
+		take(report.PolicyReports(policyreport.Name, policyreport.Name, time.Now())[0], err)
 	}
 	return ctx.Err()
 }
@@ -86,7 +84,7 @@ func (r *Replica) audit(ctx context.Context, known *state.State, operated []feed
 		return a.report(namespace), err
 	}
 	if report.Summary.Unread() {
-		err = errors.New(bounded.Some(report.Notes, Shown, len(report.Notes)))
+		err = errors.New(bounded.JoinTruncated(report.Notes, Shown, len(report.Notes)))
 	}
 	return report, err
 }

@@ -15,8 +15,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
+	"github.com/cozystack/affinityclass/affinityclass/policyreport"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/lineage/cluster"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
@@ -49,7 +50,7 @@ func pod(namespace, node, metadata string) string {
 func replica(t *testing.T, mode, resource, objects string, other func()) *audit.Replica {
 	t.Helper()
 	s := state.New(state.Options{Whole: []schema.GroupKind{state.Node, state.Namespace}})
-	if err := (feed.Source{Stdin: strings.NewReader(fmt.Sprintf(world, mode))}).Each([]string{"-"}, feed.NewFiles(s).Add); err != nil {
+	if err := (files.Source{Stdin: strings.NewReader(fmt.Sprintf(world, mode))}).Each([]string{"-"}, files.NewLoader(s).Add); err != nil {
 		t.Fatal(err)
 	}
 	lists := map[string]string{"tenant-a/" + resource: objects, "tenant-b/pods": pod("tenant-b", "out", ""), "v1/pods": objects + "," + pod("tenant-b", "out", "")}
@@ -104,7 +105,7 @@ func TestWhatATenantWritesShowsInItsOwnReportAlone(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			got := map[string]string{}
-			err := replica(t, tt.mode, tt.resource, tt.objects, func() {}).PolicyReports(t.Context(), func(report *audit.PolicyReport, _ error) {
+			err := replica(t, tt.mode, tt.resource, tt.objects, func() {}).PolicyReports(t.Context(), func(report *policyreport.Report, _ error) {
 				for _, result := range report.Results {
 					got[report.Metadata.Namespace] += fmt.Sprint(result.Result, " ", result.Rule)
 				}
@@ -149,11 +150,11 @@ func TestAReportNamesNoReleaseOfAnotherNamespace(t *testing.T) {
 		return pod("tenant-a", "out", fmt.Sprintf(`,"labels":{"helm.toolkit.fluxcd.io/namespace":%q,"helm.toolkit.fluxcd.io/name":%q}`, namespace, name))
 	}
 	r := replica(t, "deny", "pods", of("tenant-b", "part")+","+of("tenant-a", "own"), func() {})
-	if err := (feed.Source{Stdin: strings.NewReader(releases)}).Each([]string{"-"}, feed.NewFiles(r.State).Add); err != nil {
+	if err := (files.Source{Stdin: strings.NewReader(releases)}).Each([]string{"-"}, files.NewLoader(r.State).Add); err != nil {
 		t.Fatal(err)
 	}
 	var told string
-	err := r.PolicyReports(t.Context(), func(report *audit.PolicyReport, _ error) {
+	err := r.PolicyReports(t.Context(), func(report *policyreport.Report, _ error) {
 		if report.Metadata.Namespace == "tenant-a" {
 			told = fmt.Sprint(report.Results)
 		}

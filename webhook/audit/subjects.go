@@ -62,7 +62,7 @@ func (i *Impact) Add(d *manifest.Document) error {
 }
 
 // AddHeld is Add of an object of a Mirror that reduces to Templates.
-func (i *Impact) AddHeld(held *feed.Held) error {
+func (i *Impact) AddHeld(held *feed.CachedObject) error {
 	if templates, ok := held.Reduced.(*Templates); ok {
 		i.kin = nil
 		i.addTemplates(templates)

@@ -14,10 +14,10 @@ import (
 // Pod, and subjects that do not stand together are judged at the same time.
 func TestOnlyPodsThatStandTogetherShareARequest(t *testing.T) {
 	impact, kin := NewImpact(state.New(state.Options{}), KnownKinds()), new(feed.Kin)
-	held := func(name, generated string, kin *feed.Kin) *feed.Held {
-		return &feed.Held{Kind: state.Pod, Kin: kin, Object: &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, GenerateName: generated}}}
+	held := func(name, generated string, kin *feed.Kin) *feed.CachedObject {
+		return &feed.CachedObject{Kind: state.Pod, Kin: kin, Object: &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, GenerateName: generated}}}
 	}
-	for _, pod := range []*feed.Held{held("web-a", "web-", kin), held("web-b", "web-", kin), held("web-c", "", new(feed.Kin)), held("web-d", "web-", kin)} {
+	for _, pod := range []*feed.CachedObject{held("web-a", "web-", kin), held("web-b", "web-", kin), held("web-c", "", new(feed.Kin)), held("web-d", "web-", kin)} {
 		if err := impact.AddHeld(pod); err != nil {
 			t.Fatal(err)
 		}

@@ -25,7 +25,7 @@ func (c *ImpactChange) headline() string {
 		text += " if " + c.Creator + " creates it"
 	}
 	if len(c.Unless) > 0 {
-		text += " unless " + bounded.Some(c.Unless, Shown, len(c.Unless)) + " creates it"
+		text += " unless " + bounded.JoinTruncated(c.Unless, Shown, len(c.Unless)) + " creates it"
 	}
 	return text
 }

@@ -63,7 +63,7 @@ func (r *Reviewer) deletion(ctx context.Context, req *ClassRequest) Verdict {
 		return v
 	}
 	d := &denial{kind: Denied, reason: ClassInUse, code: http.StatusConflict,
-		what: "it is in use by " + bounded.Some(names, maxNamed, total), todo: "have them name another class first"}
+		what: "it is in use by " + bounded.JoinTruncated(names, maxNamed, total), todo: "have them name another class first"}
 	for _, name := range names {
 		d.causes = append(d.causes, metav1.StatusCause{Type: CauseReferrer, Message: name})
 	}

@@ -76,7 +76,7 @@ func (d *derivation) deliver(config delivery.Config) *denial {
 	case !wrong:
 		d.given, d.notes = how.Deliver(have, d.scheduling)
 		if how.Form == delivery.Scheduling && d.derived.Class != "" && d.req.Object.object("").Release.Closed {
-			d.notes = append(d.notes, delivery.Closed)
+			d.notes = append(d.notes, delivery.ClosedSchemaAdvice)
 		}
 		return nil
 	case d.derived.Class == "" || d.unchanged() && d.req.sameDelivery():

@@ -34,7 +34,7 @@ var errOutsized = errors.New("the object has too many fields and elements, or to
 // request's: an object that a controller made may come without.
 func (draft *Draft) read() (*dryPods, error) {
 	if pod := draft.Pod; pod != nil {
-		if placement.Outsized(pod) {
+		if placement.ExceedsLimits(pod) {
 			return nil, errOutsized
 		}
 		pod.Namespace = draft.Namespace
@@ -50,7 +50,7 @@ func (draft *Draft) read() (*dryPods, error) {
 	if err != nil || !ok {
 		return &dryPods{}, err
 	}
-	if w.Outsized() {
+	if w.ExceedsLimits() {
 		return nil, errOutsized
 	}
 	w.SetNamespace(draft.Namespace)

@@ -61,7 +61,7 @@ func (h *HelmRelease) object(namespace string) *lineage.Object {
 	for _, condition := range h.Status.Conditions {
 		if condition.Type == "Ready" {
 			release.Ready = condition.Status == "True"
-			release.Closed = !release.Ready && lineage.Refuses(condition.Message)
+			release.Closed = !release.Ready && lineage.IsClosedSchemaMessage(condition.Message)
 		}
 	}
 	return &lineage.Object{

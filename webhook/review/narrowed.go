@@ -44,13 +44,13 @@ func (r *Reviewer) narrowed(req *TenantRequest, before *policy.Snapshot) []strin
 	slices.Sort(releases)
 	var warnings []string
 	if len(tenants) > 0 {
-		warnings = append(warnings, clip(title+": the lists of these tenants go beyond it, and hold only where both allow: "+bounded.Some(tenants, maxNamed, len(tenants))))
+		warnings = append(warnings, clip(title+": the lists of these tenants go beyond it, and hold only where both allow: "+bounded.JoinTruncated(tenants, maxNamed, len(tenants))))
 	}
 	if _, unread := r.options.Releases.(Unread); unread {
 		warnings = append(warnings, clip(title+": whether the class of a release is no longer allowed could not be told: no release was read"))
 	}
 	if len(releases) > 0 {
-		warnings = append(warnings, clip(title+": the class of these releases is no longer allowed, and their new Pods will be refused: "+bounded.Some(releases, maxNamed, len(releases))))
+		warnings = append(warnings, clip(title+": the class of these releases is no longer allowed, and their new Pods will be refused: "+bounded.JoinTruncated(releases, maxNamed, len(releases))))
 	}
 	return warnings
 }
@@ -94,7 +94,7 @@ func (r *Reviewer) tenantDeletion(ctx context.Context, req *TenantRequest) Verdi
 		return v
 	}
 	return v.deny(&denial{kind: Denied, reason: TenantInUse, code: http.StatusForbidden, cause: CauseReferrer,
-		what: "it has tenants below it: " + bounded.Some(names, maxNamed, total), todo: "delete them first"})
+		what: "it has tenants below it: " + bounded.JoinTruncated(names, maxNamed, total), todo: "delete them first"})
 }
 
 // leftAlone warns of releases in the namespace of a Tenant that is deleted: without it no
@@ -110,5 +110,5 @@ func (r *Reviewer) leftAlone(req *TenantRequest, governs string) []string {
 		return nil
 	}
 	return []string{clip(fmt.Sprintf("%s: it is in use: without it no AffinityClass is allowed in namespace %s, and new Pods of these releases will be refused: %s",
-		req.verdict(Allowed, TenantSound).Facts.Subject.title(), governs, bounded.Some(names, maxNamed, len(names))))}
+		req.verdict(Allowed, TenantSound).Facts.Subject.title(), governs, bounded.JoinTruncated(names, maxNamed, len(names))))}
 }

@@ -41,7 +41,7 @@ const (
 func podThat(asks, cpu string) string { return fmt.Sprintf(podText, asks, cpu) }
 
 // draft is what is made of an object in JSON that is sent as a dry run.
-func draft(t *testing.T, namespace, object string, all bool) *review.Draft {
+func draft(t testing.TB, namespace, object string, all bool) *review.Draft {
 	t.Helper()
 	if !strings.Contains(object, `"kind":"Pod"`) {
 		return &review.Draft{Namespace: namespace, Workload: []byte(object), All: all}

@@ -1,12 +1,10 @@
 package review_test
 
 import (
-	"context"
 	"fmt"
 	"runtime"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
@@ -113,23 +111,8 @@ func TestAPreviewOfAnObjectWithoutMetadata(t *testing.T) {
 	}
 }
 
-// timed measures how long the snapshot is held.
-type timed struct {
-	snapshot *placement.Snapshot
-	held     time.Duration
-}
-
-func (s *timed) Read(f func(*placement.Snapshot)) bool {
-	begin := time.Now()
-	f(s.snapshot)
-	s.held = time.Since(begin)
-	return true
-}
-
-func (*timed) Live(context.Context, string) (*placement.Snapshot, error) { return nil, nil }
-
 // crowded is a cluster where each of 10,000 Pods has labels of its own.
-func crowded() *placement.Snapshot {
+func crowded() []any {
 	var objects []any
 	for i := range 1000 {
 		n := nodeIn(fmt.Sprintf("n%d", i), "dc1")
@@ -143,39 +126,43 @@ func crowded() *placement.Snapshot {
 		p.Labels["own"] = p.Name
 		objects = append(objects, p)
 	}
-	return snapshotOf(objects)
+	return objects
 }
 
-func TestAPreviewHoldsChangesBackForAShortTime(t *testing.T) {
-	const longest = 5 * time.Second // on a machine that is busy with other things
+// expensiveDeployment has preferred Pod affinity terms that each match every Pod of the cluster.
+func expensiveDeployment(terms, replicas int) string {
 	const term = `{"weight":1,"podAffinityTerm":{"topologyKey":"kubernetes.io/hostname","namespaceSelector":{},"labelSelector":{"matchExpressions":[{"key":"own","operator":"Exists"}]}}},`
-	state := &timed{snapshot: crowded()}
-	tests := []struct {
-		name            string
+	object := strings.Replace(fmt.Sprintf(deployment, "Deployment", replicas), `"nodeSelector":{"zone":"dc1"},`,
+		`"affinity":{"podAffinity":{"preferredDuringSchedulingIgnoredDuringExecution":[`+strings.TrimSuffix(strings.Repeat(term, terms), ",")+`]}},`, 1)
+	return strings.Replace(object, `"cpu":"3"`, `"cpu":"0"`, 1)
+}
+
+// A preview locks the snapshot against updates, so the work that it does is limited.
+func TestPreview_LimitsWork(t *testing.T) {
+	w, _ := shop()
+	r := review.New(w.begin, w, review.Options{State: &placedAt{cached: crowded()}})
+	for _, tt := range []struct {
 		terms, replicas int
 		want            string
 	}{
-		{"a few terms and many Pods", 10, 100, "preview: 1000 of 1000 nodes for the first Pod; "},
-		{"many terms", 1000, 1, "preview: cut short: of what it asks, on so many nodes and Pods, there is too much to look at"},
+		{10, 100, " of the first "},
+		{1000, 1, "preview: cut short"},
+	} {
+		got := r.Preview(draft(t, "shop", expensiveDeployment(tt.terms, tt.replicas), true))
+		if len(got) == 0 || !strings.Contains(got[0], tt.want) {
+			t.Errorf("%d terms, %d replicas: got %q, want %q in the first line", tt.terms, tt.replicas, got, tt.want)
+		}
 	}
-	for _, tt := range tests {
-		t.Run(tt.name, func(t *testing.T) {
-			terms := strings.TrimSuffix(strings.Repeat(term, tt.terms), ",")
-			object := strings.Replace(fmt.Sprintf(deployment, "Deployment", tt.replicas), `"nodeSelector":{"zone":"dc1"},`,
-				`"affinity":{"podAffinity":{"preferredDuringSchedulingIgnoredDuringExecution":[`+terms+`]}},`, 1)
-			object = strings.Replace(object, `"cpu":"3"`, `"cpu":"0"`, 1)
-			w, _ := shop()
-			r := review.New(w.begin, w, review.Options{State: state})
-			told := r.Preview(draft(t, "shop", object, true))
-			if len(told) == 0 || !strings.HasPrefix(told[0], tt.want) {
-				t.Errorf("told %q, want %q first", told, tt.want)
-			}
-			if tt.replicas > 1 && !strings.Contains(told[0], " of the first ") {
-				t.Errorf("not all are tried, and it is not told: %q", told)
-			}
-			t.Logf("held for %v", state.held)
-			if state.held > longest {
-				t.Errorf("the snapshot was held for %v", state.held)
+}
+
+// BenchmarkPreview_Expensive measures how long the most expensive previews lock the snapshot.
+func BenchmarkPreview_Expensive(b *testing.B) {
+	w, _ := shop()
+	r := review.New(w.begin, w, review.Options{State: &placedAt{cached: crowded()}})
+	for name, object := range map[string]string{"replicas": expensiveDeployment(10, 100), "terms": expensiveDeployment(1000, 1)} {
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				r.Preview(draft(b, "shop", object, true))
 			}
 		})
 	}

@@ -18,9 +18,6 @@ var ErrNoTemplate = errors.New("only objects with a Pod template are looked at h
 // JSON, in a namespace. The error is ErrNoTemplate, a bounded.TooMany, or says what
 // cannot be read.
 func NewTemplate(namespace, group string, object []byte) (*Request, error) {
-	if req := usualTemplate(namespace, group, object); req != nil {
-		return req, nil
-	}
 	var head struct {
 		templateOwner
 		Spec bounded.Unread `json:"spec"`
@@ -40,25 +37,6 @@ func NewTemplate(namespace, group string, object []byte) (*Request, error) {
 		return nil, unread(template.Path, err)
 	}
 	return req, nil
-}
-
-// usualTemplate reads most workloads in one pass, where the general way takes three: those of
-// modest size with a template at spec.template. Of all else, and of what is wrong, it gives nil.
-func usualTemplate(namespace, group string, object []byte) *Request {
-	const usual = "spec.template"
-	var all struct {
-		templateOwner
-		Spec struct {
-			Template *Pod `json:"template"`
-		} `json:"spec"`
-	}
-	if bounded.Values(object) > bounded.Elements || bounded.Unmarshal(object, &all, 0) != nil ||
-		all.Spec.Template == nil || workload.Path(schema.GroupKind{Group: group, Kind: all.Kind}) != usual {
-		return nil
-	}
-	req := all.request(namespace, group, usual)
-	req.Pod = *all.Spec.Template
-	return req
 }
 
 // templateOwner is what is read of an object beside its template.

@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -26,7 +27,7 @@ const (
 
 // Reason says in one word why a verdict was reached; a closed set, so that it
 // can be a metric's label.
-type Reason string
+type Reason = policy.Reason
 
 // The reasons, with the verdict that each has in deny mode. In warn and audit mode, a Pod is Warned
 // instead of Denied or Unknown, except for the reasons about its binary affinity. The three owner

@@ -6,6 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -87,13 +88,7 @@ func (p *podReview) tellsOfWeights() bool {
 
 // lookedAt says whether templates of a kind are looked at when they are stored.
 func lookedAt(kind schema.GroupKind) bool {
-	switch kind.Group {
-	case "apps":
-		return kind.Kind == "Deployment" || kind.Kind == "StatefulSet" || kind.Kind == "DaemonSet"
-	case "batch":
-		return kind.Kind == "Job" || kind.Kind == "CronJob"
-	}
-	return false
+	return kind.Kind != "ReplicaSet" && kind.Kind != "ReplicationController" && slices.Contains(workload.BuiltInKinds(), kind)
 }
 
 // self is the object that was sent, under its own name.
