@@ -76,7 +76,7 @@ func Inspect(kind schema.GroupVersionKind, text []byte) ([]Finding, error) {
 	} else if object, err := scheme.Scheme.New(kind); err == nil {
 		into = object
 	}
-	if into == nil || known(text, into) {
+	if into == nil {
 		return nil, nil
 	}
 	return Decode(text, into)

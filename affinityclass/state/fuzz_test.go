@@ -11,8 +11,8 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 )
 
-// FuzzInspect holds the unknown fields that are found, by the short way or by the long one, to
-// those of the API server's strict serializer.
+// FuzzInspect checks that Inspect reports the same unknown fields as the API server's strict
+// serializer.
 func FuzzInspect(f *testing.F) {
 	for _, seed := range []string{`{}`, `{"Spec":{}}`, `{"spec":{"nodeSelectr":{},"nodeSelector":{"a":"b"}}}`, `{"sp\u0065c":null}`,
 		`{"metadata":{"labels":{"a":"b"},"managedFields":[{"fieldsV1":{"f:a":{}}}]},"spec":{"volumes":[{"name":"v","emptyDir":{"sizeLimit":"1"}}],"containers":[{"nam":"a"},{"livenessProbe":{"httpGet":{"port":80}}}]}}`} {
