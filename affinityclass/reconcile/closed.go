@@ -61,7 +61,7 @@ func (t *closedTeller) Reconcile(_ context.Context, req ctrlreconcile.Request) (
 		t.recorder.Event(&corev1.ObjectReference{
 			APIVersion: lineage.HelmRelease.Group + "/v2", Kind: lineage.HelmRelease.Kind,
 			Namespace: release.Namespace, Name: release.Name, UID: release.UID,
-		}, corev1.EventTypeWarning, SchemaClosed, delivery.Closed)
+		}, corev1.EventTypeWarning, SchemaClosed, delivery.ClosedSchemaAdvice)
 	}
 	return ctrlreconcile.Result{}, nil
 }

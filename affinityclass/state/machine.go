@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/agext/levenshtein"
 	v1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/suggest"
 )
 
 // inspectMachine finds what is misspelt in the placement of a Kairon Machine, or of a
@@ -55,14 +55,8 @@ func values(spec *placement.MachineSpec) []Finding {
 		if value == "" || slices.Contains(known, value) {
 			return
 		}
-		finding := Finding{Path: path + ": " + value, Problem: UnknownValue}
-		least := max(nearEnough, len(value)/3) + 1
-		for _, one := range known {
-			if wrong := levenshtein.Distance(strings.ToLower(value), strings.ToLower(one), nil); wrong < least {
-				finding.Near, least = one, wrong
-			}
-		}
-		findings = append(findings, finding)
+		closest := suggest.Closest(value, known, max(nearEnough, len(value)/3))
+		findings = append(findings, Finding{Path: path + ": " + value, Problem: UnknownValue, Near: closest})
 	}
 	for i, t := range spec.Placement.Tolerations {
 		at := fmt.Sprintf("placement.tolerations[%d].", i)

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/agext/levenshtein"
+	"github.com/cozystack/affinityclass/affinityclass/suggest"
 )
 
 // nearEnough is how many letters may be wrong in the name of a field that is still told
@@ -20,16 +20,7 @@ func near(into any, path string) string {
 	if at := strings.LastIndexByte(path, '.'); at >= 0 {
 		above, name = path[:at], path[at+1:]
 	}
-	best, least := "", nearEnough+1
-	for _, field := range fieldsAt(reflect.TypeOf(into), above) {
-		if strings.EqualFold(field, name) {
-			return field
-		}
-		if wrong := levenshtein.Distance(name, field, nil); wrong < least {
-			best, least = field, wrong
-		}
-	}
-	return best
+	return suggest.Closest(name, fieldsAt(reflect.TypeOf(into), above), nearEnough)
 }
 
 // fieldsAt are the names in JSON of the fields of the type that a path leads to.

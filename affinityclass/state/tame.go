@@ -70,7 +70,7 @@ func illegible(object *unstructured.Unstructured, below float64, at string, name
 }
 
 func isQuantity(text string, below float64) bool {
-	if bounded.Dear(text) {
+	if bounded.IsExpensiveQuantity(text) {
 		return false
 	}
 	amount, err := resource.ParseQuantity(strings.TrimSpace(text))
