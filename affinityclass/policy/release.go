@@ -18,21 +18,8 @@ func ClassName(labels map[string]string) (string, bool) {
 // label of at most 63 characters; empty when it can.
 func MalformedName(name string) string {
 	name = name[:min(len(name), validation.DNS1123LabelMaxLength+1)] // half a second for each MiB
-	if plainName(name) {
-		return ""
-	}
 	if errs := validation.IsDNS1123Label(name); len(errs) > 0 {
 		return errs[0]
 	}
 	return ""
-}
-
-// plainName is true of DNS labels alone. Each review asks, and their regular expression is slow.
-func plainName(name string) bool {
-	for i := range len(name) {
-		if c := name[i]; (c < 'a' || c > 'z') && (c < '0' || c > '9') && (c != '-' || i == 0 || i == len(name)-1) {
-			return false
-		}
-	}
-	return name != "" && len(name) <= validation.DNS1123LabelMaxLength
 }
