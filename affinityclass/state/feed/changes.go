@@ -2,122 +2,116 @@ package feed
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"time"
 
+	"github.com/go-logr/logr"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/cache"
+	watchtools "k8s.io/client-go/tools/watch"
 )
 
-// metadataAlone asks for no more of an object: what it has become is read by whoever is told.
-const metadataAlone = "application/json;as=PartialObjectMetadata%s;g=meta.k8s.io;v=v1,application/json"
+// Accept headers that ask for object metadata only.
+const (
+	acceptMetadata     = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json"
+	acceptMetadataList = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
+)
 
-// Changes calls changed for each change of a resource in any namespace until ctx ends, and with
-// the error when none can be told just now; each time that it begins to watch, changed is called too,
-// since some may have passed. It ends soon where the user may not watch the resource.
+// maxRefusals is how many Forbidden or MethodNotSupported errors in a row end a watch for good.
+// One is not enough, because an API server that is starting forbids requests it will later allow.
+const maxRefusals = 5
+
+var errConnectionLost = errors.New("the connection to the API server was closed or timed out")
+
+// Changes watches a resource in all namespaces until ctx ends. It calls changed with nil for each
+// event, and with the error when the watch fails. It also calls changed whenever it starts over,
+// because events may have been missed. It returns early if the user may not watch the resource.
 func Changes(ctx context.Context, config *rest.Config, of Resource, changed func(error)) {
-	persist(ctx, of.Resource, changed, func() error {
-		version, err := versionNow(ctx, config, of)
+	retryWatch(ctx, of.Resource, changed, func() error {
+		version, err := currentResourceVersion(ctx, config, of)
 		if err != nil {
 			return err
 		}
 		changed(nil)
-		return watchFrom(ctx, config, of, fmt.Sprintf(metadataAlone, ""), version, func(bool, []byte) error { changed(nil); return nil })
+		return watchFrom(ctx, config, of, acceptMetadata, version, func(bool, *unstructured.Unstructured) error {
+			changed(nil)
+			return nil
+		})
 	})
 }
 
-// persist follows a resource again and again until ctx ends, or until that is not allowed several
-// times in a row: an API server that is coming up forbids what it will allow. After a failure it
-// rests, and the longer the longer the try took: it may have listed a large cluster.
-func persist(ctx context.Context, resource string, failed func(error), follow func() error) {
-	for refused := 0; refused < 5 && ctx.Err() == nil; {
+// retryWatch calls listAndWatch until ctx ends or maxRefusals is reached, and passes each error to
+// failed. The delay between attempts grows with the duration of the last attempt, which may have
+// listed a large cluster.
+func retryWatch(ctx context.Context, resource string, failed func(error), listAndWatch func() error) {
+	for refusals := 0; refusals < maxRefusals && ctx.Err() == nil; {
 		began := time.Now()
-		err := follow()
-		if refused++; !apierrors.IsForbidden(err) && !apierrors.IsMethodNotSupported(err) {
-			refused = 0
+		err := listAndWatch()
+		if refusals++; !apierrors.IsForbidden(err) && !apierrors.IsMethodNotSupported(err) {
+			refusals = 0
 		}
 		if err != nil && ctx.Err() == nil {
 			failed(fmt.Errorf("watch %s: %w", resource, err))
 		}
-		pause(ctx, look+min(time.Since(began), 5*look))
+		select {
+		case <-ctx.Done():
+		case <-time.After(look + min(time.Since(began), 5*look)):
+		}
 	}
 }
 
-func pause(ctx context.Context, length time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(length):
-	}
-}
-
-// versionNow is the resourceVersion from which a watch misses nothing.
-func versionNow(ctx context.Context, config *rest.Config, of Resource) (string, error) {
+// currentResourceVersion returns the resourceVersion from which a watch misses no event.
+func currentResourceVersion(ctx context.Context, config *rest.Config, of Resource) (string, error) {
 	reader, err := texts(config, of.GroupVersion())
 	if err != nil {
 		return "", err
 	}
-	result := reader.Get().Resource(of.Resource).Param("limit", "1").SetHeader("Accept", fmt.Sprintf(metadataAlone, "List")).Do(ctx)
-	if err := result.Error(); err != nil {
-		return "", err
-	}
-	text, err := result.Raw()
-	var list versioned
-	if err == nil {
-		err = json.Unmarshal(text, &list)
-	}
-	return list.Metadata.ResourceVersion, err
+	request := reader.Get().Resource(of.Resource).Param("limit", "1").SetHeader("Accept", acceptMetadataList)
+	list, err := readPage(ctx, request, func([]byte) error { return nil })
+	return list.ResourceVersion, err
 }
 
-// watchFrom tells of each change after a resourceVersion, in the media type that is accepted. Where
-// the API server ends a watch, as it does every few minutes, the next goes on from there. It returns
-// nil where none can: some changes may be missed by then.
-func watchFrom(ctx context.Context, config *rest.Config, of Resource, accept, version string, changed func(gone bool, text []byte) error) error {
+// watchFrom calls handle for each event after a resourceVersion, and resumes the watch when the
+// API server closes it. It returns nil if the resourceVersion has expired; the caller must then
+// list again.
+func watchFrom(ctx context.Context, config *rest.Config, of Resource, accept, version string, handle func(deleted bool, object *unstructured.Unstructured) error) error {
 	config = rest.CopyConfig(config)
-	config.Timeout = 0 // a watch has no end of its own
+	config.Timeout = 0 // a request timeout would cut the watch off
 	reader, err := texts(config, of.GroupVersion())
-	for err == nil && version != "" {
-		var stream io.ReadCloser
-		stream, err = of.request(reader).Param("watch", "true").Param("allowWatchBookmarks", "true").Param("resourceVersion", version).
-			SetHeader("Accept", accept).Stream(ctx)
-		if err == nil {
-			version, err = readEvents(stream, version, changed)
-			pause(ctx, look/10) // for a watch that ends as soon as it has begun
-		}
+	if err != nil {
+		return err
 	}
-	return err
-}
-
-// readEvents reads a watch to its end, and gives the resourceVersion that it came to; none where
-// that is too old.
-func readEvents(stream io.ReadCloser, version string, changed func(bool, []byte) error) (string, error) {
-	defer stream.Close()
-	for events := json.NewDecoder(stream); ; {
-		var event struct {
-			Type   watch.EventType
-			Object json.RawMessage
-		}
-		switch err := events.Decode(&event); {
-		case errors.Is(err, io.EOF):
-			return version, nil
-		case err != nil, event.Type == watch.Error:
-			return "", err
-		}
-		var object versioned
-		err := json.Unmarshal(event.Object, &object)
-		if err == nil && event.Type != watch.Bookmark {
-			err = changed(event.Type == watch.Deleted, event.Object)
+	// RetryWatcher logs and retries a watch that cannot start. Callers must learn that their data is
+	// going stale, so such a failure cancels the context instead, and is returned.
+	ctx, cancel := context.WithCancelCause(logr.NewContext(ctx, logr.Discard()))
+	defer cancel(nil)
+	start := func(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
+		stream, err := of.request(reader).SetHeader("Accept", accept).
+			Param("watch", "true").Param("allowWatchBookmarks", "true").Param("resourceVersion", options.ResourceVersion).Watch(ctx)
+		if _, connected := stream.(*watch.StreamWatcher); err == nil && !connected {
+			err = errConnectionLost // client-go turns EOF and timeouts into an empty watch
 		}
 		if err != nil {
-			return "", err
+			cancel(err)
 		}
-		version = object.Metadata.ResourceVersion
+		return stream, err
 	}
-}
-
-type versioned struct {
-	Metadata struct{ ResourceVersion string }
+	watcher, err := watchtools.NewRetryWatcherWithContext(ctx, version, &cache.ListWatch{WatchFuncWithContext: start})
+	if err != nil {
+		return err
+	}
+	for event := range watcher.ResultChan() {
+		// Anything but an object is the Status with which RetryWatcher gives up.
+		if object, ok := event.Object.(*unstructured.Unstructured); ok && event.Type != watch.Error {
+			if err := handle(event.Type == watch.Deleted, object); err != nil {
+				return err
+			}
+		}
+	}
+	return context.Cause(ctx)
 }

@@ -3,6 +3,8 @@ package feed_test
 import (
 	"context"
 	"errors"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -11,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/rest"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
@@ -83,5 +86,58 @@ func TestWhoBeginsToListenIsToldWhenTheMirrorChangedLast(t *testing.T) {
 	after := time.Now()
 	if last := mirror.Listen(t.Context(), func(schema.GroupKind, error) {}); last.Before(before) || last.After(after) {
 		t.Errorf("at %s, want from %s to %s", last, before, after)
+	}
+}
+
+func TestObjectCache_ResumesAClosedWatchWithoutListing(t *testing.T) {
+	cluster, cache := apiserver.New(t, node), &feed.ObjectCache{}
+	var lists atomic.Int32
+	cluster.Before(func(r *http.Request) {
+		if !r.URL.Query().Has("watch") {
+			lists.Add(1)
+		}
+	})
+	cache.Follow(t.Context(), cluster.Config(), nodesResource)
+	hasNodes := func(want int) func() bool {
+		return func() bool { all, _ := cache.List(state.Node, ""); return len(all) == want }
+	}
+	cluster.Add(t, []byte(strings.Replace(node, `"a"`, `"b"`, 1)))
+	harness.Holds(t, "the added node is cached", hasNodes(2))
+	cluster.CloseClientConnections()
+	cluster.Remove("/api/v1/nodes/a")
+	harness.Holds(t, "the deleted node is gone", hasNodes(1))
+	if got := lists.Load(); got != 1 {
+		t.Errorf("got %d lists, want 1", got)
+	}
+}
+
+// The list succeeds, so only the watch request can reveal the failure.
+func TestChanges_ReportsAWatchThatCannotStart(t *testing.T) {
+	forbidden := func(w http.ResponseWriter) { w.WriteHeader(http.StatusForbidden) }
+	hangUp := func(http.ResponseWriter) { panic(http.ErrAbortHandler) }
+	for name, fail := range map[string]func(http.ResponseWriter){"forbidden": forbidden, "connection closed": hangUp} {
+		t.Run(name, func(t *testing.T) {
+			cluster := apiserver.New(t, node)
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if r.URL.Query().Has("watch") {
+					w.Header().Set("Content-Type", "text/plain")
+					fail(w)
+					return
+				}
+				cluster.ServeHTTP(w, r)
+			}))
+			defer server.Close()
+			ctx, stop := context.WithTimeout(t.Context(), time.Minute)
+			defer stop()
+			var got error
+			feed.Changes(ctx, &rest.Config{Host: server.URL}, nodesResource, func(err error) {
+				if got = err; err != nil {
+					stop()
+				}
+			})
+			if got == nil || apierrors.IsForbidden(got) != (name == "forbidden") {
+				t.Errorf("got error %v", got)
+			}
+		})
 	}
 }

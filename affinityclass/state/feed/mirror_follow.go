@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -26,7 +27,7 @@ func (m *ObjectCache) Follow(ctx context.Context, config *rest.Config, resources
 		done := sync.OnceFunc(tried.Done)
 		go func() {
 			defer done()
-			persist(ctx, of.Resource, func(err error) { m.tell(of.GroupKind(), err); done() }, func() error { return m.follow(ctx, config, of, done) })
+			retryWatch(ctx, of.Resource, func(err error) { m.tell(of.GroupKind(), err); done() }, func() error { return m.follow(ctx, config, of, done) })
 		}()
 	}
 	tried.Wait()
@@ -49,7 +50,11 @@ func (m *ObjectCache) follow(ctx context.Context, config *rest.Config, of Resour
 	m.change(kind, func() { m.lists[kind] = list })
 	defer m.change(kind, func() { delete(m.lists, kind) })
 	listed()
-	return watchFrom(ctx, config, of, "application/json", version, func(gone bool, text []byte) error {
+	return watchFrom(ctx, config, of, "application/json", version, func(gone bool, object *unstructured.Unstructured) error {
+		text, err := object.MarshalJSON()
+		if err != nil {
+			return err
+		}
 		return of.documents(func(d *manifest.Document) error { return m.event(d, gone) })(text)
 	})
 }

@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/client-go/kubernetes/scheme"
+	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
@@ -106,11 +106,10 @@ func readPage(ctx context.Context, request *rest.Request, visit func([]byte) err
 
 // texts reads what an API server has of a group as it comes.
 func texts(config *rest.Config, version schema.GroupVersion) (*rest.RESTClient, error) {
-	config = rest.CopyConfig(config)
+	config = dynamic.ConfigFor(config)
 	config.APIPath, config.GroupVersion = "/apis", &version
 	if version.Group == "" {
 		config.APIPath = "/api"
 	}
-	config.NegotiatedSerializer = scheme.Codecs.WithoutConversion()
 	return rest.RESTClientFor(config)
 }
