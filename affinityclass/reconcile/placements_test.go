@@ -159,6 +159,9 @@ func TestRecordsEnd(t *testing.T) {
 
 // While nothing can be written, memory is bounded and what is lost is counted.
 func TestAHundredThousandPodsTakeBoundedMemory(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: records 100,000 Pods to measure the heap")
+	}
 	p, _ := recording(t, 100)
 	p.elect(newBusy())
 	before := heap()

@@ -179,19 +179,21 @@ func TestAPartThatCannotBeTouchedHoldsUpNoOther(t *testing.T) {
 }
 
 func TestTouchesAreLimited(t *testing.T) {
-	c, toucher := newCluster("shop/web dc2")
-	for i := range 100 {
-		child := release(fmt.Sprintf("shop/web-%d dc1 <web", i))
-		c.releases[types.NamespacedName{Namespace: child.Namespace, Name: child.Name}] = child
-	}
-	ctx, cancel := context.WithTimeout(t.Context(), 250*time.Millisecond)
-	defer cancel()
-	if _, err := toucher.Reconcile(ctx, web); err != nil {
-		t.Errorf("the end is no error: %v", err)
-	}
-	if touches := len(c.patches); touches < touchesAtOnce || touches > touchesAtOnce+4 {
-		t.Errorf("%d touches in a quarter of a second", touches)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		c, toucher := newCluster("shop/web dc2")
+		for i := range 100 {
+			child := release(fmt.Sprintf("shop/web-%d dc1 <web", i))
+			c.releases[types.NamespacedName{Namespace: child.Namespace, Name: child.Name}] = child
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), 250*time.Millisecond)
+		defer cancel()
+		if _, err := toucher.Reconcile(ctx, web); err != nil {
+			t.Errorf("the end is no error: %v", err)
+		}
+		if touches := len(c.patches); touches < touchesAtOnce || touches > touchesAtOnce+4 {
+			t.Errorf("%d touches in a quarter of a second", touches)
+		}
+	})
 }
 
 // Releases are given one class after the other, without an end: their parts took all the

@@ -16,6 +16,9 @@ import (
 // many releases of other tenants. Nor does it help these to have more namespaces, or to change
 // while they wait; and one that is alone has all the turns.
 func TestManyReleasesToBeTriedLeaveOtherTenantsTheirTurns(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: makes 900,000 requests for a dry run")
+	}
 	for _, loud := range [][]string{{"loud"}, {"tenant-a", "tenant-a-b", "tenant-a-b-c"}, {"tenant-a", "tenant-b", "tenant-c", "tenant-d", "tenant-d-e"}} {
 		synctest.Test(t, func(t *testing.T) {
 			trials, taken, tenants := newTrials(), 0, map[string]bool{}

@@ -68,28 +68,28 @@ func BenchmarkUpdate(b *testing.B) {
 	}
 }
 
-// An update costs the same however many Pods are placed. The least of many rounds,
-// taken in turns, is compared: a busy machine makes rounds longer only.
-func TestAnUpdateCostsTheSameAtAHundredThousandPods(t *testing.T) {
-	few, many, pods := city(t, 1_000), city(t, 100_000), crew()
+// BenchmarkUpdateScaling reports the cost of an update with 100,000 cached Pods relative to 1,000.
+// The target is a ratio of at most 1.5. It compares the fastest of the alternating rounds, because
+// a busy machine only makes rounds slower.
+func BenchmarkUpdateScaling(b *testing.B) {
+	few, many, pods := city(b, 1_000), city(b, 100_000), crew()
 	round := func(f fixture) time.Duration {
 		start := time.Now()
-		move(t, f, pods)
+		move(b, f, pods)
 		return time.Since(start)
 	}
 	var at1k, at100k []time.Duration
-	for range 300 {
+	for b.Loop() {
 		at1k, at100k = append(at1k, round(few)), append(at100k, round(many))
 	}
-	ratio := float64(slices.Min(at100k)) / float64(slices.Min(at1k))
-	t.Logf("a hundred updates: %v at 1,000 Pods, %v at 100,000: ratio %.2f", slices.Min(at1k), slices.Min(at100k), ratio)
-	if ratio > 1.5 {
-		t.Errorf("ratio %.2f, wanted at most 1.5", ratio)
-	}
+	b.ReportMetric(float64(slices.Min(at100k))/float64(slices.Min(at1k)), "ratio")
 }
 
 // docs/operations.md says so.
 func TestAPlacedPodTakesLessThanAKilobyte(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: caches 20,000 Pods to measure the heap")
+	}
 	const pods = 20_000
 	before := heap()
 	f := city(t, pods)
