@@ -2,10 +2,11 @@ package policy_test
 
 import (
 	"errors"
-	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -57,19 +58,19 @@ func TestClass(t *testing.T) {
 	}
 }
 
-func TestClassName(t *testing.T) {
-	if name, ok := policy.ClassName(map[string]string{policy.ClassLabel: "dc1"}); !ok || name != "dc1" {
-		t.Errorf("got %q %v", name, ok)
+// A watch that missed the deletion lists the new class as a change of the old one.
+func TestAClassOfTheSameGenerationMayBeAnother(t *testing.T) {
+	in := func(zone string) *v1alpha1.AffinityClass {
+		class := &v1alpha1.AffinityClass{Spec: v1alpha1.AffinityClassSpec{NodeSelector: map[string]string{"zone": zone}}}
+		class.Name, class.Generation = "near", 1
+		return class
 	}
-	if _, ok := policy.ClassName(map[string]string{policy.ClassLabel: ""}); ok {
-		t.Error("an empty value names a class")
+	before := policy.New(in("a"))
+	if before.With(in("a")) != before {
+		t.Error("the same class makes another snapshot")
 	}
-	if why := policy.MalformedName("dc1"); why != "" {
-		t.Errorf("dc1 is malformed: %s", why)
-	}
-	for _, name := range []string{"Dc1", "dc.1", "dc_1", "-dc1", "dc1-", "", "dc1\n", strings.Repeat("a", 64)} {
-		if policy.MalformedName(name) == "" {
-			t.Errorf("%q is taken for the name of a class", name)
-		}
+	class, err := before.With(in("b")).Class("near")
+	if err != nil || !class.Has(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"zone": "b"}}}) {
+		t.Errorf("the class has the nodes of the one before: %v", err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/kubernetes/scheme"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	kjson "sigs.k8s.io/json"
 )
 
@@ -104,4 +105,28 @@ func Refusal(kind schema.GroupKind, text []byte) error {
 		return err
 	}
 	return fmt.Errorf("%w: %s", errRefusal, said.Message)
+}
+
+// Decode reads an object of the kind in JSON, in the namespace that it gets where the
+// text gives none.
+func (k *Kind) Decode(text []byte, namespace string) (client.Object, []Finding, error) {
+	object := k.empty()
+	var into any = object
+	content := map[string]any{}
+	untyped, isUntyped := object.(*unstructured.Unstructured)
+	if isUntyped {
+		into = &content
+	}
+	findings, err := Decode(text, into)
+	if err != nil {
+		return nil, nil, err
+	}
+	if isUntyped {
+		untyped.Object = content
+		findings = append(findings, ClampQuantities(untyped)...)
+	}
+	if object.GetNamespace() == "" && !k.Cluster {
+		object.SetNamespace(namespace)
+	}
+	return object, findings, nil
 }

@@ -4,7 +4,12 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/go-json-experiment/json/jsontext"
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	serializer "k8s.io/apimachinery/pkg/runtime/serializer/json"
+	"k8s.io/client-go/kubernetes/scheme"
 )
 
 func TestInspect_UnknownFields(t *testing.T) {
@@ -30,4 +35,36 @@ func TestInspect_UnknownFields(t *testing.T) {
 			}
 		})
 	}
+}
+
+// FuzzInspect checks that Inspect reports the same unknown fields as the API server's strict
+// serializer.
+func FuzzInspect(f *testing.F) {
+	for _, seed := range []string{`{}`, `{"Spec":{}}`, `{"spec":{"nodeSelectr":{},"nodeSelector":{"a":"b"}}}`, `{"sp\u0065c":null}`,
+		`{"metadata":{"labels":{"a":"b"},"managedFields":[{"fieldsV1":{"f:a":{}}}]},"spec":{"volumes":[{"name":"v","emptyDir":{"sizeLimit":"1"}}],"containers":[{"nam":"a"},{"livenessProbe":{"httpGet":{"port":80}}}]}}`} {
+		f.Add([]byte(seed))
+	}
+	kind := Pod.WithVersion("v1")
+	theirs := serializer.NewSerializerWithOptions(serializer.DefaultMetaFactory, scheme.Scheme, scheme.Scheme, serializer.SerializerOptions{Strict: true})
+	f.Fuzz(func(t *testing.T, text []byte) {
+		_, as, err := theirs.Decode(text, &kind, &corev1.Pod{})
+		strict, is := runtime.AsStrictDecodingError(err)
+		if err != nil && !is || *as != kind || !jsontext.Value(text).IsValid() { // no Pod; fields that stand twice are a manifest's to find
+			return
+		}
+		var want, got []string
+		if is {
+			for _, each := range strict.Errors() {
+				want = append(want, each.Error())
+			}
+		}
+		findings, err := Inspect(kind, text)
+		for _, finding := range findings {
+			finding.Near = ""
+			got = append(got, finding.String())
+		}
+		if err != nil || !slices.Equal(got, want) {
+			t.Errorf("%q, %v; the API server finds %q", got, err, want)
+		}
+	})
 }

@@ -3,6 +3,8 @@ package state
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -238,3 +240,47 @@ func (s *State) Held(kind schema.GroupKind) int {
 
 // Options are those that the State was made with, but for Placed.
 func (s *State) Options() Options { return s.options }
+
+// Fork is a State of its own with the policy, the releases and what is kept whole of this one as
+// they are now, for who asks what would be. No Pod is placed in it, and nobody observes it.
+func (s *State) Fork() *State {
+	options := s.options
+	options.Extent, options.Tentative, options.Observe = TagsOnly, true, Observer{}
+	fork := New(options)
+	s.mu.RLock()
+	fork.policy.Store(s.Policy())
+	fork.unread, fork.held = maps.Clone(s.unread), maps.Clone(s.held)
+	for kind, objects := range s.whole {
+		fork.whole[kind] = maps.Clone(objects)
+	}
+	s.mu.RUnlock()
+	for _, release := range s.releases.All() {
+		fork.releases.set(release)
+	}
+	return fork
+}
+
+// Object is one of a kind that is kept whole; false when there is none of the name. It is
+// shared and not to be changed.
+func Object[T client.Object](s *State, kind schema.GroupKind, name types.NamespacedName) (T, bool) {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	typed, ok := s.whole[kind][name].(T)
+	return typed, ok
+}
+
+// Objects are those of a kind that is kept whole, by namespace and name. They are shared
+// and not to be changed.
+func Objects[T client.Object](s *State, kind schema.GroupKind) []T {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	whole := s.whole[kind]
+	objects, names := make([]T, 0, len(whole)), slices.AppendSeq(make([]types.NamespacedName, 0, len(whole)), maps.Keys(whole))
+	slices.SortFunc(names, byName)
+	for _, name := range names {
+		if typed, ok := whole[name].(T); ok {
+			objects = append(objects, typed)
+		}
+	}
+	return objects
+}

@@ -117,3 +117,27 @@ func (t *toucher) touch(ctx context.Context, release *lineage.Object, options ..
 	}
 	return object, nil
 }
+
+// try gives the release itself where a touch would change what is derived of it: a dry run
+// tells, of which nothing is stored. Or it says when to come again for that.
+func (t *toucher) try(ctx context.Context, req ctrlreconcile.Request, release *lineage.Object) ([]*lineage.Object, time.Duration, error) {
+	if !t.adopt.mayDiffer(release) {
+		t.trials.forget(req)
+		return nil, 0, nil
+	}
+	if wait := t.trials.turn(req); wait > 0 {
+		return nil, wait, nil
+	}
+	touched, err := t.touch(ctx, release, client.DryRunAll)
+	if err != nil || same(release, touched) {
+		return nil, 0, err
+	}
+	return []*lineage.Object{release}, 0, nil
+}
+
+// same says whether a touch has changed neither what the release bears of its class nor its
+// spec, by the generation. One that is gone is the same.
+func same(release *lineage.Object, touched *metav1.PartialObjectMetadata) bool {
+	before, after := policy.ReadDerived(release.Labels, release.Annotations), policy.ReadDerived(touched.Labels, touched.Annotations)
+	return touched.UID == "" || before.Class == after.Class && before.Source == after.Source && release.Release.Generation == touched.Generation
+}

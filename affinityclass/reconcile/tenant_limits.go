@@ -1,18 +1,49 @@
 package reconcile
 
 import (
-	"context"
 	"time"
 
 	"golang.org/x/time/rate"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 	ctrlreconcile "sigs.k8s.io/controller-runtime/pkg/reconcile"
 
-	"github.com/cozystack/affinityclass/affinityclass/policy"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
-	"github.com/cozystack/affinityclass/lineage"
 )
+
+// ofTenant is how many touches a second the releases of one tenant have, in all its namespaces:
+// whoever changes a class again and again leaves the others their turns.
+const ofTenant = 2
+
+// sharesKept is how many tenants' shares are remembered; then all begin anew.
+const sharesKept = 4096
+
+// shares are by tenant, and of the one goroutine that reconciles.
+type shares map[string]*share
+
+// share is what the releases of a tenant may take: touches, and a fifth of the goroutine's time,
+// since their tenant can make their admission slow.
+type share struct{ touches, busy *rate.Limiter }
+
+func (s shares) of(namespace string) *share {
+	tenant := tenantv1.Top(namespace)
+	if found, ok := s[tenant]; ok {
+		return found
+	}
+	if len(s) >= sharesKept {
+		clear(s)
+	}
+	s[tenant] = &share{rate.NewLimiter(ofTenant, touchesAtOnce), newBusy()}
+	return s[tenant]
+}
+
+// spent says that no time is left just now.
+func (s *share) spent() bool { return s.busy.Tokens() <= 0 }
+
+// take counts the time since a moment.
+func (s *share) take(since time.Time) {
+	for left := time.Since(since).Microseconds(); left > 0; left -= recordingBurst {
+		s.busy.ReserveN(time.Now(), int(min(left, recordingBurst)))
+	}
+}
 
 // trialsPerSecond is how fast releases are tried that may need no touch. They have a pace of
 // their own: those that need one do not wait for them.
@@ -91,27 +122,3 @@ func (t *trials) next() bool {
 }
 
 func (t *trials) forget(req ctrlreconcile.Request) { delete(t.places, req) }
-
-// try gives the release itself where a touch would change what is derived of it: a dry run
-// tells, of which nothing is stored. Or it says when to come again for that.
-func (t *toucher) try(ctx context.Context, req ctrlreconcile.Request, release *lineage.Object) ([]*lineage.Object, time.Duration, error) {
-	if !t.adopt.mayDiffer(release) {
-		t.trials.forget(req)
-		return nil, 0, nil
-	}
-	if wait := t.trials.turn(req); wait > 0 {
-		return nil, wait, nil
-	}
-	touched, err := t.touch(ctx, release, client.DryRunAll)
-	if err != nil || same(release, touched) {
-		return nil, 0, err
-	}
-	return []*lineage.Object{release}, 0, nil
-}
-
-// same says whether a touch has changed neither what the release bears of its class nor its
-// spec, by the generation. One that is gone is the same.
-func same(release *lineage.Object, touched *metav1.PartialObjectMetadata) bool {
-	before, after := policy.ReadDerived(release.Labels, release.Annotations), policy.ReadDerived(touched.Labels, touched.Annotations)
-	return touched.UID == "" || before.Class == after.Class && before.Source == after.Source && release.Release.Generation == touched.Generation
-}

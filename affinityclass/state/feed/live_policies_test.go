@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/go-logr/logr"
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -21,6 +22,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
 func class(name, zone string) *v1alpha1.AffinityClass {
@@ -234,5 +236,99 @@ func TestLiveReadsThePathAndWhatItAllows(t *testing.T) {
 	}
 	if diff := cmp.Diff([]string{"dc2"}, got.Tenancy("tenant-acme-web").Allowed); diff != "" {
 		t.Error(diff)
+	}
+}
+
+// The client lets 200 reads of a kind through in a second, whoever asks: a tenant that named many
+// Tenants in dry runs, or had many namespaces, took them all.
+func TestLiveReadsComeOutOfTheirTenantsShare(t *testing.T) {
+	r, l := &reader{}, &lister{size: 1}
+	for what, begin := range map[string]func() func(context.Context, string){
+		"Tenants": func() func(context.Context, string) {
+			_, p := policiesOf(r)
+			return func(ctx context.Context, in string) { _, _ = p.Live(ctx, in, nil) }
+		},
+		"namespaces": func() func(context.Context, string) {
+			_, p := policiesOf(r)
+			return func(ctx context.Context, in string) { _, _ = p.Current(ctx, in) }
+		},
+		"subtenants": func() func(context.Context, string) {
+			_, p := policiesOf(r)
+			return func(ctx context.Context, in string) { _, _, _ = p.Subtenants(ctx, in, 1) }
+		},
+		"Pods": func() func(context.Context, string) {
+			p := NewPlaces(nil, nil, l)
+			return func(ctx context.Context, in string) { _, _ = p.Live(ctx, in) }
+		},
+	} {
+		crowd := func(t *testing.T) {
+			read, reads := begin(), func() int32 { return r.reads.Swap(0) + l.podLists.Swap(0) }
+			var all sync.WaitGroup
+			for i := range 2000 {
+				all.Go(func() { read(t.Context(), fmt.Sprint("tenant-loud-", i)) })
+			}
+			time.Sleep(time.Second)
+			if made := reads(); made > 400 {
+				t.Errorf("%s: %d reads for one tenant in a second", what, made)
+			}
+			began := time.Now()
+			if read(t.Context(), "tenant-quiet"); time.Since(began) > time.Second/4 {
+				t.Errorf("%s: another waited for %s", what, time.Since(began))
+			}
+			all.Wait()
+			time.Sleep(time.Minute) // until every pace has ended
+			reads()
+		}
+		t.Run(what, func(t *testing.T) { synctest.Test(t, crowd) })
+	}
+}
+
+func TestNoMoreSubtenantsAreReadThanAreNamed(t *testing.T) {
+	server := apiserver.New(t, "")
+	for i := range 20 {
+		server.Add(t, fmt.Appendf(nil, `{"apiVersion":"apps.cozystack.io/v1alpha1","kind":"Tenant","metadata":{"namespace":"tenant-a","name":"t%02d"}}`, i))
+	}
+	names, total, err := NewPolicies(state.New(state.Options{}), narrowed(t, server)).Subtenants(t.Context(), "tenant-a", 2)
+	if got := fmt.Sprint(names, total, err, server.Largest()); got != "[t00 t01] 20 <nil> 2" {
+		t.Errorf("names, how many there are, the error, the longest list: %s", got)
+	}
+}
+
+// No exemption covers an account of a governed namespace: in a policy that lacks some, one would.
+func TestThereIsNoPolicyBeforeAllNamespacesAreRead(t *testing.T) {
+	s, p := policiesOf(&reader{})
+	p.Watch = NewWatch(nil, s, logr.Discard())
+	shop := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop", Labels: map[string]string{policy.EnforceLabel: "deny"}}}
+	namespaces := p.Watch.kinds[state.Namespace]
+	if err := errors.Join(p.Watch.kinds[state.Tenant].Replace(nil, "1"), namespaces.Add(shop)); err != nil {
+		t.Fatal(err)
+	}
+	ask := func() (current, live error) {
+		_, current = p.Current(t.Context(), "shop")
+		_, live = p.Live(t.Context(), "shop", []string{"dc1"})
+		return current, live
+	}
+	if current, live := ask(); current == nil || live == nil {
+		t.Errorf("with the first of the list: %v from memory, %v live", current, live)
+	}
+	if err := errors.Join(namespaces.Replace(anyOf(shop), "1"), errors.Join(ask())); err != nil {
+		t.Errorf("with all of it: %v", err)
+	}
+}
+
+func TestPolicies_DeployingFailsUntilReleasesAreSynced(t *testing.T) {
+	s, p := policiesOf(&reader{})
+	p.Watch = NewWatch(nil, s, logr.Discard())
+	if _, err := p.Deploying(t.Context(), "shop"); !errors.Is(err, errNotYet) {
+		t.Errorf("before the first list: got error %v, want %v", err, errNotYet)
+	}
+	release := state.Lookup(state.HelmRelease).New()
+	release.SetNamespace("shop")
+	release.SetName("web")
+	if err := p.Watch.kinds[state.HelmRelease].Replace(anyOf(release), "1"); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := p.Deploying(t.Context(), "shop"); err != nil || len(got) != 1 {
+		t.Errorf("after the first list: got %v, %v, want one release", got, err)
 	}
 }

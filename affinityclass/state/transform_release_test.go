@@ -2,10 +2,12 @@ package state
 
 import (
 	"fmt"
+	"io"
 	"maps"
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	apilabels "k8s.io/apimachinery/pkg/labels"
@@ -69,5 +71,33 @@ func TestOfAReleaseNoMoreIsKeptThanIsRead(t *testing.T) {
 	}
 	if !maps.Equal(release.GetLabels(), labels) || !maps.Equal(release.GetAnnotations(), annotations) || metav1.GetControllerOf(release) == nil {
 		t.Errorf("not all is kept that is read: %v", release)
+	}
+}
+
+func TestAReleaseIsCutAlikeWholeAndByItsShape(t *testing.T) {
+	const release = `{"apiVersion":"helm.toolkit.fluxcd.io/v2","kind":"HelmRelease","metadata":{"name":"tenant-a","namespace":"tenant-root","uid":"u",
+		"resourceVersion":"7","generation":3,"deletionTimestamp":"2026-01-01T00:00:00Z","managedFields":[{"fieldsV1":{"unread":{}}}],
+		"labels":{"unread":"","apps.cozystack.io/application.kind":"Tenant","apps.cozystack.io/application.name":"a"},
+		"annotations":{"affinity.cozystack.io/class":"dc1"},"ownerReferences":[{"apiVersion":"v1","kind":"K","name":"n","uid":"o","controller":true}]},
+		"status":{"observedGeneration":2,"conditions":[{"type":"Ready","status":"False","message":"additional properties '_scheduling' not allowed"}]},"spec":{%s}}`
+	cut := func(text []byte) map[string]any {
+		object := &unstructured.Unstructured{}
+		if err := object.UnmarshalJSON(text); err != nil {
+			t.Fatal(err)
+		}
+		cutRelease(Options{Tenants: FromReleases}, object)
+		return object.Object
+	}
+	for _, spec := range []string{
+		`"targetNamespace":"x","kubeConfig":{"unread":1},"chart":{"spec":{"chart":"c"}},"values":["unread"]`,
+		`"chartRef":{"name":"r"},"valuesFrom":[{"kind":"Secret","targetPath":"x"},{"kind":"ConfigMap","name":"unread"}],"values":null`,
+		`"values":{"unread":[{}],"affinityClass":"dc1","_scheduling":{"unread":1},"allowedAffinityClasses":["dc1",7],"defaultAffinityClass":"dc1"}`,
+		`"values":{"affinityClass":["unread"],"allowedAffinityClasses":[` + strings.Repeat(`"a",`, 1000) + `"unread"]}`,
+	} {
+		whole := fmt.Sprintf(release, spec)
+		shaped, err := io.ReadAll(ReleaseShape().Of(io.NopCloser(strings.NewReader(whole))))
+		if diff := cmp.Diff(cut([]byte(whole)), cut(shaped)); diff != "" || err != nil || strings.Contains(string(shaped), "unread") {
+			t.Errorf("%.2000s, %v; whole (-), by its shape (+):\n%s", shaped, err, diff)
+		}
 	}
 }

@@ -2,16 +2,19 @@ package feed
 
 import (
 	"context"
+	"fmt"
 	"sync/atomic"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 )
 
@@ -136,3 +139,70 @@ func timed(took *atomic.Int64) func() {
 
 // Age is how long ago the API server was last heard of what is placed.
 func (i *Places) Age() time.Duration { return i.watch.Age() }
+
+// oneByOne are the turns at a snapshot: one for each tenant, as often as it is free.
+func oneByOne() *lineagecluster.Shares {
+	const often = 1e9
+	return lineagecluster.NewShares(lineagecluster.Share{Holder: tenantv1.Top, Concurrency: 1, QPS: often})
+}
+
+// ReadFor is Read in the turn of a namespace's tenant; false also when done is closed before that.
+// Changes wait for all who read, and later readers for the changes: so a tenant reads once at a
+// time, and then leaves the snapshot alone for as long as it has held it.
+func (i *Places) ReadFor(done <-chan struct{}, namespace string, f func(*placement.Snapshot)) bool {
+	leave, err := i.turns.Enter(wait.ContextForChannel(done), namespace)
+	if err != nil {
+		return false
+	}
+	var held time.Duration
+	defer func() {
+		if held < time.Millisecond { // a timer would be late by more
+			leave()
+			return
+		}
+		time.AfterFunc(held, leave)
+	}()
+	return i.Read(func(s *placement.Snapshot) {
+		began := time.Now()
+		f(s)
+		held = time.Since(began)
+	})
+}
+
+// ReadSince is ReadFor of a snapshot that has all that was stored before the call, and so is
+// as good as a list read live. It reports false when that could not be shown in time, and
+// what f saw is nothing then.
+//
+// The API server tells the version at which it is; a watch that has reached it has told of
+// everything before (https://kep.k8s.io/2340 does the same within the API server). The
+// larger a cluster, the more is told of it, and the sooner that is; a quiet one is small,
+// and is listed. So nobody waits here for longer than the last lists took.
+func (i *Places) ReadSince(ctx context.Context, namespace string, f func(*placement.Snapshot)) bool {
+	patience := time.Duration(i.nodesTook.Load() + i.bearersTook.Load())
+	if patience < livePace || !i.watch.HasSynced(Placed()...) {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, patience)
+	defer cancel()
+	now := lineagecluster.Now()
+	stored := map[schema.GroupKind]string{}
+	for _, kind := range []schema.GroupKind{state.Node, state.Pod} {
+		version, err := i.versions.Do(ctx, kind, now, func(ctx context.Context) (string, error) { return i.version(ctx, kind) })
+		if err != nil || !i.watch.kinds[kind].reach(ctx, version) {
+			return false
+		}
+		stored[kind] = version
+	}
+	return i.ReadFor(ctx.Done(), namespace, f) &&
+		i.watch.kinds[state.Node].has(stored[state.Node]) && i.watch.kinds[state.Pod].has(stored[state.Pod])
+}
+
+// version is that of the newest that the API server has stored, of whatever kind. Without
+// a version of its own a list is never older than the question.
+func (i *Places) version(ctx context.Context, kind schema.GroupKind) (string, error) {
+	list := Metadata(state.Lookup(kind).GroupVersionKind)
+	if err := i.reader.List(ctx, list, client.Limit(1)); err != nil {
+		return "", fmt.Errorf("ask for the version of %s: %w", state.Resource(kind), err)
+	}
+	return list.GetResourceVersion(), nil
+}

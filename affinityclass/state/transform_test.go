@@ -11,11 +11,75 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
+
+var vast = corev1.ResourceList{corev1.ResourceEphemeralStorage: resource.MustParse("1e999999")}
+
+func TestAnOutsizedPodIsNotHeldAndNothingFitsBesideIt(t *testing.T) {
+	disk := corev1.Volume{VolumeSource: corev1.VolumeSource{GCEPersistentDisk: &corev1.GCEPersistentDiskVolumeSource{}}}
+	inits := make([]corev1.Container, 500) // what the sidecar asks is summed anew for each: 1,000 and 500 took seconds
+	inits[0].RestartPolicy, inits[0].Resources.Requests = new(corev1.ContainerRestartPolicyAlways), corev1.ResourceList{}
+	for i := range 10 {
+		inits[0].Resources.Requests[corev1.ResourceName(fmt.Sprint("example.com/", i))] = resource.MustParse("1")
+	}
+	for what, spec := range map[string]corev1.PodSpec{
+		"sidecars":   {InitContainers: inits},
+		"a quantity": {InitContainers: []corev1.Container{{Resources: corev1.ResourceRequirements{Requests: vast}}}},
+		"disks":      {Volumes: slices.Repeat([]corev1.Volume{disk}, 3000)},
+		"namespaces": {Affinity: &corev1.Affinity{PodAffinity: &corev1.PodAffinity{
+			RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{{Namespaces: make([]string, 3000)}}}}},
+	} {
+		s, pod, node := New(Options{Extent: Previews}), &corev1.Pod{Spec: spec}, &corev1.Node{}
+		pod.Name, pod.Spec.NodeName, node.Name, node.Status.Allocatable = "large", "a", "a", corev1.ResourceList{corev1.ResourcePods: resource.MustParse("9")}
+		cutPod(s.Options(), pod)
+		cutPod(s.Options(), pod)
+		next, err := placement.FromPod(&corev1.Pod{})
+		if err != nil || placement.ExceedsLimits(pod) || s.Set(Node, node) != nil || s.Set(Pod, pod) != nil {
+			t.Fatalf("%s: %d bytes are kept, %v", what, pod.Size(), err)
+		}
+		beside := s.Placement().Preview(next, placement.Options{}).Verdict
+		s.Gone(Pod, client.ObjectKeyFromObject(pod))
+		if after := s.Placement().Preview(next, placement.Options{}).Verdict; beside != placement.MayFit || after != placement.Fits {
+			t.Errorf("%s: %s beside it, %s after it", what, beside, after)
+		}
+	}
+}
+
+func TestNothingOutsizedIsHeldOfWhatStandsInANamespace(t *testing.T) {
+	labelled := metav1.ObjectMeta{Labels: map[string]string{}}
+	for i := range 3000 {
+		labelled.Labels[fmt.Sprint(i)] = ""
+	}
+	hostile := []client.Object{
+		&corev1.PersistentVolumeClaim{Spec: corev1.PersistentVolumeClaimSpec{Resources: corev1.VolumeResourceRequirements{Requests: vast}}},
+		&storagev1.CSIStorageCapacity{NodeTopology: &metav1.LabelSelector{MatchLabels: labelled.Labels}},
+		&storagev1.CSIStorageCapacity{Capacity: vast.StorageEphemeral()},
+		&storagev1.CSIStorageCapacity{MaximumVolumeSize: vast.StorageEphemeral()},
+	}
+	options := Options{Extent: Previews}
+	for _, kind := range Kinds(options) {
+		if kind.Cluster {
+			continue
+		}
+		plain := kind.New()
+		plain.SetLabels(labelled.Labels)
+		for i, object := range append(hostile, plain) {
+			if !kind.Is(object) {
+				continue
+			}
+			if kind.Cut(options, object); placement.ExceedsLimits(object) || len(object.GetLabels()) == len(labelled.Labels) {
+				t.Errorf("%s %d is held as it is", kind.Kind, i)
+			}
+		}
+	}
+}
 
 // heldOf is how many bytes stay of each of some objects, which differ by the word that they are given.
 func heldOf(t *testing.T, object func(word string) client.Object) int64 {

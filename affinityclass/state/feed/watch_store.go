@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/resourceversion"
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -267,4 +268,61 @@ func (f *follow) read(object any) (client.Object, error) {
 		return nil, fmt.Errorf("a %T among objects of kind %s", object, f.kind.Kind)
 	}
 	return typed, nil
+}
+
+// glance is how often it is looked whether a watch has reached a version.
+const glance = 5 * time.Millisecond
+
+// reach waits until the State has all of the kind up to a version; false when ctx ended
+// before.
+func (f *follow) reach(ctx context.Context, version string) bool {
+	for !f.has(version) {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-time.After(glance):
+		}
+	}
+	return true
+}
+
+// has says whether the State has all of the kind up to a version.
+func (f *follow) has(version string) bool {
+	upTo, _ := f.upTo.Load().(string)
+	order, err := resourceversion.CompareResourceVersion(upTo, version)
+	return err == nil && order >= 0
+}
+
+// look is how often a kind that is not served is asked for: the server is to come up by
+// itself when it is.
+const look = 2 * time.Second
+
+// await waits until the API server serves the kind; false when ctx ended before.
+func (f *follow) await(ctx context.Context, log logr.Logger) bool {
+	for {
+		err := f.mapped(ctx)
+		f.absent.Store(f.kind.Optional && meta.IsNoMatchError(err))
+		if err == nil {
+			return true
+		}
+		log.Info("waiting for a kind to be served", "error", err.Error())
+		select {
+		case <-ctx.Done():
+			return false
+		case <-time.After(look):
+		}
+	}
+}
+
+// mapped says why the kind cannot be asked for. That a cluster does without it is first believed of
+// an API server that has called itself ready before.
+func (f *follow) mapped(ctx context.Context) error {
+	err := mapped(f.client.RESTMapper(), f.kind)
+	if !f.kind.Optional || !meta.IsNoMatchError(err) || f.absent.Load() || f.of.Ready == nil {
+		return err
+	}
+	if err := f.of.Ready(ctx); err != nil {
+		return err
+	}
+	return mapped(f.client.RESTMapper(), f.kind)
 }

@@ -1,0 +1,245 @@
+package schedulerconfig
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/validate/content"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+	configv1 "k8s.io/kube-scheduler/config/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+)
+
+// configure tells the plugins of a profile their arguments.
+func configure(p *placement.SchedulerProfile, all []configv1.PluginConfig, path *field.Path) error {
+	seen := map[string]bool{}
+	for i := range all {
+		name, at := all[i].Name, path.Index(i)
+		if seen[name] {
+			return field.Duplicate(at.Child("name"), name)
+		}
+		seen[name] = true
+		if err := plugin(configv1.Plugin{Name: name}, nil, at); err != nil {
+			return err
+		}
+		if err := arguments(p, name, all[i].Args.Raw, at.Child("args")); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func arguments(p *placement.SchedulerProfile, name string, raw []byte, path *field.Path) error {
+	if len(raw) == 0 {
+		raw = []byte("{}")
+	}
+	switch name {
+	case "NodeResourcesFit":
+		return argsOf(name, raw, path, p, fit)
+	case "NodeResourcesBalancedAllocation":
+		return argsOf(name, raw, path, p, balanced)
+	case "InterPodAffinity":
+		return argsOf(name, raw, path, p, interPodAffinity)
+	case "NodeAffinity":
+		return argsOf(name, raw, path, p, nodeAffinity)
+	case "PodTopologySpread":
+		return argsOf(name, raw, path, p, podTopologySpread)
+	case "VolumeBinding":
+		return argsOf(name, raw, path, p, volumeBinding)
+	default: // which says nothing of candidates that is known here
+		return nil
+	}
+}
+
+// argsOf reads the arguments of one plugin, and applies them.
+func argsOf[T any](name string, raw []byte, path *field.Path, p *placement.SchedulerProfile, apply func(*placement.SchedulerProfile, *T, *field.Path) error) error {
+	var head metav1.TypeMeta
+	var args T
+	if err := decode(raw, &args, path); err != nil {
+		return err
+	}
+	if err := json.Unmarshal(raw, &head); err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+	if want := configv1.SchemeGroupVersion.String(); head.APIVersion != "" && head.APIVersion != want {
+		return field.NotSupported(path.Child("apiVersion"), head.APIVersion, []string{want})
+	}
+	if head.Kind != "" && head.Kind != name+"Args" {
+		return field.NotSupported(path.Child("kind"), head.Kind, []string{name + "Args"})
+	}
+	return apply(p, &args, path)
+}
+
+func interPodAffinity(p *placement.SchedulerProfile, args *configv1.InterPodAffinityArgs, path *field.Path) error {
+	p.OwnPreferencesOnly = args.IgnorePreferredTermsOfExistingPods
+	if weight := args.HardPodAffinityWeight; weight != nil {
+		if *weight < 0 || *weight > 100 {
+			return field.Invalid(path.Child("hardPodAffinityWeight"), *weight, "is 0 to 100")
+		}
+		p.HardPodAffinityWeight = int64(*weight)
+	}
+	return nil
+}
+
+func nodeAffinity(p *placement.SchedulerProfile, args *configv1.NodeAffinityArgs, path *field.Path) (err error) {
+	if args.AddedAffinity == nil {
+		return nil
+	}
+	path = path.Child("addedAffinity")
+	if required := args.AddedAffinity.RequiredDuringSchedulingIgnoredDuringExecution; required != nil {
+		at := path.Child("requiredDuringSchedulingIgnoredDuringExecution")
+		if p.AddedAffinity, err = nodeaffinity.NewNodeSelector(required, field.WithPath(at)); err != nil {
+			return err
+		}
+	}
+	if preferred := args.AddedAffinity.PreferredDuringSchedulingIgnoredDuringExecution; len(preferred) > 0 {
+		at := path.Child("preferredDuringSchedulingIgnoredDuringExecution")
+		p.AddedPreferences, err = nodeaffinity.NewPreferredSchedulingTerms(preferred, field.WithPath(at))
+	}
+	return err
+}
+
+func fit(p *placement.SchedulerProfile, args *configv1.NodeResourcesFitArgs, path *field.Path) error {
+	p.IgnoredResources = slices.Concat(args.IgnoredResources, args.IgnoredResourceGroups)
+	if args.ScoringStrategy == nil {
+		return nil
+	}
+	path = path.Child("scoringStrategy")
+	s := args.ScoringStrategy
+	found, err := resources(s.Resources, 100, path.Child("resources"))
+	if err != nil {
+		return err
+	}
+	if found != nil {
+		p.Strategy.Resources = found
+	}
+	p.Strategy.Type = string(s.Type)
+	switch s.Type {
+	case configv1.LeastAllocated, configv1.MostAllocated:
+		if s.RequestedToCapacityRatio != nil {
+			return field.Forbidden(path.Child("requestedToCapacityRatio"), "the type is "+string(s.Type))
+		}
+		return nil
+	case configv1.RequestedToCapacityRatio:
+		if s.RequestedToCapacityRatio == nil {
+			return field.Required(path.Child("requestedToCapacityRatio"), "the type asks for it")
+		}
+		p.Strategy.Shape, err = shape(s.RequestedToCapacityRatio.Shape, path.Child("requestedToCapacityRatio", "shape"))
+		return err
+	default:
+		return field.NotSupported(path.Child("type"), s.Type, []configv1.ScoringStrategyType{configv1.LeastAllocated, configv1.MostAllocated, configv1.RequestedToCapacityRatio})
+	}
+}
+
+func balanced(p *placement.SchedulerProfile, args *configv1.NodeResourcesBalancedAllocationArgs, path *field.Path) error {
+	found, err := resources(args.Resources, 1, path.Child("resources"))
+	if err != nil || found == nil {
+		return err
+	}
+	for i, r := range found {
+		if slices.ContainsFunc(found[:i], func(other placement.WeightedResource) bool { return other.Name == r.Name }) {
+			return field.Duplicate(path.Child("resources").Index(i).Child("name"), r.Name)
+		}
+	}
+	p.Balanced = found
+	return nil
+}
+
+// resources are those that score. A weight of 0 stands for none, which is 1.
+func resources(raw []configv1.ResourceSpec, most int64, path *field.Path) ([]placement.WeightedResource, error) {
+	var found []placement.WeightedResource
+	for i, r := range raw {
+		if r.Weight == 0 {
+			r.Weight = 1
+		}
+		if r.Weight < 1 || r.Weight > most {
+			return nil, field.Invalid(path.Index(i).Child("weight"), r.Weight, fmt.Sprintf("is 1 to %d", most))
+		}
+		found = append(found, placement.WeightedResource{Name: r.Name, Weight: r.Weight})
+	}
+	return found, nil
+}
+
+func volumeBinding(p *placement.SchedulerProfile, args *configv1.VolumeBindingArgs, path *field.Path) (err error) {
+	if timeout := args.BindTimeoutSeconds; timeout != nil && *timeout < 0 {
+		return field.Invalid(path.Child("bindTimeoutSeconds"), *timeout, "is at least 0")
+	}
+	if len(args.Shape) > 0 {
+		p.VolumeShape, err = shape(args.Shape, path.Child("shape"))
+	}
+	return err
+}
+
+// shape is the points between which scores are on straight lines.
+func shape(raw []configv1.UtilizationShapePoint, path *field.Path) ([]placement.ShapePoint, error) {
+	if len(raw) == 0 {
+		return nil, field.Required(path, "at least one point")
+	}
+	var found []placement.ShapePoint
+	for i, point := range raw {
+		at := path.Index(i)
+		switch {
+		case point.Utilization < 0 || point.Utilization > 100:
+			return nil, field.Invalid(at.Child("utilization"), point.Utilization, "is 0 to 100")
+		case i > 0 && point.Utilization <= raw[i-1].Utilization:
+			return nil, field.Invalid(at.Child("utilization"), point.Utilization, "is more than that of the point before")
+		case point.Score < 0 || point.Score > 10:
+			return nil, field.Invalid(at.Child("score"), point.Score, "is 0 to 10")
+		}
+		found = append(found, placement.ShapePoint{Utilization: int64(point.Utilization), Score: int64(point.Score)})
+	}
+	return found, nil
+}
+
+// podTopologySpread takes the constraints for Pods that have none.
+func podTopologySpread(p *placement.SchedulerProfile, args *configv1.PodTopologySpreadArgs, path *field.Path) error {
+	constraints := path.Child("defaultConstraints")
+	switch args.DefaultingType {
+	case configv1.SystemDefaulting, "":
+		if len(args.DefaultConstraints) > 0 {
+			return field.Invalid(path.Child("defaultingType"), string(configv1.SystemDefaulting), "has no defaultConstraints; those of a list need the type List")
+		}
+		return nil
+	case configv1.ListDefaulting:
+	default:
+		return field.NotSupported(path.Child("defaultingType"), args.DefaultingType, []string{string(configv1.SystemDefaulting), string(configv1.ListDefaulting)})
+	}
+	p.SystemDefaults, p.DefaultConstraints = false, nil
+	type what struct {
+		key    string
+		action corev1.UnsatisfiableConstraintAction
+	}
+	seen := map[what]bool{}
+	for i := range args.DefaultConstraints {
+		c := &args.DefaultConstraints[i]
+		if err := constraint(c, constraints.Index(i)); err != nil {
+			return err
+		}
+		if seen[what{c.TopologyKey, c.WhenUnsatisfiable}] {
+			return field.Duplicate(constraints.Index(i), c.TopologyKey+", "+string(c.WhenUnsatisfiable))
+		}
+		seen[what{c.TopologyKey, c.WhenUnsatisfiable}] = true
+		p.DefaultConstraints = append(p.DefaultConstraints, placement.DefaultConstraint(c))
+	}
+	return nil
+}
+
+func constraint(c *corev1.TopologySpreadConstraint, path *field.Path) error {
+	switch {
+	case c.MaxSkew < 1:
+		return field.Invalid(path.Child("maxSkew"), c.MaxSkew, "is at least 1")
+	case len(content.IsLabelKey(c.TopologyKey)) > 0:
+		return field.Invalid(path.Child("topologyKey"), c.TopologyKey, content.IsLabelKey(c.TopologyKey)[0])
+	case c.WhenUnsatisfiable != corev1.DoNotSchedule && c.WhenUnsatisfiable != corev1.ScheduleAnyway:
+		return field.NotSupported(path.Child("whenUnsatisfiable"), c.WhenUnsatisfiable, []corev1.UnsatisfiableConstraintAction{corev1.DoNotSchedule, corev1.ScheduleAnyway})
+	case c.LabelSelector != nil:
+		return field.Forbidden(path.Child("labelSelector"), "each Pod is spread with those of its Services and its controller")
+	default:
+		return nil
+	}
+}
