@@ -13,9 +13,8 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/chains"
 )
 
-// ladder is a Pod under so many ConfigMaps, each owned by the next, and a
-// release at the top.
-func ladder(owners int) string {
+// ownerChain draws a Pod under a chain of ConfigMaps, with a release at the top.
+func ownerChain(owners int) string {
 	line := "Pod shop/p"
 	for i := range owners {
 		line += fmt.Sprintf(" < ConfigMap c%02d", i)
@@ -23,18 +22,18 @@ func ladder(owners int) string {
 	return line + " @ shop/web"
 }
 
-func TestAChainMayHaveSixteenHops(t *testing.T) {
-	if got := told(trace(chains.Draw(ladder(15)))); !strings.HasPrefix(got, "resolved ") {
+func TestTrace_HopLimit(t *testing.T) {
+	if got := formatOutcome(trace(chains.Draw(ownerChain(15)))); !strings.HasPrefix(got, "resolved ") {
 		t.Errorf("16 hops: %s", got)
 	}
 	want := "broken HelmRelease shop/web: " + string(lineage.BrokenBound)
-	if got := told(trace(chains.Draw(ladder(16)))); got != want {
+	if got := formatOutcome(trace(chains.Draw(ownerChain(16)))); got != want {
 		t.Errorf("17 hops: got %q, wanted %q", got, want)
 	}
 }
 
-// crowd is a Pod with so many references that control nothing.
-func crowd(owners int, each func(i int) metav1.OwnerReference) *chains.World {
+// podWithOwners returns a world whose Pod has the given number of non-controller owners.
+func podWithOwners(owners int, each func(i int) metav1.OwnerReference) *chains.World {
 	world := chains.Draw("Pod shop/p", "ConfigMap mine", "ConfigMap theirs @ shop/web")
 	for i := range owners {
 		world.Start.Owners = append(world.Start.Owners, each(i))
@@ -46,12 +45,12 @@ func reference(apiVersion, kind, name string) metav1.OwnerReference {
 	return metav1.OwnerReference{APIVersion: apiVersion, Kind: kind, Name: name}
 }
 
-func TestAPodWithThousandsOfOwnersIsReadEightTimes(t *testing.T) {
-	world := crowd(3000, func(i int) metav1.OwnerReference {
+func TestTrace_OwnerLimit(t *testing.T) {
+	world := podWithOwners(3000, func(i int) metav1.OwnerReference {
 		return reference("v1", "ConfigMap", fmt.Sprintf("c%d", i))
 	})
 	want := "broken ConfigMap shop/c0: " + string(lineage.BrokenDangling)
-	if got := told(trace(world)); got != want {
+	if got := formatOutcome(trace(world)); got != want {
 		t.Errorf("got %q, wanted %q", got, want)
 	}
 	if reads := len(world.Reads()); reads != 8 {
@@ -59,8 +58,8 @@ func TestAPodWithThousandsOfOwnersIsReadEightTimes(t *testing.T) {
 	}
 }
 
-func TestAPodThatNamesHundredsOfUnknownGroupsIsUnknownAfterOne(t *testing.T) {
-	world := crowd(300, func(i int) metav1.OwnerReference {
+func TestTrace_StopsAtFirstUnknownKind(t *testing.T) {
+	world := podWithOwners(300, func(i int) metav1.OwnerReference {
 		return reference(fmt.Sprintf("g%d.example.org/v1", i), "Thing", "t")
 	})
 	reads := 0
@@ -69,13 +68,13 @@ func TestAPodThatNamesHundredsOfUnknownGroupsIsUnknownAfterOne(t *testing.T) {
 		return nil, fmt.Errorf("read owner %s: %w", ref, lineage.ErrNoKind)
 	})
 	outcome := lineage.Trace(context.Background(), world.Start, getter)
-	if got := told(outcome); got != "unknown for good Thing shop/t" || reads != 1 {
+	if got := formatOutcome(outcome); got != "unknown for good Thing shop/t" || reads != 1 {
 		t.Errorf("%s after %d reads", got, reads)
 	}
 }
 
-func TestOwnersThatNobodyLookedAtAreNotUnmanaged(t *testing.T) {
-	world := crowd(9, func(i int) metav1.OwnerReference {
+func TestTrace_UnreadOwnersAreBroken(t *testing.T) {
+	world := podWithOwners(9, func(i int) metav1.OwnerReference {
 		return reference("v1", "ConfigMap", "mine")
 	})
 	for i := range world.Start.Owners { // distinct references to one object
@@ -83,7 +82,7 @@ func TestOwnersThatNobodyLookedAtAreNotUnmanaged(t *testing.T) {
 		world.Start.Owners[i].APIVersion = fmt.Sprintf("v%d", i)
 	}
 	want := "broken ConfigMap shop/mine: " + string(lineage.BrokenBound)
-	if got := told(trace(world)); got != want {
+	if got := formatOutcome(trace(world)); got != want {
 		t.Errorf("got %q, wanted %q", got, want)
 	}
 	if reads := len(world.Reads()); reads != 1 {
@@ -91,17 +90,17 @@ func TestOwnersThatNobodyLookedAtAreNotUnmanaged(t *testing.T) {
 	}
 }
 
-func TestAReferenceWrittenManyTimesCountsOnce(t *testing.T) {
-	world := crowd(3000, func(i int) metav1.OwnerReference {
+func TestTrace_DuplicateReferencesCountOnce(t *testing.T) {
+	world := podWithOwners(3000, func(i int) metav1.OwnerReference {
 		return reference("v1", "ConfigMap", "mine")
 	})
 	want := "unmanaged ConfigMap shop/mine: " + string(lineage.WhyNoOwner)
-	if got := told(trace(world)); got != want {
+	if got := formatOutcome(trace(world)); got != want {
 		t.Errorf("got %q, wanted %q", got, want)
 	}
 }
 
-func TestAWalkReadsThirtyTwoReferencesAtMost(t *testing.T) {
+func TestTrace_ReadLimit(t *testing.T) {
 	world := chains.Draw("Pod shop/p")
 	for i := range 8 {
 		for j := range 8 {
@@ -117,7 +116,7 @@ func TestAWalkReadsThirtyTwoReferencesAtMost(t *testing.T) {
 			world.Objects = append(world.Objects, more.Objects[2])
 		}
 	}
-	if got := told(trace(world)); !strings.HasSuffix(got, string(lineage.BrokenBound)) {
+	if got := formatOutcome(trace(world)); !strings.HasSuffix(got, string(lineage.BrokenBound)) {
 		t.Errorf("got %q", got)
 	}
 	if reads := len(world.Reads()); reads != 32 {
@@ -125,8 +124,8 @@ func TestAWalkReadsThirtyTwoReferencesAtMost(t *testing.T) {
 	}
 }
 
-// lattice has two owners a level, each owned by both of the next: 2^levels paths.
-func TestAWalkVisitsEachObjectOnce(t *testing.T) {
+// Each level has two owners, both owned by both owners of the next level: 2^levels paths.
+func TestTrace_VisitsEachObjectOnce(t *testing.T) {
 	var lines []string
 	for level := range 14 {
 		for _, from := range []string{"a", "b"} {
@@ -136,7 +135,7 @@ func TestAWalkVisitsEachObjectOnce(t *testing.T) {
 		}
 	}
 	world := chains.Draw(append([]string{"Pod shop/p < ConfigMap a0", "ConfigMap a14 @ shop/web", "ConfigMap b14 @ shop/web"}, lines...)...)
-	if got := told(trace(world)); !strings.HasPrefix(got, "resolved ") {
+	if got := formatOutcome(trace(world)); !strings.HasPrefix(got, "resolved ") {
 		t.Errorf("got %q", got)
 	}
 	if reads := len(world.Reads()); reads != 30 {
@@ -144,7 +143,7 @@ func TestAWalkVisitsEachObjectOnce(t *testing.T) {
 	}
 }
 
-func TestASharedOwnerKeepsThePathOfEachBranch(t *testing.T) {
+func TestTrace_SharedOwnerKeepsBranchPath(t *testing.T) {
 	world := chains.Draw(
 		"Pod shop/p <- ConfigMap a < Deployment d",
 		"Pod shop/p <- ConfigMap b < Deployment d",
@@ -163,20 +162,20 @@ func (g getter) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, erro
 	return g(ctx, ref)
 }
 
-func TestAReaderThatBreaksItsPromiseIsUnknown(t *testing.T) {
+func TestTrace_IncompleteGetterResultIsUnknown(t *testing.T) {
 	world := chains.Draw("Pod shop/p < HelmRelease web")
 	for name, object := range map[string]*lineage.Object{
 		"nothing":             nil,
 		"a release in halves": {GroupKind: lineage.HelmRelease, Namespace: "shop", Name: "web", UID: world.Objects[1].UID},
 	} {
 		get := getter(func(context.Context, lineage.Ref) (*lineage.Object, error) { return object, nil })
-		if got := told(lineage.Trace(context.Background(), world.Start, get)); got != "unknown for now HelmRelease shop/web" {
+		if got := formatOutcome(lineage.Trace(context.Background(), world.Start, get)); got != "unknown for now HelmRelease shop/web" {
 			t.Errorf("%s: %s", name, got)
 		}
 	}
 }
 
-func TestUnknownKeepsTheReadersError(t *testing.T) {
+func TestTrace_UnknownWrapsGetterError(t *testing.T) {
 	unknown := trace(chains.Draw("Pod shop/p < ReplicaSet r !timeout")).(lineage.Unknown)
 	if !errors.Is(unknown.Err, chains.ErrTimeout) {
 		t.Errorf("got %v", unknown.Err)

@@ -1,23 +1,22 @@
-// Package lineage follows an object up to the HelmRelease that deployed it, or
-// says by name why it cannot.
+// Package lineage follows an object's owner references and Flux labels up to the
+// HelmRelease that deployed it. If there is no such release, the [Outcome] gives the reason.
 //
-// It promises that "could not read" is never reported as "unmanaged", that a
-// walk is bounded however many owners a request claims, and that equal answers
-// of the Getter give equal outcomes.
+// [Trace] guarantees that:
+//   - a failed read is reported as [Unknown], never as [Unmanaged];
+//   - the work is bounded, however many owners an object lists;
+//   - the same responses from the [Getter] produce the same outcome.
 //
-// Its neighbours supply the Getter: lineage/cluster reads a live cluster,
-// affinityclass/manifest reads decoded files. webhook/review turns an Outcome into a
-// verdict; it alone knows who made the request, so it alone decides that a
-// mirror Pod is not governed.
+// Package lineage/cluster implements Getter for a live cluster, and affinityclass/manifest
+// implements it for files. Package webhook/review turns an Outcome into a verdict. That
+// package also exempts mirror Pods, because only it knows who sent the request.
 //
-// It never reads a clock, logs, or sees a client, and it never changes an
-// Object: Getters may share theirs among all callers.
+// This package uses no clock, logger or API client. It never modifies an [Object], so a
+// Getter may return the same Object to all callers.
 //
 // # Limits
 //
-// Flux labels can be written by whoever writes the object. A tenant who may
-// create Pods directly can claim another release of the same namespace, or
-// none; and a ReplicaSet adopts a bare Pod that fits its selector. A lineage is
-// therefore never what keeps a tenant in: the fence is, and it depends on the
-// namespace alone.
+// Anyone who can write an object can write its Flux labels. A tenant who creates Pods
+// directly can therefore claim another release in the same namespace, or none, and a
+// ReplicaSet adopts any bare Pod that matches its selector. Lineage is not a security
+// boundary. Tenants are confined by the fence, which depends only on the namespace.
 package lineage

@@ -4,8 +4,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// What is read of a release, here and by whoever is given one. Tenants write releases, and every
-// replica holds them all: 120,000 labels fit into one, and take 10 MiB.
+// The only labels and annotations of a HelmRelease that this project reads. All others are
+// dropped, because every server replica caches every release, and a tenant can fit 120,000
+// labels (10 MiB in memory) into one.
 var (
 	releaseLabels = []string{
 		LabelFluxName, LabelFluxNamespace, LabelApplicationGroup, LabelApplicationKind, LabelApplicationName, "apps.cozystack.io/affinity-class",
@@ -16,8 +17,8 @@ var (
 	}
 )
 
-// only are the entries of some keys; nil for none.
-func only(all map[string]string, keys ...string) (kept map[string]string) {
+// filterKeys returns the entries that have one of the keys, or nil if there are none.
+func filterKeys(all map[string]string, keys ...string) (kept map[string]string) {
 	for _, key := range keys {
 		if value, ok := all[key]; ok {
 			if kept == nil {
@@ -29,18 +30,18 @@ func only(all map[string]string, keys ...string) (kept map[string]string) {
 	return kept
 }
 
-// followed are the references that a walk may come to: the controller, and of the others one more
-// than it follows, by which it knows that there are more.
-func followed(owners []metav1.OwnerReference) (kept []metav1.OwnerReference) {
+// reachableOwners returns the references that a walk can reach: the controller, and up to
+// maxOtherOwners+1 distinct others. The extra one lets the walk detect that the limit is exceeded.
+func reachableOwners(owners []metav1.OwnerReference) (kept []metav1.OwnerReference) {
 	var others []int
 	controlled := false
 	for _, owner := range owners {
-		owner.APIVersion, owner.Kind, owner.Name, owner.UID = short(owner.APIVersion), short(owner.Kind), short(owner.Name), short(owner.UID)
+		owner.APIVersion, owner.Kind, owner.Name, owner.UID = capLength(owner.APIVersion), capLength(owner.Kind), capLength(owner.Name), capLength(owner.UID)
 		kept = append(kept, owner)
 		switch last := len(kept) - 1; {
 		case !controlled && owner.Controller != nil && *owner.Controller:
 			controlled = true
-		case len(others) > maxOthers || repeats(kept, others, last):
+		case len(others) > maxOtherOwners || isDuplicateOwner(kept, others, last):
 			kept = kept[:last]
 		default:
 			others = append(others, last)
@@ -49,8 +50,9 @@ func followed(owners []metav1.OwnerReference) (kept []metav1.OwnerReference) {
 	return kept
 }
 
-// short stands, for a text that is longer than any name, by one that names nothing either.
-func short[T ~string](text T) T {
+// capLength replaces a string that is too long to be a valid name with a short placeholder,
+// which matches no object either.
+func capLength[T ~string](text T) T {
 	const longest = 253 + 1 + 63 // a group and a version
 	if len(text) > longest {
 		return "(too long)"

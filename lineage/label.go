@@ -7,45 +7,46 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// label follows the Flux label. It is not evidence: where it names nothing, or
-// a release that does not deploy here, the object is as unmanaged as without
-// it, and both get one wording. That holds too when the cluster serves no
-// HelmReleases at all. Only a read that could not be made is Unknown.
-func (w *walk) label(ctx context.Context, object *Object, owners Outcome) Outcome {
+// followFluxLabel continues the walk at the HelmRelease named by the object's Flux labels.
+//
+// Labels are untrusted. If the release does not exist, does not deploy into the object's
+// namespace, or the cluster has no HelmRelease CRD, the outcome is the same Unmanaged with
+// WhyFluxLabel. Only a failed read is Unknown.
+func (w *walk) followFluxLabel(ctx context.Context, object *Object, owners Outcome) Outcome {
 	name, labelled := FluxRelease(object)
 	if !labelled {
-		return w.top(object, owners, WhyNoOwner)
+		return w.unmanaged(object, owners, WhyNoOwner)
 	}
 	ref := Ref{GroupKind: HelmRelease, Namespace: name.Namespace, Name: name.Name}
 	hop := &Hop{Ref: ref, Via: ViaFluxLabel}
 	ref.Into = object.Namespace
-	read, over := w.read(ctx, &ref)
+	read, over := w.readOnce(ctx, &ref)
 	switch {
 	case over:
 		return w.broken(hop, BrokenBound)
 	case errors.Is(read.err, ErrNotFound), errors.Is(read.err, ErrNoKind):
-		return w.top(object, owners, WhyFluxLabel)
+		return w.unmanaged(object, owners, WhyFluxLabel)
 	case read.err != nil:
 		return w.unknown(hop, read.err)
 	case !read.object.DeploysInto(object.Namespace):
-		return w.top(object, owners, WhyFluxLabel)
+		return w.unmanaged(object, owners, WhyFluxLabel)
 	}
 	hop.Object = read.object
-	return w.climb(ctx, hop)
+	return w.visitUnlessCycle(ctx, hop)
 }
 
-// top prefers the end of the owners' chain, unless this object's label is the
-// more telling reason.
-func (w *walk) top(object *Object, owners Outcome, why Why) Outcome {
+// unmanaged returns the Unmanaged outcome for object. It prefers the outcome of the owner chain,
+// unless that is only WhyNoOwner and this object has a more specific reason.
+func (w *walk) unmanaged(object *Object, owners Outcome, why Why) Outcome {
 	if above, ok := owners.(Unmanaged); ok && (why == WhyNoOwner || above.Why != WhyNoOwner) {
 		return above
 	}
 	return Unmanaged{Top: object, Chain: w.chain(), Why: why}
 }
 
-// FluxRelease is the release that the Flux labels of an object name; false for an
-// object without them, and for none. A label is no evidence: whether the release
-// exists, and deploys here, is not asked.
+// FluxRelease returns the release named by the object's Flux labels. It returns false if the
+// object is nil or has no such labels. It does not verify that the release exists or that it
+// deploys into the object's namespace.
 func FluxRelease(object *Object) (types.NamespacedName, bool) {
 	if object == nil {
 		return types.NamespacedName{}, false
@@ -57,9 +58,9 @@ func FluxRelease(object *Object) (types.NamespacedName, bool) {
 	return name, name.Name != ""
 }
 
-// DeploysInto reports whether a release that a label names may deploy into the
-// namespace. A cluster-scoped object has none, so no label of it counts.
+// DeploysInto reports whether o is a HelmRelease that may deploy into the namespace. It is
+// false for the empty namespace, so Flux labels on cluster-scoped objects are ignored.
 func (o *Object) DeploysInto(namespace string) bool {
-	return o.deploysHere() && namespace != "" &&
+	return o.isLocalRelease() && namespace != "" &&
 		(o.Namespace == namespace || o.Release.TargetNamespace == namespace)
 }

@@ -1,32 +1,31 @@
 package lineage
 
-// Labels and annotations that a walk and its callers read.
+// Labels and annotations that Trace and its callers read.
 const (
-	// LabelFluxName and LabelFluxNamespace are written by helm-controller on
-	// whatever a release deploys. Without the second, the object's own namespace
-	// is meant.
+	// LabelFluxName and LabelFluxNamespace are set by helm-controller on every object that a
+	// release deploys. If the namespace label is missing, the object's own namespace is used.
 	LabelFluxName      = "helm.toolkit.fluxcd.io/name"
 	LabelFluxNamespace = "helm.toolkit.fluxcd.io/namespace"
 
-	// The three labels of a release that stands for a whole application. A
-	// release without all three is a part of another one.
+	// A release with all three application labels represents a whole application. A release
+	// without them may be a component of another release.
 	LabelApplicationGroup = "apps.cozystack.io/application.group"
 	LabelApplicationKind  = "apps.cozystack.io/application.kind"
 	LabelApplicationName  = "apps.cozystack.io/application.name"
 
-	// AnnotationMirrorPod marks the mirror of a static Pod. Anybody may write it.
+	// AnnotationMirrorPod marks the mirror of a static Pod. It is untrusted: any user can set it.
 	AnnotationMirrorPod = "kubernetes.io/config.mirror"
 )
 
-// IsApplication reports whether a release bears the three application labels,
-// none of them empty.
+// IsApplication reports whether all three application labels of a release are set and non-empty.
 func IsApplication(release *Object) bool {
 	return release.Labels[LabelApplicationGroup] != "" &&
 		release.Labels[LabelApplicationKind] != "" &&
 		release.Labels[LabelApplicationName] != ""
 }
 
-// FluxLabels are those of an object that a walk reads, where it is no release; nil for none.
+// FluxLabels returns only the two Flux labels, or nil if neither is set. Trace reads no other
+// labels of an object that is not a HelmRelease.
 func FluxLabels(labels map[string]string) map[string]string {
-	return only(labels, LabelFluxName, LabelFluxNamespace)
+	return filterKeys(labels, LabelFluxName, LabelFluxNamespace)
 }

@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// rank orders outcomes of several references of one object. The one that knows
-// least wins: guessing in favour of a Pod would be a way around its class.
-func rank(outcome Outcome) int {
+// precedence orders the outcomes of an object's owner references. The least certain outcome
+// wins, because resolving doubt in the Pod's favor would let it bypass its class.
+func precedence(outcome Outcome) int {
 	switch outcome.(type) {
 	case Unmanaged:
 		return 1
@@ -21,20 +21,20 @@ func rank(outcome Outcome) int {
 	return 0
 }
 
-// isUnmanaged holds for nil too: no reference was followed.
-func isUnmanaged(outcome Outcome) bool { return rank(outcome) <= 1 }
+// isUnmanaged reports whether the outcome is Unmanaged or nil (no reference was followed).
+func isUnmanaged(outcome Outcome) bool { return precedence(outcome) <= 1 }
 
-// merge keeps the outcome that ranks higher, the earlier one of equals, and
-// joins the releases of both where both reached one.
-func merge(a, b Outcome) Outcome {
+// mergeOutcomes returns the outcome with the higher precedence, or a on a tie. If both reached
+// a release, it combines them; different releases make the result Ambiguous.
+func mergeOutcomes(a, b Outcome) Outcome {
 	switch {
-	case rank(a) < rank(b):
+	case precedence(a) < precedence(b):
 		return b
-	case rank(a) > rank(b) || rank(a) != rank(Resolved{}):
+	case precedence(a) > precedence(b) || precedence(a) != precedence(Resolved{}):
 		return a
 	}
-	joined := branches(a)
-	for _, branch := range branches(b) {
+	joined := resolvedBranches(a)
+	for _, branch := range resolvedBranches(b) {
 		if !slices.ContainsFunc(joined, func(known Resolved) bool { return sameRelease(known, branch) }) {
 			joined = append(joined, branch)
 		}
@@ -48,7 +48,7 @@ func merge(a, b Outcome) Outcome {
 	return Ambiguous{Branches: joined}
 }
 
-func branches(outcome Outcome) []Resolved {
+func resolvedBranches(outcome Outcome) []Resolved {
 	if ambiguous, ok := outcome.(Ambiguous); ok {
 		return slices.Clone(ambiguous.Branches)
 	}

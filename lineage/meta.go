@@ -8,8 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// FromMeta describes an object by its metadata. The result shares the maps with
-// it, and has of the owners those that a walk may come to.
+// FromMeta builds an Object from Kubernetes metadata. The result shares the label and annotation
+// maps with meta, and keeps only the owner references that Trace can reach.
 func FromMeta(kind schema.GroupKind, meta metav1.Object) *Object {
 	return &Object{
 		GroupKind:   kind,
@@ -18,44 +18,45 @@ func FromMeta(kind schema.GroupKind, meta metav1.Object) *Object {
 		UID:         meta.GetUID(),
 		Labels:      meta.GetLabels(),
 		Annotations: meta.GetAnnotations(),
-		Owners:      followed(meta.GetOwnerReferences()),
+		Owners:      reachableOwners(meta.GetOwnerReferences()),
 	}
 }
 
-// FromRelease describes a decoded HelmRelease, with the labels and annotations that are read of one.
+// FromRelease builds an Object from a decoded HelmRelease. It keeps only the labels and
+// annotations listed by ReleaseKeys.
 func FromRelease(meta metav1.Object, content map[string]any) *Object {
 	object := FromMeta(HelmRelease, meta)
 	object.Release = ReadRelease(content)
-	object.Labels, object.Annotations = only(object.Labels, releaseLabels...), only(object.Annotations, releaseAnnotations...)
+	object.Labels, object.Annotations = filterKeys(object.Labels, releaseLabels...), filterKeys(object.Annotations, releaseAnnotations...)
 	return object
 }
 
-// ReleaseKeys are those of a release's labels and annotations that FromRelease reads.
+// ReleaseKeys returns the label and annotation keys that FromRelease keeps.
 func ReleaseKeys() []string { return slices.Concat(releaseLabels, releaseAnnotations) }
 
-// ReadRelease takes what a walk needs from a decoded HelmRelease. It is lenient:
-// a field of the wrong type counts as absent, except spec.kubeConfig, where any
-// value but null means a release that deploys to another cluster.
+// ReadRelease extracts the Release fields from a decoded HelmRelease. A field of the wrong type
+// is treated as absent, except for spec.kubeConfig: any non-null value there marks a release
+// that deploys to another cluster.
 func ReadRelease(content map[string]any) *Release {
-	meta, spec, status := child(content, "metadata"), child(content, "spec"), child(content, "status")
+	meta, spec, status := nestedMap(content, "metadata"), nestedMap(content, "spec"), nestedMap(content, "status")
 	release := &Release{
 		Remote:             spec["kubeConfig"] != nil,
 		Terminating:        meta["deletionTimestamp"] != nil,
-		Generation:         integer(meta["generation"]),
-		ObservedGeneration: integer(status["observedGeneration"]),
-		Ready:              ready(status["conditions"]),
-		TakesFrom:          takesFrom(spec["valuesFrom"]),
+		Generation:         toInt64(meta["generation"]),
+		ObservedGeneration: toInt64(status["observedGeneration"]),
+		Ready:              isReady(status["conditions"]),
+		TakesFrom:          valuesFromKinds(spec["valuesFrom"]),
 	}
-	release.Chart, release.Given = chartOf(spec), child(spec, "values")["_scheduling"] != nil
+	release.Chart, release.Given = chartName(spec), nestedMap(spec, "values")["_scheduling"] != nil
 	release.TargetNamespace, _ = spec["targetNamespace"].(string)
-	release.Class = className(child(spec, "values")["affinityClass"])
+	release.Class = classFromValue(nestedMap(spec, "values")["affinityClass"])
 	release.Closed = !release.Ready && IsClosedSchemaMessage(readyCondition(status["conditions"])["message"])
 	return release
 }
 
-// className reads the class that values name. What cannot name one is told apart from
-// what names none.
-func className(value any) string {
+// classFromValue converts spec.values.affinityClass to a class name. It returns "" for an
+// absent value and NoClassName for an invalid one.
+func classFromValue(value any) string {
 	name, ok := value.(string)
 	if value != nil && !ok {
 		return NoClassName
@@ -63,7 +64,8 @@ func className(value any) string {
 	return ClassName(name)
 }
 
-// ClassName is a text that names a class, or NoClassName: it is repeated in answers and logs.
+// ClassName returns text, or NoClassName if text is too long to be an object name. This bounds
+// what is copied into responses and logs.
 func ClassName(text string) string {
 	const longest = 253 // of the name of any object
 	if len(text) > longest {
@@ -72,18 +74,18 @@ func ClassName(text string) string {
 	return text
 }
 
-// chartOf is the name of the chart in a source, or that of a source of one chart.
-func chartOf(spec map[string]any) string {
-	if name, _ := child(child(spec, "chart"), "spec")["chart"].(string); name != "" {
+// chartName returns spec.chart.spec.chart or, if that is empty, spec.chartRef.name.
+func chartName(spec map[string]any) string {
+	if name, _ := nestedMap(nestedMap(spec, "chart"), "spec")["chart"].(string); name != "" {
 		return name
 	}
-	name, _ := child(spec, "chartRef")["name"].(string)
+	name, _ := nestedMap(spec, "chartRef")["name"].(string)
 	return name
 }
 
-// takesFrom are the kinds of the references that may name a class: one with another target
-// than that value cannot.
-func takesFrom(list any) []string {
+// valuesFromKinds returns the kinds of the spec.valuesFrom entries that can set the class. An
+// entry whose targetPath is anything other than affinityClass cannot.
+func valuesFromKinds(list any) []string {
 	references, _ := list.([]any)
 	var kinds []string
 	for _, each := range references {
@@ -96,13 +98,13 @@ func takesFrom(list any) []string {
 	return kinds
 }
 
-func child(content map[string]any, key string) map[string]any {
+func nestedMap(content map[string]any, key string) map[string]any {
 	found, _ := content[key].(map[string]any)
 	return found
 }
 
-// integer reads a number as whichever type the decoder chose.
-func integer(value any) int64 {
+// toInt64 converts a decoded JSON number, which is an int64 or a float64 depending on the decoder.
+func toInt64(value any) int64 {
 	switch number := value.(type) {
 	case int64:
 		return number
@@ -112,7 +114,7 @@ func integer(value any) int64 {
 	return 0
 }
 
-func ready(conditions any) bool {
+func isReady(conditions any) bool {
 	return readyCondition(conditions)["status"] == string(metav1.ConditionTrue)
 }
 
@@ -127,8 +129,8 @@ func readyCondition(conditions any) map[string]any {
 	return nil
 }
 
-// IsClosedSchemaMessage says whether a message of a condition is Helm's about a schema of values that
-// forbids the key _scheduling.
+// IsClosedSchemaMessage reports whether a condition message is Helm's error for a values schema
+// that forbids the _scheduling key.
 func IsClosedSchemaMessage(message any) bool {
 	text, _ := message.(string)
 	return strings.Contains(text, "_scheduling") && strings.Contains(text, "dditional propert")

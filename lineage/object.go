@@ -9,10 +9,10 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// HelmRelease is the kind that ends a walk.
+// HelmRelease is the Flux kind at which a walk ends.
 var HelmRelease = schema.GroupKind{Group: "helm.toolkit.fluxcd.io", Kind: "HelmRelease"}
 
-// Object is the metadata of one object: all that a hop ever needs.
+// Object holds the metadata of a Kubernetes object that Trace needs.
 type Object struct {
 	schema.GroupKind
 	Namespace   string // empty for a cluster-scoped object
@@ -21,12 +21,13 @@ type Object struct {
 	Labels      map[string]string
 	Annotations map[string]string
 	Owners      []metav1.OwnerReference
-	// Release holds what only a HelmRelease has; nil for every other kind.
+	// Release holds the HelmRelease fields. It is nil for every other kind.
 	Release *Release
 }
 
-// Size is how many bytes what somebody may write much of takes: the owners, labels and annotations,
-// and the name of a chart. Of each the texts may be one letter long, and the rest takes more.
+// Size estimates the bytes of memory used by the fields that a user can make large: owners,
+// labels, annotations and the chart name. It includes a fixed overhead for each entry, which
+// dominates when the strings are short.
 func (o *Object) Size() int {
 	const perOwner, perLabel = 128, 64
 	bytes := 0
@@ -44,8 +45,7 @@ func (o *Object) Size() int {
 	return bytes
 }
 
-// Release is what a walk and a review need to know of a HelmRelease beyond its
-// metadata.
+// Release holds the fields of a HelmRelease, other than metadata, that Trace and admission need.
 type Release struct {
 	TargetNamespace    string // spec.targetNamespace, empty: the release's own
 	Remote             bool   // spec.kubeConfig is set: it deploys to another cluster
@@ -53,51 +53,51 @@ type Release struct {
 	Generation         int64
 	ObservedGeneration int64
 	Ready              bool // the Ready condition is True
-	// Class is spec.values.affinityClass, bounded; NoClassName for what is no string.
+	// Class is spec.values.affinityClass, or NoClassName if that is not a string or is too long.
 	Class string
-	// TakesFrom are the kinds of those objects of spec.valuesFrom in which the class may be
-	// named. They are not read here.
+	// TakesFrom lists the kinds of the spec.valuesFrom entries that could set the class. This
+	// package does not read those objects.
 	TakesFrom []string
-	// Chart is what the release names its chart by; Given says that the platform's own key is
-	// among the values.
+	// Chart is the chart name, from spec.chart or spec.chartRef.
 	Chart string
+	// Given reports whether spec.values contains the _scheduling key.
 	Given bool
-	// Closed says that the Ready condition tells of a chart whose schema of values refuses
-	// what the platform adds to them.
+	// Closed reports whether the Ready condition shows that the chart's values schema rejected
+	// the _scheduling key.
 	Closed bool
 }
 
-// NoClassName stands for what is written in the place of a class and can name nothing.
+// NoClassName replaces a class value that cannot be the name of any class.
 const NoClassName = "(not a string of at most 253 characters)"
 
-// Settled says whether the release is ready in its present form.
+// Settled reports whether the release is Ready at its current generation.
 func (r *Release) Settled() bool { return r.Ready && r.ObservedGeneration == r.Generation }
 
-// Ref names an object to read. The namespace is the child's: a Getter uses it
-// only when the kind is namespaced.
+// Ref identifies an object to read. Namespace is that of the referring object; a Getter
+// ignores it for cluster-scoped kinds.
 type Ref struct {
 	schema.GroupKind
 	Namespace string
 	Name      string
 	UID       types.UID // empty where the reference has none (a Flux label)
-	// Into is set for a release that a Flux label names: it counts only if it
-	// deploys into this namespace. A Getter that tells others of what it read must
-	// not tell one that does not from one that does not exist.
+	// Into is set when the reference comes from a Flux label. The release counts only if it
+	// deploys into this namespace. To avoid leaking what exists in other namespaces, a Getter
+	// that exposes metrics must report any other release exactly like a missing one.
 	Into string
 }
 
-// Getter reads one object's metadata. An error that wraps none of the
-// sentinels below means "could not tell now".
+// Getter reads the metadata of one object. An error that does not wrap ErrNotFound,
+// ErrForbidden or ErrNoKind is treated as a temporary failure.
 type Getter interface {
 	Get(ctx context.Context, ref Ref) (*Object, error)
 }
 
 var (
-	// ErrNotFound says that, read live, nothing has that name. Another uid under
-	// the name is not an error of the Getter: the walk compares uids itself.
+	// ErrNotFound means that a live read found no object with that name. A Getter does not
+	// return it for a UID mismatch; Trace compares UIDs itself.
 	ErrNotFound = errors.New("not found")
-	// ErrForbidden says that we may not read the kind; a person has to extend a role.
+	// ErrForbidden means that RBAC does not allow reading the kind. An admin must extend a role.
 	ErrForbidden = errors.New("forbidden")
-	// ErrNoKind says that the API server serves no such kind, asked afresh.
+	// ErrNoKind means that a fresh discovery request showed that the API server does not serve the kind.
 	ErrNoKind = errors.New("no such kind")
 )

@@ -1,13 +1,13 @@
 package lineage
 
-// Outcome is closed: Resolved, Unmanaged, Ambiguous, Broken or Unknown.
-// "Could not read" is never Unmanaged.
+// Outcome is the result of Trace: Resolved, Unmanaged, Ambiguous, Broken or Unknown.
+// A failed read is never Unmanaged.
 type Outcome interface{ outcome() }
 
-// Via says how a hop was found.
+// Via is the kind of link through which a hop was reached.
 type Via string
 
-// The ways from one hop to the next.
+// The links that Trace follows.
 const (
 	ViaStart      Via = ""           // the object the walk began at
 	ViaController Via = "controller" // its controller reference
@@ -22,57 +22,56 @@ type Hop struct {
 	Object *Object
 }
 
-// Resolved says that one release was reached. Chain lists every hop from the
-// object up; its last hop is Release.
+// Resolved means that exactly one release was reached. Chain lists every hop from the starting
+// object upwards; its last hop is Release.
 type Resolved struct {
 	Release *Object
 	Chain   []Hop
 }
 
-// Unmanaged says that the chain ends at Top, an object with neither owners nor
-// an acceptable Flux label. Why is one of the Why constants.
+// Unmanaged means that the chain ends at Top, an object with no owners and no valid Flux label.
 type Unmanaged struct {
 	Top   *Object
 	Chain []Hop
 	Why   Why
 }
 
-// Why says why an object is unmanaged.
+// Why is the reason that an object is unmanaged.
 type Why string
 
-// A label that names no release and one that names a release elsewhere are one
-// reason: telling them apart would say what exists in another namespace.
+// A label that names a missing release and a label that names a release for another namespace
+// share one reason. Separate reasons would reveal what exists in other namespaces.
 const (
 	WhyNoOwner   Why = "no owner and no Flux label"
 	WhyFluxLabel Why = "the Flux label names no release that deploys here"
 )
 
-// Ambiguous says that different releases were reached, one branch each, sorted
-// by the releases' namespace and name.
+// Ambiguous means that several releases were reached. It has one branch for each release, sorted
+// by namespace and name.
 type Ambiguous struct {
 	Branches []Resolved
 }
 
-// Broken says that an ownerReference, read live, leads to nothing or to another
-// uid, that the chain is a cycle, or that it is over a bound.
+// Broken means that an owner is missing or has a different UID, that the references form a
+// cycle, or that the chain exceeds a limit.
 type Broken struct {
 	Hop   Hop
 	Chain []Hop
 	Why   BrokenWhy
 }
 
-// BrokenWhy says what is broken; all dangling references share one value.
+// BrokenWhy is the reason that a chain is broken. A missing owner and a UID mismatch share one value.
 type BrokenWhy string
 
-// What may be wrong with a chain.
+// The reasons for a broken chain.
 const (
 	BrokenDangling BrokenWhy = "an owner reference leads to no such object"
 	BrokenCycle    BrokenWhy = "the owner references form a cycle"
 	BrokenBound    BrokenWhy = "the chain of owners is over the bound of 16 hops, 32 reads or 8 owners that do not control"
 )
 
-// Unknown says that a hop could not be read: for now, or lastingly (forbidden to
-// us, no such kind), where a person has to act.
+// Unknown means that a hop could not be read. Lasting is true if retrying will not help and an
+// admin has to act: the read is forbidden, or the kind is not served.
 type Unknown struct {
 	Hop     Hop
 	Chain   []Hop

@@ -2,29 +2,29 @@ package lineage
 
 import "strings"
 
-// Releases lists the releases of the chain that deploy to this cluster, in
-// chain order: the one nearest to the object first, Release last.
+// Releases returns the releases in the chain that deploy to this cluster. The one nearest to
+// the starting object comes first, and r.Release comes last.
 func (r Resolved) Releases() []*Object {
 	var releases []*Object
 	for _, hop := range r.Chain {
-		if hop.Object != nil && hop.Object.deploysHere() {
+		if hop.Object != nil && hop.Object.isLocalRelease() {
 			releases = append(releases, hop.Object)
 		}
 	}
 	return releases
 }
 
-// deploysHere reports whether the object is a release of this cluster.
-func (o *Object) deploysHere() bool { return o.Release != nil && !o.Release.Remote }
+// isLocalRelease reports whether the object is a HelmRelease that deploys to this cluster.
+func (o *Object) isLocalRelease() bool { return o.Release != nil && !o.Release.Remote }
 
-// String says kind, namespace and name: "Pod shop/web-7c", "Node a".
-func (o *Object) String() string { return describe(o.Kind, o.Namespace, o.Name) }
+// String returns the kind, namespace and name, such as "Pod shop/web-7c" or "Node a".
+func (o *Object) String() string { return formatName(o.Kind, o.Namespace, o.Name) }
 
-// String says kind, namespace and name: "ReplicaSet shop/web-7c".
-func (r Ref) String() string { return describe(r.Kind, r.Namespace, r.Name) }
+// String returns the kind, namespace and name, such as "ReplicaSet shop/web-7c".
+func (r Ref) String() string { return formatName(r.Kind, r.Namespace, r.Name) }
 
-// describe copes with a Pod that has no name yet (generateName).
-func describe(kind, namespace, name string) string {
+// formatName formats an object name. The name is empty for a Pod that uses generateName.
+func formatName(kind, namespace, name string) string {
 	switch {
 	case name == "":
 		return "new " + kind + " in " + namespace
@@ -34,10 +34,10 @@ func describe(kind, namespace, name string) string {
 	return kind + " " + namespace + "/" + name
 }
 
-// ChainString writes a chain as messages show it:
+// ChainString formats a chain for messages:
 // "Pod shop/web-7c < ReplicaSet web-7c < Deployment web < HelmRelease shop/web".
-// The namespace is left out where it is that of the hop before, except for a
-// release, which a reader will want to look up.
+// It omits a namespace that equals that of the previous hop, except for a HelmRelease, which
+// the reader is likely to look up.
 func ChainString(chain []Hop) string {
 	var text strings.Builder
 	namespace := ""
@@ -50,7 +50,7 @@ func ChainString(chain []Hop) string {
 			text.WriteString(" < ")
 		}
 		if i > 0 && ref.Namespace == namespace && ref.GroupKind != HelmRelease {
-			text.WriteString(describe(ref.Kind, "", ref.Name))
+			text.WriteString(formatName(ref.Kind, "", ref.Name))
 		} else {
 			text.WriteString(ref.String())
 		}
@@ -63,7 +63,7 @@ func (o *Object) ref() Ref {
 	return Ref{GroupKind: o.GroupKind, Namespace: o.Namespace, Name: o.Name, UID: o.UID}
 }
 
-// is says whether both are the same object.
-func (o *Object) is(other *Object) bool {
+// isSame reports whether o and other identify the same object.
+func (o *Object) isSame(other *Object) bool {
 	return o.GroupKind == other.GroupKind && o.Namespace == other.Namespace && o.Name == other.Name && o.UID == other.UID
 }

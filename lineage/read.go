@@ -6,13 +6,13 @@ import (
 	"slices"
 )
 
-// errNothing guards against a Getter that breaks its promise: a release whose
-// target is not known must not pass for one that deploys here.
-var errNothing = errors.New("the reader returned neither a whole object nor an error")
+// errIncompleteObject guards against a faulty Getter. A HelmRelease without its Release fields
+// must not be mistaken for one that deploys to this cluster.
+var errIncompleteObject = errors.New("the reader returned neither a whole object nor an error")
 
-// read asks the Getter once for each distinct reference. It refuses, without
-// reading, a step over the bounds.
-func (w *walk) read(ctx context.Context, ref *Ref) (read *reading, over bool) {
+// readOnce calls the Getter once for each distinct reference. It returns over, without reading,
+// if the read would exceed maxHops or maxReads.
+func (w *walk) readOnce(ctx context.Context, ref *Ref) (read *readResult, over bool) {
 	if len(w.path) > maxHops {
 		return nil, true
 	}
@@ -26,13 +26,13 @@ func (w *walk) read(ctx context.Context, ref *Ref) (read *reading, over bool) {
 	}
 	object, err := w.get.Get(ctx, *ref)
 	if err == nil && (object == nil || object.GroupKind == HelmRelease && object.Release == nil) {
-		err = errNothing
+		err = errIncompleteObject
 	}
-	w.reads = append(w.reads, reading{ref: *ref, object: object, err: err})
+	w.reads = append(w.reads, readResult{ref: *ref, object: object, err: err})
 	return &w.reads[len(w.reads)-1], false
 }
 
-// chain copies the path: an outcome outlives the walk.
+// chain returns a copy of the current path, because an outcome outlives the pooled walk.
 func (w *walk) chain() []Hop { return slices.Clone(w.path) }
 
 func (w *walk) broken(hop *Hop, why BrokenWhy) Outcome {
@@ -44,8 +44,9 @@ func (w *walk) unknown(hop *Hop, err error) Outcome {
 	return Unknown{Hop: *hop, Chain: w.chain(), Lasting: lasting, Err: err}
 }
 
-// rebase gives an outcome found through another branch the path of this one.
-func (w *walk) rebase(seen *visited, hop *Hop) Outcome {
+// reuseOutcome returns the outcome that another branch found for the same object, with the start
+// of each chain replaced by the current path.
+func (w *walk) reuseOutcome(seen *visited, hop *Hop) Outcome {
 	move := func(chain []Hop) []Hop {
 		moved := append(w.chain(), *hop)
 		return append(moved, chain[seen.depth+1:]...)

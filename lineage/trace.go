@@ -10,126 +10,125 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// The bounds of one walk. The API server accepts a Pod with thousands of owner
-// references.
+// Limits of one walk. They are needed because the API server accepts a Pod with thousands of
+// owner references.
 const (
-	maxHops   = 16 // from the object up to the last hop
-	maxReads  = 32 // distinct references read
-	maxOthers = 8  // references of one object that are not its controller
+	maxHops        = 16 // from the object up to the last hop
+	maxReads       = 32 // distinct references read
+	maxOtherOwners = 8  // references of one object that are not its controller
 )
 
-// Trace walks from the object to its release. It reads each reference once and
-// visits each object once; what the outcome means is said at each Outcome.
+// Trace walks from the object to the HelmRelease that deployed it. It reads each reference and
+// visits each object at most once. See the Outcome types for the possible results.
 func Trace(ctx context.Context, object *Object, get Getter) Outcome {
-	w := walks.Get().(*walk)
-	w.get, w.path, w.reads, w.done = get, w.room.path[:0], w.room.reads[:0], w.room.done[:0]
+	w := walkPool.Get().(*walk)
+	w.get, w.path, w.reads, w.done = get, w.buffers.path[:0], w.buffers.reads[:0], w.buffers.done[:0]
 	outcome := w.visit(ctx, &Hop{Ref: object.ref(), Object: object})
 	*w = walk{}
-	walks.Put(w)
+	walkPool.Put(w)
 	return outcome
 }
 
-// walks are empty ones: their room is half of what a review would else allocate.
-var walks = sync.Pool{New: func() any { return new(walk) }}
+// walkPool reuses walk buffers, which would otherwise be half of a review's allocations.
+var walkPool = sync.Pool{New: func() any { return new(walk) }}
 
-const usual = 8 // hops
+const typicalHops = 8 // hops
 
-// walk is the state of one Trace. Slices, not maps: a walk is short, and a warm
-// one should cost next to nothing. Hops are handed on by pointer: a review's stack would
-// else have to grow, by copying, with each.
+// walk is the state of one Trace. It uses slices rather than maps because walks are short.
+// Hops are passed by pointer to keep stack frames small.
 type walk struct {
-	get   Getter
-	path  []Hop // from the object to where the walk is now
-	reads []reading
-	done  []visited
-	room  struct { // for the three, of which no outcome keeps a part
-		path  [usual]Hop
-		reads [usual]reading
-		done  [usual]visited
+	get     Getter
+	path    []Hop // from the object to where the walk is now
+	reads   []readResult
+	done    []visited
+	buffers struct { // initial storage of the slices above; no outcome may refer to it
+		path  [typicalHops]Hop
+		reads [typicalHops]readResult
+		done  [typicalHops]visited
 	}
 }
 
-type reading struct {
+type readResult struct {
 	ref    Ref
 	object *Object
 	err    error
 }
 
-// visited remembers the outcome above an object that two branches share.
+// visited caches the outcome of an object, in case another branch reaches it too.
 type visited struct {
 	object  *Object
-	depth   int // where in the outcome's chain the object stands
+	depth   int // the object's index in the outcome's chain
 	outcome Outcome
 }
 
-// visit gives the outcome of the object at hop.
+// visit returns the outcome for the object at hop.
 func (w *walk) visit(ctx context.Context, hop *Hop) Outcome {
 	for i := range w.done {
-		if w.done[i].object.is(hop.Object) {
-			return w.rebase(&w.done[i], hop)
+		if w.done[i].object.isSame(hop.Object) {
+			return w.reuseOutcome(&w.done[i], hop)
 		}
 	}
 	depth := len(w.path)
 	w.path = append(w.path, *hop)
-	outcome := w.judge(ctx, hop.Object)
+	outcome := w.resolve(ctx, hop.Object)
 	w.path = w.path[:depth]
 	w.done = append(w.done, visited{object: hop.Object, depth: depth, outcome: outcome})
 	return outcome
 }
 
-// judge applies the rules in their order: an application's release ends the
-// walk, then come the owners, then the Flux label. A release that nothing
-// stands above ends it too.
-func (w *walk) judge(ctx context.Context, object *Object) Outcome {
-	if object.deploysHere() && IsApplication(object) {
+// resolve applies the rules in order. An application release ends the walk. Otherwise the owner
+// references are followed, and then the Flux label. A release with no other release above it
+// also ends the walk.
+func (w *walk) resolve(ctx context.Context, object *Object) Outcome {
+	if object.isLocalRelease() && IsApplication(object) {
 		return Resolved{Release: object, Chain: w.chain()}
 	}
-	outcome := w.owners(ctx, object)
+	outcome := w.followOwners(ctx, object)
 	if isUnmanaged(outcome) {
-		outcome = w.label(ctx, object, outcome)
+		outcome = w.followFluxLabel(ctx, object, outcome)
 	}
-	if end, ok := outcome.(Unmanaged); ok && end.Top == object && object.deploysHere() {
-		return Resolved{Release: object, Chain: end.Chain} // as most walks end: a second copy is spared
+	if end, ok := outcome.(Unmanaged); ok && end.Top == object && object.isLocalRelease() {
+		return Resolved{Release: object, Chain: end.Chain} // the common case; reuse the chain
 	}
-	if isUnmanaged(outcome) && object.deploysHere() {
+	if isUnmanaged(outcome) && object.isLocalRelease() {
 		return Resolved{Release: object, Chain: w.chain()}
 	}
 	return outcome
 }
 
-// owners follows the controller, and the other references only when the
-// controller's chain ends unmanaged. Nil means that there are no references.
-func (w *walk) owners(ctx context.Context, object *Object) Outcome {
+// followOwners follows the controller reference. It follows the other references only if there
+// is no controller or the controller is unmanaged. It returns nil if there are no references.
+func (w *walk) followOwners(ctx context.Context, object *Object) Outcome {
 	controller := slices.IndexFunc(object.Owners, func(owner metav1.OwnerReference) bool {
 		return owner.Controller != nil && *owner.Controller
 	})
 	var outcome Outcome
 	if controller >= 0 {
-		outcome = w.owner(ctx, object, controller, ViaController)
+		outcome = w.followOwner(ctx, object, controller, ViaController)
 	}
 	if outcome == nil || isUnmanaged(outcome) {
-		return w.others(ctx, object, controller, outcome)
+		return w.followOtherOwners(ctx, object, controller, outcome)
 	}
 	return outcome
 }
 
-// others follows the references that are not the controller, in the order
-// written. When the ones followed say nothing and more are left, the object is
-// over the bound: an owner that nobody looked at is not "no owner".
-func (w *walk) others(ctx context.Context, object *Object, controller int, outcome Outcome) Outcome {
+// followOtherOwners follows up to maxOtherOwners non-controller references, in order. If all of
+// them are unmanaged and more remain, the chain is Broken: an owner that was never read might
+// lead to a release.
+func (w *walk) followOtherOwners(ctx context.Context, object *Object, controller int, outcome Outcome) Outcome {
 	var followed []int
 	for i := range object.Owners {
-		if i == controller || repeats(object.Owners, followed, i) {
+		if i == controller || isDuplicateOwner(object.Owners, followed, i) {
 			continue
 		}
-		if len(followed) == maxOthers {
+		if len(followed) == maxOtherOwners {
 			if isUnmanaged(outcome) {
 				return w.broken(&Hop{Ref: ownerRef(object, i), Via: ViaOwner}, BrokenBound)
 			}
 			break
 		}
 		followed = append(followed, i)
-		outcome = merge(outcome, w.owner(ctx, object, i, ViaOwner))
+		outcome = mergeOutcomes(outcome, w.followOwner(ctx, object, i, ViaOwner))
 		if _, unknown := outcome.(Unknown); unknown {
 			break
 		}
@@ -137,29 +136,29 @@ func (w *walk) others(ctx context.Context, object *Object, controller int, outco
 	return outcome
 }
 
-// repeats reports whether reference i names what a followed one names.
-func repeats(owners []metav1.OwnerReference, followed []int, i int) bool {
+// isDuplicateOwner reports whether owners[i] equals one of the references already followed.
+func isDuplicateOwner(owners []metav1.OwnerReference, followed []int, i int) bool {
 	return slices.ContainsFunc(followed, func(earlier int) bool {
 		a, b := &owners[earlier], &owners[i]
 		return a.UID == b.UID && a.Name == b.Name && a.Kind == b.Kind && a.APIVersion == b.APIVersion
 	})
 }
 
-// ownerRef drops the version: an old apiVersion names the same object.
+// ownerRef converts an owner reference to a Ref. It drops the version, because an old apiVersion
+// still identifies the same object.
 func ownerRef(object *Object, i int) Ref {
 	owner := &object.Owners[i]
 	kind := schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind()
 	return Ref{GroupKind: kind, Namespace: object.Namespace, Name: owner.Name, UID: owner.UID}
 }
 
-// owner follows one reference. Whatever is not the very object it names, by
-// uid, breaks the chain.
-func (w *walk) owner(ctx context.Context, object *Object, i int, via Via) Outcome {
+// followOwner follows one reference. A missing owner or a UID mismatch breaks the chain.
+func (w *walk) followOwner(ctx context.Context, object *Object, i int, via Via) Outcome {
 	hop := &Hop{Ref: ownerRef(object, i), Via: via}
 	if hop.Ref.Name == "" || hop.Ref.Kind == "" {
 		return w.broken(hop, BrokenDangling)
 	}
-	read, over := w.read(ctx, &hop.Ref)
+	read, over := w.readOnce(ctx, &hop.Ref)
 	switch {
 	case over:
 		return w.broken(hop, BrokenBound)
@@ -170,16 +169,16 @@ func (w *walk) owner(ctx context.Context, object *Object, i int, via Via) Outcom
 	case hop.Ref.UID != "" && read.object.UID != "" && hop.Ref.UID != read.object.UID:
 		return w.broken(hop, BrokenDangling)
 	case hop.Ref.UID == "" && read.object.UID != "" && read.object.Namespace != object.Namespace:
-		return w.broken(hop, BrokenDangling) // or a name would tell what exists outside one's namespace
+		return w.broken(hop, BrokenDangling) // otherwise a name alone would reveal objects outside the namespace
 	}
 	hop.Object = read.object
-	return w.climb(ctx, hop)
+	return w.visitUnlessCycle(ctx, hop)
 }
 
-// climb goes on from a hop that was read and accepted.
-func (w *walk) climb(ctx context.Context, hop *Hop) Outcome {
+// visitUnlessCycle continues the walk at hop, unless its object is already on the path.
+func (w *walk) visitUnlessCycle(ctx context.Context, hop *Hop) Outcome {
 	for i := range w.path {
-		if w.path[i].Object.is(hop.Object) {
+		if w.path[i].Object.isSame(hop.Object) {
 			return w.broken(hop, BrokenCycle)
 		}
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/chains"
 )
 
-// told writes an outcome in one line, so that a table can say what it wants.
-func told(outcome lineage.Outcome) string {
+// formatOutcome formats an outcome as one line for use in test tables.
+func formatOutcome(outcome lineage.Outcome) string {
 	switch o := outcome.(type) {
 	case lineage.Resolved:
 		return "resolved " + lineage.ChainString(o.Chain)
@@ -38,12 +38,12 @@ func trace(world *chains.World) lineage.Outcome {
 	return lineage.Trace(context.Background(), world.Start, world)
 }
 
-func TestEveryNamedChainResolves(t *testing.T) {
+func TestTrace_KnownChainsResolve(t *testing.T) {
 	for _, named := range chains.Known() {
 		t.Run(named.Name, func(t *testing.T) {
 			world := named.World()
 			outcome := trace(world)
-			if diff := cmp.Diff("resolved "+named.Path, told(outcome)); diff != "" {
+			if diff := cmp.Diff("resolved "+named.Path, formatOutcome(outcome)); diff != "" {
 				t.Fatalf("wanted (-), got (+):\n%s", diff)
 			}
 			chain := outcome.(lineage.Resolved).Chain
@@ -248,7 +248,7 @@ func TestTrace(t *testing.T) {
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			got := told(trace(chains.Draw(test.diagram...)))
+			got := formatOutcome(trace(chains.Draw(test.diagram...)))
 			if diff := cmp.Diff(test.want, got); diff != "" {
 				t.Fatalf("wanted (-), got (+): %s\n%s", test.reason, diff)
 			}
@@ -256,7 +256,7 @@ func TestTrace(t *testing.T) {
 	}
 }
 
-func TestReleasesAreThoseThatDeployHereNearestFirst(t *testing.T) {
+func TestResolved_ReleasesNearestFirst(t *testing.T) {
 	outcome := trace(chains.Draw("Pod shop/p @ shop/a @ shop/b < HelmRelease guest !remote < HelmRelease web"))
 	var names []string
 	for _, release := range outcome.(lineage.Resolved).Releases() {

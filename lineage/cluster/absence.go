@@ -10,15 +10,16 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// missing answers for a kind that was none a moment ago; nil is to ask afresh. A
-// remembered miss makes a Pod wait, which is safe, but for releases it would let
-// one in: that there are none at all is asked each time, by a call that costs
-// little and that all who wait share.
-func (k *kinds) missing(ctx context.Context, kind schema.GroupKind) error {
+// confirmMissing returns the error for a kind that is cached as unserved, or nil if discovery
+// must run again.
+//
+// For most kinds a stale entry only delays a Pod, which is safe. For HelmReleases it would admit
+// the Pod as unmanaged, so their absence is checked every time with one cheap, shared request.
+func (k *kindResolver) confirmMissing(ctx context.Context, kind schema.GroupKind) error {
 	if kind != lineage.HelmRelease {
 		return lineage.ErrNoKind
 	}
-	absent, err := k.absences.Do(ctx, struct{}{}, Now(), k.withoutReleases)
+	absent, err := k.releaseGroupCalls.Do(ctx, struct{}{}, Now(), k.isReleaseGroupAbsent)
 	switch {
 	case err != nil:
 		return fmt.Errorf("ask whether releases are served: %w", err)
@@ -28,13 +29,13 @@ func (k *kinds) missing(ctx context.Context, kind schema.GroupKind) error {
 	return nil
 }
 
-// withoutReleases asks an API server that has come up whether it serves the group.
-func (k *kinds) withoutReleases(ctx context.Context) (bool, error) {
+// isReleaseGroupAbsent reports whether a ready API server lacks the HelmRelease API group.
+func (k *kindResolver) isReleaseGroupAbsent(ctx context.Context) (bool, error) {
 	if err := k.reader.Ready(ctx); err != nil {
 		return false, err
 	}
 	err := k.client.RESTClient().Get().AbsPath("/apis/" + lineage.HelmRelease.Group).Do(ctx).Error()
-	k.reader.observer.LiveRead(Discovery, result(err))
+	k.reader.observer.LiveRead(Discovery, resultOf(err))
 	if apierrors.IsNotFound(err) {
 		return true, nil
 	}

@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/chains"
 )
 
-// That there are no releases lets a Pod in, so it is never taken from memory.
-func TestReleasesThatAppearAreSeenAtOnce(t *testing.T) {
+// A cluster without HelmReleases admits Pods as unmanaged, so that fact must never be cached.
+func TestReads_HelmReleaseAbsenceIsNotCached(t *testing.T) {
 	world := chains.Draw("Pod shop/p @ shop/web")
 	server := serve(t, world)
 	server.Unserve("helmreleases")
@@ -26,10 +26,10 @@ func TestReleasesThatAppearAreSeenAtOnce(t *testing.T) {
 		t.Errorf("%d discoveries", server.Asked("/apis"))
 	}
 	server.Serve(chains.Kinds()["HelmRelease"])
-	resolves(t, world, reader.Begin("shop"))
+	assertResolves(t, world, reader.Begin("shop"))
 
-	// Another kind that is none stays so for its time.
-	if _, err := reader.Begin("shop").Get(t.Context(), unknown(1)); !errors.Is(err, lineage.ErrNoKind) {
+	// Any other unserved kind is reported as ErrNoKind.
+	if _, err := reader.Begin("shop").Get(t.Context(), unknownKindRef(1)); !errors.Is(err, lineage.ErrNoKind) {
 		t.Errorf("got %v", err)
 	}
 }

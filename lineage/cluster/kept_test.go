@@ -13,8 +13,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage/cluster"
 )
 
-// What is remembered outlives its object, so no quota bounds it: 16,384 of each are gigabytes.
-func TestWhatIsLongIsNotRemembered(t *testing.T) {
+// A cache entry outlives its object, so no ResourceQuota limits it. 16,384 large entries would
+// take gigabytes.
+func TestOwnerCache_DoesNotRetainLongStrings(t *testing.T) {
 	const many, long, releases = 32, 256 << 10, "helm.toolkit.fluxcd.io/v2"
 	const stored = `{"apiVersion":%q,"kind":%q,"metadata":{"namespace":"shop","name":"%d","uid":"u","annotations":{"affinity.cozystack.io/resolve":%q}}}`
 	server := serve(t)
@@ -37,6 +38,6 @@ func TestWhatIsLongIsNotRemembered(t *testing.T) {
 		if took := int64(cluster.Heap()) - int64(before); took > many*long/2 {
 			t.Errorf("%s: %d KiB are kept of each", what, took/many>>10)
 		}
-		t.Cleanup(func() { runtime.KeepAlive(reader) }) // or the next would be measured while it goes
+		t.Cleanup(func() { runtime.KeepAlive(reader) }) // freeing it would distort the next measurement
 	}
 }

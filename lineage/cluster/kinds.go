@@ -17,82 +17,81 @@ import (
 )
 
 const (
-	ownersKept = 16384
-	missesKept = 1024
+	maxCachedOwners = 16384
+	maxCachedMisses = 1024
 )
 
 var errTooManyKinds = errors.New("the namespace asked for too many kinds that the API server did not serve")
 
-// resource is where a kind is read.
+// resource is the API resource through which a kind is read.
 type resource struct {
 	schema.GroupVersionResource
 	namespaced bool
 }
 
-// table is what the API server serves, asked at one moment. It does not change.
-type table struct {
+// discoveryResult is an immutable result of one discovery.
+type discoveryResult struct {
 	resources map[schema.GroupKind]resource
-	failed    map[string]error // groups that could not be told, by name
-	complete  bool             // told by an API server that had come up
+	failed    map[string]error // API groups whose discovery failed
+	complete  bool             // the API server was known to be ready
 }
 
-// kinds knows where kinds are read. An unknown one costs one discovery, which
-// all who wait for any unknown kind share.
-type kinds struct {
-	client    discovery.DiscoveryInterfaceWithContext
-	reader    *Reader
-	known     atomic.Pointer[table]
-	misses    *lru.Cache[schema.GroupKind, time.Time]
-	missAge   time.Duration
-	asks      *Group[kindAsked, resource]
-	refreshes *Group[struct{}, *table]
-	absences  *Group[struct{}, bool]
+// kindResolver maps kinds to API resources. An unknown kind triggers one discovery, which is
+// shared by all callers that are waiting for any unknown kind.
+type kindResolver struct {
+	client            discovery.DiscoveryInterfaceWithContext
+	reader            *Reader
+	known             atomic.Pointer[discoveryResult]
+	misses            *lru.Cache[schema.GroupKind, time.Time]
+	missAge           time.Duration
+	kindCalls         *Group[kindRequest, resource]
+	discoveryCalls    *Group[struct{}, *discoveryResult]
+	releaseGroupCalls *Group[struct{}, bool]
 }
 
-// kindAsked is a kind and the namespace that asks: it pays for the refresh.
-type kindAsked struct {
-	asker string
+// kindRequest is a kind and the namespace whose rate limit is charged for discovering it.
+type kindRequest struct {
+	requester string
 	schema.GroupKind
 }
 
-func newKinds(client *discovery.DiscoveryClient, reader *Reader, options Options) *kinds {
-	misses, err := lru.New[schema.GroupKind, time.Time](missesKept)
+func newKindResolver(client *discovery.DiscoveryClient, reader *Reader, options Options) *kindResolver {
+	misses, err := lru.New[schema.GroupKind, time.Time](maxCachedMisses)
 	if err != nil {
 		panic(err) // the size is positive: cannot happen
 	}
-	k := &kinds{
+	k := &kindResolver{
 		client: client, reader: reader, misses: misses, missAge: cmp.Or(options.MissAge, 30*time.Second),
-		asks: NewGroup[kindAsked, resource](Sharing{Timeout: options.Timeout}),
-		refreshes: NewGroup[struct{}, *table](Sharing{
+		kindCalls: NewGroup[kindRequest, resource](Sharing{Timeout: options.Timeout}),
+		discoveryCalls: NewGroup[struct{}, *discoveryResult](Sharing{
 			Timeout: options.Timeout, Pace: cmp.Or(options.RefreshPace, time.Second),
 		}),
-		absences: NewGroup[struct{}, bool](Sharing{Timeout: options.Timeout, Pace: readyPace}),
+		releaseGroupCalls: NewGroup[struct{}, bool](Sharing{Timeout: options.Timeout, Pace: readyInterval}),
 	}
-	k.known.Store(&table{})
+	k.known.Store(&discoveryResult{})
 	return k
 }
 
-// find gives the resource of a kind. The error is ErrNoKind only if the API
-// server, asked after the miss (or within MissAge), was ready and served no such
-// kind.
-func (k *kinds) find(ctx context.Context, asker string, kind schema.GroupKind) (resource, error) {
+// find returns the resource of a kind. It returns ErrNoKind only if a ready API server did not
+// list the kind, either in a discovery started by this call or within the last MissAge.
+func (k *kindResolver) find(ctx context.Context, requester string, kind schema.GroupKind) (resource, error) {
 	if found, ok := k.known.Load().resources[kind]; ok {
 		return found, nil
 	}
 	if at, ok := k.misses.Get(kind); ok && time.Since(at) < k.missAge {
-		if err := k.missing(ctx, kind); err != nil {
+		if err := k.confirmMissing(ctx, kind); err != nil {
 			return resource{}, err
 		}
 	}
-	return k.afresh(ctx, asker, kind)
+	return k.rediscover(ctx, requester, kind)
 }
 
-// afresh asks the API server, within the namespace's share of such questions.
-func (k *kinds) afresh(ctx context.Context, asker string, kind schema.GroupKind) (resource, error) {
-	key := kindAsked{asker: asker, GroupKind: kind}
-	return k.asks.Do(ctx, key, Ticket{}, func(ctx context.Context) (resource, error) {
-		// The first discovery of all is not the namespace's doing.
-		if len(k.known.Load().resources) > 0 && !k.reader.shares.of(asker).refreshes.Allow() {
+// rediscover runs discovery for a kind, subject to the namespace's discovery rate limit.
+func (k *kindResolver) rediscover(ctx context.Context, requester string, kind schema.GroupKind) (resource, error) {
+	key := kindRequest{requester: requester, GroupKind: kind}
+	return k.kindCalls.Do(ctx, key, Ticket{}, func(ctx context.Context) (resource, error) {
+		// The very first discovery is not charged to the namespace.
+		if len(k.known.Load().resources) > 0 && !k.reader.shares.limiterFor(requester).discoveries.Allow() {
 			return resource{}, errTooManyKinds
 		}
 		known, err := k.refresh(ctx)
@@ -106,11 +105,11 @@ func (k *kinds) afresh(ctx context.Context, asker string, kind schema.GroupKind)
 	})
 }
 
-func (k *kinds) refresh(ctx context.Context) (*table, error) {
-	return k.refreshes.Do(ctx, struct{}{}, Now(), k.discover)
+func (k *kindResolver) refresh(ctx context.Context) (*discoveryResult, error) {
+	return k.discoveryCalls.Do(ctx, struct{}{}, Now(), k.discover)
 }
 
-func (k *kinds) lookUp(known *table, kind schema.GroupKind) (resource, error) {
+func (k *kindResolver) lookUp(known *discoveryResult, kind schema.GroupKind) (resource, error) {
 	if found, ok := known.resources[kind]; ok {
 		return found, nil
 	}
@@ -121,9 +120,9 @@ func (k *kinds) lookUp(known *table, kind schema.GroupKind) (resource, error) {
 	return resource{}, lineage.ErrNoKind
 }
 
-// discover asks for everything, once, without the client's own retries. The very
-// first time it takes what it is given: most of that is needed and will do.
-func (k *kinds) discover(ctx context.Context) (*table, error) {
+// discover fetches all served kinds once, without client-side retries. The first discovery does
+// not wait for the API server to be ready, because even a partial list covers most owners.
+func (k *kindResolver) discover(ctx context.Context) (*discoveryResult, error) {
 	again := len(k.known.Load().resources) > 0
 	if again {
 		if err := k.reader.Ready(ctx); err != nil {
@@ -132,21 +131,21 @@ func (k *kinds) discover(ctx context.Context) (*table, error) {
 	}
 	lists, err := discovery.ServerPreferredResourcesWithContext(ctx, k.client)
 	failed, partial := discovery.GroupDiscoveryFailedErrorGroups(err)
-	k.reader.observer.LiveRead(Discovery, result(err))
+	k.reader.observer.LiveRead(Discovery, resultOf(err))
 	if err != nil && !partial {
 		return nil, err
 	}
-	fresh := newTable(lists)
+	fresh := newDiscoveryResult(lists)
 	fresh.complete = again
-	fresh.adopt(k.known.Load(), failed)
+	fresh.keepFailedGroups(k.known.Load(), failed)
 	k.known.Store(fresh)
 	return fresh, nil
 }
 
-// newTable takes each kind that can be read, in its group's preferred version, else in
-// the first one listed.
-func newTable(lists []*metav1.APIResourceList) *table {
-	t := &table{resources: map[schema.GroupKind]resource{}}
+// newDiscoveryResult indexes each kind that supports get, using the group's preferred version or,
+// failing that, the first version listed.
+func newDiscoveryResult(lists []*metav1.APIResourceList) *discoveryResult {
+	t := &discoveryResult{resources: map[schema.GroupKind]resource{}}
 	for _, list := range discovery.FilteredBy(discovery.SupportsAllVerbs{Verbs: []string{"get"}}, lists) {
 		version := schema.FromAPIVersionAndKind(list.GroupVersion, "").GroupVersion()
 		for _, each := range list.APIResources {
@@ -157,15 +156,15 @@ func newTable(lists []*metav1.APIResourceList) *table {
 	return t
 }
 
-// adopt keeps, for groups that could not be told this time, what was known.
-func (t *table) adopt(before *table, failed map[schema.GroupVersion]error) {
+// keepFailedGroups records the groups whose discovery failed and keeps their previously known kinds.
+func (t *discoveryResult) keepFailedGroups(before *discoveryResult, failed map[schema.GroupVersion]error) {
 	t.failed = map[string]error{}
 	for version, err := range failed {
 		t.failed[version.Group] = err
 	}
 	for kind, found := range before.resources {
-		_, told := t.resources[kind]
-		if !told && t.failed[kind.Group] != nil {
+		_, listed := t.resources[kind]
+		if !listed && t.failed[kind.Group] != nil {
 			t.resources[kind] = found
 		}
 	}

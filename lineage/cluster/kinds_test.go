@@ -16,21 +16,21 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/chains"
 )
 
-func unknown(number int) lineage.Ref {
+func unknownKindRef(number int) lineage.Ref {
 	kind := schema.GroupKind{Group: fmt.Sprintf("g%d.example.org", number), Kind: "Thing"}
 	return lineage.Ref{GroupKind: kind, Namespace: "shop", Name: "t", UID: "u"}
 }
 
-// isPlain tells "could not tell now" from what an error may say for sure.
-func isPlain(err error) bool {
+// isTemporary reports whether err is non-nil and wraps none of the lineage sentinels.
+func isTemporary(err error) bool {
 	return err != nil && !errors.Is(err, lineage.ErrNoKind) && !errors.Is(err, lineage.ErrNotFound) && !errors.Is(err, lineage.ErrForbidden)
 }
 
-func TestAKindThatNobodyServesIsAskedForOnceAndKnownForAWhile(t *testing.T) {
+func TestDiscovery_CachesUnservedKind(t *testing.T) {
 	server := serve(t)
 	reader := newReader(t, server, cluster.Options{MissAge: 200 * time.Millisecond, RefreshPace: time.Nanosecond, Pace: time.Nanosecond})
 	get := func() error {
-		_, err := reader.Begin("shop").Get(t.Context(), unknown(1))
+		_, err := reader.Begin("shop").Get(t.Context(), unknownKindRef(1))
 		return err
 	}
 	for range 10 {
@@ -38,7 +38,7 @@ func TestAKindThatNobodyServesIsAskedForOnceAndKnownForAWhile(t *testing.T) {
 			t.Fatalf("got %v", err)
 		}
 	}
-	// The very first discovery is made once more before a kind is called none.
+	// The first discovery is repeated before a kind is reported as unserved.
 	if server.Asked("/apis") != 2 {
 		t.Errorf("%d discoveries, wanted 2", server.Asked("/apis"))
 	}
@@ -50,10 +50,10 @@ func TestAKindThatNobodyServesIsAskedForOnceAndKnownForAWhile(t *testing.T) {
 	}
 }
 
-func TestAPodThatNamesThreeHundredUnknownGroupsCostsNoMoreThanOneThatNamesOne(t *testing.T) {
+func TestDiscovery_ManyUnknownGroupsInOnePod(t *testing.T) {
 	world := chains.Draw("Pod shop/p")
 	for i := range 300 {
-		ref := unknown(i)
+		ref := unknownKindRef(i)
 		world.Start.Owners = append(world.Start.Owners, metav1.OwnerReference{
 			APIVersion: ref.Group + "/v1", Kind: ref.Kind, Name: ref.Name, UID: ref.UID,
 		})
@@ -69,20 +69,20 @@ func TestAPodThatNamesThreeHundredUnknownGroupsCostsNoMoreThanOneThatNamesOne(t 
 	}
 }
 
-func TestANamespaceThatLoopsOverUnknownGroupsCannotMakeUsDiscoverAllTheTime(t *testing.T) {
+func TestDiscovery_RateLimitedPerNamespace(t *testing.T) {
 	world := chains.Draw("Pod quiet/p < Kafka k")
 	server := serve(t, world)
 	server.Unserve("kafkas")
 	reader := newReader(t, server, cluster.Options{RefreshPace: time.Nanosecond})
-	if _, err := reader.Begin("loud").Get(t.Context(), unknown(-1)); !errors.Is(err, lineage.ErrNoKind) {
+	if _, err := reader.Begin("loud").Get(t.Context(), unknownKindRef(-1)); !errors.Is(err, lineage.ErrNoKind) {
 		t.Fatal(err)
 	}
 	none, later := 0, 0
 	for i := range 300 {
-		switch _, err := reader.Begin("loud").Get(t.Context(), unknown(i)); {
+		switch _, err := reader.Begin("loud").Get(t.Context(), unknownKindRef(i)); {
 		case errors.Is(err, lineage.ErrNoKind):
 			none++
-		case isPlain(err):
+		case isTemporary(err):
 			later++
 		default:
 			t.Fatal(err)
@@ -97,7 +97,7 @@ func TestANamespaceThatLoopsOverUnknownGroupsCannotMakeUsDiscoverAllTheTime(t *t
 	}
 }
 
-func TestNamespacesThatMeetUnknownGroupsTogetherShareDiscoveries(t *testing.T) {
+func TestDiscovery_SharedAcrossNamespaces(t *testing.T) {
 	server := serve(t)
 	reader := newReader(t, server, cluster.Options{RefreshPace: 200 * time.Millisecond})
 	numbers := make(chan int, 300)
@@ -105,9 +105,9 @@ func TestNamespacesThatMeetUnknownGroupsTogetherShareDiscoveries(t *testing.T) {
 		numbers <- i
 	}
 	began := time.Now()
-	crowd(300, func() {
+	runConcurrently(300, func() {
 		i := <-numbers
-		if _, err := reader.Begin(fmt.Sprintf("n%d", i)).Get(t.Context(), unknown(i)); !errors.Is(err, lineage.ErrNoKind) {
+		if _, err := reader.Begin(fmt.Sprintf("n%d", i)).Get(t.Context(), unknownKindRef(i)); !errors.Is(err, lineage.ErrNoKind) {
 			t.Error(err)
 		}
 	})
@@ -116,7 +116,7 @@ func TestNamespacesThatMeetUnknownGroupsTogetherShareDiscoveries(t *testing.T) {
 	}
 }
 
-func TestAGroupWhoseDiscoveryFailsIsNotAGroupWithoutKinds(t *testing.T) {
+func TestDiscovery_FailedGroupIsTemporary(t *testing.T) {
 	world := chains.Draw("Pod shop/p < Kafka k", "Pod shop/p <- Cluster c")
 	server := serve(t, world)
 	server.Stale("kafka.strimzi.io")
@@ -125,7 +125,7 @@ func TestAGroupWhoseDiscoveryFailsIsNotAGroupWithoutKinds(t *testing.T) {
 		_, err := reader.Begin("shop").Get(t.Context(), refOf(world.Find(kind, name)))
 		return err
 	}
-	if err := get("Kafka", "k"); !isPlain(err) {
+	if err := get("Kafka", "k"); !isTemporary(err) {
 		t.Errorf("a kind of a group that fails: %v", err)
 	}
 	if err := get("Cluster", "c"); err != nil {
@@ -135,26 +135,26 @@ func TestAGroupWhoseDiscoveryFailsIsNotAGroupWithoutKinds(t *testing.T) {
 	if err := get("Kafka", "k"); err != nil {
 		t.Errorf("the kind once its group is back: %v", err)
 	}
-	world.Find("Cluster", "c").UID = "another" // so that memory does not serve it
+	world.Find("Cluster", "c").UID = "another" // bypass the cache
 	if err := get("Cluster", "c"); err != nil {
 		t.Errorf("a kind known before its group failed: %v", err)
 	}
 }
 
-func TestADiscoveryThatFailsSaysNothing(t *testing.T) {
+func TestDiscovery_FailureIsTemporary(t *testing.T) {
 	server := serve(t)
 	server.Refuse(func(path string) *apierrors.StatusError { return apierrors.NewServiceUnavailable("starting") })
 	reader := newReader(t, server, cluster.Options{RefreshPace: time.Nanosecond})
-	if _, err := reader.Begin("shop").Get(t.Context(), unknown(1)); !isPlain(err) {
+	if _, err := reader.Begin("shop").Get(t.Context(), unknownKindRef(1)); !isTemporary(err) {
 		t.Errorf("got %v", err)
 	}
-	server.Refuse(nothing)
-	if _, err := reader.Begin("shop").Get(t.Context(), unknown(1)); !errors.Is(err, lineage.ErrNoKind) {
+	server.Refuse(allowAll)
+	if _, err := reader.Begin("shop").Get(t.Context(), unknownKindRef(1)); !errors.Is(err, lineage.ErrNoKind) {
 		t.Errorf("got %v", err)
 	}
 }
 
-func TestAKindThatMovesToAnotherVersionIsFollowed(t *testing.T) {
+func TestDiscovery_FollowsVersionChange(t *testing.T) {
 	world := chains.Draw("Pod shop/p < Kafka k")
 	kafka := world.Find("Kafka", "k")
 	server := serve(t, world)
@@ -178,9 +178,9 @@ func TestAKindThatMovesToAnotherVersionIsFollowed(t *testing.T) {
 	}
 }
 
-func TestAnOldVersionInAReferenceNamesTheSameObject(t *testing.T) {
+func TestDiscovery_IgnoresReferenceVersion(t *testing.T) {
 	world := chains.Draw("Pod shop/p < Deployment d @ shop/web")
 	world.Start.Owners[0].APIVersion = "apps/v1beta1"
 	reader := newReader(t, serve(t, world), cluster.Options{})
-	resolves(t, world, reader.Begin("shop"))
+	assertResolves(t, world, reader.Begin("shop"))
 }

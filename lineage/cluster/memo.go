@@ -8,55 +8,54 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// reading is what one live read gave, and when it began.
-type reading struct {
+// readResult is the result of one live read and the time at which it began.
+type readResult struct {
 	object *lineage.Object
 	err    error
 	begun  Ticket
 	at     time.Time
 }
 
-// memo remembers owners that were found. The key is the reference, so an entry
-// serves only children of its namespace that know the uid.
-type memo struct {
-	age  time.Duration
-	kept *lru.Cache[lineage.Ref, reading]
+// ownerCache caches owners that were found. It is keyed by the full reference, so an entry is
+// returned only to a child in the same namespace that knows the owner's UID.
+type ownerCache struct {
+	ttl     time.Duration
+	entries *lru.Cache[lineage.Ref, readResult]
 }
 
-// heaviest is how much memory an owner may take to be remembered, in bytes: some ten owners
-// of its own, where a walk follows nine. Tenants write them, and there may be many.
-const heaviest = 4 << 10
+// maxCachedOwnerSize is the size in bytes above which an owner is not cached, because tenants can
+// create many large owners. It fits about ten owner references; a walk follows at most nine.
+const maxCachedOwnerSize = 4 << 10
 
-func newMemo(size int, age time.Duration) *memo {
-	kept, err := lru.New[lineage.Ref, reading](max(1, size))
+func newOwnerCache(size int, age time.Duration) *ownerCache {
+	kept, err := lru.New[lineage.Ref, readResult](max(1, size))
 	if err != nil {
 		panic(err) // the size is positive: cannot happen
 	}
-	return &memo{age: age, kept: kept}
+	return &ownerCache{ttl: age, entries: kept}
 }
 
-func (m *memo) get(ref lineage.Ref) (reading, bool) {
+func (m *ownerCache) get(ref lineage.Ref) (readResult, bool) {
 	if ref.UID == "" {
-		return reading{}, false
+		return readResult{}, false
 	}
-	found, ok := m.kept.Get(ref)
-	if ok && time.Since(found.at) > m.age {
-		m.kept.Remove(ref)
-		return reading{}, false
+	found, ok := m.entries.Get(ref)
+	if ok && time.Since(found.at) > m.ttl {
+		m.entries.Remove(ref)
+		return readResult{}, false
 	}
 	return found, ok
 }
 
-// learn remembers what was read under the uid that it has, whichever was asked
-// for. What was asked for and is no more is forgotten.
-func (m *memo) learn(ref lineage.Ref, read reading) {
+// add caches the object under its actual UID, which may differ from the requested one.
+func (m *ownerCache) add(ref lineage.Ref, read readResult) {
 	if read.object == nil {
 		return
 	}
 	ref.UID, ref.Into = read.object.UID, ""
-	if ref.UID != "" && read.object.Size() <= heaviest {
-		m.kept.Add(ref, read)
+	if ref.UID != "" && read.object.Size() <= maxCachedOwnerSize {
+		m.entries.Add(ref, read)
 	}
 }
 
-func (m *memo) forget(ref lineage.Ref) { m.kept.Remove(ref) }
+func (m *ownerCache) remove(ref lineage.Ref) { m.entries.Remove(ref) }

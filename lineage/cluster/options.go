@@ -16,58 +16,58 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Options of a Reader. Only Config is needed.
+// Options configure a Reader. Only Config is required; the comments give the other defaults.
 type Options struct {
-	// Config of the API server. QPS and burst hold for all reads together and
+	// Config is the client configuration. Its QPS and Burst apply to all reads together and
 	// default to 200 and 400.
 	Config *rest.Config
-	// Releases are looked up first; without it, each release is read live.
+	// Releases is the HelmRelease cache. If it is nil, every release is read live.
 	Releases Releases
-	// Observer is told of reads, if there is one.
+	// Observer, if set, is notified of API requests and cache lookups.
 	Observer Observer
 
-	MemoAge time.Duration // how long owners are remembered, 10 min
+	MemoAge time.Duration // time to live of a cached owner (10 min)
 
-	Timeout time.Duration // of one live read with all its waiting, 5 s
-	Pace    time.Duration // least time between two reads of one object, 50 ms
+	Timeout time.Duration // timeout of one live read, including queueing (5 s)
+	Pace    time.Duration // minimum interval between two reads of one object (50 ms)
 
-	MissAge     time.Duration // how long a kind that nobody serves is known, 30 s
-	RefreshPace time.Duration // least time between two discoveries, 1 s
+	MissAge     time.Duration // how long an unserved kind is cached (30 s)
+	RefreshPace time.Duration // minimum interval between two discoveries (1 s)
 
-	Share Share // of each namespace
+	Share Share // limits for each namespace
 }
 
-// Share is what the live reads of one namespace may take.
+// Share holds the limits on the live reads of one namespace. The comments give the defaults.
 type Share struct {
-	QPS         float64 // reads a second, 50
-	Burst       int     // reads at once after a quiet time, 100
-	Concurrency int     // reads in flight, 8
-	// RefreshBurst is how often at once a namespace may ask afresh for kinds that
-	// nobody knows, 3. One answer tells all kinds, so an honest namespace needs few.
+	QPS         float64 // reads per second (50)
+	Burst       int     // size of the token bucket (100)
+	Concurrency int     // reads in flight (8)
+	// RefreshBurst is the size of the token bucket for discoveries triggered by unknown kinds (3).
+	// One discovery returns all kinds, so a legitimate workload needs few.
 	RefreshBurst int
-	// Holder says whose share a namespace draws on, where several have one together; nil: its own.
+	// Holder maps a namespace to the key of its limits, so that several namespaces can share them.
+	// If it is nil, each namespace has its own.
 	Holder func(namespace string) string
 }
 
-// Releases looks up releases in memory. The object must not change afterwards.
+// Releases is an in-memory cache of HelmReleases. A returned object must never be modified.
 type Releases interface {
 	Release(namespace, name string) (*lineage.Object, bool)
 }
 
-// Observer counts. It is called from many goroutines and must not block.
+// Observer receives events for metrics. It is called concurrently and must not block.
 type Observer interface {
-	// LiveRead is told of each call to the API server. The kind is one that the
-	// API server serves, or Discovery, so there are few. The result is one of the
-	// Result constants.
+	// LiveRead is called for each API request. The kind is a served kind or Discovery, so its
+	// cardinality is low. The result is one of the Result constants.
 	LiveRead(kind schema.GroupKind, result string)
-	// Memo is told whether memory (of owners or of releases) served a read.
+	// Memo is called for each lookup in the owner cache or the release cache.
 	Memo(hit bool)
 }
 
-// Discovery stands for a refresh of the kinds that the API server serves.
+// Discovery is the kind passed to Observer.LiveRead for discovery requests.
 var Discovery = schema.GroupKind{Group: "apidiscovery.k8s.io", Kind: "APIGroupDiscoveryList"}
 
-// Results that an Observer is told.
+// Results passed to Observer.LiveRead.
 const (
 	ResultFound     = "found"
 	ResultNotFound  = "not_found"
@@ -75,35 +75,35 @@ const (
 	ResultError     = "error"
 )
 
-// Reader reads hops for all reviews. Make one with New.
+// Reader reads owners from a cluster. One Reader is shared by all reviews. Create it with New.
 type Reader struct {
 	metadata metadata.Interface
 	dynamic  dynamic.Interface
-	kinds    *kinds
+	kinds    *kindResolver
 	shares   *Shares
-	memo     *memo
+	cache    *ownerCache
 	releases Releases
 	observer Observer
-	flights  *Group[asked, reading]
+	flights  *Group[flightKey, readResult]
 	ready    *Group[struct{}, struct{}]
 }
 
-// New makes a Reader. It makes no call.
+// New returns a Reader. It makes no API request.
 func New(options Options) (*Reader, error) {
 	if options.Config == nil {
 		return nil, errors.New("make a lineage reader: no client configuration")
 	}
-	config := limited(options.Config)
+	config := withSharedRateLimiter(options.Config)
 	client, err := rest.HTTPClientFor(config)
 	if err != nil {
 		return nil, fmt.Errorf("make an HTTP client: %w", err)
 	}
 	r := &Reader{releases: options.Releases, observer: options.Observer, ready: newReadiness()}
 	if r.releases == nil {
-		r.releases = none{}
+		r.releases = noop{}
 	}
 	if r.observer == nil {
-		r.observer = none{}
+		r.observer = noop{}
 	}
 	if r.metadata, err = metadata.NewForConfigAndClient(config, client); err != nil {
 		return nil, fmt.Errorf("make a metadata client: %w", err)
@@ -117,16 +117,16 @@ func New(options Options) (*Reader, error) {
 	}
 	options.Timeout = cmp.Or(options.Timeout, 5*time.Second)
 	r.shares = NewShares(options.Share)
-	r.kinds = newKinds(served, r, options)
-	r.memo = newMemo(ownersKept, cmp.Or(options.MemoAge, 10*time.Minute))
-	r.flights = NewGroup[asked, reading](Sharing{
+	r.kinds = newKindResolver(served, r, options)
+	r.cache = newOwnerCache(maxCachedOwners, cmp.Or(options.MemoAge, 10*time.Minute))
+	r.flights = NewGroup[flightKey, readResult](Sharing{
 		Timeout: options.Timeout, Pace: cmp.Or(options.Pace, 50*time.Millisecond),
 	})
 	return r, nil
 }
 
-// limited puts all clients made from the configuration under one limit.
-func limited(config *rest.Config) *rest.Config {
+// withSharedRateLimiter returns a copy of config whose clients all share one rate limiter.
+func withSharedRateLimiter(config *rest.Config) *rest.Config {
 	config = rest.CopyConfig(config)
 	if config.RateLimiter == nil && config.QPS >= 0 {
 		qps, burst := cmp.Or(config.QPS, 200), cmp.Or(config.Burst, 400)
@@ -135,9 +135,9 @@ func limited(config *rest.Config) *rest.Config {
 	return config
 }
 
-// none is the Releases and the Observer of who has none.
-type none struct{}
+// noop is the default Releases and Observer.
+type noop struct{}
 
-func (none) Release(string, string) (*lineage.Object, bool) { return nil, false }
-func (none) LiveRead(schema.GroupKind, string)              {}
-func (none) Memo(bool)                                      {}
+func (noop) Release(string, string) (*lineage.Object, bool) { return nil, false }
+func (noop) LiveRead(schema.GroupKind, string)              {}
+func (noop) Memo(bool)                                      {}

@@ -16,76 +16,75 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// longest is how long a name, kind or group may be. The API server checks none
-// of them in a reference; no object has longer ones.
-const longest = 253
+// maxNameLength is the maximum length of a real name, kind or group. The API server does not
+// enforce it in owner references.
+const maxNameLength = 253
 
 var errSecret = fmt.Errorf("%w: Secrets are never read", lineage.ErrForbidden)
 
-// refuse answers, without a call, for references that nothing can have or that
-// must not be read.
-func refuse(ref lineage.Ref) error {
+// validateRef rejects, without an API request, references that cannot exist or must not be read.
+func validateRef(ref lineage.Ref) error {
 	switch {
 	case ref.GroupKind == schema.GroupKind{Group: corev1.GroupName, Kind: "Secret"}:
-		return failed(ref, errSecret)
-	case ref.Kind == "" || len(ref.Kind) > longest || len(ref.Group) > longest:
+		return wrapReadError(ref, errSecret)
+	case ref.Kind == "" || len(ref.Kind) > maxNameLength || len(ref.Group) > maxNameLength:
 		return fmt.Errorf("read owner: %w", lineage.ErrNoKind)
-	case ref.Name == "" || len(ref.Name) > longest || len(content.IsPathSegmentName(ref.Name)) > 0:
+	case ref.Name == "" || len(ref.Name) > maxNameLength || len(content.IsPathSegmentName(ref.Name)) > 0:
 		return fmt.Errorf("read owner of kind %s: the name is none: %w", ref.Kind, lineage.ErrNotFound)
 	}
 	return nil
 }
 
-// read makes one live read in the share of the namespace that asks.
-func (r *Reader) read(ctx context.Context, asker string, ref lineage.Ref) reading {
-	ref.Group = strings.Clone(ref.Group) // it will be remembered, and is a part of an apiVersion of any length
-	share := r.shares.of(asker)
-	found, err := r.kinds.find(ctx, asker, ref.GroupKind)
+// readLive reads one object from the API server, subject to the limits of the requesting namespace.
+func (r *Reader) readLive(ctx context.Context, requester string, ref lineage.Ref) readResult {
+	ref.Group = strings.Clone(ref.Group) // the cache must not retain an arbitrarily long apiVersion string
+	share := r.shares.limiterFor(requester)
+	found, err := r.kinds.find(ctx, requester, ref.GroupKind)
 	if err != nil {
-		return reading{err: failed(ref, err), begun: Now()}
+		return readResult{err: wrapReadError(ref, err), begun: Now()}
 	}
 	if found.namespaced && ref.Namespace == "" {
-		return reading{err: failed(ref, lineage.ErrNotFound), begun: Now()}
+		return readResult{err: wrapReadError(ref, lineage.ErrNotFound), begun: Now()}
 	}
 	leave, err := share.enter(ctx)
 	if err != nil {
-		return reading{err: failed(ref, err), begun: Now()}
+		return readResult{err: wrapReadError(ref, err), begun: Now()}
 	}
 	defer leave()
-	read := r.confirm(ctx, found, ref, r.fetch(ctx, found, ref))
+	read := r.retryForbidden(ctx, found, ref, r.fetch(ctx, found, ref))
 	if isUnserved(read.err) {
-		read = r.refetch(ctx, asker, found, ref)
+		read = r.refetch(ctx, requester, found, ref)
 	}
-	read.err = classify(ref, read.err)
-	r.memo.learn(ref, read)
+	read.err = classifyError(ref, read.err)
+	r.cache.add(ref, read)
 	return read
 }
 
-// refetch reads once more, after the API server said that it does not serve the
-// path: the version may have gone, and the object be there in another.
-func (r *Reader) refetch(ctx context.Context, asker string, stale resource, ref lineage.Ref) reading {
-	found, err := r.kinds.afresh(ctx, asker, ref.GroupKind)
+// refetch repeats discovery and the read after the API server returned 404 for the resource path.
+// The version may have been removed while the object is still served in another.
+func (r *Reader) refetch(ctx context.Context, requester string, stale resource, ref lineage.Ref) readResult {
+	found, err := r.kinds.rediscover(ctx, requester, ref.GroupKind)
 	switch {
 	case err != nil:
-		return reading{err: err, begun: Now()}
+		return readResult{err: err, begun: Now()}
 	case found == stale:
-		return reading{err: errors.New("the API server lists the kind but does not serve it"), begun: Now()}
+		return readResult{err: errors.New("the API server lists the kind but does not serve it"), begun: Now()}
 	}
-	read := r.confirm(ctx, found, ref, r.fetch(ctx, found, ref))
+	read := r.retryForbidden(ctx, found, ref, r.fetch(ctx, found, ref))
 	if isUnserved(read.err) {
 		read.err = errors.New("the API server lists the kind but does not serve it")
 	}
 	return read
 }
 
-// fetch makes one GET: of the metadata, or of a whole release, since a walk
-// needs more of that.
-func (r *Reader) fetch(ctx context.Context, found resource, ref lineage.Ref) reading {
+// fetch makes one GET request. It requests only metadata, except for a HelmRelease, whose spec and
+// status are needed too.
+func (r *Reader) fetch(ctx context.Context, found resource, ref lineage.Ref) readResult {
 	namespace := ""
 	if found.namespaced {
 		namespace = ref.Namespace
 	}
-	read := reading{begun: Now(), at: time.Now()}
+	read := readResult{begun: Now(), at: time.Now()}
 	if ref.GroupKind == lineage.HelmRelease {
 		whole, err := r.dynamic.Resource(found.GroupVersionResource).Namespace(namespace).Get(ctx, ref.Name, metav1.GetOptions{})
 		if read.err = err; err == nil {
@@ -98,40 +97,40 @@ func (r *Reader) fetch(ctx context.Context, found resource, ref lineage.Ref) rea
 			read.object.Labels, read.object.Annotations = lineage.FluxLabels(meta.Labels), nil
 		}
 	}
-	r.observer.LiveRead(ref.GroupKind, told(ref, read))
+	r.observer.LiveRead(ref.GroupKind, observedResult(ref, read))
 	return read
 }
 
-// told is the result that an Observer is told. What is elsewhere is told like
-// what is nowhere: metrics have readers too.
-func told(ref lineage.Ref, read reading) string {
+// observedResult returns the result for the Observer. A release that does not deploy into the
+// requesting namespace counts as not found, so that metrics do not reveal that it exists.
+func observedResult(ref lineage.Ref, read readResult) string {
 	if read.object != nil && read.object.Release != nil && isForeign(ref, read.object) {
 		return ResultNotFound
 	}
-	return result(read.err)
+	return resultOf(read.err)
 }
 
-// isUnserved tells a 404 for the path from a 404 for the object: only the
-// second is written by who serves the kind.
+// isUnserved reports whether err is a 404 for the resource path rather than for the object. Only
+// a 404 for the object comes with a Status body.
 func isUnserved(err error) bool {
 	return apierrors.IsNotFound(err) && apierrors.HasStatusCause(err, metav1.CauseTypeUnexpectedServerResponse)
 }
 
-// classify names the answers that mean something for a walk. All else is "could
-// not tell now".
-func classify(ref lineage.Ref, err error) error {
+// classifyError wraps an API error in the matching lineage sentinel. Any other error is left as a
+// temporary failure.
+func classifyError(ref lineage.Ref, err error) error {
 	switch {
 	case err == nil:
 		return nil
 	case apierrors.IsNotFound(err):
-		return failed(ref, lineage.ErrNotFound)
+		return wrapReadError(ref, lineage.ErrNotFound)
 	case apierrors.IsForbidden(err):
-		return failed(ref, fmt.Errorf("%w: %w", lineage.ErrForbidden, err))
+		return wrapReadError(ref, fmt.Errorf("%w: %w", lineage.ErrForbidden, err))
 	}
-	return failed(ref, err)
+	return wrapReadError(ref, err)
 }
 
-func result(err error) string {
+func resultOf(err error) string {
 	switch {
 	case err == nil:
 		return ResultFound

@@ -11,149 +11,147 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// target names one object. Its namespace is the child's.
-type target struct {
+// objectKey identifies an object. The namespace is that of the referring object.
+type objectKey struct {
 	schema.GroupKind
 	namespace, name string
 }
 
-// asked is a target and the namespace whose review asks. Reviews of two
-// namespaces do not share reads: one would wait for the other's share. Nor do
-// those who need a live read and those whom memory serves.
-type asked struct {
-	asker string
-	live  bool
-	target
+// flightKey identifies the reads that may be deduplicated. Different namespaces never share a
+// read, or one would wait for the other's rate limit. Live and cacheable reads are separate too.
+type flightKey struct {
+	requester string
+	live      bool
+	objectKey
 }
 
-// Reads are the reads of one review. They may be used by many goroutines.
+// Reads is the lineage.Getter for one admission review. It is safe for concurrent use.
 type Reads struct {
 	reader    *Reader
 	namespace string
 	began     Ticket
 
-	mu  sync.Mutex
-	own map[target]reading // read since the review began
+	mu    sync.Mutex
+	fresh map[objectKey]readResult // read since the review began
 }
 
 var _ lineage.Getter = (*Reads)(nil)
 
-// Begin starts the reads of a review of an object in the namespace. What Live
-// gives is read after this moment.
+// Begin returns the Getter for one review of an object in the namespace. Its Live method returns
+// only data that was read after this call.
 func (r *Reader) Begin(namespace string) *Reads {
 	return &Reads{reader: r, namespace: namespace, began: Now()}
 }
 
-// Get gives an object from the watched releases, then from memory, then live.
-// The object is shared: nobody may change it.
+// Get returns an object from the release cache or the owner cache, or else from the API server.
+// The object is shared and must not be modified.
 func (r *Reads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
-	if err := refuse(ref); err != nil {
+	if err := validateRef(ref); err != nil {
 		return nil, err
 	}
-	if own, ok := r.known(ref); ok {
+	if own, ok := r.getFresh(ref); ok {
 		return own.object, own.err
 	}
-	object, hit := r.reader.recall(ref)
+	object, hit := r.reader.getCached(ref)
 	r.reader.observer.Memo(hit)
 	if hit {
 		return object, nil
 	}
-	key := asked{asker: r.namespace, target: targetOf(ref)}
-	return r.ask(ctx, ref, key, func(ctx context.Context) (reading, error) {
-		// A read may have ended between the look into memory and this call.
-		if object, hit := r.reader.recall(ref); hit {
-			return reading{object: object}, nil
+	key := flightKey{requester: r.namespace, objectKey: objectKeyOf(ref)}
+	return r.readShared(ctx, ref, key, func(ctx context.Context) (readResult, error) {
+		// Another read may have filled the cache since the lookup above.
+		if object, hit := r.reader.getCached(ref); hit {
+			return readResult{object: object}, nil
 		}
-		return r.reader.read(ctx, r.namespace, ref), nil
+		return r.reader.readLive(ctx, r.namespace, ref), nil
 	})
 }
 
-// recall looks in the watched releases and in memory. A release with another
-// uid than asked for is read live: the watch may be behind. So is one that counts
-// for nothing where it is asked for, as one that does not exist would be.
-func (r *Reader) recall(ref lineage.Ref) (*lineage.Object, bool) {
+// getCached looks in the release cache and the owner cache. A release with a different UID is a
+// miss, because the watch may be behind. A release that does not deploy into the requesting
+// namespace is a miss too, so that it is indistinguishable from one that does not exist.
+func (r *Reader) getCached(ref lineage.Ref) (*lineage.Object, bool) {
 	if ref.GroupKind == lineage.HelmRelease {
 		release, ok := r.releases.Release(ref.Namespace, ref.Name)
 		return release, ok && (ref.UID == "" || ref.UID == release.UID) && !isForeign(ref, release)
 	}
-	found, ok := r.memo.get(ref)
+	found, ok := r.cache.get(ref)
 	return found.object, ok
 }
 
-// Live gives objects as they are since the review began, each read at most
-// once for the review.
-func (r *Reads) Live() lineage.Getter { return live{r} }
+// Live returns a Getter whose results were all read after the review began. It reads each object
+// at most once per review.
+func (r *Reads) Live() lineage.Getter { return liveGetter{r} }
 
-type live struct{ reads *Reads }
+type liveGetter struct{ reads *Reads }
 
-func (l live) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
-	if err := refuse(ref); err != nil {
+func (l liveGetter) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
+	if err := validateRef(ref); err != nil {
 		return nil, err
 	}
 	r := l.reads
-	if own, ok := r.known(ref); ok {
+	if own, ok := r.getFresh(ref); ok {
 		return own.object, own.err
 	}
 	// Another review may have read it since this one began.
-	if fresh, ok := r.reader.memo.get(ref); ok && fresh.begun.After(r.began) {
-		r.keep(ref, fresh)
+	if fresh, ok := r.reader.cache.get(ref); ok && fresh.begun.After(r.began) {
+		r.storeFresh(ref, fresh)
 		return fresh.object, nil
 	}
-	key := asked{asker: r.namespace, live: true, target: targetOf(ref)}
-	return r.ask(ctx, ref, key, func(ctx context.Context) (reading, error) {
-		return r.reader.read(ctx, r.namespace, ref), nil
+	key := flightKey{requester: r.namespace, live: true, objectKey: objectKeyOf(ref)}
+	return r.readShared(ctx, ref, key, func(ctx context.Context) (readResult, error) {
+		return r.reader.readLive(ctx, r.namespace, ref), nil
 	})
 }
 
-func (r *Reads) known(ref lineage.Ref) (reading, bool) {
+func (r *Reads) getFresh(ref lineage.Ref) (readResult, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	own, ok := r.own[targetOf(ref)]
+	own, ok := r.fresh[objectKeyOf(ref)]
 	return own, ok
 }
 
-// keep remembers an answer that is fresh enough for Live.
-func (r *Reads) keep(ref lineage.Ref, read reading) {
+// storeFresh saves the result for this review if the read began after the review did.
+func (r *Reads) storeFresh(ref lineage.Ref, read readResult) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !read.begun.After(r.began) {
 		return
 	}
-	if r.own == nil {
-		r.own = map[target]reading{}
+	if r.fresh == nil {
+		r.fresh = map[objectKey]readResult{}
 	}
-	r.own[targetOf(ref)] = read
+	r.fresh[objectKeyOf(ref)] = read
 }
 
-// ask reads live, together with whoever else asks for the same.
-func (r *Reads) ask(ctx context.Context, ref lineage.Ref, key asked, fn func(context.Context) (reading, error)) (*lineage.Object, error) {
+// readShared reads from the API server, sharing the request with concurrent callers for the same key.
+func (r *Reads) readShared(ctx context.Context, ref lineage.Ref, key flightKey, fn func(context.Context) (readResult, error)) (*lineage.Object, error) {
 	var since Ticket
 	if key.live {
 		since = r.began
 	}
 	read, err := r.reader.flights.Do(ctx, key, since, fn)
 	if err != nil {
-		return nil, failed(ref, err)
+		return nil, wrapReadError(ref, err)
 	}
-	r.keep(ref, read)
+	r.storeFresh(ref, read)
 	if errors.Is(read.err, lineage.ErrNotFound) || read.object != nil && read.object.UID != ref.UID {
-		r.reader.memo.forget(ref)
+		r.reader.cache.remove(ref)
 	}
 	return read.object, read.err
 }
 
-// isForeign holds for a release that is in another namespace than it is asked for
-// and does not deploy there.
+// isForeign reports whether the release is outside the namespace ref.Into and does not deploy into it.
 func isForeign(ref lineage.Ref, release *lineage.Object) bool {
 	return ref.Into != "" && release.Namespace != ref.Into && !release.DeploysInto(ref.Into)
 }
 
-func targetOf(ref lineage.Ref) target {
-	return target{GroupKind: ref.GroupKind, namespace: ref.Namespace, name: ref.Name}
+func objectKeyOf(ref lineage.Ref) objectKey {
+	return objectKey{GroupKind: ref.GroupKind, namespace: ref.Namespace, name: ref.Name}
 }
 
-// failed says what was being read.
-func failed(ref lineage.Ref, err error) error {
+// wrapReadError adds the name of the object to err.
+func wrapReadError(ref lineage.Ref, err error) error {
 	if ref.GroupKind == lineage.HelmRelease {
 		return fmt.Errorf("read release %s/%s: %w", ref.Namespace, ref.Name, err)
 	}

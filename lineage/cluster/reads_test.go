@@ -20,7 +20,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/chains"
 )
 
-// serve plays an API server that has the objects of a world.
+// serve starts a fake API server that holds the objects of the worlds.
 func serve(t testing.TB, worlds ...*chains.World) *apiserver.Server {
 	t.Helper()
 	server := apiserver.New(t, "")
@@ -42,10 +42,10 @@ func newReader(t testing.TB, s *apiserver.Server, options cluster.Options) *clus
 	return reader
 }
 
-// watched is a release cache that already holds the releases of a world.
-type watched struct{ *chains.World }
+// staticReleases is a release cache that already holds the releases of a world.
+type staticReleases struct{ *chains.World }
 
-func (w watched) Release(namespace, name string) (*lineage.Object, bool) {
+func (w staticReleases) Release(namespace, name string) (*lineage.Object, bool) {
 	for _, object := range w.Objects {
 		if object.Release != nil && object.Namespace == namespace && object.Name == name {
 			return object, true
@@ -58,7 +58,7 @@ func refOf(object *lineage.Object) lineage.Ref {
 	return lineage.Ref{GroupKind: object.GroupKind, Namespace: object.Namespace, Name: object.Name, UID: object.UID}
 }
 
-func resolves(t *testing.T, world *chains.World, get lineage.Getter) {
+func assertResolves(t *testing.T, world *chains.World, get lineage.Getter) {
 	t.Helper()
 	if outcome := lineage.Trace(context.Background(), world.Start, get); !isResolved(outcome) {
 		t.Errorf("%T %+v, wanted a release", outcome, outcome)
@@ -70,12 +70,12 @@ func isResolved(outcome lineage.Outcome) bool {
 	return ok
 }
 
-func TestEveryNamedChainResolvesWithOneReadAHopAndThenWithNone(t *testing.T) {
+func TestReads_OneRequestPerHopThenCached(t *testing.T) {
 	for _, named := range chains.Known() {
 		t.Run(named.Name, func(t *testing.T) {
 			world := named.World()
 			server := serve(t, world)
-			reader := newReader(t, server, cluster.Options{Releases: watched{world}})
+			reader := newReader(t, server, cluster.Options{Releases: staticReleases{world}})
 			cold := reader.Begin("shop")
 			outcome := lineage.Trace(t.Context(), world.Start, cold)
 			resolved, ok := outcome.(lineage.Resolved)
@@ -90,7 +90,7 @@ func TestEveryNamedChainResolvesWithOneReadAHopAndThenWithNone(t *testing.T) {
 				t.Errorf("cold: %d requests, wanted %d", server.Reads(), owners)
 			}
 			discovered := server.Asked("/apis")
-			resolves(t, world, reader.Begin("shop"))
+			assertResolves(t, world, reader.Begin("shop"))
 			if server.Reads() != owners || server.Asked("/apis") != discovered {
 				t.Errorf("warm: %d requests, wanted none", server.Reads()-owners)
 			}
@@ -98,18 +98,18 @@ func TestEveryNamedChainResolvesWithOneReadAHopAndThenWithNone(t *testing.T) {
 	}
 }
 
-func TestFiveHundredPodsOfOneReplicaSetCostOneReadAHop(t *testing.T) {
+func TestReads_ConcurrentPodsShareRequests(t *testing.T) {
 	world := chains.Draw("Pod shop/web-x < ReplicaSet web-7c < Deployment web @ shop/web")
 	server := serve(t, world)
 	server.Before(func(*http.Request) { time.Sleep(2 * time.Millisecond) })
-	reader := newReader(t, server, cluster.Options{Releases: watched{world}})
-	crowd(500, func() { resolves(t, world, reader.Begin("shop")) })
+	reader := newReader(t, server, cluster.Options{Releases: staticReleases{world}})
+	runConcurrently(500, func() { assertResolves(t, world, reader.Begin("shop")) })
 	if server.Reads() != 2 || server.Asked("/apis") != 1 {
 		t.Errorf("%d reads, %d discoveries, wanted 2 and 1", server.Reads(), server.Asked("/apis"))
 	}
 }
 
-func crowd(size int, each func()) {
+func runConcurrently(size int, each func()) {
 	var all sync.WaitGroup
 	for range size {
 		all.Go(each)
@@ -117,37 +117,37 @@ func crowd(size int, each func()) {
 	all.Wait()
 }
 
-func TestFiveHundredDeniedReviewsShareTheirLiveReads(t *testing.T) {
+func TestLive_ConcurrentReviewsShareRequests(t *testing.T) {
 	world := chains.Draw("Pod shop/web-x < ReplicaSet web-7c < Deployment web @ shop/web")
 	server := serve(t, world)
-	reader := newReader(t, server, cluster.Options{Releases: watched{world}})
-	resolves(t, world, reader.Begin("shop"))
+	reader := newReader(t, server, cluster.Options{Releases: staticReleases{world}})
+	assertResolves(t, world, reader.Begin("shop"))
 	before := server.Reads()
 	began := time.Now()
-	crowd(500, func() {
+	runConcurrently(500, func() {
 		reads := reader.Begin("shop")
-		resolves(t, world, reads)
-		resolves(t, world, reads.Live())
-		resolves(t, world, reads.Live())
+		assertResolves(t, world, reads)
+		assertResolves(t, world, reads.Live())
+		assertResolves(t, world, reads.Live())
 	})
 	t.Logf("%d reads in %s", server.Reads()-before, time.Since(began))
-	// At most one read a hop each 50 ms, and one before and one after.
+	// Each hop is read at most once per 50 ms, plus once at each end of the period.
 	bound := 3 * (int(time.Since(began)/(50*time.Millisecond)) + 2)
 	if got := server.Reads() - before; got > bound {
 		t.Errorf("%d reads in %s, wanted at most %d", got, time.Since(began), bound)
 	}
 }
 
-func TestLiveIsNeverOlderThanItsReview(t *testing.T) {
+func TestLive_BypassesCache(t *testing.T) {
 	world := chains.Draw("Pod shop/web-x < ReplicaSet web-7c @ shop/web")
 	server := serve(t, world)
-	reader := newReader(t, server, cluster.Options{Releases: watched{world}})
-	resolves(t, world, reader.Begin("shop"))
+	reader := newReader(t, server, cluster.Options{Releases: staticReleases{world}})
+	assertResolves(t, world, reader.Begin("shop"))
 
 	owner := world.Find("ReplicaSet", "web-7c")
 	server.Remove(apiserver.Path(owner))
 	reads := reader.Begin("shop")
-	resolves(t, world, reads) // memory still has it
+	assertResolves(t, world, reads) // still cached
 	if _, err := reads.Live().Get(t.Context(), refOf(owner)); !errors.Is(err, lineage.ErrNotFound) {
 		t.Errorf("live: %v, wanted %v", err, lineage.ErrNotFound)
 	}
@@ -156,12 +156,12 @@ func TestLiveIsNeverOlderThanItsReview(t *testing.T) {
 	}
 }
 
-func TestLiveDoesNotJoinAReadThatBeganBeforeItsReview(t *testing.T) {
+func TestLive_DoesNotJoinEarlierRead(t *testing.T) {
 	world := chains.Draw("Pod shop/web-x < ReplicaSet web-7c @ shop/web")
 	owner := world.Find("ReplicaSet", "web-7c")
 	server := serve(t, world)
 	reader := newReader(t, server, cluster.Options{})
-	resolves(t, world, reader.Begin("shop"))
+	assertResolves(t, world, reader.Begin("shop"))
 
 	arrived, held := make(chan struct{}), make(chan struct{})
 	var once sync.Once
@@ -185,7 +185,7 @@ func TestLiveDoesNotJoinAReadThatBeganBeforeItsReview(t *testing.T) {
 	}
 }
 
-func TestMemoryServesOnlyTheNamespaceAndTheUIDThatItKnows(t *testing.T) {
+func TestReads_CacheKeyIncludesNamespaceAndUID(t *testing.T) {
 	world := chains.Draw("Pod shop/p < ConfigMap c")
 	owner := world.Find("ConfigMap", "c")
 	server := serve(t, world)
@@ -213,7 +213,7 @@ func TestMemoryServesOnlyTheNamespaceAndTheUIDThatItKnows(t *testing.T) {
 	}
 }
 
-func TestAReleaseThatTheWatchDoesNotHaveIsReadLiveWhole(t *testing.T) {
+func TestReads_UncachedReleaseIsReadInFull(t *testing.T) {
 	world := chains.Draw("Pod shop/p @ flux/web ->shop", "Pod shop/q @ shop/guest !remote")
 	server := serve(t, world)
 	reader := newReader(t, server, cluster.Options{})
@@ -227,23 +227,23 @@ func TestAReleaseThatTheWatchDoesNotHaveIsReadLiveWhole(t *testing.T) {
 			t.Errorf("wanted (-), got (+):\n%s", diff)
 		}
 	}
-	resolves(t, world, reader.Begin("shop"))
+	assertResolves(t, world, reader.Begin("shop"))
 }
 
-func TestAReleaseOfAnotherUIDThanTheWatchedIsReadLive(t *testing.T) {
+func TestReads_ReleaseWithOtherUIDIsReadLive(t *testing.T) {
 	world := chains.Draw("Pod shop/p < HelmRelease web")
 	server := serve(t, world)
 	old := chains.Draw("Pod shop/p < HelmRelease web !uid")
-	reader := newReader(t, server, cluster.Options{Releases: watched{old}})
-	resolves(t, world, reader.Begin("shop"))
+	reader := newReader(t, server, cluster.Options{Releases: staticReleases{old}})
+	assertResolves(t, world, reader.Begin("shop"))
 }
 
-func TestWhatCouldNotBeRead(t *testing.T) {
+func TestReads_ErrorClassification(t *testing.T) {
 	resource := schema.GroupResource{Resource: "configmaps"}
 	for _, test := range []struct {
 		name   string
 		answer *apierrors.StatusError
-		is     error // nil: could not tell now
+		is     error // nil for a temporary failure
 	}{
 		{name: "not found", answer: apierrors.NewNotFound(resource, "c"), is: lineage.ErrNotFound},
 		{name: "forbidden", answer: apierrors.NewForbidden(resource, "c", errors.New("no role")), is: lineage.ErrForbidden},
@@ -274,7 +274,7 @@ func TestWhatCouldNotBeRead(t *testing.T) {
 					t.Errorf("%v is %v: %t", err, sentinel, got)
 				}
 			}
-			server.Refuse(nothing)
+			server.Refuse(allowAll)
 			if _, err := reader.Begin("shop").Get(t.Context(), refOf(owner)); err != nil {
 				t.Errorf("the failure was remembered: %v", err)
 			}
@@ -282,7 +282,7 @@ func TestWhatCouldNotBeRead(t *testing.T) {
 	}
 }
 
-func TestReferencesThatNothingCanHaveCostNoCall(t *testing.T) {
+func TestReads_InvalidReferenceMakesNoRequest(t *testing.T) {
 	long := strings.Repeat("x", 1<<20)
 	for _, test := range []struct {
 		name string
@@ -310,7 +310,7 @@ func TestReferencesThatNothingCanHaveCostNoCall(t *testing.T) {
 	}
 }
 
-func TestAReviewThatGivesUpDoesNotEndTheReadOfOthers(t *testing.T) {
+func TestReads_CancellationDoesNotAffectOthers(t *testing.T) {
 	world := chains.Draw("Pod shop/p < ConfigMap c")
 	owner := world.Find("ConfigMap", "c")
 	server := serve(t, world)
@@ -341,7 +341,7 @@ func TestAReviewThatGivesUpDoesNotEndTheReadOfOthers(t *testing.T) {
 	all.Wait()
 }
 
-func TestOfTheLabelsOfAnOwnerOnlyThoseOfFluxAreRemembered(t *testing.T) {
+func TestReads_KeepsOnlyFluxLabels(t *testing.T) {
 	world := chains.Draw("Pod shop/p < ConfigMap c")
 	owner := world.Find("ConfigMap", "c")
 	owner.Labels["heap"], owner.Labels[lineage.LabelFluxName] = strings.Repeat("x", 1<<20), "web"
@@ -358,7 +358,7 @@ func TestOfTheLabelsOfAnOwnerOnlyThoseOfFluxAreRemembered(t *testing.T) {
 	}
 }
 
-func TestMemoryEnds(t *testing.T) {
+func TestReads_CacheExpires(t *testing.T) {
 	world := chains.Draw("Pod shop/p < ConfigMap c")
 	owner := world.Find("ConfigMap", "c")
 	server := serve(t, world)
@@ -373,28 +373,30 @@ func TestMemoryEnds(t *testing.T) {
 	}
 }
 
-// tally counts what an Observer is told.
-type tally struct {
+// countingObserver counts Observer events.
+type countingObserver struct {
 	mu     sync.Mutex
 	counts map[string]int
 }
 
-func (c *tally) add(key string) {
+func (c *countingObserver) add(key string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.counts[key]++
 }
 
-func (c *tally) LiveRead(kind schema.GroupKind, result string) { c.add(kind.Kind + " " + result) }
-func (c *tally) Memo(hit bool)                                 { c.add(fmt.Sprintf("memo %t", hit)) }
+func (c *countingObserver) LiveRead(kind schema.GroupKind, result string) {
+	c.add(kind.Kind + " " + result)
+}
+func (c *countingObserver) Memo(hit bool) { c.add(fmt.Sprintf("memo %t", hit)) }
 
-func TestAnObserverIsToldOfEachCallAndEachLookIntoMemory(t *testing.T) {
+func TestObserver_SeesRequestsAndCacheLookups(t *testing.T) {
 	world := chains.Draw("Pod shop/web-x < ReplicaSet web-7c < Deployment web @ shop/web")
 	server := serve(t, world)
-	counts := &tally{counts: map[string]int{}}
-	reader := newReader(t, server, cluster.Options{Releases: watched{world}, Observer: counts})
-	resolves(t, world, reader.Begin("shop"))
-	resolves(t, world, reader.Begin("shop"))
+	counts := &countingObserver{counts: map[string]int{}}
+	reader := newReader(t, server, cluster.Options{Releases: staticReleases{world}, Observer: counts})
+	assertResolves(t, world, reader.Begin("shop"))
+	assertResolves(t, world, reader.Begin("shop"))
 	gone := refOf(world.Find("Deployment", "web"))
 	gone.Name = "gone"
 	_, _ = reader.Begin("shop").Get(t.Context(), gone)
@@ -407,14 +409,14 @@ func TestAnObserverIsToldOfEachCallAndEachLookIntoMemory(t *testing.T) {
 	}
 }
 
-// Metrics have readers, and so have answers when the API server is away: what is
-// elsewhere must cost, and be counted, like what is nowhere.
-func TestAReleaseThatCountsForNothingHereIsReadLikeOneThatIsNotThere(t *testing.T) {
+// Metrics, and errors while the API server is down, are visible to others. A release for another
+// namespace must cause the same requests and metrics as one that does not exist.
+func TestObserver_ForeignReleaseLooksMissing(t *testing.T) {
 	told := map[string]map[string]int{}
 	for _, chain := range []string{"Pod shop/p @ flux/web", "Pod shop/p @ flux/web ->other", "Pod shop/p @ flux/web !remote", "absent"} {
-		world, known := chains.Draw("Pod shop/p @ flux/web"), watched{chains.Draw(strings.Replace(chain, "absent", "Pod shop/p", 1))}
+		world, known := chains.Draw("Pod shop/p @ flux/web"), staticReleases{chains.Draw(strings.Replace(chain, "absent", "Pod shop/p", 1))}
 		server := serve(t, known.World)
-		counts := &tally{counts: map[string]int{}}
+		counts := &countingObserver{counts: map[string]int{}}
 		reader := newReader(t, server, cluster.Options{Releases: known, Observer: counts})
 		if outcome, ok := lineage.Trace(t.Context(), world.Start, reader.Begin("shop")).(lineage.Unmanaged); !ok {
 			t.Errorf("%s: %+v", chain, outcome)
@@ -428,7 +430,7 @@ func TestAReleaseThatCountsForNothingHereIsReadLikeOneThatIsNotThere(t *testing.
 	}
 }
 
-func TestAReaderNeedsAConfiguration(t *testing.T) {
+func TestNew_RequiresConfig(t *testing.T) {
 	if _, err := cluster.New(cluster.Options{}); err == nil {
 		t.Error("made a reader of nothing")
 	}
@@ -437,7 +439,7 @@ func TestAReaderNeedsAConfiguration(t *testing.T) {
 func BenchmarkGetWarm(b *testing.B) {
 	world := chains.Draw("Pod shop/web-x < ReplicaSet web-7c < Deployment web @ shop/web")
 	server := serve(b, world)
-	reader := newReader(b, server, cluster.Options{Releases: watched{world}})
+	reader := newReader(b, server, cluster.Options{Releases: staticReleases{world}})
 	warm := func() {
 		if !isResolved(lineage.Trace(context.Background(), world.Start, reader.Begin("shop"))) {
 			b.Fatal("not resolved")

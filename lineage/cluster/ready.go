@@ -11,33 +11,32 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// An API server answers before it has come up: until it has read all roles it
-// forbids what it will allow, and until it has read all definitions it lists
-// fewer kinds than it will serve. So neither answer is taken for a lasting one
-// unless it was given after the API server had called itself ready.
+// An API server responds before it is ready. Until it has loaded all roles it forbids requests
+// that it will later allow, and until it has loaded all CRDs its discovery is incomplete. Those
+// responses are therefore trusted only if they arrive after /readyz has succeeded.
 
-// readyPace is the least time between two questions whether it is ready.
-const readyPace = 100 * time.Millisecond
+// readyInterval is the minimum interval between two readiness checks.
+const readyInterval = 100 * time.Millisecond
 
 func newReadiness() *Group[struct{}, struct{}] {
-	return NewGroup[struct{}, struct{}](Sharing{Pace: readyPace})
+	return NewGroup[struct{}, struct{}](Sharing{Pace: readyInterval})
 }
 
-// Ready asks the API server, after the call began, whether it has come up. Every
-// user may ask that, by a role that each cluster has.
+// Ready returns nil if a /readyz request that started after this call succeeds. The default RBAC
+// roles allow that request for every user.
 func (r *Reader) Ready(ctx context.Context) error {
 	_, err := r.ready.Do(ctx, struct{}{}, Now(), func(ctx context.Context) (struct{}, error) {
 		return struct{}{}, r.kinds.client.RESTClient().Get().AbsPath("/readyz").Do(ctx).Error()
 	})
 	if err != nil {
-		// Its words, not the error: it may be a refusal too, of this question.
+		// Do not wrap err: it may be a Forbidden for /readyz, which callers would misclassify.
 		return errors.New("the API server is not ready: " + err.Error())
 	}
 	return nil
 }
 
-// confirm reads once more what was forbidden, now that the API server is ready.
-func (r *Reader) confirm(ctx context.Context, found resource, ref lineage.Ref, read reading) reading {
+// retryForbidden repeats a forbidden read once the API server is known to be ready.
+func (r *Reader) retryForbidden(ctx context.Context, found resource, ref lineage.Ref, read readResult) readResult {
 	if !apierrors.IsForbidden(read.err) {
 		return read
 	}

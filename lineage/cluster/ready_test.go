@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/chains"
 )
 
-func TestWhatAnAPIServerSaysWhileItComesUpIsNotLasting(t *testing.T) {
+func TestReads_StartupResponsesAreTemporary(t *testing.T) {
 	world := chains.Draw("Pod shop/p < Kafka k", "Pod shop/p <- Cluster c")
 	server := serve(t, world)
 	reader := newReader(t, server, cluster.Options{RefreshPace: time.Nanosecond, Pace: time.Nanosecond, MissAge: time.Hour})
@@ -25,18 +25,18 @@ func TestWhatAnAPIServerSaysWhileItComesUpIsNotLasting(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// As it comes up: no roles, and no kinds that objects define.
-	server.Refuse(comingUp)
+	// A starting API server has loaded neither roles nor CRDs.
+	server.Refuse(forbidAll)
 	server.Unserve("kafkas")
-	if err := get("Cluster", "c"); !isPlain(err) || apierrors.IsForbidden(err) {
+	if err := get("Cluster", "c"); !isTemporary(err) || apierrors.IsForbidden(err) {
 		t.Errorf("forbidden too early: %v", err)
 	}
 	server.Refuse(notReady)
-	if err := get("Kafka", "k"); !isPlain(err) {
+	if err := get("Kafka", "k"); !isTemporary(err) {
 		t.Errorf("a kind not listed too early: %v", err)
 	}
 
-	server.Refuse(nothing)
+	server.Refuse(allowAll)
 	server.Serve(chains.Kinds()["Kafka"])
 	for kind, name := range map[string]string{"Cluster": "c", "Kafka": "k"} {
 		if err := get(kind, name); err != nil {
@@ -45,9 +45,8 @@ func TestWhatAnAPIServerSaysWhileItComesUpIsNotLasting(t *testing.T) {
 	}
 }
 
-// The read came first and the API server was ready a moment later: what it said
-// is asked again.
-func TestARefusalIsAskedAgainOnceTheAPIServerIsReady(t *testing.T) {
+// The API server becomes ready just after it forbids the read, so the read must be repeated.
+func TestReads_RetriesForbiddenOnceReady(t *testing.T) {
 	world := chains.Draw("Pod shop/p < Kafka k")
 	server := serve(t, world)
 	up := false
@@ -71,10 +70,10 @@ func TestARefusalIsAskedAgainOnceTheAPIServerIsReady(t *testing.T) {
 
 var forbidden = apierrors.NewForbidden(schema.GroupResource{}, "x", errors.New("no role"))
 
-// comingUp forbids all that roles decide, whether it is ready among them.
-func comingUp(string) *apierrors.StatusError { return forbidden }
+// forbidAll forbids every request, including /readyz.
+func forbidAll(string) *apierrors.StatusError { return forbidden }
 
-func nothing(string) *apierrors.StatusError { return nil }
+func allowAll(string) *apierrors.StatusError { return nil }
 
 func notReady(path string) *apierrors.StatusError {
 	if path == "/readyz" {

@@ -21,16 +21,16 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/chains"
 )
 
-// followed are the releases of a State that a watch keeps.
-type followed struct {
+// watchedReleases is the release cache of a State that a watch keeps current.
+type watchedReleases struct {
 	*state.Releases
 	watch *feed.Watch
 }
 
-func (f followed) HasSynced() bool { return f.watch.HasSynced(state.HelmRelease) }
+func (f watchedReleases) HasSynced() bool { return f.watch.HasSynced(state.HelmRelease) }
 
-// start runs a real watch against the server.
-func start(t *testing.T, s *apiserver.Server) followed {
+// startWatch runs a real watch against the server.
+func startWatch(t *testing.T, s *apiserver.Server) watchedReleases {
 	t.Helper()
 	config := s.Config()
 	config.QPS = 0
@@ -39,7 +39,7 @@ func start(t *testing.T, s *apiserver.Server) followed {
 		t.Fatal(err)
 	}
 	kept := state.New(state.Options{Extent: state.PoliciesOnly})
-	f := followed{kept.Releases(), feed.NewWatch(watcher, kept, logr.Discard())}
+	f := watchedReleases{kept.Releases(), feed.NewWatch(watcher, kept, logr.Discard())}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() { ended <- f.watch.Start(ctx) }()
@@ -53,10 +53,10 @@ func start(t *testing.T, s *apiserver.Server) followed {
 	return f
 }
 
-func TestReleasesAreWatched(t *testing.T) {
+func TestWatch_KeepsReleasesCurrent(t *testing.T) {
 	world := chains.Draw("Pod shop/p @ shop/web-db @ shop/web", "Pod shop/q @ shop/guest !remote", "Pod shop/r @ flux/far ->shop")
 	server := serve(t, world)
-	releases := start(t, server)
+	releases := startWatch(t, server)
 	harness.Holds(t, "synced", releases.HasSynced)
 	for _, name := range []string{"web-db", "web", "guest", "far"} {
 		want := world.Find("HelmRelease", name)
@@ -78,17 +78,17 @@ func TestReleasesAreWatched(t *testing.T) {
 	server.Add(t, chains.JSON(web))
 	harness.Holds(t, "an addition is seen", ready(true))
 	before := server.Reads()
-	resolves(t, world, newReader(t, server, cluster.Options{Releases: releases}).Begin("shop"))
+	assertResolves(t, world, newReader(t, server, cluster.Options{Releases: releases}).Begin("shop"))
 	if server.Reads() != before {
 		t.Errorf("%d live reads of watched releases", server.Reads()-before)
 	}
 }
 
-func TestTheWatchComesUpWhenReleasesAppear(t *testing.T) {
+func TestWatch_StartsWhenReleaseCRDAppears(t *testing.T) {
 	world := chains.Draw("Pod shop/p @ shop/web")
 	server := serve(t, world)
 	server.Unserve("helmreleases")
-	releases := start(t, server)
+	releases := startWatch(t, server)
 	harness.Holds(t, "synced, since there is nothing to hold", releases.HasSynced)
 	if _, ok := releases.Release("shop", "web"); ok {
 		t.Fatal("a release from nowhere")
@@ -98,7 +98,7 @@ func TestTheWatchComesUpWhenReleasesAppear(t *testing.T) {
 	harness.Holds(t, "synced", releases.HasSynced)
 }
 
-func TestAWatchThatCannotListIsNotSynced(t *testing.T) {
+func TestWatch_NotSyncedWhenReleaseListIsForbidden(t *testing.T) {
 	server := serve(t)
 	server.Refuse(func(path string) *apierrors.StatusError {
 		if strings.HasSuffix(path, "/helmreleases") {
@@ -106,7 +106,7 @@ func TestAWatchThatCannotListIsNotSynced(t *testing.T) {
 		}
 		return nil
 	})
-	releases := start(t, server)
+	releases := startWatch(t, server)
 	harness.Holds(t, "a list was tried", func() bool { return server.Asked("/apis/helm.toolkit.fluxcd.io/v2/helmreleases") > 0 })
 	time.Sleep(50 * time.Millisecond)
 	if releases.HasSynced() {

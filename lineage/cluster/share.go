@@ -12,26 +12,26 @@ import (
 )
 
 const (
-	namespacesKept = 4096             // whose shares are known
-	refreshEvery   = 10 * time.Second // a namespace may ask once more for kinds that nobody knows
+	maxLimiters             = 4096             // namespaces whose limiters are kept
+	discoveryRefillInterval = 10 * time.Second // refill interval of a namespace's discovery token bucket
 )
 
-// Shares keeps each namespace's part of the live reads. A namespace that has
-// been quiet for longest is forgotten first, and gets a fresh share.
+// Shares limits the rate and concurrency of live reads for each namespace. Limiters are kept in
+// an LRU cache; an evicted namespace starts again with a full token bucket.
 type Shares struct {
-	each Share
-	mu   sync.Mutex
-	kept *lru.Cache[string, *share]
+	limits   Share
+	mu       sync.Mutex
+	limiters *lru.Cache[string, *namespaceLimiter]
 }
 
-// share is the part of one namespace.
-type share struct {
-	reads     *rate.Limiter
-	places    chan struct{}
-	refreshes *rate.Limiter
+// namespaceLimiter holds the limiters of one namespace.
+type namespaceLimiter struct {
+	reads       *rate.Limiter
+	slots       chan struct{}
+	discoveries *rate.Limiter
 }
 
-// NewShares makes Shares of which each is so large.
+// NewShares returns Shares that apply the given limits to each namespace.
 func NewShares(each Share) *Shares {
 	each = Share{
 		QPS:         cmp.Or(each.QPS, 50),
@@ -41,43 +41,44 @@ func NewShares(each Share) *Shares {
 		RefreshBurst: cmp.Or(each.RefreshBurst, 3),
 		Holder:       each.Holder,
 	}
-	kept, err := lru.New[string, *share](namespacesKept)
+	kept, err := lru.New[string, *namespaceLimiter](maxLimiters)
 	if err != nil {
 		panic(err) // the size is positive: cannot happen
 	}
-	return &Shares{each: each, kept: kept}
+	return &Shares{limits: each, limiters: kept}
 }
 
-func (s *Shares) of(namespace string) *share {
-	if s.each.Holder != nil {
-		namespace = s.each.Holder(namespace)
+func (s *Shares) limiterFor(namespace string) *namespaceLimiter {
+	if s.limits.Holder != nil {
+		namespace = s.limits.Holder(namespace)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if kept, ok := s.kept.Get(namespace); ok {
+	if kept, ok := s.limiters.Get(namespace); ok {
 		return kept
 	}
-	made := &share{
-		reads:     rate.NewLimiter(rate.Limit(s.each.QPS), s.each.Burst),
-		places:    make(chan struct{}, max(1, s.each.Concurrency)),
-		refreshes: rate.NewLimiter(rate.Every(refreshEvery), s.each.RefreshBurst),
+	made := &namespaceLimiter{
+		reads:       rate.NewLimiter(rate.Limit(s.limits.QPS), s.limits.Burst),
+		slots:       make(chan struct{}, max(1, s.limits.Concurrency)),
+		discoveries: rate.NewLimiter(rate.Every(discoveryRefillInterval), s.limits.RefreshBurst),
 	}
-	s.kept.Add(namespace, made)
+	s.limiters.Add(namespace, made)
 	return made
 }
 
-// Enter waits, as long as ctx lasts, for the namespace's share of live reads: for whoever reads
-// by another client what a tenant has named. Leave ends the read.
+// Enter waits until the namespace's limits allow one more live read, or ctx ends. It is for
+// callers that use their own client to read objects named by a tenant. Call leave when the read ends.
 func (r *Reader) Enter(ctx context.Context, namespace string) (leave func(), err error) {
 	return r.shares.Enter(ctx, namespace)
 }
 
-// Enter waits, as long as ctx lasts, for a place in the namespace's share. Leave gives it back.
+// Enter waits until the namespace's limits allow one more read, or ctx ends. Call leave when the
+// read ends.
 func (s *Shares) Enter(ctx context.Context, namespace string) (leave func(), err error) {
-	return s.of(namespace).enter(ctx)
+	return s.limiterFor(namespace).enter(ctx)
 }
 
-// Within is a read that comes out of a namespace's share.
+// Within wraps read so that it runs under the namespace's limits.
 func Within[V any](shares *Shares, namespace string, read func(context.Context) (V, error)) func(context.Context) (V, error) {
 	return func(ctx context.Context) (none V, _ error) {
 		leave, err := shares.Enter(ctx, namespace)
@@ -89,15 +90,15 @@ func Within[V any](shares *Shares, namespace string, read func(context.Context) 
 	}
 }
 
-// enter waits for a turn and a place, at most until ctx ends; at once if the
-// turn would come later than that. Leave gives the place back.
-func (s *share) enter(ctx context.Context) (leave func(), err error) {
+// enter waits for a token and a concurrency slot. It fails immediately if the token would arrive
+// after the deadline of ctx. Calling leave releases the slot.
+func (s *namespaceLimiter) enter(ctx context.Context) (leave func(), err error) {
 	if err := s.reads.Wait(ctx); err != nil {
 		return nil, fmt.Errorf("wait for the namespace's share of reads: %w", err)
 	}
 	select {
-	case s.places <- struct{}{}:
-		return func() { <-s.places }, nil
+	case s.slots <- struct{}{}:
+		return func() { <-s.slots }, nil
 	case <-ctx.Done():
 		return nil, fmt.Errorf("wait for the namespace's reads in flight: %w", context.Cause(ctx))
 	}

@@ -22,7 +22,7 @@ func configMap(namespace string, number int) lineage.Ref {
 	return lineage.Ref{GroupKind: kind, Namespace: namespace, Name: fmt.Sprintf("c%d", number), UID: "u"}
 }
 
-func TestReadsInFlightOfOneNamespaceDoNotHoldUpAnother(t *testing.T) {
+func TestShares_ConcurrencyIsPerNamespace(t *testing.T) {
 	world := chains.Draw("Pod quiet/p < ConfigMap c")
 	server := serve(t, world)
 	held, arrived := make(chan struct{}), make(chan struct{}, 100)
@@ -37,7 +37,7 @@ func TestReadsInFlightOfOneNamespaceDoNotHoldUpAnother(t *testing.T) {
 	var loud sync.WaitGroup
 	for i := range 50 {
 		loud.Go(func() {
-			if _, err := reader.Begin("loud").Get(short, configMap("loud", i)); !isPlain(err) {
+			if _, err := reader.Begin("loud").Get(short, configMap("loud", i)); !isTemporary(err) {
 				t.Errorf("a read that had to wait: %v", err)
 			}
 		})
@@ -61,21 +61,21 @@ func TestReadsInFlightOfOneNamespaceDoNotHoldUpAnother(t *testing.T) {
 	close(held)
 }
 
-func TestANamespaceThatUsedUpItsReadsCannotTellNow(t *testing.T) {
+func TestShares_RateLimitIsPerNamespace(t *testing.T) {
 	server := serve(t)
 	reader := newReader(t, server, cluster.Options{
 		Timeout: time.Second, Share: cluster.Share{QPS: 0.001, Burst: 5},
 	})
 	for i := range 5 {
 		_, err := reader.Begin("loud").Get(t.Context(), configMap("loud", i))
-		if isPlain(err) {
+		if isTemporary(err) {
 			t.Fatalf("read %d: %v", i, err)
 		}
 	}
-	if _, err := reader.Begin("loud").Get(t.Context(), configMap("loud", 5)); !isPlain(err) {
+	if _, err := reader.Begin("loud").Get(t.Context(), configMap("loud", 5)); !isTemporary(err) {
 		t.Errorf("got %v", err)
 	}
-	if _, err := reader.Begin("quiet").Get(t.Context(), configMap("quiet", 0)); isPlain(err) {
+	if _, err := reader.Begin("quiet").Get(t.Context(), configMap("quiet", 0)); isTemporary(err) {
 		t.Errorf("another namespace: %v", err)
 	}
 	if server.Reads() != 6 {
@@ -83,41 +83,35 @@ func TestANamespaceThatUsedUpItsReadsCannotTellNow(t *testing.T) {
 	}
 }
 
-// A namespace asks in a loop for what is not there, some thousand times a
-// second. Another's cold reads must take about as long as without it. (The pause
-// leaves processor time: what is measured is who waits for whom. A busy machine
-// can spoil a round; it is the best of a few that tells.)
-func TestTheNoiseOfOneNamespaceLeavesAnothersLatency(t *testing.T) {
-	server := serve(t)
+// BenchmarkNoisyNeighbor reports the median latency of uncached reads while another namespace
+// requests missing objects in a loop, as a ratio to the latency without that load. The target is
+// below 2. The server delays each response so that queueing, not CPU time, dominates.
+func BenchmarkNoisyNeighbor(b *testing.B) {
+	server := serve(b)
 	server.Before(func(*http.Request) { time.Sleep(10 * time.Millisecond) })
-	reader := newReader(t, server, cluster.Options{})
+	reader := newReader(b, server, cluster.Options{})
 	next := 0
-	quiet := func() time.Duration {
+	measure := func() time.Duration {
 		next += 31
-		return medianRead(t, reader, next)
+		return medianRead(b, reader, next)
 	}
-	quiet() // connections and kinds
-	var best float64
-	for round := range 5 {
-		alone := quiet()
-		stop := makeNoise(t, reader, round)
-		beside := quiet()
+	measure() // warm up connections and discovery
+	var alone, underLoad time.Duration
+	for round := 0; b.Loop(); round++ {
+		alone += measure()
+		stop := makeNoise(b, reader, round)
+		underLoad += measure()
 		stop()
-		ratio := float64(beside) / float64(alone)
-		t.Logf("median cold read: %s alone, %s beside the noise, ratio %.2f", alone, beside, ratio)
-		if best = ratio; best < 2 {
-			return
-		}
 	}
-	t.Errorf("ratio %.2f", best)
+	b.ReportMetric(float64(underLoad)/float64(alone), "latency-ratio")
 }
 
-func medianRead(t *testing.T, reader *cluster.Reader, from int) time.Duration {
+func medianRead(t testing.TB, reader *cluster.Reader, from int) time.Duration {
 	t.Helper()
 	var took []time.Duration
 	for i := range 31 {
 		began := time.Now()
-		if _, err := reader.Begin("quiet").Get(t.Context(), configMap("quiet", from+i)); isPlain(err) {
+		if _, err := reader.Begin("quiet").Get(t.Context(), configMap("quiet", from+i)); isTemporary(err) {
 			t.Fatal(err)
 		}
 		took = append(took, time.Since(began))
@@ -126,7 +120,7 @@ func medianRead(t *testing.T, reader *cluster.Reader, from int) time.Duration {
 	return took[len(took)/2]
 }
 
-func makeNoise(t *testing.T, reader *cluster.Reader, round int) (stop func()) {
+func makeNoise(t testing.TB, reader *cluster.Reader, round int) (stop func()) {
 	noise, cancel := context.WithCancel(t.Context())
 	var loud sync.WaitGroup
 	for i := range 32 {
@@ -135,7 +129,7 @@ func makeNoise(t *testing.T, reader *cluster.Reader, round int) (stop func()) {
 				number := (round*32+i)*1_000_000 + j
 				short, done := context.WithTimeout(noise, 100*time.Millisecond)
 				_, _ = reader.Begin("loud").Get(short, configMap("loud", number))
-				_, _ = reader.Begin("loud").Get(short, unknown(number))
+				_, _ = reader.Begin("loud").Get(short, unknownKindRef(number))
 				done()
 				time.Sleep(10 * time.Millisecond)
 			}

@@ -9,40 +9,41 @@ import (
 	"time"
 )
 
-// Ticket is a moment. The zero Ticket lies before every call.
+// Ticket is a point in time that tells Group.Do how fresh a result must be. The zero Ticket is
+// earlier than every call.
 type Ticket struct{ at time.Time }
 
-// Now is the present moment.
+// Now returns a Ticket for the current time.
 func Now() Ticket { return Ticket{at: time.Now()} }
 
-// After reports whether t is strictly later than other. Equal moments of a
-// coarse clock count as not later: that can only cost a call.
+// After reports whether t is strictly later than other. Equal readings of a coarse clock count as
+// not later, which at worst causes one extra call.
 func (t Ticket) After(other Ticket) bool { return t.at.After(other.at) }
 
-// Sharing is how a Group shares. Zero values are useful.
+// Sharing configures a Group. The zero value is usable.
 type Sharing struct {
-	// Timeout ends a call; zero means 5 s. It is the call's own: callers that
-	// give up do not end it.
+	// Timeout limits each call; zero means 5 s. A call is not canceled when its callers give up.
 	Timeout time.Duration
-	// Pace is the least time between the beginnings of two calls of one key. A
-	// crowd of callers that arrive one after another then shares a call each
-	// pace, not each round trip; the first of a crowd does not wait.
+	// Pace is the minimum interval between the starts of two calls for one key. A steady stream
+	// of callers then causes one call per interval rather than one per round trip. The first
+	// caller does not wait.
 	Pace time.Duration
-	// PaceFactor makes the pace that many times what the last call took, where that is
-	// more: with 4, calls of a key run a quarter of the time at most.
+	// PaceFactor extends the interval to this multiple of the previous call's duration, if that
+	// is longer. With 4, calls for one key run at most a quarter of the time.
 	PaceFactor int
 }
 
-// Group shares calls by key. Make one with NewGroup.
+// Group deduplicates concurrent calls by key, like singleflight. Unlike singleflight, it never
+// returns the result of a call that began before the caller's Ticket. Create it with NewGroup.
 type Group[K comparable, V any] struct {
 	Sharing
-	mu    sync.Mutex
-	lines map[K]*line[V]
+	mu     sync.Mutex
+	queues map[K]*callQueue[V]
 }
 
-// line is what goes on for one key: the last call, running or ended within the
-// pace, and the call whose turn comes next, nil if nobody waits for one.
-type line[V any] struct{ last, next *call[V] }
+// callQueue is the state of one key. last is running, or began less than one interval ago. next
+// is the queued call, or nil if no caller is waiting for one.
+type callQueue[V any] struct{ last, next *call[V] }
 
 type call[V any] struct {
 	ctx     context.Context
@@ -55,18 +56,18 @@ type call[V any] struct {
 	err     error
 }
 
-// NewGroup makes a Group.
+// NewGroup returns an empty Group.
 func NewGroup[K comparable, V any](sharing Sharing) *Group[K, V] {
 	sharing.Timeout = cmp.Or(sharing.Timeout, 5*time.Second)
-	return &Group[K, V]{Sharing: sharing, lines: map[K]*line[V]{}}
+	return &Group[K, V]{Sharing: sharing, queues: map[K]*callQueue[V]{}}
 }
 
-// Do gives the answer of a call of the key that began after since; with the
-// zero Ticket, of one that is running now. Where there is none, it waits for the
-// next one, which runs fn of the first caller to ask for it, with the values of
-// that caller's ctx but not its end.
+// Do returns the result of a call for key that began after since. With the zero Ticket it joins
+// any call that is still running. If there is no such call, it waits for the next one. That call
+// runs the fn of the first caller that queued it, with the values of that caller's ctx but
+// without its cancellation.
 //
-// A caller whose ctx ends is given its error at once.
+// If ctx ends, Do returns its cause immediately.
 func (g *Group[K, V]) Do(ctx context.Context, key K, since Ticket, fn func(context.Context) (V, error)) (V, error) {
 	c := g.join(ctx, key, since, fn)
 	select {
@@ -83,14 +84,14 @@ func (g *Group[K, V]) Do(ctx context.Context, key K, since Ticket, fn func(conte
 func (g *Group[K, V]) join(ctx context.Context, key K, since Ticket, fn func(context.Context) (V, error)) *call[V] {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	l := g.lines[key]
+	l := g.queues[key]
 	switch {
 	case l == nil:
-		l = &line[V]{last: newCall(ctx, fn)}
-		g.lines[key] = l
-		g.begin(key, l.last)
+		l = &callQueue[V]{last: newCall(ctx, fn)}
+		g.queues[key] = l
+		g.start(key, l.last)
 		return l.last
-	case l.last.suits(since):
+	case l.last.satisfies(since):
 		l.last.waiting++
 		return l.last
 	case l.next == nil:
@@ -105,16 +106,16 @@ func newCall[V any](ctx context.Context, fn func(context.Context) (V, error)) *c
 	return &call[V]{ctx: context.WithoutCancel(ctx), run: fn, waiting: 1, done: make(chan struct{})}
 }
 
-// suits keeps an ended call from those who name no moment: for them it would be
-// a memory, and failures are never remembered.
-func (c *call[V]) suits(since Ticket) bool {
+// satisfies reports whether the call is fresh enough for since. A finished call never satisfies
+// the zero Ticket, because that would cache its result, and failures must not be cached.
+func (c *call[V]) satisfies(since Ticket) bool {
 	if since == (Ticket{}) {
 		return !c.ended
 	}
 	return c.begun.After(since)
 }
 
-// leave counts a caller out. It reports whether the answer came all the same.
+// leave removes a waiting caller. It reports whether the call has already finished.
 func (g *Group[K, V]) leave(c *call[V]) (answered bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -122,16 +123,16 @@ func (g *Group[K, V]) leave(c *call[V]) (answered bool) {
 	return c.ended
 }
 
-// begin starts a call. The lock is held: nobody may join between its moment and
-// its start.
-func (g *Group[K, V]) begin(key K, c *call[V]) {
+// start runs a call in a new goroutine. The caller must hold g.mu, so that nobody joins before the
+// start time is set.
+func (g *Group[K, V]) start(key K, c *call[V]) {
 	c.begun = Now()
-	go g.fly(key, c)
+	go g.execute(key, c)
 }
 
-func (g *Group[K, V]) fly(key K, c *call[V]) {
+func (g *Group[K, V]) execute(key K, c *call[V]) {
 	ctx, cancel := context.WithTimeout(c.ctx, g.Timeout)
-	value, err := guard(ctx, c.run)
+	value, err := runWithRecover(ctx, c.run)
 	cancel()
 
 	g.mu.Lock()
@@ -141,28 +142,28 @@ func (g *Group[K, V]) fly(key K, c *call[V]) {
 
 	took := time.Since(c.begun.at)
 	if rest := max(g.Pace, time.Duration(g.PaceFactor)*took) - took; rest > 0 {
-		time.AfterFunc(rest, func() { g.turn(key) })
+		time.AfterFunc(rest, func() { g.startNext(key) })
 		return
 	}
-	g.turn(key)
+	g.startNext(key)
 }
 
-// turn begins the next call, unless all who waited for it have left.
-func (g *Group[K, V]) turn(key K) {
+// startNext starts the queued call, unless all of its callers have given up.
+func (g *Group[K, V]) startNext(key K) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	l := g.lines[key]
+	l := g.queues[key]
 	if l.next == nil || l.next.waiting == 0 {
-		delete(g.lines, key)
+		delete(g.queues, key)
 		return
 	}
 	l.last, l.next = l.next, nil
-	g.begin(key, l.last)
+	g.start(key, l.last)
 }
 
-// guard turns a panic into an error: it happens in a goroutine of ours, where
-// no server's recovery would catch it.
-func guard[V any](ctx context.Context, run func(context.Context) (V, error)) (value V, err error) {
+// runWithRecover converts a panic to an error. The call runs in its own goroutine, where the HTTP
+// server's recovery would not catch it.
+func runWithRecover[V any](ctx context.Context, run func(context.Context) (V, error)) (value V, err error) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			err = fmt.Errorf("shared call panicked: %v\n%s", cause, debug.Stack())

@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage/cluster"
 )
 
-// counter is a call that takes a time and answers with its number.
+// counter is a call that takes a fixed time and returns its sequence number.
 type counter struct {
 	calls atomic.Int64
 	takes time.Duration
@@ -29,7 +29,7 @@ func (c *counter) run(ctx context.Context) (int64, error) {
 	}
 }
 
-func TestACrowdSharesOneCall(t *testing.T) {
+func TestGroup_DeduplicatesCalls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		group, calls := cluster.NewGroup[string, int64](cluster.Sharing{}), &counter{takes: time.Second}
 		var crowd sync.WaitGroup
@@ -47,7 +47,7 @@ func TestACrowdSharesOneCall(t *testing.T) {
 	})
 }
 
-func TestNobodyIsGivenACallThatBeganBeforeHisMoment(t *testing.T) {
+func TestGroup_NeverReturnsCallOlderThanTicket(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		group, calls := cluster.NewGroup[string, int64](cluster.Sharing{}), &counter{takes: time.Second}
 		var crowd sync.WaitGroup
@@ -60,7 +60,7 @@ func TestNobodyIsGivenACallThatBeganBeforeHisMoment(t *testing.T) {
 		}
 		early := cluster.Now()
 		time.Sleep(time.Millisecond)
-		ask(cluster.Now(), 1) // a moment that equals the call's: only its starter may have it
+		ask(cluster.Now(), 1) // the ticket equals the call's start time, so only this caller gets the call
 		synctest.Wait()
 		ask(early, 1)
 		ask(cluster.Now(), 2)
@@ -76,7 +76,7 @@ func TestNobodyIsGivenACallThatBeganBeforeHisMoment(t *testing.T) {
 	})
 }
 
-func TestKeysDoNotWaitForEachOther(t *testing.T) {
+func TestGroup_KeysAreIndependent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		group, calls := cluster.NewGroup[int, int64](cluster.Sharing{Pace: time.Minute}), &counter{takes: time.Second}
 		began := time.Now()
@@ -95,7 +95,7 @@ func TestKeysDoNotWaitForEachOther(t *testing.T) {
 	})
 }
 
-func TestACallerGivesUpAloneAndTheCallGoesOn(t *testing.T) {
+func TestGroup_CallerCancellationDoesNotCancelCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		group, calls := cluster.NewGroup[string, int64](cluster.Sharing{}), &counter{takes: time.Second}
 		first, cancel := context.WithCancelCause(t.Context())
@@ -118,7 +118,7 @@ func TestACallerGivesUpAloneAndTheCallGoesOn(t *testing.T) {
 	})
 }
 
-func TestACallEndsAtItsOwnTimeout(t *testing.T) {
+func TestGroup_Timeout(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		group, calls := cluster.NewGroup[string, int64](cluster.Sharing{Timeout: time.Second}), &counter{takes: time.Hour}
 		_, err := group.Do(t.Context(), "k", cluster.Ticket{}, calls.run)
@@ -128,7 +128,7 @@ func TestACallEndsAtItsOwnTimeout(t *testing.T) {
 	})
 }
 
-func TestACallThatEverybodyLeftIsNotBegun(t *testing.T) {
+func TestGroup_SkipsAbandonedCall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		group, calls := cluster.NewGroup[string, int64](cluster.Sharing{}), &counter{takes: time.Second}
 		var crowd sync.WaitGroup
@@ -147,7 +147,7 @@ func TestACallThatEverybodyLeftIsNotBegun(t *testing.T) {
 	})
 }
 
-func TestACrowdThatTricklesInSharesACallEachPace(t *testing.T) {
+func TestGroup_Pace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		group, calls := cluster.NewGroup[string, int64](cluster.Sharing{Pace: 100 * time.Millisecond}), &counter{takes: time.Millisecond}
 		var crowd sync.WaitGroup
@@ -167,7 +167,7 @@ func TestACrowdThatTricklesInSharesACallEachPace(t *testing.T) {
 	})
 }
 
-func TestTheLongerACallTakesTheLongerTheNextOneWaits(t *testing.T) {
+func TestGroup_PaceFactor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		group := cluster.NewGroup[string, int64](cluster.Sharing{Pace: 100 * time.Millisecond, PaceFactor: 4})
 		calls := &counter{takes: 10 * time.Millisecond}
@@ -191,7 +191,7 @@ func TestTheLongerACallTakesTheLongerTheNextOneWaits(t *testing.T) {
 	})
 }
 
-func TestWithinThePaceAnEndedCallServesOnlyThoseWhoCameBeforeIt(t *testing.T) {
+func TestGroup_FinishedCallServesOnlyEarlierTickets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		group, calls := cluster.NewGroup[string, int64](cluster.Sharing{Pace: time.Second}), &counter{takes: time.Millisecond}
 		before := cluster.Now()
@@ -212,7 +212,7 @@ func TestWithinThePaceAnEndedCallServesOnlyThoseWhoCameBeforeIt(t *testing.T) {
 	})
 }
 
-func TestAPanicIsTheCallersErrorAndTheKeyStaysUsable(t *testing.T) {
+func TestGroup_RecoversFromPanic(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		group := cluster.NewGroup[string, int64](cluster.Sharing{})
 		_, err := group.Do(t.Context(), "k", cluster.Ticket{}, func(context.Context) (int64, error) { panic("oh") })
@@ -226,13 +226,13 @@ func TestAPanicIsTheCallersErrorAndTheKeyStaysUsable(t *testing.T) {
 	})
 }
 
-type word struct{}
+type contextKey struct{}
 
-func TestACallSeesTheValuesOfTheCallerThatBroughtIt(t *testing.T) {
+func TestGroup_PassesContextValues(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		group := cluster.NewGroup[string, any](cluster.Sharing{})
-		ctx := context.WithValue(t.Context(), word{}, "trace")
-		got, err := group.Do(ctx, "k", cluster.Ticket{}, func(ctx context.Context) (any, error) { return ctx.Value(word{}), nil })
+		ctx := context.WithValue(t.Context(), contextKey{}, "trace")
+		got, err := group.Do(ctx, "k", cluster.Ticket{}, func(ctx context.Context) (any, error) { return ctx.Value(contextKey{}), nil })
 		if got != "trace" || err != nil {
 			t.Errorf("got %v, %v", got, err)
 		}
