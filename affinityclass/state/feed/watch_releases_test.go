@@ -1,4 +1,4 @@
-package cluster_test
+package feed_test
 
 import (
 	"context"
@@ -29,8 +29,20 @@ type watchedReleases struct {
 
 func (f watchedReleases) HasSynced() bool { return f.watch.HasSynced(state.HelmRelease) }
 
-// startWatch runs a real watch against the server.
-func startWatch(t *testing.T, s *apiserver.Server) watchedReleases {
+// serveWorlds starts a fake API server that holds the objects of the worlds.
+func serveWorlds(t *testing.T, worlds ...*chains.World) *apiserver.Server {
+	t.Helper()
+	server := apiserver.New(t, "")
+	for _, world := range worlds {
+		for _, object := range world.Objects {
+			server.Add(t, chains.JSON(object))
+		}
+	}
+	return server
+}
+
+// startReleaseWatch runs a real watch against the server.
+func startReleaseWatch(t *testing.T, s *apiserver.Server) watchedReleases {
 	t.Helper()
 	config := s.Config()
 	config.QPS = 0
@@ -55,8 +67,8 @@ func startWatch(t *testing.T, s *apiserver.Server) watchedReleases {
 
 func TestWatch_KeepsReleasesCurrent(t *testing.T) {
 	world := chains.Draw("Pod shop/p @ shop/web-db @ shop/web", "Pod shop/q @ shop/guest !remote", "Pod shop/r @ flux/far ->shop")
-	server := serve(t, world)
-	releases := startWatch(t, server)
+	server := serveWorlds(t, world)
+	releases := startReleaseWatch(t, server)
 	harness.Holds(t, "synced", releases.HasSynced)
 	for _, name := range []string{"web-db", "web", "guest", "far"} {
 		want := world.Find("HelmRelease", name)
@@ -78,7 +90,14 @@ func TestWatch_KeepsReleasesCurrent(t *testing.T) {
 	server.Add(t, chains.JSON(web))
 	harness.Holds(t, "an addition is seen", ready(true))
 	before := server.Reads()
-	assertResolves(t, world, newReader(t, server, cluster.Options{Releases: releases}).Begin("shop"))
+	reader, err := cluster.New(cluster.Options{Config: server.Config(), Releases: releases})
+	if err != nil {
+		t.Fatal(err)
+	}
+	outcome := lineage.Trace(t.Context(), world.Start, reader.Begin("shop"))
+	if _, ok := outcome.(lineage.Resolved); !ok {
+		t.Errorf("got %+v, want a release", outcome)
+	}
 	if server.Reads() != before {
 		t.Errorf("%d live reads of watched releases", server.Reads()-before)
 	}
@@ -86,9 +105,9 @@ func TestWatch_KeepsReleasesCurrent(t *testing.T) {
 
 func TestWatch_StartsWhenReleaseCRDAppears(t *testing.T) {
 	world := chains.Draw("Pod shop/p @ shop/web")
-	server := serve(t, world)
+	server := serveWorlds(t, world)
 	server.Unserve("helmreleases")
-	releases := startWatch(t, server)
+	releases := startReleaseWatch(t, server)
 	harness.Holds(t, "synced, since there is nothing to hold", releases.HasSynced)
 	if _, ok := releases.Release("shop", "web"); ok {
 		t.Fatal("a release from nowhere")
@@ -99,14 +118,14 @@ func TestWatch_StartsWhenReleaseCRDAppears(t *testing.T) {
 }
 
 func TestWatch_NotSyncedWhenReleaseListIsForbidden(t *testing.T) {
-	server := serve(t)
+	server := serveWorlds(t)
 	server.Refuse(func(path string) *apierrors.StatusError {
 		if strings.HasSuffix(path, "/helmreleases") {
 			return apierrors.NewForbidden(schema.GroupResource{Resource: "helmreleases"}, "", nil)
 		}
 		return nil
 	})
-	releases := startWatch(t, server)
+	releases := startReleaseWatch(t, server)
 	harness.Holds(t, "a list was tried", func() bool { return server.Asked("/apis/helm.toolkit.fluxcd.io/v2/helmreleases") > 0 })
 	time.Sleep(50 * time.Millisecond)
 	if releases.HasSynced() {
