@@ -1,11 +1,14 @@
-// Package bounded takes what a stranger wrote within bounds. Of JSON it makes no more
-// than a bound: what is read takes memory by its bytes and by at most so many elements
-// of lists and maps, however little each of them takes in the text. Of YAML it reads no more
-// aliases than repeat a bound. Of a text that is repeated to people it keeps the first
-// characters. Of a quantity it tells whether it is too slow to be read.
+// Package bounded limits the memory and CPU time that untrusted input can consume.
 //
-// What nobody reads is passed over at no cost, but for the names of objects: a name that
-// stands twice in one object is refused, and so all of an object are remembered.
+//   - [Unmarshal] decodes JSON with a limit on the number of list and map elements, since a tiny
+//     element in the text can become a large Go value.
+//   - [YAMLToJSON] limits alias expansion.
+//   - [Shallow] and [Shape] filter JSON streams by depth and by field.
+//   - [SlowQuantity] and [IsExpensiveQuantity] detect quantities that are slow to parse.
+//   - [Shorten] and [JoinTruncated] limit text that is copied into messages.
+//
+// Fields that are not decoded use no memory, except for their names: the decoder keeps the names
+// of each open object in order to reject duplicates.
 package bounded
 
 import (
@@ -17,27 +20,25 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// Elements is how many elements of lists and maps are read of one object, all its lists
-// and maps together. An object that names each of the 5,000 nodes of the largest cluster
-// that Kubernetes is made for three times is read.
+// Elements is the maximum number of list and map elements decoded from one object, in total. It
+// is enough to name each of 5,000 nodes, the Kubernetes maximum, three times.
 // Source: https://kubernetes.io/docs/setup/best-practices/cluster-large/.
 const Elements = 1 << 14
 
-// Names is how many names may stand in objects within one another, whoever reads them.
-// It leaves room for metadata.managedFields, which names again what an object has.
+// Names is the maximum number of field names in JSON objects that are open at the same time,
+// whether or not they are decoded. It allows for metadata.managedFields, which repeats the names.
 const Names = 4 * Elements
 
-// elementSize is what an element may take while its list grows, in bytes: two and a
-// quarter times the largest, which is a core/v1 WeightedPodAffinityTerm of 112. A name
-// takes less.
+// elementSize is the most bytes that one element can use while its slice grows: 2.25 times the
+// largest element type, core/v1 WeightedPodAffinityTerm (112 bytes). A name uses less.
 const elementSize = 256
 
-// TooMany says that a text has more elements, or more names, than are read.
+// TooMany is the error for input that exceeds Elements or Names.
 type TooMany struct {
-	// Place is where reading ended: a field, or the outermost list that it stands in,
-	// such as spec.tolerations[16384].
+	// Place is the path at which decoding stopped: a field, or the outermost list that contains
+	// it, such as spec.tolerations[16384].
 	Place string
-	// Names says that there are too many of them, whether or not somebody reads them.
+	// Names is true if the Names limit was exceeded, and false for the Elements limit.
 	Names bool
 }
 
@@ -48,15 +49,15 @@ func (e *TooMany) Error() string {
 	return fmt.Sprintf("%s: of one object no more than %d elements of lists and maps are read; make them fewer", e.Place, Elements)
 }
 
-// Unmarshal is json.Unmarshal within the bound. The values that stand at a depth, of
-// which 0 is the text itself and 2 the members of its members, are each an object of
-// their own. The error is a TooMany, or json's.
+// Unmarshal is json.Unmarshal with the Elements and Names limits. The Elements limit applies
+// separately to each value at the given depth: 0 is the whole text, and 2 is each member of its
+// members. The error is a *TooMany or a JSON error.
 func Unmarshal(text []byte, into any, depth int) error {
 	if Values(text) <= Elements {
 		return json.Unmarshal(text, into)
 	}
-	named := countNames(text)
-	c := counter{depth: depth}
+	named := checkNameLimit(text)
+	c := elementCounter{depth: depth}
 	err := json.Unmarshal(text, into, json.WithUnmarshalers(json.UnmarshalFromFunc(c.count)), jsontext.AllowDuplicateNames(named != nil))
 	var (
 		many *TooMany
@@ -64,28 +65,28 @@ func Unmarshal(text []byte, into any, depth int) error {
 	)
 	switch {
 	case errors.As(err, &many) && errors.As(err, &at):
-		return &TooMany{Place: place(at.JSONPointer)}
+		return &TooMany{Place: formatPath(at.JSONPointer)}
 	case named != nil:
 		return named
 	}
 	return err
 }
 
-// Values is not less than how many values and names a text has, told without reading
-// it: what stands between quotes is counted too.
+// Values returns a cheap upper bound on the number of values and names in JSON text. It does not
+// parse the text, so punctuation inside strings is counted too.
 func Values(text []byte) int {
 	return 1 + bytes.Count(text, []byte{','}) + bytes.Count(text, []byte{'{'}) + bytes.Count(text, []byte{'['})
 }
 
-// Cost is what Unmarshal of a review, with an object and its old self, may take beside
-// the text, in bytes.
+// Cost returns the most memory, in bytes, that Unmarshal can allocate for an AdmissionReview with
+// an object and an old object. It does not include the text itself.
 func Cost(text []byte) int64 { return elementSize * int64(min(Values(text), Names+2*Elements)) }
 
-// counter counts what is made of one object.
-type counter struct{ depth, seen int }
+// elementCounter counts the elements decoded from one object.
+type elementCounter struct{ depth, seen int }
 
-// count is called before each value, and each name of a map, that becomes a Go value.
-func (c *counter) count(dec *jsontext.Decoder, _ any) error {
+// count is called before each value or map key is decoded.
+func (c *elementCounter) count(dec *jsontext.Decoder, _ any) error {
 	depth := dec.StackDepth()
 	if depth == c.depth {
 		c.seen = 0
@@ -97,5 +98,5 @@ func (c *counter) count(dec *jsontext.Decoder, _ any) error {
 	if c.seen > Elements {
 		return &TooMany{}
 	}
-	return errors.ErrUnsupported // go on as without us
+	return errors.ErrUnsupported // fall back to the default decoding
 }

@@ -34,7 +34,7 @@ func object(n int) string {
 	return "{" + strings.Join(members, ",") + "}"
 }
 
-func TestReadingEndsAtTheBound(t *testing.T) {
+func TestUnmarshal_Limits(t *testing.T) {
 	const half = bounded.Elements / 2
 	tests := []struct {
 		name, text, place string
@@ -67,7 +67,7 @@ func TestReadingEndsAtTheBound(t *testing.T) {
 	}
 }
 
-func TestEachObjectOfATextHasABoundOfItsOwn(t *testing.T) {
+func TestUnmarshal_LimitAppliesPerObjectAtDepth(t *testing.T) {
 	full := `{"list":` + list(bounded.Elements) + `}`
 	text := `{"in":{"one":` + full + `,"two":` + full + `}}`
 	var got pair
@@ -79,8 +79,8 @@ func TestEachObjectOfATextHasABoundOfItsOwn(t *testing.T) {
 	}
 }
 
-// The way of large texts reads as the other does.
-func TestALargeTextIsReadLikeASmallOne(t *testing.T) {
+// Large inputs take the counting code path, which must decode the same values.
+func TestUnmarshal_LargeInputDecodesLikeSmall(t *testing.T) {
 	const small = `{"list":[{"A":1},{}],"map":{"a":"b","c":""},"nested":[[1],[]],"other":%s}`
 	var few, much thing
 	if err := bounded.Unmarshal(fmt.Appendf(nil, small, "[]"), &few, 0); err != nil {

@@ -2,16 +2,17 @@ package bounded
 
 import "github.com/go-json-experiment/json/jsontext"
 
-// sortedLayers is how deep a value may be whose keys are put in order: that copies all that is below
-// each layer, which took eight seconds for 9,000.
-const sortedLayers = 32
+// maxCanonicalDepth is the deepest nesting that Canonical sorts. Sorting copies everything below
+// each level, so 9,000 levels take about eight seconds.
+const maxCanonicalDepth = 32
 
-// Canonical is how a JSON value is written that may be written in many ways. One that is too deep, or
-// no JSON, stays as it is: the API server writes one value in one way.
+// Canonical returns the canonical form of a JSON value, for comparison. Invalid or very deep
+// input is returned unchanged, which is safe because the API server always serializes a value the
+// same way.
 func Canonical(value jsontext.Value) string {
-	var read shallow
+	var read depthLimiter
 	for _, c := range value {
-		if read.pass(c); read.depth > sortedLayers {
+		if read.advance(c); read.depth > maxCanonicalDepth {
 			return string(value)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
-func TestKeysAreNotPutInOrderInVeryManyLayers(t *testing.T) {
+func TestCanonical_SkipsDeepValues(t *testing.T) {
 	for layers, sorted := range map[int]bool{1: true, 32: true, 33: false} {
 		text := strings.Repeat(`{"b":"{{","a":`, layers) + "1" + strings.Repeat("}", layers)
 		if got := bounded.Canonical([]byte(text)); (got != text) != sorted {

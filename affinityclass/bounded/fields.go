@@ -6,8 +6,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// Fields are those of an object in JSON; none for null, false for anything else. The values
-// are parts of the text, so that it takes no more memory to go down into one of many layers.
+// Fields splits a JSON object into its fields. It returns an empty map for null, and false for any
+// other non-object. The values are subslices of text, so descending many levels copies nothing.
 func Fields(text jsontext.Value) (fields map[string]jsontext.Value, ok bool) {
 	fields = map[string]jsontext.Value{}
 	read := jsontext.NewDecoder(bytes.NewBuffer(text)) // reads in place

@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
-func TestFieldsStayAsTheyAreWritten(t *testing.T) {
+func TestFields_PreservesRawValues(t *testing.T) {
 	for _, tt := range []struct {
 		text string
 		want map[string]jsontext.Value // nil: it is no object

@@ -8,9 +8,9 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// countNames refuses a text with too many names in objects within one another. It
-// remembers none; what is no JSON is left to who reads it.
-func countNames(text []byte) *TooMany {
+// checkNameLimit returns an error if the text exceeds the Names limit. It does not store the names,
+// and leaves syntax errors for the decoder to report.
+func checkNameLimit(text []byte) *TooMany {
 	dec := jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true))
 	open := int64(0)
 	for {
@@ -22,7 +22,7 @@ func countNames(text []byte) *TooMany {
 			open++
 		}
 		if open > Names {
-			return &TooMany{place(dec.StackPointer().Parent()), true}
+			return &TooMany{formatPath(dec.StackPointer().Parent()), true}
 		}
 		if _, err := dec.ReadToken(); err != nil {
 			return nil
@@ -30,9 +30,8 @@ func countNames(text []byte) *TooMany {
 	}
 }
 
-// place is where an object ended to be read, as its writer knows it: the outermost list
-// with the index, or else the field.
-func place(at jsontext.Pointer) string {
+// formatPath converts a JSON pointer to a field path, cut off after the first list index.
+func formatPath(at jsontext.Pointer) string {
 	var text strings.Builder
 	for token := range at.Tokens() {
 		if _, err := strconv.Atoi(token); err == nil && text.Len() > 0 {

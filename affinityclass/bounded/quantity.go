@@ -5,9 +5,9 @@ import (
 	"strings"
 )
 
-// SlowQuantity says whether some string of a text in JSON would take long to be read as a
-// resource.Quantity, told without reading one. Its parser writes out all the digits that a text
-// stands for, unless they fit 64 bits and are no fraction: thirty bytes take it hours and gigabytes.
+// SlowQuantity reports whether any string in the JSON text would be slow to parse as a
+// resource.Quantity. That parser expands all digits unless the value is an integer that fits in
+// 64 bits, so a 30-byte string can cost hours and gigabytes.
 func SlowQuantity(text []byte) bool {
 	const digits, fitting, most = "0123456789", 18, 1000
 	for quoted := range bytes.SplitSeq(text, []byte{'"'}) {
@@ -26,8 +26,9 @@ func SlowQuantity(text []byte) bool {
 	return false
 }
 
-// IsExpensiveQuantity says whether one text would take long to be read as a quantity, or to be added to one: it has
-// hundreds of digits, or five in its exponent. It is for who does not bound quantities once they are read.
+// IsExpensiveQuantity reports whether text would be slow to parse as a quantity or to add to one:
+// it has more than 200 digits, or an exponent of five or more digits. Use it where quantities are
+// not clamped after parsing.
 func IsExpensiveQuantity(text string) bool {
 	const digits = "0123456789"
 	text = strings.TrimSpace(text)

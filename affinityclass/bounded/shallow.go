@@ -2,32 +2,35 @@ package bounded
 
 import "io"
 
-// Layers is how many lists and objects within one another Shallow leaves as they are.
+// Layers is the nesting depth that Shallow preserves.
 const Layers = 1000
 
-// Shallow reads JSON, of one value or many, with every list and object below Layers emptied;
-// spaces stand for what it held. Readers of JSON end at 10,000 layers, the API server's too: what it
-// has just been able to store, nobody can read in a list or an event, nor anything after it.
-func Shallow(text io.ReadCloser) io.ReadCloser { return &shallow{ReadCloser: text} }
+// Shallow filters a stream of JSON values, replacing the contents of every list and object nested
+// deeper than Layers with spaces.
+//
+// JSON decoders, including the API server's, fail at 10,000 levels. An object stored just below
+// that limit exceeds it inside a list or a watch event, which would make the rest of the stream
+// unreadable.
+func Shallow(text io.ReadCloser) io.ReadCloser { return &depthLimiter{ReadCloser: text} }
 
-type shallow struct {
+type depthLimiter struct {
 	io.ReadCloser
 	depth           int
 	quoted, escaped bool
 }
 
-func (s *shallow) Read(p []byte) (int, error) {
+func (s *depthLimiter) Read(p []byte) (int, error) {
 	n, err := s.ReadCloser.Read(p)
 	for i, c := range p[:n] {
 		before := s.depth
-		if s.pass(c); min(before, s.depth) > Layers {
+		if s.advance(c); min(before, s.depth) > Layers {
 			p[i] = ' '
 		}
 	}
 	return n, err
 }
 
-func (s *shallow) pass(c byte) {
+func (s *depthLimiter) advance(c byte) {
 	switch {
 	case s.escaped:
 		s.escaped = false

@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
-func TestWhatIsTooDeepIsEmptiedAndNothingElse(t *testing.T) {
+func TestShallow_EmptiesOnlyDeepValues(t *testing.T) {
 	within := func(text string) string {
 		return strings.Repeat("[", bounded.Layers) + text + strings.Repeat("]", bounded.Layers)
 	}

@@ -10,19 +10,21 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// Shape names the fields of an object that are read, each with its own Shape; Each or First stands
-// for the elements of a list. What has a nil Shape is read as it is, but a list or an object as empty.
-// A name that ends in a slash stands for the first thousand keys of that prefix, as labels have one.
+// Shape is an allowlist of JSON fields. Each key is a field name and maps to the Shape of its value.
+//
+//   - The keys Each and First select the elements of a list.
+//   - A nil Shape keeps a scalar and empties a list or an object.
+//   - A key that ends in a slash selects the first 1,000 keys with that prefix, as used by labels.
 type Shape map[string]Shape
 
-// The elements of a list: all, or the first thousand.
+// Shape keys that select list elements: Each selects all of them, and First the first 1,000.
 const (
-	Each  = "[each]"
-	First = "[first]"
-	first = 1000
+	Each        = "[each]"
+	First       = "[first]"
+	maxSelected = 1000
 )
 
-// With adds fields of a nil Shape.
+// With adds fields with a nil Shape and returns s.
 func (s Shape) With(fields ...string) Shape {
 	for _, field := range fields {
 		s[field] = nil
@@ -30,70 +32,70 @@ func (s Shape) With(fields ...string) Shape {
 	return s
 }
 
-const or = "[or]"
+const fallbackKey = "[or]"
 
-// Or has a value that is of another kind than this JSON, and not null, be read as this: for who
-// decodes into types, and must not fail at one object of many.
+// Or sets a fallback and returns s. A non-null value whose JSON type differs from that of instead
+// is replaced by instead, so that one malformed object cannot fail the decoding of a whole list.
 func (s Shape) Or(instead string) Shape {
-	s[or] = Shape{instead: nil}
+	s[fallbackKey] = Shape{instead: nil}
 	return s
 }
 
-// Of reads JSON, of one value or many, without all that the Shape does not name: for who decodes
-// into maps, which take up to sixty times their text.
+// Of filters a stream of JSON values down to the fields in the Shape. Use it before decoding into
+// maps, which can take 60 times the size of the text.
 func (s Shape) Of(text io.ReadCloser) io.ReadCloser {
-	r, lenient := &shaped{Closer: text, shape: s}, []jsontext.Options{jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)}
+	r, lenient := &shapeFilter{Closer: text, shape: s}, []jsontext.Options{jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)}
 	r.from, r.to = jsontext.NewDecoder(text, lenient...), jsontext.NewEncoder(struct{ io.Writer }{&r.ready}, lenient...)
 	return r
 }
 
-type shaped struct {
+type shapeFilter struct {
 	io.Closer
 	shape Shape
 	from  *jsontext.Decoder
-	to    *jsontext.Encoder // which must not know ready for a buffer, or it would keep a part of it
+	to    *jsontext.Encoder // must not see ready as a *bytes.Buffer, or it would retain part of it
 	ready bytes.Buffer
 	err   error
 }
 
-func (r *shaped) Read(p []byte) (int, error) {
+func (r *shapeFilter) Read(p []byte) (int, error) {
 	if r.err == nil && r.ready.Len() == 0 {
-		r.err = r.value(r.shape)
+		r.err = r.copyValue(r.shape)
 	}
 	switch {
 	case errors.Is(r.err, io.ErrUnexpectedEOF):
-		return 0, io.ErrUnexpectedEOF // which client-go knows by ==
+		return 0, io.ErrUnexpectedEOF // unwrapped, because client-go compares with ==
 	case r.err != nil:
 		return 0, r.err
 	}
 	return r.ready.Read(p)
 }
 
-func (r *shaped) value(s Shape) error {
-	for instead := range s[or] {
+func (r *shapeFilter) copyValue(s Shape) error {
+	for instead := range s[fallbackKey] {
 		if kind := r.from.PeekKind(); kind != 'n' && kind != jsontext.Value(instead).Kind() {
 			return cmp.Or(r.from.SkipValue(), r.to.WriteValue(jsontext.Value(instead)))
 		}
 	}
-	kind, err := r.token()
+	kind, err := r.copyToken()
 	if kind != '{' && kind != '[' {
 		return err
 	}
 	for n, prefixed := 0, 0; err == nil; n++ {
 		switch next := r.from.PeekKind(); {
 		case next == '}' || next == ']':
-			_, err = r.token()
+			_, err = r.copyToken()
 			return err
 		case kind == '{':
-			err = r.field(s, &prefixed)
+			err = r.copyField(s, &prefixed)
 		default:
-			err = r.element(s, n)
+			err = r.copyElement(s, n)
 		}
 	}
 	return err
 }
 
-func (r *shaped) token() (jsontext.Kind, error) {
+func (r *shapeFilter) copyToken() (jsontext.Kind, error) {
 	token, err := r.from.ReadToken()
 	if err != nil {
 		return 0, err
@@ -101,14 +103,14 @@ func (r *shaped) token() (jsontext.Kind, error) {
 	return token.Kind(), r.to.WriteToken(token)
 }
 
-func (r *shaped) field(s Shape, prefixed *int) error {
+func (r *shapeFilter) copyField(s Shape, prefixed *int) error {
 	name, err := r.from.ReadToken()
 	if err != nil {
 		return err
 	}
 	key := name.String()
 	of, read := s[key]
-	if !read && *prefixed < first {
+	if !read && *prefixed < maxSelected {
 		if of, read = s[key[:strings.IndexByte(key, '/')+1]]; read {
 			*prefixed++
 		}
@@ -119,15 +121,15 @@ func (r *shaped) field(s Shape, prefixed *int) error {
 	if err := r.to.WriteToken(name); err != nil {
 		return err
 	}
-	return r.value(of)
+	return r.copyValue(of)
 }
 
-func (r *shaped) element(s Shape, n int) error {
+func (r *shapeFilter) copyElement(s Shape, n int) error {
 	if of, read := s[Each]; read {
-		return r.value(of)
+		return r.copyValue(of)
 	}
-	if of, read := s[First]; read && n < first {
-		return r.value(of)
+	if of, read := s[First]; read && n < maxSelected {
+		return r.copyValue(of)
 	}
 	return r.from.SkipValue()
 }

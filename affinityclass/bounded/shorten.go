@@ -6,24 +6,24 @@ import (
 	"unicode/utf8"
 )
 
-// mark stands for what was cut off.
-const mark = "…"
+// ellipsis marks truncated text.
+const ellipsis = "…"
 
-// Shorten cuts a text to at most most bytes, the mark of the cut among them, at the end
-// of a character. A text that is short enough is given as it is.
+// Shorten truncates text to at most the given number of bytes, including a trailing ellipsis. It
+// never splits a UTF-8 character. Text that fits is returned unchanged.
 func Shorten(text string, most int) string {
 	if len(text) <= most {
 		return text
 	}
-	end := max(0, most-len(mark))
+	end := max(0, most-len(ellipsis))
 	for end > 0 && !utf8.RuneStart(text[end]) {
 		end--
 	}
-	return strings.TrimSpace(text[:end]) + mark
+	return strings.TrimSpace(text[:end]) + ellipsis
 }
 
-// JoinTruncated names the first few of a list, and says how many more there are of a total that may
-// be larger than the list.
+// JoinTruncated joins the first few names with commas and appends "and N more" for the rest of
+// total, which may exceed len(names).
 func JoinTruncated(names []string, few, total int) string {
 	few = min(few, len(names))
 	text := strings.Join(names[:few], ", ")

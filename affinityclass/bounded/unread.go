@@ -1,10 +1,9 @@
 package bounded
 
-// Unread is a field that nobody reads. To name a large one so is faster than to leave it out: the
-// reader of JSON passes over a value that it is asked for as a whole, and over one that it does not
-// know token by token, which takes longer. What is wrong with it is found in both ways.
-// Tag it omitzero, and it is not written.
+// Unread is a field type that discards its JSON value. Declaring a large field as Unread is faster
+// than omitting it, because the decoder skips unknown fields token by token. Syntax errors are
+// still detected. Tag the field omitzero to leave it out when encoding.
 type Unread struct{}
 
-// UnmarshalJSON keeps nothing.
+// UnmarshalJSON discards the value.
 func (*Unread) UnmarshalJSON([]byte) error { return nil }

@@ -8,17 +8,15 @@ import (
 	sigsyaml "sigs.k8s.io/yaml"
 )
 
-// Repeated is how much the aliases of a text in YAML may repeat, in bytes: a few lines of
-// it can stand for gigabytes of JSON.
+// Repeated is the maximum number of bytes that aliases may add to a YAML document. Without a
+// limit, a few lines can expand to gigabytes of JSON.
 const Repeated = 1 << 20
 
-// nodeSize is what a value counts for beside its text, so that aliases repeat no more than
-// Elements of them.
+// nodeSize is the fixed cost of a node, chosen so that aliases add at most Elements nodes.
 const nodeSize = Repeated / Elements
 
-// YAMLToJSON turns YAML into JSON. An error says what is wrong with the text, or that its
-// aliases repeat more than Repeated. Whoever reads YAML that a stranger may have written
-// does it by this, or by YAMLToJSONStrict.
+// YAMLToJSON converts YAML to JSON. It fails if aliases add more than Repeated bytes. Use this
+// function or YAMLToJSONStrict for all untrusted YAML.
 func YAMLToJSON(text []byte) ([]byte, error) {
 	if err := checkAliases(text); err != nil {
 		return nil, err
@@ -26,7 +24,7 @@ func YAMLToJSON(text []byte) ([]byte, error) {
 	return sigsyaml.YAMLToJSON(text)
 }
 
-// YAMLToJSONStrict is YAMLToJSON, and refuses a field that stands twice in one object.
+// YAMLToJSONStrict is like YAMLToJSON but also rejects duplicate keys.
 func YAMLToJSONStrict(text []byte) ([]byte, error) {
 	if err := checkAliases(text); err != nil {
 		return nil, err
@@ -42,19 +40,19 @@ func checkAliases(text []byte) error {
 	if err := yaml.Unmarshal(text, &root); err != nil {
 		return err
 	}
-	if written, all := (anchors{}).size(&root); all-written > Repeated {
+	if written, all := (anchorSizes{}).size(&root); all-written > Repeated {
 		return fmt.Errorf("its aliases (*) repeat more than %d bytes; write less by them", Repeated)
 	}
 	return nil
 }
 
-// anchors are the sizes of what aliases may stand for.
-type anchors map[*yaml.Node]int
+// anchorSizes holds the expanded size of each anchored node.
+type anchorSizes map[*yaml.Node]int
 
-// size is that of a value as it is written, and with what its aliases stand for. An alias
-// within what it stands for counts for nothing: the library refuses it.
-func (a anchors) size(node *yaml.Node) (written, all int) {
-	const most = 1 << 40 // what aliases of aliases stand for grows without end
+// size returns the size of a node as written and with its aliases expanded. A recursive alias
+// counts as zero, because the YAML library rejects it anyway.
+func (a anchorSizes) size(node *yaml.Node) (written, all int) {
+	const most = 1 << 40 // prevents overflow: nested aliases grow exponentially
 	if node.Kind == yaml.AliasNode {
 		return 0, a[node.Alias]
 	}
@@ -70,8 +68,8 @@ func (a anchors) size(node *yaml.Node) (written, all int) {
 	return written, all
 }
 
-// YAMLValues is not less than how many elements the lists and maps of a text in YAML have, aliases
-// apart, told without reading it: each has one of these signs before or in it.
+// YAMLValues returns a cheap upper bound on the number of list and map elements in YAML text, not
+// counting alias expansion. Every element contains or follows one of the counted characters.
 func YAMLValues(text []byte) (values int) {
 	for _, sign := range []byte("-:?,[{") {
 		values += bytes.Count(text, []byte{sign})

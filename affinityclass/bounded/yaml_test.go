@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
-func TestAliasesRepeatNoMoreThanABound(t *testing.T) {
+func TestYAMLToJSON_AliasLimit(t *testing.T) {
 	var doubled strings.Builder
 	doubled.WriteString("a0: &a0 [x]\n")
 	for i := range 80 {

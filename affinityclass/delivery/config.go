@@ -10,15 +10,15 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
-// Config is how the platform has classes delivered, for all releases of a chart.
+// Config is the server's delivery configuration, which applies to all releases of a chart.
 type Config struct {
 	Deliveries []ForChart `json:"deliveries"`
-	// ValuesFrom are the kinds that are read for a class which a release names in what it
-	// takes values from; without the key, ConfigMap alone.
+	// ValuesFrom lists the kinds of spec.valuesFrom sources that are read to find a release's
+	// class. It defaults to ConfigMap.
 	ValuesFrom []string `json:"valuesFrom"`
 }
 
-// Reads are the kinds of ValuesFrom, or the default.
+// Reads returns ValuesFrom or its default.
 func (c *Config) Reads() []string {
 	if c.ValuesFrom == nil {
 		return []string{"ConfigMap"}
@@ -26,13 +26,13 @@ func (c *Config) Reads() []string {
 	return c.ValuesFrom
 }
 
-// ForChart is the delivery for a chart by name.
+// ForChart is the delivery configured for one chart.
 type ForChart struct {
 	Chart string `json:"chart"`
 	Delivery
 }
 
-// ReadConfig reads a configuration file in YAML. A key that is not known is an error.
+// ReadConfig parses a YAML configuration file. Unknown keys are an error.
 func ReadConfig(text []byte) (Config, error) {
 	var config Config
 	if err := yaml.UnmarshalStrict(text, &config); err != nil {
@@ -55,9 +55,9 @@ func ReadConfig(text []byte) (Config, error) {
 	return config, nil
 }
 
-// of is the delivery for a chart. A chart is named as a release names it, by a name or by
-// a path that ends in it.
-func (c Config) of(chart string) (Delivery, bool) {
+// lookupChart returns the delivery configured for a chart. The release may refer to the chart by
+// its name or by a path that ends in its name.
+func (c Config) lookupChart(chart string) (Delivery, bool) {
 	name := chart[strings.LastIndex(chart, "/")+1:]
 	for i := range c.Deliveries {
 		if each := &c.Deliveries[i]; each.Chart == chart || each.Chart == name {
@@ -67,10 +67,10 @@ func (c Config) of(chart string) (Delivery, bool) {
 	return Delivery{Form: Scheduling}, false
 }
 
-// For is the delivery that the annotations of a release ask for, or else the
-// configuration for its chart, or else Scheduling. The error is an *Error.
+// For returns the delivery for a release. Its annotations take precedence over the configuration
+// for its chart, and the default is Scheduling. The error is an *Error.
 func (c Config) For(chart string, annotations map[string]string) (Delivery, error) {
-	d, _ := c.of(chart)
+	d, _ := c.lookupChart(chart)
 	if annotations[InjectAnnotation] == "false" {
 		d = Delivery{Form: None}
 	}
@@ -80,8 +80,8 @@ func (c Config) For(chart string, annotations map[string]string) (Delivery, erro
 	}
 	if places != "" && (form == "" || d.Form == Values) {
 		d = Delivery{Form: Values}
-		if len(places) > maxRecord {
-			return d, &Error{ValuesAnnotation, fmt.Errorf("it has %d bytes, and no more than %d are read", len(places), maxRecord)}
+		if len(places) > maxRecordBytes {
+			return d, &Error{ValuesAnnotation, fmt.Errorf("it has %d bytes, and no more than %d are read", len(places), maxRecordBytes)}
 		}
 		written, err := bounded.YAMLToJSONStrict([]byte(places))
 		if err == nil {
@@ -100,9 +100,9 @@ func (c Config) For(chart string, annotations map[string]string) (Delivery, erro
 	return d, nil
 }
 
-// Differs says whether a class seems to have been delivered otherwise than it would be now,
-// to a release of the chart with these annotations; given says that SchedulingKey is among
-// its values. It may say so of one that nothing changes of: whoever wants to know delivers.
+// Differs reports whether a release's class appears to have been delivered differently from how it
+// would be delivered now. given is whether its values contain SchedulingKey. False positives are
+// possible; call Deliver for an exact answer.
 func (c Config) Differs(chart string, annotations map[string]string, given bool) bool {
 	want, err := c.For(chart, annotations)
 	if err != nil {
@@ -118,11 +118,11 @@ func (c Config) Differs(chart string, annotations map[string]string, given bool)
 	case PostRenderer:
 		return given || text == "" || len(have.Places) > 0
 	}
-	return given || len(have.Places) == 0 || !have.at(want.Values)
+	return given || len(have.Places) == 0 || !have.hasExactly(want.Values)
 }
 
-// at says whether the class went to these places and no others.
-func (r *record) at(places map[string]Part) bool {
+// hasExactly reports whether the record lists these paths and no others.
+func (r *record) hasExactly(places map[string]Part) bool {
 	left := len(places)
 	for _, p := range r.Places {
 		path := joinPath(p.Path)

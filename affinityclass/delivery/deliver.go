@@ -7,87 +7,86 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 )
 
-// SchedulingKey is the platform's own among the values.
+// SchedulingKey is the key in spec.values under which the Scheduling form stores the class.
 const SchedulingKey = "_scheduling"
 
-// Release is what of a HelmRelease a class is delivered in.
+// Release holds the fields of a HelmRelease that delivery reads and writes.
 type Release struct {
 	Values        jsontext.Value // spec.values
 	PostRenderers jsontext.Value // spec.postRenderers
-	Record        string         // RecordAnnotation; empty: nothing was delivered by one
-	// Given is the SchedulingKey that the release was given before, and that the form None
-	// takes away. Any other one is left alone by it.
+	Record        string         // the value of RecordAnnotation, or empty
+	// Given is the value previously delivered under SchedulingKey. The None form removes that key
+	// only if it still has this value.
 	Given jsontext.Value
-	// Elsewhere says that Helm merges Values over others, which are not read here.
+	// Elsewhere is true if Helm merges Values over values from spec.valuesFrom, which are not read here.
 	Elsewhere bool
 }
 
-// Deliver gives the release with a class in this form, in place of whatever was delivered
-// before. The class is an affinityclass.Scheduling in JSON, empty for none. What could
-// not be delivered as it is written, or where a user's word has to give way, is told in
-// notes for people.
+// Deliver undoes any previous delivery and returns the release with the class delivered in this
+// form. The class is an affinityclass.Scheduling in JSON, or empty for no class. The returned
+// warnings describe what could not be delivered and which user values were overridden.
 func (d *Delivery) Deliver(r Release, class jsontext.Value) (Release, []string) {
-	r = r.takeBack()
+	r = r.undo()
 	switch d.Form {
 	case Scheduling:
 		r.Values = withScheduling(r.Values, class)
 		return r, nil
 	case None:
-		if top, ok := (&tree{text: r.Values}).at([]string{SchedulingKey}); ok && !empty(r.Given) && same(top, r.Given) {
+		if top, ok := (&tree{text: r.Values}).get([]string{SchedulingKey}); ok && !isNull(r.Given) && equalJSON(top, r.Given) {
 			r.Values = withScheduling(r.Values, nil)
 		}
 		return r, nil
 	}
 	r.Values = withScheduling(r.Values, nil)
-	parsed, ok := parse(class)
+	parsed, ok := parseClass(class)
 	switch {
 	case !ok:
 		return r, nil
 	case d.Form == PostRenderer:
-		return r.rendered(parsed, class), beyondRenderers(parsed)
+		return r.withPostRenderer(parsed, class), postRendererWarnings(parsed)
 	default:
-		return r.placed(d.Values, parsed, class)
+		return r.withValues(d.Values, parsed, class)
 	}
 }
 
-// beyondRenderers says what a post renderer cannot do, in notes that each fit a warning.
-func beyondRenderers(class *affinityclass.Scheduling) []string {
+// postRendererWarnings lists the limits of a post renderer. Each must fit in one admission warning.
+func postRendererWarnings(class *affinityclass.Scheduling) []string {
 	notes := []string{
 		"the class is set by a post renderer: it reaches no Pods of HelmReleases that the chart deploys, nor of hooks before helm-controller 1.6 or with postRenderStrategy nohooks",
 		"nor does it reach what stands in a list of an operator's resource, such as spec.pools of a MinIO Tenant, or in a part that may be absent",
 	}
-	if len(class.Tolerations) > 0 || !onlyLabels(class) {
+	if len(class.Tolerations) > 0 || !isNodeSelectorOnly(class) {
 		notes = append(notes, "and it puts the tolerations and the required node affinity of the class in place of the chart's own")
 	}
 	return notes
 }
 
-// parse reads a class; false for none, and for what was never one.
-func parse(class jsontext.Value) (*affinityclass.Scheduling, bool) {
+// parseClass decodes a class. It returns false if the class is empty or invalid.
+func parseClass(class jsontext.Value) (*affinityclass.Scheduling, bool) {
 	var parsed affinityclass.Scheduling
-	if empty(class) || json.Unmarshal(class, &parsed) != nil || parsed.NodeAffinity.Required == nil {
+	if isNull(class) || json.Unmarshal(class, &parsed) != nil || parsed.NodeAffinity.Required == nil {
 		return nil, false
 	}
 	return &parsed, true
 }
 
-// withScheduling is the values with the platform's key set, or without it.
+// withScheduling returns the values with SchedulingKey set to class, or removed if class is empty.
 func withScheduling(values, class jsontext.Value) jsontext.Value {
-	fields, ok := object(values)
+	fields, ok := objectFields(values)
 	have, there := fields[SchedulingKey]
 	switch {
-	case !ok || empty(class) && !there || there && !empty(class) && same(have, class):
+	case !ok || isNull(class) && !there || there && !isNull(class) && equalJSON(have, class):
 		return values
-	case empty(class):
+	case isNull(class):
 		delete(fields, SchedulingKey)
 	default:
 		fields[SchedulingKey] = class
 	}
-	return text(fields)
+	return marshal(fields)
 }
 
-// onlyLabels says whether a node selector says the whole class.
-func onlyLabels(class *affinityclass.Scheduling) bool {
+// isNodeSelectorOnly reports whether a node selector alone expresses the whole class.
+func isNodeSelectorOnly(class *affinityclass.Scheduling) bool {
 	terms := class.NodeAffinity.Required.NodeSelectorTerms
 	return len(class.NodeSelector) > 0 && len(terms) == 1 &&
 		len(terms[0].MatchExpressions) == len(class.NodeSelector) && len(terms[0].MatchFields) == 0

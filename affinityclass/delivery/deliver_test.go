@@ -19,8 +19,8 @@ import (
 
 const zone = "topology.kubernetes.io/zone"
 
-// given is a class as charts are given it.
-func given(t testing.TB, name string, spec v1alpha1.AffinityClassSpec) jsontext.Value {
+// classJSON returns a class in the format that charts receive.
+func classJSON(t testing.TB, name string, spec v1alpha1.AffinityClassSpec) jsontext.Value {
 	t.Helper()
 	class := &v1alpha1.AffinityClass{Spec: spec}
 	class.Name = name
@@ -35,13 +35,13 @@ func given(t testing.TB, name string, spec v1alpha1.AffinityClassSpec) jsontext.
 	return text
 }
 
-func labelled(t testing.TB, value string) jsontext.Value {
-	return given(t, value, v1alpha1.AffinityClassSpec{NodeSelector: map[string]string{zone: value}})
+func zoneClass(t testing.TB, value string) jsontext.Value {
+	return classJSON(t, value, v1alpha1.AffinityClassSpec{NodeSelector: map[string]string{zone: value}})
 }
 
-// fast has all that a class can have.
-func fast(t testing.TB) jsontext.Value {
-	return given(t, "fast", v1alpha1.AffinityClassSpec{
+// fullClass returns a class with a node selector, terms and tolerations.
+func fullClass(t testing.TB) jsontext.Value {
+	return classJSON(t, "fast", v1alpha1.AffinityClassSpec{
 		NodeSelector: map[string]string{"disk": "ssd"},
 		NodeSelectorTerms: []v1alpha1.NodeSelectorTerm{
 			{MatchExpressions: []v1alpha1.NodeSelectorRequirement{{Key: zone, Operator: corev1.NodeSelectorOpIn, Values: []string{"dc1", "dc2"}}}},
@@ -68,7 +68,7 @@ var places = map[string]delivery.Part{
 	`db.a\.b`: delivery.Tolerations,
 }
 
-func TestAClassAtTheChartsOwnPlaces(t *testing.T) {
+func TestDeliver_ValuesForm(t *testing.T) {
 	const wanted = `{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[` +
 		`{"matchExpressions":[%[1]s{"key":"disk","operator":"In","values":["ssd"]},{"key":"topology.kubernetes.io/zone","operator":"In","values":["dc1","dc2"]}]},` +
 		`{"matchExpressions":[%[1]s{"key":"disk","operator":"In","values":["ssd"]},{"key":"gpu","operator":"Exists"}]}]}}`
@@ -80,22 +80,22 @@ func TestAClassAtTheChartsOwnPlaces(t *testing.T) {
 		want   string
 		notes  []string
 	}{
-		{"where nothing was", map[string]delivery.Part{"a.nodeSelector": delivery.NodeSelector}, labelled(t, "dc1"), ``, `{"a":{"nodeSelector":{"` + zone + `":"dc1"}}}`, nil},
-		{"beside a selector of the user's", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}, labelled(t, "dc1"), `{"nodeSelector":{"disk":"hdd"}}`,
+		{"where nothing was", map[string]delivery.Part{"a.nodeSelector": delivery.NodeSelector}, zoneClass(t, "dc1"), ``, `{"a":{"nodeSelector":{"` + zone + `":"dc1"}}}`, nil},
+		{"beside a selector of the user's", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}, zoneClass(t, "dc1"), `{"nodeSelector":{"disk":"hdd"}}`,
 			`{"nodeSelector":{"disk":"hdd","` + zone + `":"dc1"}}`, nil},
-		{"in place of another value, with a warning", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}, labelled(t, "dc1"), `{"nodeSelector":{"` + zone + `":"dc2"}}`,
+		{"in place of another value, with a warning", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}, zoneClass(t, "dc1"), `{"nodeSelector":{"` + zone + `":"dc2"}}`,
 			`{"nodeSelector":{"` + zone + `":"dc1"}}`, []string{`spec.values.nodeSelector: ` + zone + ` is "dc1", and not "dc2", as AffinityClass "dc1" has it`}},
-		{"terms with those of the user", map[string]delivery.Part{"affinity": delivery.Affinity, "tolerations": delivery.Tolerations}, fast(t),
+		{"terms with those of the user", map[string]delivery.Part{"affinity": delivery.Affinity, "tolerations": delivery.Tolerations}, fullClass(t),
 			`{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"mine","operator":"Exists"}]}]}},"podAntiAffinity":{}},"tolerations":[{"key":"old"}]}`,
 			`{"affinity":{"nodeAffinity":` + fmt.Sprintf(wanted, `{"key":"mine","operator":"Exists"},`) + `,"podAntiAffinity":{}},"tolerations":[{"key":"old"},{"key":"fast","operator":"Exists"}]}`, nil},
 		{"a selector says it all: charts drop their own affinity for one that they are given", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector, "affinity": delivery.Affinity},
-			labelled(t, "dc1"), `{}`, `{"nodeSelector":{"` + zone + `":"dc1"}}`, nil},
-		{"a class that the places cannot say", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}, fast(t), `{}`, `{"nodeSelector":{"disk":"ssd"}}`, []string{
+			zoneClass(t, "dc1"), `{}`, `{"nodeSelector":{"` + zone + `":"dc1"}}`, nil},
+		{"a class that the places cannot say", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}, fullClass(t), `{}`, `{"nodeSelector":{"disk":"ssd"}}`, []string{
 			`no place of the chart takes an affinity, and AffinityClass "fast" has nodeSelectorTerms: its Pods will not keep it`,
 			`no place of the chart takes tolerations, and AffinityClass "fast" has some: its Pods may stay Pending`}},
-		{"something in the way", map[string]delivery.Part{"a.nodeSelector": delivery.NodeSelector, "nodeSelector": delivery.NodeSelector}, labelled(t, "dc1"), `{"a":"x","nodeSelector":[]}`, `{"a":"x","nodeSelector":[]}`, []string{
+		{"something in the way", map[string]delivery.Part{"a.nodeSelector": delivery.NodeSelector, "nodeSelector": delivery.NodeSelector}, zoneClass(t, "dc1"), `{"a":"x","nodeSelector":[]}`, `{"a":"x","nodeSelector":[]}`, []string{
 			`spec.values.a.nodeSelector: it is not given the class: something above it is no object`, `spec.values.nodeSelector: it is not given the class: it is no object`}},
-		{"without the key that a closed schema refuses", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}, labelled(t, "dc1"), `{"_scheduling":{}}`, `{"nodeSelector":{"` + zone + `":"dc1"}}`, nil},
+		{"without the key that a closed schema refuses", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}, zoneClass(t, "dc1"), `{"_scheduling":{}}`, `{"nodeSelector":{"` + zone + `":"dc1"}}`, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			form := delivery.Delivery{Form: delivery.Values, Values: tt.places}
@@ -110,9 +110,9 @@ func TestAClassAtTheChartsOwnPlaces(t *testing.T) {
 	}
 }
 
-// written are values as a user may have them at the places, and beside them.
-func written(dice *rand.Rand) jsontext.Value {
-	pick := func(texts ...string) string { return texts[dice.IntN(len(texts))] }
+// randomValues returns random user values at and next to the delivery paths.
+func randomValues(rng *rand.Rand) jsontext.Value {
+	pick := func(texts ...string) string { return texts[rng.IntN(len(texts))] }
 	selector := func() string {
 		return pick(`{}`, `null`, `{"disk":"hdd"}`, `{"`+zone+`":"dc2"}`, `{"`+zone+`":"dc1","x":"y"}`, `{"disk":"ssd"}`, `7`)
 	}
@@ -126,7 +126,7 @@ func written(dice *rand.Rand) jsontext.Value {
 	}
 	var fields []string
 	add := func(key, value string) {
-		if dice.IntN(2) == 0 {
+		if rng.IntN(2) == 0 {
 			fields = append(fields, `"`+key+`":`+value)
 		}
 	}
@@ -136,26 +136,29 @@ func written(dice *rand.Rand) jsontext.Value {
 	add("affinity", pick(`null`, `{"podAntiAffinity":{}}`, `{"nodeAffinity":`+affinity()+`}`))
 	add("web", pick(`null`, `{}`, `{"image":"i"}`, `{"placement":null}`, `{"placement":{"nodeSelector":`+selector()+`}}`, `{"placement":{"nodeAffinity":`+affinity()+`}}`, `[]`))
 	add("db", pick(`{}`, `{"a.b":`+tolerations()+`}`))
-	if len(fields) == 0 && dice.IntN(2) == 0 {
+	if len(fields) == 0 && rng.IntN(2) == 0 {
 		return nil
 	}
 	return jsontext.Value("{" + strings.Join(fields, ",") + "}")
 }
 
-// forms are those that leave nothing but what they record.
-func forms() []delivery.Delivery {
+// recordedForms returns the forms that record everything that they change.
+func recordedForms() []delivery.Delivery {
 	return []delivery.Delivery{{Form: delivery.Values, Values: places}, {Form: delivery.PostRenderer}, {Form: delivery.Values, Values: map[string]delivery.Part{"web.placement.nodeSelector": delivery.NodeSelector}}}
 }
 
-func TestDeliveryIsDerivedReplacedAndRemoved(t *testing.T) {
-	classes := []jsontext.Value{labelled(t, "dc1"), labelled(t, "dc2"), fast(t)}
+func TestDeliver_IdempotentAndReversible(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs 1,500 random cases")
+	}
+	classes := []jsontext.Value{zoneClass(t, "dc1"), zoneClass(t, "dc2"), fullClass(t)}
 	for seed := range uint64(1500) {
-		dice := rand.New(rand.NewPCG(seed, 1))
-		all := forms()
-		first, second := all[dice.IntN(len(all))], all[dice.IntN(len(all))]
-		a, b := classes[dice.IntN(len(classes))], classes[dice.IntN(len(classes))]
-		original := delivery.Release{Values: written(dice)}
-		if dice.IntN(2) == 0 {
+		rng := rand.New(rand.NewPCG(seed, 1))
+		all := recordedForms()
+		first, second := all[rng.IntN(len(all))], all[rng.IntN(len(all))]
+		a, b := classes[rng.IntN(len(classes))], classes[rng.IntN(len(classes))]
+		original := delivery.Release{Values: randomValues(rng)}
+		if rng.IntN(2) == 0 {
 			original.PostRenderers = jsontext.Value(`[{"kustomize":{"images":[{"name":"i"}]}}]`)
 		}
 		say := func(r delivery.Release) string {
@@ -178,15 +181,15 @@ func TestDeliveryIsDerivedReplacedAndRemoved(t *testing.T) {
 	}
 }
 
-// A GitOps controller writes over what was derived, or merges its own under it; a person
-// edits what the cluster shows.
-func TestWhatAUserChangesMeanwhileIsTheUsers(t *testing.T) {
+// After delivery, a GitOps controller may overwrite the values or a person may edit them. Undoing
+// the delivery must keep those changes.
+func TestDeliver_UndoKeepsUserEdits(t *testing.T) {
 	form := delivery.Delivery{Form: delivery.Values, Values: map[string]delivery.Part{
 		"nodeSelector": delivery.NodeSelector, "tolerations": delivery.Tolerations, "affinity": delivery.NodeAffinity,
 	}}
 	const term = `{"matchExpressions":[{"key":%q,"operator":"Exists"}]}`
 	before := delivery.Release{Values: jsontext.Value(`{"nodeSelector":{"` + zone + `":"dc2"},"tolerations":[{"key":"a"}]}`)}
-	had, _ := form.Deliver(before, fast(t))
+	had, _ := form.Deliver(before, fullClass(t))
 	for _, tt := range []struct{ name, now, want string }{
 		{"all is written anew", string(before.Values), string(before.Values)},
 		{"a pair is added to what is shown", `{"nodeSelector":{"disk":"ssd","` + zone + `":"dc2","x":"y"},"tolerations":[{"key":"a"},{"key":"fast","operator":"Exists"},{"key":"b"}]}`,
@@ -206,9 +209,9 @@ func TestWhatAUserChangesMeanwhileIsTheUsers(t *testing.T) {
 	}
 }
 
-func TestARecordThatAnybodyMayHaveWrittenBreaksNothing(t *testing.T) {
+func TestDeliver_IgnoresInvalidRecord(t *testing.T) {
 	form := delivery.Delivery{Form: delivery.Scheduling}
-	for _, record := range []string{`{`, `[]`, `{"class":7}`, `{"class":{}}`, `{"class":` + string(labelled(t, "dc1")) + `,"places":[{"path":[]},{"path":["a"],"part":"x","made":-9},{"path":["a",""],"made":99}]}`, strings.Repeat("x", 1<<17)} {
+	for _, record := range []string{`{`, `[]`, `{"class":7}`, `{"class":{}}`, `{"class":` + string(zoneClass(t, "dc1")) + `,"places":[{"path":[]},{"path":["a"],"part":"x","made":-9},{"path":["a",""],"made":99}]}`, strings.Repeat("x", 1<<17)} {
 		got, _ := form.Deliver(delivery.Release{Values: jsontext.Value(`{"a":{"b":1}}`), Record: record}, nil)
 		if got.Record != "" || canonical(t, got.Values) != `{"a":{"b":1}}` {
 			t.Errorf("%.80s: got %s", record, got.Values)
@@ -216,8 +219,8 @@ func TestARecordThatAnybodyMayHaveWrittenBreaksNothing(t *testing.T) {
 	}
 }
 
-// Whoever writes a record chooses how much is to be compared with how much.
-func TestWhatIsLongerThanAClassIsJoinedWithStaysAsItIs(t *testing.T) {
+// The record is untrusted, so it must not be able to trigger an expensive comparison.
+func TestDeliver_UndoSkipsOversizedInput(t *testing.T) {
 	affinity := func(terms string) string {
 		return `{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[` + terms + `]}}`
 	}
@@ -241,7 +244,7 @@ func TestWhatIsLongerThanAClassIsJoinedWithStaysAsItIs(t *testing.T) {
 	}
 }
 
-func TestPlacesAreWrittenWithoutLongRepetitions(t *testing.T) {
+func TestConfigFor_LimitsAliases(t *testing.T) {
 	text := "a: &a " + strings.Repeat("x", 16<<10) + "\nb: [" + strings.Repeat("*a,", 4000) + "*a]"
 	_, err := delivery.Config{}.For("web", map[string]string{delivery.ValuesAnnotation: text})
 	if err == nil || !strings.Contains(err.Error(), "aliases") {
@@ -249,19 +252,19 @@ func TestPlacesAreWrittenWithoutLongRepetitions(t *testing.T) {
 	}
 }
 
-func TestWhatStandsAtAPlaceIsKeptOrLeftAlone(t *testing.T) {
+func TestDeliver_SkipsOversizedValue(t *testing.T) {
 	form := delivery.Delivery{Form: delivery.Values, Values: map[string]delivery.Part{"a": delivery.NodeSelector, "nodeSelector": delivery.NodeSelector}}
 	values := `{"nodeSelector":{"x":"` + strings.Repeat("y", 64<<10) + `"}}`
-	got, notes := form.Deliver(delivery.Release{Values: jsontext.Value(values)}, labelled(t, "dc1"))
+	got, notes := form.Deliver(delivery.Release{Values: jsontext.Value(values)}, zoneClass(t, "dc1"))
 	if string(got.Values) != values || len(notes) != 1 || !strings.Contains(notes[0], "too long to be kept") {
 		t.Errorf("%q: %.300s", notes, got.Values)
 	}
 }
 
-func TestAPostRendererOfOursStandsFirst(t *testing.T) {
+func TestDeliver_PostRendererRunsFirst(t *testing.T) {
 	form := delivery.Delivery{Form: delivery.PostRenderer}
 	user := jsontext.Value(`[{"kustomize":{"patches":[{"patch":"# mine"}]}}]`)
-	got, _ := form.Deliver(delivery.Release{PostRenderers: user}, labelled(t, "dc1"))
+	got, _ := form.Deliver(delivery.Release{PostRenderers: user}, zoneClass(t, "dc1"))
 	var list []struct {
 		Kustomize struct {
 			Patches []struct {
@@ -288,40 +291,40 @@ func TestAPostRendererOfOursStandsFirst(t *testing.T) {
 	t.Logf("%d patches, %d bytes", len(kinds), len(got.PostRenderers))
 }
 
-func TestAPostRendererSaysWhatItCannotDo(t *testing.T) {
+func TestDeliver_PostRendererWarnings(t *testing.T) {
 	form := delivery.Delivery{Form: delivery.PostRenderer}
-	for class, want := range map[string]int{string(labelled(t, "dc1")): 2, string(fast(t)): 3} {
+	for class, want := range map[string]int{string(zoneClass(t, "dc1")): 2, string(fullClass(t)): 3} {
 		_, notes := form.Deliver(delivery.Release{}, jsontext.Value(class))
 		if len(notes) != want {
 			t.Errorf("%q", notes)
 		}
 		for _, note := range notes {
-			if len(note) > 200 { // a warning has 256 bytes, with the release
+			if len(note) > 200 { // a warning is limited to 256 bytes, including the release name
 				t.Errorf("%d bytes: %s", len(note), note)
 			}
 		}
 	}
 }
 
-func TestAListThatTakesThePlaceOfAnotherIsToldOf(t *testing.T) {
+func TestDeliver_WarnsWhenValuesFromListIsReplaced(t *testing.T) {
 	form := delivery.Delivery{Form: delivery.Values, Values: map[string]delivery.Part{
 		"nodeSelector": delivery.NodeSelector, "tolerations": delivery.Tolerations, "affinity": delivery.Affinity, "mine": delivery.Tolerations,
 	}}
 	release := delivery.Release{Values: jsontext.Value(`{"mine":[{"key":"a"}]}`), Elsewhere: true}
-	_, notes := form.Deliver(release, fast(t))
+	_, notes := form.Deliver(release, fullClass(t))
 	if len(notes) != 2 || !strings.HasPrefix(notes[0], "spec.values.affinity: it takes the place of any list") || !strings.HasPrefix(notes[1], "spec.values.tolerations: ") {
 		t.Errorf("notes %q", notes)
 	}
 }
 
-// What a platform has configured anew is seen on each release that has its class by the old way.
-func TestADeliveryOfBeforeIsRecognised(t *testing.T) {
+// After a configuration change, Differs must find each release that still uses the old delivery.
+func TestConfig_Differs(t *testing.T) {
 	const config = "deliveries:\n- {chart: traefik, delivery: values, values: {nodeSelector: nodeSelector}}\n- {chart: redis, delivery: postRenderer}\n- {chart: own, delivery: none}"
 	now, err := delivery.ReadConfig([]byte(config))
 	if err != nil {
 		t.Fatal(err)
 	}
-	class := labelled(t, "dc1")
+	class := zoneClass(t, "dc1")
 	for _, tt := range []struct {
 		name, chart string
 		had         delivery.Delivery

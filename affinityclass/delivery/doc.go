@@ -1,9 +1,10 @@
-// Package delivery hands a class to the chart of a release, in the form that the release
-// or the platform says: as a value of ours, at the chart's own places in its values, by a
-// post renderer, or not at all.
+// Package delivery passes an AffinityClass to the chart of a HelmRelease by editing the release.
 //
-// It is pure: from a release, a form and a class it makes the release that bears the
-// class. What is of ours is replaced by the next one and taken away without one, and what
-// a user wrote at the same place comes back as it was. Nothing here decides anything:
-// the Pods are judged, whatever reached their chart.
+// There are four forms: the _scheduling value that cozy-lib reads, paths in the chart's own values,
+// a kustomize post renderer, and none. An annotation on the release or the server's [Config] selects
+// the form.
+//
+// Delivery is reversible. An annotation records the user's original values, which are restored when
+// the class changes or is removed. The package does no I/O and enforces nothing: admission validates
+// the Pods however the class was delivered.
 package delivery

@@ -7,16 +7,16 @@ import (
 	"strings"
 )
 
-// The annotations of a HelmRelease that have to do with delivery. The first two are a
-// user's.
+// The HelmRelease annotations that control delivery. The server writes RecordAnnotation, and users
+// write the others.
 const (
-	// FormAnnotation is a Form.
+	// FormAnnotation selects the Form.
 	FormAnnotation = "affinity.cozystack.io/delivery"
-	// ValuesAnnotation is a YAML map from places in the values to the Part that each takes.
+	// ValuesAnnotation is a YAML map from paths in spec.values to the Part delivered at each.
 	ValuesAnnotation = "affinity.cozystack.io/values"
-	// RecordAnnotation is what was delivered, and what stood there before.
+	// RecordAnnotation records the delivered class and the values that it replaced.
 	RecordAnnotation = "affinity.cozystack.io/delivered"
-	// InjectAnnotation with the value "false" is the older name of the form None.
+	// InjectAnnotation set to "false" is the older way to select the None form.
 	InjectAnnotation = "affinity.cozystack.io/inject-values"
 )
 
@@ -25,16 +25,16 @@ type Form string
 
 // The forms.
 const (
-	Scheduling   Form = "scheduling"   // as _scheduling among the values, for charts with cozy-lib
-	Values       Form = "values"       // at places in the values that the chart has by itself
-	PostRenderer Form = "postRenderer" // in what the chart has rendered
+	Scheduling   Form = "scheduling"   // as the _scheduling value, for charts that use cozy-lib
+	Values       Form = "values"       // at paths in the chart's own values
+	PostRenderer Form = "postRenderer" // by patching the rendered manifests
 	None         Form = "none"
 )
 
-// Part is what of a class a place takes.
+// Part is the piece of a class that is delivered at one path.
 type Part string
 
-// The parts, named as the fields of a Pod spec whose form they have.
+// The parts, named after the Pod spec fields whose format they have.
 const (
 	NodeSelector Part = "nodeSelector"
 	Affinity     Part = "affinity"
@@ -42,34 +42,34 @@ const (
 	Tolerations  Part = "tolerations"
 )
 
-// Delivery is a form with what it needs.
+// Delivery is a form and its parameters.
 type Delivery struct {
 	Form Form `json:"delivery"`
-	// Values are the places of the form Values. A place is a path of keys joined by dots; a
-	// dot inside a key is written \. as for helm --set.
+	// Values maps paths to parts for the Values form. A path is a list of keys joined by dots.
+	// A dot inside a key is written \. as for helm --set.
 	Values map[string]Part `json:"values,omitempty"`
 }
 
-// Bounds of what a user may write: each place costs work at every change of a release.
+// Limits on user input, because every path is processed at each update of a release.
 const (
-	maxPlaces = 128
-	maxSteps  = 16
+	maxPaths     = 128
+	maxPathDepth = 16
 )
 
-// Validate says what is wrong with a delivery, with the key of the place.
+// Validate checks the form and its paths. The error names the invalid path.
 func (d *Delivery) Validate() error {
 	switch d.Form {
 	case Scheduling, PostRenderer, None:
 		return nil
 	case Values:
-		return validatePlaces(d.Values)
+		return validatePaths(d.Values)
 	}
 	return fmt.Errorf("%q is none of %s, %s, %s and %s", d.Form, Scheduling, Values, PostRenderer, None)
 }
 
-func validatePlaces(places map[string]Part) error {
-	if len(places) == 0 || len(places) > maxPlaces {
-		return fmt.Errorf("values: name 1 to %d places, such as nodeSelector: nodeSelector", maxPlaces)
+func validatePaths(places map[string]Part) error {
+	if len(places) == 0 || len(places) > maxPaths {
+		return fmt.Errorf("values: name 1 to %d places, such as nodeSelector: nodeSelector", maxPaths)
 	}
 	paths := make(map[string][]string, len(places))
 	for _, place := range slices.Sorted(maps.Keys(places)) {
@@ -77,7 +77,7 @@ func validatePlaces(places map[string]Part) error {
 			return fmt.Errorf("values[%s]: %q is none of %s, %s, %s and %s", place, places[place], NodeSelector, Affinity, NodeAffinity, Tolerations)
 		}
 		steps := splitPath(place)
-		if len(steps) > maxSteps || slices.Contains(steps, "") || strings.ContainsAny(place, "[]") {
+		if len(steps) > maxPathDepth || slices.Contains(steps, "") || strings.ContainsAny(place, "[]") {
 			return fmt.Errorf("values[%s]: it is no path such as controller.nodeSelector", place)
 		}
 		paths[place] = steps
@@ -92,7 +92,7 @@ func validatePlaces(places map[string]Part) error {
 	return nil
 }
 
-// splitPath gives the keys of a path.
+// splitPath splits a path into its unescaped keys.
 func splitPath(path string) []string {
 	const dot = "\x00"
 	steps := strings.Split(strings.ReplaceAll(path, `\.`, dot), ".")
@@ -102,7 +102,7 @@ func splitPath(path string) []string {
 	return steps
 }
 
-// joinPath is the path of these keys.
+// joinPath is the inverse of splitPath.
 func joinPath(steps []string) string {
 	escaped := make([]string, len(steps))
 	for i, step := range steps {
@@ -111,11 +111,11 @@ func joinPath(steps []string) string {
 	return strings.Join(escaped, ".")
 }
 
-// ClosedSchemaAdvice is what to do about a chart whose schema of values refuses SchedulingKey.
+// ClosedSchemaAdvice tells the user what to do when a chart's values schema rejects SchedulingKey.
 const ClosedSchemaAdvice = "the schema of its chart refuses " + SchedulingKey + " among the values, so that it cannot be installed in a class; deliver the class in another form, by the annotation " +
 	FormAnnotation + ": " + string(Values) + ", " + string(PostRenderer) + " or " + string(None) + "; affinityctl deliver proposes one"
 
-// Error is about an annotation of a release.
+// Error reports an invalid annotation on a release.
 type Error struct {
 	Annotation string
 	Err        error

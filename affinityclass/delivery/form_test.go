@@ -17,7 +17,7 @@ deliveries:
 - {chart: closed, delivery: postRenderer}
 `
 
-func TestWhoSaysHowAClassIsDelivered(t *testing.T) {
+func TestConfigFor_Precedence(t *testing.T) {
 	config, err := delivery.ReadConfig([]byte(configured))
 	if err != nil {
 		t.Fatal(err)
@@ -29,7 +29,7 @@ func TestWhoSaysHowAClassIsDelivered(t *testing.T) {
 		name, chart string
 		annotations map[string]string
 		want        delivery.Delivery
-		wrong       string // the annotation that is
+		wrong       string // the annotation that is invalid, if any
 	}{
 		{"nobody", "web", nil, delivery.Delivery{Form: delivery.Scheduling}, ""},
 		{"the platform", "traefik", nil, delivery.Delivery{Form: delivery.Values, Values: at("nodeSelector")}, ""},
@@ -58,7 +58,7 @@ func TestWhoSaysHowAClassIsDelivered(t *testing.T) {
 	}
 }
 
-func TestAConfigurationThatIsWrongSaysWhere(t *testing.T) {
+func TestReadConfig_ErrorNamesField(t *testing.T) {
 	for text, want := range map[string]string{
 		"deliveries: [{delivery: none}]":                             "deliveries[0].chart",
 		"deliveries: [{chart: a, delivery: values}]":                 "deliveries[0].values",
@@ -71,8 +71,8 @@ func TestAConfigurationThatIsWrongSaysWhere(t *testing.T) {
 	}
 }
 
-// The chart's example is for well-known charts.
-func TestTheExampleOfTheChartIsRead(t *testing.T) {
+// The webhook chart ships an example configuration for well-known charts.
+func TestReadConfig_ChartExample(t *testing.T) {
 	text, err := os.ReadFile("../../charts/affinity-webhook/examples/deliveries.yaml")
 	if err != nil {
 		t.Fatal(err)

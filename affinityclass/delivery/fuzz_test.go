@@ -8,8 +8,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 )
 
-// FuzzDeliver gives a class to whatever a tenant may write, a forged record included: what comes of
-// it is JSON, and can be given another and be rid of it.
+// FuzzDeliver delivers a class to arbitrary user input, including a forged record. The result must
+// be valid JSON, and it must be possible to replace the class and then remove it.
 func FuzzDeliver(f *testing.F) {
 	const places = "{a.nodeSelector: nodeSelector, affinity: affinity, t: tolerations}"
 	const record = `{"class":{"affinityClass":"dc1","nodeSelector":{"a":"b"}},"places":[{"path":["a","nodeSelector"],"part":"nodeSelector"}]}`
@@ -25,7 +25,7 @@ func FuzzDeliver(f *testing.F) {
 		if err != nil || !valid(r.Values) || !valid(r.PostRenderers) {
 			return
 		}
-		for _, class := range []jsontext.Value{fast(t), labelled(t, "dc1"), nil} {
+		for _, class := range []jsontext.Value{fullClass(t), zoneClass(t, "dc1"), nil} {
 			if r, _ = by.Deliver(r, class); !valid(r.Values) || !valid(r.PostRenderers) {
 				t.Fatalf("given %s: %+v", class, r)
 			}

@@ -11,8 +11,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 )
 
-func joinPairs(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error) {
-	pairs, ok := object(was)
+// mergeNodeSelector adds the class's node selector to the user's. The class wins a conflict.
+func mergeNodeSelector(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error) {
+	pairs, ok := objectFields(was)
 	if !ok {
 		return nil, errors.New("it is no object")
 	}
@@ -20,35 +21,36 @@ func joinPairs(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.Va
 		return was, nil
 	}
 	for key, value := range class.NodeSelector {
-		pairs[key] = text(value)
+		pairs[key] = marshal(value)
 	}
-	return text(pairs), nil
+	return marshal(pairs), nil
 }
 
-func partPairs(now, was jsontext.Value, class *affinityclass.Scheduling) jsontext.Value {
-	pairs, ok := object(now)
-	if !ok || empty(now) {
+// unmergeNodeSelector removes the class's labels from now and restores those that they replaced.
+func unmergeNodeSelector(now, was jsontext.Value, class *affinityclass.Scheduling) jsontext.Value {
+	pairs, ok := objectFields(now)
+	if !ok || isNull(now) {
 		return now
 	}
-	before, _ := object(was)
+	before, _ := objectFields(was)
 	for key, value := range class.NodeSelector {
 		switch {
-		case !same(pairs[key], text(value)):
+		case !equalJSON(pairs[key], marshal(value)):
 		case before[key] == nil:
 			delete(pairs, key)
 		default:
 			pairs[key] = before[key]
 		}
 	}
-	return orNothing(pairs, len(pairs), was)
+	return marshalUnlessEmpty(pairs, len(pairs), was)
 }
 
-// conflicts are the pairs of a user that have to give way, in words.
-func conflicts(was jsontext.Value, class *affinityclass.Scheduling) []string {
-	before, _ := object(was)
+// selectorConflicts describes each of the user's labels that the class overrides.
+func selectorConflicts(was jsontext.Value, class *affinityclass.Scheduling) []string {
+	before, _ := objectFields(was)
 	var found []string
 	for _, key := range slices.Sorted(maps.Keys(class.NodeSelector)) {
-		if value, ours := before[key], text(class.NodeSelector[key]); !empty(value) && !same(value, ours) {
+		if value, ours := before[key], marshal(class.NodeSelector[key]); !isNull(value) && !equalJSON(value, ours) {
 			found = append(found, fmt.Sprintf("%s is %s, and not %s, as AffinityClass %q has it", key, ours, value, class.AffinityClass))
 		}
 	}

@@ -6,37 +6,37 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 )
 
-// leaf is what a part comes down to: a value that a class is joined with.
-type leaf struct {
-	below []string // the place
-	// join gives the value with the class in it; unchanged where the class has nothing to
-	// say there. It fails for a value of another form.
-	join func(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error)
-	// part gives a value without what of it is the class's, for one that somebody has
-	// changed since it was joined.
-	part func(now, was jsontext.Value, class *affinityclass.Scheduling) jsontext.Value
+// merger merges one Part of a class into a value, and removes it again.
+type merger struct {
+	below []string // path of the merged value, relative to the configured path
+	// merge returns the user's value with the class added. It returns the value unchanged if the
+	// class has nothing to add, and fails if the value has the wrong type.
+	merge func(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error)
+	// unmerge removes the class from a value that was edited after the merge.
+	unmerge func(now, was jsontext.Value, class *affinityclass.Scheduling) jsontext.Value
 }
 
-const required = "requiredDuringSchedulingIgnoredDuringExecution"
+const requiredKey = "requiredDuringSchedulingIgnoredDuringExecution"
 
-// leafOf is the leaf of a part.
-func leafOf(part Part) leaf {
+// mergerFor returns the merger of a part.
+func mergerFor(part Part) merger {
 	switch part {
 	case NodeSelector:
-		return leaf{nil, joinPairs, partPairs}
+		return merger{nil, mergeNodeSelector, unmergeNodeSelector}
 	case Tolerations:
-		return leaf{nil, joinTolerations, partTolerations}
+		return merger{nil, mergeTolerations, unmergeTolerations}
 	case NodeAffinity:
-		return leaf{[]string{required, "nodeSelectorTerms"}, joinTerms, partTerms}
+		return merger{[]string{requiredKey, "nodeSelectorTerms"}, mergeTerms, unmergeTerms}
 	default:
-		return leaf{[]string{"nodeAffinity", required, "nodeSelectorTerms"}, joinTerms, partTerms}
+		return merger{[]string{"nodeAffinity", requiredKey, "nodeSelectorTerms"}, mergeTerms, unmergeTerms}
 	}
 }
 
-// orNothing is a value, or nothing where it is left empty and nothing was there.
-func orNothing(value any, length int, was jsontext.Value) jsontext.Value {
-	if length == 0 && empty(was) {
+// marshalUnlessEmpty marshals value. If value has no elements and the original was absent or null,
+// it returns the original.
+func marshalUnlessEmpty(value any, length int, was jsontext.Value) jsontext.Value {
+	if length == 0 && isNull(was) {
 		return was
 	}
-	return text(value)
+	return marshal(value)
 }

@@ -11,20 +11,20 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 )
 
-// placed joins the class with what stands at the places of the values.
-func (r Release) placed(places map[string]Part, class *affinityclass.Scheduling, written jsontext.Value) (Release, []string) {
+// withValues implements the Values form: it merges the class into the value at each path.
+func (r Release) withValues(places map[string]Part, class *affinityclass.Scheduling, written jsontext.Value) (Release, []string) {
 	done, values := record{Class: written}, &tree{text: r.Values}
 	var notes []string
 	length := len(written)
-	all := inOrder(places)
+	all := sortedPlacements(places)
 	for _, p := range all {
-		if p.redundant(all, class) {
+		if p.isRedundant(all, class) {
 			continue
 		}
 		path := joinPath(p.Path)
 		changed, err := p.deliver(values, class)
-		if length += len(p.Was); length > maxRecord || errors.Is(err, errTooLong) {
-			return r, []string{tooLong}
+		if length += len(p.Was); length > maxRecordBytes || errors.Is(err, errTooLong) {
+			return r, []string{recordTooLongWarning}
 		}
 		if err != nil {
 			notes = append(notes, fmt.Sprintf("spec.values.%s: it is not given the class: %v", path, err))
@@ -33,81 +33,81 @@ func (r Release) placed(places map[string]Part, class *affinityclass.Scheduling,
 		if changed {
 			done.Places = append(done.Places, p)
 		}
-		if changed && r.Elsewhere && empty(p.Was) && p.Part != NodeSelector {
+		if changed && r.Elsewhere && isNull(p.Was) && p.Part != NodeSelector {
 			notes = append(notes, fmt.Sprintf("spec.values.%s: it takes the place of any list that spec.valuesFrom has there; repeat yours in spec.values", path))
 		}
 		if p.Part == NodeSelector {
-			for _, conflict := range conflicts(p.Was, class) {
+			for _, conflict := range selectorConflicts(p.Was, class) {
 				notes = append(notes, fmt.Sprintf("spec.values.%s: %s", path, conflict))
 			}
 		}
 	}
-	kept := string(text(done))
-	if len(kept) > maxRecord {
-		return r, []string{tooLong}
+	kept := string(marshal(done))
+	if len(kept) > maxRecordBytes {
+		return r, []string{recordTooLongWarning}
 	}
 	r.Values, r.Record = values.value(), kept
-	return r, append(notes, lacks(places, class)...)
+	return r, append(notes, undeliveredWarnings(places, class)...)
 }
 
-const tooLong = "spec.values: it is not given the class: what stands at the places is too long to be kept"
+const recordTooLongWarning = "spec.values: it is not given the class: what stands at the places is too long to be kept"
 
 var (
-	errInTheWay = errors.New("something above it is no object")
-	errTooLong  = errors.New("it is too long to be kept")
+	errParentNotObject = errors.New("something above it is no object")
+	errTooLong         = errors.New("it is too long to be kept")
 )
 
-// deliver joins the class with what stands at the place, and notes what that was.
-func (p *place) deliver(values *tree, class *affinityclass.Scheduling) (changed bool, err error) {
-	leaf := leafOf(p.Part)
-	steps := slices.Concat(p.Path, leaf.below)
-	was, ok := values.at(steps)
+// deliver merges the class into the value at p.Path and saves the original value in p.
+func (p *placement) deliver(values *tree, class *affinityclass.Scheduling) (changed bool, err error) {
+	m := mergerFor(p.Part)
+	steps := slices.Concat(p.Path, m.below)
+	was, ok := values.get(steps)
 	switch {
 	case !ok:
-		return false, errInTheWay
-	case len(was) > maxRecord:
+		return false, errParentNotObject
+	case len(was) > maxRecordBytes:
 		return false, errTooLong
 	}
-	joined, err := leaf.join(was, class)
+	joined, err := m.merge(was, class)
 	if err != nil {
 		return false, err
 	}
-	if len(joined) > maxRecord {
+	if len(joined) > maxRecordBytes {
 		return false, errTooLong
 	}
 	p.Was = was
-	if same(joined, was) {
+	if equalJSON(joined, was) {
 		return false, nil
 	}
 	p.Made, p.Null = values.set(steps, joined)
 	return true, nil
 }
 
-// redundant says that the node selector beside the place says all that would be said
-// here. Many charts drop an affinity of their own for one that they are given.
-func (p *place) redundant(places []place, class *affinityclass.Scheduling) bool {
-	if p.Part != Affinity && p.Part != NodeAffinity || !onlyLabels(class) {
+// isRedundant reports whether p is an affinity that a sibling node selector makes unnecessary. It
+// is then skipped, because many charts drop their default affinity when they are given one.
+func (p *placement) isRedundant(places []placement, class *affinityclass.Scheduling) bool {
+	if p.Part != Affinity && p.Part != NodeAffinity || !isNodeSelectorOnly(class) {
 		return false
 	}
-	return slices.ContainsFunc(places, func(other place) bool {
+	return slices.ContainsFunc(places, func(other placement) bool {
 		return other.Part == NodeSelector && slices.Equal(other.Path[:len(other.Path)-1], p.Path[:len(p.Path)-1])
 	})
 }
 
-func inOrder(places map[string]Part) []place {
-	all := make([]place, 0, len(places))
+func sortedPlacements(places map[string]Part) []placement {
+	all := make([]placement, 0, len(places))
 	for _, path := range slices.Sorted(maps.Keys(places)) {
-		all = append(all, place{Path: splitPath(path), Part: places[path]})
+		all = append(all, placement{Path: splitPath(path), Part: places[path]})
 	}
 	return all
 }
 
-// lacks says what of the class no place takes.
-func lacks(places map[string]Part, class *affinityclass.Scheduling) []string {
+// undeliveredWarnings describes the parts of the class for which no path is configured.
+func undeliveredWarnings(places map[string]Part, class *affinityclass.Scheduling) []string {
 	parts := slices.Collect(maps.Values(places))
 	affinity := slices.Contains(parts, Affinity) || slices.Contains(parts, NodeAffinity)
 	var notes []string
-	if !affinity && !onlyLabels(class) {
+	if !affinity && !isNodeSelectorOnly(class) {
 		notes = append(notes, fmt.Sprintf("no place of the chart takes an affinity, and AffinityClass %q has nodeSelectorTerms: its Pods will not keep it", class.AffinityClass))
 	}
 	if len(class.Tolerations) > 0 && !slices.Contains(parts, Tolerations) {

@@ -10,69 +10,69 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 )
 
-// record is what was delivered: a class, and the places that it went to. A user may write
-// one as well as the values that it is about, and gains nothing by it.
+// record is the content of RecordAnnotation: the delivered class and the paths that it changed. It
+// is untrusted, but forging it only changes values that the user could edit directly.
 type record struct {
 	Class  jsontext.Value `json:"class"` // an affinityclass.Scheduling
-	Places []place        `json:"places,omitempty"`
+	Places []placement    `json:"places,omitempty"`
 }
 
-// place is a value that a class was joined with.
-type place struct {
+// placement records one value into which the class was merged.
+type placement struct {
 	Path []string       `json:"path"`
 	Part Part           `json:"part"`
-	Was  jsontext.Value `json:"was,omitzero"` // the user's; absent: there was none
-	Made int            `json:"made,omitzero"`
-	Null bool           `json:"null,omitzero"` // the uppermost object that was made was null
+	Was  jsontext.Value `json:"was,omitzero"`  // the user's original value, if there was one
+	Made int            `json:"made,omitzero"` // how many parent objects were created
+	Null bool           `json:"null,omitzero"` // the outermost created object replaced a null
 }
 
-// maxRecord bounds the annotation, in bytes: all of an object's together may have 256 KiB.
-const maxRecord = 64 << 10
+// maxRecordBytes limits the annotation. Kubernetes allows 256 KiB for all annotations of an object.
+const maxRecordBytes = 64 << 10
 
-// Delivered is the class that a record is about; empty for none.
+// Delivered returns the class stored in a RecordAnnotation value, or nil if there is none.
 func Delivered(annotation string) jsontext.Value { return readRecord(annotation).Class }
 
 func readRecord(annotation string) record {
 	var r record
-	if len(annotation) > maxRecord || json.Unmarshal([]byte(annotation), &r) != nil || !r.sound() {
+	if len(annotation) > maxRecordBytes || json.Unmarshal([]byte(annotation), &r) != nil || !r.isValid() {
 		return record{}
 	}
 	return r
 }
 
-// sound says whether the places are such as a class is delivered at.
-func (r *record) sound() bool {
+// isValid reports whether the recorded paths are distinct and would pass validation.
+func (r *record) isValid() bool {
 	places := map[string]Part{}
 	for _, p := range r.Places {
 		path := joinPath(p.Path)
 		if !slices.Equal(splitPath(path), p.Path) {
-			return false // another one would be validated
+			return false // the path does not round-trip, so validation would check a different one
 		}
 		places[path] = p.Part
 	}
-	return len(places) == len(r.Places) && (len(places) == 0 || validatePlaces(places) == nil)
+	return len(places) == len(r.Places) && (len(places) == 0 || validatePaths(places) == nil)
 }
 
-// takeBack is the release as its user wrote it.
-func (r Release) takeBack() Release {
+// undo returns the release as the user wrote it, without any delivered class.
+func (r Release) undo() Release {
 	before := readRecord(r.Record)
 	r.Record = ""
-	r.PostRenderers = withoutOurs(r.PostRenderers)
-	class, ok := parse(before.Class)
-	if !ok || tooLarge(class) {
+	r.PostRenderers = removeGeneratedRenderer(r.PostRenderers)
+	class, ok := parseClass(before.Class)
+	if !ok || exceedsClassLimits(class) {
 		return r
 	}
 	values := &tree{text: r.Values}
 	for _, p := range slices.Backward(before.Places) {
-		p.takeBack(values, class)
+		p.undo(values, class)
 	}
 	r.Values = values.value()
 	return r
 }
 
-// tooLarge says that no AffinityClass can be so large: each of its lists has at most 16
-// elements, and a term has the pairs too.
-func tooLarge(class *affinityclass.Scheduling) bool {
+// exceedsClassLimits reports whether a recorded class is larger than the CRD allows. Each list has
+// at most 16 elements, and each term also includes the node selector's labels.
+func exceedsClassLimits(class *affinityclass.Scheduling) bool {
 	const most = 16
 	terms := class.NodeAffinity.Required.NodeSelectorTerms
 	return max(len(class.NodeSelector), len(class.Tolerations), len(terms)) > most ||
@@ -81,17 +81,17 @@ func tooLarge(class *affinityclass.Scheduling) bool {
 		})
 }
 
-// takeBack leaves what is longer than a class is ever joined with as it is.
-func (p *place) takeBack(values *tree, class *affinityclass.Scheduling) {
-	leaf := leafOf(p.Part)
-	steps := slices.Concat(p.Path, leaf.below)
-	now, ok := values.at(steps)
-	if !ok || now == nil || len(now) > maxRecord {
+// undo restores the user's value at p.Path. It leaves alone a value too large to have been delivered.
+func (p *placement) undo(values *tree, class *affinityclass.Scheduling) {
+	m := mergerFor(p.Part)
+	steps := slices.Concat(p.Path, m.below)
+	now, ok := values.get(steps)
+	if !ok || now == nil || len(now) > maxRecordBytes {
 		return
 	}
 	left := p.Was
-	if joined, err := leaf.join(p.Was, class); err != nil || !same(now, joined) {
-		left = leaf.part(now, p.Was, class)
+	if joined, err := m.merge(p.Was, class); err != nil || !equalJSON(now, joined) {
+		left = m.unmerge(now, p.Was, class)
 	}
 	if len(left) == 0 {
 		values.remove(steps, p.Made, p.Null)

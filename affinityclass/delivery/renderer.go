@@ -12,17 +12,17 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 )
 
-// mark begins each patch of ours: a comment, so that nothing else has to know of it.
-const mark = "# " + RecordAnnotation + "\n"
+// patchMarker starts each generated patch. It is a YAML comment, so kustomize ignores it.
+const patchMarker = "# " + RecordAnnotation + "\n"
 
-// renderer is an element of spec.postRenderers as the HelmRelease of Flux has it.
+// renderer is an element of a HelmRelease's spec.postRenderers.
 type renderer struct {
 	Kustomize struct {
 		Patches []patch `json:"patches"`
 	} `json:"kustomize"`
 }
 
-// patch is one of kustomize's. Group and Kind of its target are regular expressions.
+// patch is a kustomize patch. The Group and Kind of its target are regular expressions.
 type patch struct {
 	Target target `json:"target"`
 	Patch  string `json:"patch"`
@@ -33,56 +33,55 @@ type target struct {
 	Kind  string `json:"kind"`
 }
 
-// rendered has a post renderer set the class in what the chart renders, before those of
-// the user.
-func (r Release) rendered(class *affinityclass.Scheduling, written jsontext.Value) Release {
-	theirs, err := elements(r.PostRenderers)
+// withPostRenderer implements the PostRenderer form. The generated renderer runs before the user's.
+func (r Release) withPostRenderer(class *affinityclass.Scheduling, written jsontext.Value) Release {
+	theirs, err := listElements(r.PostRenderers)
 	if err != nil {
 		return r
 	}
 	var ours renderer
-	ours.Kustomize.Patches = patches(class)
-	r.PostRenderers = text(append([]jsontext.Value{text(ours)}, theirs...))
-	r.Record = string(text(record{Class: written}))
+	ours.Kustomize.Patches = buildPatches(class)
+	r.PostRenderers = marshal(append([]jsontext.Value{marshal(ours)}, theirs...))
+	r.Record = string(marshal(record{Class: written}))
 	return r
 }
 
-var settable = sync.OnceValue(func() []workload.Fields { return workload.Operators().Settable() })
+var settableFields = sync.OnceValue(func() []workload.Fields { return workload.Operators().Settable() })
 
-// patches set the class in every Pod and Pod template of the kinds that are known. Those
-// of one group that have their fields alike share a patch.
-func patches(class *affinityclass.Scheduling) []patch {
+// buildPatches returns patches that set the class in the Pods and Pod templates of all known kinds.
+// Adjacent kinds of one group share a patch if their field paths are equal.
+func buildPatches(class *affinityclass.Scheduling) []patch {
 	var all []patch
-	for _, fields := range settable() {
-		content := string(contentOf(&fields, class))
+	for _, fields := range settableFields() {
+		content := string(patchContent(&fields, class))
 		group, kind := strings.ReplaceAll(fields.Kind.Group, ".", `\.`), fields.Kind.Kind
-		if last := len(all) - 1; last >= 0 && all[last].Target.Group == group && all[last].Patch == mark+content {
+		if last := len(all) - 1; last >= 0 && all[last].Target.Group == group && all[last].Patch == patchMarker+content {
 			all[last].Target.Kind += "|" + kind
 			continue
 		}
-		all = append(all, patch{target{group, kind}, mark + content})
+		all = append(all, patch{target{group, kind}, patchMarker + content})
 	}
 	return all
 }
 
-// contentOf is a strategic merge patch. Kustomize wants a kind and a name in it, and takes
-// those of the target.
-func contentOf(fields *workload.Fields, class *affinityclass.Scheduling) jsontext.Value {
+// patchContent returns a strategic merge patch. Kustomize requires a kind and a name in it, but
+// uses those of the target.
+func patchContent(fields *workload.Fields, class *affinityclass.Scheduling) jsontext.Value {
 	content := map[string]any{"apiVersion": "v1", "kind": "Any", "metadata": map[string]any{"name": "any"}}
 	if len(class.NodeSelector) > 0 {
-		set(content, fields.NodeSelector, class.NodeSelector)
+		setNested(content, fields.NodeSelector, class.NodeSelector)
 	}
-	if fields.NodeSelector == "" || !onlyLabels(class) {
-		set(content, fields.NodeAffinity, class.NodeAffinity)
+	if fields.NodeSelector == "" || !isNodeSelectorOnly(class) {
+		setNested(content, fields.NodeAffinity, class.NodeAffinity)
 	}
 	if len(class.Tolerations) > 0 {
-		set(content, fields.Tolerations, class.Tolerations)
+		setNested(content, fields.Tolerations, class.Tolerations)
 	}
-	return text(content)
+	return marshal(content)
 }
 
-// set puts a value at a path; nowhere for an empty one.
-func set(content map[string]any, path string, value any) {
+// setNested sets the value at a dotted path. It does nothing if the path is empty.
+func setNested(content map[string]any, path string, value any) {
 	if path == "" {
 		return
 	}
@@ -98,17 +97,16 @@ func set(content map[string]any, path string, value any) {
 	content[steps[len(steps)-1]] = value
 }
 
-// withoutOurs is a list of post renderers without that of ours; absent when no other is
-// left.
-func withoutOurs(list jsontext.Value) jsontext.Value {
-	all, err := elements(list)
+// removeGeneratedRenderer returns the list without the generated renderer, or nil if none remain.
+func removeGeneratedRenderer(list jsontext.Value) jsontext.Value {
+	all, err := listElements(list)
 	if err != nil {
 		return list
 	}
 	var theirs []jsontext.Value
 	for _, each := range all {
 		var r renderer
-		if !bytes.Contains(each, []byte(RecordAnnotation)) || bounded.Unmarshal(each, &r, 0) != nil || len(r.Kustomize.Patches) == 0 || !strings.HasPrefix(r.Kustomize.Patches[0].Patch, mark) {
+		if !bytes.Contains(each, []byte(RecordAnnotation)) || bounded.Unmarshal(each, &r, 0) != nil || len(r.Kustomize.Patches) == 0 || !strings.HasPrefix(r.Kustomize.Patches[0].Patch, patchMarker) {
 			theirs = append(theirs, each)
 		}
 	}
@@ -118,5 +116,5 @@ func withoutOurs(list jsontext.Value) jsontext.Value {
 	case len(theirs) == 0:
 		return nil
 	}
-	return text(theirs)
+	return marshal(theirs)
 }

@@ -12,20 +12,20 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 )
 
-// maxTerms bounds what becomes of a user's terms and the class's: each of the one with
-// each of the other.
+// maxTerms limits the cross product of the user's terms and the class's terms.
 const maxTerms = 128
 
-// joinTerms ANDs terms, which are alternatives, with those of the class. A user's term
-// that is empty matches no node, and would with the class's in it.
-func joinTerms(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error) {
-	list, err := terms(was)
+// mergeTerms ANDs the user's node selector terms with those of the class. Terms are ORed, so the
+// result is their cross product. An empty user term is dropped: it matches no node, but would match
+// some once the class's requirements were added.
+func mergeTerms(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error) {
+	list, err := parseTerms(was)
 	if err != nil {
 		return nil, err
 	}
 	ours := class.NodeAffinity.Required.NodeSelectorTerms
 	if len(list) == 0 {
-		return text(ours), nil
+		return marshal(ours), nil
 	}
 	if len(list)*len(ours) > maxTerms {
 		return nil, fmt.Errorf("%d terms with %d of the class are more than %d", len(list), len(ours), maxTerms)
@@ -33,7 +33,7 @@ func joinTerms(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.Va
 	joined := []corev1.NodeSelectorTerm{}
 	for _, theirs := range list {
 		for i := range ours {
-			if both := and(theirs, ours[i]); !isEmpty(theirs) && !containsTerm(joined, both) {
+			if both := intersectTerms(theirs, ours[i]); !isEmptyTerm(theirs) && !containsTerm(joined, both) {
 				joined = append(joined, both)
 			}
 		}
@@ -41,40 +41,39 @@ func joinTerms(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.Va
 	if len(joined) == 0 || slices.EqualFunc(joined, list, sameTerm) {
 		return was, nil
 	}
-	return text(joined), nil
+	return marshal(joined), nil
 }
 
-// partTerms takes the requirements of the class out of each term that has all of one of
-// its terms.
-func partTerms(now, was jsontext.Value, class *affinityclass.Scheduling) jsontext.Value {
-	list, err := terms(now)
-	if err != nil || empty(now) || len(list) > maxTerms {
+// unmergeTerms removes a class term's requirements from each term that contains all of them.
+func unmergeTerms(now, was jsontext.Value, class *affinityclass.Scheduling) jsontext.Value {
+	list, err := parseTerms(now)
+	if err != nil || isNull(now) || len(list) > maxTerms {
 		return now
 	}
 	left := []corev1.NodeSelectorTerm{}
 	for _, term := range list {
 		for _, ours := range class.NodeAffinity.Required.NodeSelectorTerms {
-			if hasAll(term.MatchExpressions, ours.MatchExpressions) && hasAll(term.MatchFields, ours.MatchFields) {
-				term = minus(term, ours)
+			if hasAllRequirements(term.MatchExpressions, ours.MatchExpressions) && hasAllRequirements(term.MatchFields, ours.MatchFields) {
+				term = subtractTerm(term, ours)
 				break
 			}
 		}
-		if !isEmpty(term) && !containsTerm(left, term) {
+		if !isEmptyTerm(term) && !containsTerm(left, term) {
 			left = append(left, term)
 		}
 	}
-	return orNothing(left, len(left), was)
+	return marshalUnlessEmpty(left, len(left), was)
 }
 
-func terms(value jsontext.Value) ([]corev1.NodeSelectorTerm, error) {
+func parseTerms(value jsontext.Value) ([]corev1.NodeSelectorTerm, error) {
 	var list []corev1.NodeSelectorTerm
-	if !empty(value) && json.Unmarshal(value, &list) != nil {
+	if !isNull(value) && json.Unmarshal(value, &list) != nil {
 		return nil, errors.New("it is no list of terms")
 	}
 	return list, nil
 }
 
-func isEmpty(term corev1.NodeSelectorTerm) bool {
+func isEmptyTerm(term corev1.NodeSelectorTerm) bool {
 	return len(term.MatchExpressions)+len(term.MatchFields) == 0
 }
 
@@ -86,45 +85,45 @@ func sameTerm(a, b corev1.NodeSelectorTerm) bool {
 	return slices.EqualFunc(a.MatchExpressions, b.MatchExpressions, sameRequirement) && slices.EqualFunc(a.MatchFields, b.MatchFields, sameRequirement)
 }
 
-// and is a term with the requirements of another one that it lacks.
-func and(a, b corev1.NodeSelectorTerm) corev1.NodeSelectorTerm {
+// intersectTerms returns a with the requirements of b that it lacks.
+func intersectTerms(a, b corev1.NodeSelectorTerm) corev1.NodeSelectorTerm {
 	return corev1.NodeSelectorTerm{
-		MatchExpressions: plus(a.MatchExpressions, b.MatchExpressions), MatchFields: plus(a.MatchFields, b.MatchFields),
+		MatchExpressions: addRequirements(a.MatchExpressions, b.MatchExpressions), MatchFields: addRequirements(a.MatchFields, b.MatchFields),
 	}
 }
 
-func minus(a, b corev1.NodeSelectorTerm) corev1.NodeSelectorTerm {
+func subtractTerm(a, b corev1.NodeSelectorTerm) corev1.NodeSelectorTerm {
 	return corev1.NodeSelectorTerm{
-		MatchExpressions: less(a.MatchExpressions, b.MatchExpressions), MatchFields: less(a.MatchFields, b.MatchFields),
+		MatchExpressions: removeRequirements(a.MatchExpressions, b.MatchExpressions), MatchFields: removeRequirements(a.MatchFields, b.MatchFields),
 	}
 }
 
-func plus(a, b []corev1.NodeSelectorRequirement) []corev1.NodeSelectorRequirement {
+func addRequirements(a, b []corev1.NodeSelectorRequirement) []corev1.NodeSelectorRequirement {
 	both := slices.Clone(a)
 	for _, one := range b {
-		if !has(both, one) {
+		if !hasRequirement(both, one) {
 			both = append(both, one)
 		}
 	}
 	return both
 }
 
-func less(a, b []corev1.NodeSelectorRequirement) []corev1.NodeSelectorRequirement {
+func removeRequirements(a, b []corev1.NodeSelectorRequirement) []corev1.NodeSelectorRequirement {
 	var left []corev1.NodeSelectorRequirement
 	for _, one := range a {
-		if !has(b, one) {
+		if !hasRequirement(b, one) {
 			left = append(left, one)
 		}
 	}
 	return left
 }
 
-func has(list []corev1.NodeSelectorRequirement, one corev1.NodeSelectorRequirement) bool {
+func hasRequirement(list []corev1.NodeSelectorRequirement, one corev1.NodeSelectorRequirement) bool {
 	return slices.ContainsFunc(list, func(each corev1.NodeSelectorRequirement) bool { return sameRequirement(each, one) })
 }
 
-func hasAll(list, all []corev1.NodeSelectorRequirement) bool {
-	return !slices.ContainsFunc(all, func(one corev1.NodeSelectorRequirement) bool { return !has(list, one) })
+func hasAllRequirements(list, all []corev1.NodeSelectorRequirement) bool {
+	return !slices.ContainsFunc(all, func(one corev1.NodeSelectorRequirement) bool { return !hasRequirement(list, one) })
 }
 
 func sameRequirement(a, b corev1.NodeSelectorRequirement) bool {

@@ -10,14 +10,15 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
-func joinTolerations(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error) {
-	joined, err := elements(was)
+// mergeTolerations appends the class's tolerations that the user's list lacks.
+func mergeTolerations(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error) {
+	joined, err := listElements(was)
 	if err != nil {
 		return nil, err
 	}
-	there, before := written(joined), len(joined)
+	there, before := canonicalSet(joined), len(joined)
 	for i := range class.Tolerations {
-		if one := text(class.Tolerations[i]); !there[bounded.Canonical(one)] {
+		if one := marshal(class.Tolerations[i]); !there[bounded.Canonical(one)] {
 			joined = append(joined, one)
 			there[bounded.Canonical(one)] = true
 		}
@@ -25,34 +26,35 @@ func joinTolerations(was jsontext.Value, class *affinityclass.Scheduling) (jsont
 	if len(joined) == before {
 		return was, nil
 	}
-	return text(joined), nil
+	return marshal(joined), nil
 }
 
-func partTolerations(now, was jsontext.Value, class *affinityclass.Scheduling) jsontext.Value {
-	list, err := elements(now)
-	if err != nil || empty(now) {
+// unmergeTolerations removes the class's tolerations, except those that the user had originally.
+func unmergeTolerations(now, was jsontext.Value, class *affinityclass.Scheduling) jsontext.Value {
+	list, err := listElements(now)
+	if err != nil || isNull(now) {
 		return now
 	}
-	theirs, _ := elements(was)
-	before, ours := written(theirs), map[string]bool{}
+	theirs, _ := listElements(was)
+	before, ours := canonicalSet(theirs), map[string]bool{}
 	for i := range class.Tolerations {
-		one := bounded.Canonical(text(class.Tolerations[i]))
+		one := bounded.Canonical(marshal(class.Tolerations[i]))
 		ours[one] = !before[one]
 	}
 	list = slices.DeleteFunc(list, func(each jsontext.Value) bool { return ours[bounded.Canonical(each)] })
-	return orNothing(list, len(list), was)
+	return marshalUnlessEmpty(list, len(list), was)
 }
 
-func elements(value jsontext.Value) ([]jsontext.Value, error) {
+func listElements(value jsontext.Value) ([]jsontext.Value, error) {
 	list := []jsontext.Value{}
-	if !empty(value) && bounded.Unmarshal(value, &list, 0) != nil {
+	if !isNull(value) && bounded.Unmarshal(value, &list, 0) != nil {
 		return nil, errors.New("it is no list")
 	}
 	return list, nil
 }
 
-// written are the elements of a list, each in its canonical form.
-func written(list []jsontext.Value) map[string]bool {
+// canonicalSet returns the set of the elements' canonical forms.
+func canonicalSet(list []jsontext.Value) map[string]bool {
 	all := make(map[string]bool, len(list))
 	for _, each := range list {
 		all[bounded.Canonical(each)] = true

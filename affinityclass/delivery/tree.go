@@ -5,20 +5,20 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// tree is a JSON value that is changed at places below it. Each object on the way to them is
-// read once, however many there are, and all is written once.
+// tree is an editable JSON value. It parses only the objects on the paths that are accessed, each
+// once, and is encoded once at the end.
 type tree struct {
-	text    jsontext.Value // as it was read; of no meaning once it is changed
+	text    jsontext.Value // the original value; stale once changed is true
 	fields  map[string]*tree
 	changed bool
 }
 
-// open reads the fields, once; false for what is no object.
-func (t *tree) open() bool {
+// parseFields parses the object's fields on first use. It returns false for a non-object.
+func (t *tree) parseFields() bool {
 	if t.fields != nil {
 		return true
 	}
-	fields, ok := object(t.text)
+	fields, ok := objectFields(t.text)
 	if !ok {
 		return false
 	}
@@ -29,7 +29,7 @@ func (t *tree) open() bool {
 	return true
 }
 
-// MarshalJSONTo writes the value with what was changed in it.
+// MarshalJSONTo encodes the value with its changes.
 func (t *tree) MarshalJSONTo(to *jsontext.Encoder) error {
 	if !t.changed {
 		return to.WriteValue(t.text)
@@ -37,19 +37,19 @@ func (t *tree) MarshalJSONTo(to *jsontext.Encoder) error {
 	return json.MarshalEncode(to, t.fields)
 }
 
-// value is what has become of the text; nil where nothing is left.
+// value returns the current JSON, or nil if the value was removed.
 func (t *tree) value() jsontext.Value {
 	if !t.changed {
 		return t.text
 	}
-	return text(t)
+	return marshal(t)
 }
 
-// at is the value at a path below; nil where it is absent, false where something that is
-// no object is in the way.
-func (t *tree) at(steps []string) (jsontext.Value, bool) {
+// get returns the value at a path, or nil if it is absent. It returns false if the path leads
+// through a non-object.
+func (t *tree) get(steps []string) (jsontext.Value, bool) {
 	for _, step := range steps {
-		if !t.open() {
+		if !t.parseFields() {
 			return nil, false
 		}
 		if t = t.fields[step]; t == nil {
@@ -59,29 +59,29 @@ func (t *tree) at(steps []string) (jsontext.Value, bool) {
 	return t.value(), true
 }
 
-// set puts a value at a path below, and says how many objects on the way had to be made
-// for it. null says that the uppermost of them stood there as null.
+// set stores a value at a path. It returns how many parent objects it created, and whether the
+// outermost of them replaced a null.
 func (t *tree) set(steps []string, leaf jsontext.Value) (made int, null bool) {
 	if len(steps) == 0 {
 		*t = tree{text: leaf}
 		return 0, false
 	}
-	t.open()
+	t.parseFields()
 	below := t.fields[steps[0]]
 	if below == nil {
 		below = &tree{}
 		t.fields[steps[0]] = below
 	}
 	made, null = below.set(steps[1:], leaf)
-	if !t.changed && empty(t.text) {
+	if !t.changed && isNull(t.text) {
 		made, null = made+1, len(t.text) > 0
 	}
 	t.changed = true
 	return made, null
 }
 
-// remove takes out what at has found at a path below, and as many of the objects on the way
-// as were made for it, if nothing else is in them. It says whether this one is to go.
+// remove deletes the value at a path, which must exist, and the parents that set created for it if
+// they are now empty. It reports whether t itself should be deleted.
 func (t *tree) remove(steps []string, made int, null bool) (gone bool) {
 	if len(steps) == 1 || t.fields[steps[0]].remove(steps[1:], made, null) {
 		delete(t.fields, steps[0])

@@ -9,50 +9,50 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// Entry is what is known of a kind of custom resource: the roles of the Pods that
-// its operator makes. Without roles it makes none.
+// Entry describes the Pods that an operator creates for one kind of custom resource. An entry
+// without roles declares that the kind creates no Pods.
 type Entry struct {
 	Group string `json:"group"`
 	Kind  string `json:"kind"`
 	Roles []Role `json:"roles,omitempty"`
-	// Shown says that the roles are what a schema shows: an object that has none of them
-	// may have Pods all the same.
+	// Shown is true if the roles were inferred from a CRD schema. An object that matches none of
+	// them may still create Pods.
 	Shown bool `json:"-"`
 }
 
-// Role is where the Pods of one role take their constraints from. Each path is of
-// fields joined by dots; [] after a field is each element of its list, and * is
-// each field of an object. Of several paths the first that is there counts; one
-// that begins with / starts at the object's root.
+// Role describes where one group of an operator's Pods gets its scheduling fields.
+//
+// A path is a list of field names joined by dots. "[]" after a name selects every list element,
+// and "*" selects every field of an object. A path that starts with "/" is relative to the root
+// of the resource. Where several paths are given, the first that exists is used.
 type Role struct {
-	// At is the object whose presence means that there are such Pods; spec is
-	// always there.
+	// At is the path of the object whose presence means that these Pods exist. The path "spec"
+	// always counts as present.
 	At string `json:"at"`
-	// Enabled, below At, must be true for such Pods to be.
+	// Enabled is an optional path, relative to At, that must be true for the Pods to exist.
 	Enabled string `json:"enabled,omitempty"`
-	// Unless lists paths below At: where one of them is, there are no such Pods.
+	// Unless lists paths relative to At. If any of them is present, the Pods do not exist.
 	Unless []string `json:"unless,omitempty"`
-	// Pod, below At, holds the fields; without it At does.
+	// Pod is the path, relative to At, of the object that holds the fields below. It defaults to At.
 	Pod []string `json:"pod,omitempty"`
-	// NodeSelector and NodeAffinity, below Pod, become those of the Pod; without a
-	// path the Pod has none.
+	// NodeSelector and NodeAffinity are the paths, relative to Pod, of the values that the
+	// operator copies to its Pods. No path means that the operator has no such setting.
 	NodeSelector []string `json:"nodeSelector,omitempty"`
 	NodeAffinity []string `json:"nodeAffinity,omitempty"`
-	// Tolerations, below Pod, become those of the Pod. They are not judged: they are for
-	// who sets a class there.
+	// Tolerations is the path of the tolerations, relative to Pod. It is used only to deliver a
+	// class; tolerations are not validated.
 	Tolerations []string `json:"tolerations,omitempty"`
-	// Bare, below At, is shown for Pods that can be given neither: what would have to
-	// be set for them to be of another role.
+	// Bare is for Pods that accept neither a node selector nor a node affinity. It is the path,
+	// relative to At, that messages tell the user to set so that another role applies.
 	Bare string `json:"bare,omitempty"`
 }
 
-// Table finds what the kinds of custom resources say of their Pods. It is not
-// changed once made.
+// Table maps kinds of custom resources to their entries. It is immutable.
 type Table struct {
 	entries map[schema.GroupKind]Entry
 }
 
-// With is the table with these entries, which replace those of the same kind.
+// With returns a copy of the table with the entries added, replacing any of the same kind.
 func (t *Table) With(entries ...Entry) *Table {
 	more := &Table{entries: maps.Clone(t.entries)}
 	for _, entry := range entries {
@@ -61,7 +61,7 @@ func (t *Table) With(entries ...Entry) *Table {
 	return more
 }
 
-// Kinds are those of the table that have Pods, by group and kind.
+// Kinds returns the kinds in the table that create Pods, sorted.
 func (t *Table) Kinds() []schema.GroupKind {
 	var kinds []schema.GroupKind
 	for kind, entry := range t.entries {
@@ -73,34 +73,32 @@ func (t *Table) Kinds() []schema.GroupKind {
 	return kinds
 }
 
-// Has says whether the kind is in the table.
+// Has reports whether the kind is in the table.
 func (t *Table) Has(kind schema.GroupKind) bool {
 	_, ok := t.entries[kind]
 	return ok
 }
 
-// Described says whether all is known of the Pods of a kind: a schema may leave them open.
+// Described reports whether the kind has a complete entry, rather than one inferred from a schema.
 func (t *Table) Described(kind schema.GroupKind) bool { return t.Has(kind) && !t.entries[kind].Shown }
 
-// Bare says whether an object of the kind without any role may have Pods: its schema has
-// places for their constraints, and it is the only one to tell.
+// Bare reports whether an object of the kind may create Pods even if it matches no role. That is
+// the case when the roles were inferred from a schema.
 func (t *Table) Bare(kind schema.GroupKind) bool {
 	entry := t.entries[kind]
 	return entry.Shown && len(entry.Roles) > 0
 }
 
-// Fragments is a Pod template made of what a custom resource says of the Pods of
-// one role.
+// Fragments is a Pod template assembled from the scheduling fields of one role of a custom resource.
 type Fragments struct {
 	Template
-	// NodeSelector and NodeAffinity are the paths of what becomes those of the Pod;
-	// empty where the resource has no such field.
+	// NodeSelector and NodeAffinity are the paths of those fields in the resource. A path is
+	// empty if the resource has no such field.
 	NodeSelector, NodeAffinity string
 }
 
-// Find gives one template for each role whose Pods there are; false when the kind
-// is not in the table. The error is a *PathError: a path leads through something
-// that is not as the kind has it.
+// Find returns one template for each group of Pods that the object creates, or false if the kind
+// is not in the table. If a value on a path has the wrong type, the error is a *PathError.
 func (t *Table) Find(kind schema.GroupKind, object []byte) ([]Fragments, bool, error) {
 	entry, ok := t.entries[kind]
 	if !ok {
@@ -118,26 +116,26 @@ func (t *Table) Find(kind schema.GroupKind, object []byte) ([]Fragments, bool, e
 	return found, true, nil
 }
 
-// alwaysThere is what every workload has, with defaults if the object says nothing.
-const alwaysThere = "spec"
+// specPath always counts as present, because an operator applies defaults to an empty spec.
+const specPath = "spec"
 
-// mostOfARole is how many bytes the Pods of one role may have together, each counted with a KiB more:
-// a tenant can write 400,000 of them into one object.
-const mostOfARole = 1 << 20
+// maxRoleBytes limits the total size of one role's templates, each counted with 1 KiB of overhead.
+// A tenant can fit 400,000 templates into one object.
+const maxRoleBytes = 1 << 20
 
 func (r *Role) find(object []byte) ([]Fragments, *PathError) {
-	root := place{value: object}
-	places, err := root.below(r.At)
+	root := location{value: object}
+	places, err := root.findAll(r.At)
 	if err != nil {
 		return nil, err
 	}
-	if len(places) == 0 && r.At == alwaysThere {
-		places = []place{{path: alwaysThere, value: []byte("{}")}}
+	if len(places) == 0 && r.At == specPath {
+		places = []location{{path: specPath, value: []byte("{}")}}
 	}
 	var found []Fragments
 	size := 0
 	for _, at := range places {
-		there, err := r.has(at)
+		there, err := r.createsPods(at)
 		if err != nil {
 			return nil, err
 		}
@@ -148,7 +146,7 @@ func (r *Role) find(object []byte) ([]Fragments, *PathError) {
 		if err != nil {
 			return nil, err
 		}
-		if size += 1<<10 + len(pod.JSON); size > mostOfARole {
+		if size += 1<<10 + len(pod.JSON); size > maxRoleBytes {
 			return nil, &PathError{Path: r.At, What: "has more Pod templates, or larger ones, than are judged"}
 		}
 		found = append(found, pod)
@@ -156,10 +154,10 @@ func (r *Role) find(object []byte) ([]Fragments, *PathError) {
 	return found, nil
 }
 
-// has says whether there are Pods of the role at the place.
-func (r *Role) has(at place) (bool, *PathError) {
+// createsPods reports whether the role's Enabled and Unless conditions hold at the location.
+func (r *Role) createsPods(at location) (bool, *PathError) {
 	for _, path := range r.Unless {
-		others, err := at.below(path)
+		others, err := at.findAll(path)
 		if err != nil || len(others) > 0 {
 			return false, err
 		}
@@ -167,27 +165,27 @@ func (r *Role) has(at place) (bool, *PathError) {
 	if r.Enabled == "" {
 		return true, nil
 	}
-	by, err := at.below(r.Enabled)
+	by, err := at.findAll(r.Enabled)
 	return len(by) > 0 && string(by[0].value) == "true", err
 }
 
-func (r *Role) fragments(root, at place) (Fragments, *PathError) {
+func (r *Role) fragments(root, at location) (Fragments, *PathError) {
 	if len(r.NodeSelector)+len(r.NodeAffinity) == 0 {
 		path := at.child(r.Bare).path
 		return Fragments{Template: Template{Path: path, JSON: []byte("{}")}, NodeSelector: path, NodeAffinity: path}, nil
 	}
 	pod, err := at, (*PathError)(nil)
 	if len(r.Pod) > 0 {
-		pod, err = at.first(root, r.Pod)
+		pod, err = at.firstPresent(root, r.Pod)
 	}
 	if err != nil {
 		return Fragments{}, err
 	}
-	selector, err := pod.first(root, r.NodeSelector)
+	selector, err := pod.firstPresent(root, r.NodeSelector)
 	if err != nil {
 		return Fragments{}, err
 	}
-	affinity, err := pod.first(root, r.NodeAffinity)
+	affinity, err := pod.firstPresent(root, r.NodeAffinity)
 	if err != nil {
 		return Fragments{}, err
 	}

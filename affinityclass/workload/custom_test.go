@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 )
 
-func TestCustomResourcesBecomeTemplates(t *testing.T) {
+func TestTableFind_BuildsTemplates(t *testing.T) {
 	type pod struct{ path, selector, affinity, json string }
 	of := func(selector, affinity string) string {
 		return `{"spec":{"nodeSelector":` + selector + `,"affinity":{"nodeAffinity":` + affinity + `}}}`
@@ -72,13 +72,13 @@ func TestCustomResourcesBecomeTemplates(t *testing.T) {
 	}
 }
 
-func TestAKindThatIsNotInTheTable(t *testing.T) {
+func TestTableFind_UnknownKind(t *testing.T) {
 	if _, ok, err := workload.Operators().Find(schema.GroupKind{Group: "example.org", Kind: "Cluster"}, []byte(`{}`)); ok || err != nil {
 		t.Errorf("got %v, %v", ok, err)
 	}
 }
 
-func TestAPathThatLeadsThroughSomethingElse(t *testing.T) {
+func TestTableFind_WrongTypeOnPath(t *testing.T) {
 	_, _, err := workload.Operators().Find(schema.GroupKind{Group: "psmdb.percona.com", Kind: "PerconaServerMongoDB"}, []byte(`{"spec":{"replsets":{}}}`))
 	var wrong *workload.PathError
 	if !errors.As(err, &wrong) || wrong.Error() != "PerconaServerMongoDB: spec.replsets is not a list" {
@@ -86,7 +86,7 @@ func TestAPathThatLeadsThroughSomethingElse(t *testing.T) {
 	}
 }
 
-func TestEntriesOfUsersAreValidated(t *testing.T) {
+func TestEntry_Validate(t *testing.T) {
 	role := workload.Role{At: "spec", NodeSelector: []string{"nodeSelector"}}
 	tests := []struct {
 		name  string

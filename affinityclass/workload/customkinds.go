@@ -2,35 +2,34 @@ package workload
 
 import "k8s.io/apimachinery/pkg/runtime/schema"
 
-// How most operators call the fields of a Pod: as a Pod spec does.
+// The field names of a Pod spec, which most operators reuse.
 const (
 	nodeSelector = "nodeSelector"
 	nodeAffinity = "affinity.nodeAffinity"
 	tolerations  = "tolerations"
 )
 
-// podSpec is a role that has the fields by the names of a Pod spec.
+// podSpec returns a role whose fields have the same names as in a Pod spec.
 func podSpec(at string, pod ...string) Role {
 	return Role{
 		At: at, Pod: pod, NodeSelector: []string{nodeSelector}, NodeAffinity: []string{nodeAffinity}, Tolerations: []string{tolerations},
 	}
 }
 
-// whileEnabled is such a role that has a switch of its own.
+// whileEnabled returns a podSpec role that applies only if the field named by is true.
 func whileEnabled(at, by string, pod ...string) Role {
 	role := podSpec(at, pod...)
 	role.Enabled = by
 	return role
 }
 
-// unless is a role of whose Pods there are none where a path is.
+// unless returns the role, disabled when any of the paths is present.
 func unless(role Role, paths ...string) Role {
 	role.Unless = paths
 	return role
 }
 
-// strimzi is a role of Strimzi's: its Pods have no node selector. Without a path they are of
-// the template at the place itself.
+// strimzi returns a Strimzi role, which has no node selector. The Pod path defaults to template.pod.
 func strimzi(at string, pod ...string) Role {
 	if len(pod) == 0 {
 		pod = []string{"template.pod"}
@@ -38,14 +37,15 @@ func strimzi(at string, pod ...string) Role {
 	return Role{At: at, Pod: pod, NodeAffinity: []string{nodeAffinity}, Tolerations: []string{tolerations}}
 }
 
-// percona is a part of a PerconaServerMongoDB.
+// percona returns the role of one component of a PerconaServerMongoDB.
 func percona(at, enabled string, pod ...string) Role {
 	role := whileEnabled(at, enabled, pod...)
 	role.NodeAffinity = []string{"affinity.advanced.nodeAffinity"}
 	return role
 }
 
-// clickHouse is a kind of Altinity's operator: Pod templates, and who takes which.
+// clickHouse returns an entry for Altinity's operator. It defines named Pod templates, and Pods are
+// unconstrained unless one of those is referenced.
 func clickHouse(group, kind string) Entry {
 	return Entry{Group: group, Kind: kind, Roles: []Role{
 		podSpec("spec.templates.podTemplates[]", "spec"),
@@ -65,7 +65,7 @@ func openSearch(group string) Entry {
 	}}
 }
 
-// elasticParts are roles of Elastic's operator: each has a Pod template.
+// elasticParts returns roles for Elastic's operator, each of which has a podTemplate.
 func elasticParts(at ...string) []Role {
 	var roles []Role
 	for _, path := range at {
@@ -74,8 +74,8 @@ func elasticParts(at ...string) []Role {
 	return roles
 }
 
-// ofSpec are kinds of a group whose spec has the fields.
-func ofSpec(group string, kinds ...string) []Entry {
+// specEntries returns entries for kinds that have the scheduling fields directly in spec.
+func specEntries(group string, kinds ...string) []Entry {
 	var entries []Entry
 	for _, kind := range kinds {
 		entries = append(entries, Entry{Group: group, Kind: kind, Roles: []Role{podSpec("spec")}})
@@ -83,8 +83,8 @@ func ofSpec(group string, kinds ...string) []Entry {
 	return entries
 }
 
-// ofTemplate are kinds of a group that keep a Pod template in spec.template.
-func ofTemplate(group string, kinds ...string) []Entry {
+// templateEntries returns entries for kinds that have a Pod template in spec.template.
+func templateEntries(group string, kinds ...string) []Entry {
 	var entries []Entry
 	for _, kind := range kinds {
 		entries = append(entries, Entry{Group: group, Kind: kind, Roles: []Role{podSpec("spec", "template.spec")}})
@@ -92,8 +92,8 @@ func ofTemplate(group string, kinds ...string) []Entry {
 	return entries
 }
 
-// operators is where the operators that docs/charts.md lists take the constraints
-// of their Pods from. Source: the API types and CRDs of each.
+// operators returns the entries documented in docs/reference/operators.md.
+// Source: the API types and CRDs of each operator.
 func operators() []Entry {
 	entries := []Entry{
 		{Group: "postgresql.cnpg.io", Kind: "Cluster", Roles: []Role{
@@ -107,7 +107,7 @@ func operators() []Entry {
 		{Group: "databases.spotahome.com", Kind: "RedisFailover", Roles: []Role{podSpec("spec", "redis"), podSpec("spec", "sentinel")}},
 		{Group: "k8s.mariadb.com", Kind: "MariaDB", Roles: []Role{
 			podSpec("spec"), whileEnabled("spec.metrics", "enabled", "exporter"), podSpec("spec.bootstrapFrom", "restoreJob"),
-			{At: "spec.maxScale", Enabled: "enabled"}, // a MaxScale resource of its own can be given a place
+			{At: "spec.maxScale", Enabled: "enabled"}, // only a separate MaxScale resource has scheduling fields
 		}},
 		{Group: "k8s.mariadb.com", Kind: "MaxScale", Roles: []Role{podSpec("spec"), whileEnabled("spec.metrics", "enabled", "exporter")}},
 		{Group: "rabbitmq.com", Kind: "RabbitmqCluster", Roles: []Role{{
@@ -121,7 +121,7 @@ func operators() []Entry {
 			percona("spec.replsets[].nonvoting", "enabled"), percona("spec.replsets[].hidden", "enabled"),
 			percona("spec.sharding", "enabled", "configsvrReplSet"), percona("spec.sharding", "enabled", "mongos"),
 		}},
-		openSearch("opensearch.opster.io"), openSearch("opensearch.org"), // its older and its newer group
+		openSearch("opensearch.opster.io"), openSearch("opensearch.org"), // the old and the new API group
 		clickHouse("clickhouse.altinity.com", "ClickHouseInstallation"),
 		clickHouse("clickhouse-keeper.altinity.com", "ClickHouseKeeperInstallation"),
 		{Group: "etcd-operator.cozystack.io", Kind: "EtcdCluster", Roles: []Role{{At: "spec", NodeAffinity: []string{nodeAffinity}}}},
@@ -136,17 +136,17 @@ func operators() []Entry {
 			unless(podSpec("spec", "template.spec"), "workloadRef"),
 		}},
 	}
-	entries = append(entries, ofSpec("k8s.mariadb.com", "Backup", "Restore", "SqlJob")...)
-	entries = append(entries, ofSpec("kubevirt.io", "VirtualMachineInstance")...)
-	entries = append(entries, ofPublicCharts()...)
-	entries = append(entries, podless()...)
-	entries = append(entries, ofTemplate("postgresql.cnpg.io", "Pooler")...)
-	entries = append(entries, ofTemplate("serving.knative.dev", "Service", "Configuration")...)
-	entries = append(entries, ofTemplate("kubevirt.io", "VirtualMachineInstanceReplicaSet")...)
+	entries = append(entries, specEntries("k8s.mariadb.com", "Backup", "Restore", "SqlJob")...)
+	entries = append(entries, specEntries("kubevirt.io", "VirtualMachineInstance")...)
+	entries = append(entries, publicChartEntries()...)
+	entries = append(entries, podlessEntries()...)
+	entries = append(entries, templateEntries("postgresql.cnpg.io", "Pooler")...)
+	entries = append(entries, templateEntries("serving.knative.dev", "Service", "Configuration")...)
+	entries = append(entries, templateEntries("kubevirt.io", "VirtualMachineInstanceReplicaSet")...)
 	return entries
 }
 
-// Operators is the table of the operators that are known here.
+// Operators returns the default table of known operators.
 func Operators() *Table {
 	table := &Table{entries: map[schema.GroupKind]Entry{}}
 	return table.With(operators()...)

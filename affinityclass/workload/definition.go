@@ -9,19 +9,19 @@ import (
 	"github.com/go-json-experiment/json"
 )
 
-// schemaNode is the part of a schema that shows what an object may hold.
+// schemaNode is the subset of an OpenAPI schema that describes an object's structure.
 type schemaNode struct {
 	Required             []string               `json:"required"`
 	Properties           map[string]*schemaNode `json:"properties"`
 	Items                *schemaNode            `json:"items"`
-	AdditionalProperties *additional            `json:"additionalProperties"`
+	AdditionalProperties *schemaOrBool          `json:"additionalProperties"`
 }
 
-// additional is a schema or a boolean.
-type additional struct{ *schemaNode }
+// schemaOrBool is the value of additionalProperties.
+type schemaOrBool struct{ *schemaNode }
 
-// UnmarshalJSON takes a boolean for nothing.
-func (a *additional) UnmarshalJSON(text []byte) error {
+// UnmarshalJSON decodes a schema and ignores a boolean.
+func (a *schemaOrBool) UnmarshalJSON(text []byte) error {
 	if text[0] != '{' {
 		return nil
 	}
@@ -31,12 +31,11 @@ func (a *additional) UnmarshalJSON(text []byte) error {
 
 const podTemplate = "podTemplate"
 
-// deepestField bounds how far a schema is followed.
-const deepestField = 12
+// maxSchemaDepth limits how deep a schema is searched.
+const maxSchemaDepth = 12
 
-// OfDefinition is what a CustomResourceDefinition, in JSON, shows of the Pods of its kind:
-// a role for every object in its spec that has the constraints of a Pod. Without such an
-// object it shows no Pods.
+// OfDefinition infers an Entry from a CustomResourceDefinition in JSON. Each object under spec
+// that has a nodeSelector or a node affinity becomes a role.
 func OfDefinition(definition []byte) (Entry, error) {
 	var crd struct {
 		Spec struct {
@@ -57,17 +56,17 @@ func OfDefinition(definition []byte) (Entry, error) {
 	}
 	entry := Entry{Group: crd.Spec.Group, Kind: crd.Spec.Names.Kind, Shown: true}
 	for _, version := range crd.Spec.Versions {
-		if spec := version.Schema.OpenAPIV3Schema.Properties[alwaysThere]; version.Storage && spec != nil {
-			entry.Roles = spec.roles([]string{alwaysThere}, 1)
+		if spec := version.Schema.OpenAPIV3Schema.Properties[specPath]; version.Storage && spec != nil {
+			entry.Roles = spec.roles([]string{specPath}, 1)
 		}
 	}
 	return entry, nil
 }
 
-// roles are those of the objects at and below a path, of which as many steps as sure are
-// in every object of the kind.
-func (n *schemaNode) roles(path []string, sure int) []Role {
-	if n == nil || len(path) > deepestField {
+// roles returns the roles at and below path. The first requiredDepth segments of the path are
+// required by the schema, so every object of the kind has them.
+func (n *schemaNode) roles(path []string, requiredDepth int) []Role {
+	if n == nil || len(path) > maxSchemaDepth {
 		return nil
 	}
 	if n.Items != nil {
@@ -76,19 +75,19 @@ func (n *schemaNode) roles(path []string, sure int) []Role {
 		return n.Items.roles(path, 0)
 	}
 	var found []Role
-	if role, ok := n.role(path, sure); ok {
+	if role, ok := n.role(path, requiredDepth); ok {
 		found = append(found, role)
 	}
 	if template := n.Properties[podTemplate]; template != nil && len(template.Properties) == 0 {
-		found = append(found, podSpec(strings.Join(path, "."), podTemplate+".spec")) // whose schema is too long for many CRDs
+		found = append(found, podSpec(strings.Join(path, "."), podTemplate+".spec")) // many CRDs omit this large schema
 	}
 	for _, name := range slices.Sorted(maps.Keys(n.Properties)) {
-		if slices.Contains(ofPods[:], name) {
+		if slices.Contains(podSpecFields[:], name) {
 			continue
 		}
 		known := 0
-		if sure == len(path) && slices.Contains(n.Required, name) {
-			known = sure + 1
+		if requiredDepth == len(path) && slices.Contains(n.Required, name) {
+			known = requiredDepth + 1
 		}
 		found = append(found, n.Properties[name].roles(append(slices.Clone(path), name), known)...)
 	}
@@ -98,14 +97,14 @@ func (n *schemaNode) roles(path []string, sure int) []Role {
 	return found
 }
 
-// ofPods are fields of a Pod spec below which no other Pod is described.
-var ofPods = [...]string{"affinity", "containers", "initContainers", "nodeSelector", "tolerations", "topologySpreadConstraints", "volumes"}
+// podSpecFields are the fields of a Pod spec that are not searched for further Pods.
+var podSpecFields = [...]string{"affinity", "containers", "initContainers", "nodeSelector", "tolerations", "topologySpreadConstraints", "volumes"}
 
-// role is that of an object that has a Pod's constraints itself.
-func (n *schemaNode) role(path []string, sure int) (Role, bool) {
+// role returns the role of this node if it directly contains scheduling fields.
+func (n *schemaNode) role(path []string, requiredDepth int) (Role, bool) {
 	role := Role{At: strings.Join(path, ".")}
-	if sure == len(path) && sure > 1 {
-		role.At, role.Pod = alwaysThere, []string{strings.Join(path[1:], ".")}
+	if requiredDepth == len(path) && requiredDepth > 1 {
+		role.At, role.Pod = specPath, []string{strings.Join(path[1:], ".")}
 	}
 	if n.Properties[nodeSelector] != nil {
 		role.NodeSelector = []string{nodeSelector}

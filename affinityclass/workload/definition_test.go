@@ -9,11 +9,11 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 )
 
-// The schema of a Pod's constraints, as generators write it.
+// The schema of a Pod's scheduling fields, as CRD generators emit it.
 const constraints = `nodeSelector: {type: object, additionalProperties: {type: string}}, tolerations: {type: array},
   affinity: {type: object, properties: {nodeAffinity: {type: object}}}`
 
-func TestASchemaShowsWhereAKindKeepsItsPods(t *testing.T) {
+func TestOfDefinition_InfersRoles(t *testing.T) {
 	role := func(at string, pod ...string) workload.Role {
 		return workload.Role{At: at, Pod: pod, NodeSelector: []string{"nodeSelector"}, NodeAffinity: []string{"affinity.nodeAffinity"}, Tolerations: []string{"tolerations"}}
 	}

@@ -1,6 +1,6 @@
-// Package workload knows where the kinds of Kubernetes keep their Pod
-// templates: one table from a kind to the path.
+// Package workload finds the Pod templates inside Kubernetes objects.
 //
-// It is pure, and looks no further into an object than the path. Package review
-// judges what it finds; affinityctl shows the path.
+// [Find] handles the built-in workloads. A [Table] describes where the custom resources of
+// operators keep the scheduling fields of their Pods, and [Operators] returns the default table.
+// The package does no I/O and decodes only the fields along each path.
 package workload

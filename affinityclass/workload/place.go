@@ -10,41 +10,41 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// place is a value inside an object; a nil value is one that is not there, and its
-// path says where it would be.
-type place struct {
+// location is a JSON value and its path within an object. If the value is nil, it is absent and
+// the path shows where it would be.
+type location struct {
 	path  string
 	value jsontext.Value
 }
 
-// text is the value, null when it is not there.
-func (p place) text() string {
+// text returns the JSON value, or "null" if it is absent.
+func (p location) text() string {
 	if p.value == nil {
 		return "null"
 	}
 	return string(p.value)
 }
 
-// child is the place of a path below, for showing: nothing is looked up.
-func (p place) child(path string) place {
+// child extends the path for use in messages. It does not look up a value.
+func (p location) child(path string) location {
 	if path == "" {
 		return p
 	}
-	return place{path: strings.TrimPrefix(p.path+"."+path, ".")}
+	return location{path: strings.TrimPrefix(p.path+"."+path, ".")}
 }
 
-// first is the first of the paths that is there; else where the last would be, and
-// nowhere without paths.
-func (p place) first(root place, paths []string) (place, *PathError) {
-	var last place
+// firstPresent returns the first of the paths that exists. If none does, it returns the absent
+// location of the last path, or the zero location if there are no paths.
+func (p location) firstPresent(root location, paths []string) (location, *PathError) {
+	var last location
 	for _, path := range paths {
 		from := p
 		if absolute, ok := strings.CutPrefix(path, "/"); ok {
 			from, path = root, absolute
 		}
-		found, err := from.below(path)
+		found, err := from.findAll(path)
 		if err != nil {
-			return place{}, err
+			return location{}, err
 		}
 		if len(found) > 0 {
 			return found[0], nil
@@ -54,14 +54,14 @@ func (p place) first(root place, paths []string) (place, *PathError) {
 	return last, nil
 }
 
-// below gives every value at the path, in order; none where a part is missing.
-func (p place) below(path string) ([]place, *PathError) {
-	places := []place{p}
+// findAll returns every value that matches the path, in order.
+func (p location) findAll(path string) ([]location, *PathError) {
+	places := []location{p}
 	if path == "" {
 		return places, nil
 	}
 	for step := range strings.SplitSeq(path, ".") {
-		var next []place
+		var next []location
 		for _, each := range places {
 			if each.value == nil {
 				continue
@@ -77,44 +77,44 @@ func (p place) below(path string) ([]place, *PathError) {
 	return places, nil
 }
 
-// step goes one step of a path.
-func (p place) step(step string) ([]place, *PathError) {
+// step returns the values that match one path segment.
+func (p location) step(step string) ([]location, *PathError) {
 	name, each := strings.CutSuffix(step, "[]")
 	var fields map[string]jsontext.Value
 	if err := json.Unmarshal(p.value, &fields); err != nil {
 		return nil, &PathError{Path: p.path, What: "is not an object"}
 	}
 	if name == "*" {
-		var all []place
+		var all []location
 		for _, name := range slices.Sorted(maps.Keys(fields)) {
-			all = append(all, present(p.child(name).path, fields[name])...)
+			all = append(all, ifPresent(p.child(name).path, fields[name])...)
 		}
 		return all, nil
 	}
-	found := present(p.child(name).path, fields[name])
+	found := ifPresent(p.child(name).path, fields[name])
 	if !each || len(found) == 0 {
 		return found, nil
 	}
 	return found[0].elements()
 }
 
-// elements are those of a list.
-func (p place) elements() ([]place, *PathError) {
+// elements returns the non-null elements of a list.
+func (p location) elements() ([]location, *PathError) {
 	var elements []jsontext.Value
 	if err := json.Unmarshal(p.value, &elements); err != nil {
 		return nil, &PathError{Path: p.path, What: "is not a list"}
 	}
-	var all []place
+	var all []location
 	for i, element := range elements {
-		all = append(all, present(p.path+"["+strconv.Itoa(i)+"]", element)...)
+		all = append(all, ifPresent(p.path+"["+strconv.Itoa(i)+"]", element)...)
 	}
 	return all, nil
 }
 
-// present is the place if it holds anything: null is nothing.
-func present(path string, value jsontext.Value) []place {
+// ifPresent returns the location as a one-element slice, or nil if the value is absent or null.
+func ifPresent(path string, value jsontext.Value) []location {
 	if value == nil || value.Kind() == 'n' {
 		return nil
 	}
-	return []place{{path: path, value: value}}
+	return []location{{path: path, value: value}}
 }

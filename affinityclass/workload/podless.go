@@ -1,8 +1,7 @@
 package workload
 
-// podless are the kinds that charts bring beside the workloads of an operator, and of
-// which no Pods come.
-func podless() []Entry {
+// podlessEntries lists the kinds of known operators that create no Pods.
+func podlessEntries() []Entry {
 	var entries []Entry
 	for group, kinds := range map[string][]string{
 		"argoproj.io":           {"AppProject", "ApplicationSet"},
@@ -28,8 +27,8 @@ func podless() []Entry {
 	return entries
 }
 
-// Operates says whether the table has a kind of the group that makes Pods: then another of
-// its kinds, of which nothing is known, may make some too.
+// Operates reports whether any kind of the API group creates Pods. If so, an unknown kind of that
+// group may create Pods too.
 func (t *Table) Operates(group string) bool {
 	for kind, entry := range t.entries {
 		if kind.Group == group && len(entry.Roles) > 0 {

@@ -1,9 +1,9 @@
 package workload
 
-// ofPublicCharts are the workloads of further operators that public charts bring. Source:
-// their CRDs, read by OfDefinition (test/operators holds the table to some); for Keycloak's scheduling its operator guide, and for
-// NATS the API types.
-func ofPublicCharts() []Entry {
+// publicChartEntries lists operators that popular public charts install. Source: their CRDs, read
+// with OfDefinition (test/operators checks some of them), the Keycloak operator guide, and the NATS
+// API types.
+func publicChartEntries() []Entry {
 	entries := []Entry{
 		{Group: "minio.min.io", Kind: "Tenant", Roles: []Role{podSpec("spec.pools[]"), podSpec("spec.kes")}},
 		{Group: "elasticsearch.k8s.elastic.co", Kind: "Elasticsearch", Roles: []Role{podSpec("spec.nodeSets[]", "podTemplate.spec")}},
@@ -21,8 +21,8 @@ func ofPublicCharts() []Entry {
 			At: "spec", Pod: []string{"pod"}, NodeSelector: []string{nodeSelector}, Tolerations: []string{tolerations},
 		}}},
 	}
-	entries = append(entries, ofSpec("monitoring.coreos.com", "Alertmanager", "Prometheus", "PrometheusAgent", "ThanosRuler")...)
-	entries = append(entries, ofSpec("redis.redis.opstreelabs.in", "Redis", "RedisSentinel")...)
+	entries = append(entries, specEntries("monitoring.coreos.com", "Alertmanager", "Prometheus", "PrometheusAgent", "ThanosRuler")...)
+	entries = append(entries, specEntries("redis.redis.opstreelabs.in", "Redis", "RedisSentinel")...)
 	for group, kind := range map[string]string{
 		"apm": "ApmServer", "enterprisesearch": "EnterpriseSearch", "kibana": "Kibana", "logstash": "Logstash", "maps": "ElasticMapsServer",
 	} {

@@ -9,21 +9,21 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// Fields are where all Pods of an object take their constraints from: paths from its
-// root, empty where the kind has no such field.
+// Fields holds the absolute paths of the scheduling fields of a kind. A path is empty if the kind
+// has no such field.
 type Fields struct {
 	Kind                                    schema.GroupKind
 	NodeSelector, NodeAffinity, Tolerations string
 }
 
-// Settable are the fields of every kind that can be set in an object without a look at
-// it, by kind: no role of it is optional, and none stands in a list.
+// Settable returns, sorted by kind, the fields that a patch can set without inspecting the object.
+// It covers Pods, the built-in workloads, and every role that is neither optional nor in a list.
 func (t *Table) Settable() []Fields {
-	found := []Fields{ofPodSpec(schema.GroupKind{Kind: "Pod"}, "spec")}
+	found := []Fields{fieldsOfPodSpec(schema.GroupKind{Kind: "Pod"}, "spec")}
 	for kind, path := range templatePaths {
-		found = append(found, ofPodSpec(kind, path+".spec"))
+		found = append(found, fieldsOfPodSpec(kind, path+".spec"))
 	}
-	for _, kind := range slices.SortedFunc(maps.Keys(t.entries), byKind) {
+	for _, kind := range slices.SortedFunc(maps.Keys(t.entries), compareKinds) {
 		for _, role := range t.entries[kind].Roles {
 			if fields, ok := role.settable(); ok {
 				fields.Kind = kind
@@ -31,24 +31,24 @@ func (t *Table) Settable() []Fields {
 			}
 		}
 	}
-	slices.SortStableFunc(found, func(a, b Fields) int { return byKind(a.Kind, b.Kind) })
+	slices.SortStableFunc(found, func(a, b Fields) int { return compareKinds(a.Kind, b.Kind) })
 	return found
 }
 
-func byKind(a, b schema.GroupKind) int {
+func compareKinds(a, b schema.GroupKind) int {
 	return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Kind, b.Kind))
 }
 
-func ofPodSpec(kind schema.GroupKind, path string) Fields {
+func fieldsOfPodSpec(kind schema.GroupKind, path string) Fields {
 	return Fields{kind, path + "." + nodeSelector, path + "." + nodeAffinity, path + "." + tolerations}
 }
 
-// settable are the fields of a role that every object of the kind has.
+// settable returns the role's fields if they have the same path in every object of the kind.
 func (r *Role) settable() (Fields, bool) {
-	if r.At != alwaysThere || r.Enabled != "" || len(r.Unless) > 0 || r.Bare != "" {
+	if r.At != specPath || r.Enabled != "" || len(r.Unless) > 0 || r.Bare != "" {
 		return Fields{}, false
 	}
-	pod := place{path: r.At}
+	pod := location{path: r.At}
 	if len(r.Pod) > 0 {
 		pod = pod.child(r.Pod[len(r.Pod)-1])
 	}
@@ -59,12 +59,12 @@ func (r *Role) settable() (Fields, bool) {
 		return pod.child(of[len(of)-1]).path
 	}
 	fields := Fields{NodeSelector: path(r.NodeSelector), NodeAffinity: path(r.NodeAffinity), Tolerations: path(r.Tolerations)}
-	if above(fields.NodeSelector) != above(fields.Tolerations) {
-		fields.NodeSelector = "" // it is inside of an override, which is a Pod spec that wants more
+	if parentPath(fields.NodeSelector) != parentPath(fields.Tolerations) {
+		fields.NodeSelector = "" // it is inside a Pod spec override, which has other required fields
 	}
 	all := fields.NodeSelector + fields.NodeAffinity + fields.Tolerations
 	return fields, !strings.ContainsAny(all, "[*/")
 }
 
-// above is the object that a path leads into.
-func above(path string) string { return path[:max(0, strings.LastIndex(path, "."))] }
+// parentPath returns the path without its last segment.
+func parentPath(path string) string { return path[:max(0, strings.LastIndex(path, "."))] }

@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
 
-func TestEveryKindOfTheTableHasAGoodAndABadManifest(t *testing.T) {
+func TestOperators_EveryKindHasTestManifests(t *testing.T) {
 	for _, suffix := range []string{".good.yaml", ".bad.yaml"} {
 		shown := map[schema.GroupKind]bool{}
 		files, err := filepath.Glob("../../test/testdata/operators/*" + suffix)

@@ -45,7 +45,7 @@ func TestFind(t *testing.T) {
 	}
 }
 
-func TestFindNamesThePathThatIsWrong(t *testing.T) {
+func TestFind_ErrorNamesPath(t *testing.T) {
 	kind := schema.GroupKind{Group: "apps", Kind: "Deployment"}
 	tests := []struct{ name, object, path, message string }{
 		{"no spec", `{}`, "spec", "Deployment: spec is missing"},

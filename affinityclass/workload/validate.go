@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Validate says what is wrong with an entry, with the path of the field.
+// Validate checks an entry. The error starts with the path of the invalid field.
 func (e *Entry) Validate() error {
 	switch {
 	case e.Kind == "":
@@ -33,18 +33,18 @@ func (r *Role) validate() error {
 		name  string
 		paths []string
 	}{
-		{"at", []string{r.At}}, {"enabled", given(r.Enabled)}, {"unless", r.Unless}, {"pod", r.Pod},
+		{"at", []string{r.At}}, {"enabled", optionalPath(r.Enabled)}, {"unless", r.Unless}, {"pod", r.Pod},
 		{"nodeSelector", r.NodeSelector}, {"nodeAffinity", r.NodeAffinity}, {"tolerations", r.Tolerations},
-		{"bare", given(r.Bare)},
+		{"bare", optionalPath(r.Bare)},
 	} {
-		if bad := slices.IndexFunc(field.paths, func(path string) bool { return !wellFormed(path) }); bad >= 0 {
+		if bad := slices.IndexFunc(field.paths, func(path string) bool { return !isValidPath(path) }); bad >= 0 {
 			return fmt.Errorf("%s: %q is not a path such as spec.pools[].template", field.name, field.paths[bad])
 		}
 	}
 	return nil
 }
 
-func wellFormed(path string) bool {
+func isValidPath(path string) bool {
 	for step := range strings.SplitSeq(strings.TrimPrefix(path, "/"), ".") {
 		name := strings.TrimSuffix(step, "[]")
 		if name == "" || strings.ContainsAny(name, "[]/ ") || name != "*" && strings.Contains(name, "*") {
@@ -54,7 +54,7 @@ func wellFormed(path string) bool {
 	return true
 }
 
-func given(path string) []string {
+func optionalPath(path string) []string {
 	if path == "" {
 		return nil
 	}
