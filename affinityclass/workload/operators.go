@@ -1,6 +1,8 @@
 package workload
 
-import "k8s.io/apimachinery/pkg/runtime/schema"
+import (
+	"k8s.io/apimachinery/pkg/runtime/schema"
+)
 
 // The field names of a Pod spec, which most operators reuse.
 const (
@@ -150,4 +152,76 @@ func operators() []Entry {
 func Operators() *Table {
 	table := &Table{entries: map[schema.GroupKind]Entry{}}
 	return table.With(operators()...)
+}
+
+// publicChartEntries lists operators that popular public charts install. Source: their CRDs, read
+// with OfDefinition (test/operators checks some of them), the Keycloak operator guide, and the NATS
+// API types.
+func publicChartEntries() []Entry {
+	entries := []Entry{
+		{Group: "minio.min.io", Kind: "Tenant", Roles: []Role{podSpec("spec.pools[]"), podSpec("spec.kes")}},
+		{Group: "elasticsearch.k8s.elastic.co", Kind: "Elasticsearch", Roles: []Role{podSpec("spec.nodeSets[]", "podTemplate.spec")}},
+		{Group: "beat.k8s.elastic.co", Kind: "Beat", Roles: elasticParts("spec.daemonSet", "spec.deployment")},
+		{Group: "agent.k8s.elastic.co", Kind: "Agent", Roles: elasticParts("spec.daemonSet", "spec.deployment", "spec.statefulSet")},
+		{Group: "redis.redis.opstreelabs.in", Kind: "RedisCluster", Roles: []Role{podSpec("spec", "redisLeader"), podSpec("spec", "redisFollower")}},
+		{Group: "redis.redis.opstreelabs.in", Kind: "RedisReplication", Roles: []Role{podSpec("spec"), podSpec("spec.sentinel")}},
+		{Group: "k8s.keycloak.org", Kind: "Keycloak", Roles: []Role{{
+			At:           "spec",
+			NodeSelector: []string{"unsupported.podTemplate.spec.nodeSelector"},
+			NodeAffinity: []string{"unsupported.podTemplate.spec.affinity.nodeAffinity", "scheduling.affinity.nodeAffinity"},
+			Tolerations:  []string{"unsupported.podTemplate.spec.tolerations", "scheduling.tolerations"},
+		}}},
+		{Group: "nats.io", Kind: "NatsCluster", Roles: []Role{{
+			At: "spec", Pod: []string{"pod"}, NodeSelector: []string{nodeSelector}, Tolerations: []string{tolerations},
+		}}},
+	}
+	entries = append(entries, specEntries("monitoring.coreos.com", "Alertmanager", "Prometheus", "PrometheusAgent", "ThanosRuler")...)
+	entries = append(entries, specEntries("redis.redis.opstreelabs.in", "Redis", "RedisSentinel")...)
+	for group, kind := range map[string]string{
+		"apm": "ApmServer", "enterprisesearch": "EnterpriseSearch", "kibana": "Kibana", "logstash": "Logstash", "maps": "ElasticMapsServer",
+	} {
+		entries = append(entries, Entry{Group: group + ".k8s.elastic.co", Kind: kind, Roles: elasticParts("spec")})
+	}
+	for _, kind := range []string{"KafkaConnect", "KafkaBridge", "KafkaMirrorMaker2"} {
+		entries = append(entries, Entry{Group: "kafka.strimzi.io", Kind: kind, Roles: []Role{strimzi("spec")}})
+	}
+	return entries
+}
+
+// podlessEntries lists the kinds of known operators that create no Pods.
+func podlessEntries() []Entry {
+	var entries []Entry
+	for group, kinds := range map[string][]string{
+		"argoproj.io":           {"AppProject", "ApplicationSet"},
+		"k8s.keycloak.org":      {"KeycloakRealmImport"},
+		"k8s.mariadb.com":       {"Connection", "Database", "Grant", "User"},
+		"kafka.strimzi.io":      {"KafkaConnector", "KafkaRebalance", "KafkaTopic", "KafkaUser"},
+		"kamaji.clastix.io":     {"DataStore"},
+		"monitoring.coreos.com": {"AlertmanagerConfig", "PodMonitor", "Probe", "PrometheusRule", "ScrapeConfig", "ServiceMonitor"},
+		"opensearch.opster.io":  {"OpensearchActionGroup", "OpensearchRole", "OpensearchTenant", "OpensearchUser", "OpensearchUserRoleBinding"},
+		"opensearch.org": {
+			"OpensearchActionGroup", "OpensearchComponentTemplate", "OpensearchIndexTemplate", "OpenSearchISMPolicy", "OpensearchRole",
+			"OpensearchSnapshotPolicy", "OpensearchTenant", "OpensearchUser", "OpensearchUserRoleBinding",
+		},
+		"postgresql.cnpg.io":  {"Backup", "ClusterImageCatalog", "Database", "ImageCatalog", "Publication", "ScheduledBackup", "Subscription"},
+		"psmdb.percona.com":   {"PerconaServerMongoDBBackup", "PerconaServerMongoDBRestore"},
+		"rabbitmq.com":        {"Binding", "Exchange", "Federation", "Permission", "Policy", "Queue", "Shovel", "TopicPermission", "User", "Vhost"},
+		"serving.knative.dev": {"DomainMapping", "Route"},
+	} {
+		for _, kind := range kinds {
+			entries = append(entries, Entry{Group: group, Kind: kind})
+		}
+	}
+	return entries
+}
+
+// Operates reports whether any kind of the API group creates Pods. If so, an unknown kind of that
+// group may create Pods too.
+func (t *Table) Operates(group string) bool {
+	for kind, entry := range t.entries {
+		if kind.Group == group && len(entry.Roles) > 0 {
+			return true
+		}
+	}
+	return false
 }

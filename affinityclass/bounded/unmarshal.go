@@ -1,20 +1,11 @@
-// Package bounded limits the memory and CPU time that untrusted input can consume.
-//
-//   - [Unmarshal] decodes JSON with a limit on the number of list and map elements, since a tiny
-//     element in the text can become a large Go value.
-//   - [YAMLToJSON] limits alias expansion.
-//   - [Shallow] and [Shape] filter JSON streams by depth and by field.
-//   - [SlowQuantity] and [IsExpensiveQuantity] detect quantities that are slow to parse.
-//   - [Shorten] and [JoinTruncated] limit text that is copied into messages.
-//
-// Fields that are not decoded use no memory, except for their names: the decoder keeps the names
-// of each open object in order to reject duplicates.
 package bounded
 
 import (
 	"bytes"
 	"errors"
 	"fmt"
+	"strconv"
+	"strings"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -100,3 +91,49 @@ func (c *elementCounter) count(dec *jsontext.Decoder, _ any) error {
 	}
 	return errors.ErrUnsupported // fall back to the default decoding
 }
+
+// checkNameLimit returns an error if the text exceeds the Names limit. It does not store the names,
+// and leaves syntax errors for the decoder to report.
+func checkNameLimit(text []byte) *TooMany {
+	dec := jsontext.NewDecoder(bytes.NewBuffer(text), jsontext.AllowDuplicateNames(true))
+	open := int64(0)
+	for {
+		kind, read := dec.StackIndex(dec.StackDepth())
+		switch inside := kind == jsontext.KindBeginObject && read%2 == 0; {
+		case inside && dec.PeekKind() == jsontext.KindEndObject:
+			open -= read / 2
+		case inside:
+			open++
+		}
+		if open > Names {
+			return &TooMany{formatPath(dec.StackPointer().Parent()), true}
+		}
+		if _, err := dec.ReadToken(); err != nil {
+			return nil
+		}
+	}
+}
+
+// formatPath converts a JSON pointer to a field path, cut off after the first list index.
+func formatPath(at jsontext.Pointer) string {
+	var text strings.Builder
+	for token := range at.Tokens() {
+		if _, err := strconv.Atoi(token); err == nil && text.Len() > 0 {
+			text.WriteString("[" + token + "]")
+			break
+		}
+		if text.Len() > 0 {
+			text.WriteByte('.')
+		}
+		text.WriteString(token)
+	}
+	return text.String()
+}
+
+// Unread is a field type that discards its JSON value. Declaring a large field as Unread is faster
+// than omitting it, because the decoder skips unknown fields token by token. Syntax errors are
+// still detected. Tag the field omitzero to leave it out when encoding.
+type Unread struct{}
+
+// UnmarshalJSON discards the value.
+func (*Unread) UnmarshalJSON([]byte) error { return nil }

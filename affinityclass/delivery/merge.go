@@ -1,0 +1,146 @@
+package delivery
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+)
+
+// merger merges one Part of a class into a value, and removes it again.
+type merger struct {
+	below []string // path of the merged value, relative to the configured path
+	// merge returns the user's value with the class added. It returns the value unchanged if the
+	// class has nothing to add, and fails if the value has the wrong type.
+	merge func(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error)
+	// unmerge removes the class from a value that was edited after the merge.
+	unmerge func(now, was jsontext.Value, class *affinityclass.Scheduling) jsontext.Value
+}
+
+const requiredKey = "requiredDuringSchedulingIgnoredDuringExecution"
+
+// mergerFor returns the merger of a part.
+func mergerFor(part Part) merger {
+	switch part {
+	case NodeSelector:
+		return merger{nil, mergeNodeSelector, unmergeNodeSelector}
+	case Tolerations:
+		return merger{nil, mergeTolerations, unmergeTolerations}
+	case NodeAffinity:
+		return merger{[]string{requiredKey, "nodeSelectorTerms"}, mergeTerms, unmergeTerms}
+	default:
+		return merger{[]string{"nodeAffinity", requiredKey, "nodeSelectorTerms"}, mergeTerms, unmergeTerms}
+	}
+}
+
+// marshalUnlessEmpty marshals value. If value has no elements and the original was absent or null,
+// it returns the original.
+func marshalUnlessEmpty(value any, length int, was jsontext.Value) jsontext.Value {
+	if length == 0 && isNull(was) {
+		return was
+	}
+	return marshal(value)
+}
+
+// mergeNodeSelector adds the class's node selector to the user's. The class wins a conflict.
+func mergeNodeSelector(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error) {
+	pairs, ok := objectFields(was)
+	if !ok {
+		return nil, errors.New("it is no object")
+	}
+	if len(class.NodeSelector) == 0 {
+		return was, nil
+	}
+	for key, value := range class.NodeSelector {
+		pairs[key] = marshal(value)
+	}
+	return marshal(pairs), nil
+}
+
+// unmergeNodeSelector removes the class's labels from now and restores those that they replaced.
+func unmergeNodeSelector(now, was jsontext.Value, class *affinityclass.Scheduling) jsontext.Value {
+	pairs, ok := objectFields(now)
+	if !ok || isNull(now) {
+		return now
+	}
+	before, _ := objectFields(was)
+	for key, value := range class.NodeSelector {
+		switch {
+		case !equalJSON(pairs[key], marshal(value)):
+		case before[key] == nil:
+			delete(pairs, key)
+		default:
+			pairs[key] = before[key]
+		}
+	}
+	return marshalUnlessEmpty(pairs, len(pairs), was)
+}
+
+// selectorConflicts describes each of the user's labels that the class overrides.
+func selectorConflicts(was jsontext.Value, class *affinityclass.Scheduling) []string {
+	before, _ := objectFields(was)
+	var found []string
+	for _, key := range slices.Sorted(maps.Keys(class.NodeSelector)) {
+		if value, ours := before[key], marshal(class.NodeSelector[key]); !isNull(value) && !equalJSON(value, ours) {
+			found = append(found, fmt.Sprintf("%s is %s, and not %s, as AffinityClass %q has it", key, ours, value, class.AffinityClass))
+		}
+	}
+	return found
+}
+
+// mergeTolerations appends the class's tolerations that the user's list lacks.
+func mergeTolerations(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error) {
+	joined, err := listElements(was)
+	if err != nil {
+		return nil, err
+	}
+	there, before := canonicalSet(joined), len(joined)
+	for i := range class.Tolerations {
+		if one := marshal(class.Tolerations[i]); !there[bounded.Canonical(one)] {
+			joined = append(joined, one)
+			there[bounded.Canonical(one)] = true
+		}
+	}
+	if len(joined) == before {
+		return was, nil
+	}
+	return marshal(joined), nil
+}
+
+// unmergeTolerations removes the class's tolerations, except those that the user had originally.
+func unmergeTolerations(now, was jsontext.Value, class *affinityclass.Scheduling) jsontext.Value {
+	list, err := listElements(now)
+	if err != nil || isNull(now) {
+		return now
+	}
+	theirs, _ := listElements(was)
+	before, ours := canonicalSet(theirs), map[string]bool{}
+	for i := range class.Tolerations {
+		one := bounded.Canonical(marshal(class.Tolerations[i]))
+		ours[one] = !before[one]
+	}
+	list = slices.DeleteFunc(list, func(each jsontext.Value) bool { return ours[bounded.Canonical(each)] })
+	return marshalUnlessEmpty(list, len(list), was)
+}
+
+func listElements(value jsontext.Value) ([]jsontext.Value, error) {
+	list := []jsontext.Value{}
+	if !isNull(value) && bounded.Unmarshal(value, &list, 0) != nil {
+		return nil, errors.New("it is no list")
+	}
+	return list, nil
+}
+
+// canonicalSet returns the set of the elements' canonical forms.
+func canonicalSet(list []jsontext.Value) map[string]bool {
+	all := make(map[string]bool, len(list))
+	for _, each := range list {
+		all[bounded.Canonical(each)] = true
+	}
+	return all
+}
