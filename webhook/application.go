@@ -24,7 +24,7 @@ var (
 // ValidateApplication answers whoever asks for an application in a class as its
 // release will be answered.
 func ValidateApplication(config Config) http.Handler {
-	return newHandler(&config, judging(&config, telling(&config, applications, func(ctx context.Context, req *request[review.Application]) (review.Verdict, error) {
+	return newHandler(&config, nil, judging(telling(&config, applications, func(ctx context.Context, req *request[review.Application]) (review.Verdict, error) {
 		if req.Resource.Group != applicationGroup || req.Resource == tenants || req.Subresource != "" || !req.stores() {
 			return review.Verdict{}, errNotApplication
 		}
@@ -36,7 +36,7 @@ func ValidateApplication(config Config) http.Handler {
 // ValidateTenant answers with the rules of a Tenant, and with who is below it when it
 // is to be deleted.
 func ValidateTenant(config Config) http.Handler {
-	return newHandler(&config, judging(&config, telling(&config, tenants.Resource, func(ctx context.Context, req *request[review.Tenant]) (review.Verdict, error) {
+	return newHandler(&config, nil, judging(telling(&config, tenants.Resource, func(ctx context.Context, req *request[review.Tenant]) (review.Verdict, error) {
 		if !req.of(tenants) || req.Object == nil && req.OldObject == nil {
 			return review.Verdict{}, errNotTenant
 		}

@@ -16,11 +16,23 @@ var (
 // ValidateClass answers with the rules of an AffinityClass, and with who uses it
 // when it is to be deleted.
 func ValidateClass(config Config) http.Handler {
-	return newHandler(&config, judging(&config, telling(&config, classes.Resource, func(ctx context.Context, req *request[review.AffinityClass]) (review.Verdict, error) {
+	return newHandler(&config, classFailurePolicy, judging(telling(&config, classes.Resource, func(ctx context.Context, req *request[review.AffinityClass]) (review.Verdict, error) {
 		if !req.of(classes) || req.Object == nil && req.OldObject == nil {
 			return review.Verdict{}, errNotAClass
 		}
 		object, old := req.objects()
 		return config.Reviewer.Class(ctx, &review.ClassRequest{Object: object, Old: old, DryRun: req.DryRun}), nil
 	})))
+}
+
+// classFailurePolicy fails closed only for a deletion. For other operations the webhook
+// only adds warnings.
+func classFailurePolicy(request *requestSummary) failureAction {
+	switch request.Operation {
+	case opCreate, opUpdate:
+		return failOpen
+	case opDelete:
+		return failClosed
+	}
+	return deferToCluster
 }

@@ -55,6 +55,7 @@ func TestNoFieldTakesMuchMoreMemoryThanItsText(t *testing.T) {
 	for _, m := range append(ofPods(), ofOthers()...) {
 		t.Run(strings.TrimPrefix(m.path, "/")+" "+m.name, func(t *testing.T) {
 			s, _, _ := previewing()
+			log := s.captureLog()
 			h, body := handlers(s.config)[m.path], m.body(1_500_000)
 			start := time.Now()
 			var got *admissionv1.AdmissionResponse
@@ -66,11 +67,20 @@ func TestNoFieldTakesMuchMoreMemoryThanItsText(t *testing.T) {
 			if m.place == "" {
 				return
 			}
-			if got.Allowed || got.Result.Code != http.StatusRequestEntityTooLarge {
+			var message string
+			switch {
+			case m.path == "/validate-workload" || m.path == "/validate-affinityclass": // these only warn
+				if !admittedUnevaluated(got) {
+					t.Fatalf("got %+v, want it admitted without evaluation", got)
+				}
+				_, message, _ = strings.Cut(log.String(), `"error"="`)
+			case got.Allowed || got.Result.Code != http.StatusRequestEntityTooLarge:
 				t.Fatalf("allowed=%v %+v, want 413", got.Allowed, got.Result)
+			default:
+				message = got.Result.Message
 			}
-			if rest, ok := strings.CutPrefix(got.Result.Message, m.place); !ok || !strings.ContainsAny(rest[:1], "[:") {
-				t.Errorf("told %q, want the place %s", got.Result.Message, m.place)
+			if rest, ok := strings.CutPrefix(message, m.place); !ok || !strings.ContainsAny(rest[:1], "[:") {
+				t.Errorf("message %q does not name the field %s", message, m.place)
 			}
 		})
 	}

@@ -36,7 +36,8 @@ type request[T any] struct {
 	OldObject   *T             `json:"oldObject"`
 	DryRun      bool           `json:"dryRun"`
 
-	size int64 // bytes that it may take in memory
+	size int64  // bytes that it may take in memory
+	body []byte // the undecoded AdmissionReview; valid until the response is sent
 }
 
 // of says whether the request is about the objects of a resource themselves.

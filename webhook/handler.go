@@ -10,72 +10,49 @@ import (
 	"runtime/debug"
 	"sync"
 	"time"
-
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
-
-	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
 // endpoint decodes and answers one review.
-type endpoint func(ctx context.Context, in *intake) response
+type endpoint func(ctx context.Context, in *intake) (response, *failure)
 
 // judging makes an endpoint of a judge of requests about objects of which T is
 // the part judged. The judge's error says that this path does not judge such a
 // request.
-func judging[T any](config *Config, judge func(context.Context, *request[T]) (response, error)) endpoint {
-	return func(ctx context.Context, in *intake) response {
+func judging[T any](judge func(context.Context, *request[T]) (response, error)) endpoint {
+	return func(ctx context.Context, in *intake) (response, *failure) {
 		req, err := decode[T](in.text.Bytes())
 		if err != nil {
-			return malformed(config, req.UID, err)
+			return response{}, invalidRequest(req.UID, err)
 		}
 		if in.part, err = in.parts.enter(ctx, req.Namespace, &in.share); err != nil {
-			return overloaded(config, req.UID, err.Error())
+			return response{}, overloaded(req.UID, err)
 		}
-		req.size = in.share.held
+		req.size, req.body = in.share.held, in.text.Bytes()
 		answer, err := judge(ctx, req)
 		if err != nil {
-			return malformed(config, req.UID, err)
+			return response{}, invalidRequest(req.UID, err)
 		}
-		return answer
+		return answer, nil
 	}
-}
-
-// malformed refuses what cannot be read, and what is not read for its size.
-func malformed(config *Config, uid types.UID, err error) response {
-	why, code, reason := failMalformed, int32(http.StatusBadRequest), metav1.StatusReasonBadRequest
-	var many *bounded.TooMany
-	if errors.As(err, &many) {
-		why, code, reason = failTooLarge, http.StatusRequestEntityTooLarge, metav1.StatusReasonRequestEntityTooLarge
-	}
-	config.Metrics.failed.WithLabelValues(why).Inc()
-	message := bounded.Shorten(err.Error(), longestError)
-	config.Log.Info("review refused", "uid", uid, "error", message)
-	return refuse(uid, code, reason, message)
-}
-
-// overloaded answers a review for which there is no room now.
-func overloaded(config *Config, uid types.UID, message string) response {
-	config.Metrics.failed.WithLabelValues(failOverload).Inc()
-	return refuse(uid, http.StatusServiceUnavailable, metav1.StatusReasonServiceUnavailable, "the affinity webhook has "+message+"; try again")
 }
 
 // handler is what every path has in common: bounds, and an answer whatever
 // happens inside.
 type handler struct {
-	endpoint endpoint
-	config   *Config
-	load     *Load
-	intakes  *sync.Pool
+	endpoint  endpoint
+	onFailure failurePolicy
+	config    *Config
+	load      *Load
+	intakes   *sync.Pool
 }
 
-func newHandler(config *Config, endpoint endpoint) *handler {
+func newHandler(config *Config, onFailure failurePolicy, endpoint endpoint) *handler {
 	load := config.Load
 	if load == nil {
 		load = NewLoad(config.Limits)
 	}
 	return &handler{
-		endpoint: endpoint, config: config, load: load,
+		endpoint: endpoint, onFailure: onFailure, config: config, load: load,
 		intakes: &sync.Pool{New: func() any { return &intake{share: share{budget: load.memory}, parts: load.parts} }},
 	}
 }
@@ -83,9 +60,9 @@ func newHandler(config *Config, endpoint endpoint) *handler {
 // ServeHTTP answers with a review wherever the request's uid can be told; with a
 // plain HTTP error otherwise, which the API server treats as our failure.
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	defer h.recover(w)
 	if !isJSON(r.Header.Get("Content-Type")) {
-		h.fail(w, failMalformed, http.StatusUnsupportedMediaType, "send application/json")
+		h.config.Metrics.failed.WithLabelValues(failMalformed).Inc()
+		http.Error(w, "send application/json", http.StatusUnsupportedMediaType)
 		return
 	}
 	// Not the request's own end: at shutdown that comes at once, and the reviews
@@ -94,12 +71,28 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer cancel()
 	in := h.intakes.Get().(*intake)
 	defer in.end(h.intakes)
+	answer, failed := h.evaluate(ctx, in, w, r)
+	if failed != nil {
+		answer = h.respondToFailure(failed, in.text.Bytes())
+	}
+	h.send(w, answer)
+}
+
+// evaluate reads a request and passes it to the endpoint. It turns a panic into a failure. It
+// releases the request's slot before the response is written, because the client may read slowly.
+func (h *handler) evaluate(ctx context.Context, in *intake, w http.ResponseWriter, r *http.Request) (_ response, failed *failure) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			h.config.Log.Error(nil, "panic in a review", "cause", cause, "stack", string(debug.Stack()))
+			failed = &failure{why: failPanic, code: http.StatusInternalServerError, message: "the affinity webhook failed on this review"}
+		}
+	}()
 	if err := h.read(ctx, in, w, r); err != nil {
-		h.send(w, h.unreadable(uidOf(in.text.Bytes()[:min(in.text.Len(), firstRead)]), err))
-		return
+		return response{}, readFailure(uidOf(in.text.Bytes()[:min(in.text.Len(), firstRead)]), err)
 	}
 	room()
-	h.send(w, h.answer(ctx, in))
+	defer in.leave()
+	return h.endpoint(ctx, in)
 }
 
 // room has the stack grow at once to what a review takes. Over HTTP/2 each request has a
@@ -152,25 +145,6 @@ func (h *handler) end(ctx context.Context, w http.ResponseWriter, r *http.Reques
 	return func() bool { return true }, err
 }
 
-func (h *handler) unreadable(uid types.UID, err error) response {
-	if errors.Is(err, errOverload) {
-		return overloaded(h.config, uid, errNoPlace.Error())
-	}
-	var tooLarge *http.MaxBytesError
-	if errors.As(err, &tooLarge) {
-		h.config.Metrics.failed.WithLabelValues(failTooLarge).Inc()
-		return refuse(uid, http.StatusRequestEntityTooLarge, metav1.StatusReasonRequestEntityTooLarge, "the review is larger than the server's bound")
-	}
-	h.config.Metrics.failed.WithLabelValues(failMalformed).Inc()
-	return refuse("", http.StatusBadRequest, metav1.StatusReasonBadRequest, "the review could not be read") // no fault of the object
-}
-
-// answer holds no place beyond the judging: who asked may be slow to take the answer.
-func (h *handler) answer(ctx context.Context, in *intake) response {
-	defer in.leave()
-	return h.endpoint(ctx, in)
-}
-
 // send writes an answer; one without a uid is no review, and becomes an HTTP error.
 func (h *handler) send(w http.ResponseWriter, r response) {
 	if r.UID == "" {
@@ -180,20 +154,4 @@ func (h *handler) send(w http.ResponseWriter, r response) {
 	if err := write(w, r); err != nil {
 		h.config.Log.Error(err, "answer not written", "uid", r.UID)
 	}
-}
-
-func (h *handler) fail(w http.ResponseWriter, why string, code int, message string) {
-	h.config.Metrics.failed.WithLabelValues(why).Inc()
-	http.Error(w, message, code)
-}
-
-// recover keeps the server alive through a panic in one review, and admits
-// nothing by it.
-func (h *handler) recover(w http.ResponseWriter) {
-	cause := recover()
-	if cause == nil {
-		return
-	}
-	h.config.Log.Error(nil, "panic in a review", "cause", cause, "stack", string(debug.Stack()))
-	h.fail(w, failPanic, http.StatusInternalServerError, "the affinity webhook failed on this review")
 }

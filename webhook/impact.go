@@ -36,7 +36,7 @@ var errNoDryRun = errors.New("only dry runs are answered here")
 // namespaces, so it is for those alone who may see the whole cluster.
 func PreviewImpact(config Config, by Foreteller) http.Handler {
 	config.Limits.Deadline = impactDeadline
-	return newHandler(&config, func(ctx context.Context, in *intake) response {
+	return newHandler(&config, alwaysFailOpen, func(ctx context.Context, in *intake) (response, *failure) {
 		var asked struct {
 			Request struct {
 				UID       types.UID               `json:"uid"`
@@ -50,7 +50,7 @@ func PreviewImpact(config Config, by Foreteller) http.Handler {
 		}
 		req := &asked.Request
 		if err := bounded.Unmarshal(in.text.Bytes(), &asked, objectDepth); err != nil || req.UID == "" || !req.DryRun {
-			return malformed(&config, "", cmp.Or(err, errNoDryRun)) // no review, so no refusal: it is ignored
+			return response{}, invalidRequest(req.UID, cmp.Or(err, errNoDryRun))
 		}
 		if req.Operation == opDelete {
 			req.Object = req.OldObject
@@ -59,7 +59,7 @@ func PreviewImpact(config Config, by Foreteller) http.Handler {
 		if config.Access != nil && config.Access.MayListCluster(ctx, req.UserInfo) {
 			lines, err = by.Foretell(ctx, schema.GroupKind{Group: req.Kind.Group, Kind: req.Kind.Kind}, req.Object, req.Operation == opDelete)
 		}
-		return response{UID: req.UID, Allowed: true, Warnings: impactWarnings(lines, err)}
+		return response{UID: req.UID, Allowed: true, Warnings: impactWarnings(lines, err)}, nil
 	})
 }
 

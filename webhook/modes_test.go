@@ -96,12 +96,12 @@ func TestAWorkloadIsOnlyEverWarnedAbout(t *testing.T) {
 		})
 	}
 	got := answer(t, post(t, webhook.ValidateWorkload(serve(release).config, policy.Deny), strings.ReplaceAll(good(), `"CREATE"`, `"UPDATE"`)))
-	if got.Allowed || got.Result.Code != 400 {
+	if !admittedUnevaluated(got) {
 		t.Errorf("an object without a template: %+v", got)
 	}
 	s := serve(release)
 	made := strings.Replace(fmt.Sprintf(deploymentReview, ""), `"resource":"deployments"`, `"resource":"made-up"`, 1)
-	if got := answer(t, post(t, webhook.ValidateWorkload(s.config, policy.Deny), made)); got.Allowed || got.Result.Code != 400 {
+	if got := answer(t, post(t, webhook.ValidateWorkload(s.config, policy.Deny), made)); !admittedUnevaluated(got) {
 		t.Errorf("a resource that no rule sends: %+v", got)
 	}
 	families, err := s.registry.Gather()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/go-logr/logr"
 
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -50,7 +51,7 @@ var (
 // mode. The mode comes with the path, not from a read of the namespace: it is the
 // one by which the API server selected this webhook, at this very moment.
 func ValidatePod(config Config, mode review.Mode) http.Handler {
-	return newHandler(&config, previewing(&config, telling(&config, pods.Resource, func(ctx context.Context, req *request[review.Pod]) (review.Verdict, error) {
+	return newHandler(&config, unlessDeny(mode, podFailurePolicy), previewing(&config, telling(&config, pods.Resource, func(ctx context.Context, req *request[review.Pod]) (review.Verdict, error) {
 		if !req.of(pods) || req.Object == nil || req.Operation != opCreate && req.OldObject == nil {
 			return review.Verdict{}, errNotAPod
 		}
@@ -73,14 +74,32 @@ func ValidatePod(config Config, mode review.Mode) http.Handler {
 	}), podDraft))
 }
 
-// MutatePod answers with the patch of derived labels and of the terms that enforce
-// the Pod's binary value; it never refuses a Pod.
-func MutatePod(config Config) http.Handler {
-	return newHandler(&config, judging(&config, func(ctx context.Context, req *request[review.Unfinished]) (response, error) {
+// podFailurePolicy applies in warn and audit namespaces. There, only a Pod with the binary
+// affinity annotation fails closed, because it asked for that check. The chart registers the path
+// twice, with failurePolicy Fail for those Pods and Ignore for all others, so the API server can
+// decide when the server could not read the annotations.
+func podFailurePolicy(request *requestSummary) failureAction {
+	switch found, known := request.binaryAffinity(); {
+	case found:
+		return failClosed
+	case known:
+		return failOpen
+	}
+	return deferToCluster
+}
+
+// MutatePod is MutatePodInMode for deny mode.
+func MutatePod(config Config) http.Handler { return MutatePodInMode(config, policy.Deny) }
+
+// MutatePodInMode returns a handler that patches a new Pod with its derived labels and with the
+// affinity terms of its binary affinity annotation. If it cannot evaluate a request, it denies it
+// in deny mode and admits it unchanged, with a warning, in warn and audit mode.
+func MutatePodInMode(config Config, mode review.Mode) http.Handler {
+	return newHandler(&config, unlessDeny(mode, alwaysFailOpen), judging(func(ctx context.Context, req *request[review.Unfinished]) (response, error) {
 		if !req.of(pods) || req.Object == nil || req.Operation != opCreate {
 			return response{}, errNotAPod
 		}
-		asked := &review.Request{Namespace: req.Namespace, Pod: req.Object.Pod(), Creator: req.UserInfo, DryRun: req.DryRun, Now: time.Now()}
+		asked := &review.Request{Namespace: req.Namespace, Pod: req.Object.Pod(), Creator: req.UserInfo, DryRun: req.DryRun, Mode: mode, Now: time.Now()}
 		ops := append(review.Terms(asked), config.Reviewer.Labels(ctx, asked, config.Labels)...)
 		if config.Mark {
 			ops = append(ops, review.Mark(asked)...)

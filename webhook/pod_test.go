@@ -8,12 +8,14 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/go-logr/logr"
+	"github.com/go-logr/logr/funcr"
 	"github.com/google/go-cmp/cmp"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
@@ -36,6 +38,7 @@ func (g getter) Get(_ context.Context, ref lineage.Ref) (*lineage.Object, error)
 type recorder struct {
 	sync.Mutex
 	refused  []string
+	targets  []string // of the Events: kind, namespace/name and reason
 	weighted []*review.Weighted
 }
 
@@ -43,6 +46,9 @@ func (r *recorder) Record(v *review.Verdict) {
 	r.Lock()
 	defer r.Unlock()
 	r.refused = append(r.refused, v.Message)
+	if top := v.Facts.Top; top != nil {
+		r.targets = append(r.targets, fmt.Sprintf("%s %s/%s %s", top.Object.Kind, top.Object.Namespace, top.Object.Name, v.Reason))
+	}
 }
 
 func (r *recorder) RecordWeights(v *review.Verdict) {
@@ -69,6 +75,43 @@ func serve(get getter) *server {
 		Limits: webhook.DefaultLimits(), Log: logr.Discard(),
 	}
 	return s
+}
+
+// captureLog collects the log of handlers that are created afterwards.
+func (s *server) captureLog() *strings.Builder {
+	var (
+		mu    sync.Mutex
+		lines strings.Builder
+	)
+	s.config.Log = funcr.New(func(_, line string) {
+		mu.Lock()
+		defer mu.Unlock()
+		lines.WriteString(line + "\n")
+	}, funcr.Options{})
+	return &lines
+}
+
+// counter sums the series of a counter that have all the given labels, each written name=value.
+func (s *server) counter(t *testing.T, name string, labels ...string) (sum float64) {
+	t.Helper()
+	families, err := s.registry.Gather()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, family := range families {
+		for _, metric := range family.GetMetric() {
+			matched := 0
+			for _, label := range metric.GetLabel() {
+				if slices.Contains(labels, label.GetName()+"="+label.GetValue()) {
+					matched++
+				}
+			}
+			if family.GetName() == name && matched == len(labels) {
+				sum += metric.GetCounter().GetValue()
+			}
+		}
+	}
+	return sum
 }
 
 // release answers every reference with a release that names dc1.

@@ -36,9 +36,9 @@ const mostWarnings = 8
 // request nothing here is read. An update of a Pod is none: where it lands was decided.
 // O is what the whole object is decoded into, once, for a preview: nothing else needs it.
 func previewing[T, O any](config *Config, judge func(context.Context, *request[T]) (response, error), draft func(O) *review.Draft) endpoint {
-	return func(ctx context.Context, in *intake) response {
+	return func(ctx context.Context, in *intake) (response, *failure) {
 		previewed := false
-		answer := judging(config, func(ctx context.Context, req *request[T]) (response, error) {
+		answer, failed := judging(func(ctx context.Context, req *request[T]) (response, error) {
 			previewed = req.DryRun && (req.Resource != pods || req.Operation == opCreate)
 			return judge(ctx, req)
 		})(ctx, in)
@@ -47,7 +47,7 @@ func previewing[T, O any](config *Config, judge func(context.Context, *request[T
 			previews := config.preview(ctx, func() []string { return land(ctx, config, in.text.Bytes(), draft) })
 			answer.Warnings = append(answer.Warnings, previews[:min(room, len(previews))]...)
 		}
-		return answer
+		return answer, failed
 	}
 }
 

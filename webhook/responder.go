@@ -32,6 +32,10 @@ func telling[T any](config *Config, resource string, judge func(context.Context,
 		if err != nil {
 			return response{}, err
 		}
+		if verdict.Kind == review.Warned && verdict.Facts.Top == nil && verdict.Facts.Release == nil {
+			// No owner could be read, so the Event needs another object.
+			verdict.Facts.Top = summarize(req.body).eventTarget()
+		}
 		responder{config}.tell(told{req.UID, resource, req.UserInfo.Username, time.Since(start)}, &verdict)
 		return respond(req.UID, &verdict), nil
 	}

@@ -171,15 +171,15 @@ func (s *server) register(o *options, api *rest.Config, deliveries delivery.Conf
 	})
 	s.static = failStatic{o.static.into, s.state, s.watch, config.Reviewer, s.live, s.manager.GetClient()}
 	hooks := s.manager.GetWebhookServer()
-	hooks.Register("/mutate-pod", webhook.MutatePod(config))
-	hooks.Register("/mutate-helmrelease", webhook.MutateRelease(config))
 	hooks.Register("/refuse-touch", webhook.RefuseTouch(config))
-	hooks.Register("/validate-helmrelease", webhook.ValidateRelease(config))
 	hooks.Register("/validate-application", webhook.ValidateApplication(config))
 	hooks.Register("/validate-tenant", webhook.ValidateTenant(config))
 	hooks.Register("/validate-affinityclass", webhook.ValidateClass(config))
 	hooks.Register("/preview-impact", webhook.PreviewImpact(config, s.auditor))
 	for suffix, mode := range map[string]policy.Mode{"": policy.Deny, "/warn": policy.Warn, "/audit": policy.Audit} {
+		hooks.Register("/mutate-pod"+suffix, webhook.MutatePodInMode(config, mode))
+		hooks.Register("/mutate-helmrelease"+suffix, webhook.MutateReleaseInMode(config, mode))
+		hooks.Register("/validate-helmrelease"+suffix, webhook.ValidateReleaseInMode(config, mode))
 		hooks.Register("/validate-pod"+suffix, webhook.ValidatePod(config, mode))
 		hooks.Register("/validate-workload"+suffix, webhook.ValidateWorkload(config, mode))
 	}

@@ -1,0 +1,128 @@
+package webhook
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// A failure describes a request that the server could not evaluate.
+type failure struct {
+	why     string // the label of affinity_review_failed_total
+	code    int32
+	reason  metav1.StatusReason
+	message string
+	// uid is the request that a denial responds to. If it is empty, the denial is a plain
+	// HTTP error, which the API server handles according to the webhook's failurePolicy.
+	uid types.UID
+}
+
+// A failurePolicy decides what a path does with a request that could not be evaluated. A nil
+// failurePolicy denies every such request.
+type failurePolicy func(*requestSummary) failureAction
+
+type failureAction int
+
+const (
+	failClosed     failureAction = iota // deny the request
+	failOpen                            // admit the request with a warning
+	deferToCluster                      // send an HTTP error, so that the webhook's failurePolicy decides
+)
+
+// alwaysFailOpen is the failurePolicy of paths that must never block a request.
+func alwaysFailOpen(*requestSummary) failureAction { return failOpen }
+
+// unlessDeny returns p for the warn and audit modes, and nil for deny.
+func unlessDeny(mode review.Mode, p failurePolicy) failurePolicy {
+	if mode == policy.Warn || mode == policy.Audit {
+		return p
+	}
+	return nil
+}
+
+// notEvaluated is the reason in the Event and audit annotation of a request that failed open.
+const notEvaluated review.Reason = "NotEvaluated"
+
+// failureCauses explains each kind of failure to the sender of a request that failed open.
+var failureCauses = map[string]string{
+	failMalformed: "the request could not be read",
+	failTooLarge:  "the request is too large",
+	failOverload:  "the server is overloaded",
+	failPanic:     "the server had an internal error",
+}
+
+// invalidRequest is the failure for a request that cannot be decoded, has too many elements,
+// or was sent to the wrong path.
+func invalidRequest(uid types.UID, err error) *failure {
+	f := &failure{failMalformed, http.StatusBadRequest, metav1.StatusReasonBadRequest, bounded.Shorten(err.Error(), longestError), uid}
+	var many *bounded.TooMany
+	if errors.As(err, &many) {
+		f.why, f.code, f.reason = failTooLarge, http.StatusRequestEntityTooLarge, metav1.StatusReasonRequestEntityTooLarge
+	}
+	return f
+}
+
+// overloaded is the failure for a request that exceeded a memory or concurrency limit.
+func overloaded(uid types.UID, err error) *failure {
+	return &failure{failOverload, http.StatusServiceUnavailable, metav1.StatusReasonServiceUnavailable, "the affinity webhook has " + err.Error() + "; try again", uid}
+}
+
+// readFailure is the failure for a request whose body could not be read to its end.
+func readFailure(uid types.UID, err error) *failure {
+	var tooLarge *http.MaxBytesError
+	switch {
+	case errors.Is(err, errOverload):
+		return overloaded(uid, errNoPlace)
+	case errors.As(err, &tooLarge):
+		return &failure{failTooLarge, http.StatusRequestEntityTooLarge, metav1.StatusReasonRequestEntityTooLarge, "the review is larger than the server's bound", uid}
+	}
+	// The connection failed or timed out. The object is not at fault, so it is not denied.
+	return &failure{why: failMalformed, code: http.StatusBadRequest, message: "the review could not be read"}
+}
+
+// respondToFailure counts a failure and applies the path's failurePolicy. body is as much of
+// the request as was read.
+func (h *handler) respondToFailure(f *failure, body []byte) response {
+	h.config.Metrics.failed.WithLabelValues(f.why).Inc()
+	uid := f.uid
+	if h.onFailure != nil {
+		request := summarize(body)
+		switch action := h.onFailure(request); {
+		case action == failOpen && request.UID != "":
+			return h.admitUnevaluated(f, request)
+		case action != failClosed:
+			uid = ""
+		}
+	}
+	// Overload is not logged, because a line per request would add to it. A panic is already logged.
+	if f.why == failMalformed || f.why == failTooLarge {
+		h.config.Log.Info("review refused", "uid", f.uid, "error", f.message)
+	}
+	return refuse(uid, f.code, f.reason, f.message)
+}
+
+// admitUnevaluated admits a request with a warning, logs it and records an Event.
+func (h *handler) admitUnevaluated(f *failure, request *requestSummary) response {
+	subject := request.subject()
+	// The object's name is left out so that the Events for a controller's Pods are aggregated.
+	warning := fmt.Sprintf("the affinity webhook did not evaluate the %s: %s", cmp.Or(subject.Kind, "object"), failureCauses[f.why])
+	verdict := &review.Verdict{
+		Kind: review.Warned, Reason: notEvaluated, Code: f.code, Message: warning, Warnings: []string{warning},
+		Facts: review.Facts{Subject: subject, Top: request.eventTarget()},
+	}
+	h.config.Log.Info("request admitted without evaluation", "uid", request.UID, "object", subject, "why", f.why, "error", f.message)
+	// dryRun follows the objects in a request, so a partly read request may be a dry run,
+	// which must have no side effects.
+	if request.complete && !request.DryRun && verdict.Facts.Top != nil {
+		h.config.Recorder.Record(verdict)
+	}
+	return respond(request.UID, verdict)
+}
