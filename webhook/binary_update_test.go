@@ -2,10 +2,11 @@ package webhook_test
 
 import (
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	corev1 "k8s.io/api/core/v1"
 
@@ -14,10 +15,18 @@ import (
 	"github.com/cozystack/affinityclass/webhook"
 )
 
+// Patterns for the warnings about a changed value and a weighted value. Package review tests their wording.
 const (
-	nextPod = "Pod shop/db-1 (Postgres db): " + binaryPath + " counts from the next Pod on; this one keeps the terms that it was created with"
-	weights = binaryPath + ` has weights, which are accepted until release ` + binaryaffinity.WeightsEnd + ` and whose magnitude is dropped; write {"prefer_with_tag":["a"]}`
+	nextPod = "Pod shop/db-1 (Postgres db): *" + binaryPath + "*"
+	weights = binaryPath + `*weights*{"prefer_with_tag":["a"]}*`
 )
+
+// matchAll reports whether each text matches the pattern at its index. In a pattern, * matches any text.
+func matchAll(texts []string, patterns ...string) bool {
+	return slices.EqualFunc(texts, patterns, func(text, pattern string) bool {
+		return regexp.MustCompile("^" + strings.ReplaceAll(regexp.QuoteMeta(pattern), `\*`, ".*") + "$").MatchString(text)
+	})
+}
 
 func TestAnUpdateIsJudgedForWhatItChanges(t *testing.T) {
 	none := func(t *testing.T) *corev1.Pod {
@@ -59,8 +68,8 @@ func TestAnUpdateIsJudgedForWhatItChanges(t *testing.T) {
 				if got.AuditAnnotations["reason"] != tt.reason || got.Allowed == (tt.reason == "BinaryMalformed") {
 					t.Errorf("got %+v", got)
 				}
-				if diff := cmp.Diff(tt.warnings, got.Warnings); diff != "" {
-					t.Error(diff)
+				if !matchAll(got.Warnings, tt.warnings...) {
+					t.Errorf("got warnings %q, want %q", got.Warnings, tt.warnings)
 				}
 			})
 		}
@@ -87,22 +96,22 @@ func TestWeightsAreToldOfWhereTheyAreSubmitted(t *testing.T) {
 		{"in a template", workload(template(`{"a":7}`)), []string{"spec.template." + weights}},
 		{"nothing of words", workload(template(`{"prefer_with_tag":["a"]}`)), nil},
 		{"what does not fit into a warning is to be had elsewhere", workload(template(long)),
-			[]string{"spec.template." + binaryPath + " has weights, which are accepted until release " + binaryaffinity.WeightsEnd + " and whose magnitude is dropped; affinityctl binary convert prints what to write"}},
+			[]string{"spec.template." + binaryPath + "*weights*affinityctl binary convert*"}},
 		{"a malformed one is warned of with its path", workload(template(`{"a":7.5}`)),
-			[]string{"Deployment shop/web (Postgres web): spec.template." + binaryPath + `[a]: Invalid value: "7.5": a weight must be an integer without fraction and exponent`}},
+			[]string{"Deployment shop/web (Postgres web): spec.template." + binaryPath + `[a]: Invalid value: "7.5": *`}},
 		{"a key that no header can hold is shown all the same", workload(template(`{"a\u0001":"x"}`)),
-			[]string{"Deployment shop/web (Postgres web): spec.template." + binaryPath + "[a\uFFFD]" + `: Invalid value: "\"x\"": a weight written as a string must be digits, with or without a minus`}},
+			[]string{"Deployment shop/web (Postgres web): spec.template." + binaryPath + "[a\uFFFD]" + `: Invalid value: "\"x\"": *`}},
 	} {
-		if diff := cmp.Diff(tt.want, tt.got); diff != "" {
-			t.Errorf("%s: %s", tt.reason, diff)
+		if !matchAll(tt.got, tt.want...) {
+			t.Errorf("%s: got %q, want %q", tt.reason, tt.got, tt.want)
 		}
 	}
 	if forgetful := workload(strings.Replace(template(`{"a":7}`), `"nodeSelector":{"zone":"dc1"}`, "", 1)); len(forgetful) != 2 || len(s.recorder.refused) != 0 {
 		t.Errorf("of a template that forgets its class as well: %q, and Events of it %v", forgetful, s.recorder.refused)
 	}
 	const told = `Deployment shop/web (Postgres web): spec.template.` + weights
-	if diff := cmp.Diff(told, s.recorder.weighted[0].Message); diff != "" || len(s.recorder.weighted) != 3 {
-		t.Errorf("told of %d: %s", len(s.recorder.weighted), diff)
+	if first := s.recorder.weighted[0].Message; !matchAll([]string{first}, told) || len(s.recorder.weighted) != 3 {
+		t.Errorf("told of %d: %s", len(s.recorder.weighted), first)
 	}
 	if err := testutil.GatherAndCompare(s.registry, strings.NewReader(`
 # HELP affinity_binary_weighted_total Binary affinity values with weights that were accepted where they were submitted.
@@ -117,7 +126,7 @@ func TestWeightsOfAPodAreToldOfOnce(t *testing.T) {
 	s := serve(release)
 	validate := webhook.ValidatePod(s.config, policy.Deny)
 	pod := mutated(t, s, asking(t, `{"a":7}`))
-	if got := answer(t, post(t, validate, reviewing(t, pod, nil))); !cmp.Equal(got.Warnings, []string{weights}) {
+	if got := answer(t, post(t, validate, reviewing(t, pod, nil))); !matchAll(got.Warnings, weights) {
 		t.Errorf("warnings %q", got.Warnings)
 	}
 	dry := strings.Replace(reviewing(t, pod, nil), `"namespace":"shop"`, `"dryRun":true,"namespace":"shop"`, 1)

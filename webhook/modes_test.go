@@ -2,12 +2,15 @@ package webhook_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/test/harness/fixed"
 	"github.com/cozystack/affinityclass/webhook"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -152,5 +155,53 @@ func TestValidateClass(t *testing.T) {
 				t.Errorf("got %d %s", got.Result.Code, got.Result.Message)
 			}
 		})
+	}
+}
+
+// noDeployers reports that no HelmRelease deploys into any namespace.
+type noDeployers struct{}
+
+func (noDeployers) Deploying(context.Context, string) ([]*lineage.Object, error) { return nil, nil }
+
+// The namespace has no class and no fence, so the owner cannot change the verdict even in deny mode.
+func TestValidatePod_ReportsPodAdmittedWithUnreadableOwner(t *testing.T) {
+	for reason, err := range map[string]error{"OwnerUnreadable": errors.New("timeout"), "OwnerBroken": lineage.ErrNotFound} {
+		for _, mode := range modes() {
+			t.Run(reason+"/"+string(mode), func(t *testing.T) {
+				get := getter(func(lineage.Ref) (*lineage.Object, error) { return nil, err })
+				s := serve(get)
+				s.config.Reviewer = review.New(review.Files(get), fixed.Policies{Policy: policy.New()}, review.Options{Deployers: noDeployers{}})
+				log := s.captureLog()
+				got := answer(t, post(t, webhook.ValidatePod(s.config, mode), podWith(ownedByReplicaSet, "")))
+				if !got.Allowed || len(got.Warnings) == 0 {
+					t.Errorf("got %+v, want it admitted with a warning", got)
+				}
+				if want := []string{"ReplicaSet tenant-a/web-1 " + reason}; !slices.Equal(s.recorder.targets, want) {
+					t.Errorf("got Events %q, want %q", s.recorder.targets, want)
+				}
+				if !strings.Contains(log.String(), `"reason"="`+reason+`"`) {
+					t.Errorf("the log does not have the reason: %s", log)
+				}
+				// The alerts on denials select the verdicts Denied and Unknown.
+				if all, warned := s.counter(t, "affinity_review_total"), s.counter(t, "affinity_review_total", "verdict=Warned", "reason="+reason); all != 1 || warned != 1 {
+					t.Errorf("counted %v reviews, %v of them as Warned; want 1 and 1", all, warned)
+				}
+			})
+		}
+	}
+}
+
+func TestValidateRelease_UnreadableParentByMode(t *testing.T) {
+	body := asks("helm.toolkit.fluxcd.io", "v2", "helmreleases", `"CREATE","object":{"apiVersion":"helm.toolkit.fluxcd.io/v2","kind":"HelmRelease",`+
+		`"metadata":{"name":"part",`+owned+`}}`)
+	for _, mode := range modes() {
+		s := serve(func(lineage.Ref) (*lineage.Object, error) { return nil, errors.New("timeout") })
+		got := answer(t, post(t, webhook.ValidateReleaseInMode(s.config, mode), body))
+		if got.Allowed != (mode != policy.Deny) {
+			t.Errorf("%s: got %+v", mode, got)
+		}
+		if want := []string{"HelmRelease tenant-a/part OwnerUnreadable"}; got.Allowed && (len(got.Warnings) == 0 || !slices.Equal(s.recorder.targets, want)) {
+			t.Errorf("%s: got warnings %q and Events %q, want a warning and %q", mode, got.Warnings, s.recorder.targets, want)
+		}
 	}
 }

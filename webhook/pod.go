@@ -100,10 +100,13 @@ func MutatePodInMode(config Config, mode review.Mode) http.Handler {
 			return response{}, errNotAPod
 		}
 		asked := &review.Request{Namespace: req.Namespace, Pod: req.Object.Pod(), Creator: req.UserInfo, DryRun: req.DryRun, Mode: mode, Now: time.Now()}
-		ops := append(review.Terms(asked), config.Reviewer.Labels(ctx, asked, config.Labels)...)
+		labels, warnings := config.Reviewer.DeriveLabels(ctx, asked, config.Labels)
+		ops := append(review.Terms(asked), labels...)
 		if config.Mark {
 			ops = append(ops, review.Mark(asked)...)
 		}
-		return patched(&config, req.UID, ops), nil
+		answer := patched(&config, req.UID, ops)
+		answer.Warnings = warnings
+		return answer, nil
 	}))
 }

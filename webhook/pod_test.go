@@ -214,6 +214,19 @@ func TestMutatePodSetsLabels(t *testing.T) {
 	}
 }
 
+func TestMutatePod_KeepsMismatchedLabelOfControlledPod(t *testing.T) {
+	body := strings.Replace(good(), `"name":"db-1",`, `"name":"db-1","labels":{"`+policy.ClassLabel+`":"dc2"},`, 1)
+	for _, mode := range modes() {
+		got := answer(t, post(t, webhook.MutatePodInMode(serve(release).config, mode), body))
+		if patch := string(got.Patch); !got.Allowed || strings.Contains(patch, "affinity-class") || !strings.Contains(patch, "application.name") {
+			t.Errorf("%s: got allowed=%v and patch %s, want only the missing labels added", mode, got.Allowed, patch)
+		}
+		if len(got.Warnings) != 1 || !strings.Contains(got.Warnings[0], policy.ClassLabel) {
+			t.Errorf("%s: got warnings %q, want one about %s", mode, got.Warnings, policy.ClassLabel)
+		}
+	}
+}
+
 func TestMutatePodNeverDenies(t *testing.T) {
 	s := serve(func(lineage.Ref) (*lineage.Object, error) { return nil, errors.New("timeout") })
 	if got := answer(t, post(t, webhook.MutatePod(s.config), bad())); !got.Allowed || got.Patch != nil {

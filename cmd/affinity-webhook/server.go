@@ -165,6 +165,7 @@ func (s *server) register(o *options, api *rest.Config, deliveries delivery.Conf
 	}
 	config.Reviewer = review.New(begin, s.policies, review.Options{
 		OwnerKindsRole: o.ownersRole, Referrers: s.policies, Subtenants: s.policies, Releases: s.state.Releases(),
+		Deployers: s.policies, ExternalApplicationLabels: !o.lineageLabels,
 		State: s.places, Binary: o.rules.Binary, Scheduler: scheduler,
 		Deliveries: deliveries, Values: valuesFrom{s.live, s.reader.Enter},
 		Nodes: func() []*corev1.Node { return state.Objects[*corev1.Node](s.state, state.Node) },
