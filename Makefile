@@ -38,7 +38,7 @@ packages = $(addprefix ./,$(1:/=))
 unit_dirs := $(filter-out test/%,$(test_dirs)) $(call dirs,test/harness)
 quick_dirs := $(call dirs,test/smoke test/parity test/docs test/compat)
 # The slowest packages come first, so that both cores stay busy until the end.
-integration_dirs := $(call dirs,$(addprefix test/,fault e2e charts fence surge install demo page \
+integration_dirs := $(call dirs,$(addprefix test/,fault e2e charts fence surge failopen install demo page \
 	placement sequences envtest rights controlplane lineage operators))
 integration_modules := test/conformance test/cluster/pgop test/cluster/fluxlike
 # These modules are tested by e2e-certmanager (part of test-long) and by verify.
@@ -177,6 +177,11 @@ generate:
 verify:
 	@$(step) "verify: up to 15 minutes the first time" test/tools/verify.sh
 
+## compat-baseline: record the public interface of a release (make compat-baseline RELEASE=v0.2.0)
+.PHONY: compat-baseline
+compat-baseline:
+	go run ./test/compat -record "$(RELEASE)"
+
 platforms ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 
 # The registry path of the image and charts, such as registry.example/owner. Released charts
@@ -188,6 +193,11 @@ REPOSITORY ?= cozystack
 release: bin/release
 	@$(step) "release $(VERSION): up to 10 minutes a platform the first time" \
 		bin/release make "$(VERSION)" "dist/$(VERSION)" "$(REPOSITORY)" $(platforms)
+
+## install: push the image and install the chart in the current context (make install REPOSITORY=... [HELM_FLAGS=...])
+.PHONY: install
+install:
+	@test/tools/install.sh "$(REPOSITORY)" $(HELM_FLAGS)
 
 # To publish a release, run: bin/release publish dist/v0.2.0 REPOSITORY
 .PHONY: bin/release

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Runs a command that may be silent for minutes, and says so: a line at its
-# start, one every 30 seconds while it runs, one at its end with the time taken.
+# Runs a command that may be silent for minutes. Prints a line at the start, one every
+# 30 seconds, and the elapsed time at the end.
 #
-#   step.sh "what is done: how long it may take" command [argument...]
+#   step.sh "description: up to N minutes" command [argument...]
 set -euo pipefail
 
 what=$1
@@ -11,16 +11,16 @@ started=$SECONDS
 
 limit=$(sed -n 's/.*up to \([0-9]*\) minutes.*/\1/p' <<<"$what")
 
-# left is how much longer it may take, by what was said at the start.
+# left prints the remaining time, based on the estimate in the description.
 left() {
 	local minutes=$((${limit:-0} - (SECONDS - started) / 60))
-	if [ "$minutes" -gt 0 ]; then echo ", up to $minutes more"; elif [ -n "$limit" ]; then echo ", which is long: others may need the processor"; fi
+	if [ "$minutes" -gt 0 ]; then echo ", up to $minutes more minutes"; elif [ -n "$limit" ]; then echo ", longer than expected (is the machine busy?)"; fi
 }
 
 took() { printf '%d:%02d' $(((SECONDS - started) / 60)) $(((SECONDS - started) % 60)); }
 
-# The pulse is in the background and the command in front, so that Ctrl-C
-# reaches the command. The pulse ends by itself should this script be killed.
+# The progress loop runs in the background and the command in the foreground, so that Ctrl-C
+# reaches the command. The loop exits if this script is killed.
 pulse() {
 	local nap=
 	trap 'kill "$nap" 2>/dev/null; exit' TERM
@@ -28,7 +28,7 @@ pulse() {
 		sleep 30 &
 		nap=$!
 		wait "$nap"
-		echo "    still at it after $(took)$(left): ${what%%:*}"
+		echo "    still running after $(took)$(left): ${what%%:*}"
 	done
 }
 
