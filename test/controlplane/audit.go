@@ -10,19 +10,17 @@ import (
 	auditv1 "k8s.io/apiserver/pkg/apis/audit/v1"
 )
 
-// AuditLog is the path of the API server's audit log, written with
-// Options.Audit.
+// AuditLog returns the path of the API server's audit log. It exists only with Options.Audit.
 func (cp *ControlPlane) AuditLog() string { return cp.path("audit.log") }
 
-// AuditEvents are the requests answered so far, in the order of the log: who
-// asked what, and the annotations that webhooks left. A request may get into the
-// log a moment after its answer has reached the client.
+// AuditEvents returns the events in the audit log, including the annotations added by webhooks.
+// A request may be logged shortly after its client has received the response.
 func (cp *ControlPlane) AuditEvents() ([]auditv1.Event, error) {
 	content, err := os.ReadFile(cp.AuditLog())
 	if err != nil {
 		return nil, fmt.Errorf("read the audit log: %w", err)
 	}
-	content = content[:bytes.LastIndexByte(content, '\n')+1] // a line being written is not read
+	content = content[:bytes.LastIndexByte(content, '\n')+1] // Skip a partly written last line.
 	var events []auditv1.Event
 	lines := bufio.NewScanner(bytes.NewReader(content))
 	lines.Buffer(nil, len(content)+1)

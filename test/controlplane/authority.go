@@ -14,31 +14,30 @@ import (
 	"time"
 )
 
-// lifetime of what an Authority issues, if not said otherwise. The control plane
-// of a demo may be left running for days.
+// lifetime is the default validity of a certificate. A demo may run for days.
 const lifetime = 30 * 24 * time.Hour
 
-// backdate makes a certificate valid a little before it was made: clocks differ.
+// backdate is subtracted from a certificate's start time to tolerate clock skew.
 const backdate = time.Minute
 
-// Authority is a certificate authority that lives in memory. Keys are elliptic,
-// since making RSA ones takes seconds.
+// Authority is an in-memory certificate authority. It uses ECDSA keys, because generating RSA
+// keys is slow.
 type Authority struct {
 	certificate *x509.Certificate
 	key         crypto.Signer
 	pem         []byte
 }
 
-// Pair is a certificate and its key, both in PEM.
+// Pair is a PEM-encoded certificate and its private key.
 type Pair struct{ Cert, Key []byte }
 
-// NewAuthority makes an authority with a key of its own.
+// NewAuthority returns a self-signed authority with a new key.
 func NewAuthority(name string) (*Authority, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		return nil, fmt.Errorf("make the key of authority %s: %w", name, err)
 	}
-	template := certificate(pkix.Name{CommonName: name}, time.Now().Add(lifetime))
+	template := certificateTemplate(pkix.Name{CommonName: name}, time.Now().Add(lifetime))
 	template.IsCA, template.BasicConstraintsValid = true, true
 	template.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageDigitalSignature
 	raw, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
@@ -52,22 +51,20 @@ func NewAuthority(name string) (*Authority, error) {
 	return &Authority{certificate: parsed, key: key, pem: certPEM(raw)}, nil
 }
 
-// CertPEM is the authority's own certificate: a webhook's caBundle.
+// CertPEM returns the authority's certificate, for example for a webhook's caBundle.
 func (a *Authority) CertPEM() []byte { return a.pem }
 
-// IssueServing makes a certificate for a server reached by these host names or
-// addresses.
+// IssueServing issues a server certificate for the given host names and IP addresses.
 func (a *Authority) IssueServing(hosts ...string) (Pair, error) {
 	return a.IssueServingUntil(time.Now().Add(lifetime), hosts...)
 }
 
-// IssueServingUntil is IssueServing with an end of one's own; an end that has
-// passed makes an expired certificate.
+// IssueServingUntil is like IssueServing with an explicit expiry time, which may be in the past.
 func (a *Authority) IssueServingUntil(end time.Time, hosts ...string) (Pair, error) {
 	if len(hosts) == 0 {
 		return Pair{}, fmt.Errorf("issue a serving certificate: no host given")
 	}
-	template := certificate(pkix.Name{CommonName: hosts[0]}, end)
+	template := certificateTemplate(pkix.Name{CommonName: hosts[0]}, end)
 	template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}
 	for _, host := range hosts {
 		if ip := net.ParseIP(host); ip != nil {
@@ -79,10 +76,9 @@ func (a *Authority) IssueServingUntil(end time.Time, hosts ...string) (Pair, err
 	return a.issue(template)
 }
 
-// IssueClient makes a certificate by which the API server knows a user and its
-// groups.
+// IssueClient issues a client certificate that authenticates a user and its groups.
 func (a *Authority) IssueClient(user string, groups ...string) (Pair, error) {
-	template := certificate(pkix.Name{CommonName: user, Organization: groups}, time.Now().Add(lifetime))
+	template := certificateTemplate(pkix.Name{CommonName: user, Organization: groups}, time.Now().Add(lifetime))
 	template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
 	return a.issue(template)
 }
@@ -104,8 +100,8 @@ func (a *Authority) issue(template *x509.Certificate) (Pair, error) {
 	return Pair{Cert: certPEM(raw), Key: keyPEM}, nil
 }
 
-func certificate(subject pkix.Name, end time.Time) *x509.Certificate {
-	serial, _ := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127)) // never fails: the reader aborts instead
+func certificateTemplate(subject pkix.Name, end time.Time) *x509.Certificate {
+	serial, _ := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127)) // rand.Reader never returns an error.
 	start := time.Now().Add(-backdate)
 	if !end.After(start) {
 		start = end.Add(-time.Hour)

@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-func TestAServingCertificate(t *testing.T) {
+func TestAuthority_ServingCertificate(t *testing.T) {
 	authority, err := controlplane.NewAuthority("one")
 	if err != nil {
 		t.Fatal(err)
@@ -28,8 +28,8 @@ func TestAServingCertificate(t *testing.T) {
 		{name: "is valid for its address", signer: authority, end: time.Now().Add(time.Hour), host: "127.0.0.1", valid: true},
 		{name: "is valid for its name", signer: authority, end: time.Now().Add(time.Hour), host: "webhook.example", valid: true},
 		{name: "is not valid for another name", signer: authority, end: time.Now().Add(time.Hour), host: "example"},
-		{name: "is not valid after its end", signer: authority, end: time.Now().Add(-time.Second), host: "127.0.0.1"},
-		{name: "is not valid before another authority", signer: other, end: time.Now().Add(time.Hour), host: "127.0.0.1"},
+		{name: "is not valid after it expires", signer: authority, end: time.Now().Add(-time.Second), host: "127.0.0.1"},
+		{name: "is not valid if another authority signed it", signer: other, end: time.Now().Add(time.Hour), host: "127.0.0.1"},
 	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(authority.CertPEM())

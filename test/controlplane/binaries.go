@@ -8,14 +8,13 @@ import (
 	"strings"
 )
 
-// ErrNotBuilt means that a program of the control plane is missing.
+// ErrNotBuilt is returned when a required binary is missing from bin/.
 var ErrNotBuilt = errors.New("not built: run `make control-plane`")
 
 const mainModule = "module github.com/cozystack/affinityclass\n"
 
-// Root is the repository's root: the nearest directory upwards that holds the
-// main module. The modules below test/ have go.mod files of their own, so the
-// first go.mod is not always the right one.
+// Root returns the repository root: the nearest parent directory whose go.mod declares the main
+// module. It skips the go.mod files of the nested modules under test/.
 func Root() (string, error) {
 	start, err := os.Getwd()
 	if err != nil {
@@ -32,9 +31,8 @@ func Root() (string, error) {
 	}
 }
 
-// Binary is the path of a program of the control plane (kubectl is one) in the
-// repository's bin/. `make control-plane` puts there what $KUBEBUILDER_ASSETS has of
-// the right version, and builds the rest.
+// Binary returns the path of a program in the repository's bin/ directory, such as etcd or
+// kubectl. `make control-plane` builds the programs or links to installed ones.
 func Binary(name string) (string, error) {
 	root, err := Root()
 	if err != nil {
@@ -47,8 +45,8 @@ func Binary(name string) (string, error) {
 	return path, nil
 }
 
-// kwokStages are the files that tell KWOK how nodes, Pods and volumes move on.
-// It has none built in.
+// kwokStages returns the files that define how KWOK changes the state of nodes, Pods and
+// volumes. KWOK has no built-in stages.
 func kwokStages() ([]string, error) {
 	root, err := Root()
 	if err != nil {
@@ -62,8 +60,7 @@ func kwokStages() ([]string, error) {
 	return stages, nil
 }
 
-// exists follows symlinks, so that one left behind by a removed devkube counts
-// as missing.
+// exists follows symlinks, so a dangling link to bin/devkube counts as missing.
 func exists(path string) bool {
 	_, err := os.Stat(path)
 	return err == nil

@@ -10,28 +10,28 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-func TestAProgramIsFound(t *testing.T) {
+func TestBinary_FoundInBin(t *testing.T) {
 	root := emptyRepository(t)
-	want := program(t, filepath.Join(root, "bin"), "etcd", "")
+	want := writeFakeBinary(t, filepath.Join(root, "bin"), "etcd", "")
 	t.Chdir(root)
 	if got, err := controlplane.Binary("etcd"); err != nil || got != want {
 		t.Errorf("found %q, %v; want %q", got, err, want)
 	}
 }
 
-// A control plane is never one of several versions: what is there already and is of another
-// is built, as what is not there.
-func TestProgramsThatAreThereAreTakenByTheirVersion(t *testing.T) {
+// The Makefile reuses an installed binary only if its minor version matches, so a control plane
+// never mixes versions.
+func TestInstalledBinaries_ReusedOnlyIfVersionMatches(t *testing.T) {
 	root, err := controlplane.Root()
 	if err != nil {
 		t.Fatal(err)
 	}
 	assets, path := t.TempDir(), t.TempDir()
-	want := program(t, assets, "etcd", "etcd Version: 3.6.1") +
-		program(t, assets, "kube-apiserver", "Kubernetes v1.37.0") +
-		program(t, path, "kubectl", "Client Version: v1.37.1")
-	program(t, assets, "kube-scheduler", "Kubernetes v1.36.4")
-	program(t, path, "kube-apiserver", "Kubernetes v1.37.2")
+	want := writeFakeBinary(t, assets, "etcd", "etcd Version: 3.6.1") +
+		writeFakeBinary(t, assets, "kube-apiserver", "Kubernetes v1.37.0") +
+		writeFakeBinary(t, path, "kubectl", "Client Version: v1.37.1")
+	writeFakeBinary(t, assets, "kube-scheduler", "Kubernetes v1.36.4")
+	writeFakeBinary(t, path, "kube-apiserver", "Kubernetes v1.37.2")
 	t.Setenv("KUBEBUILDER_ASSETS", assets)
 	t.Setenv("PATH", path+":/usr/bin:/bin")
 	script := filepath.Join(root, "test", "cluster", "taken.sh")
@@ -41,8 +41,8 @@ func TestProgramsThatAreThereAreTakenByTheirVersion(t *testing.T) {
 	}
 }
 
-// program makes one that says its version, and gives its path.
-func program(t *testing.T, folder, name, version string) string {
+// writeFakeBinary writes a script that prints a version, and returns its path.
+func writeFakeBinary(t *testing.T, folder, name, version string) string {
 	t.Helper()
 	path := filepath.Join(folder, name)
 	if err := os.MkdirAll(folder, 0o700); err != nil {

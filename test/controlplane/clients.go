@@ -8,28 +8,27 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// URL of the API server.
+// URL returns the API server's URL.
 func (cp *ControlPlane) URL() string { return "https://" + cp.address(APIServer) }
 
-// Dir holds the logs (NAME.log), certificates and kubeconfigs.
+// Dir returns the directory that holds the logs (NAME.log), certificates and kubeconfigs.
 func (cp *ControlPlane) Dir() string { return cp.dir }
 
-// CA signs everything here. The serving certificate of a webhook is to be had
-// from it, and its CertPEM is the caBundle.
+// CA returns the authority that signs all of the control plane's certificates. Use it to issue a
+// webhook's serving certificate.
 func (cp *ControlPlane) CA() *Authority { return cp.authority }
 
-// Kubeconfig is the path of an administrator's kubeconfig.
+// Kubeconfig returns the path of the administrator's kubeconfig.
 func (cp *ControlPlane) Kubeconfig() string { return cp.kubeconfig(adminName) }
 
-// RESTConfig is an administrator's, in group system:masters.
+// RESTConfig returns a client configuration for the administrator, who is in system:masters.
 func (cp *ControlPlane) RESTConfig() (*rest.Config, error) {
 	admin := administrator()
 	return cp.ConfigFor(admin.user, admin.groups...)
 }
 
-// ConfigFor is the configuration of any user, known to the API server by a client
-// certificate. It limits nothing on the client's side: a test that is slow shall
-// be slow for a reason.
+// ConfigFor returns a client configuration that authenticates as the given user with a client
+// certificate. Client-side rate limiting is off, so that it does not slow tests down.
 func (cp *ControlPlane) ConfigFor(user string, groups ...string) (*rest.Config, error) {
 	pair, err := cp.authority.IssueClient(user, groups...)
 	if err != nil {
@@ -47,7 +46,7 @@ func (cp *ControlPlane) ConfigFor(user string, groups ...string) (*rest.Config, 
 	}, nil
 }
 
-// Client is an administrator's, for the built-in kinds.
+// Client returns an administrator's client for the built-in kinds.
 func (cp *ControlPlane) Client() (client.Client, error) {
 	config, err := cp.RESTConfig()
 	if err != nil {

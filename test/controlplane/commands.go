@@ -9,14 +9,13 @@ import (
 const (
 	serviceNetwork = "172.30.0.0/16"
 	podNetwork     = "10.0.0.1/8"
-	// leaseSeconds is how long a node of KWOK counts as alive without renewal,
-	// as a kubelet's lease does.
+	// leaseSeconds is the duration of a KWOK node's lease. It equals the kubelet's default.
 	leaseSeconds = 40
 )
 
-// servers are the ports that the control plane needs. etcd has a second one for
-// its peers, of which there are none.
-func servers() []string { return append(Everything(), etcdPeer) }
+// portNames returns the names of the ports to reserve: one for each component, and etcd's peer
+// port, which etcd requires even without peers.
+func portNames() []string { return append(Everything(), etcdPeer) }
 
 const etcdPeer = "etcd-peer"
 
@@ -24,7 +23,7 @@ func (cp *ControlPlane) address(server string) string {
 	return fmt.Sprintf("127.0.0.1:%d", cp.ports[server].number)
 }
 
-// component is how a component is run.
+// component returns the process definition of a control plane component.
 func (cp *ControlPlane) component(name string) (Process, error) {
 	path, err := Binary(name)
 	if err != nil {
@@ -38,8 +37,8 @@ func (cp *ControlPlane) component(name string) (Process, error) {
 		Name: name,
 		Path: path,
 		Args: append(args, cp.options.Flags[name]...),
-		// KWOK and kubectl read configuration from HOME. The collector at its usual pace runs for
-		// every few requests of so small a cluster.
+		// KWOK and kubectl read configuration from HOME. With such small heaps, the default GOGC
+		// would trigger a garbage collection every few requests.
 		Env:   []string{"HOME=" + cp.dir, "GOGC=300"},
 		Ready: cp.probe(name),
 	}, nil
@@ -58,7 +57,7 @@ func (cp *ControlPlane) arguments(name string) ([]string, error) {
 	case Kwok:
 		return cp.kwokArguments()
 	}
-	return nil, fmt.Errorf("start %s: there are only %s", name, strings.Join(Everything(), ", "))
+	return nil, fmt.Errorf("unknown component %s; valid components are %s", name, strings.Join(Everything(), ", "))
 }
 
 func (cp *ControlPlane) etcdArguments() []string {
@@ -82,7 +81,7 @@ func (cp *ControlPlane) apiServerArguments() []string {
 	args := []string{
 		"--etcd-servers=http://" + cp.address(Etcd),
 		"--advertise-address=127.0.0.1",
-		// No endpoints are kept for the kubernetes Service: nothing here could use them.
+		// The kubernetes Service needs no endpoints, because no container really runs.
 		"--endpoint-reconciler-type=none",
 		"--service-cluster-ip-range=" + serviceNetwork,
 		"--client-ca-file=" + cp.path("ca.crt"),
@@ -102,8 +101,8 @@ func (cp *ControlPlane) apiServerArguments() []string {
 	if cp.options.has(ControllerManager) {
 		args = append(args, "--enable-admission-plugins=NodeRestriction")
 	} else {
-		// Without controllers nobody makes a service account or finds a node
-		// ready, and no Pod would ever be let in; nor is there a node to restrict.
+		// Without controllers, nothing creates ServiceAccounts or removes the not-ready taint, so
+		// these plugins would block every Pod.
 		args = append(args, "--disable-admission-plugins=ServiceAccount,TaintNodesByCondition")
 	}
 	if cp.options.Audit {

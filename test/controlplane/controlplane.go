@@ -10,33 +10,32 @@ import (
 	"time"
 )
 
-// ControlPlane is one that runs. Its methods may be called concurrently.
+// ControlPlane is a running control plane. Its methods are safe for concurrent use.
 type ControlPlane struct {
 	dir       string
 	options   Options
 	authority *Authority
 	ports     map[string]*port
 	spawner   *spawner
-	began     time.Time
+	startTime time.Time
 
 	mu        sync.Mutex
-	processes []*running // in the order of their start
-	keep      bool
-	over      bool
+	processes []*runningProcess // in start order
+	keepLogs  bool
+	stopping  bool
 
-	stop    sync.Once
-	stopped chan struct{}
-	result  error // of Stop; to be read after stopped
+	stopOnce sync.Once
+	stopped  chan struct{}
+	result   error // returned by Stop; valid once stopped is closed
 }
 
-// Start returns when every component is ready, the default namespace takes Pods
-// and the default StorageClass exists. The context bounds the start alone. When
-// it fails, what was started is ended and the logs are kept; the error shows
-// where and how the log at fault ends.
+// Start starts a control plane. It returns when every component is ready, the default namespace
+// accepts Pods and the default StorageClass exists. ctx limits only the startup. On failure,
+// Start stops what it started and keeps the logs; the error includes the end of the failed
+// component's log.
 //
-// An interrupt or SIGTERM stops the control plane and then ends this process in
-// the way the signal does by default. After a crash or SIGKILL the
-// kernel ends the components (on Linux), and the directory stays.
+// On SIGINT or SIGTERM, the control plane stops and the signal then terminates this process.
+// If this process crashes or is killed, Linux kills the components and the directory remains.
 func Start(ctx context.Context, options Options) (*ControlPlane, error) {
 	cp, err := prepare(options.withDefaults())
 	if err != nil {
@@ -50,7 +49,7 @@ func Start(ctx context.Context, options Options) (*ControlPlane, error) {
 	if cp.options.Detach {
 		release()
 	}
-	cp.say("ready: KUBECONFIG=%s", cp.Kubeconfig())
+	cp.logf("ready: KUBECONFIG=%s", cp.Kubeconfig())
 	return cp, nil
 }
 
@@ -74,10 +73,10 @@ func prepare(options Options) (*ControlPlane, error) {
 		authority: authority,
 		ports:     map[string]*port{},
 		spawner:   newSpawner(),
-		began:     time.Now(),
+		startTime: time.Now(),
 		stopped:   make(chan struct{}),
 	}
-	for _, server := range servers() {
+	for _, server := range portNames() {
 		if cp.ports[server], err = reservePort(); err != nil {
 			return nil, err
 		}
@@ -85,8 +84,8 @@ func prepare(options Options) (*ControlPlane, error) {
 	return cp, errors.Join(cp.writeFiles(), cp.writeState())
 }
 
-// makeDir resolves symlinks, so that the directory is known by the name under
-// which the kernel shows it.
+// makeDir creates the working directory and returns its path with symlinks resolved, so that
+// the path can be compared with /proc/PID/cwd.
 func makeDir(wanted string) (string, error) {
 	if wanted == "" {
 		dir, err := os.MkdirTemp("", "affinityclass-controlplane-")
@@ -100,7 +99,7 @@ func makeDir(wanted string) (string, error) {
 	}
 	entries, err := os.ReadDir(wanted)
 	if err != nil {
-		return "", fmt.Errorf("look into the directory of the control plane: %w", err)
+		return "", fmt.Errorf("read the control plane directory: %w", err)
 	}
 	if len(entries) > 0 {
 		return "", fmt.Errorf("directory %s is not empty: another control plane may run there, stop it first", wanted)
@@ -112,8 +111,8 @@ func makeDir(wanted string) (string, error) {
 	return filepath.EvalSymlinks(absolute)
 }
 
-// boot starts in two waves: all that follow the API server give up when it is
-// not there within seconds.
+// boot starts etcd and the API server first, because the other components exit if the API
+// server is not reachable within seconds.
 func (cp *ControlPlane) boot(ctx context.Context) error {
 	if err := cp.startComponents(ctx, Etcd, APIServer); err != nil {
 		return err
@@ -121,11 +120,11 @@ func (cp *ControlPlane) boot(ctx context.Context) error {
 	if err := cp.startComponents(ctx, ControllerManager, Scheduler, Kwok); err != nil {
 		return err
 	}
-	return cp.furnish(ctx)
+	return cp.createDefaults(ctx)
 }
 
 func (cp *ControlPlane) startComponents(ctx context.Context, names ...string) error {
-	var started []*running
+	var started []*runningProcess
 	for _, name := range names {
 		if !cp.options.has(name) {
 			continue
@@ -134,7 +133,7 @@ func (cp *ControlPlane) startComponents(ctx context.Context, names ...string) er
 		if err != nil {
 			return err
 		}
-		component, err := cp.begin(process)
+		component, err := cp.startProcess(process)
 		if err != nil {
 			return err
 		}
@@ -144,11 +143,11 @@ func (cp *ControlPlane) startComponents(ctx context.Context, names ...string) er
 		if err := component.awaitReady(ctx); err != nil {
 			return err
 		}
-		cp.say("%s is ready", component.Name)
+		cp.logf("%s is ready", component.Name)
 	}
 	return nil
 }
 
-func (cp *ControlPlane) say(format string, values ...any) {
-	fmt.Fprintf(cp.options.Log, "control plane %5.1fs  %s\n", time.Since(cp.began).Seconds(), fmt.Sprintf(format, values...))
+func (cp *ControlPlane) logf(format string, values ...any) {
+	fmt.Fprintf(cp.options.Log, "control plane %5.1fs  %s\n", time.Since(cp.startTime).Seconds(), fmt.Sprintf(format, values...))
 }

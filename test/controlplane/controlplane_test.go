@@ -22,8 +22,8 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// One whole control plane serves these: starting it is most of their time.
-func TestTheWholeControlPlane(t *testing.T) {
+// The subtests share one control plane, because starting it takes most of the time.
+func TestControlPlane_AllComponents(t *testing.T) {
 	cp := controlplane.ForTest(t, controlplane.Options{Audit: true})
 	admin, err := cp.Client()
 	if err != nil {
@@ -38,7 +38,7 @@ func TestTheWholeControlPlane(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	t.Run("Pods of a Deployment run where its selector says", func(t *testing.T) {
+	t.Run("a Deployment's Pods run on the selected node", func(t *testing.T) {
 		create(t, admin, deployment("web", 3, zone))
 		pods := awaitRunning(t, admin, "web", 3)
 		for _, pod := range pods {
@@ -66,7 +66,7 @@ func TestTheWholeControlPlane(t *testing.T) {
 			return nil
 		})
 	})
-	t.Run("another user is somebody else, and the audit log knows", func(t *testing.T) {
+	t.Run("another user is authorized and audited separately", func(t *testing.T) {
 		config, err := cp.ConfigFor("mallory", "strangers")
 		if err != nil {
 			t.Fatal(err)
@@ -77,9 +77,9 @@ func TestTheWholeControlPlane(t *testing.T) {
 		}
 		err = stranger.List(t.Context(), &corev1.PodList{}, client.InNamespace("shop"))
 		if !apierrors.IsForbidden(err) {
-			t.Fatalf("a stranger lists Pods: %v, want Forbidden", err)
+			t.Fatalf("listing Pods without permission returned %v, want Forbidden", err)
 		}
-		harness.Eventually(t, func() error { return audited(cp, "mallory", "pods") })
+		harness.Eventually(t, func() error { return findAuditEvent(cp, "mallory", "pods") })
 	})
 	t.Run("a paused API server does not answer, and a resumed one does", func(t *testing.T) {
 		if err := cp.Pause(controlplane.APIServer); err != nil {
@@ -117,7 +117,7 @@ func TestTheWholeControlPlane(t *testing.T) {
 		}
 		awaitRunning(t, admin, "later", 1)
 	})
-	// Last: it takes a node away.
+	// This subtest is last because it breaks a node.
 	t.Run("a node breaks on demand", func(t *testing.T) {
 		node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "b1"}}
 		patch := client.RawPatch("application/merge-patch+json", fmt.Appendf(nil, `{"metadata":{"labels":{%q:"true"}}}`, controlplane.BreakNode))
@@ -133,12 +133,12 @@ func TestTheWholeControlPlane(t *testing.T) {
 					return nil
 				}
 			}
-			return fmt.Errorf("node bears %v", node.Spec.Taints)
+			return fmt.Errorf("the node has taints %v", node.Spec.Taints)
 		})
 	})
 }
 
-func TestAMissingProgramIsAnErrorThatSaysWhatToDo(t *testing.T) {
+func TestStart_MissingBinaryNamesMakeTarget(t *testing.T) {
 	t.Chdir(emptyRepository(t))
 	t.Setenv("KUBEBUILDER_ASSETS", "")
 	cp, err := controlplane.Start(t.Context(), controlplane.Options{})
@@ -159,7 +159,7 @@ func emptyRepository(t *testing.T) string {
 	return dir
 }
 
-func audited(cp *controlplane.ControlPlane, user, resource string) error {
+func findAuditEvent(cp *controlplane.ControlPlane, user, resource string) error {
 	events, err := cp.AuditEvents()
 	if err != nil {
 		return err
@@ -169,5 +169,5 @@ func audited(cp *controlplane.ControlPlane, user, resource string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("none of %d events is of %s and %s", len(events), user, resource)
+	return fmt.Errorf("none of the %d audit events is for user %s and resource %s", len(events), user, resource)
 }

@@ -23,8 +23,8 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// parentMode makes this test binary a program that starts a control plane and
-// then does as the mode says; the tests below watch what is left of it.
+// When the parentMode variable is set, the test binary starts a control plane in parentDir and
+// then exits, panics or waits. The tests check what such a parent process leaves behind.
 const (
 	parentMode = "CONTROLPLANE_TEST_PARENT"
 	parentDir  = "CONTROLPLANE_TEST_DIR"
@@ -32,14 +32,14 @@ const (
 
 func TestMain(m *testing.M) {
 	if mode := os.Getenv(parentMode); mode != "" {
-		parent(mode)
+		runParent(mode)
 		return
 	}
 	log.SetLogger(logr.Discard())
 	os.Exit(m.Run())
 }
 
-func parent(mode string) {
+func runParent(mode string) {
 	cp, err := controlplane.Start(context.Background(), controlplane.Options{
 		Dir:        os.Getenv(parentDir),
 		Components: controlplane.APIOnly(),
@@ -59,7 +59,7 @@ func parent(mode string) {
 	}
 }
 
-func TestNothingIsLeftWhenTheParent(t *testing.T) {
+func TestCleanup_WhenParentExits(t *testing.T) {
 	tests := []struct {
 		name      string
 		mode      string
@@ -67,17 +67,17 @@ func TestNothingIsLeftWhenTheParent(t *testing.T) {
 		wantFiles bool
 		reason    string
 	}{
-		{name: "is killed", mode: "wait", signal: syscall.SIGKILL, wantFiles: true, reason: "the kernel ends the components, nobody can tidy up"},
-		{name: "panics", mode: "panic", wantFiles: true, reason: "the logs are wanted then"},
-		{name: "is interrupted", mode: "wait", signal: syscall.SIGINT, reason: "Ctrl-C is an orderly end"},
-		{name: "is terminated", mode: "wait", signal: syscall.SIGTERM, reason: "so is an end asked for"},
+		{name: "SIGKILL", mode: "wait", signal: syscall.SIGKILL, wantFiles: true, reason: "the kernel kills the components, and no cleanup code runs"},
+		{name: "panic", mode: "panic", wantFiles: true, reason: "the logs are needed for debugging"},
+		{name: "SIGINT", mode: "wait", signal: syscall.SIGINT, reason: "SIGINT is an orderly shutdown"},
+		{name: "SIGTERM", mode: "wait", signal: syscall.SIGTERM, reason: "SIGTERM is an orderly shutdown"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			dir := filepath.Join(t.TempDir(), "plane")
 			command := startParent(t, test.mode, dir)
 			if test.signal != 0 {
-				if got := len(livingIn(t, dir)); got != 2 {
+				if got := len(processesIn(t, dir)); got != 2 {
 					t.Fatalf("%d processes run, want etcd and kube-apiserver", got)
 				}
 				if err := command.Process.Signal(test.signal); err != nil {
@@ -85,10 +85,10 @@ func TestNothingIsLeftWhenTheParent(t *testing.T) {
 				}
 			}
 			if err := command.Wait(); err == nil {
-				t.Error("the parent ended as if nothing had happened")
+				t.Error("the parent exited with status 0")
 			}
 			harness.Eventually(t, func() error {
-				if left := livingIn(t, dir); len(left) > 0 {
+				if left := processesIn(t, dir); len(left) > 0 {
 					return fmt.Errorf("left: %q", left)
 				}
 				return nil
@@ -100,7 +100,7 @@ func TestNothingIsLeftWhenTheParent(t *testing.T) {
 	}
 }
 
-func TestADetachedControlPlaneOutlivesItsParentUntilStopped(t *testing.T) {
+func TestDetach_OutlivesParentUntilStopped(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "plane")
 	command := startParent(t, "detach", dir)
 	if err := command.Wait(); err != nil {
@@ -115,20 +115,20 @@ func TestADetachedControlPlaneOutlivesItsParentUntilStopped(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := admin.List(t.Context(), &corev1.NamespaceList{}); err != nil {
-		t.Fatalf("after its parent's end the API server answers: %v", err)
+		t.Fatalf("the API server is unreachable after the parent exited: %v", err)
 	}
 	if err := controlplane.Stop(dir); err != nil {
 		t.Fatal(err)
 	}
-	if left := livingIn(t, dir); len(left) > 0 {
+	if left := processesIn(t, dir); len(left) > 0 {
 		t.Errorf("left after Stop: %q", left)
 	}
 	if err := controlplane.Stop(dir); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("stopped again: %v, want an error that there is none", err)
+		t.Errorf("the second Stop returned %v, want os.ErrNotExist", err)
 	}
 }
 
-func TestStopEndsEverythingAndTellsOfACrash(t *testing.T) {
+func TestStop_EndsAllProcessesAndReportsCrash(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "plane")
 	options := controlplane.Options{Dir: dir, Components: controlplane.APIOnly(), Log: t.Output()}
 	cp, err := controlplane.Start(t.Context(), options)
@@ -146,26 +146,26 @@ func TestStopEndsEverythingAndTellsOfACrash(t *testing.T) {
 		t.Fatal(err)
 	}
 	harness.Eventually(t, func() error {
-		if left := livingIn(t, dir); len(left) != 3 {
+		if left := processesIn(t, dir); len(left) != 3 {
 			return fmt.Errorf("run: %q, want etcd, kube-apiserver and the sleeper", left)
 		}
 		return nil
 	})
-	if err := cp.Stop(); err == nil || !strings.Contains(err.Error(), "crasher ended on its own: exit status 0") {
-		t.Errorf("Stop says %v, want that the crasher ended on its own", err)
+	if err := cp.Stop(); err == nil || !strings.Contains(err.Error(), "crasher exited unexpectedly: exit status 0") {
+		t.Errorf("Stop returned %v, want an error about the crasher", err)
 	}
-	if left := livingIn(t, dir); len(left) > 0 {
+	if left := processesIn(t, dir); len(left) > 0 {
 		t.Errorf("left after Stop: %q", left)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "kube-apiserver.log")); err != nil {
-		t.Errorf("the log of a run that went wrong: %v", err)
+		t.Errorf("the log was not kept after a failure: %v", err)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "etcd-data")); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the data of etcd: %v, want it gone", err)
 	}
 }
 
-func TestAFailedStartEndsWhatItStartedAndShowsTheLog(t *testing.T) {
+func TestStart_FailureCleansUpAndShowsLog(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "plane")
 	_, err := controlplane.Start(t.Context(), controlplane.Options{
 		Dir:        dir,
@@ -173,17 +173,17 @@ func TestAFailedStartEndsWhatItStartedAndShowsTheLog(t *testing.T) {
 		Flags:      map[string][]string{controlplane.APIServer: {"--no-such-flag"}},
 	})
 	if err == nil || !strings.Contains(err.Error(), "unknown flag: --no-such-flag") {
-		t.Errorf("error is %v, want the API server's own words", err)
+		t.Errorf("error is %v, want the API server's log message", err)
 	}
-	if left := livingIn(t, dir); len(left) > 0 {
+	if left := processesIn(t, dir); len(left) > 0 {
 		t.Errorf("left after a failed start: %q", left)
 	}
 	if err := controlplane.Stop(dir); err != nil {
-		t.Errorf("what a failed start left cannot be cleared: %v", err)
+		t.Errorf("Stop cannot clean up after a failed start: %v", err)
 	}
 }
 
-func TestAFreePortIsFree(t *testing.T) {
+func TestFreePort_CanBeListenedOn(t *testing.T) {
 	number, err := controlplane.FreePort()
 	if err != nil {
 		t.Fatal(err)
@@ -195,7 +195,7 @@ func TestAFreePortIsFree(t *testing.T) {
 	listener.Close()
 }
 
-// startParent returns when the parent has said that its control plane is ready.
+// startParent starts a parent process and waits until its control plane is ready.
 func startParent(t *testing.T, mode, dir string) *exec.Cmd {
 	t.Helper()
 	self, err := os.Executable()
@@ -214,13 +214,14 @@ func startParent(t *testing.T, mode, dir string) *exec.Cmd {
 	}
 	t.Cleanup(func() { _ = command.Process.Kill() })
 	if _, err := output.Read(make([]byte, 1)); err != nil {
-		t.Fatalf("the parent says nothing: %v; %v", err, command.Wait())
+		t.Fatalf("the parent printed nothing: %v; %v", err, command.Wait())
 	}
 	return command
 }
 
-// livingIn looks at all processes there are, not at a list of known ones.
-func livingIn(t *testing.T, dir string) []string {
+// processesIn returns the processes whose working directory is dir. It scans /proc, so it also
+// finds processes that the control plane lost track of.
+func processesIn(t *testing.T, dir string) []string {
 	t.Helper()
 	places, err := filepath.Glob("/proc/[0-9]*/cwd")
 	if err != nil {

@@ -7,32 +7,32 @@ import (
 	"syscall"
 )
 
-// Kill ends a component, or a program started by Run, at once, as a crash would.
-// Restart brings it back.
+// Kill sends SIGKILL to a component, or to a program started by Run, and waits until it has
+// exited. Restart starts it again.
 func (cp *ControlPlane) Kill(name string) error {
 	process, err := cp.find(name)
 	if err != nil {
 		return fmt.Errorf("kill %s: %w", name, err)
 	}
 	process.kill()
-	cp.say("%s was killed", name)
+	cp.logf("%s was killed", name)
 	return nil
 }
 
-// Terminate asks a component or program to end, by SIGTERM, and returns when it
-// is gone.
+// Terminate sends SIGTERM to a component or program and waits until it has exited. It kills a
+// process that does not exit within ten seconds.
 func (cp *ControlPlane) Terminate(name string) error {
 	process, err := cp.find(name)
 	if err != nil {
 		return fmt.Errorf("terminate %s: %w", name, err)
 	}
 	process.terminate()
-	cp.say("%s was terminated", name)
+	cp.logf("%s was terminated", name)
 	return nil
 }
 
-// Restart starts it again as it was first started, on the same port and data,
-// after ending it if it still runs, and returns when it is ready.
+// Restart terminates a process if it is running, starts it again with the same ports and data,
+// and waits until it is ready.
 func (cp *ControlPlane) Restart(ctx context.Context, name string) error {
 	process, err := cp.find(name)
 	if err != nil {
@@ -44,9 +44,8 @@ func (cp *ControlPlane) Restart(ctx context.Context, name string) error {
 	return cp.Run(ctx, process.Process)
 }
 
-// Pause stops it from doing anything while its connections stay open: from the
-// outside it is slow without end. It returns when the last thread has stopped:
-// one that still ran could answer a request sent after the signal.
+// Pause freezes a process with SIGSTOP. Its connections stay open, so it appears to hang. Pause
+// waits until every thread has stopped, so no later request can be answered.
 func (cp *ControlPlane) Pause(name string) error {
 	process, err := cp.signal(name, syscall.SIGSTOP)
 	if err != nil {
@@ -62,13 +61,13 @@ func (cp *ControlPlane) Pause(name string) error {
 	return nil
 }
 
-// Resume takes Pause back.
+// Resume continues a paused process.
 func (cp *ControlPlane) Resume(name string) error {
 	_, err := cp.signal(name, syscall.SIGCONT)
 	return err
 }
 
-func (cp *ControlPlane) signal(name string, signal syscall.Signal) (*running, error) {
+func (cp *ControlPlane) signal(name string, signal syscall.Signal) (*runningProcess, error) {
 	process, err := cp.find(name)
 	if err != nil {
 		return nil, fmt.Errorf("send %v to %s: %w", signal, name, err)
@@ -79,7 +78,7 @@ func (cp *ControlPlane) signal(name string, signal syscall.Signal) (*running, er
 	return process, nil
 }
 
-func (cp *ControlPlane) find(name string) (*running, error) {
+func (cp *ControlPlane) find(name string) (*runningProcess, error) {
 	cp.mu.Lock()
 	defer cp.mu.Unlock()
 	for _, process := range cp.processes {

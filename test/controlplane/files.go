@@ -13,9 +13,8 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 )
 
-// identities are the users as which the components, and the one who started
-// them, speak to the API server. KWOK is many kubelets at once and has no role
-// of its own here, so it comes as an administrator.
+// identities returns the user that each API client authenticates as. KWOK acts as many kubelets
+// at once and has no role of its own, so it is an administrator.
 func identities() map[string]identity {
 	return map[string]identity{
 		ControllerManager: {user: "system:kube-controller-manager"},
@@ -48,7 +47,7 @@ rules:
 
 func (cp *ControlPlane) path(name string) string { return filepath.Join(cp.dir, name) }
 
-// writeFiles fills the directory with what the components read at their start.
+// writeFiles writes the certificates, keys, audit policy and kubeconfigs that the components need.
 func (cp *ControlPlane) writeFiles() error {
 	serving, err := cp.authority.IssueServing("127.0.0.1", "localhost", "kubernetes.default.svc")
 	if err != nil {
@@ -100,8 +99,7 @@ func (cp *ControlPlane) writeKubeconfigs() error {
 
 func (cp *ControlPlane) kubeconfig(name string) string { return cp.path(name + ".kubeconfig") }
 
-// accountKeys sign and check the tokens of service accounts: the one place
-// where RSA is worth its time, as clusters in use have it.
+// accountKeys generates the key pair for ServiceAccount tokens. It uses RSA, as real clusters do.
 func accountKeys() (public, private []byte, err error) {
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {

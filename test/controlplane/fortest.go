@@ -4,8 +4,7 @@ import (
 	"testing"
 )
 
-// ForTest starts a control plane that ends with the test; the logs are kept when
-// the test has failed.
+// ForTest starts a control plane that stops when the test ends. The logs are kept if the test fails.
 func ForTest(t testing.TB, options Options) *ControlPlane {
 	t.Helper()
 	if options.Log == nil {

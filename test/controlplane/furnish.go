@@ -13,11 +13,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// VolumeClass is the default StorageClass: KWOK binds the claims made in it.
+// VolumeClass is the name of the default StorageClass. KWOK binds the claims that use it.
 const VolumeClass = "kwok-volume"
 
-// furnish brings what a fresh cluster has before its first workload.
-func (cp *ControlPlane) furnish(ctx context.Context) error {
+// createDefaults creates the default StorageClass and waits for the default ServiceAccount.
+func (cp *ControlPlane) createDefaults(ctx context.Context) error {
 	direct, err := cp.Client()
 	if err != nil {
 		return err
@@ -30,7 +30,7 @@ func (cp *ControlPlane) furnish(ctx context.Context) error {
 	return cp.awaitServiceAccount(ctx, direct, metav1.NamespaceDefault)
 }
 
-// volumeClass is the one that KWOK's volume stages are written for.
+// volumeClass returns the StorageClass that KWOK's volume stages expect.
 func volumeClass() *storagev1.StorageClass {
 	return &storagev1.StorageClass{
 		ObjectMeta: metav1.ObjectMeta{
@@ -41,8 +41,8 @@ func volumeClass() *storagev1.StorageClass {
 	}
 }
 
-// CreateNamespace returns when the namespace takes Pods: they are refused until
-// the controllers have made its default service account.
+// CreateNamespace creates a namespace and waits for its default ServiceAccount, without which
+// the API server rejects Pods.
 func (cp *ControlPlane) CreateNamespace(ctx context.Context, name string, labels map[string]string) error {
 	direct, err := cp.Client()
 	if err != nil {
@@ -57,7 +57,7 @@ func (cp *ControlPlane) CreateNamespace(ctx context.Context, name string, labels
 
 func (cp *ControlPlane) awaitServiceAccount(ctx context.Context, reader client.Reader, namespace string) error {
 	if !cp.options.has(ControllerManager) {
-		return nil // nobody would make it, and the API server does not ask for it
+		return nil // Nothing creates the ServiceAccount, and the API server does not require it.
 	}
 	key := client.ObjectKey{Namespace: namespace, Name: "default"}
 	return await(ctx, "service account "+key.String(), func(ctx context.Context) error {
@@ -65,12 +65,11 @@ func (cp *ControlPlane) awaitServiceAccount(ctx context.Context, reader client.R
 	})
 }
 
-// await asks until there is no error left, and returns the last one when it takes
-// too long.
-func await(ctx context.Context, what string, ask func(context.Context) error) error {
+// await polls check until it returns nil. After a minute it returns the last error.
+func await(ctx context.Context, what string, check func(context.Context) error) error {
 	var last error
-	err := wait.PollUntilContextTimeout(ctx, interval, time.Minute, true, func(ctx context.Context) (bool, error) {
-		last = ask(ctx)
+	err := wait.PollUntilContextTimeout(ctx, pollInterval, time.Minute, true, func(ctx context.Context) (bool, error) {
+		last = check(ctx)
 		return last == nil, nil
 	})
 	if err != nil {

@@ -11,21 +11,20 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// KWOK plays the kubelet of the nodes with this annotation.
+// KWOK acts as the kubelet of the nodes that have this annotation.
 const (
 	fakeNode      = "kwok.x-k8s.io/node"
 	fakeNodeValue = "fake"
 )
 
-// Labels that make KWOK break a node or a Pod, within two seconds, when set to
-// "true".
+// Setting one of these labels to "true" makes KWOK fail the node or Pod within two seconds.
 const (
 	BreakNode = "node-not-ready.stage.kwok.x-k8s.io"
 	BreakPod  = "pod-container-running-failed.stage.kwok.x-k8s.io"
 )
 
-// NodeSpec is a node to be added. Capacity is taken as allocatable too; what it
-// does not name has a roomy default. The labels every kubelet sets are added.
+// NodeSpec describes a node to add. Capacity is also used as allocatable, and resources that it
+// omits get generous defaults. The standard kubelet labels are added to Labels.
 type NodeSpec struct {
 	Name     string
 	Labels   map[string]string
@@ -33,8 +32,8 @@ type NodeSpec struct {
 	Capacity corev1.ResourceList
 }
 
-// AddNodes creates nodes and returns when Pods can be bound to them; without KWOK
-// among the components they stay objects that nobody keeps alive.
+// AddNodes creates nodes and waits until Pods can be scheduled on them. Without KWOK, it only
+// creates the Node objects.
 func (cp *ControlPlane) AddNodes(ctx context.Context, specs []NodeSpec) error {
 	direct, err := cp.Client()
 	if err != nil {
@@ -54,7 +53,7 @@ func (cp *ControlPlane) AddNodes(ctx context.Context, specs []NodeSpec) error {
 			return err
 		}
 	}
-	cp.say("%d nodes are ready", len(specs))
+	cp.logf("%d nodes are ready", len(specs))
 	return nil
 }
 
@@ -83,8 +82,8 @@ func (s NodeSpec) node() *corev1.Node {
 	}
 }
 
-// nodeReady wants the taint gone too: the controllers take it off a moment after
-// the node has become ready.
+// nodeReady returns nil if the node is ready and the controller manager has removed its
+// not-ready taint, which happens slightly later.
 func (cp *ControlPlane) nodeReady(ctx context.Context, reader client.Reader, name string) error {
 	var node corev1.Node
 	if err := reader.Get(ctx, client.ObjectKey{Name: name}, &node); err != nil {
@@ -92,7 +91,7 @@ func (cp *ControlPlane) nodeReady(ctx context.Context, reader client.Reader, nam
 	}
 	for _, taint := range node.Spec.Taints {
 		if taint.Key == corev1.TaintNodeNotReady {
-			return fmt.Errorf("node %s bears the taint %s", name, taint.Key)
+			return fmt.Errorf("node %s has the taint %s", name, taint.Key)
 		}
 	}
 	for _, condition := range node.Status.Conditions {

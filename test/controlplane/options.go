@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// The components, in the order in which they are started. Each is also the name
-// of its program and the name by which Kill, Pause and the others know it.
+// The component names, in start order. Each is also the name of the binary and the process name
+// for Kill, Pause and Restart.
 const (
 	Etcd              = "etcd"
 	APIServer         = "kube-apiserver"
@@ -16,36 +16,36 @@ const (
 	Kwok              = "kwok"
 )
 
-// patience is how long one program may take to become ready. Far more than it
-// needs (seconds): a machine busy with compilation is no failure.
-const patience = 3 * time.Minute
+// readyTimeout is how long a process may take to become ready. It normally needs seconds, but
+// the machine may be busy compiling.
+const readyTimeout = 3 * time.Minute
 
-// Options say what is started. The zero value is the whole control plane in a
-// temporary directory, silent, attached to the process that starts it.
+// Options configures a control plane. The zero value starts every component in a temporary
+// directory, logs nothing, and stops when the current process exits.
 type Options struct {
-	// Dir is made for the control plane and removed when it stops; it must be
-	// missing or empty. Empty means a new temporary directory.
+	// Dir is the working directory, which must be missing or empty. It is removed when the
+	// control plane stops. The default is a new temporary directory.
 	Dir string
-	// Components to start; empty means Everything().
+	// Components lists the components to start. The default is Everything().
 	Components []string
-	// Flags are added to a component's own, by component; the last one wins.
+	// Flags holds extra flags by component name. They override the default flags.
 	Flags map[string][]string
-	// Log gets a line for each step; nil means nowhere.
+	// Log receives progress messages. nil discards them.
 	Log io.Writer
-	// Audit makes the API server write every request to AuditLog, at level
-	// Metadata, annotations included.
+	// Audit makes the API server log every request to AuditLog at the Metadata level, which
+	// includes annotations.
 	Audit bool
-	// Detach leaves everything running when the process ends. Stop(Dir) ends it,
-	// from any process. Until Start has returned, it ends like any other.
+	// Detach keeps the control plane running after the current process exits. Any process can
+	// stop it with Stop(Dir). A signal during Start still stops it.
 	Detach bool
 }
 
-// Everything is the whole control plane.
+// Everything returns all components.
 func Everything() []string {
 	return []string{Etcd, APIServer, ControllerManager, Scheduler, Kwok}
 }
 
-// APIOnly is an API server with its etcd: no controllers, no nodes come alive.
+// APIOnly returns etcd and the API server. No controllers run, and nodes never become ready.
 func APIOnly() []string { return []string{Etcd, APIServer} }
 
 func (o Options) withDefaults() Options {

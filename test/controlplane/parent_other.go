@@ -4,9 +4,9 @@ package controlplane
 
 import "syscall"
 
-// diesWithParent can promise nothing here: only Linux ends children whose parent
-// was killed. Every orderly way out ends them all the same.
+// killWithParent does nothing, because only Linux can kill a child when its parent dies. An
+// orderly shutdown still stops the children.
 func diesWithParent(attributes *syscall.SysProcAttr) *syscall.SysProcAttr { return attributes }
 
-// livesIn cannot tell here where a process works, so any alive one is it.
+// isRunningIn reports whether the process is alive. The directory can be checked only on Linux.
 func livesIn(pid int, _ string) bool { return syscall.Kill(pid, 0) == nil }

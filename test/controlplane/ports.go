@@ -6,16 +6,15 @@ import (
 	"net"
 )
 
-// Ports are taken from below the range from which Linux gives out ports to
-// clients (32768 and up), so that no connection made by anyone else can take one
-// while its server is down for a restart.
+// Ports are chosen below Linux's ephemeral range (32768 and up), so that an outgoing connection
+// cannot take a server's port while that server restarts.
 const (
-	firstPort = 20000
-	lastPort  = 32000
-	tries     = 200
+	firstPort       = 20000
+	lastPort        = 32000
+	maxPortAttempts = 200
 )
 
-// A port is reserved by listening on it until the moment its server starts.
+// port is a TCP port that a listener keeps reserved until its server starts.
 type port struct {
 	number   int
 	listener net.Listener
@@ -23,7 +22,7 @@ type port struct {
 
 func reservePort() (*port, error) {
 	var err error
-	for range tries {
+	for range maxPortAttempts {
 		number := firstPort + rand.IntN(lastPort-firstPort)
 		var listener net.Listener
 		listener, err = net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", number))
@@ -31,13 +30,12 @@ func reservePort() (*port, error) {
 			return &port{number: number, listener: listener}, nil
 		}
 	}
-	return nil, fmt.Errorf("reserve a port on 127.0.0.1 in %d tries: %w", tries, err)
+	return nil, fmt.Errorf("reserve a port on 127.0.0.1 in %d tries: %w", maxPortAttempts, err)
 }
 
 func (p *port) release() { p.listener.Close() }
 
-// FreePort is a port on 127.0.0.1 that nothing listens on, for a server that
-// the control plane is to call: a webhook, say.
+// FreePort returns an unused port on 127.0.0.1, for example for a webhook server.
 func FreePort() (int, error) {
 	reserved, err := reservePort()
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// probe asks a component's own health endpoint.
+// probe returns a readiness check that calls the component's health endpoint.
 func (cp *ControlPlane) probe(component string) func(context.Context) error {
 	switch component {
 	case Etcd:
@@ -24,8 +24,8 @@ func (cp *ControlPlane) probe(component string) func(context.Context) error {
 	}
 }
 
-// HTTPReady is a Ready for a Process: an URL that answers 200, with a certificate
-// of this authority where it is https.
+// HTTPReady returns a Process.Ready function that succeeds when url responds with 200. For an
+// HTTPS URL, authority must have signed the server's certificate.
 func HTTPReady(url string, authority *Authority) func(context.Context) error {
 	roots := x509.NewCertPool()
 	if authority != nil {
@@ -35,17 +35,17 @@ func HTTPReady(url string, authority *Authority) func(context.Context) error {
 		Timeout: 5 * time.Second,
 		Transport: &http.Transport{
 			TLSClientConfig: &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12},
-			// A connection kept open would hold up the end of the server.
+			// An idle connection would delay the server's shutdown.
 			DisableKeepAlives: true,
 		},
 	}
-	return func(ctx context.Context) error { return get(ctx, client, url) }
+	return func(ctx context.Context) error { return checkURL(ctx, client, url) }
 }
 
-func get(ctx context.Context, client *http.Client, url string) error {
+func checkURL(ctx context.Context, client *http.Client, url string) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
-		return fmt.Errorf("ask %s: %w", url, err)
+		return fmt.Errorf("get %s: %w", url, err)
 	}
 	response, err := client.Do(request)
 	if err != nil {
@@ -55,6 +55,6 @@ func get(ctx context.Context, client *http.Client, url string) error {
 	if response.StatusCode == http.StatusOK {
 		return nil
 	}
-	body, _ := io.ReadAll(io.LimitReader(response.Body, tail)) // only to show it
-	return fmt.Errorf("ask %s: %s: %s", url, response.Status, body)
+	body, _ := io.ReadAll(io.LimitReader(response.Body, maxTailBytes)) // The body only adds detail to the error.
+	return fmt.Errorf("get %s: %s: %s", url, response.Status, body)
 }

@@ -12,42 +12,40 @@ import (
 )
 
 const (
-	// courtesy is how long a program that was asked to end may take about it.
-	courtesy = 10 * time.Second
-	// between two questions whether a program is ready.
-	interval = 50 * time.Millisecond
-	// tail of a log that goes into an error, in bytes.
-	tail = 2000
+	// shutdownTimeout is how long a process may take to exit after SIGTERM.
+	shutdownTimeout = 10 * time.Second
+	// pollInterval is the time between readiness checks.
+	pollInterval = 50 * time.Millisecond
+	// maxTailBytes limits how much of a log or response is included in an error.
+	maxTailBytes = 2000
 )
 
-// Process is a program that is run beside the control plane, under the same
-// care: its output goes to a log, and it ends no later than the control plane.
+// Process describes a program that the control plane manages. Its output goes to a log file, and
+// it is stopped with the control plane.
 type Process struct {
-	// Name by which Kill, Pause and the others know it; its log is Name.log.
+	// Name identifies the process for Kill, Pause and Restart. Its log is Name.log.
 	Name string
 	Path string
 	Args []string
-	// Env is added to this process's own environment.
+	// Env is added to the current process's environment.
 	Env []string
-	// Ready is asked until it returns nil; a nil Ready means ready once started.
+	// Ready is polled until it returns nil. If Ready is nil, the process is ready once started.
 	Ready func(context.Context) error
 }
 
-// running is a Process that has been started. Once ended, it is replaced by a
-// new one, never started again.
-type running struct {
+// runningProcess is a started Process. A restart creates a new runningProcess.
+type runningProcess struct {
 	Process
-	log     string
-	command *exec.Cmd
-	ended   chan struct{}
-	asked   atomic.Bool
+	log           string
+	command       *exec.Cmd
+	exited        chan struct{}
+	stopRequested atomic.Bool
 }
 
-// launch starts a process of a control plane. A detached one gets a session of
-// its own, so that it outlives the terminal. Any other gets a process group of
-// its own, so that Ctrl-C reaches this process alone, which ends the others in
-// order; and the kernel ends it if this process dies without having done so.
-func (cp *ControlPlane) launch(process Process) (*running, error) {
+// launch starts a process. A detached process gets its own session, so that it outlives the
+// terminal. Any other gets its own process group, so that Ctrl-C reaches only the parent, which
+// then stops the children in order.
+func (cp *ControlPlane) launch(process Process) (*runningProcess, error) {
 	path := cp.path(process.Name + ".log")
 	log, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -61,63 +59,63 @@ func (cp *ControlPlane) launch(process Process) (*running, error) {
 	if cp.options.Detach {
 		command.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	} else {
-		command.SysProcAttr = diesWithParent(&syscall.SysProcAttr{Setpgid: true})
+		command.SysProcAttr = killWithParent(&syscall.SysProcAttr{Setpgid: true})
 	}
 	if err := cp.spawner.start(command); err != nil {
 		return nil, fmt.Errorf("start %s: %w", process.Name, err)
 	}
-	started := &running{Process: process, log: path, command: command, ended: make(chan struct{})}
+	started := &runningProcess{Process: process, log: path, command: command, exited: make(chan struct{})}
 	go started.wait()
 	return started, nil
 }
 
-func (r *running) wait() {
-	_ = r.command.Wait() // its outcome is in ProcessState
-	close(r.ended)
+func (r *runningProcess) wait() {
+	_ = r.command.Wait() // The exit status is in ProcessState.
+	close(r.exited)
 }
 
-func (r *running) alive() bool {
+func (r *runningProcess) alive() bool {
 	select {
-	case <-r.ended:
+	case <-r.exited:
 		return false
 	default:
 		return true
 	}
 }
 
-// death is an error when it has ended without having been asked to.
-func (r *running) death() error {
-	if r.alive() || r.asked.Load() {
+// unexpectedExit returns an error if the process exited without being stopped.
+func (r *runningProcess) unexpectedExit() error {
+	if r.alive() || r.stopRequested.Load() {
 		return nil
 	}
-	return fmt.Errorf("%s ended on its own: %v; see %s", r.Name, r.command.ProcessState, r.log)
+	return fmt.Errorf("%s exited unexpectedly: %v; see %s", r.Name, r.command.ProcessState, r.log)
 }
 
-// kill ends it at once and returns when it is gone.
-func (r *running) kill() {
-	r.asked.Store(true)
-	_ = r.command.Process.Kill() // fails only when it has ended already
-	<-r.ended
+// kill sends SIGKILL and waits for the process to exit.
+func (r *runningProcess) kill() {
+	r.stopRequested.Store(true)
+	_ = r.command.Process.Kill() // Kill fails only if the process has already exited.
+	<-r.exited
 }
 
-// terminate asks it to end, and kills it when it takes too long.
-func (r *running) terminate() {
-	r.asked.Store(true)
+// terminate sends SIGTERM and waits. It kills the process after shutdownTimeout.
+func (r *runningProcess) terminate() {
+	r.stopRequested.Store(true)
 	_ = r.command.Process.Signal(syscall.SIGTERM)
-	_ = r.command.Process.Signal(syscall.SIGCONT) // a paused one would never hear of it
+	_ = r.command.Process.Signal(syscall.SIGCONT) // A paused process cannot handle SIGTERM.
 	select {
-	case <-r.ended:
-	case <-time.After(courtesy):
+	case <-r.exited:
+	case <-time.After(shutdownTimeout):
 		r.kill()
 	}
 }
 
-// awaitReady returns when it is ready, or an error that shows the end of its log.
-func (r *running) awaitReady(ctx context.Context) error {
+// awaitReady waits until the process is ready. An error includes the end of its log.
+func (r *runningProcess) awaitReady(ctx context.Context) error {
 	if r.Ready == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	for {
 		err := r.Ready(ctx)
@@ -125,20 +123,20 @@ func (r *running) awaitReady(ctx context.Context) error {
 			return nil
 		}
 		select {
-		case <-r.ended:
-			return fmt.Errorf("%s ended before it was ready (%v): %w\n%s", r.Name, r.command.ProcessState, err, r.logTail())
+		case <-r.exited:
+			return fmt.Errorf("%s exited before it was ready (%v): %w\n%s", r.Name, r.command.ProcessState, err, r.logTail())
 		case <-ctx.Done():
 			return fmt.Errorf("wait for %s to become ready: %w\n%s", r.Name, err, r.logTail())
-		case <-time.After(interval):
+		case <-time.After(pollInterval):
 		}
 	}
 }
 
-func (r *running) logTail() string {
+func (r *runningProcess) logTail() string {
 	content, err := os.ReadFile(r.log)
 	if err != nil {
 		return err.Error()
 	}
-	text := strings.TrimSpace(string(content[max(0, len(content)-tail):]))
+	text := strings.TrimSpace(string(content[max(0, len(content)-maxTailBytes):]))
 	return fmt.Sprintf("%s ends with:\n%s", r.log, text)
 }

@@ -6,11 +6,11 @@ import (
 	"slices"
 )
 
-// Run starts a program beside the control plane and returns when it is ready. It
-// is asked to end, by SIGTERM, before the components are ended. It works in the
-// control plane's directory, so its arguments name files absolutely.
+// Run starts an additional program and waits until it is ready. When the control plane stops,
+// the program gets SIGTERM before the components are killed. Its working directory is Dir, so
+// file arguments must be absolute paths.
 func (cp *ControlPlane) Run(ctx context.Context, process Process) error {
-	started, err := cp.begin(process)
+	started, err := cp.startProcess(process)
 	if err != nil {
 		return err
 	}
@@ -19,21 +19,20 @@ func (cp *ControlPlane) Run(ctx context.Context, process Process) error {
 		cp.KeepLogs()
 		return err
 	}
-	cp.say("%s is ready", process.Name)
+	cp.logf("%s is ready", process.Name)
 	return nil
 }
 
-// begin launches a process and enters it into the list, in the place of an
-// earlier one of its name.
-func (cp *ControlPlane) begin(process Process) (*running, error) {
+// startProcess launches a process and records it, replacing an exited one with the same name.
+func (cp *ControlPlane) startProcess(process Process) (*runningProcess, error) {
 	cp.mu.Lock()
 	defer cp.mu.Unlock()
-	if cp.over {
+	if cp.stopping {
 		return nil, fmt.Errorf("start %s: the control plane has been stopped", process.Name)
 	}
-	place := slices.IndexFunc(cp.processes, func(r *running) bool { return r.Name == process.Name })
+	place := slices.IndexFunc(cp.processes, func(r *runningProcess) bool { return r.Name == process.Name })
 	if place >= 0 && cp.processes[place].alive() {
-		return nil, fmt.Errorf("start %s: it runs already", process.Name)
+		return nil, fmt.Errorf("start %s: it is already running", process.Name)
 	}
 	cp.releasePorts(process.Name)
 	started, err := cp.launch(process)
@@ -45,7 +44,7 @@ func (cp *ControlPlane) begin(process Process) (*running, error) {
 	} else {
 		cp.processes = append(cp.processes, started)
 	}
-	go cp.report(started)
+	go cp.logUnexpectedExit(started)
 	return started, cp.writeState()
 }
 
@@ -58,11 +57,10 @@ func (cp *ControlPlane) releasePorts(name string) {
 	}
 }
 
-// report says at once when a process ends without having been asked to; Stop
-// makes an error of it.
-func (cp *ControlPlane) report(process *running) {
-	<-process.ended
-	if err := process.death(); err != nil {
-		cp.say("%v", err)
+// logUnexpectedExit logs a crash as soon as it happens. Stop later returns it as an error.
+func (cp *ControlPlane) logUnexpectedExit(process *runningProcess) {
+	<-process.exited
+	if err := process.unexpectedExit(); err != nil {
+		cp.logf("%v", err)
 	}
 }

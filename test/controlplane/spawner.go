@@ -5,9 +5,8 @@ import (
 	"runtime"
 )
 
-// A spawner starts processes from one thread that lives as long as it does. The
-// kernel's "end with the parent" is bound to the thread that made the child, not
-// to its process, and Go ends threads as it likes.
+// spawner starts processes from one long-lived OS thread. Linux sends the parent-death signal
+// when the thread that created the child exits, and Go may end ordinary threads at any time.
 type spawner struct {
 	requests chan func()
 }
@@ -15,7 +14,7 @@ type spawner struct {
 func newSpawner() *spawner {
 	s := &spawner{requests: make(chan func())}
 	go func() {
-		// Never unlocked: the thread ends with this goroutine.
+		// The thread is never unlocked, so it exits with this goroutine.
 		runtime.LockOSThread()
 		for request := range s.requests {
 			request()
@@ -30,5 +29,5 @@ func (s *spawner) start(command *exec.Cmd) error {
 	return <-result
 }
 
-// close ends the thread, and with it whatever still runs of what it started.
+// close ends the thread, which kills any attached children that are still running.
 func (s *spawner) close() { close(s.requests) }

@@ -10,8 +10,7 @@ import (
 	"time"
 )
 
-// stateFile remembers, in the control plane's directory, what runs, so that
-// another process can end it.
+// stateFile lists the running processes, so that another process can stop them.
 const stateFile = "state.json"
 
 type state struct {
@@ -23,8 +22,8 @@ type processState struct {
 	PID  int    `json:"pid"`
 }
 
-// writeState is called with the lock held, at each start of a process: a start
-// that is cut short can be cleaned up too.
+// writeState updates stateFile. It runs after each process starts, so that an interrupted startup
+// can be cleaned up too. The caller must hold cp.mu.
 func (cp *ControlPlane) writeState() error {
 	var now state
 	for _, process := range cp.processes {
@@ -52,8 +51,8 @@ func readState(dir string) (state, error) {
 	return found, nil
 }
 
-// Stop ends a detached control plane, from any process, and removes its
-// directory. The error is an os.ErrNotExist when there is none.
+// Stop stops the detached control plane in dir and removes dir. Any process may call it. The
+// error wraps os.ErrNotExist if dir holds no control plane.
 func Stop(dir string) error {
 	dir, err := filepath.Abs(dir)
 	if err != nil {
@@ -77,26 +76,25 @@ func Stop(dir string) error {
 	return nil
 }
 
-// endProcess ends one that need not be a child of this process: it can only look
-// whether it is still there.
+// endProcess stops a process that may not be a child of this one, so it polls for the exit.
 func endProcess(process processState, dir string) error {
 	signals := []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL}
 	if slices.Contains(Everything(), process.Name) {
 		signals = signals[1:]
 	}
 	for _, signal := range signals {
-		if !livesIn(process.PID, dir) {
+		if !isRunningIn(process.PID, dir) {
 			return nil
 		}
 		if err := syscall.Kill(process.PID, signal); err != nil {
 			return fmt.Errorf("end %s (process %d): %w", process.Name, process.PID, err)
 		}
-		for deadline := time.Now().Add(courtesy); livesIn(process.PID, dir) && time.Now().Before(deadline); {
-			time.Sleep(interval)
+		for deadline := time.Now().Add(shutdownTimeout); isRunningIn(process.PID, dir) && time.Now().Before(deadline); {
+			time.Sleep(pollInterval)
 		}
 	}
-	if livesIn(process.PID, dir) {
-		return fmt.Errorf("end %s (process %d): it is still there %s after SIGKILL", process.Name, process.PID, courtesy)
+	if isRunningIn(process.PID, dir) {
+		return fmt.Errorf("end %s (process %d): still running %s after SIGKILL", process.Name, process.PID, shutdownTimeout)
 	}
 	return nil
 }

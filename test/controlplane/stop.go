@@ -9,35 +9,33 @@ import (
 	"syscall"
 )
 
-// KeepLogs makes Stop leave the directory with the logs (not the data of etcd):
-// call it when a test has failed.
+// KeepLogs makes Stop keep the directory, except for etcd's data. Call it when a test has failed.
 func (cp *ControlPlane) KeepLogs() {
 	cp.mu.Lock()
 	defer cp.mu.Unlock()
-	cp.keep = true
+	cp.keepLogs = true
 }
 
-// Stop ends everything, the last started first and so etcd last, and removes the
-// directory. It returns an error when a process had ended without having been
-// asked to; the logs are kept then. Calling it again returns the same.
+// Stop stops all processes in reverse start order and removes the directory. If a process exited
+// unexpectedly, Stop keeps the logs and returns an error. Later calls return the same result.
 func (cp *ControlPlane) Stop() error {
-	cp.stop.Do(func() {
-		cp.result = cp.end()
+	cp.stopOnce.Do(func() {
+		cp.result = cp.stopProcesses()
 		close(cp.stopped)
 	})
 	<-cp.stopped
 	return cp.result
 }
 
-func (cp *ControlPlane) end() error {
+func (cp *ControlPlane) stopProcesses() error {
 	cp.mu.Lock()
 	defer cp.mu.Unlock()
-	cp.over = true
+	cp.stopping = true
 	var deaths []error
 	for _, process := range slices.Backward(cp.processes) {
-		deaths = append(deaths, process.death())
-		// The components are not asked: their data goes away in a moment, and an
-		// API server would wait for its watchers to leave.
+		deaths = append(deaths, process.unexpectedExit())
+		// Components are killed, because their data is about to be deleted and a graceful API
+		// server would wait for its watchers.
 		if slices.Contains(Everything(), process.Name) {
 			process.kill()
 		} else {
@@ -46,26 +44,27 @@ func (cp *ControlPlane) end() error {
 	}
 	cp.spawner.close()
 	for _, reserved := range cp.ports {
-		reserved.release() // those of components that were never started
+		reserved.release() // Components that never started still hold their ports.
 	}
 	died := errors.Join(deaths...)
-	cp.keep = cp.keep || died != nil
-	return errors.Join(died, cp.clear())
+	cp.keepLogs = cp.keepLogs || died != nil
+	return errors.Join(died, cp.removeFiles())
 }
 
-func (cp *ControlPlane) clear() error {
+func (cp *ControlPlane) removeFiles() error {
 	doomed := cp.dir
-	if cp.keep {
+	if cp.keepLogs {
 		doomed = cp.path(etcdData)
-		cp.say("the logs are kept in %s", cp.dir)
+		cp.logf("the logs are kept in %s", cp.dir)
 	}
 	if err := os.RemoveAll(doomed); err != nil {
-		return fmt.Errorf("remove what the control plane left: %w", err)
+		return fmt.Errorf("remove the control plane's files: %w", err)
 	}
 	return nil
 }
 
-// stopOnSignal returns a function that takes the arrangement back.
+// stopOnSignal stops the control plane on SIGINT or SIGTERM and then raises the signal again. The
+// returned function removes the handler.
 func (cp *ControlPlane) stopOnSignal() (release func()) {
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
@@ -74,8 +73,8 @@ func (cp *ControlPlane) stopOnSignal() (release func()) {
 		defer signal.Stop(signals)
 		select {
 		case received := <-signals:
-			cp.say("stopping: %v", received)
-			_ = cp.Stop() // the process ends in the next line and has told what it could
+			cp.logf("stopping: %v", received)
+			_ = cp.Stop() // Crashes were already logged, and this process is about to exit.
 			signal.Reset(received)
 			_ = syscall.Kill(os.Getpid(), received.(syscall.Signal))
 		case <-released:

@@ -19,27 +19,27 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-func TestTheAPIServerCallsAWebhookOnLoopback(t *testing.T) {
+func TestAPIServer_CallsWebhookOnLoopback(t *testing.T) {
 	cp := controlplane.ForTest(t, controlplane.Options{Components: controlplane.APIOnly()})
 	admin, err := cp.Client()
 	if err != nil {
 		t.Fatal(err)
 	}
-	create(t, admin, registration(serveRefusals(t, cp), cp.CA().CertPEM()))
+	create(t, admin, webhookConfiguration(startDenyingWebhook(t, cp), cp.CA().CertPEM()))
 	harness.Eventually(t, func() error {
 		err := admin.Create(t.Context(), &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: "default", GenerateName: "any-"}})
 		if err == nil {
-			return errors.New("it was let in") // until the API server has seen the registration
+			return errors.New("the ConfigMap was admitted") // The API server has not seen the webhook yet.
 		}
 		if !strings.Contains(err.Error(), "not today") {
-			return fmt.Errorf("not refused in the webhook's words: %w", err)
+			return fmt.Errorf("the error lacks the webhook's message: %w", err)
 		}
 		return nil
 	})
 }
 
-// serveRefusals returns the address of a webhook that refuses everything.
-func serveRefusals(t *testing.T, cp *controlplane.ControlPlane) string {
+// startDenyingWebhook starts a webhook that denies every request, and returns its URL.
+func startDenyingWebhook(t *testing.T, cp *controlplane.ControlPlane) string {
 	t.Helper()
 	pair, err := cp.CA().IssueServing("127.0.0.1")
 	if err != nil {
@@ -49,24 +49,24 @@ func serveRefusals(t *testing.T, cp *controlplane.ControlPlane) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := httptest.NewUnstartedServer(http.HandlerFunc(refuse))
+	server := httptest.NewUnstartedServer(http.HandlerFunc(denyAll))
 	server.TLS = &tls.Config{Certificates: []tls.Certificate{certificate}}
 	server.StartTLS()
 	t.Cleanup(server.Close)
 	return server.URL
 }
 
-func refuse(writer http.ResponseWriter, request *http.Request) {
+func denyAll(writer http.ResponseWriter, request *http.Request) {
 	var review admissionv1.AdmissionReview
 	if err := json.NewDecoder(request.Body).Decode(&review); err != nil {
 		http.Error(writer, err.Error(), http.StatusBadRequest)
 		return
 	}
 	review.Response = &admissionv1.AdmissionResponse{UID: review.Request.UID, Result: &metav1.Status{Message: "not today"}}
-	_ = json.NewEncoder(writer).Encode(review) // the test sees a missing answer
+	_ = json.NewEncoder(writer).Encode(review) // The test fails if the response is lost.
 }
 
-func registration(url string, bundle []byte) *registrationv1.ValidatingWebhookConfiguration {
+func webhookConfiguration(url string, bundle []byte) *registrationv1.ValidatingWebhookConfiguration {
 	effects := registrationv1.SideEffectClassNone
 	return &registrationv1.ValidatingWebhookConfiguration{
 		ObjectMeta: metav1.ObjectMeta{Name: "refusal"},

@@ -6,31 +6,31 @@ import (
 	"time"
 )
 
-// patience is far more than anything takes: a busy machine is no fault.
-const patience = 2 * time.Minute
+// timeout is generous, so that tests pass on a busy machine.
+const timeout = 2 * time.Minute
 
-// Eventually asks until there is no error left, for two minutes at most, and the more seldom the
-// longer it waits: who answers shares the processor with what is waited for.
-func Eventually(t testing.TB, ask func() error) {
+// Eventually polls check until it returns nil, and fails the test after two minutes. It backs
+// off, because polling competes for CPU with the work that it waits for.
+func Eventually(t testing.TB, check func() error) {
 	t.Helper()
 	for began := time.Now(); ; time.Sleep(min(10*time.Millisecond+time.Since(began)/5, time.Second/2)) {
-		err := ask()
+		err := check()
 		if err == nil {
 			return
 		}
-		if time.Since(began) > patience {
-			t.Fatalf("after %s: %v", patience, err)
+		if time.Since(began) > timeout {
+			t.Fatalf("after %s: %v", timeout, err)
 		}
 	}
 }
 
-// Holds waits, as Eventually does, until something is so; what says what that is.
-func Holds(t testing.TB, what string, so func() bool) {
+// Holds is like Eventually for a boolean condition. what describes it in the failure message.
+func Holds(t testing.TB, what string, condition func() bool) {
 	t.Helper()
 	Eventually(t, func() error {
-		if so() {
+		if condition() {
 			return nil
 		}
-		return fmt.Errorf("not so: %s", what)
+		return fmt.Errorf("still waiting until %s", what)
 	})
 }

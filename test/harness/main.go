@@ -1,8 +1,8 @@
-// Package harness is what the tests of several packages share: patience, and a
-// control plane for a whole package. The packages below it play, and draw, what tests
-// need of a cluster without one.
+// Package harness has helpers shared by many test packages: polling, and a TestMain that runs
+// one control plane for a whole package. Its subpackages provide fakes and test data for tests
+// that need no control plane.
 //
-// Nothing but tests and other test support imports it.
+// Only tests and test tools import it.
 package harness
 
 import (
@@ -17,19 +17,18 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-// Main is the TestMain of a package whose tests share one control plane: it starts
-// it, puts it there, has it furnished, runs the tests, and ends the process with their
-// code.
-func Main(m *testing.M, there **controlplane.ControlPlane, options controlplane.Options, furnish func(context.Context) error) {
-	ctrl.SetLogger(logr.Discard()) // it complains, at length, of having none
+// Main implements TestMain for a package whose tests share one control plane. It starts the
+// control plane, stores it in *shared, calls setUp, runs the tests, and exits with their status.
+func Main(m *testing.M, shared **controlplane.ControlPlane, options controlplane.Options, setUp func(context.Context) error) {
+	ctrl.SetLogger(logr.Discard()) // controller-runtime prints a stack trace if no logger is set.
 	options.Log = os.Stderr
 	cp, err := controlplane.Start(context.Background(), options)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
-	*there = cp
-	code := run(m, furnish)
+	*shared = cp
+	code := run(m, setUp)
 	if code != 0 {
 		cp.KeepLogs()
 	}
@@ -40,8 +39,8 @@ func Main(m *testing.M, there **controlplane.ControlPlane, options controlplane.
 	os.Exit(code)
 }
 
-func run(m *testing.M, furnish func(context.Context) error) int {
-	if err := furnish(context.Background()); err != nil {
+func run(m *testing.M, setUp func(context.Context) error) int {
+	if err := setUp(context.Background()); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}

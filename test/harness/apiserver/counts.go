@@ -1,13 +1,13 @@
 package apiserver
 
-// Asked is how often a path was read.
+// Asked returns the number of requests for a path.
 func (s *Server) Asked(path string) int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.asked[path]
 }
 
-// Reads is how often anything was read but the kinds and whether the server is ready.
+// Reads returns the number of requests, not counting /api, /apis and /readyz.
 func (s *Server) Reads() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -20,7 +20,7 @@ func (s *Server) Reads() int {
 	return total
 }
 
-// Largest is how many items the longest list had.
+// Largest returns the number of items in the largest list response so far.
 func (s *Server) Largest() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/chains"
 )
 
-// Serve makes the server one that has the kinds, in place of those of their names.
+// Serve adds kinds to the server, replacing those with the same group and kind.
 func (s *Server) Serve(kinds ...chains.Kind) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -26,52 +26,52 @@ func (s *Server) Serve(kinds ...chains.Kind) {
 	})
 }
 
-// Unserve makes the server one that has no such resource.
+// Unserve removes resources from the server, as if their CRDs were deleted.
 func (s *Server) Unserve(resources ...string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.kinds = slices.DeleteFunc(s.kinds, func(k chains.Kind) bool { return slices.Contains(resources, k.Resource) })
 }
 
-// Stale makes the discovery of these groups fail, and of no others.
+// Stale makes aggregated discovery report exactly these groups as stale.
 func (s *Server) Stale(groups ...string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.stale = groups
 }
 
-// Path is that of an object whose kind is of package chains.
+// Path returns the URL path of an object. Its kind must be in chains.Kinds.
 func Path(object *lineage.Object) string {
 	kind := chains.Kinds()[object.Kind]
 	if kind.ClusterScoped {
-		return root(kind) + "/" + kind.Resource + "/" + object.Name
+		return apiPrefix(kind) + "/" + kind.Resource + "/" + object.Name
 	}
-	return root(kind) + "/namespaces/" + object.Namespace + "/" + kind.Resource + "/" + object.Name
+	return apiPrefix(kind) + "/namespaces/" + object.Namespace + "/" + kind.Resource + "/" + object.Name
 }
 
-// root is where the resources of a group are.
-func root(kind chains.Kind) string {
+// apiPrefix returns the URL path of the kind's group version.
+func apiPrefix(kind chains.Kind) string {
 	if kind.Group == "" {
 		return "/api/" + kind.Version
 	}
 	return "/apis/" + kind.Group + "/" + kind.Version
 }
 
-// discover answers what asks for kinds: for all, in the aggregated form, for one group,
-// or for one version of it.
+// discover serves aggregated, group and group version discovery. It reports whether path was a
+// discovery path.
 func (s *Server) discover(w http.ResponseWriter, path string) bool {
 	if path == "/api" || path == "/apis" {
 		w.Header().Set("Content-Type", "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList")
-		write(w, http.StatusOK, s.aggregated(path))
+		writeJSON(w, http.StatusOK, s.aggregated(path))
 		return true
 	}
 	for _, kind := range s.kinds {
 		if path == "/apis/"+kind.Group {
-			write(w, http.StatusOK, s.group(kind.Group))
+			writeJSON(w, http.StatusOK, s.group(kind.Group))
 			return true
 		}
-		if path == root(kind) {
-			write(w, http.StatusOK, s.version(kind))
+		if path == apiPrefix(kind) {
+			writeJSON(w, http.StatusOK, s.version(kind))
 			return true
 		}
 	}
@@ -113,7 +113,7 @@ func resourceOf(kind chains.Kind) apidiscovery.APIResourceDiscovery {
 	}
 }
 
-// group has the versions of its kinds, and prefers the first.
+// group returns the discovery document of a group. The first version is the preferred one.
 func (s *Server) group(name string) metav1.APIGroup {
 	group := metav1.APIGroup{TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "APIGroup"}, Name: name}
 	for _, kind := range s.kinds {

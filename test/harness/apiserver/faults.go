@@ -6,7 +6,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 )
 
-// Forbid refuses every read of a resource, such as "pods".
+// Forbid makes every read of the resources, such as "pods", fail with 403.
 func (s *Server) Forbid(resources ...string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -15,7 +15,7 @@ func (s *Server) Forbid(resources ...string) {
 	}
 }
 
-// ForbidLists refuses the lists of a resource alone.
+// ForbidLists makes lists and watches of the resources fail with 403. Gets still succeed.
 func (s *Server) ForbidLists(resources ...string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -24,23 +24,23 @@ func (s *Server) ForbidLists(resources ...string) {
 	}
 }
 
-// Before runs before each answer, beside others: what it waits for holds the answer
-// back.
+// Before sets a function that runs before each response and can block to delay it. It may be
+// called concurrently.
 func (s *Server) Before(do func(*http.Request)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.before = do
 }
 
-// Refuse answers each request by what is given for its path, unless that is nil. It
-// runs for one request at a time.
+// Refuse sets a function that can fail a request by returning an error for its path. Calls to the
+// function are serialized.
 func (s *Server) Refuse(by func(path string) *apierrors.StatusError) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.refuse = by
 }
 
-// Page bounds what a list gives at once.
+// Page sets the page size of lists, overriding the client's limit.
 func (s *Server) Page(items int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

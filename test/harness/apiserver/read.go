@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/chains"
 )
 
-// ServeHTTP answers as an API server does.
+// ServeHTTP serves discovery, get, list and watch requests.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
 	s.asked[r.URL.Path]++
@@ -24,9 +24,9 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	before(r)
 	switch {
 	case refused != nil:
-		fail(w, refused)
+		writeError(w, refused)
 	case r.Method != http.MethodGet:
-		fail(w, apierrors.NewMethodNotSupported(schema.GroupResource{}, r.Method))
+		writeError(w, apierrors.NewMethodNotSupported(schema.GroupResource{}, r.Method))
 	case r.URL.Path == "/readyz":
 		fmt.Fprint(w, "ok")
 	case r.URL.Query().Has("watch"):
@@ -35,37 +35,37 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if !s.discover(w, r.URL.Path) {
-			s.resource(w, r)
+			s.serveResource(w, r)
 		}
 	}
 }
 
-func fail(w http.ResponseWriter, err *apierrors.StatusError) {
+func writeError(w http.ResponseWriter, err *apierrors.StatusError) {
 	status := err.ErrStatus
 	status.APIVersion, status.Kind = "v1", "Status"
-	write(w, int(status.Code), status)
+	writeJSON(w, int(status.Code), status)
 }
 
-func write(w http.ResponseWriter, code int, value any) {
+func writeJSON(w http.ResponseWriter, code int, value any) {
 	if w.Header().Get("Content-Type") == "" {
 		w.Header().Set("Content-Type", "application/json")
 	}
 	w.WriteHeader(code)
 	if err := json.NewEncoder(w).Encode(value); err != nil {
-		panic(err) // of a test's own making
+		panic(err) // Either the test's data is invalid or the client has gone.
 	}
 }
 
-// target is what a path names.
+// target is the collection or object that a request path refers to.
 type target struct {
 	kind            chains.Kind
 	namespace, name string
 }
 
-// parse reads /api/v1/namespaces/shop/pods/web and its kin.
+// parse parses a path such as /api/v1/namespaces/shop/pods/web.
 func (s *Server) parse(path string) (target, bool) {
 	for _, kind := range s.kinds {
-		rest, ok := strings.CutPrefix(path, root(kind)+"/")
+		rest, ok := strings.CutPrefix(path, apiPrefix(kind)+"/")
 		if !ok {
 			continue
 		}
@@ -84,8 +84,8 @@ func (s *Server) parse(path string) (target, bool) {
 	return target{}, false
 }
 
-func (s *Server) resource(w http.ResponseWriter, r *http.Request) {
-	at, ok := s.target(w, r)
+func (s *Server) serveResource(w http.ResponseWriter, r *http.Request) {
+	at, ok := s.resolveTarget(w, r)
 	switch {
 	case !ok:
 	case at.name == "":
@@ -95,8 +95,9 @@ func (s *Server) resource(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// target is what a request is about; if that is nothing, or forbidden, it is told so.
-func (s *Server) target(w http.ResponseWriter, r *http.Request) (target, bool) {
+// resolveTarget returns the request's target. If the target is not served or is forbidden, it
+// writes the error response and returns false.
+func (s *Server) resolveTarget(w http.ResponseWriter, r *http.Request) (target, bool) {
 	at, served := s.parse(r.URL.Path)
 	if !served {
 		http.Error(w, "404 page not found", http.StatusNotFound)
@@ -110,24 +111,24 @@ func (s *Server) target(w http.ResponseWriter, r *http.Request) (target, bool) {
 		verb = "get"
 	}
 	said := fmt.Errorf("%s %q cannot %s resource %q in API group %q", "User", "jane", verb, at.kind.Resource, at.kind.Group)
-	fail(w, apierrors.NewForbidden(schema.GroupResource{Group: at.kind.Group, Resource: at.kind.Resource}, at.name, said))
+	writeError(w, apierrors.NewForbidden(schema.GroupResource{Group: at.kind.Group, Resource: at.kind.Resource}, at.name, said))
 	return at, false
 }
 
 func (s *Server) get(w http.ResponseWriter, r *http.Request, at target) {
-	if place, found := s.place(at.kind.Resource, at.namespace, at.name); found {
-		write(w, http.StatusOK, json.RawMessage(asMetadata(r, s.objects[at.kind.Resource][place].json)))
+	if place, found := s.search(at.kind.Resource, at.namespace, at.name); found {
+		writeJSON(w, http.StatusOK, json.RawMessage(asMetadata(r, s.objects[at.kind.Resource][place].json)))
 		return
 	}
-	fail(w, apierrors.NewNotFound(schema.GroupResource{Group: at.kind.Group, Resource: at.kind.Resource}, at.name))
+	writeError(w, apierrors.NewNotFound(schema.GroupResource{Group: at.kind.Group, Resource: at.kind.Resource}, at.name))
 }
 
-// list gives a page; the token that continues it counts the objects looked at.
+// list serves one page. The continue token is the index of the next object.
 func (s *Server) list(w http.ResponseWriter, r *http.Request, at target) {
 	query := r.URL.Query()
 	selector, err := labels.Parse(query.Get("labelSelector"))
 	if err != nil {
-		fail(w, apierrors.NewBadRequest(err.Error()))
+		writeError(w, apierrors.NewBadRequest(err.Error()))
 		return
 	}
 	from, _ := strconv.Atoi(query.Get("continue"))
@@ -142,7 +143,7 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, at target) {
 		}
 		if limit > 0 && len(items) == limit {
 			if next = cmp.Or(next, strconv.Itoa(i)); unfinished || !selector.Empty() {
-				break // what is selected is not counted
+				break // Like the real server, omit remainingItemCount for filtered lists.
 			}
 			left++
 			continue
@@ -158,14 +159,14 @@ func (s *Server) list(w http.ResponseWriter, r *http.Request, at target) {
 	if wantsMetadata(r) {
 		list["apiVersion"], list["kind"] = "meta.k8s.io/v1", "PartialObjectMetadataList"
 	}
-	write(w, http.StatusOK, list)
+	writeJSON(w, http.StatusOK, list)
 }
 
 func wantsMetadata(r *http.Request) bool {
 	return strings.Contains(r.Header.Get("Accept"), "as=PartialObjectMetadata")
 }
 
-// asMetadata is the object, or what of it was asked for.
+// asMetadata returns the object, reduced to PartialObjectMetadata if the client asked for that.
 func asMetadata(r *http.Request, object []byte) []byte {
 	if !wantsMetadata(r) {
 		return object

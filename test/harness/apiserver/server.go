@@ -1,10 +1,9 @@
-// Package apiserver plays the API server of a cluster, over HTTP on loopback, to the
-// tests of whoever reads one: discovery, single objects, lists page by page, and
-// watches. It counts what it is asked, and can hold back, refuse and forbid.
+// Package apiserver is a fake, read-only Kubernetes API server for unit tests. It serves
+// discovery, gets, paginated lists and watches over HTTP on loopback. It counts requests and can
+// delay, fail or forbid them.
 //
-// It is no control plane: nothing is admitted, nothing happens by itself, and only
-// the field and label selectors that affinityctl sends are understood. test/e2e has
-// the real one.
+// It has no admission and no controllers, and it understands only the selectors that affinityctl
+// sends. Package controlplane runs the real API server.
 package apiserver
 
 import (
@@ -25,30 +24,30 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
-	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/test/harness/chains"
 )
 
-// Server is such an API server.
+// Server is a fake API server.
 type Server struct {
 	*httptest.Server
 
 	mu        sync.Mutex
-	kinds     []chains.Kind       // by group
+	kinds     []chains.Kind       // sorted by group
 	stale     []string            // groups whose discovery fails
-	objects   map[string][]object // by resource, in the order of a list
+	objects   map[string][]object // by resource, sorted by namespace and name
 	events    []event
 	changed   chan struct{}                            // closed by the next event
 	forbidden map[string]bool                          // by resource
-	unlisted  map[string]bool                          // by resource: single objects may be read
-	before    func(*http.Request)                      // holds a request back
-	refuse    func(path string) *apierrors.StatusError // fails a request
-	page      int                                      // the most items of a list, 0 for as many as are asked for
-	asked     map[string]int                           // by path
-	largest   int                                      // items of the longest answer
+	unlisted  map[string]bool                          // resources that may be read but not listed
+	before    func(*http.Request)                      // can delay a request
+	refuse    func(path string) *apierrors.StatusError // can fail a request
+	page      int                                      // page size; 0 uses the client's limit
+	asked     map[string]int                           // request count by path
+	largest   int                                      // items in the largest list response
 }
 
-// object is a stored one.
+// object is a stored object, with the fields that selectors need.
 type object struct {
 	namespace, name string
 	labels          map[string]string
@@ -56,8 +55,8 @@ type object struct {
 	json            []byte
 }
 
-// New serves the kinds of package chains, and the objects of a text, which is read as
-// affinityctl reads files.
+// New starts a server that serves chains.Kinds and holds the objects in documents, which is YAML
+// or JSON. The server stops when the test ends.
 func New(t testing.TB, documents string) *Server {
 	t.Helper()
 	s := &Server{
@@ -77,7 +76,7 @@ func New(t testing.TB, documents string) *Server {
 	return s
 }
 
-// Add stores an object in JSON, in place of the one of its name, and tells the watches.
+// Add creates or replaces an object, given as JSON, and notifies the watches.
 func (s *Server) Add(t testing.TB, text []byte) {
 	t.Helper()
 	var head struct {
@@ -96,43 +95,44 @@ func (s *Server) Add(t testing.TB, text []byte) {
 	group := schema.FromAPIVersionAndKind(head.APIVersion, head.Kind).Group
 	at := slices.IndexFunc(s.kinds, func(k chains.Kind) bool { return k.Kind == head.Kind && k.Group == group })
 	if at < 0 {
-		t.Fatalf("the API server of the test serves no %s %s", head.APIVersion, head.Kind)
+		t.Fatalf("the fake API server does not serve %s %s", head.APIVersion, head.Kind)
 	}
 	phase, _ := head.Status.Phase.(string)
 	stored, resource := object{head.Metadata.Namespace, head.Metadata.Name, head.Metadata.Labels, phase, text}, s.kinds[at].Resource
-	place, found := s.place(resource, stored.namespace, stored.name)
+	place, found := s.search(resource, stored.namespace, stored.name)
 	if found {
 		s.objects[resource][place] = stored
-		s.tell("MODIFIED", resource, stored)
+		s.notify("MODIFIED", resource, stored)
 		return
 	}
 	s.objects[resource] = slices.Insert(s.objects[resource], place, stored)
-	s.tell("ADDED", resource, stored)
+	s.notify("ADDED", resource, stored)
 }
 
-// place is where an object stands, or belongs, in the list of its resource.
-func (s *Server) place(resource, namespace, name string) (int, bool) {
+// search returns the index at which an object is or would be stored, and whether it exists.
+func (s *Server) search(resource, namespace, name string) (int, bool) {
 	return slices.BinarySearchFunc(s.objects[resource], object{namespace: namespace, name: name}, func(a, b object) int {
 		return cmp.Or(cmp.Compare(a.namespace, b.namespace), cmp.Compare(a.name, b.name))
 	})
 }
 
-// Remove takes away the object of a path, and tells the watches.
+// Remove deletes the object at a URL path and notifies the watches.
 func (s *Server) Remove(path string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	at, _ := s.parse(path)
-	if place, found := s.place(at.kind.Resource, at.namespace, at.name); found {
+	if place, found := s.search(at.kind.Resource, at.namespace, at.name); found {
 		gone := s.objects[at.kind.Resource][place]
 		s.objects[at.kind.Resource] = slices.Delete(s.objects[at.kind.Resource], place, place+1)
-		s.tell("DELETED", at.kind.Resource, gone)
+		s.notify("DELETED", at.kind.Resource, gone)
 	}
 }
 
-// Config leaves the client's own limit off, so that a test sees the caller's.
+// Config returns a client configuration without client-side rate limiting, so that tests observe
+// only the limits of the code under test.
 func (s *Server) Config() *rest.Config { return &rest.Config{Host: s.URL, QPS: -1} }
 
-// Kubeconfig writes one whose context has the namespace, and gives its path.
+// Kubeconfig writes a kubeconfig with the given default namespace and returns its path.
 func (s *Server) Kubeconfig(t testing.TB, namespace string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "kubeconfig")

@@ -9,40 +9,40 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
-// event is a change; its place among all changes, from 1 on, is its resource version.
+// event is a watch event. Its resource version is its 1-based index in Server.events.
 type event struct {
 	kind, resource string
 	object         object
 }
 
-// tell appends an event and wakes the watches; the caller holds the lock.
-func (s *Server) tell(kind, resource string, o object) {
+// notify records an event and wakes the watches. The caller must hold s.mu.
+func (s *Server) notify(kind, resource string, o object) {
 	s.events = append(s.events, event{kind, resource, o})
 	close(s.changed)
 	s.changed = make(chan struct{})
 }
 
-// send writes an event as a watch has it.
+// send writes the event to a watch response.
 func (e *event) send(w http.ResponseWriter, version int) {
 	var content map[string]any
 	if err := json.Unmarshal(e.object.json, &content); err != nil {
-		panic(err) // it was read before
+		panic(err) // Add has already parsed this JSON.
 	}
 	content["metadata"].(map[string]any)["resourceVersion"] = strconv.Itoa(version)
-	_ = json.NewEncoder(w).Encode(map[string]any{"type": e.kind, "object": content}) // a client may be gone
+	_ = json.NewEncoder(w).Encode(map[string]any{"type": e.kind, "object": content}) // The client may have disconnected.
 }
 
-// watch streams events until the client goes. It begins with no list, as servers did
-// before they knew how: a client that asks for one goes back to list and watch.
+// watch streams events until the client disconnects. Like older API servers, it rejects
+// sendInitialEvents, which makes clients fall back to a list followed by a watch.
 func (s *Server) watch(w http.ResponseWriter, r *http.Request) {
 	s.mu.Lock()
-	at, ok := s.target(w, r)
+	at, ok := s.resolveTarget(w, r)
 	s.mu.Unlock()
 	if !ok {
 		return
 	}
 	if r.URL.Query().Get("sendInitialEvents") == "true" {
-		fail(w, apierrors.NewInvalid(schema.GroupKind{Kind: "ListOptions"}, "", nil))
+		writeError(w, apierrors.NewInvalid(schema.GroupKind{Kind: "ListOptions"}, "", nil))
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")

@@ -1,6 +1,5 @@
-// Package draws says what the random tests draw, and how much. A change is judged by the same
-// cases each time, so that what fails is the change; new ones are drawn by the long runs, and
-// for who asks.
+// Package draws chooses the seed and size of randomized tests. Ordinary runs use a fixed seed,
+// so that a failure points at the code change. Long runs use a new seed and more cases.
 package draws
 
 import (
@@ -12,10 +11,10 @@ import (
 
 const seedVariable = "AFFINITYCLASS_TEST_SEED"
 
-// Long says that the recorded sizes are asked for, by AFFINITYCLASS_TEST_SIZE=long.
+// Long reports whether AFFINITYCLASS_TEST_SIZE is "long", as in `make test-long`.
 func Long() bool { return os.Getenv("AFFINITYCLASS_TEST_SIZE") == "long" }
 
-// Size is the one of two sizes that is asked for.
+// Size returns long in a long run, and usual otherwise.
 func Size[T any](usual, long T) T {
 	if Long() {
 		return long
@@ -23,8 +22,8 @@ func Size[T any](usual, long T) T {
 	return usual
 }
 
-// Seed is the number in AFFINITYCLASS_TEST_SEED, or a new one where that says "new". Without it, a
-// long run gets a new one and any other 1. It is logged.
+// Seed logs and returns the random seed. AFFINITYCLASS_TEST_SEED may be a number, or "new" for a
+// random seed. The default is "new" in a long run and 1 otherwise.
 func Seed(t testing.TB) uint64 {
 	t.Helper()
 	text := os.Getenv(seedVariable)
@@ -36,8 +35,8 @@ func Seed(t testing.TB) uint64 {
 	}
 	seed, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
-		t.Fatalf("%s is %q: neither a number nor \"new\"", seedVariable, text)
+		t.Fatalf("%s is %q, want a number or \"new\"", seedVariable, text)
 	}
-	t.Logf("%s=%d repeats these draws", seedVariable, seed)
+	t.Logf("to reproduce, set %s=%d", seedVariable, seed)
 	return seed
 }

@@ -1,4 +1,4 @@
-// Package fixed plays the policies of a cluster that changes no more.
+// Package fixed provides a policy source for tests that always returns the same snapshot.
 package fixed
 
 import (
@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 )
 
-// Policies never change: there is nothing newer than they are.
+// Policies returns one snapshot for both cached and live reads.
 type Policies struct{ Policy *policy.Snapshot }
 
 // Current returns the fixed policy.
