@@ -146,7 +146,7 @@ func TestAClosedSchemaIsToldOnTheRelease(t *testing.T) {
 	if err := world.Client.Create(t.Context(), object); err != nil {
 		t.Fatal(err)
 	}
-	r.awaitEvent(t, "SchemaClosed", "HelmRelease", delivery.Closed)
+	r.awaitEvent(t, "SchemaClosed", "HelmRelease", delivery.ClosedSchemaAdvice)
 }
 
 // A GitOps controller applies the same again and again, and another manager has a field

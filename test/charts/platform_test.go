@@ -21,7 +21,7 @@ func TestAnEntryForItsChartFreesARelease(t *testing.T) {
 	if err := world.Client.Create(t.Context(), object); err != nil {
 		t.Fatal(err)
 	}
-	r.awaitEvent(t, "SchemaClosed", "HelmRelease", delivery.Closed)
+	r.awaitEvent(t, "SchemaClosed", "HelmRelease", delivery.ClosedSchemaAdvice)
 
 	config := filepath.Join(t.TempDir(), "config.yaml")
 	if err := os.WriteFile(config, []byte("deliveries: [{chart: closed, delivery: none}]\n"), 0o600); err != nil {

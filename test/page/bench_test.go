@@ -14,10 +14,7 @@ import (
 	"time"
 
 	"github.com/chromedp/chromedp"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
@@ -57,12 +54,10 @@ func BenchmarkLargeCluster(b *testing.B) {
 	listed := time.Since(began)
 	fmt.Printf("kubectl get nodes,pods -A: %.1f s\n", listed.Seconds())
 	dump := dumpOf(b, p.ControlPlane.Kubeconfig())
-	whole, placed := stateSize(b, dump, state.Node, state.Pod, state.HelmRelease), stateSize(b, dump)
-	fmt.Printf("a State of it: %.0f MiB with nodes, Pods and releases whole, as the verbs of the page read them; %.0f MiB without\n", whole, placed)
 	for _, from := range [][]string{{"--kubeconfig", p.ControlPlane.Kubeconfig()}, {"--snapshot", dump}} {
 		var all figures
 		for round := range largeRounds {
-			b.Run(fmt.Sprint(from[0], round), func(b *testing.B) { all.look(b, p, from, whole) })
+			b.Run(fmt.Sprint(from[0], round), func(b *testing.B) { all.look(b, p, from) })
 		}
 		all.print(from[0], listed)
 	}
@@ -87,7 +82,7 @@ func (f *figures) add(name string, value float64) {
 	f.of[name] = append(f.of[name], value)
 }
 
-func (f *figures) look(b *testing.B, p *platform.Platform, from []string, stateMiB float64) {
+func (f *figures) look(b *testing.B, p *platform.Platform, from []string) {
 	began, before := time.Now(), stolen(b)
 	defer func() {
 		f.add("share of the processors that the host took", float64(stolen(b)-before)/float64(time.Since(began)))
@@ -105,7 +100,7 @@ func (f *figures) look(b *testing.B, p *platform.Platform, from []string, stateM
 		f.add(largeViews[i], paint)
 		largest = max(largest, size/1024)
 	}
-	f.add("largest resident set, of the State", resident(b, pid)/stateMiB)
+	f.add("largest resident set, MiB", resident(b, pid))
 	for _, view := range longVisit {
 		for n := range view.times {
 			paint, size := painted(b, tab, base+view.path(n))
@@ -113,7 +108,7 @@ func (f *figures) look(b *testing.B, p *platform.Platform, from []string, stateM
 			largest = max(largest, size/1024)
 		}
 	}
-	f.add("largest resident set by now, of the State", resident(b, pid)/stateMiB)
+	f.add("largest resident set after a long visit, MiB", resident(b, pid))
 	f.add("largest response, KiB", largest)
 	if from[0] == "--kubeconfig" {
 		do(b, tab, chromedp.Navigate(base+"/nodes"))
@@ -148,24 +143,6 @@ func painted(b testing.TB, tab context.Context, address string) (seconds, size f
 		b.Errorf("%s: %s", address, shown(b, tab))
 	}
 	return found[0], found[1]
-}
-
-// stateSize is what a State of a dump takes, in MiB.
-func stateSize(b *testing.B, dump string, whole ...schema.GroupKind) float64 {
-	b.Helper()
-	inUse := func() float64 {
-		var memory runtime.MemStats
-		runtime.GC()
-		runtime.GC() // of what pools had
-		runtime.ReadMemStats(&memory)
-		return float64(memory.HeapAlloc) / (1 << 20)
-	}
-	before, read := inUse(), state.New(state.Options{Whole: whole})
-	defer runtime.KeepAlive(read)
-	if err := (feed.Source{}).Each([]string{dump}, feed.NewFiles(read).Add); err != nil {
-		b.Fatal(err)
-	}
-	return inUse() - before
 }
 
 // resident is the most that a process has held, in MiB.

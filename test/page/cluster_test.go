@@ -14,7 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 
-	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/test/controlplane"
 	"github.com/cozystack/affinityclass/test/harness"
 	"github.com/cozystack/affinityclass/test/platform"

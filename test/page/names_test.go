@@ -10,7 +10,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
 
 // hostile is markup, what turns the text after it, and a bell. No API server would take it for a
