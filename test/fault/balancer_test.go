@@ -8,9 +8,8 @@ import (
 	"sync"
 )
 
-// balancer stands in for the Service: it hands each connection to one of the
-// replicas that serve, in turn, and never looks into it. As in a cluster, a
-// replica serves until it is taken away, whether it is alive or not.
+// balancer is a round-robin TCP proxy that stands in for the webhook's Service. As in a
+// cluster, a replica gets connections until it is removed, even if it is dead.
 type balancer struct {
 	url    string
 	listen net.Listener
@@ -18,7 +17,7 @@ type balancer struct {
 	mu       sync.Mutex
 	replicas []backend
 	turn     int
-	open     map[net.Conn]string // and the replica each connection goes to
+	open     map[net.Conn]string // replica name by client connection
 }
 
 type backend struct{ name, address string }
@@ -33,21 +32,21 @@ func newBalancer() (*balancer, error) {
 	return b, nil
 }
 
-func (b *balancer) serve(name, url string) {
+func (b *balancer) add(name, url string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.replicas = append(b.replicas, backend{name, strings.TrimPrefix(url, "https://")})
 }
 
-// withdraw gives a replica no more connections; those that it has stay.
-func (b *balancer) withdraw(name string) {
+// remove stops sending new connections to a replica. Its open connections stay.
+func (b *balancer) remove(name string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.replicas = slices.DeleteFunc(b.replicas, func(r backend) bool { return r.name == name })
 }
 
-// cut ends all connections, so that whoever calls next makes a new one.
-func (b *balancer) cut() {
+// closeConnections closes all connections, which forces the clients to reconnect.
+func (b *balancer) closeConnections() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for connection := range b.open {
@@ -55,7 +54,7 @@ func (b *balancer) cut() {
 	}
 }
 
-// connections counts those that lead to each replica.
+// connections returns the number of open connections by replica name.
 func (b *balancer) connections() map[string]int {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -72,12 +71,12 @@ func (b *balancer) accept() {
 		if err != nil {
 			return // closed
 		}
-		go b.lead(connection)
+		go b.forward(connection)
 	}
 }
 
-// lead joins a connection with one to a replica until either ends.
-func (b *balancer) lead(client net.Conn) {
+// forward copies data between a client and the next replica until either side closes.
+func (b *balancer) forward(client net.Conn) {
 	defer client.Close()
 	replica, ok := b.next()
 	if !ok {
@@ -88,12 +87,12 @@ func (b *balancer) lead(client net.Conn) {
 		return
 	}
 	defer server.Close()
-	b.enter(client, replica.name)
-	defer b.leave(client)
+	b.track(client, replica.name)
+	defer b.untrack(client)
 	ended := make(chan struct{}, 2)
 	for _, way := range [][2]net.Conn{{client, server}, {server, client}} {
 		go func() {
-			_, _ = io.Copy(way[0], way[1]) // however it ends, the connection is over
+			_, _ = io.Copy(way[0], way[1]) // An error also just ends the connection.
 			ended <- struct{}{}
 		}()
 	}
@@ -110,13 +109,13 @@ func (b *balancer) next() (backend, bool) {
 	return b.replicas[b.turn%len(b.replicas)], true
 }
 
-func (b *balancer) enter(client net.Conn, name string) {
+func (b *balancer) track(client net.Conn, name string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.open[client] = name
 }
 
-func (b *balancer) leave(client net.Conn) {
+func (b *balancer) untrack(client net.Conn) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	delete(b.open, client)

@@ -8,45 +8,45 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-const expiry = "affinity_certificate_expiry_seconds"
+const expiryMetric = "affinity_certificate_expiry_seconds"
 
-// A connection outlives the certificate that it was made with, so each is cut:
-// then nobody can call the server until it has a new one.
-func TestTheCertificateExpiresAndIsReplacedWhileTheServerRuns(t *testing.T) {
-	s := first()
-	s.survives(t)
-	known := newApp(t, governed(t, "certificate"), "known")
-	made := begin(t, creating(known))
-	made.works(t)
+// An open connection outlives its certificate, so the test closes all connections. The API
+// server then cannot call the webhook until the certificate is replaced.
+func TestCertificate_ExpiresAndIsReloaded(t *testing.T) {
+	s := mainServer()
+	s.requireNoRestart(t)
+	known := createApp(t, createGovernedNamespace(t, "certificate"), "known")
+	made := startLoad(t, createSender(known))
+	made.waitUntilHealthy(t)
 
-	do(t, func() error { return s.Issue(time.Now().Add(-time.Minute)) })
+	must(t, func() error { return s.Issue(time.Now().Add(-time.Minute)) })
 	t.Cleanup(func() { _ = s.Issue(time.Time{}) })
-	cutUntil(t, func() error {
-		if made.of(good, uncalled) == 0 || made.of(bad, uncalled) == 0 {
-			return fmt.Errorf("the expired certificate is still taken: %s", made)
+	reconnectUntil(t, func() error {
+		if made.count(good, webhookUnreachable) == 0 || made.count(bad, webhookUnreachable) == 0 {
+			return fmt.Errorf("the expired certificate is still accepted: %s", made)
 		}
 		return nil
 	})
-	if left := s.scrape(t)[expiry]; left >= 0 {
-		t.Errorf("%s is %v, wanted a time that has passed", expiry, left)
+	if left := s.scrape(t)[expiryMetric]; left >= 0 {
+		t.Errorf("%s is %v, want a negative value", expiryMetric, left)
 	}
 
-	do(t, func() error { return s.Issue(time.Time{}) })
-	made.works(t)
-	if left := s.scrape(t)[expiry]; left < (300 * 24 * time.Hour).Seconds() {
-		t.Errorf("%s is %v, wanted a year", expiry, left)
+	must(t, func() error { return s.Issue(time.Time{}) })
+	made.waitUntilHealthy(t)
+	if left := s.scrape(t)[expiryMetric]; left < (300 * 24 * time.Hour).Seconds() {
+		t.Errorf("%s is %v, want about a year", expiryMetric, left)
 	}
 	made.stop()
-	made.holds(t, uncalled)
-	made.counted(t, known)
+	made.checkInvariants(t, webhookUnreachable)
+	made.checkStoredPods(t, known)
 }
 
-// cutUntil cuts the API server's connections to the webhook over and over.
-func cutUntil(t *testing.T, ask func() error) {
+// reconnectUntil keeps closing the connections to the webhook until check returns nil.
+func reconnectUntil(t *testing.T, check func() error) {
 	t.Helper()
 	harness.Eventually(t, func() error {
-		service.cut()
-		time.Sleep(200 * time.Millisecond) // for a call on a new connection to be made
-		return ask()
+		service.closeConnections()
+		time.Sleep(200 * time.Millisecond) // Let a client reconnect and call.
+		return check()
 	})
 }

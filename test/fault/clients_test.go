@@ -14,9 +14,10 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
-// documented are the files that docs/security.md has the API server read, in a folder of
-// the test's. Its webhooks have another Service and port, so the user is everybody's.
-func documented(t *testing.T, dir string) {
+// writeDocumentedAdmissionConfig writes the API server configuration files shown in
+// docs/security.md to dir. The test's webhook has a different Service and port, so the
+// kubeconfig user is changed to the wildcard.
+func writeDocumentedAdmissionConfig(t *testing.T, dir string) {
 	t.Helper()
 	root, err := controlplane.Root()
 	if err != nil {
@@ -34,19 +35,20 @@ func documented(t *testing.T, dir string) {
 		}
 		content := strings.ReplaceAll(string(file[1]), folder, dir+"/")
 		content = strings.Replace(content, "affinity-webhook.affinity-system.svc", "'*'", 1)
-		write(t, filepath.Join(dir, name), []byte(content))
+		writeFile(t, filepath.Join(dir, name), []byte(content))
 	}
 }
 
-func write(t *testing.T, path string, text []byte) {
+func writeFile(t *testing.T, path string, text []byte) {
 	t.Helper()
-	do(t, func() error { return os.WriteFile(path, text, 0o600) })
+	must(t, func() error { return os.WriteFile(path, text, 0o600) })
 }
 
-// As documented: the API server calls with a certificate, and nobody else is answered.
-func TestTheAPIServerCallsByACertificate(t *testing.T) {
+// With the documented setup, the API server presents a client certificate and the server
+// rejects all other clients.
+func TestClientCA_OnlyAPIServerIsServed(t *testing.T) {
 	dir := t.TempDir()
-	documented(t, dir)
+	writeDocumentedAdmissionConfig(t, dir)
 	callers, err := controlplane.NewAuthority("callers")
 	if err != nil {
 		t.Fatal(err)
@@ -56,26 +58,26 @@ func TestTheAPIServerCallsByACertificate(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, text := range map[string][]byte{"ca.crt": callers.CertPEM(), "client.crt": pair.Cert, "client.key": pair.Key} {
-		write(t, filepath.Join(dir, name), text)
+		writeFile(t, filepath.Join(dir, name), text)
 	}
 	own := controlplane.ForTest(t, controlplane.Options{
 		Components: []string{controlplane.Etcd, controlplane.APIServer, controlplane.ControllerManager},
 		Flags:      map[string][]string{controlplane.APIServer: {"--admission-control-config-file=" + filepath.Join(dir, "config.yaml")}},
 	})
-	// It returns when the API server has asked the webhook and was answered.
+	// Install returns only after the API server has called the webhook successfully.
 	guarded, err := platform.Install(t.Context(), own, platform.Options{Flags: []string{"--client-ca=" + filepath.Join(dir, "ca.crt")}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(own.CA().CertPEM())
-	stranger := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}
-	response, err := stranger.Post(guarded.URL+validate, "application/json", strings.NewReader("{}"))
+	anonymous := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}
+	response, err := anonymous.Post(guarded.URL+validatePath, "application/json", strings.NewReader("{}"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusUnauthorized {
-		t.Errorf("a stranger is answered with %s", response.Status)
+		t.Errorf("a client without a certificate got %s, want 401", response.Status)
 	}
 }

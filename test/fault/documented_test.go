@@ -13,9 +13,9 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-// commandsOf are the commands that docs/operations.md gives after a word, up to
-// the next heading or bold word that begins a paragraph.
-func commandsOf(t *testing.T, after string) []string {
+// documentedCommands returns the shell commands in docs/operations.md between the line that
+// starts with after and the next heading or paragraph that starts in bold.
+func documentedCommands(t *testing.T, after string) []string {
 	t.Helper()
 	root, err := controlplane.Root()
 	if err != nil {
@@ -37,13 +37,13 @@ func commandsOf(t *testing.T, after string) []string {
 		commands = append(commands, strings.Split(block[1], "\n")...)
 	}
 	if len(commands) == 0 {
-		t.Fatalf("docs/operations.md gives no command under %s", after)
+		t.Fatalf("docs/operations.md has no command under %s", after)
 	}
 	return commands
 }
 
-// kubectl runs a documented command as an administrator.
-func kubectl(t *testing.T, command string) {
+// runKubectl runs a documented command as an administrator.
+func runKubectl(t *testing.T, command string) {
 	t.Helper()
 	args, ok := strings.CutPrefix(command, "kubectl ")
 	path, err := controlplane.Binary("kubectl")

@@ -8,32 +8,32 @@ import (
 	"time"
 )
 
-// sample is what the replica that stays takes at a moment.
+// sample is the resource usage of the long-running replica at one time.
 type sample struct {
 	at         time.Duration
-	heap       float64 // MiB that the last collection left
+	heap       float64 // live heap after the last garbage collection, in MiB
 	goroutines float64
 }
 
-// atRest counts the goroutines of a replica while nobody asks it, and no caller is connected. Under
-// load it has one or two for each connection, of which the balancer gives it thirty more or less.
-func atRest(t *testing.T, s server, working *sync.RWMutex) float64 {
+// countIdleGoroutines pauses the load, closes all connections and counts a replica's goroutines.
+// Under load the count varies too much, because each connection has one or two.
+func countIdleGoroutines(t *testing.T, s server, working *sync.RWMutex) float64 {
 	t.Helper()
 	working.Lock()
 	defer working.Unlock()
 	least := math.Inf(1)
 	for range 10 {
-		service.cut()
+		service.closeConnections()
 		time.Sleep(200 * time.Millisecond)
 		least = min(least, s.scrape(t)["go_goroutines"])
 	}
-	t.Logf("%.0f goroutines at rest", least)
+	t.Logf("%.0f goroutines when idle", least)
 	return least
 }
 
-// flat wants neither memory nor goroutines to grow after the first quarter, in which caches fill:
-// memory by the least of each minute, since reviews come and go, and goroutines by those at rest.
-func flat(t *testing.T, samples []sample, idle []float64) {
+// checkNoLeak fails if memory or goroutines grow after the first quarter of the run, during which
+// the caches fill. It uses each minute's smallest heap, to leave out the reviews in flight.
+func checkNoLeak(t *testing.T, samples []sample, idle []float64) {
 	t.Helper()
 	last := samples[len(samples)-1].at
 	var minutes []sample
@@ -50,22 +50,22 @@ func flat(t *testing.T, samples []sample, idle []float64) {
 		minutes[minute].goroutines = min(minutes[minute].goroutines, s.goroutines)
 	}
 	heap := slope(minutes, func(s sample) float64 { return s.heap })
-	t.Logf("the least of each minute: %.1f to %.1f MiB, %.2f MiB an hour; goroutines at rest: %v", minutes[0].heap, minutes[len(minutes)-1].heap, heap, idle)
-	t.Logf("minute by minute: %.3v", minutes)
+	t.Logf("smallest heap per minute: %.1f to %.1f MiB, %.2f MiB per hour; idle goroutines: %v", minutes[0].heap, minutes[len(minutes)-1].heap, heap, idle)
+	t.Logf("samples per minute: %.3v", minutes)
 	if minutes[0].heap == 0 {
-		t.Error("the replica does not tell of its memory")
+		t.Error("the replica reports no heap metric")
 	}
-	const enough = 10 // minutes for a slope to mean something
-	if len(minutes) >= enough && heap > 1 {
-		t.Errorf("it grows by %.2f MiB an hour", heap)
+	const minSamples = 10 // A slope over fewer minutes is noise.
+	if len(minutes) >= minSamples && heap > 1 {
+		t.Errorf("the heap grows by %.2f MiB per hour", heap)
 	}
-	const passing = 2 // as for a lease that is renewed
-	if idle[len(idle)-1] > idle[0]+passing {
-		t.Errorf("goroutines are left behind: %v", idle)
+	const transient = 2 // for example, during a lease renewal
+	if idle[len(idle)-1] > idle[0]+transient {
+		t.Errorf("goroutines leak: %v", idle)
 	}
 }
 
-// slope is the median of the slopes between all pairs (Theil and Sen), an hour.
+// slope returns the growth per hour as the median slope of all pairs (the Theil-Sen estimator).
 func slope(samples []sample, of func(sample) float64) float64 {
 	if len(samples) < 2 {
 		return 0

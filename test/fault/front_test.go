@@ -20,16 +20,16 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
-// front stands between one server and the API server. It can keep back what
-// watches tell, and do something before a request goes on.
-type front struct {
+// apiProxy sits between one webhook replica and the API server. It can stall watches and
+// intercept requests.
+type apiProxy struct {
 	*httptest.Server
 	watches gate
 	before  atomic.Pointer[func(http.ResponseWriter, *http.Request) (answered bool)]
 }
 
-// newFront speaks to the API server with the server's own rights.
-func newFront(t *testing.T) *front {
+// newAPIProxy starts a proxy that authenticates as the webhook's ServiceAccount.
+func newAPIProxy(t *testing.T) *apiProxy {
 	t.Helper()
 	config, err := cp.ConfigFor(platform.Account, "system:serviceaccounts", "system:serviceaccounts:"+platform.Namespace, "system:authenticated")
 	if err != nil {
@@ -43,13 +43,13 @@ func newFront(t *testing.T) *front {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := &front{}
+	f := &apiProxy{}
 	proxy := &httputil.ReverseProxy{
 		Rewrite:        func(r *httputil.ProxyRequest) { r.SetURL(target) },
 		Transport:      transport,
 		FlushInterval:  -1,
-		ModifyResponse: f.hold,
-		ErrorLog:       log.New(io.Discard, "", 0), // of servers that have ended, or given up
+		ModifyResponse: f.gateWatch,
+		ErrorLog:       log.New(io.Discard, "", 0), // Replicas are killed and cancel requests.
 	}
 	f.Server = httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if act := f.before.Load(); act != nil && (*act)(w, r) {
@@ -57,7 +57,7 @@ func newFront(t *testing.T) *front {
 		}
 		proxy.ServeHTTP(w, r)
 	}))
-	f.TLS = serving(t)
+	f.TLS = servingTLSConfig(t)
 	f.StartTLS()
 	t.Cleanup(func() {
 		f.watches.open()
@@ -67,7 +67,7 @@ func newFront(t *testing.T) *front {
 	return f
 }
 
-func serving(t *testing.T) *tls.Config {
+func servingTLSConfig(t *testing.T) *tls.Config {
 	t.Helper()
 	pair, err := cp.CA().IssueServing("127.0.0.1")
 	if err != nil {
@@ -80,8 +80,8 @@ func serving(t *testing.T) *tls.Config {
 	return &tls.Config{Certificates: []tls.Certificate{certificate}, MinVersion: tls.VersionTLS12}
 }
 
-// options make a server speak to the front in the place of the API server.
-func (f *front) options(t *testing.T, flags ...string) platform.Options {
+// options returns server options that make a replica use the proxy as its API server.
+func (f *apiProxy) options(t *testing.T, flags ...string) platform.Options {
 	t.Helper()
 	k := api.NewConfig()
 	k.Clusters["front"] = &api.Cluster{Server: f.URL, CertificateAuthorityData: cp.CA().CertPEM()}
@@ -94,8 +94,9 @@ func (f *front) options(t *testing.T, flags ...string) platform.Options {
 	return platform.Options{Flags: flags, Env: []string{"KUBECONFIG=" + path}}
 }
 
-// do sets what is done before each request from now on; nil is nothing.
-func (f *front) do(act func(http.ResponseWriter, *http.Request) (answered bool)) {
+// intercept sets a function that runs before each request and reports whether it wrote the
+// response itself. nil removes the function.
+func (f *apiProxy) intercept(act func(http.ResponseWriter, *http.Request) (answered bool)) {
 	if act == nil {
 		f.before.Store(nil)
 		return
@@ -103,26 +104,26 @@ func (f *front) do(act func(http.ResponseWriter, *http.Request) (answered bool))
 	f.before.Store(&act)
 }
 
-// hold passes the answer to a watch through the gate.
-func (f *front) hold(response *http.Response) error {
+// gateWatch makes the body of a watch response block while the watches gate is shut.
+func (f *apiProxy) gateWatch(response *http.Response) error {
 	if response.Request.URL.Query().Get("watch") == "true" {
-		response.Body = held{response.Body, &f.watches}
+		response.Body = gatedBody{response.Body, &f.watches}
 	}
 	return nil
 }
 
-type held struct {
+type gatedBody struct {
 	io.ReadCloser
 	gate *gate
 }
 
-func (h held) Read(into []byte) (int, error) {
+func (h gatedBody) Read(into []byte) (int, error) {
 	n, err := h.ReadCloser.Read(into)
-	h.gate.pass()
+	h.gate.wait()
 	return n, err
 }
 
-// gate lets everybody through until it is shut. The zero gate is open.
+// gate blocks goroutines while it is shut. The zero value is open.
 type gate struct {
 	mu     sync.Mutex
 	closed chan struct{}
@@ -145,8 +146,8 @@ func (g *gate) open() {
 	}
 }
 
-// pass waits while it is shut.
-func (g *gate) pass() {
+// wait blocks until the gate is open.
+func (g *gate) wait() {
 	g.mu.Lock()
 	closed := g.closed
 	g.mu.Unlock()

@@ -5,78 +5,74 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 )
 
-// Reviews that wait for a slow API server take the places; those that find none
-// are told so at their deadline, and none is let in for it.
-func TestReviewsThatFindNoPlaceAreAnsweredAtTheirDeadline(t *testing.T) {
-	f := newFront(t)
-	s := replica(t, "places", f.options(t, "--max-concurrent-reviews=2", "--review-deadline=1s"))
-	s.survives(t)
-	space := governed(t, "places")
-	known := newApp(t, space, "known")
-	s.remembers(t, known)
-	unread := known.under(t, "unread")
+// Reviews that wait for a slow API server occupy every concurrency slot. The queued reviews get
+// 503 at their deadline; overload never admits a violating Pod.
+func TestOverload_QueuedReviewsFailAtTheDeadline(t *testing.T) {
+	f := newAPIProxy(t)
+	s := startReplica(t, "places", f.options(t, "--max-concurrent-reviews=2", "--review-deadline=1s"))
+	s.requireNoRestart(t)
+	space := createGovernedNamespace(t, "places")
+	known := createApp(t, space, "known")
+	s.waitUntilCached(t, known)
+	unread := known.withNewReplicaSet(t, "unread")
 	before := s.scrape(t)
 
 	var slow gate
 	slow.shut()
 	defer slow.open()
-	f.do(func(_ http.ResponseWriter, r *http.Request) bool {
+	f.intercept(func(_ http.ResponseWriter, r *http.Request) bool {
 		if strings.HasSuffix(r.URL.Path, "/unread") {
-			slow.pass()
+			slow.wait()
 		}
 		return false
 	})
-	crowd := begin(t, asking(s.URL, unread), asking(s.URL, unread), asking(s.URL, unread), asking(s.URL, unread), asking(s.URL, known))
-	crowd.more(t, 5, good, refused(http.StatusServiceUnavailable))
-	crowd.more(t, 5, bad, refused(http.StatusServiceUnavailable))
-	if n := grew(before, s.scrape(t), `affinity_review_failed_total{why="overload"}`); n == 0 {
-		t.Error("no review was counted as one too many")
+	crowd := startLoad(t, reviewSender(s.URL, unread), reviewSender(s.URL, unread), reviewSender(s.URL, unread), reviewSender(s.URL, unread), reviewSender(s.URL, known))
+	crowd.waitForMore(t, 5, good, denied(http.StatusServiceUnavailable))
+	crowd.waitForMore(t, 5, bad, denied(http.StatusServiceUnavailable))
+	if n := increase(before, s.scrape(t), `affinity_review_failed_total{why="overload"}`); n == 0 {
+		t.Error("the overload metric did not increase")
 	}
 	slow.open()
-	crowd.works(t)
+	crowd.waitUntilHealthy(t)
 	crowd.stop()
-	crowd.holds(t, refused(http.StatusServiceUnavailable))
+	crowd.checkInvariants(t, denied(http.StatusServiceUnavailable))
 }
 
-// One namespace's reads wait for an API server that is slow for it alone; those of
-// another do not stand behind them.
-func TestANamespaceWhoseReadsHangDoesNotHoldUpAnother(t *testing.T) {
-	f := newFront(t)
-	s := replica(t, "shares", f.options(t))
-	s.survives(t)
-	loud, quiet := governed(t, "shares-loud"), governed(t, "shares-quiet")
+// Owner reads hang in one namespace. Reviews in another namespace must not queue behind them.
+func TestOverload_HangingReadsDoNotBlockOtherNamespaces(t *testing.T) {
+	f := newAPIProxy(t)
+	s := startReplica(t, "shares", f.options(t))
+	s.requireNoRestart(t)
+	loud, quiet := createGovernedNamespace(t, "shares-loud"), createGovernedNamespace(t, "shares-quiet")
 	var slow gate
 	slow.shut()
 	defer slow.open()
-	f.do(func(_ http.ResponseWriter, r *http.Request) bool {
+	f.intercept(func(_ http.ResponseWriter, r *http.Request) bool {
 		if strings.Contains(r.URL.Path, "/"+loud+"/replicasets/") {
-			slow.pass()
+			slow.wait()
 		}
 		return false
 	})
-	noisy := newApp(t, loud, "noisy")
-	var makers []maker
-	for i := range 20 { // more than the share of eight reads in flight
-		makers = append(makers, asking(s.URL, noisy.under(t, fmt.Sprintf("noisy-%d", i))))
+	noisy := createApp(t, loud, "noisy")
+	var makers []podSender
+	for i := range 20 { // A namespace may have eight reads in flight.
+		makers = append(makers, reviewSender(s.URL, noisy.withNewReplicaSet(t, fmt.Sprintf("noisy-%d", i))))
 	}
-	noise := begin(t, makers...)
-	noise.more(t, 20, good, refused(http.StatusServiceUnavailable))
+	noise := startLoad(t, makers...)
+	noise.waitForMore(t, 20, good, denied(http.StatusServiceUnavailable))
 	for i := range 5 {
-		fresh := newApp(t, quiet, fmt.Sprintf("fresh-%d", i))
-		start := time.Now()
-		if err := wanted(judged(t, s.URL, fresh.pod(good)), 0, "ContractKept"); err != nil {
+		fresh := createApp(t, quiet, fmt.Sprintf("fresh-%d", i))
+		if err := checkResponse(reviewPod(t, s.URL, fresh.pod(good)), 0, "ContractKept"); err != nil {
 			t.Error(err)
 		}
-		if err := wanted(judged(t, s.URL, fresh.pod(bad)), 403, "requires"); err != nil {
+		if err := checkResponse(reviewPod(t, s.URL, fresh.pod(bad)), 403, "requires"); err != nil {
 			t.Error(err)
 		}
-		t.Logf("two reviews beside the noise, all read afresh: %s", time.Since(start).Round(time.Millisecond))
 	}
 	slow.open()
-	noise.works(t)
+	noise.waitUntilHealthy(t)
 	noise.stop()
-	noise.holds(t, refused(http.StatusServiceUnavailable))
+	noise.checkInvariants(t, denied(http.StatusServiceUnavailable))
 }

@@ -16,41 +16,41 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// requiring is a Pod that wants a neighbour with a tag, as it is when its terms were added.
-func requiring(t *testing.T, in, tag string) *corev1.Pod {
+// podRequiringTag returns a Pod that requires a neighbour with the tag, as the mutating webhook
+// would leave it.
+func podRequiringTag(t *testing.T, in, tag string) *corev1.Pod {
 	t.Helper()
 	text := fmt.Sprintf(`{"require_with_tag":[%q]}`, tag)
 	parsed, errs := binaryaffinity.Parse(text, nil)
 	if len(errs) > 0 {
 		t.Fatal(errs)
 	}
-	pod := podOf(in, "wants-")
+	pod := newPod(in, "wants-")
 	pod.Annotations = map[string]string{binaryaffinity.Annotation: text, binaryaffinity.TranslatedAnnotation: parsed.Value.String()}
 	pod.Spec.Affinity = binaryaffinity.Translate(parsed.Value, nil).Append(nil)
 	return pod
 }
 
-// placed is a Pod on a node, and the node.
-func placed(t *testing.T, in string) (*corev1.Node, *corev1.Pod) {
+// createBoundPod creates a node and a Pod that is bound to it.
+func createBoundPod(t *testing.T, in string) (*corev1.Node, *corev1.Pod) {
 	t.Helper()
 	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: in}}
-	pod := podOf(in, "placed-")
+	pod := newPod(in, "placed-")
 	pod.Spec.NodeName = in
-	put(t, node, pod)
-	t.Cleanup(func() { _ = world.Client.Delete(t.Context(), node) })
+	mustCreate(t, node, pod)
+	t.Cleanup(func() { _ = installed.Client.Delete(t.Context(), node) })
 	return node, pod
 }
 
-// In a cluster of 5,000 nodes a list of them takes long, and much is told of it all the
-// time. Who asks again and again for what no node satisfies is told so each time, and not
-// that it could not be told.
-func TestAConflictIsToldWhereListsTakeLong(t *testing.T) {
-	f := newFront(t)
-	s := replica(t, "slow-lists", f.options(t))
-	s.survives(t)
-	space := governed(t, "slow-lists")
-	node, pod := placed(t, namespace(t, "placed-there", nil))
-	f.do(func(_ http.ResponseWriter, r *http.Request) bool {
+// In a cluster of 5,000 nodes, lists are slow and watch events are frequent. A Pod that no node
+// can satisfy must still get 409 each time, not 503.
+func TestBinaryAffinity_ConflictIsReportedWhenListsAreSlow(t *testing.T) {
+	f := newAPIProxy(t)
+	s := startReplica(t, "slow-lists", f.options(t))
+	s.requireNoRestart(t)
+	space := createGovernedNamespace(t, "slow-lists")
+	node, pod := createBoundPod(t, createNamespace(t, "placed-there", nil))
+	f.intercept(func(_ http.ResponseWriter, r *http.Request) bool {
 		if asked := r.URL.Query(); asked.Get("limit") == "500" && asked.Get("watch") == "" {
 			time.Sleep(time.Second)
 		}
@@ -69,22 +69,22 @@ func TestAConflictIsToldWhereListsTakeLong(t *testing.T) {
 			}
 			patch := client.RawPatch(types.MergePatchType, fmt.Appendf(nil, `{"metadata":{"annotations":{"n":"%d"}}}`, n))
 			for _, object := range []client.Object{node.DeepCopy(), pod.DeepCopy()} {
-				if err := world.Client.Patch(t.Context(), object, patch); err != nil {
+				if err := installed.Client.Patch(t.Context(), object, patch); err != nil {
 					t.Error(err)
 				}
 			}
 		}
 	})
-	harness.Holds(t, "the conflict is told", func() bool {
-		return judged(t, s.URL, requiring(t, space, "tag")).outcome() == refused(http.StatusConflict)
+	harness.Holds(t, "the conflict is reported", func() bool {
+		return reviewPod(t, s.URL, podRequiringTag(t, space, "tag")).outcome() == denied(http.StatusConflict)
 	})
-	answers := newTally()
+	answers := newResultCounts()
 	for n := range 60 {
-		got := judged(t, s.URL, requiring(t, space, fmt.Sprint("tag-", n%7)))
-		answers.add(answer{bad, got.outcome()}, got.body)
+		got := reviewPod(t, s.URL, podRequiringTag(t, space, fmt.Sprint("tag-", n%7)))
+		answers.add(result{bad, got.outcome()}, got.body)
 	}
-	t.Logf("answers: %s", answers)
-	if n := answers.of(bad, refused(http.StatusConflict)); n < 58 { // a busy machine may be late with a watch
-		t.Errorf("%d of 60 Pods were told of the conflict: %s", n, answers.first)
+	t.Logf("results: %s", answers)
+	if n := answers.count(bad, denied(http.StatusConflict)); n < 58 { // A watch may lag on a busy machine.
+		t.Errorf("%d of 60 Pods got 409: %s", n, answers.first)
 	}
 }

@@ -19,38 +19,37 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// load makes Pods, good and bad ones in turn, until it is stopped.
+// load sends good and bad Pods in the background until it is stopped, and counts the results.
 type load struct {
-	*tally
-	end    context.CancelFunc
-	makers sync.WaitGroup
+	*resultCounts
+	cancel  context.CancelFunc
+	senders sync.WaitGroup
 }
 
-// maker makes one Pod, or has one judged, and says what became of it.
-type maker func(ctx context.Context, q quality) (outcome, string)
+// podSender submits one Pod and returns the outcome and the response text.
+type podSender func(ctx context.Context, q podKind) (outcome, string)
 
-// begin runs makers side by side. The pause leaves the machine to those who work
-// on the answers.
-func begin(t *testing.T, makers ...maker) *load {
+// startLoad runs the senders concurrently. Each alternates between good and bad Pods.
+func startLoad(t *testing.T, makers ...podSender) *load {
 	t.Helper()
-	return beginWith(t, []quality{good, bad}, makers...)
+	return startLoadWithMix(t, []podKind{good, bad}, makers...)
 }
 
-// usual is what a cluster is asked for where all is well: one Pod of eleven is to be refused.
-var usual = append(slices.Repeat([]quality{good}, 10), bad)
+// typicalMix resembles a healthy cluster: one Pod in eleven violates its class.
+var typicalMix = append(slices.Repeat([]podKind{good}, 10), bad)
 
-// beginWith has each maker make such Pods, in turn.
-func beginWith(t *testing.T, turns []quality, makers ...maker) *load {
+// startLoadWithMix runs the senders concurrently. Each cycles through mix.
+func startLoadWithMix(t *testing.T, mix []podKind, makers ...podSender) *load {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
-	l := &load{tally: newTally(), end: cancel}
+	l := &load{resultCounts: newResultCounts(), cancel: cancel}
 	for _, each := range makers {
-		l.makers.Go(func() {
+		l.senders.Go(func() {
 			for n := 0; ctx.Err() == nil; n++ {
-				q := turns[n%len(turns)]
+				q := mix[n%len(mix)]
 				outcome, said := each(context.WithoutCancel(ctx), q)
-				l.add(answer{q, outcome}, said)
-				time.Sleep(5 * time.Millisecond)
+				l.add(result{q, outcome}, said)
+				time.Sleep(5 * time.Millisecond) // Leave some CPU for the servers.
 			}
 		})
 	}
@@ -58,89 +57,89 @@ func beginWith(t *testing.T, turns []quality, makers ...maker) *load {
 	return l
 }
 
-// stop returns when each Pod that was begun has its answer.
+// stop ends the load and waits for the requests in flight.
 func (l *load) stop() {
-	l.end()
-	l.makers.Wait()
+	l.cancel()
+	l.senders.Wait()
 }
 
-// more waits until there are so many more such answers.
-func (l *load) more(t *testing.T, n int, q quality, o outcome) {
+// waitForMore waits until n more Pods of kind q have had outcome o.
+func (l *load) waitForMore(t *testing.T, n int, q podKind, o outcome) {
 	t.Helper()
-	want := l.of(q, o) + n
+	want := l.count(q, o) + n
 	harness.Eventually(t, func() error {
-		if got := l.of(q, o); got < want {
+		if got := l.count(q, o); got < want {
 			return fmt.Errorf("%d %s Pods %s, waiting for %d; so far %s", got, q, o, want, l)
 		}
 		return nil
 	})
 }
 
-// works waits until good Pods are let in and bad ones refused for what they are.
-func (l *load) works(t *testing.T) {
+// waitUntilHealthy waits until good Pods are admitted and bad Pods are denied with 403.
+func (l *load) waitUntilHealthy(t *testing.T) {
 	t.Helper()
-	l.more(t, 5, good, admitted)
-	l.more(t, 5, bad, refused(http.StatusForbidden))
+	l.waitForMore(t, 5, good, admitted)
+	l.waitForMore(t, 5, bad, denied(http.StatusForbidden))
 }
 
-// paced is a maker that waits for its turn.
-func paced(pace *rate.Limiter, each maker) maker {
-	return func(ctx context.Context, q quality) (outcome, string) {
+// rateLimited wraps a sender with a rate limit.
+func rateLimited(pace *rate.Limiter, each podSender) podSender {
+	return func(ctx context.Context, q podKind) (outcome, string) {
 		time.Sleep(pace.Reserve().Delay())
 		return each(ctx, q)
 	}
 }
 
-// creating makes real Pods of an application.
-func creating(a app) maker {
-	return func(ctx context.Context, q quality) (outcome, string) { return create(ctx, a.pod(q)) }
+// createSender creates real Pods of an app through the API server.
+func createSender(a app) podSender {
+	return func(ctx context.Context, q podKind) (outcome, string) { return createPod(ctx, a.pod(q)) }
 }
 
-// trying is creating, as a dry run: it leaves no Pods.
-func trying(a app) maker {
-	return func(ctx context.Context, q quality) (outcome, string) {
-		return create(ctx, a.pod(q), client.DryRunAll)
+// dryRunSender is like createSender but stores no Pods.
+func dryRunSender(a app) podSender {
+	return func(ctx context.Context, q podKind) (outcome, string) {
+		return createPod(ctx, a.pod(q), client.DryRunAll)
 	}
 }
 
-// create is the creation of a Pod through the API server.
-func create(ctx context.Context, pod *corev1.Pod, options ...client.CreateOption) (outcome, string) {
+// createPod creates a Pod through the API server and classifies the result.
+func createPod(ctx context.Context, pod *corev1.Pod, options ...client.CreateOption) (outcome, string) {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	err := world.Client.Create(ctx, pod, options...)
+	err := installed.Client.Create(ctx, pod, options...)
 	if err == nil {
 		return admitted, ""
 	}
 	var status apierrors.APIStatus
 	switch {
 	case !errors.As(err, &status):
-		return failed, err.Error()
+		return apiServerError, err.Error()
 	case strings.Contains(err.Error(), "failed calling webhook"):
-		return uncalled, err.Error()
+		return webhookUnreachable, err.Error()
 	case strings.Contains(err.Error(), "denied the request"):
-		return refused(status.Status().Code), err.Error()
+		return denied(status.Status().Code), err.Error()
 	}
-	return failed, err.Error()
+	return apiServerError, err.Error()
 }
 
-// counted compares the Pods that exist with the answers.
-func (l *load) counted(t *testing.T, a app) {
+// checkStoredPods checks that the stored Pods are the ones that were admitted.
+func (l *load) checkStoredPods(t *testing.T, a app) {
 	t.Helper()
 	var pods corev1.PodList
-	if err := world.Client.List(t.Context(), &pods, client.InNamespace(a.namespace)); err != nil {
+	if err := installed.Client.List(t.Context(), &pods, client.InNamespace(a.namespace)); err != nil {
 		t.Fatal(err)
 	}
 	kept := 0
 	for _, pod := range pods.Items {
 		if pod.Spec.NodeSelector[zone] != a.class {
-			t.Errorf("Pod %s breaks its class and exists", pod.Name)
+			t.Errorf("Pod %s was stored although it violates its class", pod.Name)
 			continue
 		}
 		kept++
 	}
-	// A Pod whose maker had no answer may exist all the same.
-	least, most := l.of(good, admitted), l.of(good, admitted)+l.of(good, failed)
-	t.Logf("%d Pods exist, %d were let in", kept, least)
+	// A request that failed or timed out may still have stored its Pod.
+	least, most := l.count(good, admitted), l.count(good, admitted)+l.count(good, apiServerError)
+	t.Logf("%d Pods exist, %d were admitted", kept, least)
 	if kept < least || kept > most {
 		t.Errorf("%d Pods exist, wanted between %d and %d", kept, least, most)
 	}

@@ -1,12 +1,17 @@
-// Package fault_test breaks what the affinity webhook stands on, under load, and
-// counts what it answers meanwhile.
+// Package fault_test breaks the webhook server and its dependencies under load, and checks the
+// responses during and after each fault.
 //
-// What holds under every fault: no Pod is let in that breaks its class; none that
-// keeps it is refused otherwise than with 503, or by the API server itself while
-// nobody answers it; and the server goes on by itself once the fault is over.
+// In a namespace in deny mode, three invariants hold under every fault:
 //
-// A panic in a review is not here: there is nothing in the server by which to
-// cause one. The unit tests of package webhook do.
+//   - A Pod that violates its class is never admitted.
+//   - A Pod that satisfies its class is rejected only with a retryable error: 503, or the API
+//     server's own error when it cannot call the webhook.
+//   - The server recovers on its own when the fault ends.
+//
+// Most tests break something that they all share, so they run one at a time. A test may be
+// parallel only if it injects its fault through its own apiProxy and replica.
+//
+// Panics cannot be triggered from outside. The unit tests of package webhook cover them.
 package fault_test
 
 import (
@@ -23,37 +28,37 @@ import (
 const zone = "topology.kubernetes.io/zone"
 
 var (
-	cp    *controlplane.ControlPlane
-	world *platform.Platform
-	// service is what the API server calls; at first it leads to the world's server.
+	cp        *controlplane.ControlPlane
+	installed *platform.Platform
+	// service stands in for the Service that the API server calls. It starts with mainServer.
 	service *balancer
 )
 
 func TestMain(m *testing.M) {
 	options := controlplane.Options{
-		// Controllers make Pods; where these would run is of no interest here.
+		// These tests need controllers to create Pods, but no scheduler or nodes.
 		Components: []string{controlplane.Etcd, controlplane.APIServer, controlplane.ControllerManager},
 	}
-	harness.Main(m, &cp, options, furnish)
+	harness.Main(m, &cp, options, setUp)
 }
 
-func furnish(ctx context.Context) error {
+func setUp(ctx context.Context) error {
 	var err error
 	if service, err = newBalancer(); err != nil {
 		return err
 	}
-	if world, err = install(ctx, cp, service); err != nil {
+	if installed, err = install(ctx, cp, service); err != nil {
 		return err
 	}
 	for _, name := range []string{"dc1", "dc2"} {
-		if err := world.Client.Create(ctx, class(name)); err != nil {
+		if err := installed.Client.Create(ctx, newClass(name)); err != nil {
 			return fmt.Errorf("create AffinityClass %s: %w", name, err)
 		}
 	}
 	return nil
 }
 
-// install puts the platform on a control plane, behind a balancer.
+// install installs the webhook on a control plane, behind a balancer.
 func install(ctx context.Context, on *controlplane.ControlPlane, behind *balancer) (*platform.Platform, error) {
 	prepared, err := platform.Prepare(ctx, on)
 	if err != nil {
@@ -62,12 +67,12 @@ func install(ctx context.Context, on *controlplane.ControlPlane, behind *balance
 	if err := prepared.Serve(ctx, platform.Options{}); err != nil {
 		return nil, err
 	}
-	behind.serve(platform.Server, prepared.URL)
+	behind.add(platform.Server, prepared.URL)
 	return prepared, prepared.Webhooks(ctx, behind.url)
 }
 
-// class is one whose nodes are those of the datacenter of its name.
-func class(name string) *v1alpha1.AffinityClass {
+// newClass returns a class that selects the zone of the same name.
+func newClass(name string) *v1alpha1.AffinityClass {
 	c := &v1alpha1.AffinityClass{}
 	c.Name, c.Spec.NodeSelector = name, map[string]string{zone: name}
 	return c

@@ -11,14 +11,14 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Whatever is sent, nothing is admitted by it, and the server lives on.
-func TestRequestsThatAreNoReviewOfAPod(t *testing.T) {
-	s := first()
-	s.survives(t)
-	space := governed(t, "malformed")
-	a := newApp(t, space, "app")
-	honest := begin(t, asking(s.URL, a))
-	honest.works(t)
+// A malformed request is never admitted and does not disturb other requests.
+func TestRequest_Malformed(t *testing.T) {
+	s := mainServer()
+	s.requireNoRestart(t)
+	space := createGovernedNamespace(t, "malformed")
+	a := createApp(t, space, "app")
+	honest := startLoad(t, reviewSender(s.URL, a))
+	honest.waitUntilHealthy(t)
 	kind := func(group, kind, resource string) func(*admissionv1.AdmissionReview) {
 		return func(r *admissionv1.AdmissionReview) {
 			r.Request.Kind = metav1.GroupVersionKind{Group: group, Version: "v1", Kind: kind}
@@ -31,35 +31,35 @@ func TestRequestsThatAreNoReviewOfAPod(t *testing.T) {
 		name   string
 		media  string
 		body   []byte
-		status int   // of HTTP
-		code   int32 // in the review; 0 where the answer is none
+		status int   // HTTP status
+		code   int32 // status code in the AdmissionReview; 0 if the response is not one
 	}{
-		{"no JSON", json, []byte("hello"), 400, 0},
-		{"nothing", json, nil, 400, 0},
+		{"not JSON", json, []byte("hello"), 400, 0},
+		{"an empty body", json, nil, 400, 0},
 		{"an array", json, []byte("[]"), 400, 0},
 		{"an empty object", json, []byte("{}"), 400, 0},
-		{"cut off after its uid", json, reviewOf(a.pod(good))[:200], 200, 400},
+		{"cut off after its uid", json, encodeReview(a.pod(good))[:200], 200, 400},
 		{"a review without a request", json, []byte(`{"apiVersion":"admission.k8s.io/v1","kind":"AdmissionReview"}`), 400, 0},
-		{"a review without a uid", json, altered(a, func(r *admissionv1.AdmissionReview) { r.Request.UID = "" }), 400, 0},
-		{"v1beta1", json, altered(a, func(r *admissionv1.AdmissionReview) { r.APIVersion = "admission.k8s.io/v1beta1" }), 400, 0},
-		{"nested without end", json, []byte(strings.Repeat(`{"request":`, 100_000)), 400, 0},
-		{"an unknown kind", json, altered(a, kind("example.org", "Ghost", "ghosts")), 200, 400},
-		{"a known kind that is not judged here", json, altered(a, kind("apps", "Deployment", "deployments")), 200, 400},
-		{"a subresource", json, altered(a, func(r *admissionv1.AdmissionReview) { r.Request.SubResource = "status" }), 200, 400},
-		{"an update", json, altered(a, func(r *admissionv1.AdmissionReview) { r.Request.Operation = admissionv1.Update }), 200, 400},
-		{"no object", json, altered(a, func(r *admissionv1.AdmissionReview) { r.Request.Object.Raw = []byte("null") }), 200, 400},
-		{"an object of another shape", json, altered(a, func(r *admissionv1.AdmissionReview) {
+		{"a review without a uid", json, modifiedReview(a, func(r *admissionv1.AdmissionReview) { r.Request.UID = "" }), 400, 0},
+		{"v1beta1", json, modifiedReview(a, func(r *admissionv1.AdmissionReview) { r.APIVersion = "admission.k8s.io/v1beta1" }), 400, 0},
+		{"deeply nested", json, []byte(strings.Repeat(`{"request":`, 100_000)), 400, 0},
+		{"an unknown kind", json, modifiedReview(a, kind("example.org", "Ghost", "ghosts")), 200, 400},
+		{"a kind that this path does not handle", json, modifiedReview(a, kind("apps", "Deployment", "deployments")), 200, 400},
+		{"a subresource", json, modifiedReview(a, func(r *admissionv1.AdmissionReview) { r.Request.SubResource = "status" }), 200, 400},
+		{"an update", json, modifiedReview(a, func(r *admissionv1.AdmissionReview) { r.Request.Operation = admissionv1.Update }), 200, 400},
+		{"no object", json, modifiedReview(a, func(r *admissionv1.AdmissionReview) { r.Request.Object.Raw = []byte("null") }), 200, 400},
+		{"an object of another shape", json, modifiedReview(a, func(r *admissionv1.AdmissionReview) {
 			r.Request.Object.Raw = []byte(`{"metadata":{"labels":[]},"spec":7}`)
 		}), 200, 400},
-		{"a name that stands twice", json, []byte(strings.Replace(string(reviewOf(a.pod(good))), `"spec":{`, `"spec":{"nodeSelector":{},`, 1)), 200, 400},
-		{"YAML", "application/yaml", reviewOf(a.pod(good)), 415, 0},
-		{"protobuf", "application/vnd.kubernetes.protobuf", reviewOf(a.pod(good)), 415, 0},
-		{"no content type", "", reviewOf(a.pod(good)), 415, 0},
-		{"a content type that is none", "application/;json", reviewOf(a.pod(good)), 415, 0},
+		{"a duplicate key", json, []byte(strings.Replace(string(encodeReview(a.pod(good))), `"spec":{`, `"spec":{"nodeSelector":{},`, 1)), 200, 400},
+		{"YAML", "application/yaml", encodeReview(a.pod(good)), 415, 0},
+		{"protobuf", "application/vnd.kubernetes.protobuf", encodeReview(a.pod(good)), 415, 0},
+		{"no content type", "", encodeReview(a.pod(good)), 415, 0},
+		{"an invalid content type", "application/;json", encodeReview(a.pod(good)), 415, 0},
 	}
-	for _, path := range []string{validate, mutate} {
+	for _, path := range []string{validatePath, mutatePath} {
 		for _, test := range cases {
-			got, err := send(t.Context(), s.URL+path, test.media, test.body)
+			got, err := post(t.Context(), s.URL+path, test.media, test.body)
 			if err != nil {
 				t.Errorf("%s to %s: %v", test.name, path, err)
 				continue
@@ -69,87 +69,87 @@ func TestRequestsThatAreNoReviewOfAPod(t *testing.T) {
 				answered = got.Result.Code
 			}
 			if got.status != test.status || answered != test.code || got.AdmissionResponse != nil && got.Allowed {
-				t.Errorf("%s to %s: answered %d %s, wanted %d and code %d", test.name, path, got.status, got.body, test.status, test.code)
+				t.Errorf("%s to %s: got %d %s, want %d and code %d", test.name, path, got.status, got.body, test.status, test.code)
 			}
 		}
 	}
-	failures := grew(before, s.scrape(t), `affinity_review_failed_total{why="malformed"}`)
+	failures := increase(before, s.scrape(t), `affinity_review_failed_total{why="malformed"}`)
 	if want := float64(2 * len(cases)); failures != want {
-		t.Errorf("%v malformed requests were counted, wanted %v", failures, want)
+		t.Errorf("%v malformed requests were counted, want %v", failures, want)
 	}
-	honest.works(t)
+	honest.waitUntilHealthy(t)
 	honest.stop()
-	honest.holds(t)
+	honest.checkInvariants(t)
 }
 
-// altered is the review of a good Pod of the application, spoilt in one place.
-func altered(a app, by func(*admissionv1.AdmissionReview)) []byte {
-	review := question(a.pod(good))
+// modifiedReview returns the encoded review of a good Pod after applying a change to it.
+func modifiedReview(a app, by func(*admissionv1.AdmissionReview)) []byte {
+	review := newReview(a.pod(good))
 	by(review)
 	body, err := json.Marshal(review)
 	if err != nil {
-		panic(err) // a review of ours: cannot happen
+		panic(err) // API types always marshal.
 	}
 	return body
 }
 
 const mebi = 1 << 20
 
-// The reviews are whole and their Pods judged: what makes them large is a value
-// of a container's environment.
-func TestBodiesUpToTheBoundAreJudgedAndLargerOnesRefused(t *testing.T) {
-	s := first()
-	s.survives(t)
-	a := newApp(t, governed(t, "large"), "app")
+// Valid reviews are padded with an environment variable. Those up to the size limit are
+// evaluated, and larger ones get 413.
+func TestRequest_BodySizeLimit(t *testing.T) {
+	s := mainServer()
+	s.requireNoRestart(t)
+	a := createApp(t, createGovernedNamespace(t, "large"), "app")
 	before := s.scrape(t)
 	for _, test := range []struct {
 		name   string
 		size   int
-		q      quality
+		q      podKind
 		status int
 		want   outcome
 	}{
 		{"19 MiB, good", 19 * mebi, good, 200, admitted},
-		{"19 MiB, bad", 19 * mebi, bad, 200, refused(http.StatusForbidden)},
-		{"a byte more", 19*mebi + 1, good, 200, refused(http.StatusRequestEntityTooLarge)},
-		{"20 MiB", 20 * mebi, good, 200, refused(http.StatusRequestEntityTooLarge)},
-		{"100 MiB", 100 * mebi, bad, 200, refused(http.StatusRequestEntityTooLarge)},
+		{"19 MiB, bad", 19 * mebi, bad, 200, denied(http.StatusForbidden)},
+		{"a byte more", 19*mebi + 1, good, 200, denied(http.StatusRequestEntityTooLarge)},
+		{"20 MiB", 20 * mebi, good, 200, denied(http.StatusRequestEntityTooLarge)},
+		{"100 MiB", 100 * mebi, bad, 200, denied(http.StatusRequestEntityTooLarge)},
 	} {
-		got, err := send(t.Context(), s.URL+validate, "application/json", sized(t, a.pod(test.q), test.size))
+		got, err := post(t.Context(), s.URL+validatePath, "application/json", reviewOfSize(t, a.pod(test.q), test.size))
 		if err != nil {
 			t.Errorf("%s: %v", test.name, err)
 			continue
 		}
 		if got.status != test.status || got.outcome() != test.want {
-			t.Errorf("%s: answered %d, %s: %.300s", test.name, got.status, got.outcome(), got.body)
+			t.Errorf("%s: got %d, %s: %.300s", test.name, got.status, got.outcome(), got.body)
 		}
 	}
-	if n := grew(before, s.scrape(t), `affinity_review_failed_total{why="too-large"}`); n != 3 {
-		t.Errorf("%v requests were counted as too large, wanted 3", n)
+	if n := increase(before, s.scrape(t), `affinity_review_failed_total{why="too-large"}`); n != 3 {
+		t.Errorf("%v requests were counted as too large, want 3", n)
 	}
-	// What the API server lets pass at most, through it.
-	for q, want := range map[quality]outcome{good: admitted, bad: refused(http.StatusForbidden)} {
+	// Large Pods also work through the API server.
+	for q, want := range map[podKind]outcome{good: admitted, bad: denied(http.StatusForbidden)} {
 		pod := a.pod(q)
-		pad(pod, mebi)
-		if got, said := create(t.Context(), pod); got != want {
+		padPod(pod, mebi)
+		if got, said := createPod(t.Context(), pod); got != want {
 			t.Errorf("a %s Pod of 1 MiB was %s: %.300s", q, got, said)
 		}
 	}
-	t.Logf("the server holds %.0f MiB", s.memory(t))
+	t.Logf("resident memory: %.0f MiB", s.residentMiB(t))
 }
 
-// sized is the review of a Pod, made as large as that.
-func sized(t *testing.T, pod *corev1.Pod, size int) []byte {
+// reviewOfSize returns an encoded review of the Pod that is exactly size bytes long.
+func reviewOfSize(t *testing.T, pod *corev1.Pod, size int) []byte {
 	t.Helper()
-	pad(pod, 1)
-	pad(pod, 1+size-len(reviewOf(pod)))
-	body := reviewOf(pod)
+	padPod(pod, 1)
+	padPod(pod, 1+size-len(encodeReview(pod)))
+	body := encodeReview(pod)
 	if len(body) != size {
-		t.Fatalf("made a review of %d bytes, wanted %d", len(body), size)
+		t.Fatalf("made a review of %d bytes, want %d", len(body), size)
 	}
 	return body
 }
 
-func pad(pod *corev1.Pod, bytes int) {
+func padPod(pod *corev1.Pod, bytes int) {
 	pod.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "LARGE", Value: strings.Repeat("x", bytes)}}
 }

@@ -19,14 +19,14 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-const validate, mutate = "/validate-pod", "/mutate-pod"
+const validatePath, mutatePath = "/validate-pod", "/mutate-pod"
 
-// caller speaks to servers as the API server does to a Service, over HTTP/1.1.
-var caller = sync.OnceValue(func() *http.Client {
-	return &http.Client{Timeout: 20 * time.Second, Transport: transport()}
+// reviewClient calls replicas over HTTP/1.1, as the API server calls a Service.
+var reviewClient = sync.OnceValue(func() *http.Client {
+	return &http.Client{Timeout: 20 * time.Second, Transport: newTransport()}
 })
 
-func transport() *http.Transport {
+func newTransport() *http.Transport {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(cp.CA().CertPEM())
 	return &http.Transport{
@@ -34,11 +34,11 @@ func transport() *http.Transport {
 	}
 }
 
-// question is what the API server would ask about a new Pod.
-func question(pod *corev1.Pod) *admissionv1.AdmissionReview {
+// newReview returns the AdmissionReview that the API server would send for a new Pod.
+func newReview(pod *corev1.Pod) *admissionv1.AdmissionReview {
 	object, err := json.Marshal(pod)
 	if err != nil {
-		panic(err) // a Pod of ours: cannot happen
+		panic(err) // API types always marshal.
 	}
 	return &admissionv1.AdmissionReview{
 		TypeMeta: metav1.TypeMeta{APIVersion: "admission.k8s.io/v1", Kind: "AdmissionReview"},
@@ -52,15 +52,15 @@ func question(pod *corev1.Pod) *admissionv1.AdmissionReview {
 	}
 }
 
-func reviewOf(pod *corev1.Pod) []byte {
-	body, err := json.Marshal(question(pod))
+func encodeReview(pod *corev1.Pod) []byte {
+	body, err := json.Marshal(newReview(pod))
 	if err != nil {
-		panic(err) // as above
+		panic(err) // API types always marshal.
 	}
 	return body
 }
 
-// reply is what came back: HTTP's status and body, and the response in it, if any.
+// reply is an HTTP response and the AdmissionResponse in it, if there is one.
 type reply struct {
 	status int
 	body   string
@@ -70,21 +70,21 @@ type reply struct {
 func (r reply) outcome() outcome {
 	switch {
 	case r.AdmissionResponse == nil:
-		return silent
+		return noResponse
 	case r.Allowed:
 		return admitted
 	}
-	return refused(r.Result.Code)
+	return denied(r.Result.Code)
 }
 
-// send posts a body to a path of a server.
-func send(ctx context.Context, url, media string, body []byte) (reply, error) {
+// post sends a request body directly to a replica.
+func post(ctx context.Context, url, media string, body []byte) (reply, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
 	if err != nil {
 		return reply{}, err
 	}
 	request.Header.Set("Content-Type", media)
-	response, err := caller().Do(request)
+	response, err := reviewClient().Do(request)
 	if err != nil {
 		return reply{}, err
 	}
@@ -100,24 +100,23 @@ func send(ctx context.Context, url, media string, body []byte) (reply, error) {
 	return got, err
 }
 
-// judged is the server's answer about a Pod; a server that cannot be asked ends
-// the test.
-func judged(t *testing.T, url string, pod *corev1.Pod) reply {
+// reviewPod sends a Pod to a replica's validating webhook. A transport error fails the test.
+func reviewPod(t *testing.T, url string, pod *corev1.Pod) reply {
 	t.Helper()
-	got, err := send(t.Context(), url+validate, "application/json", reviewOf(pod))
+	got, err := post(t.Context(), url+validatePath, "application/json", encodeReview(pod))
 	if err != nil {
 		t.Fatal(err)
 	}
 	return got
 }
 
-// asking has Pods of an application judged by a server itself.
-func asking(url string, a app) maker {
-	bodies := map[quality][]byte{good: reviewOf(a.pod(good)), bad: reviewOf(a.pod(bad))}
-	return func(ctx context.Context, q quality) (outcome, string) {
-		got, err := send(ctx, url+validate, "application/json", bodies[q])
+// reviewSender sends reviews of an app's Pods directly to a replica, bypassing the API server.
+func reviewSender(url string, a app) podSender {
+	bodies := map[podKind][]byte{good: encodeReview(a.pod(good)), bad: encodeReview(a.pod(bad))}
+	return func(ctx context.Context, q podKind) (outcome, string) {
+		got, err := post(ctx, url+validatePath, "application/json", bodies[q])
 		if err != nil {
-			return silent, err.Error()
+			return noResponse, err.Error()
 		}
 		return got.outcome(), got.body
 	}

@@ -14,22 +14,22 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
-// What is no business of the webhook's goes on without it, finalizers above all; what
-// decides a class, or forges one, waits.
-func TestOnlyWhatDecidesAClassWaitsForTheWebhook(t *testing.T) {
-	space := governed(t, "releases-alone")
+// While the webhook is down, only HelmRelease updates that could change or forge the class are
+// blocked. All others succeed, in particular the removal of finalizers.
+func TestOutage_OnlyClassChangesOfReleasesAreBlocked(t *testing.T) {
+	space := createGovernedNamespace(t, "releases-alone")
 	whole := namedRelease(space, "whole", map[string]any{"affinityClass": "dc1", "replicas": int64(1)})
 	odd := namedRelease(space, "odd", "a text")
 	bare := namedRelease(space, "bare", nil)
 	going := namedRelease(space, "going", map[string]any{"affinityClass": "dc1"})
 	going.SetFinalizers([]string{"example.org/hold"})
-	put(t, whole, odd, bare, going)
+	mustCreate(t, whole, odd, bare, going)
 	if label := whole.GetLabels()["apps.cozystack.io/affinity-class"]; label != "dc1" {
-		t.Fatalf("the release was not completed: label %q", label)
+		t.Fatalf("the class label was not derived: got %q", label)
 	}
-	service.withdraw(platform.Server)
-	service.cut()
-	defer service.serve(platform.Server, world.URL)
+	service.remove(platform.Server)
+	service.closeConnections()
+	defer service.add(platform.Server, installed.URL)
 	for _, tt := range []struct {
 		name    string
 		release *unstructured.Unstructured
@@ -38,7 +38,7 @@ func TestOnlyWhatDecidesAClassWaitsForTheWebhook(t *testing.T) {
 	}{
 		{"another value", whole, `{"spec":{"values":{"replicas":2}}}`, false},
 		{"the controller's own annotations and finalizer", whole, `{"metadata":{"annotations":{"reconcile.fluxcd.io/requestedAt":"now"},"finalizers":["finalizers.fluxcd.io"]}}`, false},
-		{"a finalizer that goes", whole, `{"metadata":{"finalizers":null}}`, false},
+		{"a finalizer is removed", whole, `{"metadata":{"finalizers":null}}`, false},
 		{"another chart", whole, `{"spec":{"chart":{"spec":{"version":"2"}}}}`, false},
 		{"suspension", whole, `{"spec":{"suspend":true}}`, false},
 		{"another text for values", odd, `{"spec":{"values":"another text"}}`, false},
@@ -49,26 +49,28 @@ func TestOnlyWhatDecidesAClassWaitsForTheWebhook(t *testing.T) {
 		{"a first class", bare, `{"spec":{"values":{"affinityClass":"dc2"}}}`, true},
 		{"values that become an object", odd, `{"spec":{"values":{"affinityClass":"dc2"}}}`, true},
 		{"a forged label", whole, `{"metadata":{"labels":{"apps.cozystack.io/affinity-class":"dc2"}}}`, true},
-		{"a label that goes", whole, `{"metadata":{"labels":{"apps.cozystack.io/affinity-class":null}}}`, true},
+		{"the class label is removed", whole, `{"metadata":{"labels":{"apps.cozystack.io/affinity-class":null}}}`, true},
 		{"a forged selector", whole, `{"spec":{"values":{"_scheduling":{"nodeSelector":{"a":"b"}}}}}`, true},
 		{"a forged former class", whole, `{"metadata":{"annotations":{"affinity.cozystack.io/previous-class":"dc2"}}}`, true},
 		{"another cluster", whole, `{"spec":{"kubeConfig":{"secretRef":{"name":"k"}}}}`, true},
 		{"a parent", whole, `{"metadata":{"labels":{"helm.toolkit.fluxcd.io/name":"bare"}}}`, true},
 	} {
-		err := world.Client.Patch(t.Context(), tt.release.DeepCopy(), client.RawPatch(types.MergePatchType, []byte(tt.patch)))
+		err := installed.Client.Patch(t.Context(), tt.release.DeepCopy(), client.RawPatch(types.MergePatchType, []byte(tt.patch)))
 		if waited := err != nil && strings.Contains(err.Error(), "failed calling webhook"); waited != tt.waits || !waited && err != nil {
-			t.Errorf("%s: got %v, and it waits: %v", tt.name, err, tt.waits)
+			t.Errorf("%s: got %v, want blocked=%v", tt.name, err, tt.waits)
 		}
 	}
-	do(t, func() error { return world.Client.Delete(t.Context(), going) })
+	must(t, func() error { return installed.Client.Delete(t.Context(), going) })
 	release := client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"finalizers":null}}`))
-	do(t, func() error { return client.IgnoreNotFound(world.Client.Patch(t.Context(), going.DeepCopy(), release)) })
+	must(t, func() error {
+		return client.IgnoreNotFound(installed.Client.Patch(t.Context(), going.DeepCopy(), release))
+	})
 	harness.Eventually(t, func() error {
-		err := world.Client.Get(t.Context(), client.ObjectKeyFromObject(going), going.DeepCopy())
+		err := installed.Client.Get(t.Context(), client.ObjectKeyFromObject(going), going.DeepCopy())
 		if apierrors.IsNotFound(err) {
 			return nil
 		}
-		return fmt.Errorf("a release that is deleted is still there: %w", err)
+		return fmt.Errorf("the deleted release still exists: %w", err)
 	})
 }
 

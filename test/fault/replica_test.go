@@ -11,109 +11,109 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
-// As the chart's preStop has it: the endpoint goes first, then the server is asked
-// to end, with connections open and reviews on them.
-func TestAReplicaThatIsAskedToEndFailsNoReview(t *testing.T) {
-	leaving := replica(t, "leaving", platform.Options{})
-	service.serve(leaving.name, leaving.URL)
-	t.Cleanup(func() { service.withdraw(leaving.name) })
-	known := newApp(t, governed(t, "drain"), "known")
-	leadTo(t, leaving, known)
+// As with the chart's preStop delay, the endpoint is removed first. The replica then gets SIGTERM
+// while it has open connections and reviews in flight. No review may fail.
+func TestReplica_GracefulShutdown(t *testing.T) {
+	leaving := startReplica(t, "leaving", platform.Options{})
+	service.add(leaving.name, leaving.URL)
+	t.Cleanup(func() { service.remove(leaving.name) })
+	known := createApp(t, createGovernedNamespace(t, "drain"), "known")
+	connectTo(t, leaving, known)
 
-	made, straight := begin(t, creating(known)), begin(t, slices.Repeat([]maker{asking(service.url, known)}, 24)...)
-	made.works(t)
-	straight.works(t)
-	service.withdraw(leaving.name)
-	do(t, func() error { return cp.Terminate(leaving.name) })
+	made, straight := startLoad(t, createSender(known)), startLoad(t, slices.Repeat([]podSender{reviewSender(service.url, known)}, 24)...)
+	made.waitUntilHealthy(t)
+	straight.waitUntilHealthy(t)
+	service.remove(leaving.name)
+	must(t, func() error { return cp.Terminate(leaving.name) })
 	for _, l := range []*load{made, straight} {
-		l.works(t)
+		l.waitUntilHealthy(t)
 		l.stop()
-		l.holds(t)
-		if n := l.of(bad, silent) + l.of(bad, uncalled); n > 0 {
-			t.Errorf("%d Pods that break their class had no answer", n)
+		l.checkInvariants(t)
+		if n := l.count(bad, noResponse) + l.count(bad, webhookUnreachable); n > 0 {
+			t.Errorf("%d violating Pods got no response", n)
 		}
 	}
 	if n := service.connections()[leaving.name]; n > 0 {
-		t.Errorf("%d connections to a replica that has ended", n)
+		t.Errorf("%d connections to the stopped replica are still open", n)
 	}
-	made.counted(t, known)
+	made.checkStoredPods(t, known)
 }
 
-// Nothing goes before: the service leads to a replica that is gone.
-func TestAReplicaKilledAndAnotherElected(t *testing.T) {
-	doomed, survivor := first(), replica(t, "survivor", platform.Options{})
-	service.serve(survivor.name, survivor.URL)
-	t.Cleanup(func() { service.withdraw(survivor.name) })
-	known := newApp(t, governed(t, "killed"), "known")
-	doomed.says(t, 0, `"elected"`)
-	leader, survived := holder(t), survivor.started(t)
-	both := begin(t, asking(doomed.URL, known), asking(survivor.URL, known))
-	both.works(t)
+// The leader is killed without warning, while the Service still sends it connections.
+func TestReplica_KilledLeaderIsReplaced(t *testing.T) {
+	doomed, survivor := mainServer(), startReplica(t, "survivor", platform.Options{})
+	service.add(survivor.name, survivor.URL)
+	t.Cleanup(func() { service.remove(survivor.name) })
+	known := createApp(t, createGovernedNamespace(t, "killed"), "known")
+	doomed.waitForLog(t, 0, `"elected"`)
+	leader, survived := leaseHolder(t), survivor.startTime(t)
+	both := startLoad(t, reviewSender(doomed.URL, known), reviewSender(survivor.URL, known))
+	both.waitUntilHealthy(t)
 	both.stop()
-	both.holds(t)
-	leadTo(t, doomed, known)
+	both.checkInvariants(t)
+	connectTo(t, doomed, known)
 
-	made, straight := begin(t, creating(known)), begin(t, asking(survivor.URL, known))
-	made.works(t)
-	do(t, func() error { return cp.Kill(doomed.name) })
-	service.withdraw(doomed.name)
-	made.works(t)
-	survivor.says(t, 0, `"elected"`)
-	if now := holder(t); now == leader || now == "" {
-		t.Errorf("the lease is held by %q, wanted another than %q", now, leader)
+	made, straight := startLoad(t, createSender(known)), startLoad(t, reviewSender(survivor.URL, known))
+	made.waitUntilHealthy(t)
+	must(t, func() error { return cp.Kill(doomed.name) })
+	service.remove(doomed.name)
+	made.waitUntilHealthy(t)
+	survivor.waitForLog(t, 0, `"elected"`)
+	if now := leaseHolder(t); now == leader || now == "" {
+		t.Errorf("the lease is held by %q, want a holder other than %q", now, leader)
 	}
-	do(t, func() error { return cp.Restart(t.Context(), doomed.name) })
-	service.serve(doomed.name, doomed.URL)
-	returned := begin(t, asking(doomed.URL, known))
+	must(t, func() error { return cp.Restart(t.Context(), doomed.name) })
+	service.add(doomed.name, doomed.URL)
+	returned := startLoad(t, reviewSender(doomed.URL, known))
 	for _, l := range []*load{made, straight, returned} {
-		l.works(t)
+		l.waitUntilHealthy(t)
 		l.stop()
 	}
-	made.holds(t, uncalled)
-	straight.holds(t)
-	returned.holds(t)
-	made.counted(t, known)
-	if survivor.started(t) != survived {
-		t.Error("the survivor is no more the process it was")
+	made.checkInvariants(t, webhookUnreachable)
+	straight.checkInvariants(t)
+	returned.checkInvariants(t)
+	made.checkStoredPods(t, known)
+	if survivor.startTime(t) != survived {
+		t.Error("the surviving replica restarted")
 	}
 
-	// Let go by the one that leaves, the lease is taken by the other.
-	from := doomed.said(t)
-	do(t, func() error { return cp.Terminate(survivor.name) })
-	doomed.says(t, from, `"elected"`)
+	// A leader that shuts down releases the lease, and the other replica takes it.
+	from := doomed.logSize(t)
+	must(t, func() error { return cp.Terminate(survivor.name) })
+	doomed.waitForLog(t, from, `"elected"`)
 }
 
-// A replica that hangs is worse than one that is gone: its connections stay. Each
-// Pod then waits for the webhook's timeout, and none is let in by it.
-func TestAReplicaHangsAndGoesOn(t *testing.T) {
-	s := first()
-	s.survives(t)
-	known := newApp(t, governed(t, "hangs"), "known")
-	made := begin(t, creating(known), creating(known))
-	made.works(t)
-	do(t, func() error { return cp.Pause(s.name) })
+// A replica that hangs keeps its connections open. Each Pod then waits for the webhook timeout
+// and is rejected.
+func TestReplica_HangsAndResumes(t *testing.T) {
+	s := mainServer()
+	s.requireNoRestart(t)
+	known := createApp(t, createGovernedNamespace(t, "hangs"), "known")
+	made := startLoad(t, createSender(known), createSender(known))
+	made.waitUntilHealthy(t)
+	must(t, func() error { return cp.Pause(s.name) })
 	t.Cleanup(func() { _ = cp.Resume(s.name) })
-	made.more(t, 1, good, uncalled)
-	made.more(t, 1, bad, uncalled)
-	do(t, func() error { return cp.Resume(s.name) })
-	made.works(t)
+	made.waitForMore(t, 1, good, webhookUnreachable)
+	made.waitForMore(t, 1, bad, webhookUnreachable)
+	must(t, func() error { return cp.Resume(s.name) })
+	made.waitUntilHealthy(t)
 	made.stop()
-	made.holds(t, uncalled)
-	made.counted(t, known)
+	made.checkInvariants(t, webhookUnreachable)
+	made.checkStoredPods(t, known)
 }
 
-// leadTo makes the callers' connections until some lead to the replica.
-func leadTo(t *testing.T, s server, a app) {
+// connectTo makes the clients reconnect until at least one is connected to the replica.
+func connectTo(t *testing.T, s server, a app) {
 	t.Helper()
-	calls := begin(t, trying(a), asking(service.url, a))
-	cutUntil(t, connected(s.name))
-	calls.works(t)
+	calls := startLoad(t, dryRunSender(a), reviewSender(service.url, a))
+	reconnectUntil(t, hasConnectionTo(s.name))
+	calls.waitUntilHealthy(t)
 	calls.stop()
-	calls.holds(t, uncalled, silent)
+	calls.checkInvariants(t, webhookUnreachable, noResponse)
 }
 
-// connected is an error until the API server's calls go to a replica.
-func connected(name string) func() error {
+// hasConnectionTo returns a check that passes when the balancer has a connection to the replica.
+func hasConnectionTo(name string) func() error {
 	return func() error {
 		if service.connections()[name] == 0 {
 			return fmt.Errorf("no connection to %s", name)
@@ -122,12 +122,12 @@ func connected(name string) func() error {
 	}
 }
 
-// holder is who holds the lease of the election.
-func holder(t *testing.T) string {
+// leaseHolder returns the identity that holds the leader election lease.
+func leaseHolder(t *testing.T) string {
 	t.Helper()
 	var lease coordinationv1.Lease
 	key := client.ObjectKey{Namespace: platform.Namespace, Name: "affinity-webhook.cozystack.io"}
-	if err := world.Client.Get(t.Context(), key, &lease); err != nil {
+	if err := installed.Client.Get(t.Context(), key, &lease); err != nil {
 		t.Fatal(err)
 	}
 	return *lease.Spec.HolderIdentity

@@ -16,101 +16,101 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
-// What does not exist and what exists in a namespace that is not the asker's: all
-// that the server tells of the one it tells of the other, by answers, metrics and
-// Events, and by what it remembers for a second question.
-func TestNothingToldDiffersBetweenWhatIsNotThereAndWhatIsElsewhere(t *testing.T) {
-	s := replica(t, "secrecy", platform.Options{}) // whose metrics nobody else moves
-	namespace(t, "elsewhere", nil)
+// A user must not be able to find out whether an object exists in another namespace. Responses,
+// metrics and Events must be the same as for a missing object, also when the request is
+// repeated and could be answered from a cache.
+func TestIsolation_ObjectsInOtherNamespacesLookMissing(t *testing.T) {
+	s := startReplica(t, "secrecy", platform.Options{}) // No other traffic changes this replica's metrics.
+	createNamespace(t, "elsewhere", nil)
 	for i, test := range []struct {
 		name  string
-		hold  func(*testing.T, app) metav1.OwnerReference // makes what exists elsewhere
-		claim func(claim, *testing.T) *corev1.Pod         // makes a Pod that names it
+		hold  func(*testing.T, app) metav1.OwnerReference // creates the object in the other namespace
+		claim func(reference, *testing.T) *corev1.Pod     // returns a Pod that refers to the object
 	}{
-		{"an owner", heldReplicaSet, claim.owned},
-		{"a release as the owner", heldRelease, claim.owned},
-		{"an owner of an owner", heldReplicaSet, claim.ownedAbove},
-		{"a Flux label on the Pod", heldRelease, claim.labelled},
-		{"a Flux label on the Pod, of a release for another cluster", heldRemote, claim.labelled},
-		{"a Flux label on an owner", heldRelease, claim.labelledAbove},
+		{"an owner", createReplicaSetOwner, reference.podWithOwner},
+		{"a release as the owner", createReleaseOwner, reference.podWithOwner},
+		{"an owner of an owner", createReplicaSetOwner, reference.podWithIndirectOwner},
+		{"a Flux label on the Pod", createReleaseOwner, reference.podWithFluxLabels},
+		{"a Flux label on the Pod, of a release for another cluster", createRemoteReleaseOwner, reference.podWithFluxLabels},
+		{"a Flux label on an owner", createReleaseOwner, reference.podWithLabelledOwner},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			there := app{namespace: "elsewhere", name: fmt.Sprintf("there-%d", i), class: "dc1"}
 			there.owner = test.hold(t, there)
-			s.remembers(t, there)
+			s.waitUntilCached(t, there)
 			never := there
 			never.name = fmt.Sprintf("never-%d", i)
 			never.owner.Name = never.name
 			var told [2]map[string]any
 			for n, of := range []app{never, there} {
-				c := claim{of, governed(t, fmt.Sprintf("secrecy-%d-%d", i, n))}
-				told[n] = s.tells(t, c, test.claim(c, t))
+				c := reference{of, createGovernedNamespace(t, fmt.Sprintf("secrecy-%d-%d", i, n))}
+				told[n] = s.observe(t, c, test.claim(c, t))
 			}
 			if diff := cmp.Diff(told[0], told[1]); diff != "" {
-				t.Errorf("of what is not there (-), of what is elsewhere (+):\n%s", diff)
+				t.Errorf("observations differ (-missing object +object in another namespace):\n%s", diff)
 			}
 		})
 	}
 }
 
-// claim is made in a namespace, of something that is elsewhere or nowhere.
-type claim struct {
+// reference builds Pods in namespace from that refer to an app outside it.
+type reference struct {
 	of   app
 	from string
 }
 
-func heldReplicaSet(t *testing.T, a app) metav1.OwnerReference {
-	return newApp(t, a.namespace, a.name).owner
+func createReplicaSetOwner(t *testing.T, a app) metav1.OwnerReference {
+	return createApp(t, a.namespace, a.name).owner
 }
 
-func heldRelease(t *testing.T, a app) metav1.OwnerReference {
+func createReleaseOwner(t *testing.T, a app) metav1.OwnerReference {
 	release := a.release()
-	put(t, release)
-	return owner("helm.toolkit.fluxcd.io/v2", "HelmRelease", a.name, release.GetUID())
+	mustCreate(t, release)
+	return ownerRef("helm.toolkit.fluxcd.io/v2", "HelmRelease", a.name, release.GetUID())
 }
 
-func heldRemote(t *testing.T, a app) metav1.OwnerReference {
+func createRemoteReleaseOwner(t *testing.T, a app) metav1.OwnerReference {
 	release := a.release()
 	release.Object["spec"].(map[string]any)["kubeConfig"] = map[string]any{"secretRef": map[string]any{"name": "far"}}
-	put(t, release)
-	return owner("helm.toolkit.fluxcd.io/v2", "HelmRelease", a.name, release.GetUID())
+	mustCreate(t, release)
+	return ownerRef("helm.toolkit.fluxcd.io/v2", "HelmRelease", a.name, release.GetUID())
 }
 
-func (c claim) owned(*testing.T) *corev1.Pod { return podOf(c.from, "p-", c.of.owner) }
+func (c reference) podWithOwner(*testing.T) *corev1.Pod { return newPod(c.from, "p-", c.of.owner) }
 
-func (c claim) ownedAbove(t *testing.T) *corev1.Pod {
+func (c reference) podWithIndirectOwner(t *testing.T) *corev1.Pod {
 	set := app{namespace: c.from}.replicaSet("middle")
 	set.Labels, set.OwnerReferences = nil, []metav1.OwnerReference{c.of.owner}
-	set.Finalizers = []string{"fault.example.org/stays"} // the garbage collector takes it for an orphan
-	put(t, set)
-	return podOf(c.from, "p-", ownerOf(set))
+	set.Finalizers = []string{"fault.example.org/stays"} // The garbage collector would delete it as an orphan.
+	mustCreate(t, set)
+	return newPod(c.from, "p-", replicaSetRef(set))
 }
 
-func (c claim) labelled(*testing.T) *corev1.Pod {
-	pod := podOf(c.from, "p-")
-	pod.Labels = c.of.flux()
+func (c reference) podWithFluxLabels(*testing.T) *corev1.Pod {
+	pod := newPod(c.from, "p-")
+	pod.Labels = c.of.fluxLabels()
 	return pod
 }
 
-func (c claim) labelledAbove(t *testing.T) *corev1.Pod {
+func (c reference) podWithLabelledOwner(t *testing.T) *corev1.Pod {
 	here := c.of
 	here.namespace = c.from
 	set := here.replicaSet("middle")
-	set.Labels = c.of.flux()
-	put(t, set)
-	return podOf(c.from, "p-", ownerOf(set))
+	set.Labels = c.of.fluxLabels()
+	mustCreate(t, set)
+	return newPod(c.from, "p-", replicaSetRef(set))
 }
 
-// tells is all that the server tells of a Pod, twice, with what differs by design
-// made equal: the names.
-func (s server) tells(t *testing.T, c claim, pod *corev1.Pod) map[string]any {
+// observe reviews a Pod twice and returns the responses, metric changes and Events. Object and
+// namespace names are replaced by placeholders, so that results can be compared.
+func (s server) observe(t *testing.T, c reference, pod *corev1.Pod) map[string]any {
 	t.Helper()
 	told := map[string]any{}
 	same := strings.NewReplacer(c.of.name, "NAME", c.from, "SPACE")
 	for round := range 2 {
 		before := s.scrape(t)
-		for _, path := range []string{mutate, validate} {
-			got, err := send(t.Context(), s.URL+path, "application/json", reviewOf(pod))
+		for _, path := range []string{mutatePath, validatePath} {
+			got, err := post(t.Context(), s.URL+path, "application/json", encodeReview(pod))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -124,22 +124,22 @@ func (s server) tells(t *testing.T, c claim, pod *corev1.Pod) map[string]any {
 			}
 		}
 	}
-	told["events"] = s.events(t, c.from, same)
+	told["events"] = s.listEvents(t, c.from, same)
 	return told
 }
 
-// events are the server's in a namespace. They are written in the order in which
-// they happen, so all are there once that of a last refusal is.
-func (s server) events(t *testing.T, in string, same *strings.Replacer) []string {
+// listEvents returns the Events in a namespace. The server writes Events in order, so listEvents
+// causes one more denial and waits for its Event.
+func (s server) listEvents(t *testing.T, in string, same *strings.Replacer) []string {
 	t.Helper()
-	last := newApp(t, in, "last")
-	if got := judged(t, s.URL, last.pod(bad)); got.Allowed {
-		t.Errorf("a bad Pod was let in: %s", got.body)
+	last := createApp(t, in, "last")
+	if got := reviewPod(t, s.URL, last.pod(bad)); got.Allowed {
+		t.Errorf("a violating Pod was admitted: %s", got.body)
 	}
 	var told []string
 	harness.Eventually(t, func() error {
 		var events corev1.EventList
-		if err := world.Client.List(t.Context(), &events, client.InNamespace(in)); err != nil {
+		if err := installed.Client.List(t.Context(), &events, client.InNamespace(in)); err != nil {
 			return err
 		}
 		told = nil
@@ -149,7 +149,7 @@ func (s server) events(t *testing.T, in string, same *strings.Replacer) []string
 		}
 		slices.Sort(told)
 		if !strings.Contains(strings.Join(told, "\n"), "HelmRelease/last") {
-			return errors.New("the last refusal has no Event yet")
+			return errors.New("the last denial has no Event yet")
 		}
 		return nil
 	})

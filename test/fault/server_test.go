@@ -17,36 +17,36 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
-// server is a replica that runs; URL, Probes and Metrics are its own.
+// server is a running webhook replica. URL, Probes and Metrics are its own addresses.
 type server struct {
 	platform.Platform
 	name string
 }
 
-// first is the world's server, the one that the service leads to.
-func first() server { return server{*world, platform.Server} }
+// mainServer returns the replica that TestMain started.
+func mainServer() server { return server{*installed, platform.Server} }
 
-// replica runs one more server for the test.
-func replica(t *testing.T, name string, options platform.Options) server {
+// startReplica starts an additional replica that is killed when the test ends.
+func startReplica(t *testing.T, name string, options platform.Options) server {
 	t.Helper()
-	s, process := another(t, name, options)
-	do(t, func() error { return cp.Run(t.Context(), process) })
+	s, process := prepareReplica(t, name, options)
+	must(t, func() error { return cp.Run(t.Context(), process) })
 	return s
 }
 
-// another prepares a server. Its addresses are its own, the platform the world's.
-func another(t *testing.T, name string, options platform.Options) (server, controlplane.Process) {
+// prepareReplica returns an additional replica and its process, without starting it.
+func prepareReplica(t *testing.T, name string, options platform.Options) (server, controlplane.Process) {
 	t.Helper()
-	s := server{*world, name}
+	s := server{*installed, name}
 	process, err := s.Process(name, options)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = cp.Kill(name) }) // one that never ran has nothing to end
+	t.Cleanup(func() { _ = cp.Kill(name) }) // Kill fails if the process was never started.
 	return s, process
 }
 
-// scrape reads a server's metrics, as Prometheus would.
+// scrape returns the replica's metrics by series name.
 func (s server) scrape(t *testing.T) map[string]float64 {
 	t.Helper()
 	series, err := s.series()
@@ -79,19 +79,19 @@ func (s server) series() (map[string]float64, error) {
 	return series, lines.Err()
 }
 
-// started tells one process from the next of its name.
-func (s server) started(t *testing.T) float64 {
+// startTime returns the process start time, which changes when the replica restarts.
+func (s server) startTime(t *testing.T) float64 {
 	t.Helper()
 	return s.scrape(t)["process_start_time_seconds"]
 }
 
-// memory is what the process holds, in MiB.
-func (s server) memory(t *testing.T) float64 {
+// residentMiB returns the replica's resident memory.
+func (s server) residentMiB(t *testing.T) float64 {
 	t.Helper()
 	return s.scrape(t)["process_resident_memory_bytes"] / (1 << 20)
 }
 
-// probe asks /healthz or /readyz: its code, and what it says.
+// probe requests /healthz or /readyz and returns the status code and body.
 func (s server) probe(t *testing.T, path string) (int, string) {
 	t.Helper()
 	answer, err := http.Get(s.Probes + path)
@@ -106,61 +106,61 @@ func (s server) probe(t *testing.T, path string) (int, string) {
 	return answer.StatusCode, string(text)
 }
 
-// says waits until the log of a server, from an offset on, contains a text.
-func (s server) says(t *testing.T, from int64, text string) {
+// waitForLog waits until the replica's log contains text after the offset from.
+func (s server) waitForLog(t *testing.T, from int64, text string) {
 	t.Helper()
 	harness.Eventually(t, func() error {
-		log, err := os.ReadFile(s.log())
+		log, err := os.ReadFile(s.logPath())
 		if err == nil && !strings.Contains(string(log[from:]), text) {
-			err = errors.New("the log does not say: " + text)
+			err = errors.New("the log does not contain: " + text)
 		}
 		return err
 	})
 }
 
-// said is the length of the log so far.
-func (s server) said(t *testing.T) int64 {
+// logSize returns the current size of the log, for use as an offset in waitForLog.
+func (s server) logSize(t *testing.T) int64 {
 	t.Helper()
-	info, err := os.Stat(s.log())
+	info, err := os.Stat(s.logPath())
 	if err != nil {
 		t.Fatal(err)
 	}
 	return info.Size()
 }
 
-func (s server) log() string { return filepath.Join(s.ControlPlane.Dir(), s.name+".log") }
+func (s server) logPath() string { return filepath.Join(s.ControlPlane.Dir(), s.name+".log") }
 
-// survives checks, when the test ends, that the same process still runs.
-func (s server) survives(t *testing.T) {
+// requireNoRestart checks at the end of the test that the same process is still running.
+func (s server) requireNoRestart(t *testing.T) {
 	t.Helper()
-	before := s.started(t)
+	before := s.startTime(t)
 	t.Cleanup(func() {
 		now, err := s.series()
 		if err != nil || now["process_start_time_seconds"] != before {
-			t.Errorf("%s is no more the process it was: %v", s.name, err)
+			t.Errorf("%s stopped or restarted: %v", s.name, err)
 		}
 	})
 }
 
-// remembers waits until the server judges a good Pod of the application without
-// a read: a watch that has lost its connection is behind for a while.
-func (s server) remembers(t *testing.T, a app) {
+// waitUntilCached waits until the replica admits a good Pod of the app without a live read.
+// That can take a while if a watch has to reconnect.
+func (s server) waitUntilCached(t *testing.T, a app) {
 	t.Helper()
 	const reads = "affinity_lineage_live_reads_total"
 	harness.Eventually(t, func() error {
 		before := s.scrape(t)
-		if got := judged(t, s.URL, a.pod(good)); !got.Allowed {
+		if got := reviewPod(t, s.URL, a.pod(good)); !got.Allowed {
 			return errors.New(got.body)
 		}
-		if grew(before, s.scrape(t), reads) > 0 {
-			return errors.New("it still reads owners or releases")
+		if increase(before, s.scrape(t), reads) > 0 {
+			return errors.New("the replica still reads owners or releases live")
 		}
 		return nil
 	})
 }
 
-// grew is by how much the series of a metric grew together.
-func grew(before, after map[string]float64, metric string) float64 {
+// increase returns the total growth of all series whose names start with metric.
+func increase(before, after map[string]float64, metric string) float64 {
 	sum := 0.0
 	for series, value := range after {
 		if strings.HasPrefix(series, metric) {

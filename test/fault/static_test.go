@@ -25,36 +25,37 @@ import (
 
 const staticName = platform.Server + "-fail-static"
 
-// With failStatic Pods are created while no server answers, and none that it would refuse.
-func TestNothingIsLetInWithoutTheServerThatItWouldRefuse(t *testing.T) {
-	p := failingStatic(t)
+// With failStatic, some Pods are admitted while the server is down, but none that the server
+// would deny.
+func TestFailStatic_AdmitsNothingTheServerWouldDeny(t *testing.T) {
+	p := startFailStaticCluster(t)
 	count := draws.Size(400, 2000)
 	pods := randomPods(t, count)
-	up := letIn(t, p, pods)
-	do(t, func() error { return p.ControlPlane.Kill(platform.Server) })
-	away := letIn(t, p, pods)
+	up := dryRunPods(t, p, pods)
+	must(t, func() error { return p.ControlPlane.Kill(platform.Server) })
+	away := dryRunPods(t, p, pods)
 
 	more := 0
 	for i, pod := range pods {
 		switch {
 		case away[i] == "" && up[i] != "":
-			t.Errorf("let in while no server answered, else refused: %s; %+v", up[i], pod)
+			t.Errorf("admitted without the server, but denied with it: %s; %+v", up[i], pod)
 		case away[i] != "" && up[i] == "":
 			more++
 		}
 	}
 	without := len(pods) - len(slices.DeleteFunc(slices.Clone(away), func(why string) bool { return why == "" }))
-	t.Logf("%d of %d Pods were let in without the server, %d more with it", without, len(pods), more)
+	t.Logf("%d of %d Pods were admitted without the server, and %d more with it", without, len(pods), more)
 	if without < len(pods)/20 || more < len(pods)/20 {
-		t.Error("that says little")
+		t.Error("each group must have at least 5% of the Pods for the test to be meaningful")
 	}
 }
 
-// failingStatic is a small cluster with the chart's failStatic, and namespaces of each kind
-// that the policy tells apart.
-func failingStatic(t *testing.T) *platform.Platform {
+// startFailStaticCluster starts a separate control plane with the chart's failStatic enabled, and
+// one namespace for each case that the admission policy distinguishes.
+func startFailStaticCluster(t *testing.T) *platform.Platform {
 	t.Helper()
-	on := controlplane.ForTest(t, controlplane.Options{ // one of the controllers makes roles of others
+	on := controlplane.ForTest(t, controlplane.Options{ // The controller manager aggregates ClusterRoles.
 		Components: []string{controlplane.Etcd, controlplane.APIServer, controlplane.ControllerManager},
 	})
 	p, err := platform.Prepare(t.Context(), on)
@@ -68,33 +69,33 @@ func failingStatic(t *testing.T) *platform.Platform {
 		}
 		return objects
 	}
-	do(t, func() error { return p.Apply(t.Context(), rendered("policy/fail-static.yaml")...) })
+	must(t, func() error { return p.Apply(t.Context(), rendered("policy/fail-static.yaml")...) })
 	flag := "--fail-static=" + platform.Namespace + "/" + staticName
-	do(t, func() error { return p.Serve(t.Context(), platform.Options{Flags: []string{flag}}) })
-	do(t, func() error {
+	must(t, func() error { return p.Serve(t.Context(), platform.Options{Flags: []string{flag}}) })
+	must(t, func() error {
 		return p.Point(t.Context(), p.URL, rendered("webhook/mutating.yaml", "webhook/validating.yaml")...)
 	})
-	do(t, func() error { return p.Enforced(t.Context()) })
-	ssd := class("ssd")
+	must(t, func() error { return p.Enforced(t.Context()) })
+	ssd := newClass("ssd")
 	ssd.Spec.NodeSelector = map[string]string{"disk": "ssd"}
-	create := []client.Object{class("dc1"), class("dc2"), ssd}
+	create := []client.Object{newClass("dc1"), newClass("dc2"), ssd}
 	for name, allowed := range map[string][]string{"acme": {"dc1", "dc2"}, "lab": {"dc1", "ssd"}} {
 		tenant := &tenantv1.Tenant{}
 		tenant.Namespace, tenant.Name, tenant.Spec.AllowedAffinityClasses = "tenant-root", name, allowed
 		create = append(create, tenant)
 	}
 	for _, name := range append(staticNamespaces(), "tenant-root") {
-		do(t, func() error { return on.CreateNamespace(t.Context(), name, map[string]string{enforce: "deny"}) })
+		must(t, func() error { return on.CreateNamespace(t.Context(), name, map[string]string{enforce: "deny"}) })
 	}
 	for name, class := range staticReleases() {
 		release := (app{namespace: name.Namespace, name: name.Name}).release()
-		do(t, func() error {
+		must(t, func() error {
 			return unstructured.SetNestedField(release.Object, class, "spec", "values", "affinityClass")
 		})
 		create = append(create, release)
 	}
 	for _, object := range create {
-		do(t, func() error { return p.Client.Create(t.Context(), object) })
+		must(t, func() error { return p.Client.Create(t.Context(), object) })
 	}
 	harness.Eventually(t, func() error {
 		var kept corev1.ConfigMap
@@ -104,7 +105,7 @@ func failingStatic(t *testing.T) *platform.Platform {
 		delete(kept.Data, "enforced-probe")
 		delete(kept.Data, "tenant-root")
 		if err == nil && !maps.Equal(kept.Data, want) {
-			err = fmt.Errorf("%v is kept, want %v", kept.Data, want)
+			err = fmt.Errorf("the ConfigMap has %v, want %v", kept.Data, want)
 		}
 		return err
 	})
@@ -115,7 +116,7 @@ func staticNamespaces() []string {
 	return []string{"one", "two", "mixed", "free", "tenant-acme", "tenant-lab"}
 }
 
-// staticReleases are releases, with the classes that they name.
+// staticReleases returns the class of each release to create.
 func staticReleases() map[types.NamespacedName]string {
 	return map[types.NamespacedName]string{
 		{Namespace: "one", Name: "web"}: "dc1", {Namespace: "one", Name: "db"}: "dc1",
@@ -125,8 +126,8 @@ func staticReleases() map[types.NamespacedName]string {
 	}
 }
 
-// letIn tries each Pod, and gives why it was refused; empty for one that was let in.
-func letIn(t *testing.T, p *platform.Platform, pods []*corev1.Pod) []string {
+// dryRunPods returns the denial message for each Pod, or "" if the Pod was admitted.
+func dryRunPods(t *testing.T, p *platform.Platform, pods []*corev1.Pod) []string {
 	t.Helper()
 	answers := make([]string, len(pods))
 	workqueue.ParallelizeUntil(t.Context(), 4, len(pods), func(i int) {
@@ -137,14 +138,15 @@ func letIn(t *testing.T, p *platform.Platform, pods []*corev1.Pod) []string {
 	return answers
 }
 
-// randomPods say something of nodes, of their release, and of what the policy cannot judge.
+// randomPods returns Pods with random node selectors, Flux labels, and fields that the admission
+// policy cannot evaluate.
 func randomPods(t *testing.T, count int) []*corev1.Pod {
 	t.Helper()
 	random := rand.New(rand.NewPCG(draws.Seed(t), 0))
 	oneOf := func(words ...string) string { return words[random.IntN(len(words))] }
 	pods := make([]*corev1.Pod, count)
 	for i := range pods {
-		pod := podOf(oneOf(staticNamespaces()...), "any-")
+		pod := newPod(oneOf(staticNamespaces()...), "any-")
 		pod.Spec.NodeSelector = map[string]string{zone: oneOf("dc1", "dc1", "dc2", "dc3"), "disk": oneOf("ssd", "hdd"), "size": "l"}
 		for _, key := range []string{zone, "disk", "size"} {
 			if random.IntN(4) == 0 {

@@ -9,42 +9,43 @@ import (
 	"testing"
 )
 
-// quality is whether a Pod keeps its class.
-type quality string
+// podKind says whether a test Pod satisfies its class (good) or violates it (bad).
+type podKind string
 
 const (
-	good quality = "good"
-	bad  quality = "bad"
+	good podKind = "good"
+	bad  podKind = "bad"
 )
 
-// outcome is what became of a Pod: let in, refused by the server with a code, or
-// one of these.
+// outcome is the result of submitting a Pod: one of these constants, or denied(code).
 type outcome string
 
 const (
-	admitted outcome = "admitted"
-	uncalled outcome = "uncalled" // refused by the API server, which could not call the webhook
-	failed   outcome = "failed"   // the API server's own failure, or no answer from it
-	silent   outcome = "silent"   // the server itself gave no answer
+	admitted           outcome = "admitted"
+	webhookUnreachable outcome = "rejected (webhook unreachable)" // The API server could not call the webhook.
+	apiServerError     outcome = "rejected (API server error)"    // The API server failed or did not respond.
+	noResponse         outcome = "unanswered"                     // A direct call to a replica got no response.
 )
 
-func refused(code int32) outcome { return outcome(fmt.Sprintf("refused %d", code)) }
+func denied(code int32) outcome { return outcome(fmt.Sprintf("denied %d", code)) }
 
-type answer struct {
-	quality
+type result struct {
+	podKind
 	outcome
 }
 
-// tally counts answers.
-type tally struct {
+// resultCounts counts results. It is safe for concurrent use.
+type resultCounts struct {
 	mu     sync.Mutex
-	counts map[answer]int
-	first  map[answer]string // what the first of each said
+	counts map[result]int
+	first  map[result]string // the first response text of each result
 }
 
-func newTally() *tally { return &tally{counts: map[answer]int{}, first: map[answer]string{}} }
+func newResultCounts() *resultCounts {
+	return &resultCounts{counts: map[result]int{}, first: map[result]string{}}
+}
 
-func (t *tally) add(a answer, said string) {
+func (t *resultCounts) add(a result, said string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.counts[a]++; t.counts[a] == 1 {
@@ -52,13 +53,13 @@ func (t *tally) add(a answer, said string) {
 	}
 }
 
-func (t *tally) of(q quality, o outcome) int {
+func (t *resultCounts) count(q podKind, o outcome) int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.counts[answer{q, o}]
+	return t.counts[result{q, o}]
 }
 
-func (t *tally) total() int {
+func (t *resultCounts) total() int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	sum := 0
@@ -68,41 +69,41 @@ func (t *tally) total() int {
 	return sum
 }
 
-func (t *tally) String() string {
+func (t *resultCounts) String() string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	var parts []string
-	for _, a := range slices.SortedFunc(maps.Keys(t.counts), compareAnswers) {
-		parts = append(parts, fmt.Sprintf("%s %s %d", a.quality, a.outcome, t.counts[a]))
+	for _, a := range slices.SortedFunc(maps.Keys(t.counts), compareResults) {
+		parts = append(parts, fmt.Sprintf("%s %s %d", a.podKind, a.outcome, t.counts[a]))
 	}
 	return strings.Join(parts, ", ")
 }
 
-func compareAnswers(a, b answer) int {
-	return strings.Compare(string(a.quality+" ")+string(a.outcome), string(b.quality+" ")+string(b.outcome))
+func compareResults(a, b result) int {
+	return strings.Compare(string(a.podKind+" ")+string(a.outcome), string(b.podKind+" ")+string(b.outcome))
 }
 
-// holds fails where an answer broke what holds under every fault, and where a
-// good Pod had an outcome beside those that the fault excuses.
-func (t *tally) holds(tb testing.TB, excused ...outcome) {
+// checkInvariants fails if a bad Pod was admitted, or if a good Pod was rejected with an outcome
+// that is not excused.
+func (t *resultCounts) checkInvariants(tb testing.TB, excused ...outcome) {
 	tb.Helper()
-	tb.Logf("answers: %s", t)
+	tb.Logf("results: %s", t)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for a, n := range t.counts {
 		switch {
-		case a == answer{bad, admitted}:
-			tb.Errorf("%d Pods that break their class were let in", n)
-		case a.quality == good && a.outcome != admitted && !slices.Contains(excused, a.outcome):
-			tb.Errorf("%d Pods that keep their class were %s; the first: %s", n, a.outcome, t.first[a])
+		case a == result{bad, admitted}:
+			tb.Errorf("%d Pods that violate their class were admitted", n)
+		case a.podKind == good && a.outcome != admitted && !slices.Contains(excused, a.outcome):
+			tb.Errorf("%d Pods that satisfy their class were %s; the first: %s", n, a.outcome, t.first[a])
 		}
 	}
 }
 
-// happened fails where the fault left no trace: then nothing was proven.
-func (t *tally) happened(tb testing.TB, q quality, o outcome) {
+// checkOccurred fails if a result never occurred, which would make the test meaningless.
+func (t *resultCounts) checkOccurred(tb testing.TB, q podKind, o outcome) {
 	tb.Helper()
-	if t.of(q, o) == 0 {
+	if t.count(q, o) == 0 {
 		tb.Errorf("no %s Pod was %s", q, o)
 	}
 }

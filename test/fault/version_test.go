@@ -22,27 +22,33 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
-// version is one of the product: what its chart renders, and the files of its image.
+// version is one version of the product: the objects that its chart renders, and the root
+// directory of its image.
 type version struct {
 	objects []*unstructured.Unstructured
 	root    string
 }
 
-// versionOf is the release in the folder that a variable names, as make release writes it; without
-// one, the chart and the program of this tree.
-func versionOf(t *testing.T, variable string) *version {
+// currentVersion returns the chart and the server binary of this source tree.
+func currentVersion(t *testing.T) *version {
 	t.Helper()
-	v, folder := &version{root: t.TempDir()}, os.Getenv(variable)
-	do(t, func() (err error) {
-		if folder == "" {
-			t.Logf("%s names no release: this tree stands for it; make test-upgrade takes two real ones", variable)
-			program, unbuilt := controlplane.Binary(platform.Server)
-			v.objects, err = platform.Rendered(t.Context(), nil)
-			return errors.Join(err, unbuilt, os.Symlink(program, filepath.Join(v.root, platform.Server)))
-		}
+	v := &version{root: t.TempDir()}
+	must(t, func() (err error) {
+		program, unbuilt := controlplane.Binary(platform.Server)
+		v.objects, err = platform.Rendered(t.Context(), nil)
+		return errors.Join(err, unbuilt, os.Symlink(program, filepath.Join(v.root, platform.Server)))
+	})
+	return v
+}
+
+// loadRelease returns the version in a directory that `make release` wrote.
+func loadRelease(t *testing.T, folder string) *version {
+	t.Helper()
+	v := &version{root: t.TempDir()}
+	must(t, func() (err error) {
 		charts, _ := filepath.Glob(filepath.Join(folder, platform.Server+"-*.tgz"))
 		if len(charts) != 1 {
-			return fmt.Errorf("%s has %d charts of the server", folder, len(charts))
+			return fmt.Errorf("release directory %q has %d server charts, want 1", folder, len(charts))
 		}
 		v.objects, err = platform.RenderedChart(t.Context(), charts[0], nil)
 		return errors.Join(err, unpack(filepath.Join(folder, "oci"), "index.json", v.root))
@@ -50,8 +56,8 @@ func versionOf(t *testing.T, variable string) *version {
 	return v
 }
 
-// unpack follows a file of an OCI layout to its first image for this machine, which is the
-// server's, and writes its layers to a folder.
+// unpack follows an OCI index to the first image for this architecture, which is the server's,
+// and extracts its layers into a directory.
 func unpack(layout, file, into string) error {
 	var found struct {
 		Manifests, Layers []struct {
@@ -75,22 +81,22 @@ func unpack(layout, file, into string) error {
 	return err
 }
 
-// install stands in for helm upgrade, by which no webhook could be pointed at loopback: it applies
-// what the chart renders, and deletes what the one before alone has, but for CRDs.
+// install stands in for helm upgrade, which could not point the webhooks at loopback. It applies
+// the rendered objects and deletes those that only the previous version has, except CRDs.
 func (v *version) install(t *testing.T, before *version) {
 	t.Helper()
 	for _, object := range v.objects {
 		switch kind := object.GroupVersionKind(); {
 		case kind.Group == "cert-manager.io", kind.Kind == "Deployment":
 		case strings.HasSuffix(kind.Kind, "WebhookConfiguration"):
-			do(t, func() error { return world.Point(t.Context(), service.url, object.DeepCopy()) })
+			must(t, func() error { return installed.Point(t.Context(), service.url, object.DeepCopy()) })
 		default:
-			do(t, func() error { return world.Apply(t.Context(), object.DeepCopy()) })
+			must(t, func() error { return installed.Apply(t.Context(), object.DeepCopy()) })
 		}
 	}
 	for _, object := range before.objects {
 		if v.find(object.GetKind(), object.GetName()) == nil && object.GetKind() != "CustomResourceDefinition" {
-			do(t, func() error { return client.IgnoreNotFound(world.Client.Delete(t.Context(), object)) })
+			must(t, func() error { return client.IgnoreNotFound(installed.Client.Delete(t.Context(), object)) })
 		}
 	}
 }
@@ -104,12 +110,12 @@ func (v *version) find(kind, name string) map[string]any {
 	return nil
 }
 
-// run stands in for a kubelet: it starts the command of the Deployment from the image's files, with
-// its arguments, ConfigMaps and memory. Ports, certificate and credentials are the test's.
+// run stands in for a kubelet. It starts the Deployment's command from the image's files, with
+// its arguments, ConfigMaps and memory limit. The test supplies ports, certificate and credentials.
 func (v *version) run(t *testing.T, name string) server {
 	t.Helper()
 	var deployment appsv1.Deployment
-	do(t, func() error {
+	must(t, func() error {
 		return kruntime.DefaultUnstructuredConverter.FromUnstructured(v.find("Deployment", platform.Server), &deployment)
 	})
 	pod := &deployment.Spec.Template.Spec
@@ -118,9 +124,9 @@ func (v *version) run(t *testing.T, name string) server {
 	for i, arg := range container.Args {
 		container.Args[i] = strings.Replace(arg, "=/", "="+v.root+"/", 1)
 	}
-	s, process := another(t, name, platform.Options{Env: []string{fmt.Sprint("MEMORY_LIMIT=", container.Resources.Limits.Memory().Value())}})
+	s, process := prepareReplica(t, name, platform.Options{Env: []string{fmt.Sprint("MEMORY_LIMIT=", container.Resources.Limits.Memory().Value())}})
 	process.Path, process.Args = filepath.Join(v.root, container.Command[0]), append(container.Args, process.Args...)
-	do(t, func() error { return cp.Run(t.Context(), process) })
+	must(t, func() error { return cp.Run(t.Context(), process) })
 	return s
 }
 
@@ -133,7 +139,7 @@ func (v *version) mount(t *testing.T, pod *corev1.PodSpec) {
 		}
 		folder := filepath.Join(v.root, mount.MountPath)
 		for file, text := range v.find("ConfigMap", volume.ConfigMap.Name)["data"].(map[string]any) {
-			do(t, func() error {
+			must(t, func() error {
 				return errors.Join(os.MkdirAll(folder, 0o700), os.WriteFile(filepath.Join(folder, file), []byte(text.(string)), 0o600))
 			})
 		}

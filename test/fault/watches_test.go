@@ -12,20 +12,22 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// refuse has a resource not be there for a server, as where its API server is away.
-func (f *front) refuse(resource string) {
-	f.do(func(w http.ResponseWriter, r *http.Request) bool {
+// failResource makes all requests for one resource fail with 503.
+func (f *apiProxy) failResource(resource string) {
+	f.intercept(func(w http.ResponseWriter, r *http.Request) bool {
 		if !strings.Contains(r.URL.Path+"/", "/"+resource+"/") {
 			return false
 		}
-		turnAway(w, http.StatusServiceUnavailable, metav1.StatusReasonServiceUnavailable)
+		writeStatus(w, http.StatusServiceUnavailable, metav1.StatusReasonServiceUnavailable)
 		return true
 	})
 }
 
-func TestAWatchOfThePolicyThatHasStoppedIsShown(t *testing.T) {
-	f := newFront(t)
-	s := replica(t, "stopped", f.options(t))
+// affinity_watch_age_seconds must single out the resource whose watch has stopped.
+func TestWatch_StoppedWatchShowsInMetrics(t *testing.T) {
+	t.Parallel()
+	f := newAPIProxy(t)
+	s := startReplica(t, "stopped", f.options(t))
 	resources := []string{"affinityclasses", "affinityexemptions", "tenants", "namespaces", "helmreleases"}
 	older := func(than, resource string) error {
 		series := s.scrape(t)
@@ -36,26 +38,28 @@ func TestAWatchOfThePolicyThatHasStoppedIsShown(t *testing.T) {
 		return nil
 	}
 	for i, resource := range resources {
-		f.refuse(resource)
+		f.failResource(resource)
 		f.CloseClientConnections()
-		for _, other := range append(resources[:i:i], resources[i+1:]...) { // the one before among them, which is back
+		for _, other := range append(resources[:i:i], resources[i+1:]...) { // This includes the previous resource, which must recover.
 			harness.Eventually(t, func() error { return older(other, resource) })
 		}
 	}
 }
 
-// A replica that is not ready may be asked all the same: one that was restarted keeps its address.
-func TestAReplicaThatHasNotReadTheTenantsOpensNoFence(t *testing.T) {
-	t.Run("they are not to be had", func(t *testing.T) { withoutTenants(t, "unread", func(f *front) { f.refuse("tenants") }) })
-	t.Run("the API server is coming up", func(t *testing.T) { withoutTenants(t, "unserved", (*front).comeUp) })
+// A restarted replica keeps its address, so it can get requests before it is ready. It must not
+// treat unread Tenants as an absent fence.
+func TestStartup_UnreadTenantsKeepTheFenceClosed(t *testing.T) {
+	t.Parallel()
+	t.Run("Tenants are unavailable", func(t *testing.T) { testWithoutTenants(t, "unread", func(f *apiProxy) { f.failResource("tenants") }) })
+	t.Run("the API server is starting", func(t *testing.T) { testWithoutTenants(t, "unserved", (*apiProxy).simulateStartup) })
 }
 
-// comeUp plays an API server that is not ready, and does not know of Tenants yet.
-func (f *front) comeUp() {
-	f.do(func(w http.ResponseWriter, r *http.Request) bool {
+// simulateStartup imitates an API server that is not ready and does not serve Tenants yet.
+func (f *apiProxy) simulateStartup() {
+	f.intercept(func(w http.ResponseWriter, r *http.Request) bool {
 		switch {
 		case r.URL.Path == "/readyz":
-			turnAway(w, http.StatusInternalServerError, metav1.StatusReasonInternalError)
+			writeStatus(w, http.StatusInternalServerError, metav1.StatusReasonInternalError)
 		case r.URL.Path == "/apis":
 			w.Header().Set("Content-Type", "application/json")
 			fmt.Fprint(w, `{"kind":"APIGroupList","apiVersion":"v1","groups":[]}`)
@@ -68,18 +72,18 @@ func (f *front) comeUp() {
 	})
 }
 
-func withoutTenants(t *testing.T, name string, hide func(*front)) {
+func testWithoutTenants(t *testing.T, name string, hide func(*apiProxy)) {
 	t.Helper()
-	space := "tenant-" + tenantOf(t, name, "dc1").Name // a tenant's by its name alone
-	f := newFront(t)
+	space := "tenant-" + createTenant(t, name, "dc1").Name // Only its name links the namespace to the Tenant.
+	f := newAPIProxy(t)
 	hide(f)
-	s, process := another(t, name, f.options(t))
+	s, process := prepareReplica(t, name, f.options(t))
 	process.Ready = controlplane.HTTPReady(s.Probes+"/readyz?exclude=classes", cp.CA())
-	do(t, func() error { return cp.Run(t.Context(), process) })
-	stray := podOf(space, "stray-")
-	if err := wanted(judged(t, s.URL, stray), http.StatusServiceUnavailable, "could not be read now"); err != nil {
+	must(t, func() error { return cp.Run(t.Context(), process) })
+	stray := newPod(space, "stray-")
+	if err := checkResponse(reviewPod(t, s.URL, stray), http.StatusServiceUnavailable, "could not be read now"); err != nil {
 		t.Error(err)
 	}
-	f.do(nil)
-	harness.Eventually(t, func() error { return wanted(judged(t, s.URL, stray), http.StatusForbidden, "may leave") })
+	f.intercept(nil)
+	harness.Eventually(t, func() error { return checkResponse(reviewPod(t, s.URL, stray), http.StatusForbidden, "may leave") })
 }

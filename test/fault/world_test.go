@@ -19,13 +19,13 @@ import (
 
 const enforce = "affinity.cozystack.io/enforce"
 
-// governed makes a namespace whose Pods are judged, and gives its name back.
-func governed(t *testing.T, name string) string {
+// createGovernedNamespace creates a namespace in deny mode and returns its name.
+func createGovernedNamespace(t *testing.T, name string) string {
 	t.Helper()
-	return namespace(t, name, map[string]string{enforce: "deny"})
+	return createNamespace(t, name, map[string]string{enforce: "deny"})
 }
 
-func namespace(t *testing.T, name string, labels map[string]string) string {
+func createNamespace(t *testing.T, name string, labels map[string]string) string {
 	t.Helper()
 	if err := cp.CreateNamespace(t.Context(), name, labels); err != nil {
 		t.Fatal(err)
@@ -33,63 +33,64 @@ func namespace(t *testing.T, name string, labels map[string]string) string {
 	return name
 }
 
-// tenantOf puts a Tenant below the root, and its namespace.
-func tenantOf(t *testing.T, name string, allowed ...string) *tenantv1.Tenant {
+// createTenant creates a child of the root tenant, and its namespace.
+func createTenant(t *testing.T, name string, allowed ...string) *tenantv1.Tenant {
 	t.Helper()
-	do(t, func() error { return client.IgnoreAlreadyExists(cp.CreateNamespace(t.Context(), tenantv1.Root, nil)) })
+	must(t, func() error { return client.IgnoreAlreadyExists(cp.CreateNamespace(t.Context(), tenantv1.Root, nil)) })
 	tenant := &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: tenantv1.Root, Name: name}}
 	tenant.Spec.AllowedAffinityClasses = allowed
-	put(t, tenant)
-	governed(t, "tenant-"+name)
+	mustCreate(t, tenant)
+	createGovernedNamespace(t, "tenant-"+name)
 	return tenant
 }
 
-func do(t *testing.T, act func() error) {
+func must(t *testing.T, act func() error) {
 	t.Helper()
 	if err := act(); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func put(t *testing.T, objects ...client.Object) {
+func mustCreate(t *testing.T, objects ...client.Object) {
 	t.Helper()
 	for _, object := range objects {
-		if err := world.Client.Create(t.Context(), object); err != nil {
+		if err := installed.Client.Create(t.Context(), object); err != nil {
 			t.Fatalf("create %T %s: %v", object, object.GetName(), err)
 		}
 	}
 }
 
-// app is a release and a ReplicaSet of it, which makes no Pods itself.
+// app is a HelmRelease with a class, and the owner to give its Pods. The owner is usually a
+// ReplicaSet with zero replicas.
 type app struct {
 	namespace, name, class string
 	owner                  metav1.OwnerReference
 }
 
-// newApp puts an application there, of class dc1.
-func newApp(t *testing.T, in, name string) app {
+// createApp creates an app of class dc1.
+func createApp(t *testing.T, in, name string) app {
 	t.Helper()
-	return app{namespace: in, name: name, class: "dc1"}.deployed(t)
+	return app{namespace: in, name: name, class: "dc1"}.deploy(t)
 }
 
-// deployed puts the application's release there, and a ReplicaSet of its name.
-func (a app) deployed(t *testing.T) app {
+// deploy creates the app's release and a ReplicaSet with the same name.
+func (a app) deploy(t *testing.T) app {
 	t.Helper()
-	put(t, a.release())
-	return a.under(t, a.name)
+	mustCreate(t, a.release())
+	return a.withNewReplicaSet(t, a.name)
 }
 
-// under is the application with one more ReplicaSet: an owner that no server has
-// read yet.
-func (a app) under(t *testing.T, name string) app {
+// withNewReplicaSet creates a ReplicaSet and returns a copy of the app whose Pods it owns. No
+// replica has cached that owner yet.
+func (a app) withNewReplicaSet(t *testing.T, name string) app {
 	t.Helper()
 	set := a.replicaSet(name)
-	put(t, set)
-	a.owner = ownerOf(set)
+	mustCreate(t, set)
+	a.owner = replicaSetRef(set)
 	return a
 }
 
-// release is the application's HelmRelease. Nobody renders its chart.
+// release returns the app's HelmRelease. No controller installs its chart.
 func (a app) release() *unstructured.Unstructured {
 	release := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease",
@@ -103,14 +104,14 @@ func (a app) release() *unstructured.Unstructured {
 	return release
 }
 
-func (a app) flux() map[string]string {
+func (a app) fluxLabels() map[string]string {
 	return map[string]string{lineage.LabelFluxName: a.name, lineage.LabelFluxNamespace: a.namespace}
 }
 
 func (a app) replicaSet(name string) *appsv1.ReplicaSet {
 	labels := map[string]string{"app": name}
 	return &appsv1.ReplicaSet{
-		ObjectMeta: metav1.ObjectMeta{Namespace: a.namespace, Name: name, Labels: a.flux()},
+		ObjectMeta: metav1.ObjectMeta{Namespace: a.namespace, Name: name, Labels: a.fluxLabels()},
 		Spec: appsv1.ReplicaSetSpec{
 			Replicas: new(int32(0)), Selector: &metav1.LabelSelector{MatchLabels: labels},
 			Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: labels}, Spec: podSpec("")},
@@ -118,27 +119,27 @@ func (a app) replicaSet(name string) *appsv1.ReplicaSet {
 	}
 }
 
-// ownerOf refers to a ReplicaSet, not as the controller, so that none takes the
-// Pod for one of its own.
-func ownerOf(set *appsv1.ReplicaSet) metav1.OwnerReference {
-	return owner("apps/v1", "ReplicaSet", set.Name, set.UID)
+// replicaSetRef returns a non-controller reference, so that the ReplicaSet controller does not
+// count the Pod and delete it.
+func replicaSetRef(set *appsv1.ReplicaSet) metav1.OwnerReference {
+	return ownerRef("apps/v1", "ReplicaSet", set.Name, set.UID)
 }
 
-func owner(apiVersion, kind, name string, uid types.UID) metav1.OwnerReference {
+func ownerRef(apiVersion, kind, name string, uid types.UID) metav1.OwnerReference {
 	return metav1.OwnerReference{APIVersion: apiVersion, Kind: kind, Name: name, UID: uid}
 }
 
-// pod is one of the application, which keeps its class or does not.
-func (a app) pod(q quality) *corev1.Pod {
-	pod := podOf(a.namespace, fmt.Sprintf("%s-%s-", a.name, q), a.owner)
+// pod returns a Pod of the app that satisfies or violates its class.
+func (a app) pod(q podKind) *corev1.Pod {
+	pod := newPod(a.namespace, fmt.Sprintf("%s-%s-", a.name, q), a.owner)
 	if q == good {
 		pod.Spec = podSpec(a.class)
 	}
 	return pod
 }
 
-// podOf is a Pod under owners that asks for no zone.
-func podOf(in, prefix string, owners ...metav1.OwnerReference) *corev1.Pod {
+// newPod returns a Pod with the given owners and no node selector.
+func newPod(in, prefix string, owners ...metav1.OwnerReference) *corev1.Pod {
 	return &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Namespace: in, GenerateName: prefix, OwnerReferences: owners}, Spec: podSpec(""),
 	}
@@ -152,8 +153,8 @@ func podSpec(in string) corev1.PodSpec {
 	return spec
 }
 
-// extraKinds is a role that adds ConfigMaps to the kinds that owners may have.
-func extraKinds() *rbacv1.ClusterRole {
+// extraOwnerKindsRole returns a ClusterRole that lets the server read ServiceAccounts as owners.
+func extraOwnerKindsRole() *rbacv1.ClusterRole {
 	return &rbacv1.ClusterRole{
 		ObjectMeta: metav1.ObjectMeta{Name: "extra-owner-kinds", Labels: map[string]string{"affinity.cozystack.io/owner-kinds": "true"}},
 		Rules:      []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"serviceaccounts"}, Verbs: []string{"get"}}},

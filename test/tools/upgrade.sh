@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
-# upgrade.sh [COMMIT] makes a release of that commit, by default of the last tag before this one,
-# and one of this commit, and rolls a running server from the first to the second and back.
+# Usage: upgrade.sh [COMMIT]
+#
+# Builds releases of COMMIT (default: the previous tag) and of this commit, then upgrades a
+# running server from the first to the second and rolls it back.
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 cd "$root"
 from=${1:-$(git describe --tags --abbrev=0 --match 'v*' HEAD^ 2>/dev/null || true)}
 if [ -z "$from" ]; then
-	say "no release was tagged before this commit: name another commit by FROM="
+	say "no earlier release tag found; choose a commit with FROM=COMMIT"
 	exit 2
 fi
 work=$(mktemp -d)
@@ -17,3 +19,4 @@ git -C "$work/source" checkout --quiet --detach "$(git rev-parse "$from^{commit}
 (cd "$work/source" && "$root/bin/release" make v0.0.0-before "$work/before" cozystack "$here")
 bin/release make v0.0.0-now "$work/now" cozystack "$here"
 AFFINITYCLASS_RELEASE_BEFORE=$work/before AFFINITYCLASS_RELEASE=$work/now go test -count=1 -v -run TestAnUpgrade ./test/fault
+AFFINITYCLASS_RELEASE_BEFORE=$work/before AFFINITYCLASS_RELEASE=$work/now go test -count=1 -v -run '^TestRollout_UpgradeAndRollback$' ./test/fault
