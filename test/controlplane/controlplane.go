@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"testing"
 	"time"
 )
 
@@ -150,4 +151,25 @@ func (cp *ControlPlane) startComponents(ctx context.Context, names ...string) er
 
 func (cp *ControlPlane) logf(format string, values ...any) {
 	fmt.Fprintf(cp.options.Log, "control plane %5.1fs  %s\n", time.Since(cp.startTime).Seconds(), fmt.Sprintf(format, values...))
+}
+
+// ForTest starts a control plane that stops when the test ends. The logs are kept if the test fails.
+func ForTest(t testing.TB, options Options) *ControlPlane {
+	t.Helper()
+	if options.Log == nil {
+		options.Log = t.Output()
+	}
+	cp, err := Start(t.Context(), options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if t.Failed() {
+			cp.KeepLogs()
+		}
+		if err := cp.Stop(); err != nil {
+			t.Error(err)
+		}
+	})
+	return cp
 }
