@@ -63,6 +63,8 @@ func New(t testing.TB, documents string) *Server {
 		objects: map[string][]object{}, changed: make(chan struct{}), forbidden: map[string]bool{}, unlisted: map[string]bool{},
 		before: func(*http.Request) {}, refuse: func(string) *apierrors.StatusError { return nil }, asked: map[string]int{},
 	}
+	// A placeholder event makes the first resource version 1. Clients give "0" a special meaning.
+	s.events = []event{{}}
 	s.Serve(slices.Collect(maps.Values(chains.Kinds()))...)
 	found, err := manifest.Read("the cluster of the test", strings.NewReader(documents))
 	if err != nil {
