@@ -72,7 +72,7 @@ func Derive(c Choice) Derived {
 	case c.Child && c.Parent != "":
 		d.Class, d.Source = c.Parent, Parent
 	case c.Unread:
-		d = c.meanwhile()
+		d = c.whileUnresolved()
 	case c.Named != "" && c.Taken:
 		d.Class, d.Source = c.Named, Taken
 	case c.Named != "":
@@ -85,13 +85,13 @@ func Derive(c Choice) Derived {
 	if d.Class == "" && !d.Awaited() {
 		d.Source = ""
 	}
-	d.Previous = previous(c, d.Class)
+	d.Previous = previousClasses(c, d.Class)
 	return d
 }
 
-// meanwhile is what a release has until its class can be told: what it had before, so that
+// whileUnresolved is what a release has until its class can be told: what it had before, so that
 // what runs goes on.
-func (c *Choice) meanwhile() Derived {
+func (c *Choice) whileUnresolved() Derived {
 	if c.Before == nil {
 		return Derived{Source: Taken}
 	}
@@ -105,10 +105,10 @@ func (c *Choice) meanwhile() Derived {
 // maxPrevious bounds how many former classes are kept.
 const maxPrevious = 8
 
-// previous are the classes whose Pods may still run or come back, since what the
+// previousClasses are the classes whose Pods may still run or come back, since what the
 // label says runs ahead of what is rendered: a failed or suspended upgrade, a
 // rollback, the time between. The oldest is what was last ready.
-func previous(c Choice, class string) []string {
+func previousClasses(c Choice, class string) []string {
 	if c.Before == nil || c.Remote {
 		return nil
 	}
@@ -116,7 +116,7 @@ func previous(c Choice, class string) []string {
 	if !c.Settled {
 		list = slices.Clone(c.Before.Previous)
 	}
-	if before := c.Before.mark(); c.Before.Class != class && !c.Before.Awaited() && !slices.Contains(list, before) {
+	if before := c.Before.previousEntry(); c.Before.Class != class && !c.Before.Awaited() && !slices.Contains(list, before) {
 		list = append(list, before)
 	}
 	list = slices.DeleteFunc(list, func(name string) bool { return name == class || name == NoneBefore && class == "" })
@@ -126,7 +126,7 @@ func previous(c Choice, class string) []string {
 	return list
 }
 
-func (d *Derived) mark() string {
+func (d *Derived) previousEntry() string {
 	if d.Class == "" {
 		return NoneBefore
 	}

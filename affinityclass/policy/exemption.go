@@ -33,7 +33,7 @@ func (s *Snapshot) WithoutExemption(name string) *Snapshot {
 // Exemptions are all of them, sorted by name.
 func (s *Snapshot) Exemptions() []*affinityclass.Exemption {
 	var all []*affinityclass.Exemption
-	for _, exemption := range s.exemptions.under("") {
+	for _, exemption := range s.exemptions.withPrefix("") {
 		all = append(all, exemption)
 	}
 	return all
@@ -48,7 +48,7 @@ func (s *Snapshot) Exempt(c affinityclass.Creation, now time.Time) (*affinitycla
 			return nil, false
 		}
 	}
-	for _, exemption := range s.exemptions.under("") {
+	for _, exemption := range s.exemptions.withPrefix("") {
 		if exemption.Covers(c, now) {
 			return exemption, true
 		}

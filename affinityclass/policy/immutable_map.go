@@ -6,12 +6,12 @@ import (
 	iradix "github.com/hashicorp/go-immutable-radix/v2"
 )
 
-// table is an immutable map of names. One that differs in a name shares the rest with
+// immutableMap is an immutable map of names. One that differs in a name shares the rest with
 // the one that it was made of, so a change costs no more in a large table than in a
 // small one. The zero table is empty.
-type table[V any] struct{ tree *iradix.Tree[V] }
+type immutableMap[V any] struct{ tree *iradix.Tree[V] }
 
-func (t table[V]) get(name string) (V, bool) {
+func (t immutableMap[V]) get(name string) (V, bool) {
 	if t.tree == nil {
 		var none V
 		return none, false
@@ -20,25 +20,25 @@ func (t table[V]) get(name string) (V, bool) {
 }
 
 // with is the table in which the name stands for the value.
-func (t table[V]) with(name string, value V) table[V] {
+func (t immutableMap[V]) with(name string, value V) immutableMap[V] {
 	if t.tree == nil {
 		t.tree = iradix.New[V]()
 	}
 	next, _, _ := t.tree.Insert([]byte(name), value)
-	return table[V]{next}
+	return immutableMap[V]{next}
 }
 
 // without is the table that lacks the name; false when there is no such name.
-func (t table[V]) without(name string) (table[V], bool) {
+func (t immutableMap[V]) without(name string) (immutableMap[V], bool) {
 	if t.tree == nil {
 		return t, false
 	}
 	next, _, found := t.tree.Delete([]byte(name))
-	return table[V]{next}, found
+	return immutableMap[V]{next}, found
 }
 
-// under are the names that begin so, with what they stand for, sorted by name.
-func (t table[V]) under(prefix string) iter.Seq2[string, V] {
+// withPrefix are the names that begin so, with what they stand for, sorted by name.
+func (t immutableMap[V]) withPrefix(prefix string) iter.Seq2[string, V] {
 	return func(yield func(string, V) bool) {
 		if t.tree == nil {
 			return
@@ -48,9 +48,9 @@ func (t table[V]) under(prefix string) iter.Seq2[string, V] {
 }
 
 // names are those that begin so, sorted.
-func (t table[V]) names(prefix string) []string {
+func (t immutableMap[V]) names(prefix string) []string {
 	var names []string
-	for name := range t.under(prefix) {
+	for name := range t.withPrefix(prefix) {
 		names = append(names, name)
 	}
 	return names

@@ -99,7 +99,7 @@ func (s Scope) Read(name string, labels map[string]string) (Namespace, bool) {
 // nothing, sorted.
 func (s *Snapshot) UnknownModes() []string {
 	var names []string
-	for name, namespace := range s.governed.under("") {
+	for name, namespace := range s.governed.withPrefix("") {
 		if namespace.Unknown {
 			names = append(names, name)
 		}

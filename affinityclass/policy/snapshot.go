@@ -33,10 +33,10 @@ func (u *Unread) Unwrap() error { return u.Reason }
 // Snapshot holds classes, exemptions, tenants and governed namespaces. Make one
 // with New.
 type Snapshot struct {
-	classes    table[*entry]
-	exemptions table[*affinityclass.Exemption]
-	governed   table[Namespace] // absent: not governed
-	tenants    table[*tenant]   // by the namespace that they govern
+	classes    immutableMap[*classEntry]
+	exemptions immutableMap[*affinityclass.Exemption]
+	governed   immutableMap[Namespace]    // absent: not governed
+	tenants    immutableMap[*tenantEntry] // by the namespace that they govern
 
 	version *version // of classes and tenants
 }
@@ -45,9 +45,9 @@ type Snapshot struct {
 // has one address.
 type version struct{ _ byte }
 
-// entry keeps a class that does not compile too: its Pods are refused for that
+// classEntry keeps a class that does not compile too: its Pods are refused for that
 // reason, not because it is absent.
-type entry struct {
+type classEntry struct {
 	class *affinityclass.Class
 	err   error
 	spec  v1alpha1.AffinityClassSpec
@@ -55,10 +55,10 @@ type entry struct {
 	terminating bool
 }
 
-// same says whether a change of a class is none of what is kept, such as one of its
+// matches says whether a change of a class is none of what is kept, such as one of its
 // status. Its generation does not tell: a class that is made anew has that of the one before, and
 // so has one that was edited in a file.
-func (e *entry) same(class *v1alpha1.AffinityClass) bool {
+func (e *classEntry) matches(class *v1alpha1.AffinityClass) bool {
 	return reflect.DeepEqual(&e.spec, &class.Spec) && e.terminating == (class.DeletionTimestamp != nil)
 }
 
@@ -66,18 +66,18 @@ func (e *entry) same(class *v1alpha1.AffinityClass) bool {
 func New(classes ...*v1alpha1.AffinityClass) *Snapshot {
 	s := &Snapshot{version: &version{}}
 	for _, class := range classes {
-		s.classes = s.classes.with(class.Name, compile(class))
+		s.classes = s.classes.with(class.Name, compileClass(class))
 	}
 	return s
 }
 
 // With returns a snapshot in which class replaces the one of its name.
 func (s *Snapshot) With(class *v1alpha1.AffinityClass) *Snapshot {
-	if before, ok := s.classes.get(class.Name); ok && before.same(class) {
+	if before, ok := s.classes.get(class.Name); ok && before.matches(class) {
 		return s
 	}
-	next := s.changed()
-	next.classes = s.classes.with(class.Name, compile(class))
+	next := s.withNewVersion()
+	next.classes = s.classes.with(class.Name, compileClass(class))
 	return next
 }
 
@@ -87,7 +87,7 @@ func (s *Snapshot) Without(name string) *Snapshot {
 	if !found {
 		return s
 	}
-	next := s.changed()
+	next := s.withNewVersion()
 	next.classes = classes
 	return next
 }
@@ -106,8 +106,8 @@ func (s *Snapshot) Only(classes []*v1alpha1.AffinityClass, exemptions []v1alpha1
 	return only
 }
 
-// changed is a copy whose classes or tenants are about to be others.
-func (s *Snapshot) changed() *Snapshot {
+// withNewVersion is a copy whose classes or tenants are about to be others.
+func (s *Snapshot) withNewVersion() *Snapshot {
 	next := *s
 	next.version = &version{}
 	return &next
@@ -126,7 +126,7 @@ func (s *Snapshot) Class(name string) (*affinityclass.Class, error) {
 // Names lists the classes, sorted.
 func (s *Snapshot) Names() []string { return s.classes.names("") }
 
-func compile(class *v1alpha1.AffinityClass) *entry {
+func compileClass(class *v1alpha1.AffinityClass) *classEntry {
 	compiled, err := affinityclass.Compile(class)
-	return &entry{class: compiled, err: err, spec: *class.Spec.DeepCopy(), terminating: class.DeletionTimestamp != nil}
+	return &classEntry{class: compiled, err: err, spec: *class.Spec.DeepCopy(), terminating: class.DeletionTimestamp != nil}
 }

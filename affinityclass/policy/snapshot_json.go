@@ -18,18 +18,18 @@ type Basis struct {
 }
 
 // Governed are the governed namespaces, with what their labels say.
-func (s *Snapshot) Governed() iter.Seq2[string, Namespace] { return s.governed.under("") }
+func (s *Snapshot) Governed() iter.Seq2[string, Namespace] { return s.governed.withPrefix("") }
 
 // Basis gives it, of objects no more than their names and specs.
 func (s *Snapshot) Basis() *Basis {
 	b := &Basis{Namespaces: maps.Collect(s.Governed())}
-	for name, entry := range s.classes.under("") {
+	for name, entry := range s.classes.withPrefix("") {
 		b.Classes = append(b.Classes, v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: entry.spec})
 	}
-	for name, exemption := range s.exemptions.under("") {
+	for name, exemption := range s.exemptions.withPrefix("") {
 		b.Exemptions = append(b.Exemptions, v1alpha1.AffinityExemption{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: exemption.Spec()})
 	}
-	for _, tenant := range s.tenants.under("") {
+	for _, tenant := range s.tenants.withPrefix("") {
 		b.Tenants = append(b.Tenants, tenant.Tenant)
 	}
 	return b

@@ -22,7 +22,7 @@ func TestAChangeCostsNoMoreInALargeCluster(t *testing.T) {
 	exemption := &v1alpha1.AffinityExemption{Spec: v1alpha1.AffinityExemptionSpec{Usernames: []string{"jane"}, Reason: "x"}}
 	for name, add := range map[string]func(*policy.Snapshot, int) *policy.Snapshot{
 		"tenants": func(s *policy.Snapshot, i int) *policy.Snapshot {
-			next := s.WithTenant(tenant("tenant-root", fmt.Sprintf("t%d", i), "", "dc1"))
+			next := s.WithTenant(tenantEntry("tenant-root", fmt.Sprintf("t%d", i), "", "dc1"))
 			next.Tenancy(fmt.Sprintf("tenant-t%d", i/2)) // reviews go on
 			return next
 		},
@@ -58,15 +58,15 @@ func bytesEach(n int, add func(*policy.Snapshot, int) *policy.Snapshot) uint64 {
 }
 
 func TestWhatAChangeDoesNotTouchStaysFound(t *testing.T) {
-	before := tenants(tenant("tenant-root", "acme", "", "dc1"), tenant("tenant-acme", "web", "", "dc1", "dc2"), tenant("tenant-root", "bank", "", "dc3"))
+	before := tenants(tenantEntry("tenant-root", "acme", "", "dc1"), tenantEntry("tenant-acme", "web", "", "dc1", "dc2"), tenantEntry("tenant-root", "bank", "", "dc3"))
 	for name, tt := range map[string]struct {
 		after      *policy.Snapshot
 		acme, bank bool // found anew: the one below acme, and bank
 	}{
-		"another tenant":            {before.WithTenant(tenant("tenant-root", "new", "", "dc1")), false, false},
+		"another tenant":            {before.WithTenant(tenantEntry("tenant-root", "new", "", "dc1")), false, false},
 		"a tenant that goes":        {before.WithoutTenant("tenant-root", "bank"), false, true},
-		"a tenant that is narrowed": {before.WithTenant(tenant("tenant-root", "bank", "", "dc1")), false, true},
-		"the tenant above":          {before.WithTenant(tenant("tenant-root", "acme", "dc1", "dc1")), true, false},
+		"a tenant that is narrowed": {before.WithTenant(tenantEntry("tenant-root", "bank", "", "dc1")), false, true},
+		"the tenant above":          {before.WithTenant(tenantEntry("tenant-root", "acme", "dc1", "dc1")), true, false},
 		"the root":                  {before.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "root"}), true, true},
 		"a class that bank allows":  {before.With(class("dc3", "dc9")), false, true},
 		"a class that goes":         {before.Without("dc1"), true, false},
@@ -120,7 +120,9 @@ func (s stage) next(random *rand.Rand) stage {
 	namespace := sharedNamespaces()[random.IntN(len(sharedNamespaces()))]
 	list, zone, mode := names[random.IntN(3):], names[random.IntN(3)], policy.Namespace{Mode: policy.Deny, Tenant: random.IntN(2) == 0}
 	change := []func(*policy.Snapshot) *policy.Snapshot{
-		func(p *policy.Snapshot) *policy.Snapshot { return p.WithTenant(tenant(parent, name, zone, list...)) },
+		func(p *policy.Snapshot) *policy.Snapshot {
+			return p.WithTenant(tenantEntry(parent, name, zone, list...))
+		},
 		func(p *policy.Snapshot) *policy.Snapshot { return p.WithoutTenant(parent, name) },
 		func(p *policy.Snapshot) *policy.Snapshot { return p.With(class(list[0], zone)) },
 		func(p *policy.Snapshot) *policy.Snapshot { return p.Without(zone) },
@@ -140,14 +142,14 @@ func (s stage) compare(t *testing.T) {
 		alone = change(alone)
 	}
 	for _, namespace := range sharedNamespaces() {
-		if diff := cmp.Diff(told(alone, namespace), told(s.snapshot, namespace)); diff != "" {
+		if diff := cmp.Diff(describeNamespace(alone, namespace), describeNamespace(s.snapshot, namespace)); diff != "" {
 			t.Errorf("after %d changes, %s: %s", len(s.changes), namespace, diff)
 		}
 	}
 }
 
 // told is all that a snapshot says of a namespace.
-func told(s *policy.Snapshot, namespace string) map[string]any {
+func describeNamespace(s *policy.Snapshot, namespace string) map[string]any {
 	tenancy := *s.Tenancy(namespace)
 	answer := map[string]any{"names": s.Names(), "below": s.Below(namespace)}
 	answer["namespace"], answer["governed"] = s.Namespace(namespace)

@@ -13,7 +13,7 @@ import (
 // names counts until it is derived.
 func OfRelease(release *lineage.Object) Derived {
 	d := ReadDerived(release.Labels, release.Annotations)
-	named := nameIn(release)
+	named := requestedClass(release)
 	if named == "" || named == d.Class || d.Class != "" && d.Source == Parent {
 		return d
 	}
@@ -24,8 +24,8 @@ func OfRelease(release *lineage.Object) Derived {
 	return d
 }
 
-// nameIn is the class that a release names by its values, else by its annotation.
-func nameIn(release *lineage.Object) string {
+// requestedClass is the class that a release names by its values, else by its annotation.
+func requestedClass(release *lineage.Object) string {
 	if release.Release == nil {
 		return ""
 	}
@@ -35,7 +35,7 @@ func nameIn(release *lineage.Object) string {
 // Underived says whether a stored release lacks what admission derives of its class: it
 // was stored before its namespace was governed, or while no admission was asked.
 func Underived(release *lineage.Object) bool {
-	d, named := ReadDerived(release.Labels, release.Annotations), nameIn(release)
+	d, named := ReadDerived(release.Labels, release.Annotations), requestedClass(release)
 	switch {
 	case release.Release == nil, release.Release.Remote, release.Release.Terminating, d.Class != "" && d.Source == Parent:
 		return false
@@ -51,8 +51,8 @@ func Refers(release *lineage.Object) (classes []string) {
 	if class, named := ClassName(release.Labels); named {
 		classes = append(classes, class)
 	}
-	if Underived(release) && nameIn(release) != release.Labels[ClassLabel] {
-		classes = append(classes, nameIn(release))
+	if Underived(release) && requestedClass(release) != release.Labels[ClassLabel] {
+		classes = append(classes, requestedClass(release))
 	}
 	return classes
 }
@@ -77,7 +77,7 @@ func (s *Snapshot) Awaits(release *lineage.Object) bool {
 	if _, governed := s.Namespace(release.Namespace); !governed || !Underived(release) {
 		return false
 	}
-	name := nameIn(release)
+	name := requestedClass(release)
 	class, err := s.Class(name)
 	return err == nil && !class.Terminating() && s.Tenancy(release.Namespace).Allows(name)
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // stored draws a release: the class that it names, and what it bears of ours.
-func stored(named, label, source, previous string) *lineage.Object {
+func storedRelease(named, label, source, previous string) *lineage.Object {
 	return &lineage.Object{
 		GroupKind: lineage.HelmRelease, Namespace: "shop", Name: "web",
 		Labels:      map[string]string{policy.ClassLabel: label},
@@ -26,15 +26,15 @@ func TestAReleaseStandsForWhatItNamesUntilItIsDerived(t *testing.T) {
 		previous  string
 		underived bool
 	}{
-		{"derived", stored("dc1", "dc1", "explicit", ""), "dc1", "", false},
-		{"stored before its namespace was governed", stored("dc1", "", "", ""), "dc1", "", true},
-		{"named another class while nobody was asked", stored("dc2", "dc1", "explicit", ""), "dc2", "dc1", true},
-		{"of a class that its values are taken from", stored("", "dc1", "explicit", ""), "dc1", "", false},
-		{"of its tenant's default", stored("", "dc1", "default", ""), "dc1", "", false},
-		{"a part that names what its parent had", stored("dc2", "dc1", "parent", ""), "dc1", "", false},
-		{"a label that nobody derived", stored("", "dc1", "", ""), "dc1", "", false},
-		{"names nothing that could be a class", stored(lineage.NoClassName, "", "", ""), lineage.NoClassName, "", true},
-		{"without a class", stored("", "", "", ""), "", "", false},
+		{"derived", storedRelease("dc1", "dc1", "explicit", ""), "dc1", "", false},
+		{"stored before its namespace was governed", storedRelease("dc1", "", "", ""), "dc1", "", true},
+		{"named another class while nobody was asked", storedRelease("dc2", "dc1", "explicit", ""), "dc2", "dc1", true},
+		{"of a class that its values are taken from", storedRelease("", "dc1", "explicit", ""), "dc1", "", false},
+		{"of its tenant's default", storedRelease("", "dc1", "default", ""), "dc1", "", false},
+		{"a part that names what its parent had", storedRelease("dc2", "dc1", "parent", ""), "dc1", "", false},
+		{"a label that nobody derived", storedRelease("", "dc1", "", ""), "dc1", "", false},
+		{"names nothing that could be a class", storedRelease(lineage.NoClassName, "", "", ""), lineage.NoClassName, "", true},
+		{"without a class", storedRelease("", "", "", ""), "", "", false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			got := policy.OfRelease(tt.release)
@@ -51,7 +51,7 @@ func TestAReleaseStandsForWhatItNamesUntilItIsDerived(t *testing.T) {
 func TestOnlyWhatAdmissionWouldDeriveIsAwaited(t *testing.T) {
 	s := policy.New(class("dc1", "dc1"))
 	governed := s.WithNamespace("shop", policy.Namespace{Mode: policy.Deny})
-	remote := stored("dc1", "", "", "")
+	remote := storedRelease("dc1", "", "", "")
 	remote.Release.Remote = true
 	for _, tt := range []struct {
 		name    string
@@ -59,10 +59,10 @@ func TestOnlyWhatAdmissionWouldDeriveIsAwaited(t *testing.T) {
 		release *lineage.Object
 		want    bool
 	}{
-		{"in a governed namespace", governed, stored("dc1", "", "", ""), true},
-		{"elsewhere", s, stored("dc1", "", "", ""), false},
-		{"a class that does not exist", governed, stored("dc9", "", "", ""), false},
-		{"what is no name", governed, stored(lineage.NoClassName, "", "", ""), false},
+		{"in a governed namespace", governed, storedRelease("dc1", "", "", ""), true},
+		{"elsewhere", s, storedRelease("dc1", "", "", ""), false},
+		{"a class that does not exist", governed, storedRelease("dc9", "", "", ""), false},
+		{"what is no name", governed, storedRelease(lineage.NoClassName, "", "", ""), false},
 		{"on another cluster", governed, remote, false},
 	} {
 		if got := tt.policy.Awaits(tt.release); got != tt.want {
@@ -94,7 +94,7 @@ func TestWhoMayNameAnotherClassElsewhere(t *testing.T) {
 		{"one whose class is named there", governed, release("dc1", policy.Taken, "ConfigMap"), true},
 		{"one that awaits it, whatever is read by now", governed, release("", policy.Taken), true},
 		{"one with a class of its own", governed, release("dc1", policy.Explicit, "ConfigMap"), false},
-		{"one that says that it has none", governed, refusing(release("", "", "ConfigMap")), false},
+		{"one that says that it has none", governed, withEmptyClassAnnotation(release("", "", "ConfigMap")), false},
 		{"one that nobody governs", policy.New(), release("", "", "ConfigMap"), false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -106,7 +106,7 @@ func TestWhoMayNameAnotherClassElsewhere(t *testing.T) {
 }
 
 // refusing is a release that wants no class, whatever names one elsewhere.
-func refusing(release *lineage.Object) *lineage.Object {
+func withEmptyClassAnnotation(release *lineage.Object) *lineage.Object {
 	release.Annotations[policy.ClassAnnotation] = ""
 	return release
 }

@@ -31,19 +31,19 @@ func (t *Tenancy) Allows(class string) bool {
 	return found
 }
 
-// finding is a tenancy with what it was found by: all that is compared is immutable, so
+// cachedTenancy is a tenancy with what it was found by: all that is compared is immutable, so
 // that one address is one content.
-type finding struct {
+type cachedTenancy struct {
 	tenancy *Tenancy
-	path    []ground
-	classes []*entry // of the allowed ones, nil for one that does not exist
-	at      *version // of the last snapshot that it was seen to hold in
+	path    []pathEntry
+	classes []*classEntry // of the allowed ones, nil for one that does not exist
+	validAt *version      // of the last snapshot that it was seen to hold in
 }
 
-// ground is a namespace of a path and who governs it; nil: nobody.
-type ground struct {
+// pathEntry is a namespace of a path and who governs it; nil: nobody.
+type pathEntry struct {
 	namespace string
-	tenant    *tenant
+	tenant    *tenantEntry
 }
 
 // Tenancy is what is left to a namespace. It is found anew only after a change of what
@@ -51,28 +51,28 @@ type ground struct {
 func (s *Snapshot) Tenancy(namespace string) *Tenancy {
 	own, ok := s.tenants.get(namespace)
 	if !ok {
-		return s.effective(namespace) // open or closed, without a list: it is told at once
+		return s.computeTenancy(namespace) // open or closed, without a list: it is told at once
 	}
-	known := own.known.Load()
-	if known != nil && known.at == s.version {
+	known := own.cached.Load()
+	if known != nil && known.validAt == s.version {
 		return known.tenancy
 	}
-	var now finding
-	if known != nil && known.holds(s) {
+	var now cachedTenancy
+	if known != nil && known.validIn(s) {
 		now = *known
 	} else {
-		now = s.find(namespace)
+		now = s.computeCachedTenancy(namespace)
 	}
-	now.at = s.version
-	own.known.Store(&now)
+	now.validAt = s.version
+	own.cached.Store(&now)
 	return now.tenancy
 }
 
-func (s *Snapshot) find(namespace string) finding {
-	f := finding{tenancy: s.effective(namespace)}
+func (s *Snapshot) computeCachedTenancy(namespace string) cachedTenancy {
+	f := cachedTenancy{tenancy: s.computeTenancy(namespace)}
 	for _, above := range tenantv1.Path(namespace) {
 		governor, _ := s.tenants.get(above)
-		f.path = append(f.path, ground{above, governor})
+		f.path = append(f.path, pathEntry{above, governor})
 	}
 	for _, name := range f.tenancy.Allowed {
 		class, _ := s.classes.get(name)
@@ -81,9 +81,9 @@ func (s *Snapshot) find(namespace string) finding {
 	return f
 }
 
-// holds says whether nothing that the finding rests on is another in this snapshot.
+// validIn says whether nothing that the finding rests on is another in this snapshot.
 // Whether the namespace is marked as a tenant's is nothing to one that has its Tenant.
-func (f *finding) holds(s *Snapshot) bool {
+func (f *cachedTenancy) validIn(s *Snapshot) bool {
 	for _, at := range f.path {
 		if governor, _ := s.tenants.get(at.namespace); governor != at.tenant {
 			return false
@@ -97,15 +97,15 @@ func (f *finding) holds(s *Snapshot) bool {
 	return true
 }
 
-// nobodys is the Tenancy of every namespace without a tenant.
-var nobodys Tenancy
+// noTenancy is the Tenancy of every namespace without a tenant.
+var noTenancy Tenancy
 
-// effective walks the path. The lists are intersected now, so no race between a
+// computeTenancy walks the path. The lists are intersected now, so no race between a
 // parent and its child can widen one.
-func (s *Snapshot) effective(namespace string) *Tenancy {
+func (s *Snapshot) computeTenancy(namespace string) *Tenancy {
 	path := tenantv1.Path(namespace)
-	if governed, _ := s.governed.get(namespace); !governed.Tenant && !s.mapped(path) {
-		return &nobodys
+	if governed, _ := s.governed.get(namespace); !governed.Tenant && !s.isTenantPath(path) {
+		return &noTenancy
 	}
 	t := &Tenancy{Tenant: true}
 	t.Missing = len(path) == 0
@@ -113,10 +113,10 @@ func (s *Snapshot) effective(namespace string) *Tenancy {
 	for _, above := range path {
 		tenant, ok := s.tenants.get(above)
 		if !ok {
-			t.Missing = t.Missing || above != root
+			t.Missing = t.Missing || above != rootNamespace
 			continue
 		}
-		t.narrow(tenant.Allowed)
+		t.restrictTo(tenant.Allowed)
 		if tenant.Default != "" {
 			defaults = append(defaults, tenant.Default)
 		}
@@ -130,21 +130,21 @@ func (s *Snapshot) effective(namespace string) *Tenancy {
 			break
 		}
 	}
-	t.Fence = s.fence(t.Allowed)
+	t.Fence = s.buildFence(t.Allowed)
 	return t
 }
 
-// mapped says whether the path's last namespace is a tenant's by its name: a Tenant
+// isTenantPath says whether the path's last namespace is a tenant's by its name: a Tenant
 // governs it, or one above it but the root. In the latter case its own is lost, and to
 // lose it must not be a way out of what the one above decided.
-func (s *Snapshot) mapped(path []string) bool {
+func (s *Snapshot) isTenantPath(path []string) bool {
 	return slices.ContainsFunc(path, func(namespace string) bool {
 		_, ok := s.tenants.get(namespace)
-		return ok && (namespace != root || len(path) == 1)
+		return ok && (namespace != rootNamespace || len(path) == 1)
 	})
 }
 
-func (t *Tenancy) narrow(list []string) {
+func (t *Tenancy) restrictTo(list []string) {
 	if list == nil {
 		return
 	}
@@ -155,8 +155,8 @@ func (t *Tenancy) narrow(list []string) {
 	t.Allowed = slices.DeleteFunc(t.Allowed, func(class string) bool { return !slices.Contains(list, class) })
 }
 
-// fence leaves out classes that do not exist or hold nothing: they add no node.
-func (s *Snapshot) fence(names []string) affinityclass.Fence {
+// buildFence leaves out classes that do not exist or hold nothing: they add no node.
+func (s *Snapshot) buildFence(names []string) affinityclass.Fence {
 	var classes []*affinityclass.Class
 	for _, name := range names {
 		if class, err := s.Class(name); err == nil {

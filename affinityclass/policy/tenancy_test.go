@@ -17,7 +17,7 @@ func tenants(list ...policy.Tenant) *policy.Snapshot {
 	return s
 }
 
-func tenant(namespace, name, byDefault string, allowed ...string) policy.Tenant {
+func tenantEntry(namespace, name, byDefault string, allowed ...string) policy.Tenant {
 	return policy.Tenant{Namespace: namespace, Name: name, Allowed: allowed, Default: byDefault}
 }
 
@@ -34,28 +34,28 @@ func TestTheEffectiveListIsTheIntersectionAlongThePath(t *testing.T) {
 		{"no tenant's namespace is restricted by none", nil, "shop", policy.Tenancy{}},
 		{"without a list nothing is restricted", []policy.Tenant{open("tenant-root", "acme", "dc1")}, "tenant-acme",
 			policy.Tenancy{Tenant: true, Default: "dc1"}},
-		{"a list restricts", []policy.Tenant{tenant("tenant-root", "acme", "", "dc2", "dc1")}, "tenant-acme",
+		{"a list restricts", []policy.Tenant{tenantEntry("tenant-root", "acme", "", "dc2", "dc1")}, "tenant-acme",
 			policy.Tenancy{Tenant: true, Restricted: true, Allowed: []string{"dc1", "dc2"}}},
 		{"an empty list allows none", []policy.Tenant{{Namespace: "tenant-root", Name: "acme", Allowed: []string{}}}, "tenant-acme",
 			policy.Tenancy{Tenant: true, Restricted: true}},
 		{"a child without a list has its parent's, and its default", []policy.Tenant{
-			tenant("tenant-root", "acme", "dc1", "dc1"), open("tenant-acme", "web", "")}, "tenant-acme-web",
+			tenantEntry("tenant-root", "acme", "dc1", "dc1"), open("tenant-acme", "web", "")}, "tenant-acme-web",
 			policy.Tenancy{Tenant: true, Restricted: true, Allowed: []string{"dc1"}, Default: "dc1"}},
 		{"a child cannot widen its parent's list", []policy.Tenant{
-			tenant("tenant-root", "acme", "", "dc1"), tenant("tenant-acme", "web", "", "dc1", "dc2")}, "tenant-acme-web",
+			tenantEntry("tenant-root", "acme", "", "dc1"), tenantEntry("tenant-acme", "web", "", "dc1", "dc2")}, "tenant-acme-web",
 			policy.Tenancy{Tenant: true, Restricted: true, Allowed: []string{"dc1"}}},
 		{"nor can it through a child without a list", []policy.Tenant{
-			tenant("tenant-root", "acme", "", "dc1"), open("tenant-acme", "web", ""), tenant("tenant-acme-web", "db", "", "dc2")}, "tenant-acme-web-db",
+			tenantEntry("tenant-root", "acme", "", "dc1"), open("tenant-acme", "web", ""), tenantEntry("tenant-acme-web", "db", "", "dc2")}, "tenant-acme-web-db",
 			policy.Tenancy{Tenant: true, Restricted: true}},
 		{"the root's list is everybody's", []policy.Tenant{
-			tenant("tenant-root", "root", "dc2", "dc1", "dc2"), tenant("tenant-root", "acme", "", "dc2", "dc3")}, "tenant-acme",
+			tenantEntry("tenant-root", "root", "dc2", "dc1", "dc2"), tenantEntry("tenant-root", "acme", "", "dc2", "dc3")}, "tenant-acme",
 			policy.Tenancy{Tenant: true, Restricted: true, Allowed: []string{"dc2"}, Default: "dc2"}},
 		{"a default that is not allowed falls to the next one above", []policy.Tenant{
-			tenant("tenant-root", "acme", "dc1", "dc1"), tenant("tenant-acme", "web", "dc2", "dc1", "dc2")}, "tenant-acme-web",
+			tenantEntry("tenant-root", "acme", "dc1", "dc1"), tenantEntry("tenant-acme", "web", "dc2", "dc1", "dc2")}, "tenant-acme-web",
 			policy.Tenancy{Tenant: true, Restricted: true, Allowed: []string{"dc1"}, Default: "dc1"}},
-		{"a child that lost its Tenant is not free of its parent", []policy.Tenant{tenant("tenant-root", "acme", "", "dc1")}, "tenant-acme-web",
+		{"a child that lost its Tenant is not free of its parent", []policy.Tenant{tenantEntry("tenant-root", "acme", "", "dc1")}, "tenant-acme-web",
 			policy.Tenancy{Tenant: true, Restricted: true, Missing: true}},
-		{"a namespace that no Tenant is above is no tenant's by its name", []policy.Tenant{tenant("tenant-root", "root", "", "dc1")}, "tenant-acme",
+		{"a namespace that no Tenant is above is no tenant's by its name", []policy.Tenant{tenantEntry("tenant-root", "root", "", "dc1")}, "tenant-acme",
 			policy.Tenancy{}},
 		{"the root may lack its Tenant, not the one between", []policy.Tenant{open("tenant-acme", "web", "dc1")}, "tenant-acme-web",
 			policy.Tenancy{Tenant: true, Restricted: true, Missing: true}},
@@ -74,7 +74,7 @@ func TestTheEffectiveListIsTheIntersectionAlongThePath(t *testing.T) {
 }
 
 func TestATenantsNamespaceWithoutItsTenantAllowsNothing(t *testing.T) {
-	s := tenants(tenant("tenant-root", "acme", "", "dc1")).WithNamespace("tenant-acme", policy.Namespace{Mode: policy.Deny, Tenant: true})
+	s := tenants(tenantEntry("tenant-root", "acme", "", "dc1")).WithNamespace("tenant-acme", policy.Namespace{Mode: policy.Deny, Tenant: true})
 	if got := s.Tenancy("tenant-acme"); got.Missing || !got.Allows("dc1") {
 		t.Fatalf("got %+v", got)
 	}
@@ -98,7 +98,7 @@ func TestATenantsNamespaceWithoutItsTenantAllowsNothing(t *testing.T) {
 }
 
 func TestAChangeOfAClassOrATenantIsSeenAtOnce(t *testing.T) {
-	before := tenants(tenant("tenant-root", "acme", "", "dc1", "dc4"))
+	before := tenants(tenantEntry("tenant-root", "acme", "", "dc1", "dc4"))
 	dc4 := affinityclass.Constraints{NodeSelector: map[string]string{"zone": "dc4"}}
 	if _, outside := before.Tenancy("tenant-acme").Fence.Check(dc4); !outside {
 		t.Fatal("a class that does not exist has nodes")
@@ -107,7 +107,7 @@ func TestAChangeOfAClassOrATenantIsSeenAtOnce(t *testing.T) {
 	if _, outside := after.Tenancy("tenant-acme").Fence.Check(dc4); outside {
 		t.Error("the new class has none")
 	}
-	if got := after.WithTenant(tenant("tenant-root", "acme", "", "dc2")).Tenancy("tenant-acme"); got.Allows("dc4") {
+	if got := after.WithTenant(tenantEntry("tenant-root", "acme", "", "dc2")).Tenancy("tenant-acme"); got.Allows("dc4") {
 		t.Error("the old list still holds")
 	}
 }

@@ -11,8 +11,8 @@ import (
 // its Tenant is lost, and then allows nothing.
 const TenantLabel = "affinity.cozystack.io/tenant"
 
-// root is the namespace at the top of every path. It may lack its Tenant.
-const root = tenantv1.Root
+// rootNamespace is the namespace at the top of every path. It may lack its Tenant.
+const rootNamespace = tenantv1.Root
 
 // Tenant is what one Tenant decides, whatever it was read from.
 type Tenant struct {
@@ -21,10 +21,10 @@ type Tenant struct {
 	Default         string   // empty: none of its own
 }
 
-// tenant is a Tenant as it is kept: what is remembered of its namespace goes with it.
-type tenant struct {
+// tenantEntry is a Tenant as it is kept: what is remembered of its namespace goes with it.
+type tenantEntry struct {
 	Tenant
-	known atomic.Pointer[finding]
+	cached atomic.Pointer[cachedTenancy]
 }
 
 // Governs is the namespace of the tenant; false when none can be.
@@ -34,16 +34,16 @@ func (t *Tenant) Governs() (string, bool) { return tenantv1.Namespace(t.Namespac
 // namespace. One that cannot have a namespace changes nothing.
 func (s *Snapshot) WithTenant(t Tenant) *Snapshot {
 	governs, ok := t.Governs()
-	if !ok || s.has(governs, &t) {
+	if !ok || s.hasTenant(governs, &t) {
 		return s
 	}
-	next := s.changed()
-	next.tenants = s.tenants.with(governs, &tenant{Tenant: t})
+	next := s.withNewVersion()
+	next.tenants = s.tenants.with(governs, &tenantEntry{Tenant: t})
 	return next
 }
 
-// has says whether a change of a Tenant changes nothing here, such as one of its status.
-func (s *Snapshot) has(governs string, t *Tenant) bool {
+// hasTenant says whether a change of a Tenant changes nothing here, such as one of its status.
+func (s *Snapshot) hasTenant(governs string, t *Tenant) bool {
 	before, ok := s.tenants.get(governs)
 	return ok && before.Default == t.Default && (before.Allowed == nil) == (t.Allowed == nil) && slices.Equal(before.Allowed, t.Allowed)
 }
@@ -58,7 +58,7 @@ func (s *Snapshot) WithoutTenant(namespace, name string) *Snapshot {
 	if !found {
 		return s
 	}
-	next := s.changed()
+	next := s.withNewVersion()
 	next.tenants = tenants
 	return next
 }
@@ -76,8 +76,8 @@ func (s *Snapshot) TenantNamespaces() []string { return s.tenants.names("") }
 
 // Below lists the namespaces of the tenants under the one of a namespace, sorted.
 func (s *Snapshot) Below(namespace string) []string {
-	if namespace != root {
+	if namespace != rootNamespace {
 		return s.tenants.names(namespace + "-")
 	}
-	return slices.DeleteFunc(s.TenantNamespaces(), func(name string) bool { return name == root })
+	return slices.DeleteFunc(s.TenantNamespaces(), func(name string) bool { return name == rootNamespace })
 }

@@ -35,8 +35,8 @@ type Referrers interface {
 	Referrers(ctx context.Context, class string, limit int) (names []string, total int, err error)
 }
 
-// classes reconciles one AffinityClass at a time.
-type classes struct {
+// classReconciler reconciles one AffinityClass at a time.
+type classReconciler struct {
 	state    *state.State
 	writer   client.Client
 	usage    *Usage
@@ -44,29 +44,29 @@ type classes struct {
 	recorder record.EventRecorder
 }
 
-// again is when a class is looked at even though nothing was told of it: a change
+// classResyncInterval is when a class is looked at even though nothing was told of it: a change
 // may have been dropped, or a count been behind.
-const again = 5 * time.Minute
+const classResyncInterval = 5 * time.Minute
 
 // Reconcile brings finalizer and status of a class up to what there is.
-func (c *classes) Reconcile(ctx context.Context, req ctrlreconcile.Request) (ctrlreconcile.Result, error) {
+func (c *classReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Request) (ctrlreconcile.Result, error) {
 	known, found := state.Object[*v1alpha1.AffinityClass](c.state, state.AffinityClass, req.NamespacedName)
 	if !found {
 		return ctrlreconcile.Result{}, nil
 	}
 	class := known.DeepCopy()
 	releases, tenants := c.usage.Of(class.Name)
-	if err := c.finalize(ctx, class, releases+tenants); err != nil {
+	if err := c.syncFinalizer(ctx, class, releases+tenants); err != nil {
 		return ctrlreconcile.Result{}, client.IgnoreNotFound(err)
 	}
 	status := class.Status.DeepCopy()
 	status.Releases, status.Tenants = releases, tenants
-	return ctrlreconcile.Result{RequeueAfter: again}, client.IgnoreNotFound(c.observe(ctx, class, status))
+	return ctrlreconcile.Result{RequeueAfter: classResyncInterval}, client.IgnoreNotFound(c.updateStatus(ctx, class, status))
 }
 
-// finalize holds a class that is in use, and lets one go that, read live, is not:
+// syncFinalizer holds a class that is in use, and lets one go that, read live, is not:
 // the count may be behind, and a class let go is gone.
-func (c *classes) finalize(ctx context.Context, class *v1alpha1.AffinityClass, referrers int32) error {
+func (c *classReconciler) syncFinalizer(ctx context.Context, class *v1alpha1.AffinityClass, referrers int32) error {
 	before := client.MergeFromWithOptions(class.DeepCopy(), client.MergeFromWithOptimisticLock{})
 	if referrers > 0 {
 		if class.DeletionTimestamp != nil || !controllerutil.AddFinalizer(class, InUse) {
@@ -84,17 +84,17 @@ func (c *classes) finalize(ctx context.Context, class *v1alpha1.AffinityClass, r
 	return c.patch(ctx, class, before)
 }
 
-func (c *classes) patch(ctx context.Context, class *v1alpha1.AffinityClass, before client.Patch) error {
+func (c *classReconciler) patch(ctx context.Context, class *v1alpha1.AffinityClass, before client.Patch) error {
 	if err := c.writer.Patch(ctx, class, before); err != nil {
 		return fmt.Errorf("patch the finalizers of AffinityClass %s: %w", class.Name, err)
 	}
 	return nil
 }
 
-// observe writes the status of a class, to which it adds its nodes, if it differs.
-func (c *classes) observe(ctx context.Context, class *v1alpha1.AffinityClass, status *v1alpha1.AffinityClassStatus) error {
+// updateStatus writes the status of a class, to which it adds its nodes, if it differs.
+func (c *classReconciler) updateStatus(ctx context.Context, class *v1alpha1.AffinityClass, status *v1alpha1.AffinityClassStatus) error {
 	before := class.DeepCopy()
-	nodes, condition := c.count(class)
+	nodes, condition := c.countNodes(class)
 	class.Status, class.Status.Nodes, class.Status.Selector = *status, nodes, class.Spec.Text()
 	turned := meta.SetStatusCondition(&class.Status.Conditions, condition)
 	if equality.Semantic.DeepEqual(before.Status, class.Status) {
@@ -104,12 +104,12 @@ func (c *classes) observe(ctx context.Context, class *v1alpha1.AffinityClass, st
 		return fmt.Errorf("patch the status of AffinityClass %s: %w", class.Name, err)
 	}
 	if turned {
-		c.event(class, condition)
+		c.recordEvent(class, condition)
 	}
 	return nil
 }
 
-func (c *classes) event(class *v1alpha1.AffinityClass, condition metav1.Condition) {
+func (c *classReconciler) recordEvent(class *v1alpha1.AffinityClass, condition metav1.Condition) {
 	kind := corev1.EventTypeNormal
 	if condition.Status != metav1.ConditionTrue {
 		kind = corev1.EventTypeWarning
@@ -117,8 +117,8 @@ func (c *classes) event(class *v1alpha1.AffinityClass, condition metav1.Conditio
 	c.recorder.Event(class, kind, condition.Reason, condition.Message)
 }
 
-// count looks at every node. A node that may take Pods is Ready and not cordoned.
-func (c *classes) count(class *v1alpha1.AffinityClass) (v1alpha1.NodeCounts, metav1.Condition) {
+// countNodes looks at every node. A node that may take Pods is Ready and not cordoned.
+func (c *classReconciler) countNodes(class *v1alpha1.AffinityClass) (v1alpha1.NodeCounts, metav1.Condition) {
 	condition := metav1.Condition{Type: v1alpha1.ClassReady, ObservedGeneration: class.Generation}
 	compiled, err := affinityclass.Compile(class)
 	if err != nil {
@@ -129,7 +129,7 @@ func (c *classes) count(class *v1alpha1.AffinityClass) (v1alpha1.NodeCounts, met
 	for _, node := range state.Objects[*corev1.Node](c.state, state.Node) {
 		if compiled.Has(node) {
 			counts.Matching++
-			if takesPods(node) {
+			if isSchedulable(node) {
 				counts.Ready++
 			}
 		}
@@ -141,7 +141,7 @@ func (c *classes) count(class *v1alpha1.AffinityClass) (v1alpha1.NodeCounts, met
 	return counts, condition
 }
 
-func takesPods(node *corev1.Node) bool {
+func isSchedulable(node *corev1.Node) bool {
 	if node.Spec.Unschedulable {
 		return false
 	}

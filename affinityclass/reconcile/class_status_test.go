@@ -17,15 +17,15 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// referring is how many refer to every class, read live.
-type referring int
+// fixedReferrers is how many refer to every class, read live.
+type fixedReferrers int
 
-func (r referring) Referrers(context.Context, string, int) ([]string, int, error) {
+func (r fixedReferrers) Referrers(context.Context, string, int) ([]string, int, error) {
 	return nil, int(r), nil
 }
 
-// seen is a State that was told of the classes that a cluster has.
-func seen(t *testing.T, c client.Client) *state.State {
+// stateOf is a State that was told of the classes that a cluster has.
+func stateOf(t *testing.T, c client.Client) *state.State {
 	t.Helper()
 	s := state.New(state.Options{Extent: state.TagsOnly, Whole: []schema.GroupKind{state.AffinityClass, state.AffinityExemption, state.Node}})
 	var list v1alpha1.AffinityClassList
@@ -48,7 +48,7 @@ func TestAClassIsHeldWhileAReleaseOrATenantRefersToIt(t *testing.T) {
 	for _, step := range []struct {
 		name             string
 		do               func()
-		live             referring
+		live             fixedReferrers
 		releases, tenant int32
 		held             bool
 	}{
@@ -60,7 +60,7 @@ func TestAClassIsHeldWhileAReleaseOrATenantRefersToIt(t *testing.T) {
 		{name: "nobody is found", do: func() {}},
 	} {
 		step.do()
-		reconciler := &classes{state: seen(t, c), writer: c, usage: usage, live: step.live, recorder: record.NewFakeRecorder(10)}
+		reconciler := &classReconciler{state: stateOf(t, c), writer: c, usage: usage, live: step.live, recorder: record.NewFakeRecorder(10)}
 		if _, err := reconciler.Reconcile(t.Context(), ctrlreconcile.Request{NamespacedName: client.ObjectKeyFromObject(class)}); err != nil {
 			t.Fatalf("%s: %v", step.name, err)
 		}
@@ -79,7 +79,7 @@ func TestAClassThatATenantRefersToOutlivesItsDeletion(t *testing.T) {
 	usage := NewUsage()
 	look := func() error {
 		t.Helper()
-		reconciler := &classes{state: seen(t, c), writer: c, usage: usage, live: referring(0), recorder: record.NewFakeRecorder(10)}
+		reconciler := &classReconciler{state: stateOf(t, c), writer: c, usage: usage, live: fixedReferrers(0), recorder: record.NewFakeRecorder(10)}
 		if _, err := reconciler.Reconcile(t.Context(), ctrlreconcile.Request{NamespacedName: client.ObjectKeyFromObject(class)}); err != nil {
 			t.Fatal(err)
 		}

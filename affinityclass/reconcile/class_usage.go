@@ -12,18 +12,20 @@ import (
 // depend on how many there are. It is safe for concurrent use.
 type Usage struct {
 	mu       sync.Mutex
-	releases referrers
-	tenants  referrers
-	changed  relay
+	releases referenceCounter
+	tenants  referenceCounter
+	changed  enqueuer
 }
 
 // NewUsage makes an empty Usage.
-func NewUsage() *Usage { return &Usage{releases: newReferrers(), tenants: newReferrers()} }
+func NewUsage() *Usage {
+	return &Usage{releases: newReferenceCounter(), tenants: newReferenceCounter()}
+}
 
-// feed is the source of the controller of classes: those whose count changed, until ctx
+// start is the source of the controller of classes: those whose count changed, until ctx
 // ends.
-func (u *Usage) feed(ctx context.Context, q queue) error {
-	u.changed.begin(ctx, q)
+func (u *Usage) start(ctx context.Context, q queue) error {
+	u.changed.attach(ctx, q)
 	return nil
 }
 
@@ -34,14 +36,14 @@ func (u *Usage) Set(release string, classes ...string) { u.set(&u.releases, rele
 // default, each as often as it likes; none, that it refers to none or is gone.
 func (u *Usage) SetTenant(tenant string, classes []string) { u.set(&u.tenants, tenant, classes) }
 
-func (u *Usage) set(r *referrers, name string, classes []string) {
+func (u *Usage) set(r *referenceCounter, name string, classes []string) {
 	named := slices.DeleteFunc(slices.Clone(classes), func(class string) bool { return class == "" })
 	slices.Sort(named)
 	u.mu.Lock()
 	changed := r.set(name, slices.Compact(named))
 	u.mu.Unlock()
 	for _, class := range changed {
-		u.changed.tell(settle, types.NamespacedName{Name: class})
+		u.changed.enqueue(debounceDelay, types.NamespacedName{Name: class})
 	}
 }
 
@@ -52,21 +54,21 @@ func (u *Usage) Of(class string) (releases, tenants int32) {
 	return u.releases.count[class], u.tenants.count[class]
 }
 
-// referrers are what refers to classes, of one sort.
-type referrers struct {
+// referenceCounter are what refers to classes, of one sort.
+type referenceCounter struct {
 	classes map[string][]string // by referrer, sorted
 	count   map[string]int32    // by class
 }
 
-func newReferrers() referrers {
-	return referrers{classes: map[string][]string{}, count: map[string]int32{}}
+func newReferenceCounter() referenceCounter {
+	return referenceCounter{classes: map[string][]string{}, count: map[string]int32{}}
 }
 
 // set replaces the sorted classes of a referrer and returns those whose count
 // changed: first those it no longer refers to.
-func (r *referrers) set(name string, classes []string) []string {
+func (r *referenceCounter) set(name string, classes []string) []string {
 	before := r.classes[name]
-	gone, come := without(before, classes), without(classes, before)
+	gone, come := difference(before, classes), difference(classes, before)
 	for _, class := range gone {
 		if r.count[class]--; r.count[class] == 0 {
 			delete(r.count, class)
@@ -82,8 +84,8 @@ func (r *referrers) set(name string, classes []string) []string {
 	return append(gone, come...)
 }
 
-// without are those of a that are not in b, both sorted.
-func without(a, b []string) []string {
+// difference are those of a that are not in b, both sorted.
+func difference(a, b []string) []string {
 	var rest []string
 	for _, class := range a {
 		if _, found := slices.BinarySearch(b, class); !found {

@@ -9,11 +9,11 @@ import (
 	"time"
 )
 
-// told are the classes whose count changed since it was last asked.
-func (u *Usage) told() []string {
-	time.Sleep(settle)
+// changedClasses are the classes whose count changed since it was last asked.
+func (u *Usage) changedClasses() []string {
+	time.Sleep(debounceDelay)
 	synctest.Wait()
-	names := waiting(u.changed.queue)
+	names := drainQueue(u.changed.queue)
 	for i := range names {
 		names[i] = strings.TrimPrefix(names[i], "/")
 	}
@@ -21,10 +21,10 @@ func (u *Usage) told() []string {
 	return names
 }
 
-// counting is a Usage that an elected replica listens to.
-func counting(t *testing.T) *Usage {
+// startedUsage is a Usage that an elected replica listens to.
+func startedUsage(t *testing.T) *Usage {
 	u := NewUsage()
-	if err := u.feed(t.Context(), newQueue(t)); err != nil {
+	if err := u.start(t.Context(), newQueue(t)); err != nil {
 		t.Fatal(err)
 	}
 	return u
@@ -33,7 +33,7 @@ func counting(t *testing.T) *Usage {
 func TestUsageFollowsReleases(t *testing.T) { synctest.Test(t, usageFollowsReleases) }
 
 func usageFollowsReleases(t *testing.T) {
-	u := counting(t)
+	u := startedUsage(t)
 	for _, step := range []struct {
 		name, release, class string
 		dc1, dc2             int32
@@ -51,7 +51,7 @@ func usageFollowsReleases(t *testing.T) {
 		if dc2, _ := u.Of("dc2"); dc1 != step.dc1 || dc2 != step.dc2 {
 			t.Errorf("%s: got %d and %d", step.name, dc1, dc2)
 		}
-		if got := fmt.Sprint(u.told()); got != step.told {
+		if got := fmt.Sprint(u.changedClasses()); got != step.told {
 			t.Errorf("%s: told of %s, want %s", step.name, got, step.told)
 		}
 	}
@@ -65,9 +65,9 @@ func TestUsageFollowsTenantsBesideReleases(t *testing.T) {
 }
 
 func usageFollowsTenantsBesideReleases(t *testing.T) {
-	u := counting(t)
+	u := startedUsage(t)
 	u.Set("shop/web", "dc1")
-	u.told()
+	u.changedClasses()
 	for _, step := range []struct {
 		name, tenant string
 		classes      []string
@@ -88,7 +88,7 @@ func usageFollowsTenantsBesideReleases(t *testing.T) {
 		if _, dc2 := u.Of("dc2"); releases != 1 || dc1 != step.dc1 || dc2 != step.dc2 {
 			t.Errorf("%s: got %d releases, %d and %d tenants", step.name, releases, dc1, dc2)
 		}
-		if got := fmt.Sprint(u.told()); got != step.told {
+		if got := fmt.Sprint(u.changedClasses()); got != step.told {
 			t.Errorf("%s: told of %s, want %s", step.name, got, step.told)
 		}
 	}
@@ -111,16 +111,16 @@ func TestUsageKeepsNoListOfItsCaller(t *testing.T) {
 // Each look at a class counts all nodes and may write its status.
 func TestAReleaseThatChangesItsClassAgainAndAgainHasItLookedAtOnceASecond(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		u := counting(t)
+		u := startedUsage(t)
 		for range 500 {
 			u.Set("shop/web", "dc1")
 			u.Set("shop/web", "dc2")
 			time.Sleep(time.Millisecond)
 		}
-		if early := waiting(u.changed.queue); len(early) > 0 {
+		if early := drainQueue(u.changed.queue); len(early) > 0 {
 			t.Errorf("after half a second of changes %v wait to be looked at", early)
 		}
-		if told := fmt.Sprint(u.told()); told != "[dc1 dc2]" {
+		if told := fmt.Sprint(u.changedClasses()); told != "[dc1 dc2]" {
 			t.Errorf("told of %s", told)
 		}
 	})

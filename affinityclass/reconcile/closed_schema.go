@@ -15,7 +15,7 @@ import (
 // Closed finds the releases that cannot be installed because the schema of their chart
 // refuses the class. It is told of every change of a release, as Children is.
 type Closed struct {
-	relay
+	enqueuer
 	Releases interface {
 		Release(namespace, name string) (*lineage.Object, bool)
 		All() []*lineage.Object
@@ -24,19 +24,19 @@ type Closed struct {
 
 // Changed tells of a release before and after a change, nil for nothing.
 func (c *Closed) Changed(before, after *lineage.Object) {
-	if closed(after) && !closed(before) {
-		c.tell(0, nameOf(after))
+	if hasClosedSchema(after) && !hasClosedSchema(before) {
+		c.enqueue(0, nameOf(after))
 	}
 }
 
-func closed(release *lineage.Object) bool {
+func hasClosedSchema(release *lineage.Object) bool {
 	return release != nil && release.Release.Closed && release.Labels[policy.ClassLabel] != ""
 }
 
-func (c *Closed) feed(ctx context.Context, q queue) error {
-	c.begin(ctx, q)
+func (c *Closed) start(ctx context.Context, q queue) error {
+	c.attach(ctx, q)
 	for _, release := range c.Releases.All() {
-		if closed(release) {
+		if hasClosedSchema(release) {
 			q.Add(request(nameOf(release)))
 		}
 	}
@@ -46,9 +46,9 @@ func (c *Closed) feed(ctx context.Context, q queue) error {
 // SchemaClosed is the reason of the Event.
 const SchemaClosed = "SchemaClosed"
 
-// closedTeller tells of a release by an Event on it: Flux's own says only what the schema
+// closedSchemaReconciler tells of a release by an Event on it: Flux's own says only what the schema
 // does, and not what to do.
-type closedTeller struct {
+type closedSchemaReconciler struct {
 	releases interface {
 		Release(namespace, name string) (*lineage.Object, bool)
 	}
@@ -56,8 +56,8 @@ type closedTeller struct {
 }
 
 // Reconcile tells of one release, if that is still so.
-func (t *closedTeller) Reconcile(_ context.Context, req ctrlreconcile.Request) (ctrlreconcile.Result, error) {
-	if release, found := t.releases.Release(req.Namespace, req.Name); found && closed(release) {
+func (t *closedSchemaReconciler) Reconcile(_ context.Context, req ctrlreconcile.Request) (ctrlreconcile.Result, error) {
+	if release, found := t.releases.Release(req.Namespace, req.Name); found && hasClosedSchema(release) {
 		t.recorder.Event(&corev1.ObjectReference{
 			APIVersion: lineage.HelmRelease.Group + "/v2", Kind: lineage.HelmRelease.Kind,
 			Namespace: release.Namespace, Name: release.Name, UID: release.UID,

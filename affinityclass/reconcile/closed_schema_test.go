@@ -10,10 +10,10 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// one is a cluster with one release.
-type one struct{ release *lineage.Object }
+// singleRelease is a cluster with one release.
+type singleRelease struct{ release *lineage.Object }
 
-func (o one) Release(string, string) (*lineage.Object, bool) { return o.release, true }
+func (o singleRelease) Release(string, string) (*lineage.Object, bool) { return o.release, true }
 
 func TestAReleaseThatItsSchemaHoldsUpIsToldSo(t *testing.T) {
 	content := func(status, message string) map[string]any {
@@ -36,7 +36,7 @@ func TestAReleaseThatItsSchemaHoldsUpIsToldSo(t *testing.T) {
 				release.Labels = map[string]string{policy.ClassLabel: tt.class}
 			}
 			recorder := record.NewFakeRecorder(1)
-			teller := &closedTeller{one{release}, recorder}
+			teller := &closedSchemaReconciler{singleRelease{release}, recorder}
 			if _, err := teller.Reconcile(t.Context(), request(nameOf(release))); err != nil {
 				t.Fatal(err)
 			}

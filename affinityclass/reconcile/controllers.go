@@ -38,21 +38,21 @@ type Config struct {
 // Run runs the controllers until ctx ends. It may be called again afterwards, by
 // a replica that is elected again.
 func Run(ctx context.Context, config Config) error {
-	class, err := config.controller("affinityclass", &classes{
+	class, err := config.newController("affinityclass", &classReconciler{
 		state: config.State, writer: config.Client, usage: config.Usage, live: config.Live, recorder: config.Conditions,
 	})
 	if err != nil {
 		return err
 	}
-	exemption, err := config.controller("affinityexemption", &exemptions{state: config.State, writer: config.Client, now: time.Now})
+	exemption, err := config.newController("affinityexemption", &exemptionReconciler{state: config.State, writer: config.Client, now: time.Now})
 	if err != nil {
 		return err
 	}
-	children, err := config.controller("release-children", config.Children.toucher(config.Client))
+	children, err := config.newController("release-children", config.Children.newResyncReconciler(config.Client))
 	if err != nil {
 		return err
 	}
-	closed, err := config.controller("release-closed", &closedTeller{config.Closed.Releases, config.Recorder})
+	closed, err := config.newController("release-closed", &closedSchemaReconciler{config.Closed.Releases, config.Recorder})
 	if err != nil {
 		return err
 	}
@@ -60,11 +60,11 @@ func Run(ctx context.Context, config Config) error {
 		controller controller.Controller
 		source     source.Source
 	}{
-		{class, source.Func(all[*v1alpha1.AffinityClass](&config.Changes.classes, config.State, state.AffinityClass))},
-		{class, source.Func(config.Usage.feed)},
-		{exemption, source.Func(all[*v1alpha1.AffinityExemption](&config.Changes.exemptions, config.State, state.AffinityExemption))},
-		{children, source.Func(config.Children.feed)},
-		{closed, source.Func(config.Closed.feed)},
+		{class, source.Func(enqueueAll[*v1alpha1.AffinityClass](&config.Changes.classes, config.State, state.AffinityClass))},
+		{class, source.Func(config.Usage.start)},
+		{exemption, source.Func(enqueueAll[*v1alpha1.AffinityExemption](&config.Changes.exemptions, config.State, state.AffinityExemption))},
+		{children, source.Func(config.Children.start)},
+		{closed, source.Func(config.Closed.start)},
 	} {
 		if err := watch.controller.Watch(watch.source); err != nil {
 			return err
@@ -80,18 +80,18 @@ func Run(ctx context.Context, config Config) error {
 	if config.Reports != nil {
 		runs = append(runs, func(ctx context.Context) error { return config.Reports.Run(ctx, config.Client, config.Log) })
 	}
-	return together(ctx, runs...)
+	return runAll(ctx, runs...)
 }
 
-// controller makes one that runs a reconciler, at its own pace where it has one.
-func (c *Config) controller(name string, r ctrlreconcile.Reconciler) (controller.Controller, error) {
+// newController makes one that runs a reconciler, at its own pace where it has one.
+func (c *Config) newController(name string, r ctrlreconcile.Reconciler) (controller.Controller, error) {
 	options := controller.Options{
 		Reconciler:         r,
 		SkipNameValidation: new(true), // a replica elected again makes them again
 		LogConstructor:     func(*ctrlreconcile.Request) logr.Logger { return c.Log },
 	}
-	if _, touches := r.(*toucher); touches {
-		options.RateLimiter = newPauses()
+	if _, touches := r.(*resyncReconciler); touches {
+		options.RateLimiter = newBackoff()
 	}
 	made, err := controller.NewUnmanaged(name, options)
 	if err != nil {
@@ -100,9 +100,9 @@ func (c *Config) controller(name string, r ctrlreconcile.Reconciler) (controller
 	return made, nil
 }
 
-// together runs functions and returns when all have; the first to end ends the
+// runAll runs functions and returns when all have; the first to end ends the
 // others, and its error is returned, or else theirs.
-func together(ctx context.Context, runs ...func(context.Context) error) error {
+func runAll(ctx context.Context, runs ...func(context.Context) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	ended := make(chan error, len(runs))

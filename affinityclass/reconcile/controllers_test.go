@@ -17,7 +17,7 @@ import (
 func TestAReplicaElectedAgainRunsAgainAndLeavesNothingBehind(t *testing.T) {
 	config := Config{
 		State:   state.New(state.Options{Whole: []schema.GroupKind{state.AffinityClass, state.AffinityExemption, state.Node}}),
-		Changes: &Changes{}, Usage: NewUsage(), Children: NewChildren(family{}), Closed: nobody(), Log: logr.Discard(),
+		Changes: &Changes{}, Usage: NewUsage(), Children: NewChildren(family{}), Closed: emptyClosed(), Log: logr.Discard(),
 	}
 	for range 10 {
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
@@ -27,7 +27,7 @@ func TestAReplicaElectedAgainRunsAgainAndLeavesNothingBehind(t *testing.T) {
 		}
 	}
 	left := func() (queues int) {
-		for _, r := range []*relay{&config.Changes.classes, &config.Changes.exemptions, &config.Usage.changed, &config.Children.relay, &config.Closed.relay} {
+		for _, r := range []*enqueuer{&config.Changes.classes, &config.Changes.exemptions, &config.Usage.changed, &config.Children.enqueuer, &config.Closed.enqueuer} {
 			r.mu.Lock()
 			defer r.mu.Unlock()
 			if r.queue != nil {
@@ -43,8 +43,8 @@ func TestAReplicaElectedAgainRunsAgainAndLeavesNothingBehind(t *testing.T) {
 	}
 }
 
-// nobody has no releases.
-func nobody() *Closed { return &Closed{Releases: state.New(state.Options{}).Releases()} }
+// emptyClosed has no releases.
+func emptyClosed() *Closed { return &Closed{Releases: state.New(state.Options{}).Releases()} }
 
 func newScheme(t *testing.T) *runtime.Scheme {
 	t.Helper()

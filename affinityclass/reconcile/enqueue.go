@@ -16,24 +16,24 @@ import (
 
 type queue = workqueue.TypedRateLimitingInterface[ctrlreconcile.Request]
 
-// relay passes on names to the controller of an elected replica, and drops them where
+// enqueuer passes on names to the controller of an elected replica, and drops them where
 // there is none: a replica that is elected looks at everything first. It neither blocks
 // nor leaves anything behind when a lease is lost. It is safe for concurrent use.
-type relay struct {
+type enqueuer struct {
 	mu    sync.Mutex
 	queue queue // nil while this replica is not elected
 }
 
-// begin passes on to a queue until ctx ends.
-func (r *relay) begin(ctx context.Context, q queue) {
+// attach passes on to a queue until ctx ends.
+func (r *enqueuer) attach(ctx context.Context, q queue) {
 	r.mu.Lock()
 	r.queue = q
 	r.mu.Unlock()
-	context.AfterFunc(ctx, func() { r.leave(q) })
+	context.AfterFunc(ctx, func() { r.detach(q) })
 }
 
-// leave ends the passing on to a queue, unless another one has taken its place.
-func (r *relay) leave(q queue) {
+// detach ends the passing on to a queue, unless another one has taken its place.
+func (r *enqueuer) detach(q queue) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.queue == q {
@@ -41,8 +41,8 @@ func (r *relay) leave(q queue) {
 	}
 }
 
-// tell passes names on, a while from now.
-func (r *relay) tell(after time.Duration, names ...types.NamespacedName) {
+// enqueue passes names on, a while from now.
+func (r *enqueuer) enqueue(after time.Duration, names ...types.NamespacedName) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.queue == nil {
@@ -59,30 +59,30 @@ func request(name types.NamespacedName) ctrlreconcile.Request {
 
 // Changes tell of changes of the objects of a State: those of classes and exemptions, and
 // those of nodes, which move in or out of every class. It is safe for concurrent use.
-type Changes struct{ classes, exemptions relay }
+type Changes struct{ classes, exemptions enqueuer }
 
-// settle is how long changes of nodes and of releases are gathered before classes are
+// debounceDelay is how long changes of nodes and of releases are gathered before classes are
 // counted: they often change many at a time, and a tenant may change one again and again.
-const settle = time.Second
+const debounceDelay = time.Second
 
 // Changed tells that an object was set or is gone, while the State has these classes.
 func (c *Changes) Changed(kind schema.GroupKind, name types.NamespacedName, classes func() []string) {
 	switch kind {
 	case state.AffinityClass:
-		c.classes.tell(0, name)
+		c.classes.enqueue(0, name)
 	case state.AffinityExemption:
-		c.exemptions.tell(0, name)
+		c.exemptions.enqueue(0, name)
 	case state.Node:
 		for _, class := range classes() {
-			c.classes.tell(settle, types.NamespacedName{Name: class})
+			c.classes.enqueue(debounceDelay, types.NamespacedName{Name: class})
 		}
 	}
 }
 
-// all asks for every object of a kind, as a replica that is elected does first.
-func all[T client.Object](r *relay, s *state.State, kind schema.GroupKind) func(context.Context, queue) error {
+// enqueueAll asks for every object of a kind, as a replica that is elected does first.
+func enqueueAll[T client.Object](r *enqueuer, s *state.State, kind schema.GroupKind) func(context.Context, queue) error {
 	return func(ctx context.Context, q queue) error {
-		r.begin(ctx, q)
+		r.attach(ctx, q)
 		for _, object := range state.Objects[T](s, kind) {
 			q.Add(request(client.ObjectKeyFromObject(object)))
 		}

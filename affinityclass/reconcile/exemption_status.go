@@ -20,15 +20,15 @@ const (
 	Expired = "Expired"
 )
 
-// exemptions reconciles one AffinityExemption at a time.
-type exemptions struct {
+// exemptionReconciler reconciles one AffinityExemption at a time.
+type exemptionReconciler struct {
 	state  *state.State
 	writer client.Client
 	now    func() time.Time
 }
 
 // Reconcile says whether the exemption is in force, and comes back when it ends.
-func (e *exemptions) Reconcile(ctx context.Context, req ctrlreconcile.Request) (ctrlreconcile.Result, error) {
+func (e *exemptionReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Request) (ctrlreconcile.Result, error) {
 	before, found := state.Object[*v1alpha1.AffinityExemption](e.state, state.AffinityExemption, req.NamespacedName)
 	if !found {
 		return ctrlreconcile.Result{}, nil
@@ -44,7 +44,7 @@ func (e *exemptions) Reconcile(ctx context.Context, req ctrlreconcile.Request) (
 }
 
 // condition and the time until it changes; 0 for never.
-func (e *exemptions) condition(exemption *v1alpha1.AffinityExemption) (metav1.Condition, time.Duration) {
+func (e *exemptionReconciler) condition(exemption *v1alpha1.AffinityExemption) (metav1.Condition, time.Duration) {
 	c := metav1.Condition{Type: v1alpha1.ExemptionActive, Status: metav1.ConditionTrue, Reason: InForce,
 		Message: "Pods that fit it pass", ObservedGeneration: exemption.Generation}
 	if exemption.Spec.Expires == nil {

@@ -27,81 +27,81 @@ type Views struct {
 	Placements *Placements   // nil where none are recorded
 	Every      time.Duration // between two looks
 
-	written map[string]string // by namespace, in JSON
-	seen    *policy.Snapshot  // that all is written of
-	whole   time.Time         // when all were last looked at: placements grow old
-	pace    *rate.Limiter
+	written      map[string]string // by namespace, in JSON
+	syncedPolicy *policy.Snapshot  // that all is written of
+	lastFullSync time.Time         // when all were last looked at: placements grow old
+	limiter      *rate.Limiter
 }
 
-// viewsPerSecond is how many are written: after a start there may be one for each namespace.
-const viewsPerSecond = 20
+// writesPerSecond is how many are written: after a start there may be one for each namespace.
+const writesPerSecond = 20
 
-// lookAtAll is how often each is held to what it should be, whatever was told.
-const lookAtAll = time.Hour
+// fullSyncInterval is how often each is held to what it should be, whatever was told.
+const fullSyncInterval = time.Hour
 
 // Run keeps them until ctx ends.
 func (v *Views) Run(ctx context.Context, writer client.Client, log logr.Logger) error {
-	v.begin()
-	look := time.NewTicker(v.Every)
-	defer look.Stop()
-	for said := ""; ; {
-		err := v.look(ctx, writer)
+	v.reset()
+	ticker := time.NewTicker(v.Every)
+	defer ticker.Stop()
+	for lastError := ""; ; {
+		err := v.sync(ctx, writer)
 		if ctx.Err() != nil {
 			return nil
 		}
-		if err != nil && err.Error() != said { // a cluster without the kind says so each time
-			said = err.Error()
-			log.Info("who has rights in one namespace alone is not told now what holds there", "error", said)
+		if err != nil && err.Error() != lastError { // a cluster without the kind says so each time
+			lastError = err.Error()
+			log.Info("who has rights in one namespace alone is not told now what holds there", "error", lastError)
 		}
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-look.C:
+		case <-ticker.C:
 		}
 	}
 }
 
-// begin forgets what another replica may have changed since.
-func (v *Views) begin() {
-	v.written, v.seen, v.pace = nil, nil, rate.NewLimiter(viewsPerSecond, viewsPerSecond)
+// reset forgets what another replica may have changed since.
+func (v *Views) reset() {
+	v.written, v.syncedPolicy, v.limiter = nil, nil, rate.NewLimiter(writesPerSecond, writesPerSecond)
 }
 
-// look writes what changed since the last one.
-func (v *Views) look(ctx context.Context, writer client.Client) error {
+// sync writes what changed since the last one.
+func (v *Views) sync(ctx context.Context, writer client.Client) error {
 	if v.written == nil {
-		if err := v.read(ctx); err != nil {
+		if err := v.loadExisting(ctx); err != nil {
 			return err
 		}
 	}
-	if time.Since(v.whole) > lookAtAll {
-		v.seen, v.whole = nil, time.Now()
+	if time.Since(v.lastFullSync) > fullSyncInterval {
+		v.syncedPolicy, v.lastFullSync = nil, time.Now()
 	}
-	now, placed := v.Policy(), v.Placements.latest()
+	now, placed := v.Policy(), v.Placements.takeChangedNamespaces()
 	var failures []error
-	if now != v.seen {
+	if now != v.syncedPolicy {
 		for namespace := range v.written {
 			if _, governed := now.Namespace(namespace); !governed {
-				failures = append(failures, v.drop(ctx, writer, namespace))
+				failures = append(failures, v.remove(ctx, writer, namespace))
 			}
 		}
 	}
 	for namespace, labels := range now.Governed() {
-		if _, changed := placed[namespace]; now == v.seen && !changed {
+		if _, changed := placed[namespace]; now == v.syncedPolicy && !changed {
 			continue
 		}
-		status := view(now, namespace, labels)
-		status.Placements = v.Placements.of(namespace)
+		status := namespaceStatus(now, namespace, labels)
+		status.Placements = v.Placements.historyOf(namespace)
 		failures = append(failures, v.write(ctx, writer, namespace, status))
 	}
 	err := errors.Join(failures...)
-	if v.seen = now; err != nil {
-		v.seen = nil // all is looked at again: which placements were new is forgotten by now
+	if v.syncedPolicy = now; err != nil {
+		v.syncedPolicy = nil // all is looked at again: which placements were new is forgotten by now
 	}
 	return err
 }
 
-// read learns what the replica before has written. Of other names a tenant may have made any number.
-func (v *Views) read(ctx context.Context) error {
+// loadExisting learns what the replica before has written. Of other names a tenant may have made any number.
+func (v *Views) loadExisting(ctx context.Context) error {
 	list := &v1alpha1.NamespaceAffinityList{}
 	if err := v.Reader.List(ctx, list, client.MatchingFields{"metadata.name": v1alpha1.NamespaceAffinityName}); err != nil {
 		return fmt.Errorf("list NamespaceAffinities: %w", err)
@@ -114,7 +114,7 @@ func (v *Views) read(ctx context.Context) error {
 			return err
 		}
 		v.written[item.Namespace] = string(text)
-		v.Placements.remember(item.Namespace, item.Status.Placements)
+		v.Placements.restoreHistory(item.Namespace, item.Status.Placements)
 	}
 	return nil
 }
@@ -125,7 +125,7 @@ func (v *Views) write(ctx context.Context, writer client.Client, namespace strin
 	if err != nil || known && before == string(text) {
 		return err
 	}
-	if err := v.pace.Wait(ctx); err != nil {
+	if err := v.limiter.Wait(ctx); err != nil {
 		return err
 	}
 	object := &v1alpha1.NamespaceAffinity{Status: status}
@@ -138,7 +138,7 @@ func (v *Views) write(ctx context.Context, writer client.Client, namespace strin
 		err = writer.Create(ctx, object)
 	}
 	switch {
-	case namespaceGoes(err):
+	case isNamespaceGone(err):
 		return nil
 	case err != nil:
 		return fmt.Errorf("write the NamespaceAffinity of %s: %w", namespace, err)
@@ -147,7 +147,7 @@ func (v *Views) write(ctx context.Context, writer client.Client, namespace strin
 	return nil
 }
 
-func (v *Views) drop(ctx context.Context, writer client.Client, namespace string) error {
+func (v *Views) remove(ctx context.Context, writer client.Client, namespace string) error {
 	object := &v1alpha1.NamespaceAffinity{}
 	object.Namespace, object.Name = namespace, v1alpha1.NamespaceAffinityName
 	if err := writer.Delete(ctx, object); client.IgnoreNotFound(err) != nil {
@@ -157,19 +157,19 @@ func (v *Views) drop(ctx context.Context, writer client.Client, namespace string
 	return nil
 }
 
-// shows says whether a namespace may be told the name of an account: of no person, and of no
+// mayShowUsername says whether a namespace may be told the name of an account: of no person, and of no
 // service account of another tenant.
-func shows(now *policy.Snapshot, namespace, name string) bool {
+func mayShowUsername(now *policy.Snapshot, namespace, name string) bool {
 	account, service := strings.CutPrefix(name, "system:serviceaccount:")
 	home, _, _ := strings.Cut(account, ":")
 	return strings.HasPrefix(name, "system:") && (!service || home == namespace || !now.Tenancy(home).Tenant)
 }
 
-// somebody stands for an account whose name a namespace is not told.
-const somebody = "(a user who is not named here)"
+// redactedUsername stands for an account whose name a namespace is not told.
+const redactedUsername = "(a user who is not named here)"
 
-// view is what a namespace may know of a policy.
-func view(now *policy.Snapshot, namespace string, labels policy.Namespace) v1alpha1.NamespaceAffinityStatus {
+// namespaceStatus is what a namespace may know of a policy.
+func namespaceStatus(now *policy.Snapshot, namespace string, labels policy.Namespace) v1alpha1.NamespaceAffinityStatus {
 	tenancy := now.Tenancy(namespace)
 	status := v1alpha1.NamespaceAffinityStatus{
 		Mode: string(labels.Mode), Tenant: tenancy.Tenant, Closed: tenancy.Missing, Restricted: tenancy.Restricted,
@@ -185,8 +185,8 @@ func view(now *policy.Snapshot, namespace string, labels policy.Namespace) v1alp
 			spec.Namespaces = []string{namespace}
 		}
 		for i, name := range spec.Usernames {
-			if !shows(now, namespace, name) {
-				spec.Usernames[i] = somebody
+			if !mayShowUsername(now, namespace, name) {
+				spec.Usernames[i] = redactedUsername
 			}
 		}
 		text, err := json.Marshal(spec)

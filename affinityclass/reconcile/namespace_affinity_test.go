@@ -18,8 +18,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// told is what the people of a namespace are told; empty for nothing.
-func told(t *testing.T, c client.Client, namespace string) string {
+// viewJSON is what the people of a namespace are told; empty for nothing.
+func viewJSON(t *testing.T, c client.Client, namespace string) string {
 	t.Helper()
 	object := &v1alpha1.NamespaceAffinity{}
 	err := c.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: v1alpha1.NamespaceAffinityName}, object)
@@ -36,8 +36,8 @@ func told(t *testing.T, c client.Client, namespace string) string {
 	return string(text)
 }
 
-// viewed is a cluster that selects NamespaceAffinities by name, as every API server does.
-func viewed(t *testing.T) *fake.ClientBuilder {
+// newViewClient is a cluster that selects NamespaceAffinities by name, as every API server does.
+func newViewClient(t *testing.T) *fake.ClientBuilder {
 	t.Helper()
 	return fake.NewClientBuilder().WithScheme(newScheme(t)).
 		WithIndex(&v1alpha1.NamespaceAffinity{}, "metadata.name", func(object client.Object) []string { return []string{object.GetName()} })
@@ -48,12 +48,12 @@ func TestNoNamespaceAffinityOfAnotherNameIsRead(t *testing.T) {
 	ours, theirs := &v1alpha1.NamespaceAffinity{}, &v1alpha1.NamespaceAffinity{}
 	ours.Namespace, ours.Name, theirs.Namespace, theirs.Name = "shop", v1alpha1.NamespaceAffinityName, "shop", "ballast"
 	read := 0
-	c := viewed(t).WithObjects(ours, theirs).WithInterceptorFuncs(interceptor.Funcs{
+	c := newViewClient(t).WithObjects(ours, theirs).WithInterceptorFuncs(interceptor.Funcs{
 		List: func(ctx context.Context, c client.WithWatch, list client.ObjectList, options ...client.ListOption) error {
 			defer func() { read += meta.LenList(list) }()
 			return c.List(ctx, list, options...)
 		}}).Build()
-	if err := (&Views{Reader: c}).read(t.Context()); err != nil || read != 1 {
+	if err := (&Views{Reader: c}).loadExisting(t.Context()); err != nil || read != 1 {
 		t.Errorf("%d are read, %v", read, err)
 	}
 }
@@ -69,42 +69,42 @@ func TestANamespaceIsToldWhatHoldsThereAndNothingOfOthers(t *testing.T) {
 		WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "shop", Allowed: []string{"dc1"}, Default: "dc1"}).
 		WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "hidden", Allowed: []string{"secret"}}).
 		WithExemption(exemption).WithExemption(elsewhere)
-	c := viewed(t).Build()
+	c := newViewClient(t).Build()
 	p := &Placements{Keep: time.Hour}
 	look := func(v *Views) {
 		t.Helper()
-		if err := v.look(t.Context(), c); err != nil {
+		if err := v.sync(t.Context(), c); err != nil {
 			t.Fatal(err)
 		}
 	}
 	first := &Views{Policy: func() *policy.Snapshot { return now }, Reader: c, Placements: p}
-	first.begin()
+	first.reset()
 	look(first)
 	const want = `{"mode":"deny","tenant":true,"restricted":true,"allowedClasses":["dc1"],"defaultClass":"dc1","exemptions":[{"name":"importer","spec":` +
 		`{"usernames":["(a user who is not named here)","system:serviceaccount:cdi:cdi-sa","(a user who is not named here)"],"namespaces":["tenant-shop"],"reason":"disks"}}]}`
-	if got := told(t, c, "tenant-shop"); got != want {
+	if got := viewJSON(t, c, "tenant-shop"); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 
 	record := placement.Record{Namespace: "tenant-shop", Pod: "web-0", UID: "u", At: time.Now().UTC().Format(time.RFC3339), Node: "n1", Outcome: placement.CouldNot, Why: "node-hidden would rank above all", Best: []string{"node-hidden"}}
-	p.recent.add(&record)
+	p.history.add(&record)
 	busy := interceptor.NewClient(c, interceptor.Funcs{Patch: func(context.Context, client.WithWatch, client.Object, client.Patch, ...client.PatchOption) error {
 		return errors.New("busy")
 	}})
-	if err := first.look(t.Context(), busy); err == nil {
+	if err := first.sync(t.Context(), busy); err == nil {
 		t.Error("a write that failed is not told")
 	}
 	look(first) // and is made up for
-	got := told(t, c, "tenant-shop")
+	got := viewJSON(t, c, "tenant-shop")
 	if !strings.Contains(got, `"pod":"web-0"`) || strings.Contains(got, "hidden") {
 		t.Errorf("after a Pod was placed: %s", got)
 	}
 
 	now = now.WithoutNamespace("tenant-hidden")
 	next := &Views{Policy: first.Policy, Reader: c, Placements: &Placements{Keep: time.Hour}} // another replica is elected
-	next.begin()
+	next.reset()
 	look(next)
-	if left := told(t, c, "tenant-hidden"); left != "" || told(t, c, "tenant-shop") != got {
-		t.Errorf("after another replica was elected: %s\nand of a namespace that is governed no more: %s", told(t, c, "tenant-shop"), left)
+	if left := viewJSON(t, c, "tenant-hidden"); left != "" || viewJSON(t, c, "tenant-shop") != got {
+		t.Errorf("after another replica was elected: %s\nand of a namespace that is governed no more: %s", viewJSON(t, c, "tenant-shop"), left)
 	}
 }

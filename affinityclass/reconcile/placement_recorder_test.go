@@ -25,8 +25,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// recording is what records placements of a cluster of these nodes, where shop is governed.
-func recording(t *testing.T, nodes int) (*Placements, client.Client) {
+// newRecorder is what records placements of a cluster of these nodes, where shop is governed.
+func newRecorder(t *testing.T, nodes int) (*Placements, client.Client) {
 	t.Helper()
 	s := state.New(state.Options{Extent: state.Previews, Whole: []schema.GroupKind{state.Node}})
 	class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: "dc1"}}
@@ -48,16 +48,16 @@ func recording(t *testing.T, nodes int) (*Placements, client.Client) {
 	return &Placements{State: s, Reader: c, Namespace: "affinity-system", Keep: time.Hour, Every: time.Millisecond}, c
 }
 
-// bound is a Pod that the scheduler just placed.
-func bound(namespace, name, node string) *corev1.Pod {
+// boundPod is a Pod that the scheduler just placed.
+func boundPod(namespace, name, node string) *corev1.Pod {
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, UID: types.UID(name), Labels: map[string]string{policy.ClassLabel: "dc1"}}}
 	pod.Spec.NodeName = node
 	pod.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodScheduled, Status: corev1.ConditionTrue}}
 	return pod
 }
 
-// kept are the records that are stored.
-func kept(t *testing.T, c client.Client) (found []placement.Record) {
+// storedRecords are the records that are stored.
+func storedRecords(t *testing.T, c client.Client) (found []placement.Record) {
 	t.Helper()
 	var list corev1.ConfigMapList
 	if err := c.List(t.Context(), &list); err != nil {
@@ -65,7 +65,7 @@ func kept(t *testing.T, c client.Client) (found []placement.Record) {
 	}
 	for i := range list.Items {
 		for line := range strings.Lines(list.Items[i].Data[placement.RecordsKey]) {
-			if len(line) > recordSize+1 {
+			if len(line) > targetRecordBytes+1 {
 				t.Errorf("a record of %d bytes", len(line))
 			}
 			var r placement.Record
@@ -79,29 +79,29 @@ func kept(t *testing.T, c client.Client) (found []placement.Record) {
 }
 
 func TestOnlyTheElectedReplicaRecordsAndItWritesWhatIsLeft(t *testing.T) {
-	p, c := recording(t, 200)
+	p, c := newRecorder(t, 200)
 	p.Every = time.Hour
-	p.Bound(bound("shop", "early", "node-000"))
+	p.Bound(boundPod("shop", "early", "node-000"))
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error)
 	go func() { ended <- p.Run(ctx, c, logr.Discard()) }()
 	for elected := false; !elected; time.Sleep(time.Millisecond) {
 		p.mu.Lock()
-		elected = p.busy != nil
+		elected = p.workTime != nil
 		p.mu.Unlock()
 	}
-	p.Bound(bound("shop", "inside", "node-000"))
-	p.Bound(bound("shop", "outside", "node-001"))
-	p.Bound(bound("elsewhere", "free", "node-001"))
-	named := bound("shop", "named", "node-001")
+	p.Bound(boundPod("shop", "inside", "node-000"))
+	p.Bound(boundPod("shop", "outside", "node-001"))
+	p.Bound(boundPod("elsewhere", "free", "node-001"))
+	named := boundPod("shop", "named", "node-001")
 	named.Status.Conditions = nil
 	p.Bound(named)
 	cancel()
 	if err := <-ended; err != nil {
 		t.Fatal(err)
 	}
-	p.Bound(bound("shop", "late", "node-000"))
-	got := kept(t, c)
+	p.Bound(boundPod("shop", "late", "node-000"))
+	got := storedRecords(t, c)
 	if len(got) != 2 || got[0].Pod != "inside" || got[0].Outside || got[1].Pod != "outside" || !got[1].Outside {
 		t.Fatalf("got %+v", got)
 	}
@@ -112,30 +112,30 @@ func TestOnlyTheElectedReplicaRecordsAndItWritesWhatIsLeft(t *testing.T) {
 
 // The API server gives a Pod the labels of its binding, and does not look at them.
 func TestALabelOfAnyLengthKeepsNobodysRecordFromBeingStored(t *testing.T) {
-	p, c := recording(t, 1)
-	p.elect(rate.NewLimiter(rate.Inf, recordingBurst))
-	long := bound("shop", "long", "node-000")
+	p, c := newRecorder(t, 1)
+	p.setWorkTime(rate.NewLimiter(rate.Inf, workMicrosBurst))
+	long := boundPod("shop", "long", "node-000")
 	long.Labels[policy.ClassLabel] = strings.Repeat("x", corev1.MaxSecretSize) // as much as a ConfigMap holds
 	p.Bound(long)
-	p.Bound(bound("shop", "next", "node-000"))
-	if p.lost != 1 || len(p.of("shop")) != 1 {
-		t.Errorf("%d Pods are lost, and %d shown to their namespace", p.lost, len(p.of("shop")))
+	p.Bound(boundPod("shop", "next", "node-000"))
+	if p.lost != 1 || len(p.historyOf("shop")) != 1 {
+		t.Errorf("%d Pods are lost, and %d shown to their namespace", p.lost, len(p.historyOf("shop")))
 	}
-	if err := p.write(t.Context(), c); err != nil {
+	if err := p.flush(t.Context(), c); err != nil {
 		t.Fatal(err)
 	}
-	if got := kept(t, c); len(got) != 1 || got[0].Pod != "next" {
+	if got := storedRecords(t, c); len(got) != 1 || got[0].Pod != "next" {
 		t.Errorf("%d records", len(got))
 	}
 }
 
 func TestRecordsEnd(t *testing.T) {
-	p, c := recording(t, 1)
+	p, c := newRecorder(t, 1)
 	for name, at := range map[string]time.Time{"old": time.Now().Add(-2 * time.Hour), "new": time.Now(), "older": time.Now().Add(-time.Minute)} {
-		object := p.records([]string{"{}"}, 0)
+		object := p.newConfigMap([]string{"{}"}, 0)
 		object.Name, object.CreationTimestamp = name, metav1.NewTime(at)
 		if name == "new" {
-			object.Annotations[placement.RecordsAnnotation] = fmt.Sprint(recordsKept)
+			object.Annotations[placement.RecordsAnnotation] = fmt.Sprint(maxStoredRecords)
 		}
 		if err := c.Create(t.Context(), object); err != nil {
 			t.Fatal(err)
@@ -145,7 +145,7 @@ func TestRecordsEnd(t *testing.T) {
 	if err := c.Create(t.Context(), other); err != nil {
 		t.Fatal(err)
 	}
-	if err := p.expire(t.Context(), c); err != nil {
+	if err := p.deleteExpired(t.Context(), c); err != nil {
 		t.Fatal(err)
 	}
 	var left corev1.ConfigMapList
@@ -162,17 +162,17 @@ func TestAHundredThousandPodsTakeBoundedMemory(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: records 100,000 Pods to measure the heap")
 	}
-	p, _ := recording(t, 100)
-	p.elect(newBusy())
+	p, _ := newRecorder(t, 100)
+	p.setWorkTime(newWorkTimeLimiter())
 	before := heap()
 	began := time.Now()
 	for i := range 100_000 {
-		p.Bound(bound("shop", fmt.Sprintf("web-%06d", i), "node-000"))
+		p.Bound(boundPod("shop", fmt.Sprintf("web-%06d", i), "node-000"))
 	}
 	took, size := time.Since(began), heap()-before
-	t.Logf("100,000 Pods on 100 nodes: %d records wait, %d Pods lost, %.1f MiB, %s", len(p.waiting), p.lost, float64(size)/(1<<20), took)
-	if len(p.waiting)+p.lost != 100_000 || len(p.waiting) > mostWaiting || size > mostWaiting*recordSize*5/4 {
-		t.Errorf("%d recorded, %d lost, %d bytes", len(p.waiting), p.lost, size)
+	t.Logf("100,000 Pods on 100 nodes: %d records wait, %d Pods lost, %.1f MiB, %s", len(p.pending), p.lost, float64(size)/(1<<20), took)
+	if len(p.pending)+p.lost != 100_000 || len(p.pending) > maxPendingRecords || size > maxPendingRecords*targetRecordBytes*5/4 {
+		t.Errorf("%d recorded, %d lost, %d bytes", len(p.pending), p.lost, size)
 	}
 }
 

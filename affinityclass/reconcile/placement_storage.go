@@ -18,14 +18,14 @@ import (
 )
 
 const (
-	recordsInOne = 500     // a ConfigMap holds a MiB
-	recordsKept  = 100_000 // of all, the latest
-	lastWrite    = 5 * time.Second
+	maxRecordsPerConfigMap = 500     // a ConfigMap holds a MiB
+	maxStoredRecords       = 100_000 // of all, the latest
+	finalFlushTimeout      = 5 * time.Second
 )
 
 // Run records until ctx ends, and writes what is left then.
 func (p *Placements) Run(ctx context.Context, writer client.Client, log logr.Logger) error {
-	p.elect(newBusy())
+	p.setWorkTime(newWorkTimeLimiter())
 	write, expire := time.NewTicker(p.Every), time.NewTicker(min(p.Keep, time.Hour))
 	defer write.Stop()
 	defer expire.Stop()
@@ -33,14 +33,14 @@ func (p *Placements) Run(ctx context.Context, writer client.Client, log logr.Log
 		var err error
 		select {
 		case <-ctx.Done():
-			p.elect(nil)
-			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastWrite)
+			p.setWorkTime(nil)
+			last, cancel := context.WithTimeout(context.WithoutCancel(ctx), finalFlushTimeout)
 			defer cancel()
-			return p.write(last, writer)
+			return p.flush(last, writer)
 		case <-write.C:
-			err = p.write(ctx, writer)
+			err = p.flush(ctx, writer)
 		case <-expire.C:
-			err = p.expire(ctx, writer)
+			err = p.deleteExpired(ctx, writer)
 		}
 		if err != nil && ctx.Err() == nil {
 			log.Info("records of placements are not kept now", "error", err.Error())
@@ -48,33 +48,33 @@ func (p *Placements) Run(ctx context.Context, writer client.Client, log logr.Log
 	}
 }
 
-func newBusy() *rate.Limiter { return rate.NewLimiter(recordingShare, recordingBurst) }
+func newWorkTimeLimiter() *rate.Limiter { return rate.NewLimiter(workMicrosPerSecond, workMicrosBurst) }
 
-func (p *Placements) elect(busy *rate.Limiter) {
+func (p *Placements) setWorkTime(limiter *rate.Limiter) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.busy = busy
+	p.workTime = limiter
 }
 
-// write stores what waits, in ConfigMaps that never change. What cannot be stored waits on.
-func (p *Placements) write(ctx context.Context, writer client.Client) error {
+// flush stores what waits, in ConfigMaps that never change. What cannot be stored waits on.
+func (p *Placements) flush(ctx context.Context, writer client.Client) error {
 	for {
 		p.mu.Lock()
-		next, lost := p.waiting[:min(len(p.waiting), recordsInOne)], p.lost
+		next, lost := p.pending[:min(len(p.pending), maxRecordsPerConfigMap)], p.lost
 		p.mu.Unlock()
 		if len(next) == 0 && lost == 0 {
 			return nil
 		}
-		if err := writer.Create(ctx, p.records(next, lost)); err != nil {
+		if err := writer.Create(ctx, p.newConfigMap(next, lost)); err != nil {
 			return fmt.Errorf("store %d records of placements: %w", len(next), err)
 		}
 		p.mu.Lock()
-		p.waiting, p.lost = slices.Clone(p.waiting[len(next):]), p.lost-lost
+		p.pending, p.lost = slices.Clone(p.pending[len(next):]), p.lost-lost
 		p.mu.Unlock()
 	}
 }
 
-func (p *Placements) records(lines []string, lost int) *corev1.ConfigMap {
+func (p *Placements) newConfigMap(lines []string, lost int) *corev1.ConfigMap {
 	return &corev1.ConfigMap{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace: p.Namespace, GenerateName: "placements-",
@@ -88,8 +88,8 @@ func (p *Placements) records(lines []string, lost int) *corev1.ConfigMap {
 	}
 }
 
-// expire deletes the records that are too old, or too many.
-func (p *Placements) expire(ctx context.Context, writer client.Client) error {
+// deleteExpired deletes the records that are too old, or too many.
+func (p *Placements) deleteExpired(ctx context.Context, writer client.Client) error {
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("ConfigMapList"))
 	if err := p.Reader.List(ctx, list, client.InNamespace(p.Namespace), client.MatchingLabels{placement.RecordsLabel: "true"}); err != nil {
@@ -102,7 +102,7 @@ func (p *Placements) expire(ctx context.Context, writer client.Client) error {
 	for i := range list.Items {
 		item := &list.Items[i]
 		count, _ := strconv.Atoi(item.Annotations[placement.RecordsAnnotation]) // 0 of what somebody else wrote
-		if kept += count; kept <= recordsKept && time.Since(item.CreationTimestamp.Time) < p.Keep {
+		if kept += count; kept <= maxStoredRecords && time.Since(item.CreationTimestamp.Time) < p.Keep {
 			continue
 		}
 		gone := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: item.Namespace, Name: item.Name}}

@@ -27,17 +27,17 @@ type Reports struct {
 	Every  time.Duration // between the end of one audit and the next
 }
 
-// auditAgain is how soon an audit is asked for that could not begin.
-const auditAgain = 5 * time.Second
+// auditRetryInterval is how soon an audit is asked for that could not begin.
+const auditRetryInterval = 5 * time.Second
 
 // Run keeps them until ctx ends.
 func (r *Reports) Run(ctx context.Context, writer client.Client, log logr.Logger) error {
-	for said := ""; ; {
-		pause, err := r.renew(ctx, writer)
-		if ctx.Err() == nil && err != nil && err.Error() != said { // a cluster without the kind says so each time
+	for lastError := ""; ; {
+		pause, err := r.sync(ctx, writer)
+		if ctx.Err() == nil && err != nil && err.Error() != lastError { // a cluster without the kind says so each time
 			log.Info("PolicyReports do not tell all now", "error", err.Error())
 		}
-		said = fmt.Sprint(err)
+		lastError = fmt.Sprint(err)
 		select {
 		case <-ctx.Done():
 			return nil
@@ -46,22 +46,22 @@ func (r *Reports) Run(ctx context.Context, writer client.Client, log logr.Logger
 	}
 }
 
-// renew writes each report, whoever may have changed it since, and deletes those of namespaces
+// sync writes each report, whoever may have changed it since, and deletes those of namespaces
 // that are governed no more. It says how long there is until the next time.
-func (r *Reports) renew(ctx context.Context, writer client.Client) (time.Duration, error) {
+func (r *Reports) sync(ctx context.Context, writer client.Client) (time.Duration, error) {
 	before := &metav1.PartialObjectMetadataList{}
 	before.SetGroupVersionKind(audit.PolicyReportKind)
 	if err := r.Reader.List(ctx, before, client.MatchingFields{"metadata.name": audit.ReportName}); err != nil {
 		return min(r.Every, time.Minute), fmt.Errorf("list PolicyReports: %w", err)
 	}
 	var failed error
-	pace, wanted := rate.NewLimiter(viewsPerSecond, viewsPerSecond), map[string]bool{}
+	limiter, wanted := rate.NewLimiter(writesPerSecond, writesPerSecond), map[string]bool{}
 	err := r.Audit(ctx, func(report *audit.PolicyReport, unread error) {
 		wanted[report.Metadata.Namespace] = true
-		failed = cmp.Or(failed, pace.Wait(ctx), applyReport(ctx, writer, report), unread)
+		failed = cmp.Or(failed, limiter.Wait(ctx), applyReport(ctx, writer, report), unread)
 	})
 	if err != nil {
-		return min(r.Every, auditAgain), err
+		return min(r.Every, auditRetryInterval), err
 	}
 	for i := range before.Items {
 		if old := &before.Items[i]; !wanted[old.Namespace] {
@@ -81,13 +81,13 @@ func applyReport(ctx context.Context, writer client.Client, report *audit.Policy
 	if err == nil {
 		err = writer.Apply(ctx, client.ApplyConfigurationFromUnstructured(object), client.FieldOwner(audit.ReportName), client.ForceOwnership)
 	}
-	if err != nil && !namespaceGoes(err) {
+	if err != nil && !isNamespaceGone(err) {
 		return fmt.Errorf("write the PolicyReport of %s: %w", report.Metadata.Namespace, err)
 	}
 	return nil
 }
 
-// namespaceGoes says whether a write failed for that.
-func namespaceGoes(err error) bool {
+// isNamespaceGone says whether a write failed for that.
+func isNamespaceGone(err error) bool {
 	return apierrors.IsNotFound(err) && !meta.IsNoMatchError(err) || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause)
 }

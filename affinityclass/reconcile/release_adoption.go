@@ -22,19 +22,19 @@ type Adoption struct {
 	Deliveries delivery.Config
 }
 
-// adoptAgain is the longest that a release which awaits its class is left alone: whether
+// underivedInterval is the longest that a release which awaits its class is left alone: whether
 // webhooks are there again nobody tells. Looking costs no call.
-const adoptAgain = 30 * time.Second
+const underivedInterval = 30 * time.Second
 
-// takeAgain is how often it is asked whether a release without a class names one by now in what
+// valuesFromInterval is how often it is asked whether a release without a class names one by now in what
 // it takes values from: nobody watches ConfigMaps. Asking is a dry run of touching it.
-const takeAgain = 5 * time.Minute
+const valuesFromInterval = 5 * time.Minute
 
-// awaitAgain is the same for a release whose Pods are refused until it is known: Flux tries
+// unresolvedInterval is the same for a release whose Pods are refused until it is known: Flux tries
 // to install it as soon as it can, and then its chart is to have the class.
-const awaitAgain = 5 * time.Second
+const unresolvedInterval = 5 * time.Second
 
-func (a *Adoption) each(visit func(*lineage.Object)) {
+func (a *Adoption) forEachCandidate(visit func(*lineage.Object)) {
 	if a == nil {
 		return
 	}
@@ -54,8 +54,8 @@ func (a *Adoption) underived(release *lineage.Object) bool {
 	return governed
 }
 
-// mayTake says whether the release may name a class where only admission reads it.
-func (a *Adoption) mayTake(release *lineage.Object) bool {
+// mayUseValuesFrom says whether the release may name a class where only admission reads it.
+func (a *Adoption) mayUseValuesFrom(release *lineage.Object) bool {
 	return a != nil && a.Policy().MayTake(release, a.Deliveries.Reads())
 }
 
@@ -66,7 +66,7 @@ func (a *Adoption) mayDiffer(release *lineage.Object) bool {
 		return false
 	}
 	_, governed := a.Policy().Namespace(release.Namespace)
-	return a.mayTake(release) || governed && release.Labels[policy.ClassLabel] != "" &&
+	return a.mayUseValuesFrom(release) || governed && release.Labels[policy.ClassLabel] != "" &&
 		a.Deliveries.Differs(release.Release.Chart, release.Annotations, release.Release.Given)
 }
 
@@ -81,32 +81,32 @@ func (c *Children) Namespace(name string) {
 			found = append(found, nameOf(release))
 		}
 	}
-	c.tell(settle, found...) // the policy is told of the namespace after this
+	c.enqueue(debounceDelay, found...) // the policy is told of the namespace after this
 }
 
-// awaits is the release itself where admission would derive what it lacks.
-func (a *Adoption) awaits(release *lineage.Object) []*lineage.Object {
+// derivable is the release itself where admission would derive what it lacks.
+func (a *Adoption) derivable(release *lineage.Object) []*lineage.Object {
 	if a == nil || !a.Policy().Awaits(release) {
 		return nil
 	}
 	return []*lineage.Object{release}
 }
 
-// pause is when to look again at a release that is underived, no later than next: its class
+// recheckDelay is when to look again at a release that is underived, no later than next: its class
 // may not exist yet, or not be allowed. 0 for any other release.
-func (a *Adoption) pause(release *lineage.Object, next time.Duration) time.Duration {
+func (a *Adoption) recheckDelay(release *lineage.Object, next time.Duration) time.Duration {
 	switch {
 	case a.underived(release):
-		return min(next, adoptAgain)
-	case a.mayTake(release) && awaited(release):
-		return awaitAgain
-	case a.mayTake(release):
-		return takeAgain
+		return min(next, underivedInterval)
+	case a.mayUseValuesFrom(release) && isUnresolved(release):
+		return unresolvedInterval
+	case a.mayUseValuesFrom(release):
+		return valuesFromInterval
 	}
 	return 0
 }
 
-func awaited(release *lineage.Object) bool {
+func isUnresolved(release *lineage.Object) bool {
 	derived := policy.OfRelease(release)
 	return derived.Awaited()
 }

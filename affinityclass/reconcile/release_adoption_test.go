@@ -16,8 +16,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// adopting has a cluster's releases derived by a policy that may change.
-func adopting(c *cluster, now *policy.Snapshot) {
+// enableAdoption has a cluster's releases derived by a policy that may change.
+func enableAdoption(c *cluster, now *policy.Snapshot) {
 	all := func() []*lineage.Object {
 		var found []*lineage.Object
 		for _, release := range c.releases {
@@ -25,10 +25,10 @@ func adopting(c *cluster, now *policy.Snapshot) {
 		}
 		return found
 	}
-	c.told.Adopt = &Adoption{All: all, In: func([]string) []*lineage.Object { return all() }, Policy: func() *policy.Snapshot { return now }}
+	c.children.Adopt = &Adoption{All: all, In: func([]string) []*lineage.Object { return all() }, Policy: func() *policy.Snapshot { return now }}
 }
 
-func named(drawn, class string) *lineage.Object {
+func releaseWithClass(drawn, class string) *lineage.Object {
 	object := release(drawn)
 	object.Release.Class = class
 	return object
@@ -42,13 +42,13 @@ func dc1() *policy.Snapshot {
 
 func TestWhoIsElectedLooksAtEveryReleaseThatIsNotDerived(t *testing.T) {
 	c, _ := newCluster("shop/web dc1")
-	c.releases[web.NamespacedName] = named("shop/web", "dc1")
-	adopting(c, dc1().WithNamespace("shop", policy.Namespace{Mode: policy.Deny}))
+	c.releases[web.NamespacedName] = releaseWithClass("shop/web", "dc1")
+	enableAdoption(c, dc1().WithNamespace("shop", policy.Namespace{Mode: policy.Deny}))
 	q := newQueue(t)
-	if err := c.told.feed(t.Context(), q); err != nil {
+	if err := c.children.start(t.Context(), q); err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff([]string{"shop/web"}, waiting(q)); diff != "" {
+	if diff := cmp.Diff([]string{"shop/web"}, drainQueue(q)); diff != "" {
 		t.Errorf("looked at (-want +got):\n%s", diff)
 	}
 }
@@ -62,17 +62,17 @@ func TestAReleaseThatWasStoredUnaskedIsTouchedUntilItIsDerived(t *testing.T) {
 		touches int
 		again   time.Duration
 	}{
-		{"in a governed namespace", dc1().WithNamespace("shop", governed), named("shop/web", "dc1"), 1, time.Second},
-		{"not elsewhere", dc1(), named("shop/web", "dc1"), 0, 0},
-		{"not before its class is there", policy.New().WithNamespace("shop", governed), named("shop/web", "dc1"), 0, adoptAgain},
+		{"in a governed namespace", dc1().WithNamespace("shop", governed), releaseWithClass("shop/web", "dc1"), 1, time.Second},
+		{"not elsewhere", dc1(), releaseWithClass("shop/web", "dc1"), 0, 0},
+		{"not before its class is there", policy.New().WithNamespace("shop", governed), releaseWithClass("shop/web", "dc1"), 0, underivedInterval},
 		{"nor one that names none", dc1().WithNamespace("shop", governed), release("shop/web"), 0, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			c, _ := newCluster()
-			c.deaf = true
+			c.ignoreTouches = true
 			c.releases[web.NamespacedName] = tt.release
-			adopting(c, tt.policy)
-			result, err := c.told.toucher(c).Reconcile(t.Context(), web)
+			enableAdoption(c, tt.policy)
+			result, err := c.children.newResyncReconciler(c).Reconcile(t.Context(), web)
 			if err != nil || len(c.patches) != tt.touches || result.RequeueAfter != tt.again {
 				t.Errorf("%d touches, the next look in %s, %v", len(c.patches), result.RequeueAfter, err)
 			}
@@ -82,13 +82,13 @@ func TestAReleaseThatWasStoredUnaskedIsTouchedUntilItIsDerived(t *testing.T) {
 
 func TestWebhooksThatAreThereAgainAreNoticedSoon(t *testing.T) {
 	c, _ := newCluster()
-	c.deaf = true
-	c.releases[web.NamespacedName] = named("shop/web", "dc1")
-	adopting(c, dc1().WithNamespace("shop", policy.Namespace{Mode: policy.Deny}))
-	toucher := c.told.toucher(c)
+	c.ignoreTouches = true
+	c.releases[web.NamespacedName] = releaseWithClass("shop/web", "dc1")
+	enableAdoption(c, dc1().WithNamespace("shop", policy.Namespace{Mode: policy.Deny}))
+	toucher := c.children.newResyncReconciler(c)
 	for range 12 {
 		result, err := toucher.Reconcile(t.Context(), web)
-		if err != nil || result.RequeueAfter > adoptAgain || result.RequeueAfter == 0 {
+		if err != nil || result.RequeueAfter > underivedInterval || result.RequeueAfter == 0 {
 			t.Fatalf("the next look is in %s, %v", result.RequeueAfter, err)
 		}
 	}
@@ -97,13 +97,13 @@ func TestWebhooksThatAreThereAgainAreNoticedSoon(t *testing.T) {
 func TestAClassInAConfigMapIsSeenWithoutAWrite(t *testing.T) {
 	for class, touches := range map[string]int{"": 0, "dc1": 1} {
 		c, _ := newCluster()
-		c.deaf, c.taken = true, class
+		c.ignoreTouches, c.valuesFromClass = true, class
 		object := release("shop/web")
 		object.Release.TakesFrom = []string{"ConfigMap"}
 		c.releases[web.NamespacedName] = object
-		adopting(c, dc1().WithNamespace("shop", policy.Namespace{Mode: policy.Deny}))
-		result, err := c.told.toucher(c).Reconcile(t.Context(), web)
-		if err != nil || len(c.patches) != touches || result.RequeueAfter != takeAgain {
+		enableAdoption(c, dc1().WithNamespace("shop", policy.Namespace{Mode: policy.Deny}))
+		result, err := c.children.newResyncReconciler(c).Reconcile(t.Context(), web)
+		if err != nil || len(c.patches) != touches || result.RequeueAfter != valuesFromInterval {
 			t.Errorf("class %q: %d touches, the next look in %s, %v", class, len(c.patches), result.RequeueAfter, err)
 		}
 	}
@@ -113,11 +113,11 @@ func TestAClassInWhatIsNotReadIsNotAskedFor(t *testing.T) {
 	c, _ := newCluster()
 	object := release("shop/web")
 	object.Release.TakesFrom = []string{"Secret"}
-	c.releases[web.NamespacedName], c.taken = object, "dc1"
-	adopting(c, dc1().WithNamespace("shop", policy.Namespace{Mode: policy.Deny}))
-	result, err := c.told.toucher(c).Reconcile(t.Context(), web)
-	if err != nil || c.trials != 0 || result.RequeueAfter != 0 {
-		t.Errorf("%d trials, the next look in %s, %v", c.trials, result.RequeueAfter, err)
+	c.releases[web.NamespacedName], c.valuesFromClass = object, "dc1"
+	enableAdoption(c, dc1().WithNamespace("shop", policy.Namespace{Mode: policy.Deny}))
+	result, err := c.children.newResyncReconciler(c).Reconcile(t.Context(), web)
+	if err != nil || c.dryRuns != 0 || result.RequeueAfter != 0 {
+		t.Errorf("%d trials, the next look in %s, %v", c.dryRuns, result.RequeueAfter, err)
 	}
 }
 
@@ -136,8 +136,8 @@ func TestTrialsHoldNobodyUp(t *testing.T) {
 		for i := range many {
 			now = now.WithNamespace(fmt.Sprintf("r%d", i), policy.Namespace{Mode: policy.Deny})
 		}
-		adopting(c, now)
-		start, toucher := time.Now(), c.told.toucher(c)
+		enableAdoption(c, now)
+		start, toucher := time.Now(), c.children.newResyncReconciler(c)
 		var last time.Duration
 		again := map[types.NamespacedName]time.Duration{}
 		for name := range c.releases {
@@ -148,19 +148,19 @@ func TestTrialsHoldNobodyUp(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			last, again[name] = max(last, result.RequeueAfter%takeAgain), result.RequeueAfter
+			last, again[name] = max(last, result.RequeueAfter%valuesFromInterval), result.RequeueAfter
 		}
 		if _, err := toucher.Reconcile(t.Context(), web); err != nil || len(c.patches) != 1 || time.Since(start) != 0 {
 			t.Errorf("%d touches after %s, %v", len(c.patches), time.Since(start), err)
 		}
-		if want := (many - trialsPerSecond) * time.Second / trialsPerSecond; last != want {
+		if want := (many - dryRunsPerSecond) * time.Second / dryRunsPerSecond; last != want {
 			t.Errorf("the last has its turn in %s, want %s", last, want)
 		}
 		var all sync.WaitGroup
 		var one sync.Mutex // who reconciles
 		for name, after := range again {
 			all.Go(func() {
-				for after < takeAgain {
+				for after < valuesFromInterval {
 					time.Sleep(after)
 					one.Lock()
 					result, err := toucher.Reconcile(t.Context(), request(name))
@@ -172,8 +172,8 @@ func TestTrialsHoldNobodyUp(t *testing.T) {
 			})
 		}
 		all.Wait()
-		if took := time.Since(start); took > last+time.Second || c.trials != many {
-			t.Errorf("%d of %d were tried in %s", c.trials, many, took)
+		if took := time.Since(start); took > last+time.Second || c.dryRuns != many {
+			t.Errorf("%d of %d were tried in %s", c.dryRuns, many, took)
 		}
 	})
 }
@@ -195,15 +195,15 @@ func TestAnotherDeliveryReachesWhatIsThere(t *testing.T) {
 			c, _ := newCluster("shop/web dc1")
 			object := c.releases[web.NamespacedName]
 			object.Release.Chart, object.Release.Given = "traefik", true
-			c.deaf, c.changed = true, tt.changed
-			adopting(c, dc1().WithNamespace("shop", policy.Namespace{Mode: policy.Deny}))
-			c.told.Adopt.Deliveries = tt.config
+			c.ignoreTouches, c.changed = true, tt.changed
+			enableAdoption(c, dc1().WithNamespace("shop", policy.Namespace{Mode: policy.Deny}))
+			c.children.Adopt.Deliveries = tt.config
 			q := newQueue(t)
-			if err := c.told.feed(t.Context(), q); err != nil || (len(waiting(q)) > 0) != (tt.trials > 0) {
-				t.Errorf("who is elected looks at %s, %v", waiting(q), err)
+			if err := c.children.start(t.Context(), q); err != nil || (len(drainQueue(q)) > 0) != (tt.trials > 0) {
+				t.Errorf("who is elected looks at %s, %v", drainQueue(q), err)
 			}
-			if _, err := c.told.toucher(c).Reconcile(t.Context(), web); err != nil || c.trials != tt.trials || len(c.patches) != tt.touches {
-				t.Errorf("%d trials, %d touches, %v", c.trials, len(c.patches), err)
+			if _, err := c.children.newResyncReconciler(c).Reconcile(t.Context(), web); err != nil || c.dryRuns != tt.trials || len(c.patches) != tt.touches {
+				t.Errorf("%d trials, %d touches, %v", c.dryRuns, len(c.patches), err)
 			}
 		})
 	}
@@ -215,9 +215,9 @@ func TestAReleaseThatAwaitsItsClassIsTriedOften(t *testing.T) {
 	object := release("shop/web")
 	object.Annotations = map[string]string{policy.SourceAnnotation: string(policy.Taken)}
 	c.releases[web.NamespacedName] = object
-	adopting(c, dc1().WithNamespace("shop", policy.Namespace{Mode: policy.Deny}))
-	result, err := c.told.toucher(c).Reconcile(t.Context(), web)
-	if err != nil || c.trials != 1 || len(c.patches) != 0 || result.RequeueAfter != awaitAgain {
-		t.Errorf("%d trials, %d touches, the next look in %s, %v", c.trials, len(c.patches), result.RequeueAfter, err)
+	enableAdoption(c, dc1().WithNamespace("shop", policy.Namespace{Mode: policy.Deny}))
+	result, err := c.children.newResyncReconciler(c).Reconcile(t.Context(), web)
+	if err != nil || c.dryRuns != 1 || len(c.patches) != 0 || result.RequeueAfter != unresolvedInterval {
+		t.Errorf("%d trials, %d touches, the next look in %s, %v", c.dryRuns, len(c.patches), result.RequeueAfter, err)
 	}
 }

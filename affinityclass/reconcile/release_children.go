@@ -21,7 +21,7 @@ type Releases interface {
 // own class. It is told of every change of a release on every replica, and passes it on
 // only where a replica is elected. It is safe for concurrent use.
 type Children struct {
-	relay
+	enqueuer
 	releases Releases
 	// Adopt finds releases that were stored where no admission was asked; without it none
 	// is derived.
@@ -38,14 +38,14 @@ func (c *Children) Changed(before, after *lineage.Object) {
 		return // what is gone has no class to hand on, and needs none
 	}
 	moved := before == nil || before.Labels[policy.ClassLabel] != after.Labels[policy.ClassLabel]
-	if moved || policy.Underived(after) || awaited(after) {
-		c.tell(0, nameOf(after))
+	if moved || policy.Underived(after) || isUnresolved(after) {
+		c.enqueue(0, nameOf(after))
 	}
 	// A part may have been admitted while its parent changed: then it is told of only
 	// after the parent.
 	parent, part := lineage.FluxRelease(after)
 	if was, _ := lineage.FluxRelease(before); part && (moved || parent != was) {
-		c.tell(0, parent)
+		c.enqueue(0, parent)
 	}
 }
 
@@ -53,41 +53,41 @@ func nameOf(release *lineage.Object) types.NamespacedName {
 	return types.NamespacedName{Namespace: release.Namespace, Name: release.Name}
 }
 
-// feed is the source of the controller: every parent first, then those that
+// start is the source of the controller: every parent first, then those that
 // changed, until ctx ends.
-func (c *Children) feed(ctx context.Context, q queue) error {
-	c.begin(ctx, q)
+func (c *Children) start(ctx context.Context, q queue) error {
+	c.attach(ctx, q)
 	for _, parent := range c.releases.Parents() {
 		q.Add(request(parent))
 	}
-	c.Adopt.each(func(release *lineage.Object) { q.Add(request(nameOf(release))) })
+	c.Adopt.forEachCandidate(func(release *lineage.Object) { q.Add(request(nameOf(release))) })
 	return nil
 }
 
-// strays are the parts of the release that do not have its class, and are to.
-func strays(parent *lineage.Object, children []*lineage.Object) []*lineage.Object {
+// staleChildren are the parts of the release that do not have its class, and are to.
+func staleChildren(parent *lineage.Object, children []*lineage.Object) []*lineage.Object {
 	if parent.Release.Terminating {
 		return nil
 	}
 	var found []*lineage.Object
 	for _, child := range children {
-		if follows(child, parent) && strayed(child, parent) {
+		if inheritsClass(child, parent) && hasStaleClass(child, parent) {
 			found = append(found, child)
 		}
 	}
 	return found
 }
 
-// follows says whether the child is a part of the parent whose class is derived
+// inheritsClass says whether the child is a part of the parent whose class is derived
 // from it: the label of a release that deploys elsewhere is no evidence.
-func follows(child, parent *lineage.Object) bool {
+func inheritsClass(child, parent *lineage.Object) bool {
 	return parent.DeploysInto(child.Namespace) && !lineage.IsApplication(child) &&
 		!child.Release.Remote && !child.Release.Terminating
 }
 
-// strayed compares the classes. Where the parent has none the child may have one of
+// hasStaleClass compares the classes. Where the parent has none the child may have one of
 // its own, but not the one that it had from the parent.
-func strayed(child, parent *lineage.Object) bool {
+func hasStaleClass(child, parent *lineage.Object) bool {
 	has, wanted := child.Labels[policy.ClassLabel], parent.Labels[policy.ClassLabel]
 	if wanted == "" {
 		return has != "" && child.Annotations[policy.SourceAnnotation] == string(policy.Parent)

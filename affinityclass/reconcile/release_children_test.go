@@ -77,7 +77,7 @@ func TestWhichPartsStray(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			got := strays(release(test.parent), []*lineage.Object{release(test.child)})
+			got := staleChildren(release(test.parent), []*lineage.Object{release(test.child)})
 			if (len(got) == 1) != test.want {
 				t.Errorf("strays are %v, want one: %v; %s", got, test.want, test.reason)
 			}
@@ -85,8 +85,8 @@ func TestWhichPartsStray(t *testing.T) {
 	}
 }
 
-// waiting takes what is in a queue, in its order.
-func waiting(q queue) []string {
+// drainQueue takes what is in a queue, in its order.
+func drainQueue(q queue) []string {
 	var names []string
 	for q.Len() > 0 {
 		next, _ := q.Get()
@@ -97,7 +97,7 @@ func waiting(q queue) []string {
 }
 
 func newQueue(t *testing.T) queue {
-	q := workqueue.NewTypedRateLimitingQueue(newPauses())
+	q := workqueue.NewTypedRateLimitingQueue(newBackoff())
 	t.Cleanup(q.ShutDown)
 	return q
 }
@@ -133,11 +133,11 @@ func TestWhichChangesHaveAParentLookedAt(t *testing.T) {
 			c := NewChildren(family{})
 			q := newQueue(t)
 			c.Changed(before, after) // not elected: to no effect
-			if err := c.feed(t.Context(), q); err != nil {
+			if err := c.start(t.Context(), q); err != nil {
 				t.Fatal(err)
 			}
 			c.Changed(before, after)
-			if diff := cmp.Diff(test.want, waiting(q)); diff != "" {
+			if diff := cmp.Diff(test.want, drainQueue(q)); diff != "" {
 				t.Errorf("looked at (-want +got); %s:\n%s", test.reason, diff)
 			}
 		})
@@ -147,10 +147,10 @@ func TestWhichChangesHaveAParentLookedAt(t *testing.T) {
 func TestWhoIsElectedLooksAtEveryParentFirst(t *testing.T) {
 	c := NewChildren(newFamily("shop/web dc1", "shop/web-db dc1 <web", "shop/web-far dc1 <zoo/gone"))
 	q := newQueue(t)
-	if err := c.feed(t.Context(), q); err != nil {
+	if err := c.start(t.Context(), q); err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff([]string{"shop/web", "zoo/gone"}, waiting(q)); diff != "" {
+	if diff := cmp.Diff([]string{"shop/web", "zoo/gone"}, drainQueue(q)); diff != "" {
 		t.Errorf("looked at (-want +got):\n%s", diff)
 	}
 }
@@ -158,15 +158,15 @@ func TestWhoIsElectedLooksAtEveryParentFirst(t *testing.T) {
 func TestWhoIsNoLongerElectedIsToldOfNothing(t *testing.T) {
 	c, old, next := NewChildren(family{}), newQueue(t), newQueue(t)
 	for _, q := range []queue{old, next} {
-		if err := c.feed(t.Context(), q); err != nil {
+		if err := c.start(t.Context(), q); err != nil {
 			t.Fatal(err)
 		}
 	}
-	c.leave(old) // the end of an earlier election comes late
+	c.detach(old) // the end of an earlier election comes late
 	c.Changed(nil, release("shop/web dc1"))
-	c.leave(next)
+	c.detach(next)
 	c.Changed(nil, release("shop/db dc1"))
-	if got := fmt.Sprint(waiting(old), waiting(next)); got != "[] [shop/web]" {
+	if got := fmt.Sprint(drainQueue(old), drainQueue(next)); got != "[] [shop/web]" {
 		t.Errorf("told of %s", got)
 	}
 }

@@ -24,16 +24,16 @@ import (
 // cluster admits touches as the webhook does: a part gets the class of its parent.
 type cluster struct {
 	client.Client
-	mu       sync.Mutex
-	releases family
-	told     *Children
-	patches  []string
-	trials   int    // patches of which nothing was stored
-	changed  int64  // how often the spec of a release changes by one
-	err      error  // of every patch
-	deaf     bool   // to touches, as a replica that is behind
-	taken    string // the class in what releases take values from
-	takes    time.Duration
+	mu              sync.Mutex
+	releases        family
+	children        *Children
+	patches         []string
+	dryRuns         int    // patches of which nothing was stored
+	changed         int64  // how often the spec of a release changes by one
+	err             error  // of every patch
+	ignoreTouches   bool   // to touches, as a replica that is behind
+	valuesFromClass string // the class in what releases take values from
+	latency         time.Duration
 }
 
 func (c *cluster) Release(namespace, name string) (*lineage.Object, bool) {
@@ -57,26 +57,26 @@ func (c *cluster) Parents() []types.NamespacedName {
 func (c *cluster) Patch(_ context.Context, object client.Object, patch client.Patch, options ...client.PatchOption) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	time.Sleep(c.takes)
+	time.Sleep(c.latency)
 	data, err := patch.Data(object)
 	if err != nil {
 		return err
 	}
 	if len((&client.PatchOptions{}).ApplyOptions(options).DryRun) > 0 {
-		c.trials++
+		c.dryRuns++
 		stored := c.releases[client.ObjectKeyFromObject(object)]
 		object.SetUID("seen")
 		object.SetLabels(map[string]string{policy.ClassLabel: stored.Labels[policy.ClassLabel]})
 		object.SetAnnotations(stored.Annotations)
 		object.SetGeneration(stored.Release.Generation + c.changed)
-		if c.taken != "" {
-			object.SetLabels(map[string]string{policy.ClassLabel: c.taken})
+		if c.valuesFromClass != "" {
+			object.SetLabels(map[string]string{policy.ClassLabel: c.valuesFromClass})
 		}
 		return c.err
 	}
 	kind := object.GetObjectKind().GroupVersionKind()
 	c.patches = append(c.patches, string(patch.Type())+" "+kind.String()+" "+client.ObjectKeyFromObject(object).String()+" "+string(data))
-	if c.err != nil || c.deaf {
+	if c.err != nil || c.ignoreTouches {
 		return c.err
 	}
 	c.admit(client.ObjectKeyFromObject(object))
@@ -95,8 +95,8 @@ func (c *cluster) set(before *lineage.Object, class string) {
 	after.Labels = maps.Clone(before.Labels)
 	after.Labels[policy.ClassLabel] = class
 	c.releases[types.NamespacedName{Namespace: after.Namespace, Name: after.Name}] = &after
-	if c.told != nil {
-		c.told.Changed(before, &after)
+	if c.children != nil {
+		c.children.Changed(before, &after)
 	}
 }
 
@@ -111,10 +111,10 @@ func (c *cluster) classes() map[string]string {
 	return found
 }
 
-func newCluster(drawn ...string) (*cluster, *toucher) {
+func newCluster(drawn ...string) (*cluster, *resyncReconciler) {
 	c := &cluster{releases: newFamily(drawn...)}
-	c.told = NewChildren(c)
-	t := c.told.toucher(c)
+	c.children = NewChildren(c)
+	t := c.children.newResyncReconciler(c)
 	t.now = func() time.Time { return time.Date(2026, 1, 2, 3, 4, 5, 6, time.FixedZone("", 3600)) }
 	return c, t
 }
@@ -139,7 +139,7 @@ func TestAPartThatStillStraysIsTouchedAgainLaterAndLater(t *testing.T) {
 
 func touchedLaterAndLater(t *testing.T) {
 	c, toucher := newCluster("shop/web dc2", "shop/web-db dc1 <web")
-	c.deaf = true
+	c.ignoreTouches = true
 	var pauses []time.Duration
 	for range 11 {
 		result, err := toucher.Reconcile(t.Context(), web)
@@ -152,7 +152,7 @@ func touchedLaterAndLater(t *testing.T) {
 	if diff := cmp.Diff([]time.Duration{1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 600}, pauses); diff != "" {
 		t.Errorf("seconds until the next touch (-want +got):\n%s", diff)
 	}
-	c.deaf = false
+	c.ignoreTouches = false
 	for _, want := range []time.Duration{600, 0} {
 		if result, err := toucher.Reconcile(t.Context(), web); err != nil || result.RequeueAfter != want*time.Second {
 			t.Errorf("the next look is in %s, want %d s (%v)", result.RequeueAfter, want, err)
@@ -190,7 +190,7 @@ func TestTouchesAreLimited(t *testing.T) {
 		if _, err := toucher.Reconcile(ctx, web); err != nil {
 			t.Errorf("the end is no error: %v", err)
 		}
-		if touches := len(c.patches); touches < touchesAtOnce || touches > touchesAtOnce+4 {
+		if touches := len(c.patches); touches < touchBurst || touches > touchBurst+4 {
 			t.Errorf("%d touches in a quarter of a second", touches)
 		}
 	})
@@ -219,7 +219,7 @@ func TestAClassThatNeverSettlesLeavesOthersTheirTurns(t *testing.T) {
 			}
 			time.Sleep(time.Second / 4)
 		}
-		if touches := len(c.patches); touches > touchesAtOnce+seconds*ofTenant+1 {
+		if touches := len(c.patches); touches > touchBurst+seconds*tenantTouchesPerSecond+1 {
 			t.Errorf("%d touches for one tenant in %d s", touches, seconds)
 		}
 		began := time.Now()
@@ -233,14 +233,14 @@ func TestAClassThatNeverSettlesLeavesOthersTheirTurns(t *testing.T) {
 func TestSlowTouchesLeaveOthersTheirTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c, toucher := newCluster("shop/web dc2", "shop/web-db dc1 <web", "shop/web-cache dc1 <web")
-		c.deaf, c.takes = true, 3*time.Second
+		c.ignoreTouches, c.latency = true, 3*time.Second
 		const all = 10 * time.Minute
 		for began := time.Now(); time.Since(began) < all; time.Sleep(time.Second / 10) {
 			if _, err := toucher.Reconcile(t.Context(), web); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if took := time.Duration(len(c.patches)) * c.takes; took > all/4 || took < all/6 {
+		if took := time.Duration(len(c.patches)) * c.latency; took > all/4 || took < all/6 {
 			t.Errorf("one tenant had %s of %s", took, all)
 		}
 	})
@@ -254,21 +254,21 @@ func TestAClassReachesWhatIsBelow(t *testing.T) {
 	ended := make(chan error, 1)
 	go func() {
 		ended <- Run(ctx, Config{
-			State: state.New(state.Options{}), Changes: &Changes{}, Client: c, Usage: NewUsage(), Children: c.told, Closed: nobody(), Log: logr.Discard(),
+			State: state.New(state.Options{}), Changes: &Changes{}, Client: c, Usage: NewUsage(), Children: c.children, Closed: emptyClosed(), Log: logr.Discard(),
 		})
 	}()
-	becomes(t, c, map[string]string{"web": "dc1", "a": "dc1", "b": "dc1", "c": "dc1", "db": "dc9"})
+	waitForClasses(t, c, map[string]string{"web": "dc1", "a": "dc1", "b": "dc1", "c": "dc1", "db": "dc9"})
 	c.mu.Lock()
 	c.set(c.releases[web.NamespacedName], "dc2")
 	c.mu.Unlock()
-	becomes(t, c, map[string]string{"web": "dc2", "a": "dc2", "b": "dc2", "c": "dc2", "db": "dc9"})
+	waitForClasses(t, c, map[string]string{"web": "dc2", "a": "dc2", "b": "dc2", "c": "dc2", "db": "dc9"})
 	cancel()
 	if err := <-ended; err != nil {
 		t.Error(err)
 	}
 }
 
-func becomes(t *testing.T, c *cluster, want map[string]string) {
+func waitForClasses(t *testing.T, c *cluster, want map[string]string) {
 	t.Helper()
 	harness.Eventually(t, func() error {
 		if diff := cmp.Diff(want, c.classes()); diff != "" {

@@ -9,116 +9,116 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
-// ofTenant is how many touches a second the releases of one tenant have, in all its namespaces:
+// tenantTouchesPerSecond is how many touches a second the releases of one tenant have, in all its namespaces:
 // whoever changes a class again and again leaves the others their turns.
-const ofTenant = 2
+const tenantTouchesPerSecond = 2
 
-// sharesKept is how many tenants' shares are remembered; then all begin anew.
-const sharesKept = 4096
+// maxTenantQuotas is how many tenants' shares are remembered; then all begin anew.
+const maxTenantQuotas = 4096
 
-// shares are by tenant, and of the one goroutine that reconciles.
-type shares map[string]*share
+// tenantQuotas are by tenant, and of the one goroutine that reconciles.
+type tenantQuotas map[string]*tenantQuota
 
-// share is what the releases of a tenant may take: touches, and a fifth of the goroutine's time,
+// tenantQuota is what the releases of a tenant may take: touches, and a fifth of the goroutine's time,
 // since their tenant can make their admission slow.
-type share struct{ touches, busy *rate.Limiter }
+type tenantQuota struct{ touches, workTime *rate.Limiter }
 
-func (s shares) of(namespace string) *share {
+func (s tenantQuotas) forNamespace(namespace string) *tenantQuota {
 	tenant := tenantv1.Top(namespace)
 	if found, ok := s[tenant]; ok {
 		return found
 	}
-	if len(s) >= sharesKept {
+	if len(s) >= maxTenantQuotas {
 		clear(s)
 	}
-	s[tenant] = &share{rate.NewLimiter(ofTenant, touchesAtOnce), newBusy()}
+	s[tenant] = &tenantQuota{rate.NewLimiter(tenantTouchesPerSecond, touchBurst), newWorkTimeLimiter()}
 	return s[tenant]
 }
 
-// spent says that no time is left just now.
-func (s *share) spent() bool { return s.busy.Tokens() <= 0 }
+// exhausted says that no time is left just now.
+func (s *tenantQuota) exhausted() bool { return s.workTime.Tokens() <= 0 }
 
-// take counts the time since a moment.
-func (s *share) take(since time.Time) {
-	for left := time.Since(since).Microseconds(); left > 0; left -= recordingBurst {
-		s.busy.ReserveN(time.Now(), int(min(left, recordingBurst)))
+// chargeSince counts the time since a moment.
+func (s *tenantQuota) chargeSince(since time.Time) {
+	for left := time.Since(since).Microseconds(); left > 0; left -= workMicrosBurst {
+		s.workTime.ReserveN(time.Now(), int(min(left, workMicrosBurst)))
 	}
 }
 
-// trialsPerSecond is how fast releases are tried that may need no touch. They have a pace of
+// dryRunsPerSecond is how fast releases are tried that may need no touch. They have a pace of
 // their own: those that need one do not wait for them.
-const trialsPerSecond = 5
+const dryRunsPerSecond = 5
 
-// trials gives releases their turns to be tried: one to each tenant in a round, so that very
+// dryRunQueue gives releases their turns to be tried: one to each tenant in a round, so that very
 // many releases of some leave the others theirs, and to those of a tenant in the order in which
 // they ask.
-type trials struct {
-	pace   *rate.Limiter
-	round  []string         // tenants whose releases wait, the next first
-	lines  map[string]*line // by tenant
-	places map[ctrlreconcile.Request]*place
+type dryRunQueue struct {
+	limiter *rate.Limiter
+	tenants []string                // tenants whose releases wait, the next first
+	queues  map[string]*tenantQueue // by tenant
+	tickets map[ctrlreconcile.Request]*ticket
 }
 
-// line is the releases of one tenant that wait, and how many went before them.
-type line struct {
+// tenantQueue is the releases of one tenant that wait, and how many went before them.
+type tenantQueue struct {
 	waiting []ctrlreconcile.Request
-	before  int
+	served  int
 }
 
-// place is where a release stands in its line, counted from the first that ever did.
-type place struct {
-	number int
-	given  bool // its turn
+// ticket is where a release stands in its line, counted from the first that ever did.
+type ticket struct {
+	number  int
+	granted bool // its turn
 }
 
-func newTrials() trials {
-	return trials{rate.NewLimiter(trialsPerSecond, trialsPerSecond), nil, map[string]*line{}, map[ctrlreconcile.Request]*place{}}
+func newDryRunQueue() dryRunQueue {
+	return dryRunQueue{rate.NewLimiter(dryRunsPerSecond, dryRunsPerSecond), nil, map[string]*tenantQueue{}, map[ctrlreconcile.Request]*ticket{}}
 }
 
-// turn is how long a release has to wait before it asks again; 0: it has its turn.
-func (t *trials) turn(req ctrlreconcile.Request) time.Duration {
+// acquire is how long a release has to wait before it asks again; 0: it has its turn.
+func (q *dryRunQueue) acquire(req ctrlreconcile.Request) time.Duration {
 	tenant := tenantv1.Top(req.Namespace)
-	stands, waits := t.places[req]
-	if !waits {
-		stands = t.join(tenant, req)
+	own, queued := q.tickets[req]
+	if !queued {
+		own = q.enqueue(tenant, req)
 	}
-	for len(t.round) > 0 && t.pace.Allow() {
-		for len(t.round) > 0 && !t.next() { // who has left its line has no turn
+	for len(q.tenants) > 0 && q.limiter.Allow() {
+		for len(q.tenants) > 0 && !q.grantNext() { // who has left its line has no turn
 		}
 	}
-	if stands.given {
-		t.forget(req)
+	if own.granted {
+		q.forget(req)
 		return 0
 	}
-	return time.Duration((stands.number-t.lines[tenant].before+1)*len(t.round)) * time.Second / trialsPerSecond
+	return time.Duration((own.number-q.queues[tenant].served+1)*len(q.tenants)) * time.Second / dryRunsPerSecond
 }
 
-func (t *trials) join(tenant string, req ctrlreconcile.Request) *place {
-	l := t.lines[tenant]
+func (q *dryRunQueue) enqueue(tenant string, req ctrlreconcile.Request) *ticket {
+	l := q.queues[tenant]
 	if l == nil {
-		l = &line{}
-		t.lines[tenant], t.round = l, append(t.round, tenant)
+		l = &tenantQueue{}
+		q.queues[tenant], q.tenants = l, append(q.tenants, tenant)
 	}
-	stands := &place{number: l.before + len(l.waiting)}
-	l.waiting, t.places[req] = append(l.waiting, req), stands
-	return stands
+	own := &ticket{number: l.served + len(l.waiting)}
+	l.waiting, q.tickets[req] = append(l.waiting, req), own
+	return own
 }
 
-// next gives the next turn, unless who stands there has left the line.
-func (t *trials) next() bool {
-	tenant := t.round[0]
-	l := t.lines[tenant]
-	stands, waits := t.places[l.waiting[0]]
-	if waits = waits && stands.number == l.before; waits { // else it has come again, and stands further back
-		stands.given = true
+// grantNext gives the next turn, unless who stands there has left the line.
+func (q *dryRunQueue) grantNext() bool {
+	tenant := q.tenants[0]
+	l := q.queues[tenant]
+	own, queued := q.tickets[l.waiting[0]]
+	if queued = queued && own.number == l.served; queued { // else it has come again, and own further back
+		own.granted = true
 	}
-	l.waiting, l.before = l.waiting[1:], l.before+1
-	if t.round = t.round[1:]; len(l.waiting) > 0 {
-		t.round = append(t.round, tenant)
+	l.waiting, l.served = l.waiting[1:], l.served+1
+	if q.tenants = q.tenants[1:]; len(l.waiting) > 0 {
+		q.tenants = append(q.tenants, tenant)
 	} else {
-		delete(t.lines, tenant)
+		delete(q.queues, tenant)
 	}
-	return waits
+	return queued
 }
 
-func (t *trials) forget(req ctrlreconcile.Request) { delete(t.places, req) }
+func (q *dryRunQueue) forget(req ctrlreconcile.Request) { delete(q.tickets, req) }

@@ -21,13 +21,13 @@ func TestManyReleasesToBeTriedLeaveOtherTenantsTheirTurns(t *testing.T) {
 	}
 	for _, loud := range [][]string{{"loud"}, {"tenant-a", "tenant-a-b", "tenant-a-b-c"}, {"tenant-a", "tenant-b", "tenant-c", "tenant-d", "tenant-d-e"}} {
 		synctest.Test(t, func(t *testing.T) {
-			trials, taken, tenants := newTrials(), 0, map[string]bool{}
+			trials, taken, tenants := newDryRunQueue(), 0, map[string]bool{}
 			const many, seconds = 5000, 60
 			for second := range seconds {
 				for i := range many {
 					namespace := loud[i%len(loud)]
 					tenants[tenantv1.Top(namespace)] = true
-					if trials.turn(request(types.NamespacedName{Namespace: namespace, Name: fmt.Sprint(i)})) == 0 {
+					if trials.acquire(request(types.NamespacedName{Namespace: namespace, Name: fmt.Sprint(i)})) == 0 {
 						taken++
 					}
 				}
@@ -38,15 +38,15 @@ func TestManyReleasesToBeTriedLeaveOtherTenantsTheirTurns(t *testing.T) {
 					}
 				}
 			}
-			if most := (seconds + 1) * trialsPerSecond; taken > most || taken < most-3*trialsPerSecond {
+			if most := (seconds + 1) * dryRunsPerSecond; taken > most || taken < most-3*dryRunsPerSecond {
 				t.Errorf("%d releases were tried in %d s, wanted %d", taken, seconds, most)
 			}
 			waited := time.Duration(0)
-			for wait := trials.turn(web); wait > 0; wait = trials.turn(web) {
+			for wait := trials.acquire(web); wait > 0; wait = trials.acquire(web) {
 				time.Sleep(wait)
 				waited += wait
 			}
-			if round := time.Duration(len(tenants)+1) * time.Second / trialsPerSecond; waited > round {
+			if round := time.Duration(len(tenants)+1) * time.Second / dryRunsPerSecond; waited > round {
 				t.Errorf("another's release waited for %s beside %d tenants", waited, len(tenants))
 			}
 		})
@@ -57,7 +57,7 @@ func TestManyReleasesToBeTriedLeaveOtherTenantsTheirTurns(t *testing.T) {
 // again and again.
 func TestAReleaseIsToldWhenItsTurnIs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		trials, asked := newTrials(), 0
+		trials, asked := newDryRunQueue(), 0
 		const many = 500
 		var all sync.WaitGroup
 		var mu sync.Mutex
@@ -66,14 +66,14 @@ func TestAReleaseIsToldWhenItsTurnIs(t *testing.T) {
 			all.Go(func() {
 				for wait := time.Duration(1); wait > 0; time.Sleep(wait) {
 					mu.Lock()
-					wait = trials.turn(request(types.NamespacedName{Namespace: "loud", Name: fmt.Sprint(i)}))
+					wait = trials.acquire(request(types.NamespacedName{Namespace: "loud", Name: fmt.Sprint(i)}))
 					asked++
 					mu.Unlock()
 				}
 			})
 		}
 		all.Wait()
-		if took := time.Since(began); took > many*time.Second/trialsPerSecond || asked > 3*many {
+		if took := time.Since(began); took > many*time.Second/dryRunsPerSecond || asked > 3*many {
 			t.Errorf("%d releases took %s and %d questions", many, took, asked)
 		}
 	})
@@ -82,13 +82,13 @@ func TestAReleaseIsToldWhenItsTurnIs(t *testing.T) {
 // Each place that it had left took a turn, so that the line grew for as long as it went on.
 func TestAReleaseThatLeavesAndComesAgainMakesNoLine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		trials := newTrials()
+		trials := newDryRunQueue()
 		for range 3000 {
 			trials.forget(web)
-			trials.turn(web)
+			trials.acquire(web)
 			time.Sleep(time.Second / 50)
 		}
-		if line := trials.lines["shop"]; line != nil && len(line.waiting) > 50 {
+		if line := trials.queues["shop"]; line != nil && len(line.waiting) > 50 {
 			t.Errorf("one release stands in %d places", len(line.waiting))
 		}
 	})

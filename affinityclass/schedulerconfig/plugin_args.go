@@ -15,8 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// configure tells the plugins of a profile their arguments.
-func configure(p *placement.SchedulerProfile, all []configv1.PluginConfig, path *field.Path) error {
+// applyPluginConfigs tells the plugins of a profile their arguments.
+func applyPluginConfigs(p *placement.SchedulerProfile, all []configv1.PluginConfig, path *field.Path) error {
 	seen := map[string]bool{}
 	for i := range all {
 		name, at := all[i].Name, path.Index(i)
@@ -24,43 +24,43 @@ func configure(p *placement.SchedulerProfile, all []configv1.PluginConfig, path 
 			return field.Duplicate(at.Child("name"), name)
 		}
 		seen[name] = true
-		if err := plugin(configv1.Plugin{Name: name}, nil, at); err != nil {
+		if err := validatePlugin(configv1.Plugin{Name: name}, nil, at); err != nil {
 			return err
 		}
-		if err := arguments(p, name, all[i].Args.Raw, at.Child("args")); err != nil {
+		if err := applyPluginArgs(p, name, all[i].Args.Raw, at.Child("args")); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func arguments(p *placement.SchedulerProfile, name string, raw []byte, path *field.Path) error {
+func applyPluginArgs(p *placement.SchedulerProfile, name string, raw []byte, path *field.Path) error {
 	if len(raw) == 0 {
 		raw = []byte("{}")
 	}
 	switch name {
 	case "NodeResourcesFit":
-		return argsOf(name, raw, path, p, fit)
+		return decodeAndApply(name, raw, path, p, applyFitArgs)
 	case "NodeResourcesBalancedAllocation":
-		return argsOf(name, raw, path, p, balanced)
+		return decodeAndApply(name, raw, path, p, applyBalancedAllocationArgs)
 	case "InterPodAffinity":
-		return argsOf(name, raw, path, p, interPodAffinity)
+		return decodeAndApply(name, raw, path, p, applyInterPodAffinityArgs)
 	case "NodeAffinity":
-		return argsOf(name, raw, path, p, nodeAffinity)
+		return decodeAndApply(name, raw, path, p, applyNodeAffinityArgs)
 	case "PodTopologySpread":
-		return argsOf(name, raw, path, p, podTopologySpread)
+		return decodeAndApply(name, raw, path, p, applyTopologySpreadArgs)
 	case "VolumeBinding":
-		return argsOf(name, raw, path, p, volumeBinding)
+		return decodeAndApply(name, raw, path, p, applyVolumeBindingArgs)
 	default: // which says nothing of candidates that is known here
 		return nil
 	}
 }
 
-// argsOf reads the arguments of one plugin, and applies them.
-func argsOf[T any](name string, raw []byte, path *field.Path, p *placement.SchedulerProfile, apply func(*placement.SchedulerProfile, *T, *field.Path) error) error {
+// decodeAndApply reads the arguments of one plugin, and applies them.
+func decodeAndApply[T any](name string, raw []byte, path *field.Path, p *placement.SchedulerProfile, apply func(*placement.SchedulerProfile, *T, *field.Path) error) error {
 	var head metav1.TypeMeta
 	var args T
-	if err := decode(raw, &args, path); err != nil {
+	if err := decodeStrict(raw, &args, path); err != nil {
 		return err
 	}
 	if err := json.Unmarshal(raw, &head); err != nil {
@@ -75,7 +75,7 @@ func argsOf[T any](name string, raw []byte, path *field.Path, p *placement.Sched
 	return apply(p, &args, path)
 }
 
-func interPodAffinity(p *placement.SchedulerProfile, args *configv1.InterPodAffinityArgs, path *field.Path) error {
+func applyInterPodAffinityArgs(p *placement.SchedulerProfile, args *configv1.InterPodAffinityArgs, path *field.Path) error {
 	p.OwnPreferencesOnly = args.IgnorePreferredTermsOfExistingPods
 	if weight := args.HardPodAffinityWeight; weight != nil {
 		if *weight < 0 || *weight > 100 {
@@ -86,7 +86,7 @@ func interPodAffinity(p *placement.SchedulerProfile, args *configv1.InterPodAffi
 	return nil
 }
 
-func nodeAffinity(p *placement.SchedulerProfile, args *configv1.NodeAffinityArgs, path *field.Path) (err error) {
+func applyNodeAffinityArgs(p *placement.SchedulerProfile, args *configv1.NodeAffinityArgs, path *field.Path) (err error) {
 	if args.AddedAffinity == nil {
 		return nil
 	}
@@ -104,14 +104,14 @@ func nodeAffinity(p *placement.SchedulerProfile, args *configv1.NodeAffinityArgs
 	return err
 }
 
-func fit(p *placement.SchedulerProfile, args *configv1.NodeResourcesFitArgs, path *field.Path) error {
+func applyFitArgs(p *placement.SchedulerProfile, args *configv1.NodeResourcesFitArgs, path *field.Path) error {
 	p.IgnoredResources = slices.Concat(args.IgnoredResources, args.IgnoredResourceGroups)
 	if args.ScoringStrategy == nil {
 		return nil
 	}
 	path = path.Child("scoringStrategy")
 	s := args.ScoringStrategy
-	found, err := resources(s.Resources, 100, path.Child("resources"))
+	found, err := convertResources(s.Resources, 100, path.Child("resources"))
 	if err != nil {
 		return err
 	}
@@ -129,15 +129,15 @@ func fit(p *placement.SchedulerProfile, args *configv1.NodeResourcesFitArgs, pat
 		if s.RequestedToCapacityRatio == nil {
 			return field.Required(path.Child("requestedToCapacityRatio"), "the type asks for it")
 		}
-		p.Strategy.Shape, err = shape(s.RequestedToCapacityRatio.Shape, path.Child("requestedToCapacityRatio", "shape"))
+		p.Strategy.Shape, err = convertShape(s.RequestedToCapacityRatio.Shape, path.Child("requestedToCapacityRatio", "shape"))
 		return err
 	default:
 		return field.NotSupported(path.Child("type"), s.Type, []configv1.ScoringStrategyType{configv1.LeastAllocated, configv1.MostAllocated, configv1.RequestedToCapacityRatio})
 	}
 }
 
-func balanced(p *placement.SchedulerProfile, args *configv1.NodeResourcesBalancedAllocationArgs, path *field.Path) error {
-	found, err := resources(args.Resources, 1, path.Child("resources"))
+func applyBalancedAllocationArgs(p *placement.SchedulerProfile, args *configv1.NodeResourcesBalancedAllocationArgs, path *field.Path) error {
+	found, err := convertResources(args.Resources, 1, path.Child("resources"))
 	if err != nil || found == nil {
 		return err
 	}
@@ -150,33 +150,33 @@ func balanced(p *placement.SchedulerProfile, args *configv1.NodeResourcesBalance
 	return nil
 }
 
-// resources are those that score. A weight of 0 stands for none, which is 1.
-func resources(raw []configv1.ResourceSpec, most int64, path *field.Path) ([]placement.WeightedResource, error) {
+// convertResources are those that score. A weight of 0 stands for none, which is 1.
+func convertResources(raw []configv1.ResourceSpec, maxWeight int64, path *field.Path) ([]placement.WeightedResource, error) {
 	var found []placement.WeightedResource
 	for i, r := range raw {
 		if r.Weight == 0 {
 			r.Weight = 1
 		}
-		if r.Weight < 1 || r.Weight > most {
-			return nil, field.Invalid(path.Index(i).Child("weight"), r.Weight, fmt.Sprintf("is 1 to %d", most))
+		if r.Weight < 1 || r.Weight > maxWeight {
+			return nil, field.Invalid(path.Index(i).Child("weight"), r.Weight, fmt.Sprintf("is 1 to %d", maxWeight))
 		}
 		found = append(found, placement.WeightedResource{Name: r.Name, Weight: r.Weight})
 	}
 	return found, nil
 }
 
-func volumeBinding(p *placement.SchedulerProfile, args *configv1.VolumeBindingArgs, path *field.Path) (err error) {
+func applyVolumeBindingArgs(p *placement.SchedulerProfile, args *configv1.VolumeBindingArgs, path *field.Path) (err error) {
 	if timeout := args.BindTimeoutSeconds; timeout != nil && *timeout < 0 {
 		return field.Invalid(path.Child("bindTimeoutSeconds"), *timeout, "is at least 0")
 	}
 	if len(args.Shape) > 0 {
-		p.VolumeShape, err = shape(args.Shape, path.Child("shape"))
+		p.VolumeShape, err = convertShape(args.Shape, path.Child("shape"))
 	}
 	return err
 }
 
-// shape is the points between which scores are on straight lines.
-func shape(raw []configv1.UtilizationShapePoint, path *field.Path) ([]placement.ShapePoint, error) {
+// convertShape is the points between which scores are on straight lines.
+func convertShape(raw []configv1.UtilizationShapePoint, path *field.Path) ([]placement.ShapePoint, error) {
 	if len(raw) == 0 {
 		return nil, field.Required(path, "at least one point")
 	}
@@ -196,8 +196,8 @@ func shape(raw []configv1.UtilizationShapePoint, path *field.Path) ([]placement.
 	return found, nil
 }
 
-// podTopologySpread takes the constraints for Pods that have none.
-func podTopologySpread(p *placement.SchedulerProfile, args *configv1.PodTopologySpreadArgs, path *field.Path) error {
+// applyTopologySpreadArgs takes the constraints for Pods that have none.
+func applyTopologySpreadArgs(p *placement.SchedulerProfile, args *configv1.PodTopologySpreadArgs, path *field.Path) error {
 	constraints := path.Child("defaultConstraints")
 	switch args.DefaultingType {
 	case configv1.SystemDefaulting, "":
@@ -210,26 +210,26 @@ func podTopologySpread(p *placement.SchedulerProfile, args *configv1.PodTopology
 		return field.NotSupported(path.Child("defaultingType"), args.DefaultingType, []string{string(configv1.SystemDefaulting), string(configv1.ListDefaulting)})
 	}
 	p.SystemDefaults, p.DefaultConstraints = false, nil
-	type what struct {
+	type constraintKey struct {
 		key    string
 		action corev1.UnsatisfiableConstraintAction
 	}
-	seen := map[what]bool{}
+	seen := map[constraintKey]bool{}
 	for i := range args.DefaultConstraints {
 		c := &args.DefaultConstraints[i]
-		if err := constraint(c, constraints.Index(i)); err != nil {
+		if err := validateConstraint(c, constraints.Index(i)); err != nil {
 			return err
 		}
-		if seen[what{c.TopologyKey, c.WhenUnsatisfiable}] {
+		if seen[constraintKey{c.TopologyKey, c.WhenUnsatisfiable}] {
 			return field.Duplicate(constraints.Index(i), c.TopologyKey+", "+string(c.WhenUnsatisfiable))
 		}
-		seen[what{c.TopologyKey, c.WhenUnsatisfiable}] = true
+		seen[constraintKey{c.TopologyKey, c.WhenUnsatisfiable}] = true
 		p.DefaultConstraints = append(p.DefaultConstraints, placement.DefaultConstraint(c))
 	}
 	return nil
 }
 
-func constraint(c *corev1.TopologySpreadConstraint, path *field.Path) error {
+func validateConstraint(c *corev1.TopologySpreadConstraint, path *field.Path) error {
 	switch {
 	case c.MaxSkew < 1:
 		return field.Invalid(path.Child("maxSkew"), c.MaxSkew, "is at least 1")

@@ -10,26 +10,26 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// does is what a plugin of kube-scheduler 1.37 does that is known here.
-type does struct{ filters, scores, prepares bool } // prepares: it cannot do without its PreFilter or PreScore
+// capabilities is what a plugin of kube-scheduler 1.37 does that is known here.
+type capabilities struct{ filters, scores, needsPreStage bool } // prepares: it cannot do without its PreFilter or PreScore
 
-// plugins are all that kube-scheduler has.
+// inTreePlugins are all that kube-scheduler has.
 // Source: NewInTreeRegistry of k8s.io/kubernetes/pkg/scheduler/framework/plugins.
-func plugins() map[string]does {
-	return map[string]does{
+func inTreePlugins() map[string]capabilities {
+	return map[string]capabilities{
 		"TaintToleration":                 {filters: true, scores: true},
 		"NodeAffinity":                    {filters: true, scores: true},
 		"NodeResourcesFit":                {filters: true, scores: true},
-		"PodTopologySpread":               {filters: true, scores: true, prepares: true},
-		"InterPodAffinity":                {filters: true, scores: true, prepares: true},
-		"VolumeBinding":                   {filters: true, scores: true, prepares: true},
-		"DynamicResources":                {filters: true, scores: true, prepares: true},
+		"PodTopologySpread":               {filters: true, scores: true, needsPreStage: true},
+		"InterPodAffinity":                {filters: true, scores: true, needsPreStage: true},
+		"VolumeBinding":                   {filters: true, scores: true, needsPreStage: true},
+		"DynamicResources":                {filters: true, scores: true, needsPreStage: true},
 		"NodeResourcesBalancedAllocation": {scores: true},
 		"ImageLocality":                   {scores: true},
 		"NodeName":                        {filters: true},
 		"NodeUnschedulable":               {filters: true},
-		"NodePorts":                       {filters: true, prepares: true},
-		"VolumeRestrictions":              {filters: true, prepares: true},
+		"NodePorts":                       {filters: true, needsPreStage: true},
+		"VolumeRestrictions":              {filters: true, needsPreStage: true},
 		"NodeVolumeLimits":                {filters: true},
 		"VolumeZone":                      {filters: true},
 		"NodeDeclaredFeatures":            {filters: true},
@@ -44,44 +44,44 @@ func choosePlugins(p *placement.SchedulerProfile, raw *configv1.Plugins, path *f
 	if raw == nil {
 		return nil
 	}
-	if err := known(raw, path); err != nil {
+	if err := validatePlugins(raw, path); err != nil {
 		return err
 	}
-	filters := func(d does) bool { return d.filters }
-	scores := func(d does) bool { return d.scores }
+	filters := func(d capabilities) bool { return d.filters }
+	scores := func(d capabilities) bool { return d.scores }
 	all := map[string]int64{}
-	for name := range plugins() {
+	for name := range inTreePlugins() {
 		all[name] = 1
 	}
 	maps.Copy(all, p.Weights)
-	all = chosen(all, &raw.MultiPoint, func(does) bool { return true })
-	filtering := chosen(all, &raw.Filter, filters)
-	p.Weights, p.Disabled = chosen(all, &raw.Score, scores), map[string]bool{}
-	for name, d := range plugins() {
+	all = mergePluginSet(all, &raw.MultiPoint, func(capabilities) bool { return true })
+	filtering := mergePluginSet(all, &raw.Filter, filters)
+	p.Weights, p.Disabled = mergePluginSet(all, &raw.Score, scores), map[string]bool{}
+	for name, d := range inTreePlugins() {
 		if _, on := filtering[name]; d.filters && !on {
 			p.Disabled[name] = true
 		}
 	}
-	preparing := chosen(all, &raw.PreFilter, filters)
-	if err := prepared(filtering, preparing, path.Child("preFilter")); err != nil {
+	preparing := mergePluginSet(all, &raw.PreFilter, filters)
+	if err := validatePreStage(filtering, preparing, path.Child("preFilter")); err != nil {
 		return err
 	}
 	if _, names := preparing["NodeAffinity"]; names && p.Disabled["NodeAffinity"] {
 		return field.Invalid(path.Child("filter"), "NodeAffinity", "is disabled here and still drops nodes at preFilter: disable it there too")
 	}
-	return prepared(p.Weights, chosen(all, &raw.PreScore, scores), path.Child("preScore"))
+	return validatePreStage(p.Weights, mergePluginSet(all, &raw.PreScore, scores), path.Child("preScore"))
 }
 
-// chosen are the plugins of an extension point, with their weights: those that would be there
+// mergePluginSet are the plugins of an extension point, with their weights: those that would be there
 // by default, less what is disabled, and what is enabled there.
 // Source: mergePluginSet and expandMultiPointPlugins of kube-scheduler.
-func chosen(before map[string]int64, at *configv1.PluginSet, can func(does) bool) map[string]int64 {
+func mergePluginSet(before map[string]int64, at *configv1.PluginSet, can func(capabilities) bool) map[string]int64 {
 	disabled := func(name string) bool {
 		return slices.ContainsFunc(at.Disabled, func(p configv1.Plugin) bool { return p.Name == name || p.Name == "*" })
 	}
 	found := map[string]int64{}
 	for name, weight := range before {
-		if can(plugins()[name]) && !disabled(name) {
+		if can(inTreePlugins()[name]) && !disabled(name) {
 			found[name] = weight
 		}
 	}
@@ -94,27 +94,27 @@ func chosen(before map[string]int64, at *configv1.PluginSet, can func(does) bool
 	return found
 }
 
-// prepared refuses a plugin that is told to go without what it learns first: kube-scheduler
+// validatePreStage refuses a plugin that is told to go without what it learns first: kube-scheduler
 // would fail every Pod.
-func prepared(at, before map[string]int64, path *field.Path) error {
+func validatePreStage(at, before map[string]int64, path *field.Path) error {
 	for _, name := range slices.Sorted(maps.Keys(at)) {
-		if _, on := before[name]; !on && plugins()[name].prepares {
+		if _, on := before[name]; !on && inTreePlugins()[name].needsPreStage {
 			return field.Invalid(path, name, "is disabled here and enabled where it needs this")
 		}
 	}
 	return nil
 }
 
-// known refuses what is no plugin, stands twice, does nothing where it is enabled, or has no
+// validatePlugins refuses what is no plugin, stands twice, does nothing where it is enabled, or has no
 // weight that it could have.
-func known(raw *configv1.Plugins, path *field.Path) error {
+func validatePlugins(raw *configv1.Plugins, path *field.Path) error {
 	points := []struct {
 		name string
 		set  *configv1.PluginSet
-		can  func(does) bool
+		can  func(capabilities) bool
 	}{
-		{"multiPoint", &raw.MultiPoint, nil}, {"filter", &raw.Filter, func(d does) bool { return d.filters }},
-		{"score", &raw.Score, func(d does) bool { return d.scores }}, {"preFilter", &raw.PreFilter, nil}, {"preScore", &raw.PreScore, nil},
+		{"multiPoint", &raw.MultiPoint, nil}, {"filter", &raw.Filter, func(d capabilities) bool { return d.filters }},
+		{"score", &raw.Score, func(d capabilities) bool { return d.scores }}, {"preFilter", &raw.PreFilter, nil}, {"preScore", &raw.PreScore, nil},
 		{"preEnqueue", &raw.PreEnqueue, nil}, {"queueSort", &raw.QueueSort, nil}, {"postFilter", &raw.PostFilter, nil},
 		{"reserve", &raw.Reserve, nil}, {"permit", &raw.Permit, nil}, {"preBind", &raw.PreBind, nil}, {"bind", &raw.Bind, nil},
 		{"postBind", &raw.PostBind, nil}, {"placementGenerate", &raw.PlacementGenerate, nil},
@@ -123,7 +123,7 @@ func known(raw *configv1.Plugins, path *field.Path) error {
 	for _, point := range points {
 		at, seen := path.Child(point.name), map[string]bool{}
 		for i, p := range point.set.Enabled {
-			if err := plugin(p, point.can, at.Child("enabled").Index(i)); err != nil {
+			if err := validatePlugin(p, point.can, at.Child("enabled").Index(i)); err != nil {
 				return err
 			}
 			if seen[p.Name] {
@@ -135,7 +135,7 @@ func known(raw *configv1.Plugins, path *field.Path) error {
 			if p.Name == "*" {
 				continue
 			}
-			if err := plugin(configv1.Plugin{Name: p.Name}, nil, at.Child("disabled").Index(i)); err != nil {
+			if err := validatePlugin(configv1.Plugin{Name: p.Name}, nil, at.Child("disabled").Index(i)); err != nil {
 				return err
 			}
 		}
@@ -143,11 +143,11 @@ func known(raw *configv1.Plugins, path *field.Path) error {
 	return nil
 }
 
-func plugin(p configv1.Plugin, can func(does) bool, path *field.Path) error {
-	d, ok := plugins()[p.Name]
+func validatePlugin(p configv1.Plugin, can func(capabilities) bool, path *field.Path) error {
+	d, ok := inTreePlugins()[p.Name]
 	switch {
 	case !ok:
-		return field.NotSupported(path.Child("name"), p.Name, slices.Sorted(maps.Keys(plugins())))
+		return field.NotSupported(path.Child("name"), p.Name, slices.Sorted(maps.Keys(inTreePlugins())))
 	case can != nil && !can(d):
 		return field.Invalid(path.Child("name"), p.Name, "does nothing at this extension point")
 	case p.Weight != nil && *p.Weight < 1:

@@ -21,7 +21,7 @@ import (
 
 const kind = "KubeSchedulerConfiguration"
 
-var errOne = errors.New("a file has one " + kind + " and nothing beside it")
+var errNotSingleDocument = errors.New("a file has one " + kind + " and nothing beside it")
 
 // Read reads the configuration of a file, YAML or JSON. The error names the file, the line of
 // the value that is wrong, and its path.
@@ -30,7 +30,7 @@ func Read(from *manifest.Reader) (*placement.Scheduler, error) {
 	for before := 0; ; {
 		text, err := from.NextText()
 		if errors.Is(err, io.EOF) && scheduler == nil {
-			return nil, errOne
+			return nil, errNotSingleDocument
 		}
 		if errors.Is(err, io.EOF) {
 			return scheduler, nil
@@ -47,28 +47,28 @@ func Read(from *manifest.Reader) (*placement.Scheduler, error) {
 			before++
 			at := &manifest.Error{File: d.File, Index: before, Line: d.Line}
 			if scheduler != nil || len(documents) > 1 {
-				at.Err = errOne
+				at.Err = errNotSingleDocument
 				return nil, at
 			}
-			if scheduler, at.Err = read(d); at.Err != nil {
-				at.Line = text.LineOf(pathOf(at.Err))
+			if scheduler, at.Err = convertDocument(d); at.Err != nil {
+				at.Line = text.LineOf(errorPath(at.Err))
 				return nil, at
 			}
 		}
 	}
 }
 
-// wrongAt is an error of the value at a path.
-type wrongAt struct {
+// pathError is an error of the value at a path.
+type pathError struct {
 	path string
 	error
 }
 
-func (e *wrongAt) Unwrap() error { return e.error }
+func (e *pathError) Unwrap() error { return e.error }
 
-// pathOf is where the value stands that an error is about; empty where it does not say.
-func pathOf(err error) string {
-	var at *wrongAt
+// errorPath is where the value stands that an error is about; empty where it does not say.
+func errorPath(err error) string {
+	var at *pathError
 	var of *field.Error
 	switch {
 	case errors.As(err, &at):
@@ -80,7 +80,7 @@ func pathOf(err error) string {
 	}
 }
 
-func read(d *manifest.Document) (*placement.Scheduler, error) {
+func convertDocument(d *manifest.Document) (*placement.Scheduler, error) {
 	if want := configv1.SchemeGroupVersion.String(); d.APIVersion != want || d.Object.Kind != kind {
 		return nil, fmt.Errorf("%s %s is not read; %s %s is", d.APIVersion, d.Object.Kind, want, kind)
 	}
@@ -88,7 +88,7 @@ func read(d *manifest.Document) (*placement.Scheduler, error) {
 	if len(d.Twice) > 0 {
 		return nil, fmt.Errorf("%s stands twice", d.Twice[0])
 	}
-	if err := decode(d.JSON, &config, nil); err != nil {
+	if err := decodeStrict(d.JSON, &config, nil); err != nil {
 		return nil, err
 	}
 	if len(config.Profiles) == 0 {
@@ -97,15 +97,15 @@ func read(d *manifest.Document) (*placement.Scheduler, error) {
 	if first := &config.Profiles[0]; len(config.Profiles) == 1 && first.SchedulerName == nil {
 		first.SchedulerName = new(corev1.DefaultSchedulerName)
 	}
-	if err := percentage(config.PercentageOfNodesToScore, field.NewPath("percentageOfNodesToScore")); err != nil {
+	if err := validatePercentage(config.PercentageOfNodesToScore, field.NewPath("percentageOfNodesToScore")); err != nil {
 		return nil, err
 	}
-	return profiles(&config)
+	return convertProfiles(&config)
 }
 
-func profiles(config *configv1.KubeSchedulerConfiguration) (*placement.Scheduler, error) {
+func convertProfiles(config *configv1.KubeSchedulerConfiguration) (*placement.Scheduler, error) {
 	found := &placement.Scheduler{Profiles: map[string]*placement.SchedulerProfile{}}
-	extenders, err := extended(config.Extenders)
+	extenders, err := convertExtenders(config.Extenders)
 	if err != nil {
 		return nil, err
 	}
@@ -120,7 +120,7 @@ func profiles(config *configv1.KubeSchedulerConfiguration) (*placement.Scheduler
 		if raw.PercentageOfNodesToScore == nil {
 			raw.PercentageOfNodesToScore = config.PercentageOfNodesToScore
 		}
-		p, err := profile(raw, path)
+		p, err := convertProfile(raw, path)
 		if err != nil {
 			return nil, err
 		}
@@ -130,9 +130,9 @@ func profiles(config *configv1.KubeSchedulerConfiguration) (*placement.Scheduler
 	return found, nil
 }
 
-func profile(raw *configv1.KubeSchedulerProfile, path *field.Path) (*placement.SchedulerProfile, error) {
+func convertProfile(raw *configv1.KubeSchedulerProfile, path *field.Path) (*placement.SchedulerProfile, error) {
 	p := placement.DefaultProfile()
-	if err := percentage(raw.PercentageOfNodesToScore, path.Child("percentageOfNodesToScore")); err != nil {
+	if err := validatePercentage(raw.PercentageOfNodesToScore, path.Child("percentageOfNodesToScore")); err != nil {
 		return nil, err
 	}
 	if raw.PercentageOfNodesToScore != nil {
@@ -141,19 +141,19 @@ func profile(raw *configv1.KubeSchedulerProfile, path *field.Path) (*placement.S
 	if err := choosePlugins(p, raw.Plugins, path.Child("plugins")); err != nil {
 		return nil, err
 	}
-	return p, configure(p, raw.PluginConfig, path.Child("pluginConfig"))
+	return p, applyPluginConfigs(p, raw.PluginConfig, path.Child("pluginConfig"))
 }
 
-func percentage(of *int32, path *field.Path) error {
+func validatePercentage(of *int32, path *field.Path) error {
 	if of != nil && (*of < 0 || *of > 100) {
 		return field.Invalid(path, *of, "is a percentage, 0 to 100")
 	}
 	return nil
 }
 
-// extended are the extenders that score or filter, with the points that each may give. They
+// convertExtenders are the extenders that score or filter, with the points that each may give. They
 // are programs of their own, and nobody asks them here.
-func extended(all []configv1.Extender) (map[string]int64, error) {
+func convertExtenders(all []configv1.Extender) (map[string]int64, error) {
 	found := map[string]int64{}
 	for i := range all {
 		e := &all[i]
@@ -171,14 +171,14 @@ func extended(all []configv1.Extender) (map[string]int64, error) {
 	return found, nil
 }
 
-// decode reads JSON by the one reader of objects. What it would read past is an error here:
+// decodeStrict reads JSON by the one reader of objects. What it would read past is an error here:
 // it would silently change what is scored.
-func decode(text []byte, into any, path *field.Path) error {
+func decodeStrict(text []byte, into any, path *field.Path) error {
 	findings, err := state.Decode(text, into)
 	if err == nil && len(findings) == 0 {
 		return nil
 	}
-	at := &wrongAt{error: err}
+	at := &pathError{error: err}
 	if err == nil {
 		at.path, at.error = findings[0].Path, errors.New(findings[0].String())
 	} else if wrong := (&json.SemanticError{}); errors.As(json.Unmarshal(text, into), &wrong) { // which says where

@@ -16,13 +16,13 @@ import (
 
 const head = "apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n"
 
-func read(text string) (*placement.Scheduler, error) {
+func convertDocument(text string) (*placement.Scheduler, error) {
 	return schedulerconfig.Read(manifest.NewReader("scheduler.yaml", strings.NewReader(text)))
 }
 
 func TestAConfigurationThatSaysNothingIsTheDefault(t *testing.T) {
 	for _, text := range []string{head, head + "profiles: [{}]\n", head + "profiles: [{schedulerName: default-scheduler, plugins: {}}]\n"} {
-		s, err := read(text)
+		s, err := convertDocument(text)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -38,7 +38,7 @@ func TestAConfigurationThatSaysNothingIsTheDefault(t *testing.T) {
 }
 
 func TestProfiles(t *testing.T) {
-	s, err := read(head + `percentageOfNodesToScore: 30
+	s, err := convertDocument(head + `percentageOfNodesToScore: 30
 profiles:
 - schedulerName: default-scheduler
   plugins:
@@ -110,7 +110,7 @@ func TestWhatKubeSchedulerWouldRefuse(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.reason, func(t *testing.T) {
-			_, err := read(tt.text)
+			_, err := convertDocument(tt.text)
 			if err == nil || !strings.Contains(err.Error(), tt.want) {
 				t.Fatalf("got %v, want %q", err, tt.want)
 			}
@@ -144,7 +144,7 @@ func TestErrorsNameTheLineOfTheValue(t *testing.T) {
 		{"hardPodAffinityWeight: 5", "hardPodAffinityWeight: much", "line 14: profiles[1].pluginConfig[0].args: hardPodAffinityWeight: "},
 		{"/v1\n", "/v1beta3\n", "line 1: kubescheduler.config.k8s.io/v1beta3 KubeSchedulerConfiguration is not read"},
 	} {
-		_, err := read(strings.Replace(text, tt.right, tt.wrong, 1))
+		_, err := convertDocument(strings.Replace(text, tt.right, tt.wrong, 1))
 		if err == nil || !strings.HasPrefix(err.Error(), "scheduler.yaml: document 1, "+tt.want) {
 			t.Errorf("%s: got %v, want %s", tt.wrong, err, tt.want)
 		}
@@ -152,7 +152,7 @@ func TestErrorsNameTheLineOfTheValue(t *testing.T) {
 }
 
 func TestTheShapeByWhichVolumesScore(t *testing.T) {
-	s, err := read(head + "profiles: [{pluginConfig: [{name: VolumeBinding, args: {shape: [{utilization: 0, score: 0}, {utilization: 100, score: 10}]}}]}]\n")
+	s, err := convertDocument(head + "profiles: [{pluginConfig: [{name: VolumeBinding, args: {shape: [{utilization: 0, score: 0}, {utilization: 100, score: 10}]}}]}]\n")
 	if err != nil {
 		t.Fatal(err)
 	}

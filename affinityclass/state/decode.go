@@ -50,30 +50,30 @@ func Decode(text []byte, into any) ([]Finding, error) {
 	ClampQuantities(into)
 	var findings []Finding
 	for _, each := range strict {
-		findings = append(findings, findingOf(each, into))
+		findings = append(findings, newFinding(each, into))
 	}
 	return findings, nil
 }
 
-func findingOf(err error, into any) Finding {
+func newFinding(err error, into any) Finding {
 	finding := Finding{Problem: UnknownField}
 	var field kjson.FieldError
 	if errors.As(err, &field) {
 		finding.Path = field.FieldPath()
 	}
-	finding.Near = near(into, finding.Path)
+	finding.Near = suggestField(into, finding.Path)
 	return finding
 }
 
 // Inspect gives the findings of an object whose kind is known here or to Kubernetes; of any
 // other there are none.
 func Inspect(kind schema.GroupVersionKind, text []byte) ([]Finding, error) {
-	if kind.Group == kairon {
+	if kind.Group == kaironGroup {
 		return inspectMachine(kind.GroupKind(), text), nil
 	}
 	var into any
-	if row := Lookup(kind.GroupKind()); row != nil && row.Version == kind.Version && !row.untyped() {
-		into = row.empty()
+	if entry := Lookup(kind.GroupKind()); entry != nil && entry.Version == kind.Version && !entry.isUnstructured() {
+		into = entry.newObject()
 	} else if object, err := scheme.Scheme.New(kind); err == nil {
 		into = object
 	}
@@ -83,14 +83,14 @@ func Inspect(kind schema.GroupVersionKind, text []byte) ([]Finding, error) {
 	return Decode(text, into)
 }
 
-func (k *Kind) untyped() bool {
-	_, ok := k.empty().(*unstructured.Unstructured)
+func (k *Kind) isUnstructured() bool {
+	_, ok := k.newObject().(*unstructured.Unstructured)
 	return ok
 }
 
-// errRefusal is what an API server answers instead of what it was asked for: a dump with
+// errStatusInInput is what an API server answers instead of what it was asked for: a dump with
 // it lacks a part.
-var errRefusal = errors.New("instead of objects the API server answered")
+var errStatusInInput = errors.New("instead of objects the API server answered")
 
 // Refusal is the error that a metav1.Status among objects stands for; nil for any other
 // object.
@@ -104,13 +104,13 @@ func Refusal(kind schema.GroupKind, text []byte) error {
 	if err := json.Unmarshal(text, &said); err != nil {
 		return err
 	}
-	return fmt.Errorf("%w: %s", errRefusal, said.Message)
+	return fmt.Errorf("%w: %s", errStatusInInput, said.Message)
 }
 
 // Decode reads an object of the kind in JSON, in the namespace that it gets where the
 // text gives none.
 func (k *Kind) Decode(text []byte, namespace string) (client.Object, []Finding, error) {
-	object := k.empty()
+	object := k.newObject()
 	var into any = object
 	content := map[string]any{}
 	untyped, isUntyped := object.(*unstructured.Unstructured)

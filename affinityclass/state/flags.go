@@ -17,7 +17,7 @@ import (
 func (o *Options) AddRules(f *pflag.FlagSet) {
 	o.AddFlags(f)
 	o.Binary.UnsatisfiableRequire = v1alpha1.Deny
-	f.Var((*action)(&o.Binary.UnsatisfiableRequire), "unsatisfiable-require", "what becomes of a Pod whose require_with_tag or require_without_tag leaves no node now: Deny (409) or Warn")
+	f.Var((*actionFlag)(&o.Binary.UnsatisfiableRequire), "unsatisfiable-require", "what becomes of a Pod whose require_with_tag or require_without_tag leaves no node now: Deny (409) or Warn")
 	f.BoolVar(&o.Binary.RefuseWeights, "refuse-weights", false, "refuse binary values with weights already, as release "+binaryaffinity.WeightsEnd+" will")
 }
 
@@ -30,16 +30,16 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 		o.Scope.PlatformMode = policy.Deny
 	}
 	f.Var(&o.Tenants, "tenant-source", "what Tenants are read from: tenants, or helmreleases where the platform's Tenants lack the two fields")
-	f.Var((*platform)(&o.Scope), "platform-label", "label of the platform's own by which namespaces are governed too: key, or key=value,...")
+	f.Var((*platformLabelFlag)(&o.Scope), "platform-label", "label of the platform's own by which namespaces are governed too: key, or key=value,...")
 	f.Var(&o.Scope.PlatformMode, "platform-mode", "mode of those namespaces: deny, warn or audit")
 	f.StringSliceVar(&o.Scope.Excluded, "excluded-namespaces", []string{"kube-system"}, "namespaces that the webhook configurations exclude by name")
 }
 
-// platform is the platform's label as a flag.
-type platform policy.Scope
+// platformLabelFlag is the platform's label as a flag.
+type platformLabelFlag policy.Scope
 
 // Set reads key or key=value,...
-func (p *platform) Set(text string) error {
+func (p *platformLabelFlag) Set(text string) error {
 	key, values, _ := strings.Cut(text, "=")
 	if key == "" && text != "" {
 		return fmt.Errorf("%q has no key", text)
@@ -51,7 +51,7 @@ func (p *platform) Set(text string) error {
 	return nil
 }
 
-func (p *platform) String() string {
+func (p *platformLabelFlag) String() string {
 	if len(p.PlatformValues) == 0 {
 		return p.PlatformKey
 	}
@@ -59,26 +59,26 @@ func (p *platform) String() string {
 }
 
 // Type is shown in the help.
-func (p *platform) Type() string { return "label" }
+func (p *platformLabelFlag) Type() string { return "label" }
 
-// action is an enforcement action as a flag; Audit is none here, since there is no class
+// actionFlag is an enforcement action as a flag; Audit is none here, since there is no class
 // whose it would be.
-type action v1alpha1.EnforcementAction
+type actionFlag v1alpha1.EnforcementAction
 
 // Set refuses a word that is no such action.
-func (a *action) Set(word string) error {
+func (a *actionFlag) Set(word string) error {
 	switch v1alpha1.EnforcementAction(word) {
 	case v1alpha1.Deny, v1alpha1.Warn:
-		*a = action(word)
+		*a = actionFlag(word)
 		return nil
 	}
 	return fmt.Errorf("must be %s or %s", v1alpha1.Deny, v1alpha1.Warn)
 }
 
-func (a *action) String() string { return string(*a) }
+func (a *actionFlag) String() string { return string(*a) }
 
 // Type is shown in the help.
-func (a *action) Type() string { return "action" }
+func (a *actionFlag) Type() string { return "action" }
 
 // Values are the words that it takes.
-func (a *action) Values() []string { return []string{string(v1alpha1.Deny), string(v1alpha1.Warn)} }
+func (a *actionFlag) Values() []string { return []string{string(v1alpha1.Deny), string(v1alpha1.Warn)} }

@@ -41,30 +41,30 @@ func inspectMachine(kind schema.GroupKind, text []byte) []Finding {
 	findings = slices.DeleteFunc(findings, func(f Finding) bool {
 		return f.Problem != UnknownField || f.Near == "" && !strings.HasPrefix(f.Path, "placement.")
 	})
-	findings = append(findings, values(spec)...)
+	findings = append(findings, findUnknownValues(spec)...)
 	for i := range findings {
 		findings[i].Path = at + "." + findings[i].Path
 	}
 	return findings
 }
 
-// values are those that are none of the words which Kairon knows.
-func values(spec *placement.MachineSpec) []Finding {
+// findUnknownValues are those that are none of the words which Kairon knows.
+func findUnknownValues(spec *placement.MachineSpec) []Finding {
 	var findings []Finding
-	word := func(path, value string, known ...string) {
+	check := func(path, value string, known ...string) {
 		if value == "" || slices.Contains(known, value) {
 			return
 		}
-		closest := suggest.Closest(value, known, max(nearEnough, len(value)/3))
+		closest := suggest.Closest(value, known, max(maxEditDistance, len(value)/3))
 		findings = append(findings, Finding{Path: path + ": " + value, Problem: UnknownValue, Near: closest})
 	}
 	for i, t := range spec.Placement.Tolerations {
 		at := fmt.Sprintf("placement.tolerations[%d].", i)
-		word(at+"operator", string(t.Operator), string(v1.TolerationOpEqual), string(v1.TolerationOpExists))
-		word(at+"effect", string(t.Effect), string(v1.TaintEffectNoSchedule), string(v1.TaintEffectNoExecute), string(v1.TaintEffectPreferNoSchedule))
+		check(at+"operator", string(t.Operator), string(v1.TolerationOpEqual), string(v1.TolerationOpExists))
+		check(at+"effect", string(t.Effect), string(v1.TaintEffectNoSchedule), string(v1.TaintEffectNoExecute), string(v1.TaintEffectPreferNoSchedule))
 	}
 	for i, c := range spec.Placement.Spread {
-		word(fmt.Sprintf("placement.topologySpreadConstraints[%d].whenUnsatisfiable", i), string(c.WhenUnsatisfiable), string(v1.DoNotSchedule), string(v1.ScheduleAnyway))
+		check(fmt.Sprintf("placement.topologySpreadConstraints[%d].whenUnsatisfiable", i), string(c.WhenUnsatisfiable), string(v1.DoNotSchedule), string(v1.ScheduleAnyway))
 	}
 	return findings
 }

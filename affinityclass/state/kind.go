@@ -10,7 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Kind is a row of the table of kinds: all that the house knows of a kind that a
+// Kind is a entry of the table of kinds: all that the house knows of a kind that a
 // decision reads.
 type Kind struct {
 	schema.GroupVersionKind
@@ -27,24 +27,24 @@ type Kind struct {
 	// selects, beyond that, those that are followed.
 	Fields, Watched string
 
-	part   part
-	empty  func() client.Object
-	is     func(client.Object) bool
-	cut    func(Options, client.Object)
-	counts func(Options, client.Object) bool
-	set    func(*State, client.Object) error
-	gone   func(*State, types.NamespacedName)
+	category  category
+	newObject func() client.Object
+	hasType   func(client.Object) bool
+	strip     func(Options, client.Object)
+	relevant  func(Options, client.Object) bool
+	set       func(*State, client.Object) error
+	remove    func(*State, types.NamespacedName)
 }
 
-// part is what a kind is read for.
-type part int
+// category is what a kind is read for.
+type category int
 
 const (
-	policies    part = iota // classes, exemptions, tenants, namespaces, releases
-	places                  // nodes and placed Pods
-	constraints             // whatever else bears on a placement
-	storage                 // where volumes are, and which nodes reach them
-	devices                 // the same of devices
+	policyKinds     category = iota // classes, exemptions, tenants, namespaces, releases
+	nodeAndPodKinds                 // nodes and placed Pods
+	constraintKinds                 // whatever else bears on a placement
+	storageKinds                    // where volumes are, and which nodes reach them
+	deviceKinds                     // the same of devices
 )
 
 // Extent is how much is kept of what is placed.
@@ -63,16 +63,16 @@ const (
 	Everything Extent = "Everything"
 )
 
-// idle says that the kind changes nothing in a State of these options.
-func (k *Kind) idle(options Options) bool {
+// ignored says that the kind changes nothing in a State of these options.
+func (k *Kind) ignored(options Options) bool {
 	switch {
 	case k.GroupKind() == Tenant && options.Tenants == FromReleases:
 		return true
-	case k.part == places:
+	case k.category == nodeAndPodKinds:
 		return options.Extent == PoliciesOnly && !options.keepsWhole(k.GroupKind())
-	case k.part == storage:
+	case k.category == storageKinds:
 		return options.Extent != Everything && options.Extent != Previews && !options.keepsWhole(k.GroupKind())
-	case k.part == constraints || k.part == devices:
+	case k.category == constraintKinds || k.category == deviceKinds:
 		return options.Extent != Everything && !options.keepsWhole(k.GroupKind())
 	}
 	return false
@@ -82,7 +82,7 @@ func (o *Options) keepsWhole(kind schema.GroupKind) bool { return slices.Contain
 
 // New is an empty object of the kind.
 func (k *Kind) New() client.Object {
-	object := k.empty()
+	object := k.newObject()
 	object.GetObjectKind().SetGroupVersionKind(k.GroupVersionKind)
 	return object
 }
@@ -90,55 +90,55 @@ func (k *Kind) New() client.Object {
 // Cut takes from an object what a State of these options does not read. What is cut
 // keeps its resourceVersion, by which a watch goes on; cutting twice is cutting once.
 func (k *Kind) Cut(options Options, object client.Object) {
-	if k.cut != nil {
-		k.cut(options, object)
+	if k.strip != nil {
+		k.strip(options, object)
 	}
 }
 
 // Is says whether an object has the type of the kind's.
-func (k *Kind) Is(object client.Object) bool { return k.is(object) }
+func (k *Kind) Is(object client.Object) bool { return k.hasType(object) }
 
 // Counts says whether a State of these options has a place for the object.
 func (k *Kind) Counts(options Options, object client.Object) bool {
-	return k.counts == nil || k.counts(options, object)
+	return k.relevant == nil || k.relevant(options, object)
 }
 
-// Lookup is the row of a kind; nil for a kind that no decision reads.
-func Lookup(kind schema.GroupKind) *Kind { return table()[kind] }
+// Lookup is the entry of a kind; nil for a kind that no decision reads.
+func Lookup(kind schema.GroupKind) *Kind { return registryByKind()[kind] }
 
-// Kinds are the rows that a State of these options reads, in the order of the table:
+// Kinds are the entries that a State of these options reads, in the order of the table:
 // what others refer to comes first.
 func Kinds(options Options) []*Kind {
 	var kinds []*Kind
-	for _, row := range rows() {
-		if !row.idle(options) {
-			kinds = append(kinds, row)
+	for _, entry := range registry() {
+		if !entry.ignored(options) {
+			kinds = append(kinds, entry)
 		}
 	}
 	return kinds
 }
 
-// Resource is how the objects of a kind are called; of one that is in no row, its kind.
+// Resource is how the objects of a kind are called; of one that is in no entry, its kind.
 func Resource(kind schema.GroupKind) string {
-	if row := table()[kind]; row != nil {
-		return row.Resource
+	if entry := registryByKind()[kind]; entry != nil {
+		return entry.Resource
 	}
 	return strings.ToLower(kind.Kind) + "s"
 }
 
-// of makes a row of functions that know the type of its objects.
-func of[T client.Object](row Kind, empty func() T, set func(*State, T) error, gone func(*State, types.NamespacedName)) *Kind {
-	row.empty = func() client.Object { return empty() }
-	row.is = func(object client.Object) bool { _, ok := object.(T); return ok }
-	row.set = func(s *State, object client.Object) error {
+// newKind makes a entry of functions that know the type of its objects.
+func newKind[T client.Object](entry Kind, empty func() T, set func(*State, T) error, gone func(*State, types.NamespacedName)) *Kind {
+	entry.newObject = func() client.Object { return empty() }
+	entry.hasType = func(object client.Object) bool { _, ok := object.(T); return ok }
+	entry.set = func(s *State, object client.Object) error {
 		typed, ok := object.(T)
 		if !ok {
-			return fmt.Errorf("%T is no object of kind %s", object, row.Kind)
+			return fmt.Errorf("%T is no object of kind %s", object, entry.Kind)
 		}
 		return set(s, typed)
 	}
-	row.gone = gone
-	return &row
+	entry.remove = gone
+	return &entry
 }
 
 // Placing are the kinds that bear on where a Pod can be.

@@ -35,70 +35,73 @@ var (
 	PriorityClass     = schema.GroupKind{Group: schedulingv1.GroupName, Kind: "PriorityClass"}
 	DisruptionBudget  = schema.GroupKind{Group: policyv1.GroupName, Kind: "PodDisruptionBudget"}
 	// Machine is Kairon's kind of virtual machine, MachineSet makes some of one template,
-	// and MachineQuota limits those of a namespace. A set is in no row: what it made is.
-	Machine      = schema.GroupKind{Group: kairon, Kind: "Machine"}
-	MachineSet   = schema.GroupKind{Group: kairon, Kind: "MachineSet"}
-	MachineQuota = schema.GroupKind{Group: kairon, Kind: "MachineQuota"}
+	// and MachineQuota limits those of a namespace. A set is in no entry: what it made is.
+	Machine      = schema.GroupKind{Group: kaironGroup, Kind: "Machine"}
+	MachineSet   = schema.GroupKind{Group: kaironGroup, Kind: "MachineSet"}
+	MachineQuota = schema.GroupKind{Group: kaironGroup, Kind: "MachineQuota"}
 	// NodePool is Karpenter's: it makes nodes, up to a limit.
 	NodePool = schema.GroupKind{Group: "karpenter.sh", Kind: "NodePool"}
 )
 
-const kairon = "kairon.zyvor.dev"
+const kaironGroup = "kairon.zyvor.dev"
 
-var rows = sync.OnceValue(func() []*Kind {
-	return slices.Concat(policyRows(), placementRows(), storageRows(), deviceRows())
+var registry = sync.OnceValue(func() []*Kind {
+	return slices.Concat(policyEntries(), placementEntries(), storageEntries(), deviceEntries())
 })
 
-var table = sync.OnceValue(func() map[schema.GroupKind]*Kind {
+var registryByKind = sync.OnceValue(func() map[schema.GroupKind]*Kind {
 	found := map[schema.GroupKind]*Kind{}
-	for _, row := range rows() {
-		found[row.GroupKind()] = row
+	for _, entry := range registry() {
+		found[entry.GroupKind()] = entry
 	}
 	return found
 })
 
-func policyRows() []*Kind {
+func policyEntries() []*Kind {
 	classes := Kind{GroupVersionKind: AffinityClass.WithVersion(v1alpha1.GroupVersion.Version), Resource: "affinityclasses", Cluster: true}
 	exemptions := Kind{GroupVersionKind: AffinityExemption.WithVersion(v1alpha1.GroupVersion.Version), Resource: "affinityexemptions", Cluster: true}
-	tenants := Kind{GroupVersionKind: Tenant.WithVersion(tenantv1.GroupVersion.Version), Resource: "tenants", Optional: true, cut: cutTenant}
-	namespaces := Kind{GroupVersionKind: Namespace.WithVersion("v1"), Resource: "namespaces", Cluster: true, cut: cutNamespace}
-	releases := Kind{GroupVersionKind: HelmRelease.WithVersion("v2"), Resource: "helmreleases", Optional: true, cut: cutRelease}
+	tenants := Kind{GroupVersionKind: Tenant.WithVersion(tenantv1.GroupVersion.Version), Resource: "tenants", Optional: true, strip: stripTenant}
+	namespaces := Kind{GroupVersionKind: Namespace.WithVersion("v1"), Resource: "namespaces", Cluster: true, strip: stripNamespace}
+	releases := Kind{GroupVersionKind: HelmRelease.WithVersion("v2"), Resource: "helmreleases", Optional: true, strip: stripRelease}
 	return []*Kind{
-		of(classes, func() *v1alpha1.AffinityClass { return &v1alpha1.AffinityClass{} },
-			func(s *State, class *v1alpha1.AffinityClass) error { s.change(s.Policy().With(class)); return nil },
-			func(s *State, name types.NamespacedName) { s.change(s.Policy().Without(name.Name)) }),
-		of(exemptions, func() *v1alpha1.AffinityExemption { return &v1alpha1.AffinityExemption{} },
-			func(s *State, e *v1alpha1.AffinityExemption) error { s.change(s.Policy().WithExemption(e)); return nil },
-			func(s *State, name types.NamespacedName) { s.change(s.Policy().WithoutExemption(name.Name)) }),
-		of(tenants, func() *tenantv1.Tenant { return &tenantv1.Tenant{} }, (*State).setTenant, (*State).tenantGone),
-		of(namespaces, func() *corev1.Namespace { return &corev1.Namespace{} }, (*State).setNamespace, (*State).namespaceGone),
-		of(releases, func() *unstructured.Unstructured { return &unstructured.Unstructured{} }, (*State).setRelease, (*State).releaseGone),
+		newKind(classes, func() *v1alpha1.AffinityClass { return &v1alpha1.AffinityClass{} },
+			func(s *State, class *v1alpha1.AffinityClass) error { s.swapPolicy(s.Policy().With(class)); return nil },
+			func(s *State, name types.NamespacedName) { s.swapPolicy(s.Policy().Without(name.Name)) }),
+		newKind(exemptions, func() *v1alpha1.AffinityExemption { return &v1alpha1.AffinityExemption{} },
+			func(s *State, e *v1alpha1.AffinityExemption) error {
+				s.swapPolicy(s.Policy().WithExemption(e))
+				return nil
+			},
+			func(s *State, name types.NamespacedName) { s.swapPolicy(s.Policy().WithoutExemption(name.Name)) }),
+		newKind(tenants, func() *tenantv1.Tenant { return &tenantv1.Tenant{} }, (*State).setTenant, (*State).removeTenant),
+		newKind(namespaces, func() *corev1.Namespace { return &corev1.Namespace{} }, (*State).setNamespace, (*State).removeNamespace),
+		newKind(releases, func() *unstructured.Unstructured { return &unstructured.Unstructured{} }, (*State).setRelease, (*State).removeRelease),
 	}
 }
 
-func placementRows() []*Kind {
+func placementEntries() []*Kind {
 	core := corev1.SchemeGroupVersion
-	nodes := Kind{GroupVersionKind: core.WithKind(Node.Kind), Resource: "nodes", Cluster: true, part: places, cut: cutNode}
-	pods := Kind{GroupVersionKind: core.WithKind(Pod.Kind), Resource: "pods", part: places, Fields: unfinished, Watched: "spec.nodeName!=", cut: cutPod, counts: counts}
-	quotas := Kind{GroupVersionKind: core.WithKind(ResourceQuota.Kind), Resource: "resourcequotas", part: constraints}
-	priorities := Kind{GroupVersionKind: schedulingv1.SchemeGroupVersion.WithKind(PriorityClass.Kind), Resource: "priorityclasses", Cluster: true, part: constraints}
-	budgets := Kind{GroupVersionKind: policyv1.SchemeGroupVersion.WithKind(DisruptionBudget.Kind), Resource: "poddisruptionbudgets", part: constraints}
-	machines := Kind{GroupVersionKind: Machine.WithVersion("v1alpha1"), Resource: "machines", Optional: true, Preferred: true, part: constraints}
-	machineQuotas := Kind{GroupVersionKind: MachineQuota.WithVersion("v1alpha1"), Resource: "machinequotas", Optional: true, Preferred: true, part: constraints}
-	pools := Kind{GroupVersionKind: NodePool.WithVersion("v1"), Resource: "nodepools", Cluster: true, Optional: true, Preferred: true, part: constraints}
+	nodes := Kind{GroupVersionKind: core.WithKind(Node.Kind), Resource: "nodes", Cluster: true, category: nodeAndPodKinds, strip: stripNode}
+	pods := Kind{GroupVersionKind: core.WithKind(Pod.Kind), Resource: "pods", category: nodeAndPodKinds, Fields: unfinishedPodsSelector, Watched: "spec.nodeName!=", strip: stripPod, relevant: isRelevantPod}
+	quotas := Kind{GroupVersionKind: core.WithKind(ResourceQuota.Kind), Resource: "resourcequotas", category: constraintKinds}
+	priorities := Kind{GroupVersionKind: schedulingv1.SchemeGroupVersion.WithKind(PriorityClass.Kind), Resource: "priorityclasses", Cluster: true, category: constraintKinds}
+	budgets := Kind{GroupVersionKind: policyv1.SchemeGroupVersion.WithKind(DisruptionBudget.Kind), Resource: "poddisruptionbudgets", category: constraintKinds}
+	machines := Kind{GroupVersionKind: Machine.WithVersion("v1alpha1"), Resource: "machines", Optional: true, Preferred: true, category: constraintKinds}
+	machineQuotas := Kind{GroupVersionKind: MachineQuota.WithVersion("v1alpha1"), Resource: "machinequotas", Optional: true, Preferred: true, category: constraintKinds}
+	pools := Kind{GroupVersionKind: NodePool.WithVersion("v1"), Resource: "nodepools", Cluster: true, Optional: true, Preferred: true, category: constraintKinds}
 	return []*Kind{
-		of(nodes, func() *corev1.Node { return &corev1.Node{} }, (*State).setNode, (*State).nodeGone),
-		of(pods, func() *corev1.Pod { return &corev1.Pod{} }, (*State).setPod, (*State).podGone),
-		kept(quotas, func() *corev1.ResourceQuota { return &corev1.ResourceQuota{} }),
-		kept(priorities, func() *schedulingv1.PriorityClass { return &schedulingv1.PriorityClass{} }),
-		of(budgets, func() *policyv1.PodDisruptionBudget { return &policyv1.PodDisruptionBudget{} },
+		newKind(nodes, func() *corev1.Node { return &corev1.Node{} }, (*State).setNode, (*State).removeNode),
+		newKind(pods, func() *corev1.Pod { return &corev1.Pod{} }, (*State).setPod, (*State).removePod),
+		newPlacementKind(quotas, func() *corev1.ResourceQuota { return &corev1.ResourceQuota{} }),
+		newPlacementKind(priorities, func() *schedulingv1.PriorityClass { return &schedulingv1.PriorityClass{} }),
+		newKind(budgets, func() *policyv1.PodDisruptionBudget { return &policyv1.PodDisruptionBudget{} },
 			func(*State, *policyv1.PodDisruptionBudget) error { return nil }, // it is read whole, or not at all
 			func(*State, types.NamespacedName) {}),
-		of(machines, func() *unstructured.Unstructured { return &unstructured.Unstructured{} }, (*State).setMachine,
+		newKind(machines, func() *unstructured.Unstructured { return &unstructured.Unstructured{} }, (*State).setMachine,
 			func(s *State, name types.NamespacedName) { s.placement.RemoveMachine(name) }),
-		of(machineQuotas, func() *unstructured.Unstructured { return &unstructured.Unstructured{} }, (*State).setMachineQuota,
+		newKind(machineQuotas, func() *unstructured.Unstructured { return &unstructured.Unstructured{} }, (*State).setMachineQuota,
 			func(s *State, name types.NamespacedName) { s.placement.Remove(placement.MachineQuotas, name) }),
-		of(pools, func() *unstructured.Unstructured { return &unstructured.Unstructured{} },
+		newKind(pools, func() *unstructured.Unstructured { return &unstructured.Unstructured{} },
 			func(*State, *unstructured.Unstructured) error { return nil }, // as budgets
 			func(*State, types.NamespacedName) {}),
 	}

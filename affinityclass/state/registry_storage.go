@@ -37,58 +37,58 @@ var (
 // options reads them. An answer can do without, and then says so.
 func Storage(options Options) []schema.GroupKind {
 	var kinds []schema.GroupKind
-	for _, row := range slices.Concat(storageRows(), deviceRows()) {
-		if !row.idle(options) {
-			kinds = append(kinds, row.GroupKind())
+	for _, entry := range slices.Concat(storageEntries(), deviceEntries()) {
+		if !entry.ignored(options) {
+			kinds = append(kinds, entry.GroupKind())
 		}
 	}
 	return kinds
 }
 
-func storageRows() []*Kind {
+func storageEntries() []*Kind {
 	return []*Kind{
-		storageRow(PersistentVolumeClaim, "persistentvolumeclaims", false, func() *corev1.PersistentVolumeClaim { return &corev1.PersistentVolumeClaim{} }, cutClaim),
-		storageRow(PersistentVolume, "persistentvolumes", true, func() *corev1.PersistentVolume { return &corev1.PersistentVolume{} }, cutVolume),
-		storageRow(StorageClass, "storageclasses", true, func() *storagev1.StorageClass { return &storagev1.StorageClass{} }, cutStorageClass),
-		storageRow(CSINode, "csinodes", true, func() *storagev1.CSINode { return &storagev1.CSINode{} }, cutCSINode),
-		storageRow(CSIDriver, "csidrivers", true, func() *storagev1.CSIDriver { return &storagev1.CSIDriver{} }, cutCSIDriver),
-		storageRow(CSIStorageCapacity, "csistoragecapacities", false, func() *storagev1.CSIStorageCapacity { return &storagev1.CSIStorageCapacity{} }, cutCapacity),
-		storageRow(VolumeAttachment, "volumeattachments", true, func() *storagev1.VolumeAttachment { return &storagev1.VolumeAttachment{} }, cutAttachment),
+		newStorageKind(PersistentVolumeClaim, "persistentvolumeclaims", false, func() *corev1.PersistentVolumeClaim { return &corev1.PersistentVolumeClaim{} }, stripClaim),
+		newStorageKind(PersistentVolume, "persistentvolumes", true, func() *corev1.PersistentVolume { return &corev1.PersistentVolume{} }, stripVolume),
+		newStorageKind(StorageClass, "storageclasses", true, func() *storagev1.StorageClass { return &storagev1.StorageClass{} }, stripStorageClass),
+		newStorageKind(CSINode, "csinodes", true, func() *storagev1.CSINode { return &storagev1.CSINode{} }, stripCSINode),
+		newStorageKind(CSIDriver, "csidrivers", true, func() *storagev1.CSIDriver { return &storagev1.CSIDriver{} }, stripCSIDriver),
+		newStorageKind(CSIStorageCapacity, "csistoragecapacities", false, func() *storagev1.CSIStorageCapacity { return &storagev1.CSIStorageCapacity{} }, stripCapacity),
+		newStorageKind(VolumeAttachment, "volumeattachments", true, func() *storagev1.VolumeAttachment { return &storagev1.VolumeAttachment{} }, stripAttachment),
 	}
 }
 
-func deviceRows() []*Kind {
-	rows := []*Kind{
-		storageRow(ResourceClaim, "resourceclaims", false, func() *resourcev1.ResourceClaim { return &resourcev1.ResourceClaim{} },
-			func(c *resourcev1.ResourceClaim) { cutMeta(&c.ObjectMeta) }),
-		storageRow(ResourceClaimTemplate, "resourceclaimtemplates", false, func() *resourcev1.ResourceClaimTemplate { return &resourcev1.ResourceClaimTemplate{} },
-			func(t *resourcev1.ResourceClaimTemplate) { cutMeta(&t.ObjectMeta) }),
-		storageRow(ResourceSlice, "resourceslices", true, func() *resourcev1.ResourceSlice { return &resourcev1.ResourceSlice{} },
-			func(s *resourcev1.ResourceSlice) { cutMeta(&s.ObjectMeta) }),
-		storageRow(DeviceClass, "deviceclasses", true, func() *resourcev1.DeviceClass { return &resourcev1.DeviceClass{} },
-			func(c *resourcev1.DeviceClass) { cutMeta(&c.ObjectMeta) }),
-		storageRow(DeviceTaintRule, "devicetaintrules", true, func() *resourcev1.DeviceTaintRule { return &resourcev1.DeviceTaintRule{} },
-			func(r *resourcev1.DeviceTaintRule) { cutMeta(&r.ObjectMeta) }),
+func deviceEntries() []*Kind {
+	entries := []*Kind{
+		newStorageKind(ResourceClaim, "resourceclaims", false, func() *resourcev1.ResourceClaim { return &resourcev1.ResourceClaim{} },
+			func(c *resourcev1.ResourceClaim) { stripMeta(&c.ObjectMeta) }),
+		newStorageKind(ResourceClaimTemplate, "resourceclaimtemplates", false, func() *resourcev1.ResourceClaimTemplate { return &resourcev1.ResourceClaimTemplate{} },
+			func(t *resourcev1.ResourceClaimTemplate) { stripMeta(&t.ObjectMeta) }),
+		newStorageKind(ResourceSlice, "resourceslices", true, func() *resourcev1.ResourceSlice { return &resourcev1.ResourceSlice{} },
+			func(s *resourcev1.ResourceSlice) { stripMeta(&s.ObjectMeta) }),
+		newStorageKind(DeviceClass, "deviceclasses", true, func() *resourcev1.DeviceClass { return &resourcev1.DeviceClass{} },
+			func(c *resourcev1.DeviceClass) { stripMeta(&c.ObjectMeta) }),
+		newStorageKind(DeviceTaintRule, "devicetaintrules", true, func() *resourcev1.DeviceTaintRule { return &resourcev1.DeviceTaintRule{} },
+			func(r *resourcev1.DeviceTaintRule) { stripMeta(&r.ObjectMeta) }),
 	}
-	for _, row := range rows {
-		row.part, row.Optional = devices, true
+	for _, entry := range entries {
+		entry.category, entry.Optional = deviceKinds, true
 	}
-	return rows
+	return entries
 }
 
-func storageRow[T client.Object](kind schema.GroupKind, resource string, cluster bool, empty func() T, cut func(T)) *Kind {
-	row := Kind{GroupVersionKind: kind.WithVersion("v1"), Resource: resource, Cluster: cluster, part: storage}
-	row.cut = func(_ Options, object client.Object) {
+func newStorageKind[T client.Object](kind schema.GroupKind, resource string, cluster bool, empty func() T, cut func(T)) *Kind {
+	entry := Kind{GroupVersionKind: kind.WithVersion("v1"), Resource: resource, Cluster: cluster, category: storageKinds}
+	entry.strip = func(_ Options, object client.Object) {
 		if typed, ok := object.(T); ok {
 			cut(typed)
 		}
 	}
-	return kept(row, empty)
+	return newPlacementKind(entry, empty)
 }
 
-// kept is a row of objects that placement keeps as they are.
-func kept[T client.Object](row Kind, empty func() T) *Kind {
-	return of(row, empty,
+// newPlacementKind is a entry of objects that placement keeps as they are.
+func newPlacementKind[T client.Object](entry Kind, empty func() T) *Kind {
+	return newKind(entry, empty,
 		func(s *State, object T) error { s.placement.Set(object); return nil },
-		func(s *State, name types.NamespacedName) { s.placement.Remove(placement.ObjectKind(row.Kind), name) })
+		func(s *State, name types.NamespacedName) { s.placement.Remove(placement.ObjectKind(entry.Kind), name) })
 }

@@ -15,19 +15,19 @@ import (
 // costs no copy: what is given is shared and not to be changed. It is safe for
 // concurrent use.
 type Releases struct {
-	mu        sync.RWMutex
-	byName    map[types.NamespacedName]*lineage.Object
-	inside    map[string]map[types.NamespacedName]*lineage.Object // by namespace
-	deploying map[string]map[types.NamespacedName]*lineage.Object // by each namespace that the release deploys into
-	children  map[types.NamespacedName]map[types.NamespacedName]*lineage.Object
+	mu          sync.RWMutex
+	byName      map[types.NamespacedName]*lineage.Object
+	byNamespace map[string]map[types.NamespacedName]*lineage.Object // by namespace
+	deploying   map[string]map[types.NamespacedName]*lineage.Object // by each namespace that the release deploys into
+	children    map[types.NamespacedName]map[types.NamespacedName]*lineage.Object
 }
 
 func newReleases() *Releases {
 	return &Releases{
-		byName:    map[types.NamespacedName]*lineage.Object{},
-		inside:    map[string]map[types.NamespacedName]*lineage.Object{},
-		deploying: map[string]map[types.NamespacedName]*lineage.Object{},
-		children:  map[types.NamespacedName]map[types.NamespacedName]*lineage.Object{},
+		byName:      map[types.NamespacedName]*lineage.Object{},
+		byNamespace: map[string]map[types.NamespacedName]*lineage.Object{},
+		deploying:   map[string]map[types.NamespacedName]*lineage.Object{},
+		children:    map[types.NamespacedName]map[types.NamespacedName]*lineage.Object{},
 	}
 }
 
@@ -45,7 +45,7 @@ func (r *Releases) Releases(namespaces []string) []*lineage.Object {
 	defer r.mu.RUnlock()
 	var found []*lineage.Object
 	for _, namespace := range namespaces {
-		found = append(found, sorted(r.inside[namespace])...)
+		found = append(found, sortedReleases(r.byNamespace[namespace])...)
 	}
 	return found
 }
@@ -55,14 +55,14 @@ func (r *Releases) Releases(namespaces []string) []*lineage.Object {
 func (r *Releases) Deploying(namespace string) []*lineage.Object {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	return sorted(r.deploying[namespace])
+	return sortedReleases(r.deploying[namespace])
 }
 
 // All are the releases of every namespace, by namespace and name.
 func (r *Releases) All() []*lineage.Object {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	return sorted(r.byName)
+	return sortedReleases(r.byName)
 }
 
 // Children are the releases whose Flux labels name this one, by namespace and name.
@@ -70,7 +70,7 @@ func (r *Releases) All() []*lineage.Object {
 func (r *Releases) Children(namespace, name string) []*lineage.Object {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	return sorted(r.children[types.NamespacedName{Namespace: namespace, Name: name}])
+	return sortedReleases(r.children[types.NamespacedName{Namespace: namespace, Name: name}])
 }
 
 // Parents are the names that Flux labels of releases give, whether or not there is such
@@ -78,7 +78,7 @@ func (r *Releases) Children(namespace, name string) []*lineage.Object {
 func (r *Releases) Parents() []types.NamespacedName {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
-	return slices.SortedFunc(maps.Keys(r.children), byName)
+	return slices.SortedFunc(maps.Keys(r.children), compareNames)
 }
 
 // set keeps a release and gives what was known of it before, nil for nothing.
@@ -88,13 +88,13 @@ func (r *Releases) set(release *lineage.Object) (before *lineage.Object) {
 	name := nameOf(release)
 	before = r.byName[name]
 	r.byName[name] = release
-	put(r.inside, name.Namespace, name, release)
+	addToIndex(r.byNamespace, name.Namespace, name, release)
 	r.unindex(before)
 	for _, namespace := range deployNamespaces(release) {
-		put(r.deploying, namespace, name, release)
+		addToIndex(r.deploying, namespace, name, release)
 	}
 	if parent, ok := lineage.FluxRelease(release); ok {
-		put(r.children, parent, name, release)
+		addToIndex(r.children, parent, name, release)
 	}
 	return before
 }
@@ -107,7 +107,7 @@ func (r *Releases) remove(name types.NamespacedName) (before *lineage.Object) {
 		return nil
 	}
 	delete(r.byName, name)
-	take(r.inside, name.Namespace, name)
+	removeFromIndex(r.byNamespace, name.Namespace, name)
 	r.unindex(before)
 	return before
 }
@@ -124,21 +124,21 @@ func deployNamespaces(release *lineage.Object) []string {
 // unindex removes a release, which may be nil, from the deploying and children indexes.
 func (r *Releases) unindex(release *lineage.Object) {
 	for _, namespace := range deployNamespaces(release) {
-		take(r.deploying, namespace, nameOf(release))
+		removeFromIndex(r.deploying, namespace, nameOf(release))
 	}
 	if parent, ok := lineage.FluxRelease(release); ok {
-		take(r.children, parent, nameOf(release))
+		removeFromIndex(r.children, parent, nameOf(release))
 	}
 }
 
-func put[K comparable](of map[K]map[types.NamespacedName]*lineage.Object, key K, name types.NamespacedName, release *lineage.Object) {
+func addToIndex[K comparable](of map[K]map[types.NamespacedName]*lineage.Object, key K, name types.NamespacedName, release *lineage.Object) {
 	if of[key] == nil {
 		of[key] = map[types.NamespacedName]*lineage.Object{}
 	}
 	of[key][name] = release
 }
 
-func take[K comparable](of map[K]map[types.NamespacedName]*lineage.Object, key K, name types.NamespacedName) {
+func removeFromIndex[K comparable](of map[K]map[types.NamespacedName]*lineage.Object, key K, name types.NamespacedName) {
 	delete(of[key], name)
 	if len(of[key]) == 0 {
 		delete(of, key)
@@ -149,13 +149,13 @@ func nameOf(release *lineage.Object) types.NamespacedName {
 	return types.NamespacedName{Namespace: release.Namespace, Name: release.Name}
 }
 
-func byName(a, b types.NamespacedName) int {
+func compareNames(a, b types.NamespacedName) int {
 	if a.Namespace != b.Namespace {
 		return strings.Compare(a.Namespace, b.Namespace)
 	}
 	return strings.Compare(a.Name, b.Name)
 }
 
-func sorted(of map[types.NamespacedName]*lineage.Object) []*lineage.Object {
-	return slices.SortedFunc(maps.Values(of), func(a, b *lineage.Object) int { return byName(nameOf(a), nameOf(b)) })
+func sortedReleases(of map[types.NamespacedName]*lineage.Object) []*lineage.Object {
+	return slices.SortedFunc(maps.Values(of), func(a, b *lineage.Object) int { return compareNames(nameOf(a), nameOf(b)) })
 }

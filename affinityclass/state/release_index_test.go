@@ -29,12 +29,12 @@ func childOf(name, parentNamespace, parent string) *unstructured.Unstructured {
 	return release
 }
 
-func describe(release *unstructured.Unstructured) *lineage.Object {
+func toLineage(release *unstructured.Unstructured) *lineage.Object {
 	return lineage.FromRelease(release, release.Object)
 }
 
-// families draws every parent with its children.
-func (r *Releases) families() []string {
+// describeFamilies draws every parent with its children.
+func (r *Releases) describeFamilies() []string {
 	var drawn []string
 	for _, parent := range r.Parents() {
 		line := parent.String() + ":"
@@ -49,7 +49,7 @@ func (r *Releases) families() []string {
 func TestChildrenFollowTheirLabels(t *testing.T) {
 	c := newReleases()
 	remove := func(release *unstructured.Unstructured) { c.remove(client.ObjectKeyFromObject(release)) }
-	set := func(release *unstructured.Unstructured) { c.set(describe(release)) }
+	set := func(release *unstructured.Unstructured) { c.set(toLineage(release)) }
 	for _, step := range []struct {
 		name   string
 		do     func(*unstructured.Unstructured)
@@ -69,7 +69,7 @@ func TestChildrenFollowTheirLabels(t *testing.T) {
 		{"the last one is deleted", remove, childOf("web-far", "zoo", "gone"), nil},
 	} {
 		step.do(step.object)
-		if diff := cmp.Diff(step.want, c.families()); diff != "" {
+		if diff := cmp.Diff(step.want, c.describeFamilies()); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", step.name, diff)
 		}
 	}
@@ -80,10 +80,10 @@ func TestChildrenFollowTheirLabels(t *testing.T) {
 
 func TestAChildIsAsTheCacheHoldsIt(t *testing.T) {
 	c := newReleases()
-	c.set(describe(childOf("web-db", "", "web")))
+	c.set(toLineage(childOf("web-db", "", "web")))
 	moved := childOf("web-db", "", "web")
 	moved.SetAnnotations(map[string]string{policy.ClassAnnotation: "new"})
-	c.set(describe(moved))
+	c.set(toLineage(moved))
 	held, _ := c.Release("shop", "web-db")
 	if got := c.Children("shop", "web"); len(got) != 1 || got[0] != held || held.Annotations[policy.ClassAnnotation] != "new" {
 		t.Errorf("the child is %v, the release %v", got, held)
@@ -142,9 +142,9 @@ func BenchmarkAnEventOfOneChild(b *testing.B) {
 		b.Run(fmt.Sprint(siblings, " siblings"), func(b *testing.B) {
 			c := newReleases()
 			for i := range siblings {
-				c.set(describe(childOf(fmt.Sprint("web-", i), "", "web")))
+				c.set(toLineage(childOf(fmt.Sprint("web-", i), "", "web")))
 			}
-			one := describe(childOf("web-5", "", "web"))
+			one := toLineage(childOf("web-5", "", "web"))
 			for b.Loop() {
 				c.set(one)
 			}

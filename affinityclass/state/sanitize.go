@@ -21,22 +21,22 @@ import (
 func ClampQuantities(object any) []Finding {
 	switch object := object.(type) {
 	case *corev1.Pod:
-		tamePod(object)
+		clampPod(object)
 	case *corev1.PersistentVolumeClaim:
-		tame(object.Spec.Resources.Requests, object.Spec.Resources.Limits)
+		clampLists(object.Spec.Resources.Requests, object.Spec.Resources.Limits)
 	case *unstructured.Unstructured:
 		switch object.GroupVersionKind().GroupKind() {
 		case Machine:
 			node, _, _ := unstructured.NestedString(object.Object, "spec", "nodeName")
-			return worstOf(object, illegibleMachine(object), map[string]any{"nodeName": node, "resources": map[string]any{"cpu": "1T", "memory": "1P"}})
+			return replaceInvalidSpec(object, findMachineProblem(object), map[string]any{"nodeName": node, "resources": map[string]any{"cpu": "1T", "memory": "1P"}})
 		case MachineQuota:
-			return worstOf(object, illegible(object, 1e30, "spec", "maxMachines", "maxTotalCpu", "maxTotalMemory"), map[string]any{"maxMachines": "0"})
+			return replaceInvalidSpec(object, findInvalidQuantity(object, 1e30, "spec", "maxMachines", "maxTotalCpu", "maxTotalMemory"), map[string]any{"maxMachines": "0"})
 		}
 	}
 	return nil
 }
 
-func worstOf(object *unstructured.Unstructured, fault string, spec map[string]any) []Finding {
+func replaceInvalidSpec(object *unstructured.Unstructured, fault string, spec map[string]any) []Finding {
 	if fault == "" {
 		return nil
 	}
@@ -44,8 +44,8 @@ func worstOf(object *unstructured.Unstructured, fault string, spec map[string]an
 	return []Finding{{Path: bounded.Shorten(fault, 200), Problem: Illegible}}
 }
 
-func illegibleMachine(machine *unstructured.Unstructured) string {
-	if path := illegible(machine, 1<<63/1000, "spec.resources", "cpu", "vcpus", "memory"); path != "" { // thousandths are counted in 64 bits
+func findMachineProblem(machine *unstructured.Unstructured) string {
+	if path := findInvalidQuantity(machine, 1<<63/1000, "spec.resources", "cpu", "vcpus", "memory"); path != "" { // thousandths are counted in 64 bits
 		return path
 	}
 	text, err := machine.MarshalJSON()
@@ -58,18 +58,18 @@ func illegibleMachine(machine *unstructured.Unstructured) string {
 	return ""
 }
 
-// illegible is the path of the first of some fields that is there, and no quantity below a bound.
-func illegible(object *unstructured.Unstructured, below float64, at string, names ...string) string {
+// findInvalidQuantity is the path of the first of some fields that is there, and no quantity below a bound.
+func findInvalidQuantity(object *unstructured.Unstructured, below float64, at string, names ...string) string {
 	for _, name := range names {
 		value, _, err := unstructured.NestedFieldNoCopy(object.Object, append(strings.Split(at, "."), name)...)
-		if err != nil || value != nil && !isQuantity(fmt.Sprint(value), below) {
+		if err != nil || value != nil && !isQuantityBelow(fmt.Sprint(value), below) {
 			return at + "." + name
 		}
 	}
 	return ""
 }
 
-func isQuantity(text string, below float64) bool {
+func isQuantityBelow(text string, below float64) bool {
 	if bounded.IsExpensiveQuantity(text) {
 		return false
 	}
@@ -78,29 +78,29 @@ func isQuantity(text string, below float64) bool {
 	return err == nil && max(size, -size) < below
 }
 
-func tamePod(pod *corev1.Pod) {
-	both := func(of *corev1.ResourceRequirements) {
+func clampPod(pod *corev1.Pod) {
+	clampRequirements := func(of *corev1.ResourceRequirements) {
 		if of != nil {
-			tame(of.Requests, of.Limits)
+			clampLists(of.Requests, of.Limits)
 		}
 	}
-	tame(pod.Spec.Overhead, pod.Status.AllocatedResources)
-	both(pod.Spec.Resources)
-	both(pod.Status.Resources)
+	clampLists(pod.Spec.Overhead, pod.Status.AllocatedResources)
+	clampRequirements(pod.Spec.Resources)
+	clampRequirements(pod.Status.Resources)
 	for _, containers := range [][]corev1.Container{pod.Spec.InitContainers, pod.Spec.Containers} {
 		for i := range containers {
-			both(&containers[i].Resources)
+			clampRequirements(&containers[i].Resources)
 		}
 	}
 	for _, statuses := range [][]corev1.ContainerStatus{pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses} {
 		for i := range statuses {
-			tame(statuses[i].AllocatedResources)
-			both(statuses[i].Resources)
+			clampLists(statuses[i].AllocatedResources)
+			clampRequirements(statuses[i].Resources)
 		}
 	}
 }
 
-func tame(lists ...corev1.ResourceList) {
+func clampLists(lists ...corev1.ResourceList) {
 	for _, list := range lists {
 		for name, amount := range list {
 			if placement.IsHugeQuantity(&amount) {

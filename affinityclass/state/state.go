@@ -58,17 +58,17 @@ type State struct {
 	changes  atomic.Int64
 	releases *Releases
 
-	placing   sync.RWMutex // guards placement; never awaited under mu, or a slow preview would hold the policy back
-	placement *placement.Snapshot
-	given     bool // it had the nodes and Pods from the start
-	// putOff says that the nodes are kept whole alone so far: of a State without the extent for
+	placementMu sync.RWMutex // guards placement; never awaited under mu, or a slow preview would hold the policy back
+	placement   *placement.Snapshot
+	prePlaced   bool // it had the nodes and Pods from the start
+	// nodesDeferred says that the nodes are kept whole alone so far: of a State without the extent for
 	// previews, few ever ask what is placed.
-	putOff atomic.Bool
+	nodesDeferred atomic.Bool
 
-	mu     sync.RWMutex // guards what follows, and is held while policy changes
-	whole  map[schema.GroupKind]map[types.NamespacedName]client.Object
-	held   map[schema.GroupKind]int
-	unread unreads
+	mu        sync.RWMutex // guards what follows, and is held while policy changes
+	whole     map[schema.GroupKind]map[types.NamespacedName]client.Object
+	setCounts map[schema.GroupKind]int
+	unread    unreadReasons
 }
 
 // New makes a State that knows nothing.
@@ -81,14 +81,14 @@ func New(options Options) *State {
 	}
 	s := &State{
 		options: options, releases: newReleases(), placement: cmp.Or(options.Placed, placement.NewSnapshot()),
-		whole: map[schema.GroupKind]map[types.NamespacedName]client.Object{},
-		held:  map[schema.GroupKind]int{}, unread: unreads{},
+		whole:     map[schema.GroupKind]map[types.NamespacedName]client.Object{},
+		setCounts: map[schema.GroupKind]int{}, unread: unreadReasons{},
 	}
-	s.given, s.options.Placed = options.Placed != nil, nil // no other State is to be made with it
+	s.prePlaced, s.options.Placed = options.Placed != nil, nil // no other State is to be made with it
 	for _, kind := range options.Whole {
 		s.whole[kind] = map[types.NamespacedName]client.Object{}
 	}
-	s.putOff.Store(options.keepsWhole(Node) && (options.Extent == PoliciesOnly || options.Extent == TagsOnly))
+	s.nodesDeferred.Store(options.keepsWhole(Node) && (options.Extent == PoliciesOnly || options.Extent == TagsOnly))
 	s.policy.Store(policy.New())
 	for _, kind := range Storage(options) { // until SetUnread says otherwise
 		s.placement.SetRead(placement.ObjectKind(kind.Kind), false)
@@ -97,63 +97,63 @@ func New(options Options) *State {
 }
 
 // Set records that objects of a kind exist in this form, which replaces the one before. They
-// must not change afterwards. A kind that is in no row of the table is passed over. The error
+// must not change afterwards. A kind that is in no entry of the table is passed over. The error
 // says what of an object cannot be understood; those after it may not have been set.
 func (s *State) Set(kind schema.GroupKind, objects ...client.Object) error {
-	row := s.row(kind)
+	entry := s.activeKind(kind)
 	switch {
-	case row == nil:
+	case entry == nil:
 		return nil
-	case len(objects) > 1 && row.part != policies && kind != Node: // which may be put off, and placed from the record
+	case len(objects) > 1 && entry.category != policyKinds && kind != Node: // which may be put off, and placed from the record
 		placed := make(chan error)
-		go func() { placed <- s.setPlaced(row, objects) }()
-		return cmp.Or(s.record(row, objects), <-placed)
+		go func() { placed <- s.updatePlacement(entry, objects) }()
+		return cmp.Or(s.record(entry, objects), <-placed)
 	}
-	if err := s.record(row, objects); err != nil {
+	if err := s.record(entry, objects); err != nil {
 		return err
 	}
-	return s.setPlaced(row, objects)
+	return s.updatePlacement(entry, objects)
 }
 
 // record keeps what does not bear on a placement, which somebody may be reading for long.
-func (s *State) record(row *Kind, objects []client.Object) error {
-	kind := row.GroupKind()
+func (s *State) record(entry *Kind, objects []client.Object) error {
+	kind := entry.GroupKind()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.held[kind] += len(objects)
-	whole, told := s.whole[kind], s.options.Observe.Object
-	return row.each(objects, func(object client.Object) error {
+	s.setCounts[kind] += len(objects)
+	whole, notify := s.whole[kind], s.options.Observe.Object
+	return entry.forEach(objects, func(object client.Object) error {
 		if whole != nil {
 			whole[client.ObjectKeyFromObject(object)] = object
 		}
-		if told != nil {
-			told(kind, object)
+		if notify != nil {
+			notify(kind, object)
 		}
-		if row.part != policies {
+		if entry.category != policyKinds {
 			return nil
 		}
-		return row.set(s, object)
+		return entry.set(s, object)
 	})
 }
 
-// setPlaced keeps what does.
-func (s *State) setPlaced(row *Kind, objects []client.Object) (err error) {
-	set := func(object client.Object) error { return row.set(s, object) }
-	if row.GroupKind() == Namespace && (s.options.Extent == Previews || s.options.Extent == Everything) {
+// updatePlacement keeps what does.
+func (s *State) updatePlacement(entry *Kind, objects []client.Object) (err error) {
+	set := func(object client.Object) error { return entry.set(s, object) }
+	if entry.GroupKind() == Namespace && (s.options.Extent == Previews || s.options.Extent == Everything) {
 		set = func(object client.Object) error {
 			if namespace, is := object.(*corev1.Namespace); is {
 				s.placement.SetNamespace(namespace)
 			}
 			return nil
 		}
-	} else if row.part == policies || row.part == places && s.given {
+	} else if entry.category == policyKinds || entry.category == nodeAndPodKinds && s.prePlaced {
 		return nil
 	}
-	s.place(func() { err = row.each(objects, set) })
+	s.withPlacementLock(func() { err = entry.forEach(objects, set) })
 	return err
 }
 
-func (k *Kind) each(objects []client.Object, set func(client.Object) error) error {
+func (k *Kind) forEach(objects []client.Object, set func(client.Object) error) error {
 	for _, object := range objects {
 		if err := set(object); err != nil {
 			return fmt.Errorf("read %s %s: %w", k.Kind, client.ObjectKeyFromObject(object), err)
@@ -164,47 +164,47 @@ func (k *Kind) each(objects []client.Object, set func(client.Object) error) erro
 
 // Gone records that no object of the kind has the name.
 func (s *State) Gone(kind schema.GroupKind, name types.NamespacedName) {
-	row := s.row(kind)
-	if row == nil {
+	entry := s.activeKind(kind)
+	if entry == nil {
 		return
 	}
 	s.mu.Lock()
 	delete(s.whole[kind], name)
-	if told := s.options.Observe.Gone; told != nil {
-		told(kind, name)
+	if notify := s.options.Observe.Gone; notify != nil {
+		notify(kind, name)
 	}
-	if row.part == policies {
-		row.gone(s, name)
+	if entry.category == policyKinds {
+		entry.remove(s, name)
 	}
 	s.mu.Unlock()
-	if row.part != policies {
-		s.place(func() { row.gone(s, name) })
+	if entry.category != policyKinds {
+		s.withPlacementLock(func() { entry.remove(s, name) })
 	}
 	if kind == Namespace {
-		s.place(func() { s.placement.RemoveNamespace(name.Name) })
+		s.withPlacementLock(func() { s.placement.RemoveNamespace(name.Name) })
 	}
 }
 
-// place changes what is placed, once nobody reads it.
-func (s *State) place(change func()) {
-	s.placing.Lock()
-	defer s.placing.Unlock()
+// withPlacementLock changes what is placed, once nobody reads it.
+func (s *State) withPlacementLock(change func()) {
+	s.placementMu.Lock()
+	defer s.placementMu.Unlock()
 	change()
 }
 
-func (s *State) row(kind schema.GroupKind) *Kind {
-	row, ok := table()[kind]
-	if !ok || row.idle(s.options) {
+func (s *State) activeKind(kind schema.GroupKind) *Kind {
+	entry, ok := registryByKind()[kind]
+	if !ok || entry.ignored(s.options) {
 		return nil
 	}
-	return row
+	return entry
 }
 
 // Policy is what was decided about classes, exemptions, tenants and namespaces.
 func (s *State) Policy() *policy.Snapshot { return s.policy.Load() }
 
-// change replaces the policy, under the lock, and counts what is a change.
-func (s *State) change(next *policy.Snapshot) {
+// swapPolicy replaces the policy, under the lock, and counts what is a change.
+func (s *State) swapPolicy(next *policy.Snapshot) {
 	if s.policy.Swap(next) != next {
 		s.changes.Add(1)
 	}
@@ -219,15 +219,15 @@ func (s *State) Releases() *Releases { return s.releases }
 // Placed calls f with what is placed where, and holds changes back meanwhile. f must not
 // keep the snapshot, nor call the State.
 func (s *State) Placed(f func(*placement.Snapshot)) {
-	s.placeNodes()
-	s.placing.RLock()
-	defer s.placing.RUnlock()
+	s.placeDeferredNodes()
+	s.placementMu.RLock()
+	defer s.placementMu.RUnlock()
 	f(s.placement)
 }
 
 // Placement is what is placed where, of a State that changes no more.
 func (s *State) Placement() *placement.Snapshot {
-	s.placeNodes()
+	s.placeDeferredNodes()
 	return s.placement
 }
 
@@ -235,7 +235,7 @@ func (s *State) Placement() *placement.Snapshot {
 func (s *State) Held(kind schema.GroupKind) int {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	return s.held[kind]
+	return s.setCounts[kind]
 }
 
 // Options are those that the State was made with, but for Placed.
@@ -249,7 +249,7 @@ func (s *State) Fork() *State {
 	fork := New(options)
 	s.mu.RLock()
 	fork.policy.Store(s.Policy())
-	fork.unread, fork.held = maps.Clone(s.unread), maps.Clone(s.held)
+	fork.unread, fork.setCounts = maps.Clone(s.unread), maps.Clone(s.setCounts)
 	for kind, objects := range s.whole {
 		fork.whole[kind] = maps.Clone(objects)
 	}
@@ -276,7 +276,7 @@ func Objects[T client.Object](s *State, kind schema.GroupKind) []T {
 	defer s.mu.RUnlock()
 	whole := s.whole[kind]
 	objects, names := make([]T, 0, len(whole)), slices.AppendSeq(make([]types.NamespacedName, 0, len(whole)), maps.Keys(whole))
-	slices.SortFunc(names, byName)
+	slices.SortFunc(names, compareNames)
 	for _, name := range names {
 		if typed, ok := whole[name].(T); ok {
 			objects = append(objects, typed)

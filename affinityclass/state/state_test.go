@@ -43,13 +43,13 @@ func TestAReleaseThatIsATenantsNoLongerIsDropped(t *testing.T) {
 }
 
 func TestValuesAreKeptOfATenantsReleaseAlone(t *testing.T) {
-	row := state.Lookup(state.HelmRelease)
+	entry := state.Lookup(state.HelmRelease)
 	for source, want := range map[state.TenantSource]bool{state.FromReleases: true, state.FromTenants: false} {
-		object, _, err := row.Decode([]byte(tenantRelease), "")
+		object, _, err := entry.Decode([]byte(tenantRelease), "")
 		if err != nil {
 			t.Fatal(err)
 		}
-		row.Cut(state.Options{Tenants: source}, object)
+		entry.Cut(state.Options{Tenants: source}, object)
 		_, kept := source.Read(object)
 		tenant, _ := state.FromReleases.Read(object)
 		if got := len(tenant.Allowed) == 1; got != want || !kept && source == state.FromReleases {

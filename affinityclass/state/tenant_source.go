@@ -69,22 +69,22 @@ func (t TenantSource) Is(object *lineage.Object) bool {
 func (t TenantSource) Read(object client.Object) (policy.Tenant, bool) {
 	switch object := object.(type) {
 	case *tenantv1.Tenant:
-		return sound(policy.Tenant{
+		return sanitizeTenant(policy.Tenant{
 			Namespace: object.Namespace, Name: object.Name,
 			Allowed: object.Spec.AllowedAffinityClasses, Default: object.Spec.DefaultAffinityClass,
 		})
 	case *unstructured.Unstructured:
 		if tenant, ok := releaseTenant(object); ok {
-			return sound(tenant)
+			return sanitizeTenant(tenant)
 		}
 	}
 	return policy.Tenant{}, false
 }
 
-// sound bounds what a Tenant says, for whoever stored it may not have been held to the
+// sanitizeTenant bounds what a Tenant says, for whoever stored it may not have been held to the
 // rules of ours: a list that breaks them allows nothing. False for a Tenant that can
 // govern no namespace.
-func sound(t policy.Tenant) (policy.Tenant, bool) {
+func sanitizeTenant(t policy.Tenant) (policy.Tenant, bool) {
 	malformed := func(name string) bool { return policy.MalformedName(name) != "" }
 	if len(t.Allowed) > tenantv1.MaxAllowedClasses || slices.ContainsFunc(t.Allowed, malformed) {
 		t.Allowed = []string{}
@@ -137,7 +137,7 @@ func releaseTenant(release *unstructured.Unstructured) (policy.Tenant, bool) {
 	return t, true
 }
 
-// Kind is the row of the objects that Tenants are read from.
+// Kind is the entry of the objects that Tenants are read from.
 func (t TenantSource) Kind() *Kind {
 	if t == FromReleases {
 		return Lookup(HelmRelease)

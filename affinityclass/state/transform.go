@@ -19,29 +19,29 @@ import (
 // resourceVersion, by which a reflector goes on. Cutting twice is cutting once.
 
 const (
-	mostBytes = 32 << 10 // of what is left of a tenant's object; some thirty times a common Pod
-	mostTags  = 1000     // the first by name, as TagsShape has them; more are more than mostBytes
+	maxObjectBytes = 32 << 10 // of what is left of a tenant's object; some thirty times a common Pod
+	maxTags        = 1000     // the first by name, as TagsShape has them; more are more than mostBytes
 )
 
-// outsized says whether what a cut has left is still too much to be held.
-func outsized(object interface{ Size() int }) bool {
-	return placement.ExceedsLimits(object) || object.Size() > mostBytes // a vast quantity is slow to be measured
+// tooLarge says whether what a cut has left is still too much to be held.
+func tooLarge(object interface{ Size() int }) bool {
+	return placement.ExceedsLimits(object) || object.Size() > maxObjectBytes // a vast quantity is slow to be measured
 }
 
-func cutMeta(m *metav1.ObjectMeta) {
+func stripMeta(m *metav1.ObjectMeta) {
 	*m = metav1.ObjectMeta{
 		Namespace: m.Namespace, Name: m.Name, UID: m.UID, ResourceVersion: m.ResourceVersion,
 		Labels: m.Labels, DeletionTimestamp: m.DeletionTimestamp,
 	}
 }
 
-func cutNode(options Options, object client.Object) {
+func stripNode(options Options, object client.Object) {
 	node, ok := object.(*corev1.Node)
 	if !ok {
 		return
 	}
-	ready := cutConditions(node.Status.Conditions)
-	cutMeta(&node.ObjectMeta)
+	ready := stripNodeConditions(node.Status.Conditions)
+	stripMeta(&node.ObjectMeta)
 	node.Spec = corev1.NodeSpec{Taints: node.Spec.Taints, Unschedulable: node.Spec.Unschedulable}
 	status := corev1.NodeStatus{Allocatable: node.Status.Allocatable, DeclaredFeatures: node.Status.DeclaredFeatures}
 	if options.Extent != TagsOnly {
@@ -51,8 +51,8 @@ func cutNode(options Options, object client.Object) {
 	node.Status.Conditions = ready
 }
 
-// cutConditions leaves whether the node is ready, and not when it last said so.
-func cutConditions(conditions []corev1.NodeCondition) (ready []corev1.NodeCondition) {
+// stripNodeConditions leaves whether the node is ready, and not when it last said so.
+func stripNodeConditions(conditions []corev1.NodeCondition) (ready []corev1.NodeCondition) {
 	for _, c := range conditions {
 		if c.Type == corev1.NodeReady {
 			ready = append(ready, corev1.NodeCondition{Type: c.Type, Status: c.Status})
@@ -69,19 +69,19 @@ func TenantShape() bounded.Shape {
 	return shape
 }
 
-func cutTenant(_ Options, object client.Object) {
+func stripTenant(_ Options, object client.Object) {
 	if tenant, ok := object.(*tenantv1.Tenant); ok {
-		cutMeta(&tenant.ObjectMeta)
+		stripMeta(&tenant.ObjectMeta)
 		tenant.Labels = nil
 	}
 }
 
-func cutNamespace(_ Options, object client.Object) {
+func stripNamespace(_ Options, object client.Object) {
 	namespace, ok := object.(*corev1.Namespace)
 	if !ok {
 		return
 	}
-	cutMeta(&namespace.ObjectMeta)
+	stripMeta(&namespace.ObjectMeta)
 	namespace.Spec, namespace.Status = corev1.NamespaceSpec{}, corev1.NamespaceStatus{}
 }
 
@@ -93,9 +93,9 @@ func TagsShape() bounded.Shape {
 	}
 }
 
-// cutToTags leaves the tags and the place, which is all that a neighbour is asked.
-func cutToTags(pod *corev1.Pod) {
-	cutMeta(&pod.ObjectMeta)
+// stripToTags leaves the tags and the place, which is all that a neighbour is asked.
+func stripToTags(pod *corev1.Pod) {
+	stripMeta(&pod.ObjectMeta)
 	var tags map[string]string
 	for key, value := range pod.Labels {
 		if !strings.HasPrefix(key, binaryaffinity.TagPrefix) {
@@ -107,9 +107,9 @@ func cutToTags(pod *corev1.Pod) {
 		tags[key] = value
 	}
 	pod.Labels = tags
-	if len(tags) > mostTags {
+	if len(tags) > maxTags {
 		pod.Labels = map[string]string{}
-		for _, key := range slices.Sorted(maps.Keys(tags))[:mostTags] {
+		for _, key := range slices.Sorted(maps.Keys(tags))[:maxTags] {
 			pod.Labels[key] = tags[key]
 		}
 	}
@@ -117,41 +117,41 @@ func cutToTags(pod *corev1.Pod) {
 	pod.Status = corev1.PodStatus{Phase: pod.Status.Phase}
 }
 
-// cutPod leaves what is in the way of another Pod: the resources and ports in use,
+// stripPod leaves what is in the way of another Pod: the resources and ports in use,
 // and the terms that keep others off. A Pod of a DaemonSet is not in the way of the
 // next one of the same, so whose Pod it is stays.
-func cutPod(options Options, object client.Object) {
+func stripPod(options Options, object client.Object) {
 	pod, ok := object.(*corev1.Pod)
 	switch {
 	case !ok:
 		return
 	case options.Extent == TagsOnly:
-		cutToTags(pod)
+		stripToTags(pod)
 		return
 	}
-	owners := cutOwners(pod)
-	cutMeta(&pod.ObjectMeta)
+	owners := stripOwners(pod)
+	stripMeta(&pod.ObjectMeta)
 	pod.OwnerReferences = owners
 	spec, status := &pod.Spec, &pod.Status
 	pod.Spec = corev1.PodSpec{
 		NodeName: spec.NodeName, HostNetwork: spec.HostNetwork, Overhead: spec.Overhead, Resources: spec.Resources,
-		Containers: cutContainers(spec.Containers), InitContainers: cutContainers(spec.InitContainers),
-		Affinity: cutAffinity(spec.Affinity), ResourceClaims: spec.ResourceClaims, Volumes: cutVolumes(spec.Volumes),
+		Containers: stripContainers(spec.Containers), InitContainers: stripContainers(spec.InitContainers),
+		Affinity: stripAffinity(spec.Affinity), ResourceClaims: spec.ResourceClaims, Volumes: stripPodVolumes(spec.Volumes),
 	}
 	pod.Status = corev1.PodStatus{
-		Phase: status.Phase, Conditions: cutResize(status.Conditions), Resources: status.Resources,
+		Phase: status.Phase, Conditions: stripPodConditions(status.Conditions), Resources: status.Resources,
 		AllocatedResources: status.AllocatedResources, ResourceClaimStatuses: status.ResourceClaimStatuses,
-		ContainerStatuses:     cutStatuses(status.ContainerStatuses),
-		InitContainerStatuses: cutStatuses(status.InitContainerStatuses),
+		ContainerStatuses:     stripContainerStatuses(status.ContainerStatuses),
+		InitContainerStatuses: stripContainerStatuses(status.InitContainerStatuses),
 	}
-	if outsized(pod) {
-		cutToTags(pod)
+	if tooLarge(pod) {
+		stripToTags(pod)
 		metav1.SetMetaDataLabel(&pod.ObjectMeta, placement.PartlyRead, "")
 	}
 }
 
-// cutVolumes leaves those that may be in the way of another Pod's.
-func cutVolumes(all []corev1.Volume) (volumes []corev1.Volume) {
+// stripPodVolumes leaves those that may be in the way of another Pod's.
+func stripPodVolumes(all []corev1.Volume) (volumes []corev1.Volume) {
 	volumes = append(volumes, slices.DeleteFunc(all, func(v corev1.Volume) bool { return !placement.VolumeAffectsPlacement(&v) })...) // all may be far longer
 	for i := range volumes {
 		if volumes[i].Ephemeral != nil {
@@ -161,8 +161,8 @@ func cutVolumes(all []corev1.Volume) (volumes []corev1.Volume) {
 	return volumes
 }
 
-// cutOwners leaves the group, kind and name of the controller.
-func cutOwners(pod *corev1.Pod) []metav1.OwnerReference {
+// stripOwners leaves the group, kind and name of the controller.
+func stripOwners(pod *corev1.Pod) []metav1.OwnerReference {
 	owner := metav1.GetControllerOfNoCopy(pod)
 	if owner == nil {
 		return nil
@@ -170,8 +170,8 @@ func cutOwners(pod *corev1.Pod) []metav1.OwnerReference {
 	return []metav1.OwnerReference{{APIVersion: owner.APIVersion, Kind: owner.Kind, Name: owner.Name, Controller: owner.Controller}}
 }
 
-// cutResize leaves whether a change of the Pod's resources waits, by which they count.
-func cutResize(conditions []corev1.PodCondition) (resize []corev1.PodCondition) {
+// stripPodConditions leaves whether a change of the Pod's resources waits, by which they count.
+func stripPodConditions(conditions []corev1.PodCondition) (resize []corev1.PodCondition) {
 	for _, c := range conditions {
 		if c.Type == corev1.PodResizePending {
 			resize = append(resize, corev1.PodCondition{Type: c.Type, Status: c.Status, Reason: c.Reason})
@@ -180,7 +180,7 @@ func cutResize(conditions []corev1.PodCondition) (resize []corev1.PodCondition) 
 	return resize
 }
 
-func cutContainers(containers []corev1.Container) []corev1.Container {
+func stripContainers(containers []corev1.Container) []corev1.Container {
 	for i := range containers {
 		c := &containers[i]
 		*c = corev1.Container{Name: c.Name, Resources: c.Resources, Ports: c.Ports, RestartPolicy: c.RestartPolicy}
@@ -188,7 +188,7 @@ func cutContainers(containers []corev1.Container) []corev1.Container {
 	return containers
 }
 
-func cutStatuses(statuses []corev1.ContainerStatus) []corev1.ContainerStatus {
+func stripContainerStatuses(statuses []corev1.ContainerStatus) []corev1.ContainerStatus {
 	for i := range statuses {
 		s := &statuses[i]
 		*s = corev1.ContainerStatus{Name: s.Name, Resources: s.Resources, AllocatedResources: s.AllocatedResources}
@@ -196,9 +196,9 @@ func cutStatuses(statuses []corev1.ContainerStatus) []corev1.ContainerStatus {
 	return statuses
 }
 
-// cutAffinity leaves what a placed Pod says of other Pods: its required anti-affinity holds
+// stripAffinity leaves what a placed Pod says of other Pods: its required anti-affinity holds
 // for those who come after it, and by the rest their nodes are scored.
-func cutAffinity(affinity *corev1.Affinity) *corev1.Affinity {
+func stripAffinity(affinity *corev1.Affinity) *corev1.Affinity {
 	if affinity == nil || affinity.PodAntiAffinity == nil && affinity.PodAffinity == nil {
 		return nil
 	}

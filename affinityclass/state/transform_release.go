@@ -33,15 +33,15 @@ var releaseShape = ReleaseShape()
 // classValue is the value by which a release names its class.
 const classValue = "affinityClass"
 
-// cutRelease keeps what has a place in its Shape. What of that is read for little, and may be long,
+// stripRelease keeps what has a place in its Shape. What of that is read for little, and may be long,
 // is kept as it was read.
-func cutRelease(options Options, object client.Object) {
+func stripRelease(options Options, object client.Object) {
 	release, ok := object.(*unstructured.Unstructured)
 	if !ok {
 		return
 	}
 	read := lineage.FromRelease(release, release.Object)
-	release.Object, _ = within(releaseShape, release.Object).(map[string]any)
+	release.Object, _ = applyShape(releaseShape, release.Object).(map[string]any)
 	release.SetAnnotations(read.Annotations)
 	release.SetOwnerReferences(read.Owners)
 	spec, _ := release.Object["spec"].(map[string]any)
@@ -70,27 +70,27 @@ func readyCondition(of *lineage.Release) map[string]any {
 	return map[string]any{}
 }
 
-// within is what a Shape has of a value. Of a text that is longer than any name, and of a list that is
+// applyShape is what a Shape has of a value. Of a text that is longer than any name, and of a list that is
 // longer than any of classes, one more is kept than these may have: so they still are.
-func within(shape bounded.Shape, value any) any {
-	const longestName = 253
+func applyShape(shape bounded.Shape, value any) any {
+	const maxNameLength = 253
 	switch value := value.(type) {
 	case map[string]any:
 		kept := map[string]any{}
 		for name, of := range shape {
 			if field, there := value[name]; there {
-				kept[name] = within(of, field)
+				kept[name] = applyShape(of, field)
 			}
 		}
 		return kept
 	case []any:
 		kept := []any{}
 		for i := 0; shape[bounded.First] != nil && i < min(len(value), tenantv1.MaxAllowedClasses+1); i++ {
-			kept = append(kept, within(shape[bounded.First], value[i]))
+			kept = append(kept, applyShape(shape[bounded.First], value[i]))
 		}
 		return kept
 	case string:
-		return strings.Clone(value[:min(len(value), longestName+1)])
+		return strings.Clone(value[:min(len(value), maxNameLength+1)])
 	}
 	return value
 }

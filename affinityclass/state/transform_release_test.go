@@ -34,10 +34,10 @@ func TestTheClassThatAReleaseNamesOutlastsTheCut(t *testing.T) {
 			whole := childOf("tenant-a", "", "")
 			whole.SetLabels(map[string]string{lineage.LabelApplicationKind: "Tenant", lineage.LabelApplicationName: "a"})
 			whole.Object["spec"] = map[string]any{"values": values}
-			want := describe(whole).Release.Class
+			want := toLineage(whole).Release.Class
 			for range 2 { // cutting twice is cutting once
-				cutRelease(Options{Tenants: tenants}, whole)
-				if got := describe(whole).Release.Class; got != want {
+				stripRelease(Options{Tenants: tenants}, whole)
+				if got := toLineage(whole).Release.Class; got != want {
 					t.Errorf("%s: names %q, cut %q", name, want, got)
 				}
 			}
@@ -85,7 +85,7 @@ func TestAReleaseIsCutAlikeWholeAndByItsShape(t *testing.T) {
 		if err := object.UnmarshalJSON(text); err != nil {
 			t.Fatal(err)
 		}
-		cutRelease(Options{Tenants: FromReleases}, object)
+		stripRelease(Options{Tenants: FromReleases}, object)
 		return object.Object
 	}
 	for _, spec := range []string{

@@ -20,7 +20,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-var vast = corev1.ResourceList{corev1.ResourceEphemeralStorage: resource.MustParse("1e999999")}
+var hugeRequest = corev1.ResourceList{corev1.ResourceEphemeralStorage: resource.MustParse("1e999999")}
 
 func TestAnOutsizedPodIsNotHeldAndNothingFitsBesideIt(t *testing.T) {
 	disk := corev1.Volume{VolumeSource: corev1.VolumeSource{GCEPersistentDisk: &corev1.GCEPersistentDiskVolumeSource{}}}
@@ -31,15 +31,15 @@ func TestAnOutsizedPodIsNotHeldAndNothingFitsBesideIt(t *testing.T) {
 	}
 	for what, spec := range map[string]corev1.PodSpec{
 		"sidecars":   {InitContainers: inits},
-		"a quantity": {InitContainers: []corev1.Container{{Resources: corev1.ResourceRequirements{Requests: vast}}}},
+		"a quantity": {InitContainers: []corev1.Container{{Resources: corev1.ResourceRequirements{Requests: hugeRequest}}}},
 		"disks":      {Volumes: slices.Repeat([]corev1.Volume{disk}, 3000)},
 		"namespaces": {Affinity: &corev1.Affinity{PodAffinity: &corev1.PodAffinity{
 			RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{{Namespaces: make([]string, 3000)}}}}},
 	} {
 		s, pod, node := New(Options{Extent: Previews}), &corev1.Pod{Spec: spec}, &corev1.Node{}
 		pod.Name, pod.Spec.NodeName, node.Name, node.Status.Allocatable = "large", "a", "a", corev1.ResourceList{corev1.ResourcePods: resource.MustParse("9")}
-		cutPod(s.Options(), pod)
-		cutPod(s.Options(), pod)
+		stripPod(s.Options(), pod)
+		stripPod(s.Options(), pod)
 		next, err := placement.FromPod(&corev1.Pod{})
 		if err != nil || placement.ExceedsLimits(pod) || s.Set(Node, node) != nil || s.Set(Pod, pod) != nil {
 			t.Fatalf("%s: %d bytes are kept, %v", what, pod.Size(), err)
@@ -58,10 +58,10 @@ func TestNothingOutsizedIsHeldOfWhatStandsInANamespace(t *testing.T) {
 		labelled.Labels[fmt.Sprint(i)] = ""
 	}
 	hostile := []client.Object{
-		&corev1.PersistentVolumeClaim{Spec: corev1.PersistentVolumeClaimSpec{Resources: corev1.VolumeResourceRequirements{Requests: vast}}},
+		&corev1.PersistentVolumeClaim{Spec: corev1.PersistentVolumeClaimSpec{Resources: corev1.VolumeResourceRequirements{Requests: hugeRequest}}},
 		&storagev1.CSIStorageCapacity{NodeTopology: &metav1.LabelSelector{MatchLabels: labelled.Labels}},
-		&storagev1.CSIStorageCapacity{Capacity: vast.StorageEphemeral()},
-		&storagev1.CSIStorageCapacity{MaximumVolumeSize: vast.StorageEphemeral()},
+		&storagev1.CSIStorageCapacity{Capacity: hugeRequest.StorageEphemeral()},
+		&storagev1.CSIStorageCapacity{MaximumVolumeSize: hugeRequest.StorageEphemeral()},
 	}
 	options := Options{Extent: Previews}
 	for _, kind := range Kinds(options) {
@@ -81,8 +81,8 @@ func TestNothingOutsizedIsHeldOfWhatStandsInANamespace(t *testing.T) {
 	}
 }
 
-// heldOf is how many bytes stay of each of some objects, which differ by the word that they are given.
-func heldOf(t *testing.T, object func(word string) client.Object) int64 {
+// retainedBytes is how many bytes stay of each of some objects, which differ by the word that they are given.
+func retainedBytes(t *testing.T, object func(word string) client.Object) int64 {
 	t.Helper()
 	const objects = 8
 	heap := func() int64 {
@@ -115,7 +115,7 @@ func numbered(n int, format, word string) (all []string) {
 	return all
 }
 
-func labelled(keys []string) client.Object {
+func podWithLabels(keys []string) client.Object {
 	pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: "a"}}
 	for _, key := range keys {
 		metav1.SetMetaDataLabel(&pod.ObjectMeta, key, "")
@@ -123,7 +123,7 @@ func labelled(keys []string) client.Object {
 	return pod
 }
 
-func apart(terms ...corev1.PodAffinityTerm) client.Object {
+func podWithAntiAffinity(terms ...corev1.PodAffinityTerm) client.Object {
 	return &corev1.Pod{Spec: corev1.PodSpec{NodeName: "a", Affinity: &corev1.Affinity{
 		PodAntiAffinity: &corev1.PodAntiAffinity{RequiredDuringSchedulingIgnoredDuringExecution: terms}}}}
 }
@@ -135,17 +135,21 @@ func TestLittleIsHeldOfAPodOrAClaimOfAnySize(t *testing.T) {
 		return []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "DaemonSet", Name: long(word), Controller: new(true)}}
 	}
 	for what, object := range map[string]func(word string) client.Object{
-		"tags":   func(w string) client.Object { return labelled(numbered(35_000, binaryaffinity.TagPrefix+"%s%d", w)) },
-		"labels": func(w string) client.Object { return labelled(numbered(2000, strings.Repeat("a", 250)+"/%s%060d", w)) },
+		"tags": func(w string) client.Object {
+			return podWithLabels(numbered(35_000, binaryaffinity.TagPrefix+"%s%d", w))
+		},
+		"labels": func(w string) client.Object {
+			return podWithLabels(numbered(2000, strings.Repeat("a", 250)+"/%s%060d", w))
+		},
 		"namespaces": func(w string) client.Object {
-			return apart(corev1.PodAffinityTerm{TopologyKey: "k", LabelSelector: &metav1.LabelSelector{}, Namespaces: numbered(2000, "%s%d", w)})
+			return podWithAntiAffinity(corev1.PodAffinityTerm{TopologyKey: "k", LabelSelector: &metav1.LabelSelector{}, Namespaces: numbered(2000, "%s%d", w)})
 		},
 		"terms": func(w string) client.Object {
 			var terms []corev1.PodAffinityTerm
 			for _, key := range numbered(2000, "%s%d", w) {
 				terms = append(terms, corev1.PodAffinityTerm{TopologyKey: key, LabelSelector: &metav1.LabelSelector{}})
 			}
-			return apart(terms...)
+			return podWithAntiAffinity(terms...)
 		},
 		"an owner": func(w string) client.Object {
 			return &corev1.Pod{ObjectMeta: metav1.ObjectMeta{OwnerReferences: owners(w)}, Spec: corev1.PodSpec{NodeName: "a"}}
@@ -165,7 +169,7 @@ func TestLittleIsHeldOfAPodOrAClaimOfAnySize(t *testing.T) {
 		if what == "namespaces" || what == "terms" { // their number bounds them
 			most *= 4
 		}
-		if held := heldOf(t, object); held > most {
+		if held := retainedBytes(t, object); held > most {
 			t.Errorf("%s: %d KiB are held", what, held>>10)
 		}
 	}
@@ -173,12 +177,12 @@ func TestLittleIsHeldOfAPodOrAClaimOfAnySize(t *testing.T) {
 
 func TestTheSameThousandTagsAreHeldAndListed(t *testing.T) {
 	for _, many := range []int{1001, 5000} {
-		held, listed := labelled(numbered(many, "%s%d", binaryaffinity.TagPrefix)), &corev1.Pod{}
+		held, listed := podWithLabels(numbered(many, "%s%d", binaryaffinity.TagPrefix)), &corev1.Pod{}
 		text, err := json.Marshal(held)
 		if err == nil {
 			err = json.NewDecoder(TagsShape().Of(io.NopCloser(bytes.NewReader(text)))).Decode(listed)
 		}
-		cutPod(Options{Extent: Previews}, held)
+		stripPod(Options{Extent: Previews}, held)
 		if tags := binaryaffinity.TagsOf(held.GetLabels()); err != nil || len(tags) != 1000 || !slices.Equal(tags, binaryaffinity.TagsOf(listed.Labels)) {
 			t.Errorf("of %d tags %d are held and %d listed, %v", many, len(tags), len(listed.Labels), err)
 		}

@@ -25,26 +25,26 @@ func (u *Unread) Unwrap() error { return u.Reason }
 // ErrNotInFiles is the reason where files were read and none has an object of the kind.
 var ErrNotInFiles = errors.New("not in the files")
 
-type place struct {
+type unreadKey struct {
 	kind      schema.GroupKind
 	namespace string
 }
 
-type unreads map[place]error
+type unreadReasons map[unreadKey]error
 
 // SetUnread records that the objects of a kind, in a namespace or with "" in all, could
 // not be read. A nil reason says that they were.
 func (s *State) SetUnread(kind schema.GroupKind, namespace string, reason error) {
-	if row := s.row(kind); row != nil && (row.part == storage || row.part == devices) && namespace == "" {
-		s.place(func() { s.placement.SetRead(placement.ObjectKind(kind.Kind), reason == nil) })
+	if entry := s.activeKind(kind); entry != nil && (entry.category == storageKinds || entry.category == deviceKinds) && namespace == "" {
+		s.withPlacementLock(func() { s.placement.SetRead(placement.ObjectKind(kind.Kind), reason == nil) })
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if reason == nil {
-		delete(s.unread, place{kind, namespace})
+		delete(s.unread, unreadKey{kind, namespace})
 		return
 	}
-	s.unread[place{kind, namespace}] = reason
+	s.unread[unreadKey{kind, namespace}] = reason
 }
 
 // Unread is the first of the kinds that could not be read for a namespace; nil when all
@@ -54,7 +54,7 @@ func (s *State) Unread(namespace string, kinds ...schema.GroupKind) *Unread {
 	defer s.mu.RUnlock()
 	for _, kind := range kinds {
 		for _, in := range []string{"", namespace} {
-			if reason := s.unread[place{kind, in}]; reason != nil {
+			if reason := s.unread[unreadKey{kind, in}]; reason != nil {
 				return &Unread{Kind: kind, Namespace: in, Reason: reason}
 			}
 		}

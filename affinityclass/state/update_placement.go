@@ -14,13 +14,13 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// unfinished selects the Pods that take up room. One that finishes leaves the
+// unfinishedPodsSelector selects the Pods that take up room. One that finishes leaves the
 // selection, and the API server says that it was deleted.
-const unfinished = "status.phase!=Succeeded,status.phase!=Failed"
+const unfinishedPodsSelector = "status.phase!=Succeeded,status.phase!=Failed"
 
-// counts says whether a Pod can be a neighbour: a watch may be behind its selection,
+// isRelevantPod says whether a Pod can be a neighbour: a watch may be behind its selection,
 // and a file has none.
-func counts(options Options, object client.Object) bool {
+func isRelevantPod(options Options, object client.Object) bool {
 	pod, ok := object.(*corev1.Pod)
 	if !ok || pod.Spec.NodeName == "" || pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
 		return false
@@ -29,31 +29,31 @@ func counts(options Options, object client.Object) bool {
 }
 
 func (s *State) setNode(node *corev1.Node) error {
-	if !s.putOff.Load() {
+	if !s.nodesDeferred.Load() {
 		s.placement.SetNode(node)
 	}
 	return nil
 }
 
-// placeNodes gives the placement the nodes that were put off.
-func (s *State) placeNodes() {
-	if !s.putOff.Load() {
+// placeDeferredNodes gives the placement the nodes that were put off.
+func (s *State) placeDeferredNodes() {
+	if !s.nodesDeferred.Load() {
 		return
 	}
-	s.place(func() {
-		if s.putOff.Load() { // else another one was first
+	s.withPlacementLock(func() {
+		if s.nodesDeferred.Load() { // else another one was first
 			for _, node := range Objects[*corev1.Node](s, Node) {
 				s.placement.SetNode(node)
 			}
-			s.putOff.Store(false)
+			s.nodesDeferred.Store(false)
 		}
 	})
 }
 
-func (s *State) nodeGone(name types.NamespacedName) { s.placement.RemoveNode(name.Name) }
+func (s *State) removeNode(name types.NamespacedName) { s.placement.RemoveNode(name.Name) }
 
 func (s *State) setPod(pod *corev1.Pod) error {
-	if !counts(s.options, pod) {
+	if !isRelevantPod(s.options, pod) {
 		s.placement.RemovePod(client.ObjectKeyFromObject(pod))
 		return nil
 	}
@@ -61,7 +61,7 @@ func (s *State) setPod(pod *corev1.Pod) error {
 	return nil
 }
 
-func (s *State) podGone(name types.NamespacedName) { s.placement.RemovePod(name) }
+func (s *State) removePod(name types.NamespacedName) { s.placement.RemovePod(name) }
 
 func (s *State) setMachine(machine *unstructured.Unstructured) error {
 	text, err := machine.MarshalJSON()

@@ -12,37 +12,37 @@ import (
 
 func (s *State) setTenant(object *tenantv1.Tenant) error {
 	if tenant, ok := FromTenants.Read(object); ok {
-		s.keepTenant(tenant)
+		s.storeTenant(tenant)
 	}
 	return nil
 }
 
-func (s *State) tenantGone(name types.NamespacedName) {
+func (s *State) removeTenant(name types.NamespacedName) {
 	s.dropTenant(policy.Tenant{Namespace: name.Namespace, Name: name.Name})
 }
 
-func (s *State) keepTenant(tenant policy.Tenant) {
-	s.change(s.Policy().WithTenant(tenant))
-	if told := s.options.Observe.Tenant; told != nil {
-		told(tenant, false)
+func (s *State) storeTenant(tenant policy.Tenant) {
+	s.swapPolicy(s.Policy().WithTenant(tenant))
+	if notify := s.options.Observe.Tenant; notify != nil {
+		notify(tenant, false)
 	}
 }
 
 func (s *State) dropTenant(tenant policy.Tenant) {
-	s.change(s.Policy().WithoutTenant(tenant.Namespace, tenant.Name))
-	if told := s.options.Observe.Tenant; told != nil {
-		told(tenant, true)
+	s.swapPolicy(s.Policy().WithoutTenant(tenant.Namespace, tenant.Name))
+	if notify := s.options.Observe.Tenant; notify != nil {
+		notify(tenant, true)
 	}
 }
 
 // setNamespace reads the labels of a namespace, and nothing else of it.
 func (s *State) setNamespace(object *corev1.Namespace) error {
-	s.change(s.WithNamespace(s.Policy(), object))
+	s.swapPolicy(s.WithNamespace(s.Policy(), object))
 	return nil
 }
 
-func (s *State) namespaceGone(name types.NamespacedName) {
-	s.change(s.Policy().WithoutNamespace(name.Name))
+func (s *State) removeNamespace(name types.NamespacedName) {
+	s.swapPolicy(s.Policy().WithoutNamespace(name.Name))
 }
 
 // WithNamespace is a policy with what the labels of a namespace say.
@@ -64,18 +64,18 @@ func (s *State) setRelease(object *unstructured.Unstructured) error {
 	before := s.releases.set(after)
 	if s.options.Tenants == FromReleases {
 		if tenant, ok := FromReleases.Read(object); ok {
-			s.keepTenant(tenant)
+			s.storeTenant(tenant)
 		} else {
 			s.dropReleaseTenant(before)
 		}
 	}
-	if told := s.options.Observe.Release; told != nil {
-		told(before, after)
+	if notify := s.options.Observe.Release; notify != nil {
+		notify(before, after)
 	}
 	return nil
 }
 
-func (s *State) releaseGone(name types.NamespacedName) {
+func (s *State) removeRelease(name types.NamespacedName) {
 	before := s.releases.remove(name)
 	if before == nil {
 		return
@@ -83,8 +83,8 @@ func (s *State) releaseGone(name types.NamespacedName) {
 	if s.options.Tenants == FromReleases {
 		s.dropReleaseTenant(before)
 	}
-	if told := s.options.Observe.Release; told != nil {
-		told(before, nil)
+	if notify := s.options.Observe.Release; notify != nil {
+		notify(before, nil)
 	}
 }
 

@@ -29,8 +29,8 @@ type ObjectCache struct {
 	changed   time.Time                            // when one of these did last
 	listeners map[*listener]struct{}
 
-	serial atomic.Uint64         // of the last that was held
-	spare  atomic.Pointer[spare] // nil while it is lent
+	serial       atomic.Uint64                  // of the last that was cached
+	idleSnapshot atomic.Pointer[leasedSnapshot] // nil while it is lent
 }
 
 // CachedObject is an object of a Mirror.
@@ -50,50 +50,50 @@ type CachedObject struct {
 type Kin byte
 
 // Add holds an object of files. The error is that of Files.Add.
-func (m *ObjectCache) Add(loader *files.Loader, d *manifest.Document) error {
+func (c *ObjectCache) Add(loader *files.Loader, d *manifest.Document) error {
 	object, err := loader.Load(d)
 	if err != nil {
 		return err
 	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.files = append(m.files, m.hold(d, object, m.files))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.files = append(c.files, c.newCachedObject(d, object, c.files))
 	return nil
 }
 
 // Files are the objects of the files.
-func (m *ObjectCache) Files() []*CachedObject {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	return m.files
+func (c *ObjectCache) Files() []*CachedObject {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	return c.files
 }
 
 // List gives the objects of a kind in a namespace, or with "" in all. False says that the kind is
 // not followed just now, as in a nil Mirror: then the cluster has to be asked.
-func (m *ObjectCache) List(kind schema.GroupKind, namespace string) ([]*CachedObject, bool) {
-	if m == nil {
+func (c *ObjectCache) List(kind schema.GroupKind, namespace string) ([]*CachedObject, bool) {
+	if c == nil {
 		return nil, false
 	}
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	list, followed := m.lists[kind]
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	list, followed := c.lists[kind]
 	if namespace != "" {
-		from, _ := find(list, namespace+"/")
-		to, _ := find(list, namespace+string('/'+1))
+		from, _ := searchKey(list, namespace+"/")
+		to, _ := searchKey(list, namespace+string('/'+1))
 		list = list[from:to]
 	}
 	return slices.Clone(list), followed
 }
 
-// Set gives a State what is held, but for some kinds. The error is that of State.Set.
+// Set gives a State what is cached, but for some kinds. The error is that of State.Set.
 func Set(into *state.State, all []*CachedObject, but ...schema.GroupKind) error {
 	run := make([]client.Object, 0, len(all))
-	for at, held := range all {
-		if held.Object != nil && !slices.Contains(but, held.Kind) {
-			run = append(run, held.Object)
+	for at, cached := range all {
+		if cached.Object != nil && !slices.Contains(but, cached.Kind) {
+			run = append(run, cached.Object)
 		}
-		if len(run) > 0 && (at+1 == len(all) || all[at+1].Kind != held.Kind) {
-			if err := into.Set(held.Kind, run...); err != nil {
+		if len(run) > 0 && (at+1 == len(all) || all[at+1].Kind != cached.Kind) {
+			if err := into.Set(cached.Kind, run...); err != nil {
 				return err
 			}
 			run = run[:0]
@@ -102,25 +102,25 @@ func Set(into *state.State, all []*CachedObject, but ...schema.GroupKind) error 
 	return nil
 }
 
-func find(list []*CachedObject, key string) (int, bool) {
+func searchKey(list []*CachedObject, key string) (int, bool) {
 	return slices.BinarySearchFunc(list, key, func(h *CachedObject, key string) int { return strings.Compare(h.key, key) })
 }
 
 func keyOf(d *manifest.Document) string { return d.Object.Namespace + "/" + d.Object.Name }
 
-// hold makes what is kept of an object that comes after others.
-func (m *ObjectCache) hold(d *manifest.Document, object client.Object, before []*CachedObject) *CachedObject {
-	held := &CachedObject{Kind: d.Object.GroupKind, Object: object, key: keyOf(d), serial: m.serial.Add(1)}
+// newCachedObject makes what is kept of an object that comes after others.
+func (c *ObjectCache) newCachedObject(d *manifest.Document, object client.Object, before []*CachedObject) *CachedObject {
+	cached := &CachedObject{Kind: d.Object.GroupKind, Object: object, key: keyOf(d), serial: c.serial.Add(1)}
 	if object == nil {
-		held.Reduced = m.Reduce(d)
+		cached.Reduced = c.Reduce(d)
 	} else if node, is := object.(*corev1.Node); is { // which is shown as it is
-		node.Labels = shareTexts(node.Labels)
+		node.Labels = internLabels(node.Labels)
 	} else {
 		object.SetManagedFields(nil)
 	}
 	if pod, ok := object.(*corev1.Pod); ok {
-		nameToken(&pod.Spec)
-		held.Kin = kinOf(pod, before)
+		normalizeTokenVolume(&pod.Spec)
+		cached.Kin = dedupPod(pod, before)
 	}
-	return held
+	return cached
 }

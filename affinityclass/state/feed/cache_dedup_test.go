@@ -10,16 +10,16 @@ func TestSiblingsShareAllButWhatTheyDifferIn(t *testing.T) {
 	sibling := func(node, image string) *corev1.Pod {
 		made := &corev1.Pod{Spec: corev1.PodSpec{
 			NodeName:   node,
-			Containers: []corev1.Container{{Image: image, VolumeMounts: []corev1.VolumeMount{{Name: tokenVolume + node}}}},
-			Volumes:    []corev1.Volume{{Name: tokenVolume + node, VolumeSource: corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{}}}},
+			Containers: []corev1.Container{{Image: image, VolumeMounts: []corev1.VolumeMount{{Name: tokenVolumePrefix + node}}}},
+			Volumes:    []corev1.Volume{{Name: tokenVolumePrefix + node, VolumeSource: corev1.VolumeSource{Projected: &corev1.ProjectedVolumeSource{}}}},
 		}}
-		nameToken(&made.Spec)
+		normalizeTokenVolume(&made.Spec)
 		return made
 	}
 	first := sibling("a", "web:1")
 	for image, shared := range map[string]bool{"web:1": true, "web:2": false} {
 		next := sibling("b", image)
-		sharePod(next, first)
+		sharePodFields(next, first)
 		if c := &next.Spec.Containers[0]; next.Spec.NodeName != "b" || c.Image != image || (c == &first.Spec.Containers[0]) != shared {
 			t.Errorf("%s: %+v", image, next.Spec)
 		}

@@ -21,17 +21,17 @@ type SnapshotLease struct {
 	Mirror *ObjectCache
 
 	from *ObjectCache
-	*spare
+	*leasedSnapshot
 }
 
 // spare is a placement, and what it has.
-type spare struct {
+type leasedSnapshot struct {
 	placed      *placement.Snapshot
-	nodes, pods []version
+	nodes, pods []objectVersion
 }
 
-// version tells a Held from others, and does not keep it.
-type version struct {
+// objectVersion tells a Held from others, and does not keep it.
+type objectVersion struct {
 	key    string
 	serial uint64
 }
@@ -42,18 +42,18 @@ func (l *SnapshotLease) Take(from *ObjectCache) bool {
 	if from == nil || l.from != nil {
 		return false
 	}
-	now := from.frozen()
-	nodes, hasNodes := now.all(state.Node)
-	pods, hasPods := now.all(state.Pod)
+	now := from.freeze()
+	nodes, hasNodes := now.objectsOfKind(state.Node)
+	pods, hasPods := now.objectsOfKind(state.Pod)
 	if !hasNodes || !hasPods {
 		return false
 	}
-	s := from.spare.Swap(nil)
+	s := from.idleSnapshot.Swap(nil)
 	if s == nil {
-		s = &spare{placed: placement.NewSnapshot()}
+		s = &leasedSnapshot{placed: placement.NewSnapshot()}
 	}
-	s.nodes = catchUp(s.nodes, nodes, s.placed.SetNode, func(name types.NamespacedName) { s.placed.RemoveNode(name.Name) })
-	s.pods = catchUp(s.pods, pods, s.placed.SetPod, s.placed.RemovePod)
+	s.nodes = applyDiff(s.nodes, nodes, s.placed.SetNode, func(name types.NamespacedName) { s.placed.RemoveNode(name.Name) })
+	s.pods = applyDiff(s.pods, pods, s.placed.SetPod, s.placed.RemovePod)
 	*l = SnapshotLease{s.placed, now, from, s}
 	return true
 }
@@ -62,33 +62,33 @@ func (l *SnapshotLease) Take(from *ObjectCache) bool {
 func (l *SnapshotLease) Return() {
 	if l.from != nil {
 		l.placed.Strip()
-		l.from.spare.Store(l.spare)
+		l.from.idleSnapshot.Store(l.leasedSnapshot)
 		*l = SnapshotLease{}
 	}
 }
 
-func (m *ObjectCache) frozen() *ObjectCache {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	now := &ObjectCache{files: m.files, lists: map[schema.GroupKind][]*CachedObject{}}
-	for kind, list := range m.lists {
+func (c *ObjectCache) freeze() *ObjectCache {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	now := &ObjectCache{files: c.files, lists: map[schema.GroupKind][]*CachedObject{}}
+	for kind, list := range c.lists {
 		now.lists[kind] = slices.Clone(list)
 	}
 	return now
 }
 
-// all are the objects of a kind in a Mirror that changes no more, be it of files or of a cluster.
-func (m *ObjectCache) all(kind schema.GroupKind) ([]*CachedObject, bool) {
-	if list, followed := m.lists[kind]; len(m.files) == 0 {
+// objectsOfKind are the objects of a kind in a Mirror that changes no more, be it of files or of a cluster.
+func (c *ObjectCache) objectsOfKind(kind schema.GroupKind) ([]*CachedObject, bool) {
+	if list, followed := c.lists[kind]; len(c.files) == 0 {
 		return list, followed
 	}
-	return slices.DeleteFunc(slices.Clone(m.files), func(held *CachedObject) bool { return held.Kind != kind }), true
+	return slices.DeleteFunc(slices.Clone(c.files), func(cached *CachedObject) bool { return cached.Kind != kind }), true
 }
 
-// catchUp tells of what is gone or new since, and gives what there is now. Both lists are by their
+// applyDiff tells of what is gone or new since, and gives what there is now. Both lists are by their
 // keys, unless nothing has changed or there was nothing.
-func catchUp[T any](had []version, now []*CachedObject, set func(T), gone func(types.NamespacedName)) []version {
-	has := make([]version, 0, len(now))
+func applyDiff[T any](had []objectVersion, now []*CachedObject, set func(T), gone func(types.NamespacedName)) []objectVersion {
+	has := make([]objectVersion, 0, len(now))
 	for len(had) > 0 || len(now) > 0 {
 		switch {
 		case len(had) > 0 && len(now) > 0 && had[0].serial == now[0].serial:
@@ -101,7 +101,7 @@ func catchUp[T any](had []version, now []*CachedObject, set func(T), gone func(t
 			if object, is := now[0].Object.(T); is {
 				set(object)
 			}
-			has, now = append(has, version{now[0].key, now[0].serial}), now[1:]
+			has, now = append(has, objectVersion{now[0].key, now[0].serial}), now[1:]
 		}
 	}
 	return has

@@ -18,12 +18,12 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
-func followed() *ObjectCache {
+func newWatchedCache() *ObjectCache {
 	return &ObjectCache{lists: map[schema.GroupKind][]*CachedObject{state.Node: nil, state.Pod: nil}}
 }
 
-// stir has some nodes and Pods come, change and go.
-func stir(t *testing.T, m *ObjectCache, random *rand.Rand) {
+// applyRandomEvents has some nodes and Pods come, change and go.
+func applyRandomEvents(t *testing.T, m *ObjectCache, random *rand.Rand) {
 	t.Helper()
 	for range random.IntN(8) {
 		text := fmt.Sprintf(`{"apiVersion":"v1","kind":"Node","metadata":{"name":"n%d"},"status":{"allocatable":{"cpu":"%d","pods":"9"}}}`, random.IntN(5), random.IntN(9))
@@ -34,7 +34,7 @@ func stir(t *testing.T, m *ObjectCache, random *rand.Rand) {
 		}
 		read, err := manifest.Read("an event", strings.NewReader(text))
 		if err == nil {
-			err = m.event(&read[0], random.IntN(4) == 0)
+			err = m.applyEvent(&read[0], random.IntN(4) == 0)
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -42,8 +42,8 @@ func stir(t *testing.T, m *ObjectCache, random *rand.Rand) {
 	}
 }
 
-// placedBy tells what a State of these options has placed that is filled from a Mirror.
-func placedBy(t *testing.T, m *ObjectCache, options state.Options) (told []string) {
+// describePlacement tells what a State of these options has placed that is filled from a Mirror.
+func describePlacement(t *testing.T, m *ObjectCache, options state.Options) (told []string) {
 	t.Helper()
 	s := state.New(options)
 	if err := (Cluster{Mirror: m}).List(t.Context(), s, "", state.Node, state.Pod); err != nil {
@@ -58,18 +58,18 @@ func placedBy(t *testing.T, m *ObjectCache, options state.Options) (told []strin
 }
 
 func TestALoanHasWhatThereWasWhenItWasTaken(t *testing.T) {
-	m, random := followed(), rand.New(rand.NewPCG(1, 2))
+	m, random := newWatchedCache(), rand.New(rand.NewPCG(1, 2))
 	var loans [2]SnapshotLease // which are returned in any order
 	var wanted [2][]string
 	for round := range 500 {
-		stir(t, m, random)
+		applyRandomEvents(t, m, random)
 		n := random.IntN(2)
-		now := placedBy(t, m, state.Options{})
+		now := describePlacement(t, m, state.Options{})
 		if loans[n].Take(m) {
 			wanted[n] = now
 			continue
 		}
-		if diff := cmp.Diff(wanted[n], placedBy(t, loans[n].Mirror, state.Options{Placed: loans[n].Placed})); diff != "" {
+		if diff := cmp.Diff(wanted[n], describePlacement(t, loans[n].Mirror, state.Options{Placed: loans[n].Placed})); diff != "" {
 			t.Fatalf("round %d: placed anew (-) and lent (+):\n%s", round, diff)
 		}
 		loans[n].Return()
@@ -77,22 +77,22 @@ func TestALoanHasWhatThereWasWhenItWasTaken(t *testing.T) {
 }
 
 func TestALoanCostsWhatHasChanged(t *testing.T) {
-	m, random, loan := followed(), rand.New(rand.NewPCG(1, 2)), SnapshotLease{}
+	m, random, loan := newWatchedCache(), rand.New(rand.NewPCG(1, 2)), SnapshotLease{}
 	for range 20 {
-		stir(t, m, random)
+		applyRandomEvents(t, m, random)
 	}
 	loan.Take(m)
 	placed, changes := loan.Placed, loan.Placed.Generation()
 	loan.Return()
 	loan.Take(m)
-	placedBy(t, loan.Mirror, state.Options{Placed: loan.Placed})
+	describePlacement(t, loan.Mirror, state.Options{Placed: loan.Placed})
 	if loan.Placed != placed || placed.Generation() != changes || placed.Pods() == 0 {
 		t.Errorf("%d Pods; the same placement: %t, after %d and %d changes", placed.Pods(), loan.Placed == placed, changes, placed.Generation())
 	}
 }
 
 func TestNothingIsLentOfAKindThatIsNotFollowed(t *testing.T) {
-	m := followed()
+	m := newWatchedCache()
 	delete(m.lists, state.Pod)
 	if loan := new(SnapshotLease); loan.Take(m) || loan.Take(nil) {
 		t.Error("it is lent")
@@ -100,7 +100,7 @@ func TestNothingIsLentOfAKindThatIsNotFollowed(t *testing.T) {
 }
 
 func TestWhatOneAddsToALoanIsNotLentOn(t *testing.T) {
-	m, loan := followed(), SnapshotLease{}
+	m, loan := newWatchedCache(), SnapshotLease{}
 	loan.Take(m)
 	loan.Placed.Expect(&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "data"}})
 	loan.Placed.SetRead(placement.PersistentVolumes, true)

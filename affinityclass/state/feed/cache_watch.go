@@ -20,26 +20,26 @@ type listener func(schema.GroupKind, error)
 
 // Follow keeps the objects of resources as a cluster has them until ctx ends, and returns when
 // each was read, or could not be. A kind that may not be watched is given up.
-func (m *ObjectCache) Follow(ctx context.Context, config *rest.Config, resources ...Resource) {
+func (c *ObjectCache) Follow(ctx context.Context, config *rest.Config, resources ...Resource) {
 	var tried sync.WaitGroup
 	for _, of := range resources {
 		tried.Add(1)
 		done := sync.OnceFunc(tried.Done)
 		go func() {
 			defer done()
-			retryWatch(ctx, of.Resource, func(err error) { m.tell(of.GroupKind(), err); done() }, func() error { return m.follow(ctx, config, of, done) })
+			retryWatch(ctx, of.Resource, func(err error) { c.notify(of.GroupKind(), err); done() }, func() error { return c.listAndWatch(ctx, config, of, done) })
 		}()
 	}
 	tried.Wait()
 }
 
-// follow lists a kind and has it for as long as no change is missed.
-func (m *ObjectCache) follow(ctx context.Context, config *rest.Config, of Resource, listed func()) error {
+// listAndWatch lists a kind and has it for as long as no change is missed.
+func (c *ObjectCache) listAndWatch(ctx context.Context, config *rest.Config, of Resource, listed func()) error {
 	var list []*CachedObject
-	version, err := Items(ctx, config, of, "", of.documents(func(d *manifest.Document) error {
-		object, err := decoded(d)
+	version, err := Items(ctx, config, of, "", of.decodeFor(func(d *manifest.Document) error {
+		object, err := decodeKnownKind(d)
 		if err == nil {
-			list = m.put(list, d, object)
+			list = c.upsert(list, d, object)
 		}
 		return err
 	}))
@@ -47,85 +47,85 @@ func (m *ObjectCache) follow(ctx context.Context, config *rest.Config, of Resour
 		return err
 	}
 	kind := of.GroupKind()
-	m.change(kind, func() { m.lists[kind] = list })
-	defer m.change(kind, func() { delete(m.lists, kind) })
+	c.update(kind, func() { c.lists[kind] = list })
+	defer c.update(kind, func() { delete(c.lists, kind) })
 	listed()
 	return watchFrom(ctx, config, of, "application/json", version, func(gone bool, object *unstructured.Unstructured) error {
 		text, err := object.MarshalJSON()
 		if err != nil {
 			return err
 		}
-		return of.documents(func(d *manifest.Document) error { return m.event(d, gone) })(text)
+		return of.decodeFor(func(d *manifest.Document) error { return c.applyEvent(d, gone) })(text)
 	})
 }
 
-func (m *ObjectCache) event(d *manifest.Document, gone bool) error {
-	object, err := decoded(d)
+func (c *ObjectCache) applyEvent(d *manifest.Document, gone bool) error {
+	object, err := decodeKnownKind(d)
 	if err != nil {
 		return err
 	}
 	kind := d.Object.GroupKind
-	m.change(kind, func() {
+	c.update(kind, func() {
 		if !gone {
-			m.lists[kind] = m.put(m.lists[kind], d, object)
-		} else if at, there := find(m.lists[kind], keyOf(d)); there {
-			m.lists[kind] = slices.Delete(m.lists[kind], at, at+1)
+			c.lists[kind] = c.upsert(c.lists[kind], d, object)
+		} else if at, there := searchKey(c.lists[kind], keyOf(d)); there {
+			c.lists[kind] = slices.Delete(c.lists[kind], at, at+1)
 		}
 	})
 	return nil
 }
 
-// decoded is the object of a kind that a State reads; nil of any other. The API server has spoken
+// decodeKnownKind is the object of a kind that a State reads; nil of any other. The API server has spoken
 // of its fields.
-func decoded(d *manifest.Document) (object client.Object, err error) {
-	if row := state.Lookup(d.Object.GroupKind); row != nil {
-		object, _, err = row.Decode(d.JSON, "")
+func decodeKnownKind(d *manifest.Document) (object client.Object, err error) {
+	if entry := state.Lookup(d.Object.GroupKind); entry != nil {
+		object, _, err = entry.Decode(d.JSON, "")
 	}
 	return object, err
 }
 
-func (m *ObjectCache) put(list []*CachedObject, d *manifest.Document, object client.Object) []*CachedObject {
-	at, there := find(list, keyOf(d))
+func (c *ObjectCache) upsert(list []*CachedObject, d *manifest.Document, object client.Object) []*CachedObject {
+	at, there := searchKey(list, keyOf(d))
 	if there {
-		list[at] = m.hold(d, object, list[:at+1])
+		list[at] = c.newCachedObject(d, object, list[:at+1])
 		return list
 	}
-	return slices.Insert(list, at, m.hold(d, object, list[:at]))
+	return slices.Insert(list, at, c.newCachedObject(d, object, list[:at]))
 }
 
-func (m *ObjectCache) change(kind schema.GroupKind, lists func()) {
-	m.mu.Lock()
-	if m.lists == nil {
-		m.lists = map[schema.GroupKind][]*CachedObject{}
+func (c *ObjectCache) update(kind schema.GroupKind, lists func()) {
+	c.mu.Lock()
+	if c.lists == nil {
+		c.lists = map[schema.GroupKind][]*CachedObject{}
 	}
 	lists()
-	m.changed = time.Now()
-	m.mu.Unlock()
-	m.tell(kind, nil)
+	c.changed = time.Now()
+	c.mu.Unlock()
+	c.notify(kind, nil)
 }
 
-func (m *ObjectCache) tell(kind schema.GroupKind, err error) {
-	m.mu.RLock()
-	defer m.mu.RUnlock()
-	for told := range m.listeners {
-		(*told)(kind, err)
+func (c *ObjectCache) notify(kind schema.GroupKind, err error) {
+	c.mu.RLock()
+	defer c.mu.RUnlock()
+	for notify := range c.listeners {
+		(*notify)(kind, err)
 	}
 }
 
 // Listen has told called until ctx ends: when the Mirror has a change of a kind, and with the error
 // when it can have none just now. told must not block, nor ask the Mirror. It gives the time of the
 // last change before.
-func (m *ObjectCache) Listen(ctx context.Context, told listener) time.Time {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.listeners == nil {
-		m.listeners = map[*listener]struct{}{}
+func (c *ObjectCache) Listen(ctx context.Context, notify listener) time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.listeners == nil {
+		c.listeners = map[*listener]struct{}{}
 	}
-	m.listeners[&told] = struct{}{}
+	c.listeners[&notify] = struct{}{}
 	context.AfterFunc(ctx, func() {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		delete(m.listeners, &told)
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		delete(c.listeners, &notify)
 	})
-	return m.changed
+	return c.changed
 }

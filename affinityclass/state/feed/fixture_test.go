@@ -37,12 +37,12 @@ func pod(name, on string, tags ...string) *corev1.Pod {
 	return p
 }
 
-func again(p *corev1.Pod, uid types.UID) *corev1.Pod {
+func withUID(p *corev1.Pod, uid types.UID) *corev1.Pod {
 	p.UID = uid
 	return p
 }
 
-func in(phase corev1.PodPhase, p *corev1.Pod) *corev1.Pod {
+func withPhase(phase corev1.PodPhase, p *corev1.Pod) *corev1.Pod {
 	p.Status.Phase = phase
 	return p
 }
@@ -50,16 +50,16 @@ func in(phase corev1.PodPhase, p *corev1.Pod) *corev1.Pod {
 // fixture is a State fed by hand.
 type fixture struct {
 	*Watch
-	nodes, pods *follow
+	nodes, pods *watchStore
 }
 
-func feedByHand(extent state.Extent) fixture {
+func newFixture(extent state.Extent) fixture {
 	w := NewWatch(nil, state.New(state.Options{Extent: extent}), logr.Discard())
 	return fixture{w, w.kinds[state.Node], w.kinds[state.Pod]}
 }
 
-// loads is how many Pods are placed on each node that exists, as a preview shows it.
-func (f fixture) loads(t *testing.T) string {
+// podsPerNode is how many Pods are placed on each node that exists, as a preview shows it.
+func (f fixture) podsPerNode(t *testing.T) string {
 	t.Helper()
 	request, err := placement.FromPod(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", GenerateName: "new-"}})
 	if err != nil {

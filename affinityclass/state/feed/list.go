@@ -34,18 +34,18 @@ const Page = 500
 // that this one does not serve has no objects. The error is that of ctx.
 func (c Cluster) List(ctx context.Context, into *state.State, namespace string, kinds ...schema.GroupKind) error {
 	for _, kind := range kinds {
-		row := state.Lookup(kind)
-		if row == nil {
+		entry := state.Lookup(kind)
+		if entry == nil {
 			continue
 		}
 		in := namespace
-		if row.Cluster {
+		if entry.Cluster {
 			in = ""
 		}
 		if held, followed := c.Mirror.List(kind, in); followed {
-			into.SetUnread(kind, in, listed(row.Resource, Set(into, held)))
+			into.SetUnread(kind, in, wrapListError(entry.Resource, Set(into, held)))
 		} else {
-			into.SetUnread(kind, in, c.list(shaped(ctx, into, kind), row, in, func(object client.Object) error { return into.Set(kind, object) }))
+			into.SetUnread(kind, in, c.list(withReleaseShape(ctx, into, kind), entry, in, func(object client.Object) error { return into.Set(kind, object) }))
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -54,85 +54,85 @@ func (c Cluster) List(ctx context.Context, into *state.State, namespace string, 
 	return nil
 }
 
-// shaped has no more decoded of releases than a State reads, and what they take values from: a tenant
+// withReleaseShape has no more decoded of releases than a State reads, and what they take values from: a tenant
 // can fill each with what takes sixty times its text.
-func shaped(ctx context.Context, into *state.State, kind schema.GroupKind) context.Context {
+func withReleaseShape(ctx context.Context, into *state.State, kind schema.GroupKind) context.Context {
 	if kind != state.HelmRelease || slices.Contains(into.Options().Whole, kind) {
 		return ctx
 	}
 	shape := state.ReleaseShape()
 	shape["spec"]["valuesFrom"][bounded.First].With("name", "valuesKey", "optional")
-	return only(ctx, shape)
+	return withListShape(ctx, shape)
 }
 
-func (c Cluster) list(ctx context.Context, row *state.Kind, namespace string, each func(client.Object) error) error {
+func (c Cluster) list(ctx context.Context, entry *state.Kind, namespace string, each func(client.Object) error) error {
 	options := []client.ListOption{client.InNamespace(namespace)}
-	if row.Fields != "" {
-		selected, err := fields.ParseSelector(row.Fields)
+	if entry.Fields != "" {
+		selected, err := fields.ParseSelector(entry.Fields)
 		if err != nil {
 			return err
 		}
 		options = append(options, client.MatchingFieldsSelector{Selector: selected})
 	}
-	list, err := c.emptyList(row)
+	list, err := c.emptyList(entry)
 	if err == nil {
 		err = c.Each(ctx, list, func(object client.Object) error { state.ClampQuantities(object); return each(object) }, options...)
 	}
-	if row.Optional && meta.IsNoMatchError(err) {
-		if err = cmp.Or(mapped(c.Mapper, row), err); meta.IsNoMatchError(err) {
+	if entry.Optional && meta.IsNoMatchError(err) {
+		if err = cmp.Or(checkMapping(c.Mapper, entry), err); meta.IsNoMatchError(err) {
 			return nil
 		}
 	}
-	return listed(row.Resource, err)
+	return wrapListError(entry.Resource, err)
 }
 
-// mapped says why a kind cannot be asked for. That there is no such kind is believed at the second
+// checkMapping says why a kind cannot be asked for. That there is no such kind is believed at the second
 // time: at the first a mapper reads all groups at once, and takes one whose API server is away for none.
-func mapped(mapper meta.RESTMapper, row *state.Kind) error {
-	_, err := mapper.RESTMapping(row.GroupKind(), row.Version)
+func checkMapping(mapper meta.RESTMapper, entry *state.Kind) error {
+	_, err := mapper.RESTMapping(entry.GroupKind(), entry.Version)
 	if meta.IsNoMatchError(err) {
-		_, err = mapper.RESTMapping(row.GroupKind(), row.Version)
+		_, err = mapper.RESTMapping(entry.GroupKind(), entry.Version)
 	}
 	return err
 }
 
-// listed says what could not be listed. A server without a kind that every cluster has is
+// wrapListError says what could not be listed. A server without a kind that every cluster has is
 // none.
-func listed(resource string, err error) error {
+func wrapListError(resource string, err error) error {
 	switch {
 	case err == nil:
 		return nil
 	case meta.IsNoMatchError(err):
-		return &unserved{resource, err}
+		return &notServedError{resource, err}
 	default:
 		return fmt.Errorf("list %s: %w", resource, err)
 	}
 }
 
-// unserved says in people's words that the API server has no such kind.
-type unserved struct {
+// notServedError says in people's words that the API server has no such kind.
+type notServedError struct {
 	resource string
 	err      error
 }
 
-func (u *unserved) Error() string {
+func (u *notServedError) Error() string {
 	return fmt.Sprintf("list %s: the server has no such resource; is it the API server of a cluster?", u.resource)
 }
 
-func (u *unserved) Unwrap() error { return u.err }
+func (u *notServedError) Unwrap() error { return u.err }
 
 // emptyList is a list of the kind, in the version that the cluster prefers where that
 // counts: of objects with a type, where the client knows one.
-func (c Cluster) emptyList(row *state.Kind) (client.ObjectList, error) {
-	kind := row.GroupVersionKind
-	if row.Preferred {
+func (c Cluster) emptyList(entry *state.Kind) (client.ObjectList, error) {
+	kind := entry.GroupVersionKind
+	if entry.Preferred {
 		served, err := c.Mapper.RESTMapping(kind.GroupKind())
 		if err != nil {
 			return nil, err
 		}
 		kind = served.GroupVersionKind
 	}
-	if _, untyped := row.New().(*unstructured.Unstructured); !untyped {
+	if _, untyped := entry.New().(*unstructured.Unstructured); !untyped {
 		if list, ok := state.NewList(kind); ok {
 			return list, nil
 		}
@@ -153,7 +153,7 @@ func (c Cluster) Each(ctx context.Context, empty client.ObjectList, each func(cl
 		if err := c.Reader.List(ctx, list, append([]client.ListOption{client.Limit(Page), client.Continue(next)}, options...)...); err != nil {
 			return err
 		}
-		if err := visit(list, each); err != nil {
+		if err := visitItems(list, each); err != nil {
 			return err
 		}
 		next = list.GetContinue()
@@ -161,7 +161,7 @@ func (c Cluster) Each(ctx context.Context, empty client.ObjectList, each func(cl
 	return nil
 }
 
-func visit(list client.ObjectList, each func(client.Object) error) error {
+func visitItems(list client.ObjectList, each func(client.Object) error) error {
 	return meta.EachListItem(list, func(item runtime.Object) error {
 		object, ok := item.(client.Object)
 		if !ok {

@@ -25,27 +25,27 @@ func (c Cluster) Path(ctx context.Context, into *state.State, namespace string) 
 	}
 	into.SetUnread(state.Namespace, namespace, err)
 	source := into.Options().Tenants
-	row := source.Kind()
+	entry := source.Kind()
 	var failed error
 	for _, key := range TenantsOf(namespace) {
 		key.Name = source.Name(key.Name)
-		err := c.get(ctx, into, row, key)
+		err := c.get(ctx, into, entry, key)
 		switch {
-		case row.Optional && meta.IsNoMatchError(err), Absent(err):
+		case entry.Optional && meta.IsNoMatchError(err), Absent(err):
 		case err != nil && failed == nil:
 			failed = err
 		}
 	}
-	into.SetUnread(row.GroupKind(), namespace, failed)
+	into.SetUnread(entry.GroupKind(), namespace, failed)
 	return ctx.Err()
 }
 
-func (c Cluster) get(ctx context.Context, into *state.State, row *state.Kind, key client.ObjectKey) error {
-	object := row.New()
+func (c Cluster) get(ctx context.Context, into *state.State, entry *state.Kind, key client.ObjectKey) error {
+	object := entry.New()
 	if err := c.Reader.Get(ctx, key, object); err != nil {
-		return fmt.Errorf("read %s %s: %w", row.Kind, strings.TrimPrefix(key.String(), "/"), err)
+		return fmt.Errorf("read %s %s: %w", entry.Kind, strings.TrimPrefix(key.String(), "/"), err)
 	}
-	return into.Set(row.GroupKind(), object)
+	return into.Set(entry.GroupKind(), object)
 }
 
 // TenantsOf names the Tenants that have a say in a namespace, from the root down.

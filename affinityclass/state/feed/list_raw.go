@@ -42,12 +42,12 @@ func Served(mapper meta.RESTMapper, kinds ...schema.GroupKind) ([]Resource, erro
 
 // Documents visits the objects of a resource as manifests, as Items does.
 func Documents(ctx context.Context, config *rest.Config, of Resource, namespace string, visit func(*manifest.Document) error) error {
-	_, err := Items(ctx, config, of, namespace, of.documents(visit))
+	_, err := Items(ctx, config, of, namespace, of.decodeFor(visit))
 	return err
 }
 
-// documents makes, of who visits manifests, one who visits what an API server has written.
-func (r Resource) documents(visit func(*manifest.Document) error) func([]byte) error {
+// decodeFor makes, of who visits manifests, one who visits what an API server has written.
+func (r Resource) decodeFor(visit func(*manifest.Document) error) func([]byte) error {
 	return func(text []byte) error {
 		document, err := manifest.Served(r.Resource, r.GroupVersionKind, text)
 		if err != nil {
@@ -61,7 +61,7 @@ func (r Resource) documents(visit func(*manifest.Document) error) func([]byte) e
 // that have not finished. One is held at a time, however large a page is, and its text is good
 // until visit returns. It gives the resourceVersion of the list.
 func Items(ctx context.Context, config *rest.Config, of Resource, namespace string, visit func(text []byte) error) (string, error) {
-	reader, err := texts(config, of.GroupVersion())
+	reader, err := newRESTClient(config, of.GroupVersion())
 	if err != nil {
 		return "", err
 	}
@@ -78,8 +78,8 @@ func Items(ctx context.Context, config *rest.Config, of Resource, namespace stri
 // request asks for the objects that count.
 func (r Resource) request(reader *rest.RESTClient) *rest.Request {
 	request := reader.Get().Resource(r.Resource).SetHeader("Accept", "application/json")
-	if row := state.Lookup(r.GroupKind()); row != nil {
-		request.Param("fieldSelector", row.Fields)
+	if entry := state.Lookup(r.GroupKind()); entry != nil {
+		request.Param("fieldSelector", entry.Fields)
 	}
 	return request
 }
@@ -104,8 +104,8 @@ func readPage(ctx context.Context, request *rest.Request, visit func([]byte) err
 	return page.Metadata, cmp.Or(refused, err)
 }
 
-// texts reads what an API server has of a group as it comes.
-func texts(config *rest.Config, version schema.GroupVersion) (*rest.RESTClient, error) {
+// newRESTClient reads what an API server has of a group as it comes.
+func newRESTClient(config *rest.Config, version schema.GroupVersion) (*rest.RESTClient, error) {
 	config = dynamic.ConfigFor(config)
 	config.APIPath, config.GroupVersion = "/apis", &version
 	if version.Group == "" {

@@ -47,7 +47,7 @@ func TestAVerbDecodesOfReleasesWhatItReads(t *testing.T) {
 		t.Fatal(err)
 	}
 	for whole, options := range map[bool]state.Options{false: {}, true: {Whole: []schema.GroupKind{state.HelmRelease}}} {
-		r, s := &heaviest{Reader: reader}, state.New(options)
+		r, s := &heapMeasuringReader{Reader: reader}, state.New(options)
 		err := Cluster{Reader: r, Mapper: reader.RESTMapper()}.List(t.Context(), s, "", state.HelmRelease)
 		if err != nil || len(s.Releases().All()) != 20 || (r.bytes > 1<<20) != whole {
 			t.Errorf("whole %t: %d releases held %d KiB: %v", whole, len(s.Releases().All()), r.bytes>>10, err)

@@ -19,8 +19,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
-// lister lists from slices, one page after another, and counts the calls.
-type lister struct {
+// pagingReader lists from slices, one page after another, and counts the calls.
+type pagingReader struct {
 	client.Reader
 	nodes []*corev1.Node
 	pods  []*corev1.Pod
@@ -32,7 +32,7 @@ type lister struct {
 	version             atomic.Value // of the newest object
 }
 
-func (r *lister) List(_ context.Context, list client.ObjectList, options ...client.ListOption) error {
+func (r *pagingReader) List(_ context.Context, list client.ObjectList, options ...client.ListOption) error {
 	asked := (&client.ListOptions{}).ApplyOptions(options)
 	if list, ok := list.(*metav1.PartialObjectMetadataList); ok {
 		list.ResourceVersion, _ = r.version.Load().(string)
@@ -46,7 +46,7 @@ func (r *lister) List(_ context.Context, list client.ObjectList, options ...clie
 		for _, n := range r.nodes[from:min(from+r.size, len(r.nodes))] {
 			list.Items = append(list.Items, *n.DeepCopy())
 		}
-		list.Continue = token(from+r.size, len(r.nodes))
+		list.Continue = continueToken(from+r.size, len(r.nodes))
 	case *corev1.PodList:
 		r.podLists.Add(1)
 		for _, p := range r.pods[from:min(from+r.size, len(r.pods))] {
@@ -54,13 +54,13 @@ func (r *lister) List(_ context.Context, list client.ObjectList, options ...clie
 				list.Items = append(list.Items, *p.DeepCopy())
 			}
 		}
-		list.Continue = token(from+r.size, len(r.pods))
+		list.Continue = continueToken(from+r.size, len(r.pods))
 	}
 	return r.err
 }
 
-// token is a token as long as what was listed already; empty at the end.
-func token(from, of int) string {
+// continueToken is a token as long as what was listed already; empty at the end.
+func continueToken(from, of int) string {
 	if from >= of {
 		return ""
 	}
@@ -70,9 +70,9 @@ func token(from, of int) string {
 func TestALiveReadHasTheBearersOfTheNamespaceAlone(t *testing.T) {
 	elsewhere := pod("w4", "n1", "web")
 	elsewhere.Namespace = "other"
-	r := &lister{size: 2, nodes: []*corev1.Node{node("n1"), node("n2"), node("n3")}, pods: []*corev1.Pod{
+	r := &pagingReader{size: 2, nodes: []*corev1.Node{node("n1"), node("n2"), node("n3")}, pods: []*corev1.Pod{
 		pod("plain", "n1"), pod("w1", "n1", "web"), pod("w2", "n2", "web", "db"), pod("w3", "", "web"),
-		in(corev1.PodFailed, pod("gone", "n1", "web")), elsewhere, pod("other", "n1", "batch"),
+		withPhase(corev1.PodFailed, pod("gone", "n1", "web")), elsewhere, pod("other", "n1", "batch"),
 	}}
 	snapshot, err := NewPlaces(nil, nil, r).Live(t.Context(), "shop")
 	if err != nil {
@@ -87,7 +87,7 @@ func TestALiveReadHasTheBearersOfTheNamespaceAlone(t *testing.T) {
 }
 
 func TestABurstSharesLiveReads(t *testing.T) {
-	r := &lister{size: 500, nodes: []*corev1.Node{node("n1")}, pods: []*corev1.Pod{pod("w1", "n1", "web")}}
+	r := &pagingReader{size: 500, nodes: []*corev1.Node{node("n1")}, pods: []*corev1.Pod{pod("w1", "n1", "web")}}
 	i := NewPlaces(nil, nil, r)
 	var wait sync.WaitGroup
 	for n := range 200 {
@@ -110,7 +110,7 @@ func TestABurstSharesLiveReads(t *testing.T) {
 func TestListsRunAQuarterOfTheTimeHoweverOftenAnybodyAsks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const takes, lasts = 200 * time.Millisecond, 10 * time.Second
-		r := &lister{size: 500, takes: takes, nodes: []*corev1.Node{node("n1")}}
+		r := &pagingReader{size: 500, takes: takes, nodes: []*corev1.Node{node("n1")}}
 		i := NewPlaces(nil, nil, r)
 		var wait sync.WaitGroup
 		for range int(lasts / (10 * time.Millisecond)) {
@@ -124,7 +124,7 @@ func TestListsRunAQuarterOfTheTimeHoweverOftenAnybodyAsks(t *testing.T) {
 			time.Sleep(10 * time.Millisecond)
 		}
 		wait.Wait()
-		most := int32(lasts/(livePaceFactor*takes)) + 3
+		most := int32(lasts/(liveListBackoffFactor*takes)) + 3
 		if nodes, pods := r.nodeLists.Load(), r.podLists.Load(); nodes > most || pods > most || nodes < most/2 {
 			t.Errorf("%d lists of nodes and %d of Pods in %s, want at most %d", nodes, pods, lasts, most)
 		}
@@ -135,7 +135,7 @@ func TestListsRunAQuarterOfTheTimeHoweverOftenAnybodyAsks(t *testing.T) {
 // cannot tell.
 func TestWhoCannotWaitForAListIsToldSoInTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := &lister{size: 500, takes: 2 * time.Second, nodes: []*corev1.Node{node("n1")}}
+		r := &pagingReader{size: 500, takes: 2 * time.Second, nodes: []*corev1.Node{node("n1")}}
 		i := NewPlaces(nil, nil, r)
 		if _, err := i.Live(t.Context(), "shop"); err != nil {
 			t.Fatal(err)
@@ -155,11 +155,11 @@ func TestWhoCannotWaitForAListIsToldSoInTime(t *testing.T) {
 // it: at 5,000 nodes, where one took 0.6 s, reviews could not wait for their turn.
 func TestMemoryThatHasCaughtUpIsAsGoodAsAList(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := feedByHand(state.TagsOnly)
-		r := &lister{size: 500, takes: 2 * time.Second, nodes: []*corev1.Node{node("n1")}}
+		f := newFixture(state.TagsOnly)
+		r := &pagingReader{size: 500, takes: 2 * time.Second, nodes: []*corev1.Node{node("n1")}}
 		r.version.Store("70")
 		i := NewPlaces(f.state, f.Watch, r)
-		for kind, objects := range map[*follow][]any{f.nodes: anyOf(node("n1")), f.pods: anyOf(pod("w1", "n1", "web")), f.kinds[state.Namespace]: nil} {
+		for kind, objects := range map[*watchStore][]any{f.nodes: anyOf(node("n1")), f.pods: anyOf(pod("w1", "n1", "web")), f.kinds[state.Namespace]: nil} {
 			if err := kind.Replace(objects, "60"); err != nil {
 				t.Fatal(err)
 			}
@@ -200,7 +200,7 @@ func TestMemoryThatHasCaughtUpIsAsGoodAsAList(t *testing.T) {
 }
 
 func TestALiveReadIsNeverOlderThanItsQuestion(t *testing.T) {
-	r := &lister{size: 500, nodes: []*corev1.Node{node("n1")}}
+	r := &pagingReader{size: 500, nodes: []*corev1.Node{node("n1")}}
 	i := NewPlaces(nil, nil, r)
 	if _, err := i.Live(t.Context(), "shop"); err != nil {
 		t.Fatal(err)
@@ -213,7 +213,7 @@ func TestALiveReadIsNeverOlderThanItsQuestion(t *testing.T) {
 }
 
 func TestAFailedLiveReadIsAnErrorAndIsNotRemembered(t *testing.T) {
-	r := &lister{size: 500, err: errors.New("etcd is away")}
+	r := &pagingReader{size: 500, err: errors.New("etcd is away")}
 	i := NewPlaces(nil, nil, r)
 	if _, err := i.Live(t.Context(), "shop"); err == nil || !strings.Contains(err.Error(), "list pods: etcd is away") {
 		t.Errorf("got %v", err)
@@ -232,7 +232,7 @@ func TestAFailedLiveReadIsAnErrorAndIsNotRemembered(t *testing.T) {
 // Changes wait for all who read, and who comes to read after them for the changes.
 func TestOneTenantHoldsTheSnapshotHalfOfTheTimeAtMost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := feedByHand(state.TagsOnly)
+		f := newFixture(state.TagsOnly)
 		for _, kind := range Placed() {
 			if err := f.kinds[kind].Replace(nil, "1"); err != nil {
 				t.Fatal(err)

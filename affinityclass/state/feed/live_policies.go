@@ -37,23 +37,23 @@ type Policies struct {
 	namespaces *lineagecluster.Group[string, *corev1.Namespace]
 	exemptions *lineagecluster.Group[struct{}, []v1alpha1.AffinityExemption]
 
-	ofTenants, ofNamespaces *lineagecluster.Shares // the client has a limit for each kind
+	tenantLimits, namespaceLimits *lineagecluster.Shares // the client has a limit for each kind
 }
 
-// byTenant are shares of the reads of one kind.
-func byTenant() *lineagecluster.Shares {
+// newTenantLimits are shares of the reads of one kind.
+func newTenantLimits() *lineagecluster.Shares {
 	return lineagecluster.NewShares(lineagecluster.Share{Holder: tenantv1.Top})
 }
 
 // NewPolicies reads live through reader, which must not be cached.
 func NewPolicies(s *state.State, reader client.Reader) *Policies {
-	pace := lineagecluster.Sharing{Pace: 20 * time.Millisecond, PaceFactor: 2}
+	sharing := lineagecluster.Sharing{Pace: 20 * time.Millisecond, PaceFactor: 2}
 	return &Policies{
-		state: s, reader: reader, ofTenants: byTenant(), ofNamespaces: byTenant(),
-		classes:    lineagecluster.NewGroup[struct{}, []v1alpha1.AffinityClass](pace),
-		tenants:    lineagecluster.NewGroup[client.ObjectKey, client.Object](pace),
-		namespaces: lineagecluster.NewGroup[string, *corev1.Namespace](pace),
-		exemptions: lineagecluster.NewGroup[struct{}, []v1alpha1.AffinityExemption](pace),
+		state: s, reader: reader, tenantLimits: newTenantLimits(), namespaceLimits: newTenantLimits(),
+		classes:    lineagecluster.NewGroup[struct{}, []v1alpha1.AffinityClass](sharing),
+		tenants:    lineagecluster.NewGroup[client.ObjectKey, client.Object](sharing),
+		namespaces: lineagecluster.NewGroup[string, *corev1.Namespace](sharing),
+		exemptions: lineagecluster.NewGroup[struct{}, []v1alpha1.AffinityExemption](sharing),
 	}
 }
 
@@ -61,8 +61,8 @@ func NewPolicies(s *state.State, reader client.Reader) *Policies {
 // tell of yet the labels and Tenants are read first: it may be new, and a tenant's. So
 // they are while Tenants have not been read at all: a replica may be asked before it is ready.
 func (p *Policies) Current(ctx context.Context, namespace string) (*policy.Snapshot, error) {
-	complete := p.hasRead(p.source().Kind().GroupKind()) // first: a snapshot from before may lack some
-	known, err := p.known()
+	complete := p.hasSynced(p.source().Kind().GroupKind()) // first: a snapshot from before may lack some
+	known, err := p.cachedPolicy()
 	if err != nil {
 		return nil, err
 	}
@@ -74,20 +74,20 @@ func (p *Policies) Current(ctx context.Context, namespace string) (*policy.Snaps
 	if err != nil {
 		return nil, err
 	}
-	tenants, err := p.livePath(ctx, since, namespace)
+	tenants, err := p.liveTenants(ctx, since, namespace)
 	for _, tenant := range tenants {
 		fresh = fresh.WithTenant(tenant)
 	}
 	return fresh, err
 }
 
-var errNotYet = errors.New("their first list is not complete")
+var errNotSynced = errors.New("their first list is not complete")
 
-// known is the policy of the State, once that has all namespaces: no exemption covers an account
+// cachedPolicy is the policy of the State, once that has all namespaces: no exemption covers an account
 // of one that is governed.
-func (p *Policies) known() (*policy.Snapshot, error) {
-	if !p.hasRead(state.Namespace) {
-		return nil, &policy.Unread{What: "the namespaces", Reason: errNotYet}
+func (p *Policies) cachedPolicy() (*policy.Snapshot, error) {
+	if !p.hasSynced(state.Namespace) {
+		return nil, &policy.Unread{What: "the namespaces", Reason: errNotSynced}
 	}
 	return p.state.Policy(), nil
 }
@@ -95,13 +95,13 @@ func (p *Policies) known() (*policy.Snapshot, error) {
 // Deploying returns the cached releases that may deploy into a namespace. It fails until the
 // HelmRelease watch has synced.
 func (p *Policies) Deploying(_ context.Context, namespace string) ([]*lineage.Object, error) {
-	if !p.hasRead(state.HelmRelease) {
-		return nil, &policy.Unread{What: "the HelmReleases", Reason: errNotYet}
+	if !p.hasSynced(state.HelmRelease) {
+		return nil, &policy.Unread{What: "the HelmReleases", Reason: errNotSynced}
 	}
 	return p.state.Releases().Deploying(namespace), nil
 }
 
-func (p *Policies) hasRead(kind schema.GroupKind) bool {
+func (p *Policies) hasSynced(kind schema.GroupKind) bool {
 	return p.Watch == nil || p.Watch.HasSynced(kind)
 }
 
@@ -112,11 +112,11 @@ func (p *Policies) hasRead(kind schema.GroupKind) bool {
 // snapshot.
 func (p *Policies) Live(ctx context.Context, namespace string, names []string) (*policy.Snapshot, error) {
 	since := lineagecluster.Now()
-	tenants, err := p.livePath(ctx, since, namespace)
+	tenants, err := p.liveTenants(ctx, since, namespace)
 	if err != nil {
 		return nil, err
 	}
-	known, err := p.known()
+	known, err := p.cachedPolicy()
 	if err != nil {
 		return nil, err
 	}
@@ -128,7 +128,7 @@ func (p *Policies) Live(ctx context.Context, namespace string, names []string) (
 	if len(names) == 0 && !tenancy.Tenant {
 		return governed.Only(nil, nil, tenants), nil // nothing is held there, so nothing to be exempt from
 	}
-	classes, err := p.liveClasses(ctx, since, asked(names, tenancy))
+	classes, err := p.liveClasses(ctx, since, neededClasses(names, tenancy))
 	if err != nil {
 		return nil, err
 	}
@@ -139,8 +139,8 @@ func (p *Policies) Live(ctx context.Context, namespace string, names []string) (
 	return governed.Only(classes, exemptions, tenants), nil
 }
 
-// asked are the classes named, and those that tenants leave; sorted.
-func asked(names []string, tenancy *policy.Tenancy) []string {
+// neededClasses are the classes named, and those that tenants leave; sorted.
+func neededClasses(names []string, tenancy *policy.Tenancy) []string {
 	all := slices.Concat(names, tenancy.Allowed)
 	if tenancy.Default != "" {
 		all = append(all, tenancy.Default)
@@ -178,13 +178,13 @@ func (p *Policies) listExemptions(ctx context.Context) ([]v1alpha1.AffinityExemp
 	return list.Items, nil
 }
 
-// livePath reads the Tenants on the path to a namespace; those that do not exist are
+// liveTenants reads the Tenants on the path to a namespace; those that do not exist are
 // left out.
-func (p *Policies) livePath(ctx context.Context, since lineagecluster.Ticket, namespace string) ([]policy.Tenant, error) {
+func (p *Policies) liveTenants(ctx context.Context, since lineagecluster.Ticket, namespace string) ([]policy.Tenant, error) {
 	var found []policy.Tenant
 	for _, key := range TenantsOf(namespace) {
 		governs, _ := tenantv1.Namespace(key.Namespace, key.Name)
-		object, err := p.tenants.Do(ctx, key, since, lineagecluster.Within(p.ofTenants, governs, func(ctx context.Context) (client.Object, error) {
+		object, err := p.tenants.Do(ctx, key, since, lineagecluster.Within(p.tenantLimits, governs, func(ctx context.Context) (client.Object, error) {
 			return p.readTenant(ctx, key)
 		}))
 		switch {
@@ -213,7 +213,7 @@ func (p *Policies) source() state.TenantSource { return p.state.Options().Tenant
 
 // liveNamespace is a policy with what the labels of a namespace say now.
 func (p *Policies) liveNamespace(ctx context.Context, since lineagecluster.Ticket, name string, known *policy.Snapshot) (*policy.Snapshot, error) {
-	namespace, err := p.namespaces.Do(ctx, name, since, lineagecluster.Within(p.ofNamespaces, name, func(ctx context.Context) (*corev1.Namespace, error) {
+	namespace, err := p.namespaces.Do(ctx, name, since, lineagecluster.Within(p.namespaceLimits, name, func(ctx context.Context) (*corev1.Namespace, error) {
 		namespace := &metav1.PartialObjectMetadata{}
 		namespace.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("Namespace"))
 		if err := p.reader.Get(ctx, client.ObjectKey{Name: name}, namespace); err != nil {

@@ -81,7 +81,7 @@ func (r *reader) List(_ context.Context, list client.ObjectList, _ ...client.Lis
 	return r.err
 }
 
-func policiesOf(r *reader) (*state.State, *Policies) {
+func newTestPolicies(r *reader) (*state.State, *Policies) {
 	s := state.New(state.Options{})
 	return s, NewPolicies(s, r)
 }
@@ -104,7 +104,7 @@ func tenant(namespace, name string, allowed ...string) *tenantv1.Tenant {
 }
 
 func TestEventsFromManyGoroutinesAreAllKept(t *testing.T) {
-	s, _ := policiesOf(nil)
+	s, _ := newTestPolicies(nil)
 	var wait sync.WaitGroup
 	for _, name := range []string{"a", "b", "c", "d", "e", "f", "g", "h"} {
 		wait.Go(func() { set(t, s, class(name, name)) })
@@ -117,7 +117,7 @@ func TestEventsFromManyGoroutinesAreAllKept(t *testing.T) {
 
 func TestLiveReadsTheNamedClassesAlone(t *testing.T) {
 	r := &reader{classes: map[string]*v1alpha1.AffinityClass{"new": class("new", "dc1")}}
-	s, p := policiesOf(r)
+	s, p := newTestPolicies(r)
 	set(t, s, class("gone", "dc9"))
 	got, err := p.Live(context.Background(), "shop", []string{"new", "gone"})
 	if err != nil {
@@ -155,7 +155,7 @@ func TestAKindThatIsNotServedIsNotAnAbsentClass(t *testing.T) {
 
 func TestLiveReadsAreShared(t *testing.T) {
 	r := &reader{classes: map[string]*v1alpha1.AffinityClass{"dc1": class("dc1", "dc1")}}
-	_, p := policiesOf(r)
+	_, p := newTestPolicies(r)
 	var wait sync.WaitGroup
 	for range 500 {
 		wait.Go(func() {
@@ -175,7 +175,7 @@ func TestLiveReadsAreShared(t *testing.T) {
 func TestATenantThatNamesEverOtherClassesTakesNobodysTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &reader{}
-		_, p := policiesOf(r)
+		_, p := newTestPolicies(r)
 		var wait sync.WaitGroup
 		for n := range 2000 {
 			wait.Go(func() {
@@ -204,7 +204,7 @@ func TestWhatCouldNotBeReadIsNamed(t *testing.T) {
 
 func TestANamespaceThatNothingIsKnownOfIsReadFirst(t *testing.T) {
 	r := &reader{tenants: map[client.ObjectKey]*tenantv1.Tenant{{Namespace: "tenant-root", Name: "acme"}: tenant("tenant-root", "acme", "dc1")}}
-	s, p := policiesOf(r)
+	s, p := newTestPolicies(r)
 	got, err := p.Current(context.Background(), "tenant-acme")
 	if err != nil {
 		t.Fatal(err)
@@ -242,18 +242,18 @@ func TestLiveReadsThePathAndWhatItAllows(t *testing.T) {
 // The client lets 200 reads of a kind through in a second, whoever asks: a tenant that named many
 // Tenants in dry runs, or had many namespaces, took them all.
 func TestLiveReadsComeOutOfTheirTenantsShare(t *testing.T) {
-	r, l := &reader{}, &lister{size: 1}
+	r, l := &reader{}, &pagingReader{size: 1}
 	for what, begin := range map[string]func() func(context.Context, string){
 		"Tenants": func() func(context.Context, string) {
-			_, p := policiesOf(r)
+			_, p := newTestPolicies(r)
 			return func(ctx context.Context, in string) { _, _ = p.Live(ctx, in, nil) }
 		},
 		"namespaces": func() func(context.Context, string) {
-			_, p := policiesOf(r)
+			_, p := newTestPolicies(r)
 			return func(ctx context.Context, in string) { _, _ = p.Current(ctx, in) }
 		},
 		"subtenants": func() func(context.Context, string) {
-			_, p := policiesOf(r)
+			_, p := newTestPolicies(r)
 			return func(ctx context.Context, in string) { _, _, _ = p.Subtenants(ctx, in, 1) }
 		},
 		"Pods": func() func(context.Context, string) {
@@ -288,7 +288,7 @@ func TestNoMoreSubtenantsAreReadThanAreNamed(t *testing.T) {
 	for i := range 20 {
 		server.Add(t, fmt.Appendf(nil, `{"apiVersion":"apps.cozystack.io/v1alpha1","kind":"Tenant","metadata":{"namespace":"tenant-a","name":"t%02d"}}`, i))
 	}
-	names, total, err := NewPolicies(state.New(state.Options{}), narrowed(t, server)).Subtenants(t.Context(), "tenant-a", 2)
+	names, total, err := NewPolicies(state.New(state.Options{}), newFilteringClient(t, server)).Subtenants(t.Context(), "tenant-a", 2)
 	if got := fmt.Sprint(names, total, err, server.Largest()); got != "[t00 t01] 20 <nil> 2" {
 		t.Errorf("names, how many there are, the error, the longest list: %s", got)
 	}
@@ -296,7 +296,7 @@ func TestNoMoreSubtenantsAreReadThanAreNamed(t *testing.T) {
 
 // No exemption covers an account of a governed namespace: in a policy that lacks some, one would.
 func TestThereIsNoPolicyBeforeAllNamespacesAreRead(t *testing.T) {
-	s, p := policiesOf(&reader{})
+	s, p := newTestPolicies(&reader{})
 	p.Watch = NewWatch(nil, s, logr.Discard())
 	shop := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop", Labels: map[string]string{policy.EnforceLabel: "deny"}}}
 	namespaces := p.Watch.kinds[state.Namespace]
@@ -317,10 +317,10 @@ func TestThereIsNoPolicyBeforeAllNamespacesAreRead(t *testing.T) {
 }
 
 func TestPolicies_DeployingFailsUntilReleasesAreSynced(t *testing.T) {
-	s, p := policiesOf(&reader{})
+	s, p := newTestPolicies(&reader{})
 	p.Watch = NewWatch(nil, s, logr.Discard())
-	if _, err := p.Deploying(t.Context(), "shop"); !errors.Is(err, errNotYet) {
-		t.Errorf("before the first list: got error %v, want %v", err, errNotYet)
+	if _, err := p.Deploying(t.Context(), "shop"); !errors.Is(err, errNotSynced) {
+		t.Errorf("before the first list: got error %v, want %v", err, errNotSynced)
 	}
 	release := state.Lookup(state.HelmRelease).New()
 	release.SetNamespace("shop")

@@ -18,8 +18,8 @@ import (
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 )
 
-// named is the metadata of an object that is only counted and named.
-var named = bounded.Shape{"namespace": nil, "name": nil}
+// nameOnlyShape is the metadata of an object that is only counted and named.
+var nameOnlyShape = bounded.Shape{"namespace": nil, "name": nil}
 
 // Referrers lists the HelmReleases and Tenants that name the class, live: up to limit
 // of them, releases before Tenants, and how many there are in all. A cluster that serves no HelmReleases
@@ -27,14 +27,14 @@ var named = bounded.Shape{"namespace": nil, "name": nil}
 func (p *Policies) Referrers(ctx context.Context, class string, limit int) (names []string, total int, err error) {
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(state.HelmRelease.WithVersion("v2").GroupVersion().WithKind("HelmReleaseList"))
-	err = p.reader.List(only(ctx, bounded.Shape{"metadata": named}), list, client.MatchingLabels{policy.ClassLabel: class})
+	err = p.reader.List(withListShape(ctx, bounded.Shape{"metadata": nameOnlyShape}), list, client.MatchingLabels{policy.ClassLabel: class})
 	if err != nil && !meta.IsNoMatchError(err) {
 		return nil, 0, fmt.Errorf("list HelmReleases of AffinityClass %s: %w", class, err)
 	}
 	for _, item := range list.Items {
 		names = append(names, "HelmRelease "+item.Namespace+"/"+item.Name)
 	}
-	underived, err := p.underived(ctx, class, limit)
+	underived, err := p.underivedReferrers(ctx, class, limit)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -52,9 +52,9 @@ func (p *Policies) Referrers(ctx context.Context, class string, limit int) (name
 	return names[:min(limit, len(names))], len(names), nil
 }
 
-// underived are the releases that name the class and do not bear its label yet: no label selects
+// underivedReferrers are the releases that name the class and do not bear its label yet: no label selects
 // them, so the State tells which they are. Up to limit of them are read again, live.
-func (p *Policies) underived(ctx context.Context, class string, limit int) (names []string, err error) {
+func (p *Policies) underivedReferrers(ctx context.Context, class string, limit int) (names []string, err error) {
 	waits := func(release *lineage.Object) bool {
 		return release.Labels[policy.ClassLabel] != class && slices.Contains(policy.Refers(release), class)
 	}
@@ -83,7 +83,7 @@ func (p *Policies) underived(ctx context.Context, class string, limit int) (name
 // Subtenants lists the Tenants in a namespace, live and in its share. No more than limit are read, and
 // the others counted by the API server: a tenant says how many and how large they are.
 func (p *Policies) Subtenants(ctx context.Context, namespace string, limit int) (names []string, total int, err error) {
-	tenants, err := lineagecluster.Within(p.ofTenants, namespace, func(ctx context.Context) (listedTenants, error) {
+	tenants, err := lineagecluster.Within(p.tenantLimits, namespace, func(ctx context.Context) (listedTenants, error) {
 		return p.listTenants(ctx, namespace, limit)
 	})(ctx)
 	for _, tenant := range tenants.read {
@@ -99,16 +99,16 @@ type listedTenants struct {
 	more int
 }
 
-// releasesPage is how many releases that may be Tenants are decoded at once: no schema bounds their lists.
-const releasesPage = 50
+// releasePageSize is how many releases that may be Tenants are decoded at once: no schema bounds their lists.
+const releasePageSize = 50
 
 // listTenants reads Tenants live, with a limit of 0 all; a cluster that serves no such kind has none.
 func (p *Policies) listTenants(ctx context.Context, namespace string, limit int) (found listedTenants, err error) {
 	options := []client.ListOption{client.InNamespace(namespace)}
 	if p.source() == state.FromReleases {
-		options, limit = append(options, client.MatchingLabels{lineage.LabelApplicationKind: state.Tenant.Kind}, client.Limit(releasesPage)), 0 // not each is one
+		options, limit = append(options, client.MatchingLabels{lineage.LabelApplicationKind: state.Tenant.Kind}, client.Limit(releasePageSize)), 0 // not each is one
 	} else {
-		ctx = only(ctx, bounded.Shape{"metadata": named, "spec": state.TenantShape()["spec"]})
+		ctx = withListShape(ctx, bounded.Shape{"metadata": nameOnlyShape, "spec": state.TenantShape()["spec"]})
 	}
 	keep := func(object client.Object) error {
 		if tenant, ok := p.source().Read(object); ok {
@@ -120,7 +120,7 @@ func (p *Policies) listTenants(ctx context.Context, namespace string, limit int)
 	if err == nil && limit == 0 {
 		err = Cluster{Reader: p.reader}.Each(ctx, list, keep, options...)
 	} else if err == nil {
-		err = cmp.Or(p.reader.List(ctx, list, append(options, client.Limit(limit))...), visit(list, keep))
+		err = cmp.Or(p.reader.List(ctx, list, append(options, client.Limit(limit))...), visitItems(list, keep))
 		found.more = int(*cmp.Or(list.GetRemainingItemCount(), new(int64)))
 	}
 	if err != nil && !meta.IsNoMatchError(err) {

@@ -14,7 +14,7 @@ import (
 // ReadValuesKey is what stands in a ConfigMap or a Secret under a key, read anew each time; false
 // where there is no such object or key. The reader must not be cached.
 func ReadValuesKey(ctx context.Context, reader client.Reader, kind string, at client.ObjectKey, key string) ([]byte, bool, error) {
-	ctx = context.WithValue(ctx, askedShape{}, bounded.Shape{"data": {key: nil}, "binaryData": {key: nil}}.With("apiVersion", "kind"))
+	ctx = context.WithValue(ctx, shapeContextKey{}, bounded.Shape{"data": {key: nil}, "binaryData": {key: nil}}.With("apiVersion", "kind"))
 	data := map[string][]byte{}
 	var err error
 	switch kind {

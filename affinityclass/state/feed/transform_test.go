@@ -18,8 +18,8 @@ func cpu(amount string) corev1.ResourceList {
 	return corev1.ResourceList{corev1.ResourceCPU: resource.MustParse(amount)}
 }
 
-// heavy is a Pod that is in the way of others in every manner there is.
-func heavy() *corev1.Pod {
+// complexPod is a Pod that is in the way of others in every manner there is.
+func complexPod() *corev1.Pod {
 	p := pod("heavy", "n1", "web", "db")
 	always := corev1.ContainerRestartPolicyAlways
 	p.ManagedFields = []metav1.ManagedFieldsEntry{{Manager: "someone"}}
@@ -54,8 +54,8 @@ func heavy() *corev1.Pod {
 	return p
 }
 
-// newcomer is shop/new, changed.
-func newcomer(t *testing.T, change func(*corev1.Pod)) *placement.Request {
+// newPodRequest is shop/new, changed.
+func newPodRequest(t *testing.T, change func(*corev1.Pod)) *placement.Request {
 	t.Helper()
 	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "new"}}
 	p.Spec.Containers = []corev1.Container{{Name: "main"}}
@@ -67,8 +67,8 @@ func newcomer(t *testing.T, change func(*corev1.Pod)) *placement.Request {
 	return request
 }
 
-// next is what the DaemonSet of the heavy Pod, or another one, makes after it.
-func next(t *testing.T, set string) *placement.Request {
+// daemonSetRequest is what the DaemonSet of the heavy Pod, or another one, makes after it.
+func daemonSetRequest(t *testing.T, set string) *placement.Request {
 	t.Helper()
 	w, _, err := placement.ReadWorkload(fmt.Appendf(nil, `{"apiVersion":"apps/v1","kind":"DaemonSet","metadata":{"namespace":"shop","name":%q},`+
 		`"spec":{"template":{"spec":{"containers":[{"name":"main","ports":[{"containerPort":80,"hostPort":80}]}]}}}}`, set))
@@ -86,17 +86,17 @@ func next(t *testing.T, set string) *placement.Request {
 // resources, resized ones too, its ports, its terms and whose it is.
 func TestWhatACutLeavesIsInTheWayAsTheWholePodIs(t *testing.T) {
 	newcomers := map[string]*placement.Request{
-		"asks nothing":  newcomer(t, func(*corev1.Pod) {}),
-		"has no room":   newcomer(t, func(p *corev1.Pod) { p.Spec.Containers[0].Resources.Requests = cpu("1500m") }),
-		"has just room": newcomer(t, func(p *corev1.Pod) { p.Spec.Containers[0].Resources.Requests = cpu("700m") }),
-		"wants the port": newcomer(t, func(p *corev1.Pod) {
-			p.Spec.Containers[0].Ports = heavy().Spec.Containers[0].Ports
+		"asks nothing":  newPodRequest(t, func(*corev1.Pod) {}),
+		"has no room":   newPodRequest(t, func(p *corev1.Pod) { p.Spec.Containers[0].Resources.Requests = cpu("1500m") }),
+		"has just room": newPodRequest(t, func(p *corev1.Pod) { p.Spec.Containers[0].Resources.Requests = cpu("700m") }),
+		"wants the port": newPodRequest(t, func(p *corev1.Pod) {
+			p.Spec.Containers[0].Ports = complexPod().Spec.Containers[0].Ports
 		}),
-		"is not wanted there":         newcomer(t, func(p *corev1.Pod) { p.Labels = map[string]string{"app": "web"} }),
-		"is liked there":              newcomer(t, func(p *corev1.Pod) { p.Labels = map[string]string{"app": "liked"} }),
-		"finds its image there":       newcomer(t, func(p *corev1.Pod) { p.Spec.Containers[0].Image = "example.com/app:1" }),
-		"takes its place":             next(t, "agent"),
-		"takes the place of no other": next(t, "another"),
+		"is not wanted there":         newPodRequest(t, func(p *corev1.Pod) { p.Labels = map[string]string{"app": "web"} }),
+		"is liked there":              newPodRequest(t, func(p *corev1.Pod) { p.Labels = map[string]string{"app": "liked"} }),
+		"finds its image there":       newPodRequest(t, func(p *corev1.Pod) { p.Spec.Containers[0].Image = "example.com/app:1" }),
+		"takes its place":             daemonSetRequest(t, "agent"),
+		"takes the place of no other": daemonSetRequest(t, "another"),
 	}
 	whole, cut := placement.NewSnapshot(), placement.NewSnapshot()
 	stocked := func() *corev1.Node {
@@ -106,9 +106,9 @@ func TestWhatACutLeavesIsInTheWayAsTheWholePodIs(t *testing.T) {
 	}
 	whole.SetNode(stocked())
 	whole.SetNode(node("n2"))
-	whole.SetPod(heavy())
+	whole.SetPod(complexPod())
 	cut.SetNode(node("n2"))
-	bare, trimmed := stocked(), heavy()
+	bare, trimmed := stocked(), complexPod()
 	previews := state.Options{Extent: state.Previews}
 	state.Lookup(state.Node).Cut(previews, bare)
 	state.Lookup(state.Pod).Cut(previews, trimmed)
@@ -135,7 +135,7 @@ func TestWhatACutLeavesIsInTheWayAsTheWholePodIs(t *testing.T) {
 func TestACutLeavesNothingThatNobodyReads(t *testing.T) {
 	for _, name := range []state.Extent{state.Previews, state.TagsOnly} {
 		cut := func(pod *corev1.Pod) { state.Lookup(state.Pod).Cut(state.Options{Extent: name}, pod) }
-		once := heavy()
+		once := complexPod()
 		cut(once)
 		twice := once.DeepCopy()
 		cut(twice)
@@ -150,7 +150,7 @@ func TestACutLeavesNothingThatNobodyReads(t *testing.T) {
 			t.Errorf("%s: %v", name, once)
 		}
 	}
-	tags := heavy()
+	tags := complexPod()
 	state.Lookup(state.Pod).Cut(state.Options{Extent: state.TagsOnly}, tags)
 	if tags.Labels["app"] != "" || len(tags.Labels) != 2 || len(tags.Spec.Containers) > 0 {
 		t.Errorf("cut to tags: labels %v, containers %v", tags.Labels, tags.Spec.Containers)

@@ -15,18 +15,20 @@ import (
 
 // DepthLimitTransport wraps the transport to an API server, for rest.Config.Wrap, so that no object can end a
 // list or a watch by its depth: see bounded.Shallow. What is read so is not to be written back whole.
-func DepthLimitTransport(next http.RoundTripper) http.RoundTripper { return shallow{next: next} }
+func DepthLimitTransport(next http.RoundTripper) http.RoundTripper {
+	return filterTransport{next: next}
+}
 
 // FieldFilterTransport is Shallow for who needs of releases and Tenants no more than a watch keeps, and of the
 // metadata of an object in a namespace no more than of theirs: the rest is never decoded.
 func FieldFilterTransport(next http.RoundTripper) http.RoundTripper {
-	return shallow{next, state.ReleaseShape(), map[string]bounded.Shape{
-		state.HelmRelease.Group + "/helmreleases": answerOf(state.ReleaseShape), state.Tenant.Group + "/tenants": answerOf(state.TenantShape),
+	return filterTransport{next, state.ReleaseShape(), map[string]bounded.Shape{
+		state.HelmRelease.Group + "/helmreleases": responseShapeFor(state.ReleaseShape), state.Tenant.Group + "/tenants": responseShapeFor(state.TenantShape),
 	}}
 }
 
-// answerOf is the Shape of one object of a Shape, of an event and of a list.
-func answerOf(shape func() bounded.Shape) bounded.Shape {
+// responseShapeFor is the Shape of one object of a Shape, of an event and of a list.
+func responseShapeFor(shape func() bounded.Shape) bounded.Shape {
 	object := shape().With("code", "reason", "message") // of an event that tells of an error
 	object["details"] = bounded.Shape{"retryAfterSeconds": nil, "causes": {bounded.First: {"reason": nil, "message": nil}}}
 	object["metadata"]["annotations"].With(metav1.InitialEventsAnnotationKey)
@@ -37,47 +39,47 @@ func answerOf(shape func() bounded.Shape) bounded.Shape {
 	return answer
 }
 
-type askedShape struct{} // a key of contexts
+type shapeContextKey struct{} // a key of contexts
 
-// only has no more than a Shape decoded of each object of a list that is read through Shallow.
-func only(ctx context.Context, of bounded.Shape) context.Context {
-	return context.WithValue(ctx, askedShape{}, bounded.Shape{
+// withListShape has no more than a Shape decoded of each object of a list that is read through Shallow.
+func withListShape(ctx context.Context, of bounded.Shape) context.Context {
+	return context.WithValue(ctx, shapeContextKey{}, bounded.Shape{
 		"apiVersion": nil, "kind": nil, "metadata": {"continue": nil, "remainingItemCount": nil}, "items": {bounded.Each: of},
 	})
 }
 
-type shallow struct {
+type filterTransport struct {
 	next   http.RoundTripper
 	owner  bounded.Shape
 	shapes map[string]bounded.Shape // by group/resource; others are read whole
 }
 
 var (
-	ofResource = regexp.MustCompile(`/apis/([^/]+)/[^/]+/(?:namespaces/[^/]+/)?([^/]+)`)
-	isList     = regexp.MustCompile(`/(api|apis/[^/]+)/[^/]+/(namespaces/[^/]+/)?[^/]+$`) // and neither discovery nor /readyz, which a read may ask on its way
-	isObject   = regexp.MustCompile(`/namespaces/[^/]+/[^/]+/[^/]+$`)
+	resourcePath = regexp.MustCompile(`/apis/([^/]+)/[^/]+/(?:namespaces/[^/]+/)?([^/]+)`)
+	listPath     = regexp.MustCompile(`/(api|apis/[^/]+)/[^/]+/(namespaces/[^/]+/)?[^/]+$`) // and neither discovery nor /readyz, which a read may ask on its way
+	objectPath   = regexp.MustCompile(`/namespaces/[^/]+/[^/]+/[^/]+$`)
 )
 
-// shape is that of the answer; nil for all of it.
-func (s shallow) shape(request *http.Request) bounded.Shape {
+// responseShape is that of the answer; nil for all of it.
+func (s filterTransport) responseShape(request *http.Request) bounded.Shape {
 	path := request.URL.Path
-	asked, _ := request.Context().Value(askedShape{}).(bounded.Shape)
+	asked, _ := request.Context().Value(shapeContextKey{}).(bounded.Shape)
 	switch {
 	case request.Method != http.MethodGet:
 		return nil
-	case asked != nil && (isList.MatchString(path) || isObject.MatchString(path)):
+	case asked != nil && (listPath.MatchString(path) || objectPath.MatchString(path)):
 		return asked
-	case strings.Contains(request.Header.Get("Accept"), "as=PartialObjectMetadata;") && isObject.MatchString(path):
+	case strings.Contains(request.Header.Get("Accept"), "as=PartialObjectMetadata;") && objectPath.MatchString(path):
 		return s.owner
 	}
-	if at := ofResource.FindStringSubmatch(path); at != nil {
+	if at := resourcePath.FindStringSubmatch(path); at != nil {
 		return s.shapes[at[1]+"/"+at[2]]
 	}
 	return nil
 }
 
-func (s shallow) RoundTrip(request *http.Request) (*http.Response, error) {
-	shape := s.shape(request)
+func (s filterTransport) RoundTrip(request *http.Request) (*http.Response, error) {
+	shape := s.responseShape(request)
 	if shape != nil { // of protobuf nothing can be left out
 		request = request.Clone(request.Context())
 		request.Header.Set("Accept", strings.ReplaceAll(request.Header.Get("Accept"), runtime.ContentTypeProtobuf, runtime.ContentTypeJSON))
@@ -94,4 +96,4 @@ func (s shallow) RoundTrip(request *http.Request) (*http.Response, error) {
 }
 
 // WrappedRoundTripper lets client-go reach the connections.
-func (s shallow) WrappedRoundTripper() http.RoundTripper { return s.next }
+func (s filterTransport) WrappedRoundTripper() http.RoundTripper { return s.next }

@@ -19,9 +19,9 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
-type answering string
+type fixedResponse string
 
-func (text answering) RoundTrip(*http.Request) (*http.Response, error) {
+func (text fixedResponse) RoundTrip(*http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(strings.NewReader(string(text)))}, nil
 }
 
@@ -37,7 +37,7 @@ func TestValuesOfReleasesAreNeverDecodedAndAWatchLosesNothing(t *testing.T) {
 		"/apis/apps.cozystack.io/v1alpha1/namespaces/a/tenants/b": `{"metadata":{"name":"b","labels":{` + values + `}},"spec":{"allowedAffinityClasses":[]}}`,
 		"/api/v1/namespaces/helmreleases/configmaps/c":            `{"data":{}}`,
 	} {
-		response, err := FieldFilterTransport(answering(text)).RoundTrip(httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, http.NoBody))
+		response, err := FieldFilterTransport(fixedResponse(text)).RoundTrip(httptest.NewRequestWithContext(t.Context(), http.MethodGet, path, http.NoBody))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -56,7 +56,7 @@ func TestATenantOfAnotherFormAllowsNothingAndEndsNoList(t *testing.T) {
 	for i, spec := range append(closed, `{"allowedAffinityClasses":["dc1"],"defaultAffinityClass":7}`, `{"allowedAffinityClasses":null}`, `null`) {
 		server.Add(t, fmt.Appendf(nil, `{"apiVersion":"apps.cozystack.io/v1alpha1","kind":"Tenant","metadata":{"namespace":"tenant-root","name":"t%d"},"spec":%s}`, i, spec))
 	}
-	s, reader := state.New(state.Options{}), narrowed(t, server)
+	s, reader := state.New(state.Options{}), newFilteringClient(t, server)
 	if err := (Cluster{Reader: reader, Mapper: reader.RESTMapper()}).List(t.Context(), s, "", state.Tenant); err != nil || s.Unread("", state.Tenant) != nil {
 		t.Fatal(err, s.Unread("", state.Tenant))
 	}
@@ -67,9 +67,9 @@ func TestATenantOfAnotherFormAllowsNothingAndEndsNoList(t *testing.T) {
 	}
 }
 
-// narrowed reads as the server does. The API server of the tests answers in JSON, and a real one
+// newFilteringClient reads as the server does. The API server of the tests answers in JSON, and a real one
 // in protobuf where that is accepted, of which nothing can be left out.
-func narrowed(t *testing.T, server *apiserver.Server) client.Client {
+func newFilteringClient(t *testing.T, server *apiserver.Server) client.Client {
 	t.Helper()
 	server.Before(func(r *http.Request) {
 		if accepted := r.Header.Get("Accept"); strings.Contains(accepted, "protobuf") && slices.Contains([]string{"pods", "helmreleases", "o"}, path.Base(r.URL.Path)) {
@@ -85,16 +85,16 @@ func narrowed(t *testing.T, server *apiserver.Server) client.Client {
 	return reader
 }
 
-// heaviest notes the most memory that an answer held, once it was decoded.
-type heaviest struct {
+// heapMeasuringReader notes the most memory that an answer held, once it was decoded.
+type heapMeasuringReader struct {
 	client.Reader
 	bytes int64
 }
 
-func (h *heaviest) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
-	before := heap()
+func (h *heapMeasuringReader) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+	before := heapInUse()
 	err := h.Reader.List(ctx, list, options...)
-	h.bytes = max(h.bytes, int64(heap())-int64(before))
+	h.bytes = max(h.bytes, int64(heapInUse())-int64(before))
 	runtime.KeepAlive(list)
 	return err
 }
@@ -110,7 +110,7 @@ func TestOfAListNothingIsDecodedThatIsNotRead(t *testing.T) {
 		server.Add(t, fmt.Appendf(nil, object, "apps.cozystack.io/v1alpha1", "Tenant", i, `"a":""`, `"allowedAffinityClasses":["dc1"]`))
 		server.Add(t, fmt.Appendf(nil, object, "helm.toolkit.fluxcd.io/v2", "HelmRelease", i, `"apps.cozystack.io/affinity-class":"dc1"`, ""))
 	}
-	r := &heaviest{Reader: narrowed(t, server)}
+	r := &heapMeasuringReader{Reader: newFilteringClient(t, server)}
 	placed, err := NewPlaces(nil, nil, r).Live(t.Context(), "tenant-a")
 	if err != nil || placed.Pods() != 20 || r.bytes > 1<<20 {
 		t.Fatalf("the Pods before a 409 held %d KiB: %v", r.bytes>>10, err)
@@ -121,10 +121,10 @@ func TestOfAListNothingIsDecodedThatIsNotRead(t *testing.T) {
 	}
 }
 
-func (h *heaviest) Get(ctx context.Context, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
-	before := heap()
+func (h *heapMeasuringReader) Get(ctx context.Context, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
+	before := heapInUse()
 	err := h.Reader.Get(ctx, key, object, options...)
-	h.bytes = max(h.bytes, int64(heap())-int64(before))
+	h.bytes = max(h.bytes, int64(heapInUse())-int64(before))
 	runtime.KeepAlive(object)
 	return err
 }
@@ -139,7 +139,7 @@ func TestOfAnOwnerAndOfValuesNothingIsDecodedThatIsNotRead(t *testing.T) {
 	server.Add(t, fmt.Appendf(nil, `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"namespace":"tenant-a","name":"o"},"data":{%s"values.yaml":"x"}}`, &many))
 	server.Add(t, fmt.Appendf(nil, `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"namespace":"tenant-a","name":"o","uid":"u",`+
 		`"labels":{%s"helm.toolkit.fluxcd.io/name":"r"},"ownerReferences":[{"apiVersion":"v1","kind":"Pod","name":"p","uid":"v"}]}}`, &many))
-	r := &heaviest{Reader: narrowed(t, server)}
+	r := &heapMeasuringReader{Reader: newFilteringClient(t, server)}
 	if text, _, err := ReadValuesKey(t.Context(), r, "ConfigMap", at, "values.yaml"); err != nil || string(text) != "x" || r.bytes > 1<<20 {
 		t.Errorf("the values %q held %d KiB: %v", text, r.bytes>>10, err)
 	}

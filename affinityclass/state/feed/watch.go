@@ -26,18 +26,18 @@ type Watch struct {
 	// it serves fewer kinds than it will.
 	Ready func(context.Context) error
 
-	state   *state.State
-	log     logr.Logger
-	kinds   map[schema.GroupKind]*follow
-	changed atomic.Int64 // when the policy last changed, in Unix nanoseconds; 0 never
-	seen    atomic.Int64 // changes of the policy so far
+	state       *state.State
+	log         logr.Logger
+	kinds       map[schema.GroupKind]*watchStore
+	changed     atomic.Int64 // when the policy last changed, in Unix nanoseconds; 0 never
+	seenChanges atomic.Int64 // changes of the policy so far
 }
 
 // NewWatch follows the kinds that the State reads through a client that is not cached.
 func NewWatch(watcher client.WithWatch, s *state.State, log logr.Logger) *Watch {
-	w := &Watch{state: s, log: log, kinds: map[schema.GroupKind]*follow{}}
+	w := &Watch{state: s, log: log, kinds: map[schema.GroupKind]*watchStore{}}
 	for _, kind := range state.Kinds(s.Options()) {
-		w.kinds[kind.GroupKind()] = newFollow(w, watcher, kind)
+		w.kinds[kind.GroupKind()] = newWatchStore(w, watcher, kind)
 	}
 	return w
 }
@@ -78,9 +78,9 @@ func (w *Watch) Changed() time.Time {
 	return time.Time{}
 }
 
-// told notes when an event changed the policy.
-func (w *Watch) told() {
-	if now := w.state.Changes(); w.seen.Swap(now) != now {
+// recordPolicyChange notes when an event changed the policy.
+func (w *Watch) recordPolicyChange() {
+	if now := w.state.Changes(); w.seenChanges.Swap(now) != now {
 		w.changed.Store(time.Now().UnixNano())
 	}
 }
@@ -96,7 +96,7 @@ func (w *Watch) Age() time.Duration {
 		if f == nil {
 			continue
 		}
-		heard := f.heard.Load()
+		heard := f.lastContact.Load()
 		if heard == 0 {
 			return 0
 		}
@@ -110,14 +110,14 @@ func (w *Watch) Age() time.Duration {
 func (w *Watch) Silences() map[string]time.Duration {
 	silences := map[string]time.Duration{}
 	for _, kind := range state.Kinds(state.Options{Extent: state.PoliciesOnly, Tenants: w.state.Options().Tenants}) {
-		if heard := w.kinds[kind.GroupKind()].heard.Load(); heard != 0 {
+		if heard := w.kinds[kind.GroupKind()].lastContact.Load(); heard != 0 {
 			silences[kind.Resource] = time.Since(time.Unix(0, heard))
 		}
 	}
 	return silences
 }
 
-// fieldsOf are those by which the objects of a kind are followed.
-func fieldsOf(kind *state.Kind) string {
+// watchFieldSelector are those by which the objects of a kind are followed.
+func watchFieldSelector(kind *state.Kind) string {
 	return strings.Trim(kind.Fields+","+kind.Watched, ",")
 }

@@ -12,40 +12,40 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// city has ten tagged Pods a node, of fifty namespaces and twenty tags.
-func city(tb testing.TB, pods int) fixture {
+// clusterWithPods has ten tagged Pods a node, of fifty namespaces and twenty tags.
+func clusterWithPods(tb testing.TB, pods int) fixture {
 	tb.Helper()
-	f := feedByHand(state.Previews)
+	f := newFixture(state.Previews)
 	for i := range pods / 10 {
 		if err := f.nodes.Add(node(fmt.Sprintf("node-%d", i))); err != nil {
 			tb.Fatal(err)
 		}
 	}
 	for i := range pods {
-		if err := f.pods.Add(citizen(i)); err != nil {
+		if err := f.pods.Add(numberedPod(i)); err != nil {
 			tb.Fatal(err)
 		}
 	}
 	return f
 }
 
-func citizen(i int) *corev1.Pod {
+func numberedPod(i int) *corev1.Pod {
 	p := pod(fmt.Sprintf("pod-%d", i), fmt.Sprintf("node-%d", i/10), fmt.Sprintf("tag-%02d", i%20))
 	p.Namespace = fmt.Sprintf("team-%d", i/10%50)
 	return p
 }
 
-// crew is few enough for a processor's cache to hold what an update touches at
+// hotPods is few enough for a processor's cache to hold what an update touches at
 // either size: how slow memory is says nothing of the snapshot.
-func crew() (pods []*corev1.Pod) {
+func hotPods() (pods []*corev1.Pod) {
 	for i := range 100 {
-		pods = append(pods, citizen(i))
+		pods = append(pods, numberedPod(i))
 	}
 	return pods
 }
 
-// move has Pods leave and come.
-func move(tb testing.TB, f fixture, pods []*corev1.Pod) {
+// recreatePods has Pods leave and come.
+func recreatePods(tb testing.TB, f fixture, pods []*corev1.Pod) {
 	for _, p := range pods {
 		if err := f.pods.Delete(p); err != nil {
 			tb.Fatal(err)
@@ -59,10 +59,10 @@ func move(tb testing.TB, f fixture, pods []*corev1.Pod) {
 func BenchmarkUpdate(b *testing.B) {
 	for _, size := range []int{1_000, 100_000} {
 		b.Run(fmt.Sprint(size), func(b *testing.B) {
-			f, pods := city(b, size), crew()
+			f, pods := clusterWithPods(b, size), hotPods()
 			b.ReportAllocs()
 			for i := 0; b.Loop(); i++ {
-				move(b, f, pods[i%len(pods):i%len(pods)+1])
+				recreatePods(b, f, pods[i%len(pods):i%len(pods)+1])
 			}
 		})
 	}
@@ -72,10 +72,10 @@ func BenchmarkUpdate(b *testing.B) {
 // The target is a ratio of at most 1.5. It compares the fastest of the alternating rounds, because
 // a busy machine only makes rounds slower.
 func BenchmarkUpdateScaling(b *testing.B) {
-	few, many, pods := city(b, 1_000), city(b, 100_000), crew()
+	few, many, pods := clusterWithPods(b, 1_000), clusterWithPods(b, 100_000), hotPods()
 	round := func(f fixture) time.Duration {
 		start := time.Now()
-		move(b, f, pods)
+		recreatePods(b, f, pods)
 		return time.Since(start)
 	}
 	var at1k, at100k []time.Duration
@@ -91,9 +91,9 @@ func TestAPlacedPodTakesLessThanAKilobyte(t *testing.T) {
 		t.Skip("slow: caches 20,000 Pods to measure the heap")
 	}
 	const pods = 20_000
-	before := heap()
-	f := city(t, pods)
-	each := (int64(heap()) - int64(before)) / pods
+	before := heapInUse()
+	f := clusterWithPods(t, pods)
+	each := (int64(heapInUse()) - int64(before)) / pods
 	t.Logf("%d bytes for a placed Pod, and its share of a node", each)
 	if each > 1024 || each < 50 {
 		t.Errorf("a placed Pod takes %d bytes, want at most 1024 and no less than one can", each)
@@ -101,7 +101,7 @@ func TestAPlacedPodTakesLessThanAKilobyte(t *testing.T) {
 	runtime.KeepAlive(f)
 }
 
-func heap() uint64 {
+func heapInUse() uint64 {
 	var m runtime.MemStats
 	runtime.GC()
 	runtime.GC()

@@ -22,7 +22,7 @@ const (
 	acceptMetadataList = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
 )
 
-// maxRefusals is how many Forbidden or MethodNotSupported errors in a row end a watch for good.
+// maxRefusals is how many Forbidden or MethodNotSupported errors in a entry end a watch for good.
 // One is not enough, because an API server that is starting forbids requests it will later allow.
 const maxRefusals = 5
 
@@ -60,14 +60,14 @@ func retryWatch(ctx context.Context, resource string, failed func(error), listAn
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(look + min(time.Since(began), 5*look)):
+		case <-time.After(retryInterval + min(time.Since(began), 5*retryInterval)):
 		}
 	}
 }
 
 // currentResourceVersion returns the resourceVersion from which a watch misses no event.
 func currentResourceVersion(ctx context.Context, config *rest.Config, of Resource) (string, error) {
-	reader, err := texts(config, of.GroupVersion())
+	reader, err := newRESTClient(config, of.GroupVersion())
 	if err != nil {
 		return "", err
 	}
@@ -82,7 +82,7 @@ func currentResourceVersion(ctx context.Context, config *rest.Config, of Resourc
 func watchFrom(ctx context.Context, config *rest.Config, of Resource, accept, version string, handle func(deleted bool, object *unstructured.Unstructured) error) error {
 	config = rest.CopyConfig(config)
 	config.Timeout = 0 // a request timeout would cut the watch off
-	reader, err := texts(config, of.GroupVersion())
+	reader, err := newRESTClient(config, of.GroupVersion())
 	if err != nil {
 		return err
 	}

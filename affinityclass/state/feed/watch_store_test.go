@@ -35,16 +35,16 @@ func TestTheSnapshotFollowsEvents(t *testing.T) {
 			return []error{f.pods.Add(pod("web", "n1", "web")), f.pods.Update(pod("web", "n1"))}
 		}, "n1:0 n2:0 "},
 		{"a Pod that finishes goes", "it holds no place", state.TagsOnly, func(f fixture) []error {
-			return []error{f.pods.Add(pod("web", "n1", "web")), f.pods.Update(in(corev1.PodSucceeded, pod("web", "n1", "web")))}
+			return []error{f.pods.Add(pod("web", "n1", "web")), f.pods.Update(withPhase(corev1.PodSucceeded, pod("web", "n1", "web")))}
 		}, "n1:0 n2:0 "},
 		{"a Pod that waits is not kept", "it has no node", state.Previews, func(f fixture) []error {
 			return []error{f.pods.Add(pod("web", "", "web"))}
 		}, "n1:0 n2:0 "},
 		{"a name used again stands for the later Pod", "a StatefulSet's Pod comes back elsewhere", state.TagsOnly, func(f fixture) []error {
-			return []error{f.pods.Add(pod("db-0", "n1", "db")), f.pods.Add(again(pod("db-0", "n2", "db"), "later"))}
+			return []error{f.pods.Add(pod("db-0", "n1", "db")), f.pods.Add(withUID(pod("db-0", "n2", "db"), "later"))}
 		}, "n1:0 n2:1 "},
 		{"a deletion told late leaves the successor", "the uid is another's", state.TagsOnly, func(f fixture) []error {
-			return []error{f.pods.Add(again(pod("db-0", "n2", "db"), "later")), f.pods.Delete(pod("db-0", "n1", "db"))}
+			return []error{f.pods.Add(withUID(pod("db-0", "n2", "db"), "later")), f.pods.Delete(pod("db-0", "n1", "db"))}
 		}, "n1:0 n2:1 "},
 		{"a deletion of which only the key was seen", "the watch was away", state.TagsOnly, func(f fixture) []error {
 			return []error{f.pods.Add(pod("db-0", "n1", "db")),
@@ -71,7 +71,7 @@ func TestTheSnapshotFollowsEvents(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			f := feedByHand(tt.extent)
+			f := newFixture(tt.extent)
 			if err := f.nodes.Replace(anyOf(node("n1"), node("n2")), "1"); err != nil {
 				t.Fatal(err)
 			}
@@ -80,7 +80,7 @@ func TestTheSnapshotFollowsEvents(t *testing.T) {
 					t.Error(err)
 				}
 			}
-			if got := f.loads(t); got != tt.want {
+			if got := f.podsPerNode(t); got != tt.want {
 				t.Errorf("%s: Pods by node %q, want %q", tt.reason, got, tt.want)
 			}
 		})
@@ -112,7 +112,7 @@ func TestAChangeThatNobodyReadsIsNotWritten(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			f := feedByHand(tt.extent)
+			f := newFixture(tt.extent)
 			tell := func(change func(*corev1.Pod, *corev1.Node), version string) {
 				p, n := pod("web", "n1", "web"), node("n1")
 				n.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
@@ -134,7 +134,7 @@ func TestAChangeThatNobodyReadsIsNotWritten(t *testing.T) {
 
 // A Pod without tags costs nothing: neither a place nor the memory of its name.
 func TestTenThousandPodsWithoutTagsAreNotKept(t *testing.T) {
-	f := feedByHand(state.TagsOnly)
+	f := newFixture(state.TagsOnly)
 	for i := range 10_000 {
 		if err := f.pods.Add(pod(fmt.Sprintf("plain-%d", i), "n1")); err != nil {
 			t.Fatal(err)
@@ -149,7 +149,7 @@ func TestTenThousandPodsWithoutTagsAreNotKept(t *testing.T) {
 }
 
 func TestAnObjectOfAnotherKindIsAnError(t *testing.T) {
-	f := feedByHand(state.TagsOnly)
+	f := newFixture(state.TagsOnly)
 	for _, err := range []error{f.pods.Add(node("n1")), f.pods.Delete(node("n1")), f.pods.Replace(anyOf(node("n1")), "1")} {
 		if err == nil || !strings.Contains(err.Error(), "*v1.Node among objects of kind Pod") {
 			t.Errorf("got %v, want an error that names both kinds", err)
@@ -160,10 +160,10 @@ func TestAnObjectOfAnotherKindIsAnError(t *testing.T) {
 	}
 }
 
-// world is what a watch of Pods tells of, some of it missed.
-type world map[string]*corev1.Pod
+// podSet is what a watch of Pods tells of, some of it missed.
+type podSet map[string]*corev1.Pod
 
-func (w world) list() []any {
+func (w podSet) list() []any {
 	var all []any
 	for _, p := range w {
 		all = append(all, p.DeepCopy())
@@ -175,16 +175,16 @@ func (w world) list() []any {
 func TestAfterAListNothingOfWhatWasMissedIsLeft(t *testing.T) {
 	random := rand.New(rand.NewPCG(draws.Seed(t), 0))
 	for _, extent := range []state.Extent{state.TagsOnly, state.Previews} {
-		f, there := feedByHand(extent), world{}
+		f, there := newFixture(extent), podSet{}
 		if err := f.nodes.Replace(anyOf(node("n0"), node("n1"), node("n2")), "1"); err != nil {
 			t.Fatal(err)
 		}
 		for range 3000 {
-			step(t, random, f, there)
+			applyRandomChange(t, random, f, there)
 			if random.IntN(100) > 0 {
 				continue
 			}
-			fresh := feedByHand(extent)
+			fresh := newFixture(extent)
 			if err := fresh.nodes.Replace(anyOf(node("n0"), node("n1"), node("n2")), "1"); err != nil {
 				t.Fatal(err)
 			}
@@ -193,15 +193,15 @@ func TestAfterAListNothingOfWhatWasMissedIsLeft(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			if got, want := f.loads(t), fresh.loads(t); got != want {
+			if got, want := f.podsPerNode(t), fresh.podsPerNode(t); got != want {
 				t.Fatalf("%s: Pods by node %q, want %q as listed", extent, got, want)
 			}
 		}
 	}
 }
 
-// step changes the world, and tells of it three times in four.
-func step(t *testing.T, random *rand.Rand, f fixture, there world) {
+// applyRandomChange changes the world, and tells of it three times in four.
+func applyRandomChange(t *testing.T, random *rand.Rand, f fixture, there podSet) {
 	t.Helper()
 	name := fmt.Sprintf("p%d", random.IntN(30))
 	told := random.IntN(4) > 0
@@ -214,7 +214,7 @@ func step(t *testing.T, random *rand.Rand, f fixture, there world) {
 	} else {
 		tags := [][]string{nil, {"web"}, {"web", "db"}}[random.IntN(3)]
 		p := pod(name, []string{"", "n0", "n1", "n2"}[random.IntN(4)], tags...)
-		p = again(in([]corev1.PodPhase{corev1.PodRunning, corev1.PodFailed}[random.IntN(2)], p), p.UID)
+		p = withUID(withPhase([]corev1.PodPhase{corev1.PodRunning, corev1.PodFailed}[random.IntN(2)], p), p.UID)
 		there[name] = p
 		if told {
 			err = f.pods.Update(p.DeepCopy())
@@ -227,14 +227,14 @@ func step(t *testing.T, random *rand.Rand, f fixture, there world) {
 
 // Only what is bound while it is followed has a moment that can be told.
 func TestWhoIsBoundIsToldOfOnceBeforeTheStateKnows(t *testing.T) {
-	f := feedByHand(state.Previews)
+	f := newFixture(state.Previews)
 	var told []string
-	f.pods.of.Bound = func(pod *corev1.Pod) {
+	f.pods.owner.Bound = func(pod *corev1.Pod) {
 		told = append(told, fmt.Sprintf("%s beside %d with %d containers", pod.Name, f.state.Placement().Pods(), len(pod.Spec.Containers)))
 	}
 	err := errors.Join(
 		f.pods.Replace(anyOf(pod("listed", "n1")), "1"),
-		f.pods.Add(pod("waits", "")), f.pods.Add(pod("web", "n1")), f.pods.Update(pod("web", "n1")), f.pods.Add(again(pod("web", "n1"), "later")),
+		f.pods.Add(pod("waits", "")), f.pods.Add(pod("web", "n1")), f.pods.Update(pod("web", "n1")), f.pods.Add(withUID(pod("web", "n1"), "later")),
 		f.pods.Replace(anyOf(pod("missed", "n1")), "9"),
 	)
 	if want := "web beside 1 with 1 containers,web beside 2 with 1 containers"; err != nil || strings.Join(told, ",") != want {

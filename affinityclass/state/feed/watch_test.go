@@ -24,9 +24,9 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// stream is an API server that streams its lists: each watch begins with what there
+// streamingClient is an API server that streams its lists: each watch begins with what there
 // is, and goes on with what is sent.
-type stream struct {
+type streamingClient struct {
 	client.WithWatch
 	mu     sync.Mutex
 	nodes  []*corev1.Node
@@ -35,7 +35,7 @@ type stream struct {
 	during *watch.FakeWatcher
 }
 
-func (s *stream) Watch(_ context.Context, kind client.ObjectList, options ...client.ListOption) (watch.Interface, error) {
+func (s *streamingClient) Watch(_ context.Context, kind client.ObjectList, options ...client.ListOption) (watch.Interface, error) {
 	asked := (&client.ListOptions{}).ApplyOptions(options)
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -62,7 +62,7 @@ func (s *stream) Watch(_ context.Context, kind client.ObjectList, options ...cli
 	return w, nil
 }
 
-func (s *stream) RESTMapper() meta.RESTMapper { return mapper() }
+func (s *streamingClient) RESTMapper() meta.RESTMapper { return mapper() }
 
 // mapper serves every kind of the table.
 func mapper() meta.RESTMapper {
@@ -73,22 +73,22 @@ func mapper() meta.RESTMapper {
 	return m
 }
 
-// watching follows nodes, Pods that bear tags, and namespaces.
-func watching(watcher client.WithWatch) *Watch {
+// newPlacementWatch follows nodes, Pods that bear tags, and namespaces.
+func newPlacementWatch(watcher client.WithWatch) *Watch {
 	w := NewWatch(watcher, state.New(state.Options{Extent: state.TagsOnly}), logr.Discard())
-	maps.DeleteFunc(w.kinds, func(kind schema.GroupKind, _ *follow) bool { return !slices.Contains(Placed(), kind) })
+	maps.DeleteFunc(w.kinds, func(kind schema.GroupKind, _ *watchStore) bool { return !slices.Contains(Placed(), kind) })
 	return w
 }
 
-func (s *stream) podWatch() *watch.FakeWatcher {
+func (s *streamingClient) podWatch() *watch.FakeWatcher {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.during
 }
 
 func TestTheInventoryIsReadyAfterItsFirstListsAndThenFollows(t *testing.T) {
-	s := &stream{nodes: []*corev1.Node{node("n1")}, pods: []*corev1.Pod{pod("plain", "n1"), pod("w1", "n1", "web")}}
-	i := watching(s)
+	s := &streamingClient{nodes: []*corev1.Node{node("n1")}, pods: []*corev1.Pod{pod("plain", "n1"), pod("w1", "n1", "web")}}
+	i := newPlacementWatch(s)
 	places := NewPlaces(i.state, i, nil)
 	if places.Read(func(*placement.Snapshot) { t.Error("a snapshot is shown that was never filled") }) || i.HasSynced(Placed()...) {
 		t.Error("the inventory is ready before it has begun")
@@ -118,19 +118,19 @@ func TestTheInventoryIsReadyAfterItsFirstListsAndThenFollows(t *testing.T) {
 	}
 }
 
-// silence makes a fixture that heard of every kind so long ago.
-func silence(w *Watch, long time.Duration) {
+// setLastContact makes a fixture that heard of every kind so long ago.
+func setLastContact(w *Watch, long time.Duration) {
 	for _, f := range w.kinds {
-		f.heard.Store(time.Now().Add(-long).UnixNano())
+		f.lastContact.Store(time.Now().Add(-long).UnixNano())
 	}
 }
 
 func TestTheAgeIsOfTheKindSilentTheLongest(t *testing.T) {
-	f := feedByHand(state.TagsOnly)
+	f := newFixture(state.TagsOnly)
 	if f.Age() != 0 {
 		t.Errorf("before anything is read it is %v old", f.Age())
 	}
-	silence(f.Watch, time.Hour)
+	setLastContact(f.Watch, time.Hour)
 	if age := f.Age(); age < time.Hour || age > time.Hour+time.Minute {
 		t.Errorf("after an hour's silence it is %v old", age)
 	}
@@ -146,14 +146,14 @@ func TestTheAgeIsOfTheKindSilentTheLongest(t *testing.T) {
 }
 
 func TestAWatchKeepsTheInventoryYoung(t *testing.T) {
-	s := &stream{nodes: []*corev1.Node{node("n1")}, pods: []*corev1.Pod{pod("w1", "n1", "web")}}
-	i := watching(s)
+	s := &streamingClient{nodes: []*corev1.Node{node("n1")}, pods: []*corev1.Pod{pod("w1", "n1", "web")}}
+	i := newPlacementWatch(s)
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error)
 	go func() { ended <- i.Start(ctx) }()
 	harness.Holds(t, "the first lists are read", func() bool { return i.HasSynced(Placed()...) && s.podWatch() != nil })
 	pods := i.kinds[state.Pod]
-	pods.heard.Store(time.Now().Add(-time.Hour).UnixNano())
+	pods.lastContact.Store(time.Now().Add(-time.Hour).UnixNano())
 	if i.Age() < time.Hour {
 		t.Fatalf("it is %v old", i.Age())
 	}
@@ -165,22 +165,22 @@ func TestAWatchKeepsTheInventoryYoung(t *testing.T) {
 	}
 }
 
-// refusing refuses every list and watch.
-type refusing struct{ client.WithWatch }
+// forbiddenClient refuses every list and watch.
+type forbiddenClient struct{ client.WithWatch }
 
-func (refusing) RESTMapper() meta.RESTMapper { return mapper() }
+func (forbiddenClient) RESTMapper() meta.RESTMapper { return mapper() }
 
-func (refusing) List(context.Context, client.ObjectList, ...client.ListOption) error {
+func (forbiddenClient) List(context.Context, client.ObjectList, ...client.ListOption) error {
 	return errors.New("forbidden")
 }
 
-func (refusing) Watch(context.Context, client.ObjectList, ...client.ListOption) (watch.Interface, error) {
+func (forbiddenClient) Watch(context.Context, client.ObjectList, ...client.ListOption) (watch.Interface, error) {
 	return nil, errors.New("forbidden")
 }
 
 func TestWhatIsRefusedKeepsNothingYoung(t *testing.T) {
-	i := watching(refusing{})
-	silence(i, time.Hour)
+	i := newPlacementWatch(forbiddenClient{})
+	setLastContact(i, time.Hour)
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
 	if err := i.Start(ctx); err != nil {
@@ -191,14 +191,14 @@ func TestWhatIsRefusedKeepsNothingYoung(t *testing.T) {
 	}
 }
 
-// ending begins every watch and ends it at once, and lists nothing: so it is where an object
+// failingWatchClient begins every watch and ends it at once, and lists nothing: so it is where an object
 // cannot be read.
-type ending struct {
-	refusing
+type failingWatchClient struct {
+	forbiddenClient
 	listed chan struct{}
 }
 
-func (e ending) List(ctx context.Context, _ client.ObjectList, _ ...client.ListOption) error {
+func (e failingWatchClient) List(ctx context.Context, _ client.ObjectList, _ ...client.ListOption) error {
 	select {
 	case e.listed <- struct{}{}:
 	case <-ctx.Done():
@@ -206,32 +206,32 @@ func (e ending) List(ctx context.Context, _ client.ObjectList, _ ...client.ListO
 	return errors.New("unreadable")
 }
 
-func (ending) Watch(context.Context, client.ObjectList, ...client.ListOption) (watch.Interface, error) {
+func (failingWatchClient) Watch(context.Context, client.ObjectList, ...client.ListOption) (watch.Interface, error) {
 	w := watch.NewFakeWithChanSize(1, false)
 	w.Error(&metav1.Status{Status: metav1.StatusFailure, Code: 500, Message: "unreadable"})
 	return w, nil
 }
 
 func TestAListThatBeginsAndNeverEndsKeepsNothingYoung(t *testing.T) {
-	e := ending{listed: make(chan struct{})}
-	i := watching(e)
-	silence(i, time.Hour)
+	e := failingWatchClient{listed: make(chan struct{})}
+	i := newPlacementWatch(e)
+	setLastContact(i, time.Hour)
 	go i.kinds[state.Namespace].run(t.Context(), logr.Discard())
 	<-e.listed // after it was tried as a stream
-	if heard := time.Since(time.Unix(0, i.kinds[state.Namespace].heard.Load())); heard < time.Hour {
+	if heard := time.Since(time.Unix(0, i.kinds[state.Namespace].lastContact.Load())); heard < time.Hour {
 		t.Errorf("nothing could be read, and it was heard of %v ago", heard)
 	}
 }
 
-// kindless is an API server that serves no kind.
-type kindless struct{ client.WithWatch }
+// noKindsClient is an API server that serves no kind.
+type noKindsClient struct{ client.WithWatch }
 
-func (kindless) RESTMapper() meta.RESTMapper { return meta.NewDefaultRESTMapper(nil) }
+func (noKindsClient) RESTMapper() meta.RESTMapper { return meta.NewDefaultRESTMapper(nil) }
 
 func TestAKindIsAbsentOnceAnAPIServerThatIsUpSaysSo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var up atomic.Bool
-		w := NewWatch(kindless{}, state.New(state.Options{}), logr.Discard())
+		w := NewWatch(noKindsClient{}, state.New(state.Options{}), logr.Discard())
 		w.Ready = func(context.Context) error {
 			if up.Load() {
 				return nil
@@ -241,7 +241,7 @@ func TestAKindIsAbsentOnceAnAPIServerThatIsUpSaysSo(t *testing.T) {
 		go w.kinds[state.Tenant].run(t.Context(), logr.Discard())
 		for i, step := range []struct{ up, absent bool }{{false, false}, {true, true}, {false, true}} {
 			up.Store(step.up)
-			time.Sleep(look + look/4)
+			time.Sleep(retryInterval + retryInterval/4)
 			if got := w.HasSynced(state.Tenant); got != step.absent {
 				t.Errorf("step %d: the API server is up: %t, and there are no Tenants: %t", i, step.up, got)
 			}

@@ -33,7 +33,7 @@ func (s Source) Scheduler(file string) (scheduler *placement.Scheduler, err erro
 	if file == "" {
 		return nil, nil
 	}
-	err = s.open(file, s.documents(func(reader *manifest.Reader) error {
+	err = s.openFile(file, s.withManifestReader(func(reader *manifest.Reader) error {
 		scheduler, err = schedulerconfig.Read(reader)
 		return err
 	}))

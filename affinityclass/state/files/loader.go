@@ -22,7 +22,7 @@ type Loader struct {
 	// Findings are what was found so far, where Strict is not set.
 	Findings []LocatedFinding
 
-	seen map[id]seen
+	seen map[objectKey]firstOccurrence
 }
 
 // LocatedFinding is a finding and where it stands.
@@ -37,19 +37,21 @@ func (l *LocatedFinding) String() string {
 	return fmt.Sprintf("%s: document %d, line %d: %s: %s", l.File, l.Index, l.Line, l.Object, l.Finding)
 }
 
-type id struct {
+type objectKey struct {
 	schema.GroupKind
 	namespace, name string
 }
 
-type seen struct {
+type firstOccurrence struct {
 	file        string
 	index, line int
 	text        []byte
 }
 
 // NewLoader is for files none of which was read yet.
-func NewLoader(into *state.State) *Loader { return &Loader{into: into, seen: map[id]seen{}} }
+func NewLoader(into *state.State) *Loader {
+	return &Loader{into: into, seen: map[objectKey]firstOccurrence{}}
+}
 
 // ErrDuplicate says that two objects of the files have one name, of a kind where that would
 // decide what is allowed.
@@ -57,44 +59,44 @@ var ErrDuplicate = errors.New("is given twice")
 
 // Add records one object. A kind that no decision reads is passed over. The error names
 // the place of the object.
-func (f *Loader) Add(d *manifest.Document) error {
-	_, err := f.Load(d)
+func (l *Loader) Add(d *manifest.Document) error {
+	_, err := l.Load(d)
 	return err
 }
 
 // Load is Add, and gives the object; nil for one that is passed over.
-func (f *Loader) Load(d *manifest.Document) (client.Object, error) {
-	object, err := f.add(d)
+func (l *Loader) Load(d *manifest.Document) (client.Object, error) {
+	object, err := l.load(d)
 	if where := (*manifest.Error)(nil); err != nil && !errors.As(err, &where) {
 		err = &manifest.Error{File: d.File, Index: d.Index, Line: d.Line, Err: err}
 	}
 	return object, err
 }
 
-func (f *Loader) add(d *manifest.Document) (client.Object, error) {
+func (l *Loader) load(d *manifest.Document) (client.Object, error) {
 	kind := d.Object.GroupKind
 	if err := state.Refusal(kind, d.JSON); err != nil {
 		return nil, err
 	}
-	row := state.Lookup(kind)
-	if row == nil {
+	entry := state.Lookup(kind)
+	if entry == nil {
 		return nil, nil
 	}
-	if row.Version != versionOf(d) && !row.Preferred && kind != state.HelmRelease {
-		return nil, fmt.Errorf("%s of %s is not known here; use %s", kind.Kind, d.APIVersion, row.GroupVersion())
+	if entry.Version != versionOf(d) && !entry.Preferred && kind != state.HelmRelease {
+		return nil, fmt.Errorf("%s of %s is not known here; use %s", kind.Kind, d.APIVersion, entry.GroupVersion())
 	}
-	if f.Existing && d.Object.Name == "" {
+	if l.Existing && d.Object.Name == "" {
 		return nil, fmt.Errorf("%s without metadata.name: a snapshot is of what exists", kind.Kind)
 	}
-	if err := f.once(d); err != nil {
+	if err := l.checkDuplicate(d); err != nil {
 		return nil, err
 	}
-	object, findings, err := row.Decode(d.JSON, d.Object.Namespace)
+	object, findings, err := entry.Decode(d.JSON, d.Object.Namespace)
 	if err == nil {
-		err = f.found(d, findings)
+		err = l.recordFindings(d, findings)
 	}
 	if err == nil {
-		err = f.into.Set(kind, object)
+		err = l.into.Set(kind, object)
 	}
 	return object, err
 }
@@ -104,16 +106,16 @@ func versionOf(d *manifest.Document) string {
 	return version.Version
 }
 
-// once refuses a second object of a name, unless it is the same to the letter.
-func (f *Loader) once(d *manifest.Document) error {
+// checkDuplicate refuses a second object of a name, unless it is the same to the letter.
+func (l *Loader) checkDuplicate(d *manifest.Document) error {
 	kind := d.Object.GroupKind
-	if kind != state.AffinityClass && kind != state.AffinityExemption && !f.into.Options().Tenants.Is(d.Object) {
+	if kind != state.AffinityClass && kind != state.AffinityExemption && !l.into.Options().Tenants.Is(d.Object) {
 		return nil
 	}
-	at := id{kind, d.Object.Namespace, d.Object.Name}
-	before, twice := f.seen[at]
+	at := objectKey{kind, d.Object.Namespace, d.Object.Name}
+	before, twice := l.seen[at]
 	if !twice {
-		f.seen[at] = seen{d.File, d.Index, d.Line, d.JSON}
+		l.seen[at] = firstOccurrence{d.File, d.Index, d.Line, d.JSON}
 		return nil
 	}
 	if bytes.Equal(before.text, d.JSON) {
@@ -123,16 +125,16 @@ func (f *Loader) once(d *manifest.Document) error {
 		d.Object, ErrDuplicate, before.file, before.index, before.line)
 }
 
-// found keeps findings, or makes an error of the first. A field of ours that is not known
+// recordFindings keeps findings, or makes an error of the first. A field of ours that is not known
 // might change what the object means, and kubectl has the API server refuse it.
-func (f *Loader) found(d *manifest.Document, findings []state.Finding) error {
-	located, err := locate(d, findings, f.Strict || d.Object.Group == state.AffinityClass.Group)
-	f.Findings = append(f.Findings, located...)
+func (l *Loader) recordFindings(d *manifest.Document, findings []state.Finding) error {
+	located, err := locateFindings(d, findings, l.Strict || d.Object.Group == state.AffinityClass.Group)
+	l.Findings = append(l.Findings, located...)
 	return err
 }
 
-// locate is the one choice of what is an error and what a warning.
-func locate(d *manifest.Document, findings []state.Finding, strict bool) ([]LocatedFinding, error) {
+// locateFindings is the one choice of what is an error and what a warning.
+func locateFindings(d *manifest.Document, findings []state.Finding, strict bool) ([]LocatedFinding, error) {
 	var located []LocatedFinding
 	for _, path := range d.Twice {
 		findings = append(findings, state.Finding{Path: path, Problem: state.DuplicateField})
@@ -158,7 +160,7 @@ func Inspect(d *manifest.Document, strict bool) ([]LocatedFinding, error) {
 	if err != nil {
 		return nil, nil
 	}
-	located, err := locate(d, found, strict)
+	located, err := locateFindings(d, found, strict)
 	if err != nil {
 		err = &manifest.Error{File: d.File, Index: d.Index, Line: d.Line, Err: err}
 	}
@@ -167,12 +169,12 @@ func Inspect(d *manifest.Document, strict bool) ([]LocatedFinding, error) {
 
 // Lacking records as unread the kinds of which the files have no object, and as read the
 // others.
-func (f *Loader) Lacking(kinds ...schema.GroupKind) {
+func (l *Loader) Lacking(kinds ...schema.GroupKind) {
 	for _, kind := range kinds {
 		var reason error
-		if f.into.Held(kind) == 0 {
+		if l.into.Held(kind) == 0 {
 			reason = fmt.Errorf("%s: %w", state.Resource(kind), state.ErrNotInFiles)
 		}
-		f.into.SetUnread(kind, "", reason)
+		l.into.SetUnread(kind, "", reason)
 	}
 }

@@ -16,17 +16,17 @@ type Work[T any] struct {
 	Number func(made *T, before int)
 }
 
-// part is one text of a file, read beside others.
-type part[T any] struct {
-	text  manifest.Text
-	first bool // of its file
-	made  []T
-	err   error
-	done  chan struct{}
+// job is one text of a file, read beside others.
+type job[T any] struct {
+	text    manifest.Text
+	first   bool // of its file
+	results []T
+	err     error
+	done    chan struct{}
 }
 
-// ahead is how many texts for each processor may be read from files and wait.
-const ahead = 2
+// jobsPerWorker is how many texts for each processor may be read from files and wait.
+const jobsPerWorker = 2
 
 // Parallel reads the objects of every path on all processors, as Read does, and
 // gives what was made of them in their order. No more of the text is held than is
@@ -47,19 +47,19 @@ func Parallel[T any](s Source, paths []string, work Work[T]) ([]T, error) {
 func Visit[T any](s Source, paths []string, work Work[T], take func([]T) error) error {
 	stop := make(chan struct{})
 	defer close(stop)
-	parts := make(chan *part[T], ahead*runtime.GOMAXPROCS(0))
-	unread := make(chan *part[T], cap(parts))
+	ordered := make(chan *job[T], jobsPerWorker*runtime.GOMAXPROCS(0))
+	pending := make(chan *job[T], cap(ordered))
 	for range runtime.GOMAXPROCS(0) { // a goroutine for each text would grow its stack anew
-		go work.all(unread)
+		go work.runWorker(pending)
 	}
 	var failed error // before there was a text
 	go func() {
-		defer close(parts)
-		defer close(unread)
-		failed = s.files(paths, func(reader *manifest.Reader) error { return begin(reader, parts, unread, stop) })
+		defer close(ordered)
+		defer close(pending)
+		failed = s.forEachReader(paths, func(reader *manifest.Reader) error { return submitJobs(reader, ordered, pending, stop) })
 	}()
 	before := 0
-	for p := range parts {
+	for p := range ordered {
 		<-p.done
 		if p.first {
 			before = 0
@@ -67,11 +67,11 @@ func Visit[T any](s Source, paths []string, work Work[T], take func([]T) error) 
 		if p.err != nil {
 			return manifest.NumberError(p.err, before)
 		}
-		for i := range p.made {
-			work.Number(&p.made[i], before)
+		for i := range p.results {
+			work.Number(&p.results[i], before)
 		}
-		before += len(p.made)
-		if err := take(p.made); err != nil {
+		before += len(p.results)
+		if err := take(p.results); err != nil {
 			return err
 		}
 	}
@@ -81,16 +81,16 @@ func Visit[T any](s Source, paths []string, work Work[T], take func([]T) error) 
 // errStopped says that nobody waits for more.
 var errStopped = errors.New("stopped")
 
-// begin begins to read the texts of a file, as many at a time as there is room for parts.
-func begin[T any](reader *manifest.Reader, parts, unread chan<- *part[T], stop <-chan struct{}) error {
+// submitJobs begins to read the texts of a file, as many at a time as there is room for parts.
+func submitJobs[T any](reader *manifest.Reader, ordered, pending chan<- *job[T], stop <-chan struct{}) error {
 	for first := true; ; first = false {
 		text, err := reader.NextText()
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
-		p := &part[T]{text: text, first: first, err: err, done: make(chan struct{})}
+		p := &job[T]{text: text, first: first, err: err, done: make(chan struct{})}
 		select {
-		case parts <- p:
+		case ordered <- p:
 		case <-stop:
 			return errStopped
 		}
@@ -98,18 +98,18 @@ func begin[T any](reader *manifest.Reader, parts, unread chan<- *part[T], stop <
 			close(p.done)
 			return err
 		}
-		unread <- p
+		pending <- p
 	}
 }
 
-func (w Work[T]) all(unread <-chan *part[T]) {
-	for p := range unread {
-		p.made, p.err = w.reduce(p.text)
+func (w Work[T]) runWorker(pending <-chan *job[T]) {
+	for p := range pending {
+		p.results, p.err = w.reduceText(p.text)
 		close(p.done)
 	}
 }
 
-func (w Work[T]) reduce(text manifest.Text) ([]T, error) {
+func (w Work[T]) reduceText(text manifest.Text) ([]T, error) {
 	documents, failed := text.Documents()
 	made := make([]T, 0, len(documents))
 	for i := range documents {

@@ -22,20 +22,20 @@ type Source struct {
 	Recursive bool   // look into the directories of a directory
 }
 
-const stdin = "-"
+const stdinPath = "-"
 
 // CheckStdinOnce refuses paths that name standard input twice: the second time it is empty,
 // which must not look like a file with nothing in it.
 func CheckStdinOnce(paths ...string) error {
-	if at := slices.Index(paths, stdin); at >= 0 && slices.Contains(paths[at+1:], stdin) {
+	if at := slices.Index(paths, stdinPath); at >= 0 && slices.Contains(paths[at+1:], stdinPath) {
 		return errors.New("standard input (-) can be read only once")
 	}
 	return nil
 }
 
-// expand lists the files that a path stands for.
-func (s Source) expand(path string) ([]string, error) {
-	if path == stdin {
+// expandPath lists the files that a path stands for.
+func (s Source) expandPath(path string) ([]string, error) {
+	if path == stdinPath {
 		return []string{path}, nil
 	}
 	info, err := os.Stat(path)
@@ -45,14 +45,14 @@ func (s Source) expand(path string) ([]string, error) {
 	if !info.IsDir() {
 		return []string{path}, nil
 	}
-	files, err := s.list(path)
+	files, err := s.listManifests(path)
 	if err == nil && len(files) == 0 {
 		err = fmt.Errorf("%s: no file ends in .json, .yaml or .yml", path)
 	}
 	return files, err
 }
 
-func (s Source) list(dir string) ([]string, error) {
+func (s Source) listManifests(dir string) ([]string, error) {
 	var files []string
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		switch {
@@ -71,12 +71,12 @@ func (s Source) list(dir string) ([]string, error) {
 // Size is how many bytes there are in the files that the paths stand for; of standard input none.
 func (s Source) Size(paths []string) (size int64, err error) {
 	for _, path := range paths {
-		files, err := s.expand(path)
+		files, err := s.expandPath(path)
 		if err != nil {
 			return 0, err
 		}
 		for _, file := range files {
-			if info, err := os.Stat(file); file != stdin && err == nil {
+			if info, err := os.Stat(file); file != stdinPath && err == nil {
 				size += info.Size()
 			}
 		}
@@ -89,7 +89,7 @@ func (s Source) Size(paths []string) (size int64, err error) {
 // be compressed by gzip. What cannot be read is an error that names the file. An error of
 // visit is given the object's place.
 func (s Source) Each(paths []string, visit func(*manifest.Document) error) error {
-	return s.files(paths, func(reader *manifest.Reader) error {
+	return s.forEachReader(paths, func(reader *manifest.Reader) error {
 		for document, err := range reader.All() {
 			if err != nil {
 				return err
@@ -116,25 +116,25 @@ func (s Source) Read(paths []string) ([]manifest.Document, error) {
 	return documents, nil
 }
 
-// files reads every file that the paths stand for, in order.
-func (s Source) files(paths []string, visit func(*manifest.Reader) error) error {
-	return s.texts(paths, s.documents(visit))
+// forEachReader reads every file that the paths stand for, in order.
+func (s Source) forEachReader(paths []string, visit func(*manifest.Reader) error) error {
+	return s.forEachFile(paths, s.withManifestReader(visit))
 }
 
-func (s Source) documents(visit func(*manifest.Reader) error) func(string, io.Reader) error {
+func (s Source) withManifestReader(visit func(*manifest.Reader) error) func(string, io.Reader) error {
 	return func(name string, text io.Reader) error {
 		return visit(manifest.NewReader(name, text, manifest.DefaultNamespace(s.Namespace)))
 	}
 }
 
-func (s Source) texts(paths []string, visit func(name string, text io.Reader) error) error {
+func (s Source) forEachFile(paths []string, visit func(name string, text io.Reader) error) error {
 	for _, path := range paths {
-		files, err := s.expand(path)
+		files, err := s.expandPath(path)
 		if err != nil {
 			return err
 		}
 		for _, file := range files {
-			if err := s.open(file, visit); err != nil {
+			if err := s.openFile(file, visit); err != nil {
 				return err
 			}
 		}
@@ -142,9 +142,9 @@ func (s Source) texts(paths []string, visit func(name string, text io.Reader) er
 	return nil
 }
 
-func (s Source) open(file string, visit func(name string, text io.Reader) error) error {
+func (s Source) openFile(file string, visit func(name string, text io.Reader) error) error {
 	name, in, size := "standard input", s.Stdin, int64(0)
-	if file != stdin {
+	if file != stdinPath {
 		opened, err := os.Open(file)
 		if err != nil {
 			return err
