@@ -16,13 +16,13 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/affinityclass/policyreport"
 )
 
 // Reports keep a PolicyReport in each governed namespace. Nothing is decided by it.
 type Reports struct {
 	// Audit hands over each that there is to be, as audit.Replica does.
-	Audit  func(context.Context, func(*audit.PolicyReport, error)) error
+	Audit  func(context.Context, func(*policyreport.Report, error)) error
 	Reader client.Reader // not cached
 	Every  time.Duration // between the end of one audit and the next
 }
@@ -50,13 +50,13 @@ func (r *Reports) Run(ctx context.Context, writer client.Client, log logr.Logger
 // that are governed no more. It says how long there is until the next time.
 func (r *Reports) sync(ctx context.Context, writer client.Client) (time.Duration, error) {
 	before := &metav1.PartialObjectMetadataList{}
-	before.SetGroupVersionKind(audit.PolicyReportKind)
-	if err := r.Reader.List(ctx, before, client.MatchingFields{"metadata.name": audit.ReportName}); err != nil {
+	before.SetGroupVersionKind(policyreport.GroupVersionKind)
+	if err := r.Reader.List(ctx, before, client.MatchingFields{"metadata.name": policyreport.Name}); err != nil {
 		return min(r.Every, time.Minute), fmt.Errorf("list PolicyReports: %w", err)
 	}
 	var failed error
 	limiter, wanted := rate.NewLimiter(writesPerSecond, writesPerSecond), map[string]bool{}
-	err := r.Audit(ctx, func(report *audit.PolicyReport, unread error) {
+	err := r.Audit(ctx, func(report *policyreport.Report, unread error) {
 		wanted[report.Metadata.Namespace] = true
 		failed = cmp.Or(failed, limiter.Wait(ctx), applyReport(ctx, writer, report), unread)
 	})
@@ -65,21 +65,21 @@ func (r *Reports) sync(ctx context.Context, writer client.Client) (time.Duration
 	}
 	for i := range before.Items {
 		if old := &before.Items[i]; !wanted[old.Namespace] {
-			old.SetGroupVersionKind(audit.PolicyReportKind)
+			old.SetGroupVersionKind(policyreport.GroupVersionKind)
 			failed = cmp.Or(failed, client.IgnoreNotFound(writer.Delete(ctx, old)))
 		}
 	}
 	return r.Every, failed
 }
 
-func applyReport(ctx context.Context, writer client.Client, report *audit.PolicyReport) error {
+func applyReport(ctx context.Context, writer client.Client, report *policyreport.Report) error {
 	object := &unstructured.Unstructured{}
 	text, err := json.Marshal(report)
 	if err == nil {
 		err = object.UnmarshalJSON(text)
 	}
 	if err == nil {
-		err = writer.Apply(ctx, client.ApplyConfigurationFromUnstructured(object), client.FieldOwner(audit.ReportName), client.ForceOwnership)
+		err = writer.Apply(ctx, client.ApplyConfigurationFromUnstructured(object), client.FieldOwner(policyreport.Name), client.ForceOwnership)
 	}
 	if err != nil && !isNamespaceGone(err) {
 		return fmt.Errorf("write the PolicyReport of %s: %w", report.Metadata.Namespace, err)
