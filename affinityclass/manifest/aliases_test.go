@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
 
-func TestAliasesThatRepeatMuchAreRefused(t *testing.T) {
+func TestRead_AliasLimit(t *testing.T) {
 	const head = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n"
 	long, aliases := strings.Repeat("x", 16<<10), strings.Repeat(", *a", 4000)
 	for name, text := range map[string]string{

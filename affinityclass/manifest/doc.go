@@ -1,15 +1,13 @@
-// Package manifest reads objects from files, and is a lineage.Getter over what
-// it read.
+// Package manifest reads Kubernetes objects from YAML and JSON streams, and records the file,
+// position and line of each object and each error.
 //
-// It promises that every object, and every error, can be found again by file,
-// number and line, and that numbers arrive as they were written. It takes YAML
-// of many documents, JSON of many values, and Lists of either; YAML is read the
-// way kubectl reads it.
+// It accepts multi-document YAML, concatenated JSON values, and Lists in either format. YAML is
+// converted by the same library that kubectl uses, and integers keep their full precision. Empty
+// documents are skipped. Validation is minimal: an object needs an apiVersion and a kind, and its
+// metadata fields must have the right types.
 //
-// Input is not validated beyond what is read: an object must have an apiVersion
-// and a kind, and its metadata must have the right types. Empty documents are
-// passed over.
+// [Index] implements lineage.Getter over the objects that were read.
 //
-// It never opens a file, and knows no cluster: whether a kind is namespaced is
-// guessed from a short list, see Index.
+// The package does not open files or contact a cluster. It therefore uses a short built-in list to
+// decide whether a kind is namespaced.
 package manifest

@@ -18,20 +18,20 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Document is one object of a file.
+// Document is one object read from a file.
 type Document struct {
 	File  string
-	Index int // counts the objects of the file from 1, those of a List one by one
-	Line  int // where the object begins, from 1
-	End   int // its last line; 0 when that is not known, as in a List
+	Index int // position among the file's objects, from 1; each List item counts as one
+	Line  int // first line, from 1
+	End   int // last line, or 0 if unknown, as for a List item
 
-	JSON       []byte   // the object, in which no field stands twice
-	Twice      []string // paths of fields that did, of which the last counts
+	JSON       []byte   // the object, with duplicate fields removed
+	Twice      []string // paths of the duplicate fields; the last occurrence of each was kept
 	APIVersion string
 	Object     *lineage.Object
 
-	// Defaulted says that the file gives no namespace and that the Object has
-	// the default one. The object may just as well be cluster-scoped.
+	// Defaulted is true if the file gave no namespace and Object has the default one. The object
+	// may in fact be cluster-scoped.
 	Defaulted bool
 }
 
@@ -39,12 +39,12 @@ type Document struct {
 func (d *Document) Content() (map[string]any, error) {
 	content := map[string]any{}
 	if err := json.Unmarshal(d.JSON, &content); err != nil {
-		return nil, d.fail(err)
+		return nil, d.errorAt(err)
 	}
 	return content, nil
 }
 
-// Error says where in which file reading failed.
+// Error is an error at a position in a file.
 type Error struct {
 	File  string
 	Index int
@@ -58,11 +58,11 @@ func (e *Error) Error() string {
 
 func (e *Error) Unwrap() error { return e.Err }
 
-func (d *Document) fail(err error) error {
+func (d *Document) errorAt(err error) error {
 	return &Error{File: d.File, Index: d.Index, Line: d.Line, Err: err}
 }
 
-// What every object must have.
+// Errors for documents that are not valid objects or Lists.
 var (
 	ErrNoAPIVersion = errors.New("the object has no apiVersion")
 	ErrNoKind       = errors.New("the object has no kind")
@@ -71,9 +71,9 @@ var (
 	ErrNoList       = errors.New("it has items and is no List: kubectl would take them in its place")
 )
 
-// head is what is read of every object. It is decoded case-sensitively, as the
-// API server would.
-type head struct {
+// header holds the fields that are decoded from every object. Like the API server, the decoder
+// matches names case-sensitively.
+type header struct {
 	APIVersion string `json:"apiVersion"`
 	Kind       string `json:"kind"`
 	Metadata   struct {
@@ -84,7 +84,7 @@ type head struct {
 		Labels          map[string]string       `json:"labels"`
 		Annotations     map[string]string       `json:"annotations"`
 		OwnerReferences []metav1.OwnerReference `json:"ownerReferences"`
-		Continue        string                  `json:"continue"` // of a list that is one page of several
+		Continue        string                  `json:"continue"` // set on one page of a paginated list
 	} `json:"metadata"`
 	Items stdjson.RawMessage `json:"items"` // of a list
 
@@ -93,27 +93,27 @@ type head struct {
 	Data   bounded.Unread `json:"data"`
 }
 
-// readHead asks the fast reader first. What that refuses, the API server's may take, or
-// say what is wrong with it.
-func readHead(text []byte) (*head, error) {
-	h := &head{}
+// decodeHeader tries the faster JSON decoder first. If that fails, it uses the API server's
+// decoder, which either accepts the input or produces the familiar error message.
+func decodeHeader(text []byte) (*header, error) {
+	h := &header{}
 	if fast.Unmarshal(text, h, jsontext.AllowDuplicateNames(true)) == nil {
 		return h, nil
 	}
-	h = &head{}
+	h = &header{}
 	return h, json.Unmarshal(text, h)
 }
 
-// describe fills in what a Document knows of its JSON.
-func (d *Document) describe(h *head, namespace string) error {
+// applyHeader validates the header and sets the fields of d that derive from it.
+func (d *Document) applyHeader(h *header, namespace string) error {
 	gv, err := schema.ParseGroupVersion(h.APIVersion)
 	switch {
 	case h.APIVersion == "":
-		return d.fail(ErrNoAPIVersion)
+		return d.errorAt(ErrNoAPIVersion)
 	case err != nil:
-		return d.fail(fmt.Errorf("read apiVersion: %w", err))
+		return d.errorAt(fmt.Errorf("read apiVersion: %w", err))
 	case h.Kind == "":
-		return d.fail(ErrNoKind)
+		return d.errorAt(ErrNoKind)
 	}
 	d.APIVersion = h.APIVersion
 	d.Object = &lineage.Object{
@@ -121,13 +121,13 @@ func (d *Document) describe(h *head, namespace string) error {
 		Namespace: h.Metadata.Namespace, Name: h.Metadata.Name, UID: h.Metadata.UID,
 		Labels: h.Metadata.Labels, Annotations: h.Metadata.Annotations, Owners: h.Metadata.OwnerReferences,
 	}
-	if d.Object.Namespace == "" && namespace != "" && !clusterScoped(d.Object.GroupKind) {
+	if d.Object.Namespace == "" && namespace != "" && !isKnownClusterScoped(d.Object.GroupKind) {
 		d.Object.Namespace, d.Defaulted = namespace, true
 	}
-	return d.release()
+	return d.readRelease()
 }
 
-func (d *Document) release() error {
+func (d *Document) readRelease() error {
 	if d.Object.GroupKind != lineage.HelmRelease {
 		return nil
 	}
@@ -139,20 +139,21 @@ func (d *Document) release() error {
 	return nil
 }
 
-// itemKind is the kind of a typed list's items: a PodList holds Pods.
+// itemKind returns the kind of a typed list's items, such as Pod for PodList.
 func itemKind(kind string) (item string, isList bool) { return strings.CutSuffix(kind, "List") }
 
-// Served is an object of a kind as an API server has written it, in a list without apiVersion and
-// kind. The text is copied. Messages call what it is from by the name.
+// Served builds a Document from an object returned by an API server. Items of a list response have
+// no apiVersion and kind, so those are added from kind. The text is copied, and name is used as the
+// file name in errors.
 func Served(name string, kind schema.GroupVersionKind, text []byte) (*Document, error) {
 	d := &Document{File: name, Index: 1, Line: 1, JSON: bytes.Clone(text)}
-	h, err := readHead(text)
+	h, err := decodeHeader(text)
 	if err != nil {
-		return nil, d.fail(err)
+		return nil, d.errorAt(err)
 	}
 	if h.APIVersion == "" && h.Kind == "" && h.Metadata.Name != "" {
 		h.APIVersion, h.Kind = kind.ToAPIVersionAndKind()
 		d.JSON = fmt.Appendf(nil, `{"apiVersion":%q,"kind":%q,%s`, h.APIVersion, h.Kind, text[1:])
 	}
-	return d, d.describe(h, "")
+	return d, d.applyHeader(h, "")
 }

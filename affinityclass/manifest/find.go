@@ -7,14 +7,14 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-var step = regexp.MustCompile(`[^.\[\]]+`)
+var pathSegment = regexp.MustCompile(`[^.\[\]]+`)
 
-// Find is the node at a path such as spec.replsets[0].arbiter, or the last one on the way that
-// is there, and how many steps are missing.
+// Find returns the node at a path such as spec.replsets[0].arbiter. If the path does not exist, it
+// returns the deepest node on it that does, and the number of missing segments.
 func Find(node *yaml.Node, path string) (found *yaml.Node, missing int) {
-	steps := step.FindAllString(path, -1)
+	steps := pathSegment.FindAllString(path, -1)
 	for i, step := range steps {
-		next := child(node, step)
+		next := childNode(node, step)
 		if next == nil {
 			return node, len(steps) - i
 		}
@@ -23,8 +23,8 @@ func Find(node *yaml.Node, path string) (found *yaml.Node, missing int) {
 	return node, 0
 }
 
-// child is what a step leads to, nil when it is not there.
-func child(node *yaml.Node, step string) *yaml.Node {
+// childNode returns the child with the given key or index, or nil if it is absent.
+func childNode(node *yaml.Node, step string) *yaml.Node {
 	switch node.Kind {
 	case yaml.MappingNode:
 		for i := 0; i+1 < len(node.Content); i += 2 {
@@ -40,8 +40,8 @@ func child(node *yaml.Node, step string) *yaml.Node {
 	return nil
 }
 
-// LineOf is the line of the file where the value at a path stands, or the last one on the way
-// that is there. The text has one object.
+// LineOf returns the line in the file of the value at a path, or of its deepest existing parent.
+// The text must hold a single object.
 func (t Text) LineOf(path string) int {
 	var root yaml.Node
 	if yaml.Unmarshal(t.text, &root) != nil || len(root.Content) == 0 {

@@ -16,11 +16,10 @@ import (
 
 func uid(text string) types.UID { return types.UID(text) }
 
-// FuzzReader holds what is promised of any input: each object has a kind, a
-// number, a line of the file and JSON that reads back as the same object; each
-// error says where.
+// FuzzReader checks that, for any input, each object has a kind, an index, a line in the file and
+// JSON that parses back to the same object, and that each error has a position.
 func FuzzReader(f *testing.F) {
-	f.Add(shelf)
+	f.Add(indexFixture)
 	f.Add("{\"apiVersion\":\"v1\",\"kind\":\"Pod\"}\n{\"kind\":1}")
 	f.Add("apiVersion: v1\nkind: List\nitems:\n- &a {apiVersion: v1, kind: Pod}\n- *a\n")
 	f.Add("apiVersion: v1\nkind: PodList\nitems:\n- metadata: {name: a}\n...\n--- # x\n")

@@ -10,23 +10,24 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Index is a lineage.Getter over documents. What it has not is ErrNotFound where
-// they have others of the kind, else ErrNoneOfKind: a dump of Pods says nothing of
-// their ReplicaSets.
+// Index is a lineage.Getter over documents.
 //
-// A file does not say which kinds are namespaced. A reference is looked up in
-// the child's namespace first, and then, unless the kind is known to be
-// namespaced, among the objects whose file gives no namespace.
+// A missing object is lineage.ErrNotFound only if the documents include others of its kind.
+// Otherwise it is ErrNoneOfKind, because a snapshot of Pods says nothing about their ReplicaSets.
+//
+// Files do not say which kinds are namespaced. A reference is looked up in the child's namespace
+// first. Unless the kind is known to be namespaced, it is then looked up among the objects that
+// have no namespace in their file.
 type Index struct {
-	objects map[key][]*lineage.Object
+	objects map[objectKey][]*lineage.Object
 	kinds   map[schema.GroupKind]bool
 }
 
-// ErrNoneOfKind says that the files have no object of a kind, so whoever made them may not
-// have looked.
+// ErrNoneOfKind means that the files contain no object of a kind, so the kind may have been left
+// out of them.
 var ErrNoneOfKind = errors.New("the files have no object of this kind")
 
-type key struct {
+type objectKey struct {
 	schema.GroupKind
 	namespace, name string
 }
@@ -35,11 +36,11 @@ var _ lineage.Getter = (*Index)(nil)
 
 // NewIndex indexes the documents of any number of files.
 func NewIndex(documents ...Document) *Index {
-	x := &Index{objects: map[key][]*lineage.Object{}, kinds: map[schema.GroupKind]bool{}}
+	x := &Index{objects: map[objectKey][]*lineage.Object{}, kinds: map[schema.GroupKind]bool{}}
 	for i := range documents {
 		object := documents[i].Object
 		x.add(object)
-		if documents[i].Defaulted && !namespaced(object.GroupKind) {
+		if documents[i].Defaulted && !isKnownNamespaced(object.GroupKind) {
 			perhaps := *object
 			perhaps.Namespace = ""
 			x.add(&perhaps)
@@ -49,17 +50,17 @@ func NewIndex(documents ...Document) *Index {
 }
 
 func (x *Index) add(object *lineage.Object) {
-	k := key{object.GroupKind, object.Namespace, object.Name}
+	k := objectKey{object.GroupKind, object.Namespace, object.Name}
 	x.objects[k] = append(x.objects[k], object)
 	x.kinds[object.GroupKind] = true
 }
 
-// Get finds the object. Of several with one name it gives the one with the uid
-// asked for, else the last: that is what applying the files in order would leave.
+// Get returns the referenced object. If several have the same name, it returns the one with the
+// requested UID, or else the last, as if the files had been applied in order.
 func (x *Index) Get(_ context.Context, ref lineage.Ref) (*lineage.Object, error) {
-	found := x.objects[key{ref.GroupKind, ref.Namespace, ref.Name}]
-	if len(found) == 0 && !namespaced(ref.GroupKind) {
-		found = x.objects[key{ref.GroupKind, "", ref.Name}]
+	found := x.objects[objectKey{ref.GroupKind, ref.Namespace, ref.Name}]
+	if len(found) == 0 && !isKnownNamespaced(ref.GroupKind) {
+		found = x.objects[objectKey{ref.GroupKind, "", ref.Name}]
 	}
 	switch {
 	case len(found) == 0 && !x.kinds[ref.GroupKind]:
@@ -75,21 +76,21 @@ func (x *Index) Get(_ context.Context, ref lineage.Ref) (*lineage.Object, error)
 	return found[len(found)-1], nil
 }
 
-// namespaced knows the kinds of the built-in workloads and of Flux; of others
-// files do not tell.
-func namespaced(kind schema.GroupKind) bool {
+// isKnownNamespaced reports whether a kind is certainly namespaced. It knows the core, workload and
+// Flux groups.
+func isKnownNamespaced(kind schema.GroupKind) bool {
 	switch kind.Group {
 	case "apps", "batch", lineage.HelmRelease.Group:
 		return true
 	case "":
-		return !clusterScoped(kind)
+		return !isKnownClusterScoped(kind)
 	}
 	return false
 }
 
-// clusterScoped knows the kinds that often share a file with workloads and
-// must not get a default namespace.
-func clusterScoped(kind schema.GroupKind) bool {
+// isKnownClusterScoped reports whether a kind must not get a default namespace. It knows only the
+// kinds that commonly share a file with workloads.
+func isKnownClusterScoped(kind schema.GroupKind) bool {
 	switch kind.Group {
 	case "":
 		switch kind.Kind {

@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/chains"
 )
 
-func TestEveryNamedChainResolvesFromFiles(t *testing.T) {
+func TestIndex_KnownChainsResolve(t *testing.T) {
 	for _, named := range chains.Known() {
 		t.Run(named.Name, func(t *testing.T) {
 			documents, err := manifest.Read("chain.json", strings.NewReader(string(named.World().JSON())))
@@ -32,7 +32,7 @@ func TestEveryNamedChainResolvesFromFiles(t *testing.T) {
 	}
 }
 
-const shelf = `
+const indexFixture = `
 apiVersion: apps/v1
 kind: Deployment
 metadata: {name: web}
@@ -54,8 +54,8 @@ kind: Node
 metadata: {name: node-1}
 `
 
-func TestIndexLooksInTheNamespaceAndThenClusterWide(t *testing.T) {
-	documents, err := manifest.Read("f", strings.NewReader(shelf), manifest.DefaultNamespace("shop"))
+func TestIndex_NamespaceThenClusterScope(t *testing.T) {
+	documents, err := manifest.Read("f", strings.NewReader(indexFixture), manifest.DefaultNamespace("shop"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,8 +88,8 @@ func TestIndexLooksInTheNamespaceAndThenClusterWide(t *testing.T) {
 	}
 }
 
-func TestIndexPrefersTheUIDAskedForAndElseTheLast(t *testing.T) {
-	documents, err := manifest.Read("f", strings.NewReader(shelf))
+func TestIndex_PrefersUIDThenLast(t *testing.T) {
+	documents, err := manifest.Read("f", strings.NewReader(indexFixture))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,51 +10,51 @@ import (
 	"io"
 )
 
-// jsonItems are the items of a List in JSON, read one by one.
+// jsonItems streams the items of a JSON List.
 type jsonItems struct {
 	decoder *json.Decoder
-	from    io.Reader // what the decoder reads, through lines
-	lines   *newlines
+	from    io.Reader // the underlying stream, which the decoder reads through lines
+	lines   *lineCounter
 	rest    map[string]json.RawMessage // the other fields of the List
 	inside  bool                       // items may follow
 }
 
-// newlines counts those that pass, by where they stand.
-type newlines struct {
-	in     io.Reader
-	offset int64
-	ahead  []int64 // offsets of those that nobody has asked for yet
-	passed int
+// lineCounter is a reader that records the offsets of newlines, to map offsets to lines.
+type lineCounter struct {
+	in      io.Reader
+	offset  int64
+	pending []int64 // offsets of the newlines not yet counted in passed
+	passed  int
 }
 
-func (n *newlines) Read(into []byte) (int, error) {
+func (n *lineCounter) Read(into []byte) (int, error) {
 	read, err := n.in.Read(into)
 	for at, b := range into[:read] {
 		if b == '\n' {
-			n.ahead = append(n.ahead, n.offset+int64(at))
+			n.pending = append(n.pending, n.offset+int64(at))
 		}
 	}
 	n.offset += int64(read)
 	return read, err
 }
 
-// before counts the newlines before an offset, which never goes back.
-func (n *newlines) before(offset int64) int {
-	for len(n.ahead) > 0 && n.ahead[0] < offset {
-		n.ahead = n.ahead[1:]
+// before returns the number of newlines before an offset. Offsets must not decrease between calls.
+func (n *lineCounter) before(offset int64) int {
+	for len(n.pending) > 0 && n.pending[0] < offset {
+		n.pending = n.pending[1:]
 		n.passed++
 	}
 	return n.passed
 }
 
-// cutJSON is cut for a List in JSON, of any form.
-func (s *splitter) cutJSON(text []byte, line int) bool {
+// startJSONList is startList for JSON input.
+func (s *splitter) startJSONList(text []byte, line int) bool {
 	try := newJSONItems(bytes.NewReader(text))
-	if !try.open() { // nothing has been taken of the stream yet
+	if !try.open() { // nothing has been consumed from the stream yet
 		return false
 	}
-	outer := list{line: line, json: newJSONItems(io.MultiReader(bytes.NewReader(text), s.in))}
-	if !outer.named(try.text("apiVersion"), try.text("kind")) {
+	outer := streamedList{line: line, json: newJSONItems(io.MultiReader(bytes.NewReader(text), s.in))}
+	if !outer.setType(try.stringField("apiVersion"), try.stringField("kind")) {
 		return false
 	}
 	s.list = &outer
@@ -62,16 +62,16 @@ func (s *splitter) cutJSON(text []byte, line int) bool {
 }
 
 func newJSONItems(in io.Reader) *jsonItems {
-	lines := &newlines{in: in}
+	lines := &lineCounter{in: in}
 	return &jsonItems{decoder: json.NewDecoder(lines), from: in, lines: lines, rest: map[string]json.RawMessage{}}
 }
 
-// open reads up to the first item; false when there is no such place.
+// open reads up to the first item. It returns false if the value has no items array.
 func (j *jsonItems) open() bool {
 	if token, err := j.decoder.Token(); err != nil || token != json.Delim('{') {
 		return false
 	}
-	if found, err := j.fields(); err != nil || !found {
+	if found, err := j.readFields(); err != nil || !found {
 		return false
 	}
 	token, err := j.decoder.Token()
@@ -79,8 +79,8 @@ func (j *jsonItems) open() bool {
 	return j.inside
 }
 
-// fields reads fields up to items, and says whether it came to them.
-func (j *jsonItems) fields() (bool, error) {
+// readFields reads fields until it reaches "items", and reports whether it did.
+func (j *jsonItems) readFields() (bool, error) {
 	for j.decoder.More() {
 		name, err := j.decoder.Token()
 		if err != nil {
@@ -98,13 +98,13 @@ func (j *jsonItems) fields() (bool, error) {
 	return false, nil
 }
 
-// text is a field of the List that was read already; empty when it is none.
-func (j *jsonItems) text(field string) (text string) {
+// stringField returns a field of the List that has already been read, or "" if it is not a string.
+func (j *jsonItems) stringField(field string) (text string) {
 	_ = json.Unmarshal(j.rest[field], &text)
 	return text
 }
 
-// next gives the next item and how many lines stand before it; io.EOF after the last.
+// next returns the next item and the number of lines before it, or io.EOF after the last item.
 func (j *jsonItems) next() (item json.RawMessage, line int, err error) {
 	if !j.inside || !j.decoder.More() {
 		return nil, 0, io.EOF
@@ -115,12 +115,12 @@ func (j *jsonItems) next() (item json.RawMessage, line int, err error) {
 	return item, j.lines.before(j.decoder.InputOffset() - int64(len(item))), nil
 }
 
-// nextJSON gives the next item and, after the last, what remains of the List.
-func (s *splitter) nextJSON() (piece, error) {
+// nextJSON returns the next item or, after the last one, the List's envelope.
+func (s *splitter) nextJSON() (chunk, error) {
 	j := s.list.json
 	switch item, line, err := j.next(); {
 	case err == nil:
-		return piece{text: item, line: s.list.line + line, list: s.list}, nil
+		return chunk{text: item, line: s.list.line + line, list: s.list}, nil
 	case !errors.Is(err, io.EOF):
 		return s.failJSON(err)
 	}
@@ -130,31 +130,30 @@ func (s *splitter) nextJSON() (piece, error) {
 	return s.closeJSON()
 }
 
-var errTwoItems = errors.New("the field items is there twice")
+var errDuplicateItems = errors.New("the field items is there twice")
 
-// close reads from the end of the items to that of the List.
+// close reads from the end of the items to the end of the List.
 func (j *jsonItems) close() error {
 	if _, err := j.decoder.Token(); err != nil {
 		return err
 	}
-	if again, err := j.fields(); err != nil || again {
-		return cmp.Or(err, errTwoItems)
+	if again, err := j.readFields(); err != nil || again {
+		return cmp.Or(err, errDuplicateItems)
 	}
 	_, err := j.decoder.Token()
 	return err
 }
 
-// failJSON ends the cutting with an error and its line. The stream must not end
-// inside of the List.
-func (s *splitter) failJSON(err error) (piece, error) {
+// failJSON returns an error with its line. Inside a List, the end of the stream is unexpected.
+func (s *splitter) failJSON(err error) (chunk, error) {
 	if errors.Is(err, io.EOF) {
 		err = io.ErrUnexpectedEOF
 	}
-	return piece{line: s.list.line + s.list.json.lines.before(s.list.json.decoder.InputOffset())}, err
+	return chunk{line: s.list.line + s.list.json.lines.before(s.list.json.decoder.InputOffset())}, err
 }
 
-// closeJSON ends the cutting: the stream goes on where the List ends.
-func (s *splitter) closeJSON() (piece, error) {
+// closeJSON returns the List's envelope and resumes normal splitting after the List.
+func (s *splitter) closeJSON() (chunk, error) {
 	l := s.list
 	j := l.json
 	j.rest["items"] = json.RawMessage("[]")
@@ -162,8 +161,8 @@ func (s *splitter) closeJSON() (piece, error) {
 	if err != nil {
 		return s.failJSON(err)
 	}
-	s.line = l.line + j.lines.before(j.decoder.InputOffset()) - 1 // what remains of its last row is read as one
+	s.line = l.line + j.lines.before(j.decoder.InputOffset()) - 1 // the rest of its last line is read as a new line
 	s.in = bufio.NewReader(io.MultiReader(j.decoder.Buffered(), j.from))
-	s.list, s.glued = nil, true
-	return piece{text: text, line: l.line, list: l, envelope: true}, nil
+	s.list, s.afterJSONList = nil, true
+	return chunk{text: text, line: l.line, list: l, envelope: true}, nil
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 )
 
-// readCut reads with Lists cut from so many bytes on.
-func readCut(in io.Reader, large int) ([]Document, error) {
+// readSplit reads the input, splitting Lists larger than the given size.
+func readSplit(in io.Reader, large int) ([]Document, error) {
 	r := NewReader("f.yaml", in, DefaultNamespace("shop"))
-	r.split.large = large
+	r.split.listThreshold = large
 	var documents []Document
 	for document, err := range r.All() {
 		if err != nil {
@@ -35,7 +35,7 @@ const (
 	jsonB = "{\n\"apiVersion\": \"v1\", \"kind\": \"Pod\",\n\"metadata\": {\"name\": \"b\"}}"
 )
 
-func TestACutListIsReadAsAWholeOneIs(t *testing.T) {
+func TestRead_SplitListMatchesWholeList(t *testing.T) {
 	tests := []struct{ name, input string }{
 		{"as kubectl prints it", "apiVersion: v1\nitems:\n" + podA + podB + "kind: List\nmetadata:\n  resourceVersion: \"\"\n"},
 		{"with the kind first", "apiVersion: v1\nkind: List\nmetadata: {}\nitems:\n" + podA + podB},
@@ -59,19 +59,19 @@ func TestACutListIsReadAsAWholeOneIs(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			whole, err := readCut(strings.NewReader(tt.input), large)
+			whole, err := readSplit(strings.NewReader(tt.input), streamListBytes)
 			if err != nil {
 				t.Fatal(err)
 			}
 			for _, size := range []int{30, 60, 120} {
-				cut, err := readCut(iotest.OneByteReader(strings.NewReader(tt.input)), size)
+				cut, err := readSplit(iotest.OneByteReader(strings.NewReader(tt.input)), size)
 				if err != nil {
 					t.Fatalf("from %d bytes: %v", size, err)
 				}
-				// Where an item ends is known only when it is read by itself.
+				// The last line of an item is known only when the List is split.
 				ignored := []string{"End"}
 				if strings.Contains(tt.name, "a List in it") {
-					ignored = append(ignored, "Line") // of the inner item, which is nearer when cut
+					ignored = append(ignored, "Line") // splitting gives the inner item a more precise line
 				}
 				if diff := cmp.Diff(whole, cut, cmpopts.IgnoreFields(Document{}, ignored...)); diff != "" {
 					t.Errorf("from %d bytes: whole (-), cut (+):\n%s", size, diff)
@@ -81,11 +81,11 @@ func TestACutListIsReadAsAWholeOneIs(t *testing.T) {
 	}
 }
 
-// So an API server writes a List, and jq -c.
-func TestAListOnOneLineIsNotHeldWhole(t *testing.T) {
+// API servers and jq -c write a List on a single line.
+func TestRead_StreamsSingleLineList(t *testing.T) {
 	const items = 40_000
 	list := `{"apiVersion":"v1","items":[` + strings.Repeat(jsonA+",", items-1) + jsonA + `],"kind":"List"}`
-	other := `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"c"},"data":{"a":"` + strings.Repeat("a", 2*large) + `"}}`
+	other := `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"c"},"data":{"a":"` + strings.Repeat("a", 2*streamListBytes) + `"}}`
 	in := strings.NewReader("# a dump\n---\n" + jsonA + "\n---\n" + other + "\n...\n" + list + "\n" + jsonA)
 	var lines []int
 	for document, err := range NewReader("f.json", in).All() {
@@ -101,7 +101,7 @@ func TestAListOnOneLineIsNotHeldWhole(t *testing.T) {
 	}
 }
 
-func TestWhatACutListCannotBe(t *testing.T) {
+func TestRead_SplitListErrors(t *testing.T) {
 	tests := []struct{ name, input, want string }{
 		{"an item that does not parse", "apiVersion: v1\nitems:\n" + podB + "- a: b\n   c: d\n  e: f\nkind: List\n", "f.yaml: document 2, line 7: "},
 		{"something else with items", "apiVersion: v1\nitems:\n" + podB + "kind: Basket\n", "f.yaml: document 2, line 1: it has items and is no List"},
@@ -112,7 +112,7 @@ func TestWhatACutListCannotBe(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			if _, err := readCut(strings.NewReader(tt.input), 30); err == nil || !strings.HasPrefix(err.Error(), tt.want) {
+			if _, err := readSplit(strings.NewReader(tt.input), 30); err == nil || !strings.HasPrefix(err.Error(), tt.want) {
 				t.Errorf("got %v, want %s", err, tt.want)
 			}
 		})
@@ -127,15 +127,15 @@ func indent(text string) string {
 	return b.String()
 }
 
-// FuzzCut holds what is promised of any input: what a cut List gives is what the
-// whole one gives, or an error. Nothing is left out in silence.
+// FuzzCut checks that splitting a List gives the same objects as parsing it whole, or an error. No
+// object may be dropped silently.
 func FuzzCut(f *testing.F) {
 	f.Add("apiVersion: v1\nitems:\n" + podA + podB + "kind: List\n---\n" + podA)
 	f.Add("{\"apiVersion\":\"v1\",\n\"items\":[\n" + jsonA + ",\n" + jsonB + "],\n\"kind\":\"List\"}\n" + jsonA)
 	f.Add("apiVersion: v1\nkind: List\nitems:\n  - &a {apiVersion: v1, kind: Pod}\n  - *a\nitems:\n- {}\n")
 	f.Fuzz(func(t *testing.T, input string) {
-		whole, wholeErr := readCut(strings.NewReader(input), large)
-		cut, cutErr := readCut(strings.NewReader(input), 30)
+		whole, wholeErr := readSplit(strings.NewReader(input), streamListBytes)
+		cut, cutErr := readSplit(strings.NewReader(input), 30)
 		if wholeErr != nil && cutErr == nil {
 			t.Fatalf("the whole is refused (%v), its parts are not", wholeErr)
 		}
@@ -149,7 +149,7 @@ func FuzzCut(f *testing.F) {
 	})
 }
 
-func TestNothingAfterTheFirstValueOfADocumentIsLeftOutInSilence(t *testing.T) {
+func TestRead_RejectsTrailingContent(t *testing.T) {
 	for _, text := range []string{"  apiVersion: v1\n  kind: Pod\nspec: {}\n", jsonA + " # and another\n" + jsonB} {
 		if found, err := Read("f.yaml", strings.NewReader(text)); err == nil {
 			t.Errorf("%q is read as %d objects", text, len(found))

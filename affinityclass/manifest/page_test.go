@@ -9,8 +9,11 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
 
-// A page of a list says nothing of what is on the others.
-func TestAPageIsNotTakenForTheList(t *testing.T) {
+// One page of a paginated list must not be mistaken for the whole list.
+func TestRead_RejectsPaginatedList(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: parses Lists of 12,000 items")
+	}
 	long := strings.Repeat("- apiVersion: v1\n  kind: Pod\n  metadata: {name: a, annotations: {text: \""+strings.Repeat("x", 100)+"\"}}\n", 12000)
 	for name, text := range map[string]string{
 		"in YAML":          "apiVersion: v1\nkind: PodList\nmetadata: {continue: abc}\nitems:\n- metadata: {name: a}\n",

@@ -13,20 +13,20 @@ import (
 // Option changes how a file is read.
 type Option func(*Reader)
 
-// DefaultNamespace is what an object without a namespace gets, unless its kind
-// is known to be cluster-scoped.
+// DefaultNamespace sets the namespace of objects that have none, unless their kind is known to be
+// cluster-scoped.
 func DefaultNamespace(namespace string) Option {
 	return func(r *Reader) { r.namespace = namespace }
 }
 
-// Reader reads the objects of one file, a document at a time, once.
+// Reader reads the objects of one file, one document at a time. It can be consumed only once.
 type Reader struct {
 	file      string
 	namespace string
 	split     *splitter
 }
 
-// NewReader reads the file that messages call by the name.
+// NewReader returns a Reader for in. The name identifies the file in documents and errors.
 func NewReader(name string, in io.Reader, options ...Option) *Reader {
 	r := &Reader{file: name, split: newSplitter(in)}
 	for _, option := range options {
@@ -35,8 +35,8 @@ func NewReader(name string, in io.Reader, options ...Option) *Reader {
 	return r
 }
 
-// Read gives all objects of a file. With an error, an *Error where the file is
-// to blame, it gives those before it.
+// Read returns all objects of a file. On failure it returns the objects before the error, which is
+// an *Error.
 func Read(name string, in io.Reader, options ...Option) ([]Document, error) {
 	var documents []Document
 	for document, err := range NewReader(name, in, options...).All() {
@@ -48,7 +48,7 @@ func Read(name string, in io.Reader, options ...Option) ([]Document, error) {
 	return documents, nil
 }
 
-// All gives one object after another; an error is the last that it gives.
+// All iterates over the objects. It stops after yielding an error.
 func (r *Reader) All() iter.Seq2[Document, error] {
 	return func(yield func(Document, error) bool) {
 		for before := 0; ; {
@@ -75,59 +75,60 @@ func (r *Reader) All() iter.Seq2[Document, error] {
 	}
 }
 
-// add takes the object, or each of a List's.
-func (r *parsing) add(s value) error {
+// add appends the object or, for a List, each of its items.
+func (r *textParser) add(s rawValue) error {
 	if bytes.Equal(bytes.TrimSpace(s.json), []byte("null")) {
 		return nil
 	}
-	document := Document{File: r.file, Index: len(r.found) + 1, Line: s.line, End: s.end, JSON: s.json, Twice: s.twice}
+	document := Document{File: r.file, Index: len(r.found) + 1, Line: s.line, End: s.end, JSON: s.json, Twice: s.duplicates}
 	if s.json[0] != '{' {
-		return document.fail(ErrNotAnObject)
+		return document.errorAt(ErrNotAnObject)
 	}
-	h, err := readHead(s.json)
+	h, err := decodeHeader(s.json)
 	if err != nil {
-		return document.fail(err)
+		return document.errorAt(err)
 	}
 	if h.APIVersion == "" && h.Kind == "" && s.kind != "" {
 		h.APIVersion, h.Kind = s.apiVersion, s.kind
-		if err := document.name(s); err != nil {
+		if err := document.inheritType(s); err != nil {
 			return err
 		}
 	}
 	if item, isList := itemKind(h.Kind); isList && (len(h.Items) > 0 || item == "") {
 		if h.Metadata.Continue != "" {
-			return document.fail(ErrPage)
+			return document.errorAt(ErrPage)
 		}
-		return r.list(document, value{json: h.Items, line: s.line, lines: s.lines, apiVersion: h.APIVersion, kind: item, twice: s.twice, depth: s.depth + 1})
+		return r.addItems(document, rawValue{json: h.Items, line: s.line, lines: s.lines, apiVersion: h.APIVersion, kind: item, duplicates: s.duplicates, depth: s.depth + 1})
 	}
 	if bytes.IndexByte(h.Items, '{') >= 0 {
-		return document.fail(ErrNoList)
+		return document.errorAt(ErrNoList)
 	}
-	if err := document.describe(h, r.namespace); err != nil {
+	if err := document.applyHeader(h, r.namespace); err != nil {
 		return err
 	}
 	r.found = append(r.found, document)
 	return nil
 }
 
-// Each List is a copy of all that is in it, and each item gets one of what its List calls it.
+// These limits bound memory use: each nested List copies its contents, and each item gets a copy of
+// its List's apiVersion and kind.
 const (
-	deepestList = 8
-	longestType = 512 // of apiVersion and kind together, which Kubernetes keeps shorter
+	maxListDepth  = 8
+	maxTypeLength = 512 // apiVersion and kind together; real ones are shorter
 )
 
-// list adds the items one by one.
-func (r *parsing) list(document Document, s value) error {
-	if s.depth > deepestList {
-		return document.fail(fmt.Errorf("more than %d lists stand in one another", deepestList))
+// addItems appends the items of a List.
+func (r *textParser) addItems(document Document, s rawValue) error {
+	if s.depth > maxListDepth {
+		return document.errorAt(fmt.Errorf("more than %d lists stand in one another", maxListDepth))
 	}
-	if slices.Contains(s.twice, "items") {
-		return document.fail(errTwoItems)
+	if slices.Contains(s.duplicates, "items") {
+		return document.errorAt(errDuplicateItems)
 	}
 	var items []stdjson.RawMessage
 	if len(s.json) > 0 {
 		if err := stdjson.Unmarshal(s.json, &items); err != nil {
-			return document.fail(fmt.Errorf("read the items of a list: %w", err))
+			return document.errorAt(fmt.Errorf("read the items of a list: %w", err))
 		}
 	}
 	var lines map[int]int
@@ -139,32 +140,32 @@ func (r *parsing) list(document Document, s value) error {
 		if !known {
 			line = s.line
 		}
-		if err := r.add(value{json: bytes.TrimSpace(item), line: line, apiVersion: s.apiVersion, kind: s.kind, twice: within(i, s.twice), depth: s.depth}); err != nil {
+		if err := r.add(rawValue{json: bytes.TrimSpace(item), line: line, apiVersion: s.apiVersion, kind: s.kind, duplicates: pathsInItem(i, s.duplicates), depth: s.depth}); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// name writes into the object the apiVersion and kind that its list gave it.
-func (d *Document) name(s value) error {
-	if len(s.apiVersion)+len(s.kind) > longestType {
-		return d.fail(fmt.Errorf("apiVersion and kind of its list have more than %d bytes", longestType))
+// inheritType writes the List's apiVersion and item kind into the object's JSON.
+func (d *Document) inheritType(s rawValue) error {
+	if len(s.apiVersion)+len(s.kind) > maxTypeLength {
+		return d.errorAt(fmt.Errorf("apiVersion and kind of its list have more than %d bytes", maxTypeLength))
 	}
 	var fields map[string]stdjson.RawMessage
 	if err := stdjson.Unmarshal(d.JSON, &fields); err != nil {
-		return d.fail(err)
+		return d.errorAt(err)
 	}
 	for key, text := range map[string]string{"apiVersion": s.apiVersion, "kind": s.kind} {
 		quoted, err := stdjson.Marshal(text)
 		if err != nil {
-			return d.fail(err)
+			return d.errorAt(err)
 		}
 		fields[key] = quoted
 	}
 	named, err := stdjson.Marshal(fields)
 	if err != nil {
-		return d.fail(err)
+		return d.errorAt(err)
 	}
 	d.JSON = named
 	return nil

@@ -14,8 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// told says of each document its number, line and object.
-func told(documents []manifest.Document) []string {
+// summarize returns the index, line and name of each document.
+func summarize(documents []manifest.Document) []string {
 	var lines []string
 	for _, d := range documents {
 		lines = append(lines, fmt.Sprintf("%d:%d %s", d.Index, d.Line, d.Object))
@@ -124,7 +124,7 @@ func TestRead(t *testing.T) {
 				if err != nil {
 					t.Fatalf("%s: %v", name, err)
 				}
-				if diff := cmp.Diff(test.want, told(documents)); diff != "" {
+				if diff := cmp.Diff(test.want, summarize(documents)); diff != "" {
 					t.Fatalf("%s: wanted (-), got (+): %s\n%s", name, test.reason, diff)
 				}
 			}
@@ -132,7 +132,7 @@ func TestRead(t *testing.T) {
 	}
 }
 
-func TestReadSaysWhereItFailed(t *testing.T) {
+func TestRead_ErrorPosition(t *testing.T) {
 	const pod = "apiVersion: v1\nkind: Pod\nmetadata: {name: a}\n---\n"
 	for _, test := range []struct {
 		name  string
@@ -209,16 +209,16 @@ func TestReadSaysWhereItFailed(t *testing.T) {
 	}
 }
 
-func TestReadKeepsWhatCameBeforeAnError(t *testing.T) {
+func TestRead_ReturnsObjectsBeforeError(t *testing.T) {
 	broken := iotest.ErrReader(errors.New("disk on fire"))
 	in := io.MultiReader(strings.NewReader("apiVersion: v1\nkind: Pod\nmetadata: {name: a}\n---\n"), broken)
 	documents, err := manifest.Read("f.yaml", in)
 	if len(documents) != 1 || err == nil || !strings.Contains(err.Error(), "disk on fire") {
-		t.Fatalf("%v, %v", told(documents), err)
+		t.Fatalf("%v, %v", summarize(documents), err)
 	}
 }
 
-func TestNumbersSurvive(t *testing.T) {
+func TestRead_PreservesNumbers(t *testing.T) {
 	for _, input := range []string{
 		"apiVersion: v1\nkind: Pod\nmetadata: {name: a}\nspec: {big: 9007199254740993, small: -1, part: 0.5}\n",
 		`{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"big":9007199254740993,"small":-1,"part":0.5}}`,
@@ -238,7 +238,7 @@ func TestNumbersSurvive(t *testing.T) {
 	}
 }
 
-func TestReadTakesTheMetadataThatAWalkNeeds(t *testing.T) {
+func TestRead_DecodesMetadata(t *testing.T) {
 	documents, err := manifest.Read("f", strings.NewReader(`
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
@@ -263,8 +263,8 @@ spec:
 	}
 }
 
-// Of a field that stands twice the last counts, in every form, and it is told of.
-func TestAFieldThatStandsTwiceIsNoticed(t *testing.T) {
+// In every format, the last duplicate field wins and its path is reported.
+func TestRead_ReportsDuplicateFields(t *testing.T) {
 	const head = `"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"}`
 	for _, tt := range []struct{ form, text, twice, last string }{
 		{"blocks", "apiVersion: v1\nkind: Pod\nspec:\n  nodeSelector:\n    a: b\n  nodeSelector:\n    a: c\n", "[spec.nodeSelector]", `"nodeSelector":{"a":"c"}`},
@@ -293,8 +293,8 @@ func TestAFieldThatStandsTwiceIsNoticed(t *testing.T) {
 	}
 }
 
-// Helm prints such documents of templates that render nothing but comments.
-func TestADocumentThatHoldsNothingHidesNoneAfterIt(t *testing.T) {
+// Helm prints such documents for templates that render only comments.
+func TestRead_SkipsEmptyDocuments(t *testing.T) {
 	const pod = "apiVersion: v1\nkind: Pod\nmetadata: {name: a}\n"
 	for _, before := range []string{"---\n---\n", "---\n\n---\n", "---\n# Source: a\n---\n# Source: b\n", "# a\n---\n# b\n--- # c\n---\n", "%YAML 1.1\n---\n...\n---\n", pod + "---\n# b\n---\n"} {
 		documents, err := manifest.Read("pods.yaml", strings.NewReader(before+pod))
@@ -308,8 +308,8 @@ func TestADocumentThatHoldsNothingHidesNoneAfterIt(t *testing.T) {
 	}
 }
 
-// Each list is a copy of all that is in it, and each item gets one of what its list calls it.
-func TestListsMakeLittleMoreThanTheirText(t *testing.T) {
+// Each nested List copies its contents, and each item gets a copy of its List's type.
+func TestRead_ListLimits(t *testing.T) {
 	nested := func(depth int) string {
 		return strings.Repeat(`{"apiVersion":"v1","kind":"List","items":[`, depth) + `{"apiVersion":"v1","kind":"Pod"}` + strings.Repeat("]}", depth)
 	}

@@ -8,36 +8,34 @@ import (
 	"math"
 )
 
-// splitter cuts a stream of YAML into the texts of its documents, and a large List
-// into those of its items.
+// splitter splits a YAML stream into documents, and a large List into its items, without parsing them.
 type splitter struct {
-	in    *bufio.Reader
-	line  int // the number of the line last read
-	held  []byte
-	large int   // from how many bytes on a List is cut
-	list  *list // being cut; nil: none is
-	glued bool  // the stream stands at the end of a List in JSON, and no marker has come since
-	size  int   // of the document before, which the next is likely to have too
+	in            *bufio.Reader
+	line          int // the number of the line last read
+	held          []byte
+	listThreshold int           // size above which a List is split
+	list          *streamedList // the List being split, or nil
+	afterJSONList bool          // a JSON List has ended and no document marker has followed it yet
+	size          int           // size of the previous document, as a capacity hint
 }
 
 func newSplitter(r io.Reader) *splitter {
-	return &splitter{in: bufio.NewReaderSize(r, 64<<10), large: large}
+	return &splitter{in: bufio.NewReaderSize(r, 64<<10), listThreshold: streamListBytes}
 }
 
-// piece is the text of a document, or of an item of a List.
-type piece struct {
+// chunk is the text of one document or one List item.
+type chunk struct {
 	text []byte
-	line int   // that it begins at
-	list *list // that it is of; nil: it is a document
-	// envelope is what remains of the List without its items.
+	line int           // first line
+	list *streamedList // the List that it belongs to, or nil
+	// envelope is true for the remainder of a List after its items were split off.
 	envelope bool
-	// glued follows a List in JSON without a marker, as only JSON may.
-	glued bool
+	// afterJSONList is true if it follows a JSON List without a marker, which only JSON may do.
+	afterJSONList bool
 }
 
-// next gives a document that holds more than comments, or a part of one. At the end
-// it gives io.EOF.
-func (s *splitter) next() (piece, error) {
+// next returns the next chunk, skipping documents that hold only comments. It returns io.EOF at the end.
+func (s *splitter) next() (chunk, error) {
 	if s.list != nil {
 		return s.nextItem()
 	}
@@ -45,9 +43,9 @@ func (s *splitter) next() (piece, error) {
 	defer func() { s.size = len(text) }()
 	line, content, begun, small := 0, false, false, true
 	for {
-		row, err := s.rowUpTo(s.large)
-		if errors.Is(err, bufio.ErrBufferFull) { // as a List is that an API server has written
-			if len(text) == 0 && s.cutJSON(row, s.line) {
+		row, err := s.readLineUpTo(s.listThreshold)
+		if errors.Is(err, bufio.ErrBufferFull) { // an API server writes a whole List on one line
+			if len(text) == 0 && s.startJSONList(row, s.line) {
 				return s.nextItem()
 			}
 			var rest []byte
@@ -56,20 +54,20 @@ func (s *splitter) next() (piece, error) {
 		}
 		if err != nil && len(row) == 0 {
 			if content && errors.Is(err, io.EOF) {
-				return piece{text: text, line: line, glued: s.glued}, nil
+				return chunk{text: text, line: line, afterJSONList: s.afterJSONList}, nil
 			}
-			return piece{line: s.line}, err
+			return chunk{line: s.line}, err
 		}
 		if content && (isMarker(row, "---") || isMarker(row, "...")) {
-			s.hold(row)
-			return piece{text: text, line: line, glued: s.glued}, nil
+			s.unreadLine(row)
+			return chunk{text: text, line: line, afterJSONList: s.afterJSONList}, nil
 		}
-		s.glued = s.glued && !isMarker(row, "---") && !isMarker(row, "...")
+		s.afterJSONList = s.afterJSONList && !isMarker(row, "---") && !isMarker(row, "...")
 		if isMarker(row, "...") {
 			continue
 		}
 		if isMarker(row, "---") {
-			if begun { // the document before holds nothing
+			if begun { // the previous document was empty
 				text, line = text[:0], 0
 			}
 			begun = true
@@ -78,21 +76,23 @@ func (s *splitter) next() (piece, error) {
 			line = s.line
 		}
 		text = append(text, row...)
-		content = content || holdsContent(row) || s.glued && len(bytes.Trim(row, " \t\r\n")) > 0
-		if small && len(text) > s.large {
+		content = content || hasContent(row) || s.afterJSONList && len(bytes.Trim(row, " \t\r\n")) > 0
+		if small && len(text) > s.listThreshold {
 			small = false
-			if s.cut(text, line) {
+			if s.startList(text, line) {
 				return s.nextItem()
 			}
 		}
 	}
 }
 
-// row reads one line with its end, without a byte order mark. It is good until the next.
-func (s *splitter) row() ([]byte, error) { return s.rowUpTo(math.MaxInt) }
+// readLine returns the next line, with its line ending and without a byte order mark. The result is
+// valid until the next call.
+func (s *splitter) readLine() ([]byte, error) { return s.readLineUpTo(math.MaxInt) }
 
-// rowUpTo is row, but of a line that has more bytes it may give the beginning, with bufio.ErrBufferFull.
-func (s *splitter) rowUpTo(most int) ([]byte, error) {
+// readLineUpTo is like readLine, but may return only the start of a line longer than most bytes,
+// together with bufio.ErrBufferFull.
+func (s *splitter) readLineUpTo(most int) ([]byte, error) {
 	if s.held != nil {
 		row := s.held
 		s.held = nil
@@ -116,24 +116,23 @@ func (s *splitter) rowUpTo(most int) ([]byte, error) {
 	return row, err
 }
 
-// again makes a text that was read already the next of the stream.
-func (s *splitter) again(text []byte) {
+// unread puts text back at the front of the stream.
+func (s *splitter) unread(text []byte) {
 	s.in = bufio.NewReader(io.MultiReader(bytes.NewReader(text), s.in))
 }
 
-func (s *splitter) hold(row []byte) { s.held = row }
+func (s *splitter) unreadLine(row []byte) { s.held = row }
 
-// isMarker reports whether a line begins with the marker and ends or goes on
-// with white space after it.
+// isMarker reports whether a line starts with the marker, followed by white space or nothing.
 func isMarker(row []byte, marker string) bool {
 	return len(row) >= len(marker) && string(row[:len(marker)]) == marker && (len(row) == len(marker) || isBlank(row[len(marker)]))
 }
 
 func isBlank(b byte) bool { return b == ' ' || b == '\t' || b == '\r' || b == '\n' }
 
-// holdsContent reports whether a line is more than white space, a comment, a
+// hasContent reports whether a line is more than white space, a comment, a
 // directive or a bare marker.
-func holdsContent(row []byte) bool {
+func hasContent(row []byte) bool {
 	if isMarker(row, "---") {
 		row = row[len("---"):]
 	}

@@ -6,15 +6,14 @@ import (
 	"io"
 )
 
-// Text is one document of a stream that has not been read yet: reading it is most
-// of the work, and can be done beside that of others.
+// Text is one unparsed document of a stream. Parsing is most of the work, and different Texts can be
+// parsed concurrently.
 type Text struct {
 	file, namespace string
-	piece
+	chunk
 }
 
-// NextText gives the next document of the stream, and io.EOF after the last. Who
-// uses it does not use All.
+// NextText returns the next document, or io.EOF after the last. Do not mix it with All.
 func (r *Reader) NextText() (Text, error) {
 	piece, err := r.split.next()
 	if errors.Is(err, io.EOF) {
@@ -23,17 +22,17 @@ func (r *Reader) NextText() (Text, error) {
 	if err != nil {
 		return Text{}, &Error{File: r.file, Index: 1, Line: piece.line, Err: fmt.Errorf("read: %w", err)}
 	}
-	return Text{file: r.file, namespace: r.namespace, piece: piece}, nil
+	return Text{file: r.file, namespace: r.namespace, chunk: piece}, nil
 }
 
-// Documents reads the objects of the text. They, and the error, count from 1: see
-// NumberError. With an error it gives those before it.
+// Documents parses the text. On failure it returns the objects before the error. Indexes count from
+// 1 within this text; see NumberError.
 func (t Text) Documents() ([]Document, error) {
-	p := &parsing{Text: t}
-	if t.glued { // it is read as it would be after the whole List
+	p := &textParser{Text: t}
+	if t.afterJSONList { // parse it as if the List before it had not been split off
 		t.text = append([]byte(`{"kind":"List"}`), t.text...)
 	}
-	found, at, err := values(t.text, t.line)
+	found, at, err := parseValues(t.text, t.line)
 	if err != nil {
 		return nil, &Error{File: t.file, Index: 1, Line: at, Err: err}
 	}
@@ -46,18 +45,19 @@ func (t Text) Documents() ([]Document, error) {
 		}
 	}
 	if t.envelope && len(p.found) > 0 {
-		return nil, p.found[0].fail(ErrNoList)
+		return nil, p.found[0].errorAt(ErrNoList)
 	}
 	return p.found, nil
 }
 
-// parsing is what has been read of a text so far.
-type parsing struct {
+// textParser collects the objects of one Text.
+type textParser struct {
 	Text
 	found []Document
 }
 
-// NumberError counts an error of Documents on from the objects before them in their file.
+// NumberError makes the Index of an error from Text.Documents relative to the file. before is the
+// number of objects in the file's earlier texts.
 func NumberError(err error, before int) error {
 	var where *Error
 	if errors.As(err, &where) {

@@ -13,47 +13,46 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
-// yamlOnce turns YAML into JSON, in which the last of each field counts that stands twice in
-// one object, as for kubectl. It gives the paths of those. A field beside the one that "<<"
-// merges takes its place and does not stand twice.
-func yamlOnce(text []byte) (once []byte, twice []string, err error) {
-	if once, err = bounded.YAMLToJSONStrict(text); err == nil {
-		return once, nil, nil
+// convertYAML converts YAML to JSON and returns the paths of duplicate keys. As in kubectl, the last
+// occurrence wins. A key that overrides one merged with "<<" is not a duplicate.
+func convertYAML(text []byte) (unique []byte, duplicates []string, err error) {
+	if unique, err = bounded.YAMLToJSONStrict(text); err == nil {
+		return unique, nil, nil
 	}
-	if once, err = bounded.YAMLToJSON(text); err != nil {
+	if unique, err = bounded.YAMLToJSON(text); err != nil {
 		return nil, nil, err
 	}
 	var root yaml.Node
 	if err := yaml.Unmarshal(text, &root); err != nil {
 		return nil, nil, err
 	}
-	return once, repeated(&root, ""), nil
+	return unique, duplicateKeys(&root, ""), nil
 }
 
-// repeated are the paths of the fields below a node that stand twice in one mapping.
-func repeated(node *yaml.Node, path string) (twice []string) {
+// duplicateKeys returns the paths of the duplicate mapping keys below a node.
+func duplicateKeys(node *yaml.Node, path string) (duplicates []string) {
 	seen := map[string]bool{}
 	for i, child := range node.Content {
 		switch {
 		case node.Kind == yaml.DocumentNode:
-			twice = repeated(child, "")
+			duplicates = duplicateKeys(child, "")
 		case node.Kind == yaml.SequenceNode:
-			twice = append(twice, repeated(child, fmt.Sprintf("%s[%d]", path, i))...)
+			duplicates = append(duplicates, duplicateKeys(child, fmt.Sprintf("%s[%d]", path, i))...)
 		case i%2 == 1:
 			name := node.Content[i-1].Value
 			at := strings.TrimPrefix(path+"."+name, ".")
 			if seen[name] {
-				twice = append(twice, at)
+				duplicates = append(duplicates, at)
 			}
 			seen[name] = true
-			twice = append(twice, repeated(child, at)...)
+			duplicates = append(duplicates, duplicateKeys(child, at)...)
 		}
 	}
-	return twice
+	return duplicates
 }
 
-// jsonOnce is yamlOnce for an object in JSON.
-func jsonOnce(text []byte) (once []byte, twice []string, err error) {
+// dedupeJSON removes duplicate fields from a JSON value, keeping the last, and returns their paths.
+func dedupeJSON(text []byte) (unique []byte, duplicates []string, err error) {
 	if jsontext.Value(text).IsValid() {
 		return text, nil, nil
 	}
@@ -65,15 +64,15 @@ func jsonOnce(text []byte) (once []byte, twice []string, err error) {
 	for _, each := range strict {
 		var field kjson.FieldError
 		if errors.As(each, &field) {
-			twice = append(twice, field.FieldPath())
+			duplicates = append(duplicates, field.FieldPath())
 		}
 	}
-	once, err = json.Marshal(content)
-	return once, twice, err
+	unique, err = json.Marshal(content)
+	return unique, duplicates, err
 }
 
-// within are those of the paths that lead into an item of a list.
-func within(item int, paths []string) (inside []string) {
+// pathsInItem returns the paths that lead into the given List item, relative to that item.
+func pathsInItem(item int, paths []string) (inside []string) {
 	for _, path := range paths {
 		if rest, ok := strings.CutPrefix(path, fmt.Sprintf("items[%d].", item)); ok {
 			inside = append(inside, rest)

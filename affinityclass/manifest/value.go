@@ -12,24 +12,23 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// value is one JSON value that is about to become objects.
-type value struct {
+// rawValue is a JSON value that holds an object or a List.
+type rawValue struct {
 	json  []byte
 	line  int
 	end   int                // its last line; 0 within a List
-	lines func() map[int]int // of the items of a List; nil within one: its own line serves
-	// What an item of a typed list leaves to the list.
+	lines func() map[int]int // returns the first line of each List item; nil within a List
+	// The type that an item inherits from a typed List.
 	apiVersion, kind string
-	twice            []string // paths of fields that stand twice
-	depth            int      // how many Lists it is in
+	duplicates       []string // paths of duplicate fields
+	depth            int      // number of enclosing Lists
 }
 
-// values reads a text that begins at a line as a row of JSON values if it is that, else as
-// one YAML document. A YAML flow mapping looks like JSON at first. With an error comes its
-// line.
-func values(text []byte, line int) (found []value, at int, err error) {
+// parseValues parses text as a sequence of JSON values or, failing that, as one YAML document. A YAML
+// flow mapping also starts with a brace. line is the first line of text, and at is the line of the error.
+func parseValues(text []byte, line int) (found []rawValue, at int, err error) {
 	if trimmed := bytes.TrimSpace(text); len(trimmed) > 0 && trimmed[0] == '{' {
-		found, at, err := jsonValues(text, line)
+		found, at, err := parseJSONValues(text, line)
 		if err == nil {
 			return found, 0, nil
 		}
@@ -37,21 +36,21 @@ func values(text []byte, line int) (found []value, at int, err error) {
 			return nil, at, err
 		}
 	}
-	converted, twice, err := yamlOnce(text)
+	converted, duplicates, err := convertYAML(text)
 	if err == nil {
-		err = leftOver(text)
+		err = checkTrailingContent(text)
 	}
 	if err != nil {
-		at, err = yamlError(err)
-		return nil, line + min(at, lastLine(text)), err // the parser may say one past the end
+		at, err = splitYAMLError(err)
+		return nil, line + min(at, lastLine(text)), err // the parser may report one line past the end
 	}
-	lines := func() map[int]int { return yamlLines(text, line) }
-	return []value{{json: converted, line: line + firstLine(text), end: line + lastLine(text), lines: lines, twice: twice}}, 0, nil
+	lines := func() map[int]int { return yamlItemLines(text, line) }
+	return []rawValue{{json: converted, line: line + firstLine(text), end: line + lastLine(text), lines: lines, duplicates: duplicates}}, 0, nil
 }
 
-// leftOver is an error where a text goes on after its first value, as by a row that is indented less
-// than the first: the converter reads no further, and says nothing.
-func leftOver(text []byte) error {
+// checkTrailingContent fails if text continues after its first value, for example with a line that is
+// indented less than the first. The YAML converter would silently ignore the rest.
+func checkTrailingContent(text []byte) error {
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	err := decoder.Decode(&yaml.Node{})
 	if err == nil {
@@ -63,10 +62,10 @@ func leftOver(text []byte) error {
 	return err
 }
 
-func jsonValues(text []byte, line int) (found []value, at int, err error) {
+func parseJSONValues(text []byte, line int) (found []rawValue, at int, err error) {
 	decoder := json.NewDecoder(bytes.NewReader(text))
 	for {
-		start := skip(text, int(decoder.InputOffset()))
+		start := skipSeparators(text, int(decoder.InputOffset()))
 		if start < len(text) && text[start] == '#' {
 			// A comment after a value: the text is YAML.
 			return nil, 0, errors.New("not JSON")
@@ -81,32 +80,32 @@ func jsonValues(text []byte, line int) (found []value, at int, err error) {
 			return found, at, err
 		}
 		end := at + bytes.Count(raw, []byte("\n"))
-		once, twice, err := jsonOnce(raw)
+		unique, duplicates, err := dedupeJSON(raw)
 		if err != nil {
 			return found, at, err
 		}
-		found = append(found, value{json: once, line: at, end: end, lines: func() map[int]int { return jsonLines(raw, at) }, twice: twice})
+		found = append(found, rawValue{json: unique, line: at, end: end, lines: func() map[int]int { return jsonItemLines(raw, at) }, duplicates: duplicates})
 	}
 }
 
-// skip gives the offset of the next value at or after the offset.
-func skip(text []byte, offset int) int {
+// skipSeparators returns the offset of the next value at or after offset.
+func skipSeparators(text []byte, offset int) int {
 	for offset < len(text) && bytes.IndexByte([]byte(" \t\r\n,"), text[offset]) >= 0 {
 		offset++
 	}
 	return offset
 }
 
-// lastLine is the last line that holds anything, from 0.
+// lastLine returns the index of the last non-blank line, from 0.
 func lastLine(text []byte) int {
 	return bytes.Count(bytes.TrimRight(text, " \t\r\n"), []byte("\n"))
 }
 
-// firstLine is the line of the first content, from 0.
+// firstLine returns the index of the first line with content, from 0.
 func firstLine(text []byte) int {
 	before := 0
 	for row := range bytes.Lines(text) {
-		if holdsContent(row) {
+		if hasContent(row) {
 			return before
 		}
 		before++
@@ -116,9 +115,9 @@ func firstLine(text []byte) int {
 
 var yamlLine = regexp.MustCompile(`^.*?yaml: (?:line (\d+): )?`)
 
-// yamlError takes the line, from 0, out of a message: it is the text's, not the
-// file's.
-func yamlError(err error) (int, error) {
+// splitYAMLError splits a YAML error into its line index, from 0, and its message. That line is
+// relative to the document, not the file.
+func splitYAMLError(err error) (int, error) {
 	match := yamlLine.FindStringSubmatch(err.Error())
 	if match == nil {
 		return 0, err
@@ -131,9 +130,9 @@ func yamlError(err error) (int, error) {
 	return line - 1, message
 }
 
-// yamlLines finds the lines of the items of a List in a text that begins at a line. It is
-// asked for Lists alone, since it reads the text once more.
-func yamlLines(text []byte, line int) map[int]int {
+// yamlItemLines returns the first line of each item of a YAML List that starts at line. It parses the
+// text again, so it is called only for Lists.
+func yamlItemLines(text []byte, line int) map[int]int {
 	var root yaml.Node
 	if yaml.Unmarshal(text, &root) != nil || len(root.Content) == 0 {
 		return nil
@@ -150,8 +149,8 @@ func yamlLines(text []byte, line int) map[int]int {
 	return lines
 }
 
-// jsonLines does the same for a JSON object that begins at the line.
-func jsonLines(object []byte, line int) map[int]int {
+// jsonItemLines is yamlItemLines for a JSON List.
+func jsonItemLines(object []byte, line int) map[int]int {
 	lines := map[int]int{}
 	items := newJSONItems(bytes.NewReader(object))
 	items.open()

@@ -11,9 +11,10 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// definition says of which chart the platform makes a release for a kind of application.
+// applicationDefinition holds the fields of a Cozystack ApplicationDefinition, which maps a kind of
+// application to a chart.
 // Source: the API types of Cozystack.
-type definition struct {
+type applicationDefinition struct {
 	Metadata struct {
 		Name string `json:"name"`
 	} `json:"metadata"`
@@ -31,14 +32,14 @@ type definition struct {
 	} `json:"spec"`
 }
 
-// definition finds that of a kind among what is known.
-func (p *Platform) definition(kind string) (*definition, error) {
+// findDefinition returns the ApplicationDefinition for a kind from the context documents, or nil.
+func (p *Platform) findDefinition(kind string) (*applicationDefinition, error) {
 	for i := range p.Input.Context {
 		document := &p.Input.Context[i]
 		if document.Object.GroupKind != check.ApplicationDefinition {
 			continue
 		}
-		found := &definition{}
+		found := &applicationDefinition{}
 		if err := json.Unmarshal(document.JSON, found); err != nil {
 			return nil, &manifest.Error{File: document.File, Index: document.Index, Line: document.Line, Err: err}
 		}
@@ -49,16 +50,17 @@ func (p *Platform) definition(kind string) (*definition, error) {
 	return nil, nil
 }
 
-// released is the HelmRelease that the platform makes of an application, or why there is
-// none to look at. Its chart is named by the source of it, or as the definition is.
-func (p *Platform) released(application *manifest.Document, parent string) (*manifest.Document, string, error) {
+// releaseForApplication returns the HelmRelease that Cozystack creates for an application, or the
+// reason why it cannot be built. The chart is looked up by its chartRef name, then by the name of the
+// definition.
+func (p *Platform) releaseForApplication(application *manifest.Document, parent string) (*manifest.Document, string, error) {
 	object := application.Object
-	d, err := p.definition(object.Kind)
+	d, err := p.findDefinition(object.Kind)
 	if err != nil || d == nil {
 		return nil, "the platform makes a HelmRelease of it; give the ApplicationDefinition of its kind with -f, and the folder of its chart with --charts", err
 	}
 	chart := d.Spec.Release.ChartRef.Name
-	if _, found := p.find(chart, "", parent); !found {
+	if _, found := p.findChart(chart, "", parent); !found {
 		chart = d.Metadata.Name
 	}
 	var content struct {

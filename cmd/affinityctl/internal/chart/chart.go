@@ -1,8 +1,8 @@
-// Package chart renders a Helm chart as the platform would for a release of a class,
-// and says where in its templates a rendered line came from.
+// Package chart renders a Helm chart the way Flux would for a release that has an AffinityClass, and
+// maps rendered lines back to the lines of the templates.
 //
-// It renders with Helm's own engine: hooks and subcharts included, lookups empty, no
-// cluster asked. It judges nothing; package check is given what it renders.
+// It uses Helm's own engine and includes hooks and subcharts. Template lookups are served by a
+// [Lookup]. Package check evaluates the rendered objects.
 package chart
 
 import (
@@ -21,28 +21,28 @@ import (
 	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
 )
 
-// Options are what a chart is rendered with.
+// Options control how a chart is rendered.
 type Options struct {
-	Dir       string   // a folder, or a package
-	Values    []string // files, a later one over an earlier one
-	Set       []string // key=value, over the files
+	Dir       string   // a chart directory or archive
+	Values    []string // values files; later ones take precedence
+	Set       []string // key=value pairs, which take precedence over the files
 	Release   string   // empty: the chart's name
 	Namespace string
-	// KubeVersion and APIVersions are what the cluster is said to be; without them it
-	// is Helm's newest and has the built-in ones.
+	// KubeVersion and APIVersions set .Capabilities. They default to Helm's newest Kubernetes
+	// version and its built-in APIs.
 	KubeVersion string
 	APIVersions []string
 
-	number int // tells charts apart that are installed more than once
+	number int // distinguishes several installations of one chart
 }
 
-// Chart is a chart with the values that a release would give it.
+// Chart is a loaded chart and the values of its release.
 type Chart struct {
 	options      Options
 	chart        *helmchart.Chart
-	values       map[string]any // of the release: what is merged over the chart's own
-	own          map[string]any // the same without the class; nil before a release gave them
-	lookup       Finder         // nil: nothing is found
+	values       map[string]any // the release's values, merged over the chart's defaults at render time
+	userValues   map[string]any // values without the class; nil until a release has been applied
+	lookup       Finder         // if nil, lookups find nothing
 	capabilities *common.Capabilities
 }
 
@@ -52,7 +52,7 @@ func Load(o Options) (*Chart, error) {
 	if err != nil {
 		return nil, fmt.Errorf("load chart %s: %w", o.Dir, err)
 	}
-	if err := complete(loaded); err != nil {
+	if err := checkInstallable(loaded); err != nil {
 		return nil, fmt.Errorf("load chart %s: %w", o.Dir, err)
 	}
 	if o.Release == "" {
@@ -71,8 +71,8 @@ func Load(o Options) (*Chart, error) {
 	return c, nil
 }
 
-// complete says what keeps a chart from being installed.
-func complete(c *helmchart.Chart) error {
+// checkInstallable rejects library charts and charts with missing dependencies.
+func checkInstallable(c *helmchart.Chart) error {
 	if c.Metadata.Type == "library" {
 		return errors.New("it is a library: check a chart that uses it")
 	}
@@ -97,7 +97,7 @@ func capabilities(o Options) (*common.Capabilities, error) {
 	return c, nil
 }
 
-// ClassNamed is the class that the values of the release name, if any.
+// ClassNamed returns the affinityClass value of the release, or "" if it is not set.
 func (c *Chart) ClassNamed() (string, error) {
 	switch named := c.values["affinityClass"].(type) {
 	case nil:
@@ -109,39 +109,39 @@ func (c *Chart) ClassNamed() (string, error) {
 	}
 }
 
-// Template is a file of the chart and what it renders.
+// Template is one file of the chart and its rendered text.
 type Template struct {
-	File string // as it can be opened, unless the chart or a subchart is a package
+	File string // path on disk, unless the chart or subchart is an archive
 	Text string
-	Sub  bool // it is a subchart's
+	Sub  bool // the file belongs to a subchart
 	name string
 }
 
-// Render renders every template, in the order of their names, and gives with them
-// the files of crds/. An error names file and line.
+// Render returns the files of crds/, followed by the rendered templates sorted by name. An error
+// names the file and line.
 func (c *Chart) Render() ([]Template, error) {
 	if wanted := c.chart.Metadata.KubeVersion; wanted != "" && !chartutil.IsCompatibleRange(wanted, c.capabilities.KubeVersion.String()) {
 		return nil, fmt.Errorf("chart %s wants Kubernetes %s and would get %s; say --kube-version", c.options.Dir, wanted, c.capabilities.KubeVersion.Version)
 	}
 	rendered, err := c.render(nil)
-	if err != nil && c.refusesClass() {
-		return nil, &closedSchema{c, err}
+	if err != nil && c.schemaRejectsClass() {
+		return nil, &closedSchemaError{c, err}
 	}
 	if err != nil {
 		return nil, err
 	}
 	var templates []Template
 	for _, crd := range c.chart.CRDObjects() {
-		templates = append(templates, Template{File: c.file(path.Join(c.chart.Name(), crd.Name)), Text: string(crd.File.Data), name: crd.Filename})
+		templates = append(templates, Template{File: c.filePath(path.Join(c.chart.Name(), crd.Name)), Text: string(crd.File.Data), name: crd.Filename})
 	}
 	for _, name := range sortedNames(rendered) {
 		sub := strings.Contains(strings.TrimPrefix(name, c.chart.Name()+"/"), "charts/")
-		templates = append(templates, Template{File: c.file(name), Text: separated(rendered[name]), Sub: sub, name: name})
+		templates = append(templates, Template{File: c.filePath(name), Text: normalizeSeparators(rendered[name]), Sub: sub, name: name})
 	}
 	return templates, nil
 }
 
-// sortedNames are the names of what holds objects: notes are for people.
+// sortedNames returns the names of the non-empty rendered files, except NOTES.txt.
 func sortedNames(rendered map[string]string) []string {
 	var names []string
 	for name, text := range rendered {
@@ -153,27 +153,27 @@ func sortedNames(rendered map[string]string) []string {
 	return names
 }
 
-// file is the path of what Helm calls by the name of the chart and its path there. Behind
-// it stands the number of the installation, until its lines are traced.
-func (c *Chart) file(name string) string {
+// filePath converts Helm's template name to a path on disk. For a nested release it appends the
+// installation number, which Trace removes.
+func (c *Chart) filePath(name string) string {
 	path := filepath.Join(c.options.Dir, filepath.FromSlash(strings.TrimPrefix(name, c.chart.Name()+"/")))
 	if c.options.number > 0 {
-		path += numbered + strconv.Itoa(c.options.number)
+		path += installNumberSeparator + strconv.Itoa(c.options.number)
 	}
 	return path
 }
 
-const numbered = "\x00"
+const installNumberSeparator = "\x00"
 
-// plain is a file without the number of an installation.
-func plain(file string) string {
-	file, _, _ = strings.Cut(file, numbered)
+// stripInstallNumber undoes the suffix that filePath adds.
+func stripInstallNumber(file string) string {
+	file, _, _ = strings.Cut(file, installNumberSeparator)
 	return file
 }
 
-// renderValues are the values as templates see them.
+// renderValues returns the top-level object that templates see.
 func (c *Chart) renderValues(of *helmchart.Chart) (common.Values, error) {
-	values := clone(c.values)
+	values := cloneValues(c.values)
 	if err := chartutil.ProcessDependencies(of, values); err != nil {
 		return nil, fmt.Errorf("chart %s: dependencies: %w", c.options.Dir, err)
 	}

@@ -17,27 +17,27 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// SchemaClosed is the reason of a result about a chart whose schema refuses the values in
-// which it is given its class: no release of it can be installed so.
+// SchemaClosed is the reason reported for a chart whose values schema rejects the delivered class,
+// so that the release cannot be installed.
 const SchemaClosed review.Reason = "SchemaClosed"
 
-// closedSchema is the schema's refusal of what the platform adds to the values.
-type closedSchema struct {
+// closedSchemaError means that the values schema rejected the delivered class.
+type closedSchemaError struct {
 	chart *Chart
 	err   error
 }
 
-func (c *closedSchema) Error() string { return c.err.Error() }
+func (c *closedSchemaError) Error() string { return c.err.Error() }
 
-// refusesClass says whether the chart takes the values that its user gives, and not those
-// with the class.
-func (c *Chart) refusesClass() bool {
+// schemaRejectsClass reports whether the user's values pass the schema but the values with the class
+// do not.
+func (c *Chart) schemaRejectsClass() bool {
 	fresh, err := loader.Load(c.options.Dir)
-	if err != nil || c.own == nil {
+	if err != nil || c.userValues == nil {
 		return false
 	}
 	without, again := *c, *c
-	without.values = c.own
+	without.values = c.userValues
 	if _, err = without.renderValues(fresh); err != nil {
 		return false
 	}
@@ -47,11 +47,11 @@ func (c *Chart) refusesClass() bool {
 	return err != nil
 }
 
-var refused = regexp.MustCompile(`(?m)^\s*- at .*$`)
+var schemaViolation = regexp.MustCompile(`(?m)^\s*- at .*$`)
 
-func (c *closedSchema) result(release *manifest.Document) check.Result {
+func (c *closedSchemaError) result(release *manifest.Document) check.Result {
 	file, line := c.chart.schemaLine()
-	said := strings.TrimPrefix(strings.TrimSpace(refused.FindString(c.err.Error())), "- ")
+	said := strings.TrimPrefix(strings.TrimSpace(schemaViolation.FindString(c.err.Error())), "- ")
 	object := audit.Object{APIVersion: release.APIVersion, Kind: release.Object.Kind, Namespace: release.Object.Namespace, Name: release.Object.Name}
 	return check.Result{
 		Object: object, Verdict: review.Denied, Reason: SchemaClosed, Violations: []affinityclass.Violation{},
@@ -63,12 +63,12 @@ func (c *closedSchema) result(release *manifest.Document) check.Result {
 	}
 }
 
-// schemaLine is where the schema forbids what it does not know.
+// schemaLine returns the position of the schema's first "additionalProperties": false.
 func (c *Chart) schemaLine() (file string, line int) {
 	file = filepath.Join(c.options.Dir, "values.schema.json")
 	text, err := os.ReadFile(file)
 	if err != nil {
-		return file, 1 // the chart is a package
+		return file, 1 // the chart is an archive
 	}
 	before, _, found := strings.Cut(string(text), `"additionalProperties": false`)
 	if !found {

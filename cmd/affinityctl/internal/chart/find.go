@@ -9,10 +9,10 @@ import (
 	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
 )
 
-// find is the folder or package of a chart: the one that is given for its name, else one of
-// this name in the folders given, else beside the chart that deploys it. Of packages it is the
-// newest of the version that is asked for.
-func (p *Platform) find(name, version, parent string) (string, bool) {
+// findChart returns the directory or archive of a chart. It tries a NAME=DIR entry of p.Charts, then
+// the other directories of p.Charts, then the parent chart's directory and the one that contains it.
+// Among archives it picks the newest that matches version.
+func (p *Platform) findChart(name, version, parent string) (string, bool) {
 	if name == "" {
 		return "", false
 	}
@@ -27,11 +27,11 @@ func (p *Platform) find(name, version, parent string) (string, bool) {
 		}
 	}
 	for _, folder := range append(folders, parent, filepath.Dir(parent)) {
-		for _, candidate := range []string{filepath.Join(folder, filepath.FromSlash(name)), filepath.Join(folder, base(name))} {
+		for _, candidate := range []string{filepath.Join(folder, filepath.FromSlash(name)), filepath.Join(folder, chartBaseName(name))} {
 			if _, err := os.Stat(filepath.Join(candidate, "Chart.yaml")); err == nil {
 				return candidate, true
 			}
-			if found := newest(candidate, base(name), version); found != "" {
+			if found := newestArchive(candidate, chartBaseName(name), version); found != "" {
 				return found, true
 			}
 		}
@@ -39,9 +39,9 @@ func (p *Platform) find(name, version, parent string) (string, bool) {
 	return "", false
 }
 
-// newest is the package of the chart with the highest version in the range; empty for none.
-func newest(prefix, name, wanted string) (found string) {
-	packages, _ := filepath.Glob(prefix + "*.tgz") // a pattern that is none finds none
+// newestArchive returns the chart's archive with the highest version in the range, or "".
+func newestArchive(prefix, name, wanted string) (found string) {
+	packages, _ := filepath.Glob(prefix + "*.tgz") // an invalid pattern matches nothing
 	best := ""
 	for _, file := range packages {
 		c, err := loader.Load(file)

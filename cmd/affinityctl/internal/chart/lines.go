@@ -8,15 +8,15 @@ import (
 	"text/template/parse"
 )
 
-// Lines says from which lines of a template's file the lines come that it renders.
-// The zero value knows nothing: everything is from the whole file.
+// Lines maps the rendered lines of a template to its source lines. The zero value maps every line to
+// the whole file.
 type Lines struct {
-	of    []int // by rendered line, from 0
-	total int   // of the file
+	of    []int // source line for each rendered line, indexed from 0
+	total int   // number of source lines
 }
 
-// Region is the first and the last line of the file from which a region of rendered
-// lines came, all counted from 1.
+// Region returns the first and last source line that produced a range of rendered lines. All lines
+// count from 1.
 func (l *Lines) Region(from, to int) (first, last int) {
 	first, last = 0, 0
 	for line := from; line <= to && line <= len(l.of); line++ {
@@ -33,10 +33,9 @@ func (l *Lines) Region(from, to int) (first, last int) {
 	return first, last
 }
 
-// Lines renders the chart once more, with marks in the text of the templates, and
-// reads off them where each line came from. A template whose marked rendering has
-// another number of lines, because it draws random text or counts what it renders,
-// is left out: nothing is known of it.
+// Lines returns the line mapping of each template, by file. It renders the chart again with line
+// markers inserted into the templates. A template gets no mapping if that changes its number of
+// lines, for example because it generates random text or measures its own output.
 func (c *Chart) Lines(templates []Template) map[string]*Lines {
 	totals := map[string]int{}
 	marked, err := c.render(func(name, source string) string {
@@ -47,15 +46,15 @@ func (c *Chart) Lines(templates []Template) map[string]*Lines {
 	for _, t := range templates {
 		lines := &Lines{total: totals[t.name]}
 		if err == nil {
-			lines.of = readMarks(separated(marked[t.name]), strings.Count(t.Text, "\n"))
+			lines.of = readMarks(normalizeSeparators(marked[t.name]), strings.Count(t.Text, "\n"))
 		}
 		found[t.File] = lines
 	}
 	return found
 }
 
-// A mark stands for a line of the source. Its characters are for private use, and
-// no template has them.
+// A marker is a source line number between two Unicode private-use characters, which templates do
+// not contain.
 const (
 	markOpen  = "\ue0f0"
 	markClose = "\ue0f1"
@@ -65,9 +64,8 @@ var mark = regexp.MustCompile(markOpen + `(\d+)` + markClose)
 
 func markOf(line int) string { return fmt.Sprintf("%s%d%s", markOpen, line, markClose) }
 
-// readMarks gives the source of each line; nil when there are not as many as in the
-// text without marks. A line without a mark belongs to the last one: more than one
-// line came of it.
+// readMarks returns the source line of each rendered line, or nil if the text does not have the
+// expected number of newlines. A line without a marker belongs to the previous marker.
 func readMarks(text string, newlines int) []int {
 	if strings.Count(text, "\n") != newlines {
 		return nil
@@ -78,7 +76,7 @@ func readMarks(text string, newlines int) []int {
 		marks := mark.FindAllStringSubmatch(line, -1)
 		source := current
 		for i, m := range marks {
-			current, _ = strconv.Atoi(m[1]) // digits, by the expression
+			current, _ = strconv.Atoi(m[1]) // the pattern matches only digits
 			if i == 0 || source == 0 {
 				source = current
 			}
@@ -88,8 +86,8 @@ func readMarks(text string, newlines int) []int {
 	return of
 }
 
-// withMarks is the source with a mark at each piece of text and each action; the
-// source itself when it does not parse.
+// withMarks inserts a marker before each line of text and each action. It returns a source that does
+// not parse unchanged.
 func withMarks(source string) string {
 	tree := parse.New("template")
 	tree.Mode = parse.SkipFuncCheck
@@ -98,7 +96,7 @@ func withMarks(source string) string {
 		return source
 	}
 	m := &marker{source: source}
-	m.list(tree.Root)
+	m.markList(tree.Root)
 	var b strings.Builder
 	for name, other := range trees {
 		if other != tree {
@@ -108,14 +106,14 @@ func withMarks(source string) string {
 	return b.String() + tree.Root.String()
 }
 
-// marker puts marks into a parsed template.
+// marker inserts line markers into a parsed template.
 type marker struct{ source string }
 
-// line is the line of a position in the source, from 1.
-func (m *marker) line(at parse.Pos) int { return 1 + strings.Count(m.source[:int(at)], "\n") }
+// lineAt returns the source line of a position, from 1.
+func (m *marker) lineAt(at parse.Pos) int { return 1 + strings.Count(m.source[:int(at)], "\n") }
 
-// list marks the nodes of a list and, in front of each action, its line.
-func (m *marker) list(list *parse.ListNode) {
+// markList marks the text nodes of a list and inserts a marker before each action.
+func (m *marker) markList(list *parse.ListNode) {
 	if list == nil {
 		return
 	}
@@ -123,29 +121,29 @@ func (m *marker) list(list *parse.ListNode) {
 	for _, node := range list.Nodes {
 		switch node := node.(type) {
 		case *parse.TextNode:
-			node.Text = []byte(m.text(node))
+			node.Text = []byte(m.markText(node))
 		case *parse.IfNode:
-			m.branch(&node.BranchNode)
+			m.markBranch(&node.BranchNode)
 		case *parse.RangeNode:
-			m.branch(&node.BranchNode)
+			m.markBranch(&node.BranchNode)
 		case *parse.WithNode:
-			m.branch(&node.BranchNode)
+			m.markBranch(&node.BranchNode)
 		case *parse.ActionNode, *parse.TemplateNode:
-			nodes = append(nodes, &parse.TextNode{NodeType: parse.NodeText, Text: []byte(markOf(m.line(node.Position())))})
+			nodes = append(nodes, &parse.TextNode{NodeType: parse.NodeText, Text: []byte(markOf(m.lineAt(node.Position())))})
 		}
 		nodes = append(nodes, node)
 	}
 	list.Nodes = nodes
 }
 
-func (m *marker) branch(branch *parse.BranchNode) {
-	m.list(branch.List)
-	m.list(branch.ElseList)
+func (m *marker) markBranch(branch *parse.BranchNode) {
+	m.markList(branch.List)
+	m.markList(branch.ElseList)
 }
 
-// text is the text with the line at its start, and at that of each further line.
-func (m *marker) text(node *parse.TextNode) string {
-	line := m.line(node.Pos)
+// markText returns the node's text with a marker at the start of each line.
+func (m *marker) markText(node *parse.TextNode) string {
+	line := m.lineAt(node.Pos)
 	var b strings.Builder
 	for i, piece := range strings.SplitAfter(string(node.Text), "\n") {
 		if piece != "" {

@@ -26,25 +26,25 @@ func TestReadMarks(t *testing.T) {
 	}
 }
 
-func TestDocumentsAreCutApartWhereHelmWould(t *testing.T) {
+func TestNormalizeSeparators(t *testing.T) {
 	for text, want := range map[string]string{
 		"a: 1\n---b: 2\n": "a: 1\n---\nb: 2\n", "---  b: 2": "---\nb: 2", "---# why\nb: 2": "---\n# why\nb: 2",
 		"--- # why\nb: 2": "--- # why\nb: 2", "---\nb: 2": "---\nb: 2", "a: |\n  x\n-----\n": "a: |\n  x\n-----\n",
 	} {
-		if got := separated(text); got != want {
+		if got := normalizeSeparators(text); got != want {
 			t.Errorf("%q became %q", text, got)
 		}
 	}
 }
 
-func TestARegionOfWhichNothingIsKnownIsTheWholeFile(t *testing.T) {
+func TestRegion_UnknownLinesMapToWholeFile(t *testing.T) {
 	lines := Lines{total: 7}
 	if first, last := lines.Region(40, 50); first != 1 || last != 7 {
 		t.Errorf("got %d-%d", first, last)
 	}
 }
 
-func TestMarksChangeNothingElse(t *testing.T) {
+func TestWithMarks_PreservesTemplate(t *testing.T) {
 	for _, source := range []string{
 		"a: {{ .b }}\n{{- if .c }}\nd: 1\n{{- else if .e }}\nf: 2\n{{- end }}\n",
 		"{{ range $i, $x := .y }}{{ $i }}: {{ $x | quote }}\n{{ else }}none{{ end }}",

@@ -13,30 +13,30 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// Finder finds an object, or lists those of a namespace where the name is empty; empty
-// for none. It is what Helm's templates call lookup.
+// Finder implements Helm's lookup function. It returns one object, or a list if name is empty. The
+// result is an empty map if nothing matches.
 type Finder func(apiVersion, kind, namespace, name string) (map[string]any, error)
 
-// Lookup answers the lookups of templates, and remembers what nobody could answer.
+// Lookup serves template lookups from a cluster or from given objects, and records the lookups that
+// it could not answer.
 type Lookup struct {
-	// Known says that the objects given are all that there are: what is not among them is
-	// not there.
+	// Known is true if the given objects are complete, so that any other object does not exist.
 	Known bool
-	// Cluster is asked before the objects; nil for none.
+	// Cluster, if set, is queried before the given objects.
 	Cluster Finder
-	// Failed is why the cluster did not answer; nil when it did.
+	// Failed is the error of the last cluster query, if it failed.
 	Failed error
 
 	objects []manifest.Document
 	unknown []audit.Object
 }
 
-// Give adds objects that lookups find.
+// Give adds objects for lookups to find.
 func (l *Lookup) Give(documents []manifest.Document) { l.objects = append(l.objects, documents...) }
 
-// add adds what of a chart's objects the releases that it deploys may take values from, and
-// gives it.
-func (l *Lookup) add(documents []manifest.Document) []manifest.Document {
+// addValuesSources adds the ConfigMaps and Secrets among a chart's objects and returns them. Nested
+// releases may refer to them in spec.valuesFrom.
+func (l *Lookup) addValuesSources(documents []manifest.Document) []manifest.Document {
 	var added []manifest.Document
 	for i := range documents {
 		if kind := documents[i].Object.Kind; kind == "ConfigMap" || kind == "Secret" {
@@ -47,8 +47,8 @@ func (l *Lookup) add(documents []manifest.Document) []manifest.Document {
 	return added
 }
 
-// function is the lookup of templates.
-func (l *Lookup) function() Finder {
+// templateFunc returns the lookup function for templates.
+func (l *Lookup) templateFunc() Finder {
 	return func(apiVersion, kind, namespace, name string) (map[string]any, error) {
 		found, err := l.find(apiVersion, kind, namespace, name)
 		if asked := (audit.Object{APIVersion: apiVersion, Kind: kind, Namespace: namespace, Name: name}); err == nil &&
@@ -86,8 +86,8 @@ func (l *Lookup) find(apiVersion, kind, namespace, name string) (map[string]any,
 	return map[string]any{"apiVersion": apiVersion, "kind": kind + "List", "items": items}, nil
 }
 
-// text is what a reference to values leads to.
-func (l *Lookup) text(from *reference, namespace string) (text string, found bool, err error) {
+// readValuesSource returns the text that a spec.valuesFrom entry refers to.
+func (l *Lookup) readValuesSource(from *valuesReference, namespace string) (text string, found bool, err error) {
 	object, err := l.find("v1", from.Kind, namespace, from.Name)
 	if err != nil {
 		return "", false, fmt.Errorf("read %s %s/%s: %w", from.Kind, namespace, from.Name, err)
@@ -110,7 +110,7 @@ func (l *Lookup) text(from *reference, namespace string) (text string, found boo
 	return "", false, nil
 }
 
-// unanswered are the lookups that came back empty because nobody could say.
+// unanswered returns a NotChecked result for each lookup that had no data source.
 func (l *Lookup) unanswered(dir string) []check.Result {
 	var results []check.Result
 	for _, object := range l.unknown {
@@ -123,9 +123,8 @@ func (l *Lookup) unanswered(dir string) []check.Result {
 	return results
 }
 
-// blamed is why a chart could not be rendered, with the lookups since the first of which
-// nobody could say what they would have found: it may lie in these.
-func (l *Lookup) blamed(err error, first int) error {
+// explainRenderError adds to err the unanswered lookups from index first on, since they may be its cause.
+func (l *Lookup) explainRenderError(err error, first int) error {
 	if len(l.unknown) <= first {
 		return err
 	}

@@ -9,9 +9,9 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 )
 
-// Trace gives the results about what the chart rendered their place in its templates
-// and, where a Pod does not keep the class, how the chart can. The chart is rendered
-// once more for it, if there is anything to say.
+// Trace rewrites the source positions of this chart's results from rendered lines to template lines.
+// For each result with violations it also sets a hint on how to fix the chart. It renders the chart
+// once more.
 func (c *Chart) Trace(templates []Template, results []check.Result) {
 	lines := c.Lines(templates)
 	for i := range results {
@@ -23,30 +23,30 @@ func (c *Chart) Trace(templates []Template, results []check.Result) {
 		t := &templates[at]
 		found := region{from: r.Source.Line, to: max(r.Source.Line, r.Source.End)}
 		if len(r.Violations) > 0 {
-			found = t.locate(found.from, found.to, narrowest(r))
+			found = t.locate(found.from, found.to, includePath(r))
 		}
 		r.Source.Line, r.Source.End = lines[t.File].Region(found.from, found.to)
 		if len(r.Violations) > 0 {
-			found.fields = append(found.fields, c.unrendered(t, r.Source.Line, found)...)
-			r.Mend = c.mend(t, r, found)
+			found.fields = append(found.fields, c.sourceSchedulingFields(t, r.Source.Line, found)...)
+			r.Mend = c.fixHint(t, r, found)
 		}
-		r.Source.File = plain(t.File)
+		r.Source.File = stripInstallNumber(t.File)
 	}
 }
 
-// narrowest is the path of the value that a chart would include something in.
-func narrowest(r *check.Result) string {
+// includePath returns the path of the object in which the chart should include a helper.
+func includePath(r *check.Result) string {
 	switch {
 	case r.Place == nil:
 		return "spec"
 	case r.Place.Custom:
-		return parent(r.Violations[0].Field)
+		return enclosingPath(r.Violations[0].Field)
 	default:
 		return r.Place.Path + ".spec"
 	}
 }
 
-func parent(path string) string {
+func enclosingPath(path string) string {
 	path = strings.TrimSuffix(path, ".nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution")
 	if at := strings.LastIndex(path, "."); at >= 0 && strings.HasSuffix(path, ".nodeSelector") {
 		path = path[:at]
@@ -54,51 +54,50 @@ func parent(path string) string {
 	return path
 }
 
-// mend says what to include where. It names the root context $, which is right
-// inside of range and with too. Where the class is delivered otherwise, there is nothing
-// that could be included.
-func (c *Chart) mend(t *Template, r *check.Result, found region) string {
+// fixHint tells the user how to fix a violation. Suggested includes use $ as the root context, which
+// also works inside range and with. An include helps only if the class is delivered as _scheduling.
+func (c *Chart) fixHint(t *Template, r *check.Result, found region) string {
 	if c.values[delivery.SchedulingKey] == nil {
-		return fmt.Sprintf("in %s, render a value that the class is delivered to; affinityctl deliver --chart %s proposes how to deliver it", narrowest(r), c.options.Dir)
+		return fmt.Sprintf("in %s, render a value that the class is delivered to; affinityctl deliver --chart %s proposes how to deliver it", includePath(r), c.options.Dir)
 	}
 	if t.Sub {
 		return "a subchart is not given the class: deploy it by a HelmRelease of its own, or hand the class on in its values"
 	}
-	text := c.dependency() + c.include(r, found)
-	if c.dependency() != "" && found.chooses() {
+	text := c.dependencyHint() + c.includeHint(r, found)
+	if c.dependencyHint() != "" && found.hasSchedulingFields() {
 		text += fmt.Sprintf("; or leave the templates as they are, and have the class delivered to the chart's own values: affinityctl deliver --chart %s", c.options.Dir)
 	}
 	return text
 }
 
-func (c *Chart) include(r *check.Result, found region) string {
-	where := narrowest(r)
+func (c *Chart) includeHint(r *check.Result, found region) string {
+	where := includePath(r)
 	indent := found.indent + 2*found.missing
 	if r.Place == nil || !r.Place.Custom {
-		return podSpecIn(where, indent, found)
+		return podSpecHint(where, indent, found)
 	}
-	selector, affinity := r.Place.NodeSelector, parent(r.Place.NodeAffinity)
+	selector, affinity := r.Place.NodeSelector, enclosingPath(r.Place.NodeAffinity)
 	switch {
-	case selector == affinity: // nothing can be given
+	case selector == affinity: // the resource has no scheduling fields
 		return fmt.Sprintf("nothing can be included for these Pods: set %s, see docs/charts.md", selector)
-	case parent(selector)+".affinity" == affinity:
-		return podSpecIn(parent(selector), indent, found)
-	case parent(selector) == affinity && strings.HasSuffix(selector, ".nodeSelector"):
+	case enclosingPath(selector)+".affinity" == affinity:
+		return podSpecHint(enclosingPath(selector), indent, found)
+	case enclosingPath(selector) == affinity && strings.HasSuffix(selector, ".nodeSelector"):
 		return fmt.Sprintf(`in %s, {{- include "cozy-lib.scheduling.nodeSelector" $ | nindent %d }}; a class with terms wants "cozy-lib.scheduling.nodeAffinity" there`, affinity, indent)
 	default:
 		return fmt.Sprintf(`in %s, {{- include "cozy-lib.scheduling.nodeAffinity" $ | nindent %d }}`, affinity, indent)
 	}
 }
 
-func podSpecIn(where string, indent int, found region) string {
-	if found.chooses() {
+func podSpecHint(where string, indent int, found region) string {
+	if found.hasSchedulingFields() {
 		return fmt.Sprintf(`in %s, in place of nodeSelector, affinity and tolerations, {{- include "cozy-lib.scheduling.merge" (list $ $.Values.placement) | nindent %d }}, with the chart's own in placement`, where, indent)
 	}
 	return fmt.Sprintf(`in %s, {{- include "cozy-lib.scheduling.podSpec" $ | nindent %d }}`, where, indent)
 }
 
-// dependency says that the chart has no helper yet.
-func (c *Chart) dependency() string {
+// dependencyHint returns the advice to add cozy-lib, or "" if the chart already depends on it.
+func (c *Chart) dependencyHint() string {
 	for _, d := range c.chart.Dependencies() {
 		if d.Name() == "cozy-lib" {
 			return ""

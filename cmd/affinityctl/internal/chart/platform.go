@@ -12,18 +12,18 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Platform installs charts as a platform would: each from a HelmRelease that admission
-// has completed, with the labels of that on every object, and the releases that a chart
-// deploys after it.
+// Platform simulates installing charts with Flux. Each HelmRelease is first mutated as admission would
+// mutate it. Each rendered object gets the release's Flux labels, and nested releases are installed
+// recursively.
 type Platform struct {
-	Input  check.Input    // what is known of classes, Tenants and releases
-	Charts []string       // folders of charts by name, or NAME=DIR for one chart
-	Values map[string]any // of the platform, below those of every release
+	Input  check.Input    // classes, Tenants and releases
+	Charts []string       // directories that contain charts, or NAME=DIR for one chart
+	Values map[string]any // platform values, which every release's values override
 	Lookup *Lookup
 
 	rendered []rendered
 	items    []check.Item
-	results  []check.Result // what is found beside the objects
+	results  []check.Result // results that are not about a rendered object
 }
 
 type rendered struct {
@@ -31,7 +31,7 @@ type rendered struct {
 	templates []Template
 }
 
-// Check installs the chart by the release, and judges all that comes of it.
+// Check installs the chart with the release and evaluates all resulting objects.
 func (p *Platform) Check(ctx context.Context, c *Chart, release *manifest.Document) (*check.Report, error) {
 	verdict, err := p.Input.Admit(ctx, release)
 	if err != nil {
@@ -52,7 +52,7 @@ func (p *Platform) Check(ctx context.Context, c *Chart, release *manifest.Docume
 	in.Items = append(slices.Clone(in.Items), p.items...)
 	report, err := check.Run(ctx, in)
 	if err != nil {
-		return nil, p.traced(err)
+		return nil, p.withTemplateLine(err)
 	}
 	for i := range p.rendered {
 		p.rendered[i].chart.Trace(p.rendered[i].templates, report.Results)
@@ -62,39 +62,39 @@ func (p *Platform) Check(ctx context.Context, c *Chart, release *manifest.Docume
 	return report, nil
 }
 
-// install renders the chart with what the release gives it, and takes in every object. Above
-// are the folders of the charts that it is a part of.
-func (p *Platform) install(ctx context.Context, c *Chart, release *manifest.Document, above []string) error {
+// install renders the chart with the release's values and adds each object. ancestors are the
+// directories of the charts that deploy this one.
+func (p *Platform) install(ctx context.Context, c *Chart, release *manifest.Document, ancestors []string) error {
 	spec, err := readSpec(release)
 	if err != nil {
 		return err
 	}
-	if err := p.compose(c, spec, release.Object.Namespace); err != nil {
+	if err := p.mergeValues(c, spec, release.Object.Namespace); err != nil {
 		return err
 	}
-	c.options.number, c.lookup = len(p.rendered), p.Lookup.function()
+	c.options.number, c.lookup = len(p.rendered), p.Lookup.templateFunc()
 	asked := len(p.Lookup.unknown)
 	templates, err := c.Render()
-	if closed := (*closedSchema)(nil); errors.As(err, &closed) {
+	if closed := (*closedSchemaError)(nil); errors.As(err, &closed) {
 		p.results = append(p.results, closed.result(release))
 		return nil
 	}
 	if err != nil {
-		return p.Lookup.blamed(err, asked)
+		return p.Lookup.explainRenderError(err, asked)
 	}
 	p.rendered = append(p.rendered, rendered{c, templates})
-	documents, err := p.objects(c, templates, release, spec)
+	documents, err := p.renderedObjects(c, templates, release, spec)
 	if err != nil {
-		return p.traced(err)
+		return p.withTemplateLine(err)
 	}
 	if err := p.Input.Kinds.Define(documents); err != nil {
-		return p.traced(err)
+		return p.withTemplateLine(err)
 	}
-	p.Input.Context = append(slices.Clone(p.Input.Context), p.Lookup.add(documents)...)
+	p.Input.Context = append(slices.Clone(p.Input.Context), p.Lookup.addValuesSources(documents)...)
 	for i := range documents {
 		at := len(p.items)
-		if err := p.take(ctx, &documents[i], append(above, c.options.Dir)); err != nil {
-			return p.traced(err)
+		if err := p.addObject(ctx, &documents[i], append(ancestors, c.options.Dir)); err != nil {
+			return p.withTemplateLine(err)
 		}
 		if twice := documents[i].Twice; len(twice) > 0 {
 			p.items[at].Unchecked(twice[0] + " stands twice, for which Flux's helm-controller refuses the chart (mapping key already defined)")
@@ -103,8 +103,8 @@ func (p *Platform) install(ctx context.Context, c *Chart, release *manifest.Docu
 	return nil
 }
 
-// objects are those of the templates, as they are applied for the release.
-func (p *Platform) objects(c *Chart, templates []Template, release *manifest.Document, spec *releaseSpec) ([]manifest.Document, error) {
+// renderedObjects parses the templates and applies the release's post renderers and Flux labels.
+func (p *Platform) renderedObjects(c *Chart, templates []Template, release *manifest.Document, spec *releaseSpec) ([]manifest.Document, error) {
 	var all []manifest.Document
 	for i := range templates {
 		documents, err := manifest.Read(templates[i].File, strings.NewReader(templates[i].Text), manifest.DefaultNamespace(c.options.Namespace))
@@ -112,9 +112,9 @@ func (p *Platform) objects(c *Chart, templates []Template, release *manifest.Doc
 			return nil, err
 		}
 		for d := range documents {
-			document, err := postRendered(&documents[d], spec.PostRenderers, c.options.Namespace)
+			document, err := applyPostRenderers(&documents[d], spec.PostRenderers, c.options.Namespace)
 			if err == nil {
-				document, err = labelled(document, release.Object)
+				document, err = withFluxLabels(document, release.Object)
 			}
 			if err != nil {
 				return nil, &manifest.Error{File: documents[d].File, Index: documents[d].Index, Line: documents[d].Line, Err: err}
@@ -125,10 +125,10 @@ func (p *Platform) objects(c *Chart, templates []Template, release *manifest.Doc
 	return all, nil
 }
 
-// take takes in an object and, if it is a release, what comes of that.
-func (p *Platform) take(ctx context.Context, document *manifest.Document, above []string) error {
+// addObject adds an object for evaluation. For a HelmRelease it also installs the chart.
+func (p *Platform) addObject(ctx context.Context, document *manifest.Document, ancestors []string) error {
 	if document.Object.GroupKind != lineage.HelmRelease {
-		return p.takeOther(ctx, document, above)
+		return p.addNonRelease(ctx, document, ancestors)
 	}
 	verdict, err := p.Input.Admit(ctx, document)
 	if err != nil {
@@ -143,21 +143,22 @@ func (p *Platform) take(ctx context.Context, document *manifest.Document, above 
 	if !verdict.Admits() {
 		return nil
 	}
-	why, err := p.child(ctx, document, above)
+	why, err := p.installChild(ctx, document, ancestors)
 	if why != "" {
 		p.items[at].Unchecked(why)
 	}
 	return err
 }
 
-// takeOther takes in an object that is no release. Of an application the platform makes one.
-func (p *Platform) takeOther(ctx context.Context, document *manifest.Document, above []string) error {
+// addNonRelease adds an object that is not a HelmRelease. For a Cozystack application it also adds the
+// release that Cozystack would create.
+func (p *Platform) addNonRelease(ctx context.Context, document *manifest.Document, ancestors []string) error {
 	item, err := p.Input.Kinds.Item(document)
 	if err != nil || !check.IsApplication(document.Object.GroupKind) {
 		p.items = append(p.items, item)
 		return err
 	}
-	release, why, err := p.released(document, above[len(above)-1])
+	release, why, err := p.releaseForApplication(document, ancestors[len(ancestors)-1])
 	if why != "" {
 		item.Unchecked(why)
 	}
@@ -165,23 +166,23 @@ func (p *Platform) takeOther(ctx context.Context, document *manifest.Document, a
 	if err != nil || release == nil {
 		return err
 	}
-	return p.take(ctx, release, above)
+	return p.addObject(ctx, release, ancestors)
 }
 
-// child installs what a release of a chart deploys; else it says why that is not looked at.
-// What cannot be read, rendered or installed is not looked at either, and ends nothing else.
-func (p *Platform) child(ctx context.Context, release *manifest.Document, above []string) (string, error) {
+// installChild installs the chart of a nested release, or returns the reason why it was not checked.
+// A chart that cannot be loaded or rendered is such a reason, and does not stop the rest of the check.
+func (p *Platform) installChild(ctx context.Context, release *manifest.Document, ancestors []string) (string, error) {
 	spec, err := readSpec(release)
 	if err != nil || spec.KubeConfig != nil {
 		return "", err
 	}
 	version := spec.Chart.Spec.Version
-	dir, found := p.find(spec.chart(), version, above[len(above)-1])
+	dir, found := p.findChart(spec.chart(), version, ancestors[len(ancestors)-1])
 	if !found {
-		return fmt.Sprintf("it deploys the chart %q%s, which is not at hand; name its folder with --charts %s=DIR", spec.chart(), inVersion(version), spec.chart()), nil
+		return fmt.Sprintf("it deploys the chart %q%s, which is not at hand; name its folder with --charts %s=DIR", spec.chart(), versionSuffix(version), spec.chart()), nil
 	}
-	if slices.Contains(above, dir) {
-		return "its chart is one that it is a part of: " + strings.Join(append(above, dir), " > "), nil
+	if slices.Contains(ancestors, dir) {
+		return "its chart is one that it is a part of: " + strings.Join(append(ancestors, dir), " > "), nil
 	}
 	options := p.rendered[0].chart.options
 	c, err := Load(Options{
@@ -190,24 +191,24 @@ func (p *Platform) child(ctx context.Context, release *manifest.Document, above 
 	if err == nil {
 		known := p.Input.Context
 		p.Input.Context = append(slices.Clone(known), *release)
-		err = p.install(ctx, c, release, above)
+		err = p.install(ctx, c, release, ancestors)
 		p.Input.Context = known
 	}
 	if err == nil || p.Lookup.Failed != nil || ctx.Err() != nil {
 		return "", err
 	}
-	return blanks.ReplaceAllString(strings.TrimSpace(err.Error()), ": "), nil
+	return lineBreaks.ReplaceAllString(strings.TrimSpace(err.Error()), ": "), nil
 }
 
-func inVersion(version string) string {
+func versionSuffix(version string) string {
 	if version == "" {
 		return ""
 	}
 	return " " + version
 }
 
-// traced puts the line of the template in place of the rendered one.
-func (p *Platform) traced(err error) error {
+// withTemplateLine changes the position in a manifest error from the rendered line to the template line.
+func (p *Platform) withTemplateLine(err error) error {
 	var where *manifest.Error
 	if !errors.As(err, &where) {
 		return err
@@ -218,6 +219,6 @@ func (p *Platform) traced(err error) error {
 			break
 		}
 	}
-	where.File = plain(where.File)
+	where.File = stripInstallNumber(where.File)
 	return err
 }

@@ -21,21 +21,21 @@ type kustomization struct {
 	} `json:"kustomize"`
 }
 
-// patch has the fields that Flux has. Kustomize knows a path too, and would fetch it.
+// patch has only the fields that Flux supports. Kustomize also has a path field, and would fetch it.
 type patch struct {
 	Patch  string          `json:"patch"`
 	Target *types.Selector `json:"target"`
 }
 
-// postRendered is an object after what its release has it go through, by kustomize itself. It
-// goes object by object, so that each keeps its place in the templates.
-func postRendered(document *manifest.Document, renderers []kustomization, namespace string) (*manifest.Document, error) {
+// applyPostRenderers runs a release's post renderers on one object, using kustomize. Objects are
+// processed one at a time so that each keeps its position in the templates.
+func applyPostRenderers(document *manifest.Document, renderers []kustomization, namespace string) (*manifest.Document, error) {
 	for i := range renderers {
 		text, err := renderers[i].apply(document.JSON)
 		if err != nil {
 			return nil, fmt.Errorf("spec.postRenderers[%d]: %w", i, err)
 		}
-		made, err := manifest.Read(document.File, bytes.NewReader(text), manifest.DefaultNamespace(namespace)) // a patch may say what and where it is
+		made, err := manifest.Read(document.File, bytes.NewReader(text), manifest.DefaultNamespace(namespace)) // a patch may change the kind or namespace
 		if err != nil || len(made) != 1 {
 			return nil, errors.Join(fmt.Errorf("spec.postRenderers[%d]: %d objects come of one", i, len(made)), err)
 		}

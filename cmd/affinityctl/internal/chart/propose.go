@@ -13,18 +13,18 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 )
 
-// Propose finds how a class can be delivered to the chart: by cozy-lib where the chart has
-// it, else at every place of its values that is called as a field of a Pod spec, those of
-// subcharts too, else by a post renderer. Notes say what a person has to look at.
+// Propose suggests how to deliver a class to the chart. It prefers cozy-lib, if the chart depends on
+// it. Next it uses every value, including those of subcharts, that is named like a Pod scheduling
+// field. The last resort is a post renderer. The notes list what the user should review.
 func (c *Chart) Propose() (proposal delivery.Delivery, notes []string, err error) {
-	if c.dependency() == "" {
+	if c.dependencyHint() == "" {
 		return delivery.Delivery{Form: delivery.Scheduling}, nil, nil
 	}
 	fresh, err := loader.Load(c.options.Dir)
 	if err != nil {
 		return proposal, nil, err
 	}
-	values := clone(c.values)
+	values := cloneValues(c.values)
 	if err := chartutil.ProcessDependencies(fresh, values); err != nil {
 		return proposal, nil, fmt.Errorf("chart %s: dependencies: %w", c.options.Dir, err)
 	}
@@ -32,41 +32,41 @@ func (c *Chart) Propose() (proposal delivery.Delivery, notes []string, err error
 	if err != nil {
 		return proposal, nil, fmt.Errorf("chart %s: values: %w", c.options.Dir, err)
 	}
-	found := places{at: map[string]delivery.Part{}}
-	found.below(all, nil)
-	if len(found.at) == 0 {
+	found := pathCollector{paths: map[string]delivery.Part{}}
+	found.collect(all, nil)
+	if len(found.paths) == 0 {
 		return delivery.Delivery{Form: delivery.PostRenderer}, []string{"its values have no place for a node selector, an affinity or tolerations"}, nil
 	}
-	proposal = delivery.Delivery{Form: delivery.Values, Values: found.at}
+	proposal = delivery.Delivery{Form: delivery.Values, Values: found.paths}
 	return proposal, found.notes, proposal.Validate()
 }
 
-// places are those of a chart's values that take a part of a class.
-type places struct {
-	at    map[string]delivery.Part
+// pathCollector collects the paths in a chart's values that can receive a part of a class.
+type pathCollector struct {
+	paths map[string]delivery.Part
 	notes []string
 }
 
-func (p *places) below(values map[string]any, path []string) {
+func (p *pathCollector) collect(values map[string]any, path []string) {
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		here := append(slices.Clone(path), strings.ReplaceAll(key, ".", `\.`))
 		part, value := delivery.Part(key), values[key]
 		switch below, isMap := value.(map[string]any); {
 		case len(path) > 0 && key == "global" || strings.ContainsAny(key, "[]") || key == "":
 			// Helm copies the global values to every subchart.
-		case takes(part, value):
-			p.at[strings.Join(here, ".")] = part
+		case acceptsPart(part, value):
+			p.paths[strings.Join(here, ".")] = part
 			if list, ok := value.([]any); ok && len(list) > 0 {
 				p.notes = append(p.notes, fmt.Sprintf("%s: the chart has some of its own, which a class with tolerations replaces; repeat them in the values of the release", strings.Join(here, ".")))
 			}
 		case isMap:
-			p.below(below, here)
+			p.collect(below, here)
 		}
 	}
 }
 
-// takes says whether a value is one that the part can be put in place of.
-func takes(part delivery.Part, value any) bool {
+// acceptsPart reports whether part is a known Part and value has a type that it can replace.
+func acceptsPart(part delivery.Part, value any) bool {
 	_, isMap := value.(map[string]any)
 	_, isList := value.([]any)
 	_, isText := value.(string) // a template, in some charts

@@ -8,17 +8,16 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
 
-// region is a value in a rendered text: its lines, counted from 1, and where its
-// fields stand.
+// region is the position of a YAML value in rendered text. Lines count from 1.
 type region struct {
 	from, to int
-	indent   int      // blanks in front of its fields
-	missing  int      // how many steps of the path were not there
-	fields   []string // of an object
+	indent   int      // indentation of its fields
+	missing  int      // number of path segments that do not exist
+	fields   []string // keys, if the value is a mapping
 }
 
-// locate finds the value at a path of the document between two lines of the text, or
-// the last one on the way that is there.
+// locate finds the value at a path in the document between two rendered lines, or its deepest
+// existing parent.
 func (t *Template) locate(from, to int, path string) region {
 	lines := strings.SplitAfter(t.Text, "\n")
 	to = min(to, len(lines))
@@ -28,10 +27,10 @@ func (t *Template) locate(from, to int, path string) region {
 		return whole
 	}
 	node, missing := manifest.Find(root.Content[0], path)
-	return within(node, from, missing)
+	return nodeRegion(node, from, missing)
 }
 
-func within(node *yaml.Node, from, missing int) region {
+func nodeRegion(node *yaml.Node, from, missing int) region {
 	r := region{from: from - 1 + node.Line, to: from - 1 + lastLine(node), indent: node.Column - 1, missing: missing}
 	if node.Kind == yaml.MappingNode {
 		for i := 0; i+1 < len(node.Content); i += 2 {

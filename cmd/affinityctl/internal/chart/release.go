@@ -15,8 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Release is the HelmRelease by which a platform would install the chart in a class, with
-// further annotations.
+// Release returns a HelmRelease that installs the chart with the given class and extra annotations.
 func (c *Chart) Release(class string, annotations map[string]string) (*manifest.Document, error) {
 	noted := map[string]string{}
 	if class != "" {
@@ -40,7 +39,7 @@ func (c *Chart) Release(class string, annotations map[string]string) (*manifest.
 	return &documents[0], nil
 }
 
-// releaseSpec is what of a HelmRelease says how its chart is installed.
+// releaseSpec holds the fields of a HelmRelease that control how its chart is installed.
 type releaseSpec struct {
 	Chart struct {
 		Spec struct {
@@ -51,14 +50,14 @@ type releaseSpec struct {
 	ChartRef struct {
 		Name string `json:"name"`
 	} `json:"chartRef"`
-	ReleaseName     string          `json:"releaseName"`
-	TargetNamespace string          `json:"targetNamespace"`
-	KubeConfig      map[string]any  `json:"kubeConfig"`
-	Values          map[string]any  `json:"values"`
-	ValuesFrom      []reference     `json:"valuesFrom"`
-	PostRenderers   []kustomization `json:"postRenderers"`
+	ReleaseName     string            `json:"releaseName"`
+	TargetNamespace string            `json:"targetNamespace"`
+	KubeConfig      map[string]any    `json:"kubeConfig"`
+	Values          map[string]any    `json:"values"`
+	ValuesFrom      []valuesReference `json:"valuesFrom"`
+	PostRenderers   []kustomization   `json:"postRenderers"`
 
-	own map[string]any // the values without the class
+	userValues map[string]any // the values without the class
 }
 
 func readSpec(release *manifest.Document) (*releaseSpec, error) {
@@ -72,7 +71,7 @@ func readSpec(release *manifest.Document) (*releaseSpec, error) {
 	}
 	err := errors.Join(json.Unmarshal(release.JSON, &object), json.Unmarshal(release.JSON, &raw))
 	if err == nil {
-		object.Spec.own, err = withoutClass(raw.Spec.Values, release.Object.Annotations)
+		object.Spec.userValues, err = withoutClass(raw.Spec.Values, release.Object.Annotations)
 	}
 	if err != nil {
 		return nil, &manifest.Error{File: release.File, Index: release.Index, Line: release.Line, Err: err}
@@ -80,7 +79,7 @@ func readSpec(release *manifest.Document) (*releaseSpec, error) {
 	return &object.Spec, nil
 }
 
-// withoutClass are the values as the user of a release wrote them.
+// withoutClass returns the release's values as the user wrote them, before the class was delivered.
 func withoutClass(given json.RawMessage, annotations map[string]string) (map[string]any, error) {
 	form := delivery.Delivery{Form: delivery.Scheduling}
 	before, _ := form.Deliver(delivery.Release{Values: jsontext.Value(given), Record: annotations[delivery.RecordAnnotation]}, nil)
@@ -98,7 +97,7 @@ func (s *releaseSpec) chart() string {
 	return s.Chart.Spec.Chart
 }
 
-// name is the release's in Helm. Source: the API types of Flux's helm-controller.
+// name returns the Helm release name. Source: the API types of Flux's helm-controller.
 func (s *releaseSpec) name(release *manifest.Document) string {
 	switch {
 	case s.ReleaseName != "":
@@ -116,8 +115,8 @@ func (s *releaseSpec) namespace(release *manifest.Document) string {
 	return release.Object.Namespace
 }
 
-// labelled is an object with the labels by which Flux says whose it is.
-func labelled(document *manifest.Document, release *lineage.Object) (*manifest.Document, error) {
+// withFluxLabels returns a copy of the object with the labels that helm-controller adds.
+func withFluxLabels(document *manifest.Document, release *lineage.Object) (*manifest.Document, error) {
 	var object, metadata map[string]json.RawMessage
 	labels := map[string]string{}
 	if err := json.Unmarshal(document.JSON, &object); err != nil {
@@ -135,7 +134,7 @@ func labelled(document *manifest.Document, release *lineage.Object) (*manifest.D
 	if metadata == nil {
 		metadata = map[string]json.RawMessage{}
 	}
-	metadata["labels"], _ = json.Marshal(labels) // strings
+	metadata["labels"], _ = json.Marshal(labels) // a map of strings cannot fail
 	object["metadata"], _ = json.Marshal(metadata)
 	text, err := json.Marshal(object)
 	changed, named := *document, *document.Object
@@ -144,5 +143,5 @@ func labelled(document *manifest.Document, release *lineage.Object) (*manifest.D
 	return &changed, err
 }
 
-// base is the last part of a chart's name, which may be a path.
-func base(chart string) string { return path.Base(path.Clean("/" + chart)) }
+// chartBaseName returns the last element of a chart name, which may be a path.
+func chartBaseName(chart string) string { return path.Base(path.Clean("/" + chart)) }

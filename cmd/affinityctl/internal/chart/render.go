@@ -13,11 +13,9 @@ import (
 	"helm.sh/helm/v4/pkg/engine"
 )
 
-// render gives the text that each template renders, by Helm's name of it. With
-// mark, the source of each template is changed by it first.
-//
-// The chart is read anew each time: Helm writes into it what it works out of the
-// values.
+// render returns the rendered text of each template, keyed by Helm's template name. If mark is set, it
+// is applied to each template's source first. The chart is then reloaded, because Helm modifies a chart
+// while it processes the values.
 func (c *Chart) render(mark func(name, source string) string) (map[string]string, error) {
 	fresh := c.chart
 	if mark != nil {
@@ -39,7 +37,7 @@ func (c *Chart) render(mark func(name, source string) string) (map[string]string
 	}
 	rendered, err := rendering.Render(fresh, values)
 	if err != nil {
-		return nil, c.inFiles(err)
+		return nil, c.formatRenderError(err)
 	}
 	return rendered, nil
 }
@@ -47,7 +45,7 @@ func (c *Chart) render(mark func(name, source string) string) (map[string]string
 func markAll(c *helmchart.Chart, mark func(name, source string) string) {
 	for i, file := range c.Templates {
 		if strings.HasPrefix(path.Base(file.Name), "_") {
-			continue // its text is used inside of others'
+			continue // a helper's output is embedded in other templates
 		}
 		name := path.Join(c.ChartFullPath(), file.Name)
 		c.Templates[i] = &common.File{Name: file.Name, ModTime: file.ModTime, Data: []byte(mark(name, string(file.Data)))}
@@ -57,19 +55,20 @@ func markAll(c *helmchart.Chart, mark func(name, source string) string) {
 	}
 }
 
-// glued is a separator with the next document on its line, as Helm lets it pass. Without
-// a blank, a comment is part of the line too.
-var glued = regexp.MustCompile(`(?m)^---(?:[ \t]+([^-#\s])|([^-\s]))`)
+// inlineSeparator matches a "---" that is followed by content on the same line, which Helm accepts. A
+// comment counts as content unless a space precedes it.
+var inlineSeparator = regexp.MustCompile(`(?m)^---(?:[ \t]+([^-#\s])|([^-\s]))`)
 
-// separated cuts the documents apart where Helm would.
-func separated(text string) string { return glued.ReplaceAllString(text, "---\n$1$2") }
+// normalizeSeparators puts each document separator on its own line, to split documents as Helm does.
+func normalizeSeparators(text string) string {
+	return inlineSeparator.ReplaceAllString(text, "---\n$1$2")
+}
 
-var blanks = regexp.MustCompile(`\s*\n\s*`)
+var lineBreaks = regexp.MustCompile(`\s*\n\s*`)
 
-// inFiles is an error of rendering in one line, with the files as they are called
-// here.
-func (c *Chart) inFiles(err error) error {
-	text := blanks.ReplaceAllString(strings.TrimSpace(err.Error()), ": ")
+// formatRenderError puts a Helm error on one line and replaces template names with paths on disk.
+func (c *Chart) formatRenderError(err error) error {
+	text := lineBreaks.ReplaceAllString(strings.TrimSpace(err.Error()), ": ")
 	prefix := regexp.MustCompile(`\b` + regexp.QuoteMeta(c.chart.Name()) + `/((?:charts/[^/\s]+/)*templates/)`)
-	return errors.New(prefix.ReplaceAllStringFunc(text, func(found string) string { return plain(c.file(found)) + "/" }))
+	return errors.New(prefix.ReplaceAllStringFunc(text, func(found string) string { return stripInstallNumber(c.filePath(found)) + "/" }))
 }

@@ -6,19 +6,19 @@ import (
 	"strings"
 )
 
-// chooses says whether the chart has a choice of nodes of its own there. A second field of
-// the same name beside it would break the chart.
-func (r *region) chooses() bool {
-	return slices.ContainsFunc(r.fields, func(field string) bool { return slices.Contains(choices, field) })
+// hasSchedulingFields reports whether the chart already sets a scheduling field in the region. An
+// include would then produce a duplicate key.
+func (r *region) hasSchedulingFields() bool {
+	return slices.ContainsFunc(r.fields, func(field string) bool { return slices.Contains(schedulingFields, field) })
 }
 
-// choices are the fields that cozy-lib renders.
-var choices = []string{"nodeSelector", "affinity", "tolerations"}
+// schedulingFields are the fields that cozy-lib renders.
+var schedulingFields = []string{"nodeSelector", "affinity", "tolerations"}
 
-// unrendered are those of the choices that the template has in the object around a line of its
-// file, whether they were rendered or not: a chart often has them only where a value is set.
-func (c *Chart) unrendered(t *Template, line int, found region) []string {
-	source := strings.Split(c.source(t), "\n")
+// sourceSchedulingFields returns the scheduling fields in the template source around a line, whether or
+// not they were rendered. Charts often render them only if a value is set.
+func (c *Chart) sourceSchedulingFields(t *Template, line int, found region) []string {
+	source := strings.Split(c.templateSource(t), "\n")
 	if found.missing > 0 || line < 1 || line > len(source) {
 		return nil
 	}
@@ -26,7 +26,7 @@ func (c *Chart) unrendered(t *Template, line int, found region) []string {
 	look := func(text string) bool {
 		bare := strings.TrimLeft(text, " ")
 		indent := len(text) - len(bare)
-		if name, _, isField := strings.Cut(bare, ":"); isField && indent == found.indent && slices.Contains(choices, name) {
+		if name, _, isField := strings.Cut(bare, ":"); isField && indent == found.indent && slices.Contains(schedulingFields, name) {
 			fields = append(fields, name)
 		}
 		return indent >= found.indent || bare == "" || strings.HasPrefix(bare, "{{") || strings.HasPrefix(bare, "#")
@@ -44,8 +44,8 @@ func (c *Chart) unrendered(t *Template, line int, found region) []string {
 	return fields
 }
 
-// source is the text of a template's file; empty for one of a subchart.
-func (c *Chart) source(t *Template) string {
+// templateSource returns the source of a template, or "" if it belongs to a subchart.
+func (c *Chart) templateSource(t *Template) string {
 	for _, file := range c.chart.Templates {
 		if path.Join(c.chart.ChartFullPath(), file.Name) == t.name {
 			return string(file.Data)

@@ -9,8 +9,7 @@ import (
 	"helm.sh/helm/v4/pkg/strvals"
 )
 
-// readValues merges the files, a later one over an earlier one, and over them the
-// single values, as helm does.
+// readValues merges the values files in order and then applies the --set values, as helm does.
 func readValues(files, set []string) (map[string]any, error) {
 	values := map[string]any{}
 	for _, file := range files {
@@ -32,12 +31,12 @@ func readValues(files, set []string) (map[string]any, error) {
 	return values, nil
 }
 
-// clone copies the maps of values: Helm writes into what it is given.
-func clone(values map[string]any) map[string]any {
+// cloneValues copies the nested maps of values, because Helm modifies its input.
+func cloneValues(values map[string]any) map[string]any {
 	copied := make(map[string]any, len(values))
 	for key, value := range values {
 		if below, ok := value.(map[string]any); ok {
-			value = clone(below)
+			value = cloneValues(below)
 		}
 		copied[key] = value
 	}
