@@ -325,3 +325,44 @@ func TestRead_ListLimits(t *testing.T) {
 		}
 	}
 }
+
+func TestRead_AliasLimit(t *testing.T) {
+	const head = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n"
+	long, aliases := strings.Repeat("x", 16<<10), strings.Repeat(", *a", 4000)
+	for name, text := range map[string]string{
+		"in lines of their own": head + "a: &a " + long + "\nb: [c" + aliases + "]\n",
+		"in one line":           strings.Replace(head, "{name: a}", "\n  name: a", 1) + "b: [&a " + long + aliases + "]\n",
+	} {
+		if _, err := manifest.Read("a.yaml", strings.NewReader(text)); err == nil || !strings.Contains(err.Error(), "aliases") {
+			t.Errorf("%s: %.200v", name, err)
+		}
+	}
+}
+
+// One page of a paginated list must not be mistaken for the whole list.
+func TestRead_RejectsPaginatedList(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: parses Lists of 12,000 items")
+	}
+	long := strings.Repeat("- apiVersion: v1\n  kind: Pod\n  metadata: {name: a, annotations: {text: \""+strings.Repeat("x", 100)+"\"}}\n", 12000)
+	for name, text := range map[string]string{
+		"in YAML":          "apiVersion: v1\nkind: PodList\nmetadata: {continue: abc}\nitems:\n- metadata: {name: a}\n",
+		"in JSON":          `{"apiVersion":"v1","kind":"List","metadata":{"continue":"abc"},"items":[]}`,
+		"a long one":       "apiVersion: v1\nkind: List\nitems:\n" + long + "metadata:\n  continue: abc\n",
+		"a long one, told": "apiVersion: v1\nkind: List\nmetadata:\n  continue: abc\nitems:\n" + long,
+	} {
+		t.Run(name, func(t *testing.T) {
+			_, err := manifest.Read("dump", strings.NewReader(text))
+			if !errors.Is(err, manifest.ErrPage) || !strings.HasPrefix(fmt.Sprint(err), "dump: document ") {
+				t.Errorf("got %v", err)
+			}
+			whole := strings.ReplaceAll(text, "abc", `""`)
+			if name == "in JSON" {
+				whole = strings.ReplaceAll(text, "abc", "")
+			}
+			if _, err := manifest.Read("dump", strings.NewReader(whole)); err != nil {
+				t.Errorf("the whole list: %v", err)
+			}
+		})
+	}
+}
