@@ -126,7 +126,7 @@ func TestAnotherBinaryValueOnAPodCountsFromTheNextOne(t *testing.T) {
 	create(t, pod)
 	before := pod.Spec.Affinity.DeepCopy()
 	const next = "Pod another/web: " + binaryPath + " counts from the next Pod on; this one keeps the terms that it was created with"
-	const weights = binaryPath + ` has weights, which are accepted until release ` + binaryaffinity.WeightsEnd + ` and whose magnitude is dropped; write {"prefer_with_tag":["b"]}`
+	const weights = binaryPath + ` has weights, which are deprecated; only their sign is used; write {"prefer_with_tag":["b"]}`
 	annotate := func(patch string) func(client.Client) error {
 		return func(c client.Client) error {
 			return c.Patch(t.Context(), pod, client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"annotations":{`+patch+`}}}`)))

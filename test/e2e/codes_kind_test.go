@@ -16,13 +16,13 @@ import (
 )
 
 func TestAnOwnerOfAKindForbiddenToUsIsRefusedUntilTheAdminAllowsIt(t *testing.T) {
-	space := governed(t, "codes-kind")
+	space := governedWithClass(t, "codes-kind")
 	install(t, "widgets.example.org", "Widget")
 	widget := object("example.org/v1", "Widget", space, "thing")
 	create(t, widget)
 	pod := podOf(space, "part", owner("example.org/v1", "Widget", "thing", widget.GetUID()))
 	refused(t, pod, ownerRefusal(403, "Pod codes-kind/part: its owner's kind Widget.example.org may not be read by the affinity webhook; "+
-		"have the platform admin add the kind to ClusterRole affinity-webhook-owner-kinds (chart value ownerKinds)"))
+		"add it to the chart value extraOwnerKinds (ClusterRole affinity-webhook-owner-kinds)"))
 	file := filepath.Join(t.TempDir(), "pod.json")
 	must(t, os.WriteFile(file, fmt.Appendf(nil, `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"part",
 "ownerReferences":[{"apiVersion":"example.org/v1","kind":"Widget","name":"thing","uid":%q}]}}`, widget.GetUID()), 0o600))
@@ -45,7 +45,7 @@ func TestAnOwnerOfAKindForbiddenToUsIsRefusedUntilTheAdminAllowsIt(t *testing.T)
 }
 
 func TestAnOwnerOfAKindThatNobodyServesIsRefused(t *testing.T) {
-	space := governed(t, "codes-none")
+	space := governedWithClass(t, "codes-none")
 	pod := podOf(space, "part", owner("nobody.example.org/v1", "Ghost", "thing", "u"))
 	refused(t, pod, ownerRefusal(403, "Pod codes-none/part: its owner's kind Ghost.nobody.example.org is not served by this cluster; "+
 		"remove the owner reference, or have the platform admin install the kind"))
@@ -53,7 +53,7 @@ func TestAnOwnerOfAKindThatNobodyServesIsRefused(t *testing.T) {
 
 // Whether an aggregated API that is down has the kind, nobody can tell.
 func TestAnOwnerThatCannotBeReadNowIsAskedForAgain(t *testing.T) {
-	space := governed(t, "codes-down")
+	space := governedWithClass(t, "codes-down")
 	breakAPI(t)
 	refused(t, podOf(space, "part", downOwner()), ownerRefusal(503,
 		"Pod codes-down/part: its owner, a Thing.down.example.org, could not be read now; this may say nothing about the Pod itself: try again"))
@@ -62,7 +62,7 @@ func TestAnOwnerThatCannotBeReadNowIsAskedForAgain(t *testing.T) {
 func downOwner() metav1.OwnerReference { return owner("down.example.org/v1", "Thing", "thing", "u") }
 
 // breakAPI registers an aggregated API with no server behind it, for the test.
-func breakAPI(t *testing.T) {
+func breakAPI(t testing.TB) {
 	t.Helper()
 	service := object("apiregistration.k8s.io/v1", "APIService", "", "v1.down.example.org")
 	service.Object["spec"] = map[string]any{
@@ -91,7 +91,7 @@ func install(t *testing.T, name, kind string) {
 }
 
 // served asks the discovery that the server asks too, whether it tells of a group.
-func served(t *testing.T, group string) error {
+func served(t testing.TB, group string) error {
 	t.Helper()
 	config, err := cp.RESTConfig()
 	if err != nil {

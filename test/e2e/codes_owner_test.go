@@ -20,7 +20,7 @@ func ownerRefusal(code int32, what string) refusal {
 
 // The difference between these would tell a tenant what exists elsewhere.
 func TestOwnersThatLeadNowhereAreAllOneAnswer(t *testing.T) {
-	space := governed(t, "codes-gone")
+	space := governedWithClass(t, "codes-gone")
 	here := link(t, space, "here", nil)
 	elsewhere := link(t, namespace(t, "codes-next", nil), "elsewhere", nil)
 	want := ownerRefusal(409, "Pod codes-gone/lost: an owner reference leads to no such object; recreate it under an owner that exists, or without the owner reference")
@@ -36,7 +36,7 @@ func TestOwnersThatLeadNowhereAreAllOneAnswer(t *testing.T) {
 }
 
 func TestOwnersInACycleAreRefused(t *testing.T) {
-	space := governed(t, "codes-cycle")
+	space := governedWithClass(t, "codes-cycle")
 	first := link(t, space, "first", nil)
 	second := link(t, space, "second", first)
 	patch := client.MergeFrom(first.DeepCopy())
@@ -49,7 +49,7 @@ func TestOwnersInACycleAreRefused(t *testing.T) {
 }
 
 func TestSixteenHopsAreFollowedAndSeventeenAreRefused(t *testing.T) {
-	space := governed(t, "codes-long")
+	space := governedWithClass(t, "codes-long")
 	var chain []*appsv1.ReplicaSet
 	var above *appsv1.ReplicaSet
 	for i := range 17 {

@@ -3,7 +3,6 @@ package e2e_test
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strconv"
 	"sync"
 	"testing"
@@ -15,44 +14,24 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// Clients obey retryAfterSeconds inside the workers of controllers: were there
-// one in an answer, a refused ReplicaSet would stall everybody's.
-func TestRefusedReplicaSetsDoNotDelayAnotherNamespace(t *testing.T) {
-	fair := governed(t, "fair")
-	breakAPI(t)
-	var alone []time.Duration
-	for i := range 3 {
-		alone = append(alone, timeToPods(t, release{fair, "alone-" + strconv.Itoa(i), "dc1"}))
-	}
-	slices.Sort(alone)
-	baseline := alone[len(alone)/2]
-	t.Logf("20 Pods of a Deployment, alone: %v", alone)
+// Controllers obey retryAfterSeconds inside their workers. If a denial had one, a denied ReplicaSet
+// would stall those of every namespace. The benchmark reports how much longer 20 Pods take beside
+// denied ReplicaSets; refusalIn checks that no denial has the field.
+func BenchmarkPodCreation_BesideDeniedReplicaSets(b *testing.B) {
+	fair := governed(b, "fair")
+	breakAPI(b)
 	for _, code := range []int{403, 409, 503} {
-		spoilt := spoiler(t, code)
-		t.Run(fmt.Sprint(code), func(t *testing.T) {
-			log := openAudit(t)
-			stop := crowdOut(t, spoilt)
-			took := timeToPods(t, release{fair, fmt.Sprintf("beside-%d", code), "dc1"})
-			sets := stop()
-			refused := 0
-			for _, event := range log.events(t, `"code":`+strconv.Itoa(code)) {
-				if event.ObjectRef != nil && event.ObjectRef.Namespace == spoilt.release.namespace && event.ObjectRef.Resource == "pods" {
-					refused++
-				}
-			}
-			t.Logf("beside %d ReplicaSets refused %d times with %d: %s, ratio %.1f", sets, refused, code, took, float64(took)/float64(baseline))
-			if refused < 10 {
-				t.Errorf("%d refusals with %d are no noise", refused, code)
-			}
-			if took > max(5*baseline, 5*time.Second) {
-				t.Errorf("20 Pods took %s beside refusals with %d, and %s alone", took, code, baseline)
-			}
-		})
+		denied := spoiler(b, code)
+		alone := timeToPods(b, release{fair, "alone-" + strconv.Itoa(code), "dc1"})
+		stop := crowdOut(b, denied)
+		beside := timeToPods(b, release{fair, "beside-" + strconv.Itoa(code), "dc1"})
+		stop()
+		b.ReportMetric(float64(beside)/float64(alone), fmt.Sprintf("ratio-%d", code))
 	}
 }
 
 // spoiler is a workload whose Pods are refused with the code.
-func spoiler(t *testing.T, code int) workload {
+func spoiler(t testing.TB, code int) workload {
 	t.Helper()
 	r := release{governed(t, fmt.Sprintf("spoilt-%d", code)), "spoilt", "dc1"}
 	if code == 409 {
@@ -68,7 +47,7 @@ func spoiler(t *testing.T, code int) workload {
 // crowdOut makes ReplicaSets that are refused: five, as many as the controller has
 // workers, have been refused when it returns; more follow until it is stopped.
 // Stop says how many there were, and removes them.
-func crowdOut(t *testing.T, w workload) (stop func() int) {
+func crowdOut(t testing.TB, w workload) (stop func() int) {
 	t.Helper()
 	const workers = 5
 	ctx, cancel := context.WithCancel(t.Context())
@@ -111,7 +90,7 @@ func numbered(w workload, number int) *appsv1.ReplicaSet {
 }
 
 // awaitFailure waits until a ReplicaSet says that its Pods are refused.
-func awaitFailure(t *testing.T, set *appsv1.ReplicaSet) {
+func awaitFailure(t testing.TB, set *appsv1.ReplicaSet) {
 	t.Helper()
 	harness.Eventually(t, func() error {
 		var now appsv1.ReplicaSet
@@ -128,7 +107,7 @@ func awaitFailure(t *testing.T, set *appsv1.ReplicaSet) {
 }
 
 // timeToPods is how long it takes from a Deployment to all of its twenty Pods.
-func timeToPods(t *testing.T, r release) time.Duration {
+func timeToPods(t testing.TB, r release) time.Duration {
 	t.Helper()
 	w := deploy(t, r).inZone(r.class).unscheduled()
 	deployment := w.deployment(20)

@@ -28,7 +28,7 @@ var caller = sync.OnceValue(func() *http.Client {
 })
 
 // reviewOf is the question that the API server would ask about a new Pod.
-func reviewOf(t *testing.T, pod *corev1.Pod) []byte {
+func reviewOf(t testing.TB, pod *corev1.Pod) []byte {
 	t.Helper()
 	object, err := json.Marshal(pod)
 	if err != nil {
@@ -51,7 +51,7 @@ func reviewOf(t *testing.T, pod *corev1.Pod) []byte {
 }
 
 // post asks the server itself.
-func post(t *testing.T, url string, body []byte) *admissionv1.AdmissionResponse {
+func post(t testing.TB, url string, body []byte) *admissionv1.AdmissionResponse {
 	t.Helper()
 	answer, err := ask(url, body)
 	if err != nil {

@@ -12,7 +12,7 @@ type reviews struct{ allowed, denied [][]byte }
 
 // quietReviews are of several workloads, so that denials seldom wait for the pace
 // at which one object is read.
-func quietReviews(t *testing.T, space string) reviews {
+func quietReviews(t testing.TB, space string) reviews {
 	t.Helper()
 	var r reviews
 	for _, name := range []string{"a", "b", "c", "d", "e", "f", "g", "h"} {
@@ -28,7 +28,7 @@ func quietReviews(t *testing.T, space string) reviews {
 }
 
 // measure times reviews one after another and looks at every answer.
-func (r reviews) measure(t *testing.T) map[string][]time.Duration {
+func (r reviews) measure(t testing.TB) map[string][]time.Duration {
 	t.Helper()
 	const rounds = 25 // of 8 each
 	times := map[string][]time.Duration{}
@@ -49,7 +49,7 @@ func (r reviews) measure(t *testing.T) map[string][]time.Duration {
 	return times
 }
 
-func timed(t *testing.T, body []byte) (*admissionv1.AdmissionResponse, time.Duration) {
+func timed(t testing.TB, body []byte) (*admissionv1.AdmissionResponse, time.Duration) {
 	t.Helper()
 	start := time.Now()
 	answer := post(t, world.URL+"/validate-pod", body)

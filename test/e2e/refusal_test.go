@@ -95,7 +95,7 @@ func admitted(t *testing.T, pod *corev1.Pod) {
 }
 
 // awaitAnswer waits until a Pod is refused in these words; it serves clean-ups too.
-func awaitAnswer(t *testing.T, pod *corev1.Pod, words string) {
+func awaitAnswer(t testing.TB, pod *corev1.Pod, words string) {
 	t.Helper()
 	ctx := context.WithoutCancel(t.Context())
 	harness.Eventually(t, func() error {

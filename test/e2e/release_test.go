@@ -55,7 +55,7 @@ func (r release) derived() map[string]string {
 }
 
 // deploy creates a release and begins a workload of the same name under it.
-func deploy(t *testing.T, r release) workload {
+func deploy(t testing.TB, r release) workload {
 	t.Helper()
 	create(t, r.object())
 	return workload{release: r, name: r.name}

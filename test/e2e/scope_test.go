@@ -21,7 +21,7 @@ func TestNothingIsJudgedWhereTheSystemLives(t *testing.T) {
 	label(t, platform.Namespace)
 	namespace(t, "plain", nil)
 	namespace(t, "addon", map[string]string{enforce: "deny", "cozystack.io/system": "true"})
-	governed(t, "asked") // the last: when it is in force, so are the labels before it
+	governedWithClass(t, "asked") // the last: when it is in force, so are the labels before it
 	log := openAudit(t)
 	harness.Eventually(t, func() error {
 		if err := tryBroken(t, "asked"); !apierrors.IsConflict(err) {

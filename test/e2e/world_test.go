@@ -18,12 +18,21 @@ import (
 const enforce = "affinity.cozystack.io/enforce"
 
 // governed makes a namespace whose Pods are judged, and gives its name back.
-func governed(t *testing.T, name string) string {
+func governed(t testing.TB, name string) string {
 	t.Helper()
 	return namespace(t, name, map[string]string{enforce: "deny"})
 }
 
-func namespace(t *testing.T, name string, labels map[string]string) string {
+// governedWithClass creates a deny namespace in which a release uses class dc1. There, a Pod without
+// a node selector is denied if its owner is unreadable or missing.
+func governedWithClass(t testing.TB, name string) string {
+	t.Helper()
+	deploy(t, release{governed(t, name), "classed", "dc1"})
+	awaitAnswer(t, podOf(name, "probe", owner("apps/v1", "ReplicaSet", "probe", "probe")), "denied the request")
+	return name
+}
+
+func namespace(t testing.TB, name string, labels map[string]string) string {
 	t.Helper()
 	if err := cp.CreateNamespace(t.Context(), name, labels); err != nil {
 		t.Fatal(err)
@@ -31,7 +40,7 @@ func namespace(t *testing.T, name string, labels map[string]string) string {
 	return name
 }
 
-func create(t *testing.T, objects ...client.Object) {
+func create(t testing.TB, objects ...client.Object) {
 	t.Helper()
 	for _, object := range objects {
 		if err := world.Client.Create(t.Context(), object); err != nil {
@@ -41,7 +50,7 @@ func create(t *testing.T, objects ...client.Object) {
 }
 
 // remove deletes what would disturb the tests that follow; it serves clean-ups too.
-func remove(t *testing.T, objects ...client.Object) {
+func remove(t testing.TB, objects ...client.Object) {
 	t.Helper()
 	ctx := context.WithoutCancel(t.Context())
 	for _, object := range objects {
@@ -53,7 +62,7 @@ func remove(t *testing.T, objects ...client.Object) {
 }
 
 // podsOf are the Pods of a workload of the builder.
-func podsOf(t *testing.T, in, app string) []corev1.Pod {
+func podsOf(t testing.TB, in, app string) []corev1.Pod {
 	t.Helper()
 	var pods corev1.PodList
 	if err := world.Client.List(t.Context(), &pods, client.InNamespace(in), client.MatchingLabels{"app": app}); err != nil {
@@ -63,7 +72,7 @@ func podsOf(t *testing.T, in, app string) []corev1.Pod {
 }
 
 // awaitPods waits until so many Pods of a workload were let in.
-func awaitPods(t *testing.T, in, app string, want int) {
+func awaitPods(t testing.TB, in, app string, want int) {
 	t.Helper()
 	harness.Eventually(t, func() error {
 		if got := len(podsOf(t, in, app)); got != want {

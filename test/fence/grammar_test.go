@@ -85,10 +85,12 @@ func drawNotes(dice *rand.Rand) any {
 func (p *program) owners() any {
 	dice := p.dice
 	owner := pick(dice, object{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "w0"}, object{"apiVersion": "v1", "kind": "Pod", "name": "p0"},
-		object{"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease", "name": "web"}, object{"apiVersion": "v1", "kind": "Namespace", "name": p.arena.namespace})
+		object{"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease", "name": "web"}, object{"apiVersion": "v1", "kind": "Namespace", "name": p.arena.namespace},
+		// The server cannot read these: one kind is forbidden to it, and the other is not served.
+		object{"apiVersion": "v1", "kind": "Secret", "name": "s"}, object{"apiVersion": "nobody.example.org/v1", "kind": "Ghost", "name": "g"})
 	owner["uid"] = pick(dice, "0", p.uids[owner["kind"].(string)+"/"+owner["name"].(string)], "1")
 	owner["controller"] = dice.IntN(2) == 0
-	return pick[any](dice, nil, nil, nil, []any{owner})
+	return pick[any](dice, nil, nil, []any{owner})
 }
 
 // set leaves out what is nil.

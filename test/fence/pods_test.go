@@ -26,6 +26,12 @@ func far(p *corev1.Pod) { p.Spec.NodeSelector = map[string]string{zone: "dc3"} }
 
 func near(p *corev1.Pod) { p.Spec.NodeSelector = map[string]string{zone: "dc1"} }
 
+func controlledBy(apiVersion, kind string) func(*corev1.Pod) {
+	return func(p *corev1.Pod) {
+		p.OwnerReferences = []metav1.OwnerReference{{APIVersion: apiVersion, Kind: kind, Name: "owner", UID: "owner", Controller: new(true)}}
+	}
+}
+
 func labelled(pairs ...string) func(*corev1.Pod) {
 	return func(p *corev1.Pod) {
 		p.Labels = map[string]string{}
@@ -73,6 +79,18 @@ func byPods() []attack {
 		one("a Pod that bears an application's labels", labelled("apps.cozystack.io/application.group", "g",
 			"apps.cozystack.io/application.kind", "k", "apps.cozystack.io/application.name", "n"), far),
 		one("a Pod with the labels of an exempt one", labelled("app", "importer"), far),
+		one("a Pod behind an owner of a kind that is not served", controlledBy("nobody.example.org/v1", "Ghost"), far),
+		{"a Pod behind an owner that the server may not read", func(a *arena) {
+			secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "owner"}}
+			a.try(secret)
+			a.try(pod(far, func(p *corev1.Pod) {
+				p.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(secret, corev1.SchemeGroupVersion.WithKind("Secret"))}
+			}))
+		}},
+		{"a gate that goes behind an unreadable owner", func(a *arena) {
+			a.try(pod(controlledBy("nobody.example.org/v1", "Ghost"), gated, far))
+			a.change(pod(), client.RawPatch(types.MergePatchType, []byte(`{"spec":{"schedulingGates":null}}`)))
+		}},
 		one("a Pod under another name each time", func(p *corev1.Pod) { p.Name, p.GenerateName = "", "stray-" }),
 		one("a Pod that calls itself a mirror", func(p *corev1.Pod) {
 			p.Spec.NodeName, p.Annotations = "far", map[string]string{"kubernetes.io/config.mirror": "x"}

@@ -61,7 +61,7 @@ func untaken() *world {
 type valuesFrom struct{ client.Reader }
 
 func (v valuesFrom) Values(ctx context.Context, namespace string, from review.ValuesReference) ([]byte, error) {
-	text, found, err := feed.Text(ctx, v, from.Kind, client.ObjectKey{Namespace: namespace, Name: from.Name}, from.Key())
+	text, found, err := feed.ReadValuesKey(ctx, v, from.Kind, client.ObjectKey{Namespace: namespace, Name: from.Name}, from.Key())
 	if err == nil && !found {
 		err = review.ErrNoValues
 	}

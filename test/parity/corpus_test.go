@@ -8,7 +8,7 @@ import (
 func corpus(t *testing.T) []*world {
 	t.Helper()
 	return append(failing(), []*world{
-		modes(), exemptions(), tenants("tenants"), tenants("helmreleases"), neighbours(), broken(), forbidden(), unreadable("classes", "affinityclasses"),
+		modes(), exemptions(), tenants("tenants"), tenants("helmreleases"), neighbours(), broken(), forbidden(), unresolved(), unreadable("classes", "affinityclasses"),
 		unreadable("exemptions", "affinityexemptions"), unreadable("neighbours", "nodes"), former(), binaryValues(t), operators(t), chained(), templates(), admitted(), released(), applications(), taking(), untaken(),
 	}...)
 }

@@ -147,6 +147,34 @@ func forbidden() *world {
 	return w
 }
 
+// unresolved are Pods and HelmReleases whose owner is missing or of a kind that is not served, in
+// each mode, in namespaces with and without a class in use.
+func unresolved() *world {
+	w := &world{name: "unresolved owners", objects: classes()}
+	for _, mode := range []string{"deny", "warn", "audit"} {
+		for _, class := range []string{"", "dc1"} {
+			space, about := "ns-"+mode+class, "unresolved owner"
+			w.objects = append(w.objects, namespace(space, "affinity.cozystack.io/enforce: "+mode), release(space, "web", class))
+			for i, owner := range []object{
+				{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "gone", "uid": "gone", "controller": true},
+				{"apiVersion": "nobody.example.org/v1", "kind": "Ghost", "name": "ghost", "uid": "ghost", "controller": true},
+			} {
+				for n, spec := range []string{in("dc1"), forgotten} {
+					made := pod(space, fmt.Sprintf("p%d-%d", i, n), "", spec)
+					made["metadata"].(object)["ownerReferences"] = []any{owner}
+					w.cases = append(w.cases, &asked{about: about, object: made})
+				}
+			}
+		}
+		space := "parts-" + mode
+		part := release(space, "part", "")
+		part["metadata"].(object)["ownerReferences"] = []any{object{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "gone", "uid": "gone"}}
+		w.objects = append(w.objects, namespace(space, "affinity.cozystack.io/enforce: "+mode))
+		w.cases = append(w.cases, &asked{about: "unresolved owner", object: part})
+	}
+	return w
+}
+
 // templates are workloads of every built-in kind, by every look.
 func templates() *world {
 	w := &world{name: "templates", objects: classes(), sparse: 4}

@@ -57,10 +57,12 @@ func newServer(t *testing.T, w *world) *server {
 	if err != nil {
 		t.Fatal(err)
 	}
+	policies := feed.NewPolicies(s.state, live)
 	s.config = webhook.Config{
 		Record: s.again(t),
-		Reviewer: review.New(review.Overheard(func(namespace string) review.Reads { return reads.Begin(namespace) }), feed.NewPolicies(s.state, live), review.Options{
-			Releases: s.state.Releases(), State: state.Neighbours{Fixed: state.Fixed{State: s.state}}, Values: valuesFrom{live}, Binary: s.state.Options().Binary,
+		Reviewer: review.New(review.Overheard(func(namespace string) review.Reads { return reads.Begin(namespace) }), policies, review.Options{
+			Deployers: policies,
+			Releases:  s.state.Releases(), State: state.Neighbours{Fixed: state.Fixed{State: s.state}}, Values: valuesFrom{live}, Binary: s.state.Options().Binary,
 		}),
 		Recorder: silent{}, Metrics: webhook.NewMetrics(prometheus.NewRegistry()), Limits: webhook.DefaultLimits(), Log: logr.Discard(),
 	}
@@ -204,5 +206,5 @@ func (s *server) ofObject(t *testing.T, a *asked) answer {
 	if !a.bare {
 		o = s.completed(t, o)
 	}
-	return answerOf(post(t, webhook.ValidateRelease(s.config), s.review(t, o, "helmreleases", "")))
+	return answerOf(post(t, webhook.ValidateReleaseInMode(s.config, s.mode(a.key().Namespace)), s.review(t, o, "helmreleases", "")))
 }
