@@ -2,64 +2,11 @@ package review
 
 import (
 	"context"
-	"sync"
+	"fmt"
 
-	corev1 "k8s.io/api/core/v1"
-
-	"github.com/cozystack/affinityclass/affinityclass/delivery"
-	"github.com/cozystack/affinityclass/affinityclass/placement"
-	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/lineage"
 )
-
-// Reviewer judges requests. It is safe for concurrent use.
-type Reviewer struct {
-	begin     Begin
-	policies  Policies
-	options   Options
-	previews  chan struct{} // a place for each that is being made
-	previewed sync.Map      // the tenants that have one of these places
-}
-
-// Options of a Reviewer. A source that is not given is Unread.
-type Options struct {
-	// Class, when set, governs every Pod, whatever releases it has.
-	Class string
-	// OwnerKindsRole names the ClusterRole that a message asks to extend when an
-	// owner's kind is forbidden to us.
-	OwnerKindsRole string
-	// Referrers is asked when an AffinityClass is to be deleted.
-	Referrers Referrers
-	// Subtenants is asked when a Tenant is to be deleted.
-	Subtenants Subtenants
-	// Releases is asked whom a narrowed Tenant hits.
-	Releases Releases
-	// Deployers is asked when a Pod's owner is unreadable or missing. Without it, deny mode
-	// rejects every such Pod.
-	Deployers Deployers
-	// ExternalApplicationLabels is set when another webhook derives the application labels of
-	// Pods. Exemptions then match those labels as the Pod has them.
-	ExternalApplicationLabels bool
-	// Nodes are those that are known, for whoever writes a class that none belongs to.
-	Nodes func() []*corev1.Node
-	policy.Binary
-	// State is asked of a Pod that requires something of its neighbours, and for
-	// previews; NotAsked where that is not the question.
-	State State
-	// Deliveries is how classes reach charts, where a release does not say it.
-	Deliveries delivery.Config
-	// Values is asked for what a release takes values from.
-	Values ValuesSource
-	// Scheduler is how kube-scheduler is configured, for previews; nil for one without a
-	// configuration.
-	Scheduler *placement.Scheduler
-}
-
-// New makes a Reviewer over these sources.
-func New(begin Begin, policies Policies, options Options) *Reviewer {
-	options.complete()
-	return &Reviewer{begin: begin, policies: policies, options: options, previews: make(chan struct{}, previewsAtWork)}
-}
 
 // Pod judges a Pod, or the Pod template in a file. A verdict of Denied was
 // reached on live reads: the chain, its releases and their classes are read
@@ -141,4 +88,54 @@ func (r *Reviewer) review(req *Request) *podReview {
 	found := &podReview{request: req, options: &r.options}
 	found.readBinary()
 	return found
+}
+
+// Update judges what changes of a Pod: its binary value, and that its last
+// scheduling gate goes. Nothing else is judged again.
+func (r *Reviewer) Update(ctx context.Context, req *Request, old *Pod) Verdict {
+	verdict, notes := Verdict{Kind: NotGoverned, Reason: Unchanged}, []string(nil)
+	if asksAnew(&req.Pod, old) {
+		verdict = r.asksAnew(ctx, req, old)
+		notes = verdict.Warnings
+	}
+	if !verdict.Admits() || !lastGateGoes(&req.Pod, old) {
+		return verdict
+	}
+	gate := *req
+	gate.Pod.Metadata = old.Metadata // owners do not go in the same step as the gate
+	gate.ready = &ready{notes}
+	weighted := verdict.Facts.Weighted
+	verdict = r.Pod(ctx, &gate)
+	if verdict.Admits() {
+		verdict.Facts.Weighted = weighted
+	}
+	return verdict
+}
+
+// asksAnew judges another binary value. It binds no Pod that exists: its terms are
+// what the Pod was created with.
+func (r *Reviewer) asksAnew(ctx context.Context, req *Request, old *Pod) Verdict {
+	changed := *req
+	changed.asksAnew = true
+	changed.Pod.Metadata = old.Metadata // whose Pod it is was told at its creation
+	changed.Pod.Metadata.Annotations = req.Pod.Metadata.Annotations
+	found := r.find(ctx, &changed, r.begin(req.Namespace))
+	if len(found.invalid) > 0 {
+		return found.binaryMalformed()
+	}
+	v := found.announce(found.verdict(Allowed, BinaryChanged))
+	v.Warnings = append(v.Warnings, clip(fmt.Sprintf("%s: %s counts from the next Pod on; this one keeps the terms that it was created with", found.title(), binaryField())))
+	return v
+}
+
+func asksAnew(pod, old *Pod) bool {
+	value, found := pod.Metadata.Annotations[binaryaffinity.Annotation]
+	before, had := old.Metadata.Annotations[binaryaffinity.Annotation]
+	return found != had || value != before
+}
+
+// lastGateGoes says whether the update makes a Pod ready to be scheduled that was
+// not: from then on its constraints are final.
+func lastGateGoes(pod, old *Pod) bool {
+	return len(old.Spec.SchedulingGates) > 0 && len(pod.Spec.SchedulingGates) == 0
 }

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
@@ -67,24 +66,4 @@ func existing(policies *policy.Snapshot, names []string) (found []*affinityclass
 		}
 	}
 	return found
-}
-
-// manager creates all Pods of built-in workloads where it has no accounts for its controllers
-// (kube-controller-manager without --use-service-account-credentials).
-const manager = "system:kube-controller-manager"
-
-// Creators are the accounts of which one creates the Pods that such an object controls; none
-// where that does not follow from its kind.
-func Creators(controller schema.GroupKind) []string {
-	name := map[schema.GroupKind]string{
-		{Group: "apps", Kind: "ReplicaSet"}:  "replicaset-controller",
-		{Group: "apps", Kind: "StatefulSet"}: "statefulset-controller",
-		{Group: "apps", Kind: "DaemonSet"}:   "daemon-set-controller",
-		{Group: "batch", Kind: "Job"}:        "job-controller",
-		{Kind: "ReplicationController"}:      "replication-controller",
-	}[controller]
-	if name == "" {
-		return nil
-	}
-	return []string{"system:serviceaccount:kube-system:" + name, manager}
 }
