@@ -60,7 +60,7 @@ func newServer(t *testing.T, w *world) *server {
 	policies := feed.NewPolicies(s.state, live)
 	s.config = webhook.Config{
 		Record: s.again(t),
-		Reviewer: review.New(review.Overheard(func(namespace string) review.Reads { return reads.Begin(namespace) }), policies, review.Options{
+		Reviewer: review.New(review.RecordReads(func(namespace string) review.Reads { return reads.Begin(namespace) }), policies, review.Options{
 			Deployers: policies,
 			Releases:  s.state.Releases(), State: state.Neighbours{Fixed: state.Fixed{State: s.state}}, Values: valuesFrom{live}, Binary: s.state.Options().Binary,
 		}),

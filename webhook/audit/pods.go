@@ -55,7 +55,7 @@ func readPod(text []byte) (Pod, bool, error) {
 	var item podItem
 	unread := bounded.Unmarshal(text, &item, 0)
 	if unread == nil {
-		item.Metadata.Annotations = review.Legible(item.Metadata.Annotations)
+		item.Metadata.Annotations = review.RelevantAnnotations(item.Metadata.Annotations)
 		return item.pod(), finished(item.Status.Phase), nil
 	}
 	var head struct {
@@ -83,7 +83,7 @@ func finished(phase corev1.PodPhase) bool {
 func podOf(whole *corev1.Pod) Pod {
 	pod := Pod{Namespace: whole.Namespace, Node: whole.Spec.NodeName}
 	pod.Metadata = review.Metadata{Name: whole.Name, GenerateName: whole.GenerateName, UID: whole.UID,
-		Labels: whole.Labels, Annotations: review.Legible(whole.Annotations), OwnerReferences: whole.OwnerReferences}
+		Labels: whole.Labels, Annotations: review.RelevantAnnotations(whole.Annotations), OwnerReferences: whole.OwnerReferences}
 	pod.Spec.NodeSelector, pod.Spec.Tolerations, pod.Spec.SchedulingGates = whole.Spec.NodeSelector, whole.Spec.Tolerations, whole.Spec.SchedulingGates
 	if a := whole.Spec.Affinity; a != nil {
 		pod.Spec.Affinity = &affinityclass.Affinity{PodAffinity: a.PodAffinity, PodAntiAffinity: a.PodAntiAffinity}

@@ -42,7 +42,7 @@ func (k *Kinds) Templates(d *manifest.Document) *Templates {
 	if !k.made(d.Object) {
 		t.requests, t.err = k.Requests(d)
 	}
-	t.Owner.JSON, t.Owner.Object.Annotations = nil, review.Legible(d.Object.Annotations)
+	t.Owner.JSON, t.Owner.Object.Annotations = nil, review.RelevantAnnotations(d.Object.Annotations)
 	return t
 }
 

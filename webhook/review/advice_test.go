@@ -14,21 +14,21 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Who reads a message is to find in it what he himself can do.
-func TestARemedyIsForWhoCanApplyIt(t *testing.T) {
+// The advice in a message must be something that its reader can do.
+func TestAdvice_FitsTheReader(t *testing.T) {
 	for _, tt := range []struct{ name, class, want string }{
 		{"who names no class", "", "have the application name one of them, or "},
 		{"whose chart forgot", "dc1", `its application names AffinityClass "dc1", and the chart does not hand it on: set it in spec.nodeSelector`},
 		{"who names one that is not allowed", "dc3", `have the application name one of them in the place of "dc3"`},
 	} {
 		w := tenantWorld()
-		if v := judge(w, tenantPod(w, "", tt.class)); v.Reason != review.FenceBroken || !strings.Contains(v.Message, tt.want) {
+		if v := evaluatePod(w, tenantPod(w, "", tt.class)); v.Reason != review.FenceBroken || !strings.Contains(v.Message, tt.want) {
 			t.Errorf("%s: %s %s", tt.name, v.Reason, v.Message)
 		}
 	}
 }
 
-func TestADefaultOutsideItsOwnListIsToldSo(t *testing.T) {
+func TestTenant_DefaultNotInOwnList(t *testing.T) {
 	w := tenantWorld()
 	tenant := &review.Tenant{}
 	tenant.Name, tenant.Spec.AllowedAffinityClasses, tenant.Spec.DefaultAffinityClass = "acme", []string{"dc1", "dc2"}, "dc3"
@@ -39,33 +39,33 @@ func TestADefaultOutsideItsOwnListIsToldSo(t *testing.T) {
 	}
 }
 
-func TestWhatIsToldLaterSaysWhatBecameOfThePod(t *testing.T) {
+func TestEventMessage_StatesOutcome(t *testing.T) {
 	for mode, want := range map[policy.Mode]string{
 		policy.Deny: "Pod shop/", policy.Warn: "let in with a warning: Pod shop/", policy.Audit: "let in, and only recorded: Pod shop/",
 	} {
 		w, req := shop()
 		req.Mode, req.Pod.Spec.NodeSelector = mode, nil
-		if v := judge(w, req); !strings.HasPrefix(v.Told(), want) {
-			t.Errorf("%s: %s", mode, v.Told())
+		if v := evaluatePod(w, req); !strings.HasPrefix(v.EventMessage(), want) {
+			t.Errorf("%s: %s", mode, v.EventMessage())
 		}
 	}
 }
 
-func TestARefusalForNeighboursIsNoAudit(t *testing.T) {
+func TestNeighbours_DenialIgnoresAuditMode(t *testing.T) {
 	w, req := shop()
 	req.Pod.Metadata.Annotations = map[string]string{binaryaffinity.Annotation: `{"require_with_tag":["db"]}`}
 	completed := review.Terms(req)
 	if len(completed) == 0 {
 		t.Fatal("the value has no terms")
 	}
-	req.Template = &review.Template{Owner: object(replicaSet, "web-7c"), Path: "spec.template"} // whose Pods get the terms
+	req.Template = &review.Template{Owner: object(replicaSet, "web-7c"), Path: "spec.template"} // the terms are added to its Pods
 	v := review.New(w.begin, w, review.Options{State: placed{oneNode()}}).Pod(t.Context(), req)
 	if v.Reason != review.RequireUnsatisfied || v.Facts.Action != "Deny" {
 		t.Errorf("%s with action %q: %s", v.Reason, v.Facts.Action, v.Message)
 	}
 }
 
-// placed is a State of what is there.
+// placed is a State with a fixed snapshot.
 type placed struct{ *placement.Snapshot }
 
 func (p placed) Read(f func(*placement.Snapshot)) bool { f(p.Snapshot); return true }
@@ -86,7 +86,7 @@ func node(name, zone string) *corev1.Node {
 	return n
 }
 
-func TestWhoWritesADeadEndIsWarned(t *testing.T) {
+func TestTemplate_WarnsAboutFirstOfGroup(t *testing.T) {
 	w, req := shop()
 	req.Template = &review.Template{Owner: w.cached["ReplicaSet/web-7c"], Path: "spec.template"}
 	req.Pod.Metadata.Annotations = map[string]string{binaryaffinity.Annotation: `{"require_with_tag":["web"]}`}
@@ -101,7 +101,7 @@ func TestWhoWritesADeadEndIsWarned(t *testing.T) {
 	}
 }
 
-func TestWhoMakesAClassOfNoNodeIsWarned(t *testing.T) {
+func TestClass_WarnsIfNoNodeMatches(t *testing.T) {
 	w := tenantWorld()
 	reviewer := review.New(w.begin, w, review.Options{Nodes: func() []*corev1.Node { return []*corev1.Node{node("a", "dc1")} }})
 	for zone, warned := range map[string]bool{"dc1": false, "dc9": true} {
@@ -122,7 +122,7 @@ func (noSubtenants) Subtenants(context.Context, string, int) ([]string, int, err
 	return nil, 0, nil
 }
 
-func TestWhoDeletesATenantInUseIsWarned(t *testing.T) {
+func TestTenant_DeletionWarnsAboutReleases(t *testing.T) {
 	w := tenantWorld()
 	old := &review.Tenant{}
 	old.Name = "acme"
@@ -138,11 +138,11 @@ func TestWhoDeletesATenantInUseIsWarned(t *testing.T) {
 	}
 }
 
-func TestWeightsMayBeRefusedAlready(t *testing.T) {
+func TestBinary_RefuseWeights(t *testing.T) {
 	w, req := shop()
 	req.Pod.Metadata.Annotations = map[string]string{binaryaffinity.Annotation: `{"db":5}`}
 	req.Template = &review.Template{Owner: w.cached["ReplicaSet/web-7c"], Path: "spec.template"}
-	if v := judge(w, req); !v.Admits() || !strings.Contains(v.Warnings[0], "has weights, which are deprecated") {
+	if v := evaluatePod(w, req); !v.Admits() || !strings.Contains(v.Warnings[0], "has weights, which are deprecated") {
 		t.Errorf("%s: %q", v.Reason, v.Warnings)
 	}
 	v := review.New(w.begin, w, review.Options{Binary: policy.Binary{RefuseWeights: true}}).Pod(t.Context(), req)

@@ -6,8 +6,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// Application is the part of an application of the platform that is judged: any kind
-// whose spec may name a class.
+// Application holds the fields that are validated of a platform application, which is any custom
+// resource whose spec can name a class.
 type Application struct {
 	Kind     string   `json:"kind"`
 	Metadata Metadata `json:"metadata"`
@@ -16,7 +16,7 @@ type Application struct {
 	} `json:"spec"`
 }
 
-// ApplicationRequest is a change of an application: Object alone is a creation.
+// ApplicationRequest is a create or update of an application. Old is nil for a create.
 type ApplicationRequest struct {
 	Namespace   string
 	Object, Old *Application
@@ -25,10 +25,9 @@ type ApplicationRequest struct {
 
 const applicationField = "spec.affinityClass"
 
-// Application judges the class that an application names as the release which is to be
-// made of it will be judged, so that the person who asks is answered. It changes
-// nothing, and an update that names the same class is not judged. A verdict of Denied
-// was reached on live reads.
+// Application validates the class that an application names. It applies the rules that the
+// application's HelmRelease will meet later, so that the author sees the error at once. An update
+// that keeps the class is not validated. A denial is confirmed with live reads.
 func (r *Reviewer) Application(ctx context.Context, req *ApplicationRequest) Verdict {
 	ref := readClassName(applicationField, req.Object.Spec.AffinityClass)
 	v := Verdict{Kind: Allowed, Reason: ClassPermitted, Facts: Facts{
@@ -42,15 +41,15 @@ func (r *Reviewer) Application(ctx context.Context, req *ApplicationRequest) Ver
 		v.Kind, v.Reason = NotGoverned, NoClass
 		return v
 	}
-	if d := r.unusable(ctx, req.Namespace, &ref); d != nil {
+	if d := r.checkClassUsable(ctx, req.Namespace, &ref); d != nil {
 		return v.deny(d)
 	}
 	v.Facts.Classes = []string{ref.class}
 	return v
 }
 
-// unusable says why a class that is named cannot be had in a namespace.
-func (r *Reviewer) unusable(ctx context.Context, namespace string, ref *classRef) *denial {
+// checkClassUsable returns a denial if the named class cannot be used in the namespace.
+func (r *Reviewer) checkClassUsable(ctx context.Context, namespace string, ref *classRef) *denial {
 	if ref.malformed() {
 		return malformedRef(ref)
 	}
@@ -58,11 +57,11 @@ func (r *Reviewer) unusable(ctx context.Context, namespace string, ref *classRef
 	if err != nil {
 		return policyUnread(err)
 	}
-	if usable(namespace, ref, policies) == nil {
+	if checkNewClass(namespace, ref, policies) == nil {
 		return nil
 	}
 	if policies, err = r.policies.Live(ctx, namespace, []string{ref.class}); err != nil {
 		return policyUnread(err)
 	}
-	return usable(namespace, ref, policies)
+	return checkNewClass(namespace, ref, policies)
 }

@@ -16,30 +16,29 @@ import (
 // AffinityClass is the object of a ClassRequest.
 type AffinityClass = v1alpha1.AffinityClass
 
-// ClassRequest is a change of an AffinityClass: Object alone is a creation, Old
-// alone a deletion.
+// ClassRequest is a change to an AffinityClass. Old is nil for a create, and Object is nil for a
+// delete.
 type ClassRequest struct {
 	Object, Old *AffinityClass
 	DryRun      bool
 }
 
-// Referrers tells who uses a class, read live. It names up to limit of them,
-// such as "HelmRelease shop/web", sorted, and counts them all.
+// Referrers lists the objects that use a class, with live reads. It returns up to limit sorted
+// names, such as "HelmRelease shop/web", and the total count.
 type Referrers interface {
 	Referrers(ctx context.Context, class string, limit int) (names []string, total int, err error)
 }
 
-// Class judges a change of an AffinityClass. What rules it has of its own the API
-// server has held it to before it asks anybody, by the CustomResourceDefinition. A
-// deletion is denied while the class is in use: a courtesy before the finalizer,
-// which alone withstands races.
+// Class validates a change to an AffinityClass. The API server has already checked the object
+// against its CRD. Deleting a class that is in use is denied. That check only gives an early error:
+// the finalizer is what protects against races.
 func (r *Reviewer) Class(ctx context.Context, req *ClassRequest) Verdict {
 	if req.Object != nil {
 		v := req.verdict(Allowed, ClassWellFormed)
-		v.Warnings = r.onNoNode(req.Object)
+		v.Warnings = r.warnIfNoNodes(req.Object)
 		return v
 	}
-	return r.deletion(ctx, req)
+	return r.classDeletion(ctx, req)
 }
 
 func (req *ClassRequest) verdict(kind Kind, reason Reason) Verdict {
@@ -52,27 +51,27 @@ func (req *ClassRequest) verdict(kind Kind, reason Reason) Verdict {
 	}}
 }
 
-func (r *Reviewer) deletion(ctx context.Context, req *ClassRequest) Verdict {
+func (r *Reviewer) classDeletion(ctx context.Context, req *ClassRequest) Verdict {
 	v := req.verdict(Allowed, ClassUnused)
 	names, total, err := r.options.Referrers.Referrers(ctx, req.Old.Name, maxNamed)
 	switch {
 	case err != nil:
 		return v.deny(&denial{kind: Unknown, reason: ClassUnreadable, code: http.StatusServiceUnavailable, err: err,
-			what: "who uses it could not be read now", todo: "try again"})
+			problem: "who uses it could not be read now", fix: "try again"})
 	case total == 0:
 		return v
 	}
 	d := &denial{kind: Denied, reason: ClassInUse, code: http.StatusConflict,
-		what: "it is in use by " + bounded.JoinTruncated(names, maxNamed, total), todo: "have them name another class first"}
+		problem: "it is in use by " + bounded.JoinTruncated(names, maxNamed, total), fix: "have them name another class first"}
 	for _, name := range names {
 		d.causes = append(d.causes, metav1.StatusCause{Type: CauseReferrer, Message: name})
 	}
 	return v.deny(d)
 }
 
-// onNoNode warns of a class that no node belongs to now: its Pods will wait. Nothing is said
-// where no node is known.
-func (r *Reviewer) onNoNode(object *AffinityClass) []string {
+// warnIfNoNodes warns about a class that matches no node, because its Pods would stay Pending. It
+// returns nothing if no nodes are known.
+func (r *Reviewer) warnIfNoNodes(object *AffinityClass) []string {
 	class, err := affinityclass.Compile(object)
 	if err != nil || r.options.Nodes == nil {
 		return nil

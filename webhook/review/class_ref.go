@@ -16,18 +16,19 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// classRef names a class, and says where it does.
+// classRef is a reference to an AffinityClass by name, with the field in which the name was found.
 type classRef struct {
-	class string // empty: none
-	field string // empty for a Pod's, which is named on its release
-	why   string // set: what was written there is not the name of a class
-	// unread is what may name one and does not exist yet, in words.
+	class string // empty if no class is named
+	field string // empty for a Pod, whose class is named on its release
+	why   string // why the value is not a valid class name; empty if it is
+	// unread describes a valuesFrom source that might name a class but could not be read.
 	unread string
-	// hidden: it stands in a Secret, whose text nobody is told but where it is a class's name.
+	// hidden is set if the name comes from a Secret. It is then shown only if such a class exists.
 	hidden bool
 }
 
-// hide keeps to itself what was written in a Secret.
+// hide marks the reference as coming from a Secret, and drops an invalid value so that it is never
+// shown.
 func (r *classRef) hide() {
 	r.hidden = true
 	if r.malformed() {
@@ -39,7 +40,7 @@ const nameAnother = "name another class"
 
 func (r *classRef) ofPod() bool { return r.field == "" }
 
-// another asks for another class where this one was named.
+// another returns the advice to name a different class.
 func (r *classRef) another() string {
 	if r.ofPod() {
 		return nameAnother + " on the application"
@@ -47,7 +48,7 @@ func (r *classRef) another() string {
 	return nameAnother
 }
 
-// String is the class with its place, for people.
+// String describes the class and the field that names it.
 func (r *classRef) String() string {
 	if r.ofPod() {
 		return fmt.Sprintf("AffinityClass %q", quoted(r.class))
@@ -55,35 +56,35 @@ func (r *classRef) String() string {
 	return fmt.Sprintf("AffinityClass %q (%s)", quoted(r.class), r.field)
 }
 
-// malformed says whether a person has to mend it before anything can be decided.
+// malformed reports whether the value is not a valid class name.
 func (r *classRef) malformed() bool { return r.why != "" }
 
 const valuesField = "spec.values.affinityClass"
 
-// classRef reads the class that a release names: in its values, else by the annotation
-// for charts that cannot have it there.
+// classRef returns the class that a release names in its values or, for charts whose schema forbids
+// that, in its annotation.
 func (h *HelmRelease) classRef(v *values) classRef {
 	r := readClassName(valuesField, v.AffinityClass)
 	if r.class != "" || r.malformed() {
 		return r
 	}
 	name := h.Metadata.Annotations[policy.ClassAnnotation]
-	return named("metadata.annotations["+policy.ClassAnnotation+"]", name)
+	return newClassRef("metadata.annotations["+policy.ClassAnnotation+"]", name)
 }
 
-// readClassName reads a class named in JSON. Absent, null and empty name none.
+// readClassName reads a class name from JSON. An absent, null or empty value names no class.
 func readClassName(field string, value jsontext.Value) classRef {
 	if empty(value) {
 		return classRef{field: field}
 	}
 	var name string
 	if err := json.Unmarshal(value, &name); err != nil {
-		return classRef{field: field, why: fmt.Sprintf("it is %s, and has to be a string", kindOf(value))}
+		return classRef{field: field, why: fmt.Sprintf("it is %s, and has to be a string", describeJSONKind(value))}
 	}
-	return named(field, name)
+	return newClassRef(field, name)
 }
 
-func named(field, name string) classRef {
+func newClassRef(field, name string) classRef {
 	r := classRef{class: name, field: field}
 	if name != "" {
 		if why := policy.MalformedName(name); why != "" {
@@ -93,8 +94,8 @@ func named(field, name string) classRef {
 	return r
 }
 
-// kindOf calls a JSON value by its kind.
-func kindOf(value jsontext.Value) string {
+// describeJSONKind returns the type of a JSON value for a message, such as "a list".
+func describeJSONKind(value jsontext.Value) string {
 	switch value.Kind() {
 	case '{':
 		return "an object"
@@ -109,10 +110,11 @@ func kindOf(value jsontext.Value) string {
 	}
 }
 
-// readValues reads the two values, once; false when the values are no object.
+// readValues decodes the class-related values once. It returns false if spec.values is not an
+// object.
 func (h *HelmRelease) readValues() (v values, object bool) {
 	if h.read == nil {
-		h.read = &readValues{object: true}
+		h.read = &decodedValues{object: true}
 		if !empty(h.Spec.Values) {
 			h.read.object = h.Spec.Values.Kind() == '{' && json.Unmarshal(h.Spec.Values, &h.read.values) == nil
 		}
@@ -120,57 +122,59 @@ func (h *HelmRelease) readValues() (v values, object bool) {
 	return h.read.values, h.read.object
 }
 
-// longestQuoted bounds what a message repeats of a text that its writer chose, in bytes.
-const longestQuoted = 100
+// maxQuotedLength limits how many bytes of user input a message repeats.
+const maxQuotedLength = 100
 
-func quoted(chosen string) string { return bounded.Shorten(chosen, longestQuoted) }
+func quoted(chosen string) string { return bounded.Shorten(chosen, maxQuotedLength) }
 
-// usable says why something that did not have a class before cannot have it now:
-// whether it is allowed is asked before whether it exists.
-func usable(namespace string, r *classRef, policies *policy.Snapshot) *denial {
-	if d := permitted(r, policies.Tenancy(namespace)); d != nil {
+// checkNewClass returns a denial if an object in the namespace cannot start using the class. The
+// allow-list is checked before existence.
+func checkNewClass(namespace string, r *classRef, policies *policy.Snapshot) *denial {
+	if d := checkAllowed(r, policies.Tenancy(namespace)); d != nil {
 		return d
 	}
-	return exists(r, policies)
+	return checkClassExists(r, policies)
 }
 
-func exists(r *classRef, policies *policy.Snapshot) *denial {
+func checkClassExists(r *classRef, policies *policy.Snapshot) *denial {
 	class, err := policies.Class(r.class)
 	switch {
 	case err != nil:
-		return noClass(r, err)
+		return classUnavailable(r, err)
 	case class.Terminating():
-		return classGoing(r)
+		return classTerminating(r)
 	}
 	return nil
 }
 
 func malformedRef(r *classRef) *denial {
 	return &denial{kind: Denied, reason: ClassMalformed, code: http.StatusBadRequest, cause: CauseClass, field: r.field,
-		what: r.field + ": " + r.why, todo: "name an AffinityClass, or none"}
+		problem: r.field + ": " + r.why, fix: "name an AffinityClass, or none"}
 }
 
-func valuesNoObject(h *HelmRelease) *denial {
+func valuesNotObject(h *HelmRelease) *denial {
 	return &denial{kind: Denied, reason: ClassMalformed, code: http.StatusBadRequest, cause: CauseClass, field: "spec.values",
-		what: fmt.Sprintf("spec.values: it is %s, and has to be an object to be given %s", kindOf(h.Spec.Values), delivery.SchedulingKey),
-		todo: "give the chart an object, or set the annotation " + delivery.FormAnnotation + ": none"}
+		problem: fmt.Sprintf("spec.values: it is %s, and has to be an object to be given %s", describeJSONKind(h.Spec.Values), delivery.SchedulingKey),
+		fix:     "give the chart an object, or set the annotation " + delivery.FormAnnotation + ": none"}
 }
 
-// permitted says why tenants do not let the class be named, whether it exists or not.
-func permitted(r *classRef, tenancy *policy.Tenancy) *denial {
+// checkAllowed returns a denial if the tenant does not allow the class, whether or not it exists.
+func checkAllowed(r *classRef, tenancy *policy.Tenancy) *denial {
 	return notAllowed(r, tenancy, "is not allowed by its tenant", "name one that is allowed, or have whoever manages the tenant allow it")
 }
 
-// within says why a Tenant cannot name the class: tenants above leave it less.
-func within(r *classRef, left *policy.Tenancy) *denial {
+// checkAllowedByParents returns a denial if a Tenant names a class that its parent tenants do not
+// allow.
+func checkAllowedByParents(r *classRef, left *policy.Tenancy) *denial {
 	return notAllowed(r, left, "is beyond its effective list", "leave it out, or have the parent tenant allow it")
 }
 
-// outsideOwn answers for a default that the Tenant's own list leaves out.
-func outsideOwn(r *classRef, list []string) *denial {
+// defaultNotListed is the denial for a default class that is missing from the Tenant's own
+// allow-list.
+func defaultNotListed(r *classRef, list []string) *denial {
 	return &denial{kind: Denied, reason: ClassNotAllowed, code: http.StatusForbidden, cause: CauseClass, field: r.field,
-		what: fmt.Sprintf("%s is not in the Tenant's own list, %s: %s", r, allowedField, cmp.Or(strings.Join(list, ", "), "which is empty")),
-		todo: "add it there, or name another default"}
+		problem: fmt.Sprintf("%s is not in the Tenant's own list, %s: %s", r, allowedField, cmp.Or(strings.Join(list, ", "), "which is empty")),
+		fix:     "add it there, or name another default"}
 }
 
 func notAllowed(r *classRef, tenancy *policy.Tenancy, is, todo string) *denial {
@@ -181,7 +185,7 @@ func notAllowed(r *classRef, tenancy *policy.Tenancy, is, todo string) *denial {
 		todo = "have the platform admin restore the Tenant"
 	}
 	return &denial{kind: Denied, reason: ClassNotAllowed, code: http.StatusForbidden, cause: CauseClass, field: r.field,
-		what: fmt.Sprintf("%s %s; %s", r, is, allowedText(tenancy)), todo: todo}
+		problem: fmt.Sprintf("%s %s; %s", r, is, allowedText(tenancy)), fix: todo}
 }
 
 func allowedText(tenancy *policy.Tenancy) string {
@@ -195,52 +199,53 @@ func allowedText(tenancy *policy.Tenancy) string {
 	}
 }
 
-// noClass answers for a class that is absent, or stored without a selector. For a Pod
-// absent is a state that may pass, so it is a conflict.
-func noClass(r *classRef, err error) *denial {
+// classUnavailable is the denial for a class that does not exist or has no valid selector. For a
+// Pod, a missing class is a conflict (409), because it may be created later.
+func classUnavailable(r *classRef, err error) *denial {
 	if !errors.Is(err, policy.ErrClassNotFound) {
 		return &denial{kind: Denied, reason: ClassInvalid, code: http.StatusForbidden, cause: CauseClass, field: r.field,
-			what: fmt.Sprintf("%s cannot hold a Pod: %v", r, err), todo: "have the platform admin replace it, or " + r.another()}
+			problem: fmt.Sprintf("%s cannot hold a Pod: %v", r, err), fix: "have the platform admin replace it, or " + r.another()}
 	}
 	d := &denial{kind: Denied, reason: ClassNotFound, code: http.StatusForbidden, cause: CauseNotFound, field: r.field,
-		what: r.String() + " not found", todo: "have the platform admin create it, or " + r.another()}
+		problem: r.String() + " not found", fix: "have the platform admin create it, or " + r.another()}
 	if r.ofPod() {
 		d.code = http.StatusConflict
 	}
 	return d
 }
 
-// hiddenClass answers for a name in a Secret that is no class's. It may be anything, so that
-// it is neither told nor asked for; a class that was made just now is known soon.
+// hiddenClass is the verdict for a value in a Secret that matches no cached class. The value could
+// be anything, so it is neither shown nor sent to the API server. A class that was just created
+// reaches the cache soon.
 func hiddenClass(r *classRef) *denial {
 	return &denial{kind: Unknown, reason: ValuesUnreadable, code: http.StatusServiceUnavailable, cause: CauseClass, field: "spec.valuesFrom",
-		what: r.field + ": it is not the name of an AffinityClass that is known", todo: nameItself}
+		problem: r.field + ": it is not the name of an AffinityClass that is known", fix: useAnnotationAdvice}
 }
 
-func classGoing(r *classRef) *denial {
+func classTerminating(r *classRef) *denial {
 	return &denial{kind: Denied, reason: ClassNotFound, code: http.StatusForbidden, cause: CauseNotFound, field: r.field,
-		what: r.String() + " is being deleted", todo: nameAnother}
+		problem: r.String() + " is being deleted", fix: nameAnother}
 }
 
 func parentDiffers(r *classRef, parent string) *denial {
 	return &denial{kind: Denied, reason: ClassOfParent, code: http.StatusForbidden, cause: CauseClass, field: r.field,
-		what: fmt.Sprintf("%s is not %q, that of the release which it is a part of", r, parent),
-		todo: "name none here: it is taken from there"}
+		problem: fmt.Sprintf("%s is not %q, that of the release which it is a part of", r, parent),
+		fix:     "name none here: it is taken from there"}
 }
 
 func parentsDiffer(classes []string) *denial {
 	return &denial{kind: Denied, reason: ClassOfParent, code: http.StatusForbidden, cause: CauseClass, field: ownersField,
-		what: fmt.Sprintf("it is a part of releases with different AffinityClasses (%s)", strings.Join(classes, ", ")),
-		todo: "give the releases one class, or leave it one owner"}
+		problem: fmt.Sprintf("it is a part of releases with different AffinityClasses (%s)", strings.Join(classes, ", ")),
+		fix:     "give the releases one class, or leave it one owner"}
 }
 
-// parentUnread answers for the owner of a release, which no admin is to make readable.
+// parentUnread is the verdict for a release whose owner could not be read.
 func parentUnread(outcome lineage.Unknown) *denial {
-	d := ownerUnread(outcome, askAgain)
+	d := ownerUnread(outcome, retryAdvice)
 	if outcome.Lasting {
 		d.reason, d.code = OwnerForbidden, http.StatusForbidden
-		d.what = fmt.Sprintf("its owner's kind %s cannot be read by the affinity webhook", kindText(outcome))
-		d.todo = "remove the owner reference, or have the platform admin extend the webhook's role"
+		d.problem = fmt.Sprintf("its owner's kind %s cannot be read by the affinity webhook", kindText(outcome))
+		d.fix = "remove the owner reference, or have the platform admin extend the webhook's role"
 	}
 	return d
 }

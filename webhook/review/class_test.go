@@ -7,8 +7,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Its form is the API server's to judge, so that of a change nothing is left.
-func TestAClassThatIsStoredIsLeftToTheAPIServer(t *testing.T) {
+// The API server validates a class against its CRD, so the review has nothing to reject.
+func TestClass_WriteIsAllowed(t *testing.T) {
 	for name, req := range map[string]*review.ClassRequest{
 		"a creation": {Object: class("dc1", "dc1")},
 		"a change":   {Object: class("dc1", "dc1"), Old: class("dc1", "dc2")},

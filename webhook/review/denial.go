@@ -12,8 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 )
 
-// The types of a denial's causes. The last three are on every denial of a Pod that
-// knows them: what it rests on.
+// The types of the causes in a denial. The last three give the class, release and lineage that the
+// verdict is based on, and are set on every Pod denial for which they are known.
 const (
 	CauseViolation metav1.CauseType = "AffinityClassViolation"
 	CauseClass     metav1.CauseType = "AffinityClassUnusable"
@@ -26,47 +26,45 @@ const (
 	CauseOfLineage metav1.CauseType = "Lineage"
 )
 
-// What to do about what could not be read.
+// Advice for a failed read.
 const (
-	tryAgain    = "this may say nothing about the Pod itself: try again"
-	askAgain    = "this may say nothing about the object itself: try again"
-	restoreRole = "have the platform admin restore the webhook's ClusterRole"
+	retryPodAdvice = "this may say nothing about the Pod itself: try again"
+	retryAdvice    = "this may say nothing about the object itself: try again"
+	restoreRole    = "have the platform admin restore the webhook's ClusterRole"
 )
 
-// denial is what makes one denial differ from another. Only that of a Pod may be a
-// conflict: other objects are applied server-side, where a 409 reads as another
-// manager's field.
+// denial holds the parts of a verdict that rejects a request. Only a Pod denial may use code 409:
+// other objects are applied server-side, where a 409 looks like a field ownership conflict.
 type denial struct {
-	kind   Kind // Denied, or Unknown, which admits as little and proves nothing
-	reason Reason
-	code   int32
-	what   string           // what is wrong, wanted and found
-	todo   string           // what to do about it, if that is not said yet
-	cause  metav1.CauseType // of what as a whole; empty where causes tell of its parts
-	field  string
-	causes []metav1.StatusCause
-	broken []affinityclass.Violation
-	err    error // of an Unknown, for the log
+	kind    Kind // Denied, or Unknown if the verdict could not be determined
+	reason  Reason
+	code    int32
+	problem string           // the problem
+	fix     string           // the fix, unless the problem already implies it
+	cause   metav1.CauseType // type of the single cause; empty if causes lists several
+	field   string
+	causes  []metav1.StatusCause
+	broken  []affinityclass.Violation
+	err     error // the cause of an Unknown verdict, for the log
 }
 
-// of makes a verdict on an object its denial. It is the one writer of messages:
-// "<object>: <what>; <what to do>".
-func (d *denial) of(v Verdict, title string) Verdict {
+// apply turns a verdict into this denial. Every message has the form "<object>: <problem>; <fix>".
+func (d *denial) apply(v Verdict, title string) Verdict {
 	v.Kind, v.Reason, v.Code, v.Facts.Err = d.kind, d.reason, d.code, d.err
-	v.Message, v.Violations, v.Causes = title+": "+d.what, d.broken, d.causes
-	if d.todo != "" {
-		v.Message += "; " + d.todo
+	v.Message, v.Violations, v.Causes = title+": "+d.problem, d.broken, d.causes
+	if d.fix != "" {
+		v.Message += "; " + d.fix
 	}
 	if d.cause != "" {
-		v.Causes = append(v.Causes, metav1.StatusCause{Type: d.cause, Field: d.field, Message: d.what})
+		v.Causes = append(v.Causes, metav1.StatusCause{Type: d.cause, Field: d.field, Message: d.problem})
 	}
 	return v
 }
 
-// deny is the denial of the object that a verdict is on.
-func (v Verdict) deny(d *denial) Verdict { return d.of(v, v.Facts.Subject.title()) }
+// deny turns the verdict into a denial of its subject.
+func (v Verdict) deny(d *denial) Verdict { return d.apply(v, v.Facts.Subject.title()) }
 
-// causesOf are the causes of a form that is broken.
+// causesOf converts validation errors to status causes.
 func causesOf(errs field.ErrorList) (causes []metav1.StatusCause) {
 	for _, err := range errs {
 		causes = append(causes, metav1.StatusCause{Type: metav1.CauseType(err.Type), Field: err.Field, Message: err.ErrorBody()})
@@ -74,29 +72,29 @@ func causesOf(errs field.ErrorList) (causes []metav1.StatusCause) {
 	return causes
 }
 
-// unread completes the denial for what could not be read: not denied, since nothing
-// was proven, and not allowed. What is forbidden does not pass by itself.
+// unread completes a denial for a failed read. The verdict is Unknown, because nothing was proven. A
+// Forbidden error gets code 403 and its own reason, because retrying does not help.
 func (d *denial) unread(err error, todo string, forbidden Reason) *denial {
 	d.kind, d.err = Unknown, err
 	if apierrors.IsForbidden(err) {
-		d.reason, d.code, d.todo = forbidden, http.StatusForbidden, restoreRole
-		d.what += " may not be read by the affinity webhook"
+		d.reason, d.code, d.fix = forbidden, http.StatusForbidden, restoreRole
+		d.problem += " may not be read by the affinity webhook"
 		return d
 	}
-	d.code, d.todo = http.StatusServiceUnavailable, todo
-	d.what += " could not be read now"
+	d.code, d.fix = http.StatusServiceUnavailable, todo
+	d.problem += " could not be read now"
 	return d
 }
 
-// policyUnread answers where classes or tenants could not be read: where nothing is
-// remembered of the namespace, or before a denial.
+// policyUnread is the verdict when classes or tenants could not be read, either for a namespace that
+// is not cached or to confirm a denial.
 func policyUnread(err error) *denial {
-	d := &denial{reason: ClassUnreadable, cause: CauseClass, what: unreadOf(err, "AffinityClass or Tenant")}
-	return d.unread(err, askAgain, ClassForbidden)
+	d := &denial{reason: ClassUnreadable, cause: CauseClass, problem: unreadSubject(err, "AffinityClass or Tenant")}
+	return d.unread(err, retryAdvice, ClassForbidden)
 }
 
-// unreadOf is what could not be read, where the error knows.
-func unreadOf(err error, otherwise string) string {
+// unreadSubject returns what could not be read, if the error names it.
+func unreadSubject(err error, otherwise string) string {
 	var unread *policy.Unread
 	if errors.As(err, &unread) {
 		return unread.What
@@ -104,10 +102,10 @@ func unreadOf(err error, otherwise string) string {
 	return otherwise
 }
 
-// Malformed is the denial of an object that breaks rules of its own form, with the code
-// of the API server, which says it before any webhook is asked. Each rule is a cause.
+// Malformed returns the denial of an object that fails schema validation, with one cause per error.
+// It uses code 422, as the API server does before it calls any webhook.
 func Malformed(subject Subject, reason Reason, broken field.ErrorList) Verdict {
 	v := Verdict{Facts: Facts{Subject: subject}}
 	return v.deny(&denial{kind: Denied, reason: reason, code: http.StatusUnprocessableEntity,
-		what: broken.ToAggregate().Error(), causes: causesOf(broken)})
+		problem: broken.ToAggregate().Error(), causes: causesOf(broken)})
 }

@@ -1,12 +1,11 @@
-// Package review is the one decision: a Request in, a Verdict out.
+// Package review decides whether a Pod, HelmRelease, Tenant or AffinityClass is admitted. The
+// admission server and affinityctl both call it, so they reach the same verdict.
 //
-// The admission server and affinityctl reach every verdict through it, so what
-// one allows the other allows. It asks lineage for the release of a Pod and
-// package policy for the release's class, lets the class check the Pod, and
-// words the answer. It reads nothing itself: hops, live classes and what is
-// placed where come through the interfaces Reads, Policies and State.
+// For a Pod, it finds the owning HelmRelease with package lineage, looks up the release's class with
+// package policy, checks the Pod's node constraints against that class, and writes the message. It
+// does no I/O itself: all data comes through interfaces such as Reads, Policies and State.
 //
-// Its stance: what could not be told is Unknown, never allowed; a denial rests
-// on what was read live during this very review; nothing that a tenant can
-// write on a Pod is evidence.
+// Three rules hold throughout. In deny mode, a verdict that could not be determined is Unknown and
+// admits nothing. A denial is confirmed with live reads, never taken from a cache. Nothing that a
+// tenant can write on a Pod counts as evidence.
 package review

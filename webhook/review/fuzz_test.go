@@ -14,8 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// FuzzPod holds the part of a Pod that is judged to the Pod that the API server stores: it
-// reads a Pod into its own type, and sends what it makes of that.
+// FuzzPod checks that the evaluated fields decode to the same values as in the typed Pod that the
+// API server stores.
 func FuzzPod(f *testing.F) {
 	for _, seed := range []string{
 		`{}`, `{"spec":null}`, `{"metadata":{"labels":null,"name":"a"},"spec":{"nodeSelector":{"zone":"dc1"},"nodeName":"n"}}`,
@@ -45,7 +45,7 @@ func FuzzPod(f *testing.F) {
 	})
 }
 
-// partOf is the same part, by the typed Pod that the text is of.
+// partOf extracts the evaluated fields from a typed Pod.
 func partOf(t *testing.T, sent []byte) review.Pod {
 	var pod corev1.Pod
 	if err := json.Unmarshal(sent, &pod); err != nil {

@@ -8,73 +8,72 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Pod judges a Pod, or the Pod template in a file. A verdict of Denied was
-// reached on live reads: the chain, its releases and their classes are read
-// again before anything is denied. An allowed Pod is judged from memory where
-// memory has it. The binary value rests on the Pod alone, whatever governs it:
-// the walk then only tells whose Pod it is.
+// Pod evaluates a new Pod, or a Pod template from a file.
+//
+// It first uses cached data. Before it denies, it reads the owners, releases and classes again live.
+// The binary-affinity annotation is validated for every Pod, whether or not a class applies.
 func (r *Reviewer) Pod(ctx context.Context, req *Request) Verdict {
-	if req.mirror() {
-		return r.review(req).verdict(NotGoverned, MirrorPod)
+	if req.isMirrorPod() {
+		return r.newPodReview(req).verdict(NotGoverned, MirrorPod)
 	}
 	reads := r.begin(req.Namespace)
-	found := r.find(ctx, req, reads)
+	found := r.findClasses(ctx, req, reads)
 	if verdict, denied := found.denyBinary(); denied {
 		return verdict
 	}
-	verdict := r.judge(ctx, found)
+	verdict := r.evaluateCached(ctx, found)
 	var live lineage.Getter
 	if verdict.Kind == Denied || found.unresolved() {
 		live = reads.Live()
 	}
 	if verdict.Kind == Denied {
-		found = r.find(ctx, req, live)
-		verdict = r.judgeLive(ctx, found)
+		found = r.findClasses(ctx, req, live)
+		verdict = r.evaluateLive(ctx, found)
 	}
-	verdict = found.announce(r.tolerate(ctx, found, verdict, reads, live))
-	return r.satisfiable(ctx, found, verdict)
+	verdict = found.addNotices(r.tolerate(ctx, found, verdict, reads, live))
+	return r.checkNeighbours(ctx, found, verdict)
 }
 
-// Template looks at the Pod template of a workload, from memory, and only warns:
-// whoever writes it learns at once what its Pods will be told.
+// Template evaluates a workload's Pod template from cached data. The caller only warns with the
+// result, so that the author learns at once how the Pods will be treated.
 func (r *Reviewer) Template(ctx context.Context, req *Request) Verdict {
 	reads := r.begin(req.Namespace)
-	found := r.find(ctx, req, reads)
+	found := r.findClasses(ctx, req, reads)
 	v, denied := found.denyBinary()
 	if !denied {
-		v = r.tolerate(ctx, found, r.judge(ctx, found), reads, nil)
+		v = r.tolerate(ctx, found, r.evaluateCached(ctx, found), reads, nil)
 	}
 	if v.Kind == Denied && len(v.Warnings) == 0 {
-		found.repeat(&v)
+		found.setWarnings(&v)
 	}
-	if text := r.deadEnd(ctx, found); text != "" {
-		v = v.alsoWarn(text)
+	if text := r.firstPodWarning(ctx, found); text != "" {
+		v = v.prependWarning(text)
 	}
-	return found.announce(v)
+	return found.addNotices(v)
 }
 
-func (r *Reviewer) judgeLive(ctx context.Context, found *podReview) Verdict {
-	if v, ok := found.unfollowed(); ok {
+func (r *Reviewer) evaluateLive(ctx context.Context, found *podReview) Verdict {
+	if v, ok := found.denyUnresolved(); ok {
 		return v
 	}
-	policies, err := r.policies.Live(ctx, found.request.Namespace, found.classesAsked())
+	policies, err := r.policies.Live(ctx, found.request.Namespace, found.neededClasses())
 	if err != nil {
 		return found.policyUnread(err)
 	}
-	return found.judge(policies)
+	return found.evaluate(policies)
 }
 
-func (r *Reviewer) judge(ctx context.Context, found *podReview) Verdict {
+func (r *Reviewer) evaluateCached(ctx context.Context, found *podReview) Verdict {
 	policies, err := r.policies.Current(ctx, found.request.Namespace)
 	if err != nil {
 		return found.policyUnread(err)
 	}
-	return found.judge(policies)
+	return found.evaluate(policies)
 }
 
-// find walks the lineage and names the classes that govern the Pod.
-func (r *Reviewer) find(ctx context.Context, req *Request, get lineage.Getter) *podReview {
-	found := r.review(req)
+// findClasses walks the Pod's owners and collects the classes that apply to it.
+func (r *Reviewer) findClasses(ctx context.Context, req *Request, get lineage.Getter) *podReview {
+	found := r.newPodReview(req)
 	if r.options.Class != "" {
 		found.classes = []string{r.options.Class}
 		return found
@@ -84,26 +83,26 @@ func (r *Reviewer) find(ctx context.Context, req *Request, get lineage.Getter) *
 	return found
 }
 
-func (r *Reviewer) review(req *Request) *podReview {
+func (r *Reviewer) newPodReview(req *Request) *podReview {
 	found := &podReview{request: req, options: &r.options}
 	found.readBinary()
 	return found
 }
 
-// Update judges what changes of a Pod: its binary value, and that its last
-// scheduling gate goes. Nothing else is judged again.
+// Update evaluates an update of a Pod. Only two changes matter: a new binary-affinity value, and the
+// removal of the last scheduling gate.
 func (r *Reviewer) Update(ctx context.Context, req *Request, old *Pod) Verdict {
 	verdict, notes := Verdict{Kind: NotGoverned, Reason: Unchanged}, []string(nil)
-	if asksAnew(&req.Pod, old) {
-		verdict = r.asksAnew(ctx, req, old)
+	if changesBinaryValue(&req.Pod, old) {
+		verdict = r.evaluateBinaryChange(ctx, req, old)
 		notes = verdict.Warnings
 	}
-	if !verdict.Admits() || !lastGateGoes(&req.Pod, old) {
+	if !verdict.Admits() || !removesLastGate(&req.Pod, old) {
 		return verdict
 	}
 	gate := *req
-	gate.Pod.Metadata = old.Metadata // owners do not go in the same step as the gate
-	gate.ready = &ready{notes}
+	gate.Pod.Metadata = old.Metadata // ignore owners that are removed in the same update
+	gate.ready = &gateRemoval{notes}
 	weighted := verdict.Facts.Weighted
 	verdict = r.Pod(ctx, &gate)
 	if verdict.Admits() {
@@ -112,30 +111,30 @@ func (r *Reviewer) Update(ctx context.Context, req *Request, old *Pod) Verdict {
 	return verdict
 }
 
-// asksAnew judges another binary value. It binds no Pod that exists: its terms are
-// what the Pod was created with.
-func (r *Reviewer) asksAnew(ctx context.Context, req *Request, old *Pod) Verdict {
+// evaluateBinaryChange validates a changed binary-affinity value. The value has no effect on the
+// existing Pod, which keeps the affinity terms that it was created with.
+func (r *Reviewer) evaluateBinaryChange(ctx context.Context, req *Request, old *Pod) Verdict {
 	changed := *req
-	changed.asksAnew = true
-	changed.Pod.Metadata = old.Metadata // whose Pod it is was told at its creation
+	changed.changesBinary = true
+	changed.Pod.Metadata = old.Metadata // use the owners from before the update
 	changed.Pod.Metadata.Annotations = req.Pod.Metadata.Annotations
-	found := r.find(ctx, &changed, r.begin(req.Namespace))
+	found := r.findClasses(ctx, &changed, r.begin(req.Namespace))
 	if len(found.invalid) > 0 {
 		return found.binaryMalformed()
 	}
-	v := found.announce(found.verdict(Allowed, BinaryChanged))
+	v := found.addNotices(found.verdict(Allowed, BinaryChanged))
 	v.Warnings = append(v.Warnings, clip(fmt.Sprintf("%s: %s counts from the next Pod on; this one keeps the terms that it was created with", found.title(), binaryField())))
 	return v
 }
 
-func asksAnew(pod, old *Pod) bool {
+func changesBinaryValue(pod, old *Pod) bool {
 	value, found := pod.Metadata.Annotations[binaryaffinity.Annotation]
 	before, had := old.Metadata.Annotations[binaryaffinity.Annotation]
 	return found != had || value != before
 }
 
-// lastGateGoes says whether the update makes a Pod ready to be scheduled that was
-// not: from then on its constraints are final.
-func lastGateGoes(pod, old *Pod) bool {
+// removesLastGate reports whether the update makes the Pod schedulable. After that, its node
+// constraints cannot change.
+func removesLastGate(pod, old *Pod) bool {
 	return len(old.Spec.SchedulingGates) > 0 && len(pod.Spec.SchedulingGates) == 0
 }

@@ -13,11 +13,11 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 )
 
-// binaryField is where a Pod bears its binary value.
+// binaryField is the path of the binary-affinity annotation in a Pod.
 var binaryField = sync.OnceValue(func() *field.Path { return binaryaffinity.Path(nil) })
 
-// readBinary reads what the Pod asks of its neighbours, once. A Pod that
-// exists already is not asked again.
+// readBinary parses the Pod's binary-affinity annotation. It is not parsed again when a scheduling
+// gate is removed.
 func (p *podReview) readBinary() {
 	if p.request.ready == nil {
 		p.binary, p.invalid = binaryaffinity.Of(p.request.Pod.Metadata.Annotations, binaryField())
@@ -27,14 +27,14 @@ func (p *podReview) readBinary() {
 	}
 }
 
-// denyBinary denies what the Pod itself shows to be wrong with its value. It
-// needs neither class nor release, and no mode, action or exemption softens it.
+// denyBinary rejects an invalid binary-affinity value, or a Pod that lacks the terms for its value.
+// The check needs no class or release, and no mode, action or exemption relaxes it.
 func (p *podReview) denyBinary() (Verdict, bool) {
 	if len(p.invalid) > 0 {
 		return p.binaryMalformed(), true
 	}
 	if p.request.Template != nil {
-		return Verdict{}, false // the terms are added to its Pods
+		return Verdict{}, false // the terms are added to the Pods, not to the template
 	}
 	lost := binaryaffinity.Missing(p.binary.Value, p.request.Pod.Spec.Affinity.ToPods())
 	if lost.Empty() {
@@ -45,44 +45,44 @@ func (p *podReview) denyBinary() (Verdict, bool) {
 
 func (p *podReview) binaryMalformed() Verdict {
 	d := &denial{kind: Denied, reason: BinaryMalformed, code: http.StatusBadRequest,
-		todo: "correct the annotation" + p.ofTop(), causes: causesOf(p.invalid)}
+		fix: "correct the annotation" + p.ownerSuffix(), causes: causesOf(p.invalid)}
 	var texts []string
 	for i, err := range p.invalid {
 		violation := affinityclass.Violation{Field: err.Field, Message: err.ErrorBody()}
 		d.broken, texts = append(d.broken, violation), append(texts, p.binaryText(violation))
 		d.causes[i].Field = p.inTemplate(err.Field)
 	}
-	d.what = strings.Join(texts, "; ")
+	d.problem = strings.Join(texts, "; ")
 	return p.deny(d)
 }
 
-// ofTop says whose Pods they are, if anybody's.
-func (p *podReview) ofTop() string {
-	if owner := top(p.chain()); owner != nil && p.request.Template == nil {
+// ownerSuffix names the Pod's top-level owner for a message, if it has one.
+func (p *podReview) ownerSuffix() string {
+	if owner := topOwner(p.chain()); owner != nil && p.request.Template == nil {
 		return fmt.Sprintf(" of the Pods of %s %s", owner.Object.Kind, owner.Object.Name)
 	}
 	return ""
 }
 
-// binaryLost answers for a Pod without the terms that would enforce its value.
-// Between the webhook that adds them and this one they went, or it was not asked:
-// that says nothing about the Pod, which asks for nothing wrong, so it is no denial.
+// binaryLost is the verdict for a Pod that lacks the affinity terms for its value. Either the
+// mutating webhook was not called or another webhook removed the terms. The Pod is not at fault, so
+// the verdict is Unknown.
 func (p *podReview) binaryLost(lost binaryaffinity.Value) Verdict {
 	return p.deny(&denial{
 		kind: Unknown, reason: BinaryLost, code: http.StatusServiceUnavailable,
 		cause: CauseBinary, field: "spec.affinity",
-		what: fmt.Sprintf("spec.affinity lacks the terms that would enforce %s of %s", quoted(lost.String()), binaryField()),
-		todo: "the affinity webhook was not asked to add them, or another mutating webhook took them away: " +
+		problem: fmt.Sprintf("spec.affinity lacks the terms that would enforce %s of %s", quoted(lost.String()), binaryField()),
+		fix: "the affinity webhook was not asked to add them, or another mutating webhook took them away: " +
 			"try again, and if it stays have the platform admin look at the mutating webhooks",
 	})
 }
 
-// binaryText is an error with its path, fit for a warning.
+// binaryText formats a validation error with its path.
 func (p *podReview) binaryText(v affinityclass.Violation) string {
 	return printable(p.inTemplate(v.Field)) + ": " + v.Message
 }
 
-// inTemplate is the path of a Pod's field in the object that was sent.
+// inTemplate returns the path of a Pod field within the submitted object.
 func (p *podReview) inTemplate(path string) string {
 	if template := p.request.Template; template != nil {
 		return template.Path + "." + path
@@ -90,8 +90,7 @@ func (p *podReview) inTemplate(path string) string {
 	return path
 }
 
-// printable replaces control characters, which a key of the value may have: a
-// warning with one never reaches anybody.
+// printable replaces control characters, because the API server drops a warning that has one.
 func printable(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {
@@ -101,12 +100,11 @@ func printable(text string) string {
 	}, text)
 }
 
-// Terms is the patch that gives a new Pod the native terms of its binary value, and
-// the record of them. It never denies: a value that cannot be read is translated
-// to nothing, and the validating side judges. Each term goes to the end of its
-// list, so that what the Pod has of its own stays as and where it is.
+// Terms returns the patch that translates a new Pod's binary-affinity value into native affinity
+// terms and records the translation. Terms are appended, so the Pod's own terms keep their
+// positions. An invalid value adds nothing and is left for validation to reject.
 func Terms(req *Request) []PatchOp {
-	if req.mirror() {
+	if req.isMirrorPod() {
 		return nil
 	}
 	meta, affinity := &req.Pod.Metadata, req.Pod.Spec.Affinity
@@ -116,10 +114,10 @@ func Terms(req *Request) []PatchOp {
 		record[binaryaffinity.TranslatedAnnotation] = parsed.Value.String()
 	}
 	ops := appendTerms(affinity, binaryaffinity.Translate(parsed.Value, affinity.ToPods()))
-	return append(ops, patch("annotations", meta.Annotations, record, LabelSet{binaryaffinity.TranslatedAnnotation})...)
+	return append(ops, patchMap("annotations", meta.Annotations, record, LabelSet{binaryaffinity.TranslatedAnnotation})...)
 }
 
-// The lists of terms in a Pod, and the lists of an affinity or an anti-affinity.
+// JSON pointers and field names of the Pod affinity term lists.
 const (
 	affinityPath     = "/spec/affinity"
 	withPath         = affinityPath + "/podAffinity"
@@ -128,8 +126,7 @@ const (
 	preferredForPods = "preferredDuringSchedulingIgnoredDuringExecution"
 )
 
-// appendTerms names the missing parents whole, the outermost one first, and what is
-// there only by its end.
+// appendTerms returns the operations that append the terms, creating missing parent objects.
 func appendTerms(have *affinityclass.Affinity, terms binaryaffinity.Terms) (ops []PatchOp) {
 	if terms.Empty() {
 		return nil
@@ -139,22 +136,22 @@ func appendTerms(have *affinityclass.Affinity, terms binaryaffinity.Terms) (ops 
 		return []PatchOp{{Op: "add", Path: affinityPath, Value: added}}
 	}
 	if with := have.PodAffinity; with != nil {
-		ops = extend(ops, withPath+"/"+requiredInPods, with.RequiredDuringSchedulingIgnoredDuringExecution, terms.RequiredAffinity)
-		ops = extend(ops, withPath+"/"+preferredForPods, with.PreferredDuringSchedulingIgnoredDuringExecution, terms.PreferredAffinity)
+		ops = appendToList(ops, withPath+"/"+requiredInPods, with.RequiredDuringSchedulingIgnoredDuringExecution, terms.RequiredAffinity)
+		ops = appendToList(ops, withPath+"/"+preferredForPods, with.PreferredDuringSchedulingIgnoredDuringExecution, terms.PreferredAffinity)
 	} else if added := terms.Append(nil).PodAffinity; added != nil {
 		ops = append(ops, PatchOp{Op: "add", Path: withPath, Value: added})
 	}
 	if without := have.PodAntiAffinity; without != nil {
-		ops = extend(ops, withoutPath+"/"+requiredInPods, without.RequiredDuringSchedulingIgnoredDuringExecution, terms.RequiredAntiAffinity)
-		ops = extend(ops, withoutPath+"/"+preferredForPods, without.PreferredDuringSchedulingIgnoredDuringExecution, terms.PreferredAntiAffinity)
+		ops = appendToList(ops, withoutPath+"/"+requiredInPods, without.RequiredDuringSchedulingIgnoredDuringExecution, terms.RequiredAntiAffinity)
+		ops = appendToList(ops, withoutPath+"/"+preferredForPods, without.PreferredDuringSchedulingIgnoredDuringExecution, terms.PreferredAntiAffinity)
 	} else if added := terms.Append(nil).PodAntiAffinity; added != nil {
 		ops = append(ops, PatchOp{Op: "add", Path: withoutPath, Value: added})
 	}
 	return ops
 }
 
-// extend adds to the end of a list, or makes one that is not there.
-func extend[T any](ops []PatchOp, path string, have, more []T) []PatchOp {
+// appendToList returns the operations that append to a list, or create it if it is empty.
+func appendToList[T any](ops []PatchOp, path string, have, more []T) []PatchOp {
 	if len(more) > 0 && len(have) == 0 {
 		return append(ops, PatchOp{Op: "add", Path: path, Value: more})
 	}

@@ -22,7 +22,7 @@ func ask(req *review.Request, value string) {
 	req.Pod.Metadata.Annotations = map[string]string{binaryaffinity.Annotation: value}
 }
 
-func TestNothingSoftensAMalformedValue(t *testing.T) {
+func TestBinary_MalformedValueIsAlwaysDenied(t *testing.T) {
 	const message = `metadata.annotations[affinity.cozystack.io/binary][a]: Invalid value: "null": a weight must be an integer, is null; correct the annotation`
 	const ofSet = " of the Pods of ReplicaSet web-7c"
 	exemption := &v1alpha1.AffinityExemption{Spec: v1alpha1.AffinityExemptionSpec{Usernames: []string{"system:serviceaccount:cdi:importer"}, Reason: "imports"}}
@@ -58,7 +58,7 @@ func TestNothingSoftensAMalformedValue(t *testing.T) {
 				req.Mode = mode
 				tt.change(w, req)
 				w.live = w.cached
-				got := judge(w, req)
+				got := evaluatePod(w, req)
 				if got.Kind != review.Denied || got.Reason != review.BinaryMalformed || got.Code != 400 {
 					t.Errorf("%s: got %s %s %d", mode, got.Kind, got.Reason, got.Code)
 				}
@@ -73,12 +73,12 @@ func TestNothingSoftensAMalformedValue(t *testing.T) {
 	}
 }
 
-func TestAMirrorPodIsNotAskedAboutItsValue(t *testing.T) {
+func TestBinary_SkipsMirrorPod(t *testing.T) {
 	w, req := shop()
 	ask(req, "x")
 	req.Pod.Metadata.Annotations[lineage.AnnotationMirrorPod] = "x"
 	req.Creator.Groups = []string{"system:nodes"}
-	if got := judge(w, req); got.Reason != review.MirrorPod {
+	if got := evaluatePod(w, req); got.Reason != review.MirrorPod {
 		t.Errorf("got %s", got.Reason)
 	}
 	if ops := review.Terms(req); ops != nil {
@@ -86,7 +86,7 @@ func TestAMirrorPodIsNotAskedAboutItsValue(t *testing.T) {
 	}
 }
 
-func TestWhoIsToldOfWeights(t *testing.T) {
+func TestBinary_WeightsWarning(t *testing.T) {
 	deployment := schema.GroupKind{Group: "apps", Kind: "Deployment"}
 	under := func(w *world, owner *lineage.Object) {
 		owner.Labels = map[string]string{lineage.LabelFluxName: "web"}
@@ -114,7 +114,7 @@ func TestWhoIsToldOfWeights(t *testing.T) {
 			ask(req, `{"a":1}`)
 			tt.change(w, req)
 			w.live = w.cached
-			got := judge(w, req)
+			got := evaluatePod(w, req)
 			told := got.Facts.Weighted
 			if (told != nil) != tt.told || (len(got.Warnings) == 1) != tt.warned {
 				t.Fatalf("got %s, warnings %q, told %+v", got.Reason, got.Warnings, told)
@@ -133,7 +133,7 @@ func TestWhoIsToldOfWeights(t *testing.T) {
 	}
 }
 
-func TestOurWarningsLeaveRoomWithinTheBound(t *testing.T) {
+func TestBinary_WarningCountIsLimited(t *testing.T) {
 	w, req := shop()
 	wide := &v1alpha1.AffinityClass{}
 	wide.Name, wide.Spec.EnforcementAction, wide.Spec.NodeSelector = "dc1", v1alpha1.Warn, map[string]string{}

@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// classNames lists the classes of the releases that a walk reached, and those that
-// a release had before and whose Pods may still come.
+// classNames returns the classes of the releases that an owner walk reached. It also returns, for
+// each class, the previous classes that Pods may still use while a class change is rolled out.
 func classNames(outcome lineage.Outcome) (names []string, former map[string][]string) {
 	for _, branch := range branches(outcome) {
 		release, name := topmostClass(branch)
@@ -22,11 +22,11 @@ func classNames(outcome lineage.Outcome) (names []string, former map[string][]st
 			names = append(names, name)
 		}
 		for _, each := range branch.Releases() {
-			for _, behind := range trailing(each, name) {
+			for _, behind := range previousClasses(each, name) {
 				if former == nil {
 					former = map[string][]string{}
 				}
-				if !slices.Contains(former[name], behind) { // each costs a proof
+				if !slices.Contains(former[name], behind) { // each entry costs a subset check
 					former[name] = append(former[name], behind)
 				}
 			}
@@ -35,14 +35,14 @@ func classNames(outcome lineage.Outcome) (names []string, former map[string][]st
 	return names, former
 }
 
-// trailing are the classes of which what a release has deployed may still be, while its
-// application is of this one. A parent is ready before its parts have followed.
-func trailing(release *lineage.Object, class string) []string {
+// previousClasses returns the classes that a release's workloads may still use although its
+// application now has the given class. A parent release becomes ready before its children follow.
+func previousClasses(release *lineage.Object, class string) []string {
 	var behind []string
 	derived := policy.ReadDerived(release.Labels, release.Annotations)
 	untold := derived.Source == policy.Parent || derived.Source != "" && policy.OfRelease(release).Class == class
 	if untold && derived.Class != class && policy.MalformedName(derived.Class) == "" {
-		behind = append(behind, derived.Class) // it has not been derived yet
+		behind = append(behind, derived.Class) // the new class has not been derived yet
 	}
 	if !release.Release.Settled() {
 		behind = append(behind, derived.Previous...)
@@ -50,8 +50,8 @@ func trailing(release *lineage.Object, class string) []string {
 	return behind
 }
 
-// classesAsked are all classes that a verdict may rest on.
-func (p *podReview) classesAsked() []string {
+// neededClasses returns every class that the verdict may depend on.
+func (p *podReview) neededClasses() []string {
 	asked := slices.Clone(p.classes)
 	for _, former := range p.former {
 		for _, name := range former {
@@ -74,9 +74,8 @@ func branches(outcome lineage.Outcome) []lineage.Resolved {
 	}
 }
 
-// topmostClass is the topmost release of the chain that names a class, and that
-// class: a child release inherits its parent's. It is empty where that release may name
-// one, and nobody can tell yet.
+// topmostClass returns the topmost release of the chain that names a class, and that class. Child
+// releases inherit it. The name is empty if the release's class is not known yet.
 func topmostClass(resolved lineage.Resolved) (*lineage.Object, string) {
 	for _, release := range slices.Backward(resolved.Releases()) {
 		if derived := policy.OfRelease(release); derived.Class != "" || derived.Awaited() {
@@ -86,7 +85,7 @@ func topmostClass(resolved lineage.Resolved) (*lineage.Object, string) {
 	return nil, ""
 }
 
-// awaited says whether the Pod is of a release whose class is not known yet.
+// awaited reports whether the Pod belongs to a release whose class is not known yet.
 func (p *podReview) awaited() bool {
 	return slices.ContainsFunc(branches(p.outcome), func(branch lineage.Resolved) bool {
 		release, name := topmostClass(branch)
@@ -94,21 +93,21 @@ func (p *podReview) awaited() bool {
 	})
 }
 
-// classAwaited answers for such a Pod. One that an exemption lets out of any class is let in.
+// classAwaited is the verdict for a Pod whose class is not known yet. An exempt Pod is admitted.
 func (p *podReview) classAwaited(policies *policy.Snapshot) Verdict {
-	p.classes = slices.DeleteFunc(p.classes, func(name string) bool { // of its other releases: a verdict that admits names none that is made up
+	p.classes = slices.DeleteFunc(p.classes, func(name string) bool { // an admitting verdict must not name classes that do not exist
 		_, err := policies.Class(name)
 		return errors.Is(err, policy.ErrClassNotFound)
 	})
-	if exemption, ok := p.exemption(policies); ok && !p.request.gated() {
+	if exemption, ok := p.findExemption(policies); ok && !p.request.gated() {
 		return p.exempt(exemption, nil)
 	}
 	p.action = p.request.Mode.Milder(v1alpha1.Deny)
 	v := p.deny(&denial{kind: Unknown, reason: ClassAwaited, code: http.StatusServiceUnavailable,
-		what: "the AffinityClass of its release is not known yet, since something that the release takes its values from did not exist",
-		todo: "see that all of its spec.valuesFrom exists, or name the class in its " + valuesField})
+		problem: "the AffinityClass of its release is not known yet, since something that the release takes its values from did not exist",
+		fix:     "see that all of its spec.valuesFrom exists, or name the class in its " + valuesField})
 	if !enforces(p.request.Mode) {
 		return v // Reviewer.tolerate turns it into a warning
 	}
-	return p.soften(v)
+	return p.applyAction(v)
 }

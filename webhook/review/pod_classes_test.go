@@ -8,8 +8,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// A release that was stored before its namespace was governed bears no label yet.
-func TestAPodIsHeldToWhatItsReleaseNamesUntilThatIsDerived(t *testing.T) {
+// A release that was stored before its namespace was governed has no class label yet.
+func TestPod_UsesNamedClassBeforeDerivation(t *testing.T) {
 	for _, tt := range []struct {
 		name, zone   string
 		named, label string
@@ -31,7 +31,7 @@ func TestAPodIsHeldToWhatItsReleaseNamesUntilThatIsDerived(t *testing.T) {
 			}
 			w.cached["HelmRelease/web"] = r
 			req.Pod.Spec.NodeSelector["zone"] = tt.zone
-			if v := judge(w, req); v.Reason != tt.want {
+			if v := evaluatePod(w, req); v.Reason != tt.want {
 				t.Errorf("got %s %s: %s", v.Kind, v.Reason, v.Message)
 			}
 		})

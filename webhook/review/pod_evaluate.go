@@ -14,35 +14,35 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// podReview is a Pod under review, with what a walk found: the outcome, and the names
-// of the classes that govern the Pod.
+// podReview holds the state of one Pod's evaluation: the request, the result of the owner walk, and
+// the classes that apply.
 type podReview struct {
-	request *Request
-	options *Options
-	binary  binaryaffinity.Parsed      // what the Pod asks of its neighbours
-	invalid field.ErrorList            // why that cannot be read; paths are those of a Pod
-	outcome lineage.Outcome            // nil when a class was given and no walk was made
-	classes []string                   // distinct, in the order of the releases
-	former  map[string][]string        // classes that a release had until its change is done, by the new one
-	action  v1alpha1.EnforcementAction // in force, once the classes are known
-	tenancy *policy.Tenancy            // of the namespace, once policies are known
-	asked   affinityclass.Asked        // about its nodes
+	request     *Request
+	options     *Options
+	binary      binaryaffinity.Parsed      // the parsed binary-affinity annotation
+	invalid     field.ErrorList            // errors in that annotation, with paths relative to the Pod
+	outcome     lineage.Outcome            // nil if Options.Class is set and no walk was made
+	classes     []string                   // distinct, in the order of the releases
+	former      map[string][]string        // previous classes that are still accepted, by current class
+	action      v1alpha1.EnforcementAction // the effective action, once the classes are known
+	tenancy     *policy.Tenancy            // the namespace's tenant policy, once it is known
+	constraints affinityclass.Asked        // the Pod's node constraints
 	// unexempt is the exemption that would cover the Pod if it had no scheduling gates.
 	unexempt *affinityclass.Exemption
 	// assumed is set when outcome is one possible lineage of a Pod whose owner is unresolved.
 	assumed bool
 }
 
-// judge turns it into a verdict by classes and tenants as these policies
-// have them. A chain that could not be followed is denied before any is asked.
-func (p *podReview) judge(policies *policy.Snapshot) Verdict {
-	if v, ok := p.unfollowed(); ok {
+// evaluate returns the verdict under the given classes and tenants. An unresolved owner is denied
+// first.
+func (p *podReview) evaluate(policies *policy.Snapshot) Verdict {
+	if v, ok := p.denyUnresolved(); ok {
 		return v
 	}
 	if p.awaited() {
 		return p.classAwaited(policies)
 	}
-	p.tenancy, p.asked = &policy.Tenancy{}, affinityclass.Ask(p.request.Pod.Spec.Constraints)
+	p.tenancy, p.constraints = &policy.Tenancy{}, affinityclass.Ask(p.request.Pod.Spec.Constraints)
 	if p.options.Class == "" {
 		p.tenancy = policies.Tenancy(p.request.Namespace)
 	}
@@ -53,15 +53,15 @@ func (p *podReview) judge(policies *policy.Snapshot) Verdict {
 		}
 		class, err := policies.Class(name)
 		if err != nil {
-			return p.deny(noClass(&classRef{class: name}, err))
+			return p.deny(classUnavailable(&classRef{class: name}, err))
 		}
 		compiled = append(compiled, class)
 	}
-	return p.hold(compiled, policies)
+	return p.checkConstraints(compiled, policies)
 }
 
-// unfollowed is the verdict on a Pod whose chain could not be followed.
-func (p *podReview) unfollowed() (Verdict, bool) {
+// denyUnresolved returns the denial for a Pod whose owner is unreadable or missing.
+func (p *podReview) denyUnresolved() (Verdict, bool) {
 	switch outcome := p.outcome.(type) {
 	case lineage.Unknown:
 		return p.ownerUnread(outcome), true
@@ -71,22 +71,22 @@ func (p *podReview) unfollowed() (Verdict, bool) {
 	return Verdict{}, false
 }
 
-// hold holds the Pod to its tenant's fence and to every class: where releases are
-// ambiguous, no class among them may be escaped.
-func (p *podReview) hold(classes []*affinityclass.Class, policies *policy.Snapshot) Verdict {
-	broken, escaped, reason := p.contract(classes, policies)
-	outside := p.fence(classes, escaped)
+// checkConstraints checks the Pod against its tenant's fence and every class. A Pod that belongs to
+// several releases must satisfy all of their classes.
+func (p *podReview) checkConstraints(classes []*affinityclass.Class, policies *policy.Snapshot) Verdict {
+	broken, escaped, reason := p.checkClasses(classes, policies)
+	outside := p.checkFence(classes, escaped)
 	if len(broken) == 0 && len(outside) == 0 {
-		if len(classes) > 0 { // else nothing could have been broken
-			p.action = p.strictest(classes)
+		if len(classes) > 0 { // without a class, no action applies
+			p.action = p.effectiveAction(classes)
 		}
-		return p.kept(reason)
+		return p.satisfied(reason)
 	}
-	p.action = p.strictest(escaped) // a stricter class that is kept makes nothing worse
+	p.action = p.effectiveAction(escaped) // only the violated classes set the action
 	if len(outside) > 0 {
-		p.action = p.request.Mode.Milder(v1alpha1.Deny) // no class softens the fence
+		p.action = p.request.Mode.Milder(v1alpha1.Deny) // a class's action does not relax the fence
 	}
-	if exemption, ok := p.exemption(policies); ok {
+	if exemption, ok := p.findExemption(policies); ok {
 		if !p.request.gated() {
 			return p.exempt(exemption, append(outside, broken...))
 		}
@@ -94,24 +94,24 @@ func (p *podReview) hold(classes []*affinityclass.Class, policies *policy.Snapsh
 	}
 	switch {
 	case len(outside) > 0:
-		return p.soften(p.fenceBroken(outside, broken))
+		return p.applyAction(p.fenceBroken(outside, broken))
 	case contradictory(classes):
-		return p.soften(p.classesConflict(classes, broken))
+		return p.applyAction(p.classesConflict(classes, broken))
 	default:
-		return p.soften(p.contractBroken(broken))
+		return p.applyAction(p.contractBroken(broken))
 	}
 }
 
-// contract gives what the Pod breaks, of which classes, and why it passes if it
-// breaks nothing.
-func (p *podReview) contract(classes []*affinityclass.Class, policies *policy.Snapshot) (broken []affinityclass.Violation, escaped []*affinityclass.Class, reason Reason) {
+// checkClasses returns the Pod's violations, the classes that it violates, and the reason to report
+// if there are none.
+func (p *podReview) checkClasses(classes []*affinityclass.Class, policies *policy.Snapshot) (broken []affinityclass.Violation, escaped []*affinityclass.Class, reason Reason) {
 	reason = ContractKept
 	for _, class := range classes {
-		found := p.asked.Breaks(class)
+		found := p.constraints.Breaks(class)
 		if len(found) == 0 {
 			continue
 		}
-		if p.keepsFormer(class, policies) {
+		if p.satisfiesPrevious(class, policies) {
 			reason = ClassChanging
 			continue
 		}
@@ -120,20 +120,20 @@ func (p *podReview) contract(classes []*affinityclass.Class, policies *policy.Sn
 	return broken, escaped, reason
 }
 
-// keepsFormer says whether the Pod is one of a release whose change of class is not
-// done: what the label says runs ahead of what is rendered.
-func (p *podReview) keepsFormer(class *affinityclass.Class, policies *policy.Snapshot) bool {
+// satisfiesPrevious reports whether the Pod satisfies a previous class of a release whose class
+// change is not finished. The release's label changes before its chart is rendered again.
+func (p *podReview) satisfiesPrevious(class *affinityclass.Class, policies *policy.Snapshot) bool {
 	return slices.ContainsFunc(p.former[class.Name()], func(name string) bool {
 		if name == policy.NoneBefore {
 			return true
 		}
 		former, err := policies.Class(name)
-		return err == nil && len(p.asked.Breaks(former)) == 0
+		return err == nil && len(p.constraints.Breaks(former)) == 0
 	})
 }
 
-// kept is the verdict on a Pod that breaks nothing.
-func (p *podReview) kept(reason Reason) Verdict {
+// satisfied is the verdict for a Pod without violations.
+func (p *podReview) satisfied(reason Reason) Verdict {
 	switch {
 	case len(p.classes) > 0:
 		return p.verdict(Allowed, reason)
@@ -146,9 +146,9 @@ func (p *podReview) kept(reason Reason) Verdict {
 	}
 }
 
-// strictest is what a broken contract means: the action of the strictest class,
-// or the namespace's mode if that is milder.
-func (p *podReview) strictest(classes []*affinityclass.Class) v1alpha1.EnforcementAction {
+// effectiveAction returns the action of the strictest class, or the namespace's mode if that is
+// milder.
+func (p *podReview) effectiveAction(classes []*affinityclass.Class) v1alpha1.EnforcementAction {
 	action := v1alpha1.Audit
 	for _, class := range classes {
 		switch class.Action() {
@@ -177,13 +177,13 @@ func contradictory(classes []*affinityclass.Class) bool {
 func (p *podReview) classMalformed(name, why string) Verdict {
 	return p.deny(&denial{
 		kind: Denied, reason: ClassMalformed, code: http.StatusBadRequest, cause: CauseClass,
-		what: fmt.Sprintf("its release names %q, which is not the name of an AffinityClass: %s", quoted(name), why),
-		todo: nameAnother + " on the application",
+		problem: fmt.Sprintf("its release names %q, which is not the name of an AffinityClass: %s", quoted(name), why),
+		fix:     nameAnother + " on the application",
 	})
 }
 
-// policyUnread is that of a Pod.
+// policyUnread is the verdict when the Pod's class or tenant could not be read.
 func (p *podReview) policyUnread(err error) Verdict {
-	d := &denial{reason: ClassUnreadable, cause: CauseClass, what: unreadOf(err, "its AffinityClass or Tenant")}
-	return p.deny(d.unread(err, tryAgain, ClassForbidden))
+	d := &denial{reason: ClassUnreadable, cause: CauseClass, problem: unreadSubject(err, "its AffinityClass or Tenant")}
+	return p.deny(d.unread(err, retryPodAdvice, ClassForbidden))
 }

@@ -10,13 +10,13 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 )
 
-// afterGates ends a refusal of a Pod whose last scheduling gate goes.
+// afterGates is appended to a denial of the update that removes the last scheduling gate.
 const afterGates = "; it is judged now that its last scheduling gate goes, and no AffinityExemption counts then"
 
-// exemption covers Pods by who creates them. A template has no creator yet, and of a
-// Pod that exists nobody can tell who made it: neither whoever updates it nor anything
-// that it bears is evidence of that.
-func (p *podReview) exemption(policies *policy.Snapshot) (*affinityclass.Exemption, bool) {
+// findExemption returns the exemption that covers the Pod. Exemptions match the Pod's creator. A
+// template has no creator yet, and Kubernetes does not record who created an existing Pod, so
+// neither is exempt.
+func (p *podReview) findExemption(policies *policy.Snapshot) (*affinityclass.Exemption, bool) {
 	if p.request.Template != nil && p.request.Maker == nil || p.request.ready != nil {
 		return nil, false
 	}
@@ -34,7 +34,7 @@ func (p *podReview) exemptionLabels() map[string]string {
 		keys = append(keys, ApplicationLabels()...)
 	}
 	if !p.assumed {
-		derived = p.labels()
+		derived = p.derivedLabels()
 	}
 	labels := map[string]string{}
 	maps.Copy(labels, p.request.Pod.Metadata.Labels)
@@ -47,7 +47,7 @@ func (p *podReview) exemptionLabels() map[string]string {
 	return labels
 }
 
-// exempt is the verdict on a Pod that an exemption lets through as it is created.
+// exempt is the verdict for a new Pod that an exemption covers.
 func (p *podReview) exempt(exemption *affinityclass.Exemption, broken []affinityclass.Violation) Verdict {
 	v := p.verdict(Allowed, Exempt)
 	v.Violations = broken
@@ -55,18 +55,18 @@ func (p *podReview) exempt(exemption *affinityclass.Exemption, broken []affinity
 	return v
 }
 
-// unexemptText warns whoever creates a Pod with gates and is exempt: it has to pass
-// once more, and by itself.
-func (p *podReview) unexemptText() string {
+// gatedExemptionWarning explains that the Pod is evaluated again, without the exemption, when its
+// last scheduling gate is removed.
+func (p *podReview) gatedExemptionWarning() string {
 	return fmt.Sprintf("AffinityExemption %q covers no Pod with scheduling gates: when the last one goes it is judged as if there were none", p.unexempt.Name())
 }
 
-// manager creates all Pods of built-in workloads where it has no accounts for its controllers
-// (kube-controller-manager without --use-service-account-credentials).
-const manager = "system:kube-controller-manager"
+// controllerManagerUser creates the Pods of all built-in workloads if kube-controller-manager runs
+// without --use-service-account-credentials.
+const controllerManagerUser = "system:kube-controller-manager"
 
-// Creators are the accounts of which one creates the Pods that such an object controls; none
-// where that does not follow from its kind.
+// Creators returns the users that may create the Pods of a built-in controller kind. It returns nil
+// for other kinds.
 func Creators(controller schema.GroupKind) []string {
 	name := map[schema.GroupKind]string{
 		{Group: "apps", Kind: "ReplicaSet"}:  "replicaset-controller",
@@ -78,5 +78,5 @@ func Creators(controller schema.GroupKind) []string {
 	if name == "" {
 		return nil
 	}
-	return []string{"system:serviceaccount:kube-system:" + name, manager}
+	return []string{"system:serviceaccount:kube-system:" + name, controllerManagerUser}
 }

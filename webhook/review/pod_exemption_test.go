@@ -12,8 +12,8 @@ import (
 
 const queue = "system:serviceaccount:queue:controller"
 
-// queued is a Pod with a gate that breaks everything, where the account of the
-// controller that takes such gates away is exempt.
+// queued returns a gated Pod that violates its class. The controller that removes such gates is
+// exempt.
 func queued(t *testing.T, fenced bool) (*world, *review.Request) {
 	t.Helper()
 	w, req := shop()
@@ -29,7 +29,7 @@ func queued(t *testing.T, fenced bool) (*world, *review.Request) {
 	return w, req
 }
 
-// lift takes the last gate of a Pod away, as some user.
+// lift removes the Pod's last gate as the given user.
 func lift(t *testing.T, w *world, req *review.Request, by review.Creator) review.Verdict {
 	t.Helper()
 	old := gatedBy(req.Pod, "quota")
@@ -38,7 +38,7 @@ func lift(t *testing.T, w *world, req *review.Request, by review.Creator) review
 	return review.New(w.begin, w, review.Options{}).Update(t.Context(), &ready, &old)
 }
 
-func TestWhoTakesAwayTheLastGateExemptsNobody(t *testing.T) {
+func TestExemption_IgnoresUserWhoRemovesGate(t *testing.T) {
 	for _, tt := range []struct {
 		name   string
 		fenced bool
@@ -59,17 +59,17 @@ func TestWhoTakesAwayTheLastGateExemptsNobody(t *testing.T) {
 	}
 }
 
-// The exemption ends where nobody can tell any more who created the Pod, and its
-// creator is told so while that can be told.
-func TestAnExemptPodWithGatesIsJudgedByItself(t *testing.T) {
+// The creator is unknown when the gate is removed, so the exemption ends there. The creator is
+// warned at creation.
+func TestExemption_DoesNotCoverGatedPod(t *testing.T) {
 	w, req := queued(t, true)
 	req.Creator.Username = queue
-	if got := judge(w, req); got.Reason != review.Exempt {
+	if got := evaluatePod(w, req); got.Reason != review.Exempt {
 		t.Fatalf("without gates: got %s %s", got.Kind, got.Reason)
 	}
 	gated := *req
 	gated.Pod = gatedBy(req.Pod, "quota")
-	got := judge(w, &gated)
+	got := evaluatePod(w, &gated)
 	told := func(text string) bool {
 		return strings.Contains(text, `AffinityExemption "queue" covers no Pod with scheduling gates`)
 	}
@@ -85,7 +85,7 @@ func TestAnExemptPodWithGatesIsJudgedByItself(t *testing.T) {
 	}
 }
 
-func TestANodeThatUpdatesAPodDoesNotMakeAMirrorOfIt(t *testing.T) {
+func TestUpdate_ByNodeIsNotAMirrorPod(t *testing.T) {
 	node := review.Creator{Username: "system:node:n1", Groups: []string{"system:nodes"}}
 	w, req := queued(t, true)
 	req.Pod.Metadata.Annotations = map[string]string{lineage.AnnotationMirrorPod: "x"}

@@ -6,7 +6,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// verdict fills in what every verdict says.
+// verdict returns a verdict with the facts that every Pod verdict carries.
 func (p *podReview) verdict(kind Kind, reason Reason) Verdict {
 	return Verdict{Kind: kind, Reason: reason, Facts: p.facts()}
 }
@@ -27,7 +27,8 @@ func (p *podReview) subject() Subject {
 	return Subject{podKind.Kind, p.request.Namespace, p.request.displayName()}
 }
 
-// chain is what was walked; of several branches the first.
+// chain returns the hops of the owner walk. If it reached several releases, it returns the first
+// branch.
 func (p *podReview) chain() []lineage.Hop {
 	switch outcome := p.outcome.(type) {
 	case lineage.Unmanaged:
@@ -43,9 +44,9 @@ func (p *podReview) chain() []lineage.Hop {
 	return nil
 }
 
-// shown is the part of the chain that whoever asks may see: nothing above the first
-// object of another namespace.
-func (p *podReview) shown(chain []lineage.Hop) []lineage.Hop {
+// visibleChain returns the part of the chain that the caller may see. It ends at the first object in
+// another namespace.
+func (p *podReview) visibleChain(chain []lineage.Hop) []lineage.Hop {
 	for i, hop := range chain {
 		if hop.Object != nil && hop.Object.Namespace != "" && hop.Object.Namespace != p.request.Namespace {
 			return chain[:i+1]
@@ -54,11 +55,11 @@ func (p *podReview) shown(chain []lineage.Hop) []lineage.Hop {
 	return chain
 }
 
-// releasesShown are the topmost of each branch that whoever asks may see.
-func (p *podReview) releasesShown() (releases []*lineage.Object) {
+// visibleReleases returns the topmost release that the caller may see on each branch.
+func (p *podReview) visibleReleases() (releases []*lineage.Object) {
 	for _, branch := range branches(p.outcome) {
 		release := branch.Release
-		if shown := p.shown(branch.Chain); len(shown) < len(branch.Chain) {
+		if shown := p.visibleChain(branch.Chain); len(shown) < len(branch.Chain) {
 			release = shown[len(shown)-1].Object
 		}
 		releases = append(releases, release)
@@ -66,35 +67,36 @@ func (p *podReview) releasesShown() (releases []*lineage.Object) {
 	return releases
 }
 
-// top is the last owner below the chain's first release.
-func top(chain []lineage.Hop) *Owner {
+// topOwner returns the last owner below the chain's first release, such as the Deployment.
+func topOwner(chain []lineage.Hop) *Owner {
 	var last *Owner
 	for i, hop := range chain {
 		if hop.Object == nil || hop.Object.GroupKind == lineage.HelmRelease {
 			break
 		}
 		if i > 0 {
-			last = &Owner{APIVersion: versionOf(chain[i-1].Object, hop.Object), Object: hop.Object}
+			last = &Owner{APIVersion: ownerAPIVersion(chain[i-1].Object, hop.Object), Object: hop.Object}
 		}
 	}
 	return last
 }
 
-// longestVersion bounds what a reference may say: nobody else does.
-const longestVersion = 253
+// maxAPIVersionLength limits the apiVersion of an owner reference, which the API server does not.
+const maxAPIVersionLength = 253
 
-// versionOf is the version in which child's reference names its owner.
-func versionOf(child, owner *lineage.Object) string {
+// ownerAPIVersion returns the apiVersion in the child's reference to its owner.
+func ownerAPIVersion(child, owner *lineage.Object) string {
 	for _, ref := range child.Owners {
-		if ref.UID == owner.UID && len(ref.APIVersion) <= longestVersion {
+		if ref.UID == owner.UID && len(ref.APIVersion) <= maxAPIVersionLength {
 			return ref.APIVersion
 		}
 	}
 	return ""
 }
 
-// application is how the release is called by the people who made it.
-func application(release *lineage.Object) string {
+// applicationName returns the name by which users know a release: its application's kind and name if
+// it has them.
+func applicationName(release *lineage.Object) string {
 	kind := release.Labels[lineage.LabelApplicationKind]
 	name := release.Labels[lineage.LabelApplicationName]
 	if kind == "" || name == "" {
@@ -103,11 +105,11 @@ func application(release *lineage.Object) string {
 	return kind + " " + name
 }
 
-// applications names the application of every release reached.
-func (p *podReview) applications() string {
+// applicationNames lists the application of every release that the walk reached.
+func (p *podReview) applicationNames() string {
 	var names []string
-	for _, release := range p.releasesShown() {
-		names = append(names, application(release))
+	for _, release := range p.visibleReleases() {
+		names = append(names, applicationName(release))
 	}
 	return strings.Join(names, ", ")
 }

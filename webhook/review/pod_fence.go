@@ -12,23 +12,24 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// mirrorField lets a Pod take the room of whatever node it names, for as long as a finalizer keeps
-// it. Source: HandlePodAdditions of the kubelet, which fails any other Pod that does not match.
+// mirrorField is the annotation that marks a mirror Pod. The kubelet never checks a mirror Pod's
+// constraints (see its HandlePodAdditions), so such a Pod can occupy any node for as long as a
+// finalizer keeps it.
 const mirrorField = "metadata.annotations[" + lineage.AnnotationMirrorPod + "]"
 
-// nodeNameField has a Pod take the room of whatever node it names until the kubelet has it stored as
-// failed. A Pod as large as etcd allows has no place for that.
+// nodeNameField lets a Pod occupy any node until the kubelet marks it as failed. A Pod that is as
+// large as etcd allows cannot be updated, so it stays.
 const nodeNameField = "spec.nodeName"
 
-// fence says how the Pod may leave its tenant's classes.
-func (p *podReview) fence(classes, escaped []*affinityclass.Class) []affinityclass.Violation {
+// checkFence returns a violation if the Pod could run outside the classes that its tenant allows.
+func (p *podReview) checkFence(classes, escaped []*affinityclass.Class) []affinityclass.Violation {
 	if !p.tenancy.Restricted {
 		return nil
 	}
 	if _, mirror := p.request.Pod.Metadata.Annotations[lineage.AnnotationMirrorPod]; mirror {
 		return []affinityclass.Violation{{Fence: true, Field: mirrorField, Message: "no kubelet holds a mirror Pod to its constraints"}}
 	}
-	if v, outside := p.leaves(classes, escaped); outside {
+	if v, outside := p.leavesFence(classes, escaped); outside {
 		return []affinityclass.Violation{v}
 	}
 	if p.request.Pod.Spec.NodeName != "" && !p.request.Stored {
@@ -37,40 +38,40 @@ func (p *podReview) fence(classes, escaped []*affinityclass.Class) []affinitycla
 	return nil
 }
 
-// leaves says how its constraints allow a node outside. A Pod that keeps a class which the tenant
-// may use stays inside their union, so nothing needs proof.
-func (p *podReview) leaves(classes, escaped []*affinityclass.Class) (affinityclass.Violation, bool) {
+// leavesFence returns a violation if the Pod's constraints match a node outside the fence. A Pod
+// that satisfies an allowed class is inside the fence without further proof.
+func (p *podReview) leavesFence(classes, escaped []*affinityclass.Class) (affinityclass.Violation, bool) {
 	for _, class := range classes {
 		if p.tenancy.Allows(class.Name()) && len(p.former) == 0 && !slices.Contains(escaped, class) {
 			return affinityclass.Violation{}, false
 		}
 	}
-	return p.asked.Leaves(&p.tenancy.Fence)
+	return p.constraints.Leaves(&p.tenancy.Fence)
 }
 
-// fenceBroken is told before a broken contract, and with it.
+// fenceBroken is the denial for a fence violation. It also lists any class violations.
 func (p *podReview) fenceBroken(outside, broken []affinityclass.Violation) Verdict {
 	d := &denial{kind: Denied, reason: FenceBroken, code: http.StatusForbidden}
 	switch {
 	case p.tenancy.Missing:
-		d.what = "its namespace is a tenant's, and the Tenant, or one above it, does not exist: no AffinityClass is allowed"
-		d.todo = "have the platform admin restore the Tenant"
+		d.problem = "its namespace is a tenant's, and the Tenant, or one above it, does not exist: no AffinityClass is allowed"
+		d.fix = "have the platform admin restore the Tenant"
 	case len(p.tenancy.Allowed) == 0:
-		d.what = "its tenant allows no AffinityClass, so no Pod"
-		d.todo = "have whoever manages the tenant allow one"
+		d.problem = "its tenant allows no AffinityClass, so no Pod"
+		d.fix = "have whoever manages the tenant allow one"
 	default:
-		d.what = "it may leave its tenant's AffinityClasses: " + outside[0].Message
-		d.todo = p.backInside(append(slices.Clone(outside), broken...))
+		d.problem = "it may leave its tenant's AffinityClasses: " + outside[0].Message
+		d.fix = p.fenceAdvice(append(slices.Clone(outside), broken...))
 	}
 	if len(broken) > 0 {
-		d.what += "; " + wants(broken)
+		d.problem += "; " + describeViolations(broken)
 	}
-	return p.denyBroken(d, append(outside, broken...))
+	return p.denyViolations(d, append(outside, broken...))
 }
 
-// backInside says what mends a Pod outside the fence, by who can: the application names no
-// class, or one that it may not, or its chart does not hand on the one that it names.
-func (p *podReview) backInside(broken []affinityclass.Violation) string {
+// fenceAdvice returns the fix for a fence violation. It distinguishes an application that names no
+// class, one that names a forbidden class, and a chart that does not apply its class.
+func (p *podReview) fenceAdvice(broken []affinityclass.Violation) string {
 	switch broken[0].Field {
 	case mirrorField:
 		return "leave out " + mirrorField + ", which is for nodes to write"

@@ -16,7 +16,7 @@ import (
 
 var pastTime = metav1.NewTime(time.Unix(0, 0))
 
-// tenantPod is a Pod of a tenant, in a zone, and of a release with a class if one is named.
+// tenantPod returns a tenant's Pod in a zone. If a class is given, its release has that class.
 func tenantPod(w *world, zone, class string) *review.Request {
 	req := &review.Request{Namespace: atHome}
 	req.Pod.Metadata.Name = "web-1"
@@ -30,7 +30,7 @@ func tenantPod(w *world, zone, class string) *review.Request {
 	return req
 }
 
-func TestTheFence(t *testing.T) {
+func TestFence_Verdicts(t *testing.T) {
 	warning := simple("dc3")
 	warning.Spec.EnforcementAction = v1alpha1.Warn
 	for _, tt := range []struct {
@@ -73,7 +73,7 @@ func TestTheFence(t *testing.T) {
 				tt.change(w, req)
 			}
 			w.liveClasses = w.classes
-			v := judge(w, req)
+			v := evaluatePod(w, req)
 			if v.Kind != tt.kind || v.Reason != tt.reason || !strings.Contains(v.Message, tt.message) {
 				t.Errorf("got %s %s: %s", v.Kind, v.Reason, v.Message)
 			}
@@ -81,7 +81,7 @@ func TestTheFence(t *testing.T) {
 	}
 }
 
-func TestAPodOfAFormerClassPassesUntilTheChangeIsDone(t *testing.T) {
+func TestPod_PreviousClassDuringChange(t *testing.T) {
 	for _, tt := range []struct {
 		name, zone, previous string
 		settled              bool
@@ -101,15 +101,15 @@ func TestAPodOfAFormerClassPassesUntilTheChangeIsDone(t *testing.T) {
 			release := w.cached["HelmRelease/app"]
 			release.Annotations = map[string]string{policy.PreviousAnnotation: tt.previous}
 			release.Release = &lineage.Release{Generation: 2, ObservedGeneration: 2, Ready: tt.settled}
-			if v := judge(w, req); v.Reason != tt.want {
+			if v := evaluatePod(w, req); v.Reason != tt.want {
 				t.Errorf("got %s %s: %s", v.Kind, v.Reason, v.Message)
 			}
 		})
 	}
 }
 
-// The parent is done with its change while the part that it deploys is not.
-func TestAPodOfAPartPassesUntilThePartFollows(t *testing.T) {
+// The parent has finished its class change, but its child release has not.
+func TestPod_PreviousClassOfChildRelease(t *testing.T) {
 	for _, tt := range []struct {
 		name, zone              string
 		class, source, previous string
@@ -136,14 +136,14 @@ func TestAPodOfAPartPassesUntilThePartFollows(t *testing.T) {
 			part.Release = &lineage.Release{Generation: 2, ObservedGeneration: 2, Ready: tt.settled}
 			w.cached["HelmRelease/part"], w.live["HelmRelease/part"] = part, part
 			req.Pod.Metadata.Labels[lineage.LabelFluxName] = "part"
-			if v := judge(w, req); v.Reason != tt.want {
+			if v := evaluatePod(w, req); v.Reason != tt.want {
 				t.Errorf("got %s %s: %s", v.Kind, v.Reason, v.Message)
 			}
 		})
 	}
 }
 
-func TestAPodOutsideTheFenceIsOutsideWhateverItsClass(t *testing.T) {
+func TestOutside_ChecksFenceForAnyClass(t *testing.T) {
 	policies := policy.New(class("dc1", "dc1"), class("dc2", "dc2")).WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{"dc1"}})
 	far := &corev1.Node{}
 	far.Labels = map[string]string{"zone": "dc2", "disk": "ssd"}

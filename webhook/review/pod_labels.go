@@ -17,21 +17,21 @@ import (
 type PatchOp struct {
 	Op    string `json:"op"`
 	Path  string `json:"path"`
-	Value any    `json:"value,omitzero"` // an empty one is one
-	// Key is of the one label or annotation that is changed; empty for other changes.
+	Value any    `json:"value,omitzero"` // an empty but non-nil value is kept
+	// Key is the label or annotation that the operation changes. It is empty for other operations.
 	Key string `json:"-"`
 }
 
-// LabelSet says which of the derived labels are ours to set and to remove.
+// LabelSet lists the derived labels that the server manages.
 type LabelSet []string
 
-// ApplicationLabels are derived from the release. Where another lineage webhook
-// of the cluster sets them, they are not ours.
+// ApplicationLabels returns the labels that are copied from the release. The server leaves them
+// alone if another lineage webhook sets them.
 func ApplicationLabels() LabelSet {
 	return LabelSet{lineage.LabelApplicationGroup, lineage.LabelApplicationKind, lineage.LabelApplicationName}
 }
 
-// ClassLabels is the label derived from the class.
+// ClassLabels returns the label that holds the class name.
 func ClassLabels() LabelSet { return LabelSet{policy.ClassLabel} }
 
 // Labels returns the patch of DeriveLabels without its warnings.
@@ -47,13 +47,13 @@ func (r *Reviewer) Labels(ctx context.Context, req *Request, keep LabelSet) []Pa
 // keeps the labels that it arrived with: they may be part of the controller's selector, and a
 // controller that does not see its Pods creates more without end. A mismatch is a warning there.
 func (r *Reviewer) DeriveLabels(ctx context.Context, req *Request, keep LabelSet) (ops []PatchOp, warnings []string) {
-	if req.mirror() {
+	if req.isMirrorPod() {
 		return nil, nil
 	}
-	found := r.find(ctx, req, r.begin(req.Namespace))
-	have, want := req.Pod.Metadata.Labels, found.labels()
+	found := r.findClasses(ctx, req, r.begin(req.Namespace))
+	have, want := req.Pod.Metadata.Labels, found.derivedLabels()
 	if !slices.ContainsFunc(req.Pod.Metadata.OwnerReferences, controls) {
-		return patch("labels", have, want, keep), nil
+		return patchMap("labels", have, want, keep), nil
 	}
 	var missing LabelSet
 	for _, key := range keep {
@@ -69,13 +69,14 @@ func (r *Reviewer) DeriveLabels(ctx context.Context, req *Request, keep LabelSet
 			warnings = append(warnings, clip(fmt.Sprintf("label %s is %q, but no release gives the Pod that label; %s", key, quoted(value), labelIgnored)))
 		}
 	}
-	return patch("labels", have, want, missing), warnings
+	return patchMap("labels", have, want, missing), warnings
 }
 
 const labelIgnored = "it is kept for the controller's selector and does not affect the AffinityClass"
 
-// labels are what can be derived for certain: nothing from several releases.
-func (p *podReview) labels() map[string]string {
+// derivedLabels returns the labels that the Pod's release gives it. A Pod of several releases gets
+// none.
+func (p *podReview) derivedLabels() map[string]string {
 	resolved, ok := p.outcome.(lineage.Resolved)
 	if !ok {
 		return nil
@@ -92,8 +93,9 @@ func (p *podReview) labels() map[string]string {
 	return labels
 }
 
-// patch names only what changes of the keys in keep, in a map of the metadata.
-func patch(field string, have, want map[string]string, keep LabelSet) []PatchOp {
+// patchMap returns the operations that bring the keys in keep to their wanted values in a metadata
+// map.
+func patchMap(field string, have, want map[string]string, keep LabelSet) []PatchOp {
 	path := "/metadata/" + field
 	var ops []PatchOp
 	set := map[string]string{}
@@ -117,13 +119,12 @@ func patch(field string, have, want map[string]string, keep LabelSet) []PatchOp 
 }
 
 func pathOf(parent, key string) string {
-	return parent + "/" + inPointer.Replace(key)
+	return parent + "/" + pointerEscaper.Replace(key)
 }
 
 const maxLabelValue = 63 // characters; k8s.io/apimachinery validation.LabelValueMaxLength
 
-// labelValue shortens a value to what a label can hold, the same way every
-// time: its head and a digest of the whole.
+// labelValue shortens a value to the length of a label value, using a prefix and a stable hash.
 func labelValue(value string) string {
 	if len(value) <= maxLabelValue {
 		return value
@@ -133,5 +134,5 @@ func labelValue(value string) string {
 	return head + "-" + hex.EncodeToString(digest[:4])
 }
 
-// inPointer escapes a key for a JSON pointer (RFC 6901).
-var inPointer = strings.NewReplacer("~", "~0", "/", "~1")
+// pointerEscaper escapes a key for a JSON pointer (RFC 6901).
+var pointerEscaper = strings.NewReplacer("~", "~0", "/", "~1")

@@ -122,7 +122,7 @@ func TestPod_ExemptionIgnoresForgedApplicationLabel(t *testing.T) {
 	}
 }
 
-func TestAnOverlongValueIsShortenedTheSameWayEveryTime(t *testing.T) {
+func TestLabels_LongValueIsShortenedStably(t *testing.T) {
 	label := func(name string) string {
 		w, req := shop()
 		w.cached["HelmRelease/web"].Labels[lineage.LabelApplicationName] = name

@@ -14,30 +14,30 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// deny is the denial of the Pod, with what it rests on.
+// deny returns the denial of the Pod, with the class, release and lineage that it is based on.
 func (p *podReview) deny(d *denial) Verdict {
-	v := d.of(p.verdict(d.kind, d.reason), p.title())
-	v.Facts.Chain, v.Facts.Top = lineage.ChainString(p.shown(p.chain())), top(p.chain())
+	v := d.apply(p.verdict(d.kind, d.reason), p.title())
+	v.Facts.Chain, v.Facts.Top = lineage.ChainString(p.visibleChain(p.chain())), topOwner(p.chain())
 	v.Facts.Labels = p.exemptionLabels()
-	v.Causes = append(v.Causes, p.grounds(v.Facts)...)
+	v.Causes = append(v.Causes, p.contextCauses(v.Facts)...)
 	return v
 }
 
-// denyBroken is a denial with a cause for each violation.
-func (p *podReview) denyBroken(d *denial, broken []affinityclass.Violation) Verdict {
+// denyViolations returns a denial with one cause per violation.
+func (p *podReview) denyViolations(d *denial, broken []affinityclass.Violation) Verdict {
 	if p.request.ready != nil {
-		d.todo += afterGates
+		d.fix += afterGates
 	}
-	if name := p.namedNode(); name != "" {
-		d.what += fmt.Sprintf("; spec.nodeName %s proves nothing, since a node's labels may change", name)
+	if name := p.explicitNodeName(); name != "" {
+		d.problem += fmt.Sprintf("; spec.nodeName %s proves nothing, since a node's labels may change", name)
 	}
 	d.broken, d.causes = broken, violationCauses(broken)
 	return p.deny(d)
 }
 
-// namedNode is the node that somebody gave a Pod instead of a selector; empty for none. A
-// Pod that a controller made has its node of the scheduler, or of a template.
-func (p *podReview) namedNode() string {
+// explicitNodeName returns spec.nodeName if the author set it instead of a node selector. On a Pod
+// with an owner it was probably set by the scheduler, so it is ignored.
+func (p *podReview) explicitNodeName() string {
 	spec, made := &p.request.Pod.Spec, p.request.Template == nil && len(p.request.Pod.Metadata.OwnerReferences) > 0
 	if made || len(spec.NodeSelector) > 0 || spec.Affinity != nil {
 		return ""
@@ -47,18 +47,18 @@ func (p *podReview) namedNode() string {
 
 func (p *podReview) title() string {
 	title := p.subject().title()
-	if names := p.applications(); names != "" {
+	if names := p.applicationNames(); names != "" {
 		title += " (" + names + ")"
 	}
 	return title
 }
 
-func (p *podReview) grounds(facts Facts) []metav1.StatusCause {
+func (p *podReview) contextCauses(facts Facts) []metav1.StatusCause {
 	var causes []metav1.StatusCause
 	for _, class := range p.classes {
 		causes = append(causes, metav1.StatusCause{Type: CauseOfClass, Message: class})
 	}
-	for _, release := range p.releasesShown() {
+	for _, release := range p.visibleReleases() {
 		causes = append(causes, metav1.StatusCause{Type: CauseOfRelease, Message: release.Namespace + "/" + release.Name})
 	}
 	if facts.Chain != "" {
@@ -68,9 +68,9 @@ func (p *podReview) grounds(facts Facts) []metav1.StatusCause {
 }
 
 func (p *podReview) contractBroken(broken []affinityclass.Violation) Verdict {
-	return p.denyBroken(&denial{
+	return p.denyViolations(&denial{
 		kind: Denied, reason: ContractBroken, code: http.StatusForbidden,
-		what: wants(broken), todo: p.whereToSet(broken),
+		problem: describeViolations(broken), fix: p.whereToSet(broken),
 	}, broken)
 }
 
@@ -79,16 +79,16 @@ func (p *podReview) classesConflict(classes []*affinityclass.Class, broken []aff
 	for _, class := range classes {
 		names = append(names, fmt.Sprintf("%q", class.Name()))
 	}
-	return p.denyBroken(&denial{
+	return p.denyViolations(&denial{
 		kind: Denied, reason: ClassesConflict, code: http.StatusConflict,
-		what: "it belongs to releases with contradicting classes: AffinityClass " + strings.Join(names, " and "),
-		todo: "give the releases one class, or leave the Pod one owner",
+		problem: "it belongs to releases with contradicting classes: AffinityClass " + strings.Join(names, " and "),
+		fix:     "give the releases one class, or leave the Pod one owner",
 	}, broken)
 }
 
-// wants lists every missing pair under its class, in the order of the
-// violations, and after them how a Pod escapes a class's terms.
-func wants(broken []affinityclass.Violation) string {
+// describeViolations lists the missing nodeSelector pairs of each class, followed by the node
+// selector terms that the Pod does not satisfy.
+func describeViolations(broken []affinityclass.Violation) string {
 	var parts []string
 	for len(broken) > 0 {
 		class := broken[0].Class
@@ -108,8 +108,8 @@ func wants(broken []affinityclass.Violation) string {
 	return strings.Join(parts, "; ")
 }
 
-// whereToSet names the field to mend: nodeSelector, unless only an affinity can
-// say what a class with terms wants.
+// whereToSet names the field to fix. That is nodeSelector, unless only a node affinity can express
+// the class.
 func (p *podReview) whereToSet(broken []affinityclass.Violation) string {
 	verb, where := "set it in ", affinityclass.NodeSelectorField
 	if last := broken[len(broken)-1]; last.Key == "" {
@@ -119,7 +119,7 @@ func (p *podReview) whereToSet(broken []affinityclass.Violation) string {
 		return verb + p.request.Template.Field(where)
 	}
 	what := verb + where
-	if owner := top(p.chain()); owner != nil {
+	if owner := topOwner(p.chain()); owner != nil {
 		return fmt.Sprintf("%s of the Pods of %s %s", what, owner.Object.Kind, owner.Object.Name)
 	}
 	return what
@@ -147,44 +147,45 @@ func violationText(v affinityclass.Violation) string {
 
 const ownersField = "metadata.ownerReferences"
 
-// secret is the kind that no role may be extended by.
+// secret is the one owner kind that the server is never allowed to read.
 var secret = schema.GroupKind{Kind: "Secret"}
 
-// ownerBroken answers for a chain that leads nowhere. All dangling references
-// are worded alike: the difference would tell a tenant what exists.
+// ownerBroken is the denial for a missing owner or an invalid chain. All dangling references get the
+// same message, so that it does not reveal which objects exist.
 func ownerBroken(outcome lineage.Broken, code int32, todo string) *denial {
 	return &denial{kind: Denied, reason: OwnerBroken, code: code, cause: CauseOwner, field: ownersField,
-		what: string(outcome.Why), todo: todo}
+		problem: string(outcome.Why), fix: todo}
 }
 
-// ownerUnread answers for a hop that could not be read. What a tenant is told
-// is the kind, which the tenant wrote, never the error.
+// ownerUnread is the verdict for an owner that could not be read. The message names the kind, which
+// the tenant wrote, and never the error.
 func ownerUnread(outcome lineage.Unknown, todo string) *denial {
 	return &denial{kind: Unknown, reason: OwnerUnreadable, code: http.StatusServiceUnavailable, cause: CauseOwner, field: ownersField,
-		what: fmt.Sprintf("its owner, a %s, could not be read now", kindText(outcome)), todo: todo, err: outcome.Err}
+		problem: fmt.Sprintf("its owner, a %s, could not be read now", kindText(outcome)), fix: todo, err: outcome.Err}
 }
 
-// ownerUnread is that of a Pod, with who can make the owner's kind readable.
+// ownerUnread is the verdict for a Pod whose owner could not be read, with the fix if the failure is
+// permanent.
 func (p *podReview) ownerUnread(outcome lineage.Unknown) Verdict {
-	d := ownerUnread(outcome, tryAgain)
+	d := ownerUnread(outcome, retryPodAdvice)
 	if !outcome.Lasting {
 		return p.deny(d)
 	}
 	d.reason, d.code = OwnerForbidden, http.StatusForbidden
-	d.what = fmt.Sprintf("its owner's kind %s may not be read by the affinity webhook", kindText(outcome))
-	d.todo = fmt.Sprintf("add it to the chart value extraOwnerKinds (ClusterRole %s)", p.options.OwnerKindsRole)
+	d.problem = fmt.Sprintf("its owner's kind %s may not be read by the affinity webhook", kindText(outcome))
+	d.fix = fmt.Sprintf("add it to the chart value extraOwnerKinds (ClusterRole %s)", p.options.OwnerKindsRole)
 	switch {
 	case outcome.Hop.Ref.GroupKind == secret:
-		d.todo = "remove the owner reference: Secrets are never read"
+		d.fix = "remove the owner reference: Secrets are never read"
 	case errors.Is(outcome.Err, lineage.ErrNoKind):
-		d.what = fmt.Sprintf("its owner's kind %s is not served by this cluster", kindText(outcome))
-		d.todo = "remove the owner reference, or have the platform admin install the kind"
+		d.problem = fmt.Sprintf("its owner's kind %s is not served by this cluster", kindText(outcome))
+		d.fix = "remove the owner reference, or have the platform admin install the kind"
 	}
 	return p.deny(d)
 }
 
-// kindText is the kind that an owner reference names, cut: the API server bounds
-// neither a kind nor a group there, and what is said here is repeated in Events.
+// kindText returns the kind in an owner reference, truncated. The API server does not limit its
+// length, and the message is repeated in Events.
 func kindText(outcome lineage.Unknown) string {
 	return quoted(outcome.Hop.Ref.GroupKind.String())
 }

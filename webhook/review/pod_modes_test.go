@@ -23,7 +23,7 @@ func acting(action v1alpha1.EnforcementAction) *policy.Snapshot {
 	return policy.New(c)
 }
 
-func TestTheMilderOfNamespaceAndClassDecides(t *testing.T) {
+func TestPod_MilderOfModeAndAction(t *testing.T) {
 	denied, warned, audited := review.Denied, review.Warned, review.Allowed
 	tests := []struct {
 		mode   policy.Mode
@@ -40,7 +40,7 @@ func TestTheMilderOfNamespaceAndClassDecides(t *testing.T) {
 			w, req := shop()
 			w.classes, w.liveClasses = acting(tt.action), acting(tt.action)
 			req.Mode, req.Pod.Spec.NodeSelector = tt.mode, nil
-			got := judge(w, req)
+			got := evaluatePod(w, req)
 			if got.Kind != tt.want || got.Reason != review.ContractBroken || len(got.Violations) != 2 {
 				t.Fatalf("got %s %s with %d violations", got.Kind, got.Reason, len(got.Violations))
 			}
@@ -69,7 +69,7 @@ func TestPod_WarnAndAuditNeverDeny(t *testing.T) {
 			w, req := shop()
 			req.Mode = mode
 			tt.change(w, req)
-			got := judge(w, req)
+			got := evaluatePod(w, req)
 			warned := got.Kind == review.Warned && len(got.Warnings) > 0 && got.Wrong()
 			if got.Reason != tt.reason || got.Admits() != (mode != policy.Deny) || got.Admits() != warned {
 				t.Errorf("%s in %s: got %s %s with warnings %q", name, mode, got.Kind, got.Reason, got.Warnings)
@@ -78,17 +78,17 @@ func TestPod_WarnAndAuditNeverDeny(t *testing.T) {
 	}
 }
 
-func TestAGatedPodIsOnlyWarnedAbout(t *testing.T) {
+func TestPod_GatedOnlyWarns(t *testing.T) {
 	w, req := shop()
 	req.Pod.Spec.NodeSelector = nil
 	req.Pod.Spec.SchedulingGates = append(req.Pod.Spec.SchedulingGates, corev1.PodSchedulingGate{Name: "quota"})
-	got := judge(w, req)
+	got := evaluatePod(w, req)
 	if got.Kind != review.Allowed || got.Reason != review.Gated || got.Code != 0 || len(got.Warnings) != 2 || w.liveReads != 0 {
 		t.Errorf("got %s %s %d %q after %d live reads", got.Kind, got.Reason, got.Code, got.Warnings, w.liveReads)
 	}
 }
 
-func TestWarningsFitTheAPIServersBounds(t *testing.T) {
+func TestPod_WarningsFitAPIServerLimits(t *testing.T) {
 	w, req := shop()
 	big := class("dc1", "dc1")
 	for i := range 14 {
@@ -98,7 +98,7 @@ func TestWarningsFitTheAPIServersBounds(t *testing.T) {
 	w.classes = policy.New(big)
 	req.Pod.Metadata.GenerateName = strings.Repeat("n", 240)
 	req.Pod.Spec.NodeSelector = nil
-	got := judge(w, req)
+	got := evaluatePod(w, req)
 	if len(got.Warnings) != 8 || got.Warnings[7] != "and 9 more" {
 		t.Fatalf("got %d warnings: %q", len(got.Warnings), got.Warnings)
 	}
@@ -144,7 +144,7 @@ func TestExemptions(t *testing.T) {
 			w.liveClasses = w.classes
 			req.Creator.Username, req.Now, req.Pod.Spec.NodeSelector = tt.user, now, nil
 			tt.change(w, req)
-			got := judge(w, req)
+			got := evaluatePod(w, req)
 			if got.Reason != tt.want {
 				t.Fatalf("got %s %s: %s", got.Kind, got.Reason, got.Message)
 			}
@@ -155,23 +155,23 @@ func TestExemptions(t *testing.T) {
 	}
 }
 
-func TestATemplateIsNeverExempt(t *testing.T) {
+func TestExemption_DoesNotCoverTemplate(t *testing.T) {
 	w, req := shop()
 	exemption := &v1alpha1.AffinityExemption{}
 	exemption.Spec = v1alpha1.AffinityExemptionSpec{Usernames: []string{"jane"}, Reason: "x"}
 	w.classes = w.classes.WithExemption(exemption)
 	req.Creator.Username, req.Pod = "jane", review.Pod{}
 	req.Template = &review.Template{Owner: w.cached["ReplicaSet/web-7c"], Path: "spec.template"}
-	if got := judge(w, req); got.Reason != review.ContractBroken {
+	if got := evaluatePod(w, req); got.Reason != review.ContractBroken {
 		t.Errorf("got %s", got.Reason)
 	}
 }
 
-func TestAStricterClassThatIsKeptMakesNothingWorse(t *testing.T) {
+func TestPod_SatisfiedClassDoesNotSetAction(t *testing.T) {
 	one, other := object(replicaSet, "one"), object(replicaSet, "other")
 	one.Labels = map[string]string{lineage.LabelFluxName: "web"}
 	other.Labels = map[string]string{lineage.LabelFluxName: "db"}
-	req := podOf(one, other)
+	req := podOfRelease(one, other)
 	no := false
 	req.Pod.Metadata.OwnerReferences[0].Controller = &no
 	w, _ := shop()
@@ -181,12 +181,12 @@ func TestAStricterClassThatIsKeptMakesNothingWorse(t *testing.T) {
 	w.classes = w.classes.With(soft)
 	w.cached = map[string]*lineage.Object{"ReplicaSet/one": one, "ReplicaSet/other": other,
 		"HelmRelease/web": release("web", "dc1"), "HelmRelease/db": release("db", "soft")}
-	if got := judge(w, req); got.Kind != review.Warned || got.Facts.Action != "Warn" {
+	if got := evaluatePod(w, req); got.Kind != review.Warned || got.Facts.Action != "Warn" {
 		t.Errorf("got %s %s: %s", got.Kind, got.Facts.Action, got.Message)
 	}
 }
 
-func TestNothingAboveAnotherNamespacesReleaseIsShown(t *testing.T) {
+func TestPod_HidesChainInOtherNamespace(t *testing.T) {
 	w, req := shop()
 	above := object(lineage.HelmRelease, "secret-parent")
 	above.Namespace, above.Release = "root", &lineage.Release{}
@@ -197,18 +197,18 @@ func TestNothingAboveAnotherNamespacesReleaseIsShown(t *testing.T) {
 	owner.Labels[lineage.LabelFluxNamespace] = "root"
 	w.cached["HelmRelease/web"], w.cached["HelmRelease/secret-parent"] = foreign, above
 	req.Pod.Spec.NodeSelector = nil
-	got := judge(w, req)
+	got := evaluatePod(w, req)
 	if got.Reason != review.ContractBroken || !strings.HasSuffix(got.Facts.Chain, "HelmRelease root/web") {
 		t.Errorf("got %s with chain %s", got.Reason, got.Facts.Chain)
 	}
 }
 
-func TestAKindOfAnyLengthIsCut(t *testing.T) {
+func TestPod_TruncatesOwnerKind(t *testing.T) {
 	w, req := shop()
 	kind := "K" + strings.Repeat("é", 1<<19)
 	req.Pod.Metadata.OwnerReferences[0].Kind = kind
 	w.failing[kind] = lineage.ErrNoKind
-	if got := judge(w, req); got.Reason != review.OwnerForbidden || len(got.Message) > 1024 || strings.Contains(got.Message, "�") || !utf8.ValidString(got.Message) {
+	if got := evaluatePod(w, req); got.Reason != review.OwnerForbidden || len(got.Message) > 1024 || strings.Contains(got.Message, "�") || !utf8.ValidString(got.Message) {
 		t.Errorf("got %s in a message of %d bytes: %q", got.Reason, len(got.Message), got.Message)
 	}
 }

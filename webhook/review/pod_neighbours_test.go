@@ -21,9 +21,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// placedAt is a cluster's state from memory and live, which may differ.
+// placedAt is a State whose cached and live contents may differ.
 type placedAt struct {
-	cached, live []any // nodes and Pods; cached nil: not complete yet
+	cached, live []any // nodes and Pods; a nil cache has not synced
 	err          error
 	reads, lists int
 }
@@ -55,7 +55,7 @@ func snapshotOf(objects []any) *placement.Snapshot {
 	return s
 }
 
-// ssd is a node that the Pod's own constraints allow, dc2 one that they do not.
+// The Pod's own constraints match the ssd node but not the dc2 node.
 func ssd(name string) *corev1.Node { return nodeIn(name, "dc1") }
 func dc2(name string) *corev1.Node { return nodeIn(name, "dc2") }
 
@@ -65,7 +65,7 @@ func nodeIn(name, zone string) *corev1.Node {
 	return n
 }
 
-// bearer is a placed Pod with a tag.
+// bearer returns a scheduled Pod with a tag.
 func bearer(namespace, node, tag string) *corev1.Pod {
 	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
 		Namespace: namespace, Name: tag + "-on-" + node, Labels: map[string]string{binaryaffinity.TagPrefix + tag: ""},
@@ -85,10 +85,10 @@ func cordoned(n *corev1.Node) *corev1.Node {
 	return n
 }
 
-// bound has a Pod name its node.
+// bound sets the Pod's spec.nodeName.
 func bound(r *review.Request) { r.Pod.Spec.NodeName = "n1" }
 
-// asks gives a Pod a value and, as the mutating side does, the terms of it.
+// asks sets a binary-affinity value and adds its terms, as the mutating webhook does.
 func asks(t *testing.T, req *review.Request, text string) {
 	t.Helper()
 	parsed, errs := binaryaffinity.Parse(text, nil)
@@ -109,11 +109,11 @@ const (
 		`that its constraints on nodes allow: 2 node(s): require_with_tag web: no Pod there bears it; `
 	tripping = `Pod shop/web-7c-* (Postgres web): affinity_constraints: {"require_without_tag":["batch"]} leaves it none of the 1 node(s) ` +
 		`that its constraints on nodes allow: 1 node(s): require_without_tag batch: a Pod there bears it; `
-	later  = "it may pass when the placed Pods of its namespace are others: try again then, or change the annotation"
-	unread = "Pod shop/web-7c-* (Postgres web): whether a node satisfies what it requires of its neighbours "
+	later         = "it may pass when the placed Pods of its namespace are others: try again then, or change the annotation"
+	templateError = "Pod shop/web-7c-* (Postgres web): whether a node satisfies what it requires of its neighbours "
 )
 
-func TestWhatAPodRequiresIsHeldAgainstThePresentState(t *testing.T) {
+func TestNeighbours_Verdicts(t *testing.T) {
 	nodes := []any{ssd("n1"), ssd("n2"), dc2("n3")}
 	with := func(more ...any) []any { return append(slices.Clone(nodes), more...) }
 	forbidden := apierrors.NewForbidden(schema.GroupResource{Resource: "pods"}, "", errors.New("no"))
@@ -124,7 +124,7 @@ func TestWhatAPodRequiresIsHeldAgainstThePresentState(t *testing.T) {
 		change  func(*review.Request)
 		reason  review.Reason
 		message string
-		lists   int // live
+		lists   int // number of live lists
 	}{
 		{name: "a bearer on a node that fits lets it in", value: withWeb, state: placedAt{cached: with(bearer("shop", "n1", "web"))}, reason: review.ContractKept},
 		{name: "a bearer elsewhere does not", value: withWeb, state: placedAt{cached: with(bearer("shop", "n3", "web")), live: with(bearer("shop", "n3", "web"))},
@@ -157,9 +157,9 @@ func TestWhatAPodRequiresIsHeldAgainstThePresentState(t *testing.T) {
 		{name: "neither mode nor exemption softens it", value: withWeb, state: placedAt{live: nodes}, change: func(r *review.Request) { r.Mode = "audit" },
 			reason: review.RequireUnsatisfied, message: refusing + later, lists: 1},
 		{name: "a list that fails denies nothing and lets nothing in", value: withWeb, state: placedAt{cached: nodes, err: errors.New("etcd is away")},
-			reason: review.NeighboursUnreadable, message: unread + "could not be read now; this may say nothing about the Pod itself: try again", lists: 1},
+			reason: review.NeighboursUnreadable, message: templateError + "could not be read now; this may say nothing about the Pod itself: try again", lists: 1},
 		{name: "a list that is forbidden names the role", value: withWeb, state: placedAt{cached: nodes, err: forbidden},
-			reason: review.NeighboursForbidden, message: unread + "may not be read by the affinity webhook; have the platform admin restore the webhook's ClusterRole", lists: 1},
+			reason: review.NeighboursForbidden, message: templateError + "may not be read by the affinity webhook; have the platform admin restore the webhook's ClusterRole", lists: 1},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -187,7 +187,7 @@ func TestWhatAPodRequiresIsHeldAgainstThePresentState(t *testing.T) {
 	}
 }
 
-func TestAPodThatRequiresNothingReadsNothing(t *testing.T) {
+func TestNeighbours_NoRequirementNoReads(t *testing.T) {
 	for _, value := range []string{"", `{}`, `{"prefer_with_tag":["web"],"prefer_without_tag":["batch"]}`, `{"web":100}`} {
 		w, req := shop()
 		if value != "" {
@@ -201,7 +201,7 @@ func TestAPodThatRequiresNothingReadsNothing(t *testing.T) {
 	}
 }
 
-// following is a State whose memory catches up with what is live, or cannot in time.
+// following is a State whose cache either catches up or times out.
 type following struct {
 	placedAt
 	late bool
@@ -212,7 +212,7 @@ func (f *following) ReadSince(_ context.Context, _ string, read func(*placement.
 	return !f.late
 }
 
-func TestMemoryThatCaughtUpTakesThePlaceOfALiveRead(t *testing.T) {
+func TestNeighbours_SyncedCacheReplacesLiveRead(t *testing.T) {
 	for _, late := range []bool{false, true} {
 		for _, live := range [][]any{{ssd("n1")}, {ssd("n1"), bearer("shop", "n1", "web")}} {
 			w, req := shop()
@@ -226,8 +226,8 @@ func TestMemoryThatCaughtUpTakesThePlaceOfALiveRead(t *testing.T) {
 	}
 }
 
-// A Pod that breaks its class is refused for good: what it requires is not looked at.
-func TestABrokenContractIsToldFirst(t *testing.T) {
+// A class violation is reported first, without checking binary affinity.
+func TestNeighbours_ClassViolationComesFirst(t *testing.T) {
 	w, req := shop()
 	asks(t, req, withWeb)
 	req.Pod.Spec.NodeSelector = nil
@@ -238,7 +238,7 @@ func TestABrokenContractIsToldFirst(t *testing.T) {
 	}
 }
 
-func TestARequirementMayBeOnlyWarnedAbout(t *testing.T) {
+func TestNeighbours_WarnOption(t *testing.T) {
 	tests := []struct {
 		name   string
 		action v1alpha1.EnforcementAction
@@ -277,12 +277,12 @@ func TestARequirementMayBeOnlyWarnedAbout(t *testing.T) {
 	}
 }
 
-// When the last gate goes the Pod is judged by what it required at its creation: by
-// the terms that bind it, and not by what its annotation says by now.
-func TestARequirementIsJudgedWhenTheLastGateGoes(t *testing.T) {
+// When the last gate is removed, the terms from the Pod's creation count, not its current
+// annotation.
+func TestNeighbours_CheckedOnGateRemoval(t *testing.T) {
 	const kept = "it may pass when the placed Pods of its namespace are others: try again then; the Pod keeps the terms that it was created with"
 	tests := []struct {
-		name, created, annotation string // "-": taken away
+		name, created, annotation string // "-" removes it
 		want                      review.Reason
 		message                   string
 	}{
@@ -309,8 +309,8 @@ func TestARequirementIsJudgedWhenTheLastGateGoes(t *testing.T) {
 	}
 }
 
-// A term that the Pod had of its own is kube-scheduler's alone, before and after a gate.
-func TestATermOfItsOwnIsNotJudgedWhenTheLastGateGoes(t *testing.T) {
+// The Pod's own affinity terms are left to kube-scheduler, with or without a gate.
+func TestNeighbours_IgnoresOwnTerms(t *testing.T) {
 	w, req := shop()
 	asks(t, req, withWeb)
 	req.Pod.Metadata.Annotations = nil

@@ -12,53 +12,52 @@ import (
 
 // Weighted describes a deprecated binary-affinity value with weights that was accepted.
 type Weighted struct {
-	Message string // with what to write instead
-	// Self is the Pod or the workload that bears it, whom to tell where there is
-	// neither a release nor an owner.
+	Message string // includes the value to write instead
+	// Self is the Pod or workload that has the value. It receives the Event if there is no release
+	// or owner.
 	Self Owner
-	// Once is what is told of once, however often it is submitted: the controller that
-	// makes many Pods alike, or the generation of a workload, which is tried again
-	// where it comes into conflict. Empty for what is always told of.
+	// Once is a key for deduplicating Events: the controller that creates many identical Pods, or a
+	// workload's generation, which a client may retry after a conflict. If it is empty, every
+	// request is reported.
 	Once string
 }
 
-// announce adds to a verdict what is to be said of an accepted value. What comes of
-// a workload that was looked at itself is no news: its author was told.
-func (p *podReview) announce(v Verdict) Verdict {
+// addNotices adds the warnings that do not affect the verdict, such as one about deprecated weights.
+// Pods of a workload are not reported again, because its author was already warned.
+func (p *podReview) addNotices(v Verdict) Verdict {
 	accepted := v.Admits() || p.request.Template != nil && v.Reason != BinaryMalformed
 	if !accepted {
 		return v
 	}
-	v.Warnings = slices.Concat(p.notes(), v.Warnings)
-	if p.tellsOfWeights() {
-		v.Facts.Top = top(p.chain())
+	v.Warnings = slices.Concat(p.notices(), v.Warnings)
+	if p.reportsWeights() {
+		v.Facts.Top = topOwner(p.chain())
 		v.Facts.Weighted = &Weighted{
-			Message: fmt.Sprintf("%s: %s; write %s", p.title(), p.weights(), p.binary.Value),
-			Self:    p.self(), Once: p.request.once(),
+			Message: fmt.Sprintf("%s: %s; write %s", p.title(), p.weightsNotice(), p.binary.Value),
+			Self:    p.self(), Once: p.request.dedupeKey(),
 		}
 	}
 	return v
 }
 
-// notes are the warnings that come before those of a verdict.
-func (p *podReview) notes() []string {
+// notices returns the warnings that come before those of the verdict.
+func (p *podReview) notices() []string {
 	if p.request.ready != nil {
 		return p.request.ready.notes
 	}
-	never := p.nevers()
-	if !p.tellsOfWeights() {
+	never := p.impossibleTermWarnings()
+	if !p.reportsWeights() {
 		return never
 	}
-	note := fmt.Sprintf("%s; write %s", p.weights(), p.binary.Value)
+	note := fmt.Sprintf("%s; write %s", p.weightsNotice(), p.binary.Value)
 	if len(note) > maxWarningLength {
-		note = p.weights() + "; affinityctl binary convert prints what to write"
+		note = p.weightsNotice() + "; affinityctl binary convert prints what to write"
 	}
 	return append([]string{note}, never...)
 }
 
-// nevers is a warning of the first term of the Pod's node affinity that matches no node,
-// and of how many more there are.
-func (p *podReview) nevers() []string {
+// impossibleTermWarnings warns about node affinity terms that can match no node.
+func (p *podReview) impossibleTermWarnings() []string {
 	terms := p.request.Pod.Spec.Nevers()
 	if len(terms) == 0 {
 		return nil
@@ -70,28 +69,29 @@ func (p *podReview) nevers() []string {
 	return []string{clip(text)}
 }
 
-func (p *podReview) weights() string {
+func (p *podReview) weightsNotice() string {
 	return p.inTemplate(binaryField().String()) + " has weights, which are deprecated; only their sign is used"
 }
 
-func (p *podReview) tellsOfWeights() bool {
-	if !p.binary.Weighted || p.request.asksAnew {
+func (p *podReview) reportsWeights() bool {
+	if !p.binary.Weighted || p.request.changesBinary {
 		return p.binary.Weighted
 	}
 	for i, hop := range p.chain() {
-		if i > 0 && hop.Object != nil && lookedAt(hop.Object.GroupKind) {
+		if i > 0 && hop.Object != nil && templateIsValidated(hop.Object.GroupKind) {
 			return false
 		}
 	}
 	return true
 }
 
-// lookedAt says whether templates of a kind are looked at when they are stored.
-func lookedAt(kind schema.GroupKind) bool {
+// templateIsValidated reports whether the webhook validates the Pod templates of a kind when they
+// are written.
+func templateIsValidated(kind schema.GroupKind) bool {
 	return kind.Kind != "ReplicaSet" && kind.Kind != "ReplicationController" && slices.Contains(workload.BuiltInKinds(), kind)
 }
 
-// self is the object that was sent, under its own name.
+// self returns the submitted object.
 func (p *podReview) self() Owner {
 	if template := p.request.Template; template != nil {
 		return Owner{APIVersion: template.Owner.Group + "/v1", Object: template.Owner}
@@ -102,12 +102,12 @@ func (p *podReview) self() Owner {
 	}}
 }
 
-// once is empty for a Pod that a person made or changed.
-func (r *Request) once() string {
+// dedupeKey returns Weighted.Once. It is empty for a Pod that a user created or changed directly.
+func (r *Request) dedupeKey() string {
 	if template := r.Template; template != nil && template.Owner.UID != "" {
 		return fmt.Sprintf("%s at generation %d", template.Owner.UID, template.Generation)
 	}
-	if r.Template != nil || r.asksAnew {
+	if r.Template != nil || r.changesBinary {
 		return ""
 	}
 	for _, owner := range r.Pod.Metadata.OwnerReferences {

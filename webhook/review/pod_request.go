@@ -15,52 +15,52 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Mode is how strict the namespace of a request is.
+// Mode is the enforcement mode of a namespace.
 type Mode = policy.Mode
 
-// Request is what a review has to judge.
+// Request is a Pod or Pod template to evaluate.
 type Request struct {
-	// Namespace is the request's: a Pod made by a controller may arrive without one.
+	// Namespace comes from the admission request, because a controller's Pod may not have one yet.
 	Namespace string
 	Pod       Pod
 	Creator   Creator
 	DryRun    bool
-	// Stored says that the Pod exists: who gave it its node is not known.
+	// Stored is set for a Pod that already exists. Its spec.nodeName may come from the scheduler.
 	Stored bool
-	// Mode is the namespace's; the empty one is Deny.
+	// Mode is the mode of the namespace. Empty means deny.
 	Mode Mode
-	// Now is when the request came, for exemptions that expire.
+	// Now is the time of the request, for exemptions that expire.
 	Now time.Time
-	// Size is how many bytes the request may take in memory, where that is known.
+	// Size is the memory reserved for the request in bytes, if known.
 	Size int64
-	// Template is set when Pod is the template of another object, which the walk
-	// to the release then starts from.
+	// Template is set if Pod is the template of another object. The owner walk starts at that
+	// object.
 	Template *Template
-	// Maker is set where Creator is who makes the Pods of the Template: it is the kind that controls
-	// them.
+	// Maker is set if Creator is the user that creates the template's Pods. It is the kind of their
+	// controller.
 	Maker *schema.GroupKind
-	// ready is set when the Pod exists and its last scheduling gate goes: what it was
-	// judged by at its creation is not judged again.
-	ready *ready
-	// asksAnew is set when a Pod that exists is given another binary value.
-	asksAnew bool
+	// ready is set when an update removes the last scheduling gate. Checks that were final at
+	// creation are not repeated.
+	ready *gateRemoval
+	// changesBinary is set when an update changes the binary-affinity value.
+	changesBinary bool
 }
 
-// ready is an update of a Pod, with the warnings that come first.
-type ready struct{ notes []string }
+// gateRemoval holds the warnings from the earlier steps of such an update.
+type gateRemoval struct{ notes []string }
 
-// Template is a Pod template's place: the object that holds it and the path.
+// Template locates a Pod template: the object that holds it, and its path in that object.
 type Template struct {
 	Owner *lineage.Object
 	Path  string // such as spec.template
-	// Generation is the owner's, with this template.
+	// Generation is the owner's metadata.generation.
 	Generation int64
-	// Fields are the places of the Pod's fields that do not stand below Path by their
-	// names, as in the resources of operators.
+	// Fields maps Pod fields to their paths in the owner, where those are not below Path. Operators'
+	// custom resources need this.
 	Fields map[string]string
 }
 
-// Field is where in the owner a field of the Pod is set.
+// Field returns the path in the owner at which a Pod field is set.
 func (t *Template) Field(field string) string {
 	if place, ok := t.Fields[field]; ok {
 		return place
@@ -68,14 +68,14 @@ func (t *Template) Field(field string) string {
 	return t.Path + "." + field
 }
 
-// Creator is the authenticated user who sent the request: of a new Pod its creator,
-// and of an update somebody who says nothing about the Pod.
+// Creator is the authenticated user who sent the request. For an update, that is not the Pod's
+// creator.
 type Creator struct {
 	Username string   `json:"username"`
 	Groups   []string `json:"groups"`
 }
 
-// Pod is the part of a Pod that is judged, with the JSON of a Pod.
+// Pod holds the Pod fields that are evaluated. It decodes from the JSON of a Pod.
 type Pod struct {
 	Metadata Metadata `json:"metadata"`
 	Spec     Spec     `json:"spec"`
@@ -83,7 +83,7 @@ type Pod struct {
 	Status bounded.Unread `json:"status,omitzero"`
 }
 
-// Spec is the part of a PodSpec that is judged.
+// Spec holds the PodSpec fields that are evaluated.
 type Spec struct {
 	affinityclass.Constraints
 	NodeName        string                     `json:"nodeName"`
@@ -92,14 +92,14 @@ type Spec struct {
 	Bulk
 }
 
-// Bulk is what most of the text of a PodSpec is.
+// Bulk names the largest PodSpec fields, so that the decoder skips them.
 type Bulk struct {
 	Containers     bounded.Unread `json:"containers,omitzero"`
 	InitContainers bounded.Unread `json:"initContainers,omitzero"`
 	Volumes        bounded.Unread `json:"volumes,omitzero"`
 }
 
-// Unfinished is the part of a new Pod that is read to complete it, with the JSON of a
+// Unfinished holds the Pod fields that the mutating webhook reads. It decodes from the JSON of a
 // Pod.
 type Unfinished struct {
 	Metadata Metadata `json:"metadata"`
@@ -112,7 +112,7 @@ type Unfinished struct {
 	} `json:"spec"`
 }
 
-// Pod is what is known of the Pod so far.
+// Pod converts the fields to a Pod.
 func (u *Unfinished) Pod() Pod {
 	pod := Pod{Metadata: u.Metadata}
 	if a := u.Spec.Affinity; a != nil {
@@ -121,11 +121,11 @@ func (u *Unfinished) Pod() Pod {
 	return pod
 }
 
-// gated says whether the Pod may still be completed before it is scheduled. A
-// template is judged as it stands.
+// gated reports whether the Pod has scheduling gates, so its constraints can still change. A
+// template is always evaluated as it is.
 func (r *Request) gated() bool { return r.Template == nil && len(r.Pod.Spec.SchedulingGates) > 0 }
 
-// Metadata is the part of an object's metadata that is read.
+// Metadata holds the metadata fields that are evaluated.
 type Metadata struct {
 	Name              string                  `json:"name"`
 	GenerateName      string                  `json:"generateName"`
@@ -137,8 +137,8 @@ type Metadata struct {
 	ManagedFields     bounded.Unread          `json:"managedFields,omitzero"`
 }
 
-// NotBefore is a time of our clock, or when the object was created where that is later: the API
-// server has stamped it by its own. So a clock that is behind keeps no exemption in force.
+// NotBefore returns now, or the creation timestamp if that is later. The API server sets the
+// timestamp, so a slow local clock cannot extend an exemption.
 func (m *Metadata) NotBefore(now time.Time) time.Time {
 	if m.CreationTimestamp == "" {
 		return now
@@ -151,9 +151,8 @@ func (m *Metadata) NotBefore(now time.Time) time.Time {
 
 var podKind = schema.GroupKind{Kind: "Pod"}
 
-// displayName is the name shown to people. Where generateName is set it is that
-// prefix: the API server has drawn a name already, and quoting it would make
-// every retry a new Event.
+// displayName returns the name for messages. It uses the generateName prefix if there is one,
+// because the random suffix would make every retry a new Event.
 func (r *Request) displayName() string {
 	name := r.Pod.Metadata.Name
 	if prefix := r.Pod.Metadata.GenerateName; prefix != "" {
@@ -162,7 +161,7 @@ func (r *Request) displayName() string {
 	return name
 }
 
-// Subject is the object that the walk starts from.
+// Subject returns the object at which the owner walk starts.
 func (r *Request) Subject() *lineage.Object {
 	if r.Template != nil {
 		return r.Template.Owner
@@ -174,7 +173,7 @@ func (r *Request) Subject() *lineage.Object {
 	}
 }
 
-// creation is what exemptions look at.
+// creation returns the facts that exemptions match on.
 func (r *Request) creation() affinityclass.Creation {
 	meta := &r.Pod.Metadata
 	c := affinityclass.Creation{Username: r.Creator.Username, Namespace: r.Namespace, Labels: meta.Labels}
@@ -190,11 +189,10 @@ func (r *Request) creation() affinityclass.Creation {
 	return c
 }
 
-// mirror says whether this is a mirror Pod that a node makes for a static one.
-// Anybody can write the annotation; only nodes are in the group. Of a Pod that exists
-// it is not known who made it.
-func (r *Request) mirror() bool {
-	if r.ready != nil || r.asksAnew {
+// isMirrorPod reports whether a node is creating the mirror of a static Pod. Anyone can write the
+// annotation, so the creator must be in the system:nodes group. An update never counts.
+func (r *Request) isMirrorPod() bool {
+	if r.ready != nil || r.changesBinary {
 		return false
 	}
 	_, marked := r.Pod.Metadata.Annotations[lineage.AnnotationMirrorPod]

@@ -11,12 +11,11 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// ErrNoTemplate says that an object's kind has no Pod template.
+// ErrNoTemplate is returned for a kind that has no Pod template.
 var ErrNoTemplate = errors.New("only objects with a Pod template are looked at here")
 
-// NewTemplate makes the request about the Pod template of an object, given as
-// JSON, in a namespace. The error is ErrNoTemplate, a bounded.TooMany, or says what
-// cannot be read.
+// NewTemplate returns the Request for the Pod template of a workload, given as JSON. The error is
+// ErrNoTemplate, a *bounded.TooMany, or a decoding error.
 func NewTemplate(namespace, group string, object []byte) (*Request, error) {
 	var head struct {
 		templateOwner
@@ -34,12 +33,12 @@ func NewTemplate(namespace, group string, object []byte) (*Request, error) {
 	}
 	req := head.request(namespace, group, template.Path)
 	if err := bounded.Unmarshal(template.JSON, &req.Pod, 0); err != nil {
-		return nil, unread(template.Path, err)
+		return nil, templateError(template.Path, err)
 	}
 	return req, nil
 }
 
-// templateOwner is what is read of an object beside its template.
+// templateOwner holds the fields of a workload that are needed besides its template.
 type templateOwner struct {
 	Kind     string `json:"kind"`
 	Metadata struct {
@@ -57,8 +56,8 @@ func (o *templateOwner) request(namespace, group, path string) *Request {
 	}}
 }
 
-// unread says why a template at a path of its object cannot be read.
-func unread(path string, err error) error {
+// templateError adds the template's path to a decoding error.
+func templateError(path string, err error) error {
 	var many *bounded.TooMany
 	if errors.As(err, &many) {
 		return &bounded.TooMany{Place: path + "." + many.Place, Names: many.Names}

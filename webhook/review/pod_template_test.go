@@ -11,8 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// A small workload is read in one pass, and a large one in the general way.
-func TestATemplateIsTheSameHoweverLargeItsObjectIs(t *testing.T) {
+// Fields outside the template must not affect how the template is read.
+func TestNewTemplate_LargeObject(t *testing.T) {
 	const template = `{"metadata":{"labels":{"a":"b"}},"spec":{"nodeSelector":{"zone":"dc1"},"containers":[{"name":"c"}]}}`
 	read := func(group, object string, commas int) (*review.Request, string) {
 		req, err := review.NewTemplate("shop", group, fmt.Appendf(nil, `{%s,"status":%q}`, object, strings.Repeat(",", commas)))

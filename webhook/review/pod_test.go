@@ -21,7 +21,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// world is a cluster in memory, with a cached and a live view that may differ.
+// world is a fake cluster whose cached and live views may differ.
 type world struct {
 	cached, live   map[string]*lineage.Object
 	failing        map[string]error // by kind
@@ -101,10 +101,10 @@ func shop() (*world, *review.Request) {
 	objects := map[string]*lineage.Object{"ReplicaSet/web-7c": owner, "HelmRelease/web": release("web", "dc1")}
 	classes := policy.New(class("dc1", "dc1"), class("dc2", "dc2"))
 	w := &world{cached: objects, live: objects, failing: map[string]error{}, classes: classes, liveClasses: classes}
-	return w, podOf(owner)
+	return w, podOfRelease(owner)
 }
 
-func podOf(owners ...*lineage.Object) *review.Request {
+func podOfRelease(owners ...*lineage.Object) *review.Request {
 	pod := object(schema.GroupKind{Kind: "Pod"}, "", owners...)
 	return &review.Request{Namespace: "shop", Pod: review.Pod{
 		Metadata: review.Metadata{Name: "web-7c-x2x4z", GenerateName: "web-7c-", OwnerReferences: pod.Owners},
@@ -112,11 +112,11 @@ func podOf(owners ...*lineage.Object) *review.Request {
 	}}
 }
 
-func judge(w *world, req *review.Request) review.Verdict {
+func evaluatePod(w *world, req *review.Request) review.Verdict {
 	return review.New(w.begin, w, review.Options{}).Pod(context.Background(), req)
 }
 
-func TestPodVerdicts(t *testing.T) {
+func TestPod_Verdicts(t *testing.T) {
 	tests := []struct {
 		name    string
 		change  func(*world, *review.Request)
@@ -186,7 +186,7 @@ func TestPodVerdicts(t *testing.T) {
 			w, req := shop()
 			tt.change(w, req)
 			w.live = w.cached
-			got := judge(w, req)
+			got := evaluatePod(w, req)
 			if got.Kind != tt.kind || got.Reason != tt.reason || got.Code != tt.code {
 				t.Fatalf("got %s %s %d: %s, want %s %s %d", got.Kind, got.Reason, got.Code, got.Message, tt.kind, tt.reason, tt.code)
 			}
@@ -200,7 +200,7 @@ func TestPodVerdicts(t *testing.T) {
 	}
 }
 
-func TestADenialRestsOnLiveReads(t *testing.T) {
+func TestPod_DenialUsesLiveReads(t *testing.T) {
 	tests := []struct {
 		name   string
 		change func(*world)
@@ -222,35 +222,35 @@ func TestADenialRestsOnLiveReads(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			w, req := shop()
 			tt.change(w)
-			if got := judge(w, req); got.Kind != tt.want || got.Reason != tt.reason {
+			if got := evaluatePod(w, req); got.Kind != tt.want || got.Reason != tt.reason {
 				t.Errorf("got %s %s: %s, want %s %s", got.Kind, got.Reason, got.Message, tt.want, tt.reason)
 			}
 		})
 	}
 }
 
-func TestWhatCouldNotBeReadIsToldAsWhatItIs(t *testing.T) {
+func TestPod_NamesWhatCouldNotBeRead(t *testing.T) {
 	w, req := shop()
 	w.classes, w.liveClassesErr = policy.New(), &policy.Unread{What: "the AffinityExemptions", Reason: errors.New("timeout")}
 	want := "Pod shop/web-7c-* (Postgres web): the AffinityExemptions could not be read now; this may say nothing about the Pod itself: try again"
-	if got := judge(w, req); got.Kind != review.Unknown || got.Message != want {
+	if got := evaluatePod(w, req); got.Kind != review.Unknown || got.Message != want {
 		t.Errorf("got %s: %s", got.Kind, got.Message)
 	}
 }
 
-func TestAnAllowedPodReadsNothingLive(t *testing.T) {
+func TestPod_AllowedWithoutLiveReads(t *testing.T) {
 	w, req := shop()
 	w.liveClassesErr = errors.New("must not be asked")
-	if got := judge(w, req); got.Kind != review.Allowed || w.liveReads != 0 {
+	if got := evaluatePod(w, req); got.Kind != review.Allowed || w.liveReads != 0 {
 		t.Errorf("got %s after %d live reads", got.Kind, w.liveReads)
 	}
 }
 
-func TestAmbiguousReleases(t *testing.T) {
+func TestPod_SeveralReleases(t *testing.T) {
 	one, other := object(replicaSet, "one"), object(replicaSet, "other")
 	one.Labels = map[string]string{lineage.LabelFluxName: "web"}
 	other.Labels = map[string]string{lineage.LabelFluxName: "db"}
-	req := podOf(one, other)
+	req := podOfRelease(one, other)
 	no := false
 	req.Pod.Metadata.OwnerReferences[0].Controller = &no
 	tests := []struct {
@@ -270,7 +270,7 @@ func TestAmbiguousReleases(t *testing.T) {
 			w.cached = map[string]*lineage.Object{"ReplicaSet/one": one, "ReplicaSet/other": other,
 				"HelmRelease/web": release("web", tt.first), "HelmRelease/db": release("db", tt.last)}
 			w.live = w.cached
-			got := judge(w, req)
+			got := evaluatePod(w, req)
 			if got.Reason != tt.reason || got.Code != tt.code {
 				t.Fatalf("got %s %d: %s", got.Reason, got.Code, got.Message)
 			}
@@ -281,10 +281,10 @@ func TestAmbiguousReleases(t *testing.T) {
 	}
 }
 
-func TestARefusalCarriesItsGrounds(t *testing.T) {
+func TestPod_DenialHasCauses(t *testing.T) {
 	w, req := shop()
 	req.Pod.Spec.NodeSelector = nil
-	got := judge(w, req)
+	got := evaluatePod(w, req)
 	want := []metav1.StatusCause{
 		{Type: review.CauseViolation, Field: "spec.nodeSelector[disk]", Message: `AffinityClass "dc1": nodeSelector disk=ssd is required, found none`},
 		{Type: review.CauseViolation, Field: "spec.nodeSelector[zone]", Message: `AffinityClass "dc1": nodeSelector zone=dc1 is required, found none`},
@@ -300,10 +300,10 @@ func TestARefusalCarriesItsGrounds(t *testing.T) {
 	}
 }
 
-func TestAMessageNeverSaysWhatAReadFoundOut(t *testing.T) {
+func TestPod_MessageHidesReadError(t *testing.T) {
 	w, req := shop()
 	w.failing["ReplicaSet"] = errors.New("secret detail")
-	got := judge(w, req)
+	got := evaluatePod(w, req)
 	if strings.Contains(got.Message, "secret detail") || strings.Contains(fmt.Sprint(got.Causes), "secret detail") {
 		t.Errorf("the error of a read reached the user: %s", got.Message)
 	}
@@ -312,7 +312,7 @@ func TestAMessageNeverSaysWhatAReadFoundOut(t *testing.T) {
 	}
 }
 
-func TestAGivenClassGovernsEveryPod(t *testing.T) {
+func TestPod_ClassOption(t *testing.T) {
 	w, req := shop()
 	req.Pod.Metadata.OwnerReferences = nil
 	got := review.New(w.begin, w, review.Options{Class: "dc2"}).Pod(context.Background(), req)
@@ -321,25 +321,25 @@ func TestAGivenClassGovernsEveryPod(t *testing.T) {
 	}
 }
 
-func TestATemplateIsWalkedFromItsOwner(t *testing.T) {
+func TestTemplate_WalkStartsAtOwner(t *testing.T) {
 	w, req := shop()
 	req.Pod = review.Pod{}
 	req.Template = &review.Template{Owner: w.cached["ReplicaSet/web-7c"], Path: "spec.template"}
-	got := judge(w, req)
+	got := evaluatePod(w, req)
 	const want = `ReplicaSet shop/web-7c (Postgres web): AffinityClass "dc1" requires nodeSelector disk=ssd (found none), nodeSelector zone=dc1 (found none); set it in spec.template.spec.nodeSelector`
 	if got.Message != want {
 		t.Errorf("got  %s\nwant %s", got.Message, want)
 	}
 }
 
-// The API server admits a term that matches no node, and kube-scheduler says nothing of it.
-func TestATermThatMatchesNoNodeIsWarnedOf(t *testing.T) {
+// The API server accepts a term that can match no node, and kube-scheduler does not report it.
+func TestPod_WarnsAboutImpossibleTerm(t *testing.T) {
 	w, req := shop()
 	never := corev1.NodeSelectorTerm{MatchExpressions: []corev1.NodeSelectorRequirement{{Key: "ver", Operator: corev1.NodeSelectorOpGt, Values: []string{"150.1"}}}}
 	req.Pod.Spec.Affinity = &affinityclass.Affinity{NodeAffinity: &affinityclass.NodeAffinity{Required: &corev1.NodeSelector{
 		NodeSelectorTerms: []corev1.NodeSelectorTerm{{MatchExpressions: []corev1.NodeSelectorRequirement{{Key: "ver", Operator: corev1.NodeSelectorOpExists}}}, never},
 	}}}
-	v := judge(w, req)
+	v := evaluatePod(w, req)
 	want := []string{"spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[1]: " +
 		"matchExpressions[0] (ver Gt 150.1): the value is no whole number of 0 or more, so it matches no node"}
 	if diff := cmp.Diff(want, v.Warnings); diff != "" || v.Kind != review.Allowed {
@@ -347,8 +347,8 @@ func TestATermThatMatchesNoNodeIsWarnedOf(t *testing.T) {
 	}
 }
 
-// A preference may do worse than match no node: kube-scheduler fails at one that it cannot read.
-func TestAPreferenceThatKeepsAPodPendingIsWarnedOf(t *testing.T) {
+// An invalid preferred term is worse: kube-scheduler fails the Pod on it.
+func TestPod_WarnsAboutInvalidPreference(t *testing.T) {
 	w, req := shop()
 	prefer := func(r ...corev1.NodeSelectorRequirement) corev1.PreferredSchedulingTerm {
 		return corev1.PreferredSchedulingTerm{Weight: 1, Preference: corev1.NodeSelectorTerm{MatchExpressions: r}}
@@ -367,14 +367,14 @@ func TestAPreferenceThatKeepsAPodPendingIsWarnedOf(t *testing.T) {
 			"[1].preference: kube-scheduler fails at it and leaves the Pod pending, unless one node alone is left: matchExpressions[0] (ver Gt 150.1): the value is no wh…"}},
 	} {
 		req.Pod.Spec.Affinity = &affinityclass.Affinity{NodeAffinity: &affinityclass.NodeAffinity{Preferred: tt.terms}}
-		v := judge(w, req)
+		v := evaluatePod(w, req)
 		if diff := cmp.Diff(tt.want, v.Warnings); diff != "" || v.Kind != review.Allowed {
 			t.Errorf("%s, warnings (-want +got):\n%s", v.Kind, diff)
 		}
 	}
 }
 
-func TestAPodThatNamesItsNodeIsToldThatThisProvesNothing(t *testing.T) {
+func TestPod_NodeNameDoesNotSatisfyClass(t *testing.T) {
 	w, req := shop()
 	req.Pod = review.Pod{Metadata: review.Metadata{Name: "one"}, Spec: review.Spec{NodeName: "n1"}}
 	v := review.New(w.begin, w, review.Options{Class: "dc1"}).Pod(context.Background(), req)

@@ -84,7 +84,7 @@ func (r *Reviewer) admittedUnderAnyOwner(ctx context.Context, p *podReview, cach
 		if candidate, err = p.assuming(walk(live)); err != nil {
 			return err
 		}
-		fresh, err := r.policies.Live(ctx, namespace, candidate.classesAsked())
+		fresh, err := r.policies.Live(ctx, namespace, candidate.neededClasses())
 		if err == nil && !candidate.admittedBy(fresh) {
 			return errOwnerMatters
 		}
@@ -104,7 +104,7 @@ func (r *Reviewer) admittedUnderAnyOwner(ctx context.Context, p *podReview, cach
 		}
 		for _, release := range releases {
 			err := check(func(get lineage.Getter) lineage.Outcome {
-				walked := &podReview{outcome: lineage.Trace(ctx, podOf(namespaces[i], release).Subject(), get)}
+				walked := &podReview{outcome: lineage.Trace(ctx, podOfRelease(namespaces[i], release).Subject(), get)}
 				if walked.unresolved() {
 					namespaces = chainNamespaces(namespaces, walked.chain())
 				}
@@ -187,6 +187,6 @@ func (p *podReview) assuming(outcome lineage.Outcome) (*podReview, error) {
 }
 
 func (p *podReview) admittedBy(policies *policy.Snapshot) bool {
-	v := p.judge(policies)
+	v := p.evaluate(policies)
 	return v.Admits()
 }

@@ -116,7 +116,7 @@ func TestPod_WarningsKeepTheFixWhenLong(t *testing.T) {
 	w, req := shop()
 	w.failing["ReplicaSet"] = lineage.ErrForbidden
 	req.Mode, req.Pod.Metadata.GenerateName = policy.Audit, strings.Repeat("a", 200)
-	got := judge(w, req)
+	got := evaluatePod(w, req)
 	if !strings.Contains(strings.Join(got.Warnings, "\n"), "extraOwnerKinds") {
 		t.Errorf("the warnings do not name the chart value: %q", got.Warnings)
 	}
@@ -127,7 +127,7 @@ func TestReplay_MissingOwnerGivesRecordedAnswer(t *testing.T) {
 		w, req := shop()
 		delete(w.cached, "ReplicaSet/web-7c")
 		req.Pod.Spec.NodeSelector = selector
-		want, recorded := review.New(review.Overheard(w.begin), w, review.Options{Deployers: w}).Record(t.Context(), req, nil)
+		want, recorded := review.New(review.RecordReads(w.begin), w, review.Options{Deployers: w}).Record(t.Context(), req, nil)
 		text, err := json.Marshal(recorded)
 		var loaded review.Recording
 		if err := errors.Join(err, json.Unmarshal(text, &loaded)); err != nil {

@@ -12,43 +12,44 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
-// Draft is an object that somebody only tries: a Pod, which the preview takes, or a
-// workload with a template.
+// Draft is a Pod or workload from a server-side dry run, for which a placement preview is wanted.
+// The preview may modify Pod.
 type Draft struct {
-	Namespace string // the request's
+	Namespace string // from the admission request
 	Pod       *corev1.Pod
-	Workload  []byte // JSON, where there is no Pod
-	// All says that who tries it may list nodes and Pods of the whole cluster. Others
-	// are told numbers alone, and none that rests on what other namespaces' Pods are
-	// labelled or refuse: names, taints, loads and terms are other people's.
+	Workload  []byte // JSON; used if Pod is nil
+	// All is set if the user may list nodes and Pods in the whole cluster. Other users get only
+	// counts, and none that depends on the labels or affinity of other namespaces' Pods.
 	All bool
-	// Done cuts the preview short once it is closed.
+	// Done stops the preview when it is closed.
 	Done <-chan struct{}
 }
 
-// previewWarnings bounds what one preview says. The others bound what it costs: so many
-// times is a node judged; of an object with at most so many values are so many Pods made,
-// of so many bytes and values together, whatever number is asked for; so many steps does
-// placement take while changes wait, some hundred milliseconds; and so many previews are
-// made at a time, of one tenant one.
+// Limits on one preview:
+//
+// previewWarnings limits its lines, and maxNodeEvaluations how often a node is evaluated.
+// previewedValues limits the size of the object. previewedPods, previewedBytes and copiedValues
+// limit the Pods made from it, whatever its replica count. previewSteps limits the placement work,
+// during which cache updates wait, to a few hundred milliseconds. maxConcurrentPreviews limits the
+// previews that run at once, and each tenant may run only one.
 const (
-	previewWarnings = 4
-	judgedNodes     = 100_000
-	previewedPods   = 100
-	previewedBytes  = 4 << 20
-	previewedValues = 1 << 14
-	copiedValues    = 1 << 15
-	previewSteps    = 3_000_000
-	previewsAtWork  = 2
+	previewWarnings       = 4
+	maxNodeEvaluations    = 100_000
+	previewedPods         = 100
+	previewedBytes        = 4 << 20
+	previewedValues       = 1 << 14
+	copiedValues          = 1 << 15
+	previewSteps          = 3_000_000
+	maxConcurrentPreviews = 2
 )
 
-// Preview says, in warnings, where the Pods of a draft could land now. It rests on what
-// watches last told, changes no verdict and is for people alone.
+// Preview returns warnings that describe where the draft's Pods could be scheduled now. It uses
+// cached data and never affects the verdict.
 func (r *Reviewer) Preview(draft *Draft) []string {
-	if !r.asksState() {
+	if !r.usesState() {
 		return nil
 	}
-	told := r.tell(draft)
+	told := r.previewLines(draft)
 	warnings := make([]string, 0, len(told))
 	for _, text := range told[:min(len(told), previewWarnings)] {
 		warnings = append(warnings, clip(printable("preview: "+text)))
@@ -56,9 +57,9 @@ func (r *Reviewer) Preview(draft *Draft) []string {
 	return warnings
 }
 
-// tell makes a preview when not too many are being made. The draft is read before the
-// snapshot is held, for a draft may be large and changes wait meanwhile.
-func (r *Reviewer) tell(draft *Draft) []string {
+// previewLines computes a preview unless too many are running. It decodes the draft before it locks
+// the snapshot, because decoding can be slow and cache updates wait for the lock.
+func (r *Reviewer) previewLines(draft *Draft) []string {
 	const busy = "not to be had now: too many are being made; try again"
 	tenant := tenantv1.Top(draft.Namespace)
 	if _, has := r.previewed.LoadOrStore(tenant, nil); has {
@@ -71,45 +72,45 @@ func (r *Reviewer) tell(draft *Draft) []string {
 	default:
 		return []string{busy}
 	}
-	pods, err := draft.read()
+	pods, err := draft.placementRequests()
 	if err != nil {
 		return []string{"not to be had: " + err.Error()}
 	}
 	if len(pods.requests) == 0 {
-		return nil // it runs no Pods
+		return nil // the workload has no Pods
 	}
 	if !draft.All && pods.requests[0].Crosses() {
 		return []string{"not previewed: it asks about Pods of other namespaces, which you may not list"}
 	}
 	var told []string
-	if r.read(draft.Done, draft.Namespace, func(s *placement.Snapshot) { told = pods.preview(s, draft, r.options.Scheduler) }) {
-		return r.dated(told)
+	if r.readState(draft.Done, draft.Namespace, func(s *placement.Snapshot) { told = pods.preview(s, draft, r.options.Scheduler) }) {
+		return r.addStaleNotice(told)
 	}
 	select {
-	case <-draft.Done: // it has had no turn
+	case <-draft.Done: // timed out in the queue
 		return []string{busy}
 	default:
 		return []string{"not to be had yet: nodes and Pods have not been read completely"}
 	}
 }
 
-// dated says beside a preview when it rests on what was long ago. It is second, so that
-// no bound cuts it off.
-func (r *Reviewer) dated(told []string) []string {
+// addStaleNotice adds a line if the cached data is old. The line comes second, so that the limit on
+// lines never removes it.
+func (r *Reviewer) addStaleNotice(told []string) []string {
 	state, lags := r.options.State.(Aged)
-	if !lags || state.Age() < oldState {
+	if !lags || state.Age() < staleStateAge {
 		return told
 	}
 	age := state.Age()
 	return slices.Insert(told, min(1, len(told)), fmt.Sprintf("as of %d minutes ago: nothing was heard of nodes, Pods or namespaces since", int(age.Minutes())))
 }
 
-// oldState is when a preview says how old it is: a watch that is healthy is heard of
-// every ten minutes at the least.
-const oldState = 15 * time.Minute
+// staleStateAge is the age at which cached data counts as old. A healthy watch gets an event or
+// bookmark at least every ten minutes.
+const staleStateAge = 15 * time.Minute
 
-func (d *dryPods) preview(s *placement.Snapshot, draft *Draft, scheduler *placement.Scheduler) []string {
-	d.bound(s.Nodes())
+func (d *previewPods) preview(s *placement.Snapshot, draft *Draft, scheduler *placement.Scheduler) []string {
+	d.limitToNodes(s.Nodes())
 	options := placement.Options{Limit: previewSteps, Done: draft.Done, Scheduler: scheduler}
 	if !draft.All {
 		options.Heard = draft.Namespace
@@ -123,57 +124,57 @@ func (d *dryPods) preview(s *placement.Snapshot, draft *Draft, scheduler *placem
 		return []string{"cut short: of what it asks, on so many nodes and Pods, there is too much to look at"}
 	}
 	if !draft.All {
-		return []string{d.counts(previews)}
+		return []string{d.summary(previews)}
 	}
-	return d.whole(previews)
+	return d.details(previews)
 }
 
-// counts is what anybody is told.
-func (d *dryPods) counts(previews []*placement.Preview) string {
+// summary returns the counts that every user may see.
+func (d *previewPods) summary(previews []*placement.Preview) string {
 	first := previews[0]
 	text := fmt.Sprintf("%d of %d nodes", len(first.Candidates), first.Total)
 	if first.Verdict == placement.MayFit {
 		text = "may fit, " + text
 	}
 	if d.every {
-		return text + " would run its Pod" + notJudged(first)
+		return text + " would run its Pod" + describeUnmodelled(first)
 	}
 	if d.count > 1 {
-		text += " for the first Pod; " + d.found(previews)
+		text += " for the first Pod; " + d.describeFits(previews)
 	}
-	return text + notJudged(first)
+	return text + describeUnmodelled(first)
 }
 
-// whole is what is told to those who may see it all themselves.
-func (d *dryPods) whole(previews []*placement.Preview) []string {
+// details returns the full preview, for a user who may list nodes and Pods.
+func (d *previewPods) details(previews []*placement.Preview) []string {
 	first := previews[0]
-	texts := []string{d.counts(previews) + d.choice(first)}
-	if on := byNode(previews); len(previews) > 1 && on != "" {
+	texts := []string{d.summary(previews) + d.describeChoice(first)}
+	if on := podsByNode(previews); len(previews) > 1 && on != "" {
 		texts = append(texts, "Pods by node: "+on)
 	}
-	failed := lacking(previews)
+	failed := firstUnschedulable(previews)
 	if failed == nil {
-		return append(texts, dropped(first)...)
+		return append(texts, rejectionLines(first)...)
 	}
 	if len(previews) > 1 {
-		texts = append(texts, fmt.Sprintf("Pod %d of %s: 0 of %d nodes%s", failed.Index+1, d.pods(), failed.Total, why(failed)))
+		texts = append(texts, fmt.Sprintf("Pod %d of %s: 0 of %d nodes%s", failed.Index+1, d.describeCount(), failed.Total, describeFailure(failed)))
 	}
-	return append(texts, dropped(failed)...)
+	return append(texts, rejectionLines(failed)...)
 }
 
-// choice is who would win, or why nobody can.
-func (d *dryPods) choice(p *placement.Preview) string {
+// describeChoice names the node that would win, or explains why none fits.
+func (d *previewPods) describeChoice(p *placement.Preview) string {
 	var text strings.Builder
 	switch {
 	case len(p.Candidates) == 0:
-		text.WriteString(why(p))
+		text.WriteString(describeFailure(p))
 	case d.every:
 	case p.Scheduler != "":
 		fmt.Fprintf(&text, "; another scheduler decides, %s: feasible by the standard rules", p.Scheduler)
 	default:
-		text.WriteString("; " + standing(p, 0))
+		text.WriteString("; " + describeCandidate(p, 0))
 		if len(p.Candidates) > 1 {
-			text.WriteString(", then " + standing(p, 1))
+			text.WriteString(", then " + describeCandidate(p, 1))
 		}
 		if p.Tied > 1 {
 			fmt.Fprintf(&text, ", %d alike", p.Tied)
@@ -191,9 +192,9 @@ func (d *dryPods) choice(p *placement.Preview) string {
 	return text.String()
 }
 
-// standing is a candidate with its score, and where a binary value prefers something how
-// many neighbours speak for it, less those against.
-func standing(p *placement.Preview, i int) string {
+// describeCandidate formats a node with its score. With preferred binary affinity it adds the number
+// of wanted neighbours minus unwanted ones.
+func describeCandidate(p *placement.Preview, i int) string {
 	c := p.Candidates[i]
 	if c.Affinity != nil {
 		return fmt.Sprintf("%s (neighbours %+d, score %d)", c.Node, c.Tier, c.Score)
@@ -201,8 +202,8 @@ func standing(p *placement.Preview, i int) string {
 	return fmt.Sprintf("%s (score %d)", c.Node, c.Score)
 }
 
-// why is what a Pod without candidates comes to.
-func why(p *placement.Preview) string {
+// describeFailure explains why a Pod has no candidate node.
+func describeFailure(p *placement.Preview) string {
 	text := ": " + string(p.Verdict)
 	if p.Shortfall != nil {
 		text += ", " + p.Shortfall.Short() + " short"

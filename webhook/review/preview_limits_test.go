@@ -14,11 +14,11 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// What a template may have much of and no placement reads, and what one reads; the last
-// of each is more than is previewed.
-func TestAPreviewOfALargeTemplateTakesLittleMemory(t *testing.T) {
+// Templates with many elements in fields that placement ignores, and in one that it reads. The last
+// size of each is over the preview limit.
+func TestPreview_LimitsMemory(t *testing.T) {
 	const (
-		most    = 64 << 20 // bytes in all, garbage counted
+		most    = 64 << 20 // total bytes allocated
 		told    = "of 4 nodes"
 		tooMuch = "preview: not to be had: the object has too many fields and elements"
 	)
@@ -58,26 +58,26 @@ func TestAPreviewOfALargeTemplateTakesLittleMemory(t *testing.T) {
 	}
 }
 
-// within previews once more while it is read.
-type within struct {
+// reentrant starts another preview while it is being read.
+type reentrant struct {
 	placedAt
 	more func()
 }
 
-func (w *within) Read(f func(*placement.Snapshot)) bool {
+func (w *reentrant) Read(f func(*placement.Snapshot)) bool {
 	w.more()
 	return w.placedAt.Read(f)
 }
 
-func TestFewPreviewsAreMadeAtATime(t *testing.T) {
+func TestPreview_LimitsConcurrency(t *testing.T) {
 	w, _ := shop()
-	state := &within{placedAt: placedAt{cached: stage()}}
+	state := &reentrant{placedAt: placedAt{cached: stage()}}
 	r := review.New(w.begin, w, review.Options{State: state})
 	const busy, made = "preview: not to be had now: too many are being made; try again", "preview: 2 of 4 nodes"
 	draft := draft(t, "shop", podThat("", "1"), false)
 	for namespaces, want := range map[string][]string{
 		"tenant-a tenant-b tenant-c": {busy, made, made},
-		"tenant-a tenant-a-b":        {busy, made}, // or one tenant could have all places
+		"tenant-a tenant-a-b":        {busy, made}, // otherwise one tenant could hold every slot
 	} {
 		var told []string
 		left := strings.Fields(namespaces)
@@ -99,8 +99,8 @@ func TestFewPreviewsAreMadeAtATime(t *testing.T) {
 	}
 }
 
-// Whatever metadata is sent, even none.
-func TestAPreviewOfAnObjectWithoutMetadata(t *testing.T) {
+// The submitted object may have any metadata, or none.
+func TestPreview_WithoutMetadata(t *testing.T) {
 	w, _ := shop()
 	r := review.New(w.begin, w, review.Options{State: &placedAt{cached: stage()}})
 	for _, metadata := range []string{`"metadata":null,`, ``} {

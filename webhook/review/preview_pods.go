@@ -11,80 +11,79 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// dryPods are the Pods that a draft would start.
-type dryPods struct {
+// previewPods are the Pods that a draft would create.
+type previewPods struct {
 	requests []*placement.Request
-	count    int  // Pods in all, of which requests may be the first few
-	every    bool // a Pod on every node that takes it: a DaemonSet's
-	forced   bool // the Pod names its node itself
+	count    int  // total number of Pods; requests may hold only the first few
+	every    bool // a DaemonSet, with one Pod on every matching node
+	forced   bool // the Pod sets spec.nodeName
 }
 
-// pods is how many there are, and of which the first are previewed.
-func (d *dryPods) pods() string {
+// describeCount returns the number of Pods, and how many of them are previewed.
+func (d *previewPods) describeCount() string {
 	if len(d.requests) < d.count {
 		return fmt.Sprintf("the first %d of %d Pods", len(d.requests), d.count)
 	}
 	return fmt.Sprintf("%d Pods", d.count)
 }
 
-var errOutsized = errors.New("the object has too many fields and elements, or too large a quantity")
+var errTooLarge = errors.New("the object has too many fields and elements, or too large a quantity")
 
-// read makes the requests of a draft, no more than a preview may cost. A DaemonSet is
-// one Pod that is asked of every node, as its controller would. The namespace is the
-// request's: an object that a controller made may come without.
-func (draft *Draft) read() (*dryPods, error) {
+// placementRequests returns the placement requests for a draft, within the preview limits. A
+// DaemonSet is one Pod that is tried on every node.
+func (draft *Draft) placementRequests() (*previewPods, error) {
 	if pod := draft.Pod; pod != nil {
 		if placement.ExceedsLimits(pod) {
-			return nil, errOutsized
+			return nil, errTooLarge
 		}
 		pod.Namespace = draft.Namespace
 		forced := pod.Spec.NodeName != ""
 		one, err := placement.FromNewPod(pod)
-		return &dryPods{requests: []*placement.Request{one}, count: 1, forced: forced}, err
+		return &previewPods{requests: []*placement.Request{one}, count: 1, forced: forced}, err
 	}
 	values := bounded.Values(draft.Workload)
 	if values > previewedValues {
-		return nil, errOutsized
+		return nil, errTooLarge
 	}
 	w, ok, err := placement.ReadWorkload(draft.Workload)
 	if err != nil || !ok {
-		return &dryPods{}, err
+		return &previewPods{}, err
 	}
 	if w.ExceedsLimits() {
-		return nil, errOutsized
+		return nil, errTooLarge
 	}
 	w.SetNamespace(draft.Namespace)
 	count, counted := w.Count()
 	if !counted {
 		one, err := w.AnyNode()
-		return &dryPods{requests: []*placement.Request{one}, count: 1, every: true}, err
+		return &previewPods{requests: []*placement.Request{one}, count: 1, every: true}, err
 	}
 	bound := min(count, previewedPods, max(1, previewedBytes/len(draft.Workload)), max(1, copiedValues/values))
 	requests, err := w.Requests(placement.Copies{Replicas: &bound})
-	return &dryPods{requests: requests, count: count}, err
+	return &previewPods{requests: requests, count: count}, err
 }
 
-// bound leaves no more requests than may be judged on so many nodes.
-func (d *dryPods) bound(nodes int) {
-	most := max(1, judgedNodes/max(1, nodes))
+// limitToNodes drops requests until evaluating each on every node stays within the limit.
+func (d *previewPods) limitToNodes(nodes int) {
+	most := max(1, maxNodeEvaluations/max(1, nodes))
 	d.requests = d.requests[:min(len(d.requests), most)]
 }
 
-// found says how many Pods would find a node, and how many only may.
-func (d *dryPods) found(previews []*placement.Preview) string {
+// describeFits reports how many Pods fit, and how many may fit.
+func (d *previewPods) describeFits(previews []*placement.Preview) string {
 	count := map[placement.Verdict]int{}
 	for _, p := range previews {
 		count[p.Verdict]++
 	}
-	text := fmt.Sprintf("%d of %s would find a node", count[placement.Fits], d.pods())
+	text := fmt.Sprintf("%d of %s would find a node", count[placement.Fits], d.describeCount())
 	if may := count[placement.MayFit]; may > 0 {
 		text += fmt.Sprintf(", %d may", may)
 	}
 	return text
 }
 
-// lacking is the first Pod that finds no node.
-func lacking(previews []*placement.Preview) *placement.Preview {
+// firstUnschedulable returns the first preview without a candidate node.
+func firstUnschedulable(previews []*placement.Preview) *placement.Preview {
 	for _, p := range previews {
 		if len(p.Candidates) == 0 {
 			return p
@@ -93,8 +92,8 @@ func lacking(previews []*placement.Preview) *placement.Preview {
 	return nil
 }
 
-// byNode counts the Pods that each node would take; empty where none wins one.
-func byNode(previews []*placement.Preview) string {
+// podsByNode lists how many Pods each node would get. It is empty if no Pod has a winning node.
+func podsByNode(previews []*placement.Preview) string {
 	on := map[string]int{}
 	for _, p := range previews {
 		if p.Winner != "" {
@@ -108,9 +107,8 @@ func byNode(previews []*placement.Preview) string {
 	return strings.Join(parts, ", ")
 }
 
-// dropped is why the other nodes are no candidates, as many reasons to a warning as
-// it can hold.
-func dropped(p *placement.Preview) []string {
+// rejectionLines lists why nodes were rejected, with as many reasons per line as fit in a warning.
+func rejectionLines(p *placement.Preview) []string {
 	const head = "dropped: "
 	var texts []string
 	for _, reason := range p.Reasons() {
@@ -124,7 +122,7 @@ func dropped(p *placement.Preview) []string {
 	return texts
 }
 
-func notJudged(p *placement.Preview) string {
+func describeUnmodelled(p *placement.Preview) string {
 	var text strings.Builder
 	for _, unknown := range p.Unknown() {
 		text.WriteString("; " + unknown)

@@ -18,8 +18,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// stage is a cluster of four nodes: two in dc1, one of them with a Pod of another
-// namespace, one in dc2, and one that is tainted.
+// stage is a cluster of four nodes: two in dc1, one of which runs a Pod of another namespace, one in
+// dc2, and a tainted one.
 func stage() []any {
 	tainted := ssd("n4")
 	tainted.Spec.Taints = []corev1.Taint{{Key: "dedicated", Value: "gpu", Effect: corev1.TaintEffectNoSchedule}}
@@ -40,7 +40,7 @@ const (
 
 func podThat(asks, cpu string) string { return fmt.Sprintf(podText, asks, cpu) }
 
-// draft is what is made of an object in JSON that is sent as a dry run.
+// draft returns the Draft for a JSON object in a dry run.
 func draft(t testing.TB, namespace, object string, all bool) *review.Draft {
 	t.Helper()
 	if !strings.Contains(object, `"kind":"Pod"`) {
@@ -53,15 +53,15 @@ func draft(t testing.TB, namespace, object string, all bool) *review.Draft {
 	return d
 }
 
-func TestPreviews(t *testing.T) {
+func TestPreview_Lines(t *testing.T) {
 	const others = "preview: dropped: 1 node(s): nodeSelector zone=dc1 not satisfied; 1 node(s): untolerated NoSchedule taint dedicated=gpu"
 	const busy = "preview: dropped: 1 node(s): cpu requests %s, only 2500m free; 1 node(s): nodeSelector zone=dc1 not satisfied; 1 node(s): untolerated NoSchedule taint dedicated=gpu"
 	const unwanted = "preview: dropped: 1 node(s): cpu requests 8, only 2500m free; 1 node(s): cpu requests 8, only 4 free; 1 node(s): nodeSelector zone=dc1 not satisfied; 1 node(s): untolerated NoSchedule taint dedicated=gpu"
 	tests := []struct {
 		name   string
 		object string
-		all    []string // told to who may see all
-		some   string   // told to others
+		all    []string // for a user who may list nodes and Pods
+		some   string   // for other users
 	}{
 		{"a Pod that fits", podThat("", "1"), []string{
 			"preview: 2 of 4 nodes; n2 (score 450), then n1 (score 412)", others,
@@ -126,8 +126,8 @@ func TestPreviews(t *testing.T) {
 	}
 }
 
-// A Pod that another scheduler places has candidates and no winner, and only may find a node.
-func TestPreviewsOfAnotherSchedulersPods(t *testing.T) {
+// A Pod of another scheduler has candidates but no winner, and only may fit.
+func TestPreview_OtherScheduler(t *testing.T) {
 	object := strings.Replace(fmt.Sprintf(deployment, "Deployment", 3), `"spec":{"nodeSelector"`, `"spec":{"schedulerName":"batch","nodeSelector"`, 1)
 	w, _ := shop()
 	r := review.New(w.begin, w, review.Options{State: &placedAt{cached: stage()}})
@@ -141,7 +141,7 @@ func TestPreviewsOfAnotherSchedulersPods(t *testing.T) {
 	}
 }
 
-// tagged is a placed Pod with a tag that takes cpu.
+// tagged returns a scheduled Pod with a tag and a CPU request.
 func tagged(namespace, node, tag, cpu string) *corev1.Pod {
 	p := bearer(namespace, node, tag)
 	p.Spec.Containers = []corev1.Container{{Name: "c", Resources: corev1.ResourceRequirements{
@@ -150,8 +150,8 @@ func tagged(namespace, node, tag, cpu string) *corev1.Pod {
 	return p
 }
 
-// Whatever is asked, nobody without the right learns a name, a taint or a load.
-func TestAPreviewWithoutTheRightHasNumbersAlone(t *testing.T) {
+// A user without RBAC permission never sees a name, a taint or a node's load.
+func TestPreview_OnlyCountsWithoutPermission(t *testing.T) {
 	w, _ := shop()
 	r := review.New(w.begin, w, review.Options{State: &placedAt{cached: stage()}})
 	for _, object := range []string{podThat("", "1"), podThat("", "8"), podThat("", "3900m"), fmt.Sprintf(deployment, "Deployment", 9), fmt.Sprintf(deployment, "DaemonSet", 0)} {
@@ -165,7 +165,7 @@ func TestAPreviewWithoutTheRightHasNumbersAlone(t *testing.T) {
 	}
 }
 
-func TestPreviewsKeepTheBoundsOfWarnings(t *testing.T) {
+func TestPreview_FitsWarningLimits(t *testing.T) {
 	state := []any{}
 	for i := range 200 {
 		n := nodeIn(fmt.Sprintf("node-with-a-very-long-name-%03d.example.internal", i), fmt.Sprintf("zone-%03d", i))
@@ -193,7 +193,7 @@ func TestPreviewsKeepTheBoundsOfWarnings(t *testing.T) {
 	}
 }
 
-func TestAPreviewBeforeThereIsAnInventory(t *testing.T) {
+func TestPreview_BeforeCacheSync(t *testing.T) {
 	w, _ := shop()
 	draft := draft(t, "shop", podThat("", "1"), true)
 	if told := review.New(w.begin, w, review.Options{State: review.NotAsked{}}).Preview(draft); told != nil {
@@ -207,8 +207,8 @@ func TestAPreviewBeforeThereIsAnInventory(t *testing.T) {
 	}
 }
 
-// The namespace is the request's: in the object's place stands whatever was sent.
-func TestAPreviewIsOfTheRequestsNamespace(t *testing.T) {
+// The namespace comes from the request, because the object may claim any.
+func TestPreview_UsesRequestNamespace(t *testing.T) {
 	var pod map[string]any
 	if err := json.Unmarshal([]byte(podThat("", "1")), &pod); err != nil {
 		t.Fatal(err)
@@ -227,9 +227,8 @@ func TestAPreviewIsOfTheRequestsNamespace(t *testing.T) {
 	}
 }
 
-// A cluster in which a Pod of another namespace bears a tag and refuses some, and the
-// same one without it, are told alike to who may not see that Pod.
-func TestAPreviewWithoutTheRightTellsNothingOfOtherNamespaces(t *testing.T) {
+// A user who may not see another namespace's Pod gets the same preview with and without that Pod.
+func TestPreview_HidesOtherNamespaces(t *testing.T) {
 	const unseen = "preview: not previewed: it asks about Pods of other namespaces, which you may not list"
 	term := func(reach string) string {
 		return `{"topologyKey":"kubernetes.io/hostname"` + reach + `,"labelSelector":{"matchExpressions":[{"key":"tag.affinity.cozystack.io/vault","operator":"Exists"}]}}`
@@ -242,7 +241,7 @@ func TestAPreviewWithoutTheRightTellsNothingOfOtherNamespaces(t *testing.T) {
 	}
 	tests := []struct {
 		name, affinity, want string
-		differs              bool // for who may see all
+		differs              bool // for a user who may see everything
 	}{
 		{"affinity to another namespace", required("podAffinity", `,"namespaces":["bank"]`), unseen, true},
 		{"anti-affinity to another namespace", required("podAntiAffinity", `,"namespaces":["shop","bank"]`), unseen, true},
@@ -288,7 +287,7 @@ func TestAPreviewWithoutTheRightTellsNothingOfOtherNamespaces(t *testing.T) {
 	}
 }
 
-// aged is a state that was last heard of so long ago.
+// aged is a State with a fixed age.
 type aged struct {
 	*placedAt
 	age time.Duration
@@ -296,7 +295,7 @@ type aged struct {
 
 func (a aged) Age() time.Duration { return a.age }
 
-func TestAPreviewOfOldStateSaysHowOldItIs(t *testing.T) {
+func TestPreview_ReportsStaleCache(t *testing.T) {
 	const note = "preview: as of 17 minutes ago: nothing was heard of nodes, Pods or namespaces since"
 	for age, want := range map[time.Duration][]string{
 		14 * time.Minute: {"preview: 2 of 4 nodes"},

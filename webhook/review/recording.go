@@ -9,29 +9,29 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Recording is the review of a Pod, as JSON can hold it, with what its verdict rested on
-// beside the policy: so it can be answered again. It has what is judged of the Pod and
-// nothing else; no annotation of others, which may hold anything, is among it.
+// Recording is a serializable Pod review, with the owners and neighbours that it read, so that it
+// can be replayed under another policy. It holds only the evaluated fields. Third-party annotations
+// are dropped, because they may contain secrets.
 type Recording struct {
 	Namespace string    `json:"namespace"`
 	Pod       Pod       `json:"pod"`
-	Old       *Pod      `json:"old,omitempty"` // of an update
+	Old       *Pod      `json:"old,omitempty"` // set for an update
 	Creator   Creator   `json:"creator"`
 	DryRun    bool      `json:"dryRun,omitempty"`
 	Mode      Mode      `json:"mode"`
 	Now       time.Time `json:"now"`
 
-	Hops       []Heard     `json:"hops"`                 // owners and releases, in the order of reading
-	Neighbours *Neighbours `json:"neighbours,omitempty"` // where it was asked of them
+	Hops       []Heard     `json:"hops"`                 // owners and releases, in the order read
+	Neighbours *Neighbours `json:"neighbours,omitempty"` // set if required tags were checked
 	// Deployers are the releases that the Pod might belong to, by the namespace that they deploy
 	// into. It is set only if an owner of the Pod is missing.
 	Deployers map[string][]*lineage.Object `json:"deployers,omitempty"`
 	Answer    Answer                       `json:"answer"`
 
-	Size int64 `json:"-"` // bytes that it may take in memory
+	Size int64 `json:"-"` // approximate memory use in bytes
 }
 
-// Answer is what the API server and people are told.
+// Answer is the recorded form of a verdict.
 type Answer struct {
 	Verdict  Kind     `json:"verdict"`
 	Reason   Reason   `json:"reason"`
@@ -42,19 +42,19 @@ type Answer struct {
 	Exempt   string   `json:"exempt,omitempty"`
 }
 
-// Answer is the verdict as it is recorded.
+// Answer returns the verdict in its recorded form.
 func (v *Verdict) Answer() Answer {
 	return Answer{v.Kind, v.Reason, v.Code, v.Message, v.Warnings, v.Facts.Class(), v.Facts.Exempt}
 }
 
-// Heard is one read of lineage.
+// Heard is one recorded read of an owner or release.
 type Heard struct {
 	Live   bool            `json:"live,omitempty"`
 	Ref    lineage.Ref     `json:"ref"`
-	Object *lineage.Object `json:"object,omitempty"` // nil: there was none
+	Object *lineage.Object `json:"object,omitempty"` // nil if it was not found
 }
 
-// Judge is Pod of a creation, which has no old Pod, and Update of others.
+// Judge calls Pod for a create, for which old is nil, and Update otherwise.
 func (r *Reviewer) Judge(ctx context.Context, req *Request, old *Pod) Verdict {
 	if old == nil {
 		return r.Pod(ctx, req)
@@ -62,28 +62,29 @@ func (r *Reviewer) Judge(ctx context.Context, req *Request, old *Pod) Verdict {
 	return r.Update(ctx, req, old)
 }
 
-type listening struct{}
+type recordingKey struct{}
 
-// Record is Judge by a Reviewer whose reads are Overheard, with the recording. That is nil
-// where something could not be read: such an answer says nothing of the policy.
+// Record is like Judge, and also returns a recording. The Reviewer's Begin must be wrapped with
+// RecordReads. The recording is nil if a read failed, because that verdict does not depend on the
+// policy.
 func (r *Reviewer) Record(ctx context.Context, req *Request, old *Pod) (Verdict, *Recording) {
 	rec := &Recording{Namespace: req.Namespace, Pod: req.Pod, Old: old, Creator: req.Creator, DryRun: req.DryRun, Mode: req.Mode, Now: req.Now, Size: req.Size}
-	v := r.Judge(context.WithValue(ctx, listening{}, rec), req, old)
+	v := r.Judge(context.WithValue(ctx, recordingKey{}, rec), req, old)
 	if v.Facts.Err != nil {
 		return v, nil
 	}
-	rec.Pod.Metadata.Annotations = Legible(rec.Pod.Metadata.Annotations)
+	rec.Pod.Metadata.Annotations = RelevantAnnotations(rec.Pod.Metadata.Annotations)
 	if old != nil {
 		before := *old
-		before.Metadata.Annotations = Legible(old.Metadata.Annotations)
+		before.Metadata.Annotations = RelevantAnnotations(old.Metadata.Annotations)
 		rec.Old = &before
 	}
 	rec.Answer = v.Answer()
 	return v, rec
 }
 
-// Legible are the annotations that a decision reads; nil for none.
-func Legible(all map[string]string) (kept map[string]string) {
+// RelevantAnnotations returns the annotations that can affect a verdict, or nil if there are none.
+func RelevantAnnotations(all map[string]string) (kept map[string]string) {
 	for key, value := range all {
 		if !strings.HasPrefix(key, "affinity.cozystack.io/") && key != lineage.AnnotationMirrorPod {
 			continue
@@ -96,32 +97,32 @@ func Legible(all map[string]string) (kept map[string]string) {
 	return kept
 }
 
-// Overheard has what is read be noted in the recording of a review, if there is one.
-func Overheard(begin Begin) Begin {
-	return func(namespace string) Reads { return overheard{begin(namespace)} }
+// RecordReads wraps begin so that each read is added to the review's recording, if it has one.
+func RecordReads(begin Begin) Begin {
+	return func(namespace string) Reads { return recordingReads{begin(namespace)} }
 }
 
-type overheard struct{ Reads }
+type recordingReads struct{ Reads }
 
-func (o overheard) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
-	return hear(ctx, o.Reads, ref, false)
+func (o recordingReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
+	return recordRead(ctx, o.Reads, ref, false)
 }
 
-func (o overheard) Live() lineage.Getter { return overheardLive{o.Reads.Live()} }
+func (o recordingReads) Live() lineage.Getter { return recordingLiveReads{o.Reads.Live()} }
 
-type overheardLive struct{ lineage.Getter }
+type recordingLiveReads struct{ lineage.Getter }
 
-func (o overheardLive) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
-	return hear(ctx, o.Getter, ref, true)
+func (o recordingLiveReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
+	return recordRead(ctx, o.Getter, ref, true)
 }
 
-func hear(ctx context.Context, get lineage.Getter, ref lineage.Ref, live bool) (*lineage.Object, error) {
+func recordRead(ctx context.Context, get lineage.Getter, ref lineage.Ref, live bool) (*lineage.Object, error) {
 	object, err := get.Get(ctx, ref)
-	if rec, on := ctx.Value(listening{}).(*Recording); on {
+	if rec, on := ctx.Value(recordingKey{}).(*Recording); on {
 		heard := Heard{Live: live, Ref: ref}
 		if object != nil {
 			kept := *object
-			kept.Annotations = Legible(object.Annotations)
+			kept.Annotations = RelevantAnnotations(object.Annotations)
 			heard.Object = &kept
 			rec.Size += int64(object.Size())
 		}
@@ -132,14 +133,14 @@ func hear(ctx context.Context, get lineage.Getter, ref lineage.Ref, live bool) (
 
 // recordDeployers adds the releases that deploy into a namespace to the recording, if there is one.
 func recordDeployers(ctx context.Context, namespace string, releases []*lineage.Object) {
-	rec, on := ctx.Value(listening{}).(*Recording)
+	rec, on := ctx.Value(recordingKey{}).(*Recording)
 	if !on {
 		return
 	}
 	kept := make([]*lineage.Object, 0, len(releases))
 	for _, release := range releases {
 		stripped := *release
-		stripped.Annotations = Legible(release.Annotations)
+		stripped.Annotations = RelevantAnnotations(release.Annotations)
 		kept = append(kept, &stripped)
 		rec.Size += int64(stripped.Size())
 	}
@@ -160,26 +161,26 @@ func (r recordedDeployers) Deploying(_ context.Context, namespace string) ([]*li
 	return releases, nil
 }
 
-// Replay answers the review again, by a policy, with the Options that count of the server's.
+// Replay evaluates the recorded review again under the given policy and server options.
 func (rec *Recording) Replay(ctx context.Context, by *policy.Snapshot, options Options) Verdict {
-	options.State, options.Deployers = remembered{rec.Neighbours}, nil
+	options.State, options.Deployers = recordedState{rec.Neighbours}, nil
 	if rec.Deployers != nil {
 		options.Deployers = recordedDeployers(rec.Deployers)
 	}
-	r := New(func(string) Reads { return replayed{rec.Hops, false} }, always{by}, options)
+	r := New(func(string) Reads { return recordedReads{rec.Hops, false} }, fixedPolicies{by}, options)
 	return r.Judge(ctx, &Request{Namespace: rec.Namespace, Pod: rec.Pod, Creator: rec.Creator, DryRun: rec.DryRun, Mode: rec.Mode, Now: rec.Now}, rec.Old)
 }
 
-// replayed gives what was read. What was not read live then, since nothing was to be denied,
-// is what memory had.
-type replayed struct {
+// recordedReads serves the reads of a recording. If an object was not read live at the time, it
+// returns the cached one.
+type recordedReads struct {
 	hops []Heard
 	live bool
 }
 
-func (r replayed) Live() lineage.Getter { return replayed{r.hops, true} }
+func (r recordedReads) Live() lineage.Getter { return recordedReads{r.hops, true} }
 
-func (r replayed) Get(_ context.Context, ref lineage.Ref) (*lineage.Object, error) {
+func (r recordedReads) Get(_ context.Context, ref lineage.Ref) (*lineage.Object, error) {
 	var found *Heard
 	for i := range r.hops {
 		if hop := &r.hops[i]; hop.Ref == ref && (found == nil || hop.Live == r.live) {
@@ -195,30 +196,32 @@ func (r replayed) Get(_ context.Context, ref lineage.Ref) (*lineage.Object, erro
 	return found.Object, nil
 }
 
-// always is a policy that does not change.
-type always struct{ *policy.Snapshot }
+// fixedPolicies serves one policy snapshot.
+type fixedPolicies struct{ *policy.Snapshot }
 
-func (a always) Current(context.Context, string) (*policy.Snapshot, error) { return a.Snapshot, nil }
-
-func (a always) Live(context.Context, string, []string) (*policy.Snapshot, error) {
+func (a fixedPolicies) Current(context.Context, string) (*policy.Snapshot, error) {
 	return a.Snapshot, nil
 }
 
-// Line is one of a file of recordings.
-type Line struct {
-	Basis  *Basis     `json:"basis,omitempty"` // what the reviews after it rest on
-	Review *Recording `json:"review,omitempty"`
-	Lost   int        `json:"lost,omitempty"` // reviews that were answered before and not recorded
+func (a fixedPolicies) Live(context.Context, string, []string) (*policy.Snapshot, error) {
+	return a.Snapshot, nil
 }
 
-// Basis is the policy, and the options that a verdict on a Pod depends on.
+// Line is one line of a review log.
+type Line struct {
+	Basis  *Basis     `json:"basis,omitempty"` // the policy for the reviews that follow
+	Review *Recording `json:"review,omitempty"`
+	Lost   int        `json:"lost,omitempty"` // number of earlier reviews that were not recorded
+}
+
+// Basis holds the policy and the server options that a Pod's verdict depends on.
 type Basis struct {
 	Policy         *policy.Basis `json:"policy"`
 	OwnerKindsRole string        `json:"ownerKindsRole"`
 	policy.Binary
 }
 
-// Options are those of a Reviewer.
+// Options returns the Reviewer options of the basis.
 func (b *Basis) Options() Options {
 	return Options{OwnerKindsRole: b.OwnerKindsRole, Binary: b.Binary}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// ReleaseRequest is a change of a HelmRelease: Object alone is a creation.
+// ReleaseRequest is a create or update of a HelmRelease. Old is nil for a create.
 type ReleaseRequest struct {
 	Namespace   string
 	Object, Old *HelmRelease
@@ -22,66 +22,66 @@ type ReleaseRequest struct {
 	// Mode is the mode of the namespace; empty means deny. In warn and audit mode, a release that
 	// names no class is never denied.
 	Mode Mode
-	// ClassOnly asks whether the release can have its class: neither how that reaches the chart,
-	// nor whether the release bears it.
+	// ClassOnly checks only that the release may use its class. It skips delivery and the check that
+	// the derived fields are set.
 	ClassOnly bool
 
-	taken   *classRef // from what it takes values from; nil: not read
-	skipped string    // what of that is not read, and may name a class
+	taken   *classRef // the class from valuesFrom; nil until it is read
+	skipped string    // a valuesFrom entry that is not read but might name a class
 }
 
-// derivation is what becomes of a release.
+// derivation is the result of deriving a release's class and delivering it to the chart.
 type derivation struct {
 	req     *ReleaseRequest
 	tenancy *policy.Tenancy
 	derived policy.Derived
-	// scheduling is the class as it is delivered; empty for none.
+	// scheduling is the class as JSON for the chart. It is empty if there is no class.
 	scheduling jsontext.Value
-	given      delivery.Release // what the release becomes by it
-	notes      []string         // on the delivery, for its writer
-	stored     bool             // all is as it was, since the class cannot be had any more
-	untouched  bool             // nothing is
+	given      delivery.Release // the release after delivery
+	notes      []string         // warnings about the delivery
+	stored     bool             // the class is no longer usable, so the stored fields are kept
+	untouched  bool             // the release has no class and needs no change
 	denial     *denial
 }
 
-// CompleteRelease is the patch that sets on a release what is derived: its label, the
-// annotations of ours and _scheduling among its values. It never denies: where
-// nothing can be derived it sets nothing, and the validating side says why.
+// CompleteRelease returns the patch that sets a release's derived fields: the class label, our
+// annotations, and the delivered values. It never denies. If no class can be derived it returns no
+// patch, and Release reports why.
 func (r *Reviewer) CompleteRelease(ctx context.Context, req *ReleaseRequest) []PatchOp {
 	if req.deleted() {
 		return nil
 	}
-	d := r.decide(ctx, req)
+	d := r.deriveConfirmed(ctx, req)
 	if d.denial != nil {
 		return nil
 	}
 	return d.patch()
 }
 
-// Release judges a release after CompleteRelease: what it asks for, and whether it
-// bears what is derived. A release whose class inputs do not change is never denied
-// for them. A verdict of Denied was reached on live reads.
+// Release validates a release after CompleteRelease. It checks that the class is usable and that the
+// derived fields are set. An update that does not change the class's inputs is never denied because
+// of them. A denial is confirmed with live reads.
 func (r *Reviewer) Release(ctx context.Context, req *ReleaseRequest) Verdict {
-	if req.deleted() || req.same() {
+	if req.deleted() || req.unchanged() {
 		return req.verdict(Allowed, Unchanged)
 	}
-	v := r.decide(ctx, req).verdict()
+	v := r.deriveConfirmed(ctx, req).verdict()
 	if ref := req.classRef(); !v.Admits() && !enforces(req.Mode) && ref.class == "" && !ref.malformed() {
 		return v.admitWithWarning(notEnforced(req.Mode))
 	}
 	return v
 }
 
-// decide derives from memory, and denies only what is read live.
-func (r *Reviewer) decide(ctx context.Context, req *ReleaseRequest) *derivation {
-	d := r.deriveFromMemory(ctx, req)
+// deriveConfirmed derives from cached data, and again with live reads if the result is a denial.
+func (r *Reviewer) deriveConfirmed(ctx context.Context, req *ReleaseRequest) *derivation {
+	d := r.deriveCached(ctx, req)
 	if d.denial != nil && d.denial.kind == Denied {
 		return r.deriveLive(ctx, req)
 	}
 	return d
 }
 
-func (r *Reviewer) deriveFromMemory(ctx context.Context, req *ReleaseRequest) *derivation {
+func (r *Reviewer) deriveCached(ctx context.Context, req *ReleaseRequest) *derivation {
 	policies, err := r.policies.Current(ctx, req.Namespace)
 	if err != nil {
 		return &derivation{req: req, denial: policyUnread(err)}
@@ -91,7 +91,7 @@ func (r *Reviewer) deriveFromMemory(ctx context.Context, req *ReleaseRequest) *d
 
 func (r *Reviewer) deriveLive(ctx context.Context, req *ReleaseRequest) *derivation {
 	get := r.begin(req.Namespace).Live()
-	parent := r.parentOf(ctx, req, get)
+	parent := r.findParent(ctx, req, get)
 	var asked []string
 	named := []string{req.classRef().class, parent.class}
 	if req.Old != nil {
@@ -109,29 +109,28 @@ func (r *Reviewer) deriveLive(ctx context.Context, req *ReleaseRequest) *derivat
 	return r.derive(ctx, req, get, policies)
 }
 
-// derive finds what becomes of the release. Where its class cannot be had and nothing
-// was asked anew, the release stays as it is stored.
+// derive determines the release's class and delivers it. If the class has become unusable but the
+// update does not ask for a change, the release keeps its stored fields.
 func (r *Reviewer) derive(ctx context.Context, req *ReleaseRequest, get lineage.Getter, policies *policy.Snapshot) *derivation {
 	d := &derivation{req: req, tenancy: policies.Tenancy(req.Namespace)}
-	parent := r.parentOf(ctx, req, get)
+	parent := r.findParent(ctx, req, get)
 	if parent.denial == nil {
 		namespace, _ := policies.Namespace(req.Namespace)
-		parent.denial = r.takeClass(ctx, req, &parent, enforces(namespace.Mode) && enforces(req.Mode))
+		parent.denial = r.readValuesFrom(ctx, req, &parent, enforces(namespace.Mode) && enforces(req.Mode))
 	}
 	d.derived = policy.Derive(req.choice(&parent, d.tenancy))
-	if d.denial = d.judge(&parent, policies); d.denial != nil && d.unchanged() {
-		d.asStored()
+	if d.denial = d.resolveClass(&parent, policies); d.denial != nil && d.inputsUnchanged() {
+		d.keepStored()
 	}
-	d.untouched = d.denial == nil && !d.tenancy.Tenant && d.derived.Source == "" && !req.marked()
+	d.untouched = d.denial == nil && !d.tenancy.Tenant && d.derived.Source == "" && !req.hasOurAnnotations()
 	if d.denial == nil && !d.untouched && !req.ClassOnly {
 		d.denial = d.deliver(r.options.Deliveries)
 	}
 	return d
 }
 
-// judge says why the release cannot have its class, and finds what its values are
-// given when it can.
-func (d *derivation) judge(parent *parentage, policies *policy.Snapshot) *denial {
+// resolveClass returns a denial if the release cannot use its class. Otherwise it sets d.scheduling.
+func (d *derivation) resolveClass(parent *parentage, policies *policy.Snapshot) *denial {
 	ref := d.req.classRef()
 	switch {
 	case parent.denial != nil:
@@ -140,22 +139,22 @@ func (d *derivation) judge(parent *parentage, policies *policy.Snapshot) *denial
 		return malformedRef(&ref)
 	case d.derived.Class == "":
 		return nil
-	case parent.class != "" && ref.class != "" && ref.class != parent.class && !d.unchanged():
+	case parent.class != "" && ref.class != "" && ref.class != parent.class && !d.inputsUnchanged():
 		return parentDiffers(&ref, parent.class)
 	}
 	if _, err := policies.Class(ref.class); ref.hidden && ref.class == d.derived.Class && err != nil {
 		return hiddenClass(&ref)
 	}
-	ref.class, ref.field = d.derived.Class, d.field(&ref)
-	if denial := permitted(&ref, d.tenancy); denial != nil {
+	ref.class, ref.field = d.derived.Class, d.classOrigin(&ref)
+	if denial := checkAllowed(&ref, d.tenancy); denial != nil {
 		return denial
 	}
 	class, err := policies.Class(d.derived.Class)
 	if err != nil {
-		return noClass(&ref, err)
+		return classUnavailable(&ref, err)
 	}
-	if class.Terminating() && !d.bore(class.Name()) {
-		return classGoing(&ref)
+	if class.Terminating() && !d.alreadyHas(class.Name()) {
+		return classTerminating(&ref)
 	}
 	if !d.req.ClassOnly {
 		d.scheduling, _ = json.Marshal(class.Scheduling(), json.Deterministic(true))
@@ -163,17 +162,17 @@ func (d *derivation) judge(parent *parentage, policies *policy.Snapshot) *denial
 	return nil
 }
 
-// unchanged says that nothing is asked anew: then nothing is denied, and a part
-// follows its parent even where it names what the parent had before.
-func (d *derivation) unchanged() bool { return d.req.Old != nil && d.req.sameInputs() }
+// inputsUnchanged reports whether the update leaves the class's inputs alone. Such an update is not
+// denied, and a child follows its parent even if it still names the parent's previous class.
+func (d *derivation) inputsUnchanged() bool { return d.req.Old != nil && d.req.sameInputs() }
 
-// bore says whether the stored release has the class already.
-func (d *derivation) bore(class string) bool {
+// alreadyHas reports whether the stored release has the class.
+func (d *derivation) alreadyHas(class string) bool {
 	return d.req.Old != nil && d.req.Old.derived().Class == class
 }
 
-// field is where the class comes from, for people.
-func (d *derivation) field(ref *classRef) string {
+// classOrigin describes where the class comes from, for messages.
+func (d *derivation) classOrigin(ref *classRef) string {
 	switch d.derived.Source {
 	case policy.Default:
 		return "the default of its tenant"
@@ -183,8 +182,8 @@ func (d *derivation) field(ref *classRef) string {
 	return ref.field
 }
 
-// asStored leaves a release with what it was given before.
-func (d *derivation) asStored() {
+// keepStored keeps the derived fields of the stored release.
+func (d *derivation) keepStored() {
 	d.denial, d.derived, d.stored = nil, d.req.Old.derived(), true
 	if d.scheduling = delivery.Delivered(d.req.Old.Metadata.Annotations[delivery.RecordAnnotation]); empty(d.scheduling) {
 		stored, _ := d.req.Old.readValues()
@@ -192,7 +191,7 @@ func (d *derivation) asStored() {
 	}
 }
 
-// verdict holds the release to what is derived of it.
+// verdict checks that the release has its derived fields.
 func (d *derivation) verdict() Verdict {
 	v := d.req.verdict(Allowed, ClassDerived)
 	switch {
@@ -200,21 +199,21 @@ func (d *derivation) verdict() Verdict {
 		return v.deny(d.denial)
 	case d.untouched:
 		v = d.req.verdict(NotGoverned, NoClass)
-		v.Warnings = d.unnamed(v.Facts.Subject.title())
+		v.Warnings = d.missingClassWarnings(v.Facts.Subject.title())
 		return v
 	case !d.req.ClassOnly && len(d.patch()) > 0:
 		return v.deny(&denial{kind: Unknown, reason: ClassUnderived, code: http.StatusServiceUnavailable,
-			what: "it does not bear what is derived of its class", todo: askAgain})
+			problem: "it does not bear what is derived of its class", fix: retryAdvice})
 	}
-	if !d.stored && d.derived.Class != "" { // else nobody has looked whether it exists
+	if !d.stored && d.derived.Class != "" { // a stored class was not checked for existence
 		v.Facts.Classes = []string{d.derived.Class}
 	}
 	title := v.Facts.Subject.title()
-	v.Warnings = append(d.unnamed(title), d.told(title)...)
+	v.Warnings = append(d.missingClassWarnings(title), d.deliveryWarnings(title)...)
 	return v
 }
 
-// patch names only what changes.
+// patch returns the operations for the derived fields that differ.
 func (d *derivation) patch() []PatchOp {
 	if d.untouched {
 		return nil
@@ -224,20 +223,20 @@ func (d *derivation) patch() []PatchOp {
 	if d.derived.Class != "" {
 		labels[policy.ClassLabel] = d.derived.Class
 	}
-	ops := patch("labels", meta.Labels, labels, ClassLabels())
+	ops := patchMap("labels", meta.Labels, labels, ClassLabels())
 	annotations := d.derived.Annotations()
 	if d.given.Record != "" {
 		annotations[delivery.RecordAnnotation] = d.given.Record
 	}
-	ops = append(ops, patch("annotations", meta.Annotations, annotations,
+	ops = append(ops, patchMap("annotations", meta.Annotations, annotations,
 		LabelSet{delivery.RecordAnnotation, policy.PreviousAnnotation, policy.SourceAnnotation})...)
 	spec := &d.req.Object.Spec
-	ops = append(ops, changes("/spec/postRenderers", spec.PostRenderers, d.given.PostRenderers)...)
-	return append(ops, changes("/spec/values", spec.Values, d.given.Values)...)
+	ops = append(ops, diffJSON("/spec/postRenderers", spec.PostRenderers, d.given.PostRenderers)...)
+	return append(ops, diffJSON("/spec/values", spec.Values, d.given.Values)...)
 }
 
-// marked says whether the release bears or bore an annotation of ours.
-func (req *ReleaseRequest) marked() bool {
+// hasOurAnnotations reports whether the old or new release has one of our annotations.
+func (req *ReleaseRequest) hasOurAnnotations() bool {
 	ours := []string{
 		policy.ClassAnnotation, policy.SourceAnnotation, policy.PreviousAnnotation, delivery.InjectAnnotation,
 		delivery.FormAnnotation, delivery.ValuesAnnotation, delivery.RecordAnnotation,
@@ -252,6 +251,6 @@ func (req *ReleaseRequest) marked() bool {
 			}
 		}
 	}
-	// What it deployed elsewhere kept the values that it had, and no annotation.
+	// A release that deployed to another cluster kept its delivered values but has no annotation.
 	return req.Old != nil && req.Old.remote() && !req.Object.remote()
 }

@@ -14,7 +14,7 @@ import (
 
 const takesCommon = `{"metadata":{"name":"web"},"spec":{"valuesFrom":[{"kind":"ConfigMap","name":"common"}]}}`
 
-// written is a release after admission has completed it, with the verdict.
+// written returns a release after mutation, and its verdict.
 func written(t *testing.T, w *world, values *kept, before, object string) (string, review.Verdict) {
 	t.Helper()
 	reviewer := review.New(w.begin, w, review.Options{Values: values, Deliveries: delivery.Config{ValuesFrom: []string{"ConfigMap", "Secret"}}})
@@ -29,7 +29,7 @@ func written(t *testing.T, w *world, values *kept, before, object string) (strin
 	return object, reviewer.Release(t.Context(), request())
 }
 
-// asStored is a release as a walk finds it.
+// asStored returns the release as the owner walk finds it.
 func asStored(t *testing.T, object string) *lineage.Object {
 	t.Helper()
 	h := decodeRelease(t, object)
@@ -38,26 +38,27 @@ func asStored(t *testing.T, object string) *lineage.Object {
 	return found
 }
 
-// GitOps writes a release and its ConfigMap in any order, and tries the release in a dry run
-// before it writes either.
-func TestAReleaseMayComeBeforeWhatItTakesValuesFrom(t *testing.T) {
+// GitOps tools write a release and its ConfigMap in any order, and dry-run the release before
+// either.
+func TestRelease_CreatedBeforeValuesFrom(t *testing.T) {
 	w, values := tenantWorld(), &kept{texts: map[string]string{}}
 	early, v := written(t, w, values, "", takesCommon)
 	if !v.Admits() || len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0], "ConfigMap shop/common does not exist, and may name the AffinityClass") {
 		t.Fatalf("%s %s, warnings %q", v.Kind, v.Message, v.Warnings)
 	}
-	// Of no class is not what it is: nobody can tell.
+	// The class is unknown, which is not the same as having none.
 	shop, req := shop()
 	shop.classes, shop.liveClasses = w.classes, w.classes
 	shop.cached["HelmRelease/web"] = asStored(t, early)
 	shop.live["HelmRelease/web"] = shop.cached["HelmRelease/web"]
 	for mode, want := range map[policy.Mode]review.Kind{policy.Deny: review.Unknown, policy.Warn: review.Warned, policy.Audit: review.Warned} {
 		req.Mode = mode
-		if v := judge(shop, req); v.Kind != want || v.Reason != review.ClassAwaited {
+		if v := evaluatePod(shop, req); v.Kind != want || v.Reason != review.ClassAwaited {
 			t.Errorf("in %s a Pod is answered with %s %s: %s", mode, v.Kind, v.Reason, v.Message)
 		}
 	}
-	// Once it is there the release is touched, and no Pod without the class passes as one of before.
+	// Once the ConfigMap exists the class is derived. That is not a class change, so Pods without
+	// the class are denied.
 	for text, want := range map[string]string{"affinityClass: dc1": "dc1/valuesFrom/ injected", "replicas: 2": "//"} {
 		values.texts["ConfigMap common values.yaml"] = text
 		if late, v := written(t, w, values, early, early); !v.Admits() || borne(t, late) != want {
@@ -66,7 +67,7 @@ func TestAReleaseMayComeBeforeWhatItTakesValuesFrom(t *testing.T) {
 	}
 }
 
-func TestWhatRunsGoesOnWhileItsValuesAreNotThere(t *testing.T) {
+func TestRelease_KeepsClassWhileValuesAreMissing(t *testing.T) {
 	w, values := tenantWorld(), &kept{texts: map[string]string{"ConfigMap common values.yaml": "affinityClass: dc1"}}
 	stored, _ := written(t, w, values, "", takesCommon)
 	renamed, v := written(t, w, values, stored, strings.Replace(stored, `"name":"common"`, `"name":"common-2"`, 1))
@@ -79,7 +80,7 @@ func TestWhatRunsGoesOnWhileItsValuesAreNotThere(t *testing.T) {
 	}
 }
 
-func TestAMilderNamespaceIsNotHeldUpByWhatCannotBeRead(t *testing.T) {
+func TestRelease_UnreadableValuesOutsideDenyMode(t *testing.T) {
 	for mode, code := range map[policy.Mode]int32{policy.Deny: 503, policy.Warn: 0, policy.Audit: 0} {
 		w := tenantWorld()
 		w.classes = w.classes.WithNamespace(elsewhere, policy.Namespace{Mode: mode})
@@ -89,7 +90,7 @@ func TestAMilderNamespaceIsNotHeldUpByWhatCannotBeRead(t *testing.T) {
 	}
 }
 
-// asked remembers which classes are read live.
+// asked records which classes are read live.
 type asked struct {
 	*world
 	names []string
@@ -100,7 +101,7 @@ func (a *asked) Live(ctx context.Context, namespace string, names []string) (*po
 	return a.world.Live(ctx, namespace, names)
 }
 
-func TestNothingOfASecretIsTold(t *testing.T) {
+func TestRelease_NeverShowsSecretContent(t *testing.T) {
 	for text, from := range map[string]string{
 		"hunter2":                `"valuesKey":"password","targetPath":"affinityClass"`,
 		"Hunter2!":               `"valuesKey":"password","targetPath":"affinityClass"`,
@@ -124,14 +125,14 @@ func TestNothingOfASecretIsTold(t *testing.T) {
 	}
 }
 
-func TestWhoIsExemptAwaitsNoClass(t *testing.T) {
+func TestPod_ExemptWhileClassIsAwaited(t *testing.T) {
 	w, req := queued(t, false)
 	awaits := release("web", "")
 	awaits.Annotations = map[string]string{policy.SourceAnnotation: string(policy.Taken)}
 	w.cached["HelmRelease/web"] = awaits
 	for user, want := range map[string]review.Reason{queue: review.Exempt, "jane": review.ClassAwaited} {
 		req.Creator.Username = user
-		if v := judge(w, req); v.Reason != want {
+		if v := evaluatePod(w, req); v.Reason != want {
 			t.Errorf("%s: %s %s", user, v.Kind, v.Reason)
 		}
 	}

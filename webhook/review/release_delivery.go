@@ -15,8 +15,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 )
 
-// how is the way in which the release is given its class. Another cluster is given none.
-func (h *HelmRelease) how(config delivery.Config) (delivery.Delivery, error) {
+// deliveryForm returns how the class is delivered to the release's chart. A release that deploys to
+// another cluster gets nothing.
+func (h *HelmRelease) deliveryForm(config delivery.Config) (delivery.Delivery, error) {
 	if h.remote() {
 		return delivery.Delivery{Form: delivery.None}, nil
 	}
@@ -27,9 +28,9 @@ func (h *HelmRelease) how(config delivery.Config) (delivery.Delivery, error) {
 	return config.For(chart, h.Metadata.Annotations)
 }
 
-// record is what was delivered to the release. A client that writes the whole of it may
-// have left that out.
-func (req *ReleaseRequest) record() string {
+// deliveryRecord returns the record of what was delivered. It falls back to the stored release,
+// because a client that replaces the whole object may drop the annotation.
+func (req *ReleaseRequest) deliveryRecord() string {
 	record := req.Object.Metadata.Annotations[delivery.RecordAnnotation]
 	if record == "" && req.Old != nil {
 		record = req.Old.Metadata.Annotations[delivery.RecordAnnotation]
@@ -37,23 +38,23 @@ func (req *ReleaseRequest) record() string {
 	return record
 }
 
-// given is the _scheduling that the stored release was given; empty for none, and where
-// it was left to its writer.
-func (req *ReleaseRequest) given(config delivery.Config) jsontext.Value {
+// deliveredScheduling returns the _scheduling value that the server set on the stored release. It is
+// empty if there is none or the user wrote it.
+func (req *ReleaseRequest) deliveredScheduling(config delivery.Config) jsontext.Value {
 	if req.Old == nil {
 		return nil
 	}
 	stored, _ := req.Old.readValues()
-	how, err := req.Old.how(config)
-	if err != nil || how.Form != delivery.Scheduling && !req.Old.givenBefore(stored.Scheduling) {
+	how, err := req.Old.deliveryForm(config)
+	if err != nil || how.Form != delivery.Scheduling && !req.Old.deliveredByEarlierConfig(stored.Scheduling) {
 		return nil
 	}
 	return stored.Scheduling
 }
 
-// givenBefore says whether a release that says nothing of its delivery has its class from a
-// time when the platform had it delivered as _scheduling.
-func (h *HelmRelease) givenBefore(scheduling jsontext.Value) bool {
+// deliveredByEarlierConfig reports whether the release got _scheduling under an earlier deliveries
+// configuration.
+func (h *HelmRelease) deliveredByEarlierConfig(scheduling jsontext.Value) bool {
 	notes := h.Metadata.Annotations
 	var given struct {
 		AffinityClass string `json:"affinityClass"`
@@ -62,14 +63,14 @@ func (h *HelmRelease) givenBefore(scheduling jsontext.Value) bool {
 		json.Unmarshal(scheduling, &given) == nil && given.AffinityClass != "" && given.AffinityClass == h.derived().Class
 }
 
-// deliver finds how the release is to have its class, and gives it. What is wrong with
-// that is a denial where it is asked anew; else the release keeps what it has.
+// deliver applies the class in the release's delivery form. An invalid form is denied only if the
+// update introduces it. Otherwise the release keeps what it has.
 func (d *derivation) deliver(config delivery.Config) *denial {
 	have := delivery.Release{
 		Values: d.req.Object.Spec.Values, PostRenderers: d.req.Object.Spec.PostRenderers,
-		Record: d.req.record(), Given: d.req.given(config), Elsewhere: !empty(d.req.Object.Spec.ValuesFrom),
+		Record: d.req.deliveryRecord(), Given: d.req.deliveredScheduling(config), Elsewhere: !empty(d.req.Object.Spec.ValuesFrom),
 	}
-	how, err := d.req.Object.how(config)
+	how, err := d.req.Object.deliveryForm(config)
 	_, object := d.req.Object.readValues()
 	wrong := err != nil || !object && (how.Form == delivery.Scheduling || how.Form == delivery.Values)
 	switch {
@@ -79,13 +80,13 @@ func (d *derivation) deliver(config delivery.Config) *denial {
 			d.notes = append(d.notes, delivery.ClosedSchemaAdvice)
 		}
 		return nil
-	case d.derived.Class == "" || d.unchanged() && d.req.sameDelivery():
+	case d.derived.Class == "" || d.inputsUnchanged() && d.req.sameDelivery():
 		d.given = have
 		return nil
 	case err != nil:
 		return malformedDelivery(err)
 	default:
-		return valuesNoObject(d.req.Object)
+		return valuesNotObject(d.req.Object)
 	}
 }
 
@@ -101,16 +102,15 @@ func malformedDelivery(err error) *denial {
 		field = "metadata.annotations[" + wrong.Annotation + "]"
 	}
 	return &denial{kind: Denied, reason: ClassMalformed, code: http.StatusBadRequest, cause: CauseClass, field: field,
-		what: field + ": " + clip(err.Error()), todo: "mend it, or leave it out"}
+		problem: field + ": " + clip(err.Error()), fix: "mend it, or leave it out"}
 }
 
-// Below a path of so many bytes or keys a value is replaced whole: each layer reads all below it
-// again, and each operation repeats the path.
-const longestPath, deepestPath = 256, 24
+// Below a path of this many bytes or keys, a value is replaced as a whole. Each level decodes
+// everything below it again, and each operation repeats the path.
+const maxPathLength, maxPathDepth = 256, 24
 
-// changes are the operations that make one value of another at a path. Only what differs
-// is named.
-func changes(path string, before, after jsontext.Value) []PatchOp {
+// diffJSON returns the patch operations that turn one JSON value into another.
+func diffJSON(path string, before, after jsontext.Value) []PatchOp {
 	switch {
 	case len(before) == 0 && len(after) == 0 || string(before) == string(after):
 		return nil
@@ -124,20 +124,20 @@ func changes(path string, before, after jsontext.Value) []PatchOp {
 	}
 	old, was := bounded.Fields(before)
 	updated, is := bounded.Fields(after)
-	if !was || !is || len(path) > longestPath || strings.Count(path, "/") > deepestPath {
+	if !was || !is || len(path) > maxPathLength || strings.Count(path, "/") > maxPathDepth {
 		return []PatchOp{{Op: "add", Path: path, Value: after}}
 	}
 	all := maps.Clone(old)
 	maps.Copy(all, updated)
 	var ops []PatchOp
 	for _, key := range slices.Sorted(maps.Keys(all)) {
-		ops = append(ops, changes(pathOf(path, key), old[key], updated[key])...)
+		ops = append(ops, diffJSON(pathOf(path, key), old[key], updated[key])...)
 	}
 	return ops
 }
 
-// told are the notes of the delivery, as warnings.
-func (d *derivation) told(title string) []string {
+// deliveryWarnings returns the delivery notes as warnings.
+func (d *derivation) deliveryWarnings(title string) []string {
 	var warnings []string
 	for _, note := range d.notes {
 		warnings = append(warnings, clip(fmt.Sprintf("%s: %s", title, note)))

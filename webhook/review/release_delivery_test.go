@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// bearing is a release with annotations and the rest of its spec.
+// bearing returns a release with the given annotations and spec fields.
 func bearing(annotations map[string]string, spec string) string {
 	text, _ := json.Marshal(annotations)
 	return `{"metadata":{"name":"web","annotations":` + string(text) + `},"spec":` + spec + `}`
@@ -19,7 +19,7 @@ func bearing(annotations map[string]string, spec string) string {
 
 var atNodeSelector = map[string]string{delivery.FormAnnotation: "values", delivery.ValuesAnnotation: "controller.nodeSelector: nodeSelector"}
 
-// specOf is the spec of a release, its keys in order.
+// specOf returns a release's spec with sorted keys.
 func specOf(t *testing.T, release string) string {
 	t.Helper()
 	var object struct {
@@ -32,7 +32,7 @@ func specOf(t *testing.T, release string) string {
 	return string(text)
 }
 
-func TestAReleaseIsGivenItsClassInEveryForm(t *testing.T) {
+func TestDelivery_EveryForm(t *testing.T) {
 	w := tenantWorld()
 	const user = `{"values":{"affinityClass":"dc1","controller":{"nodeSelector":{"disk":"ssd","zone":"dc7"}}}}`
 	created, v := admit(t, w, elsewhere, "", bearing(atNodeSelector, user))
@@ -42,7 +42,7 @@ func TestAReleaseIsGivenItsClassInEveryForm(t *testing.T) {
 	if len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0], `spec.values.controller.nodeSelector: zone is "dc1", and not "dc7"`) {
 		t.Errorf("warnings %q", v.Warnings)
 	}
-	// The form changes with the class: what the first left is gone.
+	// Changing the form and the class together removes what the first form delivered.
 	moved := strings.NewReplacer(`"affinityClass":"dc1"`, `"affinityClass":"dc2"`, `"affinity.cozystack.io/delivery":"values"`, `"affinity.cozystack.io/delivery":"postRenderer"`).Replace(created)
 	rendered, v := admit(t, w, elsewhere, created, moved)
 	if spec := specOf(t, rendered); !v.Admits() || strings.Contains(spec, `"zone":"dc1"`) || !strings.Contains(spec, `"zone":"dc7"`) || !strings.Contains(spec, `\"zone\":\"dc2\"`) {
@@ -55,8 +55,8 @@ func TestAReleaseIsGivenItsClassInEveryForm(t *testing.T) {
 	}
 }
 
-// Server-side apply gives back the fields that its manager has, and leaves ours.
-func TestAWriterWhoAppliesItsOwnAgainChangesNothing(t *testing.T) {
+// Server-side apply restores the manager's own fields and leaves ours.
+func TestDelivery_ReapplyChangesNothing(t *testing.T) {
 	const user = `{"values":{"affinityClass":"dc1","controller":{"nodeSelector":{"zone":"dc7"}}}}`
 	stored, _ := admit(t, tenantWorld(), elsewhere, "", bearing(atNodeSelector, user))
 	for round := range 3 {
@@ -69,7 +69,7 @@ func TestAWriterWhoAppliesItsOwnAgainChangesNothing(t *testing.T) {
 	}
 }
 
-func TestTheValuesAreGivenBackWhereNoneAreToBeSet(t *testing.T) {
+func TestDelivery_NoneRestoresValues(t *testing.T) {
 	stored, _ := admit(t, tenantWorld(), elsewhere, "", namesDC1)
 	off := strings.Replace(stored, `"annotations":{`, `"annotations":{"affinity.cozystack.io/delivery":"none",`, 1)
 	got, v := admit(t, tenantWorld(), elsewhere, stored, off)
@@ -78,7 +78,7 @@ func TestTheValuesAreGivenBackWhereNoneAreToBeSet(t *testing.T) {
 	}
 }
 
-func TestADeliveryThatIsWrongIsRefusedWithItsPath(t *testing.T) {
+func TestDelivery_InvalidFormIsDeniedWithPath(t *testing.T) {
 	const user = `{"values":{"affinityClass":"dc1"}}`
 	for field, annotations := range map[string]map[string]string{
 		delivery.FormAnnotation:   {delivery.FormAnnotation: "magic"},
@@ -88,15 +88,15 @@ func TestADeliveryThatIsWrongIsRefusedWithItsPath(t *testing.T) {
 		if v.Code != 400 || v.Reason != review.ClassMalformed || !strings.Contains(v.Message, "metadata.annotations["+field+"]: ") {
 			t.Errorf("got %d %s: %s", v.Code, v.Reason, v.Message)
 		}
-		// What was stored so, while nobody was asked, goes on.
+		// A release that was stored like this without admission can still be updated.
 		if _, v := admit(t, tenantWorld(), elsewhere, bearing(annotations, user), bearing(annotations, user[:len(user)-2]+`,"a":1}}`)); !v.Admits() {
 			t.Errorf("an unrelated edit: %s", v.Message)
 		}
 	}
 }
 
-// A platform that gave the class says that it gives none any more: what it gave is taken back.
-func TestWhatThePlatformGaveIsTakenBackByItsNewConfiguration(t *testing.T) {
+// When the deliveries configuration changes to none, the delivered value is removed.
+func TestDelivery_ConfigChangeRemovesValues(t *testing.T) {
 	w := tenantWorld()
 	stored, _ := admit(t, w, elsewhere, "", namesDC1)
 	stored = strings.Replace(stored, `"spec":{`, `"spec":{"chart":{"spec":{"chart":"closed"}},`, 1)

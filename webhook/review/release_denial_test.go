@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-func TestAReleaseIsRefused(t *testing.T) {
+func TestRelease_Denials(t *testing.T) {
 	named := func(value string) string {
 		return `{"metadata":{"name":"web"},"spec":{"values":{"affinityClass":` + value + `}}}`
 	}
@@ -69,7 +69,7 @@ func withParent(class string) func(*world) {
 	}
 }
 
-func TestADenialOfAReleaseIsNeverFromMemory(t *testing.T) {
+func TestRelease_DenialUsesLiveReads(t *testing.T) {
 	w := tenantWorld()
 	w.liveClasses = w.classes.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{"dc3"}})
 	object := `{"metadata":{"name":"web"},"spec":{"values":{"affinityClass":"dc3"}}}`
@@ -79,7 +79,7 @@ func TestADenialOfAReleaseIsNeverFromMemory(t *testing.T) {
 	}
 }
 
-func TestAChildTakesItsParentsClassAndFollowsIt(t *testing.T) {
+func TestRelease_ChildFollowsParent(t *testing.T) {
 	w := tenantWorld()
 	withParent("dc1")(w)
 	const part = `{"metadata":{"name":"web","labels":{"helm.toolkit.fluxcd.io/name":"app"}},"spec":{}}`
@@ -95,8 +95,8 @@ func TestAChildTakesItsParentsClassAndFollowsIt(t *testing.T) {
 	}
 }
 
-// It names what its parent had, which was no contradiction then.
-func TestAChildThatNamesItsParentsFormerClassFollowsAllTheSame(t *testing.T) {
+// The child names its parent's previous class, which was valid at the time.
+func TestRelease_ChildNamingPreviousClassFollows(t *testing.T) {
 	w := tenantWorld()
 	withParent("dc1")(w)
 	const part = `{"metadata":{"name":"web","labels":{"helm.toolkit.fluxcd.io/name":"app"}},"spec":{"values":{"affinityClass":"dc1"}}}`
@@ -109,8 +109,8 @@ func TestAChildThatNamesItsParentsFormerClassFollowsAllTheSame(t *testing.T) {
 	}
 }
 
-// A child whose parent is of another application stands for itself.
-func TestAReleaseOfItsOwnApplicationIsNoChild(t *testing.T) {
+// A child release that is itself an application does not inherit.
+func TestRelease_ApplicationHasNoParent(t *testing.T) {
 	w := tenantWorld()
 	withParent("dc2")(w)
 	const own = `{"metadata":{"name":"web","labels":{"helm.toolkit.fluxcd.io/name":"app","apps.cozystack.io/application.group":"g",` +
@@ -121,7 +121,7 @@ func TestAReleaseOfItsOwnApplicationIsNoChild(t *testing.T) {
 	}
 }
 
-func TestAReleaseThatBearsNotWhatIsDerivedDoesNotPass(t *testing.T) {
+func TestRelease_DeniedWithoutDerivedFields(t *testing.T) {
 	w := tenantWorld()
 	reviewer := review.New(w.begin, w, review.Options{})
 	v := reviewer.Release(t.Context(), &review.ReleaseRequest{Namespace: atHome, Object: decodeRelease(t, namesDC1)})
@@ -130,7 +130,7 @@ func TestAReleaseThatBearsNotWhatIsDerivedDoesNotPass(t *testing.T) {
 	}
 }
 
-func TestAReleaseWithoutAClassInARestrictedTenantIsWarned(t *testing.T) {
+func TestRelease_WarnsWithoutClassInRestrictedTenant(t *testing.T) {
 	const stored = `{"metadata":{"name":"web"},"spec":{"values":{"affinityClass":"dc1"}}}`
 	w := tenantWorld()
 	w.classes = w.classes.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{"dc1"}}) // without a default

@@ -10,7 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// HelmRelease is the part of a HelmRelease that is judged, with its JSON.
+// HelmRelease holds the HelmRelease fields that are evaluated. It decodes from the JSON of a
+// HelmRelease.
 type HelmRelease struct {
 	Metadata struct {
 		Metadata
@@ -18,8 +19,8 @@ type HelmRelease struct {
 		DeletionTimestamp *time.Time `json:"deletionTimestamp"`
 	} `json:"metadata"`
 	Spec struct {
-		Values          jsontext.Value `json:"values"`     // any JSON: the kind does not say
-		KubeConfig      jsontext.Value `json:"kubeConfig"` // set: it deploys to another cluster
+		Values          jsontext.Value `json:"values"`     // the CRD allows any JSON here
+		KubeConfig      jsontext.Value `json:"kubeConfig"` // set if the release deploys to another cluster
 		TargetNamespace string         `json:"targetNamespace"`
 		ValuesFrom      jsontext.Value `json:"valuesFrom"`
 		PostRenderers   jsontext.Value `json:"postRenderers"`
@@ -41,17 +42,17 @@ type HelmRelease struct {
 		} `json:"conditions"`
 	} `json:"status"`
 
-	read *readValues // of the values, once asked for: they may be large
+	read *decodedValues // decoded on first use, because values can be large
 }
 
-// readValues are the values as far as they are read; object says that they are one, or
-// absent.
-type readValues struct {
+// decodedValues caches the class-related values. The object field is true if spec.values is an
+// object or absent.
+type decodedValues struct {
 	values values
 	object bool
 }
 
-// object is the release as a walk sees it.
+// object converts the release for the owner walk.
 func (h *HelmRelease) object(namespace string) *lineage.Object {
 	meta := &h.Metadata
 	release := &lineage.Release{
@@ -76,16 +77,16 @@ func (h *HelmRelease) derived() policy.Derived {
 	return policy.ReadDerived(h.Metadata.Labels, h.Metadata.Annotations)
 }
 
-// values are the two of a release's values that are read here.
+// values holds the two keys of spec.values that concern the class.
 type values struct {
 	AffinityClass jsontext.Value `json:"affinityClass"`
 	Scheduling    jsontext.Value `json:"_scheduling"`
 }
 
-// empty says whether a value is absent, or null.
+// empty reports whether a JSON value is absent or null.
 func empty(value jsontext.Value) bool { return len(value) == 0 || value.Kind() == 'n' }
 
-// sameJSON says whether two values are the same, however they are written.
+// sameJSON reports whether two JSON values are equal, ignoring formatting and key order.
 func sameJSON(a, b jsontext.Value) bool {
 	if empty(a) || empty(b) {
 		return empty(a) == empty(b)

@@ -8,16 +8,16 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// parentage is what a release is a part of.
+// parentage describes the parent of a release that another release deployed.
 type parentage struct {
-	child  bool   // it is a part of another release
-	class  string // of that one; empty: none
+	child  bool   // the release has a parent
+	class  string // the parent's class; empty if it has none
 	denial *denial
 }
 
-// parentOf walks from a release that stands for no application of its own to the one
-// that it is a part of.
-func (r *Reviewer) parentOf(ctx context.Context, req *ReleaseRequest, get lineage.Getter) parentage {
+// findParent walks from a release to the release that deployed it. A release that represents an
+// application has no parent.
+func (r *Reviewer) findParent(ctx context.Context, req *ReleaseRequest, get lineage.Getter) parentage {
 	self := req.Object.object(req.Namespace)
 	if self.Release.Remote || lineage.IsApplication(self) || len(self.Owners) == 0 && self.Labels[lineage.LabelFluxName] == "" {
 		return parentage{}
@@ -40,7 +40,7 @@ func parentIn(self *lineage.Object, outcome lineage.Outcome) parentage {
 			continue
 		}
 		p.child = true
-		branch.Chain = branch.Chain[1:] // what the release itself bears is no evidence
+		branch.Chain = branch.Chain[1:] // the release's own labels are not evidence
 		if _, class := topmostClass(branch); class != "" && !slices.Contains(classes, class) {
 			classes = append(classes, class)
 		}

@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// classRef returns the class that the release names, directly or through valuesFrom.
 func (req *ReleaseRequest) classRef() classRef {
 	values, _ := req.Object.readValues()
 	if ref := req.Object.classRef(&values); req.taken == nil || ref.class != "" || ref.malformed() {
@@ -19,23 +20,23 @@ func (req *ReleaseRequest) classRef() classRef {
 	return *req.taken
 }
 
-// choice is what the class is derived from.
+// choice returns the inputs from which the class is derived.
 func (req *ReleaseRequest) choice(parent *parentage, tenancy *policy.Tenancy) policy.Choice {
 	own, _ := req.Object.readValues()
 	ref := req.classRef()
 	c := policy.Choice{Named: ref.class, Taken: req.Object.classRef(&own).class == "", Unread: ref.unread != "", Remote: req.Object.remote(), Child: parent.child, Parent: parent.class, Default: tenancy.Default}
 	if req.Old != nil {
-		before := req.Old.before()
+		before := req.Old.storedClass()
 		c.Before, c.Settled = &before, req.Old.object(req.Namespace).Release.Settled()
 		c.Anew = req.asksDefault()
 	}
 	return c
 }
 
-// before is what a stored release had. One that names a class and bears none was stored
-// where no admission was asked: to derive it is no change of its class, which would let
-// Pods of none pass meanwhile.
-func (h *HelmRelease) before() policy.Derived {
+// storedClass returns the derived class of a stored release. A release that names a class but has no
+// label was stored without admission. Deriving its class then does not count as a class change,
+// which would admit Pods without a class in the meantime.
+func (h *HelmRelease) storedClass() policy.Derived {
 	d := h.derived()
 	values, _ := h.readValues()
 	if ref := h.classRef(&values); d.Class == "" && !ref.malformed() && !h.remote() {
@@ -44,8 +45,8 @@ func (h *HelmRelease) before() policy.Derived {
 	return d
 }
 
-// asksDefault says whether an update leaves the class to the namespace, as at creation:
-// it names none where one was named, or null where nothing stood.
+// asksDefault reports whether an update asks for the namespace's default class, by removing the
+// class name or by adding affinityClass: null.
 func (req *ReleaseRequest) asksDefault() bool {
 	if req.Old == nil {
 		return false
@@ -58,8 +59,7 @@ func (req *ReleaseRequest) asksDefault() bool {
 
 func (req *ReleaseRequest) deleted() bool { return req.Object.Metadata.DeletionTimestamp != nil }
 
-// sameInputs says whether an update leaves what the class is derived from: what is
-// named, and what it is a part of.
+// sameInputs reports whether an update keeps the named class and the release's parent.
 func (req *ReleaseRequest) sameInputs() bool {
 	before, after := req.Old, req.Object
 	old, _ := before.readValues()
@@ -80,9 +80,9 @@ func sameParents(before, after *Metadata) bool {
 
 func controls(owner metav1.OwnerReference) bool { return owner.Controller != nil && *owner.Controller }
 
-// same says whether an update leaves what is derived, too: then there is nothing to
-// judge, and controllers' own updates cost nothing.
-func (req *ReleaseRequest) same() bool {
+// unchanged reports whether an update also keeps the derived fields. There is then nothing to
+// validate, which makes controllers' updates cheap.
+func (req *ReleaseRequest) unchanged() bool {
 	if req.Old == nil || !req.sameInputs() {
 		return false
 	}
@@ -90,17 +90,17 @@ func (req *ReleaseRequest) same() bool {
 	old, _ := before.readValues()
 	updated, _ := after.readValues()
 	return before.Metadata.Labels[policy.ClassLabel] == after.Metadata.Labels[policy.ClassLabel] &&
-		maps.Equal(ours(before.Metadata.Annotations), ours(after.Metadata.Annotations)) &&
-		sameJSON(old.Scheduling, updated.Scheduling) && (req.record() == "" || sameSpec(before, after))
+		maps.Equal(classAnnotations(before.Metadata.Annotations), classAnnotations(after.Metadata.Annotations)) &&
+		sameJSON(old.Scheduling, updated.Scheduling) && (req.deliveryRecord() == "" || sameSpec(before, after))
 }
 
-// sameSpec says whether an update leaves all that a class may be delivered in.
+// sameSpec reports whether an update keeps the fields in which a class can be delivered.
 func sameSpec(before, after *HelmRelease) bool {
 	return string(before.Spec.Values) == string(after.Spec.Values) && string(before.Spec.PostRenderers) == string(after.Spec.PostRenderers)
 }
 
-// ours are the annotations that decide or record a class.
-func ours(annotations map[string]string) map[string]string {
+// classAnnotations returns the annotations that select or record a class.
+func classAnnotations(annotations map[string]string) map[string]string {
 	found := map[string]string{}
 	for _, key := range []string{
 		policy.SourceAnnotation, policy.PreviousAnnotation, policy.ResolveAnnotation,

@@ -21,7 +21,7 @@ const (
 	namesNone  = `{"metadata":{"name":"web"},"spec":{"values":{"replicas":2}}}`
 	byNote     = `{"metadata":{"name":"web","annotations":{"affinity.cozystack.io/class":"dc2"}},"spec":{}}`
 	atHome     = "tenant-acme" // allows dc1 and dc2, default dc1
-	elsewhere  = "shop"        // no tenant's
+	elsewhere  = "shop"        // not a tenant namespace
 	scheduling = `{"affinityClass":"dc1","nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":` +
 		`[{"matchExpressions":[{"key":"zone","operator":"In","values":["dc1"]}]}]}},"nodeSelector":{"zone":"dc1"},"tolerations":[]}`
 )
@@ -39,7 +39,7 @@ func tenantWorld() *world {
 	return &world{cached: map[string]*lineage.Object{}, live: map[string]*lineage.Object{}, classes: s, liveClasses: s}
 }
 
-// admit is what the API server does with a release: patched, then judged.
+// admit mutates and then validates a release, as the API server does.
 func admit(t *testing.T, w *world, namespace, before, object string) (string, review.Verdict) {
 	t.Helper()
 	reviewer := review.New(w.begin, w, review.Options{})
@@ -82,7 +82,7 @@ func apply(t *testing.T, object string, ops []review.PatchOp) string {
 	return string(patched)
 }
 
-// borne is what a release bears of ours, on one line.
+// borne summarizes a release's derived fields on one line.
 func borne(t *testing.T, object string) string {
 	t.Helper()
 	h := decodeRelease(t, object)
@@ -94,7 +94,7 @@ func borne(t *testing.T, object string) string {
 	return text
 }
 
-func TestAReleaseIsGivenItsClass(t *testing.T) {
+func TestRelease_DerivesClass(t *testing.T) {
 	stored := func(labels, notes, values, status string) string {
 		return `{"metadata":{"name":"web","generation":3,"labels":{` + labels + `},"annotations":{` + notes + `}},"spec":{"values":{` + values + `}},"status":` + status + `}`
 	}
@@ -150,7 +150,7 @@ func TestAReleaseIsGivenItsClass(t *testing.T) {
 			if diff := cmp.Diff(tt.want, borne(t, got)); diff != "" {
 				t.Error(diff)
 			}
-			judged := tt.reason == review.Unchanged && verdict.Reason == review.ClassDerived // what was patched back is looked at
+			judged := tt.reason == review.Unchanged && verdict.Reason == review.ClassDerived // a reverted patch is validated
 			if verdict.Reason != tt.reason && !judged {
 				t.Errorf("got %s, want %s", verdict.Reason, tt.reason)
 			}

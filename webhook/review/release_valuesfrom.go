@@ -14,13 +14,13 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 )
 
-// ErrNoValues says that an object, or the key in it, does not exist.
+// ErrNoValues is returned if a valuesFrom object, or its key, does not exist.
 var ErrNoValues = errors.New("there is no such key")
 
-// ValuesSource reads what releases take values from, live: nothing of it is remembered.
+// ValuesSource reads the ConfigMaps and Secrets that spec.valuesFrom refers to. Reads are live and
+// never cached.
 type ValuesSource interface {
-	// Values is the text under the key of a ConfigMap or a Secret. The error is ErrNoValues
-	// where there is none.
+	// Values returns the content of the key, or ErrNoValues.
 	Values(ctx context.Context, namespace string, from ValuesReference) ([]byte, error)
 }
 
@@ -28,12 +28,12 @@ type ValuesSource interface {
 type ValuesReference struct {
 	Kind       string `json:"kind"`
 	Name       string `json:"name"`
-	ValuesKey  string `json:"valuesKey"` // empty: values.yaml
+	ValuesKey  string `json:"valuesKey"` // defaults to values.yaml
 	TargetPath string `json:"targetPath"`
 	Optional   bool   `json:"optional"`
 }
 
-// Key is the key that is read.
+// Key returns the key to read.
 func (r *ValuesReference) Key() string {
 	if r.ValuesKey == "" {
 		return "values.yaml"
@@ -41,23 +41,23 @@ func (r *ValuesReference) Key() string {
 	return r.ValuesKey
 }
 
-// Bounds of what is read of a release's references.
+// Limits on what is read from one release's valuesFrom.
 const (
 	maxReferences = 16
-	maxValuesText = 256 << 10            // bytes of each
-	maxValues     = 2 * bounded.Elements // of all together, by bounded.YAMLValues
+	maxValuesText = 256 << 10            // bytes per reference
+	maxValues     = 2 * bounded.Elements // across all references, as counted by bounded.YAMLValues
 )
 
 const classKey = "affinityClass"
 
-// platformValues is where Cozystack keeps in each namespace what its charts are to know: it
-// names no class.
+// platformValues is the Secret in which Cozystack stores settings for a namespace's charts. It never
+// names a class.
 const platformValues = "cozystack-values"
 
-// takes says whether a release may name its class in what it takes values from: it names
-// none by itself, and has none of its parent. Helm puts the release's own values above those,
-// an empty name too; one in the annotation is as good.
-func (req *ReleaseRequest) takes(parent *parentage) bool {
+// usesValuesFrom reports whether valuesFrom could decide the release's class: the release names none
+// itself and inherits none. As in Helm, a name in the release's own values wins, even an empty one.
+// The annotation wins too.
+func (req *ReleaseRequest) usesValuesFrom(parent *parentage) bool {
 	own, _ := req.Object.readValues()
 	_, noted := req.Object.Metadata.Annotations[policy.ClassAnnotation]
 	ref := req.classRef()
@@ -65,10 +65,10 @@ func (req *ReleaseRequest) takes(parent *parentage) bool {
 		len(own.AffinityClass) == 0 && ref.class == "" && !ref.malformed()
 }
 
-// takeClass finds the class that a release names in what it takes values from, once. What
-// cannot be read may name one: where strict is set, that is a denial.
-func (r *Reviewer) takeClass(ctx context.Context, req *ReleaseRequest, parent *parentage, strict bool) *denial {
-	if req.taken != nil || !req.takes(parent) {
+// readValuesFrom looks for a class in valuesFrom, once per request. A source that cannot be read
+// might name a class, so it is a denial if strict is set.
+func (r *Reviewer) readValuesFrom(ctx context.Context, req *ReleaseRequest, parent *parentage, strict bool) *denial {
+	if req.taken != nil || !req.usesValuesFrom(parent) {
 		return nil
 	}
 	var references []ValuesReference
@@ -84,10 +84,10 @@ func (r *Reviewer) takeClass(ctx context.Context, req *ReleaseRequest, parent *p
 		}
 		field := fmt.Sprintf("spec.valuesFrom[%d], %s %s/%s", i, from.Kind, req.Namespace, from.Name)
 		if !slices.Contains(r.options.Deliveries.Reads(), from.Kind) {
-			req.skip(from, field)
+			req.noteSkipped(from, field)
 			continue
 		}
-		ref, err := r.take(ctx, req.Namespace, from, field, &left)
+		ref, err := r.readReference(ctx, req.Namespace, from, field, &left)
 		switch {
 		case err != nil && strict:
 			req.taken = nil
@@ -101,11 +101,11 @@ func (r *Reviewer) takeClass(ctx context.Context, req *ReleaseRequest, parent *p
 	return nil
 }
 
-// Taken is the class that a release names in what it takes values from, as it stands there;
-// empty where none is named. What the release names by itself, or is a part of, comes first.
+// Taken returns the class that a release names in valuesFrom. It is empty if none is named there, or
+// if the release names a class itself.
 func (r *Reviewer) Taken(ctx context.Context, req *ReleaseRequest) (string, error) {
-	if d := r.takeClass(ctx, req, &parentage{}, true); d != nil {
-		return "", fmt.Errorf("%s: %w", d.what, d.err)
+	if d := r.readValuesFrom(ctx, req, &parentage{}, true); d != nil {
+		return "", fmt.Errorf("%s: %w", d.problem, d.err)
 	}
 	switch {
 	case req.taken == nil:
@@ -116,8 +116,8 @@ func (r *Reviewer) Taken(ctx context.Context, req *ReleaseRequest) (string, erro
 	return req.taken.class, nil
 }
 
-// take reads the class that one reference names; nil where it names none.
-func (r *Reviewer) take(ctx context.Context, namespace string, from *ValuesReference, field string, left *int) (*classRef, error) {
+// readReference returns the class that one valuesFrom entry names, or nil.
+func (r *Reviewer) readReference(ctx context.Context, namespace string, from *ValuesReference, field string, left *int) (*classRef, error) {
 	text, err := r.options.Values.Values(ctx, namespace, *from)
 	switch {
 	case errors.Is(err, ErrNoValues) && from.Optional:
@@ -127,9 +127,9 @@ func (r *Reviewer) take(ctx context.Context, namespace string, from *ValuesRefer
 	case err != nil:
 		return nil, err
 	}
-	class, there, err := classIn(text, from.TargetPath, left)
+	class, there, err := findClassInValues(text, from.TargetPath, left)
 	if err != nil && from.Kind == secretKind {
-		err = errors.New("it holds no values in YAML") // which the error may quote
+		err = errors.New("it holds no values in YAML") // the original error may quote the Secret
 	}
 	if err != nil || !there {
 		return nil, err
@@ -141,8 +141,8 @@ func (r *Reviewer) take(ctx context.Context, namespace string, from *ValuesRefer
 	return &ref, nil
 }
 
-// skip notes a reference that is not read, and may name a class.
-func (req *ReleaseRequest) skip(from *ValuesReference, field string) {
+// noteSkipped records an entry that is not read but might name a class.
+func (req *ReleaseRequest) noteSkipped(from *ValuesReference, field string) {
 	if from.Name != platformValues {
 		req.skipped = field
 	}
@@ -150,9 +150,9 @@ func (req *ReleaseRequest) skip(from *ValuesReference, field string) {
 
 const secretKind = "Secret"
 
-// classIn is the class that a text of values names, and whether it has the key at all. Its
-// values are taken of those that are left to be read.
-func classIn(text []byte, path string, left *int) (class jsontext.Value, there bool, err error) {
+// findClassInValues returns the class in a values document, and whether the key is present. It
+// subtracts the number of decoded values from *left.
+func findClassInValues(text []byte, path string, left *int) (class jsontext.Value, there bool, err error) {
 	switch {
 	case len(text) > maxValuesText:
 		return nil, false, fmt.Errorf("it has %d bytes, and no more than %d are looked at", len(text), maxValuesText)
@@ -180,18 +180,18 @@ func classIn(text []byte, path string, left *int) (class jsontext.Value, there b
 	return class, there, nil
 }
 
-// valuesUnread answers where a release may name a class in what could not be read.
+// valuesUnread is the verdict when a valuesFrom source that might name a class could not be read.
 func valuesUnread(field string, err error) *denial {
-	d := &denial{reason: ValuesUnreadable, cause: CauseClass, field: "spec.valuesFrom", what: bounded.Shorten(field, longestQuoted*2)}
-	return d.unread(err, "it may name the AffinityClass: "+nameItself, ValuesUnreadable)
+	d := &denial{reason: ValuesUnreadable, cause: CauseClass, field: "spec.valuesFrom", problem: bounded.Shorten(field, maxQuotedLength*2)}
+	return d.unread(err, "it may name the AffinityClass: "+useAnnotationAdvice, ValuesUnreadable)
 }
 
-// nameItself is what any release can do, whatever the schema of its chart refuses.
-const nameItself = "name the class in the annotation " + policy.ClassAnnotation + `, "" for none`
+// useAnnotationAdvice is a fix that works for every chart, whatever its values schema.
+const useAnnotationAdvice = "name the class in the annotation " + policy.ClassAnnotation + `, "" for none`
 
-// unnamed warns of a release that has no class of its own because what may name one is not
-// there, or is not read.
-func (d *derivation) unnamed(title string) []string {
+// missingClassWarnings warns about a release that has no class because valuesFrom was not read, or
+// that has none in a restricted tenant.
+func (d *derivation) missingClassWarnings(title string) []string {
 	req, say := d.req, ""
 	switch {
 	case req.taken != nil && req.taken.unread != "" && d.derived.Awaited():
@@ -199,7 +199,7 @@ func (d *derivation) unnamed(title string) []string {
 	case req.taken != nil && req.taken.unread != "":
 		say = quoted(req.taken.unread) + ", and may name the AffinityClass: until that is known, the release keeps the one that it has, or none"
 	case d.derived.Class == "" && req.skipped != "" && (req.Old == nil || !sameJSON(req.Old.Spec.ValuesFrom, req.Object.Spec.ValuesFrom)):
-		say = quoted(req.skipped) + ", is not read: an AffinityClass that is named there does not count; " + nameItself
+		say = quoted(req.skipped) + ", is not read: an AffinityClass that is named there does not count; " + useAnnotationAdvice
 	case d.derived.Class == "" && d.tenancy.Restricted && !req.Object.remote():
 		say = "it names no AffinityClass, so its Pods have to keep to the tenant's by themselves; name one in " + valuesField
 	default:

@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// kept are the texts of ConfigMaps and Secrets, by kind and name.
+// kept holds the contents of ConfigMaps and Secrets, by kind and name.
 type kept struct {
 	texts map[string]string
 	err   error
@@ -26,7 +26,7 @@ func (k *kept) Values(_ context.Context, _ string, from review.ValuesReference) 
 	return []byte(text), k.err
 }
 
-func TestAClassIsNamedInWhatAReleaseTakesValuesFrom(t *testing.T) {
+func TestRelease_ClassFromValuesFrom(t *testing.T) {
 	texts := map[string]string{
 		"ConfigMap one values.yaml": "affinityClass: dc1\nreplicas: 2", "ConfigMap two values.yaml": "affinityClass: dc2",
 		"ConfigMap plain values.yaml": "replicas: 2", "ConfigMap path class": "dc2", "ConfigMap bad values.yaml": "a: [", "ConfigMap seven values.yaml": "affinityClass: 7",
@@ -82,7 +82,7 @@ func TestAClassIsNamedInWhatAReleaseTakesValuesFrom(t *testing.T) {
 			if tt.code != 503 {
 				return
 			}
-			// What runs already is not held up by it.
+			// An existing release is not blocked by it.
 			again := &review.ReleaseRequest{Namespace: elsewhere, Object: decodeRelease(t, object), Old: decodeRelease(t, object)}
 			if v := reviewer.Release(t.Context(), again); !v.Admits() {
 				t.Errorf("an unrelated edit: %s", v.Message)

@@ -13,94 +13,87 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Reviewer judges requests. It is safe for concurrent use.
+// Reviewer evaluates admission requests. It is safe for concurrent use.
 type Reviewer struct {
 	begin     Begin
 	policies  Policies
 	options   Options
-	previews  chan struct{} // a place for each that is being made
-	previewed sync.Map      // the tenants that have one of these places
+	previews  chan struct{} // one slot per running preview
+	previewed sync.Map      // the tenants that hold a slot
 }
 
-// Options of a Reviewer. A source that is not given is Unread.
+// Options configures a Reviewer. A data source that is left nil is replaced by Unread.
 type Options struct {
-	// Class, when set, governs every Pod, whatever releases it has.
+	// Class, if set, applies to every Pod instead of the classes of its releases.
 	Class string
-	// OwnerKindsRole names the ClusterRole that a message asks to extend when an
-	// owner's kind is forbidden to us.
+	// OwnerKindsRole is the ClusterRole that messages name when the server may not read an owner.
 	OwnerKindsRole string
-	// Referrers is asked when an AffinityClass is to be deleted.
+	// Referrers is used when an AffinityClass is deleted.
 	Referrers Referrers
-	// Subtenants is asked when a Tenant is to be deleted.
+	// Subtenants is used when a Tenant is deleted.
 	Subtenants Subtenants
-	// Releases is asked whom a narrowed Tenant hits.
+	// Releases is used to list the releases that a Tenant change affects.
 	Releases Releases
-	// Deployers is asked when a Pod's owner is unreadable or missing. Without it, deny mode
-	// rejects every such Pod.
+	// Deployers is used when a Pod's owner is unreadable or missing. Without it, deny mode rejects
+	// every such Pod.
 	Deployers Deployers
 	// ExternalApplicationLabels is set when another webhook derives the application labels of
 	// Pods. Exemptions then match those labels as the Pod has them.
 	ExternalApplicationLabels bool
-	// Nodes are those that are known, for whoever writes a class that none belongs to.
+	// Nodes returns the known nodes, to warn about a class that matches none.
 	Nodes func() []*corev1.Node
 	policy.Binary
-	// State is asked of a Pod that requires something of its neighbours, and for
-	// previews; NotAsked where that is not the question.
+	// State is used for required binary affinity and for previews. NotAsked turns both off.
 	State State
-	// Deliveries is how classes reach charts, where a release does not say it.
+	// Deliveries sets how a class is delivered to charts whose release does not specify it.
 	Deliveries delivery.Config
-	// Values is asked for what a release takes values from.
+	// Values reads the sources in spec.valuesFrom.
 	Values ValuesSource
-	// Scheduler is how kube-scheduler is configured, for previews; nil for one without a
-	// configuration.
+	// Scheduler is the kube-scheduler configuration for previews. Nil means the defaults.
 	Scheduler *placement.Scheduler
 }
 
-// New makes a Reviewer over these sources.
+// New returns a Reviewer that reads from the given sources.
 func New(begin Begin, policies Policies, options Options) *Reviewer {
-	options.complete()
-	return &Reviewer{begin: begin, policies: policies, options: options, previews: make(chan struct{}, previewsAtWork)}
+	options.setDefaults()
+	return &Reviewer{begin: begin, policies: policies, options: options, previews: make(chan struct{}, maxConcurrentPreviews)}
 }
 
-// Reads are one review's reads of lineage: Get may answer from memory, the
-// Getter that Live returns reads each object anew, once in the review.
+// Reads fetches owners and releases for one review. Get may use a cache. The Getter from Live reads
+// each object from the API server, once per review.
 type Reads interface {
 	lineage.Getter
 	Live() lineage.Getter
 }
 
-// Begin starts the reads of one review in a namespace.
+// Begin returns the Reads for one review in a namespace.
 type Begin func(namespace string) Reads
 
-// Policies is what is known of classes and tenants. An error of theirs is the API
-// server's, or wraps it.
+// Policies provides classes, exemptions and tenants. Its errors wrap those of the API server.
 type Policies interface {
-	// Current is what is remembered. A namespace that nothing is remembered of is
-	// read first: it may be new, and its tenant's.
+	// Current returns the cached policy. A namespace that is not cached is read first, because it
+	// may be a new tenant namespace.
 	Current(ctx context.Context, namespace string) (*policy.Snapshot, error)
-	// Live is a snapshot of the named classes, of those that the namespace's tenants
-	// allow, and of these tenants alone, read after the call began.
+	// Live returns the named classes, the namespace's tenants and the classes that they allow, read
+	// after the call began.
 	Live(ctx context.Context, namespace string, classes []string) (*policy.Snapshot, error)
 }
 
-// Files begins reviews whose objects all come from one Getter, which has
-// nothing newer to offer.
+// Files returns a Begin that serves both cached and live reads from one Getter.
 func Files(get lineage.Getter) Begin {
-	return func(string) Reads { return static{get} }
+	return func(string) Reads { return fileReads{get} }
 }
 
-type static struct{ lineage.Getter }
+type fileReads struct{ lineage.Getter }
 
-func (s static) Live() lineage.Getter { return s.Getter }
+func (s fileReads) Live() lineage.Getter { return s.Getter }
 
-// Unread is a source of which nothing was read: what rests on it could not be told, and
-// nothing is allowed by it. A Reviewer has it in place of each source that it is not
-// given.
+// Unread is a data source that has no data. Verdicts that depend on it are Unknown.
 type Unread struct{}
 
 var errUnread = errors.New("it was not read")
 
-// Read says that nothing is remembered.
+// Read returns false.
 func (Unread) Read(func(*placement.Snapshot)) bool { return false }
 
 // Live fails.
@@ -118,23 +111,22 @@ func (Unread) Subtenants(context.Context, string, int) ([]string, int, error) {
 	return nil, 0, errUnread
 }
 
-// Releases are none that are known; whoever asks is to say so.
+// Releases returns nothing. Callers must report that no releases were read.
 func (Unread) Releases([]string) []*lineage.Object { return nil }
 
 // Values fails.
 func (Unread) Values(context.Context, string, ValuesReference) ([]byte, error) { return nil, errUnread }
 
-// NotAsked is the State where the question is not put: of manifests, which no cluster
-// belongs to, and of a Pod that exists and had its answer. A Pod passes, whatever it
-// requires of its neighbours, and nothing is previewed.
+// NotAsked is a State that turns off the check of required binary affinity, and previews. It is for
+// manifests without a cluster, and for Pods that were already admitted.
 type NotAsked struct{ Unread }
 
-func (r *Reviewer) asksState() bool {
+func (r *Reviewer) usesState() bool {
 	_, not := r.options.State.(NotAsked)
 	return !not
 }
 
-func (o *Options) complete() {
+func (o *Options) setDefaults() {
 	if o.OwnerKindsRole == "" {
 		o.OwnerKindsRole = "affinity-webhook-owner-kinds"
 	}

@@ -8,9 +8,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// A Reviewer that is given no source of what it is asked about cannot tell, and so
-// admits nothing.
-func TestWhatWasNotReadIsNotAllowed(t *testing.T) {
+// A Reviewer without a needed data source returns Unknown and admits nothing.
+func TestReviewer_MissingSourceIsUnknown(t *testing.T) {
 	w, req := shop()
 	asks(t, req, noBatch)
 	tenant := &review.Tenant{}
@@ -30,7 +29,7 @@ func TestWhatWasNotReadIsNotAllowed(t *testing.T) {
 	}
 }
 
-func TestWhomANarrowedTenantHitsIsNotKnownWithoutReleases(t *testing.T) {
+func TestTenant_NarrowingWithoutReleases(t *testing.T) {
 	w, _ := shop()
 	w.classes = w.classes.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{"dc1", "dc2"}})
 	w.liveClasses = w.classes

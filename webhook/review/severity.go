@@ -9,10 +9,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 )
 
-// Rank is how an object stands to the policy, for who compares two verdicts on it.
+// Rank orders verdicts by severity, so that two verdicts on one object can be compared.
 type Rank int
 
-// The ranks, from the best.
+// The ranks, from least to most severe.
 const (
 	Clean Rank = iota
 	OnlyRecorded
@@ -21,7 +21,7 @@ const (
 	Untold
 )
 
-// RankOf is the rank of a verdict with its message.
+// RankOf returns the rank of a verdict with the given kind and message.
 func RankOf(kind Kind, message string) Rank {
 	switch {
 	case kind == Unknown:
@@ -36,20 +36,20 @@ func RankOf(kind Kind, message string) Rank {
 	return Clean
 }
 
-// Outside says of nodes whether a Pod of the verdict runs there outside all that its tenant may use,
-// or outside its class. The latter nobody can say of a release that changes its class.
+// Outside returns a function that reports whether a node is outside the Pod's class or its tenant's
+// fence. During a class change, only the fence is checked.
 func (v *Verdict) Outside(policies *policy.Snapshot, namespace string) func(*corev1.Node) bool {
-	classless := v.Reason == OwnerForbidden || v.Reason == OwnerUnreadable || v.Reason == ClassAwaited // the fence needs none
+	classless := v.Reason == OwnerForbidden || v.Reason == OwnerUnreadable || v.Reason == ClassAwaited // the fence can be checked without a class
 	tenancy := policies.Tenancy(namespace)
 	if v.Kind == Unknown && (!classless || tenancy.Missing) {
 		return func(*corev1.Node) bool { return false }
 	}
 	var allowed, own []*affinityclass.Class
 	if tenancy.Restricted {
-		allowed = existing(policies, tenancy.Allowed)
+		allowed = existingClasses(policies, tenancy.Allowed)
 	}
 	if v.Reason != ClassChanging {
-		own = existing(policies, v.Facts.Classes)
+		own = existingClasses(policies, v.Facts.Classes)
 	}
 	return func(node *corev1.Node) bool {
 		has := func(class *affinityclass.Class) bool { return class.Has(node) }
@@ -58,8 +58,8 @@ func (v *Verdict) Outside(policies *policy.Snapshot, namespace string) func(*cor
 	}
 }
 
-// existing are the classes of names that there are.
-func existing(policies *policy.Snapshot, names []string) (found []*affinityclass.Class) {
+// existingClasses returns the named classes that exist.
+func existingClasses(policies *policy.Snapshot, names []string) (found []*affinityclass.Class) {
 	for _, name := range names {
 		if class, err := policies.Class(name); err == nil {
 			found = append(found, class)

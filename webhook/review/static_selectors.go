@@ -13,33 +13,33 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// StaticMark is the annotation that a Pod is given when it is created and the server was
-// asked, where an admission policy judges those of which it was not. It opens nothing: a
-// Pod that bears it is not let in before the server has judged it.
+// StaticMark is the annotation that the mutating webhook sets on a new Pod when failStatic is on. An
+// admission policy validates the Pods that lack it. Forging it gains nothing, because a Pod that has
+// it must pass the validating webhook.
 const StaticMark = "affinity.cozystack.io/asked"
 
-// Mark is the patch that says that the server was asked.
+// Mark returns the patch that sets StaticMark.
 func Mark(req *Request) []PatchOp {
-	return patch("annotations", req.Pod.Metadata.Annotations, map[string]string{StaticMark: "true"}, LabelSet{StaticMark})
+	return patchMap("annotations", req.Pod.Metadata.Annotations, map[string]string{StaticMark: "true"}, LabelSet{StaticMark})
 }
 
-// Static is what can be held of the decision by who knows neither whose Pod it is nor what
-// classes there are, such as a ValidatingAdmissionPolicy.
+// Static is the part of the policy that can be enforced with a Pod's nodeSelector alone, for example
+// by a ValidatingAdmissionPolicy.
 type Static struct {
-	// Selectors are, by namespace, the pairs that a Pod's nodeSelector must have: key=value by
-	// commas, and | between those of which one is enough. An empty text asks for nothing.
+	// Selectors holds, by namespace, the nodeSelector that a Pod must have. Pairs are key=value
+	// separated by commas, and alternatives are separated by |. An empty string requires nothing.
 	Selectors map[string]string
-	// Without says of the other namespaces why no nodeSelector is enough.
+	// Without holds, for each other namespace, why no nodeSelector is sufficient.
 	Without map[string]string
-	// Fences are, of those of them that are restricted, the selectors that keep the fence alone:
-	// NoSelector where none does.
+	// Fences holds, for the restricted namespaces in Without, the selectors that satisfy only the
+	// fence, or NoSelector.
 	Fences map[string]string
 }
 
-// Static finds the selectors of governed namespaces, from memory. A Pod without a binary
-// value that bears one of its namespace, whatever else it asks of nodes, keeps the fence and
-// the classes of all the releases that deploy there, but for those of other tenants: the
-// decision itself was asked of each.
+// Static computes the selectors of governed namespaces from cached data, by evaluating a Pod with
+// each candidate selector. A Pod that has one of the selectors and no binary affinity satisfies the
+// fence and the class of every release that deploys into the namespace, except other tenants'
+// releases.
 func (r *Reviewer) Static(ctx context.Context, namespaces []string, releases []*lineage.Object) Static {
 	deployed := map[string][]*lineage.Object{}
 	for _, release := range releases {
@@ -51,10 +51,10 @@ func (r *Reviewer) Static(ctx context.Context, namespaces []string, releases []*
 	}
 	s := Static{map[string]string{}, map[string]string{}, map[string]string{}}
 	for _, namespace := range namespaces {
-		selectors, why := r.selectors(ctx, namespace, deployed[namespace])
+		selectors, why := r.findSelectors(ctx, namespace, deployed[namespace])
 		if why != "" {
 			s.Without[namespace] = why
-			if fence := r.fenceAlone(ctx, namespace); fence != "" {
+			if fence := r.fenceSelectors(ctx, namespace); fence != "" {
 				s.Fences[namespace] = fence
 			}
 			continue
@@ -64,41 +64,41 @@ func (r *Reviewer) Static(ctx context.Context, namespaces []string, releases []*
 	return s
 }
 
-// NoSelector is what no Pod has.
+// NoSelector stands for a selector that no Pod satisfies.
 const NoSelector = "none"
 
-func (r *Reviewer) fenceAlone(ctx context.Context, namespace string) string {
-	selectors, why := r.selectors(ctx, namespace, nil)
+func (r *Reviewer) fenceSelectors(ctx context.Context, namespace string) string {
+	selectors, why := r.findSelectors(ctx, namespace, nil)
 	if why != "" {
 		return NoSelector
 	}
 	return strings.Join(selectors, "|")
 }
 
-func (r *Reviewer) selectors(ctx context.Context, namespace string, releases []*lineage.Object) (selectors []string, why string) {
+func (r *Reviewer) findSelectors(ctx context.Context, namespace string, releases []*lineage.Object) (selectors []string, why string) {
 	policies, err := r.policies.Current(ctx, namespace)
 	if err != nil {
 		return nil, err.Error()
 	}
 	reads, all := r.begin(namespace), map[string]string{}
-	asked := []*podReview{r.find(ctx, podOf(namespace, nil), reads)}
+	asked := []*podReview{r.findClasses(ctx, podOfRelease(namespace, nil), reads)}
 	for _, release := range releases {
 		if ofAnotherTenant(release, namespace, policies) {
 			continue
 		}
-		found := r.find(ctx, podOf(namespace, release), reads)
+		found := r.findClasses(ctx, podOfRelease(namespace, release), reads)
 		for _, class := range found.classes {
-			maps.Copy(all, pairs(policies, class))
+			maps.Copy(all, classSelector(policies, class))
 		}
 		asked = append(asked, found)
 	}
-	if why = refuses(asked, all, policies); why == "" {
+	if why = firstDenial(asked, all, policies); why == "" {
 		return []string{labels.Set(all).String()}, ""
 	}
-	for _, class := range policies.Tenancy(namespace).Allowed { // where no release says which of them
+	for _, class := range policies.Tenancy(namespace).Allowed { // the releases do not determine one allowed class
 		narrower := maps.Clone(all)
-		maps.Copy(narrower, pairs(policies, class))
-		if refuses(asked, narrower, policies) == "" {
+		maps.Copy(narrower, classSelector(policies, class))
+		if firstDenial(asked, narrower, policies) == "" {
 			selectors = append(selectors, labels.Set(narrower).String())
 		}
 	}
@@ -108,17 +108,17 @@ func (r *Reviewer) selectors(ctx context.Context, namespace string, releases []*
 	return nil, why
 }
 
-// ofAnotherTenant says whether a release stands in the namespace of a tenant that has no say
-// in this one: it is not its own, nor above it. That such a release names this namespace as
-// its target closes nothing here. An object here is of it by a label alone, and who writes
-// that could leave it out; the fence and the namespace's own classes are kept all the same.
+// ofAnotherTenant reports whether a release belongs to a tenant that is neither the namespace's nor
+// one of its ancestors. Such a release must not block a namespace by naming it as its target.
+// Ignoring it is safe: objects belong to it only by a label that their author could omit, and the
+// fence and the namespace's own classes still apply.
 func ofAnotherTenant(release *lineage.Object, namespace string, policies *policy.Snapshot) bool {
 	return release.Namespace != namespace && policies.Tenancy(release.Namespace).Tenant &&
 		!slices.Contains(tenantv1.Path(namespace), release.Namespace)
 }
 
-// pairs are those of a class; none of one that cannot hold a Pod, which is refused for that.
-func pairs(policies *policy.Snapshot, class string) map[string]string {
+// classSelector returns the nodeSelector of a class, or nil if the class is missing or invalid.
+func classSelector(policies *policy.Snapshot, class string) map[string]string {
 	found, err := policies.Class(class)
 	if err != nil {
 		return nil
@@ -126,19 +126,20 @@ func pairs(policies *policy.Snapshot, class string) map[string]string {
 	return found.Scheduling().NodeSelector
 }
 
-// refuses is why one of the Pods would be, if it had this nodeSelector; empty for none.
-func refuses(asked []*podReview, selector map[string]string, policies *policy.Snapshot) string {
+// firstDenial returns the message of the first Pod that would be denied with this nodeSelector, or
+// "".
+func firstDenial(asked []*podReview, selector map[string]string, policies *policy.Snapshot) string {
 	for _, found := range asked {
 		found.request.Pod.Spec.NodeSelector = selector
-		if v := found.judge(policies); v.Kind != Allowed && v.Kind != NotGoverned {
+		if v := found.evaluate(policies); v.Kind != Allowed && v.Kind != NotGoverned {
 			return v.Message
 		}
 	}
 	return ""
 }
 
-// podOf is any Pod of a release, or of none.
-func podOf(namespace string, release *lineage.Object) *Request {
+// podOfRelease returns a request for an unconstrained Pod of a release, or of no release.
+func podOfRelease(namespace string, release *lineage.Object) *Request {
 	req := &Request{Namespace: namespace, Mode: policy.Deny}
 	req.Pod.Metadata.Name = "any"
 	if release != nil {

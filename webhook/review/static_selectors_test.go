@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// What is let in without the server rests on every application that may have Pods there.
-func TestSelectorsThatKeepEveryClassOfANamespace(t *testing.T) {
+// A selector must satisfy every application that may have Pods in the namespace.
+func TestStatic_Selectors(t *testing.T) {
 	west, east := class("dc1", "dc1"), class("dc2", "dc2")
 	either := &v1alpha1.AffinityClass{Spec: v1alpha1.AffinityClassSpec{NodeSelectorTerms: []v1alpha1.NodeSelectorTerm{
 		{MatchExpressions: []v1alpha1.NodeSelectorRequirement{{Key: "zone", Operator: "In", Values: []string{"dc1", "dc2"}}}},
@@ -54,9 +54,9 @@ func TestSelectorsThatKeepEveryClassOfANamespace(t *testing.T) {
 	}
 }
 
-// A release names any namespace as its target, and any class: that takes no selector away from
-// a tenant that the release's own has no say in.
-func TestAReleaseOfAnotherTenantTakesNoSelectorAway(t *testing.T) {
+// A release can name any target namespace and any class. That must not remove an unrelated tenant's
+// selector.
+func TestStatic_IgnoresOtherTenant(t *testing.T) {
 	tenants := policy.New(class("dc1", "dc1"), class("dc2", "dc2"), class("dc3", "dc3")).
 		WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{"dc1", "dc2"}}).
 		WithTenant(policy.Tenant{Namespace: "tenant-acme", Name: "lab"}).
@@ -83,8 +83,8 @@ func TestAReleaseOfAnotherTenantTakesNoSelectorAway(t *testing.T) {
 	}
 }
 
-// A tenant can see to it that its applications have no selector in common.
-func TestTheFenceIsLeftWhereNoSelectorKeepsEveryClass(t *testing.T) {
+// A tenant can arrange that its applications have no selector in common.
+func TestStatic_FallsBackToFence(t *testing.T) {
 	for want, allowed := range map[string][]string{"disk=ssd,zone=dc1": {"dc1"}, review.NoSelector: {}, "": nil} {
 		web := release("web", "gone")
 		web.Namespace = "tenant-acme"

@@ -15,24 +15,22 @@ import (
 // Tenant is the object of a TenantRequest.
 type Tenant = tenantv1.Tenant
 
-// TenantRequest is a change of a Tenant: Object alone is a creation, Old alone a
-// deletion.
+// TenantRequest is a change to a Tenant. Old is nil for a create, and Object is nil for a delete.
 type TenantRequest struct {
 	Namespace   string
 	Object, Old *Tenant
 	DryRun      bool
 }
 
-// Subtenants tells which tenants live in a namespace, read live: up to limit of their
-// names, sorted, and how many there are in all.
+// Subtenants lists the Tenants in a namespace with a live read. It returns up to limit sorted names
+// and the total count.
 type Subtenants interface {
 	Subtenants(ctx context.Context, namespace string, limit int) (names []string, total int, err error)
 }
 
-// Tenant judges a change of a Tenant: that it can govern, that it stays within its parent's
-// effective list, and that what it names exists. It is the child that is denied when
-// parent and child contradict each other; a parent may be narrowed, and is told whom
-// that hits.
+// Tenant validates a change to a Tenant: its name must map to a namespace, and its classes must
+// exist and be allowed by its parents. If a parent and a child conflict, the child is denied. A
+// parent may shorten its list, and gets a warning that names who is affected.
 func (r *Reviewer) Tenant(ctx context.Context, req *TenantRequest) Verdict {
 	switch {
 	case req.Object == nil:
@@ -41,40 +39,40 @@ func (r *Reviewer) Tenant(ctx context.Context, req *TenantRequest) Verdict {
 		return req.verdict(Allowed, Unchanged)
 	}
 	v := req.verdict(Allowed, TenantSound)
-	if d := req.placed(); d != nil {
+	if d := req.checkName(); d != nil {
 		return v.deny(d)
 	}
 	before, err := r.policies.Current(ctx, req.Namespace)
 	if err != nil {
 		return v.deny(policyUnread(err))
 	}
-	if req.denied(before) != nil {
-		live, err := r.policies.Live(ctx, req.governs(), req.named())
+	if req.checkClasses(before) != nil {
+		live, err := r.policies.Live(ctx, req.governedNamespace(), req.namedClasses())
 		if err != nil {
 			return v.deny(policyUnread(err))
 		}
-		if d := req.denied(live); d != nil {
+		if d := req.checkClasses(live); d != nil {
 			return v.deny(d)
 		}
 	}
-	v.Warnings = r.narrowed(req, before)
+	v.Warnings = r.narrowingWarnings(req, before)
 	return v
 }
 
-// tenant is the Tenant as policy knows it.
+// tenant converts the object for package policy.
 func (req *TenantRequest) tenant() policy.Tenant {
 	spec := &req.Object.Spec
 	return policy.Tenant{Namespace: req.Namespace, Name: req.Object.Name, Allowed: spec.AllowedAffinityClasses, Default: spec.DefaultAffinityClass}
 }
 
-func (req *TenantRequest) governs() string {
+func (req *TenantRequest) governedNamespace() string {
 	tenant := req.tenant()
 	namespace, _ := tenant.Governs()
 	return namespace
 }
 
-// named lists the classes that the Tenant names.
-func (req *TenantRequest) named() []string {
+// namedClasses returns the allowed classes and the default class.
+func (req *TenantRequest) namedClasses() []string {
 	names := slices.Clone(req.Object.Spec.AllowedAffinityClasses)
 	if name := req.Object.Spec.DefaultAffinityClass; name != "" {
 		names = append(names, name)
@@ -92,16 +90,16 @@ func (req *TenantRequest) keepsLists() bool {
 		slices.Equal(before.AllowedAffinityClasses, after.AllowedAffinityClasses)
 }
 
-// placed wants a name and a namespace by which the Tenant governs. All else of its
-// form the API server has looked at, where the CustomResourceDefinition is ours; where
-// it is not, what of a list is no name is the name of no class.
-func (req *TenantRequest) placed() *denial {
-	if req.governs() != "" {
+// checkName returns a denial if the Tenant's name and namespace map to no tenant namespace. The
+// other fields are validated by our CRD. Where a platform serves Tenants itself, an invalid class
+// name simply matches no class.
+func (req *TenantRequest) checkName() *denial {
+	if req.governedNamespace() != "" {
 		return nil
 	}
 	return &denial{kind: Denied, reason: TenantMalformed, code: http.StatusBadRequest, field: "metadata", cause: CauseClass,
-		what: fmt.Sprintf("no namespace can belong to a Tenant %s in namespace %s", req.Object.Name, req.Namespace),
-		todo: "give it a name without dashes, in the namespace of its parent, such as " + tenantv1.Root}
+		problem: fmt.Sprintf("no namespace can belong to a Tenant %s in namespace %s", req.Object.Name, req.Namespace),
+		fix:     "give it a name without dashes, in the namespace of its parent, such as " + tenantv1.Root}
 }
 
 const (
@@ -109,20 +107,21 @@ const (
 	defaultField = "spec.defaultAffinityClass"
 )
 
-// denied holds the Tenant to what its parents leave it, and to the classes there are.
-func (req *TenantRequest) denied(policies *policy.Snapshot) *denial {
+// checkClasses returns a denial if the Tenant names a class that its parents do not allow or that
+// does not exist.
+func (req *TenantRequest) checkClasses(policies *policy.Snapshot) *denial {
 	tenant := req.tenant()
 	list := tenant.Allowed
 	tenant.Allowed = nil
-	left := policies.WithTenant(tenant).Tenancy(req.governs()) // what the parents leave
+	left := policies.WithTenant(tenant).Tenancy(req.governedNamespace()) // what the parents allow
 	tenant.Allowed = list
-	own := policies.WithTenant(tenant).Tenancy(req.governs())
+	own := policies.WithTenant(tenant).Tenancy(req.governedNamespace())
 	for _, name := range list {
 		ref := &classRef{class: name, field: allowedField}
-		if d := within(ref, left); d != nil {
+		if d := checkAllowedByParents(ref, left); d != nil {
 			return d
 		}
-		if d := req.exists(ref, policies); d != nil {
+		if d := req.checkExists(ref, policies); d != nil {
 			return d
 		}
 	}
@@ -131,20 +130,20 @@ func (req *TenantRequest) denied(policies *policy.Snapshot) *denial {
 	}
 	ref := &classRef{class: tenant.Default, field: defaultField}
 	if list != nil && !slices.Contains(list, tenant.Default) {
-		return outsideOwn(ref, list)
+		return defaultNotListed(ref, list)
 	}
-	if d := within(ref, own); d != nil {
+	if d := checkAllowedByParents(ref, own); d != nil {
 		return d
 	}
-	return req.exists(ref, policies)
+	return req.checkExists(ref, policies)
 }
 
-// exists asks only for what the Tenant did not name before.
-func (req *TenantRequest) exists(ref *classRef, policies *policy.Snapshot) *denial {
+// checkExists checks only the classes that the update adds.
+func (req *TenantRequest) checkExists(ref *classRef, policies *policy.Snapshot) *denial {
 	if old := req.Old; old != nil && (slices.Contains(old.Spec.AllowedAffinityClasses, ref.class) || old.Spec.DefaultAffinityClass == ref.class) {
 		return nil
 	}
-	return exists(ref, policies)
+	return checkClassExists(ref, policies)
 }
 
 func (req *TenantRequest) subject() *Tenant {
@@ -160,27 +159,26 @@ func (req *TenantRequest) verdict(kind Kind, reason Reason) Verdict {
 	}}
 }
 
-// Releases lists the releases of namespaces, as they are remembered.
+// Releases lists the cached HelmReleases of the given namespaces.
 type Releases interface {
 	Releases(namespaces []string) []*lineage.Object
 }
 
-// maxNamed is how many of those that a change hits a message names.
+// maxNamed limits how many affected objects a message names.
 const maxNamed = 5
 
-// narrowed warns of whom a new list hits: tenants below whose own lists or defaults
-// go beyond it, and releases whose class is no longer allowed. The intersection holds
-// at once, for new Pods.
-func (r *Reviewer) narrowed(req *TenantRequest, before *policy.Snapshot) []string {
-	tenant, governs, title := req.tenant(), req.governs(), req.verdict(Allowed, TenantSound).Facts.Subject.title()
+// narrowingWarnings names the child tenants and releases that use a class which the new allow-list
+// removes. The new list applies to new Pods at once.
+func (r *Reviewer) narrowingWarnings(req *TenantRequest, before *policy.Snapshot) []string {
+	tenant, governs, title := req.tenant(), req.governedNamespace(), req.verdict(Allowed, TenantSound).Facts.Subject.title()
 	after := before.WithTenant(tenant)
-	if widens(before.Tenancy(governs), after.Tenancy(governs)) {
+	if allowsAllOf(before.Tenancy(governs), after.Tenancy(governs)) {
 		return nil
 	}
 	var tenants, releases []string
 	for _, namespace := range append(before.Below(governs), governs) {
-		was, is := before.Tenancy(namespace), after.Tenancy(namespace) // once: each has the other found anew
-		if own, ok := before.TenantOf(namespace); ok && namespace != governs && loses(&own, was, is) {
+		was, is := before.Tenancy(namespace), after.Tenancy(namespace) // computed once, because the two snapshots evict each other's cached result
+		if own, ok := before.TenantOf(namespace); ok && namespace != governs && losesClass(&own, was, is) {
 			tenants = append(tenants, own.Namespace+"/"+own.Name)
 		}
 		for _, release := range r.options.Releases.Releases([]string{namespace}) {
@@ -204,16 +202,16 @@ func (r *Reviewer) narrowed(req *TenantRequest, before *policy.Snapshot) []strin
 	return warnings
 }
 
-// widens says whether all that was allowed still is.
-func widens(was, is *policy.Tenancy) bool {
+// allowsAllOf reports whether the new tenancy allows everything that the old one did.
+func allowsAllOf(was, is *policy.Tenancy) bool {
 	if !is.Restricted {
 		return true
 	}
 	return was.Restricted && !slices.ContainsFunc(was.Allowed, func(class string) bool { return !is.Allows(class) })
 }
 
-// loses says whether something that the tenant names itself was allowed and is not.
-func loses(own *policy.Tenant, was, is *policy.Tenancy) bool {
+// losesClass reports whether a class that the tenant names is no longer allowed.
+func losesClass(own *policy.Tenant, was, is *policy.Tenancy) bool {
 	names := own.Allowed
 	if own.Default != "" {
 		names = append(slices.Clone(names), own.Default)
@@ -221,8 +219,8 @@ func loses(own *policy.Tenant, was, is *policy.Tenancy) bool {
 	return slices.ContainsFunc(names, func(class string) bool { return was.Allows(class) && !is.Allows(class) })
 }
 
-// tenantDeletion forbids to orphan children: their path would have a hole, and a lost
-// policy allows nothing.
+// tenantDeletion denies deleting a Tenant that has children. Their chain of parents would have a
+// gap, and a missing Tenant allows no class.
 func (r *Reviewer) tenantDeletion(ctx context.Context, req *TenantRequest) Verdict {
 	v := req.verdict(Allowed, TenantSound)
 	tenant := policy.Tenant{Namespace: req.Namespace, Name: req.Old.Name}
@@ -234,21 +232,21 @@ func (r *Reviewer) tenantDeletion(ctx context.Context, req *TenantRequest) Verdi
 	if err != nil {
 		return v.deny(policyUnread(err))
 	}
-	if governs == req.Namespace { // the root lives in its own namespace
+	if governs == req.Namespace { // the root Tenant is stored in its own namespace
 		names = slices.DeleteFunc(names, func(name string) bool { return name == req.Old.Name })
 		total--
 	}
 	if total <= 0 {
-		v.Warnings = r.leftAlone(req, governs)
+		v.Warnings = r.orphanedReleaseWarnings(req, governs)
 		return v
 	}
 	return v.deny(&denial{kind: Denied, reason: TenantInUse, code: http.StatusForbidden, cause: CauseReferrer,
-		what: "it has tenants below it: " + bounded.JoinTruncated(names, maxNamed, total), todo: "delete them first"})
+		problem: "it has tenants below it: " + bounded.JoinTruncated(names, maxNamed, total), fix: "delete them first"})
 }
 
-// leftAlone warns of releases in the namespace of a Tenant that is deleted: without it no
-// class is allowed there, so no new Pod.
-func (r *Reviewer) leftAlone(req *TenantRequest, governs string) []string {
+// orphanedReleaseWarnings names the releases in the namespace of a deleted Tenant. Without the
+// Tenant no class is allowed there, so their new Pods are denied.
+func (r *Reviewer) orphanedReleaseWarnings(req *TenantRequest, governs string) []string {
 	var names []string
 	for _, release := range r.options.Releases.Releases([]string{governs}) {
 		if !release.Release.Terminating {

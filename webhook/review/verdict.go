@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Kind is the closed set of verdicts.
+// Kind is the outcome of a review.
 type Kind string
 
 // The verdicts. Warned admits the object with a warning: it violates a class that is not enforced,
@@ -25,8 +25,7 @@ const (
 	Unknown     Kind = "Unknown"
 )
 
-// Reason says in one word why a verdict was reached; a closed set, so that it
-// can be a metric's label.
+// Reason identifies why a verdict was reached. The set is fixed, so it can be a metric label.
 type Reason = policy.Reason
 
 // The reasons, with the verdict that each has in deny mode. In warn and audit mode, a Pod is Warned
@@ -36,19 +35,19 @@ const (
 	MirrorPod       Reason = "MirrorPod"       // NotGoverned
 	NoRelease       Reason = "NoRelease"       // NotGoverned
 	NoClass         Reason = "NoClass"         // NotGoverned
-	Unchanged       Reason = "Unchanged"       // NotGoverned: an update of nothing that is judged
+	Unchanged       Reason = "Unchanged"       // NotGoverned: the update changes nothing relevant
 	ContractKept    Reason = "ContractKept"    // Allowed
 	ContractBroken  Reason = "ContractBroken"  // Denied 403, Warned, or Allowed in audit
 	Exempt          Reason = "Exempt"          // Allowed
-	Gated           Reason = "Gated"           // Allowed: judged when the last gate goes
-	ClassChanging   Reason = "ClassChanging"   // Allowed: by a class that the release had until its change is done
-	FenceKept       Reason = "FenceKept"       // Allowed: no class, and inside the tenant's
+	Gated           Reason = "Gated"           // Allowed: evaluated when the last gate is removed
+	ClassChanging   Reason = "ClassChanging"   // Allowed: satisfies the release's previous class during a change
+	FenceKept       Reason = "FenceKept"       // Allowed: has no class, and is inside the fence
 	FenceBroken     Reason = "FenceBroken"     // Denied 403, Warned, or Allowed in audit
 	ClassInvalid    Reason = "ClassInvalid"    // Denied 403
-	ClassNotAllowed Reason = "ClassNotAllowed" // Denied 403: on a release, an application or a Tenant
-	ClassOfParent   Reason = "ClassOfParent"   // Denied 403: a child release that names another
-	ClassDerived    Reason = "ClassDerived"    // Allowed: a release, with what was set on it
-	ClassUnderived  Reason = "ClassUnderived"  // Unknown 503: a release without what had been set on it
+	ClassNotAllowed Reason = "ClassNotAllowed" // Denied 403: a release, an application or a Tenant
+	ClassOfParent   Reason = "ClassOfParent"   // Denied 403: a child release names a different class than its parent
+	ClassDerived    Reason = "ClassDerived"    // Allowed: a release that has its derived fields
+	ClassUnderived  Reason = "ClassUnderived"  // Unknown 503: a release that lacks its derived fields
 	ClassAwaited    Reason = "ClassAwaited"    // Unknown 503: a Pod of a release whose class is not known yet
 	ClassPermitted  Reason = "ClassPermitted"  // Allowed: an application
 	ClassMalformed  Reason = "ClassMalformed"  // Denied 400
@@ -64,78 +63,78 @@ const (
 	OwnerForbidden  Reason = "OwnerForbidden"  // Unknown 403
 	OwnerUnreadable Reason = "OwnerUnreadable" // Unknown 503
 	BinaryMalformed Reason = "BinaryMalformed" // Denied 400
-	BinaryLost      Reason = "BinaryLost"      // Unknown 503: a Pod without the terms of what it requires
-	BinaryChanged   Reason = "BinaryChanged"   // Allowed: an update of a Pod's binary value
-	// The next three answer for what a Pod requires of its neighbours.
+	BinaryLost      Reason = "BinaryLost"      // Unknown 503: a Pod lacks the terms for its binary affinity
+	BinaryChanged   Reason = "BinaryChanged"   // Allowed: an update of a Pod's binary affinity
+	// The next three concern required binary affinity.
 	RequireUnsatisfied   Reason = "RequireUnsatisfied"   // Denied 409
 	NeighboursForbidden  Reason = "NeighboursForbidden"  // Unknown 403
 	NeighboursUnreadable Reason = "NeighboursUnreadable" // Unknown 503
 
-	ValuesUnreadable Reason = "ValuesUnreadable" // Unknown 503, or 403: a release that may name its class there
+	ValuesUnreadable Reason = "ValuesUnreadable" // Unknown 503 or 403: valuesFrom might name a class
 
 	ClassForbidden  Reason = "ClassForbidden"  // Unknown 403
 	ClassUnreadable Reason = "ClassUnreadable" // Unknown 503
 )
 
-// Verdict is the answer to a Request.
+// Verdict is the result of a review.
 type Verdict struct {
 	Kind   Kind
 	Reason Reason
-	// Code is the HTTP code of a denial, for Warned the one that a denial would
-	// have had; 0 when the Pod is allowed.
+	// Code is the HTTP status code of a denial. For Warned, it is the code that the denial would
+	// have had. It is 0 for Allowed.
 	Code       int32
-	Message    string // what is wrong and what to do, when anything is
+	Message    string // the problem and its fix; empty if there is none
 	Causes     []metav1.StatusCause
 	Violations []affinityclass.Violation
-	// Warnings for the user who sent the request, within the API server's bounds.
+	// Warnings are for the user who sent the request, and fit the API server's limits.
 	Warnings []string
-	// Repeated is how many of the Warnings, the last, say Message or Violations again.
+	// Repeated is the number of trailing Warnings that repeat Message or Violations.
 	Repeated int
 	Facts    Facts
 }
 
-// Facts are what the verdict rests on, for logs, metrics, audit and Events.
+// Facts holds what a verdict is based on, for logs, metrics, audit annotations and Events.
 type Facts struct {
 	Subject Subject
-	Classes []string // several when several releases were reached
-	Action  string   // what a broken contract means here: the class's action and the namespace's mode
-	Exempt  string   // the exemption that let the Pod pass, and its reason
-	// Release is the release accepted as the Pod's; nil when there is none.
+	Classes []string // more than one if the Pod belongs to several releases
+	Action  string   // the milder of the class's action and the namespace's mode
+	Exempt  string   // name and reason of the exemption that admitted the Pod
+	// Release is the Pod's release, or nil.
 	Release *lineage.Object
-	// Top is the last owner below the chain's first release, which people look at
-	// when Pods are missing. Top and Chain are filled in only where something is wrong.
+	// Top is the top-level owner below the first release, where users look when Pods are missing.
+	// Top and Chain are set only if the verdict has a Message.
 	Top   *Owner
 	Chain string
-	// Labels are the Pod's labels as an exemption's podSelector sees them. Like Top and Chain,
-	// they are set only if something is wrong.
+	// Labels are the Pod's labels as an exemption's podSelector sees them. They are set together
+	// with Top and Chain.
 	Labels map[string]string
-	// Weighted is set where a value with weights was accepted.
+	// Weighted is set if a deprecated binary-affinity value with weights was accepted.
 	Weighted *Weighted
 	Hops     int
 	DryRun   bool
-	// Tolerated is why a Pod that was let in with a warning would have been denied for
-	// what it requires of its neighbours; empty for all others.
+	// Tolerated is the reason for which required binary affinity would have denied the Pod, if it
+	// was admitted with a warning instead.
 	Tolerated Reason
-	// Err is the cause of an Unknown, or of one that was tolerated, for the log alone: it may name what a tenant
-	// must not learn.
+	// Err is the failed read behind an Unknown or Warned verdict. It is for the log only, because it
+	// may contain details that a tenant must not see.
 	Err error
 }
 
-// Class is the class for people: names joined by commas.
+// Class returns the class names, joined by commas.
 func (f *Facts) Class() string { return strings.Join(f.Classes, ",") }
 
-// Owner is an object that an owner reference named and that was found under it.
+// Owner is an object that was reached through an owner reference.
 type Owner struct {
-	APIVersion string // as the reference has it
+	APIVersion string // from the owner reference
 	Object     *lineage.Object
 }
 
-// Subject is the judged object as it is shown to people.
+// Subject identifies the reviewed object.
 type Subject struct {
 	Kind, Namespace, Name string
 }
 
-// title is the object in a message.
+// title formats the subject for a message.
 func (s Subject) title() string {
 	if s.Namespace == "" {
 		return s.Kind + " " + s.Name
@@ -143,16 +142,16 @@ func (s Subject) title() string {
 	return s.Kind + " " + s.Namespace + "/" + s.Name
 }
 
-// Admits says whether the request may pass.
+// Admits reports whether the request is admitted.
 func (v *Verdict) Admits() bool { return v.Kind != Denied && v.Kind != Unknown }
 
-// Wrong says whether something is to be told: a denial, or a contract that is
-// broken and tolerated.
+// Wrong reports whether the verdict has a problem to report: a denial, or a violation that was
+// tolerated.
 func (v *Verdict) Wrong() bool { return v.Message != "" }
 
-// Told is the message for who hears of it afterwards, as by an Event: it begins with what
-// became of the request, unless that was refused.
-func (v *Verdict) Told() string {
+// EventMessage returns the message for an Event. If the request was admitted, the message starts by
+// saying so.
+func (v *Verdict) EventMessage() string {
 	switch {
 	case v.Kind == Warned:
 		return "let in with a warning: " + v.Message
@@ -164,7 +163,7 @@ func (v *Verdict) Told() string {
 	return v.Message
 }
 
-// StatusReason is the API machinery's reason for the verdict's code.
+// StatusReason returns the Kubernetes status reason for the verdict's code.
 func (v *Verdict) StatusReason() metav1.StatusReason {
 	switch v.Code {
 	case http.StatusBadRequest:

@@ -9,25 +9,24 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// The bounds of warnings: the API server cuts longer ones, and drops all when
-// they are too many.
+// Limits on warnings. The API server truncates longer ones, and drops them if there are too many.
 const (
 	maxWarnings      = 8
 	maxWarningLength = 256 // bytes
 )
 
-// soften turns the denial of a broken contract into what the class and the
-// namespace make of it. A Pod with scheduling gates may still be completed: it is
-// judged when the last one goes, and only warned about until then.
-func (p *podReview) soften(denial Verdict) Verdict {
+// applyAction relaxes a denial according to the effective action. A Pod with scheduling gates only
+// gets a warning, because its constraints can still change. It is evaluated again when the last gate
+// is removed.
+func (p *podReview) applyAction(denial Verdict) Verdict {
 	switch {
 	case p.action == v1alpha1.Audit:
 		denial.Kind, denial.Code = Allowed, 0
 	case p.action == v1alpha1.Warn:
 		denial.Kind = Warned
-		p.repeat(&denial)
+		p.setWarnings(&denial)
 	case p.request.gated():
-		p.repeat(&denial)
+		p.setWarnings(&denial)
 		denial.Kind, denial.Code, denial.Reason = Allowed, 0, Gated
 	}
 	return denial
@@ -59,23 +58,23 @@ func (v Verdict) admitWithWarning(explanation string) Verdict {
 	return v
 }
 
-// repeat has the warnings say what is wrong.
-func (p *podReview) repeat(v *Verdict) {
-	v.Warnings = p.warnings(v)
+// setWarnings sets the verdict's warnings from its violations.
+func (p *podReview) setWarnings(v *Verdict) {
+	v.Warnings = p.violationWarnings(v)
 	if v.Repeated = len(v.Warnings); p.unexempt != nil && len(v.Violations) > 0 {
-		v.Repeated-- // the first is about who creates the Pod
+		v.Repeated-- // the first warning is about the exemption
 	}
 }
 
-// warnings says each violation in a warning of its own, since a whole message
-// may be longer than one can be.
-func (p *podReview) warnings(v *Verdict) []string {
+// violationWarnings returns one warning per violation, because the whole message may be too long for
+// one.
+func (p *podReview) violationWarnings(v *Verdict) []string {
 	if len(v.Violations) == 0 {
 		return []string{clip(v.Message)}
 	}
 	warnings := make([]string, 0, len(v.Violations)+1)
 	if p.unexempt != nil {
-		warnings = append(warnings, clip(p.title()+": "+p.unexemptText()))
+		warnings = append(warnings, clip(p.title()+": "+p.gatedExemptionWarning()))
 	}
 	for _, violation := range v.Violations {
 		said := violationText(violation)
@@ -84,12 +83,12 @@ func (p *podReview) warnings(v *Verdict) []string {
 		}
 		warnings = append(warnings, clip(p.title()+": "+said))
 	}
-	room := maxWarnings - len(p.notes())
+	room := maxWarnings - len(p.notices())
 	if more := len(warnings) - room; more > 0 {
 		warnings = append(warnings[:room-1], fmt.Sprintf("and %d more", more+1))
 	}
 	return warnings
 }
 
-// clip shortens a text to what a warning may hold.
+// clip truncates text to the maximum length of a warning.
 func clip(warning string) string { return bounded.Shorten(warning, maxWarningLength) }

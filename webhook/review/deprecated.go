@@ -1,0 +1,16 @@
+package review
+
+// Legible returns the annotations that can affect a verdict.
+//
+// Deprecated: Use RelevantAnnotations.
+func Legible(all map[string]string) map[string]string { return RelevantAnnotations(all) }
+
+// Overheard wraps begin so that each read is added to the review's recording.
+//
+// Deprecated: Use RecordReads.
+func Overheard(begin Begin) Begin { return RecordReads(begin) }
+
+// Told returns the message for an Event.
+//
+// Deprecated: Use EventMessage.
+func (v *Verdict) Told() string { return v.EventMessage() }
