@@ -12,12 +12,12 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
-	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 )
 
-// The size of a large input: what a cluster's worth of rendered charts comes to.
+// The size of a large input, roughly all rendered charts of one cluster.
 const (
 	manifests     = 5000
 	manifestBytes = 8 << 10
@@ -26,9 +26,9 @@ const (
 
 const class = "apiVersion: cozystack.io/v1alpha1\nkind: AffinityClass\nmetadata:\n  name: dc1\nspec:\n  nodeSelector:\n    topology.kubernetes.io/zone: dc1\n"
 
-// large writes the manifests as one stream, and the class they are held to after
-// them: what stands last counts for what stands first.
-func large(n int) []byte {
+// largeInput returns n manifests as one stream. The class that governs them comes last, to show that
+// order does not matter.
+func largeInput(n int) []byte {
 	random := rand.New(rand.NewPCG(seed, 0))
 	var b bytes.Buffer
 	for i := range n {
@@ -65,11 +65,11 @@ func deployment(b *bytes.Buffer, random *rand.Rand, i int) {
 	}
 }
 
-func judge(tb testing.TB, paths []string) *check.Report {
+func checkFiles(tb testing.TB, paths []string) *check.Report {
 	tb.Helper()
 	kinds := check.NewKinds(workload.Operators(), false)
-	work := feed.Work[check.Item]{Reduce: kinds.Item, Number: (*check.Item).Number}
-	items, err := feed.Parallel(feed.Source{Namespace: "default"}, paths, work)
+	work := files.Work[check.Item]{Reduce: kinds.Item, Number: (*check.Item).Number}
+	items, err := files.Parallel(files.Source{Namespace: "default"}, paths, work)
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -80,24 +80,23 @@ func judge(tb testing.TB, paths []string) *check.Report {
 	return report
 }
 
-// BenchmarkCheck is a check of 5,000 manifests of 8 KiB, from the file to the report.
-// The bytes a second divided by GOMAXPROCS are the figure of docs/measurements.md.
+// BenchmarkCheck checks 5,000 manifests of 8 KiB, from the file to the report.
 func BenchmarkCheck(b *testing.B) {
-	text := large(manifests)
+	text := largeInput(manifests)
 	file := filepath.Join(b.TempDir(), "large.yaml")
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		b.Fatal(err)
 	}
 	b.SetBytes(int64(len(text)))
 	for b.Loop() {
-		judge(b, []string{file})
+		checkFiles(b, []string{file})
 	}
 	b.ReportMetric(float64(len(text))/b.Elapsed().Seconds()*float64(b.N)/1e6/float64(runtime.GOMAXPROCS(0)), "MB/s/core")
 }
 
-// BenchmarkYAML is what the YAML library alone takes for the same text.
+// BenchmarkYAML measures parsing alone, on the same kind of input.
 func BenchmarkYAML(b *testing.B) {
-	text := large(200)
+	text := largeInput(200)
 	b.SetBytes(int64(len(text)))
 	for b.Loop() {
 		if _, err := manifest.Read("large.yaml", bytes.NewReader(text)); err != nil {
@@ -106,40 +105,39 @@ func BenchmarkYAML(b *testing.B) {
 	}
 }
 
-// TestALargeInputIsHeldInLittleMemory writes 40 MB through the check while watching
-// what is live: the text must not be held as a whole.
-func TestALargeInputIsHeldInLittleMemory(t *testing.T) {
+// Items must not retain the text of their documents.
+func TestItem_DropsDocumentText(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "large.yaml")
-	if err := os.WriteFile(file, large(200), 0o600); err != nil {
+	if err := os.WriteFile(file, largeInput(200), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	before := live()
+	before := liveHeap()
 	kinds := check.NewKinds(workload.Operators(), false)
-	items, err := feed.Parallel(feed.Source{Namespace: "default"}, []string{file},
-		feed.Work[check.Item]{Reduce: kinds.Item, Number: (*check.Item).Number})
+	items, err := files.Parallel(files.Source{Namespace: "default"}, []string{file},
+		files.Work[check.Item]{Reduce: kinds.Item, Number: (*check.Item).Number})
 	if err != nil {
 		t.Fatal(err)
 	}
-	held := live() - before
+	held := liveHeap() - before
 	runtime.KeepAlive(items)
 	if perItem := held / uint64(len(items)); perItem > manifestBytes/2 {
 		t.Errorf("%d bytes are held for each manifest of %d", perItem, manifestBytes)
 	}
 }
 
-func live() uint64 {
+func liveHeap() uint64 {
 	runtime.GC()
 	var stats runtime.MemStats
 	runtime.ReadMemStats(&stats)
 	return stats.HeapAlloc
 }
 
-func TestResultsKeepTheOrderOfTheFile(t *testing.T) {
+func TestRun_KeepsFileOrder(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "large.yaml")
-	if err := os.WriteFile(file, large(100), 0o600); err != nil {
+	if err := os.WriteFile(file, largeInput(100), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	report := judge(t, []string{file})
+	report := checkFiles(t, []string{file})
 	last := 0
 	for _, result := range report.Results {
 		if result.Source.Document <= last {
@@ -155,15 +153,15 @@ func TestResultsKeepTheOrderOfTheFile(t *testing.T) {
 	}
 }
 
-func TestAnErrorSaysWhereAmongManyItStands(t *testing.T) {
-	text := string(large(40)) + "---\na: b\n  c: d\n---\n" + string(large(40))
+func TestParallel_ErrorPosition(t *testing.T) {
+	text := string(largeInput(40)) + "---\na: b\n  c: d\n---\n" + string(largeInput(40))
 	line := strings.Count(text[:strings.Index(text, "a: b")], "\n") + 2
 	file := filepath.Join(t.TempDir(), "broken.yaml")
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	kinds := check.NewKinds(workload.Operators(), false)
-	_, err := feed.Parallel(feed.Source{}, []string{file}, feed.Work[check.Item]{Reduce: kinds.Item, Number: (*check.Item).Number})
+	_, err := files.Parallel(files.Source{}, []string{file}, files.Work[check.Item]{Reduce: kinds.Item, Number: (*check.Item).Number})
 	if want := fmt.Sprintf("%s: document 42, line %d: ", file, line); err == nil || !strings.HasPrefix(err.Error(), want) {
 		t.Errorf("got %v, want %s", err, want)
 	}

@@ -17,24 +17,24 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/suggest"
 )
 
-// further are the kinds of Kubernetes that its client has no types for, and ours.
-var further = []schema.GroupKind{
+// extraBuiltInKinds are the Kubernetes kinds that client-go has no types for, and this project's own.
+var extraBuiltInKinds = []schema.GroupKind{
 	{Group: "apiextensions.k8s.io", Kind: "CustomResourceDefinition"},
 	{Group: "apiregistration.k8s.io", Kind: "APIService"},
 	state.AffinityClass, state.AffinityExemption,
 }
 
-// gone is the group that Kubernetes has types for and serves no more, since 1.22.
-const gone = "extensions"
+// removedGroup still has types in client-go, but has not been served since Kubernetes 1.22.
+const removedGroup = "extensions"
 
-// isBuiltIn says whether a kind is one of Kubernetes itself, whose workloads are all known,
-// or ours.
+// isBuiltIn reports whether a kind belongs to Kubernetes or to this project. For these it is known
+// whether they create Pods.
 func isBuiltIn(kind schema.GroupKind) bool {
-	return slices.Contains(further, kind) || kind.Group != gone && typed()[kind]
+	return slices.Contains(extraBuiltInKinds, kind) || kind.Group != removedGroup && clientKinds()[kind]
 }
 
-// typed are the kinds that the client has types for. Its scheme looks through all at each question.
-var typed = sync.OnceValue(func() map[schema.GroupKind]bool {
+// clientKinds caches the kinds in client-go's scheme, whose own lookup is a linear scan.
+var clientKinds = sync.OnceValue(func() map[schema.GroupKind]bool {
 	kinds := map[schema.GroupKind]bool{}
 	for kind := range scheme.Scheme.AllKnownTypes() {
 		kinds[kind.GroupKind()] = true
@@ -42,16 +42,16 @@ var typed = sync.OnceValue(func() map[schema.GroupKind]bool {
 	return kinds
 })
 
-// ofKubernetes says whether all kinds of the group are known.
-func ofKubernetes(group string) bool {
-	return scheme.Scheme.IsGroupRegistered(group) || slices.ContainsFunc(further, func(k schema.GroupKind) bool { return k.Group == group })
+// isBuiltInGroup reports whether all kinds of the API group are known.
+func isBuiltInGroup(group string) bool {
+	return scheme.Scheme.IsGroupRegistered(group) || slices.ContainsFunc(extraBuiltInKinds, func(k schema.GroupKind) bool { return k.Group == group })
 }
 
-// misnamed says that there is no such kind, and which was probably meant.
-func misnamed(document *manifest.Document) string {
+// unknownKindMessage reports that a built-in API group has no such kind, and suggests a similar one.
+func unknownKindMessage(document *manifest.Document) string {
 	kind := document.Object.GroupKind
 	text := fmt.Sprintf("Kubernetes has no kind %s in %s", kind.Kind, document.APIVersion)
-	known := builtIn(kind.Group)
+	known := builtInKinds(kind.Group)
 	var names []string
 	for _, k := range known {
 		names = append(names, k.Kind)
@@ -63,12 +63,12 @@ func misnamed(document *manifest.Document) string {
 	return fmt.Sprintf("%s; did you mean %s of %s?", text, names[at], known[at].GroupVersion())
 }
 
-// builtIn are the kinds that Kubernetes' client has types of objects for: those of the group
-// first, and the newest version of each before the others.
-func builtIn(group string) []schema.GroupVersionKind {
+// builtInKinds returns client-go's object kinds. The given group comes first, and newer versions come
+// before older ones.
+func builtInKinds(group string) []schema.GroupVersionKind {
 	var kinds []schema.GroupVersionKind
 	for kind, of := range scheme.Scheme.AllKnownTypes() {
-		if _, isObject := reflect.New(of).Interface().(metav1.Object); isObject && kind.Group != gone {
+		if _, isObject := reflect.New(of).Interface().(metav1.Object); isObject && kind.Group != removedGroup {
 			kinds = append(kinds, kind)
 		}
 	}

@@ -1,9 +1,8 @@
-// Package check takes the production decision, by package webhook/audit, on a set of manifests,
-// as if each were created now.
+// Package check evaluates a set of manifests as the admission server would if each object were
+// created now, and writes the results as text, JUnit XML, SARIF or GitHub annotations.
 //
-// It decides nothing by itself. Documents are reduced to requests, so that the text of many
-// need not be held at once, and verdicts become reports: for people, for programs and for
-// pipelines.
+// The verdicts come from webhook/audit. Each document is first reduced to an [Item], so that the
+// full text of a large input is never in memory.
 package check
 
 import (
@@ -16,97 +15,96 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Input is what a check works on. All of it counts before anything is judged: a
-// class or a release may stand below what it governs.
+// Input is the input of a check. All of it is loaded before anything is evaluated, so a class or a
+// release may appear after the objects that it governs.
 type Input struct {
-	Items   []Item              // judged, in this order
-	Context []manifest.Document // known, never judged, never listed
+	Items   []Item              // objects to evaluate, in report order
+	Context []manifest.Document // objects that inform the verdicts but are not evaluated
 	Kinds   *Kinds
 	Class   string        // when set, it governs every Pod
 	Rules   state.Options // how namespaces and Tenants are read
-	Creator string        // who creates the Pods; empty: not known
+	Creator string        // the user who creates the Pods; empty if unknown
 	Now     time.Time     // for exemptions that expire
-	Strict  bool          // misspelt fields are errors
+	Strict  bool          // misspelled fields are errors
 	// Deliveries is the server's configuration of how classes reach charts.
 	Deliveries delivery.Config
 }
 
-// Run judges the input. An error says that the question was bad: an object that
-// cannot be read, with its file, number and line.
+// Run evaluates the input. An error means invalid input, and gives the position of the object.
 func Run(ctx context.Context, in Input) (*Report, error) {
-	known := in.known()
-	c, files, err := in.checker(ctx, known)
+	known := in.allDocuments()
+	c, loader, err := in.newChecker(ctx, known)
 	if err != nil {
 		return nil, err
 	}
 	for i := range in.Items {
 		in.Items[i].document = known[len(in.Context)+i]
 	}
-	results, err := parallel(ctx, in.Items, c.judge)
+	results, err := evaluateAll(ctx, in.Items, c.evaluate)
 	if err != nil {
 		return nil, err
 	}
 	report := newReport(results)
 	for i := range in.Items {
-		files.Findings = append(files.Findings, in.Items[i].findings...)
+		loader.Findings = append(loader.Findings, in.Items[i].findings...)
 	}
-	report.warn(files.Findings)
+	report.addWarnings(loader.Findings)
 	return report, nil
 }
 
-func (r *Report) warn(findings []feed.Located) {
+func (r *Report) addWarnings(findings []files.LocatedFinding) {
 	for i := range findings {
 		r.Warnings = append(r.Warnings, findings[i].String())
 	}
 }
 
-// checker knows the documents, and has completed the releases among them.
-func (in *Input) checker(ctx context.Context, known []manifest.Document) (*checker, *feed.Files, error) {
-	read, files, err := in.state(known)
+// newChecker loads the documents and applies the admission mutations to the releases among them.
+func (in *Input) newChecker(ctx context.Context, known []manifest.Document) (*checker, *files.Loader, error) {
+	read, loader, err := in.loadState(known)
 	if err != nil {
 		return nil, nil, err
 	}
 	options := audit.Options{Creator: in.Creator, Now: in.Now}
 	options.Class, options.Releases, options.State, options.Deliveries = in.Class, read.Releases(), review.NotAsked{}, in.Deliveries
-	options.Values = given(known)
-	if read.Held(state.Node)+read.Held(state.Pod) > 0 { // of a cluster
-		files.Lacking(state.Node, state.Pod)
+	options.Values = valuesSources(known)
+	if read.Held(state.Node)+read.Held(state.Pod) > 0 { // the input looks like a cluster snapshot
+		loader.Lacking(state.Node, state.Pod)
 		options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
 	}
 	meet := audit.LackTenants(read)
 	c := &checker{audit.NewDecision(read, review.Files(manifest.NewIndex(known...)), &in.Kinds.Kinds, options), read, in.Kinds, meet}
-	if in.Class != "" { // whatever Tenants allow
+	if in.Class != "" { // --class overrides Tenant restrictions
 		c.Decision = c.WithoutTenants()
 	}
-	return c, files, c.complete(ctx, known)
+	return c, loader, c.mutateReleases(ctx, known)
 }
 
-// state is what the documents say of classes, exemptions, Tenants, namespaces, releases
-// and nodes.
-func (in *Input) state(known []manifest.Document) (*state.State, *feed.Files, error) {
+// loadState builds a State from the classes, exemptions, Tenants, namespaces, releases and nodes
+// among the documents.
+func (in *Input) loadState(known []manifest.Document) (*state.State, *files.Loader, error) {
 	in.Rules.Whole, in.Rules.Tentative = []schema.GroupKind{state.Namespace}, true
 	read := state.New(in.Rules)
-	files := feed.NewFiles(read)
-	files.Strict = in.Strict
+	loader := files.NewLoader(read)
+	loader.Strict = in.Strict
 	for i := range known {
 		document := &known[i]
 		if document.JSON == nil {
 			continue
 		}
-		if err := files.Add(document); err != nil {
+		if err := loader.Add(document); err != nil {
 			return nil, nil, err
 		}
 	}
-	return read, files, nil
+	return read, loader, nil
 }
 
-// known are all documents, the context first.
-func (in *Input) known() []manifest.Document {
+// allDocuments returns the context documents followed by those of the items.
+func (in *Input) allDocuments() []manifest.Document {
 	known := slices.Clone(in.Context)
 	for i := range in.Items {
 		known = append(known, in.Items[i].document)
@@ -114,27 +112,27 @@ func (in *Input) known() []manifest.Document {
 	return known
 }
 
-// checker judges items. It may be used by many goroutines at once: all that it
-// knows is complete before the first is judged.
+// checker evaluates items. It is safe for concurrent use, because all documents are loaded before
+// the first evaluation.
 type checker struct {
 	*audit.Decision
-	state *state.State
-	kinds *Kinds
-	meet  func(namespace string) // before anything of it is judged
+	state         *state.State
+	kinds         *Kinds
+	noteNamespace func(namespace string) // marks the namespace's Tenants as unread if the input lacks them; call before evaluating
 }
 
-func (c *checker) judge(ctx context.Context, item *Item) ([]Result, error) {
-	c.meet(item.document.Object.Namespace)
-	verdict, ok, err := c.ofAdmission(ctx, &item.document)
+func (c *checker) evaluate(ctx context.Context, item *Item) ([]Result, error) {
+	c.noteNamespace(item.document.Object.Namespace)
+	verdict, ok, err := c.evaluateResource(ctx, &item.document)
 	switch {
 	case err != nil:
 		return nil, err
-	case item.elsewhere != "" && (!ok || verdict.Admits()):
-		return []Result{item.notChecked("", item.elsewhere)}, nil
+	case item.uncheckedReason != "" && (!ok || verdict.Admits()):
+		return []Result{item.notChecked("", item.uncheckedReason)}, nil
 	case ok:
 		return []Result{item.result(nil, verdict)}, nil
-	case item.unchecked != "":
-		return []Result{item.notChecked(item.unchecked, item.looksLikeAPod())}, nil
+	case item.podField != "":
+		return []Result{item.notChecked(item.podField, item.unknownWorkloadMessage())}, nil
 	}
 	var results []Result
 	for _, request := range item.requests {
@@ -144,6 +142,6 @@ func (c *checker) judge(ctx context.Context, item *Item) ([]Result, error) {
 	return results, nil
 }
 
-func at(document *manifest.Document, err error) error {
+func errorAt(document *manifest.Document, err error) error {
 	return &manifest.Error{File: document.File, Index: document.Index, Line: document.Line, Err: err}
 }

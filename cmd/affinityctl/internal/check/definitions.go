@@ -7,8 +7,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 )
 
-// Define has kinds that nothing is known of read by their CustomResourceDefinitions, if
-// they are among the documents.
+// Define infers a table entry from each CustomResourceDefinition among the documents, unless the table
+// already has its kind.
 func (k *Kinds) Define(documents []manifest.Document) error {
 	for i := range documents {
 		if documents[i].Object.GroupKind != (schema.GroupKind{Group: "apiextensions.k8s.io", Kind: "CustomResourceDefinition"}) {
@@ -16,7 +16,7 @@ func (k *Kinds) Define(documents []manifest.Document) error {
 		}
 		entry, err := workload.OfDefinition(documents[i].JSON)
 		if err != nil {
-			return at(&documents[i], err)
+			return errorAt(&documents[i], err)
 		}
 		if !k.Custom.Has(schema.GroupKind{Group: entry.Group, Kind: entry.Kind}) {
 			k.Custom = k.Custom.With(entry)

@@ -8,35 +8,34 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// remark is one thing to be told of a result: a violation or, when it has none,
-// the result itself.
-type remark struct {
+// finding is one entry in a CI report: a violation, or a result that has no violations.
+type finding struct {
 	result *Result
 	field  string
 	text   string
 }
 
-// remarks of a result, one for each violation; none when there is nothing to tell.
-func remarks(r *Result) []remark {
+// findingsOf returns one finding for each violation of a result, or none if it needs no attention.
+func findingsOf(r *Result) []finding {
 	if r.Verdict == review.Allowed && r.Reason != review.Gated || r.Verdict == review.NotGoverned {
 		return nil
 	}
 	if len(r.Violations) == 0 {
-		return []remark{{result: r, field: r.Path, text: r.Message}}
+		return []finding{{result: r, field: r.Path, text: r.Message}}
 	}
-	var found []remark
+	var found []finding
 	for _, violation := range r.Violations {
-		found = append(found, remark{result: r, field: violation.Field, text: told(r, violation)})
+		found = append(found, finding{result: r, field: violation.Field, text: violationMessage(r, violation)})
 	}
 	return found
 }
 
-// passes says that it is let in: what is remarked of it is a warning.
-func (r *Result) passes() bool { return r.Verdict != review.Denied && r.Verdict != review.Unknown }
+// isAdmitted reports whether the object would be admitted, in which case its findings are warnings.
+func (r *Result) isAdmitted() bool { return r.Verdict != review.Denied && r.Verdict != review.Unknown }
 
-// told is what is wrong, and what mends it.
-func told(r *Result, violation affinityclass.Violation) string {
-	text := title(r) + ": " + violation.Message
+// violationMessage describes a violation and how to fix it.
+func violationMessage(r *Result, violation affinityclass.Violation) string {
+	text := objectTitle(r) + ": " + violation.Message
 	if r.Class != "" {
 		text += " by AffinityClass " + r.Class
 	}
@@ -47,7 +46,7 @@ func told(r *Result, violation affinityclass.Violation) string {
 	return text
 }
 
-func title(r *Result) string {
+func objectTitle(r *Result) string {
 	name := r.Object.Name
 	if r.Object.Namespace != "" {
 		name = r.Object.Namespace + "/" + name
@@ -55,8 +54,8 @@ func title(r *Result) string {
 	return r.Object.Kind + " " + name
 }
 
-// rule is what a remark is about: the reason and the field of the Pod.
-func (f *remark) rule() string {
+// ruleID identifies the type of a finding by its reason and the Pod field.
+func (f *finding) ruleID() string {
 	field := ""
 	for _, known := range []string{"nodeSelector", "nodeAffinity"} {
 		if strings.Contains(f.field, known) {

@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-func TestRemarksBecomeWorkflowCommands(t *testing.T) {
+func TestGitHub_WritesAnnotations(t *testing.T) {
 	pod := audit.Object{Kind: "Pod", Namespace: "shop", Name: "web"}
 	result := func(verdict review.Kind, source check.Source, violations ...affinityclass.Violation) check.Result {
 		return check.Result{Object: pod, Verdict: verdict, Reason: review.ContractBroken, Message: "50%\nof it", Source: source, Violations: violations}

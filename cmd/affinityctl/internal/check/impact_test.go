@@ -22,39 +22,41 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// What is foretold of a random change in a random cluster is held to what the decision says of
-// each Pod, workload and release before it, and after it, by States that know nothing of
-// foretelling.
-func TestWhatIsForetoldIsWhatTheDecisionSaysThen(t *testing.T) {
-	seed, changes, told := draws.Seed(t), draws.Size(200, 5000), map[string]int{}
-	dice := rand.New(rand.NewPCG(seed, 0))
+// The predicted impact of a random change to a random cluster must equal the difference between
+// independent evaluations of every Pod, workload and release before and after the change.
+func TestChanges_PredictionMatchesEvaluation(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: evaluates 200 random clusters")
+	}
+	seed, changes, seen := draws.Seed(t), draws.Size(200, 5000), map[string]int{}
+	rng := rand.New(rand.NewPCG(seed, 0))
 	for n := range changes {
-		w := newWorld(dice)
-		before := w.decided(t)
-		foretold := w.impact(t, told)
-		after := w.decided(t)
+		w := newWorld(rng)
+		before := w.verdicts(t)
+		predicted := w.predictAndApply(t, seen)
+		after := w.verdicts(t)
 		want := map[string]string{}
 		for who, b := range before {
 			if a := after[who]; a != b {
 				want[who] = b + " -> " + a
 			}
 		}
-		if diff := cmp.Diff(want, foretold); diff != "" {
-			t.Fatalf("seed %d, change %d, %s (-decided +foretold):\n%s", seed, n, w.change, diff)
+		if diff := cmp.Diff(want, predicted); diff != "" {
+			t.Fatalf("seed %d, change %d, %s (-decided +predicted):\n%s", seed, n, w.change, diff)
 		}
 		for _, line := range want {
-			told[line]++
+			seen[line]++
 		}
 	}
-	t.Logf("%v", told)
+	t.Logf("%v", seen)
 	for _, kind := range []string{"AffinityClass", "AffinityExemption", "Tenant", "Namespace", "Node", "Allowed -> Denied", "Denied -> Allowed", "Warned -> Allowed"} {
-		if told[kind] == 0 {
+		if seen[kind] == 0 {
 			t.Errorf("in %d changes there was no %s", changes, kind)
 		}
 	}
 }
 
-// documents are all objects as manifests, or the named alone.
+// documents returns the named objects as manifests, or all objects if no names are given.
 func (w *world) documents(t *testing.T, only ...string) []manifest.Document {
 	t.Helper()
 	items := []any{}
@@ -74,8 +76,8 @@ func (w *world) documents(t *testing.T, only ...string) []manifest.Document {
 	return documents
 }
 
-// impact foretells a change, makes it, and gives what was foretold by Pod and creator.
-func (w *world) impact(t *testing.T, seen map[string]int) map[string]string {
+// predictAndApply makes a random change and returns its predicted impact, by object and creator.
+func (w *world) predictAndApply(t *testing.T, seen map[string]int) map[string]string {
 	t.Helper()
 	read, all := w.read(t)
 	kinds := audit.KnownKinds()
@@ -89,11 +91,11 @@ func (w *world) impact(t *testing.T, seen map[string]int) map[string]string {
 	options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
 	decision := audit.NewDecision(read, review.Files(manifest.NewIndex(all...)), kinds, options)
 
-	names := slices.DeleteFunc(keys(w.objects), func(name string) bool { return judged(strings.Fields(name)[0]) })
-	w.change = pick(w.dice, names...)
+	names := slices.DeleteFunc(keys(w.objects), func(name string) bool { return isEvaluated(strings.Fields(name)[0]) })
+	w.change = pick(w.rng, names...)
 	kind, _, _ := strings.Cut(w.change, " ")
 	seen[kind]++
-	gone := w.dice.IntN(6) == 0 && kind != "Namespace" && kind != "Node"
+	gone := w.rng.IntN(6) == 0 && kind != "Namespace" && kind != "Node"
 	if !gone {
 		w.objects[w.change] = w.random(w.change)
 	}
@@ -114,7 +116,7 @@ func (w *world) impact(t *testing.T, seen map[string]int) map[string]string {
 	return byObject(report)
 }
 
-func judged(kind string) bool {
+func isEvaluated(kind string) bool {
 	return slices.Contains([]string{"Pod", "Deployment", "HelmRelease"}, kind)
 }
 
@@ -123,7 +125,7 @@ func byObject(report *audit.ImpactReport) map[string]string {
 	for _, c := range report.Changes {
 		for _, who := range creators {
 			if c.Creator == who || c.Creator == "" && !slices.Contains(c.Unless, who) {
-				if before, after := said(c.Before.Verdict, c.Before.Message), said(c.After.Verdict, c.After.Message); before != after {
+				if before, after := formatVerdict(c.Before.Verdict, c.Before.Message), formatVerdict(c.After.Verdict, c.After.Message); before != after {
 					found[c.Object.Kind+" "+c.Object.Namespace+"/"+c.Object.Name+" by "+who] = before + " -> " + after
 				}
 			}
@@ -132,7 +134,7 @@ func byObject(report *audit.ImpactReport) map[string]string {
 	return found
 }
 
-func said(verdict review.Kind, message string) string {
+func formatVerdict(verdict review.Kind, message string) string {
 	switch {
 	case verdict == review.Allowed && message != "":
 		return "Recorded"
@@ -170,15 +172,15 @@ func (w *world) read(t *testing.T) (*state.State, []manifest.Document) {
 	return read, all
 }
 
-// decided is what the decision says of each object, by who creates it.
-func (w *world) decided(t *testing.T) map[string]string {
+// verdicts evaluates each object for each creator.
+func (w *world) verdicts(t *testing.T) map[string]string {
 	t.Helper()
 	read, all := w.read(t)
 	options := review.Options{State: state.Neighbours{Fixed: state.Fixed{State: read}}}
 	reviewer := review.New(review.Files(manifest.NewIndex(all...)), state.Fixed{State: read}, options)
 	found := map[string]string{}
 	for i := range all {
-		if !judged(all[i].Object.Kind) {
+		if !isEvaluated(all[i].Object.Kind) {
 			continue
 		}
 		namespace, _ := state.Object[client.Object](read, state.Namespace, client.ObjectKey{Name: all[i].Object.Namespace})
@@ -188,15 +190,15 @@ func (w *world) decided(t *testing.T) map[string]string {
 			found[key] = string(review.Allowed)
 			if governed {
 				v := decide(t, reviewer, &all[i], &review.Request{Namespace: namespace.GetName(), Mode: mode, Now: time.Now(), Creator: review.Creator{Username: who}})
-				found[key] = said(v.Kind, v.Message)
+				found[key] = formatVerdict(v.Kind, v.Message)
 			}
 		}
 	}
 	return found
 }
 
-// decide asks as the server is asked when the object is created: a Pod has no node then, and
-// what admission sets is set.
+// decide evaluates an object as the server would at creation: mutations are applied, and a Pod has no
+// node yet.
 func decide(t *testing.T, reviewer *review.Reviewer, d *manifest.Document, request *review.Request) review.Verdict {
 	t.Helper()
 	var err error

@@ -5,49 +5,47 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Item is what is kept of one document: its object for lineage, and what is judged
-// of it. The rest of the text is let go, so that thousands may be held at once.
+// Item is a document reduced to its metadata and its admission requests. The rest of the text is
+// dropped, so that thousands of items fit in memory.
 type Item struct {
-	document  manifest.Document // with its JSON only where that has rules of its own
-	requests  []*review.Request
-	unchecked string // the field by which its kind seems to make Pods
-	elsewhere string // why Pods that are made elsewhere were not looked at
-	findings  []feed.Located
+	document        manifest.Document // JSON is kept only if it is needed later
+	requests        []*review.Request
+	podField        string // path of a field that suggests that this unknown kind creates Pods
+	uncheckedReason string // why the Pods that the object causes were not checked
+	findings        []files.LocatedFinding
 }
 
-// Kinds reads documents by what is known of the kinds of workloads. It may be used
-// by many goroutines at once.
+// Kinds converts documents to Items, using a table of workload kinds. It is safe for concurrent use.
 type Kinds struct {
 	audit.Kinds
 	strict bool
 }
 
-// NewKinds knows the built-in workloads and the custom resources of the table. A field that
-// is misspelt, or stands twice, is an error where strict is set.
+// NewKinds returns Kinds for the built-in workloads and the custom resources in the table. If strict
+// is set, a misspelled or duplicate field is an error.
 func NewKinds(custom *workload.Table, strict bool) *Kinds {
 	return &Kinds{audit.Kinds{Custom: custom}, strict}
 }
 
-// Item reduces a document to what is judged of it. An error says what of it cannot
-// be read, and where.
+// Item reduces a document to an Item. An error gives the position of the invalid object.
 func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 	item := Item{document: *document}
 	switch document.Object.GroupKind {
 	case state.AffinityClass, state.AffinityExemption, state.Tenant, state.Namespace, lineage.HelmRelease, ApplicationDefinition:
-		return item, nil // a State reads them, and the last says of which chart an application is
+		return item, nil // the JSON is needed later, to build the State or to find an application's chart
 	}
 	err := state.Refusal(document.Object.GroupKind, document.JSON)
 	if err != nil {
-		return Item{}, at(document, err)
+		return Item{}, errorAt(document, err)
 	}
-	if item.findings, err = feed.Inspect(document, k.strict); err != nil {
+	if item.findings, err = files.Inspect(document, k.strict); err != nil {
 		return Item{}, err
 	}
 	if IsApplication(document.Object.GroupKind) {
@@ -58,7 +56,7 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 	}
 	var where *manifest.Error
 	if item.requests, err = k.Requests(document); err != nil && !errors.As(err, &where) {
-		err = at(document, err)
+		err = errorAt(document, err)
 	}
 	if err != nil {
 		return Item{}, err
@@ -68,26 +66,26 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 	case k.Custom.Bare(kind):
 		item.Unchecked("its CustomResourceDefinition has places for the constraints of Pods, and it sets none")
 	case k.Custom.Described(kind) || isBuiltIn(kind):
-	case ofKubernetes(kind.Group):
-		item.Unchecked(misnamed(document))
+	case isBuiltInGroup(kind.Group):
+		item.Unchecked(unknownKindMessage(document))
 	default:
-		if item.unchecked = podLike(document.JSON); item.unchecked == "" && k.Custom.Operates(kind.Group) && !k.Custom.Has(kind) {
+		if item.podField = findPodField(document.JSON); item.podField == "" && k.Custom.Operates(kind.Group) && !k.Custom.Has(kind) {
 			item.Unchecked("its operator makes Pods, and of kind " + kind.String() + " it is not known whether any come of it; describe the kind in a file for --paths, or give its definition with --crds")
 		}
 	}
 	return item, nil
 }
 
-// MakesPods says whether Pods may come of an object, by what is known of its kind or by its look.
+// MakesPods reports whether an object may create Pods, based on its kind or on its fields.
 func MakesPods(document *manifest.Document) bool {
 	if kind := document.Object.GroupKind; kind == lineage.HelmRelease || IsApplication(kind) {
 		return true
 	}
 	item, err := NewKinds(workload.Operators(), false).Item(document)
-	return err != nil || len(item.requests) > 0 || item.unchecked+item.elsewhere != ""
+	return err != nil || len(item.requests) > 0 || item.podField+item.uncheckedReason != ""
 }
 
-// Number counts the item on from the objects before it in its file.
+// Number makes the item's index relative to its file, given the number of objects before its document.
 func (i *Item) Number(before int) {
 	i.document.Index += before
 	for n := range i.findings {

@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// The elements of the XML that Ant's and Maven's reports have, in the order and with
-// the attributes that the stricter of the published schemas wants.
+// The elements of a JUnit XML report, with the order and the attributes that the strictest published
+// schema requires.
 type (
 	testSuites struct {
 		XMLName xml.Name    `xml:"testsuites"`
@@ -50,9 +50,9 @@ type (
 
 const noTime = "0" // a verdict takes microseconds
 
-// JUnit writes a suite for each file, a test for each Pod or Pod template and, where
-// one breaks its contract, for each violation. What could not be told is an error;
-// what nothing governs is skipped.
+// JUnit writes a JUnit XML report with one suite per file. There is one test per Pod or Pod template,
+// or one per violation if it has any. Unknown results are errors, and objects that are not governed
+// are skipped.
 func JUnit(w io.Writer, report *Report, at time.Time) error {
 	var all testSuites
 	for i := range report.Results {
@@ -71,7 +71,7 @@ func JUnit(w io.Writer, report *Report, at time.Time) error {
 	return err
 }
 
-// suite is that of the file: results stand in the order of the files.
+// suite returns the suite of a file, adding it if needed. Results are already grouped by file.
 func (t *testSuites) suite(file string, at time.Time) *testSuite {
 	if n := len(t.Suites); n == 0 || t.Suites[n-1].Name != file {
 		t.Suites = append(t.Suites, testSuite{
@@ -82,14 +82,14 @@ func (t *testSuites) suite(file string, at time.Time) *testSuite {
 }
 
 func (s *testSuite) add(r *Result) {
-	found := remarks(r)
-	if r.passes() {
+	found := findingsOf(r)
+	if r.isAdmitted() {
 		for i := range found {
 			s.Out = fmt.Appendf(s.Out, "warning: %s\n", found[i].text)
 		}
 		found = nil
 	}
-	name := title(r)
+	name := objectTitle(r)
 	if r.Path != "" {
 		name += " " + r.Path
 	}
@@ -111,17 +111,17 @@ func (s *testSuite) pass(name string, r *Result) {
 	s.Cases = append(s.Cases, test)
 }
 
-func (s *testSuite) fail(name string, f *remark) {
+func (s *testSuite) fail(name string, f *finding) {
 	s.Tests++
-	test := testCase{Name: fmt.Sprintf("%s: %s", name, f.rule()), Classname: s.Name, Time: noTime}
+	test := testCase{Name: fmt.Sprintf("%s: %s", name, f.ruleID()), Classname: s.Name, Time: noTime}
 	where := fmt.Sprintf("%s:%d", s.Name, f.result.Source.Line)
-	told := &problem{Message: f.text, Type: f.rule(), Text: where + ": " + f.text}
+	detail := &problem{Message: f.text, Type: f.ruleID(), Text: where + ": " + f.text}
 	if f.result.Verdict == review.Unknown {
 		s.Errors++
-		test.Error = told
+		test.Error = detail
 	} else {
 		s.Failures++
-		test.Failure = told
+		test.Failure = detail
 	}
 	s.Cases = append(s.Cases, test)
 }

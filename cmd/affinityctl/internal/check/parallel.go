@@ -7,16 +7,16 @@ import (
 	"k8s.io/client-go/util/workqueue"
 )
 
-// share is how many items are judged in one go: a verdict takes microseconds.
-const share = 64
+// chunkSize is how many items a worker takes at once, since one verdict takes only microseconds.
+const chunkSize = 64
 
-// parallel judges items on all processors, and gives the results in their order.
-// Of several errors it gives that of the first item.
-func parallel(ctx context.Context, items []Item, judge func(context.Context, *Item) ([]Result, error)) ([]Result, error) {
+// evaluateAll evaluates the items on all CPUs and returns the results in input order. If several items
+// fail, it returns the error of the first.
+func evaluateAll(ctx context.Context, items []Item, judge func(context.Context, *Item) ([]Result, error)) ([]Result, error) {
 	found, errs := make([][]Result, len(items)), make([]error, len(items))
 	workqueue.ParallelizeUntil(ctx, runtime.GOMAXPROCS(0), len(items), func(i int) {
 		found[i], errs[i] = judge(ctx, &items[i])
-	}, workqueue.WithChunkSize(share))
+	}, workqueue.WithChunkSize(chunkSize))
 	var results []Result
 	for i := range items {
 		if errs[i] != nil {

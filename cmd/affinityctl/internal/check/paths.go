@@ -9,9 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 )
 
-// ReadPaths reads a file that says where kinds of custom resources keep what their
-// Pods get: YAML or JSON, an object with the list kinds. A field that is not known
-// is an error, as is a path that is none; both are named.
+// ReadPaths parses a --paths file, a YAML or JSON object whose "kinds" list describes where custom
+// resources keep their scheduling fields. An unknown field or an invalid path is an error.
 func ReadPaths(text []byte) ([]workload.Entry, error) {
 	converted, err := yaml.YAMLToJSONStrict(text)
 	if err != nil {

@@ -19,8 +19,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// report has every kind of verdict, and names that have to be escaped.
-func report() *check.Report {
+// sampleReport has every kind of verdict, and names that need escaping.
+func sampleReport() *check.Report {
 	object := func(name string) audit.Object {
 		return audit.Object{APIVersion: "v1", Kind: "Pod", Namespace: "shop", Name: name}
 	}
@@ -41,11 +41,10 @@ func report() *check.Report {
 	}}
 }
 
-// The rules below are those of JUnit.xsd of the Windy Road JUnit-Schema, which is the
-// strictest that is published.
-func TestJUnitIsAsItsSchemaWants(t *testing.T) {
+// The rules below come from JUnit.xsd of the Windy Road JUnit-Schema, the strictest published schema.
+func TestJUnit_FollowsSchema(t *testing.T) {
 	var out bytes.Buffer
-	if err := check.JUnit(&out, report(), time.Date(2026, 1, 2, 3, 4, 5, 6, time.UTC)); err != nil {
+	if err := check.JUnit(&out, sampleReport(), time.Date(2026, 1, 2, 3, 4, 5, 6, time.UTC)); err != nil {
 		t.Fatal(err)
 	}
 	type problem struct {
@@ -129,11 +128,11 @@ func attributes(list []xml.Attr) map[string]string {
 	return found
 }
 
-// The rules below are those of the JSON schema of SARIF 2.1.0 for the parts that are
-// written: what each must have, what it may have, and of which form.
-func TestSARIFIsAsItsSchemaWants(t *testing.T) {
+// The rules below come from the SARIF 2.1.0 JSON schema: the required fields, allowed fields and
+// formats of the parts that are written.
+func TestSARIF_HasOnlyExpectedFields(t *testing.T) {
 	var out bytes.Buffer
-	if err := check.SARIF(&out, report()); err != nil {
+	if err := check.SARIF(&out, sampleReport()); err != nil {
 		t.Fatal(err)
 	}
 	var log any
@@ -158,9 +157,9 @@ func TestSARIFIsAsItsSchemaWants(t *testing.T) {
 	object(members{"$schema": uri, "version": form("string", `^2\.1\.0$`), "runs": list(run)}, "version", "runs")(t, "log", log)
 }
 
-func TestSARIFTellsOfEachViolation(t *testing.T) {
+func TestSARIF_OneResultPerViolation(t *testing.T) {
 	var out bytes.Buffer
-	if err := check.SARIF(&out, report()); err != nil {
+	if err := check.SARIF(&out, sampleReport()); err != nil {
 		t.Fatal(err)
 	}
 	var log struct {
@@ -201,7 +200,7 @@ func TestSARIFTellsOfEachViolation(t *testing.T) {
 	}
 }
 
-// rule is what a value has to be.
+// rule validates one JSON value.
 type (
 	rule    func(t *testing.T, path string, value any)
 	members map[string]rule

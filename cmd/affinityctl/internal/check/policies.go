@@ -9,9 +9,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 )
 
-// Compiled is a class of the input, as the server would have it.
+// Compiled returns the named class from the input, compiled as the server would compile it.
 func (in *Input) Compiled(name string) (*affinityclass.Class, error) {
-	read, _, err := in.state(in.known())
+	read, _, err := in.loadState(in.allDocuments())
 	if err != nil {
 		return nil, err
 	}
@@ -25,10 +25,9 @@ func (in *Input) Compiled(name string) (*affinityclass.Class, error) {
 	return class, nil
 }
 
-// Default is the class that the platform gives a release of a namespace which names
-// none; empty for none.
+// Default returns the class that a release in the namespace gets if it names none, or "".
 func (in *Input) Default(namespace string) (string, error) {
-	read, _, err := in.state(in.known())
+	read, _, err := in.loadState(in.allDocuments())
 	if err != nil {
 		return "", err
 	}

@@ -20,8 +20,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// published is a schema that others keep; test/testdata/published/README.md says who.
-func published(t *testing.T, file string) []byte {
+// readPublishedSchema reads a third-party schema. See test/testdata/published/README.md for the sources.
+func readPublishedSchema(t *testing.T, file string) []byte {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("../../../../test/testdata/published", file))
 	if err != nil {
@@ -30,7 +30,7 @@ func published(t *testing.T, file string) []byte {
 	return text
 }
 
-func fits(t *testing.T, schema, text []byte) {
+func assertMatchesSchema(t *testing.T, schema, text []byte) {
 	t.Helper()
 	rules, err := jsonschema.UnmarshalJSON(bytes.NewReader(schema))
 	if err != nil {
@@ -53,16 +53,16 @@ func fits(t *testing.T, schema, text []byte) {
 	}
 }
 
-func TestSARIFFitsTheSchemaOfOASIS(t *testing.T) {
+func TestSARIF_MatchesPublishedSchema(t *testing.T) {
 	var out bytes.Buffer
-	if err := check.SARIF(&out, report()); err != nil {
+	if err := check.SARIF(&out, sampleReport()); err != nil {
 		t.Fatal(err)
 	}
-	fits(t, published(t, "sarif-schema-2.1.0.json"), out.Bytes())
+	assertMatchesSchema(t, readPublishedSchema(t, "sarif-schema-2.1.0.json"), out.Bytes())
 }
 
-func TestPolicyReportsFitTheirCRD(t *testing.T) {
-	text := published(t, "wgpolicyk8s.io_policyreports.yaml")
+func TestPolicyReports_MatchCRD(t *testing.T) {
+	text := readPublishedSchema(t, "wgpolicyk8s.io_policyreports.yaml")
 	var crd struct {
 		Spec struct {
 			Versions []struct {
@@ -75,13 +75,13 @@ func TestPolicyReportsFitTheirCRD(t *testing.T) {
 		t.Fatal(err)
 	}
 	version := crd.Spec.Versions[0]
-	closed(version.Schema.OpenAPIV3Schema)
+	forbidUnknownFields(version.Schema.OpenAPIV3Schema)
 	version.Schema.OpenAPIV3Schema["properties"].(map[string]any)["metadata"] = map[string]any{"type": "object"}
 	schema, err := json.Marshal(version.Schema.OpenAPIV3Schema)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, object := range reported(t) {
+	for _, object := range samplePolicyReports(t) {
 		if want := "wgpolicyk8s.io/" + version.Name; object["apiVersion"] != want {
 			t.Errorf("a report of %s, want %s", object["apiVersion"], want)
 		}
@@ -89,24 +89,24 @@ func TestPolicyReportsFitTheirCRD(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		fits(t, schema, text)
+		assertMatchesSchema(t, schema, text)
 	}
 }
 
-// closed makes an error of a field that the API server would drop.
-func closed(schema map[string]any) {
+// forbidUnknownFields makes the schema reject the fields that the API server would prune.
+func forbidUnknownFields(schema map[string]any) {
 	if _, ok := schema["properties"]; ok {
 		schema["additionalProperties"] = false
 	}
 	for _, value := range schema {
 		if below, ok := value.(map[string]any); ok {
-			closed(below)
+			forbidUnknownFields(below)
 		}
 	}
 }
 
-// reported are the reports of an audit with a finding of each kind, in two namespaces.
-func reported(t *testing.T) []map[string]any {
+// samplePolicyReports returns the reports of an audit that has one finding of each kind.
+func samplePolicyReports(t *testing.T) []map[string]any {
 	t.Helper()
 	found := func(verdict review.Kind, outside bool) audit.Finding {
 		return audit.Finding{Pod: "web-1", Node: "dc2-a", Verdict: verdict, Reason: review.ContractBroken, Outside: outside}
@@ -126,11 +126,11 @@ func reported(t *testing.T) []map[string]any {
 	return reports
 }
 
-// What was found wrong is all in the reports, and a namespace without anything has an empty
-// one: it replaces that of before.
-func TestPolicyReportsLeaveNothingOut(t *testing.T) {
+// Every finding must appear. A namespace without findings gets an empty report, which replaces the
+// previous one.
+func TestPolicyReports_IncludeEveryFinding(t *testing.T) {
 	var got []string
-	for _, report := range reported(t) {
+	for _, report := range samplePolicyReports(t) {
 		line := report["metadata"].(map[string]any)["namespace"].(string) + ":"
 		for _, each := range report["results"].([]any) {
 			result := each.(map[string]any)

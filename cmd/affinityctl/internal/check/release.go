@@ -8,11 +8,11 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Admit makes of a HelmRelease what admission would leave of it among the documents of
-// the input, and judges it so; where Tenants could not be read, as if they had no say.
+// Admit mutates a HelmRelease in place as admission would, given the input, and returns its verdict. If
+// Tenants could not be read, their restrictions are ignored.
 func (in *Input) Admit(ctx context.Context, release *manifest.Document) (review.Verdict, error) {
-	known := append(slices.Clone(in.known()), *release)
-	c, _, err := in.checker(ctx, known)
+	known := append(slices.Clone(in.allDocuments()), *release)
+	c, _, err := in.newChecker(ctx, known)
 	if err != nil {
 		return review.Verdict{}, err
 	}
@@ -24,16 +24,16 @@ func (in *Input) Admit(ctx context.Context, release *manifest.Document) (review.
 	return c.Able(req.Namespace).Release(ctx, req), nil
 }
 
-// Judged is the input once its items are judged: they are known, as all else is.
+// Judged returns a copy of the input in which the items have become context.
 func (in *Input) Judged() Input {
 	judged := *in
-	judged.Context, judged.Items, judged.Class = in.known(), nil, ""
+	judged.Context, judged.Items, judged.Class = in.allDocuments(), nil, ""
 	return judged
 }
 
-// Unchecked says of an object that its Pods are made elsewhere, and why they were not
-// looked at: it counts as unknown, unless it is refused by itself.
-func (i *Item) Unchecked(why string) { i.elsewhere = why }
+// Unchecked records why the Pods that the object causes were not checked. The item is then reported as
+// Unknown, unless the object itself is denied.
+func (i *Item) Unchecked(why string) { i.uncheckedReason = why }
 
 // Add adds results to the report.
 func (r *Report) Add(results ...Result) {

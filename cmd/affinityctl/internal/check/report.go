@@ -6,12 +6,12 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Report is the answer of a check; its JSON is documented in docs/.
+// Report is the result of a check. Its JSON form is described in docs/guides/ci.md.
 type Report struct {
 	Results []Result       `json:"results"`
 	Summary audit.Verdicts `json:"summary"`
-	Notes   []string       `json:"notes,omitempty"` // what of the input was not applied
-	// Warnings are of fields that were read past: misspelt ones, and those that stand twice.
+	Notes   []string       `json:"notes,omitempty"` // parts of the input that were not applied
+	// Warnings report misspelled and duplicate fields in the input.
 	Warnings []string `json:"warnings,omitempty"`
 }
 
@@ -25,17 +25,16 @@ type Result struct {
 	Reason     review.Reason             `json:"reason"`
 	Code       int32                     `json:"code"` // 0 when allowed
 	Message    string                    `json:"message,omitempty"`
-	Warnings   []string                  `json:"warnings,omitempty"` // that the server would send with it
+	Warnings   []string                  `json:"warnings,omitempty"` // the admission warnings that the server would return
 	Violations []affinityclass.Violation `json:"violations"`
 	Source     Source                    `json:"source"`
-	// Mend says how a chart keeps its class here, where that is known.
+	// Mend is a hint on how to fix the chart, if one is known.
 	Mend string `json:"mend,omitempty"`
-	// Place is of the template, for who looks into the text; nil for a Pod.
+	// Place locates the template within the object. It is nil for a Pod.
 	Place *Place `json:"-"`
 }
 
-// Source is where the object stands: lines of a file or, for what a chart has
-// rendered, of the template.
+// Source is the position of an object in a file or, for a chart, in its template.
 type Source struct {
 	File     string `json:"file"`
 	Document int    `json:"document"` // counts the objects of the file from 1
@@ -43,14 +42,14 @@ type Source struct {
 	End      int    `json:"endLine,omitempty"` // 0: not known
 }
 
-// Place is where in an object a Pod has its constraints.
+// Place holds the paths of a Pod template and of its scheduling fields within an object.
 type Place struct {
 	Path                       string
 	NodeSelector, NodeAffinity string
-	Custom                     bool // of an operator's resource, by paths of its own
+	Custom                     bool // the object is an operator's custom resource
 }
 
-// OK says whether everything may pass.
+// OK reports whether no result is Denied or Unknown.
 func (r *Report) OK() bool { return r.Summary.Denied == 0 && r.Summary.Unknown == 0 }
 
 func newReport(results []Result) *Report {
@@ -64,7 +63,7 @@ func newReport(results []Result) *Report {
 	return r
 }
 
-// result is the verdict on the item, or on a Pod of the template in it.
+// result builds the Result for the item or, if template is set, for one of its Pod templates.
 func (i *Item) result(template *review.Template, v *review.Verdict) Result {
 	result := Result{
 		Object: audit.Object{APIVersion: i.document.APIVersion, Kind: i.document.Object.Kind, Namespace: v.Facts.Subject.Namespace, Name: v.Facts.Subject.Name},

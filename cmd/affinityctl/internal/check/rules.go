@@ -11,26 +11,25 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// ExemptionMalformed is of files alone: of one in a cluster the API server says it. An
-// exemption that keeps its rules is no result, for it is nothing that may be placed.
+// ExemptionMalformed is the reason for an invalid AffinityExemption in a file. In a cluster, the API
+// server rejects it instead. A valid exemption produces no result.
 const ExemptionMalformed review.Reason = "ExemptionMalformed"
 
-// malformed are the reasons of what breaks rules of its own form.
-var malformed = map[schema.GroupKind]review.Reason{
+// malformedReasons maps each kind to the reason reported when it violates its CRD.
+var malformedReasons = map[schema.GroupKind]review.Reason{
 	state.AffinityClass: review.ClassMalformed, state.AffinityExemption: ExemptionMalformed, state.Tenant: review.TenantMalformed,
 }
 
-// form holds an object to the rules of its CustomResourceDefinition, and answers with
-// the code and the words of the API server, which does so before it asks the webhook;
-// nil when it keeps them all.
-func form(ctx context.Context, document *manifest.Document) (*review.Verdict, error) {
-	reason, ruled := malformed[document.Object.GroupKind]
+// validateAgainstCRD validates an object against its CRD, as the API server does before it calls the
+// webhook. It returns a verdict with the API server's code and message, or nil if the object is valid.
+func validateAgainstCRD(ctx context.Context, document *manifest.Document) (*review.Verdict, error) {
+	reason, ruled := malformedReasons[document.Object.GroupKind]
 	if !ruled {
 		return nil, nil
 	}
 	broken, err := crd.Validate(ctx, document.JSON, nil)
 	if err != nil {
-		return nil, at(document, err)
+		return nil, errorAt(document, err)
 	}
 	if len(broken) == 0 {
 		return nil, nil

@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// The parts of SARIF 2.1.0 that are written, by the names of its specification.
+// The subset of SARIF 2.1.0 that is written, named as in the specification.
 type (
 	sarifLog struct {
 		Schema  string     `json:"$schema"`
@@ -71,21 +71,20 @@ type (
 )
 
 const (
-	home        = "https://github.com/cozystack/affinityclass"
+	projectURL  = "https://github.com/cozystack/affinityclass"
 	sarifSchema = "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json"
 	sarifSemver = "2.1.0"
 )
 
-// SARIF writes a result for each violation, with the lines it stands in; the rules
-// are the reasons of verdicts, and the fields of a Pod.
+// SARIF writes a SARIF log with one result per finding. Each rule is a verdict reason and a Pod field.
 func SARIF(w io.Writer, report *Report) error {
 	run := sarifRun{
-		Tool:        sarifTool{Driver: sarifDriver{Name: "affinityctl", InformationURI: home, Rules: []sarifRule{}}},
+		Tool:        sarifTool{Driver: sarifDriver{Name: "affinityctl", InformationURI: projectURL, Rules: []sarifRule{}}},
 		Invocations: []sarifInvocation{{ExecutionSuccessful: true}},
 		Results:     []sarifResult{},
 	}
 	for i := range report.Results {
-		found := remarks(&report.Results[i])
+		found := findingsOf(&report.Results[i])
 		for n := range found {
 			run.add(&found[n])
 		}
@@ -93,47 +92,47 @@ func SARIF(w io.Writer, report *Report) error {
 	return output.Object(w, output.JSON, sarifLog{Schema: sarifSchema, Version: sarifSemver, Runs: []sarifRun{run}})
 }
 
-func (r *sarifRun) add(f *remark) {
+func (r *sarifRun) add(f *finding) {
 	level := "error"
-	if f.result.passes() {
+	if f.result.isAdmitted() {
 		level = "warning"
 	}
 	source := f.result.Source
-	name := title(f.result)
+	name := objectTitle(f.result)
 	if f.field != "" {
 		name += " " + f.field
 	}
 	r.Results = append(r.Results, sarifResult{
-		RuleID: f.rule(), RuleIndex: r.rule(f), Level: level, Message: sarifText{f.text},
+		RuleID: f.ruleID(), RuleIndex: r.ruleIndex(f), Level: level, Message: sarifText{f.text},
 		Locations: []sarifLocation{{
-			Physical: sarifPhysical{sarifArtifact{uriOf(source.File)}, sarifRegion{max(1, source.Line), source.End}},
+			Physical: sarifPhysical{sarifArtifact{fileURI(source.File)}, sarifRegion{max(1, source.Line), source.End}},
 			Logical:  []sarifLogical{{FullyQualifiedName: name, Kind: "resource"}},
 		}},
 	})
 }
 
-// rule is the index of the remark's rule, which is added when it is new.
-func (r *sarifRun) rule(f *remark) int {
+// ruleIndex returns the index of the finding's rule, adding the rule if it is new.
+func (r *sarifRun) ruleIndex(f *finding) int {
 	rules := &r.Tool.Driver.Rules
-	id := f.rule()
+	id := f.ruleID()
 	for i := range *rules {
 		if (*rules)[i].ID == id {
 			return i
 		}
 	}
-	*rules = append(*rules, sarifRule{ID: id, ShortDescription: sarifText{describe(f.result.Reason)}, HelpURI: helpFor(f.result)})
+	*rules = append(*rules, sarifRule{ID: id, ShortDescription: sarifText{ruleDescription(f.result.Reason)}, HelpURI: helpURL(f.result)})
 	return len(*rules) - 1
 }
 
-// helpFor is where the documents tell more of a result's reason.
-func helpFor(r *Result) string {
+// helpURL returns the documentation link for a result's reason.
+func helpURL(r *Result) string {
 	if r.Reason == NotChecked {
-		return home + "/blob/main/docs/checking.md#kinds-that-are-not-known"
+		return projectURL + "/blob/main/docs/checking.md#kinds-that-are-not-known"
 	}
-	return fmt.Sprintf("%s/blob/main/docs/messages.md#%d-%s", home, r.Code, strings.ToLower(string(r.Reason)))
+	return fmt.Sprintf("%s/blob/main/docs/messages.md#%d-%s", projectURL, r.Code, strings.ToLower(string(r.Reason)))
 }
 
-func describe(reason review.Reason) string {
+func ruleDescription(reason review.Reason) string {
 	switch reason {
 	case review.ContractBroken:
 		return "A Pod may be placed on a node outside its AffinityClass."
@@ -146,7 +145,7 @@ func describe(reason review.Reason) string {
 	}
 }
 
-// uriOf is a file as a URI: relative when its path is.
-func uriOf(file string) string {
+// fileURI converts a file path to a URI reference, which is relative if the path is.
+func fileURI(file string) string {
 	return (&url.URL{Path: filepath.ToSlash(filepath.Clean(file))}).String()
 }

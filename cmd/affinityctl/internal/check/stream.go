@@ -9,7 +9,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -33,9 +33,9 @@ type Stream struct {
 	*checker
 	ahead []manifest.Document // in their order; completed are the same as the server would have them
 	found []manifest.Document
-	files *feed.Files // for findings, at their places
+	files *files.Loader // for findings, at their places
 	next  int
-	other []feed.Located
+	other []files.LocatedFinding
 }
 
 // Teller is told of results in their order.
@@ -51,7 +51,7 @@ type judged struct {
 }
 
 // NewStream reads ahead in the files. The error is ErrHeld, or of what Run would say better.
-func (in *Input) NewStream(ctx context.Context, source feed.Source, paths []string) (*Stream, error) {
+func (in *Input) NewStream(ctx context.Context, source files.Source, paths []string) (*Stream, error) {
 	names := map[string]bool{}
 	for kind := range telling {
 		names[kind.Kind] = true
@@ -71,25 +71,25 @@ func (in *Input) NewStream(ctx context.Context, source feed.Source, paths []stri
 		s.ahead = append(s.ahead, found[i])
 	}
 	with := *in
-	with.Context = append(in.known(), s.ahead...)
-	known := with.known()
-	if s.checker, _, err = with.checker(ctx, known); err != nil {
+	with.Context = append(in.allDocuments(), s.ahead...)
+	known := with.allDocuments()
+	if s.checker, _, err = with.newChecker(ctx, known); err != nil {
 		return nil, err
 	}
 	s.found = known[len(in.Context):]
-	_, s.files, err = in.state(in.known())
+	_, s.files, err = in.loadState(in.allDocuments())
 	return s, err
 }
 
 // Run judges what the files hold. The error is ErrHeld where that has to be done by all of them
 // at once; what was told holds.
-func (s *Stream) Run(ctx context.Context, source feed.Source, paths []string, to Teller) (*Report, error) {
-	work := feed.Work[judged]{
+func (s *Stream) Run(ctx context.Context, source files.Source, paths []string, to Teller) (*Report, error) {
+	work := files.Work[judged]{
 		Reduce: func(d *manifest.Document) (judged, error) { return s.reduce(ctx, d) },
 		Number: (*judged).number,
 	}
 	report := newReport(nil)
-	err := feed.Visit(source, paths, work, func(made []judged) error {
+	err := files.Visit(source, paths, work, func(made []judged) error {
 		for i := range made {
 			if err := s.take(ctx, &made[i]); err != nil {
 				return err
@@ -112,7 +112,7 @@ func (s *Stream) Run(ctx context.Context, source feed.Source, paths []string, to
 	if err != nil {
 		return nil, err
 	}
-	report.warn(append(s.files.Findings, s.other...))
+	report.addWarnings(append(s.files.Findings, s.other...))
 	return report, nil
 }
 
@@ -132,7 +132,7 @@ func (s *Stream) reduce(ctx context.Context, document *manifest.Document) (judge
 	if len(document.Object.Owners) > 0 {
 		return judged{}, ErrHeld
 	}
-	results, err := s.judge(ctx, &item)
+	results, err := s.evaluate(ctx, &item)
 	item.requests = nil
 	return judged{item, results}, err
 }
@@ -148,10 +148,10 @@ func (s *Stream) take(ctx context.Context, made *judged) (err error) {
 		return err
 	}
 	if s.next == len(s.ahead) || !bytes.Equal(s.ahead[s.next].JSON, document.JSON) {
-		return at(document, errUnforeseen)
+		return errorAt(document, errUnforeseen)
 	}
 	document.JSON, document.Object = s.found[s.next].JSON, s.found[s.next].Object
 	s.next++
-	made.results, err = s.judge(ctx, &made.Item)
+	made.results, err = s.evaluate(ctx, &made.Item)
 	return err
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 )
@@ -34,7 +34,7 @@ func streamed(t *testing.T, text, class string, to check.Teller) (*check.Report,
 		t.Fatal(err)
 	}
 	in := check.Input{Class: class, Kinds: check.NewKinds(workload.Operators(), false)}
-	source, paths := feed.Source{Namespace: "default"}, []string{file}
+	source, paths := files.Source{Namespace: "default"}, []string{file}
 	stream, err := in.NewStream(t.Context(), source, paths)
 	if err != nil {
 		return nil, err
@@ -45,7 +45,7 @@ func streamed(t *testing.T, text, class string, to check.Teller) (*check.Report,
 // TestAStreamIsJudgedAsIfAllWereThere holds what is said of objects as they are read to what is
 // said of them when all are held.
 func TestAStreamIsJudgedAsIfAllWereThere(t *testing.T) {
-	some := string(large(20)) + "---\n"
+	some := string(largeInput(20)) + "---\n"
 	for name, test := range map[string]struct{ class, text string }{
 		"a class, a namespace and an exemption that come last": {"dc1", slip + "---\n" + some + namespaceThatWarns + "---\n" + exemption},
 		"of another stream's namespace":                        {"dc1", some + strings.ReplaceAll(namespaceThatWarns, "shop", "other")},
@@ -84,11 +84,11 @@ func TestWhatRestsOnOtherObjectsIsHeld(t *testing.T) {
 	hidden := strings.Replace(namespaceThatWarns, "kind: Namespace", `"k\x69nd": "N\x61mespace"`, 1)
 	for name, text := range map[string]string{"an owner": owned, "values of others": release + "  valuesFrom:\n  - kind: ConfigMap\n    name: web\n", "a kind in disguise": hidden} {
 		var kept check.Kept
-		if _, err := streamed(t, string(large(5))+"---\n"+text, "dc1", &kept); !errors.Is(err, check.ErrHeld) {
+		if _, err := streamed(t, string(largeInput(5))+"---\n"+text, "dc1", &kept); !errors.Is(err, check.ErrHeld) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, err := streamed(t, string(large(5))+"---\n"+hidden, "dc1", &told{}); err == nil || errors.Is(err, check.ErrHeld) || !strings.Contains(err.Error(), "document 7, line ") {
+	if _, err := streamed(t, string(largeInput(5))+"---\n"+hidden, "dc1", &told{}); err == nil || errors.Is(err, check.ErrHeld) || !strings.Contains(err.Error(), "document 7, line ") {
 		t.Errorf("what was told is wrong, and the error is %v", err)
 	}
 }
@@ -103,14 +103,14 @@ func (w *watched) Told() int { return 0 }
 
 func (w *watched) Tell(results []check.Result) error {
 	if w.n += len(results); w.n == 800 {
-		w.live = live()
+		w.live = liveHeap()
 	}
 	return nil
 }
 
 func TestAStreamIsNotHeld(t *testing.T) {
-	text := string(large(1000))
-	before := live()
+	text := string(largeInput(1000))
+	before := liveHeap()
 	var to watched
 	if _, err := streamed(t, text, "dc1", &to); err != nil {
 		t.Fatal(err)
@@ -124,7 +124,7 @@ func TestAStreamIsNotHeld(t *testing.T) {
 func TestRowsComeInTheirOrder(t *testing.T) {
 	var out bytes.Buffer
 	rows := check.NewRows(&out)
-	whole := judge(t, writeLarge(t, 300))
+	whole := checkFiles(t, writeLarge(t, 300))
 	for i := range whole.Results {
 		if err := rows.Tell(whole.Results[i : i+1]); err != nil {
 			t.Fatal(err)
@@ -148,7 +148,7 @@ func TestRowsComeInTheirOrder(t *testing.T) {
 func writeLarge(t *testing.T, n int) []string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "large.yaml")
-	if err := os.WriteFile(file, large(n), 0o600); err != nil {
+	if err := os.WriteFile(file, largeInput(n), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return []string{file}
@@ -157,7 +157,7 @@ func writeLarge(t *testing.T, n int) []string {
 func judgeFor(t *testing.T, class string, paths []string) *check.Report {
 	t.Helper()
 	kinds := check.NewKinds(workload.Operators(), false)
-	items, err := feed.Parallel(feed.Source{Namespace: "default"}, paths, feed.Work[check.Item]{Reduce: kinds.Item, Number: (*check.Item).Number})
+	items, err := files.Parallel(files.Source{Namespace: "default"}, paths, files.Work[check.Item]{Reduce: kinds.Item, Number: (*check.Item).Number})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 
 var header = []string{"VERDICT", "CODE", "OBJECT", "CLASS", "RELEASE"}
 
+// Text formats the report as a table for a terminal of the given width.
 // Text is the report for people.
 func (r *Report) Text(width int) string {
 	var b strings.Builder
@@ -106,9 +107,9 @@ func (r *Result) row() output.Row {
 	if r.Code != 0 {
 		code = strconv.Itoa(int(r.Code))
 	}
-	object := title(r)
+	object := objectTitle(r)
 	if r.Place != nil && r.Place.Custom {
-		object += " " + r.Path // an operator makes Pods of several roles
+		object += " " + r.Path // an operator's resource can have several Pod templates
 	}
 	note := r.Message
 	if r.Mend != "" {

@@ -14,11 +14,11 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// NotChecked is the reason of a result about a kind that seems to make Pods and that
-// nothing is known of. It is of files alone: the server sees the Pods themselves.
+// NotChecked is the reason for an object that may create Pods that could not be evaluated. It occurs
+// only for files, because the server sees the Pods themselves.
 const NotChecked review.Reason = "NotChecked"
 
-// PodFields are the fields by which an object shows that Pods come of it, sorted.
+// PodFields returns the sorted field names that suggest that an object creates Pods.
 func PodFields() []string {
 	return []string{
 		"affinity", "container", "containers", "initContainers", "nodeAffinity", "nodeSelector", "podAntiAffinity",
@@ -26,9 +26,9 @@ func PodFields() []string {
 	}
 }
 
-// podLike is the path of a field by which the object shows that Pods come of it;
-// empty when there is none. It looks at no metadata and no status.
-func podLike(object []byte) string {
+// findPodField returns the path of one of the PodFields in the object, or "". It ignores metadata and
+// status.
+func findPodField(object []byte) string {
 	mentioned := func(field string) bool { return bytes.Contains(object, []byte(`"`+field+`"`)) }
 	if !slices.ContainsFunc(PodFields(), mentioned) {
 		return ""
@@ -42,13 +42,13 @@ func podLike(object []byte) string {
 	return findField(fields, "")
 }
 
-// findField is the first path, in the order of names, that ends in such a field.
+// findField returns the first path, in sorted order, that ends in one of the PodFields.
 func findField(value any, path string) string {
 	switch value := value.(type) {
 	case map[string]any:
 		for _, name := range slices.Sorted(maps.Keys(value)) {
 			below := strings.TrimPrefix(path+"."+name, ".")
-			if slices.Contains(PodFields(), name) && isPart(value[name]) {
+			if slices.Contains(PodFields(), name) && isObjectOrList(value[name]) {
 				return below
 			}
 			if found := findField(value[name], below); found != "" {
@@ -65,8 +65,8 @@ func findField(value any, path string) string {
 	return ""
 }
 
-// isPart says whether a value can be a part of a Pod: they are objects and lists.
-func isPart(value any) bool {
+// isObjectOrList reports whether a value has a type that the PodFields have in a Pod.
+func isObjectOrList(value any) bool {
 	switch value.(type) {
 	case map[string]any, []any:
 		return true
@@ -74,17 +74,17 @@ func isPart(value any) bool {
 	return false
 }
 
-// looksLikeAPod says why an object is taken for one that makes Pods.
-func (i *Item) looksLikeAPod() string {
+// unknownWorkloadMessage explains why an object of an unknown kind is assumed to create Pods.
+func (i *Item) unknownWorkloadMessage() string {
 	return fmt.Sprintf("%s looks like a Pod's, and of kind %s it is not known what Pods come of it; describe the kind in a file for --paths",
-		i.unchecked, i.document.Object.GroupKind)
+		i.podField, i.document.Object.GroupKind)
 }
 
 func (i *Item) notChecked(path, why string) Result {
 	return Unlooked(audit.ObjectOf(&i.document), i.source(), path, why)
 }
 
-// Unlooked is the result on an object whose Pods nobody has looked at.
+// Unlooked returns the Unknown result for an object whose Pods were not checked.
 func Unlooked(object audit.Object, source Source, path, why string) Result {
 	title := object.Kind + " " + object.Name
 	if object.Namespace != "" {

@@ -13,30 +13,31 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// given are documents of which releases may take values.
-type given []manifest.Document
+// valuesSources serves spec.valuesFrom references from the ConfigMaps and Secrets in the input.
+type valuesSources []manifest.Document
 
-func (g given) Values(_ context.Context, namespace string, from review.ValuesReference) ([]byte, error) {
+func (g valuesSources) Values(_ context.Context, namespace string, from review.ValuesReference) ([]byte, error) {
 	for i := range g {
 		object := g[i].Object
 		if object.GroupKind != (schema.GroupKind{Kind: from.Kind}) || object.Namespace != namespace || object.Name != from.Name {
 			continue
 		}
 		if g[i].JSON == nil {
-			return nil, nil // no class is named in it
+			return nil, nil // the JSON was dropped because it names no class
 		}
-		return valuesIn(g[i].JSON, from.Kind, from.Key())
+		return readDataKey(g[i].JSON, from.Kind, from.Key())
 	}
 	if from.Optional {
 		return nil, review.ErrNoValues
 	}
-	return nil, errNotGiven
+	return nil, errNotInInput
 }
 
-// errNotGiven: what is not among the documents, and has to be there, exists all the same.
-var errNotGiven = errors.New("it is not among what was given")
+// errNotInInput is returned for a required source that is not in the input. It is assumed to exist in
+// the cluster.
+var errNotInInput = errors.New("it is not among what was given")
 
-func valuesIn(object []byte, kind, key string) ([]byte, error) {
+func readDataKey(object []byte, kind, key string) ([]byte, error) {
 	if kind == "ConfigMap" {
 		var read corev1.ConfigMap
 		err := json.UnmarshalCaseSensitivePreserveInts(object, &read)
@@ -56,8 +57,8 @@ func valuesIn(object []byte, kind, key string) ([]byte, error) {
 	return nil, review.ErrNoValues
 }
 
-// mayNameAClass says whether a release may name its class in an object, whose text is then
-// kept. That of a Secret does not show it.
+// mayNameAClass reports whether an object could supply a release's class, in which case its JSON is
+// kept. A Secret always could, because its data is base64-encoded.
 func mayNameAClass(document *manifest.Document) bool {
 	switch document.Object.GroupKind {
 	case schema.GroupKind{Kind: "Secret"}:
