@@ -40,11 +40,11 @@ func (c *checker) evaluateResource(ctx context.Context, document *manifest.Docum
 		}
 		verdict = c.Reviewer().Tenant(ctx, &review.TenantRequest{Namespace: document.Object.Namespace, Object: tenant})
 	case lineage.HelmRelease:
-		req, err := releaseRequest(document)
+		req, err := c.releaseRequest(document)
 		if err != nil {
 			return nil, false, err
 		}
-		verdict = c.Told(document.Object.Namespace, func(r *review.Reviewer) review.Verdict { return r.Release(ctx, req) })
+		verdict = c.Told(document.Object.Namespace, func(r *review.Reviewer) review.Verdict { return evaluateRelease(ctx, r, req) })
 	default:
 		if !IsApplication(document.Object.GroupKind) {
 			return nil, false, nil
@@ -67,12 +67,30 @@ func IsApplication(kind schema.GroupKind) bool {
 	return kind.Group == state.Tenant.Group && kind != state.Tenant
 }
 
-func releaseRequest(document *manifest.Document) (*review.ReleaseRequest, error) {
+// releaseRequest returns the admission request for a HelmRelease, in the mode of its namespace.
+func (c *checker) releaseRequest(document *manifest.Document) (*review.ReleaseRequest, error) {
 	req := &review.ReleaseRequest{Namespace: document.Object.Namespace, Object: &review.HelmRelease{}}
+	req.Mode, _ = c.Mode(req.Namespace)
 	if err := json.Unmarshal(document.JSON, req.Object); err != nil {
 		return nil, errorAt(document, fmt.Errorf("%s: %w", document.Object, err))
 	}
 	return req, nil
+}
+
+// evaluateRelease returns the verdict on a HelmRelease. In warn and audit mode the server admits a
+// release that it cannot evaluate. Here that means that something is missing from the input, which
+// must not be reported as a success, so the Unknown verdict of deny mode is returned instead.
+func evaluateRelease(ctx context.Context, reviewer *review.Reviewer, req *review.ReleaseRequest) review.Verdict {
+	verdict := reviewer.Release(ctx, req)
+	if verdict.Kind != review.Warned || verdict.Facts.Err == nil {
+		return verdict
+	}
+	enforced := *req
+	enforced.Mode = policy.Deny
+	if strict := reviewer.Release(ctx, &enforced); strict.Kind == review.Unknown {
+		return strict
+	}
+	return verdict
 }
 
 // decodeTyped decodes a document of a kind that package state knows.
@@ -111,7 +129,7 @@ func (c *checker) mutateReleases(ctx context.Context, documents []manifest.Docum
 }
 
 func (c *checker) mutateRelease(ctx context.Context, document *manifest.Document) (bool, error) {
-	req, err := releaseRequest(document)
+	req, err := c.releaseRequest(document)
 	if err != nil {
 		return false, err
 	}
@@ -125,7 +143,7 @@ func (c *checker) mutateRelease(ctx context.Context, document *manifest.Document
 	if document.JSON, err = audit.Patched(document.JSON, ops); err != nil {
 		return false, errorAt(document, fmt.Errorf("complete %s: %w", document.Object, err))
 	}
-	completed, err := releaseRequest(document)
+	completed, err := c.releaseRequest(document)
 	if err != nil {
 		return false, err
 	}

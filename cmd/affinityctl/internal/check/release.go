@@ -17,11 +17,11 @@ func (in *Input) Admit(ctx context.Context, release *manifest.Document) (review.
 		return review.Verdict{}, err
 	}
 	*release = known[len(known)-1]
-	req, err := releaseRequest(release)
+	req, err := c.releaseRequest(release)
 	if err != nil {
 		return review.Verdict{}, err
 	}
-	return c.Able(req.Namespace).Release(ctx, req), nil
+	return evaluateRelease(ctx, c.Able(req.Namespace), req), nil
 }
 
 // Judged returns a copy of the input in which the items have become context.
