@@ -2,11 +2,11 @@ package policy
 
 import "github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 
-// Binary is what a cluster has chosen for the binary values of its Pods.
+// Binary holds a cluster's settings for the binary affinity annotation on Pods.
 type Binary struct {
-	// RefuseWeights refuses binary values with weights, as the release will that ends them.
+	// RefuseWeights rejects binary values in the deprecated weighted form.
 	RefuseWeights bool `json:"refuseWeights"`
-	// UnsatisfiableRequire is what becomes of a Pod whose requirement leaves no node:
-	// Deny, the default, or Warn.
+	// UnsatisfiableRequire is the action for a Pod whose required tags match no node: Deny (the
+	// default) or Warn.
 	UnsatisfiableRequire v1alpha1.EnforcementAction `json:"unsatisfiableRequire"`
 }

@@ -2,22 +2,20 @@ package policy
 
 import "k8s.io/apimachinery/pkg/util/validation"
 
-// ClassLabel is the label by which a HelmRelease names its class, and the label
-// that admission sets on the Pods of such a release. On a Pod it is derived and
-// never evidence.
+// ClassLabel is the label that holds the class of a HelmRelease. Admission also sets it on the
+// release's Pods, where it is informational and never used as evidence.
 const ClassLabel = "apps.cozystack.io/affinity-class"
 
-// ClassName is the class that an object with these labels names; false when it
-// names none. An empty value names none.
+// ClassName returns the value of ClassLabel, or false if the label is missing or empty.
 func ClassName(labels map[string]string) (string, bool) {
 	name := labels[ClassLabel]
 	return name, name != ""
 }
 
-// MalformedName says why name cannot be the name of an AffinityClass, a DNS
-// label of at most 63 characters; empty when it can.
+// MalformedName explains why name is not a valid AffinityClass name (a DNS label of at most 63
+// characters). It returns "" for a valid name.
 func MalformedName(name string) string {
-	name = name[:min(len(name), validation.DNS1123LabelMaxLength+1)] // half a second for each MiB
+	name = name[:min(len(name), validation.DNS1123LabelMaxLength+1)] // validation takes half a second per MiB
 	if errs := validation.IsDNS1123Label(name); len(errs) > 0 {
 		return errs[0]
 	}

@@ -5,66 +5,66 @@ import (
 	"strings"
 )
 
-// The annotations of a HelmRelease that have to do with its class.
+// The annotations that record and control the class of a HelmRelease.
 const (
-	// ClassAnnotation names the class where a chart's schema of values forbids
-	// unknown keys. It is the only one of them that a user writes.
+	// ClassAnnotation names the class when the chart's values schema rejects unknown keys. It is
+	// the only one of these annotations that users write.
 	ClassAnnotation = "affinity.cozystack.io/class"
-	// SourceAnnotation says where the class came from: a Source.
+	// SourceAnnotation records the Source of the class.
 	SourceAnnotation = "affinity.cozystack.io/class-source"
-	// PreviousAnnotation lists the classes that the release had since it was last
-	// ready, oldest first, joined by commas; NoneBefore stands for none.
+	// PreviousAnnotation lists the classes that the release has had since it was last ready, oldest
+	// first and comma-separated.
 	PreviousAnnotation = "affinity.cozystack.io/previous-class"
-	// ResolveAnnotation is touched, with the time, to have a release derived anew.
+	// ResolveAnnotation is set to the current time to make admission derive the class again.
 	ResolveAnnotation = "affinity.cozystack.io/resolve"
 )
 
-// NoneBefore stands in PreviousAnnotation for a time without a class.
+// NoneBefore is the entry in PreviousAnnotation for a period without a class.
 const NoneBefore = "-"
 
-// Source says where a release's class came from.
+// Source identifies where a release's class came from.
 type Source string
 
-// The sources.
+// The sources of a class.
 const (
-	Explicit Source = "explicit" // named by the release
-	Default  Source = "default"  // the tenant's, when the release was created
-	Parent   Source = "parent"   // that of the release which this one is a part of
-	// Taken: named in what the release takes its values from. Without a class it is not known
-	// yet: see Derived.Awaited.
+	Explicit Source = "explicit" // the release names it
+	Default  Source = "default"  // the tenant's default when the release was created
+	Parent   Source = "parent"   // inherited from the parent release
+	// Taken means that an object in valuesFrom names the class. If the class is empty, it is not
+	// known yet; see Derived.Awaited.
 	Taken Source = "valuesFrom"
 )
 
-// Choice is what the class of a release is derived from.
+// Choice is the input to Derive.
 type Choice struct {
-	Named  string   // by the release; empty: none
-	Taken  bool     // it stands in what the release takes its values from
-	Unread bool     // and what may name it there does not exist yet
+	Named  string   // the class that the release names, if any
+	Taken  bool     // Named comes from valuesFrom
+	Unread bool     // an object in valuesFrom that may name a class does not exist yet
 	Remote bool     // the release deploys to another cluster
-	Child  bool     // the release is a part of another one
-	Parent string   // the class of that one; empty: none
-	Before *Derived // of the stored release; nil at its creation
-	// Settled says that the stored release was ready in its present form: what it had
-	// before runs no more.
+	Child  bool     // the release has a parent release
+	Parent string   // the parent's class, if any
+	Before *Derived // the stored release's class; nil on creation
+	// Settled is true if the stored release was ready at its current generation, so no Pods of its
+	// previous classes remain.
 	Settled bool
-	Default string // the tenant's effective one
-	Anew    bool   // an update leaves the class to the tenant, as a creation does
+	Default string // the tenant's effective default class
+	Anew    bool   // apply the tenant's default on this update, as on creation
 }
 
-// Derived is what admission sets on a release: never chosen by its writer.
+// Derived is the class information that admission sets on a release. Users cannot set it directly.
 type Derived struct {
-	Class    string // empty: none
+	Class    string // empty if there is none
 	Source   Source
 	Previous []string // oldest first; see PreviousAnnotation
 }
 
-// Awaited says that the class of a release could not be told when it was created, and is not
-// known yet: nothing may rest on its having none.
+// Awaited reports whether the class is still unknown because an object in valuesFrom did not exist
+// when the release was created. Callers must not treat such a release as having no class.
 func (d *Derived) Awaited() bool { return d.Class == "" && d.Source == Taken }
 
-// Derive is the class of a release, by the rules of their order: the parent's, the
-// named one, and the tenant's default, at creation or where an update asks for it, which
-// then stays. An unrelated edit moves nothing.
+// Derive computes the class of a release. The parent's class takes precedence, then the class that
+// the release names, then the tenant's default. The default is applied on creation or when an
+// update asks for it, and then sticks, so an unrelated edit never changes the class.
 func Derive(c Choice) Derived {
 	var d Derived
 	switch {
@@ -89,8 +89,8 @@ func Derive(c Choice) Derived {
 	return d
 }
 
-// whileUnresolved is what a release has until its class can be told: what it had before, so that
-// what runs goes on.
+// whileUnresolved returns the class to use while an object in valuesFrom is missing. An existing
+// release keeps its class, so that its Pods keep running.
 func (c *Choice) whileUnresolved() Derived {
 	if c.Before == nil {
 		return Derived{Source: Taken}
@@ -102,12 +102,12 @@ func (c *Choice) whileUnresolved() Derived {
 	return d
 }
 
-// maxPrevious bounds how many former classes are kept.
+// maxPrevious limits the length of PreviousAnnotation.
 const maxPrevious = 8
 
-// previousClasses are the classes whose Pods may still run or come back, since what the
-// label says runs ahead of what is rendered: a failed or suspended upgrade, a
-// rollback, the time between. The oldest is what was last ready.
+// previousClasses returns the earlier classes whose Pods may still be running or be recreated. The
+// class label changes before the chart is rendered again, and the upgrade may fail, be suspended or
+// roll back. The first entry, the class that was last ready, is always kept.
 func previousClasses(c Choice, class string) []string {
 	if c.Before == nil || c.Remote {
 		return nil
@@ -133,7 +133,7 @@ func (d *Derived) previousEntry() string {
 	return d.Class
 }
 
-// ReadDerived is what a release bears, by its labels and annotations.
+// ReadDerived reads the derived class from the labels and annotations of a release.
 func ReadDerived(labels, annotations map[string]string) Derived {
 	return Derived{
 		Class: labels[ClassLabel], Source: Source(annotations[SourceAnnotation]),
@@ -141,8 +141,9 @@ func ReadDerived(labels, annotations map[string]string) Derived {
 	}
 }
 
-// readPrevious takes nothing from a list that admission would not have written: a
-// release may have been stored where none was asked, and each name costs a proof.
+// readPrevious parses PreviousAnnotation. It drops invalid names and ignores a list that is too
+// long, because the release may have been stored without admission, and each entry costs a check of
+// the Pod.
 func readPrevious(annotations map[string]string) []string {
 	text := annotations[PreviousAnnotation]
 	if text == "" || strings.Count(text, ",") >= maxPrevious {
@@ -157,7 +158,7 @@ func readPrevious(annotations map[string]string) []string {
 	return list
 }
 
-// Annotations are those that stand for d.
+// Annotations returns the release annotations that record d.
 func (d *Derived) Annotations() map[string]string {
 	annotations := map[string]string{}
 	if d.Source != "" {

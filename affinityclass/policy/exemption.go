@@ -7,8 +7,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// WithExemption returns a snapshot in which the exemption replaces the one of
-// its name. One that cannot be read exempts nothing.
+// WithExemption returns a snapshot with the exemption added or replaced. An invalid exemption is
+// left out, so it exempts nothing.
 func (s *Snapshot) WithExemption(exemption *v1alpha1.AffinityExemption) *Snapshot {
 	compiled, err := affinityclass.CompileExemption(exemption)
 	if err != nil {
@@ -19,7 +19,7 @@ func (s *Snapshot) WithExemption(exemption *v1alpha1.AffinityExemption) *Snapsho
 	return &next
 }
 
-// WithoutExemption returns a snapshot that lacks the named exemption.
+// WithoutExemption returns a snapshot without the named exemption.
 func (s *Snapshot) WithoutExemption(name string) *Snapshot {
 	exemptions, found := s.exemptions.without(name)
 	if !found {
@@ -30,7 +30,7 @@ func (s *Snapshot) WithoutExemption(name string) *Snapshot {
 	return &next
 }
 
-// Exemptions are all of them, sorted by name.
+// Exemptions returns all exemptions, sorted by name.
 func (s *Snapshot) Exemptions() []*affinityclass.Exemption {
 	var all []*affinityclass.Exemption
 	for _, exemption := range s.exemptions.withPrefix("") {
@@ -39,9 +39,9 @@ func (s *Snapshot) Exemptions() []*affinityclass.Exemption {
 	return all
 }
 
-// Exempt is the first exemption, by name, that covers the creation of a Pod at
-// the moment now. A ServiceAccount of a governed namespace is never covered: any
-// Pod there can wear it, so it is not evidence of a platform's controller.
+// Exempt returns the first exemption, by name, that covers the creation of a Pod at the given time.
+// A ServiceAccount in a governed namespace is never covered: any Pod there can run as it, so it
+// does not prove that a platform controller made the request.
 func (s *Snapshot) Exempt(c affinityclass.Creation, now time.Time) (*affinityclass.Exemption, bool) {
 	if namespace, _, ok := affinityclass.ServiceAccount(c.Username); ok {
 		if _, governed := s.Namespace(namespace); governed {

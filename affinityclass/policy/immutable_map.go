@@ -6,9 +6,8 @@ import (
 	iradix "github.com/hashicorp/go-immutable-radix/v2"
 )
 
-// immutableMap is an immutable map of names. One that differs in a name shares the rest with
-// the one that it was made of, so a change costs no more in a large table than in a
-// small one. The zero table is empty.
+// immutableMap is a persistent map with string keys. An update returns a new map that shares the
+// unchanged entries, so its cost does not grow with the size of the map. The zero value is empty.
 type immutableMap[V any] struct{ tree *iradix.Tree[V] }
 
 func (t immutableMap[V]) get(name string) (V, bool) {
@@ -19,7 +18,7 @@ func (t immutableMap[V]) get(name string) (V, bool) {
 	return t.tree.Get([]byte(name))
 }
 
-// with is the table in which the name stands for the value.
+// with returns a map in which name has the given value.
 func (t immutableMap[V]) with(name string, value V) immutableMap[V] {
 	if t.tree == nil {
 		t.tree = iradix.New[V]()
@@ -28,7 +27,7 @@ func (t immutableMap[V]) with(name string, value V) immutableMap[V] {
 	return immutableMap[V]{next}
 }
 
-// without is the table that lacks the name; false when there is no such name.
+// without returns a map without name, and reports whether name was present.
 func (t immutableMap[V]) without(name string) (immutableMap[V], bool) {
 	if t.tree == nil {
 		return t, false
@@ -37,7 +36,7 @@ func (t immutableMap[V]) without(name string) (immutableMap[V], bool) {
 	return immutableMap[V]{next}, found
 }
 
-// withPrefix are the names that begin so, with what they stand for, sorted by name.
+// withPrefix iterates over the entries whose names start with prefix, in sorted order.
 func (t immutableMap[V]) withPrefix(prefix string) iter.Seq2[string, V] {
 	return func(yield func(string, V) bool) {
 		if t.tree == nil {
@@ -47,7 +46,7 @@ func (t immutableMap[V]) withPrefix(prefix string) iter.Seq2[string, V] {
 	}
 }
 
-// names are those that begin so, sorted.
+// names returns the sorted names that start with prefix.
 func (t immutableMap[V]) names(prefix string) []string {
 	var names []string
 	for name := range t.withPrefix(prefix) {

@@ -7,21 +7,20 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// Mode is how strict a governed namespace is, by its label. The empty Mode is
-// Deny: who cannot tell is strict.
+// Mode is the enforcement mode of a governed namespace. The empty Mode is treated as Deny.
 type Mode string
 
-// The modes, from the strictest.
+// The modes, from strictest to mildest.
 const (
 	Deny  Mode = "deny"
 	Warn  Mode = "warn"
 	Audit Mode = "audit"
 )
 
-// Modes are all of them, from the strictest.
+// Modes returns all modes, from strictest to mildest.
 func Modes() []Mode { return []Mode{Deny, Warn, Audit} }
 
-// Set makes a Mode a flag: a word that is none is refused.
+// Set implements pflag.Value, and rejects unknown modes.
 func (m *Mode) Set(word string) error {
 	if Mode(word).rank() < 0 {
 		return fmt.Errorf("must be one of %s, %s, %s", Deny, Warn, Audit)
@@ -32,18 +31,18 @@ func (m *Mode) Set(word string) error {
 
 func (m *Mode) String() string { return string(*m) }
 
-// Type is shown in the help.
+// Type implements pflag.Value.
 func (m *Mode) Type() string { return "mode" }
 
-// EnforceLabel opts a namespace in; its value is the Mode, and one that means nothing
-// counts as Deny.
+// EnforceLabel makes a namespace governed. Its value is the Mode, and an unknown value counts as
+// Deny.
 const EnforceLabel = "affinity.cozystack.io/enforce"
 
-// systemLabel marks a namespace of the platform, which is never governed.
+// systemLabel marks a platform namespace, which is never governed.
 const systemLabel = "cozystack.io/system"
 
-// Milder is what a broken contract means in a namespace of this mode by a class
-// of this action.
+// Milder returns the action for a violation: the milder of the namespace's mode and the class's
+// action.
 func (m Mode) Milder(action v1alpha1.EnforcementAction) v1alpha1.EnforcementAction {
 	order := []v1alpha1.EnforcementAction{v1alpha1.Deny, v1alpha1.Warn, v1alpha1.Audit}
 	return order[max(slices.Index(order, action), m.rank(), 0)]
@@ -51,18 +50,17 @@ func (m Mode) Milder(action v1alpha1.EnforcementAction) v1alpha1.EnforcementActi
 
 func (m Mode) rank() int { return slices.Index(Modes(), m) }
 
-// Scope says which namespaces are governed, as the webhook configurations select
-// them: by EnforceLabel, else by a label of the platform's own. The zero Scope
-// has no such label.
+// Scope selects the governed namespaces in the same way as the webhook configurations: by
+// EnforceLabel, or else by a label that the platform sets. The zero Scope has no platform label.
 type Scope struct {
-	Excluded       []string // namespaces that are never governed, by name
+	Excluded       []string // names of namespaces that are never governed
 	PlatformKey    string
-	PlatformValues []string // empty: any value
+	PlatformValues []string // empty matches any value
 	PlatformMode   Mode
 }
 
-// ModeOf is the mode that a namespace's labels give it; false when they do not
-// opt it in, or it is excluded or one of the platform's own.
+// ModeOf returns the mode of a namespace. It returns false if the namespace has neither label, is
+// excluded, or is a platform namespace.
 func (s Scope) ModeOf(name string, labels map[string]string) (Mode, bool) {
 	if labels[systemLabel] == "true" || slices.Contains(s.Excluded, name) {
 		return "", false
@@ -80,23 +78,23 @@ func (s Scope) ModeOf(name string, labels map[string]string) (Mode, bool) {
 	return s.PlatformMode, true
 }
 
-// Namespace is what the labels of a governed namespace say.
+// Namespace holds the settings that a governed namespace's labels define.
 type Namespace struct {
 	Mode   Mode
-	Tenant bool // it bears TenantLabel
-	// Unknown says that the value of its EnforceLabel means nothing.
+	Tenant bool // TenantLabel is "true"
+	// Unknown is true if the value of EnforceLabel is not a valid Mode.
 	Unknown bool
 }
 
-// Read is what the labels of a namespace say; false when it is not governed.
+// Read returns the settings of a namespace, and reports whether it is governed.
 func (s Scope) Read(name string, labels map[string]string) (Namespace, bool) {
 	mode, governed := s.ModeOf(name, labels)
 	word, opted := labels[EnforceLabel]
 	return Namespace{Mode: mode, Tenant: labels[TenantLabel] == "true", Unknown: governed && opted && Mode(word) != mode}, governed
 }
 
-// UnknownModes are the governed namespaces whose EnforceLabel has a value that means
-// nothing, sorted.
+// UnknownModes returns the sorted names of the governed namespaces whose EnforceLabel is not a
+// valid Mode.
 func (s *Snapshot) UnknownModes() []string {
 	var names []string
 	for name, namespace := range s.governed.withPrefix("") {
@@ -107,7 +105,7 @@ func (s *Snapshot) UnknownModes() []string {
 	return names
 }
 
-// WithNamespace returns a snapshot that knows a governed namespace.
+// WithNamespace returns a snapshot with a governed namespace added or replaced.
 func (s *Snapshot) WithNamespace(name string, namespace Namespace) *Snapshot {
 	if before, ok := s.governed.get(name); ok && before == namespace {
 		return s
@@ -128,8 +126,8 @@ func (s *Snapshot) WithoutNamespace(name string) *Snapshot {
 	return &next
 }
 
-// Namespace is what is known of a governed namespace; false when none of that name
-// is known to be.
+// Namespace returns the settings of a governed namespace, or false if the snapshot does not list it
+// as governed.
 func (s *Snapshot) Namespace(name string) (Namespace, bool) {
 	return s.governed.get(name)
 }

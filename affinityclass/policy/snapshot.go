@@ -1,10 +1,10 @@
-// Package policy is a pure snapshot of what was decided about classes: the
-// AffinityClasses and AffinityExemptions of the cluster, compiled; which namespaces
-// are governed, and what tenants leave to them; and what becomes of a release by it.
+// Package policy holds an immutable snapshot of the cluster's placement policy: compiled
+// AffinityClasses and AffinityExemptions, the governed namespaces, and the classes that each tenant
+// may use. It also derives the class of a HelmRelease.
 //
-// Package state keeps a Snapshot current, by what a watch, lists or files tell it.
-// A Snapshot is immutable: a change gives a new one, which shares with the
-// old what did not change, and costs what it touches however large the cluster is.
+// An update returns a new Snapshot that shares all unchanged data with the old one, so its cost
+// does not depend on the size of the cluster. Package state keeps the current Snapshot. This
+// package does no I/O.
 package policy
 
 import (
@@ -15,38 +15,36 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// ErrClassNotFound says that the snapshot has no class of that name.
+// ErrClassNotFound reports that the snapshot has no class with the requested name.
 var ErrClassNotFound = errors.New("AffinityClass not found")
 
-// Unread says which objects, other than classes and Tenants, could not be read, where a
-// policy was to be made of them.
+// Unread is the error for objects, other than classes and Tenants, that a policy needs and that
+// could not be read.
 type Unread struct {
-	What   string // for people, such as "the AffinityExemptions"
-	Reason error  // the API server's
+	What   string // a description for messages, such as "the AffinityExemptions"
+	Reason error  // the underlying error
 }
 
 func (u *Unread) Error() string { return "read " + u.What + ": " + u.Reason.Error() }
 
-// Unwrap gives the reason.
+// Unwrap returns the underlying error.
 func (u *Unread) Unwrap() error { return u.Reason }
 
-// Snapshot holds classes, exemptions, tenants and governed namespaces. Make one
-// with New.
+// Snapshot holds classes, exemptions, tenants and governed namespaces. Create one with New.
 type Snapshot struct {
 	classes    immutableMap[*classEntry]
 	exemptions immutableMap[*affinityclass.Exemption]
-	governed   immutableMap[Namespace]    // absent: not governed
+	governed   immutableMap[Namespace]    // governed namespaces only
 	tenants    immutableMap[*tenantEntry] // by the namespace that they govern
 
-	version *version // of classes and tenants
+	version *version // replaced whenever classes or tenants change
 }
 
-// version is told from others by its address. It is not empty, for all that is empty
-// has one address.
+// version is compared by address. It has a field because zero-size values may share an address.
 type version struct{ _ byte }
 
-// classEntry keeps a class that does not compile too: its Pods are refused for that
-// reason, not because it is absent.
+// classEntry is a compiled class or its compilation error. An invalid class is kept so that its
+// Pods are denied because it is invalid, not because it is missing.
 type classEntry struct {
 	class *affinityclass.Class
 	err   error
@@ -55,14 +53,14 @@ type classEntry struct {
 	terminating bool
 }
 
-// matches says whether a change of a class is none of what is kept, such as one of its
-// status. Its generation does not tell: a class that is made anew has that of the one before, and
-// so has one that was edited in a file.
+// matches reports whether the entry is up to date with class, as it is after a status update. It
+// compares specs because the generation is unreliable: a recreated class, or one edited in a file,
+// can have the same generation as before.
 func (e *classEntry) matches(class *v1alpha1.AffinityClass) bool {
 	return reflect.DeepEqual(&e.spec, &class.Spec) && e.terminating == (class.DeletionTimestamp != nil)
 }
 
-// New makes a snapshot of these classes; of two with one name the later wins.
+// New returns a snapshot of the given classes. If two have the same name, the later one wins.
 func New(classes ...*v1alpha1.AffinityClass) *Snapshot {
 	s := &Snapshot{version: &version{}}
 	for _, class := range classes {
@@ -71,7 +69,7 @@ func New(classes ...*v1alpha1.AffinityClass) *Snapshot {
 	return s
 }
 
-// With returns a snapshot in which class replaces the one of its name.
+// With returns a snapshot with the class added or replaced.
 func (s *Snapshot) With(class *v1alpha1.AffinityClass) *Snapshot {
 	if before, ok := s.classes.get(class.Name); ok && before.matches(class) {
 		return s
@@ -81,7 +79,7 @@ func (s *Snapshot) With(class *v1alpha1.AffinityClass) *Snapshot {
 	return next
 }
 
-// Without returns a snapshot that lacks the named class.
+// Without returns a snapshot without the named class.
 func (s *Snapshot) Without(name string) *Snapshot {
 	classes, found := s.classes.without(name)
 	if !found {
@@ -92,8 +90,8 @@ func (s *Snapshot) Without(name string) *Snapshot {
 	return next
 }
 
-// Only returns a snapshot of these classes, exemptions and tenants alone, with the
-// governed namespaces of s.
+// Only returns a snapshot with the governed namespaces of s and only the given classes, exemptions
+// and tenants.
 func (s *Snapshot) Only(classes []*v1alpha1.AffinityClass, exemptions []v1alpha1.AffinityExemption, tenants []Tenant) *Snapshot {
 	only := New(classes...)
 	only.governed = s.governed
@@ -106,15 +104,15 @@ func (s *Snapshot) Only(classes []*v1alpha1.AffinityClass, exemptions []v1alpha1
 	return only
 }
 
-// withNewVersion is a copy whose classes or tenants are about to be others.
+// withNewVersion returns a copy with a new version, for changing classes or tenants.
 func (s *Snapshot) withNewVersion() *Snapshot {
 	next := *s
 	next.version = &version{}
 	return &next
 }
 
-// Class returns the named class. The error is ErrClassNotFound, or says why the
-// stored class cannot hold a Pod (affinityclass.ErrNoSelector).
+// Class returns the named class. The error is ErrClassNotFound, or the reason why the class is
+// invalid, such as affinityclass.ErrNoSelector.
 func (s *Snapshot) Class(name string) (*affinityclass.Class, error) {
 	found, ok := s.classes.get(name)
 	if !ok {
@@ -123,7 +121,7 @@ func (s *Snapshot) Class(name string) (*affinityclass.Class, error) {
 	return found.class, found.err
 }
 
-// Names lists the classes, sorted.
+// Names returns the sorted names of all classes.
 func (s *Snapshot) Names() []string { return s.classes.names("") }
 
 func compileClass(class *v1alpha1.AffinityClass) *classEntry {

@@ -9,18 +9,18 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// Basis is what a Snapshot was made of, as JSON can hold it.
+// Basis is the JSON-serializable form of a Snapshot.
 type Basis struct {
 	Classes    []v1alpha1.AffinityClass     `json:"classes"`
 	Exemptions []v1alpha1.AffinityExemption `json:"exemptions"`
 	Tenants    []Tenant                     `json:"tenants"`
-	Namespaces map[string]Namespace         `json:"namespaces"` // those that are governed
+	Namespaces map[string]Namespace         `json:"namespaces"` // governed namespaces only
 }
 
-// Governed are the governed namespaces, with what their labels say.
+// Governed iterates over the governed namespaces and their settings.
 func (s *Snapshot) Governed() iter.Seq2[string, Namespace] { return s.governed.withPrefix("") }
 
-// Basis gives it, of objects no more than their names and specs.
+// Basis returns the serializable form of the snapshot. Objects keep only their names and specs.
 func (s *Snapshot) Basis() *Basis {
 	b := &Basis{Namespaces: maps.Collect(s.Governed())}
 	for name, entry := range s.classes.withPrefix("") {
@@ -35,7 +35,7 @@ func (s *Snapshot) Basis() *Basis {
 	return b
 }
 
-// Snapshot makes one that judges Pods as the first did.
+// Snapshot rebuilds a snapshot that evaluates Pods like the original.
 func (b *Basis) Snapshot() *Snapshot {
 	s := New()
 	for i := range b.Classes {

@@ -7,10 +7,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// OfRelease is the class that a stored release stands for, with those of which what it
-// has deployed may still be. That is what admission derived, unless the release names
-// another class by now: then it was stored where no admission was asked, and what it
-// names counts until it is derived.
+// OfRelease returns the effective class of a stored release and its previous classes. This is
+// normally what admission derived. If the release names a different class, it was stored without
+// admission, and the named class applies until it is derived again.
 func OfRelease(release *lineage.Object) Derived {
 	d := ReadDerived(release.Labels, release.Annotations)
 	named := requestedClass(release)
@@ -24,7 +23,7 @@ func OfRelease(release *lineage.Object) Derived {
 	return d
 }
 
-// requestedClass is the class that a release names by its values, else by its annotation.
+// requestedClass returns the class that a release names in its values or else in ClassAnnotation.
 func requestedClass(release *lineage.Object) string {
 	if release.Release == nil {
 		return ""
@@ -32,21 +31,21 @@ func requestedClass(release *lineage.Object) string {
 	return cmp.Or(release.Release.Class, lineage.ClassName(release.Annotations[ClassAnnotation]))
 }
 
-// Underived says whether a stored release lacks what admission derives of its class: it
-// was stored before its namespace was governed, or while no admission was asked.
+// Underived reports whether a stored release names a class that admission has not derived. That
+// happens if it was stored before its namespace was governed, or while the webhook was not called.
 func Underived(release *lineage.Object) bool {
 	d, named := ReadDerived(release.Labels, release.Annotations), requestedClass(release)
 	switch {
 	case release.Release == nil, release.Release.Remote, release.Release.Terminating, d.Class != "" && d.Source == Parent:
 		return false
-	case named == "": // or it is named in what the values are taken from, which is not read here
+	case named == "": // a class in valuesFrom is not visible here
 		return false
 	}
 	return named != d.Class || d.Source == ""
 }
 
-// Refers are the classes that a stored release cannot do without: the one that its label names,
-// and the one that it names itself and was not given yet.
+// Refers returns the classes that a stored release depends on: the one in its label, and the one
+// that it names if that has not been derived yet.
 func Refers(release *lineage.Object) (classes []string) {
 	if class, named := ClassName(release.Labels); named {
 		classes = append(classes, class)
@@ -57,8 +56,9 @@ func Refers(release *lineage.Object) (classes []string) {
 	return classes
 }
 
-// MayTake says whether a stored release may name another class than it has in what it takes
-// its values from, of the kinds that are read. Who wants to know has admission asked.
+// MayTake reports whether the objects in a release's valuesFrom could give it a different class.
+// kinds lists the kinds of such objects that the server reads. Only admission reads them, so the
+// caller must send the release through admission to find out.
 func (s *Snapshot) MayTake(release *lineage.Object, kinds []string) bool {
 	_, governed := s.Namespace(release.Namespace)
 	r := release.Release
@@ -66,13 +66,13 @@ func (s *Snapshot) MayTake(release *lineage.Object, kinds []string) bool {
 		return false
 	}
 	d := OfRelease(release)
-	_, noted := release.Annotations[ClassAnnotation] // an empty one is none, wherever else one is named
+	_, noted := release.Annotations[ClassAnnotation] // an empty annotation opts out of any class
 	reads := func(kind string) bool { return slices.Contains(kinds, kind) }
 	return d.Source == Taken || d.Class == "" && !noted && slices.ContainsFunc(r.TakesFrom, reads)
 }
 
-// Awaits says whether admission would derive what an underived release lacks: its
-// namespace is governed, and its class can be had there.
+// Awaits reports whether admission would now succeed in deriving the class of an underived release:
+// its namespace is governed, and the class is valid, not terminating and allowed there.
 func (s *Snapshot) Awaits(release *lineage.Object) bool {
 	if _, governed := s.Namespace(release.Namespace); !governed || !Underived(release) {
 		return false

@@ -7,22 +7,22 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
-// Tenancy is what the tenants on the path to a namespace leave it. The zero Tenancy
-// is that of a namespace which is no tenant's: nothing is restricted there. It is
-// shared and not to be changed.
+// Tenancy is the combined effect of all Tenants from the root down to a namespace. The zero value
+// describes a namespace that belongs to no tenant and is unrestricted. It is shared and must not be
+// modified.
 type Tenancy struct {
-	Tenant     bool     // the namespace is a tenant's
-	Restricted bool     // a tenant on the path has a list
-	Allowed    []string // the effective list, sorted; of meaning when restricted
-	Default    string   // the effective default; empty for none
-	// Missing says that the Tenant of the namespace, or one above it, does not exist:
-	// a policy that is lost is a closed one, and nothing is allowed.
+	Tenant     bool     // the namespace belongs to a tenant
+	Restricted bool     // some Tenant on the path lists allowed classes
+	Allowed    []string // the intersection of those lists, sorted; only meaningful if Restricted
+	Default    string   // the effective default class, if any
+	// Missing is true if the namespace's Tenant, or one above it, does not exist. No class is then
+	// allowed, so that deleting a Tenant cannot lift its restrictions.
 	Missing bool
 	// Fence is the union of the allowed classes.
 	Fence affinityclass.Fence
 }
 
-// Allows says whether a release of the namespace may name the class.
+// Allows reports whether a release in the namespace may use the class.
 func (t *Tenancy) Allows(class string) bool {
 	if !t.Restricted {
 		return true
@@ -31,27 +31,27 @@ func (t *Tenancy) Allows(class string) bool {
 	return found
 }
 
-// cachedTenancy is a tenancy with what it was found by: all that is compared is immutable, so
-// that one address is one content.
+// cachedTenancy is a computed Tenancy and its inputs. The inputs are immutable, so comparing their
+// pointers is enough to detect a change.
 type cachedTenancy struct {
 	tenancy *Tenancy
 	path    []pathEntry
-	classes []*classEntry // of the allowed ones, nil for one that does not exist
-	validAt *version      // of the last snapshot that it was seen to hold in
+	classes []*classEntry // the allowed classes; nil for one that does not exist
+	validAt *version      // the last snapshot version in which the inputs were checked
 }
 
-// pathEntry is a namespace of a path and who governs it; nil: nobody.
+// pathEntry is a namespace on a tenant path and its Tenant, which may be nil.
 type pathEntry struct {
 	namespace string
 	tenant    *tenantEntry
 }
 
-// Tenancy is what is left to a namespace. It is found anew only after a change of what
-// it rests on: a tenant on the path, or a class that they leave.
+// Tenancy returns the tenant restrictions on a namespace. The result is cached until a Tenant on
+// the path or an allowed class changes.
 func (s *Snapshot) Tenancy(namespace string) *Tenancy {
 	own, ok := s.tenants.get(namespace)
 	if !ok {
-		return s.computeTenancy(namespace) // open or closed, without a list: it is told at once
+		return s.computeTenancy(namespace) // without its own Tenant there is no fence to build, so this is cheap
 	}
 	known := own.cached.Load()
 	if known != nil && known.validAt == s.version {
@@ -81,8 +81,8 @@ func (s *Snapshot) computeCachedTenancy(namespace string) cachedTenancy {
 	return f
 }
 
-// validIn says whether nothing that the finding rests on is another in this snapshot.
-// Whether the namespace is marked as a tenant's is nothing to one that has its Tenant.
+// validIn reports whether all inputs are unchanged in s. TenantLabel is not an input, because it
+// has no effect on a namespace whose Tenant exists.
 func (f *cachedTenancy) validIn(s *Snapshot) bool {
 	for _, at := range f.path {
 		if governor, _ := s.tenants.get(at.namespace); governor != at.tenant {
@@ -97,11 +97,11 @@ func (f *cachedTenancy) validIn(s *Snapshot) bool {
 	return true
 }
 
-// noTenancy is the Tenancy of every namespace without a tenant.
+// noTenancy is the Tenancy of every namespace that belongs to no tenant.
 var noTenancy Tenancy
 
-// computeTenancy walks the path. The lists are intersected now, so no race between a
-// parent and its child can widen one.
+// computeTenancy combines the Tenants on the path to a namespace. It intersects their lists at read
+// time, so no race between updates to a parent and a child can widen the result.
 func (s *Snapshot) computeTenancy(namespace string) *Tenancy {
 	path := tenantv1.Path(namespace)
 	if governed, _ := s.governed.get(namespace); !governed.Tenant && !s.isTenantPath(path) {
@@ -134,9 +134,9 @@ func (s *Snapshot) computeTenancy(namespace string) *Tenancy {
 	return t
 }
 
-// isTenantPath says whether the path's last namespace is a tenant's by its name: a Tenant
-// governs it, or one above it but the root. In the latter case its own is lost, and to
-// lose it must not be a way out of what the one above decided.
+// isTenantPath reports whether the last namespace of a path belongs to a tenant by its name: it has
+// a Tenant, or an ancestor other than the root has one. The second case keeps a namespace whose own
+// Tenant was deleted from escaping the ancestor's restrictions.
 func (s *Snapshot) isTenantPath(path []string) bool {
 	return slices.ContainsFunc(path, func(namespace string) bool {
 		_, ok := s.tenants.get(namespace)
@@ -155,7 +155,7 @@ func (t *Tenancy) restrictTo(list []string) {
 	t.Allowed = slices.DeleteFunc(t.Allowed, func(class string) bool { return !slices.Contains(list, class) })
 }
 
-// buildFence leaves out classes that do not exist or hold nothing: they add no node.
+// buildFence returns the union of the named classes. Missing and invalid classes add no nodes.
 func (s *Snapshot) buildFence(names []string) affinityclass.Fence {
 	var classes []*affinityclass.Class
 	for _, name := range names {

@@ -7,31 +7,31 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
-// TenantLabel marks a tenant's namespace, with the value "true": it stays one when
-// its Tenant is lost, and then allows nothing.
+// TenantLabel, with the value "true", marks a namespace as a tenant's. If its Tenant is deleted,
+// the namespace then allows no class instead of becoming unrestricted.
 const TenantLabel = "affinity.cozystack.io/tenant"
 
-// rootNamespace is the namespace at the top of every path. It may lack its Tenant.
+// rootNamespace is the first namespace of every tenant path. Its Tenant is optional.
 const rootNamespace = tenantv1.Root
 
-// Tenant is what one Tenant decides, whatever it was read from.
+// Tenant holds the class settings of one tenant, read from a Tenant object or its HelmRelease.
 type Tenant struct {
-	Namespace, Name string   // of the object; the namespace that it governs is another
-	Allowed         []string // nil: no restriction of its own; empty: no class at all
-	Default         string   // empty: none of its own
+	Namespace, Name string   // of the object; see Governs for the namespace that it governs
+	Allowed         []string // nil adds no restriction; empty allows no class
+	Default         string   // empty inherits the default
 }
 
-// tenantEntry is a Tenant as it is kept: what is remembered of its namespace goes with it.
+// tenantEntry is a stored Tenant and the cached Tenancy of its namespace.
 type tenantEntry struct {
 	Tenant
 	cached atomic.Pointer[cachedTenancy]
 }
 
-// Governs is the namespace of the tenant; false when none can be.
+// Governs returns the namespace that the tenant governs, or false if no valid name results.
 func (t *Tenant) Governs() (string, bool) { return tenantv1.Namespace(t.Namespace, t.Name) }
 
-// WithTenant returns a snapshot in which the tenant replaces the one of its
-// namespace. One that cannot have a namespace changes nothing.
+// WithTenant returns a snapshot with the tenant added or replaced. It ignores a tenant that cannot
+// govern a namespace.
 func (s *Snapshot) WithTenant(t Tenant) *Snapshot {
 	governs, ok := t.Governs()
 	if !ok || s.hasTenant(governs, &t) {
@@ -42,13 +42,13 @@ func (s *Snapshot) WithTenant(t Tenant) *Snapshot {
 	return next
 }
 
-// hasTenant says whether a change of a Tenant changes nothing here, such as one of its status.
+// hasTenant reports whether the snapshot already has these settings for the namespace.
 func (s *Snapshot) hasTenant(governs string, t *Tenant) bool {
 	before, ok := s.tenants.get(governs)
 	return ok && before.Default == t.Default && (before.Allowed == nil) == (t.Allowed == nil) && slices.Equal(before.Allowed, t.Allowed)
 }
 
-// WithoutTenant returns a snapshot that lacks the named tenant.
+// WithoutTenant returns a snapshot without the named tenant.
 func (s *Snapshot) WithoutTenant(namespace, name string) *Snapshot {
 	governs, ok := tenantv1.Namespace(namespace, name)
 	if !ok {
@@ -63,7 +63,7 @@ func (s *Snapshot) WithoutTenant(namespace, name string) *Snapshot {
 	return next
 }
 
-// TenantOf is the tenant that governs a namespace itself.
+// TenantOf returns the tenant that directly governs a namespace.
 func (s *Snapshot) TenantOf(namespace string) (Tenant, bool) {
 	if t, ok := s.tenants.get(namespace); ok {
 		return t.Tenant, true
@@ -71,10 +71,10 @@ func (s *Snapshot) TenantOf(namespace string) (Tenant, bool) {
 	return Tenant{}, false
 }
 
-// TenantNamespaces lists the namespaces that tenants govern, sorted.
+// TenantNamespaces returns the sorted namespaces that have a Tenant.
 func (s *Snapshot) TenantNamespaces() []string { return s.tenants.names("") }
 
-// Below lists the namespaces of the tenants under the one of a namespace, sorted.
+// Below returns the sorted namespaces of all descendants of a namespace's tenant.
 func (s *Snapshot) Below(namespace string) []string {
 	if namespace != rootNamespace {
 		return s.tenants.names(namespace + "-")

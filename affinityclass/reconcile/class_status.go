@@ -19,23 +19,24 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// InUse is the finalizer that holds a class while a release or a tenant refers to
-// it. It survives races with the webhook's courtesy, and the deletion of the CRD.
+// InUse is the finalizer that keeps an AffinityClass from being deleted while a release or Tenant
+// refers to it. Unlike the webhook's check on deletion, it also covers races and the deletion of
+// the CRD.
 const InUse = "affinity.cozystack.io/in-use"
 
-// The reasons of the condition Ready of a class.
+// The reasons of an AffinityClass's Ready condition.
 const (
 	NodesMatch   = "NodesMatch"
 	NoNodes      = "NoNodes"
 	ClassInvalid = "ClassInvalid"
 )
 
-// Referrers tells who uses a class, releases and tenants, read live.
+// Referrers lists the releases and Tenants that refer to a class, with live reads.
 type Referrers interface {
 	Referrers(ctx context.Context, class string, limit int) (names []string, total int, err error)
 }
 
-// classReconciler reconciles one AffinityClass at a time.
+// classReconciler maintains the finalizer and status of AffinityClasses.
 type classReconciler struct {
 	state    *state.State
 	writer   client.Client
@@ -44,11 +45,11 @@ type classReconciler struct {
 	recorder record.EventRecorder
 }
 
-// classResyncInterval is when a class is looked at even though nothing was told of it: a change
-// may have been dropped, or a count been behind.
+// classResyncInterval is how often a class is reconciled without an event, in case an event was
+// dropped or a count was stale.
 const classResyncInterval = 5 * time.Minute
 
-// Reconcile brings finalizer and status of a class up to what there is.
+// Reconcile updates the finalizer and status of one class.
 func (c *classReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Request) (ctrlreconcile.Result, error) {
 	known, found := state.Object[*v1alpha1.AffinityClass](c.state, state.AffinityClass, req.NamespacedName)
 	if !found {
@@ -64,8 +65,8 @@ func (c *classReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Reque
 	return ctrlreconcile.Result{RequeueAfter: classResyncInterval}, client.IgnoreNotFound(c.updateStatus(ctx, class, status))
 }
 
-// syncFinalizer holds a class that is in use, and lets one go that, read live, is not:
-// the count may be behind, and a class let go is gone.
+// syncFinalizer adds the finalizer to a class that is in use. It removes the finalizer only after a
+// live read finds no referrer, because the cached count may be stale and a deletion is final.
 func (c *classReconciler) syncFinalizer(ctx context.Context, class *v1alpha1.AffinityClass, referrers int32) error {
 	before := client.MergeFromWithOptions(class.DeepCopy(), client.MergeFromWithOptimisticLock{})
 	if referrers > 0 {
@@ -91,7 +92,7 @@ func (c *classReconciler) patch(ctx context.Context, class *v1alpha1.AffinityCla
 	return nil
 }
 
-// updateStatus writes the status of a class, to which it adds its nodes, if it differs.
+// updateStatus adds the node counts and the Ready condition to status, and writes it if it changed.
 func (c *classReconciler) updateStatus(ctx context.Context, class *v1alpha1.AffinityClass, status *v1alpha1.AffinityClassStatus) error {
 	before := class.DeepCopy()
 	nodes, condition := c.countNodes(class)
@@ -117,7 +118,7 @@ func (c *classReconciler) recordEvent(class *v1alpha1.AffinityClass, condition m
 	c.recorder.Event(class, kind, condition.Reason, condition.Message)
 }
 
-// countNodes looks at every node. A node that may take Pods is Ready and not cordoned.
+// countNodes returns the node counts and the Ready condition of a class.
 func (c *classReconciler) countNodes(class *v1alpha1.AffinityClass) (v1alpha1.NodeCounts, metav1.Condition) {
 	condition := metav1.Condition{Type: v1alpha1.ClassReady, ObservedGeneration: class.Generation}
 	compiled, err := affinityclass.Compile(class)
@@ -141,6 +142,7 @@ func (c *classReconciler) countNodes(class *v1alpha1.AffinityClass) (v1alpha1.No
 	return counts, condition
 }
 
+// isSchedulable reports whether a node is Ready and not cordoned.
 func isSchedulable(node *corev1.Node) bool {
 	if node.Spec.Unschedulable {
 		return false

@@ -8,8 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Usage counts the releases and the tenants of each class, in time that does not
-// depend on how many there are. It is safe for concurrent use.
+// Usage counts the releases and Tenants that refer to each class. The cost of an update does not
+// depend on their number. It is safe for concurrent use.
 type Usage struct {
 	mu       sync.Mutex
 	releases referenceCounter
@@ -17,23 +17,23 @@ type Usage struct {
 	changed  enqueuer
 }
 
-// NewUsage makes an empty Usage.
+// NewUsage returns an empty Usage.
 func NewUsage() *Usage {
 	return &Usage{releases: newReferenceCounter(), tenants: newReferenceCounter()}
 }
 
-// start is the source of the controller of classes: those whose count changed, until ctx
-// ends.
+// start is an event source for the class controller. It enqueues each class whose count changes,
+// until ctx ends.
 func (u *Usage) start(ctx context.Context, q queue) error {
 	u.changed.attach(ctx, q)
 	return nil
 }
 
-// Set says which classes the release refers to; none, that it refers to none or is gone.
+// Set replaces the classes that a release refers to. Pass none if the release was deleted.
 func (u *Usage) Set(release string, classes ...string) { u.set(&u.releases, release, classes) }
 
-// SetTenant says which classes the tenant refers to, in its list or as its
-// default, each as often as it likes; none, that it refers to none or is gone.
+// SetTenant replaces the classes that a Tenant allows or has as its default. Duplicates count once.
+// Pass none if the Tenant was deleted.
 func (u *Usage) SetTenant(tenant string, classes []string) { u.set(&u.tenants, tenant, classes) }
 
 func (u *Usage) set(r *referenceCounter, name string, classes []string) {
@@ -47,14 +47,14 @@ func (u *Usage) set(r *referenceCounter, name string, classes []string) {
 	}
 }
 
-// Of counts the releases that name the class, and the tenants that refer to it.
+// Of returns the numbers of releases and Tenants that refer to a class.
 func (u *Usage) Of(class string) (releases, tenants int32) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return u.releases.count[class], u.tenants.count[class]
 }
 
-// referenceCounter are what refers to classes, of one sort.
+// referenceCounter counts references to classes from one kind of object.
 type referenceCounter struct {
 	classes map[string][]string // by referrer, sorted
 	count   map[string]int32    // by class
@@ -64,8 +64,8 @@ func newReferenceCounter() referenceCounter {
 	return referenceCounter{classes: map[string][]string{}, count: map[string]int32{}}
 }
 
-// set replaces the sorted classes of a referrer and returns those whose count
-// changed: first those it no longer refers to.
+// set replaces the classes of a referrer, which must be sorted. It returns the classes whose count
+// changed, removed ones first.
 func (r *referenceCounter) set(name string, classes []string) []string {
 	before := r.classes[name]
 	gone, come := difference(before, classes), difference(classes, before)
@@ -84,7 +84,7 @@ func (r *referenceCounter) set(name string, classes []string) []string {
 	return append(gone, come...)
 }
 
-// difference are those of a that are not in b, both sorted.
+// difference returns the elements of a that are not in b. Both must be sorted.
 func difference(a, b []string) []string {
 	var rest []string
 	for _, class := range a {

@@ -12,8 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Closed finds the releases that cannot be installed because the schema of their chart
-// refuses the class. It is told of every change of a release, as Children is.
+// Closed detects releases that fail to install because the chart's values schema rejects the
+// injected _scheduling key. The server calls Changed for every change of a release.
 type Closed struct {
 	enqueuer
 	Releases interface {
@@ -22,7 +22,7 @@ type Closed struct {
 	}
 }
 
-// Changed tells of a release before and after a change, nil for nothing.
+// Changed handles a change of a release. before is nil on creation, and after on deletion.
 func (c *Closed) Changed(before, after *lineage.Object) {
 	if hasClosedSchema(after) && !hasClosedSchema(before) {
 		c.enqueue(0, nameOf(after))
@@ -43,11 +43,11 @@ func (c *Closed) start(ctx context.Context, q queue) error {
 	return nil
 }
 
-// SchemaClosed is the reason of the Event.
+// SchemaClosed is the reason of the Event on such a release.
 const SchemaClosed = "SchemaClosed"
 
-// closedSchemaReconciler tells of a release by an Event on it: Flux's own says only what the schema
-// does, and not what to do.
+// closedSchemaReconciler records an Event that explains how to fix the release. Flux's own Event
+// only reports the schema error.
 type closedSchemaReconciler struct {
 	releases interface {
 		Release(namespace, name string) (*lineage.Object, bool)
@@ -55,7 +55,7 @@ type closedSchemaReconciler struct {
 	recorder record.EventRecorder
 }
 
-// Reconcile tells of one release, if that is still so.
+// Reconcile records the Event if the release still fails for this reason.
 func (t *closedSchemaReconciler) Reconcile(_ context.Context, req ctrlreconcile.Request) (ctrlreconcile.Result, error) {
 	if release, found := t.releases.Release(req.Namespace, req.Name); found && hasClosedSchema(release) {
 		t.recorder.Event(&corev1.ObjectReference{

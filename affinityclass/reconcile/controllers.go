@@ -17,26 +17,26 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// Config is what the controllers work with.
+// Config holds the dependencies of the controllers.
 type Config struct {
-	State    *state.State  // keeps classes, exemptions and nodes whole
-	Client   client.Client // its reads are not used
+	State    *state.State  // must list classes, exemptions and nodes in Options.Whole
+	Client   client.Client // used only for writes
 	Changes  *Changes
 	Usage    *Usage
 	Children *Children
 	Closed   *Closed
 	Live     Referrers
 	Log      logr.Logger
-	// Recorder is for Events about releases, Conditions for those about classes.
+	// Recorder records Events on releases, and Conditions records Events on classes.
 	Recorder, Conditions record.EventRecorder
-	// Placements records where Pods went; nil where nobody wants to know.
+	// Placements, Views and Reports are optional. Each is disabled if nil.
 	Placements *Placements
-	Views      *Views   // nil: none are kept
-	Reports    *Reports // the same
+	Views      *Views
+	Reports    *Reports
 }
 
-// Run runs the controllers until ctx ends. It may be called again afterwards, by
-// a replica that is elected again.
+// Run runs the controllers until ctx ends. A replica that becomes the leader again may call it
+// again.
 func Run(ctx context.Context, config Config) error {
 	class, err := config.newController("affinityclass", &classReconciler{
 		state: config.State, writer: config.Client, usage: config.Usage, live: config.Live, recorder: config.Conditions,
@@ -83,11 +83,11 @@ func Run(ctx context.Context, config Config) error {
 	return runAll(ctx, runs...)
 }
 
-// newController makes one that runs a reconciler, at its own pace where it has one.
+// newController returns an unmanaged controller for a reconciler.
 func (c *Config) newController(name string, r ctrlreconcile.Reconciler) (controller.Controller, error) {
 	options := controller.Options{
 		Reconciler:         r,
-		SkipNameValidation: new(true), // a replica elected again makes them again
+		SkipNameValidation: new(true), // names repeat when a replica is re-elected
 		LogConstructor:     func(*ctrlreconcile.Request) logr.Logger { return c.Log },
 	}
 	if _, touches := r.(*resyncReconciler); touches {
@@ -100,8 +100,8 @@ func (c *Config) newController(name string, r ctrlreconcile.Reconciler) (control
 	return made, nil
 }
 
-// runAll runs functions and returns when all have; the first to end ends the
-// others, and its error is returned, or else theirs.
+// runAll runs functions concurrently, cancels the rest when one returns, and waits for all. It
+// returns the first non-nil error.
 func runAll(ctx context.Context, runs ...func(context.Context) error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

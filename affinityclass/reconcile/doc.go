@@ -1,9 +1,11 @@
-// Package reconcile does what only the elected replica of the server does: it
-// keeps the status and the in-use finalizer of AffinityClasses and the status of
-// AffinityExemptions, and touches the parts of an application whose class changed.
+// Package reconcile contains the controllers that run only on the server's leader. They maintain
+// the status and in-use finalizer of AffinityClasses, the status of AffinityExemptions,
+// NamespaceAffinity objects, PolicyReports and placement records.
 //
-// It judges no request and derives no class: a release that is touched is derived
-// anew at its admission. It reads the State that it is beside;
-// which releases and tenants refer to which class it is told through Usage, and
-// which releases change through Children.
+// They also keep the class of each HelmRelease current, for example when its parent's class
+// changes. They never derive a class themselves. Instead they "touch" the release: they patch an
+// annotation, which sends it through admission again.
+//
+// The controllers read the replica's state.State. The server passes changes to them through
+// Changes, Usage, Children and Closed.
 package reconcile

@@ -16,15 +16,15 @@ import (
 
 type queue = workqueue.TypedRateLimitingInterface[ctrlreconcile.Request]
 
-// enqueuer passes on names to the controller of an elected replica, and drops them where
-// there is none: a replica that is elected looks at everything first. It neither blocks
-// nor leaves anything behind when a lease is lost. It is safe for concurrent use.
+// enqueuer adds names to a controller's work queue while this replica is the leader, and drops them
+// otherwise. Dropping is safe because a new leader first reconciles everything. It never blocks,
+// keeps no queue after the lease is lost, and is safe for concurrent use.
 type enqueuer struct {
 	mu    sync.Mutex
-	queue queue // nil while this replica is not elected
+	queue queue // nil unless this replica is the leader
 }
 
-// attach passes on to a queue until ctx ends.
+// attach sends names to q until ctx ends.
 func (r *enqueuer) attach(ctx context.Context, q queue) {
 	r.mu.Lock()
 	r.queue = q
@@ -32,7 +32,7 @@ func (r *enqueuer) attach(ctx context.Context, q queue) {
 	context.AfterFunc(ctx, func() { r.detach(q) })
 }
 
-// detach ends the passing on to a queue, unless another one has taken its place.
+// detach stops sending to q, unless a newer queue has already replaced it.
 func (r *enqueuer) detach(q queue) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -41,7 +41,7 @@ func (r *enqueuer) detach(q queue) {
 	}
 }
 
-// enqueue passes names on, a while from now.
+// enqueue adds names to the queue after a delay.
 func (r *enqueuer) enqueue(after time.Duration, names ...types.NamespacedName) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -57,15 +57,15 @@ func request(name types.NamespacedName) ctrlreconcile.Request {
 	return ctrlreconcile.Request{NamespacedName: name}
 }
 
-// Changes tell of changes of the objects of a State: those of classes and exemptions, and
-// those of nodes, which move in or out of every class. It is safe for concurrent use.
+// Changes passes changes in a State to the class and exemption controllers. A change of a node
+// affects every class. It is safe for concurrent use.
 type Changes struct{ classes, exemptions enqueuer }
 
-// debounceDelay is how long changes of nodes and of releases are gathered before classes are
-// counted: they often change many at a time, and a tenant may change one again and again.
+// debounceDelay batches changes of nodes and releases before classes are counted again. Many often
+// change together, and a tenant can change one repeatedly.
 const debounceDelay = time.Second
 
-// Changed tells that an object was set or is gone, while the State has these classes.
+// Changed handles an object that was set or removed. classes returns the names of all classes.
 func (c *Changes) Changed(kind schema.GroupKind, name types.NamespacedName, classes func() []string) {
 	switch kind {
 	case state.AffinityClass:
@@ -79,7 +79,7 @@ func (c *Changes) Changed(kind schema.GroupKind, name types.NamespacedName, clas
 	}
 }
 
-// enqueueAll asks for every object of a kind, as a replica that is elected does first.
+// enqueueAll returns an event source that attaches r and enqueues every object of a kind.
 func enqueueAll[T client.Object](r *enqueuer, s *state.State, kind schema.GroupKind) func(context.Context, queue) error {
 	return func(ctx context.Context, q queue) error {
 		r.attach(ctx, q)

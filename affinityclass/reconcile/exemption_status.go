@@ -14,20 +14,20 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// The reasons of the condition Active of an exemption.
+// The reasons of an AffinityExemption's Active condition.
 const (
 	InForce = "InForce"
 	Expired = "Expired"
 )
 
-// exemptionReconciler reconciles one AffinityExemption at a time.
+// exemptionReconciler maintains the status of AffinityExemptions.
 type exemptionReconciler struct {
 	state  *state.State
 	writer client.Client
 	now    func() time.Time
 }
 
-// Reconcile says whether the exemption is in force, and comes back when it ends.
+// Reconcile sets the Active condition of an exemption, and requeues it for when it expires.
 func (e *exemptionReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Request) (ctrlreconcile.Result, error) {
 	before, found := state.Object[*v1alpha1.AffinityExemption](e.state, state.AffinityExemption, req.NamespacedName)
 	if !found {
@@ -43,7 +43,7 @@ func (e *exemptionReconciler) Reconcile(ctx context.Context, req ctrlreconcile.R
 	return ctrlreconcile.Result{RequeueAfter: left}, nil
 }
 
-// condition and the time until it changes; 0 for never.
+// condition returns the Active condition and the time until it changes, or 0 if it never will.
 func (e *exemptionReconciler) condition(exemption *v1alpha1.AffinityExemption) (metav1.Condition, time.Duration) {
 	c := metav1.Condition{Type: v1alpha1.ExemptionActive, Status: metav1.ConditionTrue, Reason: InForce,
 		Message: "Pods that fit it pass", ObservedGeneration: exemption.Generation}

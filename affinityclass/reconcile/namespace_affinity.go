@@ -19,27 +19,30 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// Views keep for each governed namespace the NamespaceAffinity by which its people see what
-// they may not read. Nothing is decided by it. It is used by one goroutine.
+// Views maintains a NamespaceAffinity object in each governed namespace. It shows the policy that
+// applies there to users who may not read cluster-scoped objects. No decision depends on it. Views
+// is not safe for concurrent use.
 type Views struct {
 	Policy     func() *policy.Snapshot
-	Reader     client.Reader // not cached
-	Placements *Placements   // nil where none are recorded
-	Every      time.Duration // between two looks
+	Reader     client.Reader // must not be cached
+	Placements *Placements   // nil if placements are not recorded
+	Every      time.Duration // the interval between syncs
 
-	written      map[string]string // by namespace, in JSON
-	syncedPolicy *policy.Snapshot  // that all is written of
-	lastFullSync time.Time         // when all were last looked at: placements grow old
+	written      map[string]string // the last written status of each namespace, as JSON
+	syncedPolicy *policy.Snapshot  // the policy of the last successful sync
+	lastFullSync time.Time         // when all namespaces were last synced
 	limiter      *rate.Limiter
 }
 
-// writesPerSecond is how many are written: after a start there may be one for each namespace.
+// writesPerSecond rate limits writes of NamespaceAffinities and PolicyReports. After a start, every
+// namespace may need one.
 const writesPerSecond = 20
 
-// fullSyncInterval is how often each is held to what it should be, whatever was told.
+// fullSyncInterval is how often all namespaces are synced even if nothing changed, so that expired
+// placements are removed.
 const fullSyncInterval = time.Hour
 
-// Run keeps them until ctx ends.
+// Run syncs the NamespaceAffinity objects until ctx ends.
 func (v *Views) Run(ctx context.Context, writer client.Client, log logr.Logger) error {
 	v.reset()
 	ticker := time.NewTicker(v.Every)
@@ -49,7 +52,7 @@ func (v *Views) Run(ctx context.Context, writer client.Client, log logr.Logger) 
 		if ctx.Err() != nil {
 			return nil
 		}
-		if err != nil && err.Error() != lastError { // a cluster without the kind says so each time
+		if err != nil && err.Error() != lastError { // log a repeated error, such as a missing CRD, once
 			lastError = err.Error()
 			log.Info("who has rights in one namespace alone is not told now what holds there", "error", lastError)
 		}
@@ -61,12 +64,13 @@ func (v *Views) Run(ctx context.Context, writer client.Client, log logr.Logger) 
 	}
 }
 
-// reset forgets what another replica may have changed since.
+// reset clears the cached statuses, which another leader may have changed.
 func (v *Views) reset() {
 	v.written, v.syncedPolicy, v.limiter = nil, nil, rate.NewLimiter(writesPerSecond, writesPerSecond)
 }
 
-// sync writes what changed since the last one.
+// sync writes the statuses that changed since the last sync, and deletes the objects of namespaces
+// that are no longer governed.
 func (v *Views) sync(ctx context.Context, writer client.Client) error {
 	if v.written == nil {
 		if err := v.loadExisting(ctx); err != nil {
@@ -95,12 +99,13 @@ func (v *Views) sync(ctx context.Context, writer client.Client) error {
 	}
 	err := errors.Join(failures...)
 	if v.syncedPolicy = now; err != nil {
-		v.syncedPolicy = nil // all is looked at again: which placements were new is forgotten by now
+		v.syncedPolicy = nil // force a full sync, because the set of changed namespaces was consumed
 	}
 	return err
 }
 
-// loadExisting learns what the replica before has written. Of other names a tenant may have made any number.
+// loadExisting reads the objects that the previous leader wrote. It selects them by name, because a
+// tenant can create any number with other names.
 func (v *Views) loadExisting(ctx context.Context) error {
 	list := &v1alpha1.NamespaceAffinityList{}
 	if err := v.Reader.List(ctx, list, client.MatchingFields{"metadata.name": v1alpha1.NamespaceAffinityName}); err != nil {
@@ -157,18 +162,18 @@ func (v *Views) remove(ctx context.Context, writer client.Client, namespace stri
 	return nil
 }
 
-// mayShowUsername says whether a namespace may be told the name of an account: of no person, and of no
-// service account of another tenant.
+// mayShowUsername reports whether a username may be shown in a namespace. It hides the names of
+// people and of other tenants' service accounts.
 func mayShowUsername(now *policy.Snapshot, namespace, name string) bool {
 	account, service := strings.CutPrefix(name, "system:serviceaccount:")
 	home, _, _ := strings.Cut(account, ":")
 	return strings.HasPrefix(name, "system:") && (!service || home == namespace || !now.Tenancy(home).Tenant)
 }
 
-// redactedUsername stands for an account whose name a namespace is not told.
+// redactedUsername replaces a username that may not be shown.
 const redactedUsername = "(a user who is not named here)"
 
-// namespaceStatus is what a namespace may know of a policy.
+// namespaceStatus returns the part of the policy that the users of a namespace may see.
 func namespaceStatus(now *policy.Snapshot, namespace string, labels policy.Namespace) v1alpha1.NamespaceAffinityStatus {
 	tenancy := now.Tenancy(namespace)
 	status := v1alpha1.NamespaceAffinityStatus{
@@ -191,7 +196,7 @@ func namespaceStatus(now *policy.Snapshot, namespace string, labels policy.Names
 		}
 		text, err := json.Marshal(spec)
 		if err != nil {
-			continue // of strings and times: cannot happen
+			continue // unreachable: the spec holds only strings and times
 		}
 		shown := v1alpha1.NamespaceExemption{Name: exemption.Name()}
 		shown.Spec.Raw = text

@@ -9,21 +9,21 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// What each namespace is shown of its own placements: the latest, of a bound for all.
+// Limits on the recent placements that are shown in NamespaceAffinity objects.
 const (
 	maxHistoryPerNamespace = 50
 	maxHistory             = 20_000
 )
 
-// placementHistory are the latest placements by namespace, guarded by the lock of Placements.
+// placementHistory holds the recent placements of each namespace. Placements.mu guards it.
 type placementHistory struct {
 	byNamespace map[string][]v1alpha1.NamespacePlacement
 	changed     map[string]bool
 	count       int
 }
 
-// add keeps what of a record tells nothing of other namespaces: not what else was a candidate,
-// nor how many nodes there are.
+// add stores the parts of a record that reveal nothing about other namespaces. It omits the
+// candidate nodes and their number.
 func (r *placementHistory) add(of *placement.Record) {
 	r.put(of.Namespace, v1alpha1.NamespacePlacement{
 		Pod: of.Pod, UID: of.UID, At: of.At, Release: of.Release, Node: of.Node, Class: of.Class, Outside: of.Outside, Outcome: string(of.Outcome),
@@ -41,7 +41,7 @@ func (r *placementHistory) put(namespace string, placements ...v1alpha1.Namespac
 	r.byNamespace[namespace], r.count = all, r.count+len(all)-len(before)
 }
 
-// takeChangedNamespaces are the namespaces with other placements than when it was last asked.
+// takeChangedNamespaces returns the namespaces with new placements since the last call.
 func (p *Placements) takeChangedNamespaces() map[string]bool {
 	if p == nil {
 		return nil
@@ -53,7 +53,7 @@ func (p *Placements) takeChangedNamespaces() map[string]bool {
 	return changed
 }
 
-// historyOf are the latest placements of a namespace, the oldest first, as long as they are kept.
+// historyOf returns the unexpired placements of a namespace, oldest first.
 func (p *Placements) historyOf(namespace string) []v1alpha1.NamespacePlacement {
 	if p == nil {
 		return nil
@@ -66,7 +66,7 @@ func (p *Placements) historyOf(namespace string) []v1alpha1.NamespacePlacement {
 	})
 }
 
-// restoreHistory takes over what the replica before has shown to a namespace.
+// restoreHistory loads the placements that the previous leader wrote, unless there are newer ones.
 func (p *Placements) restoreHistory(namespace string, placements []v1alpha1.NamespacePlacement) {
 	if p == nil || len(placements) == 0 {
 		return

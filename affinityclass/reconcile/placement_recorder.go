@@ -19,27 +19,27 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Placements records how the Pods of governed namespaces came to their nodes. It is told of
-// each Pod that was bound, by the goroutine that follows Pods and before the State has it
-// there; no review waits for it. It is safe for concurrent use.
+// Placements records how each Pod in a governed namespace was scheduled, and stores the records in
+// ConfigMaps. The Pod watch calls Bound before it updates the State; no review waits for it. It is
+// safe for concurrent use.
 type Placements struct {
 	State     *state.State
-	Scheduler *placement.Scheduler // nil for one without a configuration
-	Reader    client.Reader        // not cached
-	Namespace string               // of the ConfigMaps that hold the records
-	Keep      time.Duration        // how long they are kept
-	Every     time.Duration        // between two writes
+	Scheduler *placement.Scheduler // nil for the default configuration
+	Reader    client.Reader        // must not be cached
+	Namespace string               // where the ConfigMaps are stored
+	Keep      time.Duration        // how long records are retained
+	Every     time.Duration        // the interval between writes
 
 	mu       sync.Mutex
-	workTime *rate.Limiter // of microseconds; nil while this replica is not elected
-	pending  []string      // records in JSON that are to be written
+	workTime *rate.Limiter // in microseconds; nil unless this replica is the leader
+	pending  []string      // JSON records that are not written yet
 	lost     int           // Pods that were not recorded since the last write
 	history  placementHistory
 }
 
-// The bounds of what recording takes: a fifth of one processor, but for five seconds at
-// once; steps of one preview; and records in memory, of a KiB each where fewer candidates
-// make them so, and never of more than a ConfigMap holds of recordsInOne.
+// Limits on the cost of recording. It may use a fifth of one CPU, in bursts of up to five seconds.
+// A record lists fewer candidate nodes until it fits targetRecordBytes. maxRecordBytes ensures that
+// maxRecordsPerConfigMap records fit in a ConfigMap.
 const (
 	workMicrosPerSecond = 200_000
 	workMicrosBurst     = 5_000_000
@@ -49,11 +49,12 @@ const (
 	maxRecordBytes      = 2 << 10
 )
 
-// errTooLong is of a Pod with a label of any length: nobody looks at those that its binding gives it.
+// errTooLong reports an oversized record. The API server does not validate the labels that a Pod
+// gets from its Binding, so they can have any length.
 var errTooLong = errors.New("the record is too long")
 
-// Bound records a Pod that was just bound, where this replica is elected. One that named its
-// node itself was placed by nobody.
+// Bound records a Pod that was just bound to a node, if this replica is the leader. It skips Pods
+// that were created with spec.nodeName set.
 func (p *Placements) Bound(pod *corev1.Pod) {
 	if _, governed := p.State.Policy().Namespace(pod.Namespace); !governed || !wasScheduled(pod) {
 		return
@@ -76,7 +77,7 @@ func (p *Placements) Bound(pod *corev1.Pod) {
 	p.workTime.ReserveN(began, int(min(time.Since(began).Microseconds(), workMicrosBurst)))
 }
 
-// wasScheduled says whether the API server was told to bind the Pod, which notes it.
+// wasScheduled reports whether the Pod was bound through a Binding, which sets PodScheduled.
 func wasScheduled(pod *corev1.Pod) bool {
 	for _, c := range pod.Status.Conditions {
 		if c.Type == corev1.PodScheduled {
@@ -89,7 +90,7 @@ func wasScheduled(pod *corev1.Pod) bool {
 func (p *Placements) record(pod *corev1.Pod, now time.Time) (string, error) {
 	var r *placement.Record
 	var err error
-	ctx, end := context.WithTimeout(context.Background(), 3*time.Second) // all Pods wait
+	ctx, end := context.WithTimeout(context.Background(), 3*time.Second) // this blocks the Pod watch
 	defer end()
 	p.State.Placed(func(s *placement.Snapshot) {
 		r, err = s.Record(pod, placement.Options{Limit: maxPreviewSteps, Done: ctx.Done(), Scheduler: p.Scheduler})
@@ -114,8 +115,8 @@ func (p *Placements) record(pod *corev1.Pod, now time.Time) (string, error) {
 	return string(text), nil
 }
 
-// releaseName is the one of the Pod's namespace whose application the Pod's labels name; empty
-// for none.
+// releaseName returns the release in the Pod's namespace that has the Pod's application labels, or
+// "" if there is none.
 func (p *Placements) releaseName(pod *corev1.Pod) string {
 	name := pod.Labels[lineage.LabelApplicationName]
 	if name == "" {

@@ -18,12 +18,13 @@ import (
 )
 
 const (
-	maxRecordsPerConfigMap = 500     // a ConfigMap holds a MiB
-	maxStoredRecords       = 100_000 // of all, the latest
+	maxRecordsPerConfigMap = 500     // a ConfigMap holds 1 MiB
+	maxStoredRecords       = 100_000 // in total; the oldest are deleted first
 	finalFlushTimeout      = 5 * time.Second
 )
 
-// Run records until ctx ends, and writes what is left then.
+// Run enables recording, and periodically stores new records and deletes expired ones. When ctx
+// ends, it stores the remaining records and returns.
 func (p *Placements) Run(ctx context.Context, writer client.Client, log logr.Logger) error {
 	p.setWorkTime(newWorkTimeLimiter())
 	write, expire := time.NewTicker(p.Every), time.NewTicker(min(p.Keep, time.Hour))
@@ -48,6 +49,8 @@ func (p *Placements) Run(ctx context.Context, writer client.Client, log logr.Log
 	}
 }
 
+// newWorkTimeLimiter returns a token bucket of microseconds that allows a fifth of one goroutine's
+// time.
 func newWorkTimeLimiter() *rate.Limiter { return rate.NewLimiter(workMicrosPerSecond, workMicrosBurst) }
 
 func (p *Placements) setWorkTime(limiter *rate.Limiter) {
@@ -56,7 +59,8 @@ func (p *Placements) setWorkTime(limiter *rate.Limiter) {
 	p.workTime = limiter
 }
 
-// flush stores what waits, in ConfigMaps that never change. What cannot be stored waits on.
+// flush stores the pending records in immutable ConfigMaps. Records that cannot be stored stay
+// pending.
 func (p *Placements) flush(ctx context.Context, writer client.Client) error {
 	for {
 		p.mu.Lock()
@@ -88,7 +92,7 @@ func (p *Placements) newConfigMap(lines []string, lost int) *corev1.ConfigMap {
 	}
 }
 
-// deleteExpired deletes the records that are too old, or too many.
+// deleteExpired deletes the ConfigMaps that are older than Keep or exceed maxStoredRecords.
 func (p *Placements) deleteExpired(ctx context.Context, writer client.Client) error {
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("ConfigMapList"))
@@ -101,7 +105,7 @@ func (p *Placements) deleteExpired(ctx context.Context, writer client.Client) er
 	kept := 0
 	for i := range list.Items {
 		item := &list.Items[i]
-		count, _ := strconv.Atoi(item.Annotations[placement.RecordsAnnotation]) // 0 of what somebody else wrote
+		count, _ := strconv.Atoi(item.Annotations[placement.RecordsAnnotation]) // 0 for a ConfigMap that someone else wrote
 		if kept += count; kept <= maxStoredRecords && time.Since(item.CreationTimestamp.Time) < p.Keep {
 			continue
 		}

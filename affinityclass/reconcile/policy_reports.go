@@ -19,22 +19,23 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policyreport"
 )
 
-// Reports keep a PolicyReport in each governed namespace. Nothing is decided by it.
+// Reports maintains a PolicyReport in each governed namespace. No decision depends on the reports.
 type Reports struct {
-	// Audit hands over each that there is to be, as audit.Replica does.
+	// Audit calls its argument once per namespace, with the report and any error that made it
+	// incomplete. The server uses Replica.PolicyReports of package webhook/audit.
 	Audit  func(context.Context, func(*policyreport.Report, error)) error
-	Reader client.Reader // not cached
-	Every  time.Duration // between the end of one audit and the next
+	Reader client.Reader // must not be cached
+	Every  time.Duration // the pause between audits
 }
 
-// auditRetryInterval is how soon an audit is asked for that could not begin.
+// auditRetryInterval is the delay before an audit that could not run is retried.
 const auditRetryInterval = 5 * time.Second
 
-// Run keeps them until ctx ends.
+// Run audits and writes the reports periodically until ctx ends.
 func (r *Reports) Run(ctx context.Context, writer client.Client, log logr.Logger) error {
 	for lastError := ""; ; {
 		pause, err := r.sync(ctx, writer)
-		if ctx.Err() == nil && err != nil && err.Error() != lastError { // a cluster without the kind says so each time
+		if ctx.Err() == nil && err != nil && err.Error() != lastError { // log a repeated error, such as a missing CRD, once
 			log.Info("PolicyReports do not tell all now", "error", err.Error())
 		}
 		lastError = fmt.Sprint(err)
@@ -46,8 +47,8 @@ func (r *Reports) Run(ctx context.Context, writer client.Client, log logr.Logger
 	}
 }
 
-// sync writes each report, whoever may have changed it since, and deletes those of namespaces
-// that are governed no more. It says how long there is until the next time.
+// sync applies every report, overwriting changes by others, and deletes the reports of namespaces
+// that are no longer governed. It returns the delay until the next sync.
 func (r *Reports) sync(ctx context.Context, writer client.Client) (time.Duration, error) {
 	before := &metav1.PartialObjectMetadataList{}
 	before.SetGroupVersionKind(policyreport.GroupVersionKind)
@@ -87,7 +88,7 @@ func applyReport(ctx context.Context, writer client.Client, report *policyreport
 	return nil
 }
 
-// isNamespaceGone says whether a write failed for that.
+// isNamespaceGone reports whether a write failed because its namespace is deleted or terminating.
 func isNamespaceGone(err error) bool {
 	return apierrors.IsNotFound(err) && !meta.IsNoMatchError(err) || apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause)
 }

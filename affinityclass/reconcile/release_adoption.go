@@ -10,28 +10,28 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Adoption finds the releases that name a class and do not bear what admission derives of
-// it: they were stored before their namespace was governed, or while no webhook was asked.
-// The nil Adoption finds none.
+// Adoption finds releases that must go through admission again. Mostly these name a class that was
+// never derived, because they were stored before their namespace was governed or while the webhook
+// was not called. A nil Adoption finds none.
 type Adoption struct {
-	All    func() []*lineage.Object                    // the releases that are known
-	In     func(namespaces []string) []*lineage.Object // those of namespaces
+	All    func() []*lineage.Object                    // returns all cached releases
+	In     func(namespaces []string) []*lineage.Object // returns the cached releases in the namespaces
 	Policy func() *policy.Snapshot
-	// Deliveries is the server's configuration: of how classes reach charts, and of what is
-	// read for a class that is named there.
+	// Deliveries is the server's configuration of how classes are delivered to charts, and of which
+	// valuesFrom kinds are read.
 	Deliveries delivery.Config
 }
 
-// underivedInterval is the longest that a release which awaits its class is left alone: whether
-// webhooks are there again nobody tells. Looking costs no call.
+// underivedInterval is the longest delay before an underived release is checked again. No event
+// signals that the webhook is back, and a check needs no API call.
 const underivedInterval = 30 * time.Second
 
-// valuesFromInterval is how often it is asked whether a release without a class names one by now in what
-// it takes values from: nobody watches ConfigMaps. Asking is a dry run of touching it.
+// valuesFromInterval is how often a release is checked, with a dry run, for a class named in its
+// valuesFrom. ConfigMaps are not watched.
 const valuesFromInterval = 5 * time.Minute
 
-// unresolvedInterval is the same for a release whose Pods are refused until it is known: Flux tries
-// to install it as soon as it can, and then its chart is to have the class.
+// unresolvedInterval replaces valuesFromInterval while a release's class is unknown. Its Pods are
+// denied until then, and the class should be set by the time Flux installs the chart.
 const unresolvedInterval = 5 * time.Second
 
 func (a *Adoption) forEachCandidate(visit func(*lineage.Object)) {
@@ -45,7 +45,7 @@ func (a *Adoption) forEachCandidate(visit func(*lineage.Object)) {
 	}
 }
 
-// underived says whether the release lacks something, in a namespace that is governed.
+// underived reports whether a release in a governed namespace names a class that was not derived.
 func (a *Adoption) underived(release *lineage.Object) bool {
 	if a == nil || !policy.Underived(release) {
 		return false
@@ -54,13 +54,14 @@ func (a *Adoption) underived(release *lineage.Object) bool {
 	return governed
 }
 
-// mayUseValuesFrom says whether the release may name a class where only admission reads it.
+// mayUseValuesFrom reports whether a release may name a class in valuesFrom, which only admission
+// reads.
 func (a *Adoption) mayUseValuesFrom(release *lineage.Object) bool {
 	return a != nil && a.Policy().MayTake(release, a.Deliveries.Reads())
 }
 
-// mayDiffer says whether admission may derive something else by now: another class, or
-// another way in which it reaches the chart, which the platform may have changed.
+// mayDiffer reports whether admission might now derive a different class for a release, or deliver
+// it differently because the server's configuration changed.
 func (a *Adoption) mayDiffer(release *lineage.Object) bool {
 	if a == nil || release.Release == nil || release.Release.Remote || release.Release.Terminating {
 		return false
@@ -70,7 +71,8 @@ func (a *Adoption) mayDiffer(release *lineage.Object) bool {
 		a.Deliveries.Differs(release.Release.Chart, release.Annotations, release.Release.Given)
 }
 
-// Namespace tells that the labels of a namespace may have changed. It does not block.
+// Namespace enqueues the releases to check after the labels of a namespace changed. It does not
+// block.
 func (c *Children) Namespace(name string) {
 	if c.Adopt == nil {
 		return
@@ -81,10 +83,10 @@ func (c *Children) Namespace(name string) {
 			found = append(found, nameOf(release))
 		}
 	}
-	c.enqueue(debounceDelay, found...) // the policy is told of the namespace after this
+	c.enqueue(debounceDelay, found...) // delayed, because the policy is updated after this call
 }
 
-// derivable is the release itself where admission would derive what it lacks.
+// derivable returns a slice with the release if admission would now derive its class, or else nil.
 func (a *Adoption) derivable(release *lineage.Object) []*lineage.Object {
 	if a == nil || !a.Policy().Awaits(release) {
 		return nil
@@ -92,8 +94,8 @@ func (a *Adoption) derivable(release *lineage.Object) []*lineage.Object {
 	return []*lineage.Object{release}
 }
 
-// recheckDelay is when to look again at a release that is underived, no later than next: its class
-// may not exist yet, or not be allowed. 0 for any other release.
+// recheckDelay returns when to check a release again, or 0 if there is no need. An underived
+// release, whose class may not exist or be allowed yet, is checked no later than next.
 func (a *Adoption) recheckDelay(release *lineage.Object, next time.Duration) time.Duration {
 	switch {
 	case a.underived(release):

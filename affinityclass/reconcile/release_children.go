@@ -9,40 +9,38 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Releases are those of the cluster, as a watch last told them. Children and
-// Parents go by Flux labels alone.
+// Releases looks up cached HelmReleases. Children and Parents rely only on Flux labels.
 type Releases interface {
 	Release(namespace, name string) (*lineage.Object, bool)
 	Children(namespace, name string) []*lineage.Object
 	Parents() []types.NamespacedName
 }
 
-// Children finds the releases whose parts may have to follow, and those that await their
-// own class. It is told of every change of a release on every replica, and passes it on
-// only where a replica is elected. It is safe for concurrent use.
+// Children enqueues the releases whose own class, or whose child releases' class, may be out of
+// date. Every replica calls Changed for every change of a release, but only the leader acts on it.
+// It is safe for concurrent use.
 type Children struct {
 	enqueuer
 	releases Releases
-	// Adopt finds releases that were stored where no admission was asked; without it none
-	// is derived.
+	// Adopt finds releases that were stored without admission. If it is nil, they are left alone.
 	Adopt *Adoption
 }
 
-// NewChildren makes one that looks releases up where it is told.
+// NewChildren returns a Children that looks up releases in the given index.
 func NewChildren(releases Releases) *Children { return &Children{releases: releases} }
 
-// Changed tells of a release before and after a change, nil for nothing. It neither
-// blocks nor looks releases up.
+// Changed handles a change of a release. before is nil on creation, and after on deletion. It does
+// not block or look up releases.
 func (c *Children) Changed(before, after *lineage.Object) {
 	if after == nil {
-		return // what is gone has no class to hand on, and needs none
+		return // a deleted release has no class to pass on
 	}
 	moved := before == nil || before.Labels[policy.ClassLabel] != after.Labels[policy.ClassLabel]
 	if moved || policy.Underived(after) || isUnresolved(after) {
 		c.enqueue(0, nameOf(after))
 	}
-	// A part may have been admitted while its parent changed: then it is told of only
-	// after the parent.
+	// Also check the parent. A child that was admitted while its parent changed has the old class,
+	// and its event arrives after the parent's.
 	parent, part := lineage.FluxRelease(after)
 	if was, _ := lineage.FluxRelease(before); part && (moved || parent != was) {
 		c.enqueue(0, parent)
@@ -53,8 +51,8 @@ func nameOf(release *lineage.Object) types.NamespacedName {
 	return types.NamespacedName{Namespace: release.Namespace, Name: release.Name}
 }
 
-// start is the source of the controller: every parent first, then those that
-// changed, until ctx ends.
+// start is the controller's event source. It enqueues every parent and adoption candidate, and then
+// the releases that change, until ctx ends.
 func (c *Children) start(ctx context.Context, q queue) error {
 	c.attach(ctx, q)
 	for _, parent := range c.releases.Parents() {
@@ -64,7 +62,7 @@ func (c *Children) start(ctx context.Context, q queue) error {
 	return nil
 }
 
-// staleChildren are the parts of the release that do not have its class, and are to.
+// staleChildren returns the children that should have the parent's class but do not.
 func staleChildren(parent *lineage.Object, children []*lineage.Object) []*lineage.Object {
 	if parent.Release.Terminating {
 		return nil
@@ -78,15 +76,15 @@ func staleChildren(parent *lineage.Object, children []*lineage.Object) []*lineag
 	return found
 }
 
-// inheritsClass says whether the child is a part of the parent whose class is derived
-// from it: the label of a release that deploys elsewhere is no evidence.
+// inheritsClass reports whether a child takes its class from the parent. A Flux label counts only
+// if the parent deploys into the child's namespace.
 func inheritsClass(child, parent *lineage.Object) bool {
 	return parent.DeploysInto(child.Namespace) && !lineage.IsApplication(child) &&
 		!child.Release.Remote && !child.Release.Terminating
 }
 
-// hasStaleClass compares the classes. Where the parent has none the child may have one of
-// its own, but not the one that it had from the parent.
+// hasStaleClass reports whether a child's class differs from the parent's. If the parent has no
+// class, the child may have its own, but not an inherited one.
 func hasStaleClass(child, parent *lineage.Object) bool {
 	has, wanted := child.Labels[policy.ClassLabel], parent.Labels[policy.ClassLabel]
 	if wanted == "" {

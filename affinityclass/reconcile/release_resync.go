@@ -20,22 +20,22 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// How fast releases are touched: each is a write that is reviewed, and one that
-// changes something makes Flux upgrade a release.
+// The rate limit for touches. Each is a write that goes through admission, and one that changes the
+// release makes Flux upgrade it.
 const (
 	touchesPerSecond = 10
 	touchBurst       = 10
 )
 
-// How long until a part that was touched and still has another class is touched
-// again. Its admission may have been refused, or judged by a replica that was
-// behind.
+// The backoff for touching a release again when its class is still stale. Admission may have denied
+// the touch, or a replica with a stale cache may have handled it.
 const (
 	minBackoff = time.Second
 	maxBackoff = 10 * time.Minute
 )
 
-// resyncReconciler reconciles one release at a time, with its parts.
+// resyncReconciler touches releases whose class is out of date: it patches an annotation, so that
+// admission derives the class again.
 type resyncReconciler struct {
 	releases Releases
 	adopt    *Adoption
@@ -59,8 +59,9 @@ func newBackoff() workqueue.TypedRateLimiter[ctrlreconcile.Request] {
 	return workqueue.NewTypedItemExponentialFailureRateLimiter[ctrlreconcile.Request](minBackoff, maxBackoff)
 }
 
-// Reconcile touches the release if it awaits its class, and the parts that do not have
-// it, and comes back until they have. What is below them follows by their own change.
+// Reconcile touches a release if its own class is out of date, and its children that do not have
+// its class. It requeues until all are current. Deeper descendants follow when their parents
+// change.
 func (r *resyncReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Request) (ctrlreconcile.Result, error) {
 	parent, found := r.releases.Release(req.Namespace, req.Name)
 	if !found {
@@ -80,12 +81,12 @@ func (r *resyncReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Requ
 		return ctrlreconcile.Result{RequeueAfter: cmp.Or(wait, r.adopt.recheckDelay(parent, underivedInterval))}, nil
 	}
 	failures := []error{err}
-	for _, child := range stale[:min(touchBurst, len(stale))] { // others have their turn in between
+	for _, child := range stale[:min(touchBurst, len(stale))] { // one batch, so that other releases are not starved
 		if quota.exhausted() || !quota.touches.Allow() {
 			return ctrlreconcile.Result{RequeueAfter: minBackoff}, errors.Join(failures...)
 		}
 		if r.limiter.Wait(ctx) != nil {
-			return ctrlreconcile.Result{}, nil // the end: who is elected next looks at every parent
+			return ctrlreconcile.Result{}, nil // shutting down; the next leader checks every parent
 		}
 		began = time.Now()
 		_, err := r.touch(ctx, child)
@@ -102,7 +103,8 @@ func (r *resyncReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Requ
 	return ctrlreconcile.Result{RequeueAfter: next}, nil
 }
 
-// touch has a release derived anew: its admission does that. What it is then is given back.
+// touch patches ResolveAnnotation on a release and returns the resulting metadata, which has no UID
+// if the release no longer exists.
 func (r *resyncReconciler) touch(ctx context.Context, release *lineage.Object, options ...client.PatchOption) (*metav1.PartialObjectMetadata, error) {
 	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"annotations": map[string]string{
 		policy.ResolveAnnotation: r.now().UTC().Format(time.RFC3339Nano),
@@ -118,8 +120,9 @@ func (r *resyncReconciler) touch(ctx context.Context, release *lineage.Object, o
 	return object, nil
 }
 
-// dryRunTouch gives the release itself where a touch would change what is derived of it: a dry run
-// tells, of which nothing is stored. Or it says when to come again for that.
+// dryRunTouch uses a dry run to find out whether a touch would change a release, and returns a
+// slice with the release if so. If the dry run has to wait for the rate limit, it returns the delay
+// instead.
 func (r *resyncReconciler) dryRunTouch(ctx context.Context, req ctrlreconcile.Request, release *lineage.Object) ([]*lineage.Object, time.Duration, error) {
 	if !r.adopt.mayDiffer(release) {
 		r.dryRuns.forget(req)
@@ -135,8 +138,8 @@ func (r *resyncReconciler) dryRunTouch(ctx context.Context, req ctrlreconcile.Re
 	return []*lineage.Object{release}, 0, nil
 }
 
-// unchangedByTouch says whether a touch has changed neither what the release bears of its class nor its
-// spec, by the generation. One that is gone is the same.
+// unchangedByTouch reports whether a touch left the class, its source and the generation unchanged.
+// A deleted release counts as unchanged.
 func unchangedByTouch(release *lineage.Object, touched *metav1.PartialObjectMetadata) bool {
 	before, after := policy.ReadDerived(release.Labels, release.Annotations), policy.ReadDerived(touched.Labels, touched.Annotations)
 	return touched.UID == "" || before.Class == after.Class && before.Source == after.Source && release.Release.Generation == touched.Generation

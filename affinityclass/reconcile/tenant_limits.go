@@ -9,18 +9,19 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
-// tenantTouchesPerSecond is how many touches a second the releases of one tenant have, in all its namespaces:
-// whoever changes a class again and again leaves the others their turns.
+// tenantTouchesPerSecond limits the touches of one top-level tenant across all its namespaces, so
+// that a tenant that keeps changing classes cannot starve the others.
 const tenantTouchesPerSecond = 2
 
-// maxTenantQuotas is how many tenants' shares are remembered; then all begin anew.
+// maxTenantQuotas limits the size of tenantQuotas. When it is reached, all quotas are reset.
 const maxTenantQuotas = 4096
 
-// tenantQuotas are by tenant, and of the one goroutine that reconciles.
+// tenantQuotas holds a quota for each top-level tenant. Only the reconciling goroutine uses it.
 type tenantQuotas map[string]*tenantQuota
 
-// tenantQuota is what the releases of a tenant may take: touches, and a fifth of the goroutine's time,
-// since their tenant can make their admission slow.
+// tenantQuota limits a tenant's touches, and its share of the reconciler's time to one fifth,
+// because a tenant can make the admission of its releases slow. Checking a quota never blocks,
+// since one goroutine serves all tenants.
 type tenantQuota struct{ touches, workTime *rate.Limiter }
 
 func (s tenantQuotas) forNamespace(namespace string) *tenantQuota {
@@ -35,47 +36,48 @@ func (s tenantQuotas) forNamespace(namespace string) *tenantQuota {
 	return s[tenant]
 }
 
-// exhausted says that no time is left just now.
+// exhausted reports whether the tenant has used up its time for now.
 func (s *tenantQuota) exhausted() bool { return s.workTime.Tokens() <= 0 }
 
-// chargeSince counts the time since a moment.
+// chargeSince charges the time elapsed since the given moment to the tenant.
 func (s *tenantQuota) chargeSince(since time.Time) {
 	for left := time.Since(since).Microseconds(); left > 0; left -= workMicrosBurst {
 		s.workTime.ReserveN(time.Now(), int(min(left, workMicrosBurst)))
 	}
 }
 
-// dryRunsPerSecond is how fast releases are tried that may need no touch. They have a pace of
-// their own: those that need one do not wait for them.
+// dryRunsPerSecond limits dry runs. It is separate from the limit on touches, so that releases
+// known to need a touch do not wait for dry runs.
 const dryRunsPerSecond = 5
 
-// dryRunQueue gives releases their turns to be tried: one to each tenant in a round, so that very
-// many releases of some leave the others theirs, and to those of a tenant in the order in which
-// they ask.
+// dryRunQueue shares the dry run rate limit among tenants, round-robin, and serves each tenant's
+// releases in order. Unlike a fixed quota, it gives a lone tenant the full rate, and a tenant with
+// many releases delays another by only one dry run per round.
 type dryRunQueue struct {
 	limiter *rate.Limiter
-	tenants []string                // tenants whose releases wait, the next first
+	tenants []string                // tenants with waiting releases, in serving order
 	queues  map[string]*tenantQueue // by tenant
 	tickets map[ctrlreconcile.Request]*ticket
 }
 
-// tenantQueue is the releases of one tenant that wait, and how many went before them.
+// tenantQueue holds the waiting releases of one tenant, and counts those already served.
 type tenantQueue struct {
 	waiting []ctrlreconcile.Request
 	served  int
 }
 
-// ticket is where a release stands in its line, counted from the first that ever did.
+// ticket is a release's position in its tenantQueue, counting the releases already served.
 type ticket struct {
 	number  int
-	granted bool // its turn
+	granted bool // the release may do its dry run
 }
 
 func newDryRunQueue() dryRunQueue {
 	return dryRunQueue{rate.NewLimiter(dryRunsPerSecond, dryRunsPerSecond), nil, map[string]*tenantQueue{}, map[ctrlreconcile.Request]*ticket{}}
 }
 
-// acquire is how long a release has to wait before it asks again; 0: it has its turn.
+// acquire returns 0 if a release may do its dry run now. Otherwise it queues the release and
+// returns how long to wait before calling again.
 func (q *dryRunQueue) acquire(req ctrlreconcile.Request) time.Duration {
 	tenant := tenantv1.Top(req.Namespace)
 	own, queued := q.tickets[req]
@@ -83,7 +85,7 @@ func (q *dryRunQueue) acquire(req ctrlreconcile.Request) time.Duration {
 		own = q.enqueue(tenant, req)
 	}
 	for len(q.tenants) > 0 && q.limiter.Allow() {
-		for len(q.tenants) > 0 && !q.grantNext() { // who has left its line has no turn
+		for len(q.tenants) > 0 && !q.grantNext() { // skip releases that have left the queue
 		}
 	}
 	if own.granted {
@@ -104,12 +106,13 @@ func (q *dryRunQueue) enqueue(tenant string, req ctrlreconcile.Request) *ticket 
 	return own
 }
 
-// grantNext gives the next turn, unless who stands there has left the line.
+// grantNext removes the next release from the queue and grants its dry run. It returns false if
+// that release was no longer waiting.
 func (q *dryRunQueue) grantNext() bool {
 	tenant := q.tenants[0]
 	l := q.queues[tenant]
 	own, queued := q.tickets[l.waiting[0]]
-	if queued = queued && own.number == l.served; queued { // else it has come again, and own further back
+	if queued = queued && own.number == l.served; queued { // a higher number means that it left and rejoined
 		own.granted = true
 	}
 	l.waiting, l.served = l.waiting[1:], l.served+1

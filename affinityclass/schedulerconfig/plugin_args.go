@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// applyPluginConfigs tells the plugins of a profile their arguments.
+// applyPluginConfigs validates a profile's pluginConfig entries and applies their arguments to p.
 func applyPluginConfigs(p *placement.SchedulerProfile, all []configv1.PluginConfig, path *field.Path) error {
 	seen := map[string]bool{}
 	for i := range all {
@@ -51,12 +51,13 @@ func applyPluginArgs(p *placement.SchedulerProfile, name string, raw []byte, pat
 		return decodeAndApply(name, raw, path, p, applyTopologySpreadArgs)
 	case "VolumeBinding":
 		return decodeAndApply(name, raw, path, p, applyVolumeBindingArgs)
-	default: // which says nothing of candidates that is known here
+	default: // the arguments of other plugins do not affect previews
 		return nil
 	}
 }
 
-// decodeAndApply reads the arguments of one plugin, and applies them.
+// decodeAndApply decodes the arguments of one plugin, checks their apiVersion and kind, and calls
+// apply.
 func decodeAndApply[T any](name string, raw []byte, path *field.Path, p *placement.SchedulerProfile, apply func(*placement.SchedulerProfile, *T, *field.Path) error) error {
 	var head metav1.TypeMeta
 	var args T
@@ -150,7 +151,7 @@ func applyBalancedAllocationArgs(p *placement.SchedulerProfile, args *configv1.N
 	return nil
 }
 
-// convertResources are those that score. A weight of 0 stands for none, which is 1.
+// convertResources validates and converts the resources to score. A weight of 0 defaults to 1.
 func convertResources(raw []configv1.ResourceSpec, maxWeight int64, path *field.Path) ([]placement.WeightedResource, error) {
 	var found []placement.WeightedResource
 	for i, r := range raw {
@@ -175,7 +176,7 @@ func applyVolumeBindingArgs(p *placement.SchedulerProfile, args *configv1.Volume
 	return err
 }
 
-// convertShape is the points between which scores are on straight lines.
+// convertShape validates and converts the points of a piecewise linear scoring function.
 func convertShape(raw []configv1.UtilizationShapePoint, path *field.Path) ([]placement.ShapePoint, error) {
 	if len(raw) == 0 {
 		return nil, field.Required(path, "at least one point")
@@ -196,7 +197,7 @@ func convertShape(raw []configv1.UtilizationShapePoint, path *field.Path) ([]pla
 	return found, nil
 }
 
-// applyTopologySpreadArgs takes the constraints for Pods that have none.
+// applyTopologySpreadArgs sets the default constraints for Pods that have none.
 func applyTopologySpreadArgs(p *placement.SchedulerProfile, args *configv1.PodTopologySpreadArgs, path *field.Path) error {
 	constraints := path.Child("defaultConstraints")
 	switch args.DefaultingType {

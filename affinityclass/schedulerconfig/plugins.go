@@ -10,11 +10,11 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// capabilities is what a plugin of kube-scheduler 1.37 does that is known here.
-type capabilities struct{ filters, scores, needsPreStage bool } // prepares: it cannot do without its PreFilter or PreScore
+// capabilities lists the extension points of a kube-scheduler 1.37 plugin that matter for previews.
+type capabilities struct{ filters, scores, needsPreStage bool } // needsPreStage: it fails without its PreFilter or PreScore
 
-// inTreePlugins are all that kube-scheduler has.
-// Source: NewInTreeRegistry of k8s.io/kubernetes/pkg/scheduler/framework/plugins.
+// inTreePlugins returns all of kube-scheduler's built-in plugins, as in NewInTreeRegistry of
+// k8s.io/kubernetes/pkg/scheduler/framework/plugins.
 func inTreePlugins() map[string]capabilities {
 	return map[string]capabilities{
 		"TaintToleration":                 {filters: true, scores: true},
@@ -39,7 +39,7 @@ func inTreePlugins() map[string]capabilities {
 	}
 }
 
-// choosePlugins says which plugins filter and score, and with what weight.
+// choosePlugins sets which plugins of a profile filter and score, and their weights.
 func choosePlugins(p *placement.SchedulerProfile, raw *configv1.Plugins, path *field.Path) error {
 	if raw == nil {
 		return nil
@@ -72,9 +72,9 @@ func choosePlugins(p *placement.SchedulerProfile, raw *configv1.Plugins, path *f
 	return validatePreStage(p.Weights, mergePluginSet(all, &raw.PreScore, scores), path.Child("preScore"))
 }
 
-// mergePluginSet are the plugins of an extension point, with their weights: those that would be there
-// by default, less what is disabled, and what is enabled there.
-// Source: mergePluginSet and expandMultiPointPlugins of kube-scheduler.
+// mergePluginSet returns the plugins and weights at an extension point: the defaults, minus the
+// disabled plugins, plus the enabled ones. It follows kube-scheduler's mergePluginSet and
+// expandMultiPointPlugins.
 func mergePluginSet(before map[string]int64, at *configv1.PluginSet, can func(capabilities) bool) map[string]int64 {
 	disabled := func(name string) bool {
 		return slices.ContainsFunc(at.Disabled, func(p configv1.Plugin) bool { return p.Name == name || p.Name == "*" })
@@ -94,8 +94,8 @@ func mergePluginSet(before map[string]int64, at *configv1.PluginSet, can func(ca
 	return found
 }
 
-// validatePreStage refuses a plugin that is told to go without what it learns first: kube-scheduler
-// would fail every Pod.
+// validatePreStage rejects an enabled plugin whose required PreFilter or PreScore is disabled.
+// kube-scheduler would fail every Pod with such a profile.
 func validatePreStage(at, before map[string]int64, path *field.Path) error {
 	for _, name := range slices.Sorted(maps.Keys(at)) {
 		if _, on := before[name]; !on && inTreePlugins()[name].needsPreStage {
@@ -105,8 +105,8 @@ func validatePreStage(at, before map[string]int64, path *field.Path) error {
 	return nil
 }
 
-// validatePlugins refuses what is no plugin, stands twice, does nothing where it is enabled, or has no
-// weight that it could have.
+// validatePlugins rejects unknown and duplicate plugins, plugins enabled at an extension point that
+// they do not implement, and invalid weights.
 func validatePlugins(raw *configv1.Plugins, path *field.Path) error {
 	points := []struct {
 		name string

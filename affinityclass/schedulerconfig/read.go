@@ -1,6 +1,6 @@
-// Package schedulerconfig reads a KubeSchedulerConfiguration as the profiles by which
-// package placement filters and ranks: kube-scheduler's defaults are filled in, and what it
-// would refuse is refused. It is pure.
+// Package schedulerconfig converts a KubeSchedulerConfiguration to the profiles that package
+// placement uses to filter and rank nodes. It applies kube-scheduler's defaults, and rejects what
+// kube-scheduler would reject.
 package schedulerconfig
 
 import (
@@ -23,8 +23,8 @@ const kind = "KubeSchedulerConfiguration"
 
 var errNotSingleDocument = errors.New("a file has one " + kind + " and nothing beside it")
 
-// Read reads the configuration of a file, YAML or JSON. The error names the file, the line of
-// the value that is wrong, and its path.
+// Read parses a YAML or JSON file that holds one KubeSchedulerConfiguration. Errors include the
+// file, and the line and path of the invalid value.
 func Read(from *manifest.Reader) (*placement.Scheduler, error) {
 	var scheduler *placement.Scheduler
 	for before := 0; ; {
@@ -58,7 +58,7 @@ func Read(from *manifest.Reader) (*placement.Scheduler, error) {
 	}
 }
 
-// pathError is an error of the value at a path.
+// pathError is an error with the path of the field that caused it.
 type pathError struct {
 	path string
 	error
@@ -66,7 +66,7 @@ type pathError struct {
 
 func (e *pathError) Unwrap() error { return e.error }
 
-// errorPath is where the value stands that an error is about; empty where it does not say.
+// errorPath returns the path of the field that an error refers to, or "" if it has none.
 func errorPath(err error) string {
 	var at *pathError
 	var of *field.Error
@@ -151,8 +151,8 @@ func validatePercentage(of *int32, path *field.Path) error {
 	return nil
 }
 
-// convertExtenders are the extenders that score or filter, with the points that each may give. They
-// are programs of their own, and nobody asks them here.
+// convertExtenders returns the maximum score of each extender that filters or scores. Extenders are
+// external services, and previews never call them.
 func convertExtenders(all []configv1.Extender) (map[string]int64, error) {
 	found := map[string]int64{}
 	for i := range all {
@@ -171,8 +171,8 @@ func convertExtenders(all []configv1.Extender) (map[string]int64, error) {
 	return found, nil
 }
 
-// decodeStrict reads JSON by the one reader of objects. What it would read past is an error here:
-// it would silently change what is scored.
+// decodeStrict decodes JSON and treats unknown fields as errors, because ignoring one would
+// silently change the scores.
 func decodeStrict(text []byte, into any, path *field.Path) error {
 	findings, err := state.Decode(text, into)
 	if err == nil && len(findings) == 0 {
@@ -181,7 +181,7 @@ func decodeStrict(text []byte, into any, path *field.Path) error {
 	at := &pathError{error: err}
 	if err == nil {
 		at.path, at.error = findings[0].Path, errors.New(findings[0].String())
-	} else if wrong := (&json.SemanticError{}); errors.As(json.Unmarshal(text, into), &wrong) { // which says where
+	} else if wrong := (&json.SemanticError{}); errors.As(json.Unmarshal(text, into), &wrong) { // this decoder reports the path
 		var steps *field.Path
 		for token := range wrong.JSONPointer.Tokens() {
 			if i, err := strconv.Atoi(token); err == nil {

@@ -12,21 +12,21 @@ import (
 	kjson "sigs.k8s.io/json"
 )
 
-// Finding is what is read past of an object that can be read all the same: a field that is
-// not known where it stands, or stands there twice.
+// Finding is a problem with a field that does not prevent decoding the object, such as an unknown
+// or duplicate field.
 type Finding struct {
-	Path    string // such as spec.template.spec.nodeSelectr
+	Path    string // for example spec.template.spec.nodeSelectr
 	Problem Problem
-	Near    string // the known field that it may have been meant to be; empty: none
+	Near    string // the closest known field or value, or "" if none is close
 }
 
-// Problem is what is wrong with a field.
+// Problem is the type of a Finding.
 type Problem string
 
-// The problems. Whether one is an error or a warning is the choice of who asks.
+// The types of Finding. The caller decides whether each is an error or a warning.
 const (
 	UnknownField   Problem = "unknown field"
-	UnknownValue   Problem = "unknown value" // the path ends with it
+	UnknownValue   Problem = "unknown value" // Path ends with the value
 	DuplicateField Problem = "duplicate field"
 	Illegible      Problem = "taken for the worst, since this cannot be read:"
 )
@@ -38,10 +38,9 @@ func (f Finding) String() string {
 	return fmt.Sprintf("%s %q", f.Problem, f.Path)
 }
 
-// Decode reads an object in JSON as the API server reads one: names of fields are told
-// apart by case, and integers stay whole. It is the only reader of objects there is. The
-// findings are of fields that are not known, which is no error there by default; the error
-// says what is. Which fields of a file stand twice its manifest.Document says.
+// Decode unmarshals a JSON object the way the API server does: field names are case-sensitive and
+// integers stay integers. It returns unknown fields as findings, not as an error, and applies
+// ClampQuantities to the result. Duplicate fields are reported by manifest.Document instead.
 func Decode(text []byte, into any) ([]Finding, error) {
 	strict, err := kjson.UnmarshalStrict(text, into, kjson.DisallowUnknownFields)
 	if err != nil {
@@ -65,8 +64,8 @@ func newFinding(err error, into any) Finding {
 	return finding
 }
 
-// Inspect gives the findings of an object whose kind is known here or to Kubernetes; of any
-// other there are none.
+// Inspect returns the findings for a JSON object of a registered or built-in kind. It returns none
+// for other kinds, whose schema it does not know.
 func Inspect(kind schema.GroupVersionKind, text []byte) ([]Finding, error) {
 	if kind.Group == kaironGroup {
 		return inspectMachine(kind.GroupKind(), text), nil
@@ -88,12 +87,11 @@ func (k *Kind) isUnstructured() bool {
 	return ok
 }
 
-// errStatusInInput is what an API server answers instead of what it was asked for: a dump with
-// it lacks a part.
+// errStatusInInput reports that the input contains an API server error in place of objects, which
+// means that the snapshot is incomplete.
 var errStatusInInput = errors.New("instead of objects the API server answered")
 
-// Refusal is the error that a metav1.Status among objects stands for; nil for any other
-// object.
+// Refusal returns an error if the object is a metav1.Status, and nil for any other kind.
 func Refusal(kind schema.GroupKind, text []byte) error {
 	if kind != (schema.GroupKind{Kind: "Status"}) {
 		return nil
@@ -107,8 +105,8 @@ func Refusal(kind schema.GroupKind, text []byte) error {
 	return fmt.Errorf("%w: %s", errStatusInInput, said.Message)
 }
 
-// Decode reads an object of the kind in JSON, in the namespace that it gets where the
-// text gives none.
+// Decode unmarshals a JSON object of this kind. A namespaced object that has no namespace gets the
+// given one.
 func (k *Kind) Decode(text []byte, namespace string) (client.Object, []Finding, error) {
 	object := k.newObject()
 	var into any = object

@@ -1,13 +1,13 @@
-// Package state is everything that a decision reads, and the one table of the kinds it
-// is made of: classes, exemptions, tenants, namespaces, releases, nodes, placed Pods and
-// what else bears on placement.
+// Package state holds the cluster data that admission decisions and previews read: AffinityClasses,
+// exemptions, Tenants, namespaces, HelmReleases, nodes, scheduled Pods, and the other objects that
+// affect placement.
 //
-// A State changes only by events: Set says that an object of a known kind exists in a
-// form, Gone that it exists no more. Package feed makes the events, of a watch, of lists
-// or of files; here is what they mean: how each kind is decoded, what is kept of it and
-// what it changes. What could not be read is in the State too, as Unread with its
-// reason, and whoever asks for an answer that rests on it is told that instead.
+// A State changes only through Set and Gone. Package feed calls them with objects from a cluster,
+// and package files with objects from manifests. This package has the registry of supported kinds,
+// which defines how each kind is decoded, which fields are kept, and what it updates. A kind that
+// could not be read is recorded as Unread, and callers that depend on it get that error instead of
+// an incomplete result.
 //
-// It is pure: no client, no logger, no clock, no randomness. Its neighbours are policy
-// and placement, which it fills, and webhook/review, which asks it.
+// The package uses no client, logger, clock or randomness. It fills the snapshots of packages
+// policy and placement, which webhook/review reads.
 package state

@@ -8,11 +8,12 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Fixed is a State that changes no more, as a review asks it: nothing is newer than what
-// it has, and what it lacks is an error, an *Unread.
+// Fixed adapts a State that no longer changes, such as one loaded from files, to the interfaces
+// that a review reads. Its methods return an *Unread error for data that could not be read.
 type Fixed struct{ *State }
 
-// Current is the policy, where all that it rests on was read.
+// Current returns the policy, or an *Unread error if the classes, the namespace or its Tenants
+// could not be read.
 func (f Fixed) Current(_ context.Context, namespace string) (*policy.Snapshot, error) {
 	if unread := f.Unread(namespace, AffinityClass, Namespace, f.options.Tenants.Kind().GroupKind()); unread != nil {
 		return nil, unread
@@ -20,7 +21,7 @@ func (f Fixed) Current(_ context.Context, namespace string) (*policy.Snapshot, e
 	return f.Policy(), nil
 }
 
-// Live is Current.
+// Live is the same as Current, because there is no newer data to read.
 func (f Fixed) Live(ctx context.Context, namespace string, _ []string) (*policy.Snapshot, error) {
 	return f.Current(ctx, namespace)
 }
@@ -34,10 +35,11 @@ func (f Fixed) Deploying(_ context.Context, namespace string) ([]*lineage.Object
 	return f.Releases().Deploying(namespace), nil
 }
 
-// Neighbours is a Fixed State that is asked what is placed where.
+// Neighbours adapts a Fixed State to the interface through which a review reads nodes and Pods.
 type Neighbours struct{ Fixed }
 
-// Read calls g with what is placed; false, without a call, where that was not read.
+// Read calls g with the placement snapshot. It returns false without calling g if nodes or Pods
+// could not be read.
 func (n Neighbours) Read(g func(*placement.Snapshot)) bool {
 	if n.Unread("", Node, Pod) != nil {
 		return false
@@ -46,7 +48,7 @@ func (n Neighbours) Read(g func(*placement.Snapshot)) bool {
 	return true
 }
 
-// Live is the same, or the reason why there is none.
+// Live returns the placement snapshot, or an *Unread error if nodes or Pods could not be read.
 func (n Neighbours) Live(_ context.Context, namespace string) (*placement.Snapshot, error) {
 	if unread := n.Unread(namespace, Node, Pod); unread != nil {
 		return nil, unread

@@ -11,9 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// AddRules binds the flags that say how a cluster is judged: the same for the server, and
-// for a shell that asks what the server would say. A word that is none of an option's is
-// refused, with the words that are.
+// AddRules registers all flags that affect verdicts, including those of AddFlags. The server and
+// affinityctl share them, so that both can be configured to decide alike.
 func (o *Options) AddRules(f *pflag.FlagSet) {
 	o.AddFlags(f)
 	o.Binary.UnsatisfiableRequire = v1alpha1.Deny
@@ -21,7 +20,7 @@ func (o *Options) AddRules(f *pflag.FlagSet) {
 	f.BoolVar(&o.Binary.RefuseWeights, "refuse-weights", false, "refuse binary values with weights already, as release "+binaryaffinity.WeightsEnd+" will")
 }
 
-// AddFlags binds those of them that say how namespaces and Tenants are read.
+// AddFlags registers the flags that select the governed namespaces and the source of Tenants.
 func (o *Options) AddFlags(f *pflag.FlagSet) {
 	if o.Tenants == "" {
 		o.Tenants = FromTenants
@@ -35,10 +34,10 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 	f.StringSliceVar(&o.Scope.Excluded, "excluded-namespaces", []string{"kube-system"}, "namespaces that the webhook configurations exclude by name")
 }
 
-// platformLabelFlag is the platform's label as a flag.
+// platformLabelFlag is the pflag.Value of --platform-label.
 type platformLabelFlag policy.Scope
 
-// Set reads key or key=value,...
+// Set parses "key" or "key=value1,value2".
 func (p *platformLabelFlag) Set(text string) error {
 	key, values, _ := strings.Cut(text, "=")
 	if key == "" && text != "" {
@@ -58,14 +57,14 @@ func (p *platformLabelFlag) String() string {
 	return p.PlatformKey + "=" + strings.Join(p.PlatformValues, ",")
 }
 
-// Type is shown in the help.
+// Type implements pflag.Value.
 func (p *platformLabelFlag) Type() string { return "label" }
 
-// actionFlag is an enforcement action as a flag; Audit is none here, since there is no class
-// whose it would be.
+// actionFlag is the pflag.Value of --unsatisfiable-require. It does not accept Audit, which applies
+// only to classes.
 type actionFlag v1alpha1.EnforcementAction
 
-// Set refuses a word that is no such action.
+// Set accepts Deny or Warn.
 func (a *actionFlag) Set(word string) error {
 	switch v1alpha1.EnforcementAction(word) {
 	case v1alpha1.Deny, v1alpha1.Warn:
@@ -77,8 +76,8 @@ func (a *actionFlag) Set(word string) error {
 
 func (a *actionFlag) String() string { return string(*a) }
 
-// Type is shown in the help.
+// Type implements pflag.Value.
 func (a *actionFlag) Type() string { return "action" }
 
-// Values are the words that it takes.
+// Values returns the accepted values, for shell completion.
 func (a *actionFlag) Values() []string { return []string{string(v1alpha1.Deny), string(v1alpha1.Warn)} }

@@ -13,10 +13,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/suggest"
 )
 
-// inspectMachine finds what is misspelt in the placement of a Kairon Machine, or of a
-// MachineSet's template: Kairon takes a field that it does not know for none, and a value for
-// one that matches nothing, without a word. Of the other fields of a Machine not all are
-// known here, so only those are found that are nearly one that bears on its placement.
+// inspectMachine finds misspelled placement fields and values in a Kairon Machine or in a
+// MachineSet's template. Kairon silently ignores an unknown field, and an unknown value matches
+// nothing. Only the placement fields of a Machine are known here, so an unknown field outside
+// spec.placement is reported only if it resembles a known one.
 func inspectMachine(kind schema.GroupKind, text []byte) []Finding {
 	at, below := "spec", []string{"spec"}
 	switch kind {
@@ -29,7 +29,7 @@ func inspectMachine(kind schema.GroupKind, text []byte) []Finding {
 	for _, field := range below {
 		var of map[string]json.RawMessage
 		if json.Unmarshal(text, &of) != nil {
-			return nil // whoever reads it says what is wrong
+			return nil // the code that decodes the Machine reports this error
 		}
 		text = of[field]
 	}
@@ -48,7 +48,7 @@ func inspectMachine(kind schema.GroupKind, text []byte) []Finding {
 	return findings
 }
 
-// findUnknownValues are those that are none of the words which Kairon knows.
+// findUnknownValues returns a finding for each enum value that Kairon does not support.
 func findUnknownValues(spec *placement.MachineSpec) []Finding {
 	var findings []Finding
 	check := func(path, value string, known ...string) {

@@ -10,21 +10,20 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Kind is a entry of the table of kinds: all that the house knows of a kind that a
-// decision reads.
+// Kind describes a Kubernetes kind that a State can hold: how to list it, which of its fields to
+// keep, and how it updates the State. See registry.go for all of them.
 type Kind struct {
 	schema.GroupVersionKind
-	// Resource is how messages and kubectl call its objects, such as "nodes".
+	// Resource is the plural name used by kubectl and in messages, such as "nodes".
 	Resource string
-	// Cluster says that its objects have no namespace.
+	// Cluster is true for a cluster-scoped kind.
 	Cluster bool
-	// Optional says that a cluster may do without the kind: one that does not serve it
-	// has none of it.
+	// Optional is true if a cluster need not serve the kind. It then counts as having no objects.
 	Optional bool
-	// Preferred says that it is read in the version that the cluster prefers.
+	// Preferred is true if the kind is read in the cluster's preferred version.
 	Preferred bool
-	// Fields selects the objects that are asked for, by kubectl's syntax; empty: all. Watched
-	// selects, beyond that, those that are followed.
+	// Fields is the field selector for lists and watches, and may be empty. Watched is an
+	// additional field selector for watches.
 	Fields, Watched string
 
 	category  category
@@ -36,34 +35,34 @@ type Kind struct {
 	remove    func(*State, types.NamespacedName)
 }
 
-// category is what a kind is read for.
+// category groups kinds by what they are used for.
 type category int
 
 const (
-	policyKinds     category = iota // classes, exemptions, tenants, namespaces, releases
-	nodeAndPodKinds                 // nodes and placed Pods
-	constraintKinds                 // whatever else bears on a placement
-	storageKinds                    // where volumes are, and which nodes reach them
-	deviceKinds                     // the same of devices
+	policyKinds     category = iota // classes, exemptions, Tenants, namespaces and releases
+	nodeAndPodKinds                 // nodes and scheduled Pods
+	constraintKinds                 // quotas, priorities, disruption budgets, Machines and node pools
+	storageKinds                    // volumes and their topology
+	deviceKinds                     // dynamic resource allocation
 )
 
-// Extent is how much is kept of what is placed.
+// Extent selects how much placement data a State keeps.
 type Extent string
 
 const (
-	// PoliciesOnly keeps nothing of it.
+	// PoliciesOnly keeps no placement data.
 	PoliciesOnly Extent = "PoliciesOnly"
-	// TagsOnly keeps the nodes and the placed Pods that bear a tag: what a constraint
-	// on tags reads.
+	// TagsOnly keeps nodes and the scheduled Pods that have a tag, which is enough to evaluate
+	// binary affinity.
 	TagsOnly Extent = "TagsOnly"
-	// Previews keeps the nodes, all placed Pods, the labels of namespaces and where volumes
-	// are: what a preview reads that a server gives.
+	// Previews keeps nodes, all scheduled Pods, namespace labels and storage objects, which is
+	// enough for the server's previews.
 	Previews Extent = "Previews"
-	// Everything keeps quotas, priorities, devices and Machines as well.
+	// Everything also keeps quotas, priorities, devices and Machines.
 	Everything Extent = "Everything"
 )
 
-// ignored says that the kind changes nothing in a State of these options.
+// ignored reports whether a State with these options does not use the kind.
 func (k *Kind) ignored(options Options) bool {
 	switch {
 	case k.GroupKind() == Tenant && options.Tenants == FromReleases:
@@ -80,34 +79,35 @@ func (k *Kind) ignored(options Options) bool {
 
 func (o *Options) keepsWhole(kind schema.GroupKind) bool { return slices.Contains(o.Whole, kind) }
 
-// New is an empty object of the kind.
+// New returns an empty object of the kind.
 func (k *Kind) New() client.Object {
 	object := k.newObject()
 	object.GetObjectKind().SetGroupVersionKind(k.GroupVersionKind)
 	return object
 }
 
-// Cut takes from an object what a State of these options does not read. What is cut
-// keeps its resourceVersion, by which a watch goes on; cutting twice is cutting once.
+// Cut strips, in place, the fields that a State with these options does not read. It keeps the
+// resourceVersion, which a watch needs, and is idempotent.
 func (k *Kind) Cut(options Options, object client.Object) {
 	if k.strip != nil {
 		k.strip(options, object)
 	}
 }
 
-// Is says whether an object has the type of the kind's.
+// Is reports whether an object has the Go type of this kind.
 func (k *Kind) Is(object client.Object) bool { return k.hasType(object) }
 
-// Counts says whether a State of these options has a place for the object.
+// Counts reports whether a State with these options keeps the object. For example, it does not keep
+// a Pod that has finished.
 func (k *Kind) Counts(options Options, object client.Object) bool {
 	return k.relevant == nil || k.relevant(options, object)
 }
 
-// Lookup is the entry of a kind; nil for a kind that no decision reads.
+// Lookup returns the registered Kind, or nil if a State does not use the kind.
 func Lookup(kind schema.GroupKind) *Kind { return registryByKind()[kind] }
 
-// Kinds are the entries that a State of these options reads, in the order of the table:
-// what others refer to comes first.
+// Kinds returns the kinds that a State with these options uses, in registry order: a kind comes
+// before the kinds that refer to it.
 func Kinds(options Options) []*Kind {
 	var kinds []*Kind
 	for _, entry := range registry() {
@@ -118,7 +118,7 @@ func Kinds(options Options) []*Kind {
 	return kinds
 }
 
-// Resource is how the objects of a kind are called; of one that is in no entry, its kind.
+// Resource returns the plural name of a kind. For an unregistered kind it guesses the name.
 func Resource(kind schema.GroupKind) string {
 	if entry := registryByKind()[kind]; entry != nil {
 		return entry.Resource
@@ -126,7 +126,7 @@ func Resource(kind schema.GroupKind) string {
 	return strings.ToLower(kind.Kind) + "s"
 }
 
-// newKind makes a entry of functions that know the type of its objects.
+// newKind completes a registry entry with typed functions that create, set and remove its objects.
 func newKind[T client.Object](entry Kind, empty func() T, set func(*State, T) error, gone func(*State, types.NamespacedName)) *Kind {
 	entry.newObject = func() client.Object { return empty() }
 	entry.hasType = func(object client.Object) bool { _, ok := object.(T); return ok }
@@ -141,7 +141,8 @@ func newKind[T client.Object](entry Kind, empty func() T, set func(*State, T) er
 	return &entry
 }
 
-// Placing are the kinds that bear on where a Pod can be.
+// Placing returns the kinds, other than storage and devices, that determine where a Pod or Machine
+// can be scheduled.
 func Placing() []schema.GroupKind {
 	return []schema.GroupKind{
 		Node, Namespace, Pod, ResourceQuota, PriorityClass, Machine, MachineQuota,

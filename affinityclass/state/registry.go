@@ -22,7 +22,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// The kinds of the table.
+// The kinds that a State can hold. Storage and device kinds are in registry_storage.go.
 var (
 	AffinityClass     = schema.GroupKind{Group: v1alpha1.GroupVersion.Group, Kind: "AffinityClass"}
 	AffinityExemption = schema.GroupKind{Group: v1alpha1.GroupVersion.Group, Kind: "AffinityExemption"}
@@ -34,12 +34,12 @@ var (
 	ResourceQuota     = schema.GroupKind{Kind: "ResourceQuota"}
 	PriorityClass     = schema.GroupKind{Group: schedulingv1.GroupName, Kind: "PriorityClass"}
 	DisruptionBudget  = schema.GroupKind{Group: policyv1.GroupName, Kind: "PodDisruptionBudget"}
-	// Machine is Kairon's kind of virtual machine, MachineSet makes some of one template,
-	// and MachineQuota limits those of a namespace. A set is in no entry: what it made is.
+	// Machine is a Kairon virtual machine. A MachineSet creates Machines from a template, and a
+	// MachineQuota limits the Machines in a namespace. A State does not hold MachineSets.
 	Machine      = schema.GroupKind{Group: kaironGroup, Kind: "Machine"}
 	MachineSet   = schema.GroupKind{Group: kaironGroup, Kind: "MachineSet"}
 	MachineQuota = schema.GroupKind{Group: kaironGroup, Kind: "MachineQuota"}
-	// NodePool is Karpenter's: it makes nodes, up to a limit.
+	// NodePool is a Karpenter pool, which provisions nodes up to a limit.
 	NodePool = schema.GroupKind{Group: "karpenter.sh", Kind: "NodePool"}
 )
 
@@ -57,6 +57,7 @@ var registryByKind = sync.OnceValue(func() map[schema.GroupKind]*Kind {
 	return found
 })
 
+// policyEntries returns the registry entries of the kinds that update the policy snapshot.
 func policyEntries() []*Kind {
 	classes := Kind{GroupVersionKind: AffinityClass.WithVersion(v1alpha1.GroupVersion.Version), Resource: "affinityclasses", Cluster: true}
 	exemptions := Kind{GroupVersionKind: AffinityExemption.WithVersion(v1alpha1.GroupVersion.Version), Resource: "affinityexemptions", Cluster: true}
@@ -79,6 +80,7 @@ func policyEntries() []*Kind {
 	}
 }
 
+// placementEntries returns the registry entries of nodes, Pods and scheduling constraints.
 func placementEntries() []*Kind {
 	core := corev1.SchemeGroupVersion
 	nodes := Kind{GroupVersionKind: core.WithKind(Node.Kind), Resource: "nodes", Cluster: true, category: nodeAndPodKinds, strip: stripNode}
@@ -95,19 +97,19 @@ func placementEntries() []*Kind {
 		newPlacementKind(quotas, func() *corev1.ResourceQuota { return &corev1.ResourceQuota{} }),
 		newPlacementKind(priorities, func() *schedulingv1.PriorityClass { return &schedulingv1.PriorityClass{} }),
 		newKind(budgets, func() *policyv1.PodDisruptionBudget { return &policyv1.PodDisruptionBudget{} },
-			func(*State, *policyv1.PodDisruptionBudget) error { return nil }, // it is read whole, or not at all
+			func(*State, *policyv1.PodDisruptionBudget) error { return nil }, // only available through Options.Whole
 			func(*State, types.NamespacedName) {}),
 		newKind(machines, func() *unstructured.Unstructured { return &unstructured.Unstructured{} }, (*State).setMachine,
 			func(s *State, name types.NamespacedName) { s.placement.RemoveMachine(name) }),
 		newKind(machineQuotas, func() *unstructured.Unstructured { return &unstructured.Unstructured{} }, (*State).setMachineQuota,
 			func(s *State, name types.NamespacedName) { s.placement.Remove(placement.MachineQuotas, name) }),
 		newKind(pools, func() *unstructured.Unstructured { return &unstructured.Unstructured{} },
-			func(*State, *unstructured.Unstructured) error { return nil }, // as budgets
+			func(*State, *unstructured.Unstructured) error { return nil }, // only available through Options.Whole
 			func(*State, types.NamespacedName) {}),
 	}
 }
 
-// Scheme has the types of the kinds of the table, for clients that read them.
+// Scheme returns a scheme with the Go types of all registered kinds, for use by clients.
 var Scheme = sync.OnceValue(func() *runtime.Scheme {
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
@@ -119,7 +121,7 @@ var Scheme = sync.OnceValue(func() *runtime.Scheme {
 	return scheme
 })
 
-// NewList is an empty list of a kind whose type is known.
+// NewList returns an empty typed list for a kind, or false if Scheme has no type for it.
 func NewList(kind schema.GroupVersionKind) (client.ObjectList, bool) {
 	object, err := Scheme().New(kind.GroupVersion().WithKind(kind.Kind + "List"))
 	if err != nil {

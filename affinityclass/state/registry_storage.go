@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// The kinds that say where volumes are, and which nodes reach them.
+// The kinds that describe volumes and the nodes that can access them.
 var (
 	PersistentVolumeClaim = schema.GroupKind{Kind: string(placement.PersistentVolumeClaims)}
 	PersistentVolume      = schema.GroupKind{Kind: string(placement.PersistentVolumes)}
@@ -24,7 +24,7 @@ var (
 	VolumeAttachment      = schema.GroupKind{Group: storagev1.GroupName, Kind: string(placement.VolumeAttachments)}
 )
 
-// The same of devices.
+// The kinds that describe devices (dynamic resource allocation).
 var (
 	ResourceClaim         = schema.GroupKind{Group: resourcev1.GroupName, Kind: string(placement.ResourceClaims)}
 	ResourceClaimTemplate = schema.GroupKind{Group: resourcev1.GroupName, Kind: string(placement.ResourceClaimTemplates)}
@@ -33,8 +33,8 @@ var (
 	DeviceTaintRule       = schema.GroupKind{Group: resourcev1.GroupName, Kind: string(placement.DeviceTaintRules)}
 )
 
-// Storage are the kinds that say where volumes and devices are, as far as a State of these
-// options reads them. An answer can do without, and then says so.
+// Storage returns the storage and device kinds that a State with these options uses. A preview
+// works without them, and then notes that they were not read.
 func Storage(options Options) []schema.GroupKind {
 	var kinds []schema.GroupKind
 	for _, entry := range slices.Concat(storageEntries(), deviceEntries()) {
@@ -86,7 +86,7 @@ func newStorageKind[T client.Object](kind schema.GroupKind, resource string, clu
 	return newPlacementKind(entry, empty)
 }
 
-// newPlacementKind is a entry of objects that placement keeps as they are.
+// newPlacementKind returns a registry entry whose objects go into the placement snapshot unchanged.
 func newPlacementKind[T client.Object](entry Kind, empty func() T) *Kind {
 	return newKind(entry, empty,
 		func(s *State, object T) error { s.placement.Set(object); return nil },

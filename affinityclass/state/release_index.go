@@ -11,13 +11,12 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Releases are the HelmReleases that are known, and who is part of whom. Looking one up
-// costs no copy: what is given is shared and not to be changed. It is safe for
-// concurrent use.
+// Releases is an index of HelmReleases by name, namespace and parent. The objects that it returns
+// are shared and must not be modified. It is safe for concurrent use.
 type Releases struct {
 	mu          sync.RWMutex
 	byName      map[types.NamespacedName]*lineage.Object
-	byNamespace map[string]map[types.NamespacedName]*lineage.Object // by namespace
+	byNamespace map[string]map[types.NamespacedName]*lineage.Object
 	deploying   map[string]map[types.NamespacedName]*lineage.Object // by each namespace that the release deploys into
 	children    map[types.NamespacedName]map[types.NamespacedName]*lineage.Object
 }
@@ -31,7 +30,7 @@ func newReleases() *Releases {
 	}
 }
 
-// Release gives a release by name.
+// Release returns the release with the given namespace and name.
 func (r *Releases) Release(namespace, name string) (*lineage.Object, bool) {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -39,7 +38,8 @@ func (r *Releases) Release(namespace, name string) (*lineage.Object, bool) {
 	return release, ok
 }
 
-// Releases are those of namespaces, by namespace and name.
+// Releases returns the releases in the given namespaces. Those of each namespace are sorted by
+// name.
 func (r *Releases) Releases(namespaces []string) []*lineage.Object {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
@@ -58,30 +58,31 @@ func (r *Releases) Deploying(namespace string) []*lineage.Object {
 	return sortedReleases(r.deploying[namespace])
 }
 
-// All are the releases of every namespace, by namespace and name.
+// All returns all releases, sorted by namespace and name.
 func (r *Releases) All() []*lineage.Object {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return sortedReleases(r.byName)
 }
 
-// Children are the releases whose Flux labels name this one, by namespace and name.
-// Whether that one exists, and counts for them, is not asked: a label is no evidence.
+// Children returns the releases whose Flux labels name the given release, sorted by namespace and
+// name. Anyone can write those labels, so the caller must check that the parent exists and may
+// deploy into the child's namespace.
 func (r *Releases) Children(namespace, name string) []*lineage.Object {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return sortedReleases(r.children[types.NamespacedName{Namespace: namespace, Name: name}])
 }
 
-// Parents are the names that Flux labels of releases give, whether or not there is such
-// a release, sorted.
+// Parents returns the sorted names that appear in the Flux labels of releases. The named releases
+// need not exist.
 func (r *Releases) Parents() []types.NamespacedName {
 	r.mu.RLock()
 	defer r.mu.RUnlock()
 	return slices.SortedFunc(maps.Keys(r.children), compareNames)
 }
 
-// set keeps a release and gives what was known of it before, nil for nothing.
+// set stores a release and returns the previous version, or nil.
 func (r *Releases) set(release *lineage.Object) (before *lineage.Object) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -99,7 +100,7 @@ func (r *Releases) set(release *lineage.Object) (before *lineage.Object) {
 	return before
 }
 
-// remove forgets a release and gives what was known of it.
+// remove deletes a release and returns it, or nil if it was not stored.
 func (r *Releases) remove(name types.NamespacedName) (before *lineage.Object) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -12,12 +12,13 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// ClampQuantities has a Pod or a claim that is read whole ask for 1e30 where it asks for more. No node has
-// either, and each sum with 1e999999 takes a second.
+// ClampQuantities caps the resource quantities of a Pod or claim at 1e30, in place. No node has
+// that much, and arithmetic on a value such as 1e999999 takes about a second per operation.
 //
-// The API server may have looked at no field of a custom resource, and one tenant's must not end the
-// answers about all. So a Machine that cannot be read asks for more than any node has, and such a
-// MachineQuota allows nothing; the findings say why.
+// It also sanitizes Machines and MachineQuotas, which the API server may not have validated. One
+// tenant's invalid object must not break the results for everyone, so an invalid Machine is changed
+// to request more than any node has, and an invalid MachineQuota to allow nothing. The returned
+// findings name the invalid field.
 func ClampQuantities(object any) []Finding {
 	switch object := object.(type) {
 	case *corev1.Pod:
@@ -36,6 +37,7 @@ func ClampQuantities(object any) []Finding {
 	return nil
 }
 
+// replaceInvalidSpec replaces the object's spec and returns a finding, unless fault is empty.
 func replaceInvalidSpec(object *unstructured.Unstructured, fault string, spec map[string]any) []Finding {
 	if fault == "" {
 		return nil
@@ -44,8 +46,9 @@ func replaceInvalidSpec(object *unstructured.Unstructured, fault string, spec ma
 	return []Finding{{Path: bounded.Shorten(fault, 200), Problem: Illegible}}
 }
 
+// findMachineProblem describes why a Machine cannot be parsed, or returns "" if it can.
 func findMachineProblem(machine *unstructured.Unstructured) string {
-	if path := findInvalidQuantity(machine, 1<<63/1000, "spec.resources", "cpu", "vcpus", "memory"); path != "" { // thousandths are counted in 64 bits
+	if path := findInvalidQuantity(machine, 1<<63/1000, "spec.resources", "cpu", "vcpus", "memory"); path != "" { // milli-units must fit in an int64
 		return path
 	}
 	text, err := machine.MarshalJSON()
@@ -58,7 +61,8 @@ func findMachineProblem(machine *unstructured.Unstructured) string {
 	return ""
 }
 
-// findInvalidQuantity is the path of the first of some fields that is there, and no quantity below a bound.
+// findInvalidQuantity returns the path of the first named field that is set but is not a quantity
+// below the limit, or "" if there is none.
 func findInvalidQuantity(object *unstructured.Unstructured, below float64, at string, names ...string) string {
 	for _, name := range names {
 		value, _, err := unstructured.NestedFieldNoCopy(object.Object, append(strings.Split(at, "."), name)...)

@@ -18,60 +18,63 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Options say what a State is to know; the zero Options are those of a cluster whose
-// Tenants are of our own kind, with whatever bears on placement.
+// Options configures a State. The zero value reads Tenant objects and keeps all placement data.
 type Options struct {
-	// Scope says which namespaces are governed.
+	// Scope selects the governed namespaces.
 	Scope policy.Scope
-	// Binary is how binary values are judged by what is known.
+	// Binary holds the cluster's settings for binary affinity.
 	Binary policy.Binary
-	// Tenants is what Tenants are read from; empty: FromTenants.
+	// Tenants is the source of Tenants. The default is FromTenants.
 	Tenants TenantSource
-	// Extent is how much is kept of what is placed; empty: Everything.
+	// Extent selects how much placement data is kept. The default is Everything.
 	Extent Extent
-	// Tentative keeps a tenant's namespace that is not governed too: for who asks what
-	// would be said there if it were.
+	// Tentative also keeps tenant namespaces that are not governed, so that a caller can evaluate
+	// what would happen if they were.
 	Tentative bool
-	// Whole are kinds of which each object is kept as it was set, for Objects: as its feed
-	// leaves it, which is whole of lists and files, and cut of a watch.
+	// Whole lists the kinds whose objects are retained for Object and Objects. They are stored as
+	// passed to Set: complete if they come from a list or a file, and stripped if from a watch.
 	Whole []schema.GroupKind
-	// Placed, where it is set, has the nodes and the Pods that the State will be given, and nothing
-	// else. It becomes its placement, and they are not placed again.
+	// Placed is an optional placement snapshot to use instead of building one. It must contain
+	// exactly the nodes and Pods that will be passed to Set, and nothing else.
 	Placed *placement.Snapshot
-	// Observe is told of each change of a release and of a Tenant, under the lock of the
-	// State: it must not block, nor ask the State.
+	// Observe holds callbacks for changes. They run under the State's lock, so they must not block
+	// or call the State.
 	Observe Observer
 }
 
-// Observer is told of changes; nil before or after stands for nothing.
+// Observer holds optional callbacks for changes to a State. For Release, before is nil on creation
+// and after is nil on deletion.
 type Observer struct {
 	Release func(before, after *lineage.Object)
 	Tenant  func(tenant policy.Tenant, gone bool)
-	Object  func(kind schema.GroupKind, object client.Object)      // each that is set
-	Gone    func(kind schema.GroupKind, name types.NamespacedName) // each that is gone
+	Object  func(kind schema.GroupKind, object client.Object)      // called for each object passed to Set
+	Gone    func(kind schema.GroupKind, name types.NamespacedName) // called for each name passed to Gone
 }
 
-// State is what is known. Make one with New. It is safe for concurrent use.
+// State holds the cluster data that decisions read. Create one with New. It is safe for concurrent
+// use.
 type State struct {
 	options  Options
 	policy   atomic.Pointer[policy.Snapshot]
 	changes  atomic.Int64
 	releases *Releases
 
-	placementMu sync.RWMutex // guards placement; never awaited under mu, or a slow preview would hold the policy back
+	// placementMu guards placement. Never acquire it while holding mu, or a slow preview would
+	// block policy updates.
+	placementMu sync.RWMutex
 	placement   *placement.Snapshot
-	prePlaced   bool // it had the nodes and Pods from the start
-	// nodesDeferred says that the nodes are kept whole alone so far: of a State without the extent for
-	// previews, few ever ask what is placed.
+	prePlaced   bool // placement came from Options.Placed
+	// nodesDeferred is true while nodes are stored only in whole and not yet in placement. A State
+	// that serves no previews rarely needs them there.
 	nodesDeferred atomic.Bool
 
-	mu        sync.RWMutex // guards what follows, and is held while policy changes
+	mu        sync.RWMutex // guards the fields below and serializes policy updates
 	whole     map[schema.GroupKind]map[types.NamespacedName]client.Object
 	setCounts map[schema.GroupKind]int
 	unread    unreadReasons
 }
 
-// New makes a State that knows nothing.
+// New returns an empty State.
 func New(options Options) *State {
 	if options.Tenants == "" {
 		options.Tenants = FromTenants
@@ -84,27 +87,27 @@ func New(options Options) *State {
 		whole:     map[schema.GroupKind]map[types.NamespacedName]client.Object{},
 		setCounts: map[schema.GroupKind]int{}, unread: unreadReasons{},
 	}
-	s.prePlaced, s.options.Placed = options.Placed != nil, nil // no other State is to be made with it
+	s.prePlaced, s.options.Placed = options.Placed != nil, nil // Options must not leak the snapshot to another State
 	for _, kind := range options.Whole {
 		s.whole[kind] = map[types.NamespacedName]client.Object{}
 	}
 	s.nodesDeferred.Store(options.keepsWhole(Node) && (options.Extent == PoliciesOnly || options.Extent == TagsOnly))
 	s.policy.Store(policy.New())
-	for _, kind := range Storage(options) { // until SetUnread says otherwise
+	for _, kind := range Storage(options) { // unread until SetUnread marks them as read
 		s.placement.SetRead(placement.ObjectKind(kind.Kind), false)
 	}
 	return s
 }
 
-// Set records that objects of a kind exist in this form, which replaces the one before. They
-// must not change afterwards. A kind that is in no entry of the table is passed over. The error
-// says what of an object cannot be understood; those after it may not have been set.
+// Set adds or replaces objects of one kind, and ignores kinds that the State does not use. The
+// caller must not modify the objects afterwards. If an object is invalid, Set returns an error, and
+// the objects after it may not have been stored.
 func (s *State) Set(kind schema.GroupKind, objects ...client.Object) error {
 	entry := s.activeKind(kind)
 	switch {
 	case entry == nil:
 		return nil
-	case len(objects) > 1 && entry.category != policyKinds && kind != Node: // which may be put off, and placed from the record
+	case len(objects) > 1 && entry.category != policyKinds && kind != Node: // deferred nodes must be recorded first
 		placed := make(chan error)
 		go func() { placed <- s.updatePlacement(entry, objects) }()
 		return cmp.Or(s.record(entry, objects), <-placed)
@@ -115,7 +118,7 @@ func (s *State) Set(kind schema.GroupKind, objects ...client.Object) error {
 	return s.updatePlacement(entry, objects)
 }
 
-// record keeps what does not bear on a placement, which somebody may be reading for long.
+// record updates everything except the placement snapshot, which a reader may hold for long.
 func (s *State) record(entry *Kind, objects []client.Object) error {
 	kind := entry.GroupKind()
 	s.mu.Lock()
@@ -136,7 +139,7 @@ func (s *State) record(entry *Kind, objects []client.Object) error {
 	})
 }
 
-// updatePlacement keeps what does.
+// updatePlacement adds the objects to the placement snapshot, if their kind belongs there.
 func (s *State) updatePlacement(entry *Kind, objects []client.Object) (err error) {
 	set := func(object client.Object) error { return entry.set(s, object) }
 	if entry.GroupKind() == Namespace && (s.options.Extent == Previews || s.options.Extent == Everything) {
@@ -162,7 +165,7 @@ func (k *Kind) forEach(objects []client.Object, set func(client.Object) error) e
 	return nil
 }
 
-// Gone records that no object of the kind has the name.
+// Gone removes the object of the given kind and name.
 func (s *State) Gone(kind schema.GroupKind, name types.NamespacedName) {
 	entry := s.activeKind(kind)
 	if entry == nil {
@@ -185,13 +188,14 @@ func (s *State) Gone(kind schema.GroupKind, name types.NamespacedName) {
 	}
 }
 
-// withPlacementLock changes what is placed, once nobody reads it.
+// withPlacementLock calls change with exclusive access to the placement snapshot.
 func (s *State) withPlacementLock(change func()) {
 	s.placementMu.Lock()
 	defer s.placementMu.Unlock()
 	change()
 }
 
+// activeKind returns the registry entry of a kind, or nil if this State does not use it.
 func (s *State) activeKind(kind schema.GroupKind) *Kind {
 	entry, ok := registryByKind()[kind]
 	if !ok || entry.ignored(s.options) {
@@ -200,24 +204,24 @@ func (s *State) activeKind(kind schema.GroupKind) *Kind {
 	return entry
 }
 
-// Policy is what was decided about classes, exemptions, tenants and namespaces.
+// Policy returns the current snapshot of classes, exemptions, Tenants and governed namespaces.
 func (s *State) Policy() *policy.Snapshot { return s.policy.Load() }
 
-// swapPolicy replaces the policy, under the lock, and counts what is a change.
+// swapPolicy replaces the policy snapshot and counts the change. The caller must hold mu.
 func (s *State) swapPolicy(next *policy.Snapshot) {
 	if s.policy.Swap(next) != next {
 		s.changes.Add(1)
 	}
 }
 
-// Changes counts how often the policy changed.
+// Changes returns how many times the policy has changed.
 func (s *State) Changes() int64 { return s.changes.Load() }
 
-// Releases are the HelmReleases.
+// Releases returns the index of HelmReleases.
 func (s *State) Releases() *Releases { return s.releases }
 
-// Placed calls f with what is placed where, and holds changes back meanwhile. f must not
-// keep the snapshot, nor call the State.
+// Placed calls f with the placement snapshot, and blocks updates to it until f returns. f must not
+// retain the snapshot or call the State.
 func (s *State) Placed(f func(*placement.Snapshot)) {
 	s.placeDeferredNodes()
 	s.placementMu.RLock()
@@ -225,24 +229,26 @@ func (s *State) Placed(f func(*placement.Snapshot)) {
 	f(s.placement)
 }
 
-// Placement is what is placed where, of a State that changes no more.
+// Placement returns the placement snapshot without locking. Use it only on a State that no longer
+// changes.
 func (s *State) Placement() *placement.Snapshot {
 	s.placeDeferredNodes()
 	return s.placement
 }
 
-// Held is how often an object of the kind was set.
+// Held returns how many objects of the kind have been passed to Set, including replacements.
 func (s *State) Held(kind schema.GroupKind) int {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	return s.setCounts[kind]
 }
 
-// Options are those that the State was made with, but for Placed.
+// Options returns the options of the State, with defaults filled in and without Placed.
 func (s *State) Options() Options { return s.options }
 
-// Fork is a State of its own with the policy, the releases and what is kept whole of this one as
-// they are now, for who asks what would be. No Pod is placed in it, and nobody observes it.
+// Fork returns an independent copy of the policy, the releases and the objects kept by
+// Options.Whole, for evaluating hypothetical changes. The copy has no scheduled Pods and no
+// observer.
 func (s *State) Fork() *State {
 	options := s.options
 	options.Extent, options.Tentative, options.Observe = TagsOnly, true, Observer{}
@@ -260,8 +266,8 @@ func (s *State) Fork() *State {
 	return fork
 }
 
-// Object is one of a kind that is kept whole; false when there is none of the name. It is
-// shared and not to be changed.
+// Object returns one object of a kind listed in Options.Whole, or false if it does not exist. The
+// object is shared and must not be modified.
 func Object[T client.Object](s *State, kind schema.GroupKind, name types.NamespacedName) (T, bool) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -269,8 +275,8 @@ func Object[T client.Object](s *State, kind schema.GroupKind, name types.Namespa
 	return typed, ok
 }
 
-// Objects are those of a kind that is kept whole, by namespace and name. They are shared
-// and not to be changed.
+// Objects returns all objects of a kind listed in Options.Whole, sorted by namespace and name. The
+// objects are shared and must not be modified.
 func Objects[T client.Object](s *State, kind schema.GroupKind) []T {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

@@ -9,12 +9,11 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/suggest"
 )
 
-// maxEditDistance is how many letters may be wrong in the name of a field that is still told
-// apart from another.
+// maxEditDistance is the most edits by which a suggested field may differ from the unknown one.
 const maxEditDistance = 2
 
-// suggestField is the known field that stands where the path of an unknown one leads, and is
-// spelled nearly like it; empty where there is none.
+// suggestField returns the known field that is closest to the unknown field at path, or "" if none
+// is close.
 func suggestField(into any, path string) string {
 	above, name := "", path
 	if at := strings.LastIndexByte(path, '.'); at >= 0 {
@@ -23,7 +22,7 @@ func suggestField(into any, path string) string {
 	return suggest.Closest(name, fieldNamesAt(reflect.TypeOf(into), above), maxEditDistance)
 }
 
-// fieldNamesAt are the names in JSON of the fields of the type that a path leads to.
+// fieldNamesAt returns the sorted JSON field names of the type at path.
 func fieldNamesAt(of reflect.Type, path string) []string {
 	for step := range strings.SplitSeq(path, ".") {
 		name, _, _ := strings.Cut(step, "[")
@@ -39,8 +38,8 @@ func fieldNamesAt(of reflect.Type, path string) []string {
 	return slices.Sorted(maps.Keys(jsonFields(of)))
 }
 
-// jsonFields are those of a struct, also through pointers and lists, with those of the
-// structs embedded in it.
+// jsonFields returns the types of a struct's fields by JSON name, including embedded structs. It
+// looks through pointers and slices.
 func jsonFields(of reflect.Type) map[string]reflect.Type {
 	for of.Kind() == reflect.Pointer || of.Kind() == reflect.Slice {
 		of = of.Elem()

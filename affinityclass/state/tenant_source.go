@@ -12,18 +12,18 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// TenantSource is what Tenants are read from.
+// TenantSource is the kind of object that Tenants are read from.
 type TenantSource string
 
-// The sources. FromReleases is for platforms whose own schema of Tenants lacks the
-// two fields: they are read from the values of the releases that the platform makes
-// of Tenants.
+// The sources of Tenants. FromReleases is for platforms whose Tenant schema lacks
+// allowedAffinityClasses and defaultAffinityClass. Both are then read from the values of the
+// HelmRelease that the platform creates for each Tenant.
 const (
 	FromTenants  TenantSource = "tenants"
 	FromReleases TenantSource = "helmreleases"
 )
 
-// Set makes it a flag: a word that is none of the sources is refused.
+// Set implements pflag.Value, and rejects unknown sources.
 func (t *TenantSource) Set(word string) error {
 	switch source := TenantSource(word); source {
 	case FromTenants, FromReleases:
@@ -35,19 +35,18 @@ func (t *TenantSource) Set(word string) error {
 
 func (t *TenantSource) String() string { return string(*t) }
 
-// Type is shown in the help.
+// Type implements pflag.Value.
 func (t *TenantSource) Type() string { return "source" }
 
 const (
-	// tenantKind is the kind of application that the platform's Tenant releases bear.
+	// tenantKind is the value of the application kind label on a Tenant's release.
 	tenantKind = "Tenant"
-	// releasePrefix begins the name of the release that the platform makes of a Tenant.
-	// A release of another name is no Tenant's, whatever its labels say: so there is one
-	// for each.
+	// releasePrefix starts the name of a Tenant's release. Requiring the name as well as the labels
+	// ensures that each Tenant has only one release.
 	releasePrefix = "tenant-"
 )
 
-// Name is the name that the source's object of a Tenant has.
+// Name returns the name of the object that represents a Tenant in this source.
 func (t TenantSource) Name(tenant string) string {
 	if t == FromReleases {
 		return releasePrefix + tenant
@@ -55,7 +54,7 @@ func (t TenantSource) Name(tenant string) string {
 	return tenant
 }
 
-// Is says whether an object is one that a Tenant is read from.
+// Is reports whether an object represents a Tenant in this source.
 func (t TenantSource) Is(object *lineage.Object) bool {
 	if t != FromReleases {
 		return object.GroupKind == Tenant
@@ -64,8 +63,7 @@ func (t TenantSource) Is(object *lineage.Object) bool {
 	return ok && object.GroupKind == HelmRelease
 }
 
-// Read gives the Tenant that an object of the source stands for; false for an object
-// that stands for none.
+// Read converts an object to a Tenant. It returns false if the object does not represent one.
 func (t TenantSource) Read(object client.Object) (policy.Tenant, bool) {
 	switch object := object.(type) {
 	case *tenantv1.Tenant:
@@ -81,9 +79,9 @@ func (t TenantSource) Read(object client.Object) (policy.Tenant, bool) {
 	return policy.Tenant{}, false
 }
 
-// sanitizeTenant bounds what a Tenant says, for whoever stored it may not have been held to the
-// rules of ours: a list that breaks them allows nothing. False for a Tenant that can
-// govern no namespace.
+// sanitizeTenant applies the Tenant CRD's rules, which a platform's own schema may not enforce. An
+// invalid list of classes allows nothing, and an invalid default is dropped. It returns false if
+// the Tenant cannot govern a namespace.
 func sanitizeTenant(t policy.Tenant) (policy.Tenant, bool) {
 	malformed := func(name string) bool { return policy.MalformedName(name) != "" }
 	if len(t.Allowed) > tenantv1.MaxAllowedClasses || slices.ContainsFunc(t.Allowed, malformed) {
@@ -96,20 +94,21 @@ func sanitizeTenant(t policy.Tenant) (policy.Tenant, bool) {
 	return t, governs
 }
 
-// tenantName is the Tenant whose release the labels and the name show it to be.
+// tenantName returns the name of the Tenant that a release represents, based on its labels and
+// name.
 func tenantName(labels map[string]string, release string) (string, bool) {
 	name := labels[lineage.LabelApplicationName]
 	return name, labels[lineage.LabelApplicationKind] == tenantKind && name != "" && release == releasePrefix+name
 }
 
-// The values of a Tenant's release that are read.
+// The keys that are read from the values of a Tenant's release.
 const (
 	allowedValue = "allowedAffinityClasses"
 	defaultValue = "defaultAffinityClass"
 )
 
-// releaseTenant reads the Tenant that a release stands for. Values that cannot be read
-// allow nothing: what could not be told is not "no restriction".
+// releaseTenant converts a Tenant's release to a Tenant. Malformed values allow no class, so that
+// an error never lifts a restriction.
 func releaseTenant(release *unstructured.Unstructured) (policy.Tenant, bool) {
 	name, ok := tenantName(release.GetLabels(), release.GetName())
 	if !ok {
@@ -137,7 +136,7 @@ func releaseTenant(release *unstructured.Unstructured) (policy.Tenant, bool) {
 	return t, true
 }
 
-// Kind is the entry of the objects that Tenants are read from.
+// Kind returns the registry entry of the objects that Tenants are read from.
 func (t TenantSource) Kind() *Kind {
 	if t == FromReleases {
 		return Lookup(HelmRelease)

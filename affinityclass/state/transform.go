@@ -15,17 +15,17 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
-// What a cut leaves is what package placement reads of an object, and its
-// resourceVersion, by which a reflector goes on. Cutting twice is cutting once.
+// The strip functions reduce a watched object, in place, to the fields that package placement reads
+// and the resourceVersion that the reflector needs. All of them are idempotent.
 
 const (
-	maxObjectBytes = 32 << 10 // of what is left of a tenant's object; some thirty times a common Pod
-	maxTags        = 1000     // the first by name, as TagsShape has them; more are more than mostBytes
+	maxObjectBytes = 32 << 10 // limit for a stripped tenant object; about 30 times a typical Pod
+	maxTags        = 1000     // limit for the tags of an oversized Pod; the first by name are kept, as in TagsShape
 )
 
-// tooLarge says whether what a cut has left is still too much to be held.
+// tooLarge reports whether a stripped object is still too large to cache.
 func tooLarge(object interface{ Size() int }) bool {
-	return placement.ExceedsLimits(object) || object.Size() > maxObjectBytes // a vast quantity is slow to be measured
+	return placement.ExceedsLimits(object) || object.Size() > maxObjectBytes // in this order: Size is slow on huge quantities
 }
 
 func stripMeta(m *metav1.ObjectMeta) {
@@ -51,7 +51,7 @@ func stripNode(options Options, object client.Object) {
 	node.Status.Conditions = ready
 }
 
-// stripNodeConditions leaves whether the node is ready, and not when it last said so.
+// stripNodeConditions keeps the status of the Ready condition, without its timestamps.
 func stripNodeConditions(conditions []corev1.NodeCondition) (ready []corev1.NodeCondition) {
 	for _, c := range conditions {
 		if c.Type == corev1.NodeReady {
@@ -61,8 +61,9 @@ func stripNodeConditions(conditions []corev1.NodeCondition) (ready []corev1.Node
 	return ready
 }
 
-// TenantShape has what is read of a Tenant, also as an owner. A platform's own may be of any form: what
-// is no list of names allows nothing.
+// TenantShape returns the fields that are decoded from a Tenant, including those needed when it is
+// an owner. A platform's Tenant may have any schema, so a value that is not a list of names is
+// decoded as an empty list, which allows nothing.
 func TenantShape() bounded.Shape {
 	shape, name := ReleaseShape(), bounded.Shape{}.Or(`""`)
 	shape["spec"] = bounded.Shape{allowedValue: bounded.Shape{bounded.First: name}.Or("[]"), defaultValue: name}.Or(`{"` + allowedValue + `":[]}`)
@@ -85,7 +86,7 @@ func stripNamespace(_ Options, object client.Object) {
 	namespace.Spec, namespace.Status = corev1.NamespaceSpec{}, corev1.NamespaceStatus{}
 }
 
-// TagsShape has what is read of a Pod as a neighbour.
+// TagsShape returns the fields of a Pod that binary affinity reads.
 func TagsShape() bounded.Shape {
 	return bounded.Shape{
 		"metadata": bounded.Shape{"labels": {binaryaffinity.TagPrefix: nil}}.With("namespace", "name", "uid", "deletionTimestamp"),
@@ -93,7 +94,7 @@ func TagsShape() bounded.Shape {
 	}
 }
 
-// stripToTags leaves the tags and the place, which is all that a neighbour is asked.
+// stripToTags keeps only a Pod's tags, node and phase, which is all that binary affinity reads.
 func stripToTags(pod *corev1.Pod) {
 	stripMeta(&pod.ObjectMeta)
 	var tags map[string]string
@@ -117,9 +118,10 @@ func stripToTags(pod *corev1.Pod) {
 	pod.Status = corev1.PodStatus{Phase: pod.Status.Phase}
 }
 
-// stripPod leaves what is in the way of another Pod: the resources and ports in use,
-// and the terms that keep others off. A Pod of a DaemonSet is not in the way of the
-// next one of the same, so whose Pod it is stays.
+// stripPod keeps the fields that affect the scheduling of other Pods: resources, ports, volumes and
+// inter-Pod affinity. It also keeps the controller, because a DaemonSet's Pod does not block its
+// own replacement. A Pod that is still too large is reduced to its tags and labelled as partly
+// read.
 func stripPod(options Options, object client.Object) {
 	pod, ok := object.(*corev1.Pod)
 	switch {
@@ -150,18 +152,18 @@ func stripPod(options Options, object client.Object) {
 	}
 }
 
-// stripPodVolumes leaves those that may be in the way of another Pod's.
+// stripPodVolumes keeps the volumes that can affect the scheduling of other Pods.
 func stripPodVolumes(all []corev1.Volume) (volumes []corev1.Volume) {
-	volumes = append(volumes, slices.DeleteFunc(all, func(v corev1.Volume) bool { return !placement.VolumeAffectsPlacement(&v) })...) // all may be far longer
+	volumes = append(volumes, slices.DeleteFunc(all, func(v corev1.Volume) bool { return !placement.VolumeAffectsPlacement(&v) })...) // copy, to release the original array
 	for i := range volumes {
 		if volumes[i].Ephemeral != nil {
-			volumes[i].Ephemeral = &corev1.EphemeralVolumeSource{} // its claim is there by now
+			volumes[i].Ephemeral = &corev1.EphemeralVolumeSource{} // the claim already exists, so the template is not needed
 		}
 	}
 	return volumes
 }
 
-// stripOwners leaves the group, kind and name of the controller.
+// stripOwners keeps the API version, kind and name of the controller reference.
 func stripOwners(pod *corev1.Pod) []metav1.OwnerReference {
 	owner := metav1.GetControllerOfNoCopy(pod)
 	if owner == nil {
@@ -170,7 +172,7 @@ func stripOwners(pod *corev1.Pod) []metav1.OwnerReference {
 	return []metav1.OwnerReference{{APIVersion: owner.APIVersion, Kind: owner.Kind, Name: owner.Name, Controller: owner.Controller}}
 }
 
-// stripPodConditions leaves whether a change of the Pod's resources waits, by which they count.
+// stripPodConditions keeps the PodResizePending condition, which affects how resources are counted.
 func stripPodConditions(conditions []corev1.PodCondition) (resize []corev1.PodCondition) {
 	for _, c := range conditions {
 		if c.Type == corev1.PodResizePending {
@@ -196,8 +198,8 @@ func stripContainerStatuses(statuses []corev1.ContainerStatus) []corev1.Containe
 	return statuses
 }
 
-// stripAffinity leaves what a placed Pod says of other Pods: its required anti-affinity holds
-// for those who come after it, and by the rest their nodes are scored.
+// stripAffinity keeps inter-Pod affinity and anti-affinity. A scheduled Pod's required
+// anti-affinity filters nodes for later Pods, and its other terms affect their scores.
 func stripAffinity(affinity *corev1.Affinity) *corev1.Affinity {
 	if affinity == nil || affinity.PodAntiAffinity == nil && affinity.PodAffinity == nil {
 		return nil

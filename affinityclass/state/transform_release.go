@@ -11,8 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// ReleaseShape has all that is read of a release: no more is decoded, and no more is kept. Of its
-// values, which may be large or secret, that is the class, and what a platform's Tenant says of classes.
+// ReleaseShape returns the fields of a HelmRelease that are decoded and cached. Values can be large
+// or secret, so it includes only those that name a class or configure a Tenant's classes.
 func ReleaseShape() bounded.Shape {
 	type of = bounded.Shape
 	list := func(fields ...string) of { return of{bounded.First: of{}.With(fields...)} }
@@ -30,11 +30,11 @@ func ReleaseShape() bounded.Shape {
 
 var releaseShape = ReleaseShape()
 
-// classValue is the value by which a release names its class.
+// classValue is the key in a release's values that names its class.
 const classValue = "affinityClass"
 
-// stripRelease keeps what has a place in its Shape. What of that is read for little, and may be long,
-// is kept as it was read.
+// stripRelease keeps the fields in ReleaseShape. It also reduces annotations, owners, valuesFrom
+// and conditions, which can be long, to what lineage.FromRelease extracts from them.
 func stripRelease(options Options, object client.Object) {
 	release, ok := object.(*unstructured.Unstructured)
 	if !ok {
@@ -60,6 +60,7 @@ func stripRelease(options Options, object client.Object) {
 	}
 }
 
+// readyCondition returns the smallest condition that lineage.FromRelease reads like the original.
 func readyCondition(of *lineage.Release) map[string]any {
 	switch {
 	case of.Ready:
@@ -70,8 +71,8 @@ func readyCondition(of *lineage.Release) map[string]any {
 	return map[string]any{}
 }
 
-// applyShape is what a Shape has of a value. Of a text that is longer than any name, and of a list that is
-// longer than any of classes, one more is kept than these may have: so they still are.
+// applyShape returns the parts of a value that a shape selects. It truncates strings and lists to
+// one more than their valid maximum, so that an invalid value stays invalid.
 func applyShape(shape bounded.Shape, value any) any {
 	const maxNameLength = 253
 	switch value := value.(type) {

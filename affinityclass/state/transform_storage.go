@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// stripMetaExcept is cutMeta that leaves some annotations.
+// stripMetaExcept is like stripMeta, but keeps the given annotations.
 func stripMetaExcept(m *metav1.ObjectMeta, keys ...string) {
 	kept := m.Annotations
 	stripMeta(m)
@@ -27,16 +27,17 @@ func stripClaim(c *corev1.PersistentVolumeClaim) {
 		c.OwnerReferences = []metav1.OwnerReference{*owner}
 	}
 	c.Labels, c.Status = nil, corev1.PersistentVolumeClaimStatus{Phase: c.Status.Phase}
-	if tooLarge(c) { // a preview says that its selector cannot be read
+	if tooLarge(c) { // a preview then reports the selector as unreadable
 		unreadable := &metav1.LabelSelector{MatchLabels: map[string]string{placement.PartlyRead: ""}}
 		c.Spec = corev1.PersistentVolumeClaimSpec{VolumeName: c.Spec.VolumeName, StorageClassName: c.Spec.StorageClassName, Selector: unreadable}
 	}
-	if c.Size() > maxObjectBytes { // names that nothing has
+	if c.Size() > maxObjectBytes { // names this long cannot refer to any object
 		c.Annotations, c.OwnerReferences, c.Spec.VolumeName, c.Status.Phase = nil, nil, "", ""
 	}
 }
 
-// stripVolume leaves of a CSI volume its driver and handle, and nothing of its secrets.
+// stripVolume drops mount options and, for a CSI volume, everything but the driver and handle,
+// including secret references.
 func stripVolume(v *corev1.PersistentVolume) {
 	stripMetaExcept(&v.ObjectMeta, corev1.BetaStorageClassAnnotation)
 	if csi := v.Spec.CSI; csi != nil {
@@ -61,7 +62,8 @@ func stripCSIDriver(d *storagev1.CSIDriver) {
 	d.Spec = storagev1.CSIDriverSpec{StorageCapacity: d.Spec.StorageCapacity, PreventPodSchedulingIfMissing: d.Spec.PreventPodSchedulingIfMissing}
 }
 
-// stripCapacity leaves no room in one that no driver wrote: it stands in a namespace, which may be a tenant's.
+// stripCapacity treats an oversized CSIStorageCapacity as having no capacity. No driver writes such
+// an object, but the kind is namespaced, so a tenant can.
 func stripCapacity(c *storagev1.CSIStorageCapacity) {
 	stripMeta(&c.ObjectMeta)
 	if c.Labels = nil; tooLarge(c) {

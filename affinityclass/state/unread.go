@@ -8,21 +8,21 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// Unread says that the objects of a kind could not be read, and why: nothing that rests
-// on them is known, which is neither "allowed" nor "there are none".
+// Unread is the error for a kind whose objects could not be read. A caller must treat results that
+// depend on the kind as unknown, not as allowed or empty.
 type Unread struct {
 	Kind schema.GroupKind
-	// Namespace is the one whose objects were asked for; empty: all.
+	// Namespace is the namespace that was requested, or "" for all namespaces.
 	Namespace string
 	Reason    error
 }
 
 func (u *Unread) Error() string { return u.Reason.Error() }
 
-// Unwrap gives the reason: the API server's error, or one of ours.
+// Unwrap returns the underlying error.
 func (u *Unread) Unwrap() error { return u.Reason }
 
-// ErrNotInFiles is the reason where files were read and none has an object of the kind.
+// ErrNotInFiles is the Reason of an Unread kind of which the input files contain no object.
 var ErrNotInFiles = errors.New("not in the files")
 
 type unreadKey struct {
@@ -32,8 +32,8 @@ type unreadKey struct {
 
 type unreadReasons map[unreadKey]error
 
-// SetUnread records that the objects of a kind, in a namespace or with "" in all, could
-// not be read. A nil reason says that they were.
+// SetUnread records why the objects of a kind could not be read in a namespace, or in all
+// namespaces if it is "". A nil reason marks them as read.
 func (s *State) SetUnread(kind schema.GroupKind, namespace string, reason error) {
 	if entry := s.activeKind(kind); entry != nil && (entry.category == storageKinds || entry.category == deviceKinds) && namespace == "" {
 		s.withPlacementLock(func() { s.placement.SetRead(placement.ObjectKind(kind.Kind), reason == nil) })
@@ -47,8 +47,8 @@ func (s *State) SetUnread(kind schema.GroupKind, namespace string, reason error)
 	s.unread[unreadKey{kind, namespace}] = reason
 }
 
-// Unread is the first of the kinds that could not be read for a namespace; nil when all
-// could be.
+// Unread returns the error for the first of the kinds that could not be read in a namespace, or nil
+// if all were read.
 func (s *State) Unread(namespace string, kinds ...schema.GroupKind) *Unread {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

@@ -14,12 +14,12 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// unfinishedPodsSelector selects the Pods that take up room. One that finishes leaves the
-// selection, and the API server says that it was deleted.
+// unfinishedPodsSelector selects the Pods that use node resources. When a Pod finishes, a watch
+// with this selector reports it as deleted.
 const unfinishedPodsSelector = "status.phase!=Succeeded,status.phase!=Failed"
 
-// isRelevantPod says whether a Pod can be a neighbour: a watch may be behind its selection,
-// and a file has none.
+// isRelevantPod reports whether a Pod is scheduled, unfinished and, for TagsOnly, tagged. The field
+// selector is not enough, because files are not filtered and a watch can lag.
 func isRelevantPod(options Options, object client.Object) bool {
 	pod, ok := object.(*corev1.Pod)
 	if !ok || pod.Spec.NodeName == "" || pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
@@ -35,13 +35,13 @@ func (s *State) setNode(node *corev1.Node) error {
 	return nil
 }
 
-// placeDeferredNodes gives the placement the nodes that were put off.
+// placeDeferredNodes adds the deferred nodes to the placement snapshot on first use.
 func (s *State) placeDeferredNodes() {
 	if !s.nodesDeferred.Load() {
 		return
 	}
 	s.withPlacementLock(func() {
-		if s.nodesDeferred.Load() { // else another one was first
+		if s.nodesDeferred.Load() { // another goroutine may have done it
 			for _, node := range Objects[*corev1.Node](s, Node) {
 				s.placement.SetNode(node)
 			}
@@ -71,8 +71,8 @@ func (s *State) setMachine(machine *unstructured.Unstructured) error {
 	return s.placement.SetMachine(text)
 }
 
-// machineQuota is what is read of one, the same in each of its versions. A field that
-// is left out limits nothing.
+// machineQuota holds the fields of a MachineQuota's spec, which are the same in all versions. An
+// omitted field means no limit.
 type machineQuota struct {
 	Machines *resource.Quantity `json:"maxMachines"`
 	CPU      *resource.Quantity `json:"maxTotalCpu"`

@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// setTenant updates the policy from a Tenant object. Like the other setters in this file, it runs
+// with mu held.
 func (s *State) setTenant(object *tenantv1.Tenant) error {
 	if tenant, ok := FromTenants.Read(object); ok {
 		s.storeTenant(tenant)
@@ -35,7 +37,7 @@ func (s *State) dropTenant(tenant policy.Tenant) {
 	}
 }
 
-// setNamespace reads the labels of a namespace, and nothing else of it.
+// setNamespace updates the policy from the labels of a namespace.
 func (s *State) setNamespace(object *corev1.Namespace) error {
 	s.swapPolicy(s.WithNamespace(s.Policy(), object))
 	return nil
@@ -45,7 +47,7 @@ func (s *State) removeNamespace(name types.NamespacedName) {
 	s.swapPolicy(s.Policy().WithoutNamespace(name.Name))
 }
 
-// WithNamespace is a policy with what the labels of a namespace say.
+// WithNamespace returns p updated from the labels of a namespace. It does not change the State.
 func (s *State) WithNamespace(p *policy.Snapshot, object *corev1.Namespace) *policy.Snapshot {
 	read, governed := s.options.Scope.Read(object.Name, object.Labels)
 	if before, was := p.Namespace(object.Name); was == governed && before == read && !s.options.Tentative {
@@ -57,8 +59,8 @@ func (s *State) WithNamespace(p *policy.Snapshot, object *corev1.Namespace) *pol
 	return p.WithNamespace(object.Name, read)
 }
 
-// setRelease keeps what a walk reads of a release and, where releases are the source of
-// Tenants, the Tenant that it stands for. One that stands for none any more is dropped.
+// setRelease indexes a release. If releases are the source of Tenants, it also stores the Tenant
+// that the release represents, or drops the one that it no longer represents.
 func (s *State) setRelease(object *unstructured.Unstructured) error {
 	after := lineage.FromRelease(object, object.Object)
 	before := s.releases.set(after)

@@ -16,40 +16,40 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 )
 
-// ObjectCache holds what files or a cluster have, decoded, for who makes many States of the same: each
-// then costs no reading. Fill it by Add, or by Follow. It is safe for concurrent use, and what it
-// gives is shared and not to be changed.
+// ObjectCache caches the decoded objects of files or of a cluster, so that a caller can build many
+// States without reading them again. Fill it with Add or Follow. It is safe for concurrent use. The
+// objects that it returns are shared and must not be modified.
 type ObjectCache struct {
-	// Reduce gives what is kept of an object whose kind no State reads.
+	// Reduce converts an object of a kind that a State does not use to the value to cache.
 	Reduce func(*manifest.Document) any
 
 	mu        sync.RWMutex
-	files     []*CachedObject                      // in their order
-	lists     map[schema.GroupKind][]*CachedObject // in that of the API server; of kinds that are followed now
-	changed   time.Time                            // when one of these did last
+	files     []*CachedObject                      // in input order
+	lists     map[schema.GroupKind][]*CachedObject // the kinds being watched, each sorted by key
+	changed   time.Time                            // when lists last changed
 	listeners map[*listener]struct{}
 
-	serial       atomic.Uint64                  // of the last that was cached
-	idleSnapshot atomic.Pointer[leasedSnapshot] // nil while it is lent
+	serial       atomic.Uint64                  // the last serial number assigned
+	idleSnapshot atomic.Pointer[leasedSnapshot] // nil while a SnapshotLease holds it
 }
 
-// CachedObject is an object of a Mirror.
+// CachedObject is one object in an ObjectCache.
 type CachedObject struct {
 	Kind    schema.GroupKind
-	Object  client.Object // of a kind that a State reads; else nil
-	Reduced any           // of any other
-	// Kin is one and the same of Pods that differ in no more than who and where they are, and in
-	// their status. Nil of other kinds.
+	Object  client.Object // set for kinds that a State uses
+	Reduced any           // the result of ObjectCache.Reduce, for other kinds
+	// Kin is the same pointer for consecutive Pods that differ only in identity, node and status.
+	// It is nil for other kinds.
 	Kin *Kin
 
 	key    string // namespace/name
-	serial uint64 // which no other has, nor another version of it
+	serial uint64 // unique to this version of this object
 }
 
-// Kin is compared by its address.
+// Kin identifies a group of near-identical Pods. Compare it by address.
 type Kin byte
 
-// Add holds an object of files. The error is that of Files.Add.
+// Add passes an object from a file to the loader and caches it. It returns the loader's error.
 func (c *ObjectCache) Add(loader *files.Loader, d *manifest.Document) error {
 	object, err := loader.Load(d)
 	if err != nil {
@@ -61,15 +61,16 @@ func (c *ObjectCache) Add(loader *files.Loader, d *manifest.Document) error {
 	return nil
 }
 
-// Files are the objects of the files.
+// Files returns the objects that were cached by Add.
 func (c *ObjectCache) Files() []*CachedObject {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
 	return c.files
 }
 
-// List gives the objects of a kind in a namespace, or with "" in all. False says that the kind is
-// not followed just now, as in a nil Mirror: then the cluster has to be asked.
+// List returns the cached objects of a kind in a namespace, or in all namespaces if it is "". It
+// returns false if the kind is not currently being watched or the cache is nil. The caller must
+// then list from the cluster.
 func (c *ObjectCache) List(kind schema.GroupKind, namespace string) ([]*CachedObject, bool) {
 	if c == nil {
 		return nil, false
@@ -85,7 +86,8 @@ func (c *ObjectCache) List(kind schema.GroupKind, namespace string) ([]*CachedOb
 	return slices.Clone(list), followed
 }
 
-// Set gives a State what is cached, but for some kinds. The error is that of State.Set.
+// Set stores cached objects in a State, except those of the kinds in but. It returns the error of
+// State.Set.
 func Set(into *state.State, all []*CachedObject, but ...schema.GroupKind) error {
 	run := make([]client.Object, 0, len(all))
 	for at, cached := range all {
@@ -108,12 +110,13 @@ func searchKey(list []*CachedObject, key string) (int, bool) {
 
 func keyOf(d *manifest.Document) string { return d.Object.Namespace + "/" + d.Object.Name }
 
-// newCachedObject makes what is kept of an object that comes after others.
+// newCachedObject prepares an object for caching. A Pod shares memory with the last object in
+// before where it can.
 func (c *ObjectCache) newCachedObject(d *manifest.Document, object client.Object, before []*CachedObject) *CachedObject {
 	cached := &CachedObject{Kind: d.Object.GroupKind, Object: object, key: keyOf(d), serial: c.serial.Add(1)}
 	if object == nil {
 		cached.Reduced = c.Reduce(d)
-	} else if node, is := object.(*corev1.Node); is { // which is shown as it is
+	} else if node, is := object.(*corev1.Node); is { // nodes are displayed in full, so they keep managedFields
 		node.Labels = internLabels(node.Labels)
 	} else {
 		object.SetManagedFields(nil)

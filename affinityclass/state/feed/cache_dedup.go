@@ -10,8 +10,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// dedupPod has a Pod share what it has alike with the one before it: those of one template stand
-// together, and are most of a cluster. BenchmarkLargeCluster of test/page carries it.
+// dedupPod saves memory by making a Pod share its equal fields with the preceding Pod, and returns
+// the Pod's Kin. Pods of one template are adjacent in a list and make up most of a cluster.
+// BenchmarkLargeCluster in test/page measures the effect.
 func dedupPod(pod *corev1.Pod, before []*CachedObject) *Kin {
 	if len(before) > 0 {
 		last := before[len(before)-1]
@@ -22,7 +23,8 @@ func dedupPod(pod *corev1.Pod, before []*CachedObject) *Kin {
 	return new(Kin)
 }
 
-// sharePodFields says whether the two are kin.
+// sharePodFields makes pod share the fields that equal those of with. It reports whether the two
+// differ only in identity, node and status.
 func sharePodFields(pod, with *corev1.Pod) bool {
 	node := pod.Spec.NodeName
 	pod.TypeMeta, pod.Spec.NodeName = with.TypeMeta, with.Spec.NodeName
@@ -60,8 +62,8 @@ func shareIfEqual[T any](own *T, other T) bool {
 	return alike
 }
 
-// internLabels gives labels of which nodes have the keys and values in common. A selector is asked of
-// every node, and would wait for the memory of each one's own.
+// internLabels returns a copy of node labels with interned keys and values. Selectors are matched
+// against every node, and shared strings cause fewer CPU cache misses.
 func internLabels(labels map[string]string) map[string]string {
 	shared := maps.Clone(labels)
 	clear(shared)
@@ -71,10 +73,12 @@ func internLabels(labels map[string]string) map[string]string {
 	return shared
 }
 
-// tokenVolumePrefix is how the API server begins the name of that of a Pod; the rest it draws.
+// tokenVolumePrefix starts the name of the service account token volume. The API server appends a
+// random suffix.
 const tokenVolumePrefix = "kube-api-access-"
 
-// normalizeTokenVolume takes off what was drawn, which no answer reads, and in which alone most siblings differ.
+// normalizeTokenVolume removes the random suffix from the token volume's name. Nothing reads it,
+// and it is often the only difference between the specs of sibling Pods.
 func normalizeTokenVolume(spec *corev1.PodSpec) {
 	for i := range spec.Volumes {
 		if volume := &spec.Volumes[i]; volume.Projected != nil && strings.HasPrefix(volume.Name, tokenVolumePrefix) {

@@ -11,33 +11,35 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
-// SnapshotLease is the nodes and Pods of a Mirror, placed, for one who asks at a time. It goes from one to
-// the next, and each places what has changed since; who finds it gone places them all. So no question
-// waits for another, and no watch for a question. The zero Loan is not taken.
+// SnapshotLease gives one caller exclusive use of a placement snapshot of the nodes and Pods in an
+// ObjectCache. The snapshot is reused: each lease applies only the changes since the previous one.
+// A caller that finds it in use builds a new one, so callers never wait for each other and never
+// block a watch. The zero value is a lease that has not been taken.
 type SnapshotLease struct {
-	// Placed is for state.Options. Nodes and Pods that are changed in it have to be put back.
+	// Placed is the snapshot, for state.Options.Placed. A caller that changes its nodes or Pods
+	// must restore them before Return.
 	Placed *placement.Snapshot
-	// Mirror has what there was at that moment, and changes no more.
+	// Mirror is an unchanging copy of the cache from when the lease was taken.
 	Mirror *ObjectCache
 
 	from *ObjectCache
 	*leasedSnapshot
 }
 
-// spare is a placement, and what it has.
+// leasedSnapshot is a placement snapshot and the object versions that it contains.
 type leasedSnapshot struct {
 	placed      *placement.Snapshot
 	nodes, pods []objectVersion
 }
 
-// objectVersion tells a Held from others, and does not keep it.
+// objectVersion identifies a CachedObject without retaining it.
 type objectVersion struct {
 	key    string
 	serial uint64
 }
 
-// Take makes the Loan. False says that it is taken already, or that the Mirror does not have nodes
-// and Pods just now, as a nil one.
+// Take acquires the lease. It returns false if this lease is already taken, if the cache is nil, or
+// if the cache does not currently have both nodes and Pods.
 func (l *SnapshotLease) Take(from *ObjectCache) bool {
 	if from == nil || l.from != nil {
 		return false
@@ -58,7 +60,8 @@ func (l *SnapshotLease) Take(from *ObjectCache) bool {
 	return true
 }
 
-// Return leaves it to the next one, if it was taken. Nothing of it may be read afterwards.
+// Return releases the snapshot for reuse, if the lease was taken. The caller must not use Placed or
+// Mirror afterwards.
 func (l *SnapshotLease) Return() {
 	if l.from != nil {
 		l.placed.Strip()
@@ -67,6 +70,7 @@ func (l *SnapshotLease) Return() {
 	}
 }
 
+// freeze returns a copy of the cache that no watch updates.
 func (c *ObjectCache) freeze() *ObjectCache {
 	c.mu.RLock()
 	defer c.mu.RUnlock()
@@ -77,7 +81,7 @@ func (c *ObjectCache) freeze() *ObjectCache {
 	return now
 }
 
-// objectsOfKind are the objects of a kind in a Mirror that changes no more, be it of files or of a cluster.
+// objectsOfKind returns the objects of a kind in a frozen cache, from either files or a cluster.
 func (c *ObjectCache) objectsOfKind(kind schema.GroupKind) ([]*CachedObject, bool) {
 	if list, followed := c.lists[kind]; len(c.files) == 0 {
 		return list, followed
@@ -85,8 +89,9 @@ func (c *ObjectCache) objectsOfKind(kind schema.GroupKind) ([]*CachedObject, boo
 	return slices.DeleteFunc(slices.Clone(c.files), func(cached *CachedObject) bool { return cached.Kind != kind }), true
 }
 
-// applyDiff tells of what is gone or new since, and gives what there is now. Both lists are by their
-// keys, unless nothing has changed or there was nothing.
+// applyDiff calls gone for each removed or replaced object and set for each new version, and
+// returns the current versions. Both lists must be sorted by key, unless they are equal or had is
+// empty.
 func applyDiff[T any](had []objectVersion, now []*CachedObject, set func(T), gone func(types.NamespacedName)) []objectVersion {
 	has := make([]objectVersion, 0, len(now))
 	for len(had) > 0 || len(now) > 0 {

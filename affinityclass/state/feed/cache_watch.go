@@ -15,11 +15,12 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
-// listener is told of a kind that has changed, or why its changes cannot be told just now.
+// listener is called with a kind that changed, or with the error that interrupted its watch.
 type listener func(schema.GroupKind, error)
 
-// Follow keeps the objects of resources as a cluster has them until ctx ends, and returns when
-// each was read, or could not be. A kind that may not be watched is given up.
+// Follow lists the resources and keeps them current in the background until ctx ends. It returns
+// once the first list of each has succeeded or failed. It gives up on a resource that the user may
+// not watch.
 func (c *ObjectCache) Follow(ctx context.Context, config *rest.Config, resources ...Resource) {
 	var tried sync.WaitGroup
 	for _, of := range resources {
@@ -33,7 +34,8 @@ func (c *ObjectCache) Follow(ctx context.Context, config *rest.Config, resources
 	tried.Wait()
 }
 
-// listAndWatch lists a kind and has it for as long as no change is missed.
+// listAndWatch lists a kind and applies its watch events. When it returns, events may have been
+// missed, so it removes the kind from the cache.
 func (c *ObjectCache) listAndWatch(ctx context.Context, config *rest.Config, of Resource, listed func()) error {
 	var list []*CachedObject
 	version, err := Items(ctx, config, of, "", of.decodeFor(func(d *manifest.Document) error {
@@ -75,8 +77,8 @@ func (c *ObjectCache) applyEvent(d *manifest.Document, gone bool) error {
 	return nil
 }
 
-// decodeKnownKind is the object of a kind that a State reads; nil of any other. The API server has spoken
-// of its fields.
+// decodeKnownKind decodes an object of a kind that a State uses, and returns nil for other kinds.
+// It ignores findings, because the API server has already accepted the object.
 func decodeKnownKind(d *manifest.Document) (object client.Object, err error) {
 	if entry := state.Lookup(d.Object.GroupKind); entry != nil {
 		object, _, err = entry.Decode(d.JSON, "")
@@ -112,9 +114,9 @@ func (c *ObjectCache) notify(kind schema.GroupKind, err error) {
 	}
 }
 
-// Listen has told called until ctx ends: when the Mirror has a change of a kind, and with the error
-// when it can have none just now. told must not block, nor ask the Mirror. It gives the time of the
-// last change before.
+// Listen registers a callback until ctx ends, and returns the time of the last change so far. The
+// callback gets a kind and nil when that kind changes, or an error when its watch fails. It must
+// not block or call the cache.
 func (c *ObjectCache) Listen(ctx context.Context, notify listener) time.Time {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -1,9 +1,11 @@
-// Package feed makes the events that a State is told, in three ways: a watch, lists with
-// the rights of whoever asks, and files. It is the only place with a watch, a pager or a
-// reader of files, and has the live reads that come before a denial.
+// Package feed loads cluster objects into a state.State. It offers four kinds of access, each in
+// files with its own prefix:
 //
-// What cannot be read is never left out in silence: it is an error, or recorded in the
-// State as unread, with the API server's own words. It judges nothing. Its neighbours are
-// package state, which says what the events mean, and lineage/manifest, which takes text
-// apart into objects.
+// Watch (watch_*) keeps the server's State current. Cluster (list_*) fills a State once, with the
+// caller's own permissions. Policies and Places (live_*) read directly from the API server, so that
+// a denial never rests on cached data. ObjectCache (cache_*) caches decoded objects for callers
+// that build many States, such as the web UI.
+//
+// Nothing is skipped silently: a failed read is returned as an error, or recorded in the State as
+// unread with the API server's message. Package files loads a State from manifests.
 package feed

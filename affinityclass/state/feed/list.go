@@ -18,20 +18,21 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
-// Cluster is a cluster that is read with somebody's own rights. It never writes.
+// Cluster lists objects from a cluster with the permissions of its Reader. It never writes.
 type Cluster struct {
 	Reader client.Reader
 	Mapper meta.RESTMapper
-	// Mirror, where there is one, has the kinds that it follows.
+	// Mirror is an optional cache. The kinds that it watches are read from it, not from the
+	// cluster.
 	Mirror *ObjectCache
 }
 
-// Page is how many objects one call lists.
+// Page is the number of objects requested per list call.
 const Page = 500
 
-// List reads kinds, of one namespace or with "" of all, into a State. What cannot be read
-// is recorded there as unread, with the reason; a kind that a cluster may do without and
-// that this one does not serve has no objects. The error is that of ctx.
+// List loads the given kinds into a State, from one namespace or from all if it is "". A kind that
+// cannot be listed is recorded as unread in the State. An optional kind that the cluster does not
+// serve counts as empty. List returns an error only if ctx ends.
 func (c Cluster) List(ctx context.Context, into *state.State, namespace string, kinds ...schema.GroupKind) error {
 	for _, kind := range kinds {
 		entry := state.Lookup(kind)
@@ -54,8 +55,8 @@ func (c Cluster) List(ctx context.Context, into *state.State, namespace string, 
 	return nil
 }
 
-// withReleaseShape has no more decoded of releases than a State reads, and what they take values from: a tenant
-// can fill each with what takes sixty times its text.
+// withReleaseShape limits the decoding of HelmReleases to the fields that a State reads and their
+// valuesFrom references. A tenant can write a release that decodes to sixty times its JSON size.
 func withReleaseShape(ctx context.Context, into *state.State, kind schema.GroupKind) context.Context {
 	if kind != state.HelmRelease || slices.Contains(into.Options().Whole, kind) {
 		return ctx
@@ -86,8 +87,8 @@ func (c Cluster) list(ctx context.Context, entry *state.Kind, namespace string, 
 	return wrapListError(entry.Resource, err)
 }
 
-// checkMapping says why a kind cannot be asked for. That there is no such kind is believed at the second
-// time: at the first a mapper reads all groups at once, and takes one whose API server is away for none.
+// checkMapping returns an error if the cluster does not serve a kind. It asks twice, because the
+// mapper's first lookup discovers all groups at once and treats an unavailable group as missing.
 func checkMapping(mapper meta.RESTMapper, entry *state.Kind) error {
 	_, err := mapper.RESTMapping(entry.GroupKind(), entry.Version)
 	if meta.IsNoMatchError(err) {
@@ -96,8 +97,8 @@ func checkMapping(mapper meta.RESTMapper, entry *state.Kind) error {
 	return err
 }
 
-// wrapListError says what could not be listed. A server without a kind that every cluster has is
-// none.
+// wrapListError adds the resource to a list error. If a required kind is missing, it suggests that
+// the server is not a Kubernetes API server.
 func wrapListError(resource string, err error) error {
 	switch {
 	case err == nil:
@@ -109,7 +110,7 @@ func wrapListError(resource string, err error) error {
 	}
 }
 
-// notServedError says in people's words that the API server has no such kind.
+// notServedError reports that the API server does not serve a required kind.
 type notServedError struct {
 	resource string
 	err      error
@@ -121,8 +122,8 @@ func (u *notServedError) Error() string {
 
 func (u *notServedError) Unwrap() error { return u.err }
 
-// emptyList is a list of the kind, in the version that the cluster prefers where that
-// counts: of objects with a type, where the client knows one.
+// emptyList returns an empty list for a kind, typed if possible. It uses the cluster's preferred
+// version if the kind asks for that.
 func (c Cluster) emptyList(entry *state.Kind) (client.ObjectList, error) {
 	kind := entry.GroupVersionKind
 	if entry.Preferred {
@@ -142,8 +143,8 @@ func (c Cluster) emptyList(entry *state.Kind) (client.ObjectList, error) {
 	return list, nil
 }
 
-// Each reads a list page by page and visits its objects. Every page is decoded into a
-// copy of the empty list: what a page leaves out must not be taken from the one before.
+// Each lists objects page by page and calls each for every item. It decodes every page into a new
+// copy of empty, so that no field carries over from the previous page.
 func (c Cluster) Each(ctx context.Context, empty client.ObjectList, each func(client.Object) error, options ...client.ListOption) error {
 	for next, first := "", true; first || next != ""; first = false {
 		list, ok := empty.DeepCopyObject().(client.ObjectList)
@@ -171,7 +172,7 @@ func visitItems(list client.ObjectList, each func(client.Object) error) error {
 	})
 }
 
-// Metadata is an empty list of a kind, of which the metadata alone is read.
+// Metadata returns an empty list that reads only the metadata of a kind.
 func Metadata(kind schema.GroupVersionKind) client.ObjectList {
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(kind.GroupVersion().WithKind(kind.Kind + "List"))

@@ -14,10 +14,9 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
-// Path reads a namespace and the Tenants that have a say in it into a State: what a user
-// may read who has rights there and no further. What cannot be read is recorded as
-// unread of that namespace. The error is that of ctx, or says that there is no such
-// namespace.
+// Path loads one namespace and its chain of Tenants into a State with GET requests, for users who
+// may not list them cluster-wide. Objects that cannot be read are recorded as unread for that
+// namespace. Path returns an error only if the namespace does not exist or ctx ends.
 func (c Cluster) Path(ctx context.Context, into *state.State, namespace string) error {
 	err := c.get(ctx, into, state.Lookup(state.Namespace), client.ObjectKey{Name: namespace})
 	if apierrors.IsNotFound(err) {
@@ -48,7 +47,7 @@ func (c Cluster) get(ctx context.Context, into *state.State, entry *state.Kind, 
 	return into.Set(entry.GroupKind(), object)
 }
 
-// TenantsOf names the Tenants that have a say in a namespace, from the root down.
+// TenantsOf returns the keys of the Tenants that govern a namespace, from the root down.
 func TenantsOf(namespace string) []client.ObjectKey {
 	var keys []client.ObjectKey
 	parent := tenantv1.Root
@@ -63,8 +62,8 @@ func TenantsOf(namespace string) []client.ObjectKey {
 	return keys
 }
 
-// Absent tells a 404 for an object from a 404 for its kind: where the kind is not served
-// nothing is known of the object.
+// Absent reports whether err means that an object does not exist. It returns false for a 404 caused
+// by the kind not being served, which proves nothing about the object.
 func Absent(err error) bool {
 	return apierrors.IsNotFound(err) && !apierrors.HasStatusCause(err, metav1.CauseTypeUnexpectedServerResponse)
 }

@@ -18,13 +18,13 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
-// Resource is a kind of a cluster, with what its objects are called there.
+// Resource is a kind with its plural resource name.
 type Resource struct {
 	schema.GroupVersionKind
 	Resource string
 }
 
-// Served are those of the kinds that a cluster serves, in the version that it prefers.
+// Served returns those of the kinds that the cluster serves, each in its preferred version.
 func Served(mapper meta.RESTMapper, kinds ...schema.GroupKind) ([]Resource, error) {
 	var found []Resource
 	for _, kind := range kinds {
@@ -40,13 +40,13 @@ func Served(mapper meta.RESTMapper, kinds ...schema.GroupKind) ([]Resource, erro
 	return found, nil
 }
 
-// Documents visits the objects of a resource as manifests, as Items does.
+// Documents is like Items, but passes each object as a manifest.Document.
 func Documents(ctx context.Context, config *rest.Config, of Resource, namespace string, visit func(*manifest.Document) error) error {
 	_, err := Items(ctx, config, of, namespace, of.decodeFor(visit))
 	return err
 }
 
-// decodeFor makes, of who visits manifests, one who visits what an API server has written.
+// decodeFor adapts a visitor of documents to the JSON objects that the API server returns.
 func (r Resource) decodeFor(visit func(*manifest.Document) error) func([]byte) error {
 	return func(text []byte) error {
 		document, err := manifest.Served(r.Resource, r.GroupVersionKind, text)
@@ -57,9 +57,9 @@ func (r Resource) decodeFor(visit func(*manifest.Document) error) func([]byte) e
 	}
 }
 
-// Items visits the objects of a resource in JSON, in a namespace or with "" in all; of Pods those
-// that have not finished. One is held at a time, however large a page is, and its text is good
-// until visit returns. It gives the resourceVersion of the list.
+// Items calls visit with the JSON of each object of a resource, in one namespace or in all if it is
+// "". It skips finished Pods. Objects are streamed one at a time, and text is valid only until
+// visit returns. Items returns the resourceVersion of the list.
 func Items(ctx context.Context, config *rest.Config, of Resource, namespace string, visit func(text []byte) error) (string, error) {
 	reader, err := newRESTClient(config, of.GroupVersion())
 	if err != nil {
@@ -75,7 +75,7 @@ func Items(ctx context.Context, config *rest.Config, of Resource, namespace stri
 	return last.ResourceVersion, nil
 }
 
-// request asks for the objects that count.
+// request returns a GET request for the resource, with the field selector of its kind.
 func (r Resource) request(reader *rest.RESTClient) *rest.Request {
 	request := reader.Get().Resource(r.Resource).SetHeader("Accept", "application/json")
 	if entry := state.Lookup(r.GroupKind()); entry != nil {
@@ -95,8 +95,10 @@ func readPage(ctx context.Context, request *rest.Request, visit func([]byte) err
 		Metadata metav1.ListMeta `json:"metadata"`
 		Items    []item          `json:"items"`
 	}
-	twice := jsontext.AllowDuplicateNames(true) // keys that are no UTF-8 are stored by protobuf, and served alike
-	var refused error                           // as visit has put it
+	// Protobuf can store map keys that are not valid UTF-8, and different ones can be served as the
+	// same JSON name.
+	twice := jsontext.AllowDuplicateNames(true)
+	var refused error // the error from visit, without the decoder's wrapping
 	err = json.UnmarshalRead(stream, &page, twice, json.WithUnmarshalers(json.UnmarshalFunc(func(text []byte, _ *item) error {
 		refused = visit(text)
 		return refused
@@ -104,7 +106,7 @@ func readPage(ctx context.Context, request *rest.Request, visit func([]byte) err
 	return page.Metadata, cmp.Or(refused, err)
 }
 
-// newRESTClient reads what an API server has of a group as it comes.
+// newRESTClient returns a client for an API group version that decodes objects as unstructured.
 func newRESTClient(config *rest.Config, version schema.GroupVersion) (*rest.RESTClient, error) {
 	config = dynamic.ConfigFor(config)
 	config.APIPath, config.GroupVersion = "/apis", &version

@@ -18,8 +18,8 @@ import (
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 )
 
-// Places is what is placed where, as a watch keeps it, and live lists of the same for a
-// review that is about to deny.
+// Places gives reviews access to nodes and scheduled Pods: from the watched State, or from live
+// lists when a review is about to deny.
 type Places struct {
 	state  *state.State
 	watch  *Watch
@@ -29,36 +29,35 @@ type Places struct {
 	taggedPods *lineagecluster.Group[string, []*corev1.Pod] // by namespace
 	live       *lineagecluster.Group[string, *placement.Snapshot]
 	versions   *lineagecluster.Group[schema.GroupKind, string]
-	listLimits *lineagecluster.Shares // of the lists
-	readLimits *lineagecluster.Shares // at the snapshot
+	listLimits *lineagecluster.Shares // per tenant, for live lists
+	readLimits *lineagecluster.Shares // per tenant, for reads of the watched snapshot
 
-	nodeListDuration, podListDuration atomic.Int64 // the last lists, in nanoseconds
+	nodeListDuration, podListDuration atomic.Int64 // of the last live lists, in nanoseconds
 }
 
-// A burst of Pods that are about to be refused shares one list each pace; the first
-// does not wait. However often refused Pods are tried again, and however large the
-// cluster, a list of the same runs a quarter of the time at most. A review that would
-// have to wait past its deadline cannot tell.
+// Rate limits for live lists. The first review lists at once, and later ones share one list per
+// interval. The interval grows with the duration of the list, so the same list runs at most a
+// quarter of the time, however large the cluster is and however often denied Pods are retried. A
+// review whose deadline comes before the next list gets an error.
 const (
 	liveListInterval      = 100 * time.Millisecond
 	liveListBackoffFactor = 4
 )
 
-// NewPlaces reads live through reader, which must not be cached.
+// NewPlaces returns a Places that uses reader, which must not be cached, for live lists.
 func NewPlaces(s *state.State, watch *Watch, reader client.Reader) *Places {
 	sharing := lineagecluster.Sharing{Pace: liveListInterval, PaceFactor: liveListBackoffFactor}
 	return &Places{
 		state: s, watch: watch, reader: reader, listLimits: newTenantLimits(), readLimits: newSnapshotLimits(),
 		nodes:      lineagecluster.NewGroup[struct{}, []*corev1.Node](sharing),
 		taggedPods: lineagecluster.NewGroup[string, []*corev1.Pod](sharing),
-		live:       lineagecluster.NewGroup[string, *placement.Snapshot](lineagecluster.Sharing{}), // what it waits for is paced
+		live:       lineagecluster.NewGroup[string, *placement.Snapshot](lineagecluster.Sharing{}), // the lists that it combines are rate limited
 		versions:   lineagecluster.NewGroup[schema.GroupKind, string](lineagecluster.Sharing{Pace: 20 * time.Millisecond}),
 	}
 }
 
-// Read calls f with the snapshot as the watches last told it, and holds changes back
-// meanwhile. It reports false, without a call, while the snapshot is not complete. f
-// must not keep the snapshot, nor Read again.
+// Read calls f with the watched snapshot, and blocks updates until f returns. It returns false
+// without calling f if the watches have not synced. f must not retain the snapshot or call Read.
 func (p *Places) Read(f func(*placement.Snapshot)) bool {
 	if !p.watch.HasSynced(Placed()...) {
 		return false
@@ -67,10 +66,10 @@ func (p *Places) Read(f func(*placement.Snapshot)) bool {
 	return true
 }
 
-// Live is a snapshot of the nodes, and of the Pods of a namespace that are placed and
-// bear a tag, all listed after the call began. Reviews of a namespace that ask at once
-// share it: it is to be read only. It waits for its turn among the lists of the same,
-// and in the share of its tenant. Its error is the API server's, or that of ctx.
+// Live returns a snapshot of all nodes and of the scheduled, tagged Pods in a namespace, all listed
+// after the call began. Concurrent callers for one namespace share the snapshot, so it must not be
+// modified. Live waits for the list rate limit and for the tenant's quota. It returns the error of
+// the API server or of ctx.
 func (p *Places) Live(ctx context.Context, namespace string) (*placement.Snapshot, error) {
 	return p.live.Do(ctx, namespace, lineagecluster.Now(), lineagecluster.Within(p.listLimits, namespace, func(ctx context.Context) (*placement.Snapshot, error) {
 		return p.readLive(ctx, namespace)
@@ -104,14 +103,14 @@ func (p *Places) listNodes(ctx context.Context) ([]*corev1.Node, error) {
 	return listLive[*corev1.Node](ctx, p.reader, state.Node, "")
 }
 
-// listTaggedPods lists all placed Pods of a namespace, since no selector says "any tag".
+// listTaggedPods lists all scheduled Pods in a namespace and keeps the tagged ones, because no
+// label selector can match a key prefix.
 func (p *Places) listTaggedPods(ctx context.Context, namespace string) ([]*corev1.Pod, error) {
 	defer recordDuration(&p.podListDuration)()
 	return listLive[*corev1.Pod](withListShape(ctx, state.TagsShape()), p.reader, state.Pod, namespace)
 }
 
-// listLive lists the objects of a kind that a watch would follow, cut to all that a constraint
-// on tags reads.
+// listLive lists the objects of a kind that a TagsOnly State would keep, stripped in the same way.
 func listLive[T client.Object](ctx context.Context, reader client.Reader, kind schema.GroupKind, namespace string) (found []T, err error) {
 	entry, options := state.Lookup(kind), state.Options{Extent: state.TagsOnly}
 	selected, err := fields.ParseSelector(watchFieldSelector(entry))
@@ -131,24 +130,24 @@ func listLive[T client.Object](ctx context.Context, reader client.Reader, kind s
 	return found, wrapListError(entry.Resource, err)
 }
 
-// recordDuration notes how long it is until what it gives is called.
+// recordDuration starts a timer and returns a function that stores the elapsed time in took.
 func recordDuration(took *atomic.Int64) func() {
 	began := time.Now()
 	return func() { took.Store(int64(time.Since(began))) }
 }
 
-// Age is how long ago the API server was last heard of what is placed.
+// Age returns Watch.Age.
 func (p *Places) Age() time.Duration { return p.watch.Age() }
 
-// newSnapshotLimits are the turns at a snapshot: one for each tenant, as often as it is free.
+// newSnapshotLimits allows each tenant one snapshot read at a time, at any rate.
 func newSnapshotLimits() *lineagecluster.Shares {
 	const unlimitedQPS = 1e9
 	return lineagecluster.NewShares(lineagecluster.Share{Holder: tenantv1.Top, Concurrency: 1, QPS: unlimitedQPS})
 }
 
-// ReadFor is Read in the turn of a namespace's tenant; false also when done is closed before that.
-// Changes wait for all who read, and later readers for the changes: so a tenant reads once at a
-// time, and then leaves the snapshot alone for as long as it has held it.
+// ReadFor is like Read, but waits for the quota of the namespace's tenant. It also returns false if
+// done is closed first. Updates wait for all readers, and later readers wait for the updates. So
+// each tenant gets one read at a time, followed by a pause as long as the read took.
 func (p *Places) ReadFor(done <-chan struct{}, namespace string, f func(*placement.Snapshot)) bool {
 	leave, err := p.readLimits.Enter(wait.ContextForChannel(done), namespace)
 	if err != nil {
@@ -156,7 +155,7 @@ func (p *Places) ReadFor(done <-chan struct{}, namespace string, f func(*placeme
 	}
 	var held time.Duration
 	defer func() {
-		if held < time.Millisecond { // a timer would be late by more
+		if held < time.Millisecond { // shorter than a timer's precision
 			leave()
 			return
 		}
@@ -169,14 +168,14 @@ func (p *Places) ReadFor(done <-chan struct{}, namespace string, f func(*placeme
 	})
 }
 
-// ReadSince is ReadFor of a snapshot that has all that was stored before the call, and so is
-// as good as a list read live. It reports false when that could not be shown in time, and
-// what f saw is nothing then.
+// ReadSince is like ReadFor, but first waits until the snapshot includes every write made before
+// the call, which makes it equivalent to a live list. It returns false if that cannot be confirmed
+// in time, and the caller must then discard whatever f saw.
 //
-// The API server tells the version at which it is; a watch that has reached it has told of
-// everything before (https://kep.k8s.io/2340 does the same within the API server). The
-// larger a cluster, the more is told of it, and the sooner that is; a quiet one is small,
-// and is listed. So nobody waits here for longer than the last lists took.
+// It asks the API server for its current resourceVersion and waits for the watches to reach it, as
+// the API server does for its own cache (https://kep.k8s.io/2340). In a large cluster watch events
+// are frequent, so the wait is short. In a small cluster a list is cheap. So ReadSince never waits
+// longer than the last live lists took.
 func (p *Places) ReadSince(ctx context.Context, namespace string, f func(*placement.Snapshot)) bool {
 	timeout := time.Duration(p.nodeListDuration.Load() + p.podListDuration.Load())
 	if timeout < liveListInterval || !p.watch.HasSynced(Placed()...) {
@@ -197,8 +196,8 @@ func (p *Places) ReadSince(ctx context.Context, namespace string, f func(*placem
 		p.watch.kinds[state.Node].hasVersion(stored[state.Node]) && p.watch.kinds[state.Pod].hasVersion(stored[state.Pod])
 }
 
-// latestResourceVersion is that of the newest that the API server has stored, of whatever kind. Without
-// a version of its own a list is never older than the question.
+// latestResourceVersion returns the API server's current resourceVersion. A list that specifies no
+// resourceVersion is a consistent read, so the result is never older than the call.
 func (p *Places) latestResourceVersion(ctx context.Context, kind schema.GroupKind) (string, error) {
 	list := Metadata(state.Lookup(kind).GroupVersionKind)
 	if err := p.reader.List(ctx, list, client.Limit(1)); err != nil {

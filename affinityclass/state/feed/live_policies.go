@@ -21,12 +21,14 @@ import (
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 )
 
-// Policies is the policy of a State that a watch keeps, and live reads of the same for a
-// review that is about to deny: a State is never proof of a denial. Reviews that ask at
-// once share reads. Each is one that all share, at its pace, or comes out of the share of a
-// tenant, however many Tenants and namespaces it has or names. So none can take the others' turns.
+// Policies gives reviews access to the policy: from the watched State, or from live reads when a
+// review is about to deny, because a denial must not rest on cached data.
+//
+// Concurrent reviews share live reads. Each read is either cluster-wide and rate limited, or
+// charged to the quota of a top-level tenant, however many Tenants and namespaces that tenant has
+// or names. So one tenant cannot starve the others.
 type Policies struct {
-	// Watch keeps the State; nil where that is complete.
+	// Watch keeps the State current. It is nil if the State is already complete.
 	Watch *Watch
 
 	state  *state.State
@@ -37,15 +39,15 @@ type Policies struct {
 	namespaces *lineagecluster.Group[string, *corev1.Namespace]
 	exemptions *lineagecluster.Group[struct{}, []v1alpha1.AffinityExemption]
 
-	tenantLimits, namespaceLimits *lineagecluster.Shares // the client has a limit for each kind
+	tenantLimits, namespaceLimits *lineagecluster.Shares // separate, because the client rate limits each kind
 }
 
-// newTenantLimits are shares of the reads of one kind.
+// newTenantLimits returns per-tenant quotas for the live reads of one kind.
 func newTenantLimits() *lineagecluster.Shares {
 	return lineagecluster.NewShares(lineagecluster.Share{Holder: tenantv1.Top})
 }
 
-// NewPolicies reads live through reader, which must not be cached.
+// NewPolicies returns a Policies that uses reader, which must not be cached, for live reads.
 func NewPolicies(s *state.State, reader client.Reader) *Policies {
 	sharing := lineagecluster.Sharing{Pace: 20 * time.Millisecond, PaceFactor: 2}
 	return &Policies{
@@ -57,11 +59,11 @@ func NewPolicies(s *state.State, reader client.Reader) *Policies {
 	}
 }
 
-// Current is the policy as the watches last told it. Of a namespace that they did not
-// tell of yet the labels and Tenants are read first: it may be new, and a tenant's. So
-// they are while Tenants have not been read at all: a replica may be asked before it is ready.
+// Current returns the watched policy. It reads the namespace and its Tenants live in two cases: if
+// the policy does not list the namespace, which may be a new tenant's, and if the Tenant watch has
+// not synced, because a replica can get requests before it is ready.
 func (p *Policies) Current(ctx context.Context, namespace string) (*policy.Snapshot, error) {
-	complete := p.hasSynced(p.source().Kind().GroupKind()) // first: a snapshot from before may lack some
+	complete := p.hasSynced(p.source().Kind().GroupKind()) // check first: an earlier snapshot may be incomplete
 	known, err := p.cachedPolicy()
 	if err != nil {
 		return nil, err
@@ -83,8 +85,8 @@ func (p *Policies) Current(ctx context.Context, namespace string) (*policy.Snaps
 
 var errNotSynced = errors.New("their first list is not complete")
 
-// cachedPolicy is the policy of the State, once that has all namespaces: no exemption covers an account
-// of one that is governed.
+// cachedPolicy returns the watched policy, or an error until all namespaces are known. Exemptions
+// must not cover service accounts of governed namespaces, so a partial list is unsafe.
 func (p *Policies) cachedPolicy() (*policy.Snapshot, error) {
 	if !p.hasSynced(state.Namespace) {
 		return nil, &policy.Unread{What: "the namespaces", Reason: errNotSynced}
@@ -105,11 +107,10 @@ func (p *Policies) hasSynced(kind schema.GroupKind) bool {
 	return p.Watch == nil || p.Watch.HasSynced(kind)
 }
 
-// Live is the policy with the named classes, those that the Tenants of the namespace
-// allow, these Tenants and all exemptions, read after the call began; reviews that ask
-// at once share reads. Which other namespaces are governed is as the watch last told
-// it. Its error is the API server's: what is absent is no error but absent from the
-// snapshot.
+// Live returns a policy that was read after the call began. It contains the named classes, the
+// namespace's Tenants, the classes that they allow, and all exemptions. Only the labels of other
+// namespaces come from the watch. An object that does not exist is left out of the snapshot; any
+// other API error is returned.
 func (p *Policies) Live(ctx context.Context, namespace string, names []string) (*policy.Snapshot, error) {
 	since := lineagecluster.Now()
 	tenants, err := p.liveTenants(ctx, since, namespace)
@@ -126,7 +127,7 @@ func (p *Policies) Live(ctx context.Context, namespace string, names []string) (
 	}
 	tenancy := governed.Only(nil, nil, tenants).Tenancy(namespace)
 	if len(names) == 0 && !tenancy.Tenant {
-		return governed.Only(nil, nil, tenants), nil // nothing is held there, so nothing to be exempt from
+		return governed.Only(nil, nil, tenants), nil // no class or fence applies, so exemptions do not matter
 	}
 	classes, err := p.liveClasses(ctx, since, neededClasses(names, tenancy))
 	if err != nil {
@@ -139,7 +140,7 @@ func (p *Policies) Live(ctx context.Context, namespace string, names []string) (
 	return governed.Only(classes, exemptions, tenants), nil
 }
 
-// neededClasses are the classes named, and those that tenants leave; sorted.
+// neededClasses returns the named classes and those that the tenancy refers to, sorted.
 func neededClasses(names []string, tenancy *policy.Tenancy) []string {
 	all := slices.Concat(names, tenancy.Allowed)
 	if tenancy.Default != "" {
@@ -149,7 +150,7 @@ func neededClasses(names []string, tenancy *policy.Tenancy) []string {
 	return slices.Compact(all)
 }
 
-// liveClasses lists all classes, and gives those of the sorted names.
+// liveClasses lists all classes and returns those in names, which must be sorted.
 func (p *Policies) liveClasses(ctx context.Context, since lineagecluster.Ticket, names []string) ([]*v1alpha1.AffinityClass, error) {
 	if len(names) == 0 {
 		return nil, nil
@@ -178,8 +179,7 @@ func (p *Policies) listExemptions(ctx context.Context) ([]v1alpha1.AffinityExemp
 	return list.Items, nil
 }
 
-// liveTenants reads the Tenants on the path to a namespace; those that do not exist are
-// left out.
+// liveTenants reads the Tenants that govern a namespace, and leaves out those that do not exist.
 func (p *Policies) liveTenants(ctx context.Context, since lineagecluster.Ticket, namespace string) ([]policy.Tenant, error) {
 	var found []policy.Tenant
 	for _, key := range TenantsOf(namespace) {
@@ -211,7 +211,7 @@ func (p *Policies) readTenant(ctx context.Context, key client.ObjectKey) (client
 
 func (p *Policies) source() state.TenantSource { return p.state.Options().Tenants }
 
-// liveNamespace is a policy with what the labels of a namespace say now.
+// liveNamespace returns known updated with the current labels of a namespace.
 func (p *Policies) liveNamespace(ctx context.Context, since lineagecluster.Ticket, name string, known *policy.Snapshot) (*policy.Snapshot, error) {
 	namespace, err := p.namespaces.Do(ctx, name, since, lineagecluster.Within(p.namespaceLimits, name, func(ctx context.Context) (*corev1.Namespace, error) {
 		namespace := &metav1.PartialObjectMetadata{}
@@ -222,7 +222,7 @@ func (p *Policies) liveNamespace(ctx context.Context, since lineagecluster.Ticke
 		return &corev1.Namespace{ObjectMeta: namespace.ObjectMeta}, nil
 	}))
 	if Absent(err) {
-		return known.WithoutNamespace(name), nil // a Tenant comes before its namespace
+		return known.WithoutNamespace(name), nil // a Tenant is created before its namespace
 	}
 	if err != nil {
 		return nil, err

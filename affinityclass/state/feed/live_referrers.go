@@ -18,12 +18,11 @@ import (
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 )
 
-// nameOnlyShape is the metadata of an object that is only counted and named.
+// nameOnlyShape decodes only the namespace and name from an object's metadata.
 var nameOnlyShape = bounded.Shape{"namespace": nil, "name": nil}
 
-// Referrers lists the HelmReleases and Tenants that name the class, live: up to limit
-// of them, releases before Tenants, and how many there are in all. A cluster that serves no HelmReleases
-// has none.
+// Referrers lists, live, the HelmReleases and Tenants that refer to a class. It returns up to limit
+// names, releases first, and the total count. A cluster that does not serve HelmReleases has none.
 func (p *Policies) Referrers(ctx context.Context, class string, limit int) (names []string, total int, err error) {
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(state.HelmRelease.WithVersion("v2").GroupVersion().WithKind("HelmReleaseList"))
@@ -52,8 +51,9 @@ func (p *Policies) Referrers(ctx context.Context, class string, limit int) (name
 	return names[:min(limit, len(names))], len(names), nil
 }
 
-// underivedReferrers are the releases that name the class and do not bear its label yet: no label selects
-// them, so the State tells which they are. Up to limit of them are read again, live.
+// underivedReferrers returns the releases that name the class but do not have its label yet. No
+// label selector finds them, so they come from the State. Up to limit of them are confirmed with a
+// live read.
 func (p *Policies) underivedReferrers(ctx context.Context, class string, limit int) (names []string, err error) {
 	waits := func(release *lineage.Object) bool {
 		return release.Labels[policy.ClassLabel] != class && slices.Contains(policy.Refers(release), class)
@@ -80,8 +80,9 @@ func (p *Policies) underivedReferrers(ctx context.Context, class string, limit i
 	return names, nil
 }
 
-// Subtenants lists the Tenants in a namespace, live and in its share. No more than limit are read, and
-// the others counted by the API server: a tenant says how many and how large they are.
+// Subtenants lists, live, the Tenants in a namespace, charged to its tenant's quota. A tenant
+// controls their number and size, so only limit of them are read, and the total comes from the API
+// server's remaining item count.
 func (p *Policies) Subtenants(ctx context.Context, namespace string, limit int) (names []string, total int, err error) {
 	tenants, err := lineagecluster.Within(p.tenantLimits, namespace, func(ctx context.Context) (listedTenants, error) {
 		return p.listTenants(ctx, namespace, limit)
@@ -93,20 +94,22 @@ func (p *Policies) Subtenants(ctx context.Context, namespace string, limit int) 
 	return names[:min(limit, len(names))], len(names) + tenants.more, err
 }
 
-// listedTenants are those that were read, and how many more there are.
+// listedTenants holds the Tenants that were read and the number that were not.
 type listedTenants struct {
 	read []policy.Tenant
 	more int
 }
 
-// releasePageSize is how many releases that may be Tenants are decoded at once: no schema bounds their lists.
+// releasePageSize is the page size for Tenant releases. It is small because no schema limits the
+// size of their values.
 const releasePageSize = 50
 
-// listTenants reads Tenants live, with a limit of 0 all; a cluster that serves no such kind has none.
+// listTenants lists up to limit Tenants live, or all if limit is 0. A cluster that does not serve
+// the kind has none.
 func (p *Policies) listTenants(ctx context.Context, namespace string, limit int) (found listedTenants, err error) {
 	options := []client.ListOption{client.InNamespace(namespace)}
 	if p.source() == state.FromReleases {
-		options, limit = append(options, client.MatchingLabels{lineage.LabelApplicationKind: state.Tenant.Kind}, client.Limit(releasePageSize)), 0 // not each is one
+		options, limit = append(options, client.MatchingLabels{lineage.LabelApplicationKind: state.Tenant.Kind}, client.Limit(releasePageSize)), 0 // read all: some may not be Tenants
 	} else {
 		ctx = withListShape(ctx, bounded.Shape{"metadata": nameOnlyShape, "spec": state.TenantShape()["spec"]})
 	}

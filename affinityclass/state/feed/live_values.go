@@ -11,8 +11,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
-// ReadValuesKey is what stands in a ConfigMap or a Secret under a key, read anew each time; false
-// where there is no such object or key. The reader must not be cached.
+// ReadValuesKey returns the data under a key of a ConfigMap or Secret, such as one that a release
+// names in valuesFrom. It returns false if the object or key does not exist. The reader must not be
+// cached.
 func ReadValuesKey(ctx context.Context, reader client.Reader, kind string, at client.ObjectKey, key string) ([]byte, bool, error) {
 	ctx = context.WithValue(ctx, shapeContextKey{}, bounded.Shape{"data": {key: nil}, "binaryData": {key: nil}}.With("apiVersion", "kind"))
 	data := map[string][]byte{}

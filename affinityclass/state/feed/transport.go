@@ -13,23 +13,25 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
-// DepthLimitTransport wraps the transport to an API server, for rest.Config.Wrap, so that no object can end a
-// list or a watch by its depth: see bounded.Shallow. What is read so is not to be written back whole.
+// DepthLimitTransport is a wrapper for rest.Config.Wrap. It truncates deeply nested JSON in
+// responses (see bounded.Shallow), so that one object cannot break a whole list or watch. Do not
+// write objects read through it back with Update.
 func DepthLimitTransport(next http.RoundTripper) http.RoundTripper {
 	return filterTransport{next: next}
 }
 
-// FieldFilterTransport is Shallow for who needs of releases and Tenants no more than a watch keeps, and of the
-// metadata of an object in a namespace no more than of theirs: the rest is never decoded.
+// FieldFilterTransport is like DepthLimitTransport, and also drops unused fields before they are
+// decoded. It reduces HelmReleases and Tenants to the fields that a watch keeps, and metadata-only
+// reads of namespaced objects to the same metadata.
 func FieldFilterTransport(next http.RoundTripper) http.RoundTripper {
 	return filterTransport{next, state.ReleaseShape(), map[string]bounded.Shape{
 		state.HelmRelease.Group + "/helmreleases": responseShapeFor(state.ReleaseShape), state.Tenant.Group + "/tenants": responseShapeFor(state.TenantShape),
 	}}
 }
 
-// responseShapeFor is the Shape of one object of a Shape, of an event and of a list.
+// responseShapeFor extends the shape of an object to also match a watch event and a list.
 func responseShapeFor(shape func() bounded.Shape) bounded.Shape {
-	object := shape().With("code", "reason", "message") // of an event that tells of an error
+	object := shape().With("code", "reason", "message") // for the Status in an error event
 	object["details"] = bounded.Shape{"retryAfterSeconds": nil, "causes": {bounded.First: {"reason": nil, "message": nil}}}
 	object["metadata"]["annotations"].With(metav1.InitialEventsAnnotationKey)
 
@@ -39,28 +41,30 @@ func responseShapeFor(shape func() bounded.Shape) bounded.Shape {
 	return answer
 }
 
-type shapeContextKey struct{} // a key of contexts
+type shapeContextKey struct{} // the context key of a request's bounded.Shape
 
-// withListShape has no more than a Shape decoded of each object of a list that is read through Shallow.
+// withListShape returns a context that makes the transports in this file keep only the given fields
+// of each list item.
 func withListShape(ctx context.Context, of bounded.Shape) context.Context {
 	return context.WithValue(ctx, shapeContextKey{}, bounded.Shape{
 		"apiVersion": nil, "kind": nil, "metadata": {"continue": nil, "remainingItemCount": nil}, "items": {bounded.Each: of},
 	})
 }
 
+// filterTransport implements DepthLimitTransport and FieldFilterTransport.
 type filterTransport struct {
 	next   http.RoundTripper
 	owner  bounded.Shape
-	shapes map[string]bounded.Shape // by group/resource; others are read whole
+	shapes map[string]bounded.Shape // by group/resource; other resources are not filtered
 }
 
 var (
 	resourcePath = regexp.MustCompile(`/apis/([^/]+)/[^/]+/(?:namespaces/[^/]+/)?([^/]+)`)
-	listPath     = regexp.MustCompile(`/(api|apis/[^/]+)/[^/]+/(namespaces/[^/]+/)?[^/]+$`) // and neither discovery nor /readyz, which a read may ask on its way
+	listPath     = regexp.MustCompile(`/(api|apis/[^/]+)/[^/]+/(namespaces/[^/]+/)?[^/]+$`) // excludes discovery and /readyz, which a read may also request
 	objectPath   = regexp.MustCompile(`/namespaces/[^/]+/[^/]+/[^/]+$`)
 )
 
-// responseShape is that of the answer; nil for all of it.
+// responseShape returns the fields to keep in the response to a request, or nil to keep all.
 func (s filterTransport) responseShape(request *http.Request) bounded.Shape {
 	path := request.URL.Path
 	asked, _ := request.Context().Value(shapeContextKey{}).(bounded.Shape)
@@ -80,7 +84,7 @@ func (s filterTransport) responseShape(request *http.Request) bounded.Shape {
 
 func (s filterTransport) RoundTrip(request *http.Request) (*http.Response, error) {
 	shape := s.responseShape(request)
-	if shape != nil { // of protobuf nothing can be left out
+	if shape != nil { // only JSON can be filtered
 		request = request.Clone(request.Context())
 		request.Header.Set("Accept", strings.ReplaceAll(request.Header.Get("Accept"), runtime.ContentTypeProtobuf, runtime.ContentTypeJSON))
 	}
@@ -95,5 +99,5 @@ func (s filterTransport) RoundTrip(request *http.Request) (*http.Response, error
 	return response, nil
 }
 
-// WrappedRoundTripper lets client-go reach the connections.
+// WrappedRoundTripper lets client-go reach the underlying transport.
 func (s filterTransport) WrappedRoundTripper() http.RoundTripper { return s.next }

@@ -15,25 +15,26 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
-// Watch keeps a State current, on every replica. Objects go from a reflector straight into
-// the State, cut to what is read of them, and are held nowhere else. Make one with
-// NewWatch, and Start it.
+// Watch keeps a State current by watching the cluster. It runs on every replica. Objects go from a
+// reflector straight into the State, stripped of unused fields, and are cached nowhere else. Create
+// one with NewWatch and call Start.
 type Watch struct {
-	// Bound, where it is set before the start, is told of each Pod that is bound while it is
-	// followed, whole, and before the State has it there. Pods wait for it, and must not be kept.
+	// Bound is an optional callback, to be set before Start. It gets each Pod that is bound to a
+	// node during the watch, unstripped and before the State is updated. It blocks the Pod watch
+	// and must not retain the Pod.
 	Bound func(*corev1.Pod)
-	// Ready, where it is set before the start, asks whether the API server has come up: until then
-	// it serves fewer kinds than it will.
+	// Ready is an optional check, to be set before Start, that the API server has finished
+	// starting. Until then, a kind that is not served may still appear.
 	Ready func(context.Context) error
 
 	state       *state.State
 	log         logr.Logger
 	kinds       map[schema.GroupKind]*watchStore
-	changed     atomic.Int64 // when the policy last changed, in Unix nanoseconds; 0 never
-	seenChanges atomic.Int64 // changes of the policy so far
+	changed     atomic.Int64 // when the policy last changed, in Unix nanoseconds, or 0
+	seenChanges atomic.Int64 // the last seen value of State.Changes
 }
 
-// NewWatch follows the kinds that the State reads through a client that is not cached.
+// NewWatch returns a Watch for the kinds that the State uses. The client must not be cached.
 func NewWatch(watcher client.WithWatch, s *state.State, log logr.Logger) *Watch {
 	w := &Watch{state: s, log: log, kinds: map[schema.GroupKind]*watchStore{}}
 	for _, kind := range state.Kinds(s.Options()) {
@@ -42,10 +43,10 @@ func NewWatch(watcher client.WithWatch, s *state.State, log logr.Logger) *Watch 
 	return w
 }
 
-// NeedLeaderElection says that every replica keeps its own State.
+// NeedLeaderElection returns false, because every replica keeps its own State.
 func (w *Watch) NeedLeaderElection() bool { return false }
 
-// Start follows the cluster until ctx ends.
+// Start runs the watches until ctx ends.
 func (w *Watch) Start(ctx context.Context) error {
 	var wait sync.WaitGroup
 	for _, f := range w.kinds {
@@ -55,9 +56,8 @@ func (w *Watch) Start(ctx context.Context) error {
 	return nil
 }
 
-// HasSynced says whether all objects of the kinds were read once. A kind that a cluster
-// may do without has none while it is not served; a kind that is not followed does not
-// count.
+// HasSynced reports whether the initial list of each kind has been loaded. An optional kind that
+// the cluster does not serve counts as synced, and so does a kind that is not watched.
 func (w *Watch) HasSynced(kinds ...schema.GroupKind) bool {
 	for _, kind := range kinds {
 		if f := w.kinds[kind]; f != nil && !f.hasSynced() {
@@ -67,10 +67,10 @@ func (w *Watch) HasSynced(kinds ...schema.GroupKind) bool {
 	return true
 }
 
-// Placed are the kinds that tell what is placed where.
+// Placed returns the kinds that must be synced before the placement snapshot is usable.
 func Placed() []schema.GroupKind { return []schema.GroupKind{state.Node, state.Pod, state.Namespace} }
 
-// Changed is when the policy last changed; zero before the first time.
+// Changed returns when the policy last changed, or the zero time if it never has.
 func (w *Watch) Changed() time.Time {
 	if at := w.changed.Load(); at != 0 {
 		return time.Unix(0, at)
@@ -78,17 +78,16 @@ func (w *Watch) Changed() time.Time {
 	return time.Time{}
 }
 
-// recordPolicyChange notes when an event changed the policy.
+// recordPolicyChange updates Changed if the last event changed the policy.
 func (w *Watch) recordPolicyChange() {
 	if now := w.state.Changes(); w.seenChanges.Swap(now) != now {
 		w.changed.Store(time.Now().UnixNano())
 	}
 }
 
-// Age is how long ago the API server was last heard of the kind of what is placed that it
-// has been silent of the longest: a list read, a watch gone on with, an event or a bookmark. It
-// is 0 while some kind was never read. A watch that is healthy is begun anew within ten
-// minutes.
+// Age returns how stale the placement snapshot may be: the longest time since any kind in Placed
+// had a list, a resumed watch, an event or a bookmark. It returns 0 until every kind has been read.
+// A healthy watch is restarted at least every ten minutes.
 func (w *Watch) Age() time.Duration {
 	age := time.Duration(0)
 	for _, kind := range Placed() {
@@ -105,8 +104,8 @@ func (w *Watch) Age() time.Duration {
 	return age
 }
 
-// Silences are, by resource, how long ago the API server was last heard of each kind of the
-// policy, as for Age. One that was never read is not among them.
+// Silences returns, for each policy resource, the time since the last contact with the API server,
+// as defined for Age. Resources that were never read are left out.
 func (w *Watch) Silences() map[string]time.Duration {
 	silences := map[string]time.Duration{}
 	for _, kind := range state.Kinds(state.Options{Extent: state.PoliciesOnly, Tenants: w.state.Options().Tenants}) {
@@ -117,7 +116,7 @@ func (w *Watch) Silences() map[string]time.Duration {
 	return silences
 }
 
-// watchFieldSelector are those by which the objects of a kind are followed.
+// watchFieldSelector returns the field selector with which a kind is watched.
 func watchFieldSelector(kind *state.Kind) string {
 	return strings.Trim(kind.Fields+","+kind.Watched, ",")
 }

@@ -23,9 +23,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
-// watchStore is the store behind the reflector of one kind. What it is told goes into the
-// State; it remembers names alone, to know what a new list no longer has, and of what was
-// told only whether it is told again. One reflector calls it, from one goroutine.
+// watchStore is the reflector store for one kind. It writes objects through to the State and keeps
+// only a fingerprint of each, to detect deletions in a new list and to skip updates that change
+// nothing. Only one reflector goroutine updates it.
 type watchStore struct {
 	owner   *Watch
 	kind    *state.Kind
@@ -34,15 +34,15 @@ type watchStore struct {
 
 	known       map[types.NamespacedName]fingerprint
 	seed        maphash.Seed
-	absent      atomic.Bool // not served, and a cluster may do without it
+	absent      atomic.Bool // the kind is optional and not served
 	synced      atomic.Bool
-	lastContact atomic.Int64 // when the API server last told something, in Unix nanoseconds; 0 never
-	// resourceVersion is the resourceVersion up to which the State has all of the kind; empty where that
-	// cannot be said, as while a list replaces what there was.
+	lastContact atomic.Int64 // the last list, event or bookmark, in Unix nanoseconds, or 0
+	// resourceVersion is the version up to which the State has every change of the kind. It is
+	// empty when that is unknown, such as during Replace.
 	resourceVersion atomic.Value
 }
 
-// fingerprint is who has a name, and a digest of what was last told of it, 0 for none.
+// fingerprint is an object's UID and a hash of its stripped content. A digest of 0 means no hash.
 type fingerprint struct {
 	uid    types.UID
 	digest uint64
@@ -53,12 +53,12 @@ func newWatchStore(owner *Watch, watcher client.WithWatch, kind *state.Kind) *wa
 		known: map[types.NamespacedName]fingerprint{}, seed: maphash.MakeSeed()}
 }
 
-// hasSynced stays true once it was: a server that waited for Flux to be installed could
-// keep Flux's own Pods from starting, and what a new watch does not hold yet is read live.
+// hasSynced stays true once the kind was found absent, even while a later first list is running.
+// Otherwise installing Flux could make the server unready and block Flux's own Pods. Objects that
+// the new watch does not have yet are read live.
 func (s *watchStore) hasSynced() bool { return s.synced.Load() || s.absent.Load() }
 
-// run follows the kind until ctx ends. What cannot be read now is tried again; the
-// reflector logs it.
+// run watches the kind until ctx ends. The reflector logs and retries failures.
 func (s *watchStore) run(ctx context.Context, log logr.Logger) {
 	log = log.WithValues("kind", s.kind.Kind)
 	if !s.waitUntilServed(ctx, log) {
@@ -68,8 +68,8 @@ func (s *watchStore) run(ctx context.Context, log logr.Logger) {
 	cache.NewReflectorWithOptions(list, s.kind.New(), s, cache.ReflectorOptions{Logger: &log, Name: "state"}).RunWithContext(ctx)
 }
 
-// list reads a page and cuts it at once: where the API server does not stream its lists,
-// the reflector holds all pages together.
+// list reads one page and strips it immediately, because the reflector holds all pages in memory
+// when the API server does not stream lists.
 func (s *watchStore) list(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
 	list, asked, err := s.buildListRequest(options)
 	if err == nil {
@@ -97,15 +97,14 @@ func (s *watchStore) watch(ctx context.Context, options metav1.ListOptions) (wat
 		w, err = s.client.Watch(ctx, list, asked)
 		return err
 	})
-	if err == nil && options.SendInitialEvents == nil { // else it is a list, which counts once it is whole
+	if err == nil && options.SendInitialEvents == nil { // a streamed list counts only once it is complete
 		s.recordContact()
 	}
 	return w, err
 }
 
-// retryWhileNotServed asks again, at the pace of look, while the API server says that there is no such
-// kind: it may come back, and nothing is forgotten for it meanwhile, since an API server
-// that is coming up says so too.
+// retryWhileNotServed repeats a request while the API server reports that the kind does not exist.
+// The cached objects are kept meanwhile, because an API server that is starting reports the same.
 func (s *watchStore) retryWhileNotServed(ctx context.Context, ask func() error) error {
 	for {
 		err := ask()
@@ -129,9 +128,9 @@ func (s *watchStore) buildListRequest(options metav1.ListOptions) (client.Object
 	return list, &client.ListOptions{Raw: &options, FieldSelector: selected, Limit: options.Limit, Continue: options.Continue}, err
 }
 
-// Add records an object, new or changed. One that counts no longer is as good as deleted,
-// and a name used again replaces who had it. Most of what changes of an object nobody
-// reads: then readers are not held up.
+// Add stores a new or changed object, and removes one that is no longer relevant, such as a
+// finished Pod. It skips an update that changes no kept field, so that most updates do not block
+// readers.
 func (s *watchStore) Add(object any) error {
 	typed, err := s.checkType(object)
 	if err != nil {
@@ -156,8 +155,8 @@ func (s *watchStore) Add(object any) error {
 	return s.owner.state.Set(s.kind.GroupKind(), typed)
 }
 
-// notifyIfBound tells of a Pod that is new among those with a node. What a list has was bound at
-// another time.
+// notifyIfBound calls Watch.Bound for a Pod that is newly scheduled. It skips Pods from a list,
+// because they were bound at an unknown time.
 func (s *watchStore) notifyIfBound(key types.NamespacedName, object client.Object) {
 	pod, is := object.(*corev1.Pod)
 	if upTo, _ := s.resourceVersion.Load().(string); is && upTo != "" && s.owner.Bound != nil && s.known[key].uid != pod.UID {
@@ -165,8 +164,8 @@ func (s *watchStore) notifyIfBound(key types.NamespacedName, object client.Objec
 	}
 }
 
-// fingerprint digests an object that is cut, if its encoding is the same for equal objects.
-// Its version says only that it changed.
+// fingerprint hashes a stripped object, ignoring its resourceVersion. Only types with a
+// deterministic protobuf encoding get a hash.
 func (s *watchStore) fingerprint(object client.Object) (fingerprint, error) {
 	encoded, ok := object.(interface{ Marshal() ([]byte, error) })
 	if !ok {
@@ -182,10 +181,10 @@ func (s *watchStore) fingerprint(object client.Object) (fingerprint, error) {
 	return fingerprint{object.GetUID(), max(1, maphash.Bytes(s.seed, text))}, nil
 }
 
-// Update is Add.
+// Update is the same as Add.
 func (s *watchStore) Update(object any) error { return s.Add(object) }
 
-// Delete forgets an object, unless another has taken its name since.
+// Delete removes an object, unless a newer object has taken its name.
 func (s *watchStore) Delete(object any) error {
 	if missed, ok := object.(cache.DeletedFinalStateUnknown); ok {
 		object = missed.Obj
@@ -200,10 +199,10 @@ func (s *watchStore) Delete(object any) error {
 	return nil
 }
 
-// Replace takes a whole list: what it does not have is gone, although the watch did not
-// say so. Readers may see some of it before the rest, never an object half.
+// Replace loads a complete list and removes the objects that are not in it. Readers may see a
+// partly applied list, but never a partly updated object.
 func (s *watchStore) Replace(objects []any, version string) error {
-	s.resourceVersion.Store("") // the list may be older than what is replaced
+	s.resourceVersion.Store("") // the list may be older than the current content
 	listed := make(map[types.NamespacedName]bool, len(objects))
 	for _, object := range objects {
 		typed, err := s.checkType(object)
@@ -229,10 +228,10 @@ func (s *watchStore) Replace(objects []any, version string) error {
 	return nil
 }
 
-// Resync does nothing: the State has no handlers to tell again.
+// Resync does nothing, because the State has no event handlers.
 func (s *watchStore) Resync() error { return nil }
 
-// Transformer cuts objects while a streamed list is not complete yet.
+// Transformer strips the objects that the reflector buffers during a streamed list.
 func (s *watchStore) Transformer() cache.TransformFunc {
 	return func(object any) (any, error) {
 		if typed, ok := object.(client.Object); ok {
@@ -242,15 +241,14 @@ func (s *watchStore) Transformer() cache.TransformFunc {
 	}
 }
 
-// UpdateResourceVersion is called for each event of a watch, when the State has it. An API
-// server sends a bookmark about once a minute where there is none other.
+// UpdateResourceVersion is called after each watch event has been applied. On an idle watch the API
+// server sends a bookmark about once a minute.
 func (s *watchStore) UpdateResourceVersion(version string) {
 	s.resourceVersion.Store(version)
 	s.recordContact()
 }
 
-// recordContact notes that the API server has told something of the kind, if only that there is
-// nothing new.
+// recordContact records that the API server has just responded for this kind.
 func (s *watchStore) recordContact() { s.lastContact.Store(time.Now().UnixNano()) }
 
 func (s *watchStore) drop(key types.NamespacedName) {
@@ -270,11 +268,10 @@ func (s *watchStore) checkType(object any) (client.Object, error) {
 	return typed, nil
 }
 
-// versionPollInterval is how often it is looked whether a watch has reached a version.
+// versionPollInterval is how often waitForVersion checks the watch's progress.
 const versionPollInterval = 5 * time.Millisecond
 
-// waitForVersion waits until the State has all of the kind up to a version; false when ctx ended
-// before.
+// waitForVersion waits until hasVersion is true. It returns false if ctx ends first.
 func (s *watchStore) waitForVersion(ctx context.Context, version string) bool {
 	for !s.hasVersion(version) {
 		select {
@@ -286,18 +283,18 @@ func (s *watchStore) waitForVersion(ctx context.Context, version string) bool {
 	return true
 }
 
-// hasVersion says whether the State has all of the kind up to a version.
+// hasVersion reports whether the State has every change of the kind up to a resourceVersion.
 func (s *watchStore) hasVersion(version string) bool {
 	upTo, _ := s.resourceVersion.Load().(string)
 	order, err := resourceversion.CompareResourceVersion(upTo, version)
 	return err == nil && order >= 0
 }
 
-// retryInterval is how often a kind that is not served is asked for: the server is to come up by
-// itself when it is.
+// retryInterval is how often a kind that is not served is checked again, so that installing a CRD
+// needs no restart. It is also the minimum delay in retryWatch.
 const retryInterval = 2 * time.Second
 
-// waitUntilServed waits until the API server serves the kind; false when ctx ended before.
+// waitUntilServed waits until the API server serves the kind. It returns false if ctx ends first.
 func (s *watchStore) waitUntilServed(ctx context.Context, log logr.Logger) bool {
 	for {
 		err := s.checkServed(ctx)
@@ -314,8 +311,8 @@ func (s *watchStore) waitUntilServed(ctx context.Context, log logr.Logger) bool 
 	}
 }
 
-// checkServed says why the kind cannot be asked for. That a cluster does without it is first believed of
-// an API server that has called itself ready before.
+// checkServed returns an error if the kind is not served. Before it first reports an optional kind
+// as missing, it confirms that the API server is ready and checks again.
 func (s *watchStore) checkServed(ctx context.Context) error {
 	err := checkMapping(s.client.RESTMapper(), s.kind)
 	if !s.kind.Optional || !meta.IsNoMatchError(err) || s.absent.Load() || s.owner.Ready == nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/schedulerconfig"
 )
 
-// ReadDeliveryConfig reads the server's configuration file, which says how classes reach charts;
-// without a file nothing is configured.
+// ReadDeliveryConfig reads the server's configuration file, which defines how classes are delivered
+// to charts. An empty file name returns the zero configuration.
 func ReadDeliveryConfig(file string) (delivery.Config, error) {
 	if file == "" {
 		return delivery.Config{}, nil
@@ -27,8 +27,8 @@ func ReadDeliveryConfig(file string) (delivery.Config, error) {
 	return config, nil
 }
 
-// Scheduler reads the configuration of kube-scheduler from a file; "" stands for none, and
-// gives nil. The error says where in the file something is wrong.
+// Scheduler reads a KubeSchedulerConfiguration from a file. An empty file name returns nil. Errors
+// include the position in the file.
 func (s Source) Scheduler(file string) (scheduler *placement.Scheduler, err error) {
 	if file == "" {
 		return nil, nil

@@ -12,20 +12,20 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
-// Loader makes the events of a State of objects that stand in files.
+// Loader decodes manifests and stores them in a State. Create one with NewLoader.
 type Loader struct {
 	into *state.State
-	// Existing says that the files are a dump of what exists: then an object has a name.
+	// Existing marks the files as a snapshot of a cluster, in which every object must have a name.
 	Existing bool
-	// Strict makes an error of each finding.
+	// Strict turns every finding into an error.
 	Strict bool
-	// Findings are what was found so far, where Strict is not set.
+	// Findings collects the findings so far, unless Strict is set.
 	Findings []LocatedFinding
 
 	seen map[objectKey]firstOccurrence
 }
 
-// LocatedFinding is a finding and where it stands.
+// LocatedFinding is a finding with the file, document and line of its object.
 type LocatedFinding struct {
 	File        string
 	Index, Line int
@@ -42,29 +42,30 @@ type objectKey struct {
 	namespace, name string
 }
 
+// firstOccurrence records where an object first appeared, to report duplicates.
 type firstOccurrence struct {
 	file        string
 	index, line int
 	text        []byte
 }
 
-// NewLoader is for files none of which was read yet.
+// NewLoader returns a Loader that writes to the given State.
 func NewLoader(into *state.State) *Loader {
 	return &Loader{into: into, seen: map[objectKey]firstOccurrence{}}
 }
 
-// ErrDuplicate says that two objects of the files have one name, of a kind where that would
-// decide what is allowed.
+// ErrDuplicate reports two different objects with the same name, of a kind that determines what is
+// allowed: an AffinityClass, an AffinityExemption or a Tenant.
 var ErrDuplicate = errors.New("is given twice")
 
-// Add records one object. A kind that no decision reads is passed over. The error names
-// the place of the object.
+// Add stores one object in the State, and ignores kinds that a State does not use. Errors include
+// the position of the object.
 func (l *Loader) Add(d *manifest.Document) error {
 	_, err := l.Load(d)
 	return err
 }
 
-// Load is Add, and gives the object; nil for one that is passed over.
+// Load is like Add, and also returns the decoded object, or nil if its kind is ignored.
 func (l *Loader) Load(d *manifest.Document) (client.Object, error) {
 	object, err := l.load(d)
 	if where := (*manifest.Error)(nil); err != nil && !errors.As(err, &where) {
@@ -106,7 +107,8 @@ func versionOf(d *manifest.Document) string {
 	return version.Version
 }
 
-// checkDuplicate refuses a second object of a name, unless it is the same to the letter.
+// checkDuplicate returns ErrDuplicate for a second policy object with the same name, unless the two
+// are identical.
 func (l *Loader) checkDuplicate(d *manifest.Document) error {
 	kind := d.Object.GroupKind
 	if kind != state.AffinityClass && kind != state.AffinityExemption && !l.into.Options().Tenants.Is(d.Object) {
@@ -125,15 +127,17 @@ func (l *Loader) checkDuplicate(d *manifest.Document) error {
 		d.Object, ErrDuplicate, before.file, before.index, before.line)
 }
 
-// recordFindings keeps findings, or makes an error of the first. A field of ours that is not known
-// might change what the object means, and kubectl has the API server refuse it.
+// recordFindings collects findings, or returns the first as an error in strict mode. This project's
+// own kinds are always strict: an unknown field could change their meaning, and kubectl apply would
+// reject it too.
 func (l *Loader) recordFindings(d *manifest.Document, findings []state.Finding) error {
 	located, err := locateFindings(d, findings, l.Strict || d.Object.Group == state.AffinityClass.Group)
 	l.Findings = append(l.Findings, located...)
 	return err
 }
 
-// locateFindings is the one choice of what is an error and what a warning.
+// locateFindings adds the document's duplicate fields to findings, and attaches the document's
+// position to each. In strict mode it returns the first finding as an error.
 func locateFindings(d *manifest.Document, findings []state.Finding, strict bool) ([]LocatedFinding, error) {
 	var located []LocatedFinding
 	for _, path := range d.Twice {
@@ -148,9 +152,9 @@ func locateFindings(d *manifest.Document, findings []state.Finding, strict bool)
 	return located, nil
 }
 
-// Inspect looks for fields of an object that would be read past. Where strict is set the
-// first is an error, with its place. Of an object that cannot be read it finds nothing:
-// whoever reads it says what is wrong.
+// Inspect returns the unknown and duplicate fields of a document. In strict mode it returns the
+// first as an error with its position. It returns nothing for a document that cannot be decoded,
+// because the code that uses the document reports that error.
 func Inspect(d *manifest.Document, strict bool) ([]LocatedFinding, error) {
 	gv, err := schema.ParseGroupVersion(d.APIVersion)
 	if err != nil {
@@ -167,8 +171,8 @@ func Inspect(d *manifest.Document, strict bool) ([]LocatedFinding, error) {
 	return located, err
 }
 
-// Lacking records as unread the kinds of which the files have no object, and as read the
-// others.
+// Lacking marks each given kind as unread if the files contained no object of it, and as read
+// otherwise.
 func (l *Loader) Lacking(kinds ...schema.GroupKind) {
 	for _, kind := range kinds {
 		var reason error

@@ -8,29 +8,29 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
 
-// Work is what is made of each object. Both may be called by many goroutines.
+// Work defines how Parallel and Visit convert each document. Both functions must be safe for
+// concurrent use.
 type Work[T any] struct {
 	Reduce func(*manifest.Document) (T, error)
-	// Number is told how many objects of the file stand before those that were read
-	// together with this one; its own number counts only these.
+	// Number corrects the document index in a result. Reduce sees indexes that restart at 1 in each
+	// chunk of a file, and before is the number of objects in the file's earlier chunks.
 	Number func(made *T, before int)
 }
 
-// job is one text of a file, read beside others.
+// job is one chunk of a file, which a worker decodes.
 type job[T any] struct {
 	text    manifest.Text
-	first   bool // of its file
+	first   bool // the first chunk of its file
 	results []T
 	err     error
 	done    chan struct{}
 }
 
-// jobsPerWorker is how many texts for each processor may be read from files and wait.
+// jobsPerWorker limits how many chunks are read ahead for each worker.
 const jobsPerWorker = 2
 
-// Parallel reads the objects of every path on all processors, as Read does, and
-// gives what was made of them in their order. No more of the text is held than is
-// being read.
+// Parallel decodes the objects in all paths on all processors, and returns the results of
+// work.Reduce in input order. Only the chunks in progress are kept in memory.
 func Parallel[T any](s Source, paths []string, work Work[T]) ([]T, error) {
 	var all []T
 	err := Visit(s, paths, work, func(made []T) error {
@@ -43,16 +43,16 @@ func Parallel[T any](s Source, paths []string, work Work[T]) ([]T, error) {
 	return all, nil
 }
 
-// Visit is Parallel for who keeps nothing: take is given what was made, in order.
+// Visit is like Parallel, but passes the results to take in input order instead of collecting them.
 func Visit[T any](s Source, paths []string, work Work[T], take func([]T) error) error {
 	stop := make(chan struct{})
 	defer close(stop)
 	ordered := make(chan *job[T], jobsPerWorker*runtime.GOMAXPROCS(0))
 	pending := make(chan *job[T], cap(ordered))
-	for range runtime.GOMAXPROCS(0) { // a goroutine for each text would grow its stack anew
+	for range runtime.GOMAXPROCS(0) { // long-lived workers avoid growing a new stack for each chunk
 		go work.runWorker(pending)
 	}
-	var failed error // before there was a text
+	var failed error // an error opening or splitting a file
 	go func() {
 		defer close(ordered)
 		defer close(pending)
@@ -78,10 +78,11 @@ func Visit[T any](s Source, paths []string, work Work[T], take func([]T) error) 
 	return failed
 }
 
-// errStopped says that nobody waits for more.
+// errStopped ends the reading of files after Visit has returned.
 var errStopped = errors.New("stopped")
 
-// submitJobs begins to read the texts of a file, as many at a time as there is room for parts.
+// submitJobs splits a file into chunks. It sends each to ordered, which preserves input order and
+// limits read-ahead, and to pending, which the workers consume.
 func submitJobs[T any](reader *manifest.Reader, ordered, pending chan<- *job[T], stop <-chan struct{}) error {
 	for first := true; ; first = false {
 		text, err := reader.NextText()
@@ -115,7 +116,7 @@ func (w Work[T]) reduceText(text manifest.Text) ([]T, error) {
 	for i := range documents {
 		one, err := w.Reduce(&documents[i])
 		if err != nil {
-			return nil, err // it stands before what could not be read
+			return nil, err // this error comes earlier in the file than failed
 		}
 		made = append(made, one)
 	}

@@ -15,17 +15,17 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
 
-// Source reads manifests.
+// Source reads manifests from files, directories and standard input.
 type Source struct {
 	Stdin     io.Reader
-	Namespace string // of objects that name none
-	Recursive bool   // look into the directories of a directory
+	Namespace string // the default for objects without a namespace
+	Recursive bool   // also read subdirectories
 }
 
 const stdinPath = "-"
 
-// CheckStdinOnce refuses paths that name standard input twice: the second time it is empty,
-// which must not look like a file with nothing in it.
+// CheckStdinOnce returns an error if the paths name standard input more than once. A second read
+// would look like an empty file.
 func CheckStdinOnce(paths ...string) error {
 	if at := slices.Index(paths, stdinPath); at >= 0 && slices.Contains(paths[at+1:], stdinPath) {
 		return errors.New("standard input (-) can be read only once")
@@ -33,7 +33,7 @@ func CheckStdinOnce(paths ...string) error {
 	return nil
 }
 
-// expandPath lists the files that a path stands for.
+// expandPath returns the manifest files in a directory, or the path itself if it is not one.
 func (s Source) expandPath(path string) ([]string, error) {
 	if path == stdinPath {
 		return []string{path}, nil
@@ -68,7 +68,7 @@ func (s Source) listManifests(dir string) ([]string, error) {
 	return files, err
 }
 
-// Size is how many bytes there are in the files that the paths stand for; of standard input none.
+// Size returns the total size in bytes of the files in paths. Standard input counts as 0.
 func (s Source) Size(paths []string) (size int64, err error) {
 	for _, path := range paths {
 		files, err := s.expandPath(path)
@@ -84,10 +84,10 @@ func (s Source) Size(paths []string) (size int64, err error) {
 	return size, nil
 }
 
-// Each visits the objects of every path in order, and keeps none of them. "-" is standard
-// input; of a directory the files ending in .json, .yaml or .yml count, by name. A file may
-// be compressed by gzip. What cannot be read is an error that names the file. An error of
-// visit is given the object's place.
+// Each calls visit for every object in paths, in order, without retaining them. The path "-" is
+// standard input. For a directory it reads the files that end in .json, .yaml or .yml, in name
+// order. Files may be gzip-compressed. Read errors name the file, and errors from visit are wrapped
+// with the position of the object.
 func (s Source) Each(paths []string, visit func(*manifest.Document) error) error {
 	return s.forEachReader(paths, func(reader *manifest.Reader) error {
 		for document, err := range reader.All() {
@@ -102,8 +102,8 @@ func (s Source) Each(paths []string, visit func(*manifest.Document) error) error
 	})
 }
 
-// Read gives the objects of every path, as Each visits them. With an error nothing is given:
-// a part must not be taken for the whole.
+// Read returns the objects that Each would visit. On error it returns no objects, so that a partial
+// result is not mistaken for the whole input.
 func (s Source) Read(paths []string) ([]manifest.Document, error) {
 	var documents []manifest.Document
 	err := s.Each(paths, func(d *manifest.Document) error {
@@ -116,7 +116,7 @@ func (s Source) Read(paths []string) ([]manifest.Document, error) {
 	return documents, nil
 }
 
-// forEachReader reads every file that the paths stand for, in order.
+// forEachReader calls visit with a manifest reader for each file in paths, in order.
 func (s Source) forEachReader(paths []string, visit func(*manifest.Reader) error) error {
 	return s.forEachFile(paths, s.withManifestReader(visit))
 }
@@ -165,14 +165,15 @@ func (s Source) openFile(file string, visit func(name string, text io.Reader) er
 	return visit(name, text)
 }
 
-// largeFile is from how many bytes on a file may be read at two places at once.
+// largeFile is the size above which a file is opened for random access.
 const largeFile = 4 << 20
 
-// Decompress undoes gzip, which is known by its first two bytes.
+// Decompress returns a reader of the uncompressed content of in. It detects gzip by the first two
+// bytes, and passes other input through.
 func Decompress(in io.Reader) (io.Reader, error) {
 	buffered := bufio.NewReader(in)
 	if start, err := buffered.Peek(2); err != nil || start[0] != 0x1f || start[1] != 0x8b {
-		return buffered, nil // too short to be gzip, or unreadable: the reader will say
+		return buffered, nil // not gzip; a read error surfaces on the next read
 	}
 	return gzip.NewReader(buffered)
 }
