@@ -8,24 +8,24 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// The group of applications and Tenants. Whoever serves it chooses the resources, so
-// metrics count applications as one.
+// applicationGroup is the API group of applications and Tenants. The platform chooses its
+// resources, so metrics count all applications under one label value.
 const (
-	applicationGroup = "apps.cozystack.io"
-	applications     = "applications"
+	applicationGroup  = "apps.cozystack.io"
+	applicationsLabel = "applications"
 )
 
 var (
-	tenants           = resource{Group: applicationGroup, Version: "v1alpha1", Resource: "tenants"}
+	tenantResource    = resource{Group: applicationGroup, Version: "v1alpha1", Resource: "tenants"}
 	errNotApplication = errors.New("only resources of " + applicationGroup + " but tenants are judged here, on CREATE and UPDATE")
 	errNotTenant      = errors.New("only tenants are judged here, on CREATE, UPDATE and DELETE")
 )
 
-// ValidateApplication answers whoever asks for an application in a class as its
-// release will be answered.
+// ValidateApplication returns a handler that validates the class of an application. It gives the
+// application's author the verdict that the application's HelmRelease will get.
 func ValidateApplication(config Config) http.Handler {
-	return newHandler(&config, nil, judging(telling(&config, applications, func(ctx context.Context, req *request[review.Application]) (review.Verdict, error) {
-		if req.Resource.Group != applicationGroup || req.Resource == tenants || req.Subresource != "" || !req.stores() {
+	return newHandler(&config, nil, newEndpoint(withReporting(&config, applicationsLabel, func(ctx context.Context, req *request[review.Application]) (review.Verdict, error) {
+		if req.Resource.Group != applicationGroup || req.Resource == tenantResource || req.Subresource != "" || !req.isCreateOrUpdate() {
 			return review.Verdict{}, errNotApplication
 		}
 		object, old := req.objects()
@@ -33,11 +33,11 @@ func ValidateApplication(config Config) http.Handler {
 	})))
 }
 
-// ValidateTenant answers with the rules of a Tenant, and with who is below it when it
-// is to be deleted.
+// ValidateTenant returns a handler that validates a Tenant, and denies the deletion of one that has
+// subtenants.
 func ValidateTenant(config Config) http.Handler {
-	return newHandler(&config, nil, judging(telling(&config, tenants.Resource, func(ctx context.Context, req *request[review.Tenant]) (review.Verdict, error) {
-		if !req.of(tenants) || req.Object == nil && req.OldObject == nil {
+	return newHandler(&config, nil, newEndpoint(withReporting(&config, tenantResource.Resource, func(ctx context.Context, req *request[review.Tenant]) (review.Verdict, error) {
+		if !req.isFor(tenantResource) || req.Object == nil && req.OldObject == nil {
 			return review.Verdict{}, errNotTenant
 		}
 		object, old := req.objects()

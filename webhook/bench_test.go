@@ -11,18 +11,18 @@ import (
 	"github.com/cozystack/affinityclass/webhook"
 )
 
-// thrown is a writer of an answer that nobody reads.
-type thrown http.Header
+// discardWriter is a ResponseWriter that discards the response.
+type discardWriter http.Header
 
-func (t thrown) Header() http.Header          { return http.Header(t) }
-func (thrown) Write(text []byte) (int, error) { return len(text), nil }
-func (thrown) WriteHeader(int)                {}
+func (t discardWriter) Header() http.Header          { return http.Header(t) }
+func (discardWriter) Write(text []byte) (int, error) { return len(text), nil }
+func (discardWriter) WriteHeader(int)                {}
 
-// BenchmarkReview is a review without a network, in a goroutine of its own: so does each
-// request of HTTP/2 come, with a stack that has to grow first.
+// BenchmarkReview measures a review without the network. Like an HTTP/2 request, each runs in a new
+// goroutine whose stack has to grow.
 func BenchmarkReview(b *testing.B) {
-	h := webhook.ValidatePod(serve(release).config, policy.Deny)
-	body := []byte(strings.Replace(good(), `"image":"i"`, `"image":"i","env":[`+strings.Repeat(`{"name":"DATABASE_HOST","value":"db.bench.svc"},`, 40)+`{}]`, 1))
+	h := webhook.ValidatePod(newServer(releaseInDC1).config, policy.Deny)
+	body := []byte(strings.Replace(compliantPod(), `"image":"i"`, `"image":"i","env":[`+strings.Repeat(`{"name":"DATABASE_HOST","value":"db.bench.svc"},`, 40)+`{}]`, 1))
 	done := make(chan struct{})
 	b.ReportAllocs()
 	for b.Loop() {
@@ -33,7 +33,7 @@ func BenchmarkReview(b *testing.B) {
 		r.Body, r.ContentLength, r.ProtoMajor = io.NopCloser(bytes.NewReader(body)), int64(len(body)), 2
 		r.Header.Set("Content-Type", "application/json")
 		go func() {
-			h.ServeHTTP(thrown{}, r)
+			h.ServeHTTP(discardWriter{}, r)
 			done <- struct{}{}
 		}()
 		<-done

@@ -24,12 +24,12 @@ import (
 
 const binaryPath = "metadata.annotations[affinity.cozystack.io/binary]"
 
-// asking is a Pod of release db, in dc1, that asks by a value.
-func asking(t *testing.T, value string) *corev1.Pod {
+// podWithBinary returns a Pod of release db in class dc1 with the given binary affinity value.
+func podWithBinary(t *testing.T, value string) *corev1.Pod {
 	t.Helper()
 	var in admissionv1.AdmissionReview
 	pod := &corev1.Pod{}
-	if err := json.Unmarshal([]byte(good()), &in); err != nil {
+	if err := json.Unmarshal([]byte(compliantPod()), &in); err != nil {
 		t.Fatal(err)
 	}
 	if err := json.Unmarshal(in.Request.Object.Raw, pod); err != nil {
@@ -39,8 +39,8 @@ func asking(t *testing.T, value string) *corev1.Pod {
 	return pod
 }
 
-// reviewing is the review of a Pod's creation or, with an old one, of its update.
-func reviewing(t *testing.T, pod, old *corev1.Pod) string {
+// podRequest returns the AdmissionReview of a Pod's creation, or of its update if old is set.
+func podRequest(t *testing.T, pod, old *corev1.Pod) string {
 	t.Helper()
 	body := map[string]any{"uid": "u1", "resource": map[string]any{"group": "", "version": "v1", "resource": "pods"},
 		"namespace": "shop", "operation": "CREATE", "object": pod, "userInfo": map[string]any{"username": "jane"}}
@@ -54,10 +54,10 @@ func reviewing(t *testing.T, pod, old *corev1.Pod) string {
 	return string(text)
 }
 
-// mutated is the Pod as the mutating side makes it.
-func mutated(t *testing.T, s *server, pod *corev1.Pod) *corev1.Pod {
+// mutate returns the Pod with the patch of MutatePod applied.
+func mutate(t *testing.T, s *server, pod *corev1.Pod) *corev1.Pod {
 	t.Helper()
-	got := answer(t, post(t, webhook.MutatePod(s.config), reviewing(t, pod, nil)))
+	got := decodeResponse(t, post(t, webhook.MutatePod(s.config), podRequest(t, pod, nil)))
 	if !got.Allowed || got.Patch == nil {
 		return pod
 	}
@@ -81,49 +81,49 @@ func mutated(t *testing.T, s *server, pod *corev1.Pod) *corev1.Pod {
 
 func modes() []policy.Mode { return []policy.Mode{policy.Deny, policy.Warn, policy.Audit} }
 
-// entry is a line of the corpus; its head says what the fields mean.
-type entry struct {
+// corpusEntry is one case of values.yaml, whose header describes the fields.
+type corpusEntry struct {
 	Value, Verdict, Path, Says, Becomes string
 	Pad                                 int
 }
 
-func (e entry) text() string { return e.Value + strings.Repeat(" ", max(0, e.Pad-len(e.Value))) }
+func (e corpusEntry) text() string { return e.Value + strings.Repeat(" ", max(0, e.Pad-len(e.Value))) }
 
-func corpus(t *testing.T) []entry {
+func corpus(t *testing.T) []corpusEntry {
 	data, err := os.ReadFile("../test/testdata/binary-affinity/values.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var entries []entry
+	var entries []corpusEntry
 	if err := yaml.UnmarshalStrict(data, &entries); err != nil || len(entries) < 200 {
 		t.Fatalf("a corpus of %d values: %v", len(entries), err)
 	}
 	return entries
 }
 
-func TestEveryValueOfTheCorpusHasItsAnswerThroughTheHandler(t *testing.T) {
-	dark := serve(func(lineage.Ref) (*lineage.Object, error) { return nil, errors.New("timeout") })
-	light := serve(release)
+func TestBinaryAffinity_Corpus(t *testing.T) {
+	failingOwners := newServer(func(lineage.Ref) (*lineage.Object, error) { return nil, errors.New("timeout") })
+	workingOwners := newServer(releaseInDC1)
 	for _, e := range corpus(t) {
 		t.Run(strings.ToValidUTF8(e.Verdict+" "+e.Value[:min(len(e.Value), 60)], "?"), func(t *testing.T) {
 			if e.Verdict != "malformed" {
-				e.accepted(t, light)
+				e.wantAdmitted(t, workingOwners)
 				return
 			}
 			for _, mode := range modes() {
-				pod := mutated(t, dark, asking(t, e.text()))
+				pod := mutate(t, failingOwners, podWithBinary(t, e.text()))
 				if pod.Spec.Affinity != nil || len(pod.Annotations) != 1 {
-					t.Errorf("a value that cannot be read was translated: %+v", pod.Spec.Affinity)
+					t.Errorf("a malformed value was translated: %+v", pod.Spec.Affinity)
 				}
-				old := asking(t, "{}")
-				e.refused(t, post(t, webhook.ValidatePod(dark.config, mode), reviewing(t, pod, nil)).Body.Bytes())
-				e.refused(t, post(t, webhook.ValidatePod(dark.config, mode), reviewing(t, pod, old)).Body.Bytes())
+				old := podWithBinary(t, "{}")
+				e.wantDenied(t, post(t, webhook.ValidatePod(failingOwners.config, mode), podRequest(t, pod, nil)).Body.Bytes())
+				e.wantDenied(t, post(t, webhook.ValidatePod(failingOwners.config, mode), podRequest(t, pod, old)).Body.Bytes())
 			}
 		})
 	}
 }
 
-func (e entry) refused(t *testing.T, body []byte) {
+func (e corpusEntry) wantDenied(t *testing.T, body []byte) {
 	t.Helper()
 	var out admissionv1.AdmissionReview
 	if err := json.Unmarshal(body, &out); err != nil || out.Response == nil {
@@ -139,14 +139,14 @@ func (e entry) refused(t *testing.T, body []byte) {
 	}
 }
 
-func (e entry) accepted(t *testing.T, s *server) {
+func (e corpusEntry) wantAdmitted(t *testing.T, s *server) {
 	t.Helper()
-	pod := mutated(t, s, asking(t, e.text()))
+	pod := mutate(t, s, podWithBinary(t, e.text()))
 	if want := e.Becomes; want != "{}" && pod.Annotations[binaryaffinity.TranslatedAnnotation] != want {
 		t.Errorf("recorded %q, wanted %s", pod.Annotations, want)
 	}
 	for _, mode := range modes() {
-		got := answer(t, post(t, webhook.ValidatePod(s.config, mode), reviewing(t, pod, nil)))
+		got := decodeResponse(t, post(t, webhook.ValidatePod(s.config, mode), podRequest(t, pod, nil)))
 		if !got.Allowed || got.AuditAnnotations["reason"] != "ContractKept" {
 			t.Fatalf("got %+v", got)
 		}
@@ -156,7 +156,7 @@ func (e entry) accepted(t *testing.T, s *server) {
 	}
 }
 
-func TestTermsAreAddedAtTheEndOfWhatThePodHas(t *testing.T) {
+func TestMutatePod_AppendsBinaryAffinityTerms(t *testing.T) {
 	const own = `{"topologyKey":"zone","labelSelector":{"matchLabels":{"a":"b"}}}`
 	term := func(tag string) string {
 		return `{"labelSelector":{"matchExpressions":[{"key":"tag.affinity.cozystack.io/` + tag + `","operator":"Exists"}]},"topologyKey":"kubernetes.io/hostname"}`
@@ -166,29 +166,29 @@ func TestTermsAreAddedAtTheEndOfWhatThePodHas(t *testing.T) {
 		return `,{"op":"add","path":"/metadata/annotations/affinity.cozystack.io~1translated","value":` + fmt.Sprintf("%q", value) + `}`
 	}
 	for _, tt := range []struct{ reason, value, affinity, want string }{
-		{"missing parents are made, outermost first", `{"require_with_tag":["b","a"]}`, "",
+		{"missing parent fields are created", `{"require_with_tag":["b","a"]}`, "",
 			`{"op":"add","path":"/spec/affinity","value":{"podAffinity":{` + required + `:[` + term("a") + "," + term("b") + `]}}}` + record(`{"require_with_tag":["a","b"]}`)},
-		{"node affinity beside it stays", `{"prefer_without_tag":["a"]}`, `{"nodeAffinity":{}}`,
+		{"node affinity is kept", `{"prefer_without_tag":["a"]}`, `{"nodeAffinity":{}}`,
 			`{"op":"add","path":"/spec/affinity/podAntiAffinity","value":{` + preferred + `:[{"weight":100,"podAffinityTerm":` + term("a") + `}]}}` + record(`{"prefer_without_tag":["a"]}`)},
-		{"a list that is there is appended to", `{"require_without_tag":["a"]}`, `{"podAntiAffinity":{` + required + `:[` + own + `]}}`,
+		{"an existing list is appended to", `{"require_without_tag":["a"]}`, `{"podAntiAffinity":{` + required + `:[` + own + `]}}`,
 			`{"op":"add","path":"/spec/affinity/podAntiAffinity/requiredDuringSchedulingIgnoredDuringExecution/-","value":` + term("a") + `}` + record(`{"require_without_tag":["a"]}`)},
-		{"a list that is not there is made", `{"prefer_with_tag":["a"]}`, `{"podAffinity":{` + required + `:[` + own + `]}}`,
+		{"a missing list is created", `{"prefer_with_tag":["a"]}`, `{"podAffinity":{` + required + `:[` + own + `]}}`,
 			`{"op":"add","path":"/spec/affinity/podAffinity/preferredDuringSchedulingIgnoredDuringExecution","value":[{"weight":100,"podAffinityTerm":` + term("a") + `}]}` + record(`{"prefer_with_tag":["a"]}`)},
-		{"what is translated is not translated twice", `{"require_with_tag":["a","b"]}`, `{"podAffinity":{` + required + `:[` + term("b") + "," + own + `]}}`,
+		{"an existing term is not added again", `{"require_with_tag":["a","b"]}`, `{"podAffinity":{` + required + `:[` + term("b") + "," + own + `]}}`,
 			`{"op":"add","path":"/spec/affinity/podAffinity/requiredDuringSchedulingIgnoredDuringExecution/-","value":` + term("a") + `}` + record(`{"require_with_tag":["a","b"]}`)},
-		{"nothing is asked", `{}`, "", ""},
-		{"it cannot be read", `{"a":1.5}`, "", ""},
+		{"an empty value", `{}`, "", ""},
+		{"a malformed value", `{"a":1.5}`, "", ""},
 	} {
 		t.Run(tt.reason, func(t *testing.T) {
-			s := serve(func(lineage.Ref) (*lineage.Object, error) { return nil, errors.New("timeout") })
-			pod := asking(t, tt.value)
+			s := newServer(func(lineage.Ref) (*lineage.Object, error) { return nil, errors.New("timeout") })
+			pod := podWithBinary(t, tt.value)
 			if tt.affinity != "" {
 				pod.Spec.Affinity = &corev1.Affinity{}
 				if err := json.Unmarshal([]byte(tt.affinity), pod.Spec.Affinity); err != nil {
 					t.Fatal(err)
 				}
 			}
-			got, want := answer(t, post(t, webhook.MutatePod(s.config), reviewing(t, pod, nil))), ""
+			got, want := decodeResponse(t, post(t, webhook.MutatePod(s.config), podRequest(t, pod, nil))), ""
 			if tt.want != "" {
 				want = "[" + tt.want + "]"
 			}
@@ -199,51 +199,51 @@ func TestTermsAreAddedAtTheEndOfWhatThePodHas(t *testing.T) {
 	}
 }
 
-func TestAskedAgainNothingIsAddedWhateverTheOrder(t *testing.T) {
-	s := serve(release)
-	pod := mutated(t, s, asking(t, `{"require_with_tag":["a","b"],"prefer_without_tag":["c","d"]}`))
+func TestMutatePod_IdempotentAfterTermsAreReordered(t *testing.T) {
+	s := newServer(releaseInDC1)
+	pod := mutate(t, s, podWithBinary(t, `{"require_with_tag":["a","b"],"prefer_without_tag":["c","d"]}`))
 	slices.Reverse(pod.Spec.Affinity.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution)
 	slices.Reverse(pod.Spec.Affinity.PodAntiAffinity.PreferredDuringSchedulingIgnoredDuringExecution)
-	if got := answer(t, post(t, webhook.MutatePod(s.config), reviewing(t, pod, nil))); got.Patch != nil {
+	if got := decodeResponse(t, post(t, webhook.MutatePod(s.config), podRequest(t, pod, nil))); got.Patch != nil {
 		t.Errorf("got %s", got.Patch)
 	}
 }
 
-func TestARecordThatATenantWroteIsTakenAway(t *testing.T) {
-	s := serve(release)
-	pod := asking(t, "")
+func TestMutatePod_RemovesForgedTranslatedAnnotation(t *testing.T) {
+	s := newServer(releaseInDC1)
+	pod := podWithBinary(t, "")
 	pod.Annotations = map[string]string{binaryaffinity.TranslatedAnnotation: `{"require_with_tag":["a"]}`}
-	if got := mutated(t, s, pod); len(got.Annotations) != 0 {
+	if got := mutate(t, s, pod); len(got.Annotations) != 0 {
 		t.Errorf("got %v", got.Annotations)
 	}
 }
 
-func TestAPodWithoutTheTermsThatItRequiresIsNotLetIn(t *testing.T) {
+func TestValidatePod_DeniesWhenRequiredTermsAreMissing(t *testing.T) {
 	const value = `{"require_with_tag":["a"],"require_without_tag":["b"],"prefer_with_tag":["c"]}`
 	for _, tt := range []struct {
 		reason string
 		take   func(*corev1.Affinity)
 		code   int32
 	}{
-		{"all are there", func(*corev1.Affinity) {}, 0},
-		{"a preference is no promise", func(a *corev1.Affinity) { a.PodAffinity.PreferredDuringSchedulingIgnoredDuringExecution = nil }, 0},
-		{"one to be with is gone", func(a *corev1.Affinity) { a.PodAffinity = nil }, 503},
-		{"one to be without is gone", func(a *corev1.Affinity) { a.PodAntiAffinity = nil }, 503},
-		{"one was widened to another namespace", func(a *corev1.Affinity) {
+		{"all terms are present", func(*corev1.Affinity) {}, 0},
+		{"a preferred term may be removed", func(a *corev1.Affinity) { a.PodAffinity.PreferredDuringSchedulingIgnoredDuringExecution = nil }, 0},
+		{"a required affinity term was removed", func(a *corev1.Affinity) { a.PodAffinity = nil }, 503},
+		{"a required anti-affinity term was removed", func(a *corev1.Affinity) { a.PodAntiAffinity = nil }, 503},
+		{"a term was widened to another namespace", func(a *corev1.Affinity) {
 			a.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution[0].Namespaces = []string{"other"}
 		}, 503},
 	} {
 		for _, mode := range modes() {
 			t.Run(fmt.Sprintf("%s, %s", tt.reason, mode), func(t *testing.T) {
-				s := serve(release)
-				pod := mutated(t, s, asking(t, value))
+				s := newServer(releaseInDC1)
+				pod := mutate(t, s, podWithBinary(t, value))
 				tt.take(pod.Spec.Affinity)
-				got := answer(t, post(t, webhook.ValidatePod(s.config, mode), reviewing(t, pod, nil)))
+				got := decodeResponse(t, post(t, webhook.ValidatePod(s.config, mode), podRequest(t, pod, nil)))
 				if got.Allowed != (tt.code == 0) {
 					t.Fatalf("got %+v", got)
 				}
-				if tt.code != 0 && (got.Result.Code != tt.code || got.AuditAnnotations["reason"] != "BinaryLost" || len(s.recorder.refused) != 1) {
-					t.Errorf("got %+v, Events %v", got, s.recorder.refused)
+				if tt.code != 0 && (got.Result.Code != tt.code || got.AuditAnnotations["reason"] != "BinaryLost" || len(s.recorder.messages) != 1) {
+					t.Errorf("got %+v, Events %v", got, s.recorder.messages)
 				}
 			})
 		}

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/prometheus/client_golang/prometheus/testutil"
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
@@ -28,14 +27,14 @@ func matchAll(texts []string, patterns ...string) bool {
 	})
 }
 
-func TestAnUpdateIsJudgedForWhatItChanges(t *testing.T) {
+func TestValidatePod_BinaryAffinityUpdate(t *testing.T) {
 	none := func(t *testing.T) *corev1.Pod {
-		pod := asking(t, "")
+		pod := podWithBinary(t, "")
 		pod.Annotations = nil
 		return pod
 	}
 	value := func(value string) func(*testing.T) *corev1.Pod {
-		return func(t *testing.T) *corev1.Pod { return asking(t, value) }
+		return func(t *testing.T) *corev1.Pod { return podWithBinary(t, value) }
 	}
 	gated := func(of func(*testing.T) *corev1.Pod) func(*testing.T) *corev1.Pod {
 		return func(t *testing.T) *corev1.Pod {
@@ -51,20 +50,20 @@ func TestAnUpdateIsJudgedForWhatItChanges(t *testing.T) {
 		reason   string
 		warnings []string
 	}{
-		{"nothing", value(web), value(web), "Unchanged", nil},
-		{"not even a value that is stored malformed", value("x"), value("x"), "Unchanged", nil},
-		{"it is given one", none, value(web), "BinaryChanged", []string{nextPod}},
-		{"it is given another", value(`{"prefer_with_tag":["a"]}`), value(web), "BinaryChanged", []string{nextPod}},
-		{"it is taken away", value(web), none, "BinaryChanged", []string{nextPod}},
-		{"it is emptied, which is not taking it away", value(web), value(""), "BinaryMalformed", nil},
-		{"one with weights", none, value(`{"a":7}`), "BinaryChanged", []string{weights, nextPod}},
-		{"the last gate goes, and the terms are no longer asked for", gated(value(web)), value(web), "ContractKept", nil},
-		{"the last gate goes together with another value", gated(value(web)), value(`{"a":7}`), "ContractKept", []string{weights, nextPod}},
-		{"nor does a malformed one pass with it", gated(value(web)), value(`{"a":"b"}`), "BinaryMalformed", nil},
+		{"unchanged", value(web), value(web), "Unchanged", nil},
+		{"unchanged and malformed", value("x"), value("x"), "Unchanged", nil},
+		{"added", none, value(web), "BinaryChanged", []string{nextPod}},
+		{"changed", value(`{"prefer_with_tag":["a"]}`), value(web), "BinaryChanged", []string{nextPod}},
+		{"removed", value(web), none, "BinaryChanged", []string{nextPod}},
+		{"set to the empty string", value(web), value(""), "BinaryMalformed", nil},
+		{"added with weights", none, value(`{"a":7}`), "BinaryChanged", []string{weights, nextPod}},
+		{"last gate removed, terms not checked again", gated(value(web)), value(web), "ContractKept", nil},
+		{"last gate removed and value changed", gated(value(web)), value(`{"a":7}`), "ContractKept", []string{weights, nextPod}},
+		{"last gate removed and value malformed", gated(value(web)), value(`{"a":"b"}`), "BinaryMalformed", nil},
 	} {
 		for _, mode := range modes() {
 			t.Run(fmt.Sprintf("%s, %s", tt.name, mode), func(t *testing.T) {
-				got := answer(t, post(t, webhook.ValidatePod(serve(release).config, mode), reviewing(t, tt.new(t), tt.old(t))))
+				got := decodeResponse(t, post(t, webhook.ValidatePod(newServer(releaseInDC1).config, mode), podRequest(t, tt.new(t), tt.old(t))))
 				if got.AuditAnnotations["reason"] != tt.reason || got.Allowed == (tt.reason == "BinaryMalformed") {
 					t.Errorf("got %+v", got)
 				}
@@ -76,16 +75,17 @@ func TestAnUpdateIsJudgedForWhatItChanges(t *testing.T) {
 	}
 }
 
-// weighted is a review of a Deployment whose template asks by a value.
-func template(value string) string {
+// deploymentWithBinary returns the AdmissionReview of a Deployment whose template has the given
+// binary affinity value.
+func deploymentWithBinary(value string) string {
 	return strings.Replace(fmt.Sprintf(deploymentReview, `"nodeSelector":{"zone":"dc1"}`), `{"template":{`,
 		fmt.Sprintf(`{"template":{"metadata":{"annotations":{"affinity.cozystack.io/binary":%q}},`, value), 1)
 }
 
-func TestWeightsAreToldOfWhereTheyAreSubmitted(t *testing.T) {
-	s := serve(release)
+func TestValidateWorkload_ReportsWeights(t *testing.T) {
+	s := newServer(releaseInDC1)
 	workload := func(body string) []string {
-		return answer(t, post(t, webhook.ValidateWorkload(s.config, policy.Deny), body)).Warnings
+		return decodeResponse(t, post(t, webhook.ValidateWorkload(s.config, policy.Deny), body)).Warnings
 	}
 	long := `{"a":1,"` + strings.Repeat("b", 63) + `":1,"` + strings.Repeat("c", 63) + `":1}`
 	for _, tt := range []struct {
@@ -93,48 +93,44 @@ func TestWeightsAreToldOfWhereTheyAreSubmitted(t *testing.T) {
 		got    []string
 		want   []string
 	}{
-		{"in a template", workload(template(`{"a":7}`)), []string{"spec.template." + weights}},
-		{"nothing of words", workload(template(`{"prefer_with_tag":["a"]}`)), nil},
-		{"what does not fit into a warning is to be had elsewhere", workload(template(long)),
+		{"in a template", workload(deploymentWithBinary(`{"a":7}`)), []string{"spec.template." + weights}},
+		{"no warning without weights", workload(deploymentWithBinary(`{"prefer_with_tag":["a"]}`)), nil},
+		{"a replacement too long for a warning", workload(deploymentWithBinary(long)),
 			[]string{"spec.template." + binaryPath + "*weights*affinityctl binary convert*"}},
-		{"a malformed one is warned of with its path", workload(template(`{"a":7.5}`)),
+		{"a malformed value is reported with its path", workload(deploymentWithBinary(`{"a":7.5}`)),
 			[]string{"Deployment shop/web (Postgres web): spec.template." + binaryPath + `[a]: Invalid value: "7.5": *`}},
-		{"a key that no header can hold is shown all the same", workload(template(`{"a\u0001":"x"}`)),
+		{"a key with a control character", workload(deploymentWithBinary(`{"a\u0001":"x"}`)),
 			[]string{"Deployment shop/web (Postgres web): spec.template." + binaryPath + "[a\uFFFD]" + `: Invalid value: "\"x\"": *`}},
 	} {
 		if !matchAll(tt.got, tt.want...) {
 			t.Errorf("%s: got %q, want %q", tt.reason, tt.got, tt.want)
 		}
 	}
-	if forgetful := workload(strings.Replace(template(`{"a":7}`), `"nodeSelector":{"zone":"dc1"}`, "", 1)); len(forgetful) != 2 || len(s.recorder.refused) != 0 {
-		t.Errorf("of a template that forgets its class as well: %q, and Events of it %v", forgetful, s.recorder.refused)
+	if warnings := workload(strings.Replace(deploymentWithBinary(`{"a":7}`), `"nodeSelector":{"zone":"dc1"}`, "", 1)); len(warnings) != 2 || len(s.recorder.messages) != 0 {
+		t.Errorf("a template that also violates its class: warnings %q, Events %v", warnings, s.recorder.messages)
 	}
-	const told = `Deployment shop/web (Postgres web): spec.template.` + weights
-	if first := s.recorder.weighted[0].Message; !matchAll([]string{first}, told) || len(s.recorder.weighted) != 3 {
-		t.Errorf("told of %d: %s", len(s.recorder.weighted), first)
+	const wantMessage = `Deployment shop/web (Postgres web): spec.template.` + weights
+	if first := s.recorder.weighted[0].Message; !matchAll([]string{first}, wantMessage) || len(s.recorder.weighted) != 3 {
+		t.Errorf("got %d Events: %s", len(s.recorder.weighted), first)
 	}
-	if err := testutil.GatherAndCompare(s.registry, strings.NewReader(`
-# HELP affinity_binary_weighted_total Binary affinity values with weights that were accepted where they were submitted.
-# TYPE affinity_binary_weighted_total counter
-affinity_binary_weighted_total{resource="deployments"} 3
-`), "affinity_binary_weighted_total"); err != nil {
-		t.Error(err)
+	if n := s.counter(t, "affinity_binary_weighted_total", "resource=deployments"); n != 3 {
+		t.Errorf("counted %v weighted values, want 3", n)
 	}
 }
 
-func TestWeightsOfAPodAreToldOfOnce(t *testing.T) {
-	s := serve(release)
+func TestValidatePod_ReportsWeightsOnlyWhenAdmitted(t *testing.T) {
+	s := newServer(releaseInDC1)
 	validate := webhook.ValidatePod(s.config, policy.Deny)
-	pod := mutated(t, s, asking(t, `{"a":7}`))
-	if got := answer(t, post(t, validate, reviewing(t, pod, nil))); !matchAll(got.Warnings, weights) {
+	pod := mutate(t, s, podWithBinary(t, `{"a":7}`))
+	if got := decodeResponse(t, post(t, validate, podRequest(t, pod, nil))); !matchAll(got.Warnings, weights) {
 		t.Errorf("warnings %q", got.Warnings)
 	}
-	dry := strings.Replace(reviewing(t, pod, nil), `"namespace":"shop"`, `"dryRun":true,"namespace":"shop"`, 1)
-	answer(t, post(t, validate, dry))
-	pod.Spec.NodeSelector = nil // it is refused, and so not accepted
-	answer(t, post(t, validate, reviewing(t, pod, nil)))
+	dryRun := strings.Replace(podRequest(t, pod, nil), `"namespace":"shop"`, `"dryRun":true,"namespace":"shop"`, 1)
+	decodeResponse(t, post(t, validate, dryRun))
+	pod.Spec.NodeSelector = nil // a denied Pod is not reported
+	decodeResponse(t, post(t, validate, podRequest(t, pod, nil)))
 	if len(s.recorder.weighted) != 1 || s.recorder.weighted[0].Self.Object.Name != "db-1" || s.recorder.weighted[0].Once != "r1" {
-		t.Errorf("told of %+v", s.recorder.weighted)
+		t.Errorf("got Events %+v", s.recorder.weighted)
 	}
 	if _, found := pod.Annotations[binaryaffinity.TranslatedAnnotation]; !found {
 		t.Error("it was not translated")

@@ -9,16 +9,16 @@ import (
 )
 
 var (
-	classes      = resource{Group: "cozystack.io", Version: "v1alpha1", Resource: "affinityclasses"}
-	errNotAClass = errors.New("only affinityclasses are judged here, on CREATE, UPDATE and DELETE")
+	classResource = resource{Group: "cozystack.io", Version: "v1alpha1", Resource: "affinityclasses"}
+	errNotClass   = errors.New("only affinityclasses are judged here, on CREATE, UPDATE and DELETE")
 )
 
-// ValidateClass answers with the rules of an AffinityClass, and with who uses it
-// when it is to be deleted.
+// ValidateClass returns a handler that warns about an AffinityClass that matches no node, and
+// denies the deletion of one that is in use.
 func ValidateClass(config Config) http.Handler {
-	return newHandler(&config, classFailurePolicy, judging(telling(&config, classes.Resource, func(ctx context.Context, req *request[review.AffinityClass]) (review.Verdict, error) {
-		if !req.of(classes) || req.Object == nil && req.OldObject == nil {
-			return review.Verdict{}, errNotAClass
+	return newHandler(&config, classFailurePolicy, newEndpoint(withReporting(&config, classResource.Resource, func(ctx context.Context, req *request[review.AffinityClass]) (review.Verdict, error) {
+		if !req.isFor(classResource) || req.Object == nil && req.OldObject == nil {
+			return review.Verdict{}, errNotClass
 		}
 		object, old := req.objects()
 		return config.Reviewer.Class(ctx, &review.ClassRequest{Object: object, Old: old, DryRun: req.DryRun}), nil

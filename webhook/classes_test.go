@@ -19,16 +19,16 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// The sizes that the bar compares, and its ratio.
+// The numbers of classes to compare, and the allowed ratio of allocations.
 const (
-	few, many  = 20, 200
-	costlier   = 1.2
-	tryTimings = 101 // interleaved, so that a busy machine disturbs both alike
+	fewClasses, manyClasses = 20, 200
+	maxAllocationRatio      = 1.2
+	timingRuns              = 101 // interleaved, so that a busy machine affects both alike
 )
 
-// among is the handler on a cluster of so many classes, half of them with terms;
-// dc1, which the Pods name, is one of them.
-func among(classes int) http.Handler {
+// handlerWithClasses returns the handler for a cluster with that many classes, half of them with
+// nodeSelectorTerms. The Pods use class dc1.
+func handlerWithClasses(classes int) http.Handler {
 	known := make([]*v1alpha1.AffinityClass, classes)
 	for i := range known {
 		known[i] = &v1alpha1.AffinityClass{}
@@ -40,54 +40,57 @@ func among(classes int) http.Handler {
 		}
 	}
 	return webhook.ValidatePod(webhook.Config{
-		Reviewer: review.New(review.Files(getter(release)), fixed.Policies{Policy: policy.New(known...)}, review.Options{}),
+		Reviewer: review.New(review.Files(getter(releaseInDC1)), fixed.Policies{Policy: policy.New(known...)}, review.Options{}),
 		Recorder: &recorder{}, Metrics: webhook.NewMetrics(prometheus.NewRegistry()),
 		Limits: webhook.DefaultLimits(), Log: logr.Discard(),
 	}, policy.Deny)
 }
 
-// deaf takes an answer and keeps its size alone.
-type deaf struct {
+// countingWriter is a ResponseWriter that keeps only the size of the response.
+type countingWriter struct {
 	header http.Header
 	bytes  int
 }
 
-func (d *deaf) Header() http.Header            { return d.header }
-func (d *deaf) WriteHeader(int)                {}
-func (d *deaf) Write(text []byte) (int, error) { d.bytes += len(text); return len(text), nil }
+func (d *countingWriter) Header() http.Header            { return d.header }
+func (d *countingWriter) WriteHeader(int)                {}
+func (d *countingWriter) Write(text []byte) (int, error) { d.bytes += len(text); return len(text), nil }
 
 func reviewOnce(h http.Handler, body string) int {
 	r := httptest.NewRequest(http.MethodPost, "/validate-pod", bytes.NewReader([]byte(body)))
 	r.Header.Set("Content-Type", "application/json")
-	d := &deaf{header: http.Header{}}
+	d := &countingWriter{header: http.Header{}}
 	h.ServeHTTP(d, r)
 	return d.bytes
 }
 
-func kinds() map[string]string { return map[string]string{"allowed": good(), "denied": bad()} }
+func podsByVerdict() map[string]string {
+	return map[string]string{"allowed": compliantPod(), "denied": violatingPod()}
+}
 
-// Allocations are counted exactly and hold the bar; time is told, since a busy
-// machine is no fault. (BenchmarkReviewAmongClasses measures it.)
-func TestAReviewCostsTheSameAmongManyClasses(t *testing.T) {
-	for name, body := range kinds() {
-		small, large := among(few), among(many)
+// This test counts allocations, which are deterministic. BenchmarkReviewAmongClasses measures time.
+func TestValidatePod_AllocationsIndependentOfClassCount(t *testing.T) {
+	if testing.Short() {
+		t.Skip("counts allocations, which the race detector distorts")
+	}
+	for name, body := range podsByVerdict() {
+		small, large := handlerWithClasses(fewClasses), handlerWithClasses(manyClasses)
 		if a, b := reviewOnce(small, body), reviewOnce(large, body); a != b || a == 0 {
 			t.Fatalf("%s: the answers differ: %d and %d bytes", name, a, b)
 		}
 		a := testing.AllocsPerRun(300, func() { reviewOnce(small, body) })
 		b := testing.AllocsPerRun(300, func() { reviewOnce(large, body) })
-		t.Logf("%s: %.0f allocations among %d classes, %.0f among %d", name, a, few, b, many)
-		if b > a*costlier {
-			t.Errorf("%s: %.0f allocations among %d classes, %.0f among %d", name, a, few, b, many)
+		t.Logf("%s: %.0f allocations among %d classes, %.0f among %d", name, a, fewClasses, b, manyClasses)
+		if b > a*maxAllocationRatio {
+			t.Errorf("%s: %.0f allocations among %d classes, %.0f among %d", name, a, fewClasses, b, manyClasses)
 		}
-		t.Logf("%s: time among %d classes against %d: ratio %.2f", name, many, few, timeRatio(small, large, body))
 	}
 }
 
 // timeRatio compares the medians of interleaved runs.
 func timeRatio(a, b http.Handler, body string) float64 {
 	var times [2][]time.Duration
-	for range tryTimings {
+	for range timingRuns {
 		for i, h := range []http.Handler{a, b} {
 			start := time.Now()
 			for range 20 {
@@ -98,15 +101,15 @@ func timeRatio(a, b http.Handler, body string) float64 {
 	}
 	slices.Sort(times[0])
 	slices.Sort(times[1])
-	return float64(times[1][tryTimings/2]) / float64(times[0][tryTimings/2])
+	return float64(times[1][timingRuns/2]) / float64(times[0][timingRuns/2])
 }
 
 func BenchmarkReviewAmongClasses(b *testing.B) {
 	for _, name := range []string{"allowed", "denied"} {
-		body := kinds()[name]
-		for _, classes := range []int{few, many} {
+		body := podsByVerdict()[name]
+		for _, classes := range []int{fewClasses, manyClasses} {
 			b.Run(fmt.Sprintf("%s/%d", name, classes), func(b *testing.B) {
-				h := among(classes)
+				h := handlerWithClasses(classes)
 				b.ReportAllocs()
 				for b.Loop() {
 					reviewOnce(h, body)
@@ -114,13 +117,13 @@ func BenchmarkReviewAmongClasses(b *testing.B) {
 			})
 		}
 		b.Run(name+"/ratio", func(b *testing.B) {
-			small, large := among(few), among(many)
+			small, large := handlerWithClasses(fewClasses), handlerWithClasses(manyClasses)
 			var ratios []float64
 			for b.Loop() {
 				ratios = append(ratios, timeRatio(small, large, body))
 			}
 			slices.Sort(ratios)
-			b.ReportMetric(0, "ns/op") // of no interest
+			b.ReportMetric(0, "ns/op") // only the ratio matters
 			b.ReportMetric(ratios[len(ratios)/2], "ratio")
 		})
 	}

@@ -19,25 +19,25 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-type costly struct {
+type costlyRequest struct {
 	name string
 	h    http.Handler
 	body string
 }
 
-// everyKey is the text of every ConfigMap.
-type everyKey string
+// fixedValues returns the same text for every valuesFrom reference.
+type fixedValues string
 
-func (text everyKey) Values(context.Context, string, review.ValuesReference) ([]byte, error) {
+func (text fixedValues) Values(context.Context, string, review.ValuesReference) ([]byte, error) {
 	return []byte(text), nil
 }
 
-// costlyReleases are small to write and were large to read.
-func costlyReleases() []costly {
-	taking := func(text string) http.Handler {
-		return webhook.MutateRelease(judgingBy(restricted(), release, review.Options{Values: everyKey(text)}))
+// costlyReleases returns HelmReleases that are small but would be expensive to process naively.
+func costlyReleases() []costlyRequest {
+	withValuesFrom := func(text string) http.Handler {
+		return webhook.MutateRelease(configWith(restrictedPolicy(), releaseInDC1, review.Options{Values: fixedValues(text)}))
 	}
-	of := func(rest string) string { return asks("helm.toolkit.fluxcd.io", "v2", "helmreleases", rest) }
+	of := func(rest string) string { return admissionReview("helm.toolkit.fluxcd.io", "v2", "helmreleases", rest) }
 	spec := func(text string) string {
 		return of(`"CREATE","object":{"metadata":{"name":"a"},"spec":{` + text + `}}`)
 	}
@@ -47,14 +47,14 @@ func costlyReleases() []costly {
 	const reference = `{"kind":"ConfigMap","name":"c"}`
 	stored := func(form, leaf string) string {
 		return `{"metadata":{"name":"a","annotations":{"` + delivery.FormAnnotation + `":"` + form + `"}},"spec":{"valuesFrom":[` + reference +
-			`],"values":{"_scheduling":` + layers(1000, strings.Repeat("~", 200), leaf) + `}}}`
+			`],"values":{"_scheduling":` + nested(1000, strings.Repeat("~", 200), leaf) + `}}}`
 	}
-	h := taking("x: &a " + listOf(30_000, "a") + " #*")
-	return []costly{
-		{"a record of a thousand keys that are written as one", h, forged(`"path":`+listOf(1000, `"\\"`), layers(1000, `\\`, listOf(50_000, "0")))},
-		{"a record that differs in the last of 3,000 layers", h, forged(`"path":["p"],"was":`+layers(3000, "~", "1.0"), layers(1, "p", layers(3000, "~", "1")))},
-		{"a stored class that differs below long keys", taking("["), of(`"UPDATE","object":` + stored("scheduling", "2") + `,"oldObject":` + stored("none", "1"))},
-		{"half a million places", h, releaseWith(map[string]string{delivery.ValuesAnnotation: listOf(500_000, "a")}, "{}")},
+	h := withValuesFrom("x: &a " + listOf(30_000, "a") + " #*")
+	return []costlyRequest{
+		{"a delivery record with a path of 1,000 escaped keys", h, forged(`"path":`+listOf(1000, `"\\"`), nested(1000, `\\`, listOf(50_000, "0")))},
+		{"a delivery record that differs at depth 3,000", h, forged(`"path":["p"],"was":`+nested(3000, "~", "1.0"), nested(1, "p", nested(3000, "~", "1")))},
+		{"a stored class that differs below long keys", withValuesFrom("["), of(`"UPDATE","object":` + stored("scheduling", "2") + `,"oldObject":` + stored("none", "1"))},
+		{"half a million delivery paths", h, releaseWith(map[string]string{delivery.ValuesAnnotation: listOf(500_000, "a")}, "{}")},
 		{"sixteen references to 30,000 values", h, spec(`"valuesFrom":` + listOf(16, reference))},
 		{"a million references", h, spec(`"valuesFrom":` + listOf(1_000_000, "{}"))},
 		{"a million post renderers", h, spec(`"postRenderers":` + listOf(1_000_000, "{}"))},
@@ -77,22 +77,23 @@ func nodesOfDC1(n int) emptyNodes {
 	return nodes
 }
 
-// costlyResources is the dry run of a Pod that each node is short of 1,500 times.
-func costlyResources() costly {
+// costlyResources returns the dry run of a Pod that requests 1,500 resources that no node has.
+func costlyResources() costlyRequest {
 	requests := make([]string, 1500)
 	for i := range requests {
 		requests[i] = fmt.Sprintf(`"example.org/r%d":"1"`, i)
 	}
-	config := judgingBy(restricted(), release, review.Options{State: nodesOfDC1(900)})
-	config.Access = &access{}
-	return costly{"a dry run that asks 900 nodes for 1,500 resources", webhook.ValidatePod(config, policy.Deny),
-		dry(podWith("", `,"containers":[{"resources":{"requests":{`+strings.Join(requests, ",")+`}}}]`))}
+	config := configWith(restrictedPolicy(), releaseInDC1, review.Options{State: nodesOfDC1(900)})
+	config.Access = &fakeAccess{}
+	return costlyRequest{"a dry run that asks 900 nodes for 1,500 resources", webhook.ValidatePod(config, policy.Deny),
+		asDryRun(podWith("", `,"containers":[{"resources":{"requests":{`+strings.Join(requests, ",")+`}}}]`))}
 }
 
-const never, exists = `{"key":"a","operator":"Gt","values":["x"]}`, `{"key":"a","operator":"Exists"}`
+const invalidRequirement, existsRequirement = `{"key":"a","operator":"Gt","values":["x"]}`, `{"key":"a","operator":"Exists"}`
 
-// costlyNeighbours have a binary value, for which their terms are held against 200 nodes.
-func costlyNeighbours(t *testing.T) []costly {
+// costlyNeighbours returns Pods with binary affinity, whose node affinity is matched against 200
+// nodes.
+func costlyNeighbours(t *testing.T) []costlyRequest {
 	t.Helper()
 	with := func(terms string) string {
 		var pod review.Pod
@@ -102,28 +103,29 @@ func costlyNeighbours(t *testing.T) []costly {
 		}
 		pod, _ = audit.Completed(pod)
 		text, _ := json.Marshal(pod)
-		return asks("", "v1", "pods", `"CREATE","object":`+string(text))
+		return admissionReview("", "v1", "pods", `"CREATE","object":`+string(text))
 	}
-	h := webhook.ValidatePod(judgingBy(restricted(), release, review.Options{State: nodesOfDC1(200)}), policy.Deny)
-	return []costly{
-		{"a binary value, and a term of 8,000 requirements", h, with(`[{"matchExpressions":` + listOf(8000, exists) + `}]`)},
-		{"a binary value, and 5,000 terms that cannot be read", h, with(listOf(5000, `{"matchExpressions":[`+never+`]}`))},
+	h := webhook.ValidatePod(configWith(restrictedPolicy(), releaseInDC1, review.Options{State: nodesOfDC1(200)}), policy.Deny)
+	return []costlyRequest{
+		{"a binary value, and a term of 8,000 requirements", h, with(`[{"matchExpressions":` + listOf(8000, existsRequirement) + `}]`)},
+		{"a binary value, and 5,000 invalid terms", h, with(listOf(5000, `{"matchExpressions":[`+invalidRequirement+`]}`))},
 	}
 }
 
 func longPreference() string {
-	return podWith("", `,"affinity":{"nodeAffinity":{`+preferredTerms+`:[{"weight":1,"preference":{"matchExpressions":[`+strings.Repeat(exists+",", 4900)+never+`]}}]}}`)
+	return podWith("", `,"affinity":{"nodeAffinity":{`+preferredTerms+`:[{"weight":1,"preference":{"matchExpressions":[`+strings.Repeat(existsRequirement+",", 4900)+invalidRequirement+`]}}]}}`)
 }
 
-// contradiction can be read, and leaves no steps to say which of its requirements are to blame.
+// contradiction returns a Pod whose contradictory term uses up the solver's budget before it can
+// name the conflicting requirements.
 func contradiction() string {
 	return podWith("", `,"affinity":{"nodeAffinity":{`+requiredTerms+`:{"nodeSelectorTerms":[{"matchExpressions":[`+
-		strings.Repeat(exists+",", 2400)+`{"key":"a","operator":"DoesNotExist"}]}]}}}`)
+		strings.Repeat(existsRequirement+",", 2400)+`{"key":"a","operator":"DoesNotExist"}]}]}}}`)
 }
 
-func TestAPodIsNotLetInForBeingTooMuchToLookAt(t *testing.T) {
+func TestValidatePod_DeniesTooComplexBinaryAffinityPod(t *testing.T) {
 	for _, tt := range costlyNeighbours(t) {
-		if got := answer(t, post(t, tt.h, tt.body)); got.Allowed || !strings.Contains(got.Result.Message, "give it fewer terms") {
+		if got := decodeResponse(t, post(t, tt.h, tt.body)); got.Allowed || !strings.Contains(got.Result.Message, "give it fewer terms") {
 			t.Errorf("%s: %+v", tt.name, got.Result)
 		}
 	}

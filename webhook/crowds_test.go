@@ -5,27 +5,28 @@ import (
 	"strings"
 )
 
-// crowd is a review with a field that holds much.
-type crowd struct {
+// largeField describes a request in which one list or map has very many elements.
+type largeField struct {
 	name, path string
-	review     string           // a %s stands where the elements do
-	element    func(int) string // the smallest there is, at an index
-	place      string           // that the refusal names; empty where the path does not read the field
+	review     string           // with %s in place of the elements
+	element    func(int) string // the shortest valid element at an index
+	place      string           // the field that the error names; empty if the path does not decode it
 }
 
-// same is an element like all others, keyed one of a map.
-func same(text string) func(int) string { return func(int) string { return text } }
+// repeated returns the same element at every index.
+func repeated(text string) func(int) string { return func(int) string { return text } }
 
-func keyed(i int) string { return fmt.Sprintf(`"%x":""`, i) }
+func mapEntry(i int) string { return fmt.Sprintf(`"%x":""`, i) }
 
-// asks is a review of an object of a resource; rest is the request's from its operation on.
-func asks(group, version, resource, rest string) string {
+// admissionReview returns an AdmissionReview for a resource. rest is the JSON of the request from
+// the value of "operation" on.
+func admissionReview(group, version, resource, rest string) string {
 	return fmt.Sprintf(`{"apiVersion":"admission.k8s.io/v1","kind":"AdmissionReview","request":{"uid":"u1","namespace":"tenant-a","resource":{"group":%q,"version":%q,"resource":%q},"operation":%s}}`,
 		group, version, resource, rest)
 }
 
 func podWith(metadata, spec string) string {
-	return asks("", "v1", "pods", `"CREATE","userInfo":{"username":"jane"},"object":{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"`+metadata+`},"spec":{"nodeSelector":{"zone":"dc1"}`+spec+`}}`)
+	return admissionReview("", "v1", "pods", `"CREATE","userInfo":{"username":"jane"},"object":{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"`+metadata+`},"spec":{"nodeSelector":{"zone":"dc1"}`+spec+`}}`)
 }
 
 const (
@@ -33,33 +34,33 @@ const (
 	preferredTerms = `"preferredDuringSchedulingIgnoredDuringExecution"`
 )
 
-// ofPods are the lists and maps of a Pod, on each of whose paths.
-func ofPods() []crowd {
+// largePodFields returns the lists and maps of a Pod, for each path that handles Pods.
+func largePodFields() []largeField {
 	node := `,"affinity":{"nodeAffinity":{` + requiredTerms + `:{"nodeSelectorTerms":[`
 	const nodeTerms = "spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms"
-	both := []crowd{
-		{"owners", "", podWith(`,"ownerReferences":[%s]`, ""), same("{}"), "metadata.ownerReferences"},
-		{"labels", "", podWith(`,"labels":{%s}`, ""), keyed, "metadata.labels"},
-		{"annotations", "", podWith(`,"annotations":{%s}`, ""), keyed, "metadata.annotations"},
-		{"names that nobody reads", "", podWith("", `,"overhead":{%s}`), keyed, "spec.overhead"},
-		{"weighted terms", "", podWith("", `,"affinity":{"podAffinity":{`+preferredTerms+`:[%s]}}`), same("{}"),
+	both := []largeField{
+		{"owners", "", podWith(`,"ownerReferences":[%s]`, ""), repeated("{}"), "metadata.ownerReferences"},
+		{"labels", "", podWith(`,"labels":{%s}`, ""), mapEntry, "metadata.labels"},
+		{"annotations", "", podWith(`,"annotations":{%s}`, ""), mapEntry, "metadata.annotations"},
+		{"names in a skipped field", "", podWith("", `,"overhead":{%s}`), mapEntry, "spec.overhead"},
+		{"weighted terms", "", podWith("", `,"affinity":{"podAffinity":{`+preferredTerms+`:[%s]}}`), repeated("{}"),
 			"spec.affinity.podAffinity.preferredDuringSchedulingIgnoredDuringExecution"},
-		{"terms with selectors", "", podWith("", `,"affinity":{"podAntiAffinity":{`+requiredTerms+`:[%s]}}`), same(`{"labelSelector":{},"namespaceSelector":{}}`),
+		{"terms with selectors", "", podWith("", `,"affinity":{"podAntiAffinity":{`+requiredTerms+`:[%s]}}`), repeated(`{"labelSelector":{},"namespaceSelector":{}}`),
 			"spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution"},
-		{"groups of the user", "", strings.Replace(podWith("", ""), `"username":"jane"`, `"groups":[%s]`, 1), same(`""`), "userInfo.groups"},
-		{"containers", "", podWith("", `,"containers":[%s]`), same("{}"), ""},
-		{"environment", "", podWith("", `,"containers":[{"env":[%s]}]`), same("{}"), ""},
+		{"groups of the user", "", strings.Replace(podWith("", ""), `"username":"jane"`, `"groups":[%s]`, 1), repeated(`""`), "userInfo.groups"},
+		{"containers", "", podWith("", `,"containers":[%s]`), repeated("{}"), ""},
+		{"environment", "", podWith("", `,"containers":[{"env":[%s]}]`), repeated("{}"), ""},
 	}
-	judged := []crowd{
-		{"tolerations", "", podWith("", `,"tolerations":[%s]`), same("{}"), "spec.tolerations"},
-		{"gates", "", podWith("", `,"schedulingGates":[%s]`), same("{}"), "spec.schedulingGates"},
-		{"terms about nodes", "", podWith("", node+`%s]}}}`), same("{}"), nodeTerms},
-		{"expressions", "", podWith("", node+`{},{"matchExpressions":[%s]}]}}}`), same("{}"), nodeTerms},
-		{"values", "", podWith("", node+`{"matchExpressions":[{"values":[%s]}]}]}}}`), same(`""`), nodeTerms},
-		{"pairs", "", strings.Replace(podWith("", ""), `"zone":"dc1"`, "%s", 1), keyed, "spec.nodeSelector"},
+	validated := []largeField{
+		{"tolerations", "", podWith("", `,"tolerations":[%s]`), repeated("{}"), "spec.tolerations"},
+		{"gates", "", podWith("", `,"schedulingGates":[%s]`), repeated("{}"), "spec.schedulingGates"},
+		{"node selector terms", "", podWith("", node+`%s]}}}`), repeated("{}"), nodeTerms},
+		{"expressions", "", podWith("", node+`{},{"matchExpressions":[%s]}]}}}`), repeated("{}"), nodeTerms},
+		{"values", "", podWith("", node+`{"matchExpressions":[{"values":[%s]}]}]}}}`), repeated(`""`), nodeTerms},
+		{"node selector", "", strings.Replace(podWith("", ""), `"zone":"dc1"`, "%s", 1), mapEntry, "spec.nodeSelector"},
 	}
-	var all []crowd
-	for _, m := range append(both, judged...) {
+	var all []largeField
+	for _, m := range append(both, validated...) {
 		m.path = "/validate-pod"
 		all = append(all, m)
 	}
@@ -67,47 +68,47 @@ func ofPods() []crowd {
 		m.path = "/mutate-pod"
 		all = append(all, m)
 	}
-	for _, m := range judged[:5] {
-		m.path, m.place = "/mutate-pod", "" // which only the other path reads
+	for _, m := range validated[:5] {
+		m.path, m.place = "/mutate-pod", "" // only /validate-pod decodes these
 		all = append(all, m)
 	}
 	return append(all,
-		crowd{"tolerations of the old self", "/validate-pod", asks("", "v1", "pods", `"UPDATE","object":{},"oldObject":{"spec":{"tolerations":[%s]}}`), same("{}"), "oldObject.spec.tolerations"},
-		crowd{"containers of a dry run", "/validate-pod", dry(podWith("", `,"containers":[%s]`)), same("{}"), ""},
-		crowd{"what else a user of a dry run bears", "/validate-pod", dry(strings.Replace(podWith("", ""), `"username":"jane"`, `"extra":{"a":[%s]}`, 1)), same(`""`), ""},
+		largeField{"tolerations of the old object", "/validate-pod", admissionReview("", "v1", "pods", `"UPDATE","object":{},"oldObject":{"spec":{"tolerations":[%s]}}`), repeated("{}"), "oldObject.spec.tolerations"},
+		largeField{"containers of a dry run", "/validate-pod", asDryRun(podWith("", `,"containers":[%s]`)), repeated("{}"), ""},
+		largeField{"extra attributes of the user of a dry run", "/validate-pod", asDryRun(strings.Replace(podWith("", ""), `"username":"jane"`, `"extra":{"a":[%s]}`, 1)), repeated(`""`), ""},
 	)
 }
 
-func ofOthers() []crowd {
+func largeOtherFields() []largeField {
 	deployment := func(spec string) string {
-		return asks("apps", "v1", "deployments", `"CREATE","object":{"kind":"Deployment","metadata":{"name":"a"},"spec":{`+spec+`}}`)
+		return admissionReview("apps", "v1", "deployments", `"CREATE","object":{"kind":"Deployment","metadata":{"name":"a"},"spec":{`+spec+`}}`)
 	}
 	release := func(metadata, rest string) string {
-		return asks("helm.toolkit.fluxcd.io", "v2", "helmreleases", `"CREATE","object":{"metadata":{"name":"a"`+metadata+`}`+rest+`}`)
+		return admissionReview("helm.toolkit.fluxcd.io", "v2", "helmreleases", `"CREATE","object":{"metadata":{"name":"a"`+metadata+`}`+rest+`}`)
 	}
 	class := func(metadata, spec string) string {
-		return asks("cozystack.io", "v1alpha1", "affinityclasses", `"CREATE","object":{"metadata":{"name":"a"`+metadata+`},"spec":{`+spec+`}}`)
+		return admissionReview("cozystack.io", "v1alpha1", "affinityclasses", `"CREATE","object":{"metadata":{"name":"a"`+metadata+`},"spec":{`+spec+`}}`)
 	}
-	tenant := asks("apps.cozystack.io", "v1alpha1", "tenants", `"CREATE","object":{"metadata":{"name":"b"},"spec":{"allowedAffinityClasses":[%s]}}`)
+	tenant := admissionReview("apps.cozystack.io", "v1alpha1", "tenants", `"CREATE","object":{"metadata":{"name":"b"},"spec":{"allowedAffinityClasses":[%s]}}`)
 	application := func(object string) string {
-		return asks("apps.cozystack.io", "v1alpha1", "buckets", `"CREATE","object":{`+object+`}`)
+		return admissionReview("apps.cozystack.io", "v1alpha1", "buckets", `"CREATE","object":{`+object+`}`)
 	}
-	return []crowd{
-		{"tolerations of a template", "/validate-workload", deployment(`"template":{"spec":{"tolerations":[%s]}}`), same("{}"), "spec.template.spec.tolerations"},
-		{"names beside a template", "/validate-workload", deployment(`%s,"template":{"spec":{}}`), keyed, "spec"},
-		{"containers of a template", "/validate-workload", dry(deployment(`"template":{"spec":{"containers":[%s]}}`)), same("{}"), ""},
-		{"values", "/mutate-helmrelease", release("", `,"spec":{"values":{%s}}`), keyed, "spec.values"},
-		{"lists in values", "/mutate-helmrelease", release("", `,"spec":{"values":{"a":[%s]}}`), same("{}"), ""},
-		{"conditions", "/mutate-helmrelease", release("", `,"status":{"conditions":[%s]}`), same("{}"), "status.conditions"},
-		{"a list for a class", "/validate-helmrelease", release("", `,"spec":{"values":{"affinityClass":[%s]}}`), same("{}"), ""},
-		{"a list for what is derived", "/mutate-helmrelease", release("", `,"spec":{"values":{"_scheduling":[%s]}}`), same("{}"), ""},
-		{"owners of a release", "/validate-helmrelease", release(`,"ownerReferences":[%s]`, ""), same("{}"), "metadata.ownerReferences"},
-		{"labels of an application", "/validate-application", application(`"metadata":{"labels":{%s}}`), keyed, "metadata.labels"},
-		{"classes of an application", "/validate-application", application(`"spec":{"affinityClass":[%s]}`), same("{}"), ""},
-		{"classes of a Tenant", "/validate-tenant", tenant, same(`""`), "spec.allowedAffinityClasses"},
-		{"terms of a class", "/validate-affinityclass", class("", `"nodeSelectorTerms":[%s]`), same("{}"), "spec.nodeSelectorTerms"},
-		{"tolerations of a class", "/validate-affinityclass", class("", `"tolerations":[%s]`), same("{}"), "spec.tolerations"},
-		{"pairs of a class", "/validate-affinityclass", class("", `"nodeSelector":{%s}`), keyed, "spec.nodeSelector"},
-		{"managers of a class", "/validate-affinityclass", class(`,"managedFields":[%s]`, ""), same("{}"), "metadata.managedFields"},
+	return []largeField{
+		{"tolerations of a template", "/validate-workload", deployment(`"template":{"spec":{"tolerations":[%s]}}`), repeated("{}"), "spec.template.spec.tolerations"},
+		{"names next to a template", "/validate-workload", deployment(`%s,"template":{"spec":{}}`), mapEntry, "spec"},
+		{"containers of a template", "/validate-workload", asDryRun(deployment(`"template":{"spec":{"containers":[%s]}}`)), repeated("{}"), ""},
+		{"values", "/mutate-helmrelease", release("", `,"spec":{"values":{%s}}`), mapEntry, "spec.values"},
+		{"lists in values", "/mutate-helmrelease", release("", `,"spec":{"values":{"a":[%s]}}`), repeated("{}"), ""},
+		{"conditions", "/mutate-helmrelease", release("", `,"status":{"conditions":[%s]}`), repeated("{}"), "status.conditions"},
+		{"a list for a class", "/validate-helmrelease", release("", `,"spec":{"values":{"affinityClass":[%s]}}`), repeated("{}"), ""},
+		{"a list for _scheduling", "/mutate-helmrelease", release("", `,"spec":{"values":{"_scheduling":[%s]}}`), repeated("{}"), ""},
+		{"owners of a release", "/validate-helmrelease", release(`,"ownerReferences":[%s]`, ""), repeated("{}"), "metadata.ownerReferences"},
+		{"labels of an application", "/validate-application", application(`"metadata":{"labels":{%s}}`), mapEntry, "metadata.labels"},
+		{"classes of an application", "/validate-application", application(`"spec":{"affinityClass":[%s]}`), repeated("{}"), ""},
+		{"classes of a Tenant", "/validate-tenant", tenant, repeated(`""`), "spec.allowedAffinityClasses"},
+		{"terms of a class", "/validate-affinityclass", class("", `"nodeSelectorTerms":[%s]`), repeated("{}"), "spec.nodeSelectorTerms"},
+		{"tolerations of a class", "/validate-affinityclass", class("", `"tolerations":[%s]`), repeated("{}"), "spec.tolerations"},
+		{"node selector of a class", "/validate-affinityclass", class("", `"nodeSelector":{%s}`), mapEntry, "spec.nodeSelector"},
+		{"managed fields of a class", "/validate-affinityclass", class(`,"managedFields":[%s]`, ""), repeated("{}"), "metadata.managedFields"},
 	}
 }

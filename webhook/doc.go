@@ -1,8 +1,8 @@
-// Package webhook is the mouth of the admission server: an AdmissionReview in,
-// package review's verdict, an AdmissionReview out.
+// Package webhook provides the HTTP handlers of the admission server. Each handler decodes an
+// AdmissionReview, passes it to package review for a verdict, and writes the response.
 //
-// It decodes no more of a request than is judged, and one responder writes all
-// that a verdict leaves behind: the response, the log line, the metrics, the
-// audit annotations, and what a Recorder makes Events of. It decides nothing
-// and reads nothing.
+// The handlers decode only the fields that the verdict needs. They also report each verdict in the
+// log, metrics, audit annotations and Events. They make no placement decision and do not read from
+// the cluster. When a request cannot be evaluated, for example under overload, the handlers for
+// deny mode deny it, and those for warn and audit mode admit it with a warning.
 package webhook

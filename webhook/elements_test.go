@@ -15,8 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook"
 )
 
-// body has so many elements, or as many as make 4.5 MiB.
-func (m *crowd) body(elements int) string {
+// body returns the request with that many elements, or with as many as fit into 4.5 MiB.
+func (m *largeField) body(elements int) string {
 	before, after, _ := strings.Cut(m.review, "%s")
 	var b strings.Builder
 	b.WriteString(before)
@@ -40,7 +40,7 @@ func handlers(config webhook.Config) map[string]http.Handler {
 	}
 }
 
-// allocated is how many bytes f takes in all, garbage counted.
+// allocated returns the bytes that f allocates, including garbage.
 func allocated(f func()) uint64 {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -49,20 +49,23 @@ func allocated(f func()) uint64 {
 	return after.TotalAlloc - before.TotalAlloc
 }
 
-// A Pod of 1,500,000 tolerations took 589 MiB.
-func TestNoFieldTakesMuchMoreMemoryThanItsText(t *testing.T) {
-	const most = 64 << 20 // bytes, garbage counted
-	for _, m := range append(ofPods(), ofOthers()...) {
+// Decoded without a limit, a Pod with 1,500,000 tolerations takes 589 MiB.
+func TestHandlers_MemoryOfLargeFields(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: measures the memory of some fifty requests of 4.5 MiB")
+	}
+	const maxBytes = 64 << 20 // bytes allocated, including garbage
+	for _, m := range append(largePodFields(), largeOtherFields()...) {
 		t.Run(strings.TrimPrefix(m.path, "/")+" "+m.name, func(t *testing.T) {
-			s, _, _ := previewing()
+			s, _, _ := newPreviewServer()
 			log := s.captureLog()
 			h, body := handlers(s.config)[m.path], m.body(1_500_000)
 			start := time.Now()
 			var got *admissionv1.AdmissionResponse
-			took := allocated(func() { got = answer(t, post(t, h, body)) })
+			took := allocated(func() { got = decodeResponse(t, post(t, h, body)) })
 			t.Logf("%d kB took %d kB and %s: allowed=%v", len(body)>>10, took>>10, time.Since(start).Round(time.Millisecond), got.Allowed)
-			if took > most {
-				t.Errorf("%d MiB took %d MiB, want at most %d", len(body)>>20, took>>20, most>>20)
+			if took > maxBytes {
+				t.Errorf("%d MiB took %d MiB, want at most %d", len(body)>>20, took>>20, maxBytes>>20)
 			}
 			if m.place == "" {
 				return
@@ -86,33 +89,33 @@ func TestNoFieldTakesMuchMoreMemoryThanItsText(t *testing.T) {
 	}
 }
 
-// What a Pod may have, its old self may have too: nothing that was let in can never be
-// changed again.
-func TestAnObjectAtTheBoundIsJudgedAndItsUpdateToo(t *testing.T) {
-	s := serve(release)
+// The element limit applies to the object and the old object separately. Otherwise a Pod that was
+// admitted could never be updated.
+func TestValidatePod_ElementLimitIsPerObject(t *testing.T) {
+	s := newServer(releaseInDC1)
 	h := webhook.ValidatePod(s.config, policy.Deny)
 	list := func(n int) string { return strings.TrimSuffix(strings.Repeat(`{"operator":"Exists"},`, n), ",") }
 	const pod = `{"metadata":{"name":"a"},"spec":{"schedulingGates":[%s],"tolerations":[%s]}}`
 	created := func(n int) string {
-		return asks("", "v1", "pods", `"CREATE","object":`+fmt.Sprintf(pod, "", list(n)))
+		return admissionReview("", "v1", "pods", `"CREATE","object":`+fmt.Sprintf(pod, "", list(n)))
 	}
-	if got := answer(t, post(t, h, created(bounded.Elements))); !got.Allowed {
-		t.Errorf("at the bound: %+v", got.Result)
+	if got := decodeResponse(t, post(t, h, created(bounded.Elements))); !got.Allowed {
+		t.Errorf("at the limit: %+v", got.Result)
 	}
-	if got := answer(t, post(t, h, created(bounded.Elements+1))); got.Allowed || got.Result.Code != 413 {
-		t.Errorf("beyond the bound: allowed=%v %+v", got.Allowed, got.Result)
+	if got := decodeResponse(t, post(t, h, created(bounded.Elements+1))); got.Allowed || got.Result.Code != 413 {
+		t.Errorf("over the limit: allowed=%v %+v", got.Allowed, got.Result)
 	}
-	update := asks("", "v1", "pods", `"UPDATE","object":`+fmt.Sprintf(pod, "", list(bounded.Elements))+`,"oldObject":`+fmt.Sprintf(pod, `{"name":"g"}`, list(bounded.Elements-1)))
-	if got := answer(t, post(t, h, update)); !got.Allowed {
-		t.Errorf("an update at the bound: %+v", got.Result)
+	asUpdate := admissionReview("", "v1", "pods", `"UPDATE","object":`+fmt.Sprintf(pod, "", list(bounded.Elements))+`,"oldObject":`+fmt.Sprintf(pod, `{"name":"g"}`, list(bounded.Elements-1)))
+	if got := decodeResponse(t, post(t, h, asUpdate)); !got.Allowed {
+		t.Errorf("an update at the limit: %+v", got.Result)
 	}
 }
 
-// The preview is left out and the dry run answered.
-func TestADryRunOfManyElementsIsNotPreviewed(t *testing.T) {
-	s, _, reads := previewing()
-	m := crowd{review: dry(podWith("", `,"containers":[%s]`)), element: same(`{"name":"c"}`)}
-	got := answer(t, post(t, webhook.ValidatePod(s.config, policy.Deny), m.body(100_000)))
+// The dry run is admitted without a preview.
+func TestPreview_SkipsObjectWithTooManyElements(t *testing.T) {
+	s, _, reads := newPreviewServer()
+	m := largeField{review: asDryRun(podWith("", `,"containers":[%s]`)), element: repeated(`{"name":"c"}`)}
+	got := decodeResponse(t, post(t, webhook.ValidatePod(s.config, policy.Deny), m.body(100_000)))
 	if want := "preview: not to be had: the object has too many fields and elements"; !got.Allowed || len(got.Warnings) != 1 || got.Warnings[0] != want || reads.Load() != 0 {
 		t.Errorf("allowed=%v, %d reads, warnings %q", got.Allowed, reads.Load(), got.Warnings)
 	}

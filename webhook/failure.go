@@ -62,7 +62,7 @@ var failureCauses = map[string]string{
 // invalidRequest is the failure for a request that cannot be decoded, has too many elements,
 // or was sent to the wrong path.
 func invalidRequest(uid types.UID, err error) *failure {
-	f := &failure{failMalformed, http.StatusBadRequest, metav1.StatusReasonBadRequest, bounded.Shorten(err.Error(), longestError), uid}
+	f := &failure{failMalformed, http.StatusBadRequest, metav1.StatusReasonBadRequest, bounded.Shorten(err.Error(), maxErrorBytes), uid}
 	var many *bounded.TooMany
 	if errors.As(err, &many) {
 		f.why, f.code, f.reason = failTooLarge, http.StatusRequestEntityTooLarge, metav1.StatusReasonRequestEntityTooLarge
@@ -79,8 +79,8 @@ func overloaded(uid types.UID, err error) *failure {
 func readFailure(uid types.UID, err error) *failure {
 	var tooLarge *http.MaxBytesError
 	switch {
-	case errors.Is(err, errOverload):
-		return overloaded(uid, errNoPlace)
+	case errors.Is(err, ErrNoMemory):
+		return overloaded(uid, ErrNoSlot)
 	case errors.As(err, &tooLarge):
 		return &failure{failTooLarge, http.StatusRequestEntityTooLarge, metav1.StatusReasonRequestEntityTooLarge, "the review is larger than the server's bound", uid}
 	}
@@ -106,7 +106,7 @@ func (h *handler) respondToFailure(f *failure, body []byte) response {
 	if f.why == failMalformed || f.why == failTooLarge {
 		h.config.Log.Info("review refused", "uid", f.uid, "error", f.message)
 	}
-	return refuse(uid, f.code, f.reason, f.message)
+	return denialResponse(uid, f.code, f.reason, f.message)
 }
 
 // admitUnevaluated admits a request with a warning, logs it and records an Event.
@@ -124,5 +124,5 @@ func (h *handler) admitUnevaluated(f *failure, request *requestSummary) response
 	if request.complete && !request.DryRun && verdict.Facts.Top != nil {
 		h.config.Recorder.Record(verdict)
 	}
-	return respond(request.UID, verdict)
+	return verdictResponse(request.UID, verdict)
 }

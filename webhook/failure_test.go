@@ -44,12 +44,12 @@ func withSpec(body, fields string) string {
 // occupy starts a Pod review in a namespace, which holds its slot and memory until the test ends.
 func occupy(t *testing.T, s *server, namespace string) {
 	s.config.Load = webhook.NewLoad(s.config.Limits)
-	blocked := serve(func(ref lineage.Ref) (*lineage.Object, error) {
+	blocked := newServer(func(ref lineage.Ref) (*lineage.Object, error) {
 		<-t.Context().Done()
-		return release(ref)
+		return releaseInDC1(ref)
 	}).config
 	blocked.Load = s.config.Load
-	go post(t, webhook.ValidatePod(blocked, policy.Deny), strings.Replace(good(), `"shop"`, `"`+namespace+`"`, 1))
+	go post(t, webhook.ValidatePod(blocked, policy.Deny), strings.Replace(compliantPod(), `"shop"`, `"`+namespace+`"`, 1))
 	synctest.Wait()
 }
 
@@ -76,7 +76,7 @@ func faults() []fault {
 			return post(t, h(s.config), withSpec(body, `"a":"`+strings.Repeat("x", 8<<10)+`"`))
 		}},
 		{"too many names", "too-large", 413, true, func(t *testing.T, s *server, h newHandler, body string) *httptest.ResponseRecorder {
-			return post(t, h(s.config), withSpec(body, `"a":`+names(bounded.Names+1)))
+			return post(t, h(s.config), withSpec(body, `"a":`+objectWithNames(bounded.Names+1)))
 		}},
 		{"undecodable", "malformed", 400, true, func(t *testing.T, s *server, h newHandler, body string) *httptest.ResponseRecorder {
 			return post(t, h(s.config), withSpec(body, `"a":1,"a":2`))
@@ -106,7 +106,7 @@ const binaryAnnotation = `,"annotations":{"` + binaryaffinity.Annotation + `":"{
 
 func TestHandlers_RequestThatCannotBeEvaluated(t *testing.T) {
 	pod, binaryPod := podWith(ownedByReplicaSet, ""), podWith(binaryAnnotation+ownedByReplicaSet, "")
-	helmRelease := asks("helm.toolkit.fluxcd.io", "v2", "helmreleases",
+	helmRelease := admissionReview("helm.toolkit.fluxcd.io", "v2", "helmreleases",
 		`"CREATE","object":{"apiVersion":"helm.toolkit.fluxcd.io/v2","kind":"HelmRelease","metadata":{"name":"db"},"spec":{"values":{}}}`)
 	deployment := strings.Replace(fmt.Sprintf(deploymentReview, ""), `"shop"`, `"tenant-a"`, 1)
 	const class = `{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityClass","metadata":{"name":"dc1"},"spec":{"nodeSelector":{"zone":"dc1"}}}`
@@ -118,8 +118,8 @@ func TestHandlers_RequestThatCannotBeEvaluated(t *testing.T) {
 		event   string // the object of the Event if the path fails open; empty if it fails closed
 	}
 	paths := []path{
-		{"create class", webhook.ValidateClass, asks("cozystack.io", "v1alpha1", "affinityclasses", `"CREATE","object":`+class), "AffinityClass tenant-a/dc1"},
-		{"delete class", webhook.ValidateClass, asks("cozystack.io", "v1alpha1", "affinityclasses", `"DELETE","oldObject":`+class), ""},
+		{"create class", webhook.ValidateClass, admissionReview("cozystack.io", "v1alpha1", "affinityclasses", `"CREATE","object":`+class), "AffinityClass tenant-a/dc1"},
+		{"delete class", webhook.ValidateClass, admissionReview("cozystack.io", "v1alpha1", "affinityclasses", `"DELETE","oldObject":`+class), ""},
 	}
 	for _, mode := range modes() {
 		podEvent, releaseEvent := "ReplicaSet tenant-a/web-1", "HelmRelease tenant-a/db"
@@ -139,13 +139,13 @@ func TestHandlers_RequestThatCannotBeEvaluated(t *testing.T) {
 		for _, f := range faults() {
 			t.Run(p.name+"/"+f.name, func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
-					s := serve(release)
+					s := newServer(releaseInDC1)
 					log := s.captureLog()
 					w := f.send(t, s, p.handler, p.body)
 					var wantEvents []string
 					switch {
 					case p.event != "":
-						if got := answer(t, w); !admittedUnevaluated(got) || !strings.Contains(log.String(), `"why"="`+f.why+`"`) {
+						if got := decodeResponse(t, w); !admittedUnevaluated(got) || !strings.Contains(log.String(), `"why"="`+f.why+`"`) {
 							t.Errorf("got %+v and log %s, want it admitted with a warning and logged", got, log)
 						}
 						if f.readsAll {
@@ -156,7 +156,7 @@ func TestHandlers_RequestThatCannotBeEvaluated(t *testing.T) {
 							t.Errorf("got HTTP %d %s, want an HTTP error", w.Code, w.Body)
 						}
 					default:
-						if got := answer(t, w); got.Allowed || got.Result.Code != f.deniedWith {
+						if got := decodeResponse(t, w); got.Allowed || got.Result.Code != f.deniedWith {
 							t.Errorf("got %+v, want a denial with code %d", got, f.deniedWith)
 						}
 					}
@@ -177,7 +177,7 @@ func TestValidatePod_UnreadAnnotationsDeferToFailurePolicy(t *testing.T) {
 	padding := `,"labels":{"a":"` + strings.Repeat("x", 8<<10) + `"}`
 	for _, mode := range []policy.Mode{policy.Warn, policy.Audit} {
 		for _, annotations := range []string{"", binaryAnnotation} {
-			s := serve(release)
+			s := newServer(releaseInDC1)
 			s.config.Limits.Body = 8 << 10
 			if w := post(t, webhook.ValidatePod(s.config, mode), podWith(padding+annotations, "")); w.Code != http.StatusRequestEntityTooLarge {
 				t.Errorf("%s, annotations %q: got HTTP %d %s, want HTTP 413", mode, annotations, w.Code, w.Body)
@@ -187,17 +187,17 @@ func TestValidatePod_UnreadAnnotationsDeferToFailurePolicy(t *testing.T) {
 }
 
 func TestPreviewImpact_NeverDenies(t *testing.T) {
-	body := dry(asks("cozystack.io", "v1alpha1", "affinityclasses", `"CREATE","object":{"kind":"AffinityClass","metadata":{"name":"a"},"spec":{"x":1}}`))
+	body := asDryRun(admissionReview("cozystack.io", "v1alpha1", "affinityclasses", `"CREATE","object":{"kind":"AffinityClass","metadata":{"name":"a"},"spec":{"x":1}}`))
 	for _, f := range faults() {
 		t.Run(f.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s := serve(release)
-				s.config.Access = &access{}
+				s := newServer(releaseInDC1)
+				s.config.Access = &fakeAccess{}
 				// The admin may see the impact, so the nil predictor panics if the request gets that far.
 				asAdmin := strings.Replace(body, `"dryRun"`, `"userInfo":{"username":"admin"},"dryRun"`, 1)
-				got := answer(t, f.send(t, s, func(c webhook.Config) http.Handler { return webhook.PreviewImpact(c, nil) }, asAdmin))
-				if !admittedUnevaluated(got) || len(s.recorder.refused) != 0 {
-					t.Errorf("got %+v and Events %q, want a warning and no Event for a dry run", got, s.recorder.refused)
+				got := decodeResponse(t, f.send(t, s, func(c webhook.Config) http.Handler { return webhook.PreviewImpact(c, nil) }, asAdmin))
+				if !admittedUnevaluated(got) || len(s.recorder.messages) != 0 {
+					t.Errorf("got %+v and Events %q, want a warning and no Event for a dry run", got, s.recorder.messages)
 				}
 			})
 		})
@@ -213,7 +213,7 @@ func TestFailOpen_EventTarget(t *testing.T) {
 		"an owner with a huge name": {`,"ownerReferences":[{"kind":"Job","name":"` + long + `"}]`, "Job tenant-a/xxx"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := serve(release)
+			s := newServer(releaseInDC1)
 			post(t, webhook.ValidatePod(s.config, policy.Warn), podWith(tt.metadata, `,"tolerations":1`))
 			if got := s.recorder.targets; len(got) != 1 || !strings.HasPrefix(got[0], tt.want) || len(got[0]) > 1<<10 {
 				t.Errorf("got Events %.300q, want one on %s", got, tt.want)

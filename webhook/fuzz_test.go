@@ -17,17 +17,16 @@ import (
 	"github.com/cozystack/affinityclass/webhook"
 )
 
-// FuzzValidatePod holds the narrow decoder to the wide one: whatever the text,
-// the answer is a review or an HTTP error, and a Pod is admitted only when the
-// API machinery's own decoder reads the class's selector on it too.
+// FuzzValidatePod compares the handler's partial decoder with the full one. No input may cause a
+// panic, and a Pod is admitted only if the standard decoder also finds the class's selector in it.
 func FuzzValidatePod(f *testing.F) {
-	for _, seed := range []string{good(), bad(), "", "{}", "null", `{"request":{"uid":"u1"}}`,
-		strings.Replace(good(), "zone", "ZONE", 1), strings.Replace(good(), "nodeSelector", "NodeSelector", 1),
-		strings.Replace(good(), `"nodeSelector"`, `"nodeSelector":{},"nodeSelector"`, 1),
-		strings.Replace(good(), "dc1", `dc\u0031`, 1)} {
+	for _, seed := range []string{compliantPod(), violatingPod(), "", "{}", "null", `{"request":{"uid":"u1"}}`,
+		strings.Replace(compliantPod(), "zone", "ZONE", 1), strings.Replace(compliantPod(), "nodeSelector", "NodeSelector", 1),
+		strings.Replace(compliantPod(), `"nodeSelector"`, `"nodeSelector":{},"nodeSelector"`, 1),
+		strings.Replace(compliantPod(), "dc1", `dc\u0031`, 1)} {
 		f.Add(seed)
 	}
-	h := webhook.ValidatePod(serve(release).config, policy.Deny)
+	h := webhook.ValidatePod(newServer(releaseInDC1).config, policy.Deny)
 	f.Fuzz(func(t *testing.T, body string) {
 		r := httptest.NewRequest(http.MethodPost, "/", strings.NewReader(body))
 		r.Header.Set("Content-Type", "application/json")
@@ -51,9 +50,8 @@ func FuzzValidatePod(f *testing.F) {
 	})
 }
 
-// FuzzMutatePod holds the patch to its promise: it fits whatever affinity the Pod has,
-// leaves what is there where it is, adds all that the value asks, and nothing when it
-// is asked again.
+// FuzzMutatePod checks that the patch applies to any existing affinity, keeps the existing terms in
+// place, adds every term of the binary value, and is idempotent.
 func FuzzMutatePod(f *testing.F) {
 	const term = `{"topologyKey":"kubernetes.io/hostname","labelSelector":{"matchExpressions":[{"key":"tag.affinity.cozystack.io/a","operator":"Exists"}]}}`
 	for _, affinity := range []string{"", "{}", "null", `{"nodeAffinity":{}}`, `{"podAffinity":{},"podAntiAffinity":null}`,
@@ -63,26 +61,26 @@ func FuzzMutatePod(f *testing.F) {
 			f.Add(value, affinity)
 		}
 	}
-	s := serve(release)
+	s := newServer(releaseInDC1)
 	f.Fuzz(func(t *testing.T, value, affinity string) {
-		pod := asking(t, value)
+		pod := podWithBinary(t, value)
 		if affinity != "" && json.Unmarshal([]byte(affinity), &pod.Spec.Affinity) != nil {
 			return
 		}
 		before := pod.Spec.Affinity.DeepCopy()
-		after := mutated(t, s, pod)
+		after := mutate(t, s, pod)
 		wantAppended(t, before, after.Spec.Affinity)
 		parsed, errs := binaryaffinity.Of(after.Annotations, nil)
 		if lost := binaryaffinity.Translate(parsed.Value, after.Spec.Affinity); len(errs) == 0 && !lost.Empty() {
 			t.Errorf("not added: %+v", lost)
 		}
-		if again := mutated(t, s, after); !cmp.Equal(after, again) {
-			t.Errorf("asked again: %s", cmp.Diff(after, again))
+		if again := mutate(t, s, after); !cmp.Equal(after, again) {
+			t.Errorf("not idempotent: %s", cmp.Diff(after, again))
 		}
 	})
 }
 
-// wantAppended wants each list to begin with what was there.
+// wantAppended checks that each list in after starts with the list in before.
 func wantAppended(t *testing.T, before, after *corev1.Affinity) {
 	t.Helper()
 	if before == nil {
@@ -92,16 +90,16 @@ func wantAppended(t *testing.T, before, after *corev1.Affinity) {
 		t.Fatalf("the affinity was %+v and is %+v", before, after)
 	}
 	if with := before.PodAffinity; with != nil {
-		begins(t, with.RequiredDuringSchedulingIgnoredDuringExecution, after.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution)
-		begins(t, with.PreferredDuringSchedulingIgnoredDuringExecution, after.PodAffinity.PreferredDuringSchedulingIgnoredDuringExecution)
+		wantPrefix(t, with.RequiredDuringSchedulingIgnoredDuringExecution, after.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution)
+		wantPrefix(t, with.PreferredDuringSchedulingIgnoredDuringExecution, after.PodAffinity.PreferredDuringSchedulingIgnoredDuringExecution)
 	}
 	if without := before.PodAntiAffinity; without != nil {
-		begins(t, without.RequiredDuringSchedulingIgnoredDuringExecution, after.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution)
-		begins(t, without.PreferredDuringSchedulingIgnoredDuringExecution, after.PodAntiAffinity.PreferredDuringSchedulingIgnoredDuringExecution)
+		wantPrefix(t, without.RequiredDuringSchedulingIgnoredDuringExecution, after.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution)
+		wantPrefix(t, without.PreferredDuringSchedulingIgnoredDuringExecution, after.PodAntiAffinity.PreferredDuringSchedulingIgnoredDuringExecution)
 	}
 }
 
-func begins[T any](t *testing.T, before, after []T) {
+func wantPrefix[T any](t *testing.T, before, after []T) {
 	t.Helper()
 	if len(after) < len(before) || !cmp.Equal(before, after[:len(before)], cmpopts.EquateEmpty()) {
 		t.Errorf("the list was %+v and is %+v", before, after)

@@ -16,28 +16,29 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
-// Foreteller says, in lines for people, whose verdict would change if an object in JSON were
-// stored, or gone. It must not block longer than ctx.
-type Foreteller interface {
+// An ImpactPredictor describes, in human-readable lines, which Pods would get a different verdict
+// if the JSON object were stored or, if gone is true, deleted. It must return when ctx ends.
+type ImpactPredictor interface {
 	Foretell(ctx context.Context, kind schema.GroupKind, object []byte, gone bool) ([]string, error)
 }
 
-// impactDeadline is shorter than the timeout of its webhook. It is longer than that of a review:
-// Pods are listed, and nobody waits but who has asked.
+// impactDeadline is shorter than the timeout of its webhook. It is longer than a review's deadline,
+// because a prediction lists Pods and delays only the user who sent the dry run.
 const impactDeadline = 9 * time.Second
 
-// longestImpact is how many bytes of a line are told: the API server cuts all warnings of a
-// request to 256 where they have more than 4,096 together.
-const longestImpact = 400
+// maxImpactBytes limits the length of one warning. If a request's warnings exceed 4,096 characters
+// in total, the API server truncates each to 256.
+const maxImpactBytes = 400
 
-var errNoDryRun = errors.New("only dry runs are answered here")
+var errNotDryRun = errors.New("only dry runs are answered here")
 
-// PreviewImpact lets every dry run pass, and warns of what the change would do. That is about all
-// namespaces, so it is for those alone who may see the whole cluster.
-func PreviewImpact(config Config, by Foreteller) http.Handler {
+// PreviewImpact returns a handler that admits the dry run of a policy change, with warnings that
+// describe the effect of the change. The effect spans all namespaces, so only users who may list
+// all nodes and Pods see it.
+func PreviewImpact(config Config, predictor ImpactPredictor) http.Handler {
 	config.Limits.Deadline = impactDeadline
-	return newHandler(&config, alwaysFailOpen, func(ctx context.Context, in *intake) (response, *failure) {
-		var asked struct {
+	return newHandler(&config, alwaysFailOpen, func(ctx context.Context, in *Request) (response, *failure) {
+		var decoded struct {
 			Request struct {
 				UID       types.UID               `json:"uid"`
 				Kind      metav1.GroupVersionKind `json:"kind"`
@@ -48,16 +49,16 @@ func PreviewImpact(config Config, by Foreteller) http.Handler {
 				DryRun    bool                    `json:"dryRun"`
 			} `json:"request"`
 		}
-		req := &asked.Request
-		if err := bounded.Unmarshal(in.text.Bytes(), &asked, objectDepth); err != nil || req.UID == "" || !req.DryRun {
-			return response{}, invalidRequest(req.UID, cmp.Or(err, errNoDryRun))
+		req := &decoded.Request
+		if err := bounded.Unmarshal(in.Body(), &decoded, objectDepth); err != nil || req.UID == "" || !req.DryRun {
+			return response{}, invalidRequest(req.UID, cmp.Or(err, errNotDryRun))
 		}
 		if req.Operation == opDelete {
 			req.Object = req.OldObject
 		}
 		lines, err := []string(nil), errors.New("you may not list the nodes and Pods of the whole cluster")
 		if config.Access != nil && config.Access.MayListCluster(ctx, req.UserInfo) {
-			lines, err = by.Foretell(ctx, schema.GroupKind{Group: req.Kind.Group, Kind: req.Kind.Kind}, req.Object, req.Operation == opDelete)
+			lines, err = predictor.Foretell(ctx, schema.GroupKind{Group: req.Kind.Group, Kind: req.Kind.Kind}, req.Object, req.Operation == opDelete)
 		}
 		return response{UID: req.UID, Allowed: true, Warnings: impactWarnings(lines, err)}, nil
 	})
@@ -67,11 +68,11 @@ func impactWarnings(lines []string, err error) []string {
 	if err != nil {
 		lines = []string{"not to be had here, ask affinityctl impact: " + err.Error()}
 	}
-	if told := mostWarnings - 1; len(lines) > mostWarnings {
-		lines = append(lines[:told], fmt.Sprintf("%d more; affinityctl impact lists all", len(lines)-told))
+	if kept := maxWarnings - 1; len(lines) > maxWarnings {
+		lines = append(lines[:kept], fmt.Sprintf("%d more; affinityctl impact lists all", len(lines)-kept))
 	}
 	for i, line := range lines {
-		lines[i] = bounded.Shorten("impact: "+line, longestImpact)
+		lines[i] = bounded.Shorten("impact: "+line, maxImpactBytes)
 	}
 	return lines
 }

@@ -9,10 +9,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook"
 )
 
-// Who is too long for the server goes unasked where its absence is ignored. The API server
-// writes < as six bytes, and so a Pod that etcd takes has a review of many times its size.
-func TestEveryPodThatCanBeStoredIsAnswered(t *testing.T) {
-	s := serve(release)
+// A Pod that exceeds the size limit would bypass a webhook that fails open. The API server escapes
+// "<" as six bytes, so a request can be several times larger than the stored Pod.
+func TestLimits_DefaultsFitTheLargestPod(t *testing.T) {
+	s := newServer(releaseInDC1)
 	s.config.Mark = true
 	container := `{"nodeSelector":{"zone":"dc1"},"containers":[{"env":[{"name":"A","value":"` + strings.Repeat(`\u003c`, 3<<19) + `"}]}]}`
 	object := `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":` + container + `}`
@@ -20,13 +20,13 @@ func TestEveryPodThatCanBeStoredIsAnswered(t *testing.T) {
 		handler http.Handler
 		rest    string
 	}{
-		"created, and marked":   {webhook.MutatePod(s.config), `"CREATE","object":` + object},
-		"created":               {webhook.ValidatePod(s.config, policy.Deny), `"CREATE","object":` + object},
-		"updated, with its old": {webhook.ValidatePod(s.config, policy.Deny), `"UPDATE","object":` + object + `,"oldObject":` + object},
+		"created, and marked": {webhook.MutatePod(s.config), `"CREATE","object":` + object},
+		"created":             {webhook.ValidatePod(s.config, policy.Deny), `"CREATE","object":` + object},
+		"updated":             {webhook.ValidatePod(s.config, policy.Deny), `"UPDATE","object":` + object + `,"oldObject":` + object},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := answer(t, post(t, tt.handler, asks("", "v1", "pods", tt.rest))); !got.Allowed {
-				t.Errorf("refused: %+v", got.Result)
+			if got := decodeResponse(t, post(t, tt.handler, admissionReview("", "v1", "pods", tt.rest))); !got.Allowed {
+				t.Errorf("denied: %+v", got.Result)
 			}
 		})
 	}

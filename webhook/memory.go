@@ -2,173 +2,170 @@ package webhook
 
 import (
 	"context"
-	"errors"
 	"slices"
 	"sync"
 	"time"
 )
 
-// budget is the memory that requests take together, in bytes. A request takes as it
-// grows, and waits for more in the order of asking. It may hold some meanwhile: when
-// all that hold any wait, the first in the queue is let beyond the bound until it ends,
-// so that they do not wait for each other.
+// memoryPool limits the bytes that all requests reserve together. A request reserves memory in
+// steps, and waits in a FIFO queue when there is not enough.
 //
-// Small requests have a queue of their own, and a quarter of the memory that no other
-// may take: a few large ones, which wait for an owner to be read, hold up none of them.
-type budget struct {
-	mu     sync.Mutex
-	free   int64
-	kept   int64   // of free, for small requests alone
-	small  []*wait // is served first
-	large  []*wait
-	holder int    // shares that hold any
-	stuck  int    // of these, those that wait
-	beyond *share // who need not wait
-	// patience is how long one waits for more while it holds some; 0 is for as long as it may.
-	// Else large requests that have come in part would keep each other, and all others, from
-	// going on while those that are whole wait for an owner.
-	patience time.Duration
+// Waiting requests keep what they have reserved, which could deadlock. So when every request that
+// holds memory is waiting, the first in the queue may exceed the limit until it ends.
+//
+// Small requests have their own queue, and a quarter of the memory is set aside for them. A few
+// large requests that wait for a slow owner lookup therefore do not block them.
+type memoryPool struct {
+	// growTimeout is how long a request that already holds memory waits for more; 0 means until
+	// its deadline. Without it, partly read large requests would block each other and everyone
+	// else while fully read ones wait for an owner lookup.
+	growTimeout time.Duration
+
+	mu             sync.Mutex
+	free           int64
+	smallOnly      int64     // the part of free that large requests may not take
+	smallQueue     []*waiter // served first
+	largeQueue     []*waiter
+	holders        int          // reservations that hold memory
+	waitingHolders int          // holders that are in a queue
+	overLimit      *reservation // the one reservation that may exceed the limit
 }
 
-// share is what one request holds. It is of one goroutine.
-type share struct {
-	budget *budget
-	held   int64
-	small  bool
-}
-
-// errOverload says that what was asked for was not to be had in time.
-var errOverload = errors.New("other reviews hold the memory")
-
-type wait struct {
-	share *share
+// A reservation is the memory that one request holds. It is not safe for concurrent use.
+type reservation struct {
+	pool  *memoryPool
 	bytes int64
-	given chan struct{} // closed when it is
-	part  bool          // the share holds some already
+	small bool
 }
 
-func newBudget(bytes int64) *budget {
-	return &budget{free: bytes, kept: bytes / 4}
+// A waiter is a queued request for more memory.
+type waiter struct {
+	reservation *reservation
+	bytes       int64
+	granted     chan struct{} // closed when the memory is granted
+	holdsMemory bool
 }
 
-// take adds to the share, waiting no longer than ctx. It fails with errOverload.
-func (s *share) take(ctx context.Context, bytes int64) error {
-	w := s.ask(bytes)
+func newMemoryPool(bytes int64) *memoryPool {
+	return &memoryPool{free: bytes, smallOnly: bytes / 4}
+}
+
+// grow adds bytes to the reservation. It returns ErrNoMemory if ctx ends or growTimeout passes first.
+func (r *reservation) grow(ctx context.Context, bytes int64) error {
+	w := r.growOrEnqueue(bytes)
 	if w == nil {
 		return nil
 	}
-	var tired <-chan time.Time
-	if w.part && s.budget.patience > 0 {
-		tired = time.After(s.budget.patience)
+	var timeout <-chan time.Time
+	if w.holdsMemory && r.pool.growTimeout > 0 {
+		timeout = time.After(r.pool.growTimeout)
 	}
 	select {
-	case <-w.given:
+	case <-w.granted:
 		return nil
 	case <-ctx.Done():
-	case <-tired:
+	case <-timeout:
 	}
-	if s.withdraw(w) {
-		return errOverload
+	if r.cancelWait(w) {
+		return ErrNoMemory
 	}
-	return nil // it was given in the same moment
+	return nil // the memory was granted just before the cancellation
 }
 
-// ask takes at once what can be had, and else queues.
-func (s *share) ask(bytes int64) *wait {
-	b := s.budget
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	queue := b.queue(s)
-	if b.beyond == s || len(*queue) == 0 && b.has(s, bytes) {
-		b.give(s, bytes)
+// growOrEnqueue returns nil if the memory is available at once, and a queued waiter otherwise.
+func (r *reservation) growOrEnqueue(bytes int64) *waiter {
+	p := r.pool
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	queue := p.queueFor(r)
+	if p.overLimit == r || len(*queue) == 0 && p.fits(r, bytes) {
+		p.grant(r, bytes)
 		return nil
 	}
-	w := &wait{s, bytes, make(chan struct{}), s.held > 0}
+	w := &waiter{r, bytes, make(chan struct{}), r.bytes > 0}
 	*queue = append(*queue, w)
-	if s.held > 0 {
-		b.stuck++
+	if r.bytes > 0 {
+		p.waitingHolders++
 	}
-	b.serve()
+	p.serveQueues()
 	return w
 }
 
-func (s *share) withdraw(w *wait) bool {
-	b := s.budget
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	i := slices.Index(*b.queue(s), w)
+// cancelWait removes w from its queue and reports whether it was still there.
+func (r *reservation) cancelWait(w *waiter) bool {
+	p := r.pool
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	i := slices.Index(*p.queueFor(r), w)
 	if i < 0 {
 		return false
 	}
-	b.leave(b.queue(s), i)
-	b.serve()
+	p.dequeue(p.queueFor(r), i)
+	p.serveQueues()
 	return true
 }
 
-// release gives back all that the share holds.
-func (s *share) release() {
-	b := s.budget
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if s.held == 0 {
+// release returns all of the reservation's memory to the pool.
+func (r *reservation) release() {
+	p := r.pool
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if r.bytes == 0 {
 		return
 	}
-	b.free += s.held
-	b.holder--
-	s.held = 0
-	if b.beyond == s {
-		b.beyond = nil
+	p.free += r.bytes
+	p.holders--
+	r.bytes = 0
+	if p.overLimit == r {
+		p.overLimit = nil
 	}
-	b.serve()
+	p.serveQueues()
 }
 
-func (b *budget) give(s *share, bytes int64) {
-	if s.held == 0 && bytes > 0 {
-		b.holder++
+func (p *memoryPool) grant(r *reservation, bytes int64) {
+	if r.bytes == 0 && bytes > 0 {
+		p.holders++
 	}
-	s.held += bytes
-	b.free -= bytes
+	r.bytes += bytes
+	p.free -= bytes
 }
 
-func (b *budget) queue(s *share) *[]*wait {
-	if s.small {
-		return &b.small
+func (p *memoryPool) queueFor(r *reservation) *[]*waiter {
+	if r.small {
+		return &p.smallQueue
 	}
-	return &b.large
+	return &p.largeQueue
 }
 
-// has says whether the share may take so much of what is free.
-func (b *budget) has(s *share, bytes int64) bool {
-	if s.small {
-		return bytes <= b.free
+// fits reports whether r can grow by bytes within the limit.
+func (p *memoryPool) fits(r *reservation, bytes int64) bool {
+	if r.small {
+		return bytes <= p.free
 	}
-	return bytes <= b.free-b.kept
+	return bytes <= p.free-p.smallOnly
 }
 
-// leave takes a wait out of its queue.
-func (b *budget) leave(queue *[]*wait, i int) *wait {
-	w := (*queue)[i]
+func (p *memoryPool) dequeue(queue *[]*waiter, i int) {
+	if (*queue)[i].reservation.bytes > 0 {
+		p.waitingHolders--
+	}
 	*queue = slices.Delete(*queue, i, i+1)
-	if w.share.held > 0 {
-		b.stuck--
-	}
-	return w
 }
 
-// serve gives to the queues, from their heads, what there is.
-func (b *budget) serve() {
-	for _, queue := range []*[]*wait{&b.small, &b.large} {
+// serveQueues grants memory to the waiters at the head of each queue for as long as it can.
+func (p *memoryPool) serveQueues() {
+	for _, queue := range []*[]*waiter{&p.smallQueue, &p.largeQueue} {
 		for len(*queue) > 0 {
 			head := (*queue)[0]
-			if !b.has(head.share, head.bytes) {
-				if b.beyond != nil || b.stuck < b.holder {
+			if !p.fits(head.reservation, head.bytes) {
+				if p.overLimit != nil || p.waitingHolders < p.holders {
 					break
 				}
-				b.beyond = head.share
+				p.overLimit = head.reservation
 			}
-			b.leave(queue, 0)
-			b.give(head.share, head.bytes)
-			close(head.given)
+			p.dequeue(queue, 0)
+			p.grant(head.reservation, head.bytes)
+			close(head.granted)
 		}
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Metrics count reviews. Labels come from closed sets and from classes that
-// exist: nothing a tenant can write makes a new series.
+// Metrics holds the Prometheus metrics of the handlers. Label values come from fixed sets and from
+// the names of existing classes, so a tenant cannot create new series.
 type Metrics struct {
 	reviews   *prometheus.CounterVec
 	seconds   prometheus.Histogram
@@ -17,7 +17,7 @@ type Metrics struct {
 	tolerated *prometheus.CounterVec
 }
 
-// NewMetrics registers the metrics of reviews.
+// NewMetrics creates the metrics and registers them with registry.
 func NewMetrics(registry prometheus.Registerer) *Metrics {
 	m := &Metrics{
 		reviews: prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -48,40 +48,40 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 		}, []string{"reason"}),
 	}
 	registry.MustRegister(m.reviews, m.seconds, m.hops, m.failed, m.weights, m.tolerated)
-	m.failed.WithLabelValues(failPreview) // there from the start, so that the first one is an increase
+	m.failed.WithLabelValues(failPreview) // start at zero, so that increase() sees the first failure
 	return m
 }
 
-// The reasons for which a request is not judged.
+// The values of the "why" label of affinity_review_failed_total.
 const (
 	failMalformed = "malformed"
 	failTooLarge  = "too-large"
 	failOverload  = "overload"
 	failPanic     = "panic"
-	failPreview   = "preview" // only the preview: the dry run was judged and answered
+	failPreview   = "preview" // only the preview failed; the dry run itself was evaluated
 )
 
-// several stands for the classes of a Pod that has more than one.
-const several = "several"
+// severalClasses is the "class" label of a Pod that has more than one class.
+const severalClasses = "several"
 
-func (m *Metrics) reviewed(about told, v *review.Verdict) {
+func (m *Metrics) observeVerdict(info requestInfo, v *review.Verdict) {
 	class := ""
 	switch v.Reason {
 	case review.ContractKept, review.ContractBroken, review.ClassChanging, review.ClassDerived, review.ClassInvalid, review.Exempt, review.Gated:
 		class = v.Facts.Class()
 	}
 	if class != "" && len(v.Facts.Classes) > 1 {
-		class = several // a tenant chooses which, and how many
+		class = severalClasses // otherwise a tenant could create a series per combination
 	}
-	m.reviews.WithLabelValues(about.resource, string(v.Kind), string(v.Reason), class, v.Facts.Action).Inc()
+	m.reviews.WithLabelValues(info.resource, string(v.Kind), string(v.Reason), class, v.Facts.Action).Inc()
 	if v.Facts.Weighted != nil && !v.Facts.DryRun {
-		m.weights.WithLabelValues(about.resource).Inc()
+		m.weights.WithLabelValues(info.resource).Inc()
 	}
 	if v.Facts.Tolerated != "" {
 		m.tolerated.WithLabelValues(string(v.Facts.Tolerated)).Inc()
 	}
-	m.seconds.Observe(about.took.Seconds())
-	if about.resource == pods.Resource {
+	m.seconds.Observe(info.duration.Seconds())
+	if info.resource == podResource.Resource {
 		m.hops.Observe(float64(v.Facts.Hops))
 	}
 }

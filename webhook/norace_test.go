@@ -2,5 +2,5 @@
 
 package webhook_test
 
-// overhead is none without the race detector.
-const overhead = 1
+// raceOverhead is 1 without the race detector.
+const raceOverhead = 1

@@ -6,56 +6,24 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/go-logr/logr"
-
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Config is what the handlers work with.
-type Config struct {
-	Reviewer *review.Reviewer
-	// Labels are the derived labels that are this server's to set on Pods.
-	Labels   review.LabelSet
-	Recorder Recorder
-	Metrics  *Metrics
-	Limits   Limits
-	// Access decides how much of a preview a user is shown; nil: there are no previews.
-	Access Access
-	// Record, where it is set, is given a recording of each review of a Pod that can be answered
-	// again; the Reviewer's reads are Overheard then. It must not block.
-	Record func(*review.Recording)
-	// Mark has each Pod that is created say that the server was asked of it: an admission
-	// policy judges those that do not.
-	Mark bool
-	// Load is shared by all paths of a server; nil makes one for the path alone.
-	Load *Load
-	Log  logr.Logger
-}
-
-// Recorder hears of each verdict of a broken or unreadable contract, and apart from
-// that of each that accepts a value with weights, unless it was a dry run, to make
-// Events of it. It must not block: it is called within the
-// review.
-type Recorder interface {
-	Record(verdict *review.Verdict)
-	RecordWeights(verdict *review.Verdict)
-}
-
 var (
-	pods       = resource{Version: "v1", Resource: "pods"}
-	errNotAPod = errors.New("only pods are judged here, on CREATE and on an UPDATE of their scheduling gates or their binary value")
+	podResource = resource{Version: "v1", Resource: "pods"}
+	errNotPod   = errors.New("only pods are judged here, on CREATE and on an UPDATE of their scheduling gates or their binary value")
 )
 
-// ValidatePod answers with the verdict on the final Pod, in namespaces of the
-// mode. The mode comes with the path, not from a read of the namespace: it is the
-// one by which the API server selected this webhook, at this very moment.
+// ValidatePod returns a handler that validates Pods in namespaces of the given mode. Each mode has
+// its own path, so the mode is always the one by which the API server selected the webhook and
+// never comes from a stale cache.
 func ValidatePod(config Config, mode review.Mode) http.Handler {
-	return newHandler(&config, unlessDeny(mode, podFailurePolicy), previewing(&config, telling(&config, pods.Resource, func(ctx context.Context, req *request[review.Pod]) (review.Verdict, error) {
-		if !req.of(pods) || req.Object == nil || req.Operation != opCreate && req.OldObject == nil {
-			return review.Verdict{}, errNotAPod
+	return newHandler(&config, unlessDeny(mode, podFailurePolicy), withPreview(&config, withReporting(&config, podResource.Resource, func(ctx context.Context, req *request[review.Pod]) (review.Verdict, error) {
+		if !req.isFor(podResource) || req.Object == nil || req.Operation != opCreate && req.OldObject == nil {
+			return review.Verdict{}, errNotPod
 		}
-		asked := &review.Request{
+		reviewRequest := &review.Request{
 			Namespace: req.Namespace, Pod: *req.Object, Creator: req.UserInfo, DryRun: req.DryRun, Mode: mode, Size: req.size,
 			Now: req.Object.Metadata.NotBefore(time.Now()),
 		}
@@ -64,9 +32,9 @@ func ValidatePod(config Config, mode review.Mode) http.Handler {
 		case req.Operation != opCreate && req.Operation != opUpdate:
 			return review.Verdict{Kind: review.NotGoverned, Reason: review.Unchanged}, nil
 		case config.Record == nil:
-			return config.Reviewer.Judge(ctx, asked, old), nil
+			return config.Reviewer.Judge(ctx, reviewRequest, old), nil
 		}
-		verdict, recording := config.Reviewer.Record(ctx, asked, old)
+		verdict, recording := config.Reviewer.Record(ctx, reviewRequest, old)
 		if recording != nil {
 			config.Record(recording)
 		}
@@ -95,18 +63,18 @@ func MutatePod(config Config) http.Handler { return MutatePodInMode(config, poli
 // affinity terms of its binary affinity annotation. If it cannot evaluate a request, it denies it
 // in deny mode and admits it unchanged, with a warning, in warn and audit mode.
 func MutatePodInMode(config Config, mode review.Mode) http.Handler {
-	return newHandler(&config, unlessDeny(mode, alwaysFailOpen), judging(func(ctx context.Context, req *request[review.Unfinished]) (response, error) {
-		if !req.of(pods) || req.Object == nil || req.Operation != opCreate {
-			return response{}, errNotAPod
+	return newHandler(&config, unlessDeny(mode, alwaysFailOpen), newEndpoint(func(ctx context.Context, req *request[review.Unfinished]) (response, error) {
+		if !req.isFor(podResource) || req.Object == nil || req.Operation != opCreate {
+			return response{}, errNotPod
 		}
-		asked := &review.Request{Namespace: req.Namespace, Pod: req.Object.Pod(), Creator: req.UserInfo, DryRun: req.DryRun, Mode: mode, Now: time.Now()}
-		labels, warnings := config.Reviewer.DeriveLabels(ctx, asked, config.Labels)
-		ops := append(review.Terms(asked), labels...)
+		reviewRequest := &review.Request{Namespace: req.Namespace, Pod: req.Object.Pod(), Creator: req.UserInfo, DryRun: req.DryRun, Mode: mode, Now: time.Now()}
+		labels, warnings := config.Reviewer.DeriveLabels(ctx, reviewRequest, config.Labels)
+		ops := append(review.Terms(reviewRequest), labels...)
 		if config.Mark {
-			ops = append(ops, review.Mark(asked)...)
+			ops = append(ops, review.Mark(reviewRequest)...)
 		}
-		answer := patched(&config, req.UID, ops)
-		answer.Warnings = warnings
-		return answer, nil
+		resp := patchResponse(&config, req.UID, ops)
+		resp.Warnings = warnings
+		return resp, nil
 	}))
 }

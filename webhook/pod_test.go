@@ -30,14 +30,14 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// getter answers every hop with one function.
+// getter resolves every owner reference with one function.
 type getter func(lineage.Ref) (*lineage.Object, error)
 
 func (g getter) Get(_ context.Context, ref lineage.Ref) (*lineage.Object, error) { return g(ref) }
 
 type recorder struct {
 	sync.Mutex
-	refused  []string
+	messages []string
 	targets  []string // of the Events: kind, namespace/name and reason
 	weighted []*review.Weighted
 }
@@ -45,7 +45,7 @@ type recorder struct {
 func (r *recorder) Record(v *review.Verdict) {
 	r.Lock()
 	defer r.Unlock()
-	r.refused = append(r.refused, v.Message)
+	r.messages = append(r.messages, v.Message)
 	if top := v.Facts.Top; top != nil {
 		r.targets = append(r.targets, fmt.Sprintf("%s %s/%s %s", top.Object.Kind, top.Object.Namespace, top.Object.Name, v.Reason))
 	}
@@ -63,7 +63,7 @@ type server struct {
 	config   webhook.Config
 }
 
-func serve(get getter) *server {
+func newServer(get getter) *server {
 	class := &v1alpha1.AffinityClass{}
 	class.Name = "dc1"
 	class.Spec.NodeSelector = map[string]string{"zone": "dc1"}
@@ -114,8 +114,8 @@ func (s *server) counter(t *testing.T, name string, labels ...string) (sum float
 	return sum
 }
 
-// release answers every reference with a release that names dc1.
-func release(ref lineage.Ref) (*lineage.Object, error) {
+// releaseInDC1 resolves every reference to a HelmRelease of class dc1.
+func releaseInDC1(ref lineage.Ref) (*lineage.Object, error) {
 	return &lineage.Object{GroupKind: lineage.HelmRelease, Namespace: ref.Namespace, Name: ref.Name, UID: ref.UID,
 		Release: &lineage.Release{},
 		Labels: map[string]string{policy.ClassLabel: "dc1", lineage.LabelApplicationGroup: "apps.cozystack.io",
@@ -129,8 +129,8 @@ const podReview = `{"apiVersion":"admission.k8s.io/v1","kind":"AdmissionReview",
 {"apiVersion":"helm.toolkit.fluxcd.io/v2","kind":"HelmRelease","name":"db","uid":"r1","controller":true}]},
 "spec":{"containers":[{"name":"c","image":"i"}]%s}}}}`
 
-func good() string { return fmt.Sprintf(podReview, "", `,"nodeSelector":{"zone":"dc1"}`) }
-func bad() string  { return fmt.Sprintf(podReview, "", "") }
+func compliantPod() string { return fmt.Sprintf(podReview, "", `,"nodeSelector":{"zone":"dc1"}`) }
+func violatingPod() string { return fmt.Sprintf(podReview, "", "") }
 
 func post(t *testing.T, h http.Handler, body string) *httptest.ResponseRecorder {
 	t.Helper()
@@ -141,34 +141,34 @@ func post(t *testing.T, h http.Handler, body string) *httptest.ResponseRecorder 
 	return w
 }
 
-func answer(t *testing.T, w *httptest.ResponseRecorder) *admissionv1.AdmissionResponse {
+func decodeResponse(t *testing.T, w *httptest.ResponseRecorder) *admissionv1.AdmissionResponse {
 	t.Helper()
 	var out admissionv1.AdmissionReview
 	if err := json.Unmarshal(w.Body.Bytes(), &out); err != nil || out.Response == nil {
 		t.Fatalf("HTTP %d, no review in %s: %v", w.Code, w.Body, err)
 	}
 	if out.APIVersion != "admission.k8s.io/v1" || out.Kind != "AdmissionReview" || out.Response.UID != "u1" {
-		t.Fatalf("not an answer to this review: %s", w.Body)
+		t.Fatalf("not a response to this request: %s", w.Body)
 	}
 	return out.Response
 }
 
-func TestValidatePodAllows(t *testing.T) {
-	s := serve(release)
-	got := answer(t, post(t, webhook.ValidatePod(s.config, policy.Deny), good()))
+func TestValidatePod_AdmitsCompliantPod(t *testing.T) {
+	s := newServer(releaseInDC1)
+	got := decodeResponse(t, post(t, webhook.ValidatePod(s.config, policy.Deny), compliantPod()))
 	want := &admissionv1.AdmissionResponse{UID: "u1", Allowed: true, AuditAnnotations: map[string]string{
 		"verdict": "Allowed", "reason": "ContractKept", "class": "dc1", "release": "shop/db"}}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
-	if len(s.recorder.refused) != 0 {
-		t.Errorf("an allowed Pod made an Event: %v", s.recorder.refused)
+	if len(s.recorder.messages) != 0 {
+		t.Errorf("an admitted Pod caused an Event: %v", s.recorder.messages)
 	}
 }
 
-func TestValidatePodDenies(t *testing.T) {
-	s := serve(release)
-	got := answer(t, post(t, webhook.ValidatePod(s.config, policy.Deny), bad()))
+func TestValidatePod_DeniesViolatingPod(t *testing.T) {
+	s := newServer(releaseInDC1)
+	got := decodeResponse(t, post(t, webhook.ValidatePod(s.config, policy.Deny), violatingPod()))
 	const message = `Pod shop/db-1 (Postgres db): AffinityClass "dc1" requires nodeSelector zone=dc1 (found none); set it in spec.nodeSelector`
 	want := &admissionv1.AdmissionResponse{UID: "u1",
 		Result: &metav1.Status{Status: "Failure", Code: 403, Reason: "Forbidden", Message: message,
@@ -181,7 +181,7 @@ func TestValidatePodDenies(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
-	if diff := cmp.Diff([]string{message}, s.recorder.refused); diff != "" {
+	if diff := cmp.Diff([]string{message}, s.recorder.messages); diff != "" {
 		t.Errorf("Events: %s", diff)
 	}
 	if n := testutil.CollectAndCount(s.registry, "affinity_review_total"); n != 1 {
@@ -189,25 +189,25 @@ func TestValidatePodDenies(t *testing.T) {
 	}
 }
 
-func TestADryRunLeavesNoEvent(t *testing.T) {
-	s := serve(release)
-	got := answer(t, post(t, webhook.ValidatePod(s.config, policy.Deny), fmt.Sprintf(podReview, `"dryRun":true,`, "")))
-	if got.Allowed || len(s.recorder.refused) != 0 {
-		t.Errorf("allowed=%v, events %v", got.Allowed, s.recorder.refused)
+func TestValidatePod_DryRunRecordsNoEvent(t *testing.T) {
+	s := newServer(releaseInDC1)
+	got := decodeResponse(t, post(t, webhook.ValidatePod(s.config, policy.Deny), fmt.Sprintf(podReview, `"dryRun":true,`, "")))
+	if got.Allowed || len(s.recorder.messages) != 0 {
+		t.Errorf("allowed=%v, events %v", got.Allowed, s.recorder.messages)
 	}
 }
 
-func TestNoAnswerTellsAClientWhenToRetry(t *testing.T) {
-	s := serve(func(lineage.Ref) (*lineage.Object, error) { return nil, errors.New("timeout") })
-	w := post(t, webhook.ValidatePod(s.config, policy.Deny), good())
-	if got := answer(t, w); got.Result.Code != 503 || strings.Contains(w.Body.String(), "retryAfterSeconds") {
-		t.Errorf("got %s: a client obeys it inside its workers, and stalls every namespace", w.Body)
+func TestValidatePod_NeverSetsRetryAfter(t *testing.T) {
+	s := newServer(func(lineage.Ref) (*lineage.Object, error) { return nil, errors.New("timeout") })
+	w := post(t, webhook.ValidatePod(s.config, policy.Deny), compliantPod())
+	if got := decodeResponse(t, w); got.Result.Code != 503 || strings.Contains(w.Body.String(), "retryAfterSeconds") {
+		t.Errorf("got %s: controllers sleep for Retry-After in their workers, which stalls every namespace", w.Body)
 	}
 }
 
-func TestMutatePodSetsLabels(t *testing.T) {
-	s := serve(release)
-	got := answer(t, post(t, webhook.MutatePod(s.config), good()))
+func TestMutatePod_SetsLabels(t *testing.T) {
+	s := newServer(releaseInDC1)
+	got := decodeResponse(t, post(t, webhook.MutatePod(s.config), compliantPod()))
 	const want = `[{"op":"add","path":"/metadata/labels","value":{"apps.cozystack.io/affinity-class":"dc1","apps.cozystack.io/application.group":"apps.cozystack.io","apps.cozystack.io/application.kind":"Postgres","apps.cozystack.io/application.name":"db"}}]`
 	if !got.Allowed || string(got.Patch) != want || *got.PatchType != admissionv1.PatchTypeJSONPatch {
 		t.Errorf("got %s", got.Patch)
@@ -215,9 +215,9 @@ func TestMutatePodSetsLabels(t *testing.T) {
 }
 
 func TestMutatePod_KeepsMismatchedLabelOfControlledPod(t *testing.T) {
-	body := strings.Replace(good(), `"name":"db-1",`, `"name":"db-1","labels":{"`+policy.ClassLabel+`":"dc2"},`, 1)
+	body := strings.Replace(compliantPod(), `"name":"db-1",`, `"name":"db-1","labels":{"`+policy.ClassLabel+`":"dc2"},`, 1)
 	for _, mode := range modes() {
-		got := answer(t, post(t, webhook.MutatePodInMode(serve(release).config, mode), body))
+		got := decodeResponse(t, post(t, webhook.MutatePodInMode(newServer(releaseInDC1).config, mode), body))
 		if patch := string(got.Patch); !got.Allowed || strings.Contains(patch, "affinity-class") || !strings.Contains(patch, "application.name") {
 			t.Errorf("%s: got allowed=%v and patch %s, want only the missing labels added", mode, got.Allowed, patch)
 		}
@@ -227,34 +227,34 @@ func TestMutatePod_KeepsMismatchedLabelOfControlledPod(t *testing.T) {
 	}
 }
 
-func TestMutatePodNeverDenies(t *testing.T) {
-	s := serve(func(lineage.Ref) (*lineage.Object, error) { return nil, errors.New("timeout") })
-	if got := answer(t, post(t, webhook.MutatePod(s.config), bad())); !got.Allowed || got.Patch != nil {
+func TestMutatePod_AdmitsWhenOwnerIsUnreadable(t *testing.T) {
+	s := newServer(func(lineage.Ref) (*lineage.Object, error) { return nil, errors.New("timeout") })
+	if got := decodeResponse(t, post(t, webhook.MutatePod(s.config), violatingPod())); !got.Allowed || got.Patch != nil {
 		t.Errorf("got allowed=%v patch %s", got.Allowed, got.Patch)
 	}
 }
 
-func TestWhatIsNotAReviewOfAPodIsRefusedWithAReason(t *testing.T) {
+func TestValidatePod_RejectsInvalidRequests(t *testing.T) {
 	tests := []struct {
 		name, body string
 		http       int
-		code       int32 // of the review; 0 when the answer cannot be one
+		code       int32 // of the AdmissionReview; 0 for a plain HTTP error
 	}{
-		{"no JSON", "hello", 400, 0},
-		{"nothing", "", 400, 0},
-		{"another version", strings.Replace(good(), "admission.k8s.io/v1", "admission.k8s.io/v1beta1", 1), 400, 0},
-		{"no uid", strings.Replace(good(), `"uid":"u1",`, "", 1), 400, 0},
-		{"another resource", strings.Replace(good(), `"resource":"pods"`, `"resource":"nodes"`, 1), 200, 400},
-		{"another operation", strings.Replace(good(), "CREATE", "UPDATE", 1), 200, 400},
-		{"a subresource", strings.Replace(good(), `"operation"`, `"subResource":"ephemeralcontainers","operation"`, 1), 200, 400},
-		{"no object", strings.Replace(good(), `"object":{`, `"object":null,"x":{`, 1), 200, 400},
-		{"a selector that is no map", strings.Replace(good(), `{"zone":"dc1"}`, `["zone"]`, 1), 200, 400},
-		{"a name that stands twice where nobody reads", strings.Replace(good(), `"nodeSelector"`, `"volumes":[{"name":"a","name":"b"}],"nodeSelector"`, 1), 200, 400},
-		{"a name that stands twice", strings.Replace(good(), `"nodeSelector"`, `"nodeSelector":{},"nodeSelector"`, 1), 200, 400},
+		{"not JSON", "hello", 400, 0},
+		{"empty body", "", 400, 0},
+		{"another version", strings.Replace(compliantPod(), "admission.k8s.io/v1", "admission.k8s.io/v1beta1", 1), 400, 0},
+		{"no uid", strings.Replace(compliantPod(), `"uid":"u1",`, "", 1), 400, 0},
+		{"another resource", strings.Replace(compliantPod(), `"resource":"pods"`, `"resource":"nodes"`, 1), 200, 400},
+		{"another operation", strings.Replace(compliantPod(), "CREATE", "UPDATE", 1), 200, 400},
+		{"a subresource", strings.Replace(compliantPod(), `"operation"`, `"subResource":"ephemeralcontainers","operation"`, 1), 200, 400},
+		{"no object", strings.Replace(compliantPod(), `"object":{`, `"object":null,"x":{`, 1), 200, 400},
+		{"a selector of the wrong type", strings.Replace(compliantPod(), `{"zone":"dc1"}`, `["zone"]`, 1), 200, 400},
+		{"a duplicate name in a skipped field", strings.Replace(compliantPod(), `"nodeSelector"`, `"volumes":[{"name":"a","name":"b"}],"nodeSelector"`, 1), 200, 400},
+		{"a duplicate name", strings.Replace(compliantPod(), `"nodeSelector"`, `"nodeSelector":{},"nodeSelector"`, 1), 200, 400},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			s := serve(release)
+			s := newServer(releaseInDC1)
 			w := post(t, webhook.ValidatePod(s.config, policy.Deny), tt.body)
 			if w.Code != tt.http {
 				t.Fatalf("HTTP %d: %s", w.Code, w.Body)
@@ -262,28 +262,28 @@ func TestWhatIsNotAReviewOfAPodIsRefusedWithAReason(t *testing.T) {
 			if tt.code == 0 {
 				return
 			}
-			if got := answer(t, w); got.Allowed || got.Result.Code != tt.code || got.Result.Message == "" {
+			if got := decodeResponse(t, w); got.Allowed || got.Result.Code != tt.code || got.Result.Message == "" {
 				t.Errorf("got %s", w.Body)
 			}
 		})
 	}
 }
 
-func TestBounds(t *testing.T) {
-	s := serve(release)
+func TestLimits_BodySizeAndContentType(t *testing.T) {
+	s := newServer(releaseInDC1)
 	s.config.Limits.Body = 1 << 10
 	h := webhook.ValidatePod(s.config, policy.Deny)
 	big := fmt.Sprintf(podReview, "", `,"hostname":"`+strings.Repeat("x", 1<<10)+`"`)
-	if w := post(t, h, big); answer(t, w).Result.Code != http.StatusRequestEntityTooLarge {
+	if w := post(t, h, big); decodeResponse(t, w).Result.Code != http.StatusRequestEntityTooLarge {
 		t.Errorf("a body of a known length: %s", w.Body)
 	}
 	r := httptest.NewRequest(http.MethodPost, "/", io.MultiReader(strings.NewReader(big)))
 	r.Header.Set("Content-Type", "application/json")
 	w := httptest.NewRecorder()
-	if h.ServeHTTP(w, r); answer(t, w).Result.Code != http.StatusRequestEntityTooLarge {
+	if h.ServeHTTP(w, r); decodeResponse(t, w).Result.Code != http.StatusRequestEntityTooLarge {
 		t.Errorf("a body of unknown length: %s", w.Body)
 	}
-	r = httptest.NewRequest(http.MethodPost, "/", strings.NewReader(good()))
+	r = httptest.NewRequest(http.MethodPost, "/", strings.NewReader(compliantPod()))
 	r.Header.Set("Content-Type", "text/plain")
 	w = httptest.NewRecorder()
 	if h.ServeHTTP(w, r); w.Code != http.StatusUnsupportedMediaType {
@@ -291,19 +291,19 @@ func TestBounds(t *testing.T) {
 	}
 }
 
-func TestAReviewThatFindsNoPlaceGivesUpAtItsDeadline(t *testing.T) {
+func TestLimits_WaitForSlotEndsAtDeadline(t *testing.T) {
 	entered, leave := make(chan struct{}), make(chan struct{})
-	s := serve(func(ref lineage.Ref) (*lineage.Object, error) {
+	s := newServer(func(ref lineage.Ref) (*lineage.Object, error) {
 		entered <- struct{}{}
 		<-leave
-		return release(ref)
+		return releaseInDC1(ref)
 	})
 	s.config.Limits = webhook.Limits{Body: 1 << 20, InFlight: 1 << 20, Concurrent: 1, Deadline: 50 * time.Millisecond}
 	h := webhook.ValidatePod(s.config, policy.Deny)
 	done := make(chan struct{})
-	go func() { defer close(done); post(t, h, good()) }()
+	go func() { defer close(done); post(t, h, compliantPod()) }()
 	<-entered
-	got := answer(t, post(t, h, good()))
+	got := decodeResponse(t, post(t, h, compliantPod()))
 	if got.Allowed || got.Result.Code != 503 {
 		t.Errorf("got %+v", got)
 	}
@@ -311,56 +311,58 @@ func TestAReviewThatFindsNoPlaceGivesUpAtItsDeadline(t *testing.T) {
 	<-done
 }
 
-func TestBytesInFlightAreBoundedOverAllPaths(t *testing.T) {
+func TestLimits_MemoryIsSharedByAllPaths(t *testing.T) {
 	entered, leave := make(chan struct{}), make(chan struct{})
-	s := serve(func(ref lineage.Ref) (*lineage.Object, error) {
+	s := newServer(func(ref lineage.Ref) (*lineage.Object, error) {
 		entered <- struct{}{}
 		<-leave
-		return release(ref)
+		return releaseInDC1(ref)
 	})
-	s.config.Limits.InFlight, s.config.Limits.Deadline = int64(len(good())), 50*time.Millisecond
+	s.config.Limits.InFlight, s.config.Limits.Deadline = int64(len(compliantPod())), 50*time.Millisecond
 	s.config.Load = webhook.NewLoad(s.config.Limits)
 	first, second := webhook.ValidatePod(s.config, policy.Deny), webhook.MutatePod(s.config)
 	done := make(chan struct{})
-	go func() { defer close(done); post(t, first, good()) }()
+	go func() { defer close(done); post(t, first, compliantPod()) }()
 	<-entered
-	if got := answer(t, post(t, second, good())); got.Allowed || got.Result.Code != http.StatusServiceUnavailable {
-		t.Errorf("%+v: a second review was read beyond the bound", got)
+	if got := decodeResponse(t, post(t, second, compliantPod())); got.Allowed || got.Result.Code != http.StatusServiceUnavailable {
+		t.Errorf("%+v: a second request exceeded the memory limit", got)
 	}
 	close(leave)
 	<-done
 }
 
-func TestAPanicAdmitsNothingAndTheServerLivesOn(t *testing.T) {
+func TestValidatePod_RecoversFromPanicWithoutAdmitting(t *testing.T) {
 	first := true
-	s := serve(func(ref lineage.Ref) (*lineage.Object, error) {
+	s := newServer(func(ref lineage.Ref) (*lineage.Object, error) {
 		if first {
 			first = false
 			panic("boom")
 		}
-		return release(ref)
+		return releaseInDC1(ref)
 	})
 	h := webhook.ValidatePod(s.config, policy.Deny)
-	if w := post(t, h, good()); w.Code != http.StatusInternalServerError {
+	if w := post(t, h, compliantPod()); w.Code != http.StatusInternalServerError {
 		t.Errorf("HTTP %d: %s", w.Code, w.Body)
 	}
-	if got := answer(t, post(t, h, good())); !got.Allowed {
+	if got := decodeResponse(t, post(t, h, compliantPod())); !got.Allowed {
 		t.Errorf("the next review: %+v", got)
 	}
-	const want = "# HELP affinity_review_failed_total Requests that were not judged: malformed, too large, overloaded or panicked; and previews that panicked.\n# TYPE affinity_review_failed_total counter\naffinity_review_failed_total{why=\"panic\"} 1\naffinity_review_failed_total{why=\"preview\"} 0\n"
-	if err := testutil.GatherAndCompare(s.registry, strings.NewReader(want), "affinity_review_failed_total"); err != nil {
-		t.Error(err)
+	if n := s.counter(t, "affinity_review_failed_total", "why=panic"); n != 1 {
+		t.Errorf("counted %v panics, want 1", n)
+	}
+	if n := testutil.CollectAndCount(s.registry, "affinity_review_failed_total"); n != 2 {
+		t.Errorf("got %d series, want why=panic and why=preview, which starts at zero", n)
 	}
 }
 
-func TestNoSeriesComesFromWhatATenantWrote(t *testing.T) {
+func TestMetrics_NoSeriesForUnknownClass(t *testing.T) {
 	for i := range 20 {
-		s := serve(func(ref lineage.Ref) (*lineage.Object, error) {
-			o, err := release(ref)
+		s := newServer(func(ref lineage.Ref) (*lineage.Object, error) {
+			o, err := releaseInDC1(ref)
 			o.Labels[policy.ClassLabel] = fmt.Sprintf("made-up-%d", i)
 			return o, err
 		})
-		answer(t, post(t, webhook.ValidatePod(s.config, policy.Deny), good()))
+		decodeResponse(t, post(t, webhook.ValidatePod(s.config, policy.Deny), compliantPod()))
 		families, err := s.registry.Gather()
 		if err != nil {
 			t.Fatal(err)

@@ -13,14 +13,14 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Access says what a user may see. It must not block longer than ctx.
+// Access decides what a user may see in a preview. Its method must return when ctx ends.
 type Access interface {
-	// MayListCluster says whether the user may list the nodes and Pods of the whole
-	// cluster; false also when that could not be told.
+	// MayListCluster reports whether the user may list all nodes and Pods. It returns false if that
+	// cannot be determined.
 	MayListCluster(ctx context.Context, user User) bool
 }
 
-// User is who sent a request, with all that the API server authorizes by.
+// User is the sender of a request, with every attribute that the API server uses for authorization.
 type User struct {
 	Username string              `json:"username"`
 	UID      string              `json:"uid"`
@@ -28,26 +28,26 @@ type User struct {
 	Extra    map[string][]string `json:"extra"`
 }
 
-// mostWarnings is how many warnings one answer has.
-const mostWarnings = 8
+// maxWarnings is the number of warnings up to which previews are added to a response.
+const maxWarnings = 8
 
-// previewing is judging, and to a dry run that is let in it adds where the Pods could
-// land. The answer is complete before: a preview cannot change a verdict, and of a real
-// request nothing here is read. An update of a Pod is none: where it lands was decided.
-// O is what the whole object is decoded into, once, for a preview: nothing else needs it.
-func previewing[T, O any](config *Config, judge func(context.Context, *request[T]) (response, error), draft func(O) *review.Draft) endpoint {
-	return func(ctx context.Context, in *intake) (response, *failure) {
+// withPreview is like newEndpoint, but adds a placement preview to the response when it admits a
+// dry run. The preview is computed after the verdict and cannot change it. A Pod update gets no
+// preview, because its node has already been chosen. O is the type of the whole object, which is
+// decoded only for a preview.
+func withPreview[T, O any](config *Config, evaluate evaluator[T], draft func(O) *review.Draft) endpoint {
+	return func(ctx context.Context, in *Request) (response, *failure) {
 		previewed := false
-		answer, failed := judging(func(ctx context.Context, req *request[T]) (response, error) {
-			previewed = req.DryRun && (req.Resource != pods || req.Operation == opCreate)
-			return judge(ctx, req)
+		resp, failed := newEndpoint(func(ctx context.Context, req *request[T]) (response, error) {
+			previewed = req.DryRun && (req.Resource != podResource || req.Operation == opCreate)
+			return evaluate(ctx, req)
 		})(ctx, in)
-		if previewed && answer.Allowed && config.Access != nil {
-			room := max(0, mostWarnings-len(answer.Warnings))
-			previews := config.preview(ctx, func() []string { return land(ctx, config, in.text.Bytes(), draft) })
-			answer.Warnings = append(answer.Warnings, previews[:min(room, len(previews))]...)
+		if previewed && resp.Allowed && config.Access != nil {
+			remaining := max(0, maxWarnings-len(resp.Warnings))
+			previews := config.runPreview(ctx, func() []string { return previewObject(ctx, config, in.Body(), draft) })
+			resp.Warnings = append(resp.Warnings, previews[:min(remaining, len(previews))]...)
 		}
-		return answer, failed
+		return resp, failed
 	}
 }
 
@@ -55,25 +55,24 @@ func podDraft(pod corev1.Pod) *review.Draft { return &review.Draft{Pod: &pod} }
 
 func workloadDraft(object jsontext.Value) *review.Draft { return &review.Draft{Workload: object} }
 
-// preview is what a dry run is told beside its answer. That answer stands whatever
-// happens here, and is not late for it: a preview is left out when a review has taken
-// most of its time, and one that panics is told and counted.
-func (c *Config) preview(ctx context.Context, land func() []string) (told []string) {
+// runPreview returns the warnings of a preview without putting the response at risk. It skips the
+// preview if the review has used most of its deadline, and recovers from a panic.
+func (c *Config) runPreview(ctx context.Context, preview func() []string) (warnings []string) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			c.Log.Error(nil, "panic in a preview", "cause", cause, "stack", string(debug.Stack()))
 			c.Metrics.failed.WithLabelValues(failPreview).Inc()
-			told = []string{"preview: not to be had: the affinity webhook failed on it"}
+			warnings = []string{"preview: not to be had: the affinity webhook failed on it"}
 		}
 	}()
-	if end, ok := ctx.Deadline(); ok && time.Until(end) < c.Limits.Deadline/3 {
+	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < c.Limits.Deadline/3 {
 		return []string{"preview: not to be had now: the review itself took long"}
 	}
-	return land()
+	return preview()
 }
 
-// land reads the review once more, for the whole object.
-func land[O any](ctx context.Context, c *Config, body []byte, draft func(O) *review.Draft) []string {
+// previewObject decodes the whole object from the request body and previews its placement.
+func previewObject[O any](ctx context.Context, c *Config, body []byte, draft func(O) *review.Draft) []string {
 	var in struct {
 		Request struct {
 			Namespace string `json:"namespace"`
@@ -94,8 +93,8 @@ func land[O any](ctx context.Context, c *Config, body []byte, draft func(O) *rev
 	}
 	d := draft(in.Request.Object)
 	d.Namespace, d.All = in.Request.Namespace, c.Access.MayListCluster(ctx, in.Request.UserInfo)
-	ctx, end := context.WithTimeout(ctx, c.Limits.Deadline/3) // reviews of others may have to wait for it
-	defer end()
+	ctx, cancel := context.WithTimeout(ctx, c.Limits.Deadline/3) // other reviews may be waiting for the snapshot
+	defer cancel()
 	d.Done = ctx.Done()
 	return c.Reviewer.Preview(d)
 }

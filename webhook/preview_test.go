@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/prometheus/client_golang/prometheus/testutil"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
@@ -25,7 +24,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// oneNode is a cluster of a node in dc1, counting who reads it.
+// oneNode is a cluster with one node in dc1. It counts the reads of its snapshot.
 type oneNode struct{ reads *atomic.Int32 }
 
 func (o oneNode) Read(f func(*placement.Snapshot)) bool {
@@ -43,56 +42,56 @@ func (oneNode) Live(context.Context, string) (*placement.Snapshot, error) {
 	return placement.NewSnapshot(), nil
 }
 
-// access lets the administrator see all, and remembers who was asked about.
-type access struct{ asked []webhook.User }
+// fakeAccess lets only "admin" list the cluster, and records the users that it was asked about.
+type fakeAccess struct{ asked []webhook.User }
 
-func (a *access) MayListCluster(_ context.Context, user webhook.User) bool {
+func (a *fakeAccess) MayListCluster(_ context.Context, user webhook.User) bool {
 	a.asked = append(a.asked, user)
 	return user.Username == "admin"
 }
 
-// previewing is a server with previews.
-func previewing() (*server, *access, *atomic.Int32) {
-	s, a, reads := serve(release), &access{}, &atomic.Int32{}
+// newPreviewServer returns a server with previews enabled.
+func newPreviewServer() (*server, *fakeAccess, *atomic.Int32) {
+	s, a, reads := newServer(releaseInDC1), &fakeAccess{}, &atomic.Int32{}
 	class := &v1alpha1.AffinityClass{}
 	class.Name, class.Spec.NodeSelector = "dc1", map[string]string{"zone": "dc1"}
-	s.config.Reviewer = review.New(review.Files(getter(release)), fixed.Policies{Policy: policy.New(class)}, review.Options{State: oneNode{reads}})
+	s.config.Reviewer = review.New(review.Files(getter(releaseInDC1)), fixed.Policies{Policy: policy.New(class)}, review.Options{State: oneNode{reads}})
 	s.config.Access = a
 	return s, a, reads
 }
 
 const (
-	counted = "preview: 1 of 1 nodes"
-	named   = "preview: 1 of 1 nodes; n1 (score 300)"
+	previewWithCounts = "preview: 1 of 1 nodes"
+	previewWithNames  = "preview: 1 of 1 nodes; n1 (score 300)"
 )
 
-func dry(body string) string {
+func asDryRun(body string) string {
 	return strings.Replace(body, `"operation":"CREATE"`, `"operation":"CREATE","dryRun":true`, 1)
 }
 
-func as(user, body string) string {
+func asUser(user, body string) string {
 	return strings.Replace(body, `"username":"jane"`, `"username":"`+user+`","uid":"7","extra":{"scopes":["a"]}`, 1)
 }
 
-func TestADryRunIsAnsweredWithAPreview(t *testing.T) {
+func TestPreview_OnlyForAdmittedDryRunCreation(t *testing.T) {
 	tests := []struct {
 		name   string
 		body   string
 		reason string
 		want   []string
 	}{
-		{"a dry run by an administrator", as("admin", dry(good())), "who may list all is told all", []string{named}},
-		{"a dry run by somebody else", dry(good()), "others are told numbers", []string{counted}},
-		{"a real request", good(), "a preview is never on one", nil},
-		{"a real request by an administrator", as("admin", good()), "nor does it ask who sent it", nil},
-		{"a dry run that is refused", dry(bad()), "where it could land is not the question", nil},
-		{"a dry run of an update", strings.Replace(strings.Replace(dry(good()), "CREATE", "UPDATE", 1), `"object":`, `"oldObject":{},"object":`, 1),
-			"where the Pod lands was decided", nil},
+		{"a dry run by an administrator", asUser("admin", asDryRun(compliantPod())), "a user who may list the cluster sees names", []string{previewWithNames}},
+		{"a dry run by somebody else", asDryRun(compliantPod()), "other users see only counts", []string{previewWithCounts}},
+		{"a real request", compliantPod(), "a real request gets no preview", nil},
+		{"a real request by an administrator", asUser("admin", compliantPod()), "a real request causes no access check", nil},
+		{"a denied dry run", asDryRun(violatingPod()), "a denied Pod gets no preview", nil},
+		{"a dry run of an update", strings.Replace(strings.Replace(asDryRun(compliantPod()), "CREATE", "UPDATE", 1), `"object":`, `"oldObject":{},"object":`, 1),
+			"an existing Pod gets no preview", nil},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			s, a, reads := previewing()
-			got := answer(t, post(t, webhook.ValidatePod(s.config, policy.Deny), tt.body))
+			s, a, reads := newPreviewServer()
+			got := decodeResponse(t, post(t, webhook.ValidatePod(s.config, policy.Deny), tt.body))
 			if diff := cmp.Diff(tt.want, got.Warnings); diff != "" {
 				t.Errorf("%s (-want +got):\n%s", tt.reason, diff)
 			}
@@ -100,18 +99,18 @@ func TestADryRunIsAnsweredWithAPreview(t *testing.T) {
 				t.Errorf("the snapshot was read %d times, want %d", reads.Load(), want)
 			}
 			if len(tt.want) == 0 && len(a.asked) > 0 {
-				t.Errorf("it was asked what %v may see", a.asked)
+				t.Errorf("unexpected access check for %v", a.asked)
 			}
 		})
 	}
 }
 
-func TestAPreviewChangesNothingElseOfAnAnswer(t *testing.T) {
-	for _, body := range []string{dry(good()), dry(bad())} {
-		s, _, _ := previewing()
-		with := answer(t, post(t, webhook.ValidatePod(s.config, policy.Deny), body))
+func TestPreview_ChangesOnlyWarnings(t *testing.T) {
+	for _, body := range []string{asDryRun(compliantPod()), asDryRun(violatingPod())} {
+		s, _, _ := newPreviewServer()
+		with := decodeResponse(t, post(t, webhook.ValidatePod(s.config, policy.Deny), body))
 		s.config.Access = nil
-		without := answer(t, post(t, webhook.ValidatePod(s.config, policy.Deny), body))
+		without := decodeResponse(t, post(t, webhook.ValidatePod(s.config, policy.Deny), body))
 		with.Warnings = nil
 		if diff := cmp.Diff(without, with); diff != "" {
 			t.Errorf("(-without a preview +with one):\n%s", diff)
@@ -119,16 +118,16 @@ func TestAPreviewChangesNothingElseOfAnAnswer(t *testing.T) {
 	}
 }
 
-func TestTheWholeUserIsAskedAbout(t *testing.T) {
-	s, a, _ := previewing()
-	answer(t, post(t, webhook.ValidatePod(s.config, policy.Deny), as("admin", dry(good()))))
+func TestPreview_PassesAllUserAttributes(t *testing.T) {
+	s, a, _ := newPreviewServer()
+	decodeResponse(t, post(t, webhook.ValidatePod(s.config, policy.Deny), asUser("admin", asDryRun(compliantPod()))))
 	want := []webhook.User{{Username: "admin", UID: "7", Groups: []string{"system:authenticated"}, Extra: map[string][]string{"scopes": {"a"}}}}
 	if diff := cmp.Diff(want, a.asked); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
 
-func TestWorkloadsArePreviewedToo(t *testing.T) {
+func TestPreview_Workloads(t *testing.T) {
 	for resource, kind := range map[string]string{
 		"apps/deployments": "Deployment", "apps/replicasets": "ReplicaSet", "apps/statefulsets": "StatefulSet", "apps/daemonsets": "DaemonSet", "batch/jobs": "Job",
 	} {
@@ -136,10 +135,10 @@ func TestWorkloadsArePreviewedToo(t *testing.T) {
 		body := fmt.Sprintf(`{"apiVersion":"admission.k8s.io/v1","kind":"AdmissionReview","request":{"uid":"u1","dryRun":%%t,
 "resource":{"group":%q,"version":"v1","resource":%q},"namespace":"shop","operation":"UPDATE","userInfo":{"username":"admin"},
 "object":{"apiVersion":"%s/v1","kind":%q,"metadata":{"name":"web"},"spec":{"template":{"metadata":{},"spec":{"containers":[{"name":"c"}]}}}}}}`, group, plural, group, kind)
-		s, _, _ := previewing()
+		s, _, _ := newPreviewServer()
 		handler := webhook.ValidateWorkload(s.config, policy.Deny)
 		previewed := func(dryRun bool) bool {
-			got := answer(t, post(t, handler, fmt.Sprintf(body, dryRun)))
+			got := decodeResponse(t, post(t, handler, fmt.Sprintf(body, dryRun)))
 			return got.Allowed && slices.ContainsFunc(got.Warnings, func(text string) bool { return strings.HasPrefix(text, "preview: 1 of 1 nodes") })
 		}
 		if !previewed(true) || previewed(false) {
@@ -148,91 +147,94 @@ func TestWorkloadsArePreviewedToo(t *testing.T) {
 	}
 }
 
-// queued gives nobody a turn, and notes whose was asked for.
-type queued struct {
+// busyState never grants access to its snapshot, and records the namespaces that asked.
+type busyState struct {
 	oneNode
 	asked *[]string
 }
 
-func (q queued) ReadFor(done <-chan struct{}, namespace string, _ func(*placement.Snapshot)) bool {
+func (q busyState) ReadFor(done <-chan struct{}, namespace string, _ func(*placement.Snapshot)) bool {
 	*q.asked = append(*q.asked, namespace)
 	<-done
 	return false
 }
 
-func (queued) Live(ctx context.Context, _ string) (*placement.Snapshot, error) { return nil, ctx.Err() }
+func (busyState) Live(ctx context.Context, _ string) (*placement.Snapshot, error) {
+	return nil, ctx.Err()
+}
 
-// The reviews of others wait for a preview, and have to be answered after it.
-func TestWhatIsPlacedIsReadInTurnsAndByAPreviewForASecond(t *testing.T) {
-	requiring := strings.Replace(costlyNeighbours(t)[1].body, listOf(5000, `{"matchExpressions":[`+never+`]}`), "[]", 1)
+// Other reviews may queue behind a preview, so it must give up in time for them to finish.
+func TestPreview_WaitsForSnapshotAtMostOneSecond(t *testing.T) {
+	requiring := strings.Replace(costlyNeighbours(t)[1].body, listOf(5000, `{"matchExpressions":[`+invalidRequirement+`]}`), "[]", 1)
 	synctest.Test(t, func(t *testing.T) {
 		var asked []string
-		config := judgingBy(restricted(), release, review.Options{State: queued{oneNode{&atomic.Int32{}}, &asked}})
-		config.Access = &access{}
-		h, began := webhook.ValidatePod(config, policy.Deny), time.Now()
-		if got := answer(t, post(t, h, dry(good()))); !strings.Contains(fmt.Sprint(got.Warnings), "try again") || time.Since(began) != time.Second {
-			t.Errorf("after %s: %q", time.Since(began), got.Warnings)
+		config := configWith(restrictedPolicy(), releaseInDC1, review.Options{State: busyState{oneNode{&atomic.Int32{}}, &asked}})
+		config.Access = &fakeAccess{}
+		h, start := webhook.ValidatePod(config, policy.Deny), time.Now()
+		if got := decodeResponse(t, post(t, h, asDryRun(compliantPod()))); !strings.Contains(fmt.Sprint(got.Warnings), "try again") || time.Since(start) != time.Second {
+			t.Errorf("after %s: %q", time.Since(start), got.Warnings)
 		}
-		if got := answer(t, post(t, h, requiring)); got.Allowed || fmt.Sprint(asked) != "[shop tenant-a]" {
-			t.Errorf("in the turns of %s: %+v", asked, got)
+		if got := decodeResponse(t, post(t, h, requiring)); got.Allowed || fmt.Sprint(asked) != "[shop tenant-a]" {
+			t.Errorf("queued for namespaces %s: %+v", asked, got)
 		}
 	})
 }
 
-// broken is a state that cannot be read without a panic.
-type broken struct{ oneNode }
+// panickingState panics when it is read.
+type panickingState struct{ oneNode }
 
-func (broken) Read(func(*placement.Snapshot)) bool { panic("a fault of ours") }
+func (panickingState) Read(func(*placement.Snapshot)) bool { panic("bug") }
 
-// A dry run that was let in stays so when its preview fails, or comes too late for one.
-func TestAPreviewThatIsNotToBeHadChangesNoAnswer(t *testing.T) {
+// An admitted dry run stays admitted if its preview panics or there is no time for one.
+func TestPreview_FailureDoesNotDeny(t *testing.T) {
 	slow := func(ref lineage.Ref) (*lineage.Object, error) {
 		time.Sleep(1100 * time.Millisecond)
-		return release(ref)
+		return releaseInDC1(ref)
 	}
 	tests := []struct {
 		name   string
 		state  review.State
 		get    getter
 		want   string
-		failed int
+		failed float64
 	}{
-		{"a preview that panics", broken{oneNode{&atomic.Int32{}}}, release, "preview: not to be had: the affinity webhook failed on it", 1},
+		{"a preview that panics", panickingState{oneNode{&atomic.Int32{}}}, releaseInDC1, "preview: not to be had: the affinity webhook failed on it", 1},
 		{"a review that took most of its time", oneNode{&atomic.Int32{}}, slow, "preview: not to be had now: the review itself took long", 0},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			s := serve(tt.get)
-			class := &v1alpha1.AffinityClass{}
-			class.Name, class.Spec.NodeSelector = "dc1", map[string]string{"zone": "dc1"}
-			s.config.Reviewer = review.New(review.Files(tt.get), fixed.Policies{Policy: policy.New(class)}, review.Options{State: tt.state})
-			s.config.Access, s.config.Limits.Deadline = &access{}, 1600*time.Millisecond
-			got := answer(t, post(t, webhook.ValidatePod(s.config, policy.Deny), dry(good())))
-			if !got.Allowed {
-				t.Errorf("the dry run is refused: %v", got.Result)
-			}
-			if diff := cmp.Diff([]string{tt.want}, got.Warnings); diff != "" {
-				t.Errorf("(-want +got):\n%s", diff)
-			}
-			counted := fmt.Sprintf("# HELP affinity_review_failed_total Requests that were not judged: malformed, too large, overloaded or panicked; and previews that panicked.\n# TYPE affinity_review_failed_total counter\naffinity_review_failed_total{why=\"preview\"} %d\n", tt.failed)
-			if err := testutil.GatherAndCompare(s.registry, strings.NewReader(counted), "affinity_review_failed_total"); err != nil {
-				t.Error(err)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				s := newServer(tt.get)
+				class := &v1alpha1.AffinityClass{}
+				class.Name, class.Spec.NodeSelector = "dc1", map[string]string{"zone": "dc1"}
+				s.config.Reviewer = review.New(review.Files(tt.get), fixed.Policies{Policy: policy.New(class)}, review.Options{State: tt.state})
+				s.config.Access, s.config.Limits.Deadline = &fakeAccess{}, 1600*time.Millisecond
+				got := decodeResponse(t, post(t, webhook.ValidatePod(s.config, policy.Deny), asDryRun(compliantPod())))
+				if !got.Allowed {
+					t.Errorf("the dry run was denied: %v", got.Result)
+				}
+				if diff := cmp.Diff([]string{tt.want}, got.Warnings); diff != "" {
+					t.Errorf("(-want +got):\n%s", diff)
+				}
+				if n := s.counter(t, "affinity_review_failed_total", "why=preview"); n != tt.failed {
+					t.Errorf("counted %v failed previews, want %v", n, tt.failed)
+				}
+			})
 		})
 	}
 }
 
-// A dry run costs what it takes to read the body, to decode it for the verdict, and to
-// decode the Pod once more, whole, for the preview: a long text in it is copied so often.
-func TestAPreviewDecodesThePodOnce(t *testing.T) {
+// A preview decodes the whole Pod once, so it should copy a long string only once more than a real
+// request does.
+func TestPreview_DecodesThePodOnce(t *testing.T) {
 	const long = 4 << 20
-	body := as("admin", dry(strings.Replace(good(), `"name":"c"`, `"name":"c","env":[{"name":"a","value":"`+strings.Repeat("v", long)+`"}]`, 1)))
+	body := asUser("admin", asDryRun(strings.Replace(compliantPod(), `"name":"c"`, `"name":"c","env":[{"name":"a","value":"`+strings.Repeat("v", long)+`"}]`, 1)))
 	copies := func(body string) float64 {
-		s, _, _ := previewing()
+		s, _, _ := newPreviewServer()
 		handler := webhook.ValidatePod(s.config, policy.Deny)
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
-		answer(t, post(t, handler, body))
+		decodeResponse(t, post(t, handler, body))
 		runtime.ReadMemStats(&after)
 		return float64(after.TotalAlloc-before.TotalAlloc) / long
 	}

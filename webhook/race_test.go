@@ -2,6 +2,6 @@
 
 package webhook_test
 
-// overhead is how many times more memory is taken with the race detector, which also leaves
-// pools empty now and then.
-const overhead = 2
+// raceOverhead is the factor by which the race detector increases allocation. It also empties
+// sync.Pools at random.
+const raceOverhead = 2

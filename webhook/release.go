@@ -5,17 +5,15 @@ import (
 	"errors"
 	"net/http"
 
-	"github.com/go-json-experiment/json"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 var (
-	releases      = resource{Group: "helm.toolkit.fluxcd.io", Version: "v2", Resource: "helmreleases"}
-	errNotRelease = errors.New("only helmreleases are judged here, on CREATE and UPDATE")
+	releaseResource = resource{Group: "helm.toolkit.fluxcd.io", Version: "v2", Resource: "helmreleases"}
+	errNotRelease   = errors.New("only helmreleases are judged here, on CREATE and UPDATE")
 )
 
 // MutateRelease is MutateReleaseInMode for deny mode.
@@ -25,12 +23,12 @@ func MutateRelease(config Config) http.Handler { return MutateReleaseInMode(conf
 // cannot evaluate a request, it denies it in deny mode and admits it unchanged, with a warning, in
 // warn and audit mode.
 func MutateReleaseInMode(config Config, mode review.Mode) http.Handler {
-	return newHandler(&config, unlessDeny(mode, alwaysFailOpen), judging(func(ctx context.Context, req *request[review.HelmRelease]) (response, error) {
-		asked, err := releaseRequest(req, mode)
+	return newHandler(&config, unlessDeny(mode, alwaysFailOpen), newEndpoint(func(ctx context.Context, req *request[review.HelmRelease]) (response, error) {
+		reviewRequest, err := releaseRequest(req, mode)
 		if err != nil {
 			return response{}, err
 		}
-		return patched(&config, req.UID, config.Reviewer.CompleteRelease(ctx, asked)), nil
+		return patchResponse(&config, req.UID, config.Reviewer.CompleteRelease(ctx, reviewRequest)), nil
 	}))
 }
 
@@ -40,44 +38,30 @@ func ValidateRelease(config Config) http.Handler { return ValidateReleaseInMode(
 // ValidateReleaseInMode returns a handler that validates the class of a HelmRelease. If it cannot
 // evaluate a request, it denies it in deny mode and admits it with a warning in warn and audit mode.
 func ValidateReleaseInMode(config Config, mode review.Mode) http.Handler {
-	return newHandler(&config, unlessDeny(mode, alwaysFailOpen), judging(telling(&config, releases.Resource, func(ctx context.Context, req *request[review.HelmRelease]) (review.Verdict, error) {
-		asked, err := releaseRequest(req, mode)
+	return newHandler(&config, unlessDeny(mode, alwaysFailOpen), newEndpoint(withReporting(&config, releaseResource.Resource, func(ctx context.Context, req *request[review.HelmRelease]) (review.Verdict, error) {
+		reviewRequest, err := releaseRequest(req, mode)
 		if err != nil {
 			return review.Verdict{}, err
 		}
-		return config.Reviewer.Release(ctx, asked), nil
+		return config.Reviewer.Release(ctx, reviewRequest), nil
 	})))
 }
 
-// RefuseTouch refuses whatever it is asked. The API server asks here about what the server's own
-// account sends of a release beyond a touch, which the server never does.
+// RefuseTouch returns a handler that denies every request. The server only ever changes one
+// annotation of a HelmRelease (a "touch"), but RBAC cannot restrict it to that. The chart sends any
+// other change by the server's service account to this handler.
 func RefuseTouch(config Config) http.Handler {
-	return newHandler(&config, nil, judging(func(_ context.Context, req *request[struct{}]) (response, error) {
+	return newHandler(&config, nil, newEndpoint(func(_ context.Context, req *request[struct{}]) (response, error) {
 		config.Log.Info("WARNING: the server's account sent more of a release than a touch", "uid", req.UID, "namespace", req.Namespace)
-		return refuse(req.UID, http.StatusForbidden, metav1.StatusReasonForbidden,
+		return denialResponse(req.UID, http.StatusForbidden, metav1.StatusReasonForbidden,
 			"the affinity webhook changes of a HelmRelease only the annotation by which it is derived anew"), nil
 	}))
 }
 
 func releaseRequest(req *request[review.HelmRelease], mode review.Mode) (*review.ReleaseRequest, error) {
-	if !req.of(releases) || !req.stores() {
+	if !req.isFor(releaseResource) || !req.isCreateOrUpdate() {
 		return nil, errNotRelease
 	}
 	object, old := req.objects()
 	return &review.ReleaseRequest{Namespace: req.Namespace, Object: object, Old: old, DryRun: req.DryRun, Mode: mode}, nil
-}
-
-// patched is an answer that lets the object pass with a patch.
-func patched(config *Config, uid types.UID, ops []review.PatchOp) response {
-	answer := response{UID: uid, Allowed: true}
-	if len(ops) == 0 {
-		return answer
-	}
-	patch, err := json.Marshal(ops, json.Deterministic(true))
-	if err != nil {
-		config.Log.Error(err, "patch not made", "uid", uid)
-		return answer
-	}
-	answer.Patch, answer.PatchType = patch, "JSONPatch"
-	return answer
 }

@@ -15,16 +15,15 @@ import (
 
 const reviewAPIVersion, reviewKind = "admission.k8s.io/v1", "AdmissionReview"
 
-// envelope is the part of an AdmissionReview that is read. Decoding passes over
-// everything else without keeping it, and refuses a name that stands twice in
-// one object: two readers of such a text could see two objects.
-type envelope[T any] struct {
+// requestEnvelope holds the fields of an AdmissionReview that the handlers read. Decoding skips all
+// other fields. It rejects duplicate names, because two decoders could then see different objects.
+type requestEnvelope[T any] struct {
 	APIVersion string      `json:"apiVersion"`
 	Kind       string      `json:"kind"`
 	Request    *request[T] `json:"request"`
 }
 
-// request is a review's request about an object of which T is the part judged.
+// request is an AdmissionRequest. T holds the fields of the object that are evaluated.
 type request[T any] struct {
 	UID         types.UID      `json:"uid"`
 	Resource    resource       `json:"resource"`
@@ -36,19 +35,19 @@ type request[T any] struct {
 	OldObject   *T             `json:"oldObject"`
 	DryRun      bool           `json:"dryRun"`
 
-	size int64  // bytes that it may take in memory
+	size int64  // the most memory that the request can take, in bytes
 	body []byte // the undecoded AdmissionReview; valid until the response is sent
 }
 
-// of says whether the request is about the objects of a resource themselves.
-func (r *request[T]) of(wanted resource) bool { return r.Resource == wanted && r.Subresource == "" }
+// isFor reports whether the request is for the given resource, and not for a subresource.
+func (r *request[T]) isFor(wanted resource) bool { return r.Resource == wanted && r.Subresource == "" }
 
-// stores says whether it is a creation, or an update that has the object before.
-func (r *request[T]) stores() bool {
+// isCreateOrUpdate reports whether the request is a CREATE or an UPDATE with the objects it needs.
+func (r *request[T]) isCreateOrUpdate() bool {
 	return r.Object != nil && (r.Operation == opCreate || r.Operation == opUpdate && r.OldObject != nil)
 }
 
-// objects are the one that is to be and the one before, where the operation has them.
+// objects returns the new and the old object. Each is nil if the operation has none.
 func (r *request[T]) objects() (object, old *T) {
 	switch r.Operation {
 	case opCreate:
@@ -66,33 +65,34 @@ type resource struct {
 	Resource string `json:"resource"`
 }
 
-// The operations that are judged.
+// The admission operations that the handlers evaluate.
 const (
 	opCreate = "CREATE"
 	opUpdate = "UPDATE"
 	opDelete = "DELETE"
 )
 
-var errNotAReview = errors.New("the body is not an " + reviewAPIVersion + " " + reviewKind + " with a request and a uid")
+var errNotReview = errors.New("the body is not an " + reviewAPIVersion + " " + reviewKind + " with a request and a uid")
 
-// decode reads one AdmissionReview. When it fails after the request's uid could
-// be told, that uid comes with the error, so that the answer can be a review.
-func decode[T any](body []byte) (*request[T], error) {
-	var in envelope[T]
+// decodeRequest decodes an AdmissionReview. On error it still returns a request, with the UID if
+// that could be read, so that the response can be an AdmissionReview.
+func decodeRequest[T any](body []byte) (*request[T], error) {
+	var in requestEnvelope[T]
 	if err := bounded.Unmarshal(body, &in, objectDepth); err != nil {
-		return &request[T]{UID: uidOf(body)}, unread(err)
+		return &request[T]{UID: readUID(body)}, decodeError(err)
 	}
 	if in.APIVersion != reviewAPIVersion || in.Kind != reviewKind || in.Request == nil || in.Request.UID == "" {
-		return &request[T]{}, errNotAReview
+		return &request[T]{}, errNotReview
 	}
 	return in.Request, nil
 }
 
-// objectDepth is where a review has the object and its old self.
+// objectDepth is the JSON nesting depth of object and oldObject in an AdmissionReview.
 const objectDepth = 2
 
-// unread says why a review cannot be read; a place in it is told as in the object.
-func unread(err error) error {
+// decodeError wraps a decoding error, and makes the field path of a size error relative to the
+// object.
+func decodeError(err error) error {
 	var many *bounded.TooMany
 	if errors.As(err, &many) {
 		place := strings.TrimPrefix(many.Place, "request.")
@@ -101,16 +101,16 @@ func unread(err error) error {
 	return fmt.Errorf("decode %s: %w", reviewKind, err)
 }
 
-// uidOf reads the uid alone, whatever the rest of the text is; empty when even
-// that cannot be read. It remembers no names: there may be too many of them.
-func uidOf(body []byte) types.UID {
+// readUID returns the request's UID, or "" if it cannot be read. It does not check for duplicate
+// names, which would take memory for every name.
+func readUID(body []byte) types.UID {
 	var in struct {
 		Request struct {
 			UID types.UID `json:"uid"`
 		} `json:"request"`
 	}
-	// It stands before the object. No fault of that may make the answer an HTTP error: where an
-	// absent server is ignored, its author could choose not to be asked about.
+	// The UID precedes the object, and errors after it are ignored. If a malformed object could cause
+	// an HTTP error, its author could bypass a webhook whose failurePolicy is Ignore.
 	_ = json.Unmarshal(body, &in, jsontext.AllowDuplicateNames(true))
 	return in.Request.UID
 }

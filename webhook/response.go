@@ -4,43 +4,44 @@ import (
 	"encoding/json"
 	"net/http"
 
+	jsonv2 "github.com/go-json-experiment/json"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// answer is an AdmissionReview with a response, sized to what is ever answered.
-type answer struct {
+// responseEnvelope is an AdmissionReview with only the response fields that the handlers set.
+type responseEnvelope struct {
 	APIVersion string   `json:"apiVersion"`
 	Kind       string   `json:"kind"`
 	Response   response `json:"response"`
 }
 
 type response struct {
-	UID              types.UID      `json:"uid"`
-	Allowed          bool           `json:"allowed"`
-	Status           *metav1.Status `json:"status,omitempty"`
-	Patch            []byte         `json:"patch,omitempty"` // base64 in JSON
-	PatchType        string         `json:"patchType,omitempty"`
-	Warnings         []string       `json:"warnings,omitempty"`
-	AuditAnnotations *annotations   `json:"auditAnnotations,omitempty"`
+	UID              types.UID         `json:"uid"`
+	Allowed          bool              `json:"allowed"`
+	Status           *metav1.Status    `json:"status,omitempty"`
+	Patch            []byte            `json:"patch,omitempty"` // base64 in JSON
+	PatchType        string            `json:"patchType,omitempty"`
+	Warnings         []string          `json:"warnings,omitempty"`
+	AuditAnnotations *auditAnnotations `json:"auditAnnotations,omitempty"`
 }
 
-// annotations are the audit annotations; the API server prefixes each key with
-// the webhook's name.
-type annotations struct {
+// auditAnnotations are added to the API server's audit log, each key prefixed with the webhook's
+// name.
+type auditAnnotations struct {
 	Verdict review.Kind   `json:"verdict"`
 	Reason  review.Reason `json:"reason"`
 	Class   string        `json:"class,omitempty"`
 	Release string        `json:"release,omitempty"`
 	Exempt  string        `json:"exempt,omitempty"`
-	// Message is what a denial would have said where the Pod passed all the same.
+	// Message describes the problem with an object that was admitted anyway.
 	Message string `json:"message,omitempty"`
 }
 
-func respond(uid types.UID, v *review.Verdict) response {
-	r := response{UID: uid, Allowed: v.Admits(), Warnings: v.Warnings, AuditAnnotations: annotate(v)}
+func verdictResponse(uid types.UID, v *review.Verdict) response {
+	r := response{UID: uid, Allowed: v.Admits(), Warnings: v.Warnings, AuditAnnotations: newAuditAnnotations(v)}
 	if !r.Allowed {
 		r.Status = &metav1.Status{
 			Status: metav1.StatusFailure, Code: v.Code, Reason: v.StatusReason(), Message: v.Message,
@@ -50,8 +51,8 @@ func respond(uid types.UID, v *review.Verdict) response {
 	return r
 }
 
-func annotate(v *review.Verdict) *annotations {
-	a := &annotations{Verdict: v.Kind, Reason: v.Reason, Class: v.Facts.Class(), Exempt: v.Facts.Exempt}
+func newAuditAnnotations(v *review.Verdict) *auditAnnotations {
+	a := &auditAnnotations{Verdict: v.Kind, Reason: v.Reason, Class: v.Facts.Class(), Exempt: v.Facts.Exempt}
 	if v.Admits() {
 		a.Message = v.Message
 	}
@@ -61,17 +62,32 @@ func annotate(v *review.Verdict) *annotations {
 	return a
 }
 
-// refuse answers a review that was not judged. Its code is never below 400: the
-// API server reads a lower one with allowed=false as an error of ours.
-func refuse(uid types.UID, code int32, reason metav1.StatusReason, message string) response {
+// patchResponse admits an object with a JSON patch.
+func patchResponse(config *Config, uid types.UID, ops []review.PatchOp) response {
+	resp := response{UID: uid, Allowed: true}
+	if len(ops) == 0 {
+		return resp
+	}
+	patch, err := jsonv2.Marshal(ops, jsonv2.Deterministic(true))
+	if err != nil {
+		config.Log.Error(err, "patch not made", "uid", uid)
+		return resp
+	}
+	resp.Patch, resp.PatchType = patch, "JSONPatch"
+	return resp
+}
+
+// denialResponse denies a request without a verdict. code must be at least 400: the API server
+// treats a denial with a lower code as a webhook error.
+func denialResponse(uid types.UID, code int32, reason metav1.StatusReason, message string) response {
 	return response{UID: uid, Status: &metav1.Status{
 		Status: metav1.StatusFailure, Code: code, Reason: reason, Message: message,
 	}}
 }
 
-func write(w http.ResponseWriter, r response) error {
-	w.Header().Set("Content-Type", "application/json")
-	body, err := json.Marshal(answer{APIVersion: reviewAPIVersion, Kind: reviewKind, Response: r})
+func writeResponse(w http.ResponseWriter, r response) error {
+	w.Header().Set("Content-Type", jsonMediaType)
+	body, err := json.Marshal(responseEnvelope{APIVersion: reviewAPIVersion, Kind: reviewKind, Response: r})
 	if err != nil {
 		return err
 	}

@@ -2,7 +2,7 @@ package webhook_test
 
 import (
 	"fmt"
-	"net"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -16,52 +16,49 @@ import (
 	"github.com/cozystack/affinityclass/webhook"
 )
 
-// Senders that announce much and send little hold nothing: an honest review waited 2.7 s
-// behind as many as fill the budget by what they announce.
-func TestASenderThatStallsHoldsUpNobody(t *testing.T) {
-	s := serve(release)
-	s.config.Load = webhook.NewLoad(s.config.Limits)
-	server := httptest.NewServer(webhook.ValidatePod(s.config, policy.Deny))
-	defer server.Close()
-	senders := 2 * int(s.config.Limits.InFlight/s.config.Limits.Body)
-	for range senders {
-		connection, err := net.Dial("tcp", server.Listener.Addr().String())
-		if err != nil {
-			t.Fatal(err)
+// Memory is reserved for the bytes that have arrived, not for the Content-Length. Here the stalled
+// clients announce twice the memory limit, and stay connected until the test ends.
+func TestLimits_StalledClientsBlockNoOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newServer(releaseInDC1)
+		h := webhook.ValidatePod(s.config, policy.Deny)
+		for range 2 * s.config.Limits.InFlight / s.config.Limits.Body {
+			body, client := io.Pipe()
+			defer client.Close()
+			r := httptest.NewRequest(http.MethodPost, "/", io.MultiReader(strings.NewReader("{"), body))
+			r.ContentLength = s.config.Limits.Body
+			r.Header.Set("Content-Type", "application/json")
+			go h.ServeHTTP(httptest.NewRecorder(), r)
 		}
-		defer connection.Close()
-		fmt.Fprintf(connection, "POST / HTTP/1.1\r\nHost: a\r\nContent-Type: application/json\r\nContent-Length: %d\r\n\r\n{", s.config.Limits.Body)
-	}
-	time.Sleep(100 * time.Millisecond) // for each to be at its body
-	start := time.Now()
-	response, err := http.Post(server.URL, "application/json", strings.NewReader(good()))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer response.Body.Close()
-	if took := time.Since(start); response.StatusCode != http.StatusOK || took > s.config.Limits.Deadline/3 {
-		t.Errorf("HTTP %d after %s beside %d senders that stall", response.StatusCode, took, senders)
-	}
+		synctest.Wait()
+		large := withSpec(compliantPod(), `"hostname":"`+strings.Repeat("x", 1<<20)+`"`)
+		for _, body := range []string{compliantPod(), large} {
+			start := time.Now() // the fake clock advances only if the request has to wait
+			if got := decodeResponse(t, post(t, h, body)); !got.Allowed || time.Since(start) > 0 {
+				t.Errorf("a request of %d bytes got %+v after %s", len(body), got.Result, time.Since(start))
+			}
+		}
+	})
 }
 
-// A tenant's large reviews, which wait for owners that are slow to be read, hold up no
-// small one, and no other tenant's large one: of 293 kB, seven did for as long as they waited.
-func TestLargeReviewsThatWaitHoldUpNobodyElse(t *testing.T) {
+// One tenant's large requests that wait for slow owner lookups must block neither small requests
+// nor other tenants' large ones.
+func TestLimits_LargeRequestsOfOneTenantBlockNoOther(t *testing.T) {
 	for name, field := range map[string]string{
 		"many elements": `"overhead":[` + strings.Repeat("{},", 100_000) + "{}]",
 		"many bytes":    `"hostname":"` + strings.Repeat("x", 6<<20) + `"`,
 	} {
-		t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { othersPassBeside(t, field) }) })
+		t.Run(name, func(t *testing.T) { synctest.Test(t, func(t *testing.T) { checkOthersAreNotBlocked(t, field) }) })
 	}
 }
 
-func othersPassBeside(t *testing.T, field string) {
+func checkOthersAreNotBlocked(t *testing.T, field string) {
 	leave := make(chan struct{})
-	s := serve(func(ref lineage.Ref) (*lineage.Object, error) {
+	s := newServer(func(ref lineage.Ref) (*lineage.Object, error) {
 		if ref.Name == "slow" {
 			<-leave
 		}
-		return release(ref)
+		return releaseInDC1(ref)
 	})
 	s.config.Load = webhook.NewLoad(s.config.Limits)
 	h := webhook.ValidatePod(s.config, policy.Deny)
@@ -70,11 +67,11 @@ func othersPassBeside(t *testing.T, field string) {
 	for range 30 {
 		all.Go(func() { post(t, h, large) })
 	}
-	time.Sleep(s.config.Limits.Deadline * 5 / 6) // until those that were read in part have given up
+	time.Sleep(s.config.Limits.Deadline * 5 / 6) // until the partly read requests have given up
 	others := strings.NewReplacer(`"namespace":"shop"`, `"namespace":"bank"`, `"name":"slow"`, `"name":"db"`,
 		`"containers"`, `"nodeSelector":{"zone":"dc1"},"containers"`).Replace(large)
-	for whose, body := range map[string]string{"a small one": good(), "another tenant's": others} {
-		if got := answer(t, post(t, h, body)); !got.Allowed {
+	for whose, body := range map[string]string{"a small one": compliantPod(), "another tenant's": others} {
+		if got := decodeResponse(t, post(t, h, body)); !got.Allowed {
 			t.Errorf("%s: %+v", whose, got.Result)
 		}
 	}

@@ -2,99 +2,97 @@ package webhook
 
 import (
 	"context"
-	"errors"
 	"sync"
-
-	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
-// parts keep the reviews of one tenant, whose owners may be slow to be read, from holding up those
-// of others. Once it is known whose they are, its large ones hold a quarter of the memory at most,
-// its small ones another, and all of them half of the places.
-type parts struct {
-	bytes  int64         // of each quarter
-	places chan struct{} // of all tenants
+// tenantQuotas limits the memory and concurrency of one tenant's requests, so that its slow owner
+// lookups do not starve other tenants. A tenant may use half of the slots, a quarter of the memory
+// for its large requests, and another quarter for its small ones.
+type tenantQuotas struct {
+	maxBytes int64         // per tenant, for small and for large requests each
+	slots    chan struct{} // shared by all tenants
 
-	mu sync.Mutex
-	of map[string]*part // of those that hold any
+	mu     sync.Mutex
+	usages map[string]*tenantUsage // only tenants with requests in flight
 }
 
-type part struct {
-	tenant       string
-	small, large int64 // bytes
-	places       chan struct{}
+type tenantUsage struct {
+	tenant                 string
+	smallBytes, largeBytes int64
+	slots                  chan struct{}
 }
 
-func (p *part) bytes(s *share) *int64 {
-	if s.small {
-		return &p.small
+func newTenantQuotas(totalBytes int64, totalSlots int) *tenantQuotas {
+	return &tenantQuotas{maxBytes: totalBytes / 4, slots: make(chan struct{}, totalSlots), usages: map[string]*tenantUsage{}}
+}
+
+// bytesFor returns the counter that r is charged to.
+func (u *tenantUsage) bytesFor(r *reservation) *int64 {
+	if r.small {
+		return &u.smallBytes
 	}
-	return &p.large
+	return &u.largeBytes
 }
 
-var (
-	errPartHeld = errors.New("too many reviews of this tenant at work")
-	errNoPlace  = errors.New("too many reviews at work")
-)
-
-// enter waits, no longer than ctx, for a place for a review that has all the memory that it takes.
-func (p *parts) enter(ctx context.Context, namespace string, s *share) (*part, error) {
-	own := p.join(tenantv1.Top(namespace), s)
-	if own == nil {
-		return nil, errPartHeld
+// acquire charges r to the tenant and waits for a slot until ctx ends. r must not grow afterwards.
+func (q *tenantQuotas) acquire(ctx context.Context, tenant string, r *reservation) (*tenantUsage, error) {
+	usage := q.charge(tenant, r)
+	if usage == nil {
+		return nil, ErrTenantQuota
 	}
-	if occupy(ctx, own.places) {
-		if occupy(ctx, p.places) {
-			return own, nil
+	if takeSlot(ctx, usage.slots) {
+		if takeSlot(ctx, q.slots) {
+			return usage, nil
 		}
-		<-own.places
+		<-usage.slots
 	}
-	p.quit(own, s)
-	return nil, errNoPlace
+	q.refund(usage, r)
+	return nil, ErrNoSlot
 }
 
-// leave gives back what enter gave.
-func (p *parts) leave(own *part, s *share) {
-	<-p.places
-	<-own.places
-	p.quit(own, s)
+// release undoes a successful acquire.
+func (q *tenantQuotas) release(usage *tenantUsage, r *reservation) {
+	<-q.slots
+	<-usage.slots
+	q.refund(usage, r)
 }
 
-func occupy(ctx context.Context, places chan<- struct{}) bool {
-	select { // without the cost of a wait, where there is a place
-	case places <- struct{}{}:
+func takeSlot(ctx context.Context, slots chan<- struct{}) bool {
+	select { // take a free slot even if ctx has ended
+	case slots <- struct{}{}:
 		return true
 	default:
 	}
 	select {
-	case places <- struct{}{}:
+	case slots <- struct{}{}:
 		return true
 	case <-ctx.Done():
 		return false
 	}
 }
 
-// join counts a share for a tenant; nil where its others hold too much to have it beside them.
-func (p *parts) join(tenant string, s *share) *part {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	own := p.of[tenant]
-	if own == nil {
-		own = &part{tenant: tenant, places: make(chan struct{}, (cap(p.places)+1)/2)}
-		p.of[tenant] = own
+// charge adds r to the tenant's usage, or returns nil if that would exceed the quota. A request
+// that is alone may exceed it, because it could otherwise never be evaluated.
+func (q *tenantQuotas) charge(tenant string, r *reservation) *tenantUsage {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	usage := q.usages[tenant]
+	if usage == nil {
+		usage = &tenantUsage{tenant: tenant, slots: make(chan struct{}, (cap(q.slots)+1)/2)}
+		q.usages[tenant] = usage
 	}
-	held := own.bytes(s)
-	if *held > 0 && *held+s.held > p.bytes {
+	used := usage.bytesFor(r)
+	if *used > 0 && *used+r.bytes > q.maxBytes {
 		return nil
 	}
-	*held += s.held
-	return own
+	*used += r.bytes
+	return usage
 }
 
-func (p *parts) quit(own *part, s *share) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if *own.bytes(s) -= s.held; own.small+own.large == 0 {
-		delete(p.of, own.tenant)
+func (q *tenantQuotas) refund(usage *tenantUsage, r *reservation) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if *usage.bytesFor(r) -= r.bytes; usage.smallBytes+usage.largeBytes == 0 {
+		delete(q.usages, usage.tenant)
 	}
 }

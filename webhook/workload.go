@@ -11,32 +11,33 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// workloads are what the chart's rules send, ReplicaSets in dry runs alone. Anything else is not evaluated: a resource
-// is a label of metrics, and whoever reaches the port can name one.
-func workloads() []resource {
+// workloadResources returns the resources that the chart's webhook rules send (ReplicaSets only in
+// dry runs). No other resource is evaluated, because the resource is a metric label and any client
+// that reaches the port can choose it.
+func workloadResources() []resource {
 	return []resource{
 		{"apps", "v1", "daemonsets"}, {"apps", "v1", "deployments"}, {"apps", "v1", "replicasets"}, {"apps", "v1", "statefulsets"},
 		{"batch", "v1", "cronjobs"}, {"batch", "v1", "jobs"},
 	}
 }
 
-// ValidateWorkload warns about a Pod template that would break its class, or whose
-// binary value is malformed or will be. It never refuses: a template is not yet the Pod, and the Pod will be judged.
+// ValidateWorkload returns a handler that warns if a workload's Pod template violates its class or
+// has a malformed or deprecated binary affinity value. It never denies a request: other webhooks
+// may still change the Pods, which are validated when they are created.
 func ValidateWorkload(config Config, mode review.Mode) http.Handler {
-	responder := responder{&config}
-	return newHandler(&config, alwaysFailOpen, previewing(&config, func(ctx context.Context, req *request[jsontext.Value]) (response, error) {
-		if req.Object == nil || req.Subresource != "" || !slices.Contains(workloads(), req.Resource) {
+	return newHandler(&config, alwaysFailOpen, withPreview(&config, func(ctx context.Context, req *request[jsontext.Value]) (response, error) {
+		if req.Object == nil || req.Subresource != "" || !slices.Contains(workloadResources(), req.Resource) {
 			return response{}, review.ErrNoTemplate
 		}
-		asked, err := review.NewTemplate(req.Namespace, req.Resource.Group, *req.Object)
+		reviewRequest, err := review.NewTemplate(req.Namespace, req.Resource.Group, *req.Object)
 		if err != nil {
 			return response{}, err
 		}
-		asked.Mode, asked.DryRun = mode, req.DryRun
+		reviewRequest.Mode, reviewRequest.DryRun = mode, req.DryRun
 		start := time.Now()
-		verdict := config.Reviewer.Template(ctx, asked)
-		config.Metrics.reviewed(told{resource: req.Resource.Resource, took: time.Since(start)}, &verdict)
-		responder.weighted(&verdict)
+		verdict := config.Reviewer.Template(ctx, reviewRequest)
+		config.Metrics.observeVerdict(requestInfo{resource: req.Resource.Resource, duration: time.Since(start)}, &verdict)
+		recordWeights(config.Recorder, &verdict)
 		return response{UID: req.UID, Allowed: true, Warnings: verdict.Warnings}, nil
 	}, workloadDraft))
 }

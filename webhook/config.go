@@ -1,0 +1,78 @@
+package webhook
+
+import (
+	"time"
+
+	"github.com/go-logr/logr"
+
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// Config holds the dependencies and settings of the handlers.
+type Config struct {
+	Reviewer *review.Reviewer
+	// Labels are the derived labels that this server sets on Pods.
+	Labels   review.LabelSet
+	Recorder Recorder
+	Metrics  *Metrics
+	Limits   Limits
+	// Access decides how much detail a user sees in a preview. If it is nil, previews are disabled.
+	Access Access
+	// Record, if set, receives a replayable recording of each Pod review. The Reviewer's reads
+	// must then be wrapped with review.Overheard. Record must not block.
+	Record func(*review.Recording)
+	// Mark adds an annotation to each new Pod to show that the server has seen it. The fail-static
+	// admission policy validates the Pods that lack the annotation.
+	Mark bool
+	// Load is shared by all handlers of a server. If it is nil, each handler has its own.
+	Load *Load
+	Log  logr.Logger
+}
+
+// A Recorder turns verdicts into Kubernetes Events. It is not called for dry runs. Its methods
+// are called during a review and must not block.
+type Recorder interface {
+	// Record reports a verdict that found a violation or could not be determined.
+	Record(verdict *review.Verdict)
+	// RecordWeights reports that a deprecated weighted binary affinity value was accepted.
+	RecordWeights(verdict *review.Verdict)
+}
+
+// Limits bound the cost of one request and of all requests together.
+type Limits struct {
+	// Body is the maximum size of a request in bytes. An update carries two copies of its object.
+	Body int64
+	// InFlight is the maximum memory, in bytes, of all requests that are being read or evaluated:
+	// their bodies and the values decoded from them. Further requests wait. A quarter is set aside
+	// for small requests.
+	InFlight int64
+	// Concurrent is the maximum number of requests evaluated at once. Further requests wait.
+	Concurrent int
+	// Deadline is the time limit of a request, including any wait. It must be shorter than the
+	// webhook's timeoutSeconds.
+	Deadline time.Duration
+}
+
+const (
+	// maxObjectBytes is the size of the largest object that etcd stores by default.
+	maxObjectBytes = 3 << 19
+	// maxEscapeFactor is how much JSON escaping can enlarge an object: the API server writes
+	// "<" as six bytes.
+	maxEscapeFactor = 6
+)
+
+// DefaultLimits returns the server's default limits. They fit an update of the largest object
+// that etcd can store.
+func DefaultLimits() Limits {
+	return Limits{Body: 2*maxEscapeFactor*maxObjectBytes + 1<<20, InFlight: 128 << 20, Concurrent: 512, Deadline: 3 * time.Second}
+}
+
+// Load tracks the requests in flight across all handlers of a server. Create it with NewLoad.
+type Load struct {
+	limiter *Limiter
+}
+
+// NewLoad returns a Load that enforces limits.
+func NewLoad(limits Limits) *Load {
+	return &Load{NewLimiter(limits.InFlight, limits.Concurrent, limits.Deadline)}
+}
