@@ -15,56 +15,56 @@ import (
 	"github.com/cozystack/affinityclass/webhook"
 )
 
-// authorizer allows some users some lists, and keeps what it was asked.
-type authorizer struct {
-	mu     sync.Mutex
-	allows map[string][]string
-	err    error
-	asked  []authorizationv1.SubjectAccessReviewSpec
+// fakeAuthorizer lets each user list the given resources, and records the requests.
+type fakeAuthorizer struct {
+	mu       sync.Mutex
+	allows   map[string][]string
+	err      error
+	requests []authorizationv1.SubjectAccessReviewSpec
 }
 
-func (a *authorizer) Create(_ context.Context, review *authorizationv1.SubjectAccessReview, _ metav1.CreateOptions) (*authorizationv1.SubjectAccessReview, error) {
+func (a *fakeAuthorizer) Create(_ context.Context, review *authorizationv1.SubjectAccessReview, _ metav1.CreateOptions) (*authorizationv1.SubjectAccessReview, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.asked = append(a.asked, review.Spec)
-	answer := review.DeepCopy()
-	answer.Status.Allowed = slices.Contains(a.allows[review.Spec.User], review.Spec.ResourceAttributes.Resource)
-	return answer, a.err
+	a.requests = append(a.requests, review.Spec)
+	response := review.DeepCopy()
+	response.Status.Allowed = slices.Contains(a.allows[review.Spec.User], review.Spec.ResourceAttributes.Resource)
+	return response, a.err
 }
 
-func TestWhoMaySeeTheWholeCluster(t *testing.T) {
+func TestAccessChecker_MayListCluster(t *testing.T) {
 	tests := []struct {
 		name   string
 		allows []string
 		err    error
 		want   bool
-		calls  int // of two questions
+		calls  int // SubjectAccessReviews for two calls
 	}{
-		{"who may list both", []string{"nodes", "pods"}, nil, true, 2},
-		{"who may list nodes alone", []string{"nodes"}, nil, false, 2},
-		{"who may list Pods alone", []string{"pods"}, nil, false, 1},
-		{"nobody, when it cannot be told; and that is not remembered", []string{"nodes", "pods"}, errors.New("etcd is away"), false, 2},
+		{"may list both", []string{"nodes", "pods"}, nil, true, 2},
+		{"may list only nodes", []string{"nodes"}, nil, false, 2},
+		{"may list only Pods", []string{"pods"}, nil, false, 1},
+		{"an error denies and is not cached", []string{"nodes", "pods"}, errors.New("etcd is unavailable"), false, 2},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			asked := &authorizer{allows: map[string][]string{"jane": tt.allows}, err: tt.err}
-			a := newAccess(asked, logr.Discard())
+			authorizer := &fakeAuthorizer{allows: map[string][]string{"jane": tt.allows}, err: tt.err}
+			a := newAccessChecker(authorizer, logr.Discard())
 			for range 2 {
 				if got := a.MayListCluster(t.Context(), webhook.User{Username: "jane"}); got != tt.want {
 					t.Errorf("got %t", got)
 				}
 			}
-			if len(asked.asked) != tt.calls {
-				t.Errorf("%d calls for two questions, want %d", len(asked.asked), tt.calls)
+			if len(authorizer.requests) != tt.calls {
+				t.Errorf("%d SubjectAccessReviews for two calls, want %d", len(authorizer.requests), tt.calls)
 			}
 		})
 	}
 }
 
-// Two users of a name are told apart by all that they are authorized by.
-func TestAnAnswerIsRememberedForTheWholeUser(t *testing.T) {
-	asked := &authorizer{allows: map[string][]string{"jane": {"nodes", "pods"}}}
-	a := newAccess(asked, logr.Discard())
+// Users with the same name are cached separately if any other attribute differs.
+func TestAccessChecker_CachesPerUserIdentity(t *testing.T) {
+	authorizer := &fakeAuthorizer{allows: map[string][]string{"jane": {"nodes", "pods"}}}
+	a := newAccessChecker(authorizer, logr.Discard())
 	for _, user := range []webhook.User{
 		{Username: "jane"}, {Username: "jane", UID: "7"}, {Username: "jane", Groups: []string{"ops"}},
 		{Username: "jane", Extra: map[string][]string{"scopes": {"none"}}}, {Username: "joe"},
@@ -73,12 +73,12 @@ func TestAnAnswerIsRememberedForTheWholeUser(t *testing.T) {
 			t.Errorf("%+v: got %t", user, got)
 		}
 	}
-	if len(asked.asked) != 9 {
-		t.Errorf("%d calls, want two for each of four and one for who may not list nodes", len(asked.asked))
+	if len(authorizer.requests) != 9 {
+		t.Errorf("%d SubjectAccessReviews, want 9: two for each jane and one for joe", len(authorizer.requests))
 	}
 	want := authorizationv1.SubjectAccessReviewSpec{User: "jane", Extra: map[string]authorizationv1.ExtraValue{"scopes": {"none"}},
 		ResourceAttributes: &authorizationv1.ResourceAttributes{Verb: "list", Version: "v1", Resource: "nodes"}}
-	if diff := cmp.Diff(want, asked.asked[6]); diff != "" {
-		t.Errorf("what is asked (-want +got):\n%s", diff)
+	if diff := cmp.Diff(want, authorizer.requests[6]); diff != "" {
+		t.Errorf("SubjectAccessReview (-want +got):\n%s", diff)
 	}
 }

@@ -6,17 +6,16 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/cozystack/affinityclass/webhook"
 )
 
-// catalogue are the metrics that the server registers: their labels by name.
-type catalogue map[string][]string
+// metricCatalog is a prometheus.Registerer that collects the label names of each metric.
+type metricCatalog map[string][]string
 
-func (c catalogue) Register(collector prometheus.Collector) error {
+func (c metricCatalog) Register(collector prometheus.Collector) error {
 	descriptions := make(chan *prometheus.Desc, 16)
 	collector.Describe(descriptions)
 	close(descriptions)
@@ -30,7 +29,7 @@ func (c catalogue) Register(collector prometheus.Collector) error {
 	return nil
 }
 
-func (c catalogue) MustRegister(collectors ...prometheus.Collector) {
+func (c metricCatalog) MustRegister(collectors ...prometheus.Collector) {
 	for _, collector := range collectors {
 		if err := c.Register(collector); err != nil {
 			panic(err)
@@ -38,14 +37,14 @@ func (c catalogue) MustRegister(collectors ...prometheus.Collector) {
 	}
 }
 
-func (c catalogue) Unregister(prometheus.Collector) bool { return false }
+func (c metricCatalog) Unregister(prometheus.Collector) bool { return false }
 
-var described = regexp.MustCompile(`fqName: "(\w+)".*variableLabels: \{([\w,]*)\}`)
+var descriptionPattern = regexp.MustCompile(`fqName: "(\w+)".*variableLabels: \{([\w,]*)\}`)
 
 func parseDescription(description *prometheus.Desc) (name string, labels []string, err error) {
-	parts := described.FindStringSubmatch(description.String())
+	parts := descriptionPattern.FindStringSubmatch(description.String())
 	if parts == nil {
-		return "", nil, fmt.Errorf("a description that cannot be read: %s", description)
+		return "", nil, fmt.Errorf("cannot parse the metric description: %s", description)
 	}
 	if parts[2] != "" {
 		labels = strings.Split(parts[2], ",")
@@ -53,15 +52,14 @@ func parseDescription(description *prometheus.Desc) (name string, labels []strin
 	return parts[1], labels, nil
 }
 
-// served is every metric of the server's own.
-func served(t *testing.T) catalogue {
+// servedMetrics returns all metrics that the server defines.
+func servedMetrics(t *testing.T) metricCatalog {
 	t.Helper()
-	c := catalogue{}
+	c := metricCatalog{}
 	webhook.NewMetrics(c)
-	newReadMetrics(c)
-	newHooks(&options{}, c)
-	c.MustRegister(newSnapshotAge(func() time.Time { return time.Time{} }), newInventoryAge(func() time.Duration { return 0 }), newCertificateExpiry(t.TempDir()),
-		newUnknownModes(func() []string { return nil }), newWatchAges(nil))
+	NewLineageMetrics(c)
+	RegisterGauges(c, Sources{})
+	New(Options{}, c)
 	if len(c) < 8 {
 		t.Fatalf("only %d metrics are served: %v", len(c), c)
 	}
@@ -75,9 +73,9 @@ var (
 	separator = regexp.MustCompile(`\s*,\s*`)
 )
 
-// check makes sure that an expression asks for served metrics by labels that they
-// have, and notes which.
-func (c catalogue) check(expression string, asked map[string]bool) error {
+// checkExpression checks that a PromQL expression uses only served metrics and their labels. It
+// adds the metrics to used.
+func (c metricCatalog) checkExpression(expression string, used map[string]bool) error {
 	known := map[string]bool{}
 	for _, part := range selector.FindAllStringSubmatch(expression, -1) {
 		name, bucket := part[1], part[2] != ""
@@ -85,7 +83,7 @@ func (c catalogue) check(expression string, asked map[string]bool) error {
 		if !ok {
 			return fmt.Errorf("no metric %s is served", name)
 		}
-		asked[name] = true
+		used[name] = true
 		for _, label := range labels {
 			known[label] = true
 		}
@@ -97,7 +95,7 @@ func (c catalogue) check(expression string, asked map[string]bool) error {
 		}
 	}
 	if len(known) == 0 && len(selector.FindString(expression)) == 0 {
-		return fmt.Errorf("asks for no metric of the server: %s", expression)
+		return fmt.Errorf("uses none of the server's metrics: %s", expression)
 	}
 	for _, labels := range grouping.FindAllStringSubmatch(expression, -1) {
 		for _, label := range separator.Split(labels[1], -1) {

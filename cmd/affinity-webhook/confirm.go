@@ -8,29 +8,29 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// confirmed reads once more what was forbidden or not served, after the API server
-// has said that it is ready: one that is coming up forbids what it will allow, and
-// serves fewer kinds than it will.
-type confirmed struct {
+// liveReader reads from the API server. After a Forbidden or "no such kind" error, it checks that
+// the API server is ready and reads again. An API server that is still starting returns these
+// errors until it has loaded its RBAC rules and CRDs.
+type liveReader struct {
 	client.Reader
 	ready func(context.Context) error
 }
 
-func (c confirmed) Get(ctx context.Context, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
-	return c.read(ctx, func() error { return c.Reader.Get(ctx, key, object, options...) })
+func (r liveReader) Get(ctx context.Context, key client.ObjectKey, object client.Object, options ...client.GetOption) error {
+	return r.retryWhenReady(ctx, func() error { return r.Reader.Get(ctx, key, object, options...) })
 }
 
-func (c confirmed) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
-	return c.read(ctx, func() error { return c.Reader.List(ctx, list, options...) })
+func (r liveReader) List(ctx context.Context, list client.ObjectList, options ...client.ListOption) error {
+	return r.retryWhenReady(ctx, func() error { return r.Reader.List(ctx, list, options...) })
 }
 
-func (c confirmed) read(ctx context.Context, once func() error) error {
-	err := once()
+func (r liveReader) retryWhenReady(ctx context.Context, read func() error) error {
+	err := read()
 	if !apierrors.IsForbidden(err) && !meta.IsNoMatchError(err) {
 		return err
 	}
-	if unready := c.ready(ctx); unready != nil {
-		return unready
+	if notReady := r.ready(ctx); notReady != nil {
+		return notReady
 	}
-	return once()
+	return read()
 }

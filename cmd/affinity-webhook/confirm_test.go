@@ -12,42 +12,42 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// answers is a reader that answers each Get with the next error.
-type answers struct {
+// scriptedReader returns the next of its errors from each Get.
+type scriptedReader struct {
 	client.Reader
-	left []error
+	remaining []error
 }
 
-func (a *answers) Get(context.Context, client.ObjectKey, client.Object, ...client.GetOption) error {
-	next := a.left[0]
-	a.left = a.left[1:]
+func (a *scriptedReader) Get(context.Context, client.ObjectKey, client.Object, ...client.GetOption) error {
+	next := a.remaining[0]
+	a.remaining = a.remaining[1:]
 	return next
 }
 
-func TestARefusalIsBelievedOnlyOfAnAPIServerThatIsReady(t *testing.T) {
+func TestLiveReader_TrustsForbiddenOnlyWhenReady(t *testing.T) {
 	forbidden := apierrors.NewForbidden(schema.GroupResource{}, "dc1", errors.New("no role"))
-	absent := apierrors.NewNotFound(schema.GroupResource{}, "dc1")
-	unready := errors.New("not ready")
+	notFound := apierrors.NewNotFound(schema.GroupResource{}, "dc1")
+	notReady := errors.New("not ready")
 	for _, test := range []struct {
 		name    string
 		answers []error
 		ready   error
 		want    error
 	}{
-		{"allowed", []error{nil}, unready, nil},
-		{"not there", []error{absent}, unready, absent},
-		{"forbidden while it comes up", []error{forbidden}, unready, unready},
-		{"allowed once it is up", []error{forbidden, nil}, nil, nil},
-		{"forbidden for good", []error{forbidden, forbidden}, nil, forbidden},
+		{"allowed", []error{nil}, notReady, nil},
+		{"not found", []error{notFound}, notReady, notFound},
+		{"forbidden during startup", []error{forbidden}, notReady, notReady},
+		{"allowed after startup", []error{forbidden, nil}, nil, nil},
+		{"still forbidden when ready", []error{forbidden, forbidden}, nil, forbidden},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			reads := &answers{left: test.answers}
-			reader := confirmed{reads, func(context.Context) error { return test.ready }}
+			reads := &scriptedReader{remaining: test.answers}
+			reader := liveReader{reads, func(context.Context) error { return test.ready }}
 			if err := reader.Get(t.Context(), client.ObjectKey{Name: "dc1"}, &v1alpha1.AffinityClass{}); !errors.Is(err, test.want) {
-				t.Errorf("got %v, wanted %v", err, test.want)
+				t.Errorf("got %v, want %v", err, test.want)
 			}
-			if len(reads.left) > 0 {
-				t.Errorf("%d reads fewer than wanted", len(reads.left))
+			if len(reads.remaining) > 0 {
+				t.Errorf("%d reads fewer than expected", len(reads.remaining))
 			}
 		})
 	}

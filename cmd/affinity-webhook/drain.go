@@ -10,107 +10,116 @@ import (
 	"time"
 )
 
-// drain has callers close their connections before the server ends. The API server calls a Service
-// over HTTP/1.1 and keeps its connections, also to a replica whose endpoint is gone. A review that
-// it sends just as the server closes one is lost, and no client sends a POST again.
-type drain struct {
-	begun atomic.Bool
-	heard atomic.Bool // a request, since the last beat
-	open  sync.Map    // net.Conn to *caller
+// drainer makes clients close their connections before the server shuts down.
+//
+// The API server calls a Service over HTTP/1.1 and keeps its idle connections, even to a replica
+// that has left the Service's endpoints. If the server closes a connection just as the API server
+// sends a request on it, the request is lost and its Pod is denied, because clients do not retry a
+// POST. A preStop delay does not close those connections, and "Connection: close" reaches only the
+// ones that are used during the drain. So idle connections are sent interimResponse.
+type drainer struct {
+	draining   atomic.Bool
+	sawRequest atomic.Bool // since the last drainInterval
+	conns      sync.Map    // net.Conn to *connState
 }
 
-// A drain looks at the connections once a beat, until there is none and nobody has asked, or
-// longestDrain is over.
+// A drain checks the connections every drainInterval. It ends when none is open and no request has
+// arrived since the last check, or after drainTimeout.
 const (
-	beat         = 250 * time.Millisecond
-	longestDrain = 3 * time.Second
+	drainInterval = 250 * time.Millisecond
+	drainTimeout  = 3 * time.Second
 )
 
-// goodbye is said on an idle connection. A client that has not asked closes it (RFC 9112, 9.2);
-// one whose request is on its way takes it for an interim answer (RFC 9110, 15.2), and gets its own.
-const goodbye = "HTTP/1.1 100 Continue\r\n\r\n"
+// interimResponse is written to idle connections. A client with no request outstanding closes the
+// connection (RFC 9112, 9.2); Go's client also logs an unsolicited response. A client whose request
+// is already on its way reads it as an interim response (RFC 9110, 15.2) and then gets the real
+// one.
+const interimResponse = "HTTP/1.1 100 Continue\r\n\r\n"
 
-// caller is one connection.
-type caller struct {
-	mu     sync.Mutex
-	busy   bool
-	rested bool // since the last look
+// connState is the state of one client connection.
+type connState struct {
+	mu      sync.Mutex
+	busy    bool
+	wasIdle bool // idle ever since the previous check
 
-	dismissed sync.Once
+	closeRequested sync.Once
 }
 
-// follow is the ConnState of the server.
-func (d *drain) follow(conn net.Conn, state http.ConnState) {
+// trackConnection is the http.Server's ConnState callback.
+func (d *drainer) trackConnection(conn net.Conn, state http.ConnState) {
 	switch state {
 	case http.StateNew:
-		d.open.Store(conn, &caller{})
+		d.conns.Store(conn, &connState{})
 	case http.StateClosed, http.StateHijacked:
-		d.open.Delete(conn)
+		d.conns.Delete(conn)
 	default:
-		if known, ok := d.open.Load(conn); ok {
-			known.(*caller).used(state == http.StateActive)
+		if c, ok := d.conns.Load(conn); ok {
+			c.(*connState).setBusy(state == http.StateActive)
 		}
 	}
 }
 
-func (c *caller) used(busy bool) {
+func (c *connState) setBusy(busy bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.busy, c.rested = busy, false
+	c.busy, c.wasIdle = busy, false
 }
 
-// closing has each answer end its connection once the drain has begun.
-func (d *drain) closing(hook http.Handler) http.Handler {
+// closeWhenDraining adds "Connection: close" to every response once the drain has begun.
+func (d *drainer) closeWhenDraining(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if d.begun.Load() {
-			d.heard.Store(true)
+		if d.draining.Load() {
+			d.sawRequest.Store(true)
 			w.Header().Set("Connection", "close")
 		}
-		hook.ServeHTTP(w, r)
+		next.ServeHTTP(w, r)
 	})
 }
 
-// run drains, and counts the connections that their callers have not closed.
-func (d *drain) run() (left int) {
-	d.begun.Store(true)
-	for range longestDrain / beat {
-		for conn, c := range d.open.Range {
-			c.(*caller).dismissed.Do(func() { go d.dismiss(conn.(*tls.Conn), c.(*caller)) })
+// drain asks all clients to close their connections, and returns how many are still open at the
+// end.
+func (d *drainer) drain() (left int) {
+	d.draining.Store(true)
+	for range drainTimeout / drainInterval {
+		for conn, c := range d.conns.Range {
+			c.(*connState).closeRequested.Do(func() { go d.askToClose(conn.(*tls.Conn), c.(*connState)) })
 		}
-		time.Sleep(beat)
-		if left = d.count(); !d.heard.Swap(false) && left == 0 {
+		time.Sleep(drainInterval)
+		if left = d.countConns(); !d.sawRequest.Swap(false) && left == 0 {
 			break
 		}
 	}
 	return left
 }
 
-func (d *drain) count() (n int) {
-	for range d.open.Range {
+func (d *drainer) countConns() (n int) {
+	for range d.conns.Range {
 		n++
 	}
 	return n
 }
 
-// dismiss says goodbye to a caller that has rested for a whole beat since its handshake: a connection
-// that was made just now is about to be used. HTTP/2 has a goodbye of its own, which Shutdown says.
-func (d *drain) dismiss(conn *tls.Conn, c *caller) {
+// askToClose sends interimResponse once the connection has been idle for a whole drainInterval
+// after its handshake. A new connection is about to be used, and a client does not retry a request
+// that fails on one. HTTP/2 connections are skipped, because Shutdown sends them GOAWAY.
+func (d *drainer) askToClose(conn *tls.Conn, c *connState) {
 	if conn.Handshake() != nil || conn.ConnectionState().NegotiatedProtocol == "h2" {
-		d.open.Delete(conn)
+		d.conns.Delete(conn)
 	}
-	for _, open := d.open.Load(conn); open && !c.told(conn); _, open = d.open.Load(conn) {
-		time.Sleep(beat)
+	for _, open := d.conns.Load(conn); open && !c.sendIfIdle(conn); _, open = d.conns.Load(conn) {
+		time.Sleep(drainInterval)
 	}
 }
 
-// told says goodbye if the caller has rested since the last look. No answer begins meanwhile.
-func (c *caller) told(conn io.Writer) bool {
+// sendIfIdle sends interimResponse if the connection has been idle since the previous call, and
+// reports whether it did. Holding the lock keeps a real response from starting meanwhile.
+func (c *connState) sendIfIdle(conn io.Writer) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.rested {
-		c.rested = !c.busy
+	if !c.wasIdle {
+		c.wasIdle = !c.busy
 		return false
 	}
-	_, _ = io.WriteString(conn, goodbye) // if not, the caller is gone
+	_, _ = io.WriteString(conn, interimResponse) // an error means that the client has already gone
 	return true
 }

@@ -19,32 +19,32 @@ const (
 	renewDeadline = 10 * time.Second
 )
 
-// election runs tasks on one replica at a time. A replica that loses its lease
-// stops the tasks and stands again; it goes on answering reviews, which every
-// replica does. (The manager's own election ends the process instead, and the
-// lease is lost just when the API server is gone and restarts would be worst.)
-type election struct {
-	lock  resourcelock.Interface
-	tasks func(context.Context) // returns when its context ends
-	log   logr.Logger
-	busy  sync.Mutex // held by the tasks
+// leaderElection runs tasks on one replica at a time. A replica that loses the lease stops the
+// tasks, keeps serving reviews, and becomes a candidate again. controller-runtime's own election
+// exits the process instead. The lease is usually lost when the API server is unavailable, which is
+// the worst time to restart.
+type leaderElection struct {
+	lock    resourcelock.Interface
+	tasks   func(context.Context) // returns when its context ends
+	log     logr.Logger
+	running sync.Mutex // held while the tasks run
 }
 
-func newElection(config *rest.Config, namespace string, tasks func(context.Context), manager manager.Manager) (*election, error) {
+func newLeaderElection(config *rest.Config, namespace string, tasks func(context.Context), manager manager.Manager) (*leaderElection, error) {
 	lock, err := ctrlelection.NewResourceLock(config, manager, ctrlelection.Options{
 		LeaderElection: true, LeaderElectionID: leaseName, LeaderElectionNamespace: namespace, RenewDeadline: renewDeadline,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("make the lease (out of a cluster it needs --leader-election-namespace): %w", err)
 	}
-	return &election{lock: lock, tasks: tasks, log: manager.GetLogger().WithName("election")}, nil
+	return &leaderElection{lock: lock, tasks: tasks, log: manager.GetLogger().WithName("election")}, nil
 }
 
-// NeedLeaderElection is false for the candidate itself.
-func (e *election) NeedLeaderElection() bool { return false }
+// NeedLeaderElection returns false, because every replica is a candidate.
+func (e *leaderElection) NeedLeaderElection() bool { return false }
 
-// Start stands for election until ctx ends, and gives the lease back then.
-func (e *election) Start(ctx context.Context) error {
+// Start takes part in the election until ctx ends, and then releases the lease.
+func (e *leaderElection) Start(ctx context.Context) error {
 	for ctx.Err() == nil {
 		elector, err := leaderelection.NewLeaderElector(leaderelection.LeaderElectionConfig{
 			Lock: e.lock, LeaseDuration: 15 * time.Second, RenewDeadline: renewDeadline, RetryPeriod: 2 * time.Second,
@@ -59,14 +59,14 @@ func (e *election) Start(ctx context.Context) error {
 		}
 		elector.Run(ctx)
 	}
-	e.busy.Lock() // until the tasks have ended, which the elector does not wait for
-	defer e.busy.Unlock()
+	e.running.Lock() // wait for the tasks to end, which the elector does not do
+	defer e.running.Unlock()
 	return nil
 }
 
-func (e *election) lead(ctx context.Context) {
-	e.busy.Lock()
-	defer e.busy.Unlock()
+func (e *leaderElection) lead(ctx context.Context) {
+	e.running.Lock()
+	defer e.running.Unlock()
 	e.log.Info("elected")
 	e.tasks(ctx)
 }

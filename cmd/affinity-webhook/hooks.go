@@ -18,105 +18,117 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/healthz"
 )
 
-// hooks is the server of the webhooks' port, for a manager of controller-runtime. That has one of
-// its own, which shows nobody its connections, and so cannot be drained.
-type hooks struct {
-	address   string
-	certDir   string
-	paths     *http.ServeMux
-	clients   *clients
-	strangers prometheus.Counter
-	drain     drain
-	serving   atomic.Bool
-	log       logr.Logger
+// Options configure a Server.
+type Options struct {
+	Host       string // empty for all interfaces
+	Port       int
+	CertDir    string // holds tls.crt and tls.key
+	ClientAuth ClientAuth
+}
+
+// Server is the HTTPS server of the webhooks. It implements controller-runtime's webhook.Server.
+// It replaces the default implementation, which does not expose its connections and so cannot
+// drain them.
+type Server struct {
+	address      string
+	certDir      string
+	mux          *http.ServeMux
+	clientAuth   ClientAuth
+	unauthorized prometheus.Counter
+	drainer      drainer
+	serving      atomic.Bool
+	log          logr.Logger
 }
 
 const (
-	// longestIdle is more than the 90 s after which client-go closes a connection: see drain.
-	longestIdle   = 2 * time.Minute
-	longestHeader = 32 * time.Second
+	// idleTimeout is longer than client-go's 90 seconds, so that the client closes an idle
+	// connection and not the server. See drainer for the reason.
+	idleTimeout       = 2 * time.Minute
+	readHeaderTimeout = 32 * time.Second
 )
 
-func newHooks(o *options, registry prometheus.Registerer) *hooks {
-	strangers := prometheus.NewCounter(prometheus.CounterOpts{
+// New returns a Server and registers its metric with registry.
+func New(o Options, registry prometheus.Registerer) *Server {
+	unauthorized := prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "affinity_unauthorized_total",
 		Help: "Requests that were refused for want of the certificate that --client-ca asks for.",
 	})
-	registry.MustRegister(strangers)
-	return &hooks{
-		address: net.JoinHostPort(o.webhookHost, strconv.Itoa(o.webhookPort)), certDir: o.certDir,
-		paths: http.NewServeMux(), clients: &o.clients, strangers: strangers, log: ctrl.Log.WithName("webhook"),
+	registry.MustRegister(unauthorized)
+	return &Server{
+		address: net.JoinHostPort(o.Host, strconv.Itoa(o.Port)), certDir: o.CertDir,
+		mux: http.NewServeMux(), clientAuth: o.ClientAuth, unauthorized: unauthorized, log: ctrl.Log.WithName("webhook"),
 	}
 }
 
-// NeedLeaderElection is false: every replica answers.
-func (*hooks) NeedLeaderElection() bool { return false }
+// NeedLeaderElection returns false, because every replica serves requests.
+func (*Server) NeedLeaderElection() bool { return false }
 
-// WebhookMux has the paths.
-func (h *hooks) WebhookMux() *http.ServeMux { return h.paths }
+// WebhookMux returns the server's mux.
+func (s *Server) WebhookMux() *http.ServeMux { return s.mux }
 
-// Register puts a hook on its path, for those who may ask.
-func (h *hooks) Register(path string, hook http.Handler) {
-	h.paths.Handle(path, h.drain.closing(h.clients.only(hook, h.strangers)))
+// Register serves handler at path, to authenticated clients only if a client CA is configured.
+func (s *Server) Register(path string, handler http.Handler) {
+	s.mux.Handle(path, s.drainer.closeWhenDraining(s.clientAuth.requireCertificate(handler, s.unauthorized)))
 }
 
-// StartedChecker passes once the port is served.
-func (h *hooks) StartedChecker() healthz.Checker {
+// StartedChecker returns a health check that passes once the server is listening.
+func (s *Server) StartedChecker() healthz.Checker {
 	return func(*http.Request) error {
-		if !h.serving.Load() {
+		if !s.serving.Load() {
 			return errors.New("the port of the webhooks is not served yet")
 		}
 		return nil
 	}
 }
 
-// Start serves once there is a certificate, until ctx has ended and callers are drained.
-func (h *hooks) Start(ctx context.Context) error {
-	h.clients.announce(h.log)
-	certificate := h.certificate(ctx)
+// Start waits for the serving certificate and serves until ctx ends. It then drains the
+// connections.
+func (s *Server) Start(ctx context.Context) error {
+	s.clientAuth.logMode(s.log)
+	certificate := s.waitForCertificate(ctx)
 	if certificate == nil {
 		return nil
 	}
 	config := &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"h2"}, GetCertificate: certificate.GetCertificate}
-	h.clients.demand(config)
-	listener, err := tls.Listen("tcp", h.address, config)
+	s.clientAuth.configureTLS(config)
+	listener, err := tls.Listen("tcp", s.address, config)
 	if err != nil {
 		return err
 	}
 	go func() {
 		if err := certificate.Start(ctx); err != nil {
-			h.log.Error(err, "a renewed certificate will not be seen")
+			s.log.Error(err, "a renewed certificate will not be seen")
 		}
 	}()
-	return h.serve(ctx, listener)
+	return s.serve(ctx, listener)
 }
 
-func (h *hooks) serve(ctx context.Context, listener net.Listener) error {
-	server := &http.Server{Handler: h.paths, ConnState: h.drain.follow, IdleTimeout: longestIdle, ReadHeaderTimeout: longestHeader}
+func (s *Server) serve(ctx context.Context, listener net.Listener) error {
+	server := &http.Server{Handler: s.mux, ConnState: s.drainer.trackConnection, IdleTimeout: idleTimeout, ReadHeaderTimeout: readHeaderTimeout}
 	failed := make(chan error, 1)
 	go func() { failed <- server.Serve(listener) }()
-	h.serving.Store(true)
-	h.log.Info("serving", "address", h.address)
+	s.serving.Store(true)
+	s.log.Info("serving", "address", s.address)
 	select {
 	case err := <-failed:
 		return err
 	case <-ctx.Done():
-		h.log.Info("drained", "connectionsLeft", h.drain.run())
-		return server.Shutdown(context.WithoutCancel(ctx)) // the manager bounds it
+		s.log.Info("drained", "connectionsLeft", s.drainer.drain())
+		return server.Shutdown(context.WithoutCancel(ctx)) // the manager's shutdown timeout applies
 	}
 }
 
-// certificate waits for one; nil when ctx ends first. Whoever issues it may be later than we are,
-// and a process that ended for that would come back ever later.
-func (h *hooks) certificate(ctx context.Context) *certwatcher.CertWatcher {
-	for said := ""; ; {
-		watcher, err := certwatcher.New(filepath.Join(h.certDir, "tls.crt"), filepath.Join(h.certDir, "tls.key"))
+// waitForCertificate waits until the certificate can be loaded, and returns nil if ctx ends first.
+// The issuer may be slower than the server, and exiting would put the Pod into CrashLoopBackOff.
+func (s *Server) waitForCertificate(ctx context.Context) *certwatcher.CertWatcher {
+	for lastError := ""; ; {
+		watcher, err := certwatcher.New(filepath.Join(s.certDir, "tls.crt"), filepath.Join(s.certDir, "tls.key"))
 		if err == nil {
 			return watcher
 		}
-		if said != err.Error() {
-			said = err.Error()
-			h.log.Info("waiting for the certificate", "error", said)
+		if lastError != err.Error() {
+			lastError = err.Error()
+			s.log.Info("waiting for the certificate", "error", lastError)
 		}
 		select {
 		case <-ctx.Done():

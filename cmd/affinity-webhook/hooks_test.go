@@ -18,75 +18,76 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// port is a webhook's port on loopback, whose only hook counts who gets through.
-type port struct {
-	dir       string
-	url       string
-	trust     *x509.CertPool
-	heard     int
-	strangers prometheus.Counter
-	drain     *drain
-	stop      func()
+// testServer is a Server on loopback whose only handler counts the requests that reach it.
+type testServer struct {
+	dir          string
+	url          string
+	trust        *x509.CertPool
+	handled      int
+	unauthorized prometheus.Counter
+	drainer      *drainer
+	stop         func()
 }
 
-func authority(t *testing.T, name string) *controlplane.Authority {
+func newAuthority(t *testing.T, name string) *controlplane.Authority {
 	t.Helper()
-	made, err := controlplane.NewAuthority(name)
+	ca, err := controlplane.NewAuthority(name)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return made
+	return ca
 }
 
-func (p *port) write(t *testing.T, name string, text []byte) {
+func (s *testServer) writeFile(t *testing.T, name string, text []byte) {
 	t.Helper()
-	if err := os.WriteFile(filepath.Join(p.dir, name), text, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(s.dir, name), text, 0o600); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// open serves, at first without a certificate.
-func open(t *testing.T, names ...string) *port {
+// startServer starts a Server without a certificate, and checks that it becomes ready only after
+// one is written.
+func startServer(t *testing.T, names ...string) *testServer {
 	t.Helper()
-	free, err := controlplane.FreePort()
+	port, err := controlplane.FreePort()
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &port{dir: t.TempDir(), url: fmt.Sprintf("https://127.0.0.1:%d/hook", free), trust: x509.NewCertPool()}
-	o := &options{webhookHost: "127.0.0.1", webhookPort: free, certDir: p.dir}
-	o.clients = clients{ca: filepath.Join(p.dir, "clients.crt"), names: names}
-	server := newHooks(o, prometheus.NewRegistry())
+	s := &testServer{dir: t.TempDir(), url: fmt.Sprintf("https://127.0.0.1:%d/hook", port), trust: x509.NewCertPool()}
+	auth := ClientAuth{CAFile: filepath.Join(s.dir, "clients.crt"), AllowedNames: names}
+	server := New(Options{Host: "127.0.0.1", Port: port, CertDir: s.dir, ClientAuth: auth}, prometheus.NewRegistry())
 	ctx, stop := context.WithCancel(t.Context())
-	p.strangers, p.drain, p.stop = server.strangers, &server.drain, stop
-	server.Register("/hook", http.HandlerFunc(func(http.ResponseWriter, *http.Request) { p.heard++ }))
-	ended := make(chan error, 1)
-	go func() { ended <- server.Start(ctx) }()
+	s.unauthorized, s.drainer, s.stop = server.unauthorized, &server.drainer, stop
+	server.Register("/hook", http.HandlerFunc(func(http.ResponseWriter, *http.Request) { s.handled++ }))
+	done := make(chan error, 1)
+	go func() { done <- server.Start(ctx) }()
 	t.Cleanup(func() {
-		if err := <-ended; err != nil {
+		if err := <-done; err != nil {
 			t.Error(err)
 		}
 	})
 	if server.StartedChecker()(nil) == nil {
-		t.Error("it is ready without a certificate")
+		t.Error("the server is ready without a certificate")
 	}
-	ca := authority(t, "serving")
+	ca := newAuthority(t, "serving")
 	pair, err := ca.IssueServing("127.0.0.1")
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.trust.AppendCertsFromPEM(ca.CertPEM())
-	p.write(t, "tls.crt", pair.Cert)
-	p.write(t, "tls.key", pair.Key)
-	harness.Holds(t, "it serves once there is a certificate", func() bool { return server.StartedChecker()(nil) == nil })
-	return p
+	s.trust.AppendCertsFromPEM(ca.CertPEM())
+	s.writeFile(t, "tls.crt", pair.Cert)
+	s.writeFile(t, "tls.key", pair.Key)
+	harness.Holds(t, "the server is ready once it has a certificate", func() bool { return server.StartedChecker()(nil) == nil })
+	return s
 }
 
-// as is how a user of a CA connects; without a CA, somebody without a certificate.
-func (p *port) as(t *testing.T, by *controlplane.Authority, user string) *tls.Config {
+// clientTLS returns the TLS configuration of a user with a certificate from ca, or with none if ca
+// is nil.
+func (s *testServer) clientTLS(t *testing.T, ca *controlplane.Authority, user string) *tls.Config {
 	t.Helper()
-	config := &tls.Config{RootCAs: p.trust}
-	if by != nil {
-		pair, err := by.IssueClient(user)
+	config := &tls.Config{RootCAs: s.trust}
+	if ca != nil {
+		pair, err := ca.IssueClient(user)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -99,20 +100,21 @@ func (p *port) as(t *testing.T, by *controlplane.Authority, user string) *tls.Co
 	return config
 }
 
-// known is how somebody connects who is answered.
-func (p *port) known(t *testing.T) *tls.Config {
+// trustedClientTLS returns the TLS configuration of a client that the server accepts.
+func (s *testServer) trustedClientTLS(t *testing.T) *tls.Config {
 	t.Helper()
-	ca := authority(t, "clients")
-	p.write(t, "clients.crt", ca.CertPEM())
-	return p.as(t, ca, "kube-apiserver")
+	ca := newAuthority(t, "clients")
+	s.writeFile(t, "clients.crt", ca.CertPEM())
+	return s.clientTLS(t, ca, "kube-apiserver")
 }
 
-// ask calls the hook on a new connection; of a failed one it gives the error.
-func (p *port) ask(t *testing.T, by *controlplane.Authority, user string) string {
+// call sends a request on a new connection. It returns the HTTP status, or "error" if the
+// connection failed.
+func (s *testServer) call(t *testing.T, ca *controlplane.Authority, user string) string {
 	t.Helper()
-	transport := &http.Transport{TLSClientConfig: p.as(t, by, user), ForceAttemptHTTP2: true}
+	transport := &http.Transport{TLSClientConfig: s.clientTLS(t, ca, user), ForceAttemptHTTP2: true}
 	defer transport.CloseIdleConnections()
-	response, err := (&http.Client{Transport: transport}).Post(p.url, "application/json", strings.NewReader("{}"))
+	response, err := (&http.Client{Transport: transport}).Post(s.url, "application/json", strings.NewReader("{}"))
 	if err != nil {
 		return "error"
 	}
@@ -120,45 +122,39 @@ func (p *port) ask(t *testing.T, by *controlplane.Authority, user string) string
 	return response.Status
 }
 
-func TestOnlyClientsOfTheCAAreAnswered(t *testing.T) {
-	p := open(t, "kube-apiserver")
-	ours, theirs := authority(t, "clients"), authority(t, "clients")
-	if got := p.ask(t, ours, "kube-apiserver"); got != "error" {
+func TestServer_AcceptsOnlyClientsOfTheCA(t *testing.T) {
+	s := startServer(t, "kube-apiserver")
+	ours, theirs := newAuthority(t, "clients"), newAuthority(t, "clients")
+	if got := s.call(t, ours, "kube-apiserver"); got != "error" {
 		t.Errorf("while the CA cannot be read: %s", got)
 	}
-	p.write(t, "clients.crt", ours.CertPEM())
+	s.writeFile(t, "clients.crt", ours.CertPEM())
 	for _, tt := range []struct {
 		name string
-		by   *controlplane.Authority
+		ca   *controlplane.Authority
 		user string
 		want string
 	}{
 		{"the API server", ours, "kube-apiserver", "200 OK"},
-		{"nobody", nil, "", "401 Unauthorized"},
-		{"another's API server", theirs, "kube-apiserver", "error"},
-		{"a node that the CA knows too", ours, "system:node:n1", "error"},
+		{"no certificate", nil, "", "401 Unauthorized"},
+		{"a certificate from another CA", theirs, "kube-apiserver", "error"},
+		{"a name that is not allowed", ours, "system:node:n1", "error"},
 	} {
-		before := p.heard
-		if got := p.ask(t, tt.by, tt.user); got != tt.want || (p.heard > before) != (tt.want == "200 OK") {
-			t.Errorf("%s is answered with %s, want %s", tt.name, got, tt.want)
+		before := s.handled
+		if got := s.call(t, tt.ca, tt.user); got != tt.want || (s.handled > before) != (tt.want == "200 OK") {
+			t.Errorf("%s: got %s, want %s", tt.name, got, tt.want)
 		}
 	}
-	if counted := testutil.ToFloat64(p.strangers); counted != 1 {
-		t.Errorf("%v requests are counted as unauthorized, and one was", counted)
+	if counted := testutil.ToFloat64(s.unauthorized); counted != 1 {
+		t.Errorf("counted %v unauthorized requests, want 1", counted)
 	}
-	p.write(t, "clients.crt", theirs.CertPEM())
-	if got := p.ask(t, theirs, "kube-apiserver"); got != "200 OK" {
+	s.writeFile(t, "clients.crt", theirs.CertPEM())
+	if got := s.call(t, theirs, "kube-apiserver"); got != "200 OK" {
 		t.Errorf("after the CA was replaced: %s", got)
 	}
-	if got := p.ask(t, ours, "kube-apiserver"); got != "error" {
-		t.Errorf("the former CA still counts: %s", got)
+	if got := s.call(t, ours, "kube-apiserver"); got != "error" {
+		t.Errorf("the replaced CA is still trusted: %s", got)
 	}
 }
 
-func TestAServerWithoutACertificateWaitsForIt(t *testing.T) { open(t) }
-
-func TestNamesWithoutACAAreRefused(t *testing.T) {
-	if err := (&clients{names: []string{"a"}}).check(); err == nil {
-		t.Error("nothing would be held to them")
-	}
-}
+func TestServer_WaitsForItsCertificate(t *testing.T) { startServer(t) }

@@ -7,10 +7,10 @@ import (
 	ctrlzap "sigs.k8s.io/controller-runtime/pkg/log/zap"
 )
 
-// newLogger makes the logger that the flags ask for, without the sampling of
-// production's defaults: that keeps 100 lines of one message a second, and every
-// refusal is told in the same one. One namespace's refusals would hide another's.
-func newLogger(flags *ctrlzap.Options) logr.Logger {
+// NewLogger returns the logger that the flags describe, but without zap's production sampling.
+// Sampling keeps 100 lines per message per second. All denials share one message, so those of one
+// namespace would hide those of another.
+func NewLogger(flags *ctrlzap.Options) logr.Logger {
 	wanted := zapcore.InfoLevel
 	switch {
 	case flags.Level != nil:
@@ -18,7 +18,7 @@ func newLogger(flags *ctrlzap.Options) logr.Logger {
 	case flags.Development:
 		wanted = zapcore.DebugLevel
 	}
-	// Sampling is left out of a logger that is made for a level as low as this.
+	// controller-runtime disables sampling for a logger that is created at a level this verbose.
 	level := zap.NewAtomicLevelAt(-2)
 	log := ctrlzap.New(ctrlzap.UseFlagOptions(flags), ctrlzap.Level(&level))
 	level.SetLevel(wanted)

@@ -8,7 +8,7 @@ import (
 	ctrlzap "sigs.k8s.io/controller-runtime/pkg/log/zap"
 )
 
-func TestEveryRefusalOfAStormIsLogged(t *testing.T) {
+func TestNewLogger_DoesNotSample(t *testing.T) {
 	for _, test := range []struct {
 		name        string
 		args        []string
@@ -16,8 +16,8 @@ func TestEveryRefusalOfAStormIsLogged(t *testing.T) {
 	}{
 		{"by default", nil, 1000, 0},
 		{"in development", []string{"-zap-devel"}, 1000, 1000},
-		{"errors alone", []string{"-zap-log-level=error"}, 0, 0},
-		{"details too", []string{"-zap-log-level=debug"}, 1000, 1000},
+		{"error level", []string{"-zap-log-level=error"}, 0, 0},
+		{"debug level", []string{"-zap-log-level=debug"}, 1000, 1000},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			var out bytes.Buffer
@@ -27,16 +27,16 @@ func TestEveryRefusalOfAStormIsLogged(t *testing.T) {
 			if err := flags.Parse(test.args); err != nil {
 				t.Fatal(err)
 			}
-			log := newLogger(&options)
+			log := NewLogger(&options)
 			for range 1000 {
-				log.Info("a refusal")
+				log.Info("a denial")
 				log.V(1).Info("a detail")
 			}
-			if got := bytes.Count(out.Bytes(), []byte("a refusal")); got != test.info {
-				t.Errorf("%d lines at Info, wanted %d", got, test.info)
+			if got := bytes.Count(out.Bytes(), []byte("a denial")); got != test.info {
+				t.Errorf("%d lines at Info, want %d", got, test.info)
 			}
 			if got := bytes.Count(out.Bytes(), []byte("a detail")); got != test.debug {
-				t.Errorf("%d lines at V(1), wanted %d", got, test.debug)
+				t.Errorf("%d lines at V(1), want %d", got, test.debug)
 			}
 		})
 	}

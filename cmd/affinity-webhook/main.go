@@ -1,5 +1,5 @@
-// Command affinity-webhook is the admission server: it reads in order what it is
-// made of, wires it, and starts.
+// Command affinity-webhook is the admission server. It checks that the Pods of an application can
+// run only on the nodes of the application's AffinityClass.
 package main
 
 import (
@@ -10,7 +10,7 @@ import (
 )
 
 func main() {
-	if err := newCommand().ExecuteContext(ctrl.SetupSignalHandler()); err != nil {
+	if err := NewCommand().ExecuteContext(ctrl.SetupSignalHandler()); err != nil {
 		fmt.Fprintf(os.Stderr, "affinity-webhook: %v\n", err)
 		os.Exit(1)
 	}

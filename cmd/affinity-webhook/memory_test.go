@@ -7,16 +7,16 @@ import (
 	"testing"
 )
 
-func TestTheCollectorKnowsTheContainersLimit(t *testing.T) {
+func TestSetMemoryLimit(t *testing.T) {
 	const none = math.MaxInt64
 	tests := []struct {
 		container, runtime, percent string
 		want                        int64
-		garbage                     int
-		failed                      bool
+		wantGCPercent               int
+		wantErr                     bool
 	}{
 		{"", "", "", none, 100, false},
-		{"536870912", "", "", 536870912 / 10 * 9, roomy, false},
+		{"536870912", "", "", 536870912 / 10 * 9, gcPercent, false},
 		{"536870912", "", "50", 536870912 / 10 * 9, 100, false},
 		{"536870912", "1GiB", "", none, 100, false},
 		{"512Mi", "", "", none, 100, true},
@@ -27,19 +27,19 @@ func TestTheCollectorKnowsTheContainersLimit(t *testing.T) {
 	for _, tt := range tests {
 		debug.SetMemoryLimit(none)
 		debug.SetGCPercent(100)
-		t.Setenv(memoryVariable, tt.container)
+		t.Setenv(memoryLimitEnv, tt.container)
 		for name, value := range map[string]string{"GOMEMLIMIT": tt.runtime, "GOGC": tt.percent} {
 			t.Setenv(name, value)
 			if value == "" {
 				os.Unsetenv(name) // Setenv restores it
 			}
 		}
-		_, err := limitMemory()
-		if got := debug.SetMemoryLimit(-1); got != tt.want || (err != nil) != tt.failed {
+		_, err := setMemoryLimit()
+		if got := debug.SetMemoryLimit(-1); got != tt.want || (err != nil) != tt.wantErr {
 			t.Errorf("container %q, runtime %q: limit %d, %v, want %d", tt.container, tt.runtime, got, err, tt.want)
 		}
-		if got := debug.SetGCPercent(100); got != tt.garbage {
-			t.Errorf("container %q, runtime %q %q: %d %% of garbage, want %d", tt.container, tt.runtime, tt.percent, got, tt.garbage)
+		if got := debug.SetGCPercent(100); got != tt.wantGCPercent {
+			t.Errorf("container %q, runtime %q %q: GOGC %d, want %d", tt.container, tt.runtime, tt.percent, got, tt.wantGCPercent)
 		}
 	}
 }

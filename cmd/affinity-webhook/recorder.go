@@ -15,89 +15,92 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// events makes an Event of each refusal, and of each broken
-// contract that is tolerated, on the release and on the Pod's top
-// owner, and of a value with weights on one of the two: whoever deploys through Flux sees no answer of the API server, and a
-// ReplicaSet only says FailedCreate. The broadcaster aggregates equal Events,
-// limits them per object (25 at once, then one in five minutes), and drops what
-// it cannot keep up with rather than hold up a review.
-type events struct {
-	recorder record.EventRecorder
-	classes  record.EventRecorder       // for conditions of classes
-	told     *lru.Cache[told, struct{}] // of values with weights
+// Events records Kubernetes Events about verdicts. It implements webhook.Recorder. Events matter
+// because users who deploy through Flux never see the API server's response.
+//
+// The client-go broadcaster aggregates equal Events and limits them per object (a burst of 25, then
+// one every five minutes). It drops Events rather than delay a review.
+type Events struct {
+	// General records all Events except those about the conditions of AffinityClasses.
+	General record.EventRecorder
+	// Classes records Events about the conditions of AffinityClasses.
+	Classes record.EventRecorder
+
+	reportedWeights *lru.Cache[weightsKey, struct{}]
 }
 
-// told is what is to be told of once, and what was told.
-type told struct{ once, message string }
+// weightsKey identifies an Event about weights that is recorded only once.
+type weightsKey struct{ once, message string }
 
-// What is forgotten is told of again. A broadcaster forgets an object, also one that is gone, only
-// to make room: among all the others, classes that come and go would add 1 KB each for days.
+// Cache sizes. An Event that was evicted from a cache is recorded again. A broadcaster evicts an
+// object only when its cache is full, even if the object was deleted. Classes have their own small
+// cache, because short-lived ones would otherwise add 1 KB each for days.
 const (
-	toldAtMost    = 4096
-	classesAtMost = 64
+	maxCachedEvents      = 4096
+	maxCachedClassEvents = 64
 )
 
 const (
-	component      = "affinity-webhook"
-	releaseVersion = "helm.toolkit.fluxcd.io/v2"
+	component         = "affinity-webhook"
+	releaseAPIVersion = "helm.toolkit.fluxcd.io/v2"
 )
 
-// newEvents starts the broadcasters; stop ends them. The scheme knows the kinds of the
-// objects that it is given whole.
-func newEvents(config *rest.Config, scheme *runtime.Scheme) (recorder events, stop func(), err error) {
+// NewEvents starts the Event broadcasters; stop shuts them down. scheme must know the types of the
+// objects that are passed to the General and Classes recorders.
+func NewEvents(config *rest.Config, scheme *runtime.Scheme) (_ Events, stop func(), err error) {
 	client, err := kubernetes.NewForConfig(config)
 	if err != nil {
-		return events{}, nil, err
+		return Events{}, nil, err
 	}
-	told, err := lru.New[told, struct{}](toldAtMost)
+	reported, err := lru.New[weightsKey, struct{}](maxCachedEvents)
 	if err != nil {
-		return events{}, nil, err
+		return Events{}, nil, err
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	remembering := func(objects int) record.EventRecorder {
-		broadcaster := record.NewBroadcaster(record.WithContext(ctx), record.WithCorrelatorOptions(record.CorrelatorOptions{LRUCacheSize: objects}))
+	newRecorder := func(cacheSize int) record.EventRecorder {
+		broadcaster := record.NewBroadcaster(record.WithContext(ctx), record.WithCorrelatorOptions(record.CorrelatorOptions{LRUCacheSize: cacheSize}))
 		broadcaster.StartRecordingToSink(&typedcorev1.EventSinkImpl{Interface: client.CoreV1().Events("")})
 		return broadcaster.NewRecorder(scheme, corev1.EventSource{Component: component})
 	}
-	return events{remembering(toldAtMost), remembering(classesAtMost), told}, stop, nil
+	return Events{newRecorder(maxCachedEvents), newRecorder(maxCachedClassEvents), reported}, stop, nil
 }
 
-// Record records the verdict; it does not block.
-func (e events) Record(v *review.Verdict) {
+// Record records the verdict on the HelmRelease and on the Pod's top owner. It does not block.
+func (e Events) Record(v *review.Verdict) {
 	if owner := v.Facts.Top; owner != nil && owner.Object.Namespace == v.Facts.Subject.Namespace {
 		e.warn(owner, string(v.Reason), v.Told())
 	}
 	if release := v.Facts.Release; release != nil {
-		e.warn(&review.Owner{APIVersion: releaseVersion, Object: release}, string(v.Reason), v.Told())
+		e.warn(&review.Owner{APIVersion: releaseAPIVersion, Object: release}, string(v.Reason), v.Told())
 	}
 }
 
-// weighted is the reason of an Event about a value with weights.
-const weighted = "BinaryWeighted"
+// reasonWeighted is the reason of an Event about a deprecated weighted binary affinity value.
+const reasonWeighted = "BinaryWeighted"
 
-// RecordWeights tells the release, or else the top owner, or else the object itself,
-// and of what is to be told of once only the first time; it does not block.
-func (e events) RecordWeights(v *review.Verdict) {
+// RecordWeights records an Event on the HelmRelease, or else on the top owner, or else on the
+// object itself. It skips repeats that have the same Weighted.Once and message. It does not block.
+func (e Events) RecordWeights(v *review.Verdict) {
 	w := v.Facts.Weighted
 	if w.Once != "" {
-		if again, _ := e.told.ContainsOrAdd(told{w.Once, w.Message}, struct{}{}); again {
+		if reported, _ := e.reportedWeights.ContainsOrAdd(weightsKey{w.Once, w.Message}, struct{}{}); reported {
 			return
 		}
 	}
-	about := &w.Self
+	target := &w.Self
 	if owner := v.Facts.Top; owner != nil && owner.Object.Namespace == v.Facts.Subject.Namespace {
-		about = owner
+		target = owner
 	}
 	if release := v.Facts.Release; release != nil {
-		about = &review.Owner{APIVersion: releaseVersion, Object: release}
+		target = &review.Owner{APIVersion: releaseAPIVersion, Object: release}
 	}
-	e.warn(about, weighted, w.Message)
+	e.warn(target, reasonWeighted, w.Message)
 }
 
-func (e events) warn(about *review.Owner, reason, message string) {
-	const longest = 1024 // bytes, as in the newer kind of Events
-	e.recorder.Event(&corev1.ObjectReference{
-		APIVersion: about.APIVersion, Kind: about.Object.Kind,
-		Namespace: about.Object.Namespace, Name: about.Object.Name, UID: about.Object.UID,
-	}, corev1.EventTypeWarning, reason, bounded.Shorten(message, longest))
+func (e Events) warn(target *review.Owner, reason, message string) {
+	const maxMessageBytes = 1024 // the limit of events.k8s.io/v1
+	e.General.Event(&corev1.ObjectReference{
+		APIVersion: target.APIVersion, Kind: target.Object.Kind,
+		Namespace: target.Object.Namespace, Name: target.Object.Name, UID: target.Object.UID,
+	}, corev1.EventTypeWarning, reason, bounded.Shorten(message, maxMessageBytes))
 }

@@ -15,71 +15,71 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// hearing keeps whom Events are about, and what was said last.
-type hearing struct {
-	about *[]string
-	said  *string
+// fakeRecorder collects the object and reason of each Event, and the last message.
+type fakeRecorder struct {
+	targets     *[]string
+	lastMessage *string
 }
 
-func (h hearing) Event(about runtime.Object, _, reason, message string) {
-	ref := about.(*corev1.ObjectReference)
-	*h.about = append(*h.about, ref.Kind+" "+ref.Name+" "+reason)
-	*h.said = message
+func (r fakeRecorder) Event(object runtime.Object, _, reason, message string) {
+	ref := object.(*corev1.ObjectReference)
+	*r.targets = append(*r.targets, ref.Kind+" "+ref.Name+" "+reason)
+	*r.lastMessage = message
 }
 
-func (hearing) Eventf(runtime.Object, string, string, string, ...any) {}
-func (hearing) AnnotatedEventf(runtime.Object, map[string]string, string, string, string, ...any) {
+func (fakeRecorder) Eventf(runtime.Object, string, string, string, ...any) {}
+func (fakeRecorder) AnnotatedEventf(runtime.Object, map[string]string, string, string, string, ...any) {
 }
 
-func named(kind, name string) *lineage.Object {
+func objectInShop(kind, name string) *lineage.Object {
 	return &lineage.Object{GroupKind: schema.GroupKind{Kind: kind}, Namespace: "shop", Name: name}
 }
 
-func TestWeightsAreToldToTheReleaseElseToTheTopOwnerElseToTheObject(t *testing.T) {
-	owner := &review.Owner{APIVersion: "v1", Object: named("Cluster", "db")}
-	away := &review.Owner{APIVersion: "v1", Object: &lineage.Object{GroupKind: schema.GroupKind{Kind: "Cluster"}, Namespace: "other", Name: "db"}}
+func TestEvents_RecordWeightsTarget(t *testing.T) {
+	owner := &review.Owner{APIVersion: "v1", Object: objectInShop("Cluster", "db")}
+	foreignOwner := &review.Owner{APIVersion: "v1", Object: &lineage.Object{GroupKind: schema.GroupKind{Kind: "Cluster"}, Namespace: "other", Name: "db"}}
 	for _, tt := range []struct {
-		reason  string
+		name    string
 		release *lineage.Object
 		top     *review.Owner
-		once    []string // of each time
+		once    []string // Weighted.Once of each call
 		want    []string
 	}{
-		{"the release", named("HelmRelease", "web"), owner, []string{""}, []string{"HelmRelease web BinaryWeighted"}},
+		{"the release", objectInShop("HelmRelease", "web"), owner, []string{""}, []string{"HelmRelease web BinaryWeighted"}},
 		{"the top owner", nil, owner, []string{""}, []string{"Cluster db BinaryWeighted"}},
-		{"never what is in another namespace", nil, away, []string{""}, []string{"Pod web-1 BinaryWeighted"}},
+		{"never an owner in another namespace", nil, foreignOwner, []string{""}, []string{"Pod web-1 BinaryWeighted"}},
 		{"the Pod itself", nil, nil, []string{""}, []string{"Pod web-1 BinaryWeighted"}},
-		{"each time that a person does it", nil, nil, []string{"", ""}, []string{"Pod web-1 BinaryWeighted", "Pod web-1 BinaryWeighted"}},
-		{"once for a controller, and for another", nil, owner, []string{"a", "a", "b", "a"}, []string{"Cluster db BinaryWeighted", "Cluster db BinaryWeighted"}},
+		{"every time without a key", nil, nil, []string{"", ""}, []string{"Pod web-1 BinaryWeighted", "Pod web-1 BinaryWeighted"}},
+		{"once per key", nil, owner, []string{"a", "a", "b", "a"}, []string{"Cluster db BinaryWeighted", "Cluster db BinaryWeighted"}},
 	} {
-		t.Run(tt.reason, func(t *testing.T) {
-			var about []string
-			known, err := lru.New[told, struct{}](toldAtMost)
+		t.Run(tt.name, func(t *testing.T) {
+			var targets []string
+			cache, err := lru.New[weightsKey, struct{}](maxCachedEvents)
 			if err != nil {
 				t.Fatal(err)
 			}
-			e := events{recorder: hearing{&about, new(string)}, told: known}
+			e := Events{General: fakeRecorder{&targets, new(string)}, reportedWeights: cache}
 			for _, once := range tt.once {
 				e.RecordWeights(&review.Verdict{Facts: review.Facts{
 					Subject: review.Subject{Kind: "Pod", Namespace: "shop", Name: "web-*"}, Release: tt.release, Top: tt.top,
-					Weighted: &review.Weighted{Message: "weights", Once: once, Self: review.Owner{APIVersion: "v1", Object: named("Pod", "web-1")}},
+					Weighted: &review.Weighted{Message: "weights", Once: once, Self: review.Owner{APIVersion: "v1", Object: objectInShop("Pod", "web-1")}},
 				}})
 			}
-			if !slices.Equal(about, tt.want) {
-				t.Errorf("told %q, wanted %q", about, tt.want)
+			if !slices.Equal(targets, tt.want) {
+				t.Errorf("got Events %q, want %q", targets, tt.want)
 			}
 		})
 	}
 }
 
-func TestAnEventIsCutAtTheEndOfACharacter(t *testing.T) {
-	var about []string
-	var said string
-	release := named("HelmRelease", "web")
-	events{recorder: hearing{&about, &said}}.Record(&review.Verdict{
+func TestEvents_TruncatesAtRuneBoundary(t *testing.T) {
+	var targets []string
+	var lastMessage string
+	release := objectInShop("HelmRelease", "web")
+	Events{General: fakeRecorder{&targets, &lastMessage}}.Record(&review.Verdict{
 		Message: "a" + strings.Repeat("é", 600), Facts: review.Facts{Release: release},
 	})
-	if len(said) > 1024 || !utf8.ValidString(said) {
-		t.Errorf("%d bytes, ending in %q", len(said), said[len(said)-4:])
+	if len(lastMessage) > 1024 || !utf8.ValidString(lastMessage) {
+		t.Errorf("%d bytes, ending in %q", len(lastMessage), lastMessage[len(lastMessage)-4:])
 	}
 }

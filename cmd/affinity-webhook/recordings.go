@@ -10,97 +10,98 @@ import (
 	"gopkg.in/natefinch/lumberjack.v2"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/webhook"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// The bounds of what recorded reviews take.
+// Limits of the review log. A review is dropped when the queue is full by count or by size.
 const (
-	recordingsWaiting = 1024     // beyond them a review is not recorded,
-	recordingsBytes   = 32 << 20 // nor once they may take so many bytes
-	recordingsFile    = 64 << 20 // bytes of a file; those before are compressed
-	recordingsFiles   = 32
+	maxQueuedRecordings = 1024
+	maxQueuedBytes      = 32 << 20
+	maxFileBytes        = 64 << 20 // a file is rotated and compressed at this size
+	maxBackups          = 32
 )
 
-// recordings write reviews to a file, each after the policy that it was answered by. Every
-// replica has its own.
-type recordings struct {
-	out     *lumberjack.Logger
-	policy  func() *policy.Snapshot
-	basis   review.Basis // but for the policy
-	log     logr.Logger
-	waiting chan recording
-	held    atomic.Int64 // bytes that what waits may take
-	lost    atomic.Int64
+// ReviewLog writes recorded reviews to a file for affinityctl replay. It writes the policy before
+// the first review and whenever it changes. Every replica has its own file.
+type ReviewLog struct {
+	out         *lumberjack.Logger
+	policy      func() *policy.Snapshot
+	basis       review.Basis // without the policy
+	log         logr.Logger
+	queue       chan queuedRecording
+	queuedBytes atomic.Int64
+	lost        atomic.Int64
 
-	last    *policy.Snapshot // that was written into this file
-	written int              // bytes of this file
-	torn    bool             // the file ends within a line, or is of a process before
-	text    bytes.Buffer     // of the line that is written
+	writtenPolicy *policy.Snapshot // the last policy written to the current file
+	writtenBytes  int              // size of the current file
+	mustRotate    bool             // the file ends in a partial line, or belongs to an earlier process
+	buffer        bytes.Buffer     // the line being written
 }
 
-type recording struct {
+type queuedRecording struct {
 	review.Line
 	policy *policy.Snapshot
 }
 
-func newRecordings(file string, policy func() *policy.Snapshot, basis review.Basis, log logr.Logger) *recordings {
-	return &recordings{
-		out:    &lumberjack.Logger{Filename: file, MaxSize: 2 * recordingsFile >> 20, MaxBackups: recordingsFiles, Compress: true},
-		policy: policy, basis: basis, log: log, waiting: make(chan recording, recordingsWaiting), torn: true,
+// NewReviewLog returns a ReviewLog that writes to file. policy returns the current policy, and basis
+// holds the server settings that a replay needs.
+func NewReviewLog(file string, policy func() *policy.Snapshot, basis review.Basis, log logr.Logger) *ReviewLog {
+	return &ReviewLog{
+		out:    &lumberjack.Logger{Filename: file, MaxSize: 2 * maxFileBytes >> 20, MaxBackups: maxBackups, Compress: true},
+		policy: policy, basis: basis, log: log, queue: make(chan queuedRecording, maxQueuedRecordings), mustRotate: true,
 	}
 }
 
-// record has a recording wait to be written, if there is room. It does not block, and leaves
-// the encoding to the writer: a review waits for it.
-func (r *recordings) record(of *review.Recording) {
+// Record queues a recording, or counts it as lost if the queue is full. It is called during a
+// review, so it does not block and leaves the encoding to the writer goroutine.
+func (r *ReviewLog) Record(recording *review.Recording) {
 	lost := r.lost.Swap(0)
-	if before := r.held.Add(of.Size) - of.Size; before < recordingsBytes {
+	if before := r.queuedBytes.Add(recording.Size) - recording.Size; before < maxQueuedBytes {
 		select {
-		case r.waiting <- recording{review.Line{Review: of, Lost: int(lost)}, r.policy()}:
+		case r.queue <- queuedRecording{review.Line{Review: recording, Lost: int(lost)}, r.policy()}:
 			return
 		default:
 		}
 	}
-	r.held.Add(-of.Size)
+	r.queuedBytes.Add(-recording.Size)
 	r.lost.Add(lost + 1)
 }
 
-// NeedLeaderElection says that every replica records what it answers.
-func (r *recordings) NeedLeaderElection() bool { return false }
+// NeedLeaderElection returns false, because every replica records its own reviews.
+func (r *ReviewLog) NeedLeaderElection() bool { return false }
 
-// Start writes until ctx ends, and then what waits.
-func (r *recordings) Start(ctx context.Context) error {
+// Start writes queued recordings until ctx ends, and then flushes the queue.
+func (r *ReviewLog) Start(ctx context.Context) error {
 	for {
 		select {
-		case next := <-r.waiting:
+		case next := <-r.queue:
 			r.write(next)
 		case <-ctx.Done():
-			for len(r.waiting) > 0 {
-				r.write(<-r.waiting)
+			for len(r.queue) > 0 {
+				r.write(<-r.queue)
 			}
 			return r.out.Close()
 		}
 	}
 }
 
-// write begins each file with the policy, so that it can be read without those before.
-func (r *recordings) write(next recording) {
-	defer r.held.Add(-next.Review.Size)
+// write appends a recording. Each file starts with the policy, so that it can be replayed alone.
+func (r *ReviewLog) write(next queuedRecording) {
+	defer r.queuedBytes.Add(-next.Review.Size)
 	var err error
-	if r.torn || r.written > recordingsFile {
+	if r.mustRotate || r.writtenBytes > maxFileBytes {
 		err = r.out.Rotate()
-		r.last, r.written, r.torn = nil, 0, err != nil
+		r.writtenPolicy, r.writtenBytes, r.mustRotate = nil, 0, err != nil
 	}
-	if err == nil && r.last != next.policy {
+	if err == nil && r.writtenPolicy != next.policy {
 		basis := r.basis
 		basis.Policy = next.policy.Basis()
-		if err = r.line(review.Line{Basis: &basis}); err == nil {
-			r.last = next.policy
+		if err = r.writeLine(review.Line{Basis: &basis}); err == nil {
+			r.writtenPolicy = next.policy
 		}
 	}
 	if err == nil {
-		err = r.line(next.Line)
+		err = r.writeLine(next.Line)
 	}
 	if err != nil {
 		r.lost.Add(int64(next.Lost) + 1)
@@ -108,25 +109,13 @@ func (r *recordings) write(next recording) {
 	}
 }
 
-func (r *recordings) line(line review.Line) error {
-	r.text.Reset()
-	if err := json.NewEncoder(&r.text).Encode(line); err != nil {
+func (r *ReviewLog) writeLine(line review.Line) error {
+	r.buffer.Reset()
+	if err := json.NewEncoder(&r.buffer).Encode(line); err != nil {
 		return err
 	}
-	n, err := r.out.Write(r.text.Bytes())
-	r.written += n
-	r.torn = 0 < n && n < r.text.Len()
+	n, err := r.out.Write(r.buffer.Bytes())
+	r.writtenBytes += n
+	r.mustRotate = 0 < n && n < r.buffer.Len()
 	return err
-}
-
-// listen has the reviews of Pods recorded where a file is named for them.
-func (s *server) listen(o *options, config *webhook.Config, begin review.Begin) (review.Begin, error) {
-	if o.recordings == "" {
-		return begin, nil
-	}
-	r := newRecordings(o.recordings, s.state.Policy, review.Basis{
-		OwnerKindsRole: o.ownersRole, Binary: o.rules.Binary,
-	}, config.Log)
-	config.Record = r.record
-	return review.Overheard(begin), s.manager.Add(r)
 }

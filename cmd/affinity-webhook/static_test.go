@@ -19,23 +19,24 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// oneConfigMap stores it if it is as small as the API server lets it be, and says nothing refused.
-type oneConfigMap struct {
+// fakeConfigMapClient holds one ConfigMap. It rejects a patch that exceeds the API server's size
+// limit or contains rejectedValue.
+type fakeConfigMapClient struct {
 	client.Client
-	data    map[string]string
-	refused string // a value
+	data          map[string]string
+	rejectedValue string
 }
 
-func (o *oneConfigMap) Get(_ context.Context, _ client.ObjectKey, object client.Object, _ ...client.GetOption) error {
+func (o *fakeConfigMapClient) Get(_ context.Context, _ client.ObjectKey, object client.Object, _ ...client.GetOption) error {
 	object.(*corev1.ConfigMap).Data = o.data
 	return nil
 }
 
-func (o *oneConfigMap) Patch(_ context.Context, object client.Object, _ client.Patch, _ ...client.PatchOption) error {
+func (o *fakeConfigMapClient) Patch(_ context.Context, object client.Object, _ client.Patch, _ ...client.PatchOption) error {
 	size, after := 0, object.(*corev1.ConfigMap).Data
 	for _, value := range after {
 		size += len(value)
-		if value == o.refused {
+		if value == o.rejectedValue {
 			return errors.New("refused")
 		}
 	}
@@ -46,41 +47,41 @@ func (o *oneConfigMap) Patch(_ context.Context, object client.Object, _ client.P
 	return nil
 }
 
-func TestASelectorThatCannotBeToldAnewIsTakenOut(t *testing.T) {
-	api := &oneConfigMap{data: map[string]string{"narrowed": "", "gone": "", "same": "zone=dc1"}, refused: "zone=dc2"}
-	f := failStatic{reader: api, writer: api}
-	for range 2 { // the second time there is nothing left to take out
-		if err := f.keep(t.Context(), map[string]string{"narrowed": "zone=dc2", "same": "zone=dc1", "more": ""}); err == nil {
-			t.Error("nobody is told")
+func TestWriter_RemovesOutdatedSelectorsWhenTheUpdateFails(t *testing.T) {
+	api := &fakeConfigMapClient{data: map[string]string{"narrowed": "", "gone": "", "same": "zone=dc1"}, rejectedValue: "zone=dc2"}
+	w := Writer{Reader: api, Client: api}
+	for range 2 { // the second time, nothing is left to remove
+		if err := w.updateConfigMap(t.Context(), map[string]string{"narrowed": "zone=dc2", "same": "zone=dc1", "more": ""}); err == nil {
+			t.Error("got no error for a rejected update")
 		}
 		if diff := cmp.Diff(map[string]string{"same": "zone=dc1"}, api.data); diff != "" {
-			t.Errorf("kept (-want +got):\n%s", diff)
+			t.Errorf("ConfigMap data (-want +got):\n%s", diff)
 		}
 	}
 }
 
-// A tenant has many classes to choose from, or many namespaces: what is kept of others follows
-// their policy all the same.
-func TestLongSelectorsLeaveOthersTheirRoom(t *testing.T) {
-	api := &oneConfigMap{data: map[string]string{"narrowed": ""}, refused: "none"}
-	f := failStatic{reader: api, writer: api}
+// A tenant with many classes or namespaces must not keep other tenants' selectors from being
+// updated.
+func TestWriter_OmitsTheLongestSelectorsFirst(t *testing.T) {
+	api := &fakeConfigMapClient{data: map[string]string{"narrowed": ""}, rejectedValue: "none"}
+	w := Writer{Reader: api, Client: api}
 	selectors := map[string]string{"narrowed": "zone=dc1"}
 	for i := range 20 {
 		selectors[fmt.Sprint("long-", i)] = strings.Repeat("x", 100<<10)
 	}
-	err := f.keep(t.Context(), selectors)
+	err := w.updateConfigMap(t.Context(), selectors)
 	if err == nil || !strings.Contains(err.Error(), "no room for 10 of 21 namespaces") {
-		t.Errorf("told: %v", err)
+		t.Errorf("got error %v", err)
 	}
 	if api.data["narrowed"] != "zone=dc1" || len(api.data) != 11 {
-		t.Errorf("%d are kept, narrowed: %q", len(api.data), api.data["narrowed"])
+		t.Errorf("%d selectors stored, narrowed: %q", len(api.data), api.data["narrowed"])
 	}
 }
 
-// slowOwners have a pace, as live reads do.
-type slowOwners struct{}
+// slowGetter takes time for each read, as the rate-limited live reader does.
+type slowGetter struct{}
 
-func (slowOwners) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
+func (slowGetter) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
 	select {
 	case <-ctx.Done():
 		return nil, ctx.Err()
@@ -89,16 +90,16 @@ func (slowOwners) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, er
 	}
 }
 
-func TestReleasesThatAreSlowToReadCostTheirOwnSelectorAlone(t *testing.T) {
+func TestWriter_SlowTenantDoesNotDelayOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f, began := failStatic{reviewer: review.New(review.Files(slowOwners{}), fixed.Policies{Policy: policy.New()}, review.Options{})}, time.Now()
+		w, start := Writer{Reviewer: review.New(review.Files(slowGetter{}), fixed.Policies{Policy: policy.New()}, review.Options{})}, time.Now()
 		releases := []*lineage.Object{{Namespace: "quiet", Name: "web", Release: &lineage.Release{}}}
 		for i := range 500 {
 			releases = append(releases, &lineage.Object{Namespace: "loud", Name: fmt.Sprint("r", i), Release: &lineage.Release{}})
 		}
-		got := f.selectors(t.Context(), map[string][]string{"loud": {"loud"}, "quiet": {"quiet"}}, releases)
-		if !cmp.Equal(got, map[string]string{"quiet": ""}) || time.Since(began) > 2*staticPatience {
-			t.Errorf("%v after %s", got, time.Since(began))
+		got := w.computeSelectors(t.Context(), map[string][]string{"loud": {"loud"}, "quiet": {"quiet"}}, releases)
+		if !cmp.Equal(got, map[string]string{"quiet": ""}) || time.Since(start) > 2*tenantTimeout {
+			t.Errorf("%v after %s", got, time.Since(start))
 		}
 	})
 }

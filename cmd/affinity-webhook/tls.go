@@ -13,9 +13,8 @@ import (
 
 var errNoCertificate = errors.New("the file holds no PEM certificate")
 
-// certificateExpiry tells in how many seconds the certificate on disk expires,
-// negative when it has; the server reloads that file by itself. It reads the
-// file at each scrape, and gives nothing while there is none.
+// certificateExpiry exports the seconds until the serving certificate expires, which are negative
+// once it has. It reads the file at each scrape, and exports nothing if the file cannot be read.
 type certificateExpiry struct {
 	file string
 	desc *prometheus.Desc

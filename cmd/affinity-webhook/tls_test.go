@@ -15,7 +15,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-func certificate(t *testing.T, end time.Time) []byte {
+func certificateExpiringAt(t *testing.T, end time.Time) []byte {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -29,7 +29,7 @@ func certificate(t *testing.T, end time.Time) []byte {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: raw})
 }
 
-func TestTheExpiryFollowsTheFile(t *testing.T) {
+func TestCertificateExpiry_ReadsTheFileAtEachScrape(t *testing.T) {
 	dir := t.TempDir()
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(newCertificateExpiry(dir))
@@ -44,17 +44,17 @@ func TestTheExpiryFollowsTheFile(t *testing.T) {
 		return families[0].GetMetric()[0].GetGauge().GetValue(), true
 	}
 	if got, ok := seconds(); ok {
-		t.Errorf("%v seconds without a file", got)
+		t.Errorf("%v seconds reported without a file", got)
 	}
 	for _, tt := range []struct {
 		name string
 		text []byte
 		want time.Duration // 0: no value
 	}{
-		{"a certificate of an hour", certificate(t, time.Now().Add(time.Hour)), time.Hour},
-		{"one that replaced it", certificate(t, time.Now().Add(24*time.Hour)), 24 * time.Hour},
-		{"one that has expired", certificate(t, time.Now().Add(-time.Hour)), -time.Hour},
-		{"no PEM", []byte("hello"), 0},
+		{"valid for an hour", certificateExpiringAt(t, time.Now().Add(time.Hour)), time.Hour},
+		{"renewed", certificateExpiringAt(t, time.Now().Add(24*time.Hour)), 24 * time.Hour},
+		{"expired", certificateExpiringAt(t, time.Now().Add(-time.Hour)), -time.Hour},
+		{"not PEM", []byte("hello"), 0},
 	} {
 		if err := os.WriteFile(filepath.Join(dir, "tls.crt"), tt.text, 0o600); err != nil {
 			t.Fatal(err)
@@ -62,19 +62,6 @@ func TestTheExpiryFollowsTheFile(t *testing.T) {
 		got, ok := seconds()
 		if ok != (tt.want != 0) || ok && (got > tt.want.Seconds()+1 || got < tt.want.Seconds()-60) {
 			t.Errorf("%s: got %v %v, want about %v", tt.name, got, ok, tt.want.Seconds())
-		}
-	}
-}
-
-func TestFlagsHaveTheDefaultsThatTheDocumentsName(t *testing.T) {
-	flags := newCommand().Flags()
-	for name, want := range map[string]string{
-		"webhook-port": "9443", "metrics-bind-address": ":8080", "health-probe-bind-address": ":8081",
-		"kube-api-qps": "200", "kube-api-burst": "400", "review-deadline": "3s",
-		"max-review-bytes": "19922944", "max-concurrent-reviews": "512", "lineage-labels": "true",
-	} {
-		if flag := flags.Lookup(name); flag == nil || flag.DefValue != want {
-			t.Errorf("--%s: got %v, want %s", name, flag, want)
 		}
 	}
 }

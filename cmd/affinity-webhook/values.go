@@ -9,19 +9,20 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// valuesFrom reads live what releases take values from, in the share of their namespace.
-type valuesFrom struct {
-	reader client.Reader
-	enter  func(ctx context.Context, namespace string) (leave func(), err error)
+// valuesReader reads the objects that a HelmRelease names in valuesFrom from the API server. The
+// reads count against the rate limit of the namespace's tenant.
+type valuesReader struct {
+	reader  client.Reader
+	acquire func(ctx context.Context, namespace string) (release func(), err error)
 }
 
-func (v valuesFrom) Values(ctx context.Context, namespace string, from review.ValuesReference) ([]byte, error) {
-	leave, err := v.enter(ctx, namespace)
+func (v valuesReader) Values(ctx context.Context, namespace string, from review.ValuesReference) ([]byte, error) {
+	release, err := v.acquire(ctx, namespace)
 	if err != nil {
 		return nil, err
 	}
-	defer leave()
-	text, found, err := feed.Text(ctx, v.reader, from.Kind, client.ObjectKey{Namespace: namespace, Name: from.Name}, from.Key())
+	defer release()
+	text, found, err := feed.ReadValuesKey(ctx, v.reader, from.Kind, client.ObjectKey{Namespace: namespace, Name: from.Name}, from.Key())
 	if err == nil && !found {
 		err = review.ErrNoValues
 	}

@@ -15,47 +15,47 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// slowFor answers what is read of one namespace only when it is told to.
-type slowFor struct {
+// blockingReader blocks reads in one namespace until unblock is closed.
+type blockingReader struct {
 	client.Reader
 	namespace string
-	answer    chan struct{}
-	asked     atomic.Int32
+	unblock   chan struct{}
+	started   atomic.Int32
 }
 
-func (s *slowFor) Get(_ context.Context, at client.ObjectKey, object client.Object, _ ...client.GetOption) error {
+func (s *blockingReader) Get(_ context.Context, at client.ObjectKey, object client.Object, _ ...client.GetOption) error {
 	if at.Namespace == s.namespace {
-		s.asked.Add(1)
-		<-s.answer
+		s.started.Add(1)
+		<-s.unblock
 	}
 	object.(*corev1.ConfigMap).Data = map[string]string{"values.yaml": "a: 1"}
 	return nil
 }
 
-// All reviews read by one client, which makes so many calls a second.
-func TestReleasesOfOneTenantTakeNoMoreThanItsShareOfReads(t *testing.T) {
+// All reviews share one rate-limited client, so one tenant must not be able to use it up.
+func TestValuesReader_LimitsConcurrencyPerTenant(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reads, err := cluster.New(cluster.Options{Config: &rest.Config{}, Share: cluster.Share{Concurrency: 3, Holder: func(namespace string) string { return namespace[:4] }}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		reader := &slowFor{namespace: "loud", answer: make(chan struct{})}
-		values, from := valuesFrom{reader, reads.Enter}, review.ValuesReference{Kind: "ConfigMap", Name: "a"}
+		reader := &blockingReader{namespace: "loud", unblock: make(chan struct{})}
+		values, from := valuesReader{reader, reads.Enter}, review.ValuesReference{Kind: "ConfigMap", Name: "a"}
 		for range 50 {
 			go func() { _, _ = values.Values(t.Context(), "loud", from) }()
 		}
 		synctest.Wait()
-		if asked := reader.asked.Load(); asked != 3 {
-			t.Errorf("%d reads of one namespace are under way, want 3", asked)
+		if started := reader.started.Load(); started != 3 {
+			t.Errorf("%d reads of one namespace are in flight, want 3", started)
 		}
-		soon, end := context.WithTimeout(t.Context(), time.Second)
-		defer end()
-		if _, err := values.Values(soon, "loud-too", from); err == nil {
-			t.Error("a second namespace gives the tenant more")
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if _, err := values.Values(ctx, "loud-too", from); err == nil {
+			t.Error("a read in the tenant's second namespace exceeded its limit")
 		}
 		if text, err := values.Values(t.Context(), "quiet", from); err != nil || string(text) != "a: 1" {
-			t.Errorf("another reads %q, %v", text, err)
+			t.Errorf("another tenant read %q, %v", text, err)
 		}
-		close(reader.answer)
+		close(reader.unblock)
 	})
 }
