@@ -5,6 +5,7 @@ import (
 
 	"github.com/go-logr/logr"
 
+	"github.com/cozystack/affinityclass/webhook/internal/inflight"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -69,10 +70,10 @@ func DefaultLimits() Limits {
 
 // Load tracks the requests in flight across all handlers of a server. Create it with NewLoad.
 type Load struct {
-	limiter *Limiter
+	limiter *inflight.Limiter
 }
 
 // NewLoad returns a Load that enforces limits.
 func NewLoad(limits Limits) *Load {
-	return &Load{NewLimiter(limits.InFlight, limits.Concurrent, limits.Deadline)}
+	return &Load{inflight.NewLimiter(limits.InFlight, limits.Concurrent, limits.Deadline)}
 }

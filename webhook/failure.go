@@ -11,6 +11,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/internal/inflight"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -79,8 +80,8 @@ func overloaded(uid types.UID, err error) *failure {
 func readFailure(uid types.UID, err error) *failure {
 	var tooLarge *http.MaxBytesError
 	switch {
-	case errors.Is(err, ErrNoMemory):
-		return overloaded(uid, ErrNoSlot)
+	case errors.Is(err, inflight.ErrNoMemory):
+		return overloaded(uid, inflight.ErrNoSlot)
 	case errors.As(err, &tooLarge):
 		return &failure{failTooLarge, http.StatusRequestEntityTooLarge, metav1.StatusReasonRequestEntityTooLarge, "the review is larger than the server's bound", uid}
 	}

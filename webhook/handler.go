@@ -7,10 +7,12 @@ import (
 	"net/http"
 	"runtime/debug"
 	"time"
+
+	"github.com/cozystack/affinityclass/webhook/internal/inflight"
 )
 
 // An endpoint decodes and evaluates a request whose body has been read.
-type endpoint func(ctx context.Context, in *Request) (response, *failure)
+type endpoint func(ctx context.Context, in *inflight.Request) (response, *failure)
 
 // An evaluator computes the response to a decoded request. T holds the fields of the object that
 // it needs. An error means that the request is not valid for this path.
@@ -18,7 +20,7 @@ type evaluator[T any] func(context.Context, *request[T]) (response, error)
 
 // newEndpoint returns an endpoint that decodes a request, waits for a slot and calls evaluate.
 func newEndpoint[T any](evaluate evaluator[T]) endpoint {
-	return func(ctx context.Context, in *Request) (response, *failure) {
+	return func(ctx context.Context, in *inflight.Request) (response, *failure) {
 		req, err := decodeRequest[T](in.Body())
 		if err != nil {
 			return response{}, invalidRequest(req.UID, err)
@@ -41,7 +43,7 @@ type handler struct {
 	endpoint  endpoint
 	onFailure failurePolicy
 	config    *Config
-	limiter   *Limiter
+	limiter   *inflight.Limiter
 }
 
 func newHandler(config *Config, onFailure failurePolicy, endpoint endpoint) *handler {
@@ -79,7 +81,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // evaluate reads a request and passes it to the endpoint. It turns a panic into a failure. It
 // releases the request's slot before the response is written, because the client may read slowly.
-func (h *handler) evaluate(ctx context.Context, in *Request, w http.ResponseWriter, r *http.Request) (_ response, failed *failure) {
+func (h *handler) evaluate(ctx context.Context, in *inflight.Request, w http.ResponseWriter, r *http.Request) (_ response, failed *failure) {
 	defer func() {
 		if cause := recover(); cause != nil {
 			h.config.Log.Error(nil, "panic in a review", "cause", cause, "stack", string(debug.Stack()))
@@ -87,7 +89,7 @@ func (h *handler) evaluate(ctx context.Context, in *Request, w http.ResponseWrit
 		}
 	}()
 	if err := h.readBody(ctx, in, w, r); err != nil {
-		prefix := in.Body()[:min(len(in.Body()), PrefixBytes)]
+		prefix := in.Body()[:min(len(in.Body()), inflight.PrefixBytes)]
 		return response{}, readFailure(readUID(prefix), err)
 	}
 	defer in.ReleaseSlot()
@@ -105,7 +107,7 @@ func isJSON(contentType string) bool {
 }
 
 // readBody reads the request body within the size limit and the deadline.
-func (h *handler) readBody(ctx context.Context, in *Request, w http.ResponseWriter, r *http.Request) error {
+func (h *handler) readBody(ctx context.Context, in *inflight.Request, w http.ResponseWriter, r *http.Request) error {
 	limits := &h.config.Limits
 	if r.ProtoMajor == 2 {
 		// Setting a read deadline on HTTP/2 waits for the connection's goroutine. Closing the body

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/webhook/internal/inflight"
 )
 
 // An ImpactPredictor describes, in human-readable lines, which Pods would get a different verdict
@@ -37,7 +38,7 @@ var errNotDryRun = errors.New("only dry runs are answered here")
 // all nodes and Pods see it.
 func PreviewImpact(config Config, predictor ImpactPredictor) http.Handler {
 	config.Limits.Deadline = impactDeadline
-	return newHandler(&config, alwaysFailOpen, func(ctx context.Context, in *Request) (response, *failure) {
+	return newHandler(&config, alwaysFailOpen, func(ctx context.Context, in *inflight.Request) (response, *failure) {
 		var decoded struct {
 			Request struct {
 				UID       types.UID               `json:"uid"`

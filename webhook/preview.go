@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/webhook/internal/inflight"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -36,7 +37,7 @@ const maxWarnings = 8
 // preview, because its node has already been chosen. O is the type of the whole object, which is
 // decoded only for a preview.
 func withPreview[T, O any](config *Config, evaluate evaluator[T], draft func(O) *review.Draft) endpoint {
-	return func(ctx context.Context, in *Request) (response, *failure) {
+	return func(ctx context.Context, in *inflight.Request) (response, *failure) {
 		previewed := false
 		resp, failed := newEndpoint(func(ctx context.Context, req *request[T]) (response, error) {
 			previewed = req.DryRun && (req.Resource != podResource || req.Operation == opCreate)

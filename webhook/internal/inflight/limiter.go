@@ -1,4 +1,10 @@
-package webhook
+// Package inflight limits the memory and concurrency of the admission requests that a server
+// handles at one time.
+//
+// A request reserves memory as its body arrives, and then for the Go values that will be decoded
+// from the body. Once its namespace is known, it takes a concurrency slot and counts against the
+// quota of its tenant.
+package inflight
 
 import (
 	"bytes"
