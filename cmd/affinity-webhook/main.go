@@ -7,10 +7,12 @@ import (
 	"os"
 
 	ctrl "sigs.k8s.io/controller-runtime"
+
+	"github.com/cozystack/affinityclass/cmd/affinity-webhook/internal/app"
 )
 
 func main() {
-	if err := NewCommand().ExecuteContext(ctrl.SetupSignalHandler()); err != nil {
+	if err := app.NewCommand().ExecuteContext(ctrl.SetupSignalHandler()); err != nil {
 		fmt.Fprintf(os.Stderr, "affinity-webhook: %v\n", err)
 		os.Exit(1)
 	}

@@ -1,0 +1,89 @@
+package app
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"github.com/go-logr/logr"
+	"github.com/hashicorp/golang-lru/v2/expirable"
+	authorizationv1 "k8s.io/api/authorization/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/lineage/cluster"
+	"github.com/cozystack/affinityclass/webhook"
+)
+
+const (
+	accessCacheTTL      = time.Minute
+	maxCachedUsers      = 1024
+	accessReviewTimeout = 500 * time.Millisecond // shorter than the shortest webhook timeout
+)
+
+// accessReviewClient creates SubjectAccessReviews. client-go's typed client implements it.
+type accessReviewClient interface {
+	Create(ctx context.Context, review *authorizationv1.SubjectAccessReview, options metav1.CreateOptions) (*authorizationv1.SubjectAccessReview, error)
+}
+
+// accessChecker implements webhook.Access with SubjectAccessReviews, and caches each result for
+// accessCacheTTL. A failed review counts as "not allowed" and is not cached.
+type accessChecker struct {
+	reviews  accessReviewClient
+	log      logr.Logger
+	cache    *expirable.LRU[string, bool]
+	inFlight *cluster.Group[string, bool]
+}
+
+func newAccessChecker(reviews accessReviewClient, log logr.Logger) *accessChecker {
+	return &accessChecker{
+		reviews: reviews, log: log,
+		cache:    expirable.NewLRU[string, bool](maxCachedUsers, nil, accessCacheTTL),
+		inFlight: cluster.NewGroup[string, bool](cluster.Sharing{Timeout: accessReviewTimeout}),
+	}
+}
+
+// MayListCluster reports whether the user may list nodes, and Pods in all namespaces.
+func (a *accessChecker) MayListCluster(ctx context.Context, user webhook.User) bool {
+	text, err := json.Marshal(user) // deterministic, because map keys are sorted
+	if err != nil {
+		return false
+	}
+	key := string(text)
+	if allowed, ok := a.cache.Get(key); ok {
+		return allowed
+	}
+	allowed, err := a.inFlight.Do(ctx, key, cluster.Ticket{}, func(ctx context.Context) (bool, error) {
+		return a.mayListNodesAndPods(ctx, user)
+	})
+	if err != nil {
+		a.log.Info("access of a user not told, preview without names", "user", user.Username, "error", err.Error())
+		return false
+	}
+	a.cache.Add(key, allowed)
+	return allowed
+}
+
+func (a *accessChecker) mayListNodesAndPods(ctx context.Context, user webhook.User) (bool, error) {
+	for _, resource := range []string{"nodes", "pods"} {
+		allowed, err := a.mayList(ctx, user, resource)
+		if err != nil || !allowed {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
+func (a *accessChecker) mayList(ctx context.Context, user webhook.User, resource string) (bool, error) {
+	extra := map[string]authorizationv1.ExtraValue{}
+	for key, values := range user.Extra {
+		extra[key] = values
+	}
+	response, err := a.reviews.Create(ctx, &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
+		User: user.Username, UID: user.UID, Groups: user.Groups, Extra: extra,
+		ResourceAttributes: &authorizationv1.ResourceAttributes{Verb: "list", Version: "v1", Resource: resource},
+	}}, metav1.CreateOptions{})
+	if err != nil {
+		return false, err
+	}
+	return response.Status.Allowed && !response.Status.Denied, nil
+}

@@ -1,0 +1,67 @@
+package app
+
+import (
+	"context"
+	"time"
+
+	"github.com/cozystack/affinityclass/affinityclass/reconcile"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/cmd/affinity-webhook/internal/failstatic"
+)
+
+const (
+	// viewsInterval is how often the NamespaceAffinity objects are updated.
+	viewsInterval = 5 * time.Second
+	// recordsInterval is how long placement records are batched before they are written.
+	recordsInterval = 30 * time.Second
+)
+
+// setUpLeaderTasks sets up the work that writes to the cluster, which only the leader does.
+func (s *server) setUpLeaderTasks() error {
+	o := s.options
+	if !o.leaderElect {
+		return nil
+	}
+	var placements *reconcile.Placements
+	if o.recordsRetention > 0 {
+		scheduler, err := files.Source{}.Scheduler(o.schedulerConfigFile)
+		if err != nil {
+			return err
+		}
+		placements = &reconcile.Placements{
+			State: s.state, Scheduler: scheduler, Reader: s.live, Namespace: o.recordsNamespace, Keep: o.recordsRetention, Every: recordsInterval,
+		}
+		s.watch.Bound = placements.Bound
+	}
+	var reports *reconcile.Reports
+	if o.reportsInterval > 0 {
+		reports = &reconcile.Reports{Audit: s.auditor.PolicyReports, Reader: s.live, Every: o.reportsInterval}
+	}
+	election, err := newLeaderElection(s.config, o.leaderNamespace, func(ctx context.Context) { s.runLeaderTasks(ctx, placements, reports) }, s.manager)
+	if err != nil {
+		return err
+	}
+	return s.manager.Add(election)
+}
+
+// runLeaderTasks runs for one term of leadership, until ctx ends. placements and reports are nil
+// if those features are disabled.
+func (s *server) runLeaderTasks(ctx context.Context, placements *reconcile.Placements, reports *reconcile.Reports) {
+	log := s.manager.GetLogger().WithName("reconcile")
+	if configMap := s.options.failStatic; configMap.isSet() {
+		writer := &failstatic.Writer{
+			ConfigMap: configMap.name, State: s.state, Watch: s.watch, Reviewer: s.reviewer, Reader: s.live, Client: s.manager.GetClient(),
+		}
+		go writer.Run(ctx, log)
+	}
+	err := reconcile.Run(ctx, reconcile.Config{
+		State: s.state, Client: s.manager.GetClient(), Changes: s.changes,
+		Usage: s.usage, Children: s.children, Closed: s.closed, Live: s.policies, Log: log,
+		Recorder: s.events.General, Conditions: s.events.Classes, Placements: placements, Reports: reports,
+		Views: &reconcile.Views{Policy: s.state.Policy, Reader: s.live, Placements: placements, Every: viewsInterval},
+	})
+	if err != nil && ctx.Err() == nil {
+		log.Error(err, "status and finalizers are not kept, releases not touched")
+	}
+	<-ctx.Done()
+}

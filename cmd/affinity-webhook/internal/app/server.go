@@ -1,0 +1,182 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/rest"
+	ctrl "sigs.k8s.io/controller-runtime"
+	"sigs.k8s.io/controller-runtime/pkg/healthz"
+	"sigs.k8s.io/controller-runtime/pkg/manager"
+	"sigs.k8s.io/controller-runtime/pkg/metrics"
+	metricsserver "sigs.k8s.io/controller-runtime/pkg/metrics/server"
+
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
+	"github.com/cozystack/affinityclass/affinityclass/reconcile"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/affinity-webhook/internal/httpserver"
+	"github.com/cozystack/affinityclass/cmd/affinity-webhook/internal/telemetry"
+	"github.com/cozystack/affinityclass/lineage/cluster"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// shutdownTimeout is how long the manager waits for its components to stop.
+const shutdownTimeout = 30 * time.Second
+
+// run creates the server and serves until ctx ends.
+func run(ctx context.Context, o *options) error {
+	if err := o.validate(); err != nil {
+		return err
+	}
+	ctrl.SetLogger(telemetry.NewLogger(&o.zap))
+	limit, err := setMemoryLimit()
+	if err != nil {
+		return err
+	}
+	if limit > 0 {
+		ctrl.Log.Info("the collector keeps below a limit", "bytes", limit)
+	}
+	config, err := ctrl.GetConfig()
+	if err != nil {
+		return fmt.Errorf("find the API server: %w", err)
+	}
+	config.QPS, config.Burst = o.qps, o.burst
+	config.Wrap(feed.FieldFilterTransport)
+	server, err := newServer(o, config)
+	if err != nil {
+		return err
+	}
+	defer server.stopEvents()
+	return server.manager.Start(ctx)
+}
+
+// server holds the components of one replica.
+type server struct {
+	options    *options
+	config     *rest.Config
+	deliveries delivery.Config
+	manager    manager.Manager
+	events     telemetry.Events
+	stopEvents func()
+
+	// The cached cluster state, and the readers that go to the API server.
+	state    *state.State
+	watch    *feed.Watch
+	policies *feed.Policies
+	places   *feed.Places
+	owners   *cluster.Reader
+	live     liveReader
+
+	reviewer *review.Reviewer
+	auditor  *audit.Replica
+
+	// Every replica keeps these current, so that it can take over as the leader.
+	usage    *reconcile.Usage
+	changes  *reconcile.Changes
+	children *reconcile.Children
+	closed   *reconcile.Closed
+}
+
+func newServer(o *options, config *rest.Config) (*server, error) {
+	s := &server{options: o, config: config}
+	var err error
+	s.manager, err = manager.New(config, manager.Options{
+		Scheme:                  state.Scheme(),
+		Logger:                  ctrl.Log,
+		Metrics:                 metricsserver.Options{BindAddress: o.metricsAddr},
+		HealthProbeBindAddress:  o.probeAddr,
+		GracefulShutdownTimeout: new(shutdownTimeout),
+		WebhookServer:           httpserver.New(o.https, metrics.Registry),
+	})
+	if err != nil {
+		return nil, fmt.Errorf("make the manager: %w", err)
+	}
+	if s.deliveries, err = files.ReadDeliveryConfig(o.configFile); err != nil {
+		return nil, err
+	}
+	if s.events, s.stopEvents, err = telemetry.NewEvents(config, s.manager.GetScheme()); err != nil {
+		return nil, fmt.Errorf("make the event recorder: %w", err)
+	}
+	// Each step uses what the earlier ones have set.
+	for _, step := range []func() error{s.setUpState, s.setUpReaders, s.setUpAuditor, s.setUpWebhooks, s.setUpLeaderTasks, s.setUpMonitoring} {
+		if err := step(); err != nil {
+			s.stopEvents()
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+// setUpReaders creates the readers that reviews use. They serve from the cache where they can,
+// and confirm a denial against the API server.
+func (s *server) setUpReaders() (err error) {
+	s.owners, err = cluster.New(cluster.Options{
+		Config: s.config, Releases: s.state.Releases(), Observer: telemetry.NewLineageMetrics(metrics.Registry),
+		Share: cluster.Share{Holder: tenantv1.Top},
+	})
+	if err != nil {
+		return err
+	}
+	s.live = liveReader{s.manager.GetAPIReader(), s.owners.Ready}
+	s.policies, s.places = feed.NewPolicies(s.state, s.live), feed.NewPlaces(s.state, s.watch, s.live)
+	s.policies.Watch, s.watch.Ready = s.watch, s.owners.Ready
+	return nil
+}
+
+// setUpAuditor creates the evaluator of existing Pods, which serves impact previews and
+// PolicyReports. It has its own owner reader, so that it does not use up the rate limit of reviews.
+func (s *server) setUpAuditor() error {
+	owners, err := cluster.New(cluster.Options{
+		Config: s.config, Releases: s.state.Releases(), MemoAge: time.Minute,
+		Share: cluster.Share{QPS: float64(s.options.qps), Burst: s.options.burst},
+	})
+	if err != nil {
+		return err
+	}
+	s.auditor = &audit.Replica{
+		State: s.state, Mapper: s.manager.GetRESTMapper(), Config: s.config, Lineage: owners,
+		Synced: func() bool {
+			return s.watch.HasSynced(state.AffinityClass, state.AffinityExemption, state.Tenant, state.Namespace, state.HelmRelease, state.Node)
+		},
+	}
+	return nil
+}
+
+// setUpMonitoring registers the gauges and the health probes.
+func (s *server) setUpMonitoring() error {
+	telemetry.RegisterGauges(metrics.Registry, telemetry.Sources{
+		PolicyChanged: s.watch.Changed, InventoryAge: s.watch.Age, WatchAges: s.watch.Silences,
+		UnknownModes: func() []string { return s.state.Policy().UnknownModes() },
+		CertDir:      s.options.https.CertDir,
+	})
+	for name, check := range map[string]healthz.Checker{
+		"classes": s.syncedCheck("AffinityClasses, AffinityExemptions, Tenants or namespaces have not been read yet",
+			state.AffinityClass, state.AffinityExemption, s.state.Options().Tenants.Kind().GroupKind(), state.Namespace),
+		"inventory": s.syncedCheck("nodes, Pods or what else previews read have not been read yet", feed.Placed()...),
+		"releases":  s.syncedCheck("HelmReleases have not been read yet", state.HelmRelease),
+		"webhook":   s.manager.GetWebhookServer().StartedChecker(),
+	} {
+		if err := s.manager.AddReadyzCheck(name, check); err != nil {
+			return err
+		}
+	}
+	return s.manager.AddHealthzCheck("alive", healthz.Ping)
+}
+
+// syncedCheck returns a readiness check that fails with message until the watches of kinds have synced.
+func (s *server) syncedCheck(message string, kinds ...schema.GroupKind) healthz.Checker {
+	return func(*http.Request) error {
+		if s.watch.HasSynced(kinds...) {
+			return nil
+		}
+		return errors.New(message)
+	}
+}

@@ -1,0 +1,83 @@
+package app
+
+import (
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/client-go/kubernetes"
+	"sigs.k8s.io/controller-runtime/pkg/metrics"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/cmd/affinity-webhook/internal/telemetry"
+	"github.com/cozystack/affinityclass/webhook"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// setUpWebhooks creates the Reviewer and registers the handlers.
+func (s *server) setUpWebhooks() error {
+	o := s.options
+	scheduler, err := files.Source{}.Scheduler(o.schedulerConfigFile)
+	if err != nil {
+		return err
+	}
+	config := webhook.Config{
+		Labels:   review.ClassLabels(),
+		Recorder: s.events,
+		Metrics:  webhook.NewMetrics(metrics.Registry),
+		Limits:   o.limits,
+		Load:     webhook.NewLoad(o.limits),
+		Mark:     o.failStatic.isSet(),
+		Log:      s.manager.GetLogger().WithName("webhook"),
+	}
+	if o.lineageLabels {
+		config.Labels = append(config.Labels, review.ApplicationLabels()...)
+	}
+	if o.previews {
+		clients, err := kubernetes.NewForConfigAndClient(s.config, s.manager.GetHTTPClient())
+		if err != nil {
+			return fmt.Errorf("make the client of access reviews: %w", err)
+		}
+		config.Access = newAccessChecker(clients.AuthorizationV1().SubjectAccessReviews(), s.manager.GetLogger().WithName("access"))
+	}
+	begin := review.Begin(func(namespace string) review.Reads { return s.owners.Begin(namespace) })
+	if o.reviewLogFile != "" {
+		basis := review.Basis{OwnerKindsRole: o.ownerKindsRole, Binary: o.rules.Binary}
+		reviewLog := telemetry.NewReviewLog(o.reviewLogFile, s.state.Policy, basis, config.Log)
+		if err := s.manager.Add(reviewLog); err != nil {
+			return err
+		}
+		config.Record, begin = reviewLog.Record, review.Overheard(begin)
+	}
+	s.reviewer = review.New(begin, s.policies, review.Options{
+		OwnerKindsRole:            o.ownerKindsRole,
+		ExternalApplicationLabels: !o.lineageLabels,
+		Referrers:                 s.policies,
+		Subtenants:                s.policies,
+		Deployers:                 s.policies,
+		Releases:                  s.state.Releases(),
+		State:                     s.places,
+		Binary:                    o.rules.Binary,
+		Scheduler:                 scheduler,
+		Deliveries:                s.deliveries,
+		Values:                    valuesReader{s.live, s.owners.Enter},
+		Nodes:                     func() []*corev1.Node { return state.Objects[*corev1.Node](s.state, state.Node) },
+	})
+	config.Reviewer = s.reviewer
+
+	register := s.manager.GetWebhookServer().Register
+	for suffix, mode := range map[string]policy.Mode{"": policy.Deny, "/warn": policy.Warn, "/audit": policy.Audit} {
+		register("/mutate-pod"+suffix, webhook.MutatePodInMode(config, mode))
+		register("/validate-pod"+suffix, webhook.ValidatePod(config, mode))
+		register("/validate-workload"+suffix, webhook.ValidateWorkload(config, mode))
+		register("/mutate-helmrelease"+suffix, webhook.MutateReleaseInMode(config, mode))
+		register("/validate-helmrelease"+suffix, webhook.ValidateReleaseInMode(config, mode))
+	}
+	register("/refuse-touch", webhook.RefuseTouch(config))
+	register("/validate-application", webhook.ValidateApplication(config))
+	register("/validate-tenant", webhook.ValidateTenant(config))
+	register("/validate-affinityclass", webhook.ValidateClass(config))
+	register("/preview-impact", webhook.PreviewImpact(config, s.auditor))
+	return nil
+}

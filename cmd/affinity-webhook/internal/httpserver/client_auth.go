@@ -1,0 +1,98 @@
+package httpserver
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"slices"
+
+	"github.com/go-logr/logr"
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// ClientAuth decides which clients may call the webhooks. It matters because the server trusts
+// the contents of an AdmissionReview, including the user that it names.
+type ClientAuth struct {
+	// CAFile holds the CA that signs client certificates. If it is empty, any client is accepted.
+	CAFile string
+	// AllowedNames are the accepted common names. If it is empty, any name is accepted.
+	AllowedNames []string
+	// NetworkPolicy declares that a NetworkPolicy protects the port. It only silences a warning.
+	NetworkPolicy bool
+}
+
+// Validate rejects allowed names without a CA, because they would not be enforced.
+func (c *ClientAuth) Validate() error {
+	if c.CAFile == "" && len(c.AllowedNames) > 0 {
+		return errors.New("--client-allowed-names needs --client-ca")
+	}
+	return nil
+}
+
+// logMode logs which clients are accepted.
+func (c *ClientAuth) logMode(log logr.Logger) {
+	switch {
+	case c.CAFile != "":
+		log.Info("only clients with a certificate are answered", "ca", c.CAFile, "names", c.AllowedNames)
+	case c.NetworkPolicy:
+		log.Info("a NetworkPolicy is to keep all but the API server from the port")
+	default:
+		log.Info("WARNING: whoever reaches the port is answered and believed: set --client-ca, or a NetworkPolicy")
+	}
+}
+
+// configureTLS requests client certificates. An invalid certificate fails the handshake. A client
+// without one may connect, so that requireCertificate can tell it what is wrong.
+func (c *ClientAuth) configureTLS(config *tls.Config) {
+	if c.CAFile == "" {
+		return
+	}
+	config.ClientAuth = tls.RequestClientCert
+	config.VerifyConnection = func(state tls.ConnectionState) error {
+		if len(state.PeerCertificates) == 0 {
+			return nil
+		}
+		return c.verify(state.PeerCertificates)
+	}
+}
+
+func (c *ClientAuth) verify(chain []*x509.Certificate) error {
+	text, err := os.ReadFile(c.CAFile)
+	if err != nil {
+		return fmt.Errorf("read the CA of clients: %w", err)
+	}
+	roots, intermediates := x509.NewCertPool(), x509.NewCertPool()
+	if !roots.AppendCertsFromPEM(text) {
+		return fmt.Errorf("read the CA of clients: %s: the file holds no PEM certificate", c.CAFile)
+	}
+	for _, certificate := range chain[1:] {
+		intermediates.AddCert(certificate)
+	}
+	options := x509.VerifyOptions{Roots: roots, Intermediates: intermediates, KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}}
+	if _, err := chain[0].Verify(options); err != nil {
+		return err
+	}
+	if name := chain[0].Subject.CommonName; len(c.AllowedNames) > 0 && !slices.Contains(c.AllowedNames, name) {
+		return fmt.Errorf("%q is none of --client-allowed-names", name)
+	}
+	return nil
+}
+
+// requireCertificate rejects requests without a client certificate, without reading their body.
+func (c *ClientAuth) requireCertificate(next http.Handler, unauthorized prometheus.Counter) http.Handler {
+	if c.CAFile == "" {
+		return next
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.TLS == nil || len(r.TLS.PeerCertificates) == 0 {
+			unauthorized.Inc()
+			w.Header().Set("Connection", "close")
+			http.Error(w, "only clients with a certificate are answered: have the API server call with one", http.StatusUnauthorized)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}

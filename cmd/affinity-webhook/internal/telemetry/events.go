@@ -1,0 +1,106 @@
+package telemetry
+
+import (
+	"context"
+
+	lru "github.com/hashicorp/golang-lru/v2"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/kubernetes"
+	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/record"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// Events records Kubernetes Events about verdicts. It implements webhook.Recorder. Events matter
+// because users who deploy through Flux never see the API server's response.
+//
+// The client-go broadcaster aggregates equal Events and limits them per object (a burst of 25, then
+// one every five minutes). It drops Events rather than delay a review.
+type Events struct {
+	// General records all Events except those about the conditions of AffinityClasses.
+	General record.EventRecorder
+	// Classes records Events about the conditions of AffinityClasses.
+	Classes record.EventRecorder
+
+	reportedWeights *lru.Cache[weightsKey, struct{}]
+}
+
+// weightsKey identifies an Event about weights that is recorded only once.
+type weightsKey struct{ once, message string }
+
+// Cache sizes. An Event that was evicted from a cache is recorded again. A broadcaster evicts an
+// object only when its cache is full, even if the object was deleted. Classes have their own small
+// cache, because short-lived ones would otherwise add 1 KB each for days.
+const (
+	maxCachedEvents      = 4096
+	maxCachedClassEvents = 64
+)
+
+const (
+	component         = "affinity-webhook"
+	releaseAPIVersion = "helm.toolkit.fluxcd.io/v2"
+)
+
+// NewEvents starts the Event broadcasters; stop shuts them down. scheme must know the types of the
+// objects that are passed to the General and Classes recorders.
+func NewEvents(config *rest.Config, scheme *runtime.Scheme) (_ Events, stop func(), err error) {
+	client, err := kubernetes.NewForConfig(config)
+	if err != nil {
+		return Events{}, nil, err
+	}
+	reported, err := lru.New[weightsKey, struct{}](maxCachedEvents)
+	if err != nil {
+		return Events{}, nil, err
+	}
+	ctx, stop := context.WithCancel(context.Background())
+	newRecorder := func(cacheSize int) record.EventRecorder {
+		broadcaster := record.NewBroadcaster(record.WithContext(ctx), record.WithCorrelatorOptions(record.CorrelatorOptions{LRUCacheSize: cacheSize}))
+		broadcaster.StartRecordingToSink(&typedcorev1.EventSinkImpl{Interface: client.CoreV1().Events("")})
+		return broadcaster.NewRecorder(scheme, corev1.EventSource{Component: component})
+	}
+	return Events{newRecorder(maxCachedEvents), newRecorder(maxCachedClassEvents), reported}, stop, nil
+}
+
+// Record records the verdict on the HelmRelease and on the Pod's top owner. It does not block.
+func (e Events) Record(v *review.Verdict) {
+	if owner := v.Facts.Top; owner != nil && owner.Object.Namespace == v.Facts.Subject.Namespace {
+		e.warn(owner, string(v.Reason), v.Told())
+	}
+	if release := v.Facts.Release; release != nil {
+		e.warn(&review.Owner{APIVersion: releaseAPIVersion, Object: release}, string(v.Reason), v.Told())
+	}
+}
+
+// reasonWeighted is the reason of an Event about a deprecated weighted binary affinity value.
+const reasonWeighted = "BinaryWeighted"
+
+// RecordWeights records an Event on the HelmRelease, or else on the top owner, or else on the
+// object itself. It skips repeats that have the same Weighted.Once and message. It does not block.
+func (e Events) RecordWeights(v *review.Verdict) {
+	w := v.Facts.Weighted
+	if w.Once != "" {
+		if reported, _ := e.reportedWeights.ContainsOrAdd(weightsKey{w.Once, w.Message}, struct{}{}); reported {
+			return
+		}
+	}
+	target := &w.Self
+	if owner := v.Facts.Top; owner != nil && owner.Object.Namespace == v.Facts.Subject.Namespace {
+		target = owner
+	}
+	if release := v.Facts.Release; release != nil {
+		target = &review.Owner{APIVersion: releaseAPIVersion, Object: release}
+	}
+	e.warn(target, reasonWeighted, w.Message)
+}
+
+func (e Events) warn(target *review.Owner, reason, message string) {
+	const maxMessageBytes = 1024 // the limit of events.k8s.io/v1
+	e.General.Event(&corev1.ObjectReference{
+		APIVersion: target.APIVersion, Kind: target.Object.Kind,
+		Namespace: target.Object.Namespace, Name: target.Object.Name, UID: target.Object.UID,
+	}, corev1.EventTypeWarning, reason, bounded.Shorten(message, maxMessageBytes))
+}

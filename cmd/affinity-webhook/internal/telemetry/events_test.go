@@ -1,0 +1,85 @@
+package telemetry
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	lru "github.com/hashicorp/golang-lru/v2"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// fakeRecorder collects the object and reason of each Event, and the last message.
+type fakeRecorder struct {
+	targets     *[]string
+	lastMessage *string
+}
+
+func (r fakeRecorder) Event(object runtime.Object, _, reason, message string) {
+	ref := object.(*corev1.ObjectReference)
+	*r.targets = append(*r.targets, ref.Kind+" "+ref.Name+" "+reason)
+	*r.lastMessage = message
+}
+
+func (fakeRecorder) Eventf(runtime.Object, string, string, string, ...any) {}
+func (fakeRecorder) AnnotatedEventf(runtime.Object, map[string]string, string, string, string, ...any) {
+}
+
+func objectInShop(kind, name string) *lineage.Object {
+	return &lineage.Object{GroupKind: schema.GroupKind{Kind: kind}, Namespace: "shop", Name: name}
+}
+
+func TestEvents_RecordWeightsTarget(t *testing.T) {
+	owner := &review.Owner{APIVersion: "v1", Object: objectInShop("Cluster", "db")}
+	foreignOwner := &review.Owner{APIVersion: "v1", Object: &lineage.Object{GroupKind: schema.GroupKind{Kind: "Cluster"}, Namespace: "other", Name: "db"}}
+	for _, tt := range []struct {
+		name    string
+		release *lineage.Object
+		top     *review.Owner
+		once    []string // Weighted.Once of each call
+		want    []string
+	}{
+		{"the release", objectInShop("HelmRelease", "web"), owner, []string{""}, []string{"HelmRelease web BinaryWeighted"}},
+		{"the top owner", nil, owner, []string{""}, []string{"Cluster db BinaryWeighted"}},
+		{"never an owner in another namespace", nil, foreignOwner, []string{""}, []string{"Pod web-1 BinaryWeighted"}},
+		{"the Pod itself", nil, nil, []string{""}, []string{"Pod web-1 BinaryWeighted"}},
+		{"every time without a key", nil, nil, []string{"", ""}, []string{"Pod web-1 BinaryWeighted", "Pod web-1 BinaryWeighted"}},
+		{"once per key", nil, owner, []string{"a", "a", "b", "a"}, []string{"Cluster db BinaryWeighted", "Cluster db BinaryWeighted"}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			var targets []string
+			cache, err := lru.New[weightsKey, struct{}](maxCachedEvents)
+			if err != nil {
+				t.Fatal(err)
+			}
+			e := Events{General: fakeRecorder{&targets, new(string)}, reportedWeights: cache}
+			for _, once := range tt.once {
+				e.RecordWeights(&review.Verdict{Facts: review.Facts{
+					Subject: review.Subject{Kind: "Pod", Namespace: "shop", Name: "web-*"}, Release: tt.release, Top: tt.top,
+					Weighted: &review.Weighted{Message: "weights", Once: once, Self: review.Owner{APIVersion: "v1", Object: objectInShop("Pod", "web-1")}},
+				}})
+			}
+			if !slices.Equal(targets, tt.want) {
+				t.Errorf("got Events %q, want %q", targets, tt.want)
+			}
+		})
+	}
+}
+
+func TestEvents_TruncatesAtRuneBoundary(t *testing.T) {
+	var targets []string
+	var lastMessage string
+	release := objectInShop("HelmRelease", "web")
+	Events{General: fakeRecorder{&targets, &lastMessage}}.Record(&review.Verdict{
+		Message: "a" + strings.Repeat("é", 600), Facts: review.Facts{Release: release},
+	})
+	if len(lastMessage) > 1024 || !utf8.ValidString(lastMessage) {
+		t.Errorf("%d bytes, ending in %q", len(lastMessage), lastMessage[len(lastMessage)-4:])
+	}
+}

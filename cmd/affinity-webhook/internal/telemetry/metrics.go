@@ -1,0 +1,123 @@
+// Package telemetry provides the server's logger, Kubernetes Events, review log, and the metrics
+// of its caches and certificate. The metrics of the reviews themselves are in package webhook.
+package telemetry
+
+import (
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+)
+
+// Sources are the functions and files that the gauges read at each scrape.
+type Sources struct {
+	// PolicyChanged returns when the policy snapshot last changed, or the zero time.
+	PolicyChanged func() time.Time
+	// InventoryAge returns the age of the stalest watch among nodes, Pods and namespaces.
+	InventoryAge func() time.Duration
+	// WatchAges returns the time since each policy watch last heard from the API server.
+	WatchAges func() map[string]time.Duration
+	// UnknownModes returns the namespaces whose enforce label has an unrecognized value.
+	UnknownModes func() []string
+	// CertDir holds the serving certificate, tls.crt.
+	CertDir string
+}
+
+// RegisterGauges registers the metrics that describe the server's caches and certificate.
+func RegisterGauges(registry prometheus.Registerer, s Sources) {
+	registry.MustRegister(newSnapshotAge(s.PolicyChanged), newInventoryAge(s.InventoryAge), newWatchAgeCollector(s.WatchAges),
+		newUnknownModeCollector(s.UnknownModes), newCertificateExpiry(s.CertDir))
+}
+
+// LineageMetrics counts the reads of owners and releases. It implements cluster.Observer.
+type LineageMetrics struct {
+	live      *prometheus.CounterVec
+	hit, miss prometheus.Counter // resolved once, because every hop of every review is counted
+}
+
+// NewLineageMetrics creates the metrics and registers them with registry.
+func NewLineageMetrics(registry prometheus.Registerer) LineageMetrics {
+	live := prometheus.NewCounterVec(prometheus.CounterOpts{
+		Name: "affinity_lineage_live_reads_total",
+		Help: "Reads of owners and releases that went to the API server, by kind and result.",
+	}, []string{"kind", "result"})
+	cache := prometheus.NewCounterVec(prometheus.CounterOpts{
+		Name: "affinity_lineage_memo_total",
+		Help: "Reads of owners and releases that memory answered (hit) or not (miss).",
+	}, []string{"result"})
+	registry.MustRegister(live, cache)
+	return LineageMetrics{live, cache.WithLabelValues("hit"), cache.WithLabelValues("miss")}
+}
+
+// LiveRead counts a call to the API server.
+func (m LineageMetrics) LiveRead(kind schema.GroupKind, result string) {
+	m.live.WithLabelValues(kind.String(), result).Inc()
+}
+
+// Memo counts a cache lookup.
+func (m LineageMetrics) Memo(hit bool) {
+	if hit {
+		m.hit.Inc()
+	} else {
+		m.miss.Inc()
+	}
+}
+
+// unknownModeCollector exports the namespaces whose enforce label has an unrecognized value.
+type unknownModeCollector struct {
+	list func() []string
+	desc *prometheus.Desc
+}
+
+func newUnknownModeCollector(list func() []string) unknownModeCollector {
+	return unknownModeCollector{list, prometheus.NewDesc("affinity_unknown_mode",
+		"1 for each governed namespace whose label affinity.cozystack.io/enforce has a value that means nothing, and counts as deny.", []string{"namespace"}, nil)}
+}
+
+func (u unknownModeCollector) Describe(out chan<- *prometheus.Desc) { out <- u.desc }
+
+func (u unknownModeCollector) Collect(out chan<- prometheus.Metric) {
+	for _, namespace := range u.list() {
+		out <- prometheus.MustNewConstMetric(u.desc, prometheus.GaugeValue, 1, namespace)
+	}
+}
+
+// newInventoryAge exports how stale the cache of nodes, Pods and namespaces may be.
+func newInventoryAge(age func() time.Duration) prometheus.Collector {
+	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "affinity_inventory_age_seconds",
+		Help: "Seconds since the API server last told of nodes, placed Pods or namespaces, whichever it has been silent of the longest; 0 before all were read.",
+	}, func() float64 { return age().Seconds() })
+}
+
+// watchAgeCollector exports the time since each policy watch last heard from the API server.
+type watchAgeCollector struct {
+	ages func() map[string]time.Duration
+	desc *prometheus.Desc
+}
+
+func newWatchAgeCollector(ages func() map[string]time.Duration) watchAgeCollector {
+	return watchAgeCollector{ages, prometheus.NewDesc("affinity_watch_age_seconds",
+		"Seconds since the API server last told of classes, exemptions, Tenants, namespaces or releases; absent for those that were never read.", []string{"resource"}, nil)}
+}
+
+func (w watchAgeCollector) Describe(out chan<- *prometheus.Desc) { out <- w.desc }
+
+func (w watchAgeCollector) Collect(out chan<- prometheus.Metric) {
+	for resource, age := range w.ages() {
+		out <- prometheus.MustNewConstMetric(w.desc, prometheus.GaugeValue, age.Seconds(), resource)
+	}
+}
+
+// newSnapshotAge exports the time since the policy snapshot last changed.
+func newSnapshotAge(changed func() time.Time) prometheus.Collector {
+	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
+		Name: "affinity_snapshot_age_seconds",
+		Help: "Seconds since the policy snapshot last changed; 0 before its first class.",
+	}, func() float64 {
+		if at := changed(); !at.IsZero() {
+			return time.Since(at).Seconds()
+		}
+		return 0
+	})
+}

@@ -1,0 +1,121 @@
+package telemetry
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"sync/atomic"
+
+	"github.com/go-logr/logr"
+	"gopkg.in/natefinch/lumberjack.v2"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// Limits of the review log. A review is dropped when the queue is full by count or by size.
+const (
+	maxQueuedRecordings = 1024
+	maxQueuedBytes      = 32 << 20
+	maxFileBytes        = 64 << 20 // a file is rotated and compressed at this size
+	maxBackups          = 32
+)
+
+// ReviewLog writes recorded reviews to a file for affinityctl replay. It writes the policy before
+// the first review and whenever it changes. Every replica has its own file.
+type ReviewLog struct {
+	out         *lumberjack.Logger
+	policy      func() *policy.Snapshot
+	basis       review.Basis // without the policy
+	log         logr.Logger
+	queue       chan queuedRecording
+	queuedBytes atomic.Int64
+	lost        atomic.Int64
+
+	writtenPolicy *policy.Snapshot // the last policy written to the current file
+	writtenBytes  int              // size of the current file
+	mustRotate    bool             // the file ends in a partial line, or belongs to an earlier process
+	buffer        bytes.Buffer     // the line being written
+}
+
+type queuedRecording struct {
+	review.Line
+	policy *policy.Snapshot
+}
+
+// NewReviewLog returns a ReviewLog that writes to file. policy returns the current policy, and basis
+// holds the server settings that a replay needs.
+func NewReviewLog(file string, policy func() *policy.Snapshot, basis review.Basis, log logr.Logger) *ReviewLog {
+	return &ReviewLog{
+		out:    &lumberjack.Logger{Filename: file, MaxSize: 2 * maxFileBytes >> 20, MaxBackups: maxBackups, Compress: true},
+		policy: policy, basis: basis, log: log, queue: make(chan queuedRecording, maxQueuedRecordings), mustRotate: true,
+	}
+}
+
+// Record queues a recording, or counts it as lost if the queue is full. It is called during a
+// review, so it does not block and leaves the encoding to the writer goroutine.
+func (r *ReviewLog) Record(recording *review.Recording) {
+	lost := r.lost.Swap(0)
+	if before := r.queuedBytes.Add(recording.Size) - recording.Size; before < maxQueuedBytes {
+		select {
+		case r.queue <- queuedRecording{review.Line{Review: recording, Lost: int(lost)}, r.policy()}:
+			return
+		default:
+		}
+	}
+	r.queuedBytes.Add(-recording.Size)
+	r.lost.Add(lost + 1)
+}
+
+// NeedLeaderElection returns false, because every replica records its own reviews.
+func (r *ReviewLog) NeedLeaderElection() bool { return false }
+
+// Start writes queued recordings until ctx ends, and then flushes the queue.
+func (r *ReviewLog) Start(ctx context.Context) error {
+	for {
+		select {
+		case next := <-r.queue:
+			r.write(next)
+		case <-ctx.Done():
+			for len(r.queue) > 0 {
+				r.write(<-r.queue)
+			}
+			return r.out.Close()
+		}
+	}
+}
+
+// write appends a recording. Each file starts with the policy, so that it can be replayed alone.
+func (r *ReviewLog) write(next queuedRecording) {
+	defer r.queuedBytes.Add(-next.Review.Size)
+	var err error
+	if r.mustRotate || r.writtenBytes > maxFileBytes {
+		err = r.out.Rotate()
+		r.writtenPolicy, r.writtenBytes, r.mustRotate = nil, 0, err != nil
+	}
+	if err == nil && r.writtenPolicy != next.policy {
+		basis := r.basis
+		basis.Policy = next.policy.Basis()
+		if err = r.writeLine(review.Line{Basis: &basis}); err == nil {
+			r.writtenPolicy = next.policy
+		}
+	}
+	if err == nil {
+		err = r.writeLine(next.Line)
+	}
+	if err != nil {
+		r.lost.Add(int64(next.Lost) + 1)
+		r.log.Info("a review is not recorded", "file", r.out.Filename, "error", err.Error())
+	}
+}
+
+func (r *ReviewLog) writeLine(line review.Line) error {
+	r.buffer.Reset()
+	if err := json.NewEncoder(&r.buffer).Encode(line); err != nil {
+		return err
+	}
+	n, err := r.out.Write(r.buffer.Bytes())
+	r.writtenBytes += n
+	r.mustRotate = 0 < n && n < r.buffer.Len()
+	return err
+}

@@ -1,0 +1,96 @@
+package telemetry
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/go-logr/logr"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// An earlier process may have been killed in the middle of a line. Its file is rotated, and the new
+// one starts with the policy.
+func TestReviewLog_EachFileStartsWithThePolicy(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "webhook-0")
+	file := filepath.Join(dir, "reviews.jsonl")
+	for range 2 {
+		r := NewReviewLog(file, func() *policy.Snapshot { return policy.New() }, review.Basis{}, logr.Discard())
+		r.Record(&review.Recording{Namespace: "shop"})
+		r.write(<-r.queue)
+		if _, err := r.out.Write([]byte(`{"review":{"name`)); err != nil {
+			t.Fatal(err)
+		}
+		if err := r.out.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	lines := strings.Split(string(text), "\n")
+	var first review.Line
+	if err := json.Unmarshal([]byte(lines[0]), &first); err != nil || first.Basis == nil || first.Basis.Policy == nil || len(lines) != 3 {
+		t.Errorf("%v, want a policy, a review and a partial line:\n%s", err, text)
+	}
+	entries, err := os.ReadDir(dir)
+	files := map[string]bool{}
+	for _, entry := range entries {
+		files[strings.TrimSuffix(entry.Name(), ".gz")] = true // the rotated file may exist in both forms during compression
+	}
+	if err != nil || len(files) != 2 {
+		t.Errorf("%v, %d files: want 2, including the earlier process's", err, len(files))
+	}
+}
+
+// A tenant can send 1 MiB Pods faster than the disk can store them.
+func TestReviewLog_QueueIsLimitedBySize(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "reviews.jsonl")
+	r := NewReviewLog(file, func() *policy.Snapshot { return policy.New() }, review.Basis{}, logr.Discard())
+	large := &review.Recording{Namespace: strings.Repeat("a", 1<<20), Size: 1 << 20}
+	const all = 100
+	for range all {
+		r.Record(large)
+	}
+	queued := len(r.queue)
+	if queued == 0 || queued > 32 {
+		t.Errorf("%d MiB queued, want 1 to 32", queued)
+	}
+	for len(r.queue) > 0 {
+		r.write(<-r.queue)
+	}
+	r.Record(&review.Recording{Namespace: "after"})
+	r.write(<-r.queue)
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
+	var last review.Line
+	if err := json.Unmarshal([]byte(lines[len(lines)-1]), &last); err != nil || last.Review.Namespace != "after" || last.Lost != all-queued {
+		t.Errorf("%v, %d reported as lost, want %d", err, last.Lost, all-queued)
+	}
+}
+
+// BenchmarkRecord measures the time that recording adds to a review.
+func BenchmarkRecord(b *testing.B) {
+	current := policy.New()
+	r := NewReviewLog(filepath.Join(b.TempDir(), "reviews.jsonl"), func() *policy.Snapshot { return current }, review.Basis{}, logr.Discard())
+	meta := review.Metadata{Name: "web-7c9-x2x4z", Labels: map[string]string{"app": "web", "pod-template-hash": "7c9"},
+		OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: "web-7c9", UID: "u", Controller: new(true)}}}
+	hop := review.Heard{Ref: lineage.Ref{Name: "web-7c9", UID: "u"}, Object: &lineage.Object{Name: "web-7c9", Owners: meta.OwnerReferences}}
+	recording := &review.Recording{Namespace: "shop", Pod: review.Pod{Metadata: meta}, Hops: []review.Heard{hop, hop, hop}}
+	b.ReportAllocs()
+	for b.Loop() {
+		r.Record(recording)
+		<-r.queue
+		r.queuedBytes.Store(0)
+	}
+}
