@@ -2,156 +2,26 @@ package webhook_test
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
-	"time"
 
-	"github.com/go-logr/logr"
-	"github.com/go-logr/logr/funcr"
 	"github.com/google/go-cmp/cmp"
-	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	admissionv1 "k8s.io/api/admission/v1"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/test/harness/fixed"
 	"github.com/cozystack/affinityclass/webhook"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
-
-// getter resolves every owner reference with one function.
-type getter func(lineage.Ref) (*lineage.Object, error)
-
-func (g getter) Get(_ context.Context, ref lineage.Ref) (*lineage.Object, error) { return g(ref) }
-
-type recorder struct {
-	sync.Mutex
-	messages []string
-	targets  []string // of the Events: kind, namespace/name and reason
-	weighted []*review.Weighted
-}
-
-func (r *recorder) Record(v *review.Verdict) {
-	r.Lock()
-	defer r.Unlock()
-	r.messages = append(r.messages, v.Message)
-	if top := v.Facts.Top; top != nil {
-		r.targets = append(r.targets, fmt.Sprintf("%s %s/%s %s", top.Object.Kind, top.Object.Namespace, top.Object.Name, v.Reason))
-	}
-}
-
-func (r *recorder) RecordWeights(v *review.Verdict) {
-	r.Lock()
-	defer r.Unlock()
-	r.weighted = append(r.weighted, v.Facts.Weighted)
-}
-
-type server struct {
-	recorder *recorder
-	registry *prometheus.Registry
-	config   webhook.Config
-}
-
-func newServer(get getter) *server {
-	class := &v1alpha1.AffinityClass{}
-	class.Name = "dc1"
-	class.Spec.NodeSelector = map[string]string{"zone": "dc1"}
-	s := &server{recorder: &recorder{}, registry: prometheus.NewRegistry()}
-	s.config = webhook.Config{
-		Reviewer: review.New(review.Files(get), fixed.Policies{Policy: policy.New(class)}, review.Options{State: review.NotAsked{}}),
-		Labels:   append(review.ApplicationLabels(), review.ClassLabels()...),
-		Recorder: s.recorder, Metrics: webhook.NewMetrics(s.registry),
-		Limits: webhook.DefaultLimits(), Log: logr.Discard(),
-	}
-	return s
-}
-
-// captureLog collects the log of handlers that are created afterwards.
-func (s *server) captureLog() *strings.Builder {
-	var (
-		mu    sync.Mutex
-		lines strings.Builder
-	)
-	s.config.Log = funcr.New(func(_, line string) {
-		mu.Lock()
-		defer mu.Unlock()
-		lines.WriteString(line + "\n")
-	}, funcr.Options{})
-	return &lines
-}
-
-// counter sums the series of a counter that have all the given labels, each written name=value.
-func (s *server) counter(t *testing.T, name string, labels ...string) (sum float64) {
-	t.Helper()
-	families, err := s.registry.Gather()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, family := range families {
-		for _, metric := range family.GetMetric() {
-			matched := 0
-			for _, label := range metric.GetLabel() {
-				if slices.Contains(labels, label.GetName()+"="+label.GetValue()) {
-					matched++
-				}
-			}
-			if family.GetName() == name && matched == len(labels) {
-				sum += metric.GetCounter().GetValue()
-			}
-		}
-	}
-	return sum
-}
-
-// releaseInDC1 resolves every reference to a HelmRelease of class dc1.
-func releaseInDC1(ref lineage.Ref) (*lineage.Object, error) {
-	return &lineage.Object{GroupKind: lineage.HelmRelease, Namespace: ref.Namespace, Name: ref.Name, UID: ref.UID,
-		Release: &lineage.Release{},
-		Labels: map[string]string{policy.ClassLabel: "dc1", lineage.LabelApplicationGroup: "apps.cozystack.io",
-			lineage.LabelApplicationKind: "Postgres", lineage.LabelApplicationName: ref.Name}}, nil
-}
-
-const podReview = `{"apiVersion":"admission.k8s.io/v1","kind":"AdmissionReview","request":{"uid":"u1",
-"kind":{"group":"","version":"v1","kind":"Pod"},"resource":{"group":"","version":"v1","resource":"pods"},
-"namespace":"shop","operation":"CREATE","userInfo":{"username":"jane","groups":["system:authenticated"]},%s
-"object":{"apiVersion":"v1","kind":"Pod","metadata":{"name":"db-1","ownerReferences":[
-{"apiVersion":"helm.toolkit.fluxcd.io/v2","kind":"HelmRelease","name":"db","uid":"r1","controller":true}]},
-"spec":{"containers":[{"name":"c","image":"i"}]%s}}}}`
-
-func compliantPod() string { return fmt.Sprintf(podReview, "", `,"nodeSelector":{"zone":"dc1"}`) }
-func violatingPod() string { return fmt.Sprintf(podReview, "", "") }
-
-func post(t *testing.T, h http.Handler, body string) *httptest.ResponseRecorder {
-	t.Helper()
-	r := httptest.NewRequest(http.MethodPost, "/validate-pod?timeout=5s", strings.NewReader(body))
-	r.Header.Set("Content-Type", "application/json")
-	w := httptest.NewRecorder()
-	h.ServeHTTP(w, r)
-	return w
-}
-
-func decodeResponse(t *testing.T, w *httptest.ResponseRecorder) *admissionv1.AdmissionResponse {
-	t.Helper()
-	var out admissionv1.AdmissionReview
-	if err := json.Unmarshal(w.Body.Bytes(), &out); err != nil || out.Response == nil {
-		t.Fatalf("HTTP %d, no review in %s: %v", w.Code, w.Body, err)
-	}
-	if out.APIVersion != "admission.k8s.io/v1" || out.Kind != "AdmissionReview" || out.Response.UID != "u1" {
-		t.Fatalf("not a response to this request: %s", w.Body)
-	}
-	return out.Response
-}
 
 func TestValidatePod_AdmitsCompliantPod(t *testing.T) {
 	s := newServer(releaseInDC1)
@@ -269,68 +139,6 @@ func TestValidatePod_RejectsInvalidRequests(t *testing.T) {
 	}
 }
 
-func TestLimits_BodySizeAndContentType(t *testing.T) {
-	s := newServer(releaseInDC1)
-	s.config.Limits.Body = 1 << 10
-	h := webhook.ValidatePod(s.config, policy.Deny)
-	big := fmt.Sprintf(podReview, "", `,"hostname":"`+strings.Repeat("x", 1<<10)+`"`)
-	if w := post(t, h, big); decodeResponse(t, w).Result.Code != http.StatusRequestEntityTooLarge {
-		t.Errorf("a body of a known length: %s", w.Body)
-	}
-	r := httptest.NewRequest(http.MethodPost, "/", io.MultiReader(strings.NewReader(big)))
-	r.Header.Set("Content-Type", "application/json")
-	w := httptest.NewRecorder()
-	if h.ServeHTTP(w, r); decodeResponse(t, w).Result.Code != http.StatusRequestEntityTooLarge {
-		t.Errorf("a body of unknown length: %s", w.Body)
-	}
-	r = httptest.NewRequest(http.MethodPost, "/", strings.NewReader(compliantPod()))
-	r.Header.Set("Content-Type", "text/plain")
-	w = httptest.NewRecorder()
-	if h.ServeHTTP(w, r); w.Code != http.StatusUnsupportedMediaType {
-		t.Errorf("text/plain: HTTP %d", w.Code)
-	}
-}
-
-func TestLimits_WaitForSlotEndsAtDeadline(t *testing.T) {
-	entered, leave := make(chan struct{}), make(chan struct{})
-	s := newServer(func(ref lineage.Ref) (*lineage.Object, error) {
-		entered <- struct{}{}
-		<-leave
-		return releaseInDC1(ref)
-	})
-	s.config.Limits = webhook.Limits{Body: 1 << 20, InFlight: 1 << 20, Concurrent: 1, Deadline: 50 * time.Millisecond}
-	h := webhook.ValidatePod(s.config, policy.Deny)
-	done := make(chan struct{})
-	go func() { defer close(done); post(t, h, compliantPod()) }()
-	<-entered
-	got := decodeResponse(t, post(t, h, compliantPod()))
-	if got.Allowed || got.Result.Code != 503 {
-		t.Errorf("got %+v", got)
-	}
-	close(leave)
-	<-done
-}
-
-func TestLimits_MemoryIsSharedByAllPaths(t *testing.T) {
-	entered, leave := make(chan struct{}), make(chan struct{})
-	s := newServer(func(ref lineage.Ref) (*lineage.Object, error) {
-		entered <- struct{}{}
-		<-leave
-		return releaseInDC1(ref)
-	})
-	s.config.Limits.InFlight, s.config.Limits.Deadline = int64(len(compliantPod())), 50*time.Millisecond
-	s.config.Load = webhook.NewLoad(s.config.Limits)
-	first, second := webhook.ValidatePod(s.config, policy.Deny), webhook.MutatePod(s.config)
-	done := make(chan struct{})
-	go func() { defer close(done); post(t, first, compliantPod()) }()
-	<-entered
-	if got := decodeResponse(t, post(t, second, compliantPod())); got.Allowed || got.Result.Code != http.StatusServiceUnavailable {
-		t.Errorf("%+v: a second request exceeded the memory limit", got)
-	}
-	close(leave)
-	<-done
-}
-
 func TestValidatePod_RecoversFromPanicWithoutAdmitting(t *testing.T) {
 	first := true
 	s := newServer(func(ref lineage.Ref) (*lineage.Object, error) {
@@ -369,6 +177,127 @@ func TestMetrics_NoSeriesForUnknownClass(t *testing.T) {
 		}
 		if text := fmt.Sprint(families); strings.Contains(text, "made-up") {
 			t.Fatalf("a class that does not exist became a metric: %s", text)
+		}
+	}
+}
+
+// unavailableState is a placement state that cannot be read.
+type unavailableState struct{}
+
+func (unavailableState) Read(func(*placement.Snapshot)) bool { return false }
+
+func (unavailableState) Live(context.Context, string) (*placement.Snapshot, error) {
+	return nil, errors.New("etcd is unavailable")
+}
+
+// An operator must see a failed read even if the Pod was admitted.
+func TestValidatePod_LogsAndCountsToleratedReadError(t *testing.T) {
+	s := newServer(releaseInDC1)
+	lines := s.captureLog()
+	s.config.Reviewer = review.New(review.Files(getter(releaseInDC1)), fixed.Policies{Policy: policy.New()}, review.Options{State: unavailableState{}})
+	pod := mutate(t, s, podWithBinary(t, `{"require_with_tag":["web"]}`))
+	pod.Spec.NodeSelector, pod.Spec.SchedulingGates = nil, []corev1.PodSchedulingGate{{Name: "quota"}}
+	pod.OwnerReferences = nil
+	got := decodeResponse(t, post(t, webhook.ValidatePod(s.config, policy.Deny), podRequest(t, pod, nil)))
+	if !got.Allowed || len(got.Warnings) != 1 {
+		t.Errorf("got %+v", got)
+	}
+	for _, want := range []string{`"tolerated"="NeighboursUnreadable"`, `"error"="etcd is unavailable"`} {
+		if !strings.Contains(lines.String(), want) {
+			t.Errorf("the log has no %s: %s", want, lines.String())
+		}
+	}
+	if n := s.counter(t, "affinity_require_tolerated_total", "reason=NeighboursUnreadable"); n != 1 {
+		t.Errorf("counted %v tolerated Pods, want 1", n)
+	}
+}
+
+func TestValidatePod_Modes(t *testing.T) {
+	for _, tt := range []struct {
+		mode     policy.Mode
+		allowed  bool
+		verdict  string
+		warnings int
+	}{{policy.Deny, false, "Denied", 0}, {policy.Warn, true, "Warned", 1}, {policy.Audit, true, "Allowed", 0}} {
+		s := newServer(releaseInDC1)
+		got := decodeResponse(t, post(t, webhook.ValidatePod(s.config, tt.mode), violatingPod()))
+		if got.Allowed != tt.allowed || got.AuditAnnotations["verdict"] != tt.verdict || len(got.Warnings) != tt.warnings {
+			t.Errorf("%s: got %+v", tt.mode, got)
+		}
+		if (got.AuditAnnotations["message"] != "") != tt.allowed || got.AuditAnnotations["reason"] != "ContractBroken" {
+			t.Errorf("%s: audit annotations %v", tt.mode, got.AuditAnnotations)
+		}
+		if len(s.recorder.messages) != 1 {
+			t.Errorf("%s: %d Events, want one in every mode", tt.mode, len(s.recorder.messages))
+		}
+	}
+}
+
+// asUpdate turns a Pod creation into an update whose old Pod had the given scheduling gates.
+func asUpdate(review, oldGates string) string {
+	return strings.Replace(strings.Replace(review, "CREATE", "UPDATE", 1), `"object":`,
+		`"oldObject":{"metadata":{"name":"db-1",`+ownedByRelease+`},"spec":{"schedulingGates":[`+oldGates+`]}},"object":`, 1)
+}
+
+const ownedByRelease = `"ownerReferences":[
+{"apiVersion":"helm.toolkit.fluxcd.io/v2","kind":"HelmRelease","name":"db","uid":"r1","controller":true}]`
+
+func TestValidatePod_SchedulingGates(t *testing.T) {
+	gated := func(gates string) string {
+		return fmt.Sprintf(podReview, "", `,"schedulingGates":[`+gates+`]`)
+	}
+	const gate = `{"name":"quota"}`
+	for _, tt := range []struct {
+		name, body, reason string
+		allowed            bool
+		warnings           int
+	}{
+		{"a gated Pod gets a warning", gated(gate), "Gated", true, 1},
+		{"removing the last gate of a violating Pod is denied", asUpdate(violatingPod(), gate), "ContractBroken", false, 0},
+		{"removing the last gate of a compliant Pod is admitted", asUpdate(compliantPod(), gate), "ContractKept", true, 0},
+		{"removing the owners along with the last gate does not help", strings.Replace(asUpdate(violatingPod(), gate), `"object":{"apiVersion":"v1","kind":"Pod","metadata":{"name":"db-1",`+ownedByRelease,
+			`"object":{"apiVersion":"v1","kind":"Pod","metadata":{"name":"db-1"`, 1), "ContractBroken", false, 0},
+		{"an update that leaves a gate is not evaluated", asUpdate(gated(gate), gate+`,{"name":"other"}`), "Unchanged", true, 0},
+		{"an update of an ungated Pod is not evaluated", asUpdate(violatingPod(), ""), "Unchanged", true, 0},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			got := decodeResponse(t, post(t, webhook.ValidatePod(newServer(releaseInDC1).config, policy.Deny), tt.body))
+			if got.Allowed != tt.allowed || got.AuditAnnotations["reason"] != tt.reason || len(got.Warnings) != tt.warnings {
+				t.Errorf("got allowed=%v %v warnings %q", got.Allowed, got.AuditAnnotations, got.Warnings)
+			}
+		})
+	}
+}
+
+// noDeployers reports that no HelmRelease deploys into any namespace.
+type noDeployers struct{}
+
+func (noDeployers) Deploying(context.Context, string) ([]*lineage.Object, error) { return nil, nil }
+
+// The namespace has no class and no fence, so the owner cannot change the verdict even in deny mode.
+func TestValidatePod_ReportsPodAdmittedWithUnreadableOwner(t *testing.T) {
+	for reason, err := range map[string]error{"OwnerUnreadable": errors.New("timeout"), "OwnerBroken": lineage.ErrNotFound} {
+		for _, mode := range modes() {
+			t.Run(reason+"/"+string(mode), func(t *testing.T) {
+				get := getter(func(lineage.Ref) (*lineage.Object, error) { return nil, err })
+				s := newServer(get)
+				s.config.Reviewer = review.New(review.Files(get), fixed.Policies{Policy: policy.New()}, review.Options{Deployers: noDeployers{}})
+				log := s.captureLog()
+				got := decodeResponse(t, post(t, webhook.ValidatePod(s.config, mode), podWith(ownedByReplicaSet, "")))
+				if !got.Allowed || len(got.Warnings) == 0 {
+					t.Errorf("got %+v, want it admitted with a warning", got)
+				}
+				if want := []string{"ReplicaSet tenant-a/web-1 " + reason}; !slices.Equal(s.recorder.targets, want) {
+					t.Errorf("got Events %q, want %q", s.recorder.targets, want)
+				}
+				if !strings.Contains(log.String(), `"reason"="`+reason+`"`) {
+					t.Errorf("the log does not have the reason: %s", log)
+				}
+				// The alerts on denials select the verdicts Denied and Unknown.
+				if all, warned := s.counter(t, "affinity_review_total"), s.counter(t, "affinity_review_total", "verdict=Warned", "reason="+reason); all != 1 || warned != 1 {
+					t.Errorf("counted %v reviews, %v of them as Warned; want 1 and 1", all, warned)
+				}
+			})
 		}
 	}
 }

@@ -18,17 +18,6 @@ func repeated(text string) func(int) string { return func(int) string { return t
 
 func mapEntry(i int) string { return fmt.Sprintf(`"%x":""`, i) }
 
-// admissionReview returns an AdmissionReview for a resource. rest is the JSON of the request from
-// the value of "operation" on.
-func admissionReview(group, version, resource, rest string) string {
-	return fmt.Sprintf(`{"apiVersion":"admission.k8s.io/v1","kind":"AdmissionReview","request":{"uid":"u1","namespace":"tenant-a","resource":{"group":%q,"version":%q,"resource":%q},"operation":%s}}`,
-		group, version, resource, rest)
-}
-
-func podWith(metadata, spec string) string {
-	return admissionReview("", "v1", "pods", `"CREATE","userInfo":{"username":"jane"},"object":{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"`+metadata+`},"spec":{"nodeSelector":{"zone":"dc1"}`+spec+`}}`)
-}
-
 const (
 	requiredTerms  = `"requiredDuringSchedulingIgnoredDuringExecution"`
 	preferredTerms = `"preferredDuringSchedulingIgnoredDuringExecution"`

@@ -80,27 +80,6 @@ func objectWithNames(n int) string {
 	return "{" + text.String()[1:] + "}"
 }
 
-func TestLimits_SmallRequestsOfOneTenantBlockNoOther(t *testing.T) {
-	for what, text := range map[string]string{"memory": strings.Repeat(",", 2000) + strings.Repeat("x", 50_000), "slots": ""} {
-		synctest.Test(t, func(t *testing.T) {
-			h := webhook.ValidatePod(configWith(restrictedPolicy(), func(ref lineage.Ref) (*lineage.Object, error) {
-				if ref.Namespace == "tenant-a" {
-					<-t.Context().Done()
-				}
-				return releaseInDC1(ref)
-			}, review.Options{}), policy.Deny)
-			for range 520 {
-				go post(t, h, podWith(owners(1)+`,"annotations":{"a":"`+text+`"}`, ""))
-				synctest.Wait()
-			}
-			start := time.Now()
-			if got := decodeResponse(t, post(t, h, compliantPod())); !got.Allowed || time.Since(start) > 0 {
-				t.Errorf("%s: %+v after %s", what, got.Result, time.Since(start))
-			}
-		})
-	}
-}
-
 func TestValidatePod_DenialHidesParentsOfForeignRelease(t *testing.T) {
 	h := webhook.ValidatePod(configWith(restrictedPolicy(), func(ref lineage.Ref) (*lineage.Object, error) {
 		o := &lineage.Object{GroupKind: lineage.HelmRelease, Namespace: ref.Namespace, Name: ref.Name, Release: &lineage.Release{}, Labels: map[string]string{policy.ClassLabel: "dc2"}}
@@ -174,27 +153,6 @@ func TestPreview_DoesNotParseExpensiveQuantity(t *testing.T) {
 			}
 		}
 	}
-}
-
-// blockedWriter blocks in Write until the test ends.
-type blockedWriter struct {
-	http.ResponseWriter
-	until <-chan struct{}
-}
-
-func (d blockedWriter) Write(text []byte) (int, error) { <-d.until; return len(text), nil }
-
-func TestLimits_SlowReaderHoldsNoSlot(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		config := newServer(releaseInDC1).config
-		config.Limits.Concurrent = 1
-		h := webhook.ValidatePod(config, policy.Deny)
-		go post(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { h.ServeHTTP(blockedWriter{w, t.Context().Done()}, r) }), compliantPod())
-		synctest.Wait()
-		if got := decodeResponse(t, post(t, h, compliantPod())); !got.Allowed {
-			t.Error(got.Result.Message)
-		}
-	})
 }
 
 // podWithNineReleases returns a gated Pod that is owned by nine HelmReleases. Releases that are

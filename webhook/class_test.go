@@ -1,0 +1,59 @@
+package webhook_test
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/harness/fixed"
+	"github.com/cozystack/affinityclass/webhook"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// fakeReferrers returns a fixed list of the users of a class.
+type fakeReferrers struct {
+	names []string
+	total int
+	err   error
+}
+
+func (r fakeReferrers) Referrers(context.Context, string, int) ([]string, int, error) {
+	return r.names, r.total, r.err
+}
+
+const classReview = `{"apiVersion":"admission.k8s.io/v1","kind":"AdmissionReview","request":{"uid":"u1",
+"resource":{"group":"cozystack.io","version":"v1alpha1","resource":"affinityclasses"},"operation":"%s","userInfo":{"username":"jane"},%s}}`
+
+func TestValidateClass(t *testing.T) {
+	class := func(zone string) string {
+		return `{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityClass","metadata":{"name":"dc1"},"spec":{"nodeSelector":{"zone":"` + zone + `"}}}`
+	}
+	used := fakeReferrers{names: []string{"HelmRelease shop/a", "HelmRelease shop/b"}, total: 7}
+	for _, tt := range []struct {
+		name, body string
+		who        fakeReferrers
+		code       int32
+		message    string
+	}{
+		{"a valid class", fmt.Sprintf(classReview, "CREATE", `"object":`+class("dc1")), used, 0, ""},
+		{"a deletion while it is used", fmt.Sprintf(classReview, "DELETE", `"object":null,"oldObject":`+class("dc1")), used, 409,
+			"AffinityClass dc1: it is in use by HelmRelease shop/a, HelmRelease shop/b and 5 more; have them name another class first"},
+		{"a deletion of an unused one", fmt.Sprintf(classReview, "DELETE", `"object":null,"oldObject":`+class("dc1")), fakeReferrers{}, 0, ""},
+		{"a deletion when its users cannot be read", fmt.Sprintf(classReview, "DELETE", `"object":null,"oldObject":`+class("dc1")), fakeReferrers{err: context.DeadlineExceeded}, 503, "could not be read now"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			s := newServer(releaseInDC1)
+			s.config.Reviewer = review.New(review.Files(getter(releaseInDC1)), fixed.Policies{Policy: policy.New(&v1alpha1.AffinityClass{})}, review.Options{Referrers: tt.who})
+			got := decodeResponse(t, post(t, webhook.ValidateClass(s.config), tt.body))
+			if got.Allowed != (tt.code == 0) {
+				t.Fatalf("got %+v", got)
+			}
+			if !got.Allowed && (got.Result.Code != tt.code || !strings.Contains(got.Result.Message, tt.message)) {
+				t.Errorf("got %d %s", got.Result.Code, got.Result.Message)
+			}
+		})
+	}
+}
