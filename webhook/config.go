@@ -20,7 +20,7 @@ type Config struct {
 	// Access decides how much detail a user sees in a preview. If it is nil, previews are disabled.
 	Access Access
 	// Record, if set, receives a replayable recording of each Pod review. The Reviewer's reads
-	// must then be wrapped with review.Overheard. Record must not block.
+	// must then be wrapped with review.RecordReads. Record must not block.
 	Record func(*review.Recording)
 	// Mark adds an annotation to each new Pod to show that the server has seen it. The fail-static
 	// admission policy validates the Pods that lack the annotation.

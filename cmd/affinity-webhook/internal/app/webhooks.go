@@ -48,7 +48,7 @@ func (s *server) setUpWebhooks() error {
 		if err := s.manager.Add(reviewLog); err != nil {
 			return err
 		}
-		config.Record, begin = reviewLog.Record, review.Overheard(begin)
+		config.Record, begin = reviewLog.Record, review.RecordReads(begin)
 	}
 	s.reviewer = review.New(begin, s.policies, review.Options{
 		OwnerKindsRole:            o.ownerKindsRole,

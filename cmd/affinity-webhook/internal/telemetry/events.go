@@ -68,10 +68,10 @@ func NewEvents(config *rest.Config, scheme *runtime.Scheme) (_ Events, stop func
 // Record records the verdict on the HelmRelease and on the Pod's top owner. It does not block.
 func (e Events) Record(v *review.Verdict) {
 	if owner := v.Facts.Top; owner != nil && owner.Object.Namespace == v.Facts.Subject.Namespace {
-		e.warn(owner, string(v.Reason), v.Told())
+		e.warn(owner, string(v.Reason), v.EventMessage())
 	}
 	if release := v.Facts.Release; release != nil {
-		e.warn(&review.Owner{APIVersion: releaseAPIVersion, Object: release}, string(v.Reason), v.Told())
+		e.warn(&review.Owner{APIVersion: releaseAPIVersion, Object: release}, string(v.Reason), v.EventMessage())
 	}
 }
 
