@@ -10,22 +10,22 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/nodeset"
 )
 
-// Constraints are a Pod's own hard constraints on nodes. Its JSON is a part of
-// a PodSpec's, so a Pod can be decoded no further than what is judged.
+// Constraints holds the fields of a PodSpec that restrict the Pod's nodes. Its JSON is a subset of
+// a PodSpec's, so callers can decode only these fields.
 type Constraints struct {
 	NodeSelector map[string]string `json:"nodeSelector,omitempty"`
 	Affinity     *Affinity         `json:"affinity,omitempty"`
 }
 
-// Affinity is a Pod's affinity as far as it is read. A class looks only at what
-// binds the Pod to nodes; its terms about other Pods are for others to judge.
+// Affinity mirrors a Pod's affinity. Classes check only NodeAffinity. The Pod affinity fields are
+// for other callers, such as the binary affinity checks.
 type Affinity struct {
 	NodeAffinity    *NodeAffinity           `json:"nodeAffinity,omitempty"`
 	PodAffinity     *corev1.PodAffinity     `json:"podAffinity,omitempty"`
 	PodAntiAffinity *corev1.PodAntiAffinity `json:"podAntiAffinity,omitempty"`
 }
 
-// ToPods is the part of it that is about other Pods; nil for none.
+// ToPods returns the Pod affinity and anti-affinity, or nil if a is nil.
 func (a *Affinity) ToPods() *corev1.Affinity {
 	if a == nil {
 		return nil
@@ -33,14 +33,14 @@ func (a *Affinity) ToPods() *corev1.Affinity {
 	return &corev1.Affinity{PodAffinity: a.PodAffinity, PodAntiAffinity: a.PodAntiAffinity}
 }
 
-// NodeAffinity binds a Pod to nodes by its required half. The other draws it to some, and is
-// read for what kube-scheduler fails at.
+// NodeAffinity mirrors a Pod's node affinity. Only Required counts towards a class. Preferred is
+// read to find terms that kube-scheduler cannot parse.
 type NodeAffinity struct {
 	Required  *corev1.NodeSelector             `json:"requiredDuringSchedulingIgnoredDuringExecution,omitempty"`
 	Preferred []corev1.PreferredSchedulingTerm `json:"preferredDuringSchedulingIgnoredDuringExecution,omitempty"`
 }
 
-// The fields in which a Pod keeps what a class asks for.
+// The Pod fields that can satisfy a class.
 const (
 	NodeSelectorField = "spec.nodeSelector"
 	NodeAffinityField = "spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution"
@@ -48,8 +48,8 @@ const (
 	preferredField = "spec.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution"
 )
 
-// NotImplied is what a violation has found when the Pod's affinity speaks of the
-// key and still allows nodes without the pair.
+// NotImplied is the Got value of a Violation when the Pod's node affinity mentions the label key
+// but still allows nodes without the required value.
 const NotImplied = "not implied by affinity"
 
 func (c Constraints) required() *corev1.NodeSelector {
@@ -59,9 +59,8 @@ func (c Constraints) required() *corev1.NodeSelector {
 	return c.Affinity.NodeAffinity.Required
 }
 
-// Nevers are the terms of the node affinity that match no node, each with its path in the
-// Pod; first the preferences for which the Pod may never be scheduled. The API server admits
-// them all.
+// Nevers describes the node affinity terms that match no node, each with its field path. The API
+// server accepts such terms. Preferred terms that can leave the Pod pending come first.
 func (c Constraints) Nevers() []string {
 	fatal, texts := c.preferredNevers()
 	for _, never := range nodeset.Nevers(c.NodeSelector, c.required()) {
@@ -70,8 +69,9 @@ func (c Constraints) Nevers() []string {
 	return append(fatal, texts...)
 }
 
-// preferredNevers tells the preferences that kube-scheduler cannot read from those that only
-// prefer nothing. It reads them when it has to choose, and then fails at the Pod.
+// preferredNevers describes the preferred terms that match no node. A term is fatal if
+// kube-scheduler cannot parse it: scheduling then fails whenever there is more than one node to
+// score. The other terms have no effect.
 func (c Constraints) preferredNevers() (fatal, idle []string) {
 	if c.Affinity == nil || c.Affinity.NodeAffinity == nil || len(c.Affinity.NodeAffinity.Preferred) == 0 {
 		return nil, nil
@@ -82,7 +82,7 @@ func (c Constraints) preferredNevers() (fatal, idle []string) {
 	}
 	for _, never := range nodeset.Nevers(nil, all) {
 		at := fmt.Sprintf("%s[%d].preference: ", preferredField, never.Term)
-		if unreadable(terms[never.Term]) {
+		if isUnparsable(terms[never.Term]) {
 			fatal = append(fatal, at+"kube-scheduler fails at it and leaves the Pod pending, unless one node alone is left: "+never.String())
 		} else {
 			idle = append(idle, at+never.String())
@@ -91,9 +91,9 @@ func (c Constraints) preferredNevers() (fatal, idle []string) {
 	return fatal, idle
 }
 
-// unreadable asks kube-scheduler's parser of one requirement at a time: of many together it takes
-// the square of their number.
-func unreadable(term corev1.PreferredSchedulingTerm) bool {
+// isUnparsable reports whether kube-scheduler rejects the term. It parses one requirement at a
+// time, because the parser is quadratic in the number of requirements.
+func isUnparsable(term corev1.PreferredSchedulingTerm) bool {
 	fails := func(part corev1.NodeSelectorTerm) bool {
 		_, err := nodeaffinity.NewPreferredSchedulingTerms([]corev1.PreferredSchedulingTerm{{Weight: term.Weight, Preference: part}})
 		return err != nil
@@ -106,60 +106,61 @@ func unreadable(term corev1.PreferredSchedulingTerm) bool {
 	return fails(corev1.NodeSelectorTerm{MatchFields: term.Preference.MatchFields})
 }
 
-// nodes is the set of nodes that the constraints allow.
-func (c Constraints) nodes() nodeset.Set { return nodeset.Of(c.NodeSelector, c.required()) }
+// allowedNodes returns the set of nodes that the constraints allow.
+func (c Constraints) allowedNodes() nodeset.Set { return nodeset.Of(c.NodeSelector, c.required()) }
 
-// speaksOf says whether the required affinity has a requirement on the key.
-func (c Constraints) speaksOf(key string) bool {
+// mentionsKey reports whether the required node affinity has a requirement on the label key.
+func (c Constraints) mentionsKey(key string) bool {
 	selector := c.required()
 	return selector != nil && slices.ContainsFunc(selector.NodeSelectorTerms, func(term corev1.NodeSelectorTerm) bool {
 		return slices.ContainsFunc(term.MatchExpressions, func(r corev1.NodeSelectorRequirement) bool { return r.Key == key })
 	})
 }
 
-// Violation is one way in which a Pod breaks a class's contract.
+// Violation describes one way in which a Pod violates a class or a fence.
 type Violation struct {
 	Class string `json:"-"`
-	Fence bool   `json:"-"`     // the tenant's, which no class of the Pod's can open
+	Fence bool   `json:"-"`     // the Pod violates the tenant's fence, which its own class cannot override
 	Field string `json:"field"` // path inside the Pod, such as spec.nodeSelector
 	Key   string `json:"key,omitempty"`
 	Want  string `json:"want,omitempty"`
-	// Got is the value found, NotImplied, or empty for none; Seen says it in words.
+	// Got is the value found, NotImplied, or empty if there is none. Seen is the same as a phrase
+	// for messages.
 	Got     string `json:"got"`
 	Seen    string `json:"-"`
 	Message string `json:"message"`
 }
 
-// Asked is a Pod that is held against classes and a fence. A tenant writes the Pod, and each
-// answer may cost nodeset.Budget: what all of them cost together has a bound, too.
+// Asked checks one Pod against several classes and a fence under a shared work limit. The Pod is
+// untrusted input, and each subset check can cost up to nodeset.Budget.
 type Asked struct {
 	pod       Constraints
 	allowance nodeset.Allowance
 }
 
-// answersAtMost is how many answers about one Pod may cost all of nodeset.Budget. Nearly all
-// cost a hundredth of it.
-const answersAtMost = 4
+// maxBudgetsPerPod is the work limit for one Pod, as a multiple of nodeset.Budget. Nearly all
+// checks cost about 1% of a budget.
+const maxBudgetsPerPod = 4
 
-// Ask begins to ask about a Pod.
-func Ask(pod Constraints) Asked { return Asked{pod, nodeset.NewAllowance(answersAtMost)} }
+// Ask starts a series of checks on one Pod.
+func Ask(pod Constraints) Asked { return Asked{pod, nodeset.NewAllowance(maxBudgetsPerPod)} }
 
-// Check is Breaks for a Pod that is asked about one class.
+// Check returns the Pod's violations of the class. Use Ask and Breaks to check several classes.
 func (c *Class) Check(pod Constraints) []Violation {
 	asked := Ask(pod)
 	return asked.Breaks(c)
 }
 
-// Breaks returns one violation for each pair of the class's nodeSelector that the
-// Pod's constraints do not imply, sorted by key, and one more, without a key,
-// when they do not imply its nodeSelectorTerms; none when every node that the
-// constraints allow is a node of the class. The plain case, every pair of a
-// class without terms in the Pod's own nodeSelector, costs no allocation.
+// Breaks returns the Pod's violations of the class, or nil if every node that the Pod allows is in
+// the class. There is one violation for each nodeSelector label that the Pod does not imply, sorted
+// by key. One more, without a key, follows if the Pod does not imply the nodeSelectorTerms.
+//
+// Breaks does not allocate if the class has no terms and the Pod's nodeSelector has all its labels.
 func (a *Asked) Breaks(c *Class) []Violation {
-	q := question{asked: a}
+	q := classCheck{asked: a}
 	var broken []Violation
 	for i := range c.pairs {
-		if violation, ok := q.implies(&c.pairs[i]); !ok {
+		if violation, ok := q.checkLabel(&c.pairs[i]); !ok {
 			violation.Class = c.name
 			broken = append(broken, violation)
 		}
@@ -167,29 +168,31 @@ func (a *Asked) Breaks(c *Class) []Violation {
 	if c.terms == nil {
 		return broken
 	}
-	if message := q.escapes(c); message != "" {
+	if message := q.checkTerms(c); message != "" {
 		broken = append(broken, Violation{Class: c.name, Field: NodeAffinityField, Message: message})
 	}
 	return broken
 }
 
-// question asks about one class. Once an answer could not be had, no other is sought.
-type question struct {
-	asked *Asked
-	spent bool
+// classCheck checks a Pod against one class. After one unproven result it skips the remaining
+// subset checks.
+type classCheck struct {
+	asked    *Asked
+	unproven bool
 }
 
-func (q *question) subset(of nodeset.Set) nodeset.Answer {
-	if q.spent {
+func (q *classCheck) subset(of nodeset.Set) nodeset.Answer {
+	if q.unproven {
 		return nodeset.Unproven{}
 	}
-	answer := q.asked.allowance.Subset(q.asked.pod.nodes(), of)
-	_, q.spent = answer.(nodeset.Unproven)
+	answer := q.asked.allowance.Subset(q.asked.pod.allowedNodes(), of)
+	_, q.unproven = answer.(nodeset.Unproven)
 	return answer
 }
 
-// implies says whether the constraints allow no node without the pair.
-func (q *question) implies(p *pair) (Violation, bool) {
+// checkLabel reports whether every node that the Pod allows has the label. If not, it also returns
+// the violation.
+func (q *classCheck) checkLabel(p *pair) (Violation, bool) {
 	got, found := q.asked.pod.NodeSelector[p.key]
 	if found && got == p.value {
 		return Violation{}, true
@@ -202,7 +205,7 @@ func (q *question) implies(p *pair) (Violation, bool) {
 		v.Got, v.Seen = NotImplied, unproven
 	case found:
 		v.Seen = fmt.Sprintf("found %q", got)
-	case q.asked.pod.speaksOf(p.key):
+	case q.asked.pod.mentionsKey(p.key):
 		v.Got, v.Seen = NotImplied, NotImplied
 	}
 	v.Message = fmt.Sprintf("nodeSelector %s=%s is required, %s", p.key, p.value, v.Seen)
@@ -211,9 +214,9 @@ func (q *question) implies(p *pair) (Violation, bool) {
 
 const unproven = "which could not be proven of so complex an affinity"
 
-// escapes says how the constraints allow a node outside the class's terms; empty
-// when they allow none.
-func (q *question) escapes(c *Class) string {
+// checkTerms returns a message if the Pod may run on a node outside the class's terms, and ""
+// otherwise.
+func (q *classCheck) checkTerms(c *Class) string {
 	switch answer := q.subset(*c.terms).(type) {
 	case nodeset.Inside:
 		return ""

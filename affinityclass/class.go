@@ -12,33 +12,32 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// ErrNoSelector says that a class names no nodes. The CRD refuses such a class;
-// one that is stored all the same holds no Pod, so nothing may pass by it.
+// ErrNoSelector is returned for a class that selects no nodes. The CRD rejects such a class. If one
+// is stored anyway, no Pod may be treated as satisfying it.
 var ErrNoSelector = errors.New("spec has neither nodeSelector nor nodeSelectorTerms")
 
-// Class is an AffinityClass ready to check Pods. It is immutable and safe for
-// concurrent use.
+// Class is a compiled AffinityClass. It is immutable and safe for concurrent use.
 type Class struct {
 	name     string
 	action   v1alpha1.EnforcementAction
 	pairs    []pair                              // sorted by key
-	selector *corev1.NodeSelector                // of the terms; nil without terms
-	matcher  *nodeaffinity.LazyErrorNodeSelector // the same, for nodes
-	terms    *nodeset.Set                        // the same, compiled
-	nodes    nodeset.Set                         // pairs and terms
+	selector *corev1.NodeSelector                // the nodeSelectorTerms; nil if there are none
+	matcher  *nodeaffinity.LazyErrorNodeSelector // selector, compiled for matching nodes
+	terms    *nodeset.Set                        // selector, compiled for subset checks
+	nodes    nodeset.Set                         // nodes that match both pairs and terms
 
 	scheduling  Scheduling
 	terminating bool
 }
 
-// pair is one label that every node of the class has.
+// pair is one entry of the class's nodeSelector.
 type pair struct {
 	key, value string
-	nodes      nodeset.Set // that have the label
+	nodes      nodeset.Set // nodes that have the label
 }
 
-// Compile prepares a class. The error is ErrNoSelector when the class names
-// no nodes.
+// Compile compiles an AffinityClass. It returns ErrNoSelector if the class has neither nodeSelector
+// nor nodeSelectorTerms.
 func Compile(class *v1alpha1.AffinityClass) (*Class, error) {
 	spec := class.DeepCopy().Spec
 	if len(spec.NodeSelector) == 0 && len(spec.NodeSelectorTerms) == 0 {
@@ -63,14 +62,14 @@ func Compile(class *v1alpha1.AffinityClass) (*Class, error) {
 	return c, nil
 }
 
-// Name is the name of the AffinityClass.
+// Name returns the name of the AffinityClass.
 func (c *Class) Name() string { return c.name }
 
-// Terminating says that the class is being deleted: it still judges its Pods, and
-// no release may begin to name it.
+// Terminating reports whether the class is being deleted. It still applies to its Pods, but no
+// release may start using it.
 func (c *Class) Terminating() bool { return c.terminating }
 
-// Action says what a broken contract means; an absent or unknown action is Deny.
+// Action returns the enforcement action for violations. A missing or unknown action is Deny.
 func (c *Class) Action() v1alpha1.EnforcementAction {
 	switch c.action {
 	case v1alpha1.Warn, v1alpha1.Audit:
@@ -80,7 +79,7 @@ func (c *Class) Action() v1alpha1.EnforcementAction {
 	}
 }
 
-// Contradicts says whether it is certain that no node belongs to both classes.
+// Contradicts reports whether the two classes provably have no node in common.
 func (c *Class) Contradicts(other *Class) bool {
 	labels := c.labels()
 	for _, p := range other.pairs {
@@ -89,7 +88,7 @@ func (c *Class) Contradicts(other *Class) bool {
 		}
 		labels[p.key] = p.value
 	}
-	both := nodeset.Of(labels, conjunction(c.selector, other.selector))
+	both := nodeset.Of(labels, intersectSelectors(c.selector, other.selector))
 	_, none := nodeset.Subset(both, nodeset.Union()).(nodeset.Inside)
 	return none
 }
@@ -102,10 +101,10 @@ func (c *Class) labels() map[string]string {
 	return labels
 }
 
-// conjunction matches the nodes that both selectors match: every term of the one
-// with every term of the other. An empty term matches nothing, and joined to another it
-// would.
-func conjunction(a, b *corev1.NodeSelector) *corev1.NodeSelector {
+// intersectSelectors returns a selector for the nodes that both a and b match, by combining every
+// term of a with every term of b. It skips empty terms, which match nothing alone but would match
+// nodes once combined.
+func intersectSelectors(a, b *corev1.NodeSelector) *corev1.NodeSelector {
 	if a == nil {
 		return b
 	}
@@ -115,7 +114,7 @@ func conjunction(a, b *corev1.NodeSelector) *corev1.NodeSelector {
 	both := &corev1.NodeSelector{}
 	for _, mine := range a.NodeSelectorTerms {
 		for _, theirs := range b.NodeSelectorTerms {
-			if empty(mine) || empty(theirs) {
+			if isEmptyTerm(mine) || isEmptyTerm(theirs) {
 				continue
 			}
 			both.NodeSelectorTerms = append(both.NodeSelectorTerms, corev1.NodeSelectorTerm{
@@ -127,6 +126,6 @@ func conjunction(a, b *corev1.NodeSelector) *corev1.NodeSelector {
 	return both
 }
 
-func empty(term corev1.NodeSelectorTerm) bool {
+func isEmptyTerm(term corev1.NodeSelectorTerm) bool {
 	return len(term.MatchExpressions)+len(term.MatchFields) == 0
 }

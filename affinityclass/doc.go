@@ -1,9 +1,7 @@
-// Package affinityclass is a class compiled once, that can check a Pod: does
-// every node that the Pod's own constraints allow belong to the class? And an
-// exemption compiled once: does it cover the creation of a Pod, at a moment that
-// is passed in?
+// Package affinityclass checks Pods against compiled AffinityClasses, fences and
+// AffinityExemptions. A Pod satisfies a class if every node that its nodeSelector and required node
+// affinity allow belongs to the class.
 //
-// It is pure: no client, no context, no clock, no logger. Package policy keeps
-// compiled classes; package webhook/review asks them. It never decides what a
-// violation means for a request (deny, warn, record): that is the review's.
+// The package uses no client, clock or logger. Package policy caches the compiled objects. Package
+// webhook/review calls them and decides whether a violation is denied, warned about or recorded.
 package affinityclass

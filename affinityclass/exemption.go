@@ -13,24 +13,23 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// Exemption is an AffinityExemption ready to be asked about Pods. It is
-// immutable and safe for concurrent use.
+// Exemption is a compiled AffinityExemption. It is immutable and safe for concurrent use.
 type Exemption struct {
 	name       string
 	spec       v1alpha1.AffinityExemptionSpec
-	controller *schema.GroupKind // nil: any, and none
+	controller *schema.GroupKind // nil matches every Pod, with or without a controller
 	selector   labels.Selector
 }
 
-// Creation is what an exemption looks at: who makes the Pod, and which.
+// Creation describes a request to create a Pod, for matching against exemptions.
 type Creation struct {
-	Username   string // authenticated
+	Username   string // the authenticated user
 	Namespace  string
-	Controller *schema.GroupKind // of the Pod's controller reference; nil without one
+	Controller *schema.GroupKind // kind of the Pod's controller; nil if it has none
 	Labels     map[string]string
 }
 
-// CompileExemption prepares an exemption. The error says which field is wrong.
+// CompileExemption compiles an AffinityExemption. The error names the invalid field.
 func CompileExemption(exemption *v1alpha1.AffinityExemption) (*Exemption, error) {
 	e := &Exemption{name: exemption.Name, spec: exemption.DeepCopy().Spec, selector: labels.Everything()}
 	if kind := e.spec.OwnerKind; kind != nil {
@@ -46,21 +45,21 @@ func CompileExemption(exemption *v1alpha1.AffinityExemption) (*Exemption, error)
 	return e, nil
 }
 
-// Name is the name of the AffinityExemption.
+// Name returns the name of the AffinityExemption.
 func (e *Exemption) Name() string { return e.name }
 
-// Spec is what it was made of; it shares memory with the exemption and is not to be changed.
+// Spec returns the exemption's spec. The caller must not modify its slices, maps or pointers.
 func (e *Exemption) Spec() v1alpha1.AffinityExemptionSpec { return e.spec }
 
-// Reason is what it says for people.
+// Reason returns the human-readable justification for the exemption.
 func (e *Exemption) Reason() string { return e.spec.Reason }
 
-// Usernames are those whom it names, each an account or all of a namespace.
+// Usernames returns the users that the exemption applies to. An entry that ends in ":*" means all
+// ServiceAccounts of a namespace.
 func (e *Exemption) Usernames() []string { return e.spec.Usernames }
 
-// Covers says whether the exemption lets the Pod through at the moment now. The
-// creator decides: a tenant may well be able to make the owner's kind and to set
-// the labels, but not to be that user.
+// Covers reports whether the exemption applies to the request at time now. The username must always
+// match, because a tenant can choose a Pod's owner kind and labels but cannot act as another user.
 func (e *Exemption) Covers(c Creation, now time.Time) bool {
 	switch {
 	case e.spec.Expires != nil && !now.Before(e.spec.Expires.Time):
@@ -73,11 +72,11 @@ func (e *Exemption) Covers(c Creation, now time.Time) bool {
 	return e.createdBy(c.Username) && e.selector.Matches(labels.Set(c.Labels))
 }
 
-const everyAccount = ":*"
+const allAccountsSuffix = ":*"
 
 func (e *Exemption) createdBy(username string) bool {
 	return slices.ContainsFunc(e.spec.Usernames, func(name string) bool {
-		if prefix, all := strings.CutSuffix(name, everyAccount); all {
+		if prefix, all := strings.CutSuffix(name, allAccountsSuffix); all {
 			namespace, _, ok := ServiceAccount(username)
 			return ok && prefix == accountPrefix+namespace
 		}
@@ -87,8 +86,8 @@ func (e *Exemption) createdBy(username string) bool {
 
 const accountPrefix = "system:serviceaccount:"
 
-// ServiceAccount takes the name by which a ServiceAccount is known to the API
-// server apart; false for any other user.
+// ServiceAccount splits a ServiceAccount's username into namespace and name. For any other user, ok
+// is false.
 func ServiceAccount(username string) (namespace, name string, ok bool) {
 	rest, ok := strings.CutPrefix(username, accountPrefix)
 	if !ok {

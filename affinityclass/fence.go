@@ -9,42 +9,42 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/nodeset"
 )
 
-// Fence is the union of the classes that a tenant may use: every Pod of the
-// tenant's namespace has to stay inside it, whatever made the Pod. It is immutable
-// and safe for concurrent use. The zero Fence, of no class, holds no node.
+// Fence is the union of the classes that a tenant may use. Every Pod in the tenant's namespace must
+// stay inside it, whatever created the Pod. A Fence is immutable and safe for concurrent use. The
+// zero Fence contains no node.
 type Fence struct {
 	classes []*Class
 	names   string
-	nodes   func() nodeset.Set // of all classes; compiled when first asked for
+	nodes   func() nodeset.Set // union of the classes, compiled on first use
 }
 
-// NewFence makes the fence of these classes; names are those that people are told,
-// classes among them that do not exist.
+// NewFence returns the fence formed by classes. The names appear in messages and may include
+// classes that do not exist.
 func NewFence(names []string, classes []*Class) Fence {
-	return Fence{classes: classes, names: quoted(names), nodes: sync.OnceValue(func() nodeset.Set { return union(classes) })}
+	return Fence{classes: classes, names: quoteNames(names), nodes: sync.OnceValue(func() nodeset.Set { return unionOfClasses(classes) })}
 }
 
-// Check is Leaves for a Pod that is asked about the fence alone.
+// Check returns a violation and true if the Pod can run outside the fence. Use Ask and Leaves to
+// check classes as well.
 func (f Fence) Check(pod Constraints) (Violation, bool) {
 	asked := Ask(pod)
 	return asked.Leaves(&f)
 }
 
-// Leaves says how the constraints allow a node outside the fence; false when every
-// node that they allow belongs to one of the classes. A Pod that plainly keeps one
-// class costs no allocation.
+// Leaves returns a violation and true unless every node that the Pod allows provably belongs to one
+// of the fence's classes. It does not allocate if the Pod's nodeSelector alone satisfies a class.
 func (a *Asked) Leaves(f *Fence) (Violation, bool) {
 	for _, class := range f.classes {
-		if class.plainlyHolds(a.pod) {
+		if class.satisfiedByNodeSelector(a.pod) {
 			return Violation{}, false
 		}
 	}
-	v := Violation{Field: f.field(), Fence: true}
+	v := Violation{Field: f.fieldToSet(), Fence: true}
 	if f.names == "" {
 		v.Message = "no AffinityClass is allowed here, so no node is"
 		return v, true
 	}
-	switch answer := a.allowance.Subset(a.pod.nodes(), f.nodes()).(type) {
+	switch answer := a.allowance.Subset(a.pod.allowedNodes(), f.nodes()).(type) {
 	case nodeset.Inside:
 		return Violation{}, false
 	case nodeset.Outside:
@@ -55,15 +55,16 @@ func (a *Asked) Leaves(f *Fence) (Violation, bool) {
 	return v, true
 }
 
-// field is where a Pod is narrowed to a class: a class without terms needs no affinity.
-func (f Fence) field() string {
+// fieldToSet returns the Pod field to name in a violation. A nodeSelector is enough if some class
+// has no terms.
+func (f Fence) fieldToSet() string {
 	if slices.ContainsFunc(f.classes, func(c *Class) bool { return c.terms == nil }) {
 		return NodeSelectorField
 	}
 	return NodeAffinityField
 }
 
-func union(classes []*Class) nodeset.Set {
+func unionOfClasses(classes []*Class) nodeset.Set {
 	sets := make([]nodeset.Set, 0, len(classes))
 	for _, class := range classes {
 		sets = append(sets, class.nodes)
@@ -71,9 +72,9 @@ func union(classes []*Class) nodeset.Set {
 	return nodeset.Union(sets...)
 }
 
-// plainlyHolds says whether the Pod's own nodeSelector has every pair of a class
-// that has nothing else.
-func (c *Class) plainlyHolds(pod Constraints) bool {
+// satisfiedByNodeSelector reports whether the class has no terms and the Pod's nodeSelector has all
+// its labels.
+func (c *Class) satisfiedByNodeSelector(pod Constraints) bool {
 	if c.terms != nil {
 		return false
 	}
@@ -85,7 +86,7 @@ func (c *Class) plainlyHolds(pod Constraints) bool {
 	return true
 }
 
-func quoted(names []string) string {
+func quoteNames(names []string) string {
 	marked := make([]string, len(names))
 	for i, name := range names {
 		marked[i] = fmt.Sprintf("%q", name)

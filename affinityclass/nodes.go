@@ -4,8 +4,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// Has says whether the node belongs to the class. A term that Kubernetes cannot
-// parse matches no node.
+// Has reports whether the node belongs to the class. A term that Kubernetes cannot parse matches no
+// node.
 func (c *Class) Has(node *corev1.Node) bool {
 	for _, p := range c.pairs {
 		if value, ok := node.Labels[p.key]; !ok || value != p.value {

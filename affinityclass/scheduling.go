@@ -8,25 +8,24 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// Scheduling is what a chart is given of a class, under _scheduling in the values
-// of its release. Its JSON has every key always: values from elsewhere are merged
-// underneath it, and a key left out would let theirs through.
+// Scheduling is the class as a chart receives it, under _scheduling in the release's values. Its
+// JSON always includes every key. Other values are merged underneath it, so an omitted key would
+// let those through.
 type Scheduling struct {
 	AffinityClass string            `json:"affinityClass"`
 	NodeSelector  map[string]string `json:"nodeSelector"` // empty for a class that has only terms
-	// NodeAffinity is the whole contract, for resources that have no nodeSelector.
+	// NodeAffinity expresses the whole class, for resources that have no nodeSelector field.
 	NodeAffinity NodeAffinity          `json:"nodeAffinity"`
 	Tolerations  []v1alpha1.Toleration `json:"tolerations"`
 }
 
-// Scheduling is what charts are given of the class; it shares memory with the class
-// and is not to be changed.
+// Scheduling returns the chart values for the class. The caller must not modify them.
 func (c *Class) Scheduling() Scheduling { return c.scheduling }
 
 func (c *Class) compileScheduling(spec *v1alpha1.AffinityClassSpec) Scheduling {
 	s := Scheduling{
 		AffinityClass: c.name, NodeSelector: c.labels(),
-		NodeAffinity: NodeAffinity{Required: c.contract()},
+		NodeAffinity: NodeAffinity{Required: c.combinedSelector()},
 		Tolerations:  slices.Clone(spec.Tolerations),
 	}
 	if s.Tolerations == nil {
@@ -35,9 +34,9 @@ func (c *Class) compileScheduling(spec *v1alpha1.AffinityClassSpec) Scheduling {
 	return s
 }
 
-// contract is the class as one node selector: each of its terms, or none, with every
-// pair.
-func (c *Class) contract() *corev1.NodeSelector {
+// combinedSelector returns the class as a single node selector, with the nodeSelector labels added
+// to each term.
+func (c *Class) combinedSelector() *corev1.NodeSelector {
 	if len(c.pairs) == 0 {
 		return c.selector
 	}
@@ -46,5 +45,5 @@ func (c *Class) contract() *corev1.NodeSelector {
 		pairs.MatchExpressions = append(pairs.MatchExpressions,
 			corev1.NodeSelectorRequirement{Key: p.key, Operator: corev1.NodeSelectorOpIn, Values: []string{p.value}})
 	}
-	return conjunction(&corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{pairs}}, c.selector)
+	return intersectSelectors(&corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{pairs}}, c.selector)
 }

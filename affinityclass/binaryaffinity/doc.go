@@ -1,16 +1,15 @@
-// Package binaryaffinity knows what a Pod asks of the Pods it lands beside: tags
-// to require or prefer, with or without. It reads the value that a Pod bears,
-// prints it, translates it to the terms that kube-scheduler enforces, and counts
-// the neighbours that a placement would have.
+// Package binaryaffinity implements binary affinity: a Pod annotation that requires or prefers a
+// node with, or without, Pods that have certain tags. The package parses and prints the
+// annotation's value, translates it into the Pod affinity terms that kube-scheduler enforces, and
+// evaluates it against the Pods on a node.
 //
-// Placement makes a filter stage and tiers of it; webhook/review refuses what
-// cannot be read, has the terms added and asks whether any node is left. What an
-// answer means for a request is not decided here.
+// Package placement uses it for one filter stage and for ranking. Package webhook/review uses it to
+// deny malformed values, add the terms and check that some node remains.
 //
-// A tag is a label of a Pod, never a property of a node, and counts only on Pods
-// that are placed, not finished and of the asking Pod's own namespace. That is
-// said once, in Asker.Neighbour; filter and scorer have no rule of their own.
+// A tag is a Pod label, never a property of a node. Only scheduled, unfinished Pods in the
+// requesting Pod's namespace count as neighbours. Asker.Neighbour implements that rule for both
+// filtering and scoring.
 //
-// The package is pure: no clock, no randomness, no I/O, no locks. What comes out
-// of a map is sorted before it is shown.
+// The package is deterministic: it uses no clock, randomness, I/O or locks, and sorts anything that
+// it reads from a map.
 package binaryaffinity

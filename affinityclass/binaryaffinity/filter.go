@@ -2,17 +2,17 @@ package binaryaffinity
 
 import "slices"
 
-// Stage is the name of the filter in answers and previews.
+// Stage is the name of the binary affinity filter in reports and previews.
 const Stage = "affinity_constraints"
 
-// found collects what the neighbours on a node bear of the tags required.
-type found struct {
-	all     bool            // one bears every tag to be with
-	with    map[string]bool // tags to be with that somebody bears
-	without int             // place of the first tag in the way, or past the last
+// tagMatches records which of a value's required tags the neighbours on one node have.
+type tagMatches struct {
+	all     bool            // a single neighbour has every RequireWith tag
+	with    map[string]bool // RequireWith tags that some neighbour has
+	without int             // index of the first RequireWithout tag found, or the length of that list
 }
 
-func (f *found) add(v Value, p *Placed) {
+func (f *tagMatches) add(v Value, p *Placed) {
 	count := 0
 	for _, tag := range v.RequireWith {
 		if p.Bears(tag) {
@@ -32,8 +32,8 @@ func (f *found) add(v Value, p *Placed) {
 	}
 }
 
-// refusal is the first constraint that the node breaks.
-func (f *found) refusal(v Value) Refusal {
+// refusal returns the first requirement that the node violates, or the zero Refusal.
+func (f *tagMatches) refusal(v Value) Refusal {
 	for _, tag := range v.RequireWith {
 		if !f.with[tag] {
 			return Refusal{Word: RequireWith, Tag: tag}
@@ -48,13 +48,11 @@ func (f *found) refusal(v Value) Refusal {
 	return Refusal{}
 }
 
-// FirstOfGroup are the tags that a Pod requires to be with and bears itself,
-// while nobody placed bears them: it waits for its own like. That is the model;
-// such a group is begun by a Pod that bears the tag and does not ask, or asks by
-// prefer_with_tag.
-func (a Ask) FirstOfGroup(own []string, borne func(tag string) bool) (tags []string) {
+// FirstOfGroup returns the RequireWith tags that the Pod has itself but no scheduled Pod has. Such a Pod stays pending by design. To start a group, create a Pod that has the tag and
+// either does not require it or uses prefer_with_tag.
+func (a Ask) FirstOfGroup(own []string, scheduledPodHas func(tag string) bool) (tags []string) {
 	for _, tag := range a.Value.RequireWith {
-		if slices.Contains(own, tag) && !borne(tag) {
+		if slices.Contains(own, tag) && !scheduledPodHas(tag) {
 			tags = append(tags, tag)
 		}
 	}

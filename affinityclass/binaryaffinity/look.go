@@ -5,33 +5,33 @@ import (
 	"slices"
 )
 
-// Ask is a value and the Pod that asks it.
+// Ask pairs a binary affinity value with the Pod that requests it.
 type Ask struct {
 	Value Value
 	Asker Asker
 }
 
-// Sight is what a Pod would find on one node.
+// Sight is the result of evaluating a value against the Pods on one node.
 type Sight struct {
-	// Score is +1 per neighbour and tag preferred with, −1 per neighbour and tag
-	// preferred without. It is a sum: many of the one outvote few of the other.
+	// Score adds 1 for each PreferWith tag and subtracts 1 for each PreferWithout tag, for every
+	// neighbour. Many matches of one kind therefore outweigh a few of the other.
 	Score int64
-	// InstanceCount is how many neighbours made the score.
+	// InstanceCount is the number of neighbours that contributed to Score.
 	InstanceCount int
-	// Considered are the names of those neighbours, sorted.
+	// Considered lists the names of those neighbours, sorted.
 	Considered []string
-	// Refusal is why the node cannot do; zero when it can.
+	// Refusal is the requirement that the node violates. It is zero if the node is acceptable.
 	Refusal Refusal
 }
 
-// Look judges a node by the Pods on it. Nothing is read of them when the value
+// Look evaluates the value against the Pods on one node. It does not iterate over pods if the value
 // is empty.
 func (a Ask) Look(pods iter.Seq[*Placed]) Sight {
 	if a.Value.Empty() || pods == nil {
 		return Sight{}
 	}
 	var sight Sight
-	seen := found{without: len(a.Value.RequireWithout)}
+	seen := tagMatches{without: len(a.Value.RequireWithout)}
 	for p := range pods {
 		if !a.Asker.Neighbour(p) {
 			continue
@@ -49,7 +49,8 @@ func (a Ask) Look(pods iter.Seq[*Placed]) Sight {
 	return sight
 }
 
-// score is what one neighbour adds, and whether it bears any tag preferred.
+// score returns one neighbour's contribution to the score, and whether the neighbour has any tag
+// named in a preference.
 func (v Value) score(p *Placed) (sum int64, matches bool) {
 	for _, tag := range v.PreferWith {
 		if p.Bears(tag) {
@@ -64,11 +65,12 @@ func (v Value) score(p *Placed) (sum int64, matches bool) {
 	return sum, matches
 }
 
-// Refusal is why a node cannot do. Comparable, so that refusals can be counted.
+// Refusal identifies the requirement that a node violates. It is comparable, so it can be a map
+// key.
 type Refusal struct {
 	Word Word
-	// Tag is the tag missing, or the one in the way. Empty when each tag required
-	// is there but no one neighbour bears them all.
+	// Tag is the missing or forbidden tag. It is empty if every required tag is on the node but no
+	// single neighbour has them all.
 	Tag string
 }
 

@@ -11,23 +11,23 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
-// member is a key of the object and its value as written.
+// member is one key of the JSON object with its unparsed value.
 type member struct {
 	name string
 	raw  jsontext.Value
 }
 
-func (m member) reserved() bool { return slices.Contains(Words(), Word(m.name)) }
+func (m member) isKeyword() bool { return slices.Contains(Words(), Word(m.name)) }
 
 func (m member) path(at *field.Path) *field.Path {
-	if m.reserved() {
+	if m.isKeyword() {
 		return at.Child(m.name)
 	}
-	return at.Key(short(m.name))
+	return at.Key(truncate(m.name))
 }
 
-// notation says what kind of JSON value something is, as a person would.
-func notation(raw jsontext.Value) string {
+// describeKind names the JSON type of raw for an error message.
+func describeKind(raw jsontext.Value) string {
 	switch raw.Kind() {
 	case 'n':
 		return "null"
@@ -45,59 +45,59 @@ func notation(raw jsontext.Value) string {
 	return "not JSON"
 }
 
-// read takes an object apart, keys in order and repeated ones too.
-func read(text string, at *field.Path) ([]member, *field.Error) {
+// readObject splits a JSON object into its members, keeping their order and any duplicate keys.
+func readObject(text string, at *field.Path) ([]member, *field.Error) {
 	decoder := jsontext.NewDecoder(bytes.NewBufferString(text), jsontext.AllowDuplicateNames(true))
 	if text == "" {
 		return nil, field.Invalid(at, "", "must be a JSON object, is empty; to ask nothing, leave the annotation out")
 	}
 	if kind := decoder.PeekKind(); kind != '{' {
-		return nil, notObject(decoder, at)
+		return nil, notObjectError(decoder, at)
 	}
 	members, err := readMembers(decoder, at)
 	if err != nil {
 		return nil, err
 	}
 	if rest := strings.TrimLeft(text[decoder.InputOffset():], " \t\r\n"); rest != "" {
-		return nil, field.Invalid(at, short(rest), "nothing may follow the JSON object")
+		return nil, field.Invalid(at, truncate(rest), "nothing may follow the JSON object")
 	}
 	return members, nil
 }
 
-func notObject(decoder *jsontext.Decoder, at *field.Path) *field.Error {
+func notObjectError(decoder *jsontext.Decoder, at *field.Path) *field.Error {
 	raw, err := decoder.ReadValue()
 	if err != nil {
-		return notJSON(at)
+		return invalidJSONError(at)
 	}
-	return field.Invalid(at, short(string(raw)), "must be a JSON object, is "+notation(raw))
+	return field.Invalid(at, truncate(string(raw)), "must be a JSON object, is "+describeKind(raw))
 }
 
 func readMembers(decoder *jsontext.Decoder, at *field.Path) (members []member, bad *field.Error) {
 	if _, err := decoder.ReadToken(); err != nil {
-		return nil, notJSON(at)
+		return nil, invalidJSONError(at)
 	}
 	for decoder.PeekKind() != '}' {
 		name, err := decoder.ReadToken()
 		if err != nil || name.Kind() != '"' {
-			return nil, notJSON(at)
+			return nil, invalidJSONError(at)
 		}
 		m := member{name: name.String()}
 		raw, err := decoder.ReadValue()
 		if err != nil {
-			return nil, notJSON(m.path(at))
+			return nil, invalidJSONError(m.path(at))
 		}
 		m.raw = raw.Clone()
 		members = append(members, m)
 	}
 	if _, err := decoder.ReadToken(); err != nil {
-		return nil, notJSON(at)
+		return nil, invalidJSONError(at)
 	}
 	return members, nil
 }
 
-func notJSON(at *field.Path) *field.Error {
+func invalidJSONError(at *field.Path) *field.Error {
 	return &field.Error{Type: field.ErrorTypeInvalid, Field: at.String(), BadValue: field.OmitValueType{}, Detail: "is not JSON"}
 }
 
-// short cuts what strangers wrote to what a message can bear, in bytes.
-func short(written string) string { return bounded.Shorten(written, 64) }
+// truncate shortens untrusted input to 64 bytes for use in a message.
+func truncate(written string) string { return bounded.Shorten(written, 64) }

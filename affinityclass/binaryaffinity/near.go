@@ -7,33 +7,33 @@ import (
 	"github.com/agext/levenshtein"
 )
 
-// nearEnough is how many letters may be wrong in a word that is still told apart
-// from a tag.
-const nearEnough = 3
+// maxTypos is the largest edit distance at which a key counts as a misspelled keyword.
+const maxTypos = 3
 
-// near is the word that a member's name was probably meant to be, or empty: one that
-// is spelled nearly so, or for a list, which no weight is, one that begins alike.
-func near(m member) Word {
+// suggestWord returns the keyword that a member's name was probably meant to be, or "". If the
+// member's value is a list, it cannot be a weight, so a matching "require" or "prefer" prefix is
+// enough.
+func suggestWord(m member) Word {
 	name := strings.ToLower(strings.ReplaceAll(m.name, "-", "_"))
-	if len(name) <= len(RequireWithout)+nearEnough {
-		if word := nearest(name, nearEnough, Words()); word != "" {
+	if len(name) <= len(RequireWithout)+maxTypos {
+		if word := nearest(name, maxTypos, Words()); word != "" {
 			return word
 		}
 	}
-	if m.raw.Kind() != '[' || len(name) > longestTag {
+	if m.raw.Kind() != '[' || len(name) > maxTagLength {
 		return ""
 	}
 	for _, verb := range []string{"require", "prefer"} {
 		if strings.HasPrefix(name, verb) {
 			alike := slices.DeleteFunc(Words(), func(w Word) bool { return !strings.HasPrefix(string(w), verb) })
-			return nearest(name, longestTag, alike)
+			return nearest(name, maxTagLength, alike)
 		}
 	}
 	return ""
 }
 
-// longestTag is how long a tag may be, and so a name that is worth a hint.
-const longestTag = 63
+// maxTagLength is the length limit of a tag. Longer names get no suggestion.
+const maxTagLength = 63
 
 // nearest is the word with the fewest letters wrong, of those with no more than most.
 func nearest(name string, most int, words []Word) (best Word) {

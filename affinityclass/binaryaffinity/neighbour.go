@@ -2,37 +2,36 @@ package binaryaffinity
 
 import "slices"
 
-// Placed is what is to be known of a Pod that may be a neighbour.
+// Placed describes an existing Pod that may be a neighbour.
 type Placed struct {
 	Namespace, Name, UID string
-	Node                 string   // empty while the Pod is not placed
+	Node                 string   // empty if the Pod is not scheduled
 	Tags                 []string // sorted
-	Finished             bool     // succeeded or failed: holds no place any more
+	Finished             bool     // the Pod succeeded or failed
 }
 
-// Bears says whether the Pod has a tag.
+// Bears reports whether the Pod has the tag.
 func (p *Placed) Bears(tag string) bool {
 	_, found := slices.BinarySearch(p.Tags, tag)
 	return found
 }
 
-func (p *Placed) gone() bool { return p.Node == "" || p.Finished }
+func (p *Placed) isInactive() bool { return p.Node == "" || p.Finished }
 
-// Asker is the Pod that asks. Of a Pod not stored yet the UID is empty, and with
-// generateName the Name as well.
+// Asker identifies the Pod whose value is being evaluated. UID is empty if the Pod is not stored
+// yet. Name is also empty if such a Pod uses generateName.
 type Asker struct {
 	Namespace, Name, UID string
 }
 
-// Neighbour is the one rule of who counts, for filter and scorer alike: not who
-// is gone or not placed, not the asking Pod itself, not who bears no tag, and
-// nobody of another namespace.
+// Neighbour reports whether p counts for filtering and scoring. A neighbour is a scheduled,
+// unfinished Pod in the same namespace that has at least one tag and is not the asking Pod itself.
 func (a Asker) Neighbour(p *Placed) bool {
-	return !p.gone() && !a.is(p) && len(p.Tags) > 0 && p.Namespace == a.Namespace
+	return !p.isInactive() && !a.isSamePod(p) && len(p.Tags) > 0 && p.Namespace == a.Namespace
 }
 
-// is compares by UID where both are known: a name may be used again.
-func (a Asker) is(p *Placed) bool {
+// isSamePod compares UIDs if both are known, because a name can be reused.
+func (a Asker) isSamePod(p *Placed) bool {
 	if a.UID != "" && p.UID != "" {
 		return a.UID == p.UID
 	}

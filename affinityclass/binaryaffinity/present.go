@@ -6,9 +6,9 @@ import (
 	v1 "k8s.io/api/core/v1"
 )
 
-// missing is the part of a value that no term of the affinity translates.
-func missing(v Value, affinity *v1.Affinity) Value {
-	there := present(v, affinity)
+// untranslatedPart returns the part of v that has no corresponding term in affinity.
+func untranslatedPart(v Value, affinity *v1.Affinity) Value {
+	there := translatedPart(v, affinity)
 	var out Value
 	for _, word := range Words() {
 		for _, tag := range v.Tags(word) {
@@ -20,8 +20,8 @@ func missing(v Value, affinity *v1.Affinity) Value {
 	return out
 }
 
-// present is the part of a value that the affinity translates already.
-func present(v Value, affinity *v1.Affinity) (out Value) {
+// translatedPart returns the part of v that already has corresponding terms in affinity.
+func translatedPart(v Value, affinity *v1.Affinity) (out Value) {
 	if affinity == nil {
 		return out
 	}
@@ -39,7 +39,7 @@ func present(v Value, affinity *v1.Affinity) (out Value) {
 func (v Value) requiredIn(word Word, terms []v1.PodAffinityTerm) (tags []string) {
 	for i := range terms {
 		if v.Own(word, &terms[i]) {
-			tags = append(tags, tagOf(&terms[i]))
+			tags = append(tags, tagOfTerm(&terms[i]))
 		}
 	}
 	return tags
@@ -48,7 +48,7 @@ func (v Value) requiredIn(word Word, terms []v1.PodAffinityTerm) (tags []string)
 func (v Value) preferredIn(word Word, terms []v1.WeightedPodAffinityTerm) (tags []string) {
 	for i := range terms {
 		if v.OwnPreferred(word, &terms[i]) {
-			tags = append(tags, tagOf(&terms[i].PodAffinityTerm))
+			tags = append(tags, tagOfTerm(&terms[i].PodAffinityTerm))
 		}
 	}
 	return tags

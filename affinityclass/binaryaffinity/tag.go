@@ -7,12 +7,11 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
-// TagPrefix and a tag are the key of the label by which a Pod bears the tag,
-// with any value.
+// TagPrefix is the prefix of the label keys that give a Pod its tags. The label's value is ignored.
 const TagPrefix = "tag.affinity.cozystack.io/"
 
-// TagsOf are the tags that a Pod with these labels bears, sorted; nil, and
-// nothing allocated, when there are none.
+// TagsOf returns the sorted tags in a Pod's labels. It returns nil without allocating if there are
+// none.
 func TagsOf(labels map[string]string) []string {
 	var tags []string
 	for key := range labels {
@@ -24,8 +23,8 @@ func TagsOf(labels map[string]string) []string {
 	return tags
 }
 
-// tagProblems says why a label could not have the tag for its name.
-func tagProblems(tag string) []string {
+// validateTag returns the reasons why tag cannot be the name part of a label key.
+func validateTag(tag string) []string {
 	if tag == "" {
 		return []string{"it is empty"}
 	}

@@ -8,16 +8,16 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// PreferredWeight is the weight of each soft term. It is the greatest that the
-// API allows, and the same for all: a value has no magnitudes.
+// PreferredWeight is the weight of every preferred term that Translate creates. It is the maximum
+// that the API allows. All terms share it because binary affinity has no weights.
 const PreferredWeight = 100
 
-// TranslatedAnnotation records on a Pod the value whose terms were added.
+// TranslatedAnnotation records on a Pod the value whose terms the webhook added.
 const TranslatedAnnotation = "affinity.cozystack.io/translated"
 
-// term says of one tag what kube-scheduler can enforce: a Pod of the same
-// namespace on the same host has the tag's label.
-func term(tag string) v1.PodAffinityTerm {
+// termForTag returns a term that matches Pods with the tag in the same namespace and on the same
+// host.
+func termForTag(tag string) v1.PodAffinityTerm {
 	return v1.PodAffinityTerm{
 		LabelSelector: &metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{
 			{Key: TagPrefix + tag, Operator: metav1.LabelSelectorOpExists},
@@ -26,9 +26,9 @@ func term(tag string) v1.PodAffinityTerm {
 	}
 }
 
-// tagOf reads a term back: the tag that it is the translation of, or empty for
-// any other term. Whatever narrows or widens it makes it another term.
-func tagOf(t *v1.PodAffinityTerm) string {
+// tagOfTerm is the inverse of termForTag. It returns "" for any other term, including one that
+// selects more or fewer Pods.
+func tagOfTerm(t *v1.PodAffinityTerm) string {
 	if t.TopologyKey != v1.LabelHostname || len(t.Namespaces) > 0 || t.NamespaceSelector != nil ||
 		len(t.MatchLabelKeys) > 0 || len(t.MismatchLabelKeys) > 0 {
 		return ""
@@ -45,21 +45,20 @@ func tagOf(t *v1.PodAffinityTerm) string {
 	return tag
 }
 
-// Own says whether a required term, of the Pod's affinity for RequireWith and of
-// its anti-affinity for RequireWithout, translates the Pod's own value. Who wrote
-// it does not matter: the same term says the same.
+// Own reports whether a required term is the translation of one of v's tags. Pass RequireWith for
+// an affinity term and RequireWithout for an anti-affinity term. An identical term that the user
+// wrote also counts, because it has the same effect.
 func (v Value) Own(word Word, t *v1.PodAffinityTerm) bool {
 	return (word == RequireWith || word == RequireWithout) && v.translates(word, t)
 }
 
-// OwnPreferred says the same of a preferred term, for PreferWith and
-// PreferWithout.
+// OwnPreferred is like Own for a preferred term, with PreferWith or PreferWithout.
 func (v Value) OwnPreferred(word Word, t *v1.WeightedPodAffinityTerm) bool {
 	return (word == PreferWith || word == PreferWithout) && t.Weight == PreferredWeight &&
 		v.translates(word, &t.PodAffinityTerm)
 }
 
 func (v Value) translates(word Word, t *v1.PodAffinityTerm) bool {
-	tag := tagOf(t)
+	tag := tagOfTerm(t)
 	return tag != "" && slices.Contains(v.Tags(word), tag)
 }

@@ -5,16 +5,16 @@ import (
 	"strings"
 )
 
-// Annotation holds the value that a Pod asks by.
+// Annotation is the key of the Pod annotation that holds the binary affinity value.
 const Annotation = "affinity.cozystack.io/binary"
 
 // WeightsEnd is the release from which on a value with weights is refused.
 const WeightsEnd = "0.3.0"
 
-// Word is one of the four things that can be asked of a tag.
+// Word is one of the four keywords of a value.
 type Word string
 
-// The words, as they are spelled in a value.
+// The keywords, as they are spelled in the annotation.
 const (
 	RequireWith    Word = "require_with_tag"
 	RequireWithout Word = "require_without_tag"
@@ -22,19 +22,19 @@ const (
 	PreferWithout  Word = "prefer_without_tag"
 )
 
-// Words are all four in the order in which they are printed and judged.
+// Words returns the four keywords in the order in which they are printed and evaluated.
 func Words() []Word {
 	return []Word{RequireWith, RequireWithout, PreferWith, PreferWithout}
 }
 
-// Value is what a Pod asks. The lists that Parse makes are sorted, hold a tag
-// once and are nil when empty; so equal values are deeply equal. The zero Value
-// asks nothing.
+// Value lists the tags that a Pod requires or prefers among its neighbours. Parse returns lists
+// that are sorted, free of duplicates and nil when empty, so equal values are deeply equal. The
+// zero Value has no effect.
 type Value struct {
 	RequireWith, RequireWithout, PreferWith, PreferWithout []string
 }
 
-// Tags are the tags that a word is asked of.
+// Tags returns the tags listed under a keyword.
 func (v Value) Tags(word Word) []string {
 	if list := v.list(word); list != nil {
 		return *list
@@ -56,18 +56,17 @@ func (v *Value) list(word Word) *[]string {
 	return nil
 }
 
-// Requires says whether a node can be refused for the value.
+// Requires reports whether the value can rule out a node.
 func (v Value) Requires() bool { return len(v.RequireWith)+len(v.RequireWithout) > 0 }
 
-// Prefers says whether the value ranks nodes.
+// Prefers reports whether the value affects the ranking of nodes.
 func (v Value) Prefers() bool { return len(v.PreferWith)+len(v.PreferWithout) > 0 }
 
-// Empty says that nothing is asked, so that no neighbour need be read.
+// Empty reports whether the value lists no tags.
 func (v Value) Empty() bool { return !v.Requires() && !v.Prefers() }
 
-// String prints the value in its one canonical spelling: JSON without spaces,
-// words in order, tags sorted, empty lists left out. Parse reads it back as it
-// was. A tag holds nothing that JSON would escape.
+// String returns the canonical form: JSON without spaces, with keywords in order, tags sorted and
+// empty lists omitted. Parse turns it back into the same value. Valid tags need no JSON escaping.
 func (v Value) String() string {
 	var members []string
 	for _, word := range Words() {
@@ -78,13 +77,13 @@ func (v Value) String() string {
 	return "{" + strings.Join(members, ",") + "}"
 }
 
-// count is how many tags are named, once per word.
-func (v Value) count() int {
+// countTags returns the total length of the four lists.
+func (v Value) countTags() int {
 	return len(v.RequireWith) + len(v.RequireWithout) + len(v.PreferWith) + len(v.PreferWithout)
 }
 
-// normal sorts the lists, in place, and collapses what is repeated.
-func (v Value) normal() Value {
+// normalize sorts the lists in place and removes duplicates.
+func (v Value) normalize() Value {
 	for _, word := range Words() {
 		list := v.list(word)
 		slices.Sort(*list)

@@ -7,8 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 )
 
-// sign is what is kept of a weight. How large it was multiplied a number of
-// neighbours that nobody could know, and is dropped.
+// sign is the part of a weight that conversion keeps. The magnitude is dropped because it was
+// multiplied by a number of neighbours that the author could not predict.
 type sign int
 
 const (
@@ -17,7 +17,7 @@ const (
 	positive
 )
 
-// parseWeighted reads an object of tags and weights.
+// parseWeighted parses the deprecated syntax, an object that maps tags to weights.
 func parseWeighted(members []member, at *field.Path) (value Value, errs field.ErrorList) {
 	for _, m := range members {
 		weight, bad := parseWeight(m, at)
@@ -25,8 +25,8 @@ func parseWeighted(members []member, at *field.Path) (value Value, errs field.Er
 			errs = append(errs, bad)
 			continue
 		}
-		if problems := tagProblems(m.name); len(problems) > 0 {
-			errs = append(errs, field.Invalid(m.path(at), short(m.name), "is not a tag: "+strings.Join(problems, "; ")))
+		if problems := validateTag(m.name); len(problems) > 0 {
+			errs = append(errs, field.Invalid(m.path(at), truncate(m.name), "is not a tag: "+strings.Join(problems, "; ")))
 			continue
 		}
 		switch weight {
@@ -38,7 +38,7 @@ func parseWeighted(members []member, at *field.Path) (value Value, errs field.Er
 		}
 	}
 	if len(members) > MaxTags {
-		errs = append(errs, tooMany(at, len(members)))
+		errs = append(errs, tooManyTagsError(at, len(members)))
 	}
 	return value, errs
 }
@@ -49,27 +49,27 @@ func parseWeight(m member, at *field.Path) (sign, *field.Error) {
 		if literal := string(m.raw); isInteger(literal) {
 			return signOf(literal), nil
 		}
-		return zero, field.Invalid(m.path(at), short(string(m.raw)), "a weight must be an integer without fraction and exponent")
+		return zero, field.Invalid(m.path(at), truncate(string(m.raw)), "a weight must be an integer without fraction and exponent")
 	case '"':
 		if text, err := jsontext.AppendUnquote(nil, m.raw); err == nil && isInteger(string(text)) {
 			return signOf(string(text)), nil
 		}
-		return zero, field.Invalid(m.path(at), short(string(m.raw)), "a weight written as a string must be digits, with or without a minus")
+		return zero, field.Invalid(m.path(at), truncate(string(m.raw)), "a weight written as a string must be digits, with or without a minus")
 	case '[':
-		if word := near(m); word != "" {
-			return zero, field.Invalid(m.path(at), short(m.name), `is not a word of a binary value; did you mean "`+string(word)+`"?`)
+		if word := suggestWord(m); word != "" {
+			return zero, field.Invalid(m.path(at), truncate(m.name), `is not a word of a binary value; did you mean "`+string(word)+`"?`)
 		}
 	}
-	return zero, field.Invalid(m.path(at), short(string(m.raw)), "a weight must be an integer, is "+notation(m.raw))
+	return zero, field.Invalid(m.path(at), truncate(string(m.raw)), "a weight must be an integer, is "+describeKind(m.raw))
 }
 
-// isInteger says whether text is -?[0-9]+, of any length.
+// isInteger reports whether text matches -?[0-9]+, with any number of digits.
 func isInteger(text string) bool {
 	digits := strings.TrimPrefix(text, "-")
 	return digits != "" && strings.Trim(digits, "0123456789") == ""
 }
 
-// signOf is the sign of an integer. Zero may be written with a minus.
+// signOf returns the sign of a decimal integer. "-0" is zero.
 func signOf(integer string) sign {
 	digits := strings.TrimPrefix(integer, "-")
 	switch {

@@ -7,46 +7,44 @@ import (
 	"strings"
 )
 
-// Answer says whether one set lies inside another. It is closed: Inside,
-// Outside or Unproven.
+// Answer is the result of a subset check: Inside, Outside or Unproven.
 type Answer interface{ answer() }
 
-// Inside says that every node of the inner set is in the outer one.
+// Inside means that every node of the inner set is in the outer set.
 type Inside struct{}
 
-// Outside says that some node is in the inner set and not in the outer one, and
-// shows one.
+// Outside means that the inner set has a node that is not in the outer set. Witness is an example.
 type Outside struct{ Witness Witness }
 
-// Unproven says that Budget was spent before the question was decided.
+// Unproven means that the check used up Budget before reaching a result.
 type Unproven struct{}
 
 func (Inside) answer()   {}
 func (Outside) answer()  {}
 func (Unproven) answer() {}
 
-// Witness is a node in the inner set and not in the outer one. No such node has
-// fewer labels, unless Budget ended while smaller ones were sought; then it has
-// no label that it could do without, as far as a fourth of Budget could tell.
+// Witness is an example node that is in the inner set but not in the outer set. It has the fewest
+// labels possible. If Budget ran out during the search for a smaller one, up to a quarter of Budget
+// more is spent on removing unnecessary labels.
 type Witness struct {
-	// Labels are all labels of the node, valid ones; none is possible.
+	// Labels holds all labels of the node. They are valid, and there may be none.
 	Labels map[string]string
-	// Name is the node's name, empty when every name would do.
+	// Name is the node's name, or empty if any name will do.
 	Name string
 }
 
-// shownLabels are as many as String shows: a Pod may require thousands.
-const shownLabels = 32
+// maxShownLabels limits the labels that String prints. A Pod can require thousands.
+const maxShownLabels = 32
 
-// String shows the witness as key=value pairs sorted by key, the name before
-// them as metadata.name; "no labels" when there is nothing to show.
+// String returns key=value pairs sorted by key, preceded by metadata.name if the name matters. It
+// returns "no labels" for an empty witness.
 func (w Witness) String() string {
 	var parts []string
 	if w.Name != "" {
 		parts = append(parts, nodeNameField+"="+w.Name)
 	}
 	for i, key := range slices.Sorted(maps.Keys(w.Labels)) {
-		if i == shownLabels {
+		if i == maxShownLabels {
 			return fmt.Sprintf("%s and %d labels more", strings.Join(parts, ", "), len(w.Labels)-i)
 		}
 		parts = append(parts, key+"="+w.Labels[key])

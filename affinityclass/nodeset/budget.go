@@ -2,35 +2,33 @@ package nodeset
 
 import "math"
 
-// Budget is how many steps one answer may cost; past it the answer is Unproven.
+// Budget is the maximum number of steps for one subset check. A check that needs more returns
+// Unproven.
 //
-// It is about a millisecond: on a 2.6 GHz core of a busy virtual machine it lasted
-// for 0.4 to 1.5 ms in the costliest of the hostile formulas of the tests (1.5 MB
-// of terms, requirements or values; pigeonholes; random clauses of three). None of
-// a million random small pairs took more than 500 steps. It also bounds what can
-// be read: a Pod whose constraints hold more than about 5,000 keys and values
-// stays unproven.
+// Typical checks take fewer than 500 steps. The budget also limits input size: a Pod whose
+// constraints contain more than about 5,000 keys and values is unproven. BenchmarkSubsetWorstCase
+// measures how long the full budget takes.
 const Budget = 40_000
 
-// The prices of acts, so that a step of any kind takes about the same time: 10 to
-// 40 ns. Comparing a key's state with one side of a box is a step or a few.
+// Step costs of the basic operations. Comparing a key's state with one side of a box costs one or a
+// few steps.
 const (
-	priceRead   = 8 // to check and file one key or value of a formula
-	priceTry    = 6 // to ask whether formulas hold a string
-	priceAsk    = 8 // to begin the search of one inner term
-	wordsAStep  = 8 // words of a bit set that one step goes over
-	sidesAStep  = 4 // sides of a box that one step looks at for absence
-	limitsAStep = 8 // keys of the outer set that one step prepares
+	costParse       = 8 // validate and store one key or value
+	costLookup      = 6 // test whether a formula mentions a string
+	costStartSearch = 8 // start the search for one inner term
+	wordsPerStep    = 8 // bit set words processed per step
+	sidesPerStep    = 4 // box sides checked for absence per step
+	keysPerStep     = 8 // outer keys initialized per step
 )
 
-// meter counts steps down. Once steps are refused it is spent for good.
+// meter counts down the remaining steps. After one failed spend it stays exhausted.
 type meter struct{ left int }
 
-// unmetered is for the outer side, which an administrator writes and which is
-// read once.
+// unmetered returns a meter without a limit. It is used for outer sets, which administrators write
+// and which are compiled once.
 func unmetered() *meter { return &meter{left: math.MaxInt} }
 
-// spend takes steps and says whether they could be had.
+// spend deducts steps and reports whether enough were left.
 func (m *meter) spend(steps int) bool {
 	if m.left < steps {
 		m.left = -1
@@ -40,4 +38,4 @@ func (m *meter) spend(steps int) bool {
 	return true
 }
 
-func (m *meter) spent() bool { return m.left < 0 }
+func (m *meter) exhausted() bool { return m.left < 0 }

@@ -1,29 +1,23 @@
-// Package nodeset decides whether one set of nodes lies inside another, where
-// both are written as Kubernetes writes them: a nodeSelector and required node
-// affinity, which is an OR of terms over labels and metadata.name. When it does
-// not, the answer shows a node that is in the one and not in the other.
+// Package nodeset decides whether one set of nodes is a subset of another. Each set is a formula: a
+// nodeSelector and a required node affinity, which is an OR of terms over labels and metadata.name.
+// If the inner set is not a subset, the result includes an example node.
 //
-// Package affinityclass asks it whether a Pod's own constraints imply a class
-// or a fence. What an answer means for a request is not decided here.
+// Package affinityclass uses it to check that a Pod's constraints imply a class or a fence.
 //
-// The meaning of a formula is that of
-// k8s.io/component-helpers/scheduling/corev1/nodeaffinity, which is what the
-// scheduler and the kubelet run; the tests hold every answer against it. Nodes
-// are those that an API server stores: their labels and names are valid.
+// Formulas mean what they mean to k8s.io/component-helpers/scheduling/corev1/nodeaffinity, which
+// the scheduler and the kubelet use. The tests compare every result with that package. Nodes are
+// assumed to have valid labels and names, as the API server ensures.
 //
-// # How
+// # Algorithm
 //
-// What a term says of one key is a set over {absent} ∪ strings (values), so a
-// term is a box: a product of such sets. For each key of the outer set, the
-// strings that none of its terms tells apart are one atom (universe); a box is
-// then a bit set per key, and "inner ⊆ outer" is "no inner box has a point
-// outside all outer boxes", which a branching search decides (search), keeping
-// the point with the fewest labels.
+// A term restricts each label key to a set of strings, which may also include "absent" (type
+// values). A term is therefore a box: the Cartesian product of those sets. For each key of the
+// outer set, strings that no outer term distinguishes form one atom (type universe), so a box
+// becomes one bit set per key. The inner set is a subset if no inner box has a point outside all
+// outer boxes. A backtracking search (type search) looks for such a point and keeps the one with
+// the fewest labels.
 //
-// The question is coNP-hard and the inner formula comes from strangers, so all
-// work is counted in steps and ends at Budget. Counting steps rather than time
-// keeps answers repeatable.
-//
-// The package is pure: no clock, no randomness, no global state, no I/O, and
-// what comes out of a map is sorted before it matters.
+// The problem is coNP-hard and the inner formula is untrusted, so all work is counted in steps and
+// stops at Budget. Counting steps instead of time makes results repeatable. The package uses no
+// clock, randomness, global state or I/O, and does not depend on map order.
 package nodeset

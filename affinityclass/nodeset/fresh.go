@@ -5,11 +5,11 @@ import (
 	"strconv"
 )
 
-// spelling finds a label value that is an integer from low to high and free.
-// Plain ones come first, from the bound inwards; then those with leading zeros:
-// "8", "08" and "008" are three values and one integer. Each failed attempt is a
-// string that some formula holds, so there are no more attempts than those.
-func spelling(low, high int64, free func(string) bool, m *meter) (string, bool) {
+// findFreeInteger returns a label value that parses as an integer in [low, high] and for which free
+// is true. It tries canonical forms first, starting at the bound, and then forms with leading
+// zeros: "8", "08" and "008" are different values but the same integer. Every failed attempt is a
+// string that a formula mentions, which bounds the number of attempts.
+func findFreeInteger(low, high int64, free func(string) bool, m *meter) (string, bool) {
 	if low > high {
 		return "", false
 	}
@@ -17,11 +17,11 @@ func spelling(low, high int64, free func(string) bool, m *meter) (string, bool) 
 	if low == 0 && high != math.MaxInt64 {
 		start, end, step = high, low, -1
 	}
-	if s, ok := plain(start, end, step, free, m); ok {
+	if s, ok := findFreeCanonicalInteger(start, end, step, free, m); ok {
 		return s, true
 	}
-	for n := start; !m.spent(); n += step {
-		for s := "0" + strconv.FormatInt(n, 10); len(s) <= maxValue && m.spend(priceTry); s = "0" + s {
+	for n := start; !m.exhausted(); n += step {
+		for s := "0" + strconv.FormatInt(n, 10); len(s) <= maxValue && m.spend(costLookup); s = "0" + s {
 			if free(s) {
 				return s, true
 			}
@@ -33,8 +33,8 @@ func spelling(low, high int64, free func(string) bool, m *meter) (string, bool) 
 	return "", false
 }
 
-func plain(start, end, step int64, free func(string) bool, m *meter) (string, bool) {
-	for n := start; m.spend(priceTry); n += step {
+func findFreeCanonicalInteger(start, end, step int64, free func(string) bool, m *meter) (string, bool) {
+	for n := start; m.spend(costLookup); n += step {
 		if s := strconv.FormatInt(n, 10); free(s) {
 			return s, true
 		}
@@ -45,10 +45,10 @@ func plain(start, end, step int64, free func(string) bool, m *meter) (string, bo
 	return "", false
 }
 
-// word finds a free string that is not an integer: "other", or one like it.
-func word(free func(string) bool, m *meter) string {
+// findFreeWord returns a non-integer string for which free is true: "other", "other-2" and so on.
+func findFreeWord(free func(string) bool, m *meter) string {
 	s := "other"
-	for i := 2; !free(s) && m.spend(priceTry); i++ {
+	for i := 2; !free(s) && m.spend(costLookup); i++ {
 		s = "other-" + strconv.Itoa(i)
 	}
 	return s

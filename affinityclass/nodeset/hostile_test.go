@@ -59,7 +59,7 @@ func TestHostileFormulasCostNoMoreThanTheBudget(t *testing.T) {
 			for try := 0; try < 5 || try < 50 && fastest > patience; try++ {
 				m = &meter{left: Budget}
 				start := time.Now()
-				answer = decide(tt.inner.set(), tt.outer.union, m)
+				answer = decideSubset(tt.inner.set(), tt.outer.union, m)
 				fastest = min(fastest, time.Since(start))
 			}
 			t.Logf("%-8s %5d µs, %5d steps", name(answer), fastest.Microseconds(), Budget-max(m.left, 0))
@@ -69,7 +69,7 @@ func TestHostileFormulasCostNoMoreThanTheBudget(t *testing.T) {
 			if fastest > patience {
 				t.Errorf("took %s: some work is not counted", fastest)
 			}
-			if o, ok := answer.(Outside); ok && (!newWorld().shows(o.Witness, newOracle(tt.inner), nil) || tt.outer.union.mayHold(&o.Witness, unmetered())) {
+			if o, ok := answer.(Outside); ok && (!newWorld().shows(o.Witness, newOracle(tt.inner), nil) || tt.outer.union.mayContain(&o.Witness, unmetered())) {
 				t.Errorf("%s shows nothing", o.Witness)
 			}
 		})
@@ -159,7 +159,7 @@ func anyOf(n int, term func(i int) corev1.NodeSelectorTerm) formula {
 // It stands in a message, in the log and in the audit log of the API server.
 func TestAWitnessOfThousandsOfLabelsIsShownInPart(t *testing.T) {
 	got := Witness{Name: "n1", Labels: pairs(3000)}.String()
-	if strings.Count(got, "=") != 1+shownLabels || !strings.HasSuffix(got, "=v and 2968 labels more") {
+	if strings.Count(got, "=") != 1+maxShownLabels || !strings.HasSuffix(got, "=v and 2968 labels more") {
 		t.Errorf("%d bytes: %.100s", len(got), got)
 	}
 }

@@ -2,13 +2,13 @@ package nodeset
 
 import "slices"
 
-// literals are the terms that say no more than a nodeSelector could, filed so
-// that the plain question costs the same before one class and before hundreds:
-// does a nodeSelector hold all pairs of some term?
+// literals indexes the terms that are equivalent to a nodeSelector. It finds whether a Pod's
+// nodeSelector contains all pairs of some term, at a cost that does not grow with the number of
+// classes.
 type literals struct {
-	all   bool              // some term has no pairs: it holds every node
-	keys  []string          // the first keys of the terms
-	first map[pair][][]pair // by the first pair of a term, its other pairs
+	all   bool              // some term is empty and so matches every node
+	keys  []string          // distinct first keys of the terms
+	first map[pair][][]pair // maps a term's first pair to its remaining pairs
 }
 
 type pair struct{ key, value string }
@@ -16,7 +16,7 @@ type pair struct{ key, value string }
 func newLiterals(terms []term) literals {
 	l := literals{first: map[pair][][]pair{}}
 	for _, t := range terms {
-		pairs, ok := literal(t)
+		pairs, ok := literalPairs(t)
 		switch {
 		case !ok:
 		case len(pairs) == 0:
@@ -31,9 +31,9 @@ func newLiterals(terms []term) literals {
 	return l
 }
 
-// literal returns the pairs of a term, ok false if it says more. A name makes a
-// pair that is never found: no nodeSelector of a node has the empty key.
-func literal(t term) (pairs []pair, ok bool) {
+// literalPairs returns the label pairs of a term, or false if a nodeSelector cannot express the
+// term. A node name requirement becomes a pair with the empty key, which no valid nodeSelector has.
+func literalPairs(t term) (pairs []pair, ok bool) {
 	for i := range t {
 		l := &t[i]
 		if !l.listed || len(l.only) != 1 {
@@ -44,8 +44,8 @@ func literal(t term) (pairs []pair, ok bool) {
 	return pairs, true
 }
 
-// hold says whether every node with the labels is in a literal term.
-func (l *literals) hold(labels map[string]string) bool {
+// contain reports whether every node with these labels matches one of the indexed terms.
+func (l *literals) contain(labels map[string]string) bool {
 	return l.all || slices.ContainsFunc(l.keys, func(key string) bool {
 		value, ok := labels[key]
 		return ok && slices.ContainsFunc(l.first[pair{key, value}], func(rest []pair) bool {

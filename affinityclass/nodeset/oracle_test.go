@@ -57,7 +57,7 @@ func newWorld(formulas ...formula) world {
 			values[key] = map[string]bool{"fresh": true}
 		}
 		for _, v := range list {
-			values[key][v] = isValue(v)
+			values[key][v] = isLabelValue(v)
 		}
 	}
 	for _, f := range formulas {
@@ -77,7 +77,7 @@ func newWorld(formulas ...formula) world {
 	}
 	w := world{names: held(names)}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		if isKey(key) {
+		if isLabelKey(key) {
 			w.keys, w.values = append(w.keys, key), append(w.values, held(values[key]))
 		}
 	}
@@ -104,7 +104,7 @@ func around(r corev1.NodeSelectorRequirement) []string {
 	}
 	var list []string
 	for _, v := range r.Values {
-		if n, ok := number(v); ok && n < math.MaxInt64 {
+		if n, ok := parseInteger(v); ok && n < math.MaxInt64 {
 			for _, near := range []int64{max(n-1, 0), n, n + 1} {
 				plain := strconv.FormatInt(near, 10)
 				list = append(list, plain, strings.Repeat("0", maxValue-len(plain))+plain)

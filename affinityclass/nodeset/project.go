@@ -1,10 +1,10 @@
 package nodeset
 
-// project finds the atoms that a limit has a string in, or absence. No outer limit
-// tells the strings of an atom apart: each has all of them or none, and nothing is
-// lost of an inner one.
+// project converts v to a set of atoms: those that contain at least one of its strings, and absent
+// if v allows it. This loses no information, because every outer constraint includes either all
+// strings of an atom or none.
 func (u *universe) project(v *values, m *meter) atomSet {
-	if !m.spend(1 + len(u.full)/wordsAStep) {
+	if !m.spend(1 + len(u.full)/wordsPerStep) {
 		return u.full
 	}
 	set := newAtomSet(u.size())
@@ -17,38 +17,40 @@ func (u *universe) project(v *values, m *meter) atomSet {
 		}
 		return set
 	}
-	u.projectRest(set, v, m)
+	u.projectUnlisted(set, v, m)
 	return set
 }
 
-// projectRest is project for a set that is not a list.
-func (u *universe) projectRest(set atomSet, v *values, m *meter) {
+// projectUnlisted does the work of project when v is not an explicit list.
+func (u *universe) projectUnlisted(set atomSet, v *values, m *meter) {
 	from, to := int32(1), u.size()
 	if v.integer {
 		from, to = u.span(v.low, v.high)
 	}
 	for id := from; id < to && m.spend(1); id++ {
-		if u.shares(id, v, m) {
+		if u.overlaps(id, v, m) {
 			set.add(id)
 		}
 	}
 }
 
-// shares says whether an atom, not absence, has a string of v, not a list.
-func (u *universe) shares(id int32, v *values, m *meter) bool {
+// overlaps reports whether the atom contains a string of v. The atom must not be absent, and v must
+// not be an explicit list.
+func (u *universe) overlaps(id int32, v *values, m *meter) bool {
 	a := u.atoms[id]
 	switch {
 	case !a.fresh:
-		return v.admits(a.value)
+		return v.allowsUnlisted(a.value)
 	case a.in == none:
-		return true // no formula holds all words
+		return true // a finite formula cannot exclude every word
 	}
 	low, high := u.bounds(a.in)
-	_, ok := spelling(max(low, v.low), min(high, v.high), u.freeFor(v), m)
+	_, ok := findFreeInteger(max(low, v.low), min(high, v.high), u.freeFor(v), m)
 	return ok
 }
 
-// freeFor says which strings neither the outer set holds nor v refuses.
+// freeFor returns a predicate for strings that the outer set does not mention and v does not
+// exclude.
 func (u *universe) freeFor(v *values) func(string) bool {
-	return func(s string) bool { return u.fresh(s) && v.free(s) }
+	return func(s string) bool { return u.isUnmentioned(s) && v.notExcluded(s) }
 }

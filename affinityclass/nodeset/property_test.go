@@ -42,7 +42,7 @@ func TestSubsetAgreesWithTheSchedulersMatcher(t *testing.T) {
 
 func decideCase(inner formula, outer []formula) (Answer, int) {
 	m := &meter{left: Budget}
-	answer := decide(inner.set(), union1(outer).union, m)
+	answer := decideSubset(inner.set(), union1(outer).union, m)
 	return answer, Budget - m.left
 }
 
@@ -83,7 +83,7 @@ func check(answer Answer, inner formula, outer []formula) string {
 
 func valid(w Witness) bool {
 	for key, value := range w.Labels {
-		if !isKey(key) || !isValue(value) {
+		if !isLabelKey(key) || !isLabelValue(value) {
 			return false
 		}
 	}

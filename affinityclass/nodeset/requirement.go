@@ -6,83 +6,82 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// readDemands reads the requirements of a term by the rules of
-// labels.NewRequirement and nodeaffinity. It returns false when Kubernetes could
-// not parse one, or when m is spent.
-func readDemands(from *corev1.NodeSelectorTerm, m *meter) ([]demand, bool) {
+// parseRequirements parses a term's requirements by the rules of labels.NewRequirement and package
+// nodeaffinity. It returns false if Kubernetes would reject one, or if m is exhausted.
+func parseRequirements(from *corev1.NodeSelectorTerm, m *meter) ([]keyRequirement, bool) {
 	n := len(from.MatchExpressions) + len(from.MatchFields)
-	if !m.spend(priceRead * n) {
+	if !m.spend(costParse * n) {
 		return nil, false
 	}
-	demands := make([]demand, 0, n)
+	demands := make([]keyRequirement, 0, n)
 	for i := range from.MatchExpressions {
-		d, ok := readExpression(&from.MatchExpressions[i], m)
+		d, ok := parseExpression(&from.MatchExpressions[i], m)
 		if !ok {
 			return nil, false
 		}
 		demands = append(demands, d)
 	}
 	for i := range from.MatchFields {
-		d, ok := readField(&from.MatchFields[i])
+		d, ok := parseField(&from.MatchFields[i])
 		if !ok {
 			return nil, false
 		}
-		if d.read != nil {
+		if d.apply != nil {
 			demands = append(demands, d)
 		}
 	}
 	return demands, true
 }
 
-// readExpression reads a requirement on a label.
-func readExpression(r *corev1.NodeSelectorRequirement, m *meter) (demand, bool) {
-	d := demand{key: r.Key}
-	if !m.spend(priceRead*len(r.Values)) || !isKey(r.Key) || !allValues(r.Values) {
+// parseExpression parses one entry of matchExpressions.
+func parseExpression(r *corev1.NodeSelectorRequirement, m *meter) (keyRequirement, bool) {
+	d := keyRequirement{key: r.Key}
+	if !m.spend(costParse*len(r.Values)) || !isLabelKey(r.Key) || !allValuesValid(r.Values) {
 		return d, false
 	}
 	count := len(r.Values)
 	switch r.Operator {
 	case corev1.NodeSelectorOpIn:
-		d.read = func(v *values) { v.require(r.Values) }
+		d.apply = func(v *values) { v.applyIn(r.Values) }
 		return d, count > 0
 	case corev1.NodeSelectorOpNotIn:
-		d.read = func(v *values) { v.refuse(r.Values) }
+		d.apply = func(v *values) { v.applyNotIn(r.Values) }
 		return d, count > 0
 	case corev1.NodeSelectorOpExists:
-		d.read = (*values).exist
+		d.apply = (*values).applyExists
 		return d, count == 0
 	case corev1.NodeSelectorOpDoesNotExist:
-		d.read = (*values).lack
+		d.apply = (*values).applyDoesNotExist
 		return d, count == 0
 	}
-	return readComparison(d, r)
+	return parseComparison(d, r)
 }
 
-func readComparison(d demand, r *corev1.NodeSelectorRequirement) (demand, bool) {
+func parseComparison(d keyRequirement, r *corev1.NodeSelectorRequirement) (keyRequirement, bool) {
 	if len(r.Values) != 1 {
 		return d, false
 	}
-	n, ok := number(r.Values[0])
+	n, ok := parseInteger(r.Values[0])
 	switch r.Operator {
 	case corev1.NodeSelectorOpGt:
-		d.read = func(v *values) { v.above(n) }
+		d.apply = func(v *values) { v.applyGt(n) }
 	case corev1.NodeSelectorOpLt:
-		d.read = func(v *values) { v.below(n) }
+		d.apply = func(v *values) { v.applyLt(n) }
 	default:
 		return d, false
 	}
 	return d, ok
 }
 
-func allValues(list []string) bool {
-	return !slices.ContainsFunc(list, func(s string) bool { return !isValue(s) })
+func allValuesValid(list []string) bool {
+	return !slices.ContainsFunc(list, func(s string) bool { return !isLabelValue(s) })
 }
 
-// readField reads a requirement on a field: In or NotIn of exactly one value. A
-// field other than the name reads as empty (fields.Set.Get); a requirement that
-// it always keeps has no read, one that it never keeps matches nothing.
-func readField(r *corev1.NodeSelectorRequirement) (demand, bool) {
-	d := demand{key: nodeName}
+// parseField parses one entry of matchFields, which must be In or NotIn with exactly one value.
+// Fields other than metadata.name are empty, as in fields.Set.Get. A requirement that is always
+// true has a nil apply function. For one that is never true, parseField returns false.
+func parseField(r *corev1.NodeSelectorRequirement) (keyRequirement, bool) {
+	d := keyRequirement{key: nodeName}
 	if len(r.Values) != 1 || r.Operator != corev1.NodeSelectorOpIn && r.Operator != corev1.NodeSelectorOpNotIn {
 		return d, false
 	}
@@ -90,12 +89,12 @@ func readField(r *corev1.NodeSelectorRequirement) (demand, bool) {
 	switch {
 	case r.Key != nodeNameField:
 		return d, in == (value == "")
-	case !isNodeName(value): // the name of no node
+	case !isNodeName(value): // no node can have this name
 		return d, !in
 	case in:
-		d.read = func(v *values) { v.require(r.Values) }
+		d.apply = func(v *values) { v.applyIn(r.Values) }
 	default:
-		d.read = func(v *values) { v.refuse(r.Values) }
+		d.apply = func(v *values) { v.applyNotIn(r.Values) }
 	}
 	return d, true
 }

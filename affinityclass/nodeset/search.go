@@ -5,24 +5,24 @@ import (
 	"slices"
 )
 
-// search looks for a point of an inner term outside all boxes of the outer set,
-// with the fewest labels. Its state is the inner term as a box of atoms, which
-// narrows on the way down and is restored on the way up; a box that the state
-// does not meet is refuted.
+// search looks for the point with the fewest labels that is inside an inner term and outside all
+// boxes of the outer set. Its state is the inner term as a box of atoms. The state narrows as the
+// search descends and is restored on backtracking. An outer box that does not intersect the state
+// is called refuted.
 type search struct {
 	outer *union
 	m     *meter
-	inner term // asked about now
+	inner term // the term being searched
 
-	state  []atomSet // one a key of outer
-	owner  []int32   // the depth that may write to a state; else it is shared
+	state  []atomSet // one set per key of outer
+	owner  []int32   // per key, the depth that may modify the set in place; others copy it
 	trail  []change
 	depth  int32
-	labels int // that every point of the state has
+	labels int // number of labels that every point of the state has
 
-	best  int // labels of the witness, else more than any node has
-	shows *Witness
-	by    term // the inner term that accepts the witness
+	best        int // number of labels of the best witness so far, or math.MaxInt
+	witness     *Witness
+	witnessTerm term // the inner term that matches the witness
 }
 
 func newSearch(outer *union, m *meter) *search {
@@ -30,10 +30,10 @@ func newSearch(outer *union, m *meter) *search {
 	return &search{outer: outer, m: m, state: make([]atomSet, n), owner: make([]int32, n), best: math.MaxInt}
 }
 
-// ask searches one inner term for a better witness than the one there is.
-func (s *search) ask(inner term) {
-	s.inner, s.labels, s.trail = inner, required(inner), s.trail[:0]
-	if !s.m.spend(priceAsk+len(inner)+len(s.state)/limitsAStep) || s.hopeless() {
+// searchTerm searches one inner term for a witness with fewer labels than the best so far.
+func (s *search) searchTerm(inner term) {
+	s.inner, s.labels, s.trail = inner, countRequiredLabels(inner), s.trail[:0]
+	if !s.m.spend(costStartSearch+len(inner)+len(s.state)/keysPerStep) || s.shouldPrune() {
 		return
 	}
 	for key, u := range s.outer.keys {
@@ -47,8 +47,8 @@ func (s *search) ask(inner term) {
 	s.solve(s.outer.all)
 }
 
-// required counts the labels that no node of a term can do without.
-func required(t term) int {
+// countRequiredLabels returns the number of labels that every node matching t must have.
+func countRequiredLabels(t term) int {
 	n := 0
 	for i := range t {
 		if !t[i].absent && t[i].key != nodeName {
@@ -58,35 +58,33 @@ func required(t term) int {
 	return n
 }
 
-// solve searches the state, in which only the open boxes are not known to be
-// refuted.
+// solve searches the current state. All boxes except those in open are already refuted.
 func (s *search) solve(open []int32) {
 	open, next, alive := s.propagate(open)
 	switch {
-	case !alive || s.hopeless():
+	case !alive || s.shouldPrune():
 		return
 	case next == none:
-		s.record()
+		s.recordWitness()
 		return
 	}
 	s.branch(s.outer.boxes[next], open)
 }
 
-// hopeless says that nothing better is to be found in the state.
-func (s *search) hopeless() bool { return s.m.spent() || s.labels >= s.best }
+// shouldPrune reports whether the budget is exhausted or the state cannot yield a better witness.
+func (s *search) shouldPrune() bool { return s.m.exhausted() || s.labels >= s.best }
 
-// propagate drops the boxes that the state does not meet. Where only one exit
-// from a box is left, the state takes it. It returns the box with the fewest
-// exits, none if the bare point is outside all; alive is false if a box has no
-// exit.
+// propagate drops refuted boxes, and narrows the state wherever a box has only one exit. It returns
+// the remaining boxes and the one with the fewest exits. Next is none if the minimal point is
+// outside every box. Alive is false if some box has no exit.
 func (s *search) propagate(boxes []int32) (open []int32, next int32, alive bool) {
 	for again := true; again; boxes = open {
 		again, next = false, none
 		fewest := math.MaxInt
 		open = make([]int32, 0, min(len(boxes), 16))
 		for _, b := range boxes {
-			exits, exit := s.exits(s.outer.boxes[b])
-			if exits == 0 || s.hopeless() {
+			exits, exit := s.countExits(s.outer.boxes[b])
+			if exits == 0 || s.shouldPrune() {
 				return nil, none, false
 			}
 			switch exits {
@@ -106,66 +104,65 @@ func (s *search) propagate(boxes []int32) (open []int32, next int32, alive bool)
 }
 
 const (
-	refuted = -1          // no exit is needed: the state does not meet the box
-	bare    = math.MaxInt // nor for now: the bare point is not in the box
+	refuted        = -1          // the state does not intersect the box
+	minimalOutside = math.MaxInt // the minimal point is already outside the box
 )
 
-// exits counts the sides of a box through which the state reaches out of it, and
-// returns the last of them; or refuted, or bare. The bare point of the state has
-// no label that it can do without.
-func (s *search) exits(b box) (exits int, exit *side) {
-	if s.escapesBare(b) {
-		return bare, nil
+// countExits returns the number of sides through which the state extends beyond the box, and the
+// last such side. It may instead return refuted or minimalOutside. The minimal point is the point
+// of the state that has no optional label.
+func (s *search) countExits(b box) (exits int, exit *side) {
+	if s.minimalPointEscapes(b) {
+		return minimalOutside, nil
 	}
 	for i := range b {
 		d := &b[i]
-		if !s.m.spend(1+len(d.in)/wordsAStep) || !s.state[d.key].meets(d.in) {
+		if !s.m.spend(1+len(d.in)/wordsPerStep) || !s.state[d.key].intersects(d.in) {
 			return refuted, nil
 		}
-		if s.state[d.key].meets(d.out) {
+		if s.state[d.key].intersects(d.out) {
 			exits, exit = exits+1, d
 		}
 	}
 	return exits, exit
 }
 
-// escapesBare says whether the bare point is outside a box. When m is spent, so
-// that nothing is known, it says so of every box.
-func (s *search) escapesBare(b box) bool {
+// minimalPointEscapes reports whether the minimal point is outside the box. It returns true if m is
+// exhausted.
+func (s *search) minimalPointEscapes(b box) bool {
 	i := slices.IndexFunc(b, func(d side) bool { return d.out.has(absent) && s.state[d.key].has(absent) })
 	looked := i
 	if i == none {
 		looked = len(b)
 	}
-	return !s.m.spend(1+looked/sidesAStep) || i != none
+	return !s.m.spend(1+looked/sidesPerStep) || i != none
 }
 
-// branch tries each way out of a box. The points that leave through an earlier
-// one are done with, so later ones stay inside it. Exits that need no label come
-// first: they lead to smaller witnesses.
+// branch tries each exit from a box. After an exit has been searched, the state is narrowed to
+// exclude it, so no point is visited twice.
 func (s *search) branch(b box, open []int32) {
-	for _, d := range s.ways(b) {
+	for _, d := range s.orderExits(b) {
 		mark, labels := len(s.trail), s.labels
 		s.depth++
 		s.narrow(d.key, d.in)
 		s.solve(open)
 		s.depth--
 		s.undo(mark, labels)
-		if s.hopeless() {
+		if s.shouldPrune() {
 			return
 		}
 		s.narrow(d.key, d.out)
 	}
 }
 
-// ways are the exits of a box that holds the bare point, in the order to try
-// them: the first ones need no label that the state has not.
-func (s *search) ways(b box) []*side {
+// orderExits returns the exits of a box that contains the minimal point. Exits that need no
+// additional label come first, because they lead to smaller witnesses.
+func (s *search) orderExits(b box) []*side {
 	var free, paid []*side
 	for i := range b {
 		d := &b[i]
 		switch state := s.state[d.key]; {
-		case !state.meets(d.out):
+		case !state.intersects(d.out):
 		case state.has(absent):
 			paid = append(paid, d)
 		default:

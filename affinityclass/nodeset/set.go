@@ -6,29 +6,26 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// Set is a set of nodes. The zero Set is all of them. It is immutable and safe
-// for concurrent use.
+// Set is a set of nodes. The zero Set contains all nodes. A Set is immutable and safe for
+// concurrent use.
 type Set struct {
 	labels   map[string]string
 	selector *corev1.NodeSelector
-	union    *union // when compiled; the fields above are then not read
+	union    *union // non-nil if compiled; the fields above are then unused
 }
 
-// Of is the set of nodes that have all the labels and match one of the
-// selector's terms: what a Pod's nodeSelector and required node affinity say
-// together, and what a class says. A nil selector matches all nodes, one without
-// terms matches none.
+// Of returns the set of nodes that have all the labels and match one of the selector's terms. A nil
+// selector matches every node. A selector without terms matches none.
 //
-// Of costs nothing: the Set refers to its arguments, which must not change while
-// it is used, and reads them only as far as a question needs.
+// Of does no work: the Set refers to its arguments and reads them lazily. The caller must not
+// modify them while the Set is in use.
 func Of(labels map[string]string, selector *corev1.NodeSelector) Set {
 	return Set{labels: labels, selector: selector}
 }
 
-// Union is the set of nodes that are in one of the sets; of none it is empty. It
-// is compiled: read now and once, to be an outer set many times, and keeps
-// nothing of what the sets refer to. Its cost has no bound, so it is for
-// formulas whose size is bounded elsewhere.
+// Union returns the compiled union of the sets, which is empty if there are none. The result keeps
+// no reference to the sets' inputs and can be reused as an outer set. Compilation has no work
+// limit, so use it only for formulas whose size is limited elsewhere.
 func Union(sets ...Set) Set {
 	var terms []term
 	for _, s := range sets {
@@ -39,7 +36,7 @@ func Union(sets ...Set) Set {
 	return Set{union: compile(terms)}
 }
 
-// Compile reads the set now and once: it is Union of one.
+// Compile returns the set in compiled form. It is equivalent to Union(s).
 func (s Set) Compile() Set {
 	if s.union != nil {
 		return s
@@ -47,14 +44,14 @@ func (s Set) Compile() Set {
 	return Union(s)
 }
 
-// terms yields the terms that match a node, as long as m lasts.
+// terms yields the satisfiable terms of the set until m is exhausted.
 func (s Set) terms(m *meter) iter.Seq[term] {
 	return func(yield func(term) bool) {
 		if s.union != nil {
 			s.union.yield(yield)
 			return
 		}
-		pairs, ok := readPairs(s.labels, m)
+		pairs, ok := parseNodeSelector(s.labels, m)
 		if !ok {
 			return
 		}
@@ -66,7 +63,7 @@ func (s Set) terms(m *meter) iter.Seq[term] {
 			if !m.spend(1) {
 				return
 			}
-			if t, ok := readTerm(&s.selector.NodeSelectorTerms[i], pairs, m); ok && !yield(t) {
+			if t, ok := parseTerm(&s.selector.NodeSelectorTerms[i], pairs, m); ok && !yield(t) {
 				return
 			}
 		}

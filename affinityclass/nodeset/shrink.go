@@ -5,20 +5,20 @@ import (
 	"slices"
 )
 
-// shrink drops labels from a witness that was found before the budget ended and
-// so may not be a smallest one, until none can be dropped: the inner term that
-// accepts it asks for the label, or the outer set would accept the rest.
+// shrink removes unnecessary labels from a witness. It is needed when the budget ran out before the
+// search found a smallest one. A label stays if the inner term requires it, or if the node might be
+// in the outer set without it.
 func (s *search) shrink(m *meter) {
-	w := s.shows
+	w := s.witness
 	for dropped := true; dropped; {
 		dropped = false
 		for _, key := range slices.Sorted(maps.Keys(w.Labels)) {
-			if !s.by.limit(key).absent {
+			if !s.witnessTerm.valuesFor(key).absent {
 				continue
 			}
 			value := w.Labels[key]
 			delete(w.Labels, key)
-			if s.outer.mayHold(w, m) {
+			if s.outer.mayContain(w, m) {
 				w.Labels[key] = value
 			} else {
 				dropped = true
@@ -27,18 +27,18 @@ func (s *search) shrink(m *meter) {
 	}
 }
 
-// mayHold says whether a node with the witness's labels, and its name or any
-// name if it has none, can be in the set; also when m is spent.
-func (c *union) mayHold(w *Witness, m *meter) bool {
+// mayContain reports whether the witness node can be in the set. A witness without a name stands
+// for any name. It returns true if m is exhausted.
+func (c *union) mayContain(w *Witness, m *meter) bool {
 	for _, t := range c.terms {
-		if t.mayHold(w, m) {
+		if t.mayContain(w, m) {
 			return true
 		}
 	}
-	return m.spent()
+	return m.exhausted()
 }
 
-func (t term) mayHold(w *Witness, m *meter) bool {
+func (t term) mayContain(w *Witness, m *meter) bool {
 	for i := range t {
 		l := &t[i]
 		if !m.spend(1) {

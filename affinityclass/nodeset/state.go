@@ -2,7 +2,7 @@ package nodeset
 
 import "slices"
 
-// change is what undo restores.
+// change records a key's previous state so that undo can restore it.
 type change struct {
 	key, owner int32
 	state      atomSet
@@ -10,10 +10,10 @@ type change struct {
 
 const shared = -1
 
-// narrow takes atoms out of the state of a key.
+// narrow removes atoms from the state of a key.
 func (s *search) narrow(key int32, out atomSet) {
 	state := s.state[key]
-	s.m.spend(1 + len(state)/wordsAStep)
+	s.m.spend(1 + len(state)/wordsPerStep)
 	if s.owner[key] != s.depth {
 		s.trail = append(s.trail, change{key, s.owner[key], state})
 		state = slices.Clone(state)

@@ -1,29 +1,29 @@
 package nodeset
 
-// Subset says whether every node of inner is a node of outer, and if not, shows
-// one. Inside and Outside are always right; Unproven means that Budget did not
-// suffice. The same sets give the same answer, the same witness too.
+// Subset checks whether every node of inner is in outer, and returns an example node if not. Inside
+// and Outside are always correct. Unproven means that Budget was not enough. The same sets always
+// produce the same result and witness.
 //
-// The plain case costs no allocation: outer is compiled, and all pairs of one of
-// its terms stand in inner's labels. Outer should be compiled (Union, Compile);
-// if not, it is compiled here, outside Budget.
+// Compile outer in advance with Union or Compile. Otherwise Subset compiles it on every call,
+// outside Budget. Subset does not allocate if outer is compiled and inner's labels contain all
+// pairs of one of its terms.
 func Subset(inner, outer Set) Answer {
 	a := NewAllowance(1)
 	return a.Subset(inner, outer)
 }
 
-// Allowance is what several answers may cost together, each of them no more than Budget.
-// The zero Allowance is for plain cases alone.
+// Allowance is a step limit shared by several subset checks. Each check is still limited to Budget.
+// The zero Allowance can prove only the cases that need no search.
 type Allowance struct{ left int }
 
-// NewAllowance is enough for so many answers at the cost of Budget each.
+// NewAllowance returns an Allowance of answers times Budget steps.
 func NewAllowance(answers int) Allowance { return Allowance{answers * Budget} }
 
-// Subset is the function of that name, at the cost of the allowance: Unproven may mean
-// that nothing is left of it.
+// Subset is like the function Subset, but charges the work to the allowance. It also returns
+// Unproven if the allowance is used up.
 func (a *Allowance) Subset(inner, outer Set) Answer {
 	within := outer.Compile().union
-	if inner.union == nil && within.plain.hold(inner.labels) {
+	if inner.union == nil && within.literals.contain(inner.labels) {
 		return Inside{}
 	}
 	if a.left <= 0 {
@@ -31,26 +31,26 @@ func (a *Allowance) Subset(inner, outer Set) Answer {
 	}
 	had := min(a.left, Budget)
 	m := &meter{left: had}
-	answer := decide(inner, within, m)
+	answer := decideSubset(inner, within, m)
 	a.left -= had - max(m.left, 0)
 	return answer
 }
 
-func decide(inner Set, outer *union, m *meter) Answer {
+func decideSubset(inner Set, outer *union, m *meter) Answer {
 	s := newSearch(outer, m)
 	for t := range inner.terms(m) {
-		s.ask(t)
-		if m.spent() || s.best == 0 {
+		s.searchTerm(t)
+		if m.exhausted() || s.best == 0 {
 			break
 		}
 	}
 	switch {
-	case s.shows == nil && m.spent():
+	case s.witness == nil && m.exhausted():
 		return Unproven{}
-	case s.shows == nil:
+	case s.witness == nil:
 		return Inside{}
-	case m.spent():
+	case m.exhausted():
 		s.shrink(&meter{left: Budget / 4})
 	}
-	return Outside{Witness: *s.shows}
+	return Outside{Witness: *s.witness}
 }

@@ -174,7 +174,7 @@ func TestAWitnessFoundLateIsShrunk(t *testing.T) {
 			w, in, out := newWorld(outer), newOracle(formula{}), newOracle(outer)
 			var seen []string
 			for budget := range 1000 {
-				answer, ok := decide(Set{}, outer.set().Compile().union, &meter{left: budget}).(Outside)
+				answer, ok := decideSubset(Set{}, outer.set().Compile().union, &meter{left: budget}).(Outside)
 				if !ok {
 					continue
 				}

@@ -13,11 +13,11 @@ const (
 	maxDomain = 253 // content.DNS1123SubdomainMaxLength
 )
 
-// isValue follows content.IsLabelValue.
-func isValue(s string) bool { return s == "" || isWord(s) }
+// isLabelValue follows content.IsLabelValue.
+func isLabelValue(s string) bool { return s == "" || isWord(s) }
 
-// isKey follows content.IsLabelKey.
-func isKey(s string) bool {
+// isLabelKey follows content.IsLabelKey.
+func isLabelKey(s string) bool {
 	if len(s) > maxDomain+1+maxValue {
 		return false
 	}
@@ -66,10 +66,10 @@ func isAlnum(c byte) bool {
 	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
 }
 
-// number reads a label value as labels.Requirement does for Gt and Lt:
-// strconv.ParseInt in base 10. No label value begins with a sign, so integers
-// are never negative; leading zeros make other values of the same integer.
-func number(value string) (int64, bool) {
+// parseInteger parses a label value as labels.Requirement does for Gt and Lt, with strconv.ParseInt
+// in base 10. A label value cannot start with a sign, so the result is never negative. Leading
+// zeros are allowed.
+func parseInteger(value string) (int64, bool) {
 	if value == "" || value[0] < '0' || value[0] > '9' {
 		return 0, false
 	}

@@ -18,8 +18,8 @@ func TestSyntaxAgreesWithKubernetes(t *testing.T) {
 		value := len(validation.IsValidLabelValue(s)) == 0
 		key := len(validation.IsQualifiedName(s)) == 0
 		name := len(validation.IsDNS1123Subdomain(s)) == 0
-		if isValue(s) != value || isKey(s) != key || isNodeName(s) != name {
-			t.Fatalf("%q: got %v %v %v, Kubernetes says %v %v %v", s, isValue(s), isKey(s), isNodeName(s), value, key, name)
+		if isLabelValue(s) != value || isLabelKey(s) != key || isNodeName(s) != name {
+			t.Fatalf("%q: got %v %v %v, Kubernetes says %v %v %v", s, isLabelValue(s), isLabelKey(s), isNodeName(s), value, key, name)
 		}
 		if value && key && name {
 			good++

@@ -7,59 +7,57 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// nodeNameField is the one field of a node that a term can speak of.
+// nodeNameField is the only node field that matchFields supports.
 const nodeNameField = "metadata.name"
 
-// nodeName is the key of the node's name among the keys of labels: no label has
-// the empty key.
+// nodeName is the key that represents the node's name in a term. No label has the empty key.
 const nodeName = ""
 
-// limit is what a term says of one key.
-type limit struct {
+// constraint is the set of values that a term allows for one key.
+type constraint struct {
 	key string
 	values
 }
 
-// term is a conjunction, one limit a key, sorted by key. It is a box: any choice
-// within each limit is a node that it matches.
-type term []limit
+// term is a conjunction of constraints, one per key, sorted by key. Any combination of allowed
+// values describes a node that matches the term.
+type term []constraint
 
-// limit is what the term says of a key.
-func (t term) limit(key string) *values {
+// valuesFor returns the values that the term allows for a key.
+func (t term) valuesFor(key string) *values {
 	if i, found := t.find(key); found {
 		return &t[i].values
 	}
-	return &unlimited(key).values
+	return &unconstrained(key).values
 }
 
 func (t term) find(key string) (i int, found bool) {
-	return slices.BinarySearchFunc(t, key, func(l limit, key string) int { return cmp.Compare(l.key, key) })
+	return slices.BinarySearchFunc(t, key, func(l constraint, key string) int { return cmp.Compare(l.key, key) })
 }
 
-// demand is one requirement or one pair, filed under its key.
-type demand struct {
-	key  string
-	read func(*values)
+// keyRequirement is one parsed requirement: its key, and a function that narrows that key's values.
+type keyRequirement struct {
+	key   string
+	apply func(*values)
 }
 
-// readTerm reads one term together with the pairs of the nodeSelector. It
-// returns false for a term that matches no node: an empty one, one with a
-// requirement that Kubernetes cannot parse, one that contradicts itself; also
-// when m is spent.
-func readTerm(from *corev1.NodeSelectorTerm, pairs term, m *meter) (term, bool) {
+// parseTerm parses a term and combines it with the nodeSelector pairs. It returns false if m is
+// exhausted or the term matches no node, because it is empty, invalid or contradictory.
+func parseTerm(from *corev1.NodeSelectorTerm, pairs term, m *meter) (term, bool) {
 	if len(from.MatchExpressions)+len(from.MatchFields) == 0 {
 		return nil, false
 	}
-	demands, ok := readDemands(from, m)
+	demands, ok := parseRequirements(from, m)
 	if !ok {
 		return nil, false
 	}
-	slices.SortStableFunc(demands, func(a, b demand) int { return cmp.Compare(a.key, b.key) })
-	return conjoin(pairs, demands, m)
+	slices.SortStableFunc(demands, func(a, b keyRequirement) int { return cmp.Compare(a.key, b.key) })
+	return mergeRequirements(pairs, demands, m)
 }
 
-// conjoin merges two lists sorted by key into a term.
-func conjoin(pairs term, demands []demand, m *meter) (term, bool) {
+// mergeRequirements merges two lists that are sorted by key into one term. It returns false if the
+// result is contradictory or m is exhausted.
+func mergeRequirements(pairs term, demands []keyRequirement, m *meter) (term, bool) {
 	if !m.spend(len(pairs)) {
 		return nil, false
 	}
@@ -69,47 +67,47 @@ func conjoin(pairs term, demands []demand, m *meter) (term, bool) {
 			t, pairs = append(t, pairs[0]), pairs[1:]
 			continue
 		}
-		l := unlimited(demands[0].key)
+		l := unconstrained(demands[0].key)
 		if len(pairs) > 0 && pairs[0].key == l.key {
-			l.require(pairs[0].only)
+			l.applyIn(pairs[0].only)
 			pairs = pairs[1:]
 		}
 		for ; len(demands) > 0 && demands[0].key == l.key; demands = demands[1:] {
-			demands[0].read(&l.values)
+			demands[0].apply(&l.values)
 		}
-		l.settle()
-		if l.empty(m) {
+		l.normalize()
+		if l.isEmpty(m) {
 			return nil, false
 		}
 		t = append(t, *l)
 	}
-	return t, !m.spent()
+	return t, !m.exhausted()
 }
 
-// unlimited is what a term says of a key that it does not mention.
-func unlimited(key string) *limit {
+// unconstrained returns the constraint for a key that a term does not mention.
+func unconstrained(key string) *constraint {
 	if key == nodeName {
-		return &limit{key, anyName()}
+		return &constraint{key, anyName()}
 	}
-	return &limit{key, anything()}
+	return &constraint{key, anyLabelValue()}
 }
 
-// readPairs reads a nodeSelector. It returns false for one that no node has, as
-// its keys or values are none, and when m is spent. Kubernetes does not parse
-// these pairs: a value that is not valid is just never found.
-func readPairs(labels map[string]string, m *meter) (term, bool) {
-	if !m.spend(priceRead * len(labels)) {
+// parseNodeSelector converts a nodeSelector to a term. It returns false if m is exhausted or a key
+// or value is invalid. Kubernetes does not validate these pairs when matching; an invalid one
+// matches no node.
+func parseNodeSelector(labels map[string]string, m *meter) (term, bool) {
+	if !m.spend(costParse * len(labels)) {
 		return nil, false
 	}
 	t := make(term, 0, len(labels))
 	list := make([]string, 0, len(labels))
 	for key, value := range labels {
-		if !isKey(key) || !isValue(value) {
+		if !isLabelKey(key) || !isLabelValue(value) {
 			return nil, false
 		}
 		list = append(list, value)
-		t = append(t, limit{key, exactly(list[len(list)-1:])})
+		t = append(t, constraint{key, exactly(list[len(list)-1:])})
 	}
-	slices.SortFunc(t, func(a, b limit) int { return cmp.Compare(a.key, b.key) })
+	slices.SortFunc(t, func(a, b constraint) int { return cmp.Compare(a.key, b.key) })
 	return t, true
 }

@@ -5,27 +5,27 @@ import (
 	"slices"
 )
 
-// union is an OR of terms ready to be an outer set.
+// union is a compiled OR of terms, ready for use as an outer set.
 type union struct {
-	terms []term
-	keys  []*universe      // sorted by key
-	index map[string]int32 // of a key in keys
-	boxes []box            // one a term
-	all   []int32          // every index into boxes
-	plain literals
+	terms    []term
+	keys     []*universe      // sorted by key
+	index    map[string]int32 // maps a key to its index in keys
+	boxes    []box            // one per term
+	all      []int32          // every index into boxes
+	literals literals
 }
 
-// box is a term as atoms: one side for each limit.
+// box is a term expressed in atoms, with one side per constraint.
 type box []side
 
-// side is the atoms of one key that a box has (in) and has not (out).
+// side splits the atoms of one key into those inside the box and those outside it.
 type side struct {
 	key     int32
 	in, out atomSet
 }
 
 func compile(terms []term) *union {
-	c := &union{terms: terms, index: map[string]int32{}, plain: newLiterals(terms)}
+	c := &union{terms: terms, index: map[string]int32{}, literals: newLiterals(terms)}
 	limits := map[string][]*values{}
 	for _, t := range terms {
 		for i := range t {

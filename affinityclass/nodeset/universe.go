@@ -6,28 +6,27 @@ import (
 	"slices"
 )
 
-// universe is what one key of a node can be, as far as the terms of an outer set
-// can tell. Its atoms are disjoint, cover {absent} ∪ strings, and every limit of
-// the outer set is a union of them:
+// universe partitions the possible values of one key into atoms: groups of values that no term of
+// the outer set distinguishes. Every constraint of the outer set is a union of atoms. The atoms are
+// numbered in this order:
 //
-//	absent                       the key is missing; always atom 0
-//	integers, in order           each value held by a limit; and for each range
-//	                             between the bounds of Gt and Lt, the values in
-//	                             it that no limit holds, if any are left
-//	words                        each value held by a limit
-//	word                         every other string; always the last atom
+//	absent      the key is missing; always atom 0
+//	integers    for each range between Gt and Lt bounds: one atom for the values
+//	            that no constraint mentions, if any, and one per mentioned value
+//	words       one atom per mentioned value that is not an integer
+//	other       all remaining strings; always the last atom
 type universe struct {
 	key   string
 	atoms []atom
-	at    map[string]int32 // of values held by a limit
-	cuts  []int64          // where ranges begin, ascending from 0; Gt and Lt cut
-	first []int32          // the first atom of each range, and last the first word's
-	gap   []int32          // the atom of the other integers of each range, or none
-	full  atomSet          // what an inner term says that does not mention the key
+	at    map[string]int32 // atom of each mentioned value
+	cuts  []int64          // start of each integer range, ascending from 0
+	first []int32          // first atom of each range, followed by the first word atom
+	gap   []int32          // per range, the atom of its unmentioned integers, or none
+	full  atomSet          // all atoms: the state of a key that the inner term does not mention
 }
 
-// atom is one value, or (fresh) strings that no limit holds: integers of a
-// range, or words if the range is none.
+// atom is either one mentioned value or, if fresh is set, a group of unmentioned strings. The field
+// in is the index of its integer range, or none for words.
 type atom struct {
 	value string
 	fresh bool
@@ -40,8 +39,8 @@ const (
 )
 
 func newUniverse(key string, limits []*values) *universe {
-	u := &universe{key: key, at: map[string]int32{}, cuts: cuts(limits), atoms: make([]atom, 1)}
-	integers, words := u.held(limits)
+	u := &universe{key: key, at: map[string]int32{}, cuts: rangeStarts(limits), atoms: make([]atom, 1)}
+	integers, words := u.mentionedValues(limits)
 	for i := range u.cuts {
 		integers = u.addRange(i, integers)
 	}
@@ -59,8 +58,8 @@ func newUniverse(key string, limits []*values) *universe {
 	return u
 }
 
-// cuts are the integers at which Gt or Lt changes its answer.
-func cuts(limits []*values) []int64 {
+// rangeStarts returns 0 and the integers at which some Gt or Lt requirement changes its result.
+func rangeStarts(limits []*values) []int64 {
 	list := []int64{0}
 	for _, v := range limits {
 		if v.integer && v.low > 0 {
@@ -79,8 +78,9 @@ type integer struct {
 	value string
 }
 
-// held sorts the values that limits hold into integers and words.
-func (u *universe) held(limits []*values) (integers []integer, words []string) {
+// mentionedValues returns the values that the constraints mention, sorted and split into integers
+// and words.
+func (u *universe) mentionedValues(limits []*values) (integers []integer, words []string) {
 	for _, v := range limits {
 		for _, list := range [][]string{v.only, v.except} {
 			for _, value := range list {
@@ -88,7 +88,7 @@ func (u *universe) held(limits []*values) (integers []integer, words []string) {
 					continue
 				}
 				u.at[value] = none
-				if n, ok := number(value); ok {
+				if n, ok := parseInteger(value); ok {
 					integers = append(integers, integer{n, value})
 				} else {
 					words = append(words, value)
@@ -103,11 +103,11 @@ func (u *universe) held(limits []*values) (integers []integer, words []string) {
 	return integers, words
 }
 
-// addRange makes the atoms of a range and returns the integers after it.
+// addRange adds the atoms of range i and returns the integers that belong to later ranges.
 func (u *universe) addRange(i int, integers []integer) []integer {
 	low, high := u.bounds(i)
 	u.first, u.gap = append(u.first, int32(len(u.atoms))), append(u.gap, none)
-	if _, ok := spelling(low, high, u.fresh, unmetered()); ok {
+	if _, ok := findFreeInteger(low, high, u.isUnmentioned, unmetered()); ok {
 		u.gap[i] = u.add(atom{fresh: true, in: i})
 	}
 	for ; len(integers) > 0 && integers[0].n <= high; integers = integers[1:] {
@@ -127,13 +127,13 @@ func (u *universe) add(a atom) int32 {
 
 func (u *universe) size() int32 { return int32(len(u.atoms)) }
 
-// fresh says that no limit of the outer set holds the string.
-func (u *universe) fresh(s string) bool {
+// isUnmentioned reports whether no constraint of the outer set mentions s.
+func (u *universe) isUnmentioned(s string) bool {
 	_, held := u.at[s]
 	return !held
 }
 
-// bounds are the least and the greatest integer of a range.
+// bounds returns the smallest and largest integer of range i.
 func (u *universe) bounds(i int) (low, high int64) {
 	if i+1 < len(u.cuts) {
 		return u.cuts[i], u.cuts[i+1] - 1
@@ -141,7 +141,7 @@ func (u *universe) bounds(i int) (low, high int64) {
 	return u.cuts[i], math.MaxInt64
 }
 
-// rangeOf finds the range of an integer.
+// rangeOf returns the index of the range that contains n.
 func (u *universe) rangeOf(n int64) int {
 	i, found := slices.BinarySearch(u.cuts, n)
 	if found {
@@ -150,18 +150,18 @@ func (u *universe) rangeOf(n int64) int {
 	return i - 1
 }
 
-// atomOf finds the atom of a string.
+// atomOf returns the atom that contains s.
 func (u *universe) atomOf(s string) int32 {
 	if id, held := u.at[s]; held {
 		return id
 	}
-	if n, ok := number(s); ok {
+	if n, ok := parseInteger(s); ok {
 		return u.gap[u.rangeOf(n)]
 	}
 	return u.size() - 1
 }
 
-// span is the atoms of the ranges that meet [low, high], from one up to another.
+// span returns the half-open interval of atoms whose ranges intersect [low, high].
 func (u *universe) span(low, high int64) (from, to int32) {
 	if low > high {
 		return 0, 0

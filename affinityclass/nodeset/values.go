@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// values is what a term says of one key: a set over {absent} ∪ strings. The
-// strings are those listed, or all but some and perhaps only integers in a
-// range. Every conjunction of requirements on a key is such a set.
+// values is the set of values allowed for one key. It is either an explicit list, or all strings
+// except some, optionally restricted to a range of integers. It may also allow the key to be
+// absent. Every conjunction of requirements on a key has this form.
 type values struct {
 	absent bool // the key may be missing
 
-	listed bool     // the strings are those of only, and nothing below counts
+	listed bool     // the set is exactly only; the fields after only are unused
 	only   []string // sorted
 
 	except    []string // sorted
@@ -19,17 +19,17 @@ type values struct {
 	low, high int64
 }
 
-// anything is what a term says of a label it does not mention.
-func anything() values { return values{absent: true, high: math.MaxInt64} }
+// anyLabelValue returns the values of an unconstrained label.
+func anyLabelValue() values { return values{absent: true, high: math.MaxInt64} }
 
-// anyName is what a term says of the node's name, which no node lacks.
+// anyName returns the values of an unconstrained node name, which is never absent.
 func anyName() values { return values{high: math.MaxInt64} }
 
-// exactly is what one pair of a nodeSelector says.
+// exactly returns the set that contains only the given sorted values.
 func exactly(only []string) values { return values{listed: true, only: only} }
 
-// require lists strings (In). Those that came before stay if listed again.
-func (v *values) require(list []string) {
+// applyIn intersects the set with list.
+func (v *values) applyIn(list []string) {
 	list = slices.Clone(list)
 	slices.Sort(list)
 	if v.listed {
@@ -38,44 +38,44 @@ func (v *values) require(list []string) {
 	v.absent, v.listed, v.only = false, true, slices.Compact(list)
 }
 
-// refuse takes strings out (NotIn, which an absent key matches).
-func (v *values) refuse(list []string) { v.except = append(v.except, list...) }
+// applyNotIn removes list from the set. An absent key satisfies NotIn.
+func (v *values) applyNotIn(list []string) { v.except = append(v.except, list...) }
 
-// exist takes absence out (Exists).
-func (v *values) exist() { v.absent = false }
+// applyExists disallows an absent key.
+func (v *values) applyExists() { v.absent = false }
 
-// lack takes every string out (DoesNotExist).
-func (v *values) lack() { v.listed, v.only = true, nil }
+// applyDoesNotExist removes every string from the set.
+func (v *values) applyDoesNotExist() { v.listed, v.only = true, nil }
 
-// above and below keep integers only (Gt, Lt); an absent key matches neither.
-func (v *values) above(n int64) {
+// applyGt keeps only integers greater than n. An absent key satisfies neither Gt nor Lt.
+func (v *values) applyGt(n int64) {
 	v.absent, v.integer = false, true
 	if n == math.MaxInt64 {
-		v.lack()
+		v.applyDoesNotExist()
 		return
 	}
 	v.low = max(v.low, n+1)
 }
 
-func (v *values) below(n int64) {
+func (v *values) applyLt(n int64) {
 	v.absent, v.integer = false, true
 	v.high = min(v.high, n-1)
 }
 
-// settle brings what was gathered into the form that the other methods read.
-func (v *values) settle() {
+// normalize must be called after the apply methods and before the set is read.
+func (v *values) normalize() {
 	slices.Sort(v.except)
 	v.except = slices.Compact(v.except)
 	if v.listed {
-		v.only = slices.DeleteFunc(v.only, func(s string) bool { return !v.admits(s) })
+		v.only = slices.DeleteFunc(v.only, func(s string) bool { return !v.allowsUnlisted(s) })
 		v.except, v.integer, v.low, v.high = nil, false, 0, math.MaxInt64
 	}
 }
 
-// admits says whether an unlisted set has the string.
-func (v *values) admits(s string) bool {
+// allowsUnlisted reports whether a set that is not an explicit list contains s.
+func (v *values) allowsUnlisted(s string) bool {
 	if v.integer {
-		if n, ok := number(s); !ok || n < v.low || n > v.high {
+		if n, ok := parseInteger(s); !ok || n < v.low || n > v.high {
 			return false
 		}
 	}
@@ -86,12 +86,12 @@ func (v *values) has(s string) bool {
 	if v.listed {
 		return contains(v.only, s)
 	}
-	return v.admits(s)
+	return v.allowsUnlisted(s)
 }
 
-// empty says that not even absence is left. Words are never used up by the
-// strings that a formula can hold; the spellings of an integer can be.
-func (v *values) empty(m *meter) bool {
+// isEmpty reports whether the set allows neither a string nor an absent key. A formula cannot
+// exclude every word, but it can exclude every spelling of an integer.
+func (v *values) isEmpty(m *meter) bool {
 	switch {
 	case v.absent:
 		return false
@@ -100,11 +100,11 @@ func (v *values) empty(m *meter) bool {
 	case !v.integer:
 		return false
 	}
-	_, ok := spelling(v.low, v.high, v.free, m)
+	_, ok := findFreeInteger(v.low, v.high, v.notExcluded, m)
 	return !ok
 }
 
-func (v *values) free(s string) bool { return !contains(v.except, s) }
+func (v *values) notExcluded(s string) bool { return !contains(v.except, s) }
 
 func contains(sorted []string, s string) bool {
 	_, found := slices.BinarySearch(sorted, s)

@@ -2,33 +2,33 @@ package nodeset
 
 import "slices"
 
-// record makes a witness of the state, all of whose points are outside the outer
-// set: each key is absent where it may be.
-func (s *search) record() {
-	if !s.m.spend(1 + len(s.state)/limitsAStep + len(s.inner)) {
+// recordWitness saves a witness from the current state, whose minimal point is outside the outer
+// set. Keys are absent wherever the state allows.
+func (s *search) recordWitness() {
+	if !s.m.spend(1 + len(s.state)/keysPerStep + len(s.inner)) {
 		return
 	}
 	w := &Witness{Labels: map[string]string{}}
 	for i := range s.inner {
 		l := &s.inner[i]
 		if _, ok := s.outer.index[l.key]; !ok && !l.absent {
-			w.set(l.key, s.invent(&l.values))
+			w.set(l.key, s.pickFreeValue(&l.values))
 		}
 	}
 	for key, u := range s.outer.keys {
-		if s.needs(u, s.state[key]) {
-			w.set(u.key, s.pick(u, s.state[key]))
+		if s.needsKey(u, s.state[key]) {
+			w.set(u.key, s.pickValue(u, s.state[key]))
 		}
 	}
-	if s.m.spent() {
-		return // while a value was sought, so it may not be one
+	if s.m.exhausted() {
+		return // the budget ran out while choosing a value, which may be wrong
 	}
-	s.shows, s.by, s.best = w, s.inner, s.labels
+	s.witness, s.witnessTerm, s.best = w, s.inner, s.labels
 }
 
-// needs says that the witness must say something of a key of the outer set: a
-// label that may not be absent, or a name if not every name would do.
-func (s *search) needs(u *universe, state atomSet) bool {
+// needsKey reports whether the witness must set a key of the outer set: a label that cannot be
+// absent, or the name if it is restricted.
+func (s *search) needsKey(u *universe, state atomSet) bool {
 	if u.key != nodeName {
 		return !state.has(absent)
 	}
@@ -44,28 +44,28 @@ func (w *Witness) set(key, value string) {
 	w.Labels[key] = value
 }
 
-// pick chooses a string that the inner term and the state allow: one that the
-// inner formula lists if it can, else from the atom most telling to a reader.
-func (s *search) pick(u *universe, state atomSet) string {
-	v := s.inner.limit(u.key)
+// pickValue chooses a string that both the inner term and the state allow. It prefers a value that
+// the inner term lists, and otherwise uses the atom with the best rank.
+func (s *search) pickValue(u *universe, state atomSet) string {
+	v := s.inner.valuesFor(u.key)
 	for _, value := range v.only {
 		if state.has(u.atomOf(value)) {
 			return value
 		}
 	}
-	chosen, least := int32(none), worst+1
+	chosen, least := int32(none), worstRank+1
 	for id := range u.size() {
 		if r := u.rank(id); state.has(id) && r < least {
 			chosen, least = id, r
 		}
 	}
-	return s.example(u, chosen, v)
+	return s.exampleValue(u, chosen, v)
 }
 
-const worst = 3
+const worstRank = 3
 
-// rank is how little an atom tells a reader: a value of the outer formula tells
-// most, then an integer next to a bound, then any word, then any integer.
+// rank orders atoms by how helpful they are in a message, lowest first: a value from the outer
+// formula, an integer next to a bound, any word, any integer.
 func (u *universe) rank(id int32) int {
 	switch a := u.atoms[id]; {
 	case !a.fresh:
@@ -75,31 +75,31 @@ func (u *universe) rank(id int32) int {
 	case len(u.cuts) > 1:
 		return 1
 	}
-	return worst
+	return worstRank
 }
 
-// example is a string of an atom that v, not a list, has too.
-func (s *search) example(u *universe, id int32, v *values) string {
+// exampleValue returns a string that is in both the atom and v, which must not be an explicit list.
+func (s *search) exampleValue(u *universe, id int32, v *values) string {
 	a := u.atoms[id]
 	switch {
 	case !a.fresh:
 		return a.value
 	case a.in == none:
-		return word(u.freeFor(v), s.m)
+		return findFreeWord(u.freeFor(v), s.m)
 	}
 	low, high := u.bounds(a.in)
-	value, _ := spelling(max(low, v.low), min(high, v.high), u.freeFor(v), s.m)
+	value, _ := findFreeInteger(max(low, v.low), min(high, v.high), u.freeFor(v), s.m)
 	return value
 }
 
-// invent chooses a string for a key of which the outer set says nothing.
-func (s *search) invent(v *values) string {
+// pickFreeValue chooses a string for a key that the outer set does not mention.
+func (s *search) pickFreeValue(v *values) string {
 	switch {
 	case v.listed:
 		return v.only[0]
 	case v.integer:
-		value, _ := spelling(v.low, v.high, v.free, s.m)
+		value, _ := findFreeInteger(v.low, v.high, v.notExcluded, s.m)
 		return value
 	}
-	return word(v.free, s.m)
+	return findFreeWord(v.notExcluded, s.m)
 }

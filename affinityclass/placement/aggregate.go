@@ -8,25 +8,25 @@ import (
 	"strings"
 )
 
-// groupsShown is how many groups an aggregate names before it counts the rest.
-const groupsShown = 8
+// maxReasonGroups limits the groups that Reasons lists.
+const maxReasonGroups = 8
 
-// group is the nodes that failed in one way.
-type group struct {
+// reasonGroup counts the nodes that were dropped for the same reason.
+type reasonGroup struct {
 	text  string
 	nodes int
 }
 
-// Reasons aggregates what was dropped: each node by its first failing reason,
-// the largest group first, then alphabetical, at most eight, for they stand in warnings
-// and lines of logs, and then how many were left out. AllReasons gives all.
-func (p *Preview) Reasons() []string { return p.reasons(groupsShown) }
+// Reasons summarizes the dropped nodes, grouped by the first reason each node failed. Groups are
+// sorted by size, then alphabetically. To fit in warnings and log lines, it lists at most eight
+// groups and then a count of the rest.
+func (p *Preview) Reasons() []string { return p.summarizeReasons(maxReasonGroups) }
 
-// AllReasons is Reasons without a bound.
-func (p *Preview) AllReasons() []string { return p.reasons(math.MaxInt) }
+// AllReasons is like Reasons but lists every group.
+func (p *Preview) AllReasons() []string { return p.summarizeReasons(math.MaxInt) }
 
-func (p *Preview) reasons(most int) []string {
-	groups := p.groups()
+func (p *Preview) summarizeReasons(most int) []string {
+	groups := p.groupReasons()
 	var texts []string
 	rest := 0
 	for i, g := range groups {
@@ -42,21 +42,21 @@ func (p *Preview) reasons(most int) []string {
 	return texts
 }
 
-// Aggregate is Reasons in one line.
+// Aggregate returns Reasons joined into one line.
 func (p *Preview) Aggregate() string {
 	return strings.Join(p.Reasons(), "; ")
 }
 
-// groups counts every dropped node by the reason of its first failing stage.
-func (p *Preview) groups() []group {
+// groupReasons counts the dropped nodes by the reason of their first failing stage.
+func (p *Preview) groupReasons() []reasonGroup {
 	counts, seen := map[string]int{}, map[string]bool{}
-	texts := map[*Reason]string{} // reasons are shared: each is written once
+	texts := map[*Reason]string{} // nodes share reasons, so format each only once
 	for _, stage := range p.Stages {
 		for _, drop := range stage.Dropped {
 			if seen[drop.Node] {
 				continue
 			}
-			if p.Matrix != nil { // else a node is dropped once anyway
+			if p.Matrix != nil { // without Explain, a node is dropped only once
 				seen[drop.Node] = true
 			}
 			if texts[drop.Reason] == "" {
@@ -65,11 +65,11 @@ func (p *Preview) groups() []group {
 			counts[texts[drop.Reason]]++
 		}
 	}
-	groups := make([]group, 0, len(counts))
+	groups := make([]reasonGroup, 0, len(counts))
 	for text, nodes := range counts {
-		groups = append(groups, group{text, nodes})
+		groups = append(groups, reasonGroup{text, nodes})
 	}
-	slices.SortFunc(groups, func(a, b group) int {
+	slices.SortFunc(groups, func(a, b reasonGroup) int {
 		return cmp.Or(cmp.Compare(b.nodes, a.nodes), cmp.Compare(a.text, b.text))
 	})
 	return groups

@@ -10,36 +10,34 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/filter"
 )
 
-// Constraint is the answer of Constrain: what the stages that are about the node
-// alone left, and what the binary value's requirements left of that.
+// Constraint is the result of Constrain. It shows how many nodes pass the filters on node
+// properties, and how many of those satisfy the binary affinity requirements.
 type Constraint struct {
-	Total  int // nodes there are
+	Total  int // nodes in the snapshot
 	Before int // nodes left before the stage affinity_constraints
 	Left   int // nodes left after it
-	// Stages are node_name, unschedulable, node_selector, taints and
-	// affinity_constraints, up to the one that left nothing.
+	// Stages lists node_name, unschedulable, node_selector, taints and affinity_constraints, up to
+	// the first stage that left no node.
 	Stages []Stage
-	// FirstOfGroup are the tags that the Pod requires to be with and bears
-	// itself, while no placed Pod of its namespace bears them on a node that
-	// exists: it would begin a
-	// group of its own like, and waits for its own like. Sorted.
+	// FirstOfGroup lists, sorted, the required tags that the Pod has itself but that no Pod of its
+	// namespace has on an existing node. The Pod would be the first of its group, so it cannot be
+	// scheduled.
 	FirstOfGroup []string
-	// Neighbours is how many placed Pods were read.
+	// Neighbours is the number of scheduled Pods that were examined.
 	Neighbours int
-	// Cut says that there was too much to look at: nothing else is known then.
+	// Cut is true if the step limit was exceeded. All other fields are then zero.
 	Cut bool
 }
 
-// constrainSteps bounds what Constrain costs: thirty times what a common Pod does on 15,000 nodes.
-const constrainSteps = 30_000_000
+// maxConstrainSteps limits the work of Constrain to about 30 times what a typical Pod needs on
+// 15,000 nodes.
+const maxConstrainSteps = 30_000_000
 
-// Broken says that it is the requirements that leave no node: those before them
-// left some. A node that another stage dropped says nothing about them, so with
-// none left before them the answer is no.
+// Broken reports whether the binary affinity requirements dropped all the remaining nodes. It is
+// false if the earlier stages had already left none.
 func (c *Constraint) Broken() bool { return c.Before > 0 && c.Left == 0 }
 
-// Refused are the nodes that the requirements dropped, by name; all of them when
-// Broken, of those left before.
+// Refused returns the nodes that the binary affinity requirements dropped, sorted by name.
 func (c *Constraint) Refused() []Drop {
 	if last := len(c.Stages) - 1; last >= 0 && c.Stages[last].Name == filter.StageTags {
 		return c.Stages[last].Dropped
@@ -47,22 +45,22 @@ func (c *Constraint) Refused() []Drop {
 	return nil
 }
 
-// Reasons aggregates every dropped node as Preview.Reasons does, those of the
-// stages before too: "2 node(s): require_with_tag web: no Pod there bears it".
+// Reasons summarizes the nodes dropped by every stage, in the format of Preview.Reasons.
 func (c *Constraint) Reasons() []string { return (&Preview{Stages: c.Stages}).Reasons() }
 
-// Constrain asks whether the binary value of a Pod leaves it a node, for the
-// state check of its admission: the stages node_name, unschedulable,
-// node_selector and taints, then affinity_constraints. Capacity is not looked at
-// and nothing is scored, since a shortage is no conflict. It is nil, and no node
-// and no neighbour was read, when the value requires nothing. Nodes and bearers
-// of the tags are all that it reads, so a snapshot of these alone is enough.
+// Constrain checks whether any node satisfies the Pod's binary affinity requirements. The webhook
+// calls it at admission. It runs the stages node_name, unschedulable, node_selector, taints and
+// affinity_constraints. It ignores capacity, because a shortage is not a conflict, and does not
+// score.
+//
+// Constrain returns nil without reading the snapshot if the value has no requirements. It reads
+// only nodes and tagged Pods, so a snapshot of those is enough.
 func (s *Snapshot) Constrain(request *Request) *Constraint {
 	if !request.Binary.Requires() {
 		return nil
 	}
-	c := s.NewOverlay(constrainSteps).NewCycle(request, "")
-	stages, left := filter.Run(c, filter.OfTags(), s.Order, false)
+	c := s.NewOverlay(maxConstrainSteps).NewCycle(request, "")
+	stages, left := filter.Run(c, filter.BinaryAffinityPlugins(), s.Order, false)
 	found := &Constraint{Total: len(s.Order), Left: len(left), Stages: stages, Neighbours: c.NeighboursRead()}
 	found.Before = found.Left + len(found.Refused())
 	found.FirstOfGroup = c.FirstOfGroup()
@@ -72,8 +70,8 @@ func (s *Snapshot) Constrain(request *Request) *Constraint {
 	return found
 }
 
-// Requires are the requirements of a request that a placed Pod meets, for people: tags that
-// it has to be with, and terms of its Pod affinity. Others may meet them as well.
+// Requires describes the requirements of r that the given Pod satisfies: require_with_tag tags and
+// required Pod affinity terms. Other Pods may satisfy them too.
 func (s *Snapshot) Requires(r *Request, of *v1.Pod) []string {
 	var met []string
 	if r.Object.Namespace == of.Namespace {
@@ -93,9 +91,9 @@ func (s *Snapshot) Requires(r *Request, of *v1.Pod) []string {
 	return met
 }
 
-// Unfit is why a request that has a node could not enter it now, by what the node is: labels
-// that were changed, and NoExecute taints. Room is not looked at, nor taints that only keep
-// new Pods away. It is nil where nothing is in the way, and of a node that is not known.
+// Unfit returns the reasons why a scheduled request no longer fits its node: changed labels and
+// untolerated NoExecute taints. It ignores resources and NoSchedule taints. It returns nil if the
+// request fits or the node is unknown.
 func (s *Snapshot) Unfit(r *Request) []*Reason {
 	o := s.NewOverlay(0)
 	n := o.NodeOf(r.NodeName)

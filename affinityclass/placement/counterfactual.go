@@ -12,29 +12,29 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// counterfactual tells a want of capacity from a conflict: are there candidates
-// when the resources in use are free? Only then the shortage is what binds, so
-// neither can hide the other.
-func (m *making) counterfactual() {
+// diagnoseNoCandidates chooses between Unsatisfiable and NoCapacity. It runs the filters again as
+// if all resources were free. The verdict is NoCapacity only if some node then passes, so a
+// shortage cannot hide a conflict.
+func (m *previewBuilder) diagnoseNoCandidates() {
 	m.Verdict = Unsatisfiable
 	_, could := filter.Run(m.Vacant(), filter.WithQuotas(m.Cycle), m.considered, false)
 	if len(could) == 0 || !m.Spend(len(could)*(podinfo.DropSteps+m.Pod.FilterSteps())) {
 		return
 	}
 	m.Verdict, m.Transient = NoCapacity, true
-	m.Shortfall = shortfall(m.Cycle, could)
-	m.Full = full(m.Pod.Binary, len(could), m.Shortfall)
+	m.Shortfall = findShortfall(m.Cycle, could)
+	m.Full = describeFullNodes(m.Pod.Binary, len(could), m.Shortfall)
 }
 
-// shortfall is what binds on the node that is nearest to fitting: the least
-// share of a need that is missing. When the nodes have room, the quota binds.
-func shortfall(c *cluster.Cycle, could []*cluster.NodeInfo) *Shortfall {
-	plugins := filter.Capacity(c, could)
+// findShortfall returns the limiting resource on the node that is closest to fitting, measured by
+// the missing fraction of the request. If no node is short, it returns the limiting quota.
+func findShortfall(c *cluster.Cycle, could []*cluster.NodeInfo) *Shortfall {
+	plugins := filter.CapacityPlugins(c, could)
 	missing := func(a Amount) float64 { return float64(a.Need-a.Have) / float64(max(a.Need, 1)) }
 	more := func(a, b Amount) int { return cmp.Compare(missing(a), missing(b)) }
 	var nearest *Shortfall
 	for _, n := range could {
-		reason := filter.First(plugins, n)
+		reason := filter.FirstFailure(plugins, n)
 		if reason == nil || len(reason.Short) == 0 {
 			continue
 		}
@@ -48,22 +48,21 @@ func shortfall(c *cluster.Cycle, could []*cluster.NodeInfo) *Shortfall {
 	return nearest
 }
 
-// full words a shortage for a Pod that requires something of its neighbours: so
-// many nodes satisfy it and are full, whatever room others have. It is empty
-// when nothing is required, or when it is a quota that binds.
-func full(value binaryaffinity.Value, nodes int, short *Shortfall) string {
+// describeFullNodes explains that a shortage concerns only the nodes that satisfy the Pod's binary
+// affinity requirements. It returns "" if there are no requirements or a quota is the limit.
+func describeFullNodes(value binaryaffinity.Value, nodes int, short *Shortfall) string {
 	if !value.Requires() || short == nil || short.Quota != "" {
 		return ""
 	}
 	if nodes == 1 {
-		return "full only on the 1 node that satisfies " + required(value)
+		return "full only on the 1 node that satisfies " + formatRequiredTags(value)
 	}
-	return fmt.Sprintf("full only on the %d nodes that satisfy %s", nodes, required(value))
+	return fmt.Sprintf("full only on the %d nodes that satisfy %s", nodes, formatRequiredTags(value))
 }
 
-// required is the half of a value that filters, for people: "require_with_tag
-// web and require_without_tag batch, noisy".
-func required(v binaryaffinity.Value) string {
+// formatRequiredTags formats the requirements of a value, for example "require_with_tag web and
+// require_without_tag batch, noisy".
+func formatRequiredTags(v binaryaffinity.Value) string {
 	var parts []string
 	for _, word := range []binaryaffinity.Word{binaryaffinity.RequireWith, binaryaffinity.RequireWithout} {
 		if tags := v.Tags(word); len(tags) > 0 {

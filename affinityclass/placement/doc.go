@@ -1,22 +1,17 @@
-// Package placement says on which nodes a Pod could land, which of them it would
-// take, and why not the others.
+// Package placement predicts where a Pod can be scheduled, which node it is likely to get, and why
+// the other nodes are ruled out.
 //
-// A Snapshot holds what is there: nodes, placed Pods and Machines, namespaces,
-// and what else bears on a placement. It is kept by events; that of a Pod takes time
-// that grows with the Pods like it alone, that of a node moves the list of nodes.
-// A Request is a Pod that is to be placed; it is made from a Pod, from a
-// workload's template or from a Kairon Machine. Rank places Requests by priority,
-// each seeing those before it, and answers with a Preview for each.
+// A Snapshot holds the cluster state: nodes, scheduled Pods and Machines, namespaces, storage,
+// devices and quotas. The caller updates it from watch events. The cost of a Pod update grows only
+// with the number of similar Pods, and a node update shifts the sorted node list. A Request is a
+// Pod or Kairon Machine to place, built from an object or a workload's template. Rank places
+// Requests one at a time in priority order and returns a Preview for each.
 //
-// The filters are those of kube-scheduler: of a Pod that uses nothing listed in
-// Preview.Unmodelled, the candidates are exactly the nodes that kube-scheduler
-// would find feasible. The scores are the profile's own. Last of the filters, and
-// before the scores, stands what the Pod's binary value asks of its neighbours'
-// tags; who is a neighbour is said by package binaryaffinity alone.
+// The filters are kube-scheduler's. If Preview.Unmodelled is empty, the candidates are exactly the
+// nodes that kube-scheduler would find feasible. Scores depend on the Profile. The Pod's binary
+// affinity (see package binaryaffinity) is evaluated after the other filters and before scoring.
 //
-// It is pure: no client, no clock, no randomness, and nothing of the caller's is
-// changed. The same snapshot and request give the same answer, whatever order
-// the snapshot was filled in. It never moves what runs, and never decides an
-// admission. Package workload finds templates for it; package surge asks it
-// about drains.
+// The package is deterministic. It uses no client, clock or randomness and does not modify its
+// inputs. Results do not depend on the order in which the snapshot was filled. It does not simulate
+// preemption or make admission decisions. Packages surge and maintenance use it to simulate drains.
 package placement

@@ -64,7 +64,7 @@ func TestTheGuideNamesWhatIsNotModelled(t *testing.T) {
 		p.Spec.Tolerations = []v1.Toleration{{Operator: v1.TolerationOpExists, TolerationSeconds: &seconds}}
 	})
 	full := node("a", taint("slow", "", v1.TaintEffectNoExecute))
-	named := append(ask(t, cluster(full), p).Unmodelled, filter.BoundBefore, filter.Placeless)
+	named := append(ask(t, cluster(full), p).Unmodelled, filter.UnmodelledImmediateBinding, filter.UnmodelledVolumeTopology)
 	if len(named) != 9 {
 		t.Errorf("the Pod uses all that is not modelled, but only %v is named", named)
 	}

@@ -9,25 +9,25 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/filter"
 )
 
-// inform says whether a preference of the binary value had a choice, and whether
-// a requirement waits for the Pod's own like. A placement without a choice
-// neither honours nor violates the preference.
-func (m *making) inform() {
+// annotateBinaryAffinity records whether the Pod's binary affinity preferences could affect the
+// result, and whether the Pod is the first of its group. A placement that had no alternatives
+// neither honours nor violates a preference.
+func (m *previewBuilder) annotateBinaryAffinity() {
 	if !m.Spend(m.Total) {
 		return
 	}
-	if m.Verdict == Unsatisfiable && m.narrowed(filter.StageTags) {
+	if m.Verdict == Unsatisfiable && m.stageDroppedNodes(filter.StageTags) {
 		m.Preview.FirstOfGroup = m.Cycle.FirstOfGroup()
 	}
 	if m.Pod.Binary.Prefers() {
-		m.InformativeReason = m.noChoice()
+		m.InformativeReason = m.explainNoChoice()
 		m.Informative = m.InformativeReason == ""
 	}
 	m.Preview.Neighbours = m.NeighboursRead()
 }
 
-// narrowed says whether a stage took away nodes that those before it had left.
-func (p *Preview) narrowed(stage string) bool {
+// stageDroppedNodes reports whether the stage dropped any node that earlier stages had kept.
+func (p *Preview) stageDroppedNodes(stage string) bool {
 	before := p.Total
 	for _, s := range p.Stages {
 		if s.Name == stage {
@@ -38,14 +38,13 @@ func (p *Preview) narrowed(stage string) bool {
 	return false
 }
 
-// noChoice is why there was none: too few candidates, before they were narrowed
-// to the winning tier, or a node that would have ranked above them all and is
-// not one of them.
-func (m *making) noChoice() string {
+// explainNoChoice returns why the preferences could not take effect: there were fewer than two
+// candidates, or the most preferred node is not a candidate. Otherwise it returns "".
+func (m *previewBuilder) explainNoChoice() string {
 	if len(m.Candidates) < 2 {
 		return fmt.Sprintf("only %d candidates", len(m.Candidates))
 	}
-	node, how := m.affine()
+	node, how := m.findPreferredNonCandidate()
 	if node == "" {
 		return ""
 	}
@@ -53,9 +52,9 @@ func (m *making) noChoice() string {
 	return "affine node not a candidate: " + how
 }
 
-// affine is the best of the nodes that are no candidates, if it is better than
-// every candidate, and how it came not to be one.
-func (m *making) affine() (node, how string) {
+// findPreferredNonCandidate returns the non-candidate with the best binary affinity score, if it
+// beats every candidate, and the reason why it is not a candidate.
+func (m *previewBuilder) findPreferredNonCandidate() (node, how string) {
 	best := m.Candidates[0].Tier
 	for i := range m.Candidates {
 		best = max(best, m.Candidates[i].Tier)
@@ -67,7 +66,7 @@ func (m *making) affine() (node, how string) {
 			}
 		}
 	}
-	for _, n := range m.unasked() {
+	for _, n := range m.unconsideredNodes() {
 		if score := m.Cycle.Neighbours().At(n).Score; score > best {
 			best, node, how = score, n.Name, "not among the nodes asked about"
 		}
@@ -75,8 +74,8 @@ func (m *making) affine() (node, how string) {
 	return node, how
 }
 
-// unasked are the nodes that the caller's list leaves out.
-func (m *making) unasked() []*cluster.NodeInfo {
+// unconsideredNodes returns the nodes that Options.Nodes leaves out.
+func (m *previewBuilder) unconsideredNodes() []*cluster.NodeInfo {
 	if m.options.Nodes == nil {
 		return nil
 	}

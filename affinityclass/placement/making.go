@@ -11,19 +11,19 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/score"
 )
 
-// making is a Preview while it is made.
-type making struct {
+// previewBuilder holds the state needed to compute one Preview.
+type previewBuilder struct {
 	*cluster.Cycle
 	*Preview
 	options    Options
 	considered []*cluster.NodeInfo
 }
 
-// preview runs the filters, then the scores.
-func preview(o *cluster.Overlay, r *Request, options Options) *Preview {
+// buildPreview runs the filters and then scores the remaining nodes.
+func buildPreview(o *cluster.Overlay, r *Request, options Options) *Preview {
 	o.CountPods = options.CountPods
 	c := o.NewCycle(r, options.Heard)
-	m := &making{Cycle: c, options: options, considered: o.Considered(options.Nodes)}
+	m := &previewBuilder{Cycle: c, options: options, considered: o.Considered(options.Nodes)}
 	m.Preview = &Preview{
 		Object: r.Object, Profile: score.ProfileOf(r, options.Profile), Priority: o.Priority(r),
 		Forced: options.Nodes != nil, Informative: true,
@@ -37,24 +37,24 @@ func preview(o *cluster.Overlay, r *Request, options Options) *Preview {
 	m.UnmodelledPoints, m.Preview.Unread = points, c.Lacking()
 	m.Preview.Unmodelled = slices.Sorted(slices.Values(slices.Concat(c.Unmodelled(), beside)))
 	if c.Exhausted() {
-		return m.cutShort()
+		return m.withoutResults()
 	}
 	m.Stages = found
 	if options.Explain {
-		m.explain()
+		m.fillMatrix()
 	}
-	m.settle(left)
-	m.inform()
+	m.setVerdict(left)
+	m.annotateBinaryAffinity()
 	if c.Exhausted() {
-		return m.cutShort()
+		return m.withoutResults()
 	}
 	return m.Preview
 }
 
-// settle comes to the verdict, and to the candidates when there are some.
-func (m *making) settle(left []*cluster.NodeInfo) {
+// setVerdict sets the verdict and ranks the remaining nodes, if any.
+func (m *previewBuilder) setVerdict(left []*cluster.NodeInfo) {
 	if len(left) == 0 {
-		m.counterfactual()
+		m.diagnoseNoCandidates()
 		return
 	}
 	m.Verdict = Fits
@@ -64,25 +64,25 @@ func (m *making) settle(left []*cluster.NodeInfo) {
 	}
 	m.Candidates, m.Tied = score.Rank(m.Cycle, left, m.Preview.Profile)
 	switch {
-	case len(m.Candidates) == 0: // cut short
+	case len(m.Candidates) == 0: // the step limit was exceeded
 	case m.Scheduler != "":
-		m.Tied = 0 // nothing is known of how they stand
+		m.Tied = 0 // the other scheduler's ranking is unknown
 	default:
 		m.Winner = m.Candidates[0].Node
 	}
 }
 
-// cutShort is a preview of which nothing is known.
-func (p *Preview) cutShort() *Preview {
+// withoutResults returns a copy of p that is marked Cut and has no verdict, stages or candidates.
+func (p *Preview) withoutResults() *Preview {
 	return &Preview{
 		Object: p.Object, Profile: p.Profile, Priority: p.Priority, Forced: p.Forced, Informative: true,
 		Total: p.Total, Scheduler: p.Scheduler, Unmodelled: p.Unmodelled, UnmodelledPoints: p.UnmodelledPoints, Unread: p.Unread, Cut: true,
 	}
 }
 
-// explain makes the matrix of stages that judged every node, and says the one change that
-// would help where one is enough.
-func (m *making) explain() {
+// fillMatrix fills Preview.Matrix with every reason for every node, and suggests a fix where one
+// change is enough.
+func (m *previewBuilder) fillMatrix() {
 	m.Matrix = make([]NodeReport, len(m.considered))
 	rows := make(map[string]*NodeReport, len(m.considered))
 	for i, n := range m.considered {
@@ -95,14 +95,14 @@ func (m *making) explain() {
 		}
 	}
 	for _, row := range rows {
-		if len(row.Reasons) == 1 || len(row.Reasons) == 2 && cordonAlone(row.Reasons) {
+		if len(row.Reasons) == 1 || len(row.Reasons) == 2 && isOnlyCordoned(row.Reasons) {
 			row.Fix = row.Reasons[0].Fix()
 		}
 	}
 }
 
-// cordonAlone says whether both reasons are the cordon: the field, and the taint
-// that stands for it.
-func cordonAlone(reasons []*Reason) bool {
+// isOnlyCordoned reports whether the two reasons are spec.unschedulable and its corresponding
+// taint.
+func isOnlyCordoned(reasons []*Reason) bool {
 	return reasons[0].Stage == StageUnschedulable && reasons[1].Term == v1.TaintNodeUnschedulable+":"+string(v1.TaintEffectNoSchedule) && reasons[1].Fix() != ""
 }

@@ -9,27 +9,26 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// Amounts are quantities as kube-scheduler counts them on nodes: each in the
-// resource's own unit, cpu in thousandths. Resources that it does not count are
-// never among them, nor is the number of Pods.
+// Amounts maps resources to quantities in kube-scheduler's units: millicores for cpu and base units
+// otherwise. It contains neither the Pod count nor resources that kube-scheduler ignores.
 type Amounts map[v1.ResourceName]int64
 
-// Add adds others to them.
+// Add adds more to a.
 func (a Amounts) Add(more Amounts) {
 	for name, amount := range more {
 		a[name] += amount
 	}
 }
 
-// Requests is what a Pod will ask when it is created again: init and sidecar
-// containers, overhead and Pod-level requests. Zero requests are left out.
+// Requests returns what a Pod would request if it were recreated, including init and sidecar
+// containers, overhead and Pod-level requests. Zero requests are omitted.
 // Source: PodRequests of k8s.io/component-helpers/resource.
 func Requests(pod *v1.Pod) Amounts { return amountsOf(podinfo.PodRequests(pod, podinfo.Requested())) }
 
-// InUse is what a Pod that has a node takes of it, a resize under way included.
+// InUse returns what a scheduled Pod occupies on its node, including a resize in progress.
 func InUse(pod *v1.Pod) Amounts { return amountsOf(podinfo.PodRequests(pod, podinfo.InUse())) }
 
-// Takes is InUse without a map, for who goes through all Pods of a cluster.
+// Takes is like InUse but returns an iterator instead of a map.
 func Takes(pod *v1.Pod) iter.Seq2[v1.ResourceName, int64] {
 	return func(yield func(v1.ResourceName, int64) bool) {
 		for _, n := range podinfo.PodRequests(pod, podinfo.InUse()) {
@@ -48,10 +47,10 @@ func amountsOf(needs []podinfo.ResourceAmount) Amounts {
 	return all
 }
 
-// Allocatable is what a node has for Pods.
+// Allocatable returns the node's allocatable resources.
 func Allocatable(node *v1.Node) Amounts { return Counted(node.Status.Allocatable) }
 
-// Counted are the resources of a list that kube-scheduler counts.
+// Counted returns the resources in list that kube-scheduler counts.
 func Counted(list v1.ResourceList) Amounts {
 	all := make(Amounts, len(list))
 	for _, n := range podinfo.AmountsOf(list) {
@@ -62,7 +61,7 @@ func Counted(list v1.ResourceList) Amounts {
 	return all
 }
 
-// List is the amounts as quantities in canonical form.
+// List converts the amounts to quantities in canonical form.
 func (a Amounts) List() v1.ResourceList {
 	list := make(v1.ResourceList, len(a))
 	for name, amount := range a {
@@ -71,11 +70,11 @@ func (a Amounts) List() v1.ResourceList {
 	return list
 }
 
-// Quantity is an amount in the form Kubernetes writes it: cpu in cores or
-// thousandths, bytes in powers of two where they are round.
+// Quantity converts an amount to a quantity in its usual form: cores or millicores for cpu, and
+// binary suffixes for bytes where they are exact.
 func Quantity(name v1.ResourceName, amount int64) resource.Quantity {
 	parsed, err := resource.ParseQuantity(podinfo.Quantity(string(name), amount))
-	if err != nil { // which what is formatted here never is
+	if err != nil { // unreachable: podinfo.Quantity always returns a valid quantity
 		return *resource.NewQuantity(amount, resource.DecimalSI)
 	}
 	return parsed

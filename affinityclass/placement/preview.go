@@ -7,58 +7,55 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// Preview is where one Pod could land. It keeps nothing of the snapshot and may
-// outlive it.
+// Preview is the predicted placement of one Pod. It does not refer to the snapshot, so it stays
+// valid after the snapshot changes.
 type Preview struct {
 	Object  Ref
-	Index   int // the request's place among those given to Rank
+	Index   int // index of the request in the list passed to Rank
 	Verdict Verdict
-	// Transient is true for NoCapacity: waiting may help.
+	// Transient is true for NoCapacity, where waiting may help.
 	Transient bool
-	// Shortfall is what binds, when the verdict is NoCapacity.
+	// Shortfall is the limiting resource if the verdict is NoCapacity.
 	Shortfall *Shortfall
-	// Full says which nodes a shortage is on, where a binary value leaves only
-	// some: "full only on the 2 nodes that satisfy require_with_tag web".
+	// Full explains a shortage that concerns only the nodes allowed by binary affinity, for example
+	// "full only on the 2 nodes that satisfy require_with_tag web".
 	Full string
 
 	Winner string // empty when no candidate is left
-	Tied   int    // candidates that share the first place, the winner included
-	// Scheduler is who decides, where no profile has the Pod's schedulerName. The candidates
-	// are feasible by the standard rules, and there is no winner.
+	Tied   int    // number of candidates that share first place, including the winner
+	// Scheduler is the Pod's schedulerName if no known profile has that name. The candidates then
+	// pass the default filters, and there is no winner.
 	Scheduler string
 	Profile   Profile
 	Priority  int64
-	Forced    bool // the caller named the nodes
-	// Informative is false when the preferences of a binary value had no choice,
-	// for the reason given: "only 1 candidates", counted before they are narrowed
-	// to the winning tier, or "affine node not a candidate: dropped by resources",
-	// when a node that was dropped would have ranked above all that are left. It
-	// is true when nothing binary is preferred. AffineNode names that node.
+	Forced    bool // Options.Nodes restricted the nodes
+	// Informative is false if the Pod's binary affinity preferences could not take effect.
+	// InformativeReason then gives the cause: there were fewer than two candidates, or a node that
+	// is not a candidate has a better binary affinity score than all candidates. AffineNode names
+	// that node. Informative is true for a Pod without preferences.
 	Informative       bool
 	InformativeReason string
 	AffineNode        string
-	// Neighbours is how many placed Pods were read for the binary value.
+	// Neighbours is the number of scheduled Pods examined for binary affinity.
 	Neighbours int
-	// FirstOfGroup are the tags for which an Unsatisfiable Pod waits for its own
-	// like, as in a Constraint.
+	// FirstOfGroup is like Constraint.FirstOfGroup. It is set only for an Unsatisfiable Pod.
 	FirstOfGroup []string
 
-	Total      int         // nodes considered
+	Total      int         // number of nodes considered
 	Candidates []Candidate // best first
-	Stages     []Stage     // in order, up to the one that left nothing; with Explain, all
-	Cut        bool        // Options.Limit was too low: there is no verdict, no stage, no candidate
-	// Unmodelled is what the Pod uses and the stages do not judge, and Unread the kinds of
-	// objects that it needs and that the snapshot was not given; sorted. While there is
-	// either, no Pod Fits.
+	Stages     []Stage     // in order, up to the first that left no node; all stages with Explain
+	Cut        bool        // Options.Limit was exceeded, so there is no verdict, stage or candidate
+	// Unmodelled lists the features that the Pod uses and the filters do not evaluate. Unread lists
+	// the object kinds that the Pod depends on and the snapshot lacks. Both are sorted. If either
+	// is non-empty, the verdict is not Fits.
 	Unmodelled, Unread []string
-	// UnmodelledPoints is how many points of a node's score are decided by what is not
-	// modelled, at most.
+	// UnmodelledPoints is the most that unmodelled scoring can add to a node's score.
 	UnmodelledPoints int64
 	Matrix           []NodeReport
 }
 
-// Assumed is the node that the Pod is taken to have for those placed after it: the winner, or
-// one of the candidates where another scheduler decides. Empty where there is none.
+// Assumed returns the node that later requests assume this Pod to be on. It is the winner, or any
+// candidate if another scheduler decides. It is empty if there are no candidates.
 func (p *Preview) Assumed() string {
 	if len(p.Candidates) == 0 {
 		return ""
@@ -66,8 +63,8 @@ func (p *Preview) Assumed() string {
 	return p.Candidates[0].Node
 }
 
-// Tie lists the nodes that share the first place, sorted; nil when there
-// is but one. Of alike nodes they are thousands, so they are listed on demand.
+// Tie returns the sorted names of the nodes that share first place, or nil if there is no tie. The
+// list is built on demand because it can have thousands of entries.
 func (p *Preview) Tie() []string {
 	if p.Tied < 2 {
 		return nil
@@ -80,8 +77,7 @@ func (p *Preview) Tie() []string {
 	return names
 }
 
-// Unknown is what the answer had to do without, for people: "not judged: DRA allocation",
-// "not read: PersistentVolumes". Nil says that it is the whole answer.
+// Unknown describes Unmodelled and Unread for display. It returns nil if the preview is complete.
 func (p *Preview) Unknown() []string {
 	var texts []string
 	if len(p.Unmodelled) > 0 {
@@ -93,23 +89,23 @@ func (p *Preview) Unknown() []string {
 	return texts
 }
 
-// Doubtful says that what is not known may leave fewer candidates, or none.
+// Doubtful reports whether missing information could rule out some or all candidates.
 func (p *Preview) Doubtful() bool {
 	return len(p.Unread) > 0 || slices.ContainsFunc(p.Unmodelled, func(what string) bool { return what != podinfo.Preemption })
 }
 
-// Shortfall is the resource that binds, on the node that is nearest to fitting.
+// Shortfall is the limiting resource on the node that is closest to fitting, or in a quota.
 type Shortfall struct {
 	Node string // empty for a quota
 	Amount
-	Quota string // namespace/name of the quota that binds
+	Quota string // namespace/name of the limiting quota
 }
 
-// NodeReport is one row of the matrix of Explain.
+// NodeReport is the result for one node when Options.Explain is set.
 type NodeReport struct {
 	Node    string
-	Reasons []*Reason // in the order of the stages; empty for a candidate
-	// Fix is the smallest change that would make the node a candidate, where
-	// that is one step: "tolerate dedicated=gpu:NoSchedule", "600m cpu short".
+	Reasons []*Reason // in stage order; empty for a candidate
+	// Fix is the single change that would make the node a candidate, if there is one. Examples are
+	// "tolerate dedicated=gpu:NoSchedule" and "600m cpu short".
 	Fix string
 }

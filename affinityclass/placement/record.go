@@ -9,56 +9,57 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 )
 
-// Outcome is what became of the binary value of a Pod that was placed.
+// Outcome describes how a scheduled Pod's binary affinity affected its placement.
 type Outcome string
 
 const (
-	// NotAsked says that the Pod wanted nothing of its neighbours' tags.
+	// NotAsked means that the Pod has no binary affinity.
 	NotAsked Outcome = "NotAsked"
-	// Honoured says that it is on the best of its candidates by the tags there, some being
-	// worse, or that what it requires left out nodes.
+	// Honoured means that the Pod got a candidate with the best binary affinity score while others
+	// were worse, or that its requirements ruled out some nodes.
 	Honoured Outcome = "Honoured"
-	// NoEffect says that there was no choice: one candidate, or all alike.
+	// NoEffect means that there was one candidate, or all had the same binary affinity score.
 	NoEffect Outcome = "NoEffect"
-	// CouldNot says that a node with better neighbours than every candidate was none.
+	// CouldNot means that the node with the best binary affinity score was not a candidate.
 	CouldNot Outcome = "CouldNot"
-	// Outweighed says that a candidate had better neighbours, and other scores weighed more.
+	// Outweighed means that a candidate had a better binary affinity score but lost on other
+	// scores.
 	Outweighed Outcome = "Outweighed"
-	// Untold says that its node was no candidate by what was known then: the scheduler knew
-	// other neighbours, or another one decided.
+	// Untold means that the Pod's node was not a candidate in the snapshot. The scheduler saw a
+	// different state, or another scheduler placed the Pod.
 	Untold Outcome = "Untold"
 )
 
-// Outcomes are all of them, those that need a look last.
+// Outcomes returns all outcomes, with those that need attention last.
 func Outcomes() []Outcome {
 	return []Outcome{Honoured, NoEffect, NotAsked, CouldNot, Outweighed, Untold}
 }
 
-// Record is how a Pod came to its node: what there was to choose from at that moment.
+// Record describes where a Pod was scheduled and what the alternatives were at that time.
 type Record struct {
 	Namespace string `json:"namespace"`
 	Pod       string `json:"pod"`
 	UID       string `json:"uid"`
-	Version   string `json:"resourceVersion"` // of the Pod, as it was bound
+	Version   string `json:"resourceVersion"` // the Pod's resourceVersion when it was bound
 	At        string `json:"at"`              // RFC 3339
 	Release   string `json:"release,omitempty"`
 	Node      string `json:"node"`
 	Class     string `json:"class,omitempty"`
-	Outside   bool   `json:"outside,omitempty"` // the node was not of the class
+	Outside   bool   `json:"outside,omitempty"` // the node was not in the class
 
 	Outcome    Outcome        `json:"outcome"`
 	Why        string         `json:"why,omitempty"`
-	Nodes      int            `json:"nodes"`             // there were
-	Candidates int            `json:"candidates"`        // of these
-	Best       []string       `json:"best"`              // the candidates, best first, as far as there is room
-	Dropped    map[string]int `json:"dropped,omitempty"` // nodes by the stage that dropped them
-	Odds       float64        `json:"odds"`              // of its node, from 0 to 1
-	Unknown    []string       `json:"unknown,omitempty"` // what the answer had to do without
+	Nodes      int            `json:"nodes"`             // number of nodes
+	Candidates int            `json:"candidates"`        // number of feasible nodes
+	Best       []string       `json:"best"`              // candidates, best first, truncated
+	Dropped    map[string]int `json:"dropped,omitempty"` // number of nodes dropped by each stage
+	Odds       float64        `json:"odds"`              // predicted probability of Node, from 0 to 1
+	Unknown    []string       `json:"unknown,omitempty"` // see Preview.Unknown
 }
 
-// Records are kept in ConfigMaps beside the server that bear RecordsLabel: under RecordsKey a
-// line of JSON each. The annotations say how many there are, and how many Pods were bound
-// before that are in none.
+// Records are stored as JSON lines under RecordsKey, in ConfigMaps labelled RecordsLabel in the
+// server's namespace. RecordsAnnotation holds the number of records. LostAnnotation holds the
+// number of Pods that were bound earlier and have no record.
 const (
 	RecordsLabel      = "affinity.cozystack.io/placements"
 	RecordsAnnotation = "affinity.cozystack.io/placements"
@@ -66,11 +67,11 @@ const (
 	RecordsKey        = "records"
 )
 
-// recordedNames bounds the names in Best, in bytes.
-const recordedNames = 400
+// maxBestBytes limits the total length of the names in Record.Best.
+const maxBestBytes = 400
 
-// Record judges a Pod that was just bound against the snapshot from before. The error says
-// why there is none: the Pod cannot be read, or there was too much to look at.
+// Record evaluates a newly bound Pod against the snapshot from before the binding. It returns an
+// error if the Pod is invalid or too expensive to evaluate.
 func (s *Snapshot) Record(pod *v1.Pod, options Options) (*Record, error) {
 	if ExceedsLimits(pod) {
 		return nil, ErrTooMuch
@@ -94,7 +95,7 @@ func (s *Snapshot) Record(pod *v1.Pod, options Options) (*Record, error) {
 			r.Dropped[stage.Name] = len(stage.Dropped)
 		}
 	}
-	room := recordedNames
+	room := maxBestBytes
 	for _, c := range p.Candidates {
 		if room -= len(c.Node); room < 0 {
 			break
@@ -105,13 +106,13 @@ func (s *Snapshot) Record(pod *v1.Pod, options Options) (*Record, error) {
 	if at >= 0 {
 		r.Odds = p.Candidates[at].Odds
 	}
-	r.Outcome, r.Why = p.outcome(at, &request.Binary)
+	r.Outcome, r.Why = p.binaryOutcome(at, &request.Binary)
 	return r, nil
 }
 
-// outcome is what became of the value of a Pod on the candidate at a place, -1 for none, and
-// why for people.
-func (p *Preview) outcome(at int, value *binaryaffinity.Value) (Outcome, string) {
+// binaryOutcome returns the outcome and its explanation for a Pod that was bound to the candidate
+// at index at. The index is -1 if the node was not a candidate.
+func (p *Preview) binaryOutcome(at int, value *binaryaffinity.Value) (Outcome, string) {
 	switch {
 	case value.Empty():
 		return NotAsked, ""
@@ -130,7 +131,7 @@ func (p *Preview) outcome(at int, value *binaryaffinity.Value) (Outcome, string)
 		return Outweighed, fmt.Sprintf("neighbours %+d there, %+d at best", taken, best)
 	case worst < best:
 		return Honoured, fmt.Sprintf("neighbours %+d there, %+d at worst", taken, worst)
-	case value.Requires() && p.narrowed(StageTags):
+	case value.Requires() && p.stageDroppedNodes(StageTags):
 		return Honoured, "what it requires left out nodes"
 	case len(p.Candidates) == 1:
 		return NoEffect, "it had one candidate"

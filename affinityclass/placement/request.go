@@ -8,107 +8,108 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// Request is a Pod, or a Machine, that is to be placed: compiled once, and asked
-// of any snapshot. It does not change.
+// Request is a Pod or Machine to place. It is immutable and can be evaluated against any snapshot.
 type Request = podinfo.PodInfo
 
-// Ref names an object.
+// Ref identifies an object.
 type Ref = podinfo.Ref
 
-// MachineSpec is what bears on the placement of a Machine; its other fields are not read.
+// MachineSpec holds the fields of a Kairon Machine's spec that affect placement.
 type MachineSpec = podinfo.MachineSpec
 
-// Copies says how many Pods a workload gives.
+// Copies controls how many Pods are generated from a workload.
 type Copies = podinfo.Copies
 
-// FromPod makes a request of a Pod as the API server stores it. The error says
-// which of its selectors cannot be read; kube-scheduler does not schedule such a
-// Pod either. A binary value that cannot be read asks nothing: only admission
-// refuses one.
+// FromPod builds a request from a Pod as the API server stores it. It returns an error for negative
+// resource requests. A Pod with an invalid selector gets no candidates, as with kube-scheduler. A
+// malformed binary affinity value is ignored; only admission rejects it.
 func FromPod(pod *v1.Pod) (*Request, error) { return podinfo.FromPod(pod) }
 
-// ErrTooMuch says that what a Pod asks of nodes is not held against them, for what that would cost.
+// ErrTooMuch is returned for a Pod that is too expensive to evaluate.
 var ErrTooMuch = podinfo.ErrTooMuch
 
-// ExceedsLimits says whether an object of the API has more than 2,048 elements in its lists and maps, or
-// a quantity beyond 1e30: more than a server can afford to place, or to hold, for a stranger.
+// ExceedsLimits reports whether an API object is too large to cache or evaluate as untrusted input.
+// That is the case if its lists and maps have more than 2,048 elements in total, or if it has a
+// quantity of 1e30 or more.
 func ExceedsLimits(object any) bool { return podinfo.ExceedsLimits(object) }
 
-// IsHugeQuantity says whether a quantity is 1e30 or more, which no node has.
+// IsHugeQuantity reports whether the magnitude of q is 1e30 or more, which no node can provide.
 func IsHugeQuantity(q *resource.Quantity) bool { return podinfo.IsHugeQuantity(q) }
 
-// PartlyRead is the label for a placed Pod of which less is told than it takes. No Pod Fits beside it.
+// PartlyRead is a label that callers set on a scheduled Pod whose spec they truncated. The Pod may
+// use more than the snapshot shows, so previews return MayFit instead of Fits while it exists.
 const PartlyRead = podinfo.PartlyRead
 
-// FromPodBounded is FromPod for who has no time to lose by a stranger's Pod: its error may be ErrTooMuch.
+// FromPodBounded is FromPod for untrusted Pods. It returns ErrTooMuch if the node affinity is too
+// expensive to parse.
 func FromPodBounded(pod *v1.Pod) (*Request, error) {
-	if err := podinfo.Affordable(pod); err != nil {
+	if err := podinfo.CheckAffinitySize(pod); err != nil {
 		return nil, err
 	}
 	return FromPod(pod)
 }
 
-// VolumeAffectsPlacement says whether a volume of a Pod may tie it to some nodes, or be in the way of
-// another Pod's.
+// VolumeAffectsPlacement reports whether a volume can restrict a Pod to some nodes or conflict with
+// another Pod's volume.
 func VolumeAffectsPlacement(v *v1.Volume) bool { return podinfo.VolumeAffectsPlacement(v) }
 
-// FromObject makes the requests of an object in JSON: a Pod or a Machine gives
-// one, a workload one for each Pod it would start. The rules of a Machine are Kairon's
-// own: terms match across namespaces, anti-affinity is not symmetric, affinity has no
-// first of a group, a skew of 0 is perfect balance. What the API server and the
-// workload's controller would fill in is filled in: defaults that bear on a
-// placement, the labels of the controller, the owner. False says that the kind
-// has no Pod.
+// FromObject builds requests from a JSON object: one for a Pod or Machine, and one per Pod for a
+// workload. It adds what the API server and the controller would add: defaults that affect
+// placement, controller labels and the owner reference. It returns false for a kind that has no
+// Pods.
+//
+// Machines follow Kairon's rules. Their terms match across namespaces, anti-affinity is not
+// symmetric, affinity makes no exception for the first of a group, and a skew of 0 means perfect
+// balance.
 func FromObject(object []byte, copies Copies) ([]*Request, bool, error) {
 	return podinfo.FromObject(object, copies)
 }
 
-// FromNewPod makes a request of a Pod as it is submitted: what the API server would fill
-// in is filled in. The Pod is the request's from then on.
+// FromNewPod builds a request from a Pod that has not been stored yet, applying the API server's
+// defaults. It takes ownership of pod and modifies it.
 func FromNewPod(pod *v1.Pod) (*Request, error) { return podinfo.FromNewPod(pod) }
 
-// Workload is an object with a Pod template, read once. Nothing is made of it yet, so
-// that a caller can bound what is. Requests, or AnyNode, is to be called once: it takes
-// the template.
+// Workload is a decoded object that has a Pod template. No Pods are generated until Requests or
+// AnyNode is called, so callers can check limits first. Call only one of those methods, once,
+// because they modify the template.
 type Workload = podinfo.Workload
 
-// ReadWorkload reads an object in JSON; false when its kind has no Pod template.
+// ReadWorkload decodes a JSON object. It returns false if the kind has no Pod template.
 func ReadWorkload(object []byte) (*Workload, bool, error) { return podinfo.ReadWorkload(object) }
 
-// Options says how to answer. The zero value asks for the default profile, over
-// all nodes, each judged up to its first failing stage.
+// Options configures a preview. The zero value uses the default profile, considers all nodes and
+// stops at each node's first failing stage.
 type Options struct {
-	// Profile scores the candidates; empty is KubeScheduler. A Machine's are always scored
-	// by LeastLoaded.
+	// Profile selects how candidates are scored. The default is KubeScheduler. Machines always use
+	// LeastLoaded.
 	Profile Profile
-	// Scheduler is how kube-scheduler is configured; nil for one without a configuration. A
-	// Drained has its own.
+	// Scheduler is kube-scheduler's configuration, or nil for the defaults. The methods of Overlay
+	// use Overlay.Scheduler instead.
 	Scheduler *Scheduler
-	// CountPods has the terms, the spread and the load of Machines count Pods as well, which
-	// Kairon does not.
+	// CountPods makes the terms, spread constraints and load score of Machines count Pods too.
+	// Kairon itself does not count them.
 	CountPods bool
-	// Nodes, when not nil, are the only nodes that may be candidates. Nil forces
-	// nothing; empty but not nil leaves none.
+	// Nodes, if not nil, restricts the candidates to these nodes. An empty non-nil slice allows
+	// none.
 	Nodes []string
-	// Explain judges every node at every stage and fills Preview.Matrix.
+	// Explain runs every stage on every node and fills Preview.Matrix.
 	Explain bool
-	// Limit, when not 0, is how many steps the requests of one call may cost together,
-	// a step being about one look at a node or at a placed Pod. The preview that would
-	// cost more is Cut, and those after it are not made. Explain is not counted.
+	// Limit, if not 0, is the maximum number of steps for all requests of one call. A step is
+	// roughly one visit to a node or a scheduled Pod. The preview that exceeds the limit is marked
+	// Cut and later requests are skipped. The extra work of Explain is not counted.
 	Limit int64
-	// Done, where there is a Limit, cuts short as that does once it is closed: for work that steps
-	// count too low. The answer is then no longer the same each time.
+	// Done, when closed, has the same effect as exceeding Limit. It is ignored if Limit is 0. It
+	// guards against work that steps underestimate, but makes the result depend on timing.
 	Done <-chan struct{}
-	// Heard, when not empty, is the one namespace whose placed Pods refuse a request by
-	// their own anti-affinity; those of others are taken to refuse nobody. There may be
-	// more candidates than kube-scheduler finds, and none of them tells of a term that
-	// somebody else wrote.
+	// Heard, if not empty, is the only namespace whose existing Pods can exclude a request through
+	// their anti-affinity. The preview then reveals no terms from other namespaces, but may have
+	// more candidates than kube-scheduler finds.
 	Heard string
 }
 
 func (o Options) overlay(s *Snapshot) *cluster.Overlay { return o.configure(s.NewOverlay(o.Limit)) }
 
-// configure tells an overlay who places Pods.
+// configure applies Done and Scheduler to an overlay.
 func (o Options) configure(overlay *cluster.Overlay) *cluster.Overlay {
 	overlay.Done = o.Done
 	if o.Scheduler != nil {

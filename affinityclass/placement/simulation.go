@@ -10,53 +10,54 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/filter"
 )
 
-// Overlay is a snapshot with some Pods and nodes set or gone. It reads the snapshot and never
-// changes it; it is good until the snapshot changes. Its own methods that change it must not
-// run while another does.
+// Overlay is a set of hypothetical changes to the Pods and nodes of a snapshot. It never modifies
+// the snapshot and is valid until the snapshot changes. Methods that modify the Overlay must not
+// run concurrently with its other methods.
 type Overlay struct {
-	// Scheduler is how kube-scheduler is configured; nil for one without a configuration.
+	// Scheduler is kube-scheduler's configuration, or nil for the defaults.
 	Scheduler *Scheduler
 
 	snapshot *cluster.Snapshot
-	changes  []func(*cluster.Overlay) // made anew for each question, which changes more
+	changes  []func(*cluster.Overlay) // replayed for each query, because queries make further changes
 }
 
-// Overlay is the snapshot with nothing changed yet.
+// Overlay returns an overlay of the snapshot with no changes.
 func (s *Snapshot) Overlay() *Overlay { return &Overlay{snapshot: s.Snapshot} }
 
-// Drain is the snapshot with a node that is being drained, once these Pods were evicted.
+// Drain returns an overlay in which the node is cordoned and the given Pods and Machines are
+// evicted.
 func (s *Snapshot) Drain(nodeName string, pods []types.NamespacedName, machines ...types.NamespacedName) *Overlay {
 	d := s.Overlay()
 	d.Drain(nodeName, pods, machines...)
 	return d
 }
 
-// Drain drains a node, which may be one of several: it is cordoned and a candidate for
-// nobody, tolerations or not, and the Pods that were evicted are gone from everywhere. The
-// node itself is still there, so its zone and its name still count as domains, as they do for
-// kube-scheduler until it is deleted. With no Pods it is the moment when the node is
-// cordoned. A Pod of another node among them is taken away as well. The node may be empty:
-// then none is drained, and the Pods and Machines are gone all the same.
+// Drain cordons a node and removes the given Pods and Machines, whichever nodes they are on. It can
+// be called for several nodes. If nodeName is empty, it only removes the Pods and Machines.
+//
+// A drained node is never a candidate, even for a Pod that tolerates the cordon. Its zone and
+// hostname still count as topology domains, as they do for kube-scheduler until the node is
+// deleted.
 func (d *Overlay) Drain(nodeName string, pods []types.NamespacedName, machines ...types.NamespacedName) {
 	d.changes = append(d.changes, func(o *cluster.Overlay) { o.Drain(nodeName, pods, machines) })
 }
 
-// SetNode adds an empty node, in place of any that has its name. What CSI drivers say of
-// another node they say of it too, and it has the same devices, all free. Labels are its own:
-// one by which the other is told apart, such as the hostname, is to have another value.
+// SetNode adds an empty node, replacing any node with the same name. The new node copies the CSI
+// drivers and devices of the node named like, with all devices free. Labels are not copied, and the
+// caller must give labels such as the hostname unique values.
 func (d *Overlay) SetNode(node *v1.Node, like string) {
 	d.changes = append(d.changes, func(o *cluster.Overlay) { o.SetNode(node, like) })
 }
 
-// RemoveNode takes a node away, and all that is on it.
+// RemoveNode removes a node and everything on it.
 func (d *Overlay) RemoveNode(name string) {
 	d.changes = append(d.changes, func(o *cluster.Overlay) { o.RemoveNode(name) })
 }
 
-// Place puts a Pod or a Machine on a node, if there is one of the name, whatever it takes
-// there. One that is placed already moves.
+// Place puts a Pod or Machine on the named node without checking that it fits. One that is already
+// scheduled moves. The node must exist.
 func (d *Overlay) Place(r *Request, nodeName string) {
-	d.changes = append(d.changes, func(o *cluster.Overlay) { place(o, r, nodeName) })
+	d.changes = append(d.changes, func(o *cluster.Overlay) { assumePlaced(o, r, nodeName) })
 }
 
 func (d *Overlay) overlay() *cluster.Overlay {
@@ -67,46 +68,42 @@ func (d *Overlay) overlay() *cluster.Overlay {
 	return o
 }
 
-// Preview says where one request could land, the drained node excepted.
+// Preview predicts the placement of one request. Drained nodes are not considered.
 func (d *Overlay) Preview(r *Request, options Options) *Preview {
-	return preview(d.overlay(), r, options)
+	return buildPreview(d.overlay(), r, options)
 }
 
-// Rank places the requests for the Pods that were evicted, each seeing those placed
-// before it, as the function Rank does. What the Pods took of their quotas is
-// free again.
+// Rank is like the function Rank, for requests that replace evicted Pods. It first releases their
+// quota usage.
 func (d *Overlay) Rank(requests []*Request, options Options) []*Preview {
 	o := d.overlay()
 	for _, r := range requests {
 		o.ClaimQuota(r, -1, nil)
 	}
-	return rank(o, requests, options)
+	return rankInOverlay(o, requests, options)
 }
 
-// OverQuota is why a quota of its namespace refuses a request on every node alike,
-// nil when none does. What the evicted Pods took of it is not given back.
+// OverQuota returns the reason why a namespace quota rejects the request, or nil. The usage of
+// evicted Pods is not released.
 func (d *Overlay) OverQuota(r *Request) *Reason {
 	return filter.OverQuota(d.overlay().NewCycle(r, ""))
 }
 
-// Reaching is what a node has to match for the volumes and devices that a request has
-// already, a selector for each that names nodes. It is read of these themselves, so it does
-// not matter which nodes there are. Where the labels that count depend on the node, it is as
-// on the one named, which must exist.
+// Reaching returns the selectors that a node must match to access the request's bound volumes and
+// allocated devices. They come from the volumes and claims, so they do not depend on which nodes
+// exist. CSI migration is resolved as on the node named like, which must exist.
 func (d *Overlay) Reaching(r *Request, like string) []*v1.NodeSelector {
 	o := d.overlay()
-	return filter.Reaching(o.NewCycle(r, ""), o.NodeOf(like))
+	return filter.AccessSelectors(o.NewCycle(r, ""), o.NodeOf(like))
 }
 
-// Possible lists the nodes that could take a request whatever becomes of the
-// others that are to be placed with it: wherever they land, and in whatever
-// order. No node is left out that might serve; some may be listed that would not,
-// where that depends on the others. Empty means that no node takes the request as
-// things stand, preemption aside.
+// Possible returns the nodes that could take r under some placement of the other requests. It never
+// omits such a node, but may include nodes that turn out not to fit. An empty result means that r
+// fits nowhere without preemption.
 //
-// More Pods never make room, free a port or end an anti-affinity, so these are judged
-// as they are. They may be the neighbour that is wanted, and they may fill the
-// emptiest domains of a spread, so there the most favourable case counts.
+// Additional Pods never free resources or ports or end an anti-affinity conflict, so those filters
+// ignore the others. The others can satisfy an affinity term or fill the emptiest domains of a
+// spread constraint, so those filters assume the best case.
 func (d *Overlay) Possible(r *Request, others []*Request) []string {
 	o := d.overlay()
 	among, c := o.Considered(nil), o.NewCycle(r, "")
@@ -114,7 +111,7 @@ func (d *Overlay) Possible(r *Request, others []*Request) []string {
 	for i, other := range others {
 		help[i] = o.Assumed(other)
 	}
-	rows := filter.Asked(c, filter.Plugins(c), among)
+	rows := filter.RunPreFilters(c, filter.Plugins(c), among)
 	for _, row := range rows {
 		if f, depends := row.Plugin.(filter.PreFilterExtensions); depends {
 			f.Relax(slices.DeleteFunc(slices.Clone(help), func(p *cluster.Placed) bool { return !c.Knows(p) || !f.Concerns(p) }))
@@ -122,59 +119,57 @@ func (d *Overlay) Possible(r *Request, others []*Request) []string {
 	}
 	var names []string
 	for _, n := range among {
-		if filter.First(rows, n) == nil {
+		if filter.FirstFailure(rows, n) == nil {
 			names = append(names, n.Name)
 		}
 	}
 	return names
 }
 
-// OnNode is how requests fare on one node.
+// OnNode is the result of Together for one node.
 type OnNode struct {
 	Node    string
-	Refused []Refused // by priority; the requests not named here are accepted
+	Refused []Refused // in priority order; all other requests fit
 }
 
-// Refused is a request that a node does not take once it has taken those before it.
+// Refused is a request that does not fit on a node after the earlier requests were placed there.
 type Refused struct {
-	Request int // its place among those given to Together
+	Request int // index in the list passed to Together
 	Reason  *Reason
 }
 
-// Together judges, for each of some nodes by itself, whether all requests could
-// run there at once: one after another by priority, each seeing those that the
-// node has accepted before. Nodes that do not exist, and the drained one, are
-// left out. Quotas are not judged: they hold for every node alike, and Rank
-// judges them.
+// Together checks, for each node separately, whether all the requests fit on it at once. It adds
+// them in priority order, and each sees those already accepted. Missing and drained nodes are
+// skipped. Quotas are not checked, because they do not depend on the node; use Rank for those.
 //
-// PreFilter is asked once for all nodes, and told of what the node has accepted. So a
-// hundred requests on a thousand nodes cost about what a hundred previews do.
+// PreFilter runs once per request and is then updated incrementally, so the cost is about that of
+// one preview per request.
 func (d *Overlay) Together(requests []*Request, nodes []string) []OnNode {
 	o := d.overlay()
-	among := o.Considered(append([]string{}, nodes...)) // never nil: that would be all
-	pods := simulate(o, requests, among)
+	among := o.Considered(append([]string{}, nodes...)) // never nil, which would select all nodes
+	pods := prepareSimulation(o, requests, among)
 	found := make([]OnNode, 0, len(among))
 	for _, n := range among {
-		found = append(found, onNode(o, pods, n))
+		found = append(found, simulateOnNode(o, pods, n))
 	}
 	return found
 }
 
-// simulated is a request of a simulation.
-type simulated struct {
+// simulatedPod is the state of one request during Together.
+type simulatedPod struct {
 	*cluster.Cycle
 	index    int
-	placed   *cluster.Placed // as it would be once accepted
+	placed   *cluster.Placed // the request as a scheduled Pod
 	rows     []filter.Row
-	concerns []filter.PreFilterExtensions // of those after it
+	concerns []filter.PreFilterExtensions // plugins of later requests to notify when this one is placed
 }
 
-// simulate prepares the requests, by priority. A plugin is asked where it has something to
-// say by itself, or since a Pod before it may be there.
-func simulate(o *cluster.Overlay, requests []*Request, among []*cluster.NodeInfo) []*simulated {
-	pods := make([]*simulated, 0, len(requests))
+// prepareSimulation runs PreFilter for the requests in priority order. It keeps each plugin that
+// applies now, or that could apply once an earlier request is placed.
+func prepareSimulation(o *cluster.Overlay, requests []*Request, among []*cluster.NodeInfo) []*simulatedPod {
+	pods := make([]*simulatedPod, 0, len(requests))
 	for _, i := range byPriority(o.Snapshot, requests) {
-		p := &simulated{Cycle: o.NewCycle(requests[i], ""), index: i, placed: o.Assumed(requests[i])}
+		p := &simulatedPod{Cycle: o.NewCycle(requests[i], ""), index: i, placed: o.Assumed(requests[i])}
 		for _, row := range filter.Plugins(p.Cycle) {
 			asked := row.PreFilter(p.Cycle, among)
 			if f, depends := row.Plugin.(filter.PreFilterExtensions); depends {
@@ -193,12 +188,12 @@ func simulate(o *cluster.Overlay, requests []*Request, among []*cluster.NodeInfo
 	return pods
 }
 
-// onNode adds the Pods to a node one after another, and takes them away again.
-func onNode(o *cluster.Overlay, pods []*simulated, n *cluster.NodeInfo) OnNode {
+// simulateOnNode adds the Pods to a node one at a time, then restores the overlay.
+func simulateOnNode(o *cluster.Overlay, pods []*simulatedPod, n *cluster.NodeInfo) OnNode {
 	found, storage := OnNode{Node: n.Name}, o.Storage
-	var accepted []*simulated
+	var accepted []*simulatedPod
 	for _, p := range pods {
-		if reason := filter.First(p.rows, o.Slots[n.Slot]); reason != nil {
+		if reason := filter.FirstFailure(p.rows, o.Slots[n.Slot]); reason != nil {
 			found.Refused = append(found.Refused, Refused{p.index, reason})
 			continue
 		}

@@ -8,25 +8,24 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/score"
 )
 
-// Snapshot is what bears on a placement. It has one writer: the methods that
-// change it must not run while another of its methods does. Reading is safe from
-// many goroutines, so a sync.RWMutex around it is enough.
+// Snapshot holds the cluster state that affects placement. Concurrent reads are safe, but a write
+// must not overlap with any other call; guard it with a sync.RWMutex.
 //
-// It copies what it needs; objects given to it may change afterwards.
+// It copies what it needs, so callers may modify objects after passing them in.
 type Snapshot struct{ *cluster.Snapshot }
 
-// NewSnapshot returns a snapshot that is empty.
+// NewSnapshot returns an empty snapshot.
 func NewSnapshot() *Snapshot {
 	return &Snapshot{cluster.NewSnapshot()}
 }
 
-// Resident is a placed Pod, with what it takes of its node: cpu in thousandths, memory in bytes.
+// Resident is a scheduled Pod with its cpu request in millicores and memory request in bytes.
 type Resident = cluster.Resident
 
-// ObjectKind is a kind of objects that are kept as they are.
+// ObjectKind is the kind of an object that the snapshot stores whole.
 type ObjectKind = cluster.ObjectKind
 
-// The kinds that Snapshot.Set takes.
+// The kinds that Snapshot.Set accepts.
 const (
 	PersistentVolumeClaims = cluster.PersistentVolumeClaims
 	PersistentVolumes      = cluster.PersistentVolumes
@@ -42,35 +41,35 @@ const (
 	DeviceTaintRules       = cluster.DeviceTaintRules
 	PriorityClasses        = cluster.PriorityClasses
 	ResourceQuotas         = cluster.ResourceQuotas
-	MachineQuotas          = cluster.MachineQuotas // which SetMachineQuota sets
+	MachineQuotas          = cluster.MachineQuotas // set with SetMachineQuota instead
 )
 
-// MachineQuota limits the Machines of a namespace. Hard may name machines (how
-// many), cpu and memory; what is used is what the placed Machines use.
+// MachineQuota limits the Machines of a namespace. Hard may contain machines (a count), cpu and
+// memory. Usage is computed from the scheduled Machines.
 type MachineQuota = cluster.MachineQuota
 
 type (
-	// Scheduler is what kube-scheduler is configured to do: a profile for each schedulerName.
-	// Package schedulerconfig makes it of a KubeSchedulerConfiguration.
+	// Scheduler is kube-scheduler's configuration, with one profile per schedulerName. Package
+	// schedulerconfig builds it from a KubeSchedulerConfiguration.
 	Scheduler = cluster.Scheduler
-	// SchedulerProfile is what one profile tells the plugins.
+	// SchedulerProfile holds the plugin settings of one profile.
 	SchedulerProfile = cluster.Profile
-	// ScoringStrategy is how NodeResourcesFit scores what is free of a node.
+	// ScoringStrategy is the scoring strategy of NodeResourcesFit.
 	ScoringStrategy = cluster.Strategy
 	// WeightedResource is a resource that a plugin scores, with its weight.
 	WeightedResource = cluster.WeightedResource
-	// ShapePoint is the score at a share of use, of the strategy RequestedToCapacityRatio.
+	// ShapePoint is one point of the RequestedToCapacityRatio scoring function.
 	ShapePoint = cluster.ShapePoint
 )
 
-// DefaultProfile is that of a kube-scheduler without a configuration.
+// DefaultProfile returns kube-scheduler's default profile.
 func DefaultProfile() *SchedulerProfile { return cluster.DefaultProfile() }
 
-// DefaultConstraint is a spread constraint of a profile: each Pod that has none of its own is
-// spread by it, with those that its Services and its controller select.
+// DefaultConstraint compiles one of a profile's default spread constraints. It applies to Pods that
+// have no constraints of their own, and counts the Pods that their controller selects.
 func DefaultConstraint(raw *v1.TopologySpreadConstraint) podinfo.SpreadConstraint {
 	return podinfo.NewSpreadConstraint(raw, nil)
 }
 
-// MaxNodeScore is the most that a plugin gives a node, before its weight.
+// MaxNodeScore is the highest score that a plugin gives a node, before weighting.
 const MaxNodeScore = score.MaxNodeScore

@@ -5,24 +5,23 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/score"
 )
 
-// Verdict is what a preview comes to.
+// Verdict is the overall result of a preview.
 type Verdict string
 
 const (
-	// Fits says that a candidate is left.
+	// Fits means that there is at least one candidate.
 	Fits Verdict = "Fits"
-	// MayFit says that a candidate is left, as far as is known: the Pod uses what no stage
-	// judges, or what it needs was not read. Either may leave fewer candidates, or none.
+	// MayFit means that there is a candidate, but the Pod uses an unmodelled feature or depends on
+	// objects that were not loaded. Either could rule out some or all candidates.
 	MayFit Verdict = "MayFit"
-	// Unsatisfiable says that none is left, and none would be if the resources
-	// in use were free: the request conflicts with the present state.
+	// Unsatisfiable means that there is no candidate and would be none even if all resources were
+	// free.
 	Unsatisfiable Verdict = "Unsatisfiable"
-	// NoCapacity says that none is left, but some would be if the resources in
-	// use were free.
+	// NoCapacity means that there is no candidate but would be one if all resources were free.
 	NoCapacity Verdict = "NoCapacity"
 )
 
-// Code is the HTTP status of a verdict; 0 when the Pod fits.
+// Code returns the HTTP status code for the verdict, or 0 for Fits.
 func (v Verdict) Code() int {
 	switch v {
 	case MayFit:
@@ -36,52 +35,51 @@ func (v Verdict) Code() int {
 	}
 }
 
-// Profile names a way to score candidates.
+// Profile selects how candidates are scored.
 type Profile = score.Profile
 
-// KubeScheduler ranks as the profile of kube-scheduler does that the Pod's schedulerName
-// asks for: a node's score is the sum of what its plugins give, by their weights.
+// KubeScheduler scores like the kube-scheduler profile named by the Pod's schedulerName. A node's
+// score is the weighted sum of its plugin scores.
 const KubeScheduler = score.KubeScheduler
 
-// LeastLoaded are Kairon's rules, by which a Machine is placed: it prefers nodes with few
-// Pods, then what the Pod prefers, and what a binary value prefers ranks before any score.
-// A node's score is the sum of the terms a Candidate shows:
+// LeastLoaded scores by Kairon's rules for Machines. Nodes are ranked by binary affinity score
+// first, and then by the sum of these terms:
 //
-//	load                  − Pods assigned to the node
-//	preferredAffinity     + weight of each satisfied preferred Pod affinity term
-//	preferredAntiAffinity − weight of each satisfied preferred Pod anti-affinity term
-//	topologySpread        − matching Pods in the node's domain, for every constraint
-//	taints                − 30 for untolerated PreferNoSchedule taints, however many
-//	deviceHint            + 30 when an allocated claim's devices are on the node
-//	nodeAffinity          + weight of each matching preferred node affinity term
+//	load                   − Pods assigned to the node
+//	preferredAffinity      + weight of each satisfied preferred Pod affinity term
+//	preferredAntiAffinity  − weight of each matching preferred Pod anti-affinity term
+//	topologySpread         − matching Pods in the node's domain, for every constraint
+//	taints                 − 30 for untolerated PreferNoSchedule taints, however many
+//	deviceHint             + 30 when an allocated claim's devices are on the node
+//	nodeAffinity           + weight of each matching preferred node affinity term
 const LeastLoaded = score.LeastLoaded
 
-// Profiles are all that there are, the default one first.
+// Profiles returns all profiles, with the default first.
 func Profiles() []Profile { return []Profile{KubeScheduler, LeastLoaded} }
 
 type (
-	// Reason is why a stage drops a node, in fields; Summary, String and Fix write it for
-	// people. Reasons may be shared between nodes and must not be changed.
+	// Reason explains why a stage dropped a node. Summary, String and Fix format it for display.
+	// Reasons may be shared between nodes and must not be modified.
 	Reason = filter.Reason
-	// Amount is a quantity of a resource that is short.
+	// Amount is the requested and available quantity of an insufficient resource.
 	Amount = filter.Amount
-	// Stage is one filter and the nodes it dropped. Without Explain a node is
-	// dropped by its first failing stage alone.
+	// Stage is one filter and the nodes it dropped. Without Explain, a node appears only in the
+	// first stage that it fails.
 	Stage = filter.Stage
-	// Drop is a node and why a stage dropped it.
+	// Drop is a node and the reason why a stage dropped it.
 	Drop = filter.Drop
-	// Candidate is a node that passed every stage, with its score. Candidates that score alike
-	// share it; it must not be changed.
+	// Candidate is a node that passed every stage, with its score.
 	Candidate = score.Candidate
-	// NodeScore is how a candidate ranks; those that score alike share one.
+	// NodeScore holds a candidate's scores. Candidates with equal scores share one, so it must not
+	// be modified.
 	NodeScore = score.NodeScore
-	// Term is what one plugin gives.
+	// Term is one plugin's contribution to a score.
 	Term = score.Term
-	// Affinity counts the neighbours that made a binary score.
+	// Affinity lists the neighbours that contributed to a binary affinity score.
 	Affinity = score.Affinity
 )
 
-// The stages, as previews name them, that there is more to say of.
+// Names of the stages that callers may need to recognize in a Preview.
 const (
 	StageNodeName      = filter.StageNodeName
 	StageUnschedulable = filter.StageUnschedulable

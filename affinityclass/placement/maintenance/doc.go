@@ -1,11 +1,11 @@
-// Package maintenance plans how several nodes are taken out of use, emptied and put back,
-// one after another or some at a time: in which order, what is reserved before each, where
-// its Pods go, and what stops it.
+// Package maintenance plans how to drain several nodes and return them to service, one or a few at
+// a time. The plan gives the order, the capacity to reserve before each drain, where the Pods go,
+// and what blocks it.
 //
-// A node of the plan is a host for nobody until it is back, so no Pod moves twice. Each step
-// sees what those before it changed. What is said of a place holds wherever
-// kube-scheduler puts the others, or is said to be a guess.
+// Unless the plan is rolling, a node receives no Pods until its maintenance is done, so no Pod
+// moves twice. Each step accounts for the earlier ones. A predicted placement is marked as sure
+// only if it holds wherever kube-scheduler puts the other Pods.
 //
-// It is pure: no client, no clock, no randomness. Nothing is evicted, cordoned or created
-// here; affinityctl prints the plan and a person carries it out.
+// The package is deterministic and changes nothing in the cluster. affinityctl prints the plan for
+// an operator to carry out.
 package maintenance

@@ -9,101 +9,101 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 )
 
-// Question is which nodes are to be maintained, and what bears on it.
+// Question is the input to Make: the nodes to maintain and the cluster state.
 type Question struct {
-	// Snapshot was filled with the same objects; while the plan is made, nobody else may
-	// read it.
+	// Snapshot must contain the same objects as the other fields. Make modifies it temporarily, so
+	// it must not be used concurrently.
 	Snapshot *placement.Snapshot
-	// Nodes are those to be maintained, in the order in which they would be without a plan,
-	// each with the Pods on it.
+	// Nodes lists the nodes to maintain, with their Pods, in the user's order.
 	Nodes    []*surge.Candidate
-	Machines []*placement.Request // on these nodes
-	Waiting  []*placement.Request // for a node: they may take room before the Pods of the plan do
+	Machines []*placement.Request // Machines on those nodes
+	Waiting  []*placement.Request // pending Pods, which may take capacity before the evicted Pods do
 	Budgets  map[types.NamespacedName]*policyv1.PodDisruptionBudget
-	Parallel int // nodes at a time, at least 1
-	// Rolling lets nodes take Pods until it is their turn, as many as there have to be for
-	// the Pods of the others to have a place. These Pods move twice.
+	Parallel int // number of nodes per step, at least 1
+	// Rolling lets some nodes accept Pods before their own step, if the evicted Pods would
+	// otherwise not fit. Those Pods move twice.
 	Rolling bool
 	Hosts   []*v1.Node // all nodes of the cluster
-	// Standing are the placeholders of an earlier run that are there, with their nodes.
+	// Standing maps the placeholders left by an earlier run to their nodes.
 	Standing    map[types.NamespacedName]string
 	Placeholder surge.Placeholder
-	Mode        func(*v1.Node) surge.Mode      // of the reservation for a node
-	ClassOf     func(*v1.Pod) *v1.NodeSelector // as of surge.Question
-	Scheduler   *placement.Scheduler           // nil for a kube-scheduler without a configuration
-	// Told, when not nil, hears how many drains were gone through.
+	Mode        func(*v1.Node) surge.Mode      // returns the reservation mode for a node
+	ClassOf     func(*v1.Pod) *v1.NodeSelector // see surge.Question
+	Scheduler   *placement.Scheduler           // nil for the default configuration
+	// Told, if not nil, is called with the number of drains simulated so far.
 	Told func(drains int)
 }
 
-// Plan is what to do, step by step.
+// Plan is the sequence of maintenance steps and its cost.
 type Plan struct {
 	Steps []Step
 	Cost  Cost
-	// Given is what it costs to take the nodes in the order given, each cordoned only when
-	// it is its turn.
+	// Given is the cost of draining the nodes in the user's order and cordoning each only when it
+	// is drained.
 	Given Cost
 }
 
-// Step is the nodes that are maintained at the same time.
+// Step describes the nodes that are maintained at the same time.
 type Step struct {
 	Nodes []string
-	// Cordon are the nodes that are to be cordoned first: in the first step those of all
-	// steps, but for the ones that take Pods until it is their turn.
+	// Cordon lists the nodes to cordon before this step. The first step cordons all nodes of the
+	// plan, except those that a rolling plan keeps open.
 	Cordon []string
-	// Placeholders reserve room for the Pods of the nodes, in the same order. A node without
-	// one has nothing to reserve; or its Pods are sure to have a place one by one, and all
-	// together on one node they may have none.
+	// Placeholders reserve capacity for the nodes' Pods, in the order of Nodes. A node has none if
+	// there is nothing to reserve, or if its Pods are sure to fit individually but the placeholder
+	// might not.
 	Placeholders []Placeholder
-	Places       []Place      // of the Pods and Machines that leave, by node
-	Holds        []surge.Hold // PodDisruptionBudgets that stop the drains or make them slower
+	Places       []Place      // destinations of the evicted Pods and Machines, sorted by source node
+	Holds        []surge.Hold // PodDisruptionBudgets that block or slow the drains
 }
 
-// Rounds is how often Pods are evicted until all have left, if those of each round are Ready
-// again elsewhere before the next.
-func (s *Step) Rounds() int { return roundsOf(s.Holds) }
+// Rounds returns the number of eviction rounds, assuming that each round's Pods become Ready before
+// the next.
+func (s *Step) Rounds() int { return maxRounds(s.Holds) }
 
-// Placeholder is the Pod that reserves room for the Pods of a node.
+// Placeholder is a Pod that reserves capacity for the Pods of one node.
 type Placeholder struct {
-	For string // the node
+	For string // the node to be drained
 	Pod *v1.Pod
-	// Hosts are the nodes that may take it, wherever those went who have left by then;
-	// sorted. Where there are none, only a new one could.
+	// Hosts lists, sorted, the nodes that might fit the placeholder, depending on where earlier
+	// evicted Pods went. If it is empty, a new node is needed.
 	Hosts []string
-	Sure  bool // it finds one of them
-	// OverQuota is why a quota of its namespace refuses it, nil when none does.
+	Sure  bool // the placeholder is certain to fit on one of Hosts
+	// OverQuota is the reason why a quota rejects the placeholder, or nil.
 	OverQuota *placement.Reason
-	// Yields says that all who leave may preempt it. Else it has to go before they do.
+	// Yields is true if every evicted Pod can preempt the placeholder. Otherwise it must be deleted
+	// before the drain.
 	Yields bool
-	// Stands is the node of one that is there from an earlier run; empty for none.
+	// Stands is the node of this placeholder if an earlier run created it.
 	Stands string
 }
 
-// Place is where a Pod or a Machine that leaves could go.
+// Place is the predicted destination of an evicted Pod or Machine.
 type Place struct {
 	Object  types.NamespacedName
 	Machine bool
 	From    string
-	// Node is where it goes if each of the others goes where it is said to; empty when none
-	// is left for it then.
+	// Node is the destination if all other predictions hold. It is empty if no node fits in that
+	// case.
 	Node string
-	// Hosts are the nodes that may take it, wherever the others go; sorted. Empty: none
-	// does, as things stand then.
+	// Hosts lists, sorted, the nodes that might fit, depending on where the others go. If it is
+	// empty, no node fits at this step.
 	Hosts []string
-	// Sure says that it finds a node wherever the others go.
+	// Sure is true if some node fits wherever the others go.
 	Sure      bool
-	Returns   bool // it tolerates the cordon, so it may be put back on a node of the plan
-	Unmanaged bool // nothing creates it again
-	EmptyDir  bool // it has data in an emptyDir, which are lost
-	// Preview is of Node; where there is none, it says why.
+	Returns   bool // it tolerates the cordon, so it may return to a node of the plan
+	Unmanaged bool // it has no controller to recreate it
+	EmptyDir  bool // it has an emptyDir volume, whose data is lost
+	// Preview is the preview that chose Node, or that explains why there is none.
 	Preview *placement.Preview
 }
 
-// Cost is what an order costs.
+// Cost measures the disruption caused by one drain order.
 type Cost struct {
-	Moves    int // of Pods and Machines
-	Twice    int // of these, the Pods and Machines that move more than once
-	Unplaced int // those that find no node when they have to leave
-	Rounds   int // of evictions, one after another
-	// Reserved is the most that is reserved at a time.
+	Moves    int // evictions of Pods and Machines
+	Twice    int // Pods and Machines that move more than once
+	Unplaced int // Pods and Machines that fit on no node after eviction
+	Rounds   int // sequential eviction rounds
+	// Reserved is the largest reservation of any step.
 	Reserved placement.Amounts
 }

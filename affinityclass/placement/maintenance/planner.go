@@ -11,59 +11,60 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 )
 
-// planner is a question while it is being answered.
+// planner holds the state of one call to Make.
 type planner struct {
 	*Question
-	evicted []evicted
-	all     placement.Amounts // what the nodes have together
-	looked  int               // drains
+	evicted         []evicted
+	allocatable     placement.Amounts // total allocatable of the nodes to maintain
+	drainsSimulated int               // drains simulated so far
 }
 
-// evicted is a Pod or a Machine that has to leave a node of the plan.
+// evicted is a Pod or Machine on one of the nodes to maintain.
 type evicted struct {
 	types.NamespacedName
 	pod     *v1.Pod // nil for a Machine
 	request *placement.Request
-	from    string // its node
+	from    string // its original node
 }
 
-// Make makes the plan. The error says which Pod's selector cannot be read.
+// Make computes a plan. It returns an error if a Pod is invalid or a placeholder cannot be built.
 //
-// Two orders are gone through, and the better one is taken: that of the least need, and the
-// one given. So the plan is never worse than the order given.
+// It simulates two orders, smallest requests first and the user's order, and picks the cheaper one.
+// If Rolling is set and the first order leaves Pods unplaced, a rolling variant of it replaces the
+// user's order in the comparison.
 func Make(q *Question) (*Plan, error) {
 	p, err := newPlanner(q)
 	if err != nil {
 		return nil, err
 	}
-	defer p.asBack()()
+	defer p.assumeNodesRestored()()
 	given := make([]int, len(q.Nodes))
 	for i := range given {
 		given[i] = i
 	}
-	order := p.groups(p.byNeed(given))
-	best, other := p.rehearse(order, 0, 0), p.rehearse(p.inTurn(given), 0, 0)
+	order := p.groupNodes(p.sortByRequests(given))
+	best, other := p.simulate(order, 0, 0), p.simulate(p.chunkInOrder(given), 0, 0)
 	if q.Rolling && best.cost.Unplaced > 0 {
-		other = p.roll(order)
+		other = p.findRollingPlan(order)
 	}
-	if p.compare(&other.cost, &best.cost) < 0 {
+	if p.compareCosts(&other.cost, &best.cost) < 0 {
 		best = other
 	}
-	return best.plan(p.rehearse(p.inTurn(given), len(given), len(given)).cost)
+	return best.buildPlan(p.simulate(p.chunkInOrder(given), len(given), len(given)).cost)
 }
 
-// roll leaves as few nodes open as need be for everybody to find a node, and closes them as
-// soon as that can be.
-func (p *planner) roll(order [][]int) *rehearsal {
-	fewest := sort.Search(len(p.Nodes), func(open int) bool { return p.rehearse(order, open, len(order)).cost.Unplaced == 0 })
-	soonest := sort.Search(len(order), func(until int) bool { return p.rehearse(order, fewest, until).cost.Unplaced == 0 })
-	return p.rehearse(order, fewest, soonest)
+// findRollingPlan keeps the fewest nodes open that let every Pod fit, and cordons them as early as
+// possible.
+func (p *planner) findRollingPlan(order [][]int) *simulation {
+	fewest := sort.Search(len(p.Nodes), func(open int) bool { return p.simulate(order, open, len(order)).cost.Unplaced == 0 })
+	soonest := sort.Search(len(order), func(until int) bool { return p.simulate(order, fewest, until).cost.Unplaced == 0 })
+	return p.simulate(order, fewest, soonest)
 }
 
 func newPlanner(q *Question) (*planner, error) {
 	marked := *q
-	marked.Placeholder.Maintenance = slices.Concat(q.Placeholder.Maintenance, q.marks())
-	p := &planner{Question: &marked, all: placement.Amounts{}}
+	marked.Placeholder.Maintenance = slices.Concat(q.Placeholder.Maintenance, q.maintenanceTaints())
+	p := &planner{Question: &marked, allocatable: placement.Amounts{}}
 	for _, node := range q.Nodes {
 		for _, pod := range node.Reschedulable() {
 			request, err := placement.FromPod(pod)
@@ -75,7 +76,7 @@ func newPlanner(q *Question) (*planner, error) {
 				p.evicted = append(p.evicted, evicted{key, pod, request.Anew(), node.Node.Name})
 			}
 		}
-		p.all.Add(placement.Allocatable(node.Node))
+		p.allocatable.Add(placement.Allocatable(node.Node))
 	}
 	for _, machine := range q.Machines {
 		key := types.NamespacedName{Namespace: machine.Object.Namespace, Name: machine.Object.Name}
@@ -84,9 +85,10 @@ func newPlanner(q *Question) (*planner, error) {
 	return p, nil
 }
 
-// marks are the taints by which the nodes are marked that are to be maintained. They are gone
-// when the nodes are back, and a placeholder that tolerated them could land on the next one.
-func (q *Question) marks() []string {
+// maintenanceTaints returns the keys of taints that mark the nodes for maintenance. They are
+// removed afterwards, and a placeholder that tolerated them could be scheduled on the next node to
+// drain.
+func (q *Question) maintenanceTaints() []string {
 	if len(q.Nodes) == 0 {
 		return nil
 	}

@@ -11,40 +11,42 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 )
 
-// rehearsal is an order of the nodes that is gone through.
-type rehearsal struct {
+// simulation is the result of simulating one drain order.
+type simulation struct {
 	*planner
-	groups [][]int // nodes at a time
-	// open is how many nodes, the last ones, take Pods although they are yet to be drained:
-	// until it is the turn of a group, or their own.
+	groups [][]int // node indexes for each step
+	// open is the number of nodes, at the end of the order, that accept Pods before they are
+	// drained. They are cordoned at step until, or at their own step if that is earlier.
 	open, until int
 	at          []string
-	moves       []int // of each that is evicted; at is its node by now, empty for none
-	rounds      []round
-	cost        Cost
+	// moves counts the moves of each entry of evicted. The field at holds its current node, or ""
+	// if it has none.
+	moves   []int
+	results []stepResult
+	cost    Cost
 }
 
-// round is what becomes of those that leave the nodes of one group.
-type round struct {
-	leaving  []int    // by number
-	from, to []string // the node of each, and the next; empty for none
+// stepResult is the outcome of draining one group of nodes.
+type stepResult struct {
+	leaving  []int    // indexes into evicted
+	from, to []string // source and destination nodes; to is empty if nothing fits
 	previews []*placement.Preview
 	holds    []surge.Hold
 }
 
-// rehearse goes through an order, each group seeing where those before it went. Whoever finds
-// no node waits from then on, and takes no room.
-func (p *planner) rehearse(groups [][]int, open, until int) *rehearsal {
-	r := &rehearsal{planner: p, groups: groups, open: open, until: until, moves: make([]int, len(p.evicted))}
+// simulate drains the groups in order, each seeing the results of the earlier ones. A Pod that fits
+// nowhere stays pending and uses no capacity.
+func (p *planner) simulate(groups [][]int, open, until int) *simulation {
+	r := &simulation{planner: p, groups: groups, open: open, until: until, moves: make([]int, len(p.evicted))}
 	for i := range p.evicted {
 		r.at = append(r.at, p.evicted[i].from)
 	}
 	r.cost.Reserved = placement.Amounts{}
 	for g := range groups {
-		next := r.drain(g)
-		r.rounds = append(r.rounds, next)
-		r.cost.Rounds += roundsOf(next.holds)
-		if reserved := r.reserved(groups[g], &next); p.share(reserved) > p.share(r.cost.Reserved) {
+		next := r.drainGroup(g)
+		r.results = append(r.results, next)
+		r.cost.Rounds += maxRounds(next.holds)
+		if reserved := r.totalReservation(groups[g], &next); p.dominantShare(reserved) > p.dominantShare(r.cost.Reserved) {
 			r.cost.Reserved = reserved
 		}
 		for i, of := range next.leaving {
@@ -53,7 +55,7 @@ func (p *planner) rehearse(groups [][]int, open, until int) *rehearsal {
 				r.cost.Unplaced++
 			}
 		}
-		p.tell(len(groups[g]))
+		p.reportProgress(len(groups[g]))
 	}
 	for _, n := range r.moves {
 		r.cost.Moves += n
@@ -64,15 +66,15 @@ func (p *planner) rehearse(groups [][]int, open, until int) *rehearsal {
 	return r
 }
 
-func (p *planner) tell(nodes int) {
-	if p.looked += nodes; p.Told != nil {
-		p.Told(p.looked)
+func (p *planner) reportProgress(nodes int) {
+	if p.drainsSimulated += nodes; p.Told != nil {
+		p.Told(p.drainsSimulated)
 	}
 }
 
-// drain asks where those on the nodes of a group go. Whoever has left others is where it went.
-func (r *rehearsal) drain(g int) round {
-	o, next := r.cluster(g), round{}
+// drainGroup places the Pods and Machines on the nodes of group g, given the moves so far.
+func (r *simulation) drainGroup(g int) stepResult {
+	o, next := r.overlayForStep(g), stepResult{}
 	var gone []int
 	for i := range r.evicted {
 		switch here := r.isOn(r.at[i], r.groups[g]); {
@@ -84,16 +86,16 @@ func (r *rehearsal) drain(g int) round {
 			o.Place(r.evicted[i].request, r.at[i])
 		}
 	}
-	r.leave(o, gone)
+	r.removeFromOverlay(o, gone)
 	next.previews, next.to = make([]*placement.Preview, len(next.leaving)), make([]string, len(next.leaving))
-	for _, preview := range o.Rank(r.requests(next.leaving), placement.Options{}) {
+	for _, preview := range o.Rank(r.evictedRequests(next.leaving), placement.Options{}) {
 		next.previews[preview.Index] = preview
 		if len(preview.Candidates) > 0 {
 			next.to[preview.Index] = preview.Candidates[0].Node
-			preview.Candidates, preview.Stages = nil, nil // of many nodes they would fill the memory
+			preview.Candidates, preview.Stages = nil, nil // too large to keep for every Pod in a big cluster
 		}
 	}
-	next.holds = surge.Holds(r.Budgets, r.pods(next.leaving))
+	next.holds = surge.Holds(r.Budgets, r.evictedPods(next.leaving))
 	return next
 }
 
@@ -101,20 +103,20 @@ func (p *planner) isOn(node string, group []int) bool {
 	return slices.ContainsFunc(group, func(i int) bool { return p.Nodes[i].Node.Name == node })
 }
 
-// cluster is the snapshot with the nodes of a group cordoned, and those of later groups that
-// are not open. The placeholders of an earlier run are gone: they make room.
-func (r *rehearsal) cluster(g int) *placement.Overlay {
+// overlayForStep returns the cluster with the nodes of cordonedAt(g) drained. Placeholders from an
+// earlier run are removed, because they give up their capacity.
+func (r *simulation) overlayForStep(g int) *placement.Overlay {
 	o := r.Snapshot.Overlay()
 	o.Scheduler = r.Scheduler
-	for _, node := range r.out(g) {
+	for _, node := range r.cordonedAt(g) {
 		o.Drain(r.Nodes[node].Node.Name, nil)
 	}
 	o.Drain("", slices.Collect(maps.Keys(r.Standing)))
 	return o
 }
 
-// out are the nodes that are hosts for nobody when it is the turn of a group.
-func (r *rehearsal) out(g int) []int {
+// cordonedAt returns the nodes that accept no Pods during step g.
+func (r *simulation) cordonedAt(g int) []int {
 	later := slices.Concat(r.groups[g+1:]...)
 	if g < r.until {
 		later = later[:max(0, len(later)-r.open)]
@@ -122,8 +124,8 @@ func (r *rehearsal) out(g int) []int {
 	return slices.Concat(r.groups[g], later)
 }
 
-// leave takes some away.
-func (p *planner) leave(o *placement.Overlay, leaving []int) {
+// removeFromOverlay removes the given entries of evicted from the overlay.
+func (p *planner) removeFromOverlay(o *placement.Overlay, leaving []int) {
 	var pods, machines []types.NamespacedName
 	for _, i := range leaving {
 		if key := p.evicted[i].NamespacedName; p.evicted[i].pod != nil {
@@ -135,8 +137,8 @@ func (p *planner) leave(o *placement.Overlay, leaving []int) {
 	o.Drain("", pods, machines...)
 }
 
-// pods are those of some evicted that are no Machines.
-func (p *planner) pods(of []int) []*v1.Pod {
+// evictedPods returns the Pods among the given entries of evicted, skipping Machines.
+func (p *planner) evictedPods(of []int) []*v1.Pod {
 	var pods []*v1.Pod
 	for _, i := range of {
 		if pod := p.evicted[i].pod; pod != nil {

@@ -9,10 +9,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 )
 
-// asBack has the snapshot show the nodes of the plan as they will be when they are back: not
-// cordoned, and without the taints of their present condition. A node that was put back just
-// now may bear the taint of its cordon a moment longer. What it returns undoes all that.
-func (p *planner) asBack() (undo func()) {
+// assumeNodesRestored changes the snapshot to show the plan's nodes as they will be after
+// maintenance: uncordoned and without temporary taints. It also removes the unschedulable taint
+// that lingers on a node that was just uncordoned. The returned function undoes the changes.
+func (p *planner) assumeNodesRestored() (undo func()) {
 	var changed []*v1.Node
 	set := func(node *v1.Node, taints []v1.Taint) {
 		back := node.DeepCopy()
@@ -21,8 +21,8 @@ func (p *planner) asBack() (undo func()) {
 		changed = append(changed, node)
 	}
 	for _, node := range p.Hosts {
-		if !node.Spec.Unschedulable && slices.ContainsFunc(node.Spec.Taints, cordons) {
-			set(node, slices.DeleteFunc(slices.Clone(node.Spec.Taints), cordons))
+		if !node.Spec.Unschedulable && slices.ContainsFunc(node.Spec.Taints, isCordonTaint) {
+			set(node, slices.DeleteFunc(slices.Clone(node.Spec.Taints), isCordonTaint))
 		}
 	}
 	for _, node := range p.Nodes {
@@ -35,10 +35,10 @@ func (p *planner) asBack() (undo func()) {
 	}
 }
 
-func cordons(taint v1.Taint) bool { return taint.Key == v1.TaintNodeUnschedulable }
+func isCordonTaint(taint v1.Taint) bool { return taint.Key == v1.TaintNodeUnschedulable }
 
-// candidate is a node with the Pods that are on it when it is the turn of its group.
-func (r *rehearsal) candidate(i int, now *round) *surge.Candidate {
+// candidateAt returns node i with the Pods that it has when its step starts.
+func (r *simulation) candidateAt(i int, now *stepResult) *surge.Candidate {
 	c := &surge.Candidate{Node: r.Nodes[i].Node}
 	leaving := r.Nodes[i].Reschedulable()
 	for _, pod := range r.Nodes[i].Pods {
@@ -56,23 +56,23 @@ func (r *rehearsal) candidate(i int, now *round) *surge.Candidate {
 	return c
 }
 
-// reserved is what is asked at the same time for those that leave the nodes of a group.
-func (r *rehearsal) reserved(group []int, now *round) placement.Amounts {
+// totalReservation returns the sum of the placeholder requests for a group of nodes.
+func (r *simulation) totalReservation(group []int, now *stepResult) placement.Amounts {
 	sum := placement.Amounts{}
 	for _, i := range group {
-		sum.Add(surge.Reserve(r.candidate(i, now), r.Mode(r.Nodes[i].Node)).Requests)
+		sum.Add(surge.Reserve(r.candidateAt(i, now), r.Mode(r.Nodes[i].Node)).Requests)
 	}
 	return sum
 }
 
-// reserve adds the placeholders to a step.
-func (t *telling) reserve(g int, step *Step) error {
-	now := &t.rounds[g]
-	others := slices.Concat(t.Waiting, t.requests(t.left[:len(t.left)-len(now.leaving)]))
+// addPlaceholders adds the placeholders to a step.
+func (t *planBuilder) addPlaceholders(g int, step *Step) error {
+	now := &t.results[g]
+	others := slices.Concat(t.Waiting, t.evictedRequests(t.left[:len(t.left)-len(now.leaving)]))
 	for _, i := range t.groups[g] {
-		candidate := t.candidate(i, now)
+		candidate := t.candidateAt(i, now)
 		pod, err := surge.Reserving(&surge.Question{
-			Snapshot: t.Snapshot, Survey: t.survey(candidate), Mode: t.Mode(candidate.Node), Placeholder: t.Placeholder, ClassOf: t.ClassOf,
+			Snapshot: t.Snapshot, Survey: t.newSurvey(candidate), Mode: t.Mode(candidate.Node), Placeholder: t.Placeholder, ClassOf: t.ClassOf,
 		})
 		if err != nil {
 			return err
@@ -86,7 +86,7 @@ func (t *telling) reserve(g int, step *Step) error {
 		}
 		p := Placeholder{
 			For: candidate.Node.Name, Pod: pod, Hosts: t.now.Possible(request, others), Sure: t.now.Assured(request, others),
-			OverQuota: t.now.OverQuota(request), Yields: t.yields(request, candidate.Node.Name, now), Stands: t.Standing[t.Placeholder.Key(candidate.Node.Name)],
+			OverQuota: t.now.OverQuota(request), Yields: t.canBePreempted(request, candidate.Node.Name, now), Stands: t.Standing[t.Placeholder.Key(candidate.Node.Name)],
 		}
 		others = append(others, request)
 		if p.Sure || slices.ContainsFunc(step.Places, func(place Place) bool { return place.From == p.For && !place.Sure }) {
@@ -96,8 +96,8 @@ func (t *telling) reserve(g int, step *Step) error {
 	return nil
 }
 
-// survey is of the drain of one node.
-func (p *planner) survey(of *surge.Candidate) *surge.Survey {
+// newSurvey returns the surge.Survey for draining one node.
+func (p *planner) newSurvey(of *surge.Candidate) *surge.Survey {
 	s := surge.NewSurvey(of.Node.Name)
 	for _, node := range p.Hosts {
 		s.AddNode(node)
@@ -108,8 +108,9 @@ func (p *planner) survey(of *surge.Candidate) *surge.Survey {
 	return s
 }
 
-// yields says whether all Pods that leave a node may preempt its placeholder.
-func (r *rehearsal) yields(placeholder *placement.Request, node string, now *round) bool {
+// canBePreempted reports whether every Pod evicted from the node has a higher priority than its
+// placeholder.
+func (r *simulation) canBePreempted(placeholder *placement.Request, node string, now *stepResult) bool {
 	for i, of := range now.leaving {
 		e := &r.evicted[of]
 		if e.pod != nil && now.from[i] == node && r.Snapshot.Priority(e.request) <= r.Snapshot.Priority(placeholder) {

@@ -9,23 +9,23 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// telling is a rehearsal while it is told step by step, with how sure each is.
-type telling struct {
-	*rehearsal
+// planBuilder converts a simulation into Steps and works out which placements are certain.
+type planBuilder struct {
+	*simulation
 	cordoned map[int]bool
-	left     []int // whoever did by now, those of the present group last
-	// now is the cluster without them: what is said of it holds wherever they went.
+	left     []int // entries evicted so far, those of the current step last
+	// now is the cluster without the evicted Pods, so conclusions from it hold wherever they went.
 	now *placement.Overlay
 }
 
-// plan tells what was rehearsed.
-func (r *rehearsal) plan(given Cost) (*Plan, error) {
-	t, plan := &telling{rehearsal: r, cordoned: map[int]bool{}}, &Plan{Cost: r.cost, Given: given}
+// buildPlan converts the simulation into a Plan.
+func (r *simulation) buildPlan(given Cost) (*Plan, error) {
+	t, plan := &planBuilder{simulation: r, cordoned: map[int]bool{}}, &Plan{Cost: r.cost, Given: given}
 	for i, node := range r.Nodes {
 		t.cordoned[i] = node.Node.Spec.Unschedulable
 	}
-	for g := range r.rounds {
-		step, err := t.step(g)
+	for g := range r.results {
+		step, err := t.buildStep(g)
 		if err != nil {
 			return nil, err
 		}
@@ -34,26 +34,26 @@ func (r *rehearsal) plan(given Cost) (*Plan, error) {
 	return plan, nil
 }
 
-func (t *telling) step(g int) (*Step, error) {
-	now := &t.rounds[g]
+func (t *planBuilder) buildStep(g int) (*Step, error) {
+	now := &t.results[g]
 	t.left = append(slices.DeleteFunc(t.left, func(i int) bool { return slices.Contains(now.leaving, i) }), now.leaving...)
-	t.now = t.cluster(g)
-	t.leave(t.now, t.left)
-	step := &Step{Places: t.places(now), Holds: now.holds}
+	t.now = t.overlayForStep(g)
+	t.removeFromOverlay(t.now, t.left)
+	step := &Step{Places: t.buildPlaces(now), Holds: now.holds}
 	for _, i := range t.groups[g] {
 		step.Nodes = append(step.Nodes, t.Nodes[i].Node.Name)
 	}
-	for _, i := range t.out(g) {
+	for _, i := range t.cordonedAt(g) {
 		if !t.cordoned[i] {
 			step.Cordon, t.cordoned[i] = append(step.Cordon, t.Nodes[i].Node.Name), true
 		}
 	}
-	return step, t.reserve(g, step)
+	return step, t.addPlaceholders(g, step)
 }
 
-// places are those of the Pods and Machines that leave the nodes of a group.
-func (t *telling) places(now *round) []Place {
-	requests := t.requests(t.left)
+// buildPlaces returns the destinations of the Pods and Machines evicted in one step.
+func (t *planBuilder) buildPlaces(now *stepResult) []Place {
+	requests := t.evictedRequests(t.left)
 	first := len(t.left) - len(now.leaving)
 	places := make([]Place, len(now.leaving))
 	for i, of := range now.leaving {
@@ -71,7 +71,7 @@ func (t *telling) places(now *round) []Place {
 	return places
 }
 
-func (p *planner) requests(of []int) []*placement.Request {
+func (p *planner) evictedRequests(of []int) []*placement.Request {
 	requests := make([]*placement.Request, len(of))
 	for i, number := range of {
 		requests[i] = p.evicted[number].request

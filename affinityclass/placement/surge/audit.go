@@ -11,65 +11,65 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// Question is a drain that is being thought of. The snapshot and the survey were
-// filled with the same objects; while it is answered, nobody else may read the snapshot.
+// Question is the input to Audit: a drain to evaluate. Snapshot and Survey must contain the same
+// objects, and the snapshot must not be used concurrently.
 type Question struct {
 	Snapshot    *placement.Snapshot
 	Survey      *Survey
 	Mode        Mode
 	Placeholder Placeholder
-	Budget      *Budget              // nil when the user keeps none
-	Scheduler   *placement.Scheduler // nil for a kube-scheduler without a configuration
-	// ClassOf are the nodes of the class to which a Pod that leaves belongs, nil for none;
-	// where it is nil itself, no Pod has a class.
+	Budget      *Budget              // optional
+	Scheduler   *placement.Scheduler // nil for the default configuration
+	// ClassOf returns the node selector of a Pod's AffinityClass, or nil if the Pod has none. The
+	// field may be nil.
 	ClassOf func(*v1.Pod) *v1.NodeSelector
 }
 
-// Report is what a reservation for a drain is worth, as things stand.
+// Report describes the placeholder for a drain and how well it protects the evicted Pods.
 type Report struct {
 	Candidate string
 	Mode      Mode
-	Leaving   []types.NamespacedName // the Pods that have to land elsewhere, sorted
-	// Standing is the node of the placeholder that an earlier run had applied, empty
-	// for none: the Pod of the same namespace and name that nobody owns. It is taken
-	// for what this reservation is about, so it neither leaves nor is a neighbour.
+	Leaving   []types.NamespacedName // Pods that must be rescheduled, sorted
+	// Standing is the node of the placeholder that an earlier run created, if any. That is an
+	// ownerless Pod with the placeholder's namespace and name. The audit neither evicts it nor
+	// counts it as a neighbour.
 	Standing string
-	Earlier  types.NamespacedName // its name; zero for none
-	// Bound are the labels that the placeholder requires since Pods that leave are bound by
-	// them, each with one of the Pods.
+	Earlier  types.NamespacedName // name of that placeholder, if any
+	// Bound maps each label that the placeholder requires on behalf of the evicted Pods to one Pod
+	// that needs it.
 	Bound map[string]types.NamespacedName
-	// Marks are the keys of taints of the node that are taken to say that it is being
-	// maintained: the placeholder does not tolerate them, and a new node has none of them.
+	// Marks lists the keys of the node's taints that appear to mark it for maintenance. The
+	// placeholder does not tolerate them, and a new node does not have them.
 	Marks []string
-	// Placeholder is nil when there is nothing to reserve or something is refused.
+	// Placeholder is nil if there is nothing to reserve or a resource cannot be reserved.
 	Placeholder *v1.Pod
 
-	DrainSized, WholeNode *Size // both, whatever the mode
+	DrainSized, WholeNode *Size // both are set in either mode
 
-	// Hosts are those that could take the placeholder of either size, by name, and
-	// which of the Pods that leave each of them refuses.
+	// Hosts lists, by name, the nodes that fit a placeholder of either size, with the evicted Pods
+	// that each would reject.
 	Hosts []Host
-	// Elsewhere is, for every Pod that leaves, its place in the rest of the cluster.
+	// Elsewhere is the predicted destination of each evicted Pod among the remaining nodes.
 	Elsewhere []Place
-	// Machines are the places of the Machines that leave, which land among the Pods. A
-	// placeholder Pod reserves nothing for them.
+	// Machines is the same for the evicted Machines, which are placed together with the Pods. The
+	// placeholder reserves nothing for them.
 	Machines []Place
-	// New is how they would fare on a node that is added, and Types the same of the other
-	// instance types of its pool.
+	// New is the result for a new node like the candidate. Types holds the results for the other
+	// instance types in its pool.
 	New   *Twin
 	Types []*Twin
 
-	Residuals  []Residual // why occupied hosts take a whole node's worth; by host
+	Residuals  []Residual // why occupied hosts fit a whole-node placeholder, sorted by host
 	Narrowings []Narrowing
-	Holds      []Hold // PodDisruptionBudgets that would hold up the drain; by name
+	Holds      []Hold // PodDisruptionBudgets that block or slow the drain, sorted by name
 	Unmodelled []Unmodelled
-	Unmanaged  []types.NamespacedName // Pods that nothing creates again
-	// Terminating are those of Leaving that are being deleted already. They count all
-	// the same: whether something creates them again is not known.
+	Unmanaged  []types.NamespacedName // Pods without a controller to recreate them
+	// Terminating lists the Pods in Leaving that are already being deleted. They still count,
+	// because a controller may recreate them.
 	Terminating []types.NamespacedName
 }
 
-// Size is the reservation of the report's own mode.
+// Size returns the reservation for the report's mode.
 func (r *Report) Size() *Size {
 	if r.Mode == WholeNode {
 		return r.WholeNode
@@ -77,74 +77,72 @@ func (r *Report) Size() *Size {
 	return r.DrainSized
 }
 
-// Host is a node, and the Pods that it refuses when all are to run there: the
-// others have a place.
+// Host is a node and the evicted Pods that it would reject if all of them tried to run there.
 type Host struct {
 	Node    string
 	Refused []Refused
 }
 
-// Refused is a Pod that a host does not take beside the others.
+// Refused is a Pod that does not fit on a host together with the other evicted Pods.
 type Refused struct {
 	Pod    types.NamespacedName
 	Reason *placement.Reason
 	Class  Class
 }
 
-// audit is a question while it is being answered.
-type audit struct {
+// auditor holds the state of one call to Audit.
+type auditor struct {
 	*Question
-	placeholder Placeholder // the question's, with what is found out
+	placeholder Placeholder // the Question's placeholder, plus derived constraints
 	candidate   *Candidate
 	leaving     []*v1.Pod
-	standing    types.NamespacedName // the placeholder that is there already; zero for none
-	requests    []*placement.Request // of those that leave, in the same order
+	standing    types.NamespacedName // the placeholder from an earlier run, if any
+	requests    []*placement.Request // parallel to leaving
 	machines    []types.NamespacedName
-	cordoned    *placement.Overlay // nobody has left yet
-	drained     *placement.Overlay // all have
+	cordoned    *placement.Overlay // the cluster before any eviction
+	drained     *placement.Overlay // the cluster after all evictions
 	report      *Report
 }
 
-// Audit answers. Where Pods land one after another, it is by priority and else by
-// name; each sees those placed before it, none the Pods that leave as they are
-// now. The error is ErrNoNode, a *NoLabelError, or says which Pod's selector
-// cannot be read.
+// Audit evaluates a drain. It places the evicted Pods by priority and then by name. Each Pod sees
+// those placed before it, and none sees the original Pods on the drained node. The error is
+// ErrNoNode, a *NoLabelError, or describes an invalid Pod.
 func Audit(q *Question) (*Report, error) {
-	a, err := begin(q)
+	a, err := newAuditor(q)
 	if err != nil {
 		return nil, err
 	}
-	a.elsewhere()
-	a.bind()
-	if a.report.DrainSized, err = a.size(DrainSized); err != nil {
+	a.placeEvicted()
+	a.constrainPlaceholder()
+	if a.report.DrainSized, err = a.evaluateSize(DrainSized); err != nil {
 		return nil, err
 	}
-	if a.report.WholeNode, err = a.size(WholeNode); err != nil {
+	if a.report.WholeNode, err = a.evaluateSize(WholeNode); err != nil {
 		return nil, err
 	}
-	a.report.Hosts = a.hosts()
-	a.report.DrainSized.unplaced(a.report.Hosts)
-	a.report.WholeNode.unplaced(a.report.Hosts)
-	if a.report.New, err = a.twin(a.candidate.Node); err != nil {
+	a.report.Hosts = a.evaluateHosts()
+	a.report.DrainSized.collectUnplaced(a.report.Hosts)
+	a.report.WholeNode.collectUnplaced(a.report.Hosts)
+	if a.report.New, err = a.evaluateTwin(a.candidate.Node); err != nil {
 		return nil, err
 	}
-	if a.report.Types, err = a.types(); err != nil {
+	if a.report.Types, err = a.evaluateOtherTypes(); err != nil {
 		return nil, err
 	}
-	a.report.Residuals = a.residuals()
+	a.report.Residuals = a.findResiduals()
 	a.report.Holds = Holds(a.Survey.budgets, a.leaving)
-	a.unmodelled()
-	return a.report, a.narrow()
+	a.collectCaveats()
+	return a.report, a.evaluateNarrowings()
 }
 
-func begin(q *Question) (*audit, error) {
+func newAuditor(q *Question) (*auditor, error) {
 	candidate, err := q.Survey.Candidate()
 	if err != nil {
 		return nil, err
 	}
-	a := &audit{Question: q, candidate: candidate}
+	a := &auditor{Question: q, candidate: candidate}
 	a.report = &Report{Candidate: candidate.Node.Name, Mode: q.Mode}
-	a.stands()
+	a.excludeExistingPlaceholder()
 	a.leaving = candidate.Reschedulable()
 	for _, pod := range a.leaving {
 		request, err := placement.FromPod(pod)
@@ -157,50 +155,50 @@ func begin(q *Question) (*audit, error) {
 	a.machines = sortKeys(slices.Collect(maps.Keys(q.Survey.machines)))
 	a.cordoned = q.Snapshot.Drain(candidate.Node.Name, nil)
 	a.cordoned.Scheduler = q.Scheduler
-	a.drained = a.emptied()
+	a.drained = a.newDrainedOverlay()
 	a.placeholder = q.Placeholder
-	for _, key := range Marks([]*v1.Node{candidate.Node}, a.others(), a.leaving) {
-		if !passing(key) && !slices.Contains(q.Placeholder.Maintenance, key) {
+	for _, key := range Marks([]*v1.Node{candidate.Node}, a.otherNodes(), a.leaving) {
+		if !isTransientTaint(key) && !slices.Contains(q.Placeholder.Maintenance, key) {
 			a.report.Marks = append(a.report.Marks, key)
 		}
 	}
 	a.placeholder.Maintenance = slices.Concat(q.Placeholder.Maintenance, a.report.Marks)
-	_, err = a.placeholder.required(candidate.Node)
+	_, err = a.placeholder.nodeAffinity(candidate.Node)
 	return a, err
 }
 
-// emptied is the cluster once all have left.
-func (a *audit) emptied() *placement.Overlay {
+// newDrainedOverlay returns the cluster after all evictions.
+func (a *auditor) newDrainedOverlay() *placement.Overlay {
 	o := a.Snapshot.Drain(a.candidate.Node.Name, append(slices.Clone(a.report.Leaving), a.standing), a.machines...)
 	o.Scheduler = a.Scheduler
 	return o
 }
 
-// stands leaves out the placeholder that is there already. It is known by its
-// whole name: a label anyone may set.
-func (a *audit) stands() {
+// excludeExistingPlaceholder finds the placeholder from an earlier run and leaves it out of the
+// drain. It matches by namespace and name, because anyone can set a label.
+func (a *auditor) excludeExistingPlaceholder() {
 	key := a.Placeholder.Key(a.candidate.Node.Name)
-	if a.report.Standing = a.Survey.standing(key); a.report.Standing == "" {
+	if a.report.Standing = a.Survey.ownerlessPodNode(key); a.report.Standing == "" {
 		return
 	}
 	a.standing, a.report.Earlier = key, key
 	a.candidate.Pods = slices.DeleteFunc(a.candidate.Pods, func(pod *v1.Pod) bool { return keyOf(pod) == key })
 }
 
-// hosts judges every host that could take the placeholder of either size.
-func (a *audit) hosts() []Host {
+// evaluateHosts simulates the evicted Pods on every node that fits a placeholder of either size.
+func (a *auditor) evaluateHosts() []Host {
 	all := slices.Concat(a.report.DrainSized.Absorb, a.report.WholeNode.Absorb)
 	slices.Sort(all)
 	var hosts []Host
 	for _, lodging := range a.drained.Together(a.requests, slices.Compact(all)) {
-		refused, _ := a.refusals(lodging)
+		refused, _ := a.splitRefusals(lodging)
 		hosts = append(hosts, Host{lodging.Node, refused})
 	}
 	return hosts
 }
 
-// refusals names those that a node refuses: the Pods that leave, and the Machines after them.
-func (a *audit) refusals(of placement.OnNode) (pods, machines []Refused) {
+// splitRefusals splits a node's rejected requests into Pods and Machines.
+func (a *auditor) splitRefusals(of placement.OnNode) (pods, machines []Refused) {
 	for _, r := range of.Refused {
 		if machine := r.Request - len(a.requests); machine >= 0 {
 			machines = append(machines, Refused{a.machines[machine], r.Reason, Classify(r.Reason)})
@@ -211,8 +209,8 @@ func (a *audit) refusals(of placement.OnNode) (pods, machines []Refused) {
 	return pods, machines
 }
 
-// request makes a placeholder of a size into a request.
-func (a *audit) request(r *Reservation, placeholder *Placeholder) (*v1.Pod, *placement.Request, error) {
+// placeholderRequest builds the placeholder Pod for a reservation, and its placement request.
+func (a *auditor) placeholderRequest(r *Reservation, placeholder *Placeholder) (*v1.Pod, *placement.Request, error) {
 	pod, err := placeholder.Pod(a.candidate, r)
 	if err != nil {
 		return nil, nil, err

@@ -41,7 +41,7 @@ func question(objects ...any) *surge.Question {
 	return q
 }
 
-func audit(t *testing.T, q *surge.Question) *surge.Report {
+func runAudit(t *testing.T, q *surge.Question) *surge.Report {
 	t.Helper()
 	report, err := surge.Audit(q)
 	if err != nil {
@@ -69,7 +69,7 @@ func TestTheDecisionRecordsCase(t *testing.T) {
 	q := question(node("n1"), node("n2"), node("n3"),
 		pod("db-1", on("n1"), app("db"), asks(cpu, "1500m"), apart("web", host)), pod("log-1", on("n1"), asks(cpu, "200m")),
 		pod("web-1", on("n2"), app("web"), asks(cpu, "1500m")), pod("busy-1", on("n3"), asks(cpu, "3")))
-	r := audit(t, q)
+	r := runAudit(t, q)
 	if diff := cmp.Diff([]string{"n2"}, r.DrainSized.Absorb); diff != "" {
 		t.Errorf("drain-sized (-want +got):\n%s", diff)
 	}
@@ -129,7 +129,7 @@ func TestAuditJudgesTheAbsorbingHosts(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			if diff := cmp.Diff(tt.want, refusals(audit(t, question(tt.objects...)))); diff != "" {
+			if diff := cmp.Diff(tt.want, refusals(runAudit(t, question(tt.objects...)))); diff != "" {
 				t.Errorf("%s (-want +got):\n%s", tt.reason, diff)
 			}
 		})
@@ -137,7 +137,7 @@ func TestAuditJudgesTheAbsorbingHosts(t *testing.T) {
 }
 
 func TestAPodWithoutAPlace(t *testing.T) {
-	r := audit(t, question(node("n1"), node("n2"), node("n3"),
+	r := runAudit(t, question(node("n1"), node("n2"), node("n3"),
 		pod("a-1", on("n1"), asks(cpu, "3")), pod("a-2", on("n1"), asks(cpu, "1")), pod("b", on("n2"), asks(cpu, "1")), pod("c", on("n3"), asks(cpu, "3500m"))))
 	first, second := r.Elsewhere[0], r.Elsewhere[1]
 	if first.Node != "n2" || second.Node != "" || second.Nowhere() {
@@ -152,7 +152,7 @@ func TestTheCandidateIsNeverAHost(t *testing.T) {
 	q := question(node("n1"), pod("a-1", on("n1"), func(p *v1.Pod) {
 		p.Spec.Tolerations = []v1.Toleration{{Operator: v1.TolerationOpExists}}
 	}))
-	r := audit(t, q)
+	r := runAudit(t, q)
 	if len(r.Hosts) > 0 || len(r.DrainSized.Absorb) > 0 || !r.Elsewhere[0].Nowhere() {
 		t.Errorf("hosts %v, elsewhere %+v", r.Hosts, r.Elsewhere)
 	}
@@ -162,13 +162,13 @@ func TestRequireSameNarrowsAtAPrice(t *testing.T) {
 	kind := v1.LabelInstanceTypeStable
 	q := question(node("n1", label(kind, "small")), node("n2", label(kind, "small")), node("n3", label(kind, "large"), has(cpu, "16")),
 		pod("a-1", on("n1"), asks(cpu, "1")), pod("b-1", on("n3"), asks(cpu, "2")))
-	suggested := audit(t, q).Narrowings
+	suggested := runAudit(t, q).Narrowings
 	want := []surge.Narrowing{{Label: kind, Value: "small", Excluded: []string{"n3"}, Hosts: 1, Nodes: 1, Of: 2}}
 	if diff := cmp.Diff(want, suggested); diff != "" {
 		t.Errorf("suggested (-want +got):\n%s", diff)
 	}
 	q.Placeholder.Same = []string{kind}
-	r := audit(t, q)
+	r := runAudit(t, q)
 	want[0].Required = true
 	if diff := cmp.Diff(want, r.Narrowings); diff != "" {
 		t.Errorf("required (-want +got):\n%s", diff)
@@ -189,7 +189,7 @@ func TestWhatTheAuditDoesNotKnowIsListed(t *testing.T) {
 		p.Spec.Volumes = []v1.Volume{{Name: "data", VolumeSource: v1.VolumeSource{PersistentVolumeClaim: &v1.PersistentVolumeClaimVolumeSource{ClaimName: "data-db-0"}}}}
 	})
 	tight := &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "db"}, Spec: policyv1.PodDisruptionBudgetSpec{Selector: matching("db")}}
-	r := audit(t, question(node("n1"), node("n2"), claimed, tight))
+	r := runAudit(t, question(node("n1"), node("n2"), claimed, tight))
 	if len(r.Unmodelled) != 1 || !cmp.Equal(r.Unmodelled[0].Unread, []string{"PersistentVolumeClaim"}) {
 		t.Errorf("unmodelled: %v", r.Unmodelled)
 	}
@@ -208,7 +208,7 @@ func TestAuditOfANodeThatIsNotThere(t *testing.T) {
 }
 
 func TestAuditOfWhatIsRefused(t *testing.T) {
-	r := audit(t, question(node("n1"), node("n2", has(gpu, "1")), pod("a-1", on("n1"), asks(gpu, "1"))))
+	r := runAudit(t, question(node("n1"), node("n2", has(gpu, "1")), pod("a-1", on("n1"), asks(gpu, "1"))))
 	if r.Placeholder != nil || len(r.Hosts) > 0 || len(r.DrainSized.Refused) != 1 {
 		t.Errorf("placeholder %v, hosts %v", r.Placeholder, r.Hosts)
 	}
@@ -224,7 +224,7 @@ func TestThePlaceholderThatIsThereAlreadyIsNoNeighbour(t *testing.T) {
 		return pod("surge-n1", append([]func(*v1.Pod){unowned, on(at), asks(cpu, "3")}, change...)...)
 	}
 	objects := []any{node("n1"), node("n2"), pod("a-1", on("n1"), asks(cpu, "3")), pod("busy", on("n2"), asks(cpu, "1"))}
-	before := audit(t, question(objects...))
+	before := runAudit(t, question(objects...))
 	if len(before.DrainSized.Absorb) != 1 || before.Elsewhere[0].Node != "n2" {
 		t.Fatalf("without it: %v, %+v", before.DrainSized.Absorb, before.Elsewhere)
 	}
@@ -246,7 +246,7 @@ func TestThePlaceholderThatIsThereAlreadyIsNoNeighbour(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			r := audit(t, question(append(objects, tt.pod)...))
+			r := runAudit(t, question(append(objects, tt.pod)...))
 			if r.Standing != tt.standing || len(r.Leaving) != 1 || r.DrainSized.Drain[cpu] != 3000 {
 				t.Errorf("%s: standing %q, leaving %v, drain %v", tt.reason, r.Standing, r.Leaving, r.DrainSized.Drain)
 			}
@@ -265,9 +265,9 @@ func TestAnObjectGivenTwiceCountsOnce(t *testing.T) {
 	budget := &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "a"}, Spec: policyv1.PodDisruptionBudgetSpec{Selector: matching("a-1")}}
 	a, busy := pod("a-1", on("n1"), asks(cpu, "1")), pod("busy", on("n2"))
 	once := []any{node("n1"), node("n2"), node("n3"), a, busy, budget}
-	want := audit(t, question(once...))
+	want := runAudit(t, question(once...))
 	moved := pod("busy", on("n3"))
-	got := audit(t, question(append([]any{moved, pod("gone", on("n1"))}, append(once, a, busy, budget, pod("gone", on("n1"), done))...)...))
+	got := runAudit(t, question(append([]any{moved, pod("gone", on("n1"))}, append(once, a, busy, budget, pod("gone", on("n1"), done))...)...))
 	if len(got.Leaving) != 1 || got.DrainSized.Drain[cpu] != 1000 || len(got.Holds) != 1 {
 		t.Errorf("leaving %v, drain %v, holds %v", got.Leaving, got.DrainSized.Drain, got.Holds)
 	}
@@ -322,7 +322,7 @@ func TestTheBudgetsThatHoldUpADrain(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			r := audit(t, question(append(tt.budgets, node("n1"), pod("a", on("n1"), tt.pod))...))
+			r := runAudit(t, question(append(tt.budgets, node("n1"), pod("a", on("n1"), tt.pod))...))
 			var got []string
 			for _, hold := range r.Holds {
 				got = append(got, hold.Budget.Name+" "+hold.Why)
@@ -345,7 +345,7 @@ func quota(namespace, hard, used string) *v1.ResourceQuota {
 }
 
 func TestAQuotaRefusesOnEveryNode(t *testing.T) {
-	r := audit(t, question(node("n1"), node("n2"), pod("a", on("n1")), pod("b", on("n1")), quota("shop", "1", "2")))
+	r := runAudit(t, question(node("n1"), node("n2"), pod("a", on("n1")), pod("b", on("n1")), quota("shop", "1", "2")))
 	if got := r.Elsewhere[0]; got.Node != "n2" || got.OverQuota() != nil {
 		t.Errorf("the first has a place: %+v", got)
 	}
@@ -355,16 +355,16 @@ func TestAQuotaRefusesOnEveryNode(t *testing.T) {
 	if r.DrainSized.OverQuota != nil {
 		t.Errorf("the placeholder is of another namespace: %s", r.DrainSized.OverQuota)
 	}
-	r = audit(t, question(node("n1"), node("n2"), pod("a", on("n1")), quota("default", "1", "1")))
+	r = runAudit(t, question(node("n1"), node("n2"), pod("a", on("n1")), quota("default", "1", "1")))
 	if r.DrainSized.OverQuota == nil || len(r.DrainSized.Absorb) > 0 || r.Elsewhere[0].Node != "n2" {
 		t.Errorf("its own quota refuses the placeholder alone: %+v", r.DrainSized)
 	}
-	full := audit(t, question(node("n1"), node("n2", has(cpu, "1")), pod("a", on("n1"), asks(cpu, "2")), quota("default", "1", "1")))
+	full := runAudit(t, question(node("n1"), node("n2", has(cpu, "1")), pod("a", on("n1"), asks(cpu, "2")), quota("default", "1", "1")))
 	if full.DrainSized.OverQuota == nil {
 		t.Error("a quota refuses it though no node has room, either")
 	}
 	there := pod("surge-n1", on("n2"), func(p *v1.Pod) { p.Namespace, p.OwnerReferences = "default", nil })
-	if r := audit(t, question(node("n1"), node("n2"), pod("a", on("n1")), there, quota("default", "1", "1"))); r.DrainSized.OverQuota != nil {
+	if r := runAudit(t, question(node("n1"), node("n2"), pod("a", on("n1")), there, quota("default", "1", "1"))); r.DrainSized.OverQuota != nil {
 		t.Errorf("the one that is there has its share already: %s", r.DrainSized.OverQuota)
 	}
 }

@@ -10,25 +10,27 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// bind has the placeholder go where the Pods may go: a host in another zone than their
-// volumes reserves nothing for them. A label that tells the candidate from all other nodes is
-// not asked, nor what neither another node nor a new one meets: the placeholder would wait
-// for ever, and the other Pods with it. The hosts that refuse such a Pod are named.
-func (a *audit) bind() {
+// constrainPlaceholder restricts the placeholder to nodes where the evicted Pods can run. For
+// example, capacity in another zone than their volumes is useless to them.
+//
+// It skips labels that identify the candidate itself, and constraints that neither another node nor
+// a new one satisfies. Those would leave the placeholder pending and reserve nothing for the other
+// Pods. The report lists the affected Pods as refused.
+func (a *auditor) constrainPlaceholder() {
 	if a.placeholder.Free {
 		return
 	}
 	a.report.Bound = map[string]types.NamespacedName{}
-	hosts := append(a.others(), a.added(a.candidate.Node))
-	shared := func(key string) bool { return key != v1.LabelHostname && !naming(a.candidate.Node, key) }
+	hosts := append(a.otherNodes(), a.newNodeLike(a.candidate.Node))
+	shared := func(key string) bool { return key != v1.LabelHostname && !identifiesNode(a.candidate.Node, key) }
 	for i, pod := range a.leaving {
-		for _, wanted := range a.wanted(pod, a.requests[i]) {
-			terms := only(wanted.NodeSelectorTerms, shared)
-			both := conjunction(a.placeholder.within, terms)
-			if len(both) > mostTerms || !slices.ContainsFunc(hosts, func(n *v1.Node) bool { return meets(n, both) }) {
+		for _, wanted := range a.requiredSelectors(pod, a.requests[i]) {
+			terms := filterTerms(wanted.NodeSelectorTerms, shared)
+			both := intersectTerms(a.placeholder.derivedTerms, terms)
+			if len(both) > maxPlaceholderTerms || !slices.ContainsFunc(hosts, func(n *v1.Node) bool { return matchesAnyTerm(n, both) }) {
 				continue
 			}
-			a.placeholder.within = both
+			a.placeholder.derivedTerms = both
 			for _, key := range keysOf(terms) {
 				if _, known := a.report.Bound[key]; !known {
 					a.report.Bound[key] = keyOf(pod)
@@ -38,12 +40,12 @@ func (a *audit) bind() {
 	}
 }
 
-// mostTerms is how many alternatives a placeholder may have: Pods that each name several
-// multiply them.
-const mostTerms = 16
+// maxPlaceholderTerms limits the placeholder's node selector terms, which multiply when several
+// Pods each have alternatives.
+const maxPlaceholderTerms = 16
 
-// others are the nodes beside the candidate.
-func (a *audit) others() []*v1.Node {
+// otherNodes returns all nodes except the candidate.
+func (a *auditor) otherNodes() []*v1.Node {
 	var hosts []*v1.Node
 	for name, node := range a.Survey.nodes {
 		if name != a.candidate.Node.Name {
@@ -53,12 +55,12 @@ func (a *audit) others() []*v1.Node {
 	return hosts
 }
 
-// wanted is what a node has to match for a Pod: its own terms, those of its class, and
-// those of its volumes.
-func (a *audit) wanted(pod *v1.Pod, request *placement.Request) []*v1.NodeSelector {
+// requiredSelectors returns the selectors that a Pod's node must match: its own, its class's, and
+// those of its volumes and devices.
+func (a *auditor) requiredSelectors(pod *v1.Pod, request *placement.Request) []*v1.NodeSelector {
 	var all []*v1.NodeSelector
 	if labels := pod.Spec.NodeSelector; len(labels) > 0 {
-		term := sameAs(labels, slices.Sorted(maps.Keys(labels))...)
+		term := termForLabels(labels, slices.Sorted(maps.Keys(labels))...)
 		all = append(all, &v1.NodeSelector{NodeSelectorTerms: []v1.NodeSelectorTerm{term}})
 	}
 	if of := pod.Spec.Affinity; of != nil && of.NodeAffinity != nil && of.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution != nil {

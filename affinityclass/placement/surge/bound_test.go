@@ -81,7 +81,7 @@ func TestThePlaceholderGoesWhereThePodsMayGo(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			q := question(append([]any{in("n1", "a"), in("n2", "a"), in("n3", "b"), in("n4", "c")}, tt.there...)...)
-			r := audit(t, q)
+			r := runAudit(t, q)
 			if diff := cmp.Diff(tt.want, r.DrainSized.Absorb); diff != "" {
 				t.Errorf("absorbing (-want +got):\n%s", diff)
 			}
@@ -89,7 +89,7 @@ func TestThePlaceholderGoesWhereThePodsMayGo(t *testing.T) {
 				t.Errorf("bound (-want +got):\n%s", diff)
 			}
 			q.Placeholder.Free = true
-			if diff := cmp.Diff(all, audit(t, q).DrainSized.Absorb); diff != "" {
+			if diff := cmp.Diff(all, runAudit(t, q).DrainSized.Absorb); diff != "" {
 				t.Errorf("absorbing, where it need not (-want +got):\n%s", diff)
 			}
 		})
@@ -101,7 +101,7 @@ func TestAVolumesZoneCountsWhereNoHostIsLeftToAskIt(t *testing.T) {
 	in := func(name, zone string, change ...func(*v1.Node)) *v1.Node {
 		return node(name, append(change, label(zoneKey, zone))...)
 	}
-	r := audit(t, question(in("n1", "a"), in("n2", "b", has(cpu, "1")), pod("p", on("n1"), asks(cpu, "2"), claims), volume(term(zoneKey+"=a")), data()))
+	r := runAudit(t, question(in("n1", "a"), in("n2", "b", has(cpu, "1")), pod("p", on("n1"), asks(cpu, "2"), claims), volume(term(zoneKey+"=a")), data()))
 	want := requires(term(zoneKey + "=a"))
 	p := &v1.Pod{}
 	want(p)
@@ -115,7 +115,7 @@ func TestThePlaceholderKeepsToTheClass(t *testing.T) {
 	q.ClassOf = func(*v1.Pod) *v1.NodeSelector {
 		return &v1.NodeSelector{NodeSelectorTerms: []v1.NodeSelectorTerm{term("pool=db")}}
 	}
-	r := audit(t, q)
+	r := runAudit(t, q)
 	if diff := cmp.Diff([]string{"n2"}, r.DrainSized.Absorb); diff != "" {
 		t.Errorf("absorbing (-want +got):\n%s", diff)
 	}
@@ -142,7 +142,7 @@ func TestThePlaceholderDoesNotTolerateMaintenance(t *testing.T) {
 			q := question(append(tt.there, pod("p", on("n1"), tt.pod))...)
 			q.Placeholder.Maintenance = tt.keys
 			var got []string
-			for _, toleration := range audit(t, q).Placeholder.Spec.Tolerations {
+			for _, toleration := range runAudit(t, q).Placeholder.Spec.Tolerations {
 				got = append(got, toleration.Key)
 			}
 			if diff := cmp.Diff(tt.want, got); diff != "" {

@@ -11,31 +11,30 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Why a PodDisruptionBudget holds up a drain.
+// Reasons why a PodDisruptionBudget blocks or slows a drain.
 const (
-	// TooFew is a budget that allows fewer evictions than Pods of its would leave.
+	// TooFew means that the budget allows fewer evictions than the drain needs.
 	TooFew = "it allows fewer evictions than the drain takes"
-	// Stale is a budget whose status is of an older specification: evictions are
-	// refused until its controller has seen the new one.
+	// Stale means that the budget's status is out of date. Evictions are rejected until its
+	// controller catches up.
 	Stale = "its status is older than its specification, and until that is mended it allows none"
-	// Shared is a Pod of two budgets or more, whose eviction always fails.
+	// Shared means that several budgets select the same Pod, which makes its eviction always fail.
 	Shared = "another budget speaks of the same Pods, and the eviction of a Pod of two always fails"
 )
 
-// Hold is a PodDisruptionBudget that would hold up the drain.
+// Hold is a PodDisruptionBudget that blocks or slows the drain.
 type Hold struct {
 	Budget  types.NamespacedName
-	Pods    []types.NamespacedName // that leave and that it holds, sorted
-	Allowed int32                  // evictions, as its status has it; at 0 the drain cannot go on
+	Pods    []types.NamespacedName // the affected Pods, sorted
+	Allowed int32                  // status.disruptionsAllowed; 0 blocks the drain
 	Why     string                 // TooFew, Stale or Shared
 }
 
-// Stops says that the drain cannot be finished until something changes; else the budget
-// makes it slower.
+// Stops reports whether the budget blocks the drain instead of only slowing it.
 func (h *Hold) Stops() bool { return h.Why != TooFew || h.Allowed <= 0 }
 
-// Rounds is how often the budget lets Pods go until all have, if each is Ready again
-// elsewhere before the next; 0 where it stops the drain.
+// Rounds returns the number of eviction rounds, assuming that each round's Pods become Ready before
+// the next. It returns 0 if the budget blocks the drain.
 func (h *Hold) Rounds() int {
 	if h.Stops() {
 		return 0
@@ -43,11 +42,11 @@ func (h *Hold) Rounds() int {
 	return (len(h.Pods) + int(h.Allowed) - 1) / int(h.Allowed)
 }
 
-// Holds lists what holds up the eviction of some Pods, by budget.
+// Holds returns the budgets that block or slow the eviction of the given Pods, sorted by name.
 // Source: the eviction of k8s.io/kubernetes/pkg/registry/core/pod/storage.
 func Holds(budgets map[types.NamespacedName]*policyv1.PodDisruptionBudget, leaving []*v1.Pod) []Hold {
 	governed := map[types.NamespacedName][]*v1.Pod{}
-	speaking := map[*v1.Pod]int{} // how many budgets speak of a Pod
+	speaking := map[*v1.Pod]int{} // number of budgets that select each Pod
 	for key, budget := range budgets {
 		governed[key] = governedBy(budget, leaving)
 		for _, pod := range governed[key] {
@@ -62,23 +61,23 @@ func Holds(budgets map[types.NamespacedName]*policyv1.PodDisruptionBudget, leavi
 			switch {
 			case speaking[pod] > 1:
 				shared = append(shared, keyOf(pod))
-			case !spares(budget, pod):
+			case !isFreeEviction(budget, pod):
 				counted = append(counted, keyOf(pod))
 			}
 		}
 		if len(shared) > 0 {
 			holds = append(holds, Hold{key, shared, budget.Status.DisruptionsAllowed, Shared})
 		}
-		if why := short(budget, len(counted)); why != "" {
+		if why := holdReason(budget, len(counted)); why != "" {
 			holds = append(holds, Hold{key, counted, budget.Status.DisruptionsAllowed, why})
 		}
 	}
 	return holds
 }
 
-// short is why so many evictions are more than a budget allows; empty when they are
-// not.
-func short(budget *policyv1.PodDisruptionBudget, evictions int) string {
+// holdReason returns Stale or TooFew if the budget does not allow that many evictions, and ""
+// otherwise.
+func holdReason(budget *policyv1.PodDisruptionBudget, evictions int) string {
 	switch {
 	case evictions > 0 && budget.Status.ObservedGeneration < budget.Generation:
 		return Stale
@@ -89,8 +88,8 @@ func short(budget *policyv1.PodDisruptionBudget, evictions int) string {
 	}
 }
 
-// governedBy are the Pods that leave, that an eviction asks the budget about, and that
-// it speaks of. One whose selector cannot be read speaks of none.
+// governedBy returns the Pods that the budget selects and whose eviction checks budgets. An invalid
+// selector selects none.
 func governedBy(budget *policyv1.PodDisruptionBudget, leaving []*v1.Pod) []*v1.Pod {
 	selector, err := metav1.LabelSelectorAsSelector(budget.Spec.Selector)
 	if err != nil {
@@ -98,23 +97,23 @@ func governedBy(budget *policyv1.PodDisruptionBudget, leaving []*v1.Pod) []*v1.P
 	}
 	var pods []*v1.Pod
 	for _, pod := range leaving {
-		if pod.Namespace == budget.Namespace && evictionAsks(pod) && selector.Matches(labels.Set(pod.Labels)) {
+		if pod.Namespace == budget.Namespace && evictionChecksBudget(pod) && selector.Matches(labels.Set(pod.Labels)) {
 			pods = append(pods, pod)
 		}
 	}
 	return pods
 }
 
-// evictionAsks says whether the eviction of a Pod asks a budget at all: that of one
-// that is pending, finished or being deleted does not.
-func evictionAsks(pod *v1.Pod) bool {
-	return pod.DeletionTimestamp == nil && pod.Status.Phase != v1.PodPending && !finished(pod)
+// evictionChecksBudget reports whether evicting the Pod checks budgets. It does not for pending,
+// finished or terminating Pods.
+func evictionChecksBudget(pod *v1.Pod) bool {
+	return pod.DeletionTimestamp == nil && pod.Status.Phase != v1.PodPending && !isFinished(pod)
 }
 
-// spares says whether a Pod's eviction takes nothing of the budget: that of one that
-// is not Ready, where the policy for unhealthy Pods lets it go.
-func spares(budget *policyv1.PodDisruptionBudget, pod *v1.Pod) bool {
-	if ready(pod) {
+// isFreeEviction reports whether the Pod is not Ready and unhealthyPodEvictionPolicy allows
+// evicting it without using the budget.
+func isFreeEviction(budget *policyv1.PodDisruptionBudget, pod *v1.Pod) bool {
+	if isReady(pod) {
 		return false
 	}
 	if policy := budget.Spec.UnhealthyPodEvictionPolicy; policy != nil && *policy == policyv1.AlwaysAllow {
@@ -123,20 +122,21 @@ func spares(budget *policyv1.PodDisruptionBudget, pod *v1.Pod) bool {
 	return budget.Status.CurrentHealthy >= budget.Status.DesiredHealthy && budget.Status.DesiredHealthy > 0
 }
 
-func ready(pod *v1.Pod) bool {
+func isReady(pod *v1.Pod) bool {
 	return slices.ContainsFunc(pod.Status.Conditions, func(c v1.PodCondition) bool {
 		return c.Type == v1.PodReady && c.Status == v1.ConditionTrue
 	})
 }
 
-// Unmodelled is what a Pod uses and no stage judges, or what it needs and was not read.
+// Unmodelled lists a Pod's features that the audit could not evaluate (What) and the object kinds
+// that were not loaded (Unread).
 type Unmodelled struct {
 	Pod          types.NamespacedName
 	What, Unread []string // sorted
 }
 
-// unmodelled lists what the audit does not know of the Pods that leave.
-func (a *audit) unmodelled() {
+// collectCaveats fills the report's Unmodelled, Terminating and Unmanaged lists.
+func (a *auditor) collectCaveats() {
 	for i, pod := range a.leaving {
 		key := keyOf(pod)
 		if p := a.report.Elsewhere[i].Preview; p.Unknown() != nil {

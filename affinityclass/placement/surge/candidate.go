@@ -10,19 +10,18 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// Candidate is a node that is to be drained, with the Pods bound to it.
+// Candidate is the node to be drained, with its Pods.
 type Candidate struct {
 	Node *v1.Node
 	Pods []*v1.Pod
 }
 
-// Reschedulable are the Pods that have to land elsewhere, by namespace and name:
-// those that no DaemonSet owns, that are no mirrors of static Pods, and that are
-// not finished.
+// Reschedulable returns the Pods that must move, sorted by namespace and name. It excludes
+// DaemonSet Pods, mirror Pods and finished Pods.
 func (c *Candidate) Reschedulable() []*v1.Pod {
 	var leaving []*v1.Pod
 	for _, pod := range c.Pods {
-		if !finished(pod) && !own(pod) {
+		if !isFinished(pod) && !isNodeLocal(pod) {
 			leaving = append(leaving, pod)
 		}
 	}
@@ -30,8 +29,8 @@ func (c *Candidate) Reschedulable() []*v1.Pod {
 	return leaving
 }
 
-// drain is the sum of what the reschedulable Pods request.
-func (c *Candidate) drain() placement.Amounts {
+// drainRequests returns the total requests of the reschedulable Pods.
+func (c *Candidate) drainRequests() placement.Amounts {
 	sum := placement.Amounts{}
 	for _, pod := range c.Reschedulable() {
 		sum.Add(placement.Requests(pod))
@@ -39,62 +38,59 @@ func (c *Candidate) drain() placement.Amounts {
 	return sum
 }
 
-// limit is the node's allocatable resources less what any node like it runs by itself, so
-// that an empty one could take all of it.
-func (c *Candidate) limit() placement.Amounts {
+// reservableResources returns the node's allocatable resources minus its DaemonSet and static Pods.
+// An empty node of the same type has room for exactly that much.
+func (c *Candidate) reservableResources() placement.Amounts {
 	left := placement.Allocatable(c.Node)
-	for name, amount := range overhead(c.Pods) {
+	for name, amount := range nodeOverhead(c.Pods) {
 		left[name] -= amount
 	}
 	return left
 }
 
-// overhead is what those of some Pods take that a node runs by itself.
-func overhead(pods []*v1.Pod) placement.Amounts {
+// nodeOverhead returns the total requests of the running DaemonSet and static Pods in the list.
+func nodeOverhead(pods []*v1.Pod) placement.Amounts {
 	sum := placement.Amounts{}
 	for _, pod := range pods {
-		if own(pod) && !finished(pod) {
+		if isNodeLocal(pod) && !isFinished(pod) {
 			sum.Add(placement.InUse(pod))
 		}
 	}
 	return sum
 }
 
-func finished(pod *v1.Pod) bool {
+func isFinished(pod *v1.Pod) bool {
 	return pod.Status.Phase == v1.PodSucceeded || pod.Status.Phase == v1.PodFailed
 }
 
-// daemon says whether a DaemonSet made the Pod; a kind of that name in another group
-// makes no Pod for every node.
-func daemon(pod *v1.Pod) bool {
+// isDaemonSetPod reports whether an apps DaemonSet controls the Pod. A kind with that name in
+// another group need not run one Pod per node.
+func isDaemonSetPod(pod *v1.Pod) bool {
 	owner := metav1.GetControllerOfNoCopy(pod)
 	return owner != nil && owner.Kind == "DaemonSet" && strings.HasPrefix(owner.APIVersion, "apps/")
 }
 
-// own says whether the node runs a Pod by itself: a DaemonSet's, or a static one, of which
-// the API server has a mirror.
-func own(pod *v1.Pod) bool {
+// isNodeLocal reports whether the Pod is a DaemonSet Pod or the mirror of a static Pod.
+func isNodeLocal(pod *v1.Pod) bool {
 	_, mirror := pod.Annotations[v1.MirrorPodAnnotationKey]
-	return mirror || daemon(pod)
+	return mirror || isDaemonSetPod(pod)
 }
 
-// Budget is a limit that the user keeps, such as that of a node pool, and what is
-// in use of it.
+// Budget is a resource limit set by the user, such as a node pool's, and its current usage.
 type Budget struct{ Limit, InUse placement.Amounts }
 
-// Headroom is what a limit says of a reservation.
+// Headroom is the result of checking a reservation against a Budget.
 type Headroom string
 
 const (
-	// Sufficient says that the reservation fits below the limit now.
+	// Sufficient means that the reservation currently fits within the limit.
 	Sufficient Headroom = "Sufficient"
-	// InsufficientHeadroom says that it does not.
+	// InsufficientHeadroom means that the reservation would exceed the limit.
 	InsufficientHeadroom Headroom = "InsufficientHeadroom"
 )
 
-// Check holds a reservation to the limit, and says by how much each resource is
-// short. It is a check beforehand and not an invariant: what is in use may change
-// before the placeholder is created.
+// Check compares a reservation with the budget and returns the excess for each resource. The result
+// is advisory, because usage can change before the placeholder is created.
 func (b *Budget) Check(r *Reservation) (Headroom, placement.Amounts) {
 	short := placement.Amounts{}
 	for name, limit := range b.Limit {

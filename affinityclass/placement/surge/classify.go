@@ -8,19 +8,18 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// Class says how far a refusal reaches.
+// Class is the scope of the reason why a node rejects a Pod.
 type Class string
 
 const (
-	// NodeLevel is decided by what is on the host, or by what the host is: another
-	// host may do.
+	// NodeLevel means that the cause is the node itself or a Pod on it, so another node may fit.
 	NodeLevel Class = "node-level"
-	// Coarser is decided by more than the host, such as what is in its zone: no
-	// choice of host helps there.
+	// Coarser means that the cause has a wider scope, such as a zone or a quota, so another node in
+	// that scope does not help.
 	Coarser Class = "coarser"
 )
 
-// Classify says how far a refusal reaches.
+// Classify returns the scope of a reason.
 func Classify(reason *placement.Reason) Class {
 	switch reason.Stage {
 	case placement.StageVolumeBinding, placement.StageVolumeZone, placement.StageDevices:
@@ -36,13 +35,13 @@ func Classify(reason *placement.Reason) Class {
 	case placement.StageNodeName, placement.StageUnschedulable, placement.StageNodeSelector, placement.StageTaints,
 		placement.StageResources, placement.StageHostPorts, placement.StageVolumeLimits, placement.StageTags:
 		return NodeLevel
-	default: // a quota holds everywhere, and of what is not known nothing is promised
+	default: // quotas apply to every node; for unknown stages, assume the worst
 		return Coarser
 	}
 }
 
-// Remedy says in a few words what would do for a Pod that a host refuses: what is said was
-// tried on the other nodes and on a new one.
+// Remedy briefly describes what kind of node would fit a rejected Pod. It is based on the results
+// for the other nodes and for a new node.
 func (r *Report) Remedy(refused *Refused) string {
 	reason, added := refused.Reason, r.New.Takes(refused.Pod)
 	renewed := added || slices.ContainsFunc(r.Types, func(t *Twin) bool { return t.Takes(refused.Pod) })
@@ -51,7 +50,7 @@ func (r *Report) Remedy(refused *Refused) string {
 	case !renewed && r.Elsewhere[at].Nowhere():
 		return "no choice of host helps"
 	case refused.Class == NodeLevel:
-		return other(reason) + " would do"
+		return describeSuitableHost(reason) + " would do"
 	case reason.TopologyKey != "":
 		return "no host of that " + reason.TopologyKey + " would do"
 	case added:
@@ -61,12 +60,12 @@ func (r *Report) Remedy(refused *Refused) string {
 	}
 }
 
-// other is the host that would do.
-func other(reason *placement.Reason) string {
+// describeSuitableHost describes a node that would not fail for this reason.
+func describeSuitableHost(reason *placement.Reason) string {
 	switch {
 	case reason.Lacks != "":
 	case reason.Stage == placement.StageAffinity, reason.Stage == placement.StageTags && reason.Blocking.Name == "":
-		return "a host with such a Pod" // which is missing
+		return "a host with such a Pod" // the required neighbour is missing
 	case reason.Stage == placement.StageResources:
 		return "a host with more room"
 	case reason.Stage == placement.StageSpread, reason.Blocking.Name != "":

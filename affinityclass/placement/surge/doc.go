@@ -1,15 +1,13 @@
-// Package surge sizes the placeholder Pod that reserves room before a node is
-// drained, and audits what that reservation is worth.
+// Package surge builds the placeholder Pod that reserves capacity before a node is drained, and
+// checks whether the evicted Pods could use that capacity.
 //
-// Reserve says what the placeholder asks: the sum of what the node's Pods request,
-// or, opted in, a whole node's worth. Audit says which hosts could take it, and
-// whether the Pods that leave the node could really run there, or anywhere else.
+// Reserve sizes the placeholder: by default the total requests of the node's Pods, or optionally a
+// whole node. Audit finds the nodes that fit the placeholder, and uses package placement to check
+// whether the evicted Pods can run there or anywhere else.
 //
-// A whole node's worth narrows the set of hosts that take the reservation and then
-// refuse a Pod. It does not empty that set, and the audit names what is left of it.
+// A whole-node placeholder makes it less likely that a node accepts the placeholder and then
+// rejects a Pod, but does not rule that out. The audit lists the remaining cases.
 //
-// It is pure: no client, no clock, no randomness, and nothing of the caller's is
-// changed. Where a Pod could run is asked of package placement, which knows
-// nothing of drains beyond a node that is leaving. Nothing is evicted, cordoned or
-// created here; affinityctl prints the plan and a person carries it out.
+// The package is deterministic and changes neither its inputs nor the cluster. affinityctl prints
+// the result for an operator to act on.
 package surge

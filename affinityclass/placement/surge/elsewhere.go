@@ -8,21 +8,20 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// Place is where a Pod or a Machine that leaves could land among all nodes that stay.
+// Place is the predicted destination of an evicted Pod or Machine among the remaining nodes.
 type Place struct {
 	Pod  types.NamespacedName
-	Node string // empty when it found none after those before it
-	// Possible, of a Pod without a place, are the nodes that might still take it if
-	// the others landed otherwise. None: no node takes it as things stand, or a quota
-	// refuses it, which no node changes.
+	Node string // empty if no node fits after the earlier Pods are placed
+	// Possible is set if Node is empty. It lists the nodes that might fit if the other Pods were
+	// placed differently. It is empty if no node can fit or a quota rejects the Pod.
 	Possible []string
 	Preview  *placement.Preview
 }
 
-// Nowhere says that no node takes the Pod, whatever becomes of the others.
+// Nowhere reports whether no node fits the Pod, wherever the other Pods go.
 func (p *Place) Nowhere() bool { return p.Node == "" && len(p.Possible) == 0 }
 
-// OverQuota is why a quota refuses the Pod, nil when none does.
+// OverQuota returns the reason why a quota rejects the Pod, or nil.
 func (p *Place) OverQuota() *placement.Reason {
 	for _, stage := range p.Preview.Stages {
 		if stage.Name == placement.StageQuota && len(stage.Dropped) > 0 {
@@ -32,8 +31,8 @@ func (p *Place) OverQuota() *placement.Reason {
 	return nil
 }
 
-// Class is how far the refusals reach: node-level when one of the nodes refuses
-// the Pod for what is on it or what it is, unless a quota refuses it everywhere.
+// Class returns NodeLevel if some node rejects the Pod for a node-level reason and no quota rejects
+// it. Otherwise it returns Coarser.
 func (p *Place) Class() Class {
 	if p.OverQuota() != nil {
 		return Coarser
@@ -48,9 +47,9 @@ func (p *Place) Class() Class {
 	return Coarser
 }
 
-// elsewhere places the Pods and the Machines one after another.
-func (a *audit) elsewhere() {
-	names, all := a.everybody()
+// placeEvicted places the evicted Pods and Machines on the remaining nodes, one at a time.
+func (a *auditor) placeEvicted() {
+	names, all := a.allEvicted()
 	places := make([]Place, len(all))
 	for _, preview := range a.drained.Rank(all, placement.Options{}) {
 		place := Place{Pod: names[preview.Index], Node: preview.Assumed(), Preview: preview}
@@ -63,8 +62,8 @@ func (a *audit) elsewhere() {
 	a.report.Elsewhere, a.report.Machines = places[:len(a.requests)], places[len(a.requests):]
 }
 
-// everybody is who leaves, with its request: the Pods and then the Machines.
-func (a *audit) everybody() ([]types.NamespacedName, []*placement.Request) {
+// allEvicted returns the names and requests of the evicted Pods, followed by the Machines.
+func (a *auditor) allEvicted() ([]types.NamespacedName, []*placement.Request) {
 	names, all := slices.Concat(a.report.Leaving, a.machines), slices.Clone(a.requests)
 	for _, machine := range a.machines {
 		all = append(all, a.Survey.machines[machine])
@@ -72,9 +71,8 @@ func (a *audit) everybody() ([]types.NamespacedName, []*placement.Request) {
 	return names, all
 }
 
-// Stranded are the Pods and Machines that no node takes, whatever becomes of the others, and
-// a new one neither, of whatever type: bound to this very node by its name or by a volume, or
-// over their quota.
+// Stranded returns the Pods and Machines that fit on no existing node and on no new node of any
+// type. Typical causes are a node name, a local volume or a quota.
 func (r *Report) Stranded() []Refused {
 	stay := func(places []Place, refused func(*Twin) []Refused) []Refused {
 		return slices.DeleteFunc(slices.Clone(refused(r.New)), func(one Refused) bool {
@@ -86,8 +84,8 @@ func (r *Report) Stranded() []Refused {
 	return append(stay(r.Elsewhere, func(t *Twin) []Refused { return t.Refused }), stay(r.Machines, func(t *Twin) []Refused { return t.Machines })...)
 }
 
-// Equals are the Pods that leave and cannot preempt the placeholder, since they are of its
-// priority or below.
+// Equals returns the evicted Pods that cannot preempt the placeholder, because their priority is
+// not higher.
 func (r *Report) Equals() []types.NamespacedName {
 	var all []types.NamespacedName
 	for i := range r.Elsewhere {

@@ -28,7 +28,7 @@ func TestANodeWithAMachineIsNotFreeToDrain(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			q := question(node("n1"), node("n2"), pod("a", on("n1"), asks(cpu, "2")))
 			addMachine(t, q, "vm", "n1", tt.cpu, 0)
-			r := audit(t, q)
+			r := runAudit(t, q)
 			if len(r.Leaving) != 1 || len(r.Machines) != 1 || r.Machines[0].Pod.Name != "vm" || r.Machines[0].Node != tt.want {
 				t.Errorf("leaving %v, Machines %+v, want one on %q", r.Leaving, r.Machines, tt.want)
 			}
@@ -86,7 +86,7 @@ func TestPodsAndMachinesLeaveTogether(t *testing.T) {
 			q.Snapshot.SetPod(p)
 			q.Survey.AddPod(p)
 		}
-		r := audit(t, q)
+		r := runAudit(t, q)
 		where := map[string]string{}
 		for _, place := range slices.Concat(r.Elsewhere, r.Machines) {
 			where[place.Pod.Name] = place.Node

@@ -6,14 +6,14 @@ import (
 	v1 "k8s.io/api/core/v1"
 )
 
-// Marks are the keys of the taints by which nodes are marked that are to be maintained: each
-// of these nodes has the taint, no other has, and no Pod on them tolerates it by name, as
-// those do that a pool of nodes is kept for.
+// Marks returns the keys of the taints that appear to mark nodes for maintenance. Such a taint is
+// on all the maintained nodes and on no other, and no evicted Pod tolerates it by key. A taint that
+// Pods tolerate by key marks a dedicated pool instead.
 func Marks(maintained, others []*v1.Node, leaving []*v1.Pod) []string {
 	var marks []string
 	for _, taint := range maintained[0].Spec.Taints {
-		lacks := func(n *v1.Node) bool { return !bears(n, taint.Key) }
-		bearing := func(n *v1.Node) bool { return bears(n, taint.Key) }
+		lacks := func(n *v1.Node) bool { return !hasTaint(n, taint.Key) }
+		bearing := func(n *v1.Node) bool { return hasTaint(n, taint.Key) }
 		if slices.ContainsFunc(maintained, lacks) || slices.ContainsFunc(others, bearing) || slices.Contains(marks, taint.Key) {
 			continue
 		}
@@ -25,6 +25,6 @@ func Marks(maintained, others []*v1.Node, leaving []*v1.Pod) []string {
 	return marks
 }
 
-func bears(node *v1.Node, key string) bool {
+func hasTaint(node *v1.Node, key string) bool {
 	return slices.ContainsFunc(node.Spec.Taints, func(t v1.Taint) bool { return t.Key == key })
 }

@@ -9,37 +9,36 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// Narrowing is what it would change to require hosts to share a label's value with
-// the candidate, and what that costs.
+// Narrowing describes the effect of requiring the placeholder's node to have a label value.
 type Narrowing struct {
-	Label, Value string // the values that a host may have
-	Required     bool   // asked for already; else it is a suggestion
-	// Excluded are the absorbing hosts that it takes away, sorted, and Hosts those that are
-	// left of them.
+	Label, Value string // the label and its allowed values
+	Required     bool   // the placeholder already requires it; otherwise it is a suggestion
+	// Excluded lists, sorted, the nodes that fit the placeholder only without this requirement.
+	// Hosts is the number that still fit with it.
 	Excluded []string
 	Hosts    int
-	Nodes    int // other nodes with that value
-	Of       int // other nodes
+	Nodes    int // number of other nodes with that value
+	Of       int // total number of other nodes
 }
 
-// Price says what the requirement costs.
+// Price describes the drawback of the requirement for display.
 func (n *Narrowing) Price() string {
 	return fmt.Sprintf("%d of %d other nodes qualify, and a new node must be of the same: when that is short, no other is taken instead", n.Nodes, n.Of)
 }
 
-// narrow weighs the labels that are required, and the instance type when it is
-// not.
-func (a *audit) narrow() error {
+// evaluateNarrowings reports on each label that the placeholder requires, and on the instance type
+// as a suggestion.
+func (a *auditor) evaluateNarrowings() error {
 	if !a.report.Size().Reserves() {
 		return nil
 	}
-	labels := slices.Concat(a.placeholder.Same, keysOf(a.placeholder.within))
+	labels := slices.Concat(a.placeholder.Same, keysOf(a.placeholder.derivedTerms))
 	if _, ok := a.candidate.Node.Labels[v1.LabelInstanceTypeStable]; ok {
 		labels = append(labels, v1.LabelInstanceTypeStable)
 	}
 	slices.Sort(labels)
 	for _, label := range slices.Compact(labels) {
-		narrowing, err := a.narrowing(label)
+		narrowing, err := a.evaluateNarrowing(label)
 		if err != nil {
 			return err
 		}
@@ -48,23 +47,23 @@ func (a *audit) narrow() error {
 	return nil
 }
 
-// narrowing weighs a label beside all else that is required.
-func (a *audit) narrowing(label string) (*Narrowing, error) {
+// evaluateNarrowing compares the placeholder's nodes with and without the requirement on one label.
+func (a *auditor) evaluateNarrowing(label string) (*Narrowing, error) {
 	node, with, without := a.candidate.Node, a.placeholder, a.placeholder
 	without.Same = slices.DeleteFunc(slices.Clone(without.Same), func(l string) bool { return l == label })
-	without.within = only(without.within, func(key string) bool { return key != label })
+	without.derivedTerms = filterTerms(without.derivedTerms, func(key string) bool { return key != label })
 	n := &Narrowing{Label: label, Value: node.Labels[label], Required: true}
-	asked := []v1.NodeSelectorTerm{sameAs(node.Labels, label)}
-	if bound := only(with.within, func(key string) bool { return key == label }); len(bound) > 0 {
-		asked, n.Value = bound, valuesOf(bound)
+	asked := []v1.NodeSelectorTerm{termForLabels(node.Labels, label)}
+	if bound := filterTerms(with.derivedTerms, func(key string) bool { return key == label }); len(bound) > 0 {
+		asked, n.Value = bound, formatValues(bound)
 	} else if !slices.Contains(with.Same, label) {
 		n.Required, with.Same = false, append(slices.Clone(with.Same), label)
 	}
-	before, err := a.absorbing(&without)
+	before, err := a.nodesThatFit(&without)
 	if err != nil {
 		return nil, err
 	}
-	left, err := a.absorbing(&with)
+	left, err := a.nodesThatFit(&with)
 	if err != nil {
 		return nil, err
 	}
@@ -73,21 +72,21 @@ func (a *audit) narrowing(label string) (*Narrowing, error) {
 		_, still := slices.BinarySearch(left, name)
 		return still
 	})
-	others := a.others()
+	others := a.otherNodes()
 	n.Of = len(others)
 	for _, other := range others {
-		if meets(other, asked) {
+		if matchesAnyTerm(other, asked) {
 			n.Nodes++
 		}
 	}
 	return n, nil
 }
 
-// absorbing are the nodes that could take a placeholder.
-func (a *audit) absorbing(p *Placeholder) ([]string, error) {
-	_, request, err := a.request(a.report.Size().Reservation, p)
+// nodesThatFit returns the nodes on which a placeholder can be scheduled.
+func (a *auditor) nodesThatFit(p *Placeholder) ([]string, error) {
+	_, request, err := a.placeholderRequest(a.report.Size().Reservation, p)
 	if err != nil {
 		return nil, err
 	}
-	return candidates(a.cordoned.Preview(request, placement.Options{})), nil
+	return sortedCandidateNames(a.cordoned.Preview(request, placement.Options{})), nil
 }

@@ -10,71 +10,68 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// Mode is how large the placeholder is. It changes the placeholder's requests and
-// nothing else.
+// Mode selects the size of the placeholder. It affects only the resource requests.
 type Mode string
 
 const (
-	// DrainSized asks for what the drain requests.
+	// DrainSized requests the total of the evicted Pods' requests.
 	DrainSized Mode = "drain-sized"
-	// WholeNode asks for all that the candidate has beside what it runs by itself: of cpu
-	// and memory always, of another resource when the drain requests it. It
-	// narrows the hosts that take the placeholder; it is no statement that such a
-	// host is empty.
+	// WholeNode requests the candidate's allocatable resources minus its DaemonSet and static Pods.
+	// It covers cpu, memory and any other resource that the evicted Pods request. This narrows the set of nodes that fit the placeholder, but they are
+	// not necessarily empty.
 	WholeNode Mode = "whole-node"
 )
 
-// Reservation is what a placeholder asks, and why.
+// Reservation holds a placeholder's requests and the figures they were derived from.
 type Reservation struct {
 	Mode Mode
-	// Pods is how many Pods have to land elsewhere. Their number decides whether
-	// something is reserved, not what they request.
+	// Pods is the number of Pods that must move. A placeholder is needed if it is positive, even if
+	// the Pods request nothing.
 	Pods  int
-	Drain placement.Amounts // what they request together
-	Limit placement.Amounts // the candidate's allocatable less its DaemonSets and static Pods
-	// Requests is what the placeholder asks. It is nil when there is nothing to
-	// reserve, and when something is refused: a placeholder without that resource
-	// would look ready while the resource is not reserved.
+	Drain placement.Amounts // total requests of those Pods
+	Limit placement.Amounts // the candidate's allocatable minus its DaemonSet and static Pods
+	// Requests is what the placeholder requests. It is nil if there is nothing to reserve or
+	// Refused is not empty, because a placeholder without that resource would be misleading.
 	Requests placement.Amounts
-	// Clamped is by how much the drain exceeds the limit, where it does.
+	// Clamped is the amount by which Drain exceeds Limit, for each resource where it does.
 	Clamped placement.Amounts
-	Refused []Refusal // by resource
+	Refused []Refusal // sorted by resource
 }
 
-// Refusal is a resource of which nothing can be reserved under the candidate's
-// limit.
+// Refusal is a resource that cannot be reserved because the candidate's limit for it is not
+// positive.
 type Refusal struct {
 	Resource v1.ResourceName
 	Limit    int64 // at most 0
 }
 
-// String says what was observed, and no more than that.
+// String describes the refusal for display.
 func (r Refusal) String() string {
 	return fmt.Sprintf("%s: the node's allocatable less its DaemonSets and static Pods is %s, so none can be reserved; "+
 		"this speaks of this node and this resource alone: another node type, or fewer DaemonSets, may have room, "+
 		"and these examples are not exhaustive",
-		r.Resource, quantity(r.Resource, r.Limit))
+		r.Resource, formatQuantity(r.Resource, r.Limit))
 }
 
 // Reserve sizes the placeholder for a candidate.
 func Reserve(c *Candidate, mode Mode) *Reservation {
-	r := &Reservation{Mode: mode, Pods: len(c.Reschedulable()), Drain: c.drain(), Limit: c.limit()}
+	r := &Reservation{Mode: mode, Pods: len(c.Reschedulable()), Drain: c.drainRequests(), Limit: c.reservableResources()}
 	if r.Pods == 0 {
 		return r
 	}
-	r.refuse()
+	r.findRefusals()
 	if len(r.Refused) == 0 {
-		r.clamp(r.wanted())
+		r.clampToLimit(r.desiredRequests())
 	}
 	return r
 }
 
-// refuse names what the drain requests and the candidate has none of; and, where
-// the drain requests nothing, what a whole node's worth would have been made of.
-func (r *Reservation) refuse() {
+// findRefusals records the requested resources whose limit is not positive. In WholeNode mode, it
+// checks cpu and memory if the Pods request nothing.
+func (r *Reservation) findRefusals() {
 	asked := slices.Sorted(maps.Keys(r.Drain))
 	if len(asked) == 0 && r.Mode == WholeNode {
-		asked = raised()
+		asked = wholeNodeResources()
 	}
 	for _, name := range asked {
 		if limit := r.Limit[name]; limit <= 0 {
@@ -83,14 +80,13 @@ func (r *Reservation) refuse() {
 	}
 }
 
-// wanted is what the mode asks before the clamp. A limit that is not positive is
-// never raised to.
-func (r *Reservation) wanted() placement.Amounts {
+// desiredRequests returns the requests for the mode, before they are capped at the limit.
+func (r *Reservation) desiredRequests() placement.Amounts {
 	wanted := maps.Clone(r.Drain)
 	if r.Mode != WholeNode {
 		return wanted
 	}
-	for _, name := range slices.Concat(raised(), slices.Collect(maps.Keys(r.Drain))) {
+	for _, name := range slices.Concat(wholeNodeResources(), slices.Collect(maps.Keys(r.Drain))) {
 		if limit := r.Limit[name]; limit > wanted[name] {
 			wanted[name] = limit
 		}
@@ -98,21 +94,22 @@ func (r *Reservation) wanted() placement.Amounts {
 	return wanted
 }
 
-// raised are the resources that a whole node's worth is made of, whatever the
-// drain requests: those by which nodes are packed.
-func raised() []v1.ResourceName { return []v1.ResourceName{v1.ResourceCPU, v1.ResourceMemory} }
+// wholeNodeResources returns the resources that WholeNode always reserves in full.
+func wholeNodeResources() []v1.ResourceName {
+	return []v1.ResourceName{v1.ResourceCPU, v1.ResourceMemory}
+}
 
-// Unlimited are the resources that a whole node's worth is made of and of which the
-// candidate has none to reserve, while the drain requests none either.
+// Unlimited returns cpu or memory if a WholeNode placeholder omits it, because the candidate has
+// none to reserve and the Pods request none.
 func (r *Reservation) Unlimited() []v1.ResourceName {
 	if r.Mode != WholeNode || !r.Reserves() {
 		return nil
 	}
-	return slices.DeleteFunc(raised(), func(name v1.ResourceName) bool { return r.Limit[name] > 0 || r.Drain[name] > 0 })
+	return slices.DeleteFunc(wholeNodeResources(), func(name v1.ResourceName) bool { return r.Limit[name] > 0 || r.Drain[name] > 0 })
 }
 
-// clamp cuts what is wanted at the limit.
-func (r *Reservation) clamp(wanted placement.Amounts) {
+// clampToLimit sets Requests to wanted, capped at Limit.
+func (r *Reservation) clampToLimit(wanted placement.Amounts) {
 	r.Requests, r.Clamped = placement.Amounts{}, placement.Amounts{}
 	for name, amount := range wanted {
 		limit := r.Limit[name]
@@ -123,11 +120,11 @@ func (r *Reservation) clamp(wanted placement.Amounts) {
 	}
 }
 
-// Reserves says whether there is a placeholder to make. One that asks nothing, for
-// Pods that request nothing, still takes a Pod's place.
+// Reserves reports whether a placeholder is needed and can be built. A placeholder without requests
+// still reserves a Pod slot.
 func (r *Reservation) Reserves() bool { return r.Pods > 0 && len(r.Refused) == 0 }
 
-// Extra is what is asked beyond what the drain requests.
+// Extra returns the amount by which Requests exceeds Drain.
 func (r *Reservation) Extra() placement.Amounts {
 	extra := placement.Amounts{}
 	for name, amount := range r.Requests {
@@ -138,7 +135,7 @@ func (r *Reservation) Extra() placement.Amounts {
 	return extra
 }
 
-func quantity(name v1.ResourceName, amount int64) string {
+func formatQuantity(name v1.ResourceName, amount int64) string {
 	q := placement.Quantity(name, amount)
 	return q.String()
 }

@@ -5,14 +5,14 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Reserving is the placeholder for a drain, without the audit of what it is worth; nil when
-// there is nothing to reserve or something is refused.
+// Reserving returns the placeholder for a drain without auditing it. It returns nil if there is
+// nothing to reserve or a resource cannot be reserved.
 func Reserving(q *Question) (*v1.Pod, error) {
-	a, err := begin(q)
+	a, err := newAuditor(q)
 	if err != nil {
 		return nil, err
 	}
-	a.bind()
+	a.constrainPlaceholder()
 	reservation := Reserve(a.candidate, q.Mode)
 	if !reservation.Reserves() {
 		return nil, nil
@@ -20,7 +20,7 @@ func Reserving(q *Question) (*v1.Pod, error) {
 	return a.placeholder.Pod(a.candidate, reservation)
 }
 
-// Key is the name of the placeholder for a node.
+// Key returns the namespace and name of the placeholder for a node.
 func (p *Placeholder) Key(node string) types.NamespacedName {
-	return types.NamespacedName{Namespace: p.Namespace, Name: nameFor(node)}
+	return types.NamespacedName{Namespace: p.Namespace, Name: placeholderName(node)}
 }

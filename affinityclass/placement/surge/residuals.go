@@ -11,23 +11,22 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// The ordinary situations in which an occupied host takes a whole node's worth.
+// Common reasons why a node that already runs workloads fits a whole-node placeholder.
 const (
 	LargerHost      = "larger host"
 	LighterOverhead = "less DaemonSet overhead"
 	WeightlessPods  = "Pods that request neither cpu nor memory"
 )
 
-// Residual is one such situation on one host.
+// Residual is one such reason for one node. Name is one of the constants above.
 type Residual struct {
 	Host, Name, Detail string
 }
 
-// residuals names what lets the occupied hosts that could take a whole node's
-// worth take it.
-func (a *audit) residuals() []Residual {
+// findResiduals explains why occupied nodes fit the whole-node placeholder.
+func (a *auditor) findResiduals() []Residual {
 	var found []Residual
-	own := overhead(a.candidate.Pods)
+	own := nodeOverhead(a.candidate.Pods)
 	room := placement.Allocatable(a.candidate.Node)
 	occupied := a.occupancies(a.report.WholeNode.Absorb)
 	for _, name := range a.report.WholeNode.Absorb {
@@ -37,12 +36,12 @@ func (a *audit) residuals() []Residual {
 		}
 		var larger, lighter []string
 		allocatable := placement.Allocatable(node)
-		for _, of := range raised() {
+		for _, of := range wholeNodeResources() {
 			if here := allocatable[of]; here > room[of] {
-				larger = append(larger, fmt.Sprintf("%s %s, the candidate has %s", of, quantity(of, here), quantity(of, room[of])))
+				larger = append(larger, fmt.Sprintf("%s %s, the candidate has %s", of, formatQuantity(of, here), formatQuantity(of, room[of])))
 			}
-			if here := there.own[of]; here < own[of] {
-				lighter = append(lighter, fmt.Sprintf("DaemonSets and static Pods request %s of %s, on the candidate %s", quantity(of, here), of, quantity(of, own[of])))
+			if here := there.overhead[of]; here < own[of] {
+				lighter = append(lighter, fmt.Sprintf("DaemonSets and static Pods request %s of %s, on the candidate %s", formatQuantity(of, here), of, formatQuantity(of, own[of])))
 			}
 		}
 		if len(larger) > 0 {
@@ -52,30 +51,31 @@ func (a *audit) residuals() []Residual {
 			found = append(found, Residual{name, LighterOverhead, strings.Join(lighter, "; ")})
 		}
 		if len(there.weightless) > 0 {
-			found = append(found, Residual{name, WeightlessPods, some(there.weightless)})
+			found = append(found, Residual{name, WeightlessPods, formatPodList(there.weightless)})
 		}
 	}
 	return found
 }
 
-// occupancy is what there is on a node.
+// occupancy summarizes the Pods on a node.
 type occupancy struct {
-	own        placement.Amounts      // what the node runs by itself requests of what raised names
-	workload   int                    // Pods that the node does not run by itself
-	weightless []types.NamespacedName // of those, the ones that request neither cpu nor memory
+	overhead   placement.Amounts      // cpu and memory requests of DaemonSet and static Pods
+	workload   int                    // number of other Pods
+	weightless []types.NamespacedName // those other Pods that request neither cpu nor memory
 }
 
-// occupancies are those of some nodes. The placeholder that stands already is no workload.
-func (a *audit) occupancies(nodes []string) map[string]*occupancy {
+// occupancies returns the occupancy of each node. An existing placeholder does not count as a
+// workload.
+func (a *auditor) occupancies(nodes []string) map[string]*occupancy {
 	found := map[string]*occupancy{}
 	for _, node := range nodes {
-		found[node] = &occupancy{own: placement.Amounts{}}
+		found[node] = &occupancy{overhead: placement.Amounts{}}
 	}
 	for r := range a.Snapshot.Residents(nodes) {
 		switch on := found[r.Node]; {
-		case a.Survey.pods[r.Pod].own:
-			on.own[v1.ResourceCPU] += r.CPU
-			on.own[v1.ResourceMemory] += r.Memory
+		case a.Survey.pods[r.Pod].nodeLocal:
+			on.overhead[v1.ResourceCPU] += r.CPU
+			on.overhead[v1.ResourceMemory] += r.Memory
 		case r.Pod != a.standing:
 			on.workload++
 			if r.CPU == 0 && r.Memory == 0 {
@@ -86,13 +86,13 @@ func (a *audit) occupancies(nodes []string) map[string]*occupancy {
 	return found
 }
 
-const shownPods = 5 // that a residual names
+const maxShownPods = 5 // limits the Pods named in a Residual
 
-// some are the first of some Pods.
-func some(pods []types.NamespacedName) string {
+// formatPodList returns the first few Pods by name and a count of the rest.
+func formatPodList(pods []types.NamespacedName) string {
 	var names []string
 	for _, key := range sortKeys(pods) {
 		names = append(names, key.String())
 	}
-	return bounded.Some(names, shownPods, len(names))
+	return bounded.Some(names, maxShownPods, len(names))
 }

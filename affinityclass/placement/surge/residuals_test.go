@@ -29,7 +29,7 @@ func TestResiduals(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			if diff := cmp.Diff(tt.want, audit(t, question(tt.objects...)).Residuals); diff != "" {
+			if diff := cmp.Diff(tt.want, runAudit(t, question(tt.objects...)).Residuals); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		})
@@ -55,7 +55,7 @@ func TestEveryOccupiedHostIsExplained(t *testing.T) {
 			objects = append(objects, p)
 			busy[p.Spec.NodeName] = busy[p.Spec.NodeName] || p.OwnerReferences[0].Kind != "DaemonSet" && p.Annotations == nil && p.Status.Phase == ""
 		}
-		r := audit(t, question(objects...))
+		r := runAudit(t, question(objects...))
 		named := map[string]bool{}
 		for _, residual := range r.Residuals {
 			named[residual.Host] = true

@@ -9,38 +9,38 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// Size is a reservation and where its placeholder could land.
+// Size is a reservation and the nodes that fit its placeholder.
 type Size struct {
 	*Reservation
-	// Absorb are the existing nodes that could take the placeholder, sorted. When
-	// there are none, only a new node could, unless OverQuota.
+	// Absorb lists, sorted, the existing nodes that fit the placeholder. If it is empty, a new node
+	// is needed, unless OverQuota is set.
 	Absorb   []string
-	Excluded []Exclusion // the other nodes, by name
-	Why      []string    // they are excluded, the nodes counted
-	Priority int64       // of the placeholder
-	// OverQuota is why a quota of the placeholder's namespace refuses it, on a new node
-	// as well; nil when none does.
+	Excluded []Exclusion // the other nodes, sorted by name
+	Why      []string    // summary of the reasons in Excluded
+	Priority int64       // the placeholder's priority
+	// OverQuota is the reason why a quota rejects the placeholder, or nil. A new node would not
+	// help.
 	OverQuota *placement.Reason
-	// Unplaced are the Pods that some absorbing host refuses: where the placeholder
-	// lands there, it reserves nothing for them. Sorted.
+	// Unplaced lists, sorted, the Pods that some node in Absorb rejects. A placeholder on that node
+	// reserves nothing for them.
 	Unplaced []types.NamespacedName
-	Headroom Headroom // empty when there is no limit to hold it to
+	Headroom Headroom // empty if the Question has no Budget
 	Short    placement.Amounts
 }
 
-// Exclusion is a node that cannot take the placeholder.
+// Exclusion is a node that does not fit the placeholder, with the reason.
 type Exclusion struct {
 	Node   string
 	Reason *placement.Reason
 }
 
-// size sizes the placeholder in a mode, and finds where it could land.
-func (a *audit) size(mode Mode) (*Size, error) {
+// evaluateSize sizes the placeholder for a mode and finds the nodes that fit it.
+func (a *auditor) evaluateSize(mode Mode) (*Size, error) {
 	size := &Size{Reservation: Reserve(a.candidate, mode)}
 	if !size.Reserves() {
 		return size, nil
 	}
-	pod, request, err := a.request(size.Reservation, &a.placeholder)
+	pod, request, err := a.placeholderRequest(size.Reservation, &a.placeholder)
 	if err != nil {
 		return nil, err
 	}
@@ -52,7 +52,7 @@ func (a *audit) size(mode Mode) (*Size, error) {
 	}
 	size.OverQuota = a.cordoned.OverQuota(request)
 	preview := a.cordoned.Preview(request, placement.Options{})
-	size.Absorb, size.Why, size.Priority = candidates(preview), preview.Reasons(), preview.Priority
+	size.Absorb, size.Why, size.Priority = sortedCandidateNames(preview), preview.Reasons(), preview.Priority
 	for _, stage := range preview.Stages {
 		for _, drop := range stage.Dropped {
 			size.Excluded = append(size.Excluded, Exclusion{drop.Node, drop.Reason})
@@ -62,7 +62,7 @@ func (a *audit) size(mode Mode) (*Size, error) {
 	return size, nil
 }
 
-func candidates(p *placement.Preview) []string {
+func sortedCandidateNames(p *placement.Preview) []string {
 	names := make([]string, len(p.Candidates))
 	for i := range p.Candidates {
 		names[i] = p.Candidates[i].Node
@@ -71,8 +71,8 @@ func candidates(p *placement.Preview) []string {
 	return names
 }
 
-// unplaced gathers what the absorbing hosts of this size refuse.
-func (s *Size) unplaced(hosts []Host) {
+// collectUnplaced fills Unplaced from the results for the nodes in Absorb.
+func (s *Size) collectUnplaced(hosts []Host) {
 	for _, host := range hosts {
 		if _, absorbs := slices.BinarySearch(s.Absorb, host.Node); absorbs {
 			for _, refused := range host.Refused {

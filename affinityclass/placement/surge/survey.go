@@ -13,33 +13,32 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// ErrNoNode says that the node to be drained was not among those surveyed.
+// ErrNoNode is returned if the node to drain is not in the Survey.
 var ErrNoNode = errors.New("no such node")
 
-// Survey is what an audit reads beside the snapshot: the candidate and its Pods,
-// and of the other hosts what explains that they take a whole node's worth. It is
-// filled object by object, and keeps the nodes and the candidate's Pods; of most others the
-// snapshot knows enough. An object that is given again takes the place of the first, as there.
+// Survey holds the data that an audit needs in addition to the snapshot: all nodes, the candidate's
+// Pods and Machines, PodDisruptionBudgets, and which Pods elsewhere are node-local or ownerless.
+// Adding an object again replaces the earlier version.
 type Survey struct {
 	name    string
 	nodes   map[string]*v1.Node
-	pods    map[types.NamespacedName]resident
+	pods    map[types.NamespacedName]podRecord
 	budgets map[types.NamespacedName]*policyv1.PodDisruptionBudget
-	// machines are those on the candidate.
+	// machines holds the Machines on the candidate.
 	machines map[types.NamespacedName]*placement.Request
 }
 
-// resident is what the snapshot does not say of a Pod on a node.
-type resident struct {
-	node      string
-	own, bare bool    // the node runs it by itself; it has no owner
-	whole     *v1.Pod // of the candidate's alone
+// podRecord holds the facts about a scheduled Pod that the snapshot lacks.
+type podRecord struct {
+	node                 string
+	nodeLocal, ownerless bool    // DaemonSet or static Pod; has no owner references
+	pod                  *v1.Pod // set only for Pods on the candidate
 }
 
-// NewSurvey begins a survey for the drain of a node.
+// NewSurvey returns an empty survey for draining the named node.
 func NewSurvey(candidate string) *Survey {
 	return &Survey{
-		name: candidate, nodes: map[string]*v1.Node{}, pods: map[types.NamespacedName]resident{},
+		name: candidate, nodes: map[string]*v1.Node{}, pods: map[types.NamespacedName]podRecord{},
 		budgets: map[types.NamespacedName]*policyv1.PodDisruptionBudget{}, machines: map[types.NamespacedName]*placement.Request{},
 	}
 }
@@ -47,13 +46,13 @@ func NewSurvey(candidate string) *Survey {
 // AddNode records a node.
 func (s *Survey) AddNode(node *v1.Node) { s.nodes[node.Name] = node }
 
-// AddPod records a Pod; one that has no node or is finished does not count.
+// AddPod records a Pod. Unscheduled and finished Pods are ignored.
 func (s *Survey) AddPod(pod *v1.Pod) {
-	r := resident{node: pod.Spec.NodeName, own: own(pod), bare: len(pod.OwnerReferences) == 0}
+	r := podRecord{node: pod.Spec.NodeName, nodeLocal: isNodeLocal(pod), ownerless: len(pod.OwnerReferences) == 0}
 	if r.node == s.name {
-		r.whole = pod
+		r.pod = pod
 	}
-	if r.node == "" || finished(pod) || r == (resident{node: r.node}) {
+	if r.node == "" || isFinished(pod) || r == (podRecord{node: r.node}) {
 		delete(s.pods, keyOf(pod))
 		return
 	}
@@ -69,7 +68,8 @@ func (s *Survey) AddMachine(machine *placement.Request) {
 	}
 }
 
-// Hosts says whether some node bears a label of a group, as those do that run its objects.
+// Hosts reports whether any node has a label prefixed with the API group, which suggests that the
+// cluster runs that group's workloads.
 func (s *Survey) Hosts(group string) bool {
 	for _, node := range s.nodes {
 		for key := range node.Labels {
@@ -86,8 +86,7 @@ func (s *Survey) AddBudget(budget *policyv1.PodDisruptionBudget) {
 	s.budgets[types.NamespacedName{Namespace: budget.Namespace, Name: budget.Name}] = budget
 }
 
-// Candidate is the node that is to be drained, with its Pods; ErrNoNode when it was
-// not recorded.
+// Candidate returns the node to drain and its Pods, or ErrNoNode if the node was not added.
 func (s *Survey) Candidate() (*Candidate, error) {
 	node := s.nodes[s.name]
 	if node == nil {
@@ -95,17 +94,16 @@ func (s *Survey) Candidate() (*Candidate, error) {
 	}
 	c := &Candidate{Node: node}
 	for _, r := range s.pods {
-		if r.whole != nil {
-			c.Pods = append(c.Pods, r.whole)
+		if r.pod != nil {
+			c.Pods = append(c.Pods, r.pod)
 		}
 	}
 	return c, nil
 }
 
-// standing is the node of a Pod that nobody owns; empty when there is none of that
-// name.
-func (s *Survey) standing(key types.NamespacedName) string {
-	if r := s.pods[key]; r.bare {
+// ownerlessPodNode returns the node of the named Pod if the Pod has no owner, and "" otherwise.
+func (s *Survey) ownerlessPodNode(key types.NamespacedName) string {
+	if r := s.pods[key]; r.ownerless {
 		return r.node
 	}
 	return ""

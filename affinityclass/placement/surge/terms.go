@@ -10,59 +10,60 @@ import (
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 )
 
-// conjunction matches what both lists of alternatives match, where nil matches all. An
-// alternative that asks more than another is left out, so the same asked twice is asked
-// once.
-func conjunction(a, b []v1.NodeSelectorTerm) []v1.NodeSelectorTerm {
+// intersectTerms returns the terms that match nodes matched by both a and b, where nil matches
+// every node. It drops a term that is stricter than another, which also removes duplicates.
+func intersectTerms(a, b []v1.NodeSelectorTerm) []v1.NodeSelectorTerm {
 	if a == nil || b == nil {
 		return slices.Concat(a, b)
 	}
 	both := []v1.NodeSelectorTerm{}
 	for i := range a {
 		for j := range b {
-			if asks(&a[i]) == 0 || asks(&b[j]) == 0 {
-				continue // an empty term matches nothing, and joined to another it would
+			if countRequirements(&a[i]) == 0 || countRequirements(&b[j]) == 0 {
+				continue // an empty term matches nothing alone, but would match nodes once combined
 			}
-			next := v1.NodeSelectorTerm{MatchExpressions: merge(a[i].MatchExpressions, b[j].MatchExpressions), MatchFields: merge(a[i].MatchFields, b[j].MatchFields)}
-			if slices.ContainsFunc(both, func(t v1.NodeSelectorTerm) bool { return covers(&next, &t) }) {
+			next := v1.NodeSelectorTerm{MatchExpressions: mergeRequirements(a[i].MatchExpressions, b[j].MatchExpressions), MatchFields: mergeRequirements(a[i].MatchFields, b[j].MatchFields)}
+			if slices.ContainsFunc(both, func(t v1.NodeSelectorTerm) bool { return hasAllRequirements(&next, &t) }) {
 				continue
 			}
-			both = append(slices.DeleteFunc(both, func(t v1.NodeSelectorTerm) bool { return covers(&t, &next) }), next)
+			both = append(slices.DeleteFunc(both, func(t v1.NodeSelectorTerm) bool { return hasAllRequirements(&t, &next) }), next)
 		}
 	}
 	return both
 }
 
-func asks(t *v1.NodeSelectorTerm) int { return len(t.MatchExpressions) + len(t.MatchFields) }
+func countRequirements(t *v1.NodeSelectorTerm) int {
+	return len(t.MatchExpressions) + len(t.MatchFields)
+}
 
-// merge is both lists of requirements, each once.
-func merge(a, b []v1.NodeSelectorRequirement) []v1.NodeSelectorRequirement {
+// mergeRequirements returns a followed by the requirements of b that it lacks.
+func mergeRequirements(a, b []v1.NodeSelectorRequirement) []v1.NodeSelectorRequirement {
 	all := slices.Clone(a)
 	for _, r := range b {
-		if !includes(all, r) {
+		if !containsRequirement(all, r) {
 			all = append(all, r)
 		}
 	}
 	return all
 }
 
-func includes(all []v1.NodeSelectorRequirement, r v1.NodeSelectorRequirement) bool {
+func containsRequirement(all []v1.NodeSelectorRequirement, r v1.NodeSelectorRequirement) bool {
 	return slices.ContainsFunc(all, func(one v1.NodeSelectorRequirement) bool { return equality.Semantic.DeepEqual(one, r) })
 }
 
-// covers says whether a term asks all that another does.
-func covers(t, other *v1.NodeSelectorTerm) bool {
-	return len(merge(t.MatchExpressions, other.MatchExpressions)) == len(t.MatchExpressions) && len(merge(t.MatchFields, other.MatchFields)) == len(t.MatchFields)
+// hasAllRequirements reports whether t has every requirement of other.
+func hasAllRequirements(t, other *v1.NodeSelectorTerm) bool {
+	return len(mergeRequirements(t.MatchExpressions, other.MatchExpressions)) == len(t.MatchExpressions) && len(mergeRequirements(t.MatchFields, other.MatchFields)) == len(t.MatchFields)
 }
 
-// meets says whether a node matches one of the alternatives.
-func meets(node *v1.Node, terms []v1.NodeSelectorTerm) bool {
+// matchesAnyTerm reports whether the node matches one of the terms.
+func matchesAnyTerm(node *v1.Node, terms []v1.NodeSelectorTerm) bool {
 	ok, err := nodeaffinity.NewLazyErrorNodeSelector(&v1.NodeSelector{NodeSelectorTerms: terms}).Match(node)
 	return ok && err == nil
 }
 
-// sameAs asks for these values of some labels.
-func sameAs(values map[string]string, labels ...string) v1.NodeSelectorTerm {
+// termForLabels returns a term that requires the given labels to have their values in the map.
+func termForLabels(values map[string]string, labels ...string) v1.NodeSelectorTerm {
 	var term v1.NodeSelectorTerm
 	for _, label := range labels {
 		term.MatchExpressions = append(term.MatchExpressions, v1.NodeSelectorRequirement{Key: label, Operator: v1.NodeSelectorOpIn, Values: []string{values[label]}})
@@ -70,14 +71,14 @@ func sameAs(values map[string]string, labels ...string) v1.NodeSelectorTerm {
 	return term
 }
 
-// only is what the alternatives ask of some labels; nil, which is all nodes, where one of them
-// asks nothing of these.
-func only(terms []v1.NodeSelectorTerm, of func(key string) bool) []v1.NodeSelectorTerm {
+// filterTerms keeps only the requirements whose key satisfies keep. If that leaves a term empty, it
+// returns nil, which matches every node.
+func filterTerms(terms []v1.NodeSelectorTerm, keep func(key string) bool) []v1.NodeSelectorTerm {
 	var left []v1.NodeSelectorTerm
 	for _, t := range terms {
-		t.MatchExpressions = slices.DeleteFunc(slices.Clone(t.MatchExpressions), func(r v1.NodeSelectorRequirement) bool { return !of(r.Key) })
-		t.MatchFields = nil // the one field is the name
-		if asks(&t) == 0 {
+		t.MatchExpressions = slices.DeleteFunc(slices.Clone(t.MatchExpressions), func(r v1.NodeSelectorRequirement) bool { return !keep(r.Key) })
+		t.MatchFields = nil // the only field is the node's name
+		if countRequirements(&t) == 0 {
 			return nil
 		}
 		left = append(left, t)
@@ -85,7 +86,7 @@ func only(terms []v1.NodeSelectorTerm, of func(key string) bool) []v1.NodeSelect
 	return left
 }
 
-// keysOf are the labels of which something is asked, sorted.
+// keysOf returns the sorted label keys that the terms use.
 func keysOf(terms []v1.NodeSelectorTerm) []string {
 	keys := map[string]bool{}
 	for _, t := range terms {
@@ -96,9 +97,8 @@ func keysOf(terms []v1.NodeSelectorTerm) []string {
 	return slices.Sorted(maps.Keys(keys))
 }
 
-// valuesOf is what is asked of one label, for people: its values, or the operator before
-// them where it is not In.
-func valuesOf(terms []v1.NodeSelectorTerm) string {
+// formatValues formats the values in terms on one label, preceded by the operator unless it is In.
+func formatValues(terms []v1.NodeSelectorTerm) string {
 	var all []string
 	for _, t := range terms {
 		for _, r := range t.MatchExpressions {

@@ -10,32 +10,32 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// Twin is how the Pods that leave would fare on a new node like one that is there: of its
-// labels but the name, its taints but the passing ones and the cordon, its size, and with
-// what the candidate runs by itself.
+// Twin is the result of placing the evicted Pods on a new node modelled on an existing one. The new
+// node has the same size, labels and permanent taints, but a different name. It runs the
+// candidate's DaemonSet and static Pods.
 type Twin struct {
-	Like, Type string    // the node, and its instance type, where it has one
-	Refused    []Refused // Pods, by priority; it takes the others, all at once
-	Machines   []Refused // the same of Machines, which come among the Pods
+	Like, Type string    // the existing node, and its instance type if it has one
+	Refused    []Refused // rejected Pods in priority order; all others fit together
+	Machines   []Refused // rejected Machines, which are placed together with the Pods
 }
 
-// Takes says whether a new node would take a Pod.
+// Takes reports whether the Pod fits on the new node.
 func (t *Twin) Takes(pod types.NamespacedName) bool {
 	return !slices.ContainsFunc(t.Refused, func(r Refused) bool { return r.Pod == pod })
 }
 
-// PoolLabel names the NodePool of Karpenter that made a node.
+// PoolLabel is the label that names a node's Karpenter NodePool.
 const PoolLabel = "karpenter.sh/nodepool"
 
-// types are new nodes of the other instance types that the candidate's pool makes, as far as
-// there are such nodes; by type. They are asked where one like the candidate refuses somebody.
-func (a *audit) types() ([]*Twin, error) {
+// evaluateOtherTypes evaluates a new node of each other instance type that exists in the
+// candidate's pool, sorted by type. It does so only if a node like the candidate rejects something.
+func (a *auditor) evaluateOtherTypes() ([]*Twin, error) {
 	pool := a.candidate.Node.Labels[PoolLabel]
 	if pool == "" || len(a.report.New.Refused)+len(a.report.New.Machines) == 0 {
 		return nil, nil
 	}
 	models := map[string]*v1.Node{}
-	for _, node := range a.others() {
+	for _, node := range a.otherNodes() {
 		of := node.Labels[v1.LabelInstanceTypeStable]
 		if node.Labels[PoolLabel] == pool && of != "" && of != a.report.New.Type && (models[of] == nil || node.Name < models[of].Name) {
 			models[of] = node
@@ -43,7 +43,7 @@ func (a *audit) types() ([]*Twin, error) {
 	}
 	var all []*Twin
 	for _, of := range slices.Sorted(maps.Keys(models)) {
-		twin, err := a.twin(models[of])
+		twin, err := a.evaluateTwin(models[of])
 		if err != nil {
 			return nil, err
 		}
@@ -52,24 +52,24 @@ func (a *audit) types() ([]*Twin, error) {
 	return all, nil
 }
 
-// added is a new node like another. Labels that name the other name the new one: beside the
-// hostname, those by which drivers know a node.
-func (a *audit) added(old *v1.Node) *v1.Node {
+// newNodeLike returns a new node modelled on old. Labels that identify old by name, such as the
+// hostname and CSI topology labels, get the new name.
+func (a *auditor) newNodeLike(old *v1.Node) *v1.Node {
 	node := old.DeepCopy()
 	node.Name = "new-" + old.Name
 	node.UID, node.Spec.Unschedulable, node.Spec.Taints = "", false, a.placeholder.Lasting(old.Spec.Taints)
 	node.Status.Conditions = []v1.NodeCondition{{Type: v1.NodeReady, Status: v1.ConditionTrue}}
 	for key := range old.Labels {
-		if naming(old, key) {
+		if identifiesNode(old, key) {
 			node.Labels[key] = node.Name
 		}
 	}
 	return node
 }
 
-// naming says whether a label tells a node from all others, by its name. A zone or a region
-// may be called as a node is.
-func naming(node *v1.Node, key string) bool {
+// identifiesNode reports whether the label's value is the node's name or hostname. Zone and region
+// labels never count, even if they have the same value.
+func identifiesNode(node *v1.Node, key string) bool {
 	value := node.Labels[key]
 	if key == v1.LabelTopologyZone || key == v1.LabelTopologyRegion {
 		return false
@@ -77,12 +77,13 @@ func naming(node *v1.Node, key string) bool {
 	return value != "" && (value == node.Name || value == node.Labels[v1.LabelHostname])
 }
 
-// twin judges a new node, with what it would run by itself.
-func (a *audit) twin(like *v1.Node) (*Twin, error) {
-	node, with := a.added(like), a.emptied()
+// evaluateTwin places the evicted Pods on a new node that runs the candidate's DaemonSet and static
+// Pods.
+func (a *auditor) evaluateTwin(like *v1.Node) (*Twin, error) {
+	node, with := a.newNodeLike(like), a.newDrainedOverlay()
 	with.SetNode(node, like.Name)
 	for _, pod := range a.candidate.Pods {
-		if !own(pod) || finished(pod) {
+		if !isNodeLocal(pod) || isFinished(pod) {
 			continue
 		}
 		its := *pod
@@ -94,9 +95,9 @@ func (a *audit) twin(like *v1.Node) (*Twin, error) {
 		with.Place(request, node.Name)
 	}
 	twin := &Twin{Like: like.Name, Type: like.Labels[v1.LabelInstanceTypeStable]}
-	_, all := a.everybody()
-	twin.Refused, twin.Machines = a.refusals(with.Together(all, []string{node.Name})[0])
-	for i := range a.report.Elsewhere { // a quota holds on every node
+	_, all := a.allEvicted()
+	twin.Refused, twin.Machines = a.splitRefusals(with.Together(all, []string{node.Name})[0])
+	for i := range a.report.Elsewhere { // quotas apply to a new node too
 		place := &a.report.Elsewhere[i]
 		if over := place.OverQuota(); over != nil && twin.Takes(place.Pod) {
 			twin.Refused = append(twin.Refused, Refused{place.Pod, over, Classify(over)})

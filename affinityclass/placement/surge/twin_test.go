@@ -40,7 +40,7 @@ func TestWhatANewNodeLikeThisTakes(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			q := question(tt.objects...)
 			before := q.Snapshot.NodeNames()
-			r := audit(t, q)
+			r := runAudit(t, q)
 			var got map[string]string
 			for _, refused := range r.New.Refused {
 				if got == nil {
@@ -54,7 +54,7 @@ func TestWhatANewNodeLikeThisTakes(t *testing.T) {
 			if diff := cmp.Diff(before, q.Snapshot.NodeNames()); diff != "" {
 				t.Errorf("the snapshot changed (-before +after):\n%s", diff)
 			}
-			if diff := cmp.Diff(refusals(r), refusals(audit(t, q))); diff != "" {
+			if diff := cmp.Diff(refusals(r), refusals(runAudit(t, q))); diff != "" {
 				t.Errorf("asked again (-first +second):\n%s", diff)
 			}
 		})
@@ -67,7 +67,7 @@ func TestOtherTypesOfThePoolAreAsked(t *testing.T) {
 		return func(n *v1.Node) { n.Labels[surge.PoolLabel], n.Labels[v1.LabelInstanceTypeStable] = pool, kind }
 	}
 	busy := func(name string) *v1.Pod { return pod("busy-"+name, on(name), asks(cpu, "14")) }
-	r := audit(t, question(node("n1", of("general", "small")), node("n2", of("general", "large"), has(cpu, "16")), node("n3", of("other", "huge"), has(cpu, "16")),
+	r := runAudit(t, question(node("n1", of("general", "small")), node("n2", of("general", "large"), has(cpu, "16")), node("n3", of("other", "huge"), has(cpu, "16")),
 		busy("n2"), busy("n3"), pod("a", on("n1"), asks(cpu, "3")), pod("b", on("n1"), asks(cpu, "3"))))
 	if len(r.New.Refused) != 1 || len(r.Types) != 1 || r.Types[0].Type != "large" || r.Types[0].Like != "n2" || len(r.Types[0].Refused) != 0 {
 		t.Errorf("a new node refuses %v, of other types %+v", r.New.Refused, r.Types)

@@ -11,81 +11,83 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// Cycle is one Pod asked of one overlay, and what the plugins share meanwhile.
+// Cycle holds the state that plugins share while they evaluate one Pod against one overlay, like a
+// scheduling cycle in kube-scheduler.
 type Cycle struct {
 	*Overlay
 	Pod            *podinfo.PodInfo
-	Profile        *Profile // of the Pod's scheduler, or the default one
-	Elsewhere      bool     // no profile has the Pod's scheduler: another decides
-	Idle           bool     // counts the resources in use as free: is it they that bind?
-	whole          bool     // the others on a node are its Pods, all and alone
-	heardNamespace string   // the one namespace whose placed Pods refuse others; empty for all
-	Self           *Placed  // the Pod as it is placed already; nil for most
-	NodeSteps      int      // that the filter takes at each node which is being prepared
-	made           map[string]*Topology
-	// nameless stands in for each node where the affinity reads labels alone: the matcher makes a
-	// map of every name.
-	nameless *v1.Node
-	// Bindings are what the filter found for the claims of volumes that wait, by node, and
-	// Allocations what each of DeviceClaims has, or would be given there. Scores go by them.
+	Profile        *Profile // the profile named by the Pod's schedulerName, or the default
+	Elsewhere      bool     // no profile matches, so another scheduler places the Pod
+	Idle           bool     // treat all resources as free, to distinguish a shortage from a conflict
+	usePodTotal    bool     // Others can return the node's Pod total unchanged
+	heardNamespace string   // if set, only this namespace's existing Pods apply their terms
+	Self           *Placed  // the Pod's existing entry if it is already scheduled
+	NodeSteps      int      // per-node step cost of the plugin whose PreFilter is running
+	topologyCache  map[string]*Topology
+	// namelessNode is passed to the affinity matcher when no term uses matchFields. The matcher
+	// allocates a map for every node that has a name.
+	namelessNode *v1.Node
+	// Bindings holds, per node, the storage found for unbound volume claims. Allocations holds, per
+	// node, the allocation for each of DeviceClaims. Filters set them and score plugins read them.
 	Bindings     map[*NodeInfo][]Binding
 	DeviceClaims []*resourcev1.ResourceClaim
 	Allocations  map[*NodeInfo][]*resourcev1.AllocationResult
-	around       *Neighbours // those that the binary value speaks of, once they are read
+	neighbours   *Neighbours // binary affinity neighbours, loaded on first use
 	unread       map[ObjectKind]bool
-	unsure       map[string]bool // what else the plugins could not judge
+	unsure       map[string]bool // features that a plugin could not evaluate
 }
 
-// NewCycle begins one.
+// NewCycle starts evaluating r. If heard is not empty, only existing Pods in that namespace apply
+// their terms to r.
 func (o *Overlay) NewCycle(r *podinfo.PodInfo, heard string) *Cycle {
 	profile, known := o.Scheduler.Profiles[r.Scheduler]
 	if !known {
-		profile = unconfigured.Profiles[v1.DefaultSchedulerName]
+		profile = defaultScheduler.Profiles[v1.DefaultSchedulerName]
 	}
 	c := &Cycle{
-		Overlay: o, Pod: r, Profile: profile, Elsewhere: !known && r.Kind == podinfo.Pod, heardNamespace: heard, Self: o.itself(r),
-		made: map[string]*Topology{}, unread: map[ObjectKind]bool{}, unsure: map[string]bool{},
+		Overlay: o, Pod: r, Profile: profile, Elsewhere: !known && r.Kind == podinfo.Pod, heardNamespace: heard, Self: o.findExisting(r),
+		topologyCache: map[string]*Topology{}, unread: map[ObjectKind]bool{}, unsure: map[string]bool{},
 		Bindings: map[*NodeInfo][]Binding{}, Allocations: map[*NodeInfo][]*resourcev1.AllocationResult{},
 	}
-	c.whole = r.Kind == podinfo.Pod && c.Self == nil && r.Daemon.Set == ""
+	c.usePodTotal = r.Kind == podinfo.Pod && c.Self == nil && r.Daemon.Set == ""
 	if r.AffinityOfLabels() {
-		c.nameless = &v1.Node{}
+		c.namelessNode = &v1.Node{}
 	}
 	return c
 }
 
-// Vacant is the same Pod asked with the resources in use free.
+// Vacant returns a copy of the cycle that treats all resources as free.
 func (c *Cycle) Vacant() *Cycle {
 	again := *c
-	again.Idle, again.whole = true, false
+	again.Idle, again.usePodTotal = true, false
 	return &again
 }
 
-// Matches says whether a node meets the required node affinity and selector. An
-// affinity that cannot be read matches no more than its readable terms.
+// Matches reports whether the node satisfies the Pod's nodeSelector and required node affinity.
+// Invalid terms match no node.
 func (c *Cycle) Matches(n *NodeInfo) bool {
 	if !c.Pod.Selects() {
 		return true
 	}
 	node := n.Node
-	if c.nameless != nil && node != nil {
-		node, c.nameless.Labels = c.nameless, node.Labels
+	if c.namelessNode != nil && node != nil {
+		node, c.namelessNode.Labels = c.namelessNode, node.Labels
 	}
 	ok, _ := c.Pod.NodeAffinity.Match(node)
 	return ok
 }
 
-// Others is what the others on a node take together, as far as the Pod counts them:
-// kube-scheduler knows nothing of Machines.
+// Others returns the total load on a node, excluding the Pod itself. Machines count only if the
+// request is a Machine, because kube-scheduler does not see them.
 func (c *Cycle) Others(n *NodeInfo) *Load {
-	if c.whole {
+	if c.usePodTotal {
 		return &n.pods
 	}
-	return c.others(n)
+	return c.sumOthers(n)
 }
 
-func (c *Cycle) others(n *NodeInfo) *Load {
-	self := c.selfOn(n)
+func (c *Cycle) sumOthers(n *NodeInfo) *Load {
+	self := c.replacedOn(n)
 	switch {
 	case c.Idle:
 		return &Load{}
@@ -103,8 +105,8 @@ func (c *Cycle) others(n *NodeInfo) *Load {
 	return sum
 }
 
-// Neighbouring is how many others are on a node that bear upon the Pod. Resources are taken by
-// Pods and Machines alike, but a Machine is no neighbour of a Pod, nor a Pod of a Machine.
+// Neighbouring returns the number of other Pods on the node for a Pod, and of other Machines for a
+// Machine. With CountPods, a Machine counts both.
 func (c *Cycle) Neighbouring(n *NodeInfo) int64 {
 	all := c.Others(n).Count
 	if c.Pod.Kind == podinfo.Pod || c.CountPods {
@@ -113,10 +115,10 @@ func (c *Cycle) Neighbouring(n *NodeInfo) int64 {
 	return all - n.pods.Count
 }
 
-// selfOn is what the Pod takes the place of on a node; nil for most.
-func (c *Cycle) selfOn(n *NodeInfo) *Placed {
+// replacedOn returns the Pod on n that the request would replace, or nil.
+func (c *Cycle) replacedOn(n *NodeInfo) *Placed {
 	if c.Pod.Daemon.Set != "" {
-		p := c.daemons.at(podinfo.Daemon{Namespace: c.Pod.Daemon.Namespace, Set: c.Pod.Daemon.Set, Node: n.Name})
+		p := c.daemons.podToReplace(podinfo.Daemon{Namespace: c.Pod.Daemon.Namespace, Set: c.Pod.Daemon.Set, Node: n.Name})
 		if c.isGone(p) {
 			return nil
 		}
@@ -128,17 +130,16 @@ func (c *Cycle) selfOn(n *NodeInfo) *Placed {
 	return nil
 }
 
-// IsSelf says whether the Pod takes the place of a placed Pod.
+// IsSelf reports whether the request would replace p.
 func (c *Cycle) IsSelf(p *Placed) bool {
 	d := c.Pod.Daemon
 	return p == c.Self || d.Set != "" && d.Node == podinfo.AnyNode && p.Extra != nil &&
 		p.Extra.daemon.Namespace == d.Namespace && p.Extra.daemon.Set == d.Set
 }
 
-// Expected says whether the request's controller would make this Pod at all. A
-// DaemonSet makes none for a node that does not meet the node affinity of its
-// template or whose taints the template does not tolerate; other Pods are made
-// first and placed then.
+// Expected reports whether the request's controller would create the Pod. A DaemonSet skips nodes
+// that do not match its node affinity or that have untolerated taints. Other controllers always
+// create their Pods.
 // Source: NodeShouldRunDaemonPod of k8s.io/kubernetes/pkg/controller/daemon.
 func (s *Snapshot) Expected(r *podinfo.PodInfo) bool {
 	if r.Daemon.Set == "" || r.Daemon.Node == podinfo.AnyNode {
@@ -152,7 +153,8 @@ func (s *Snapshot) Expected(r *podinfo.PodInfo) bool {
 	return matches && r.Admits(n.Taints)
 }
 
-// Unread says whether a kind was not read, and notes that the answer rests on it.
+// Unread reports whether a kind was not loaded. If so, it records that the result depends on the
+// kind.
 func (c *Cycle) Unread(kind ObjectKind) bool {
 	if c.Storage.Read(kind) {
 		return false
@@ -161,10 +163,10 @@ func (c *Cycle) Unread(kind ObjectKind) bool {
 	return true
 }
 
-// Unsure notes what a plugin could not judge of the Pod.
+// Unsure records a feature of the Pod that a plugin could not evaluate.
 func (c *Cycle) Unsure(of string) { c.unsure[of] = true }
 
-// Lacking names the kinds of objects that the answer rests on and that were not given.
+// Lacking returns the sorted kinds that Unread recorded.
 func (c *Cycle) Lacking() []string {
 	var names []string
 	for kind := range c.unread {
@@ -174,32 +176,33 @@ func (c *Cycle) Lacking() []string {
 	return names
 }
 
-// Lacks says whether the answer rests on a kind of objects that was not given.
+// Lacks reports whether Unread recorded the kind.
 func (c *Cycle) Lacks(kind ObjectKind) bool { return c.unread[kind] }
 
-// Unmodelled names what the request uses and no stage judges in this snapshot: an
-// extended resource that no node has may be a device's.
+// Unmodelled returns the features that the request uses and no stage evaluates in this snapshot.
 func (c *Cycle) Unmodelled() []string {
 	found := maps.Clone(c.unsure)
 	for _, name := range c.Pod.Unmodelled {
-		found[name] = name != podinfo.Eviction || c.expires()
+		found[name] = name != podinfo.Eviction || c.hasExpiringToleration()
 	}
-	found[podinfo.Allocation] = found[podinfo.Allocation] || c.wantsDevices()
-	found["placed Pods that are too large to be read"] = slices.ContainsFunc(c.partly, c.isNeighbour)
+	found[podinfo.Allocation] = found[podinfo.Allocation] || c.mayNeedDevices()
+	found["placed Pods that are too large to be read"] = slices.ContainsFunc(c.partlyRead, c.isNeighbour)
 	maps.DeleteFunc(found, func(_ string, used bool) bool { return !used })
 	return slices.Sorted(maps.Keys(found))
 }
 
-// wantsDevices says whether the Pod asks for an extended resource that no node has.
-func (c *Cycle) wantsDevices() bool {
+// mayNeedDevices reports whether the Pod requests an extended resource that no node has. A
+// DeviceClass may provide it.
+func (c *Cycle) mayNeedDevices() bool {
 	return c.Pod.Kind == podinfo.Pod && slices.ContainsFunc(c.Pod.Requests, func(r podinfo.ResourceAmount) bool {
 		has := func(n *NodeInfo) bool { return n.Allocatable.Of(r.Resource) > 0 }
 		return strings.Contains(r.Name, "/") && !slices.ContainsFunc(c.Order, has)
 	})
 }
 
-// expires says whether a node bears a taint that the Pod tolerates for some time alone.
-func (c *Cycle) expires() bool {
+// hasExpiringToleration reports whether some node has a NoExecute taint that the Pod tolerates only
+// for a limited time.
+func (c *Cycle) hasExpiringToleration() bool {
 	lasting := slices.DeleteFunc(slices.Clone(c.Pod.Tolerations), podinfo.Expires)
 	return slices.ContainsFunc(c.Order, func(n *NodeInfo) bool {
 		left := podinfo.Untolerated(n.Taints, lasting, v1.TaintEffectNoExecute)

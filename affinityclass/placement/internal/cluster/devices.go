@@ -8,22 +8,23 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// DeviceClaim is a ResourceClaim; nil where there is none.
+// DeviceClaim returns the ResourceClaim, or nil if it does not exist.
 func (v *StorageView) DeviceClaim(key types.NamespacedName) *resourcev1.ResourceClaim {
-	return get[*resourcev1.ResourceClaim](v, key.Namespace, key.Name)
+	return getObject[*resourcev1.ResourceClaim](v, key.Namespace, key.Name)
 }
 
-// Templated is a claim that is yet to be made of a template; nil where there is none.
+// Templated returns the claim that would be created from a ResourceClaimTemplate, or nil if the
+// template does not exist.
 func (v *StorageView) Templated(key types.NamespacedName, template string) *resourcev1.ResourceClaim {
-	of := get[*resourcev1.ResourceClaimTemplate](v, key.Namespace, template)
+	of := getObject[*resourcev1.ResourceClaimTemplate](v, key.Namespace, template)
 	if of == nil {
 		return nil
 	}
 	return &resourcev1.ResourceClaim{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}, Spec: of.Spec.Spec}
 }
 
-// complete says of requests what the API server would: one device, where they say nothing.
-func complete(requests []resourcev1.DeviceRequest) {
+// defaultDeviceRequests applies the API server's default of exactly one device per request.
+func defaultDeviceRequests(requests []resourcev1.DeviceRequest) {
 	one := func(mode *resourcev1.DeviceAllocationMode, count *int64) {
 		if *mode == "" {
 			*mode = resourcev1.DeviceAllocationModeExactCount
@@ -43,17 +44,18 @@ func complete(requests []resourcev1.DeviceRequest) {
 	}
 }
 
-// WithDevices is the view once a claim has these devices, or with nil has them no more.
+// WithDevices returns a view in which the claim has the given allocation. Nil deallocates the
+// claim.
 func (v *StorageView) WithDevices(claim *resourcev1.ResourceClaim, devices *resourcev1.AllocationResult) *StorageView {
 	claim = claim.DeepCopy()
 	claim.Status.Allocation = devices
 	return v.with(claim)
 }
 
-// Left is the view once these Pods are gone: what was reserved for them alone is free.
+// Left returns a view in which claims reserved only for the given Pods are deallocated.
 func (v *StorageView) Left(pods []types.NamespacedName) *StorageView {
 	next := v
-	for claim := range each[*resourcev1.ResourceClaim](v) {
+	for claim := range allObjects[*resourcev1.ResourceClaim](v) {
 		stays := func(r resourcev1.ResourceClaimConsumerReference) bool {
 			return r.Resource != "pods" || !slices.Contains(pods, types.NamespacedName{Namespace: claim.Namespace, Name: r.Name})
 		}
@@ -64,10 +66,10 @@ func (v *StorageView) Left(pods []types.NamespacedName) *StorageView {
 	return next
 }
 
-// PoolOwner is the one node that owns a pool of devices; empty for none and for several.
+// PoolOwner returns the node that owns a device pool, or "" unless exactly one node does.
 func (v *StorageView) PoolOwner(driver, pool string) string {
 	owner, known := "", false
-	for slice := range each[*resourcev1.ResourceSlice](v) {
+	for slice := range allObjects[*resourcev1.ResourceSlice](v) {
 		if slice.Spec.Driver != driver || slice.Spec.Pool.Name != pool {
 			continue
 		}
@@ -79,10 +81,10 @@ func (v *StorageView) PoolOwner(driver, pool string) string {
 	return owner
 }
 
-// DeviceResource says whether a resource is had by a device class.
+// DeviceResource reports whether a DeviceClass provides the extended resource.
 // Source: shouldDelegateResourceToDRA of kube-scheduler's plugin noderesources.
 func (v *StorageView) DeviceResource(name string) bool {
-	for class := range each[*resourcev1.DeviceClass](v) {
+	for class := range allObjects[*resourcev1.DeviceClass](v) {
 		if of := class.Spec.ExtendedResourceName; of != nil && *of == name || name == resourcev1.ResourceDeviceClassPrefix+class.Name {
 			return true
 		}

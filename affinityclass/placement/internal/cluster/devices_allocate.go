@@ -14,28 +14,29 @@ import (
 	"k8s.io/dynamic-resource-allocation/structured"
 )
 
-// Allocate finds on a node devices for claims, one result for each. It finds none where there
-// are not enough; the error says why a claim cannot have any.
+// Allocate finds devices on a node and returns one result per claim. It returns no results if there
+// are too few devices, and an error if a claim cannot be allocated at all.
 type Allocate func(n *v1.Node, claims []*resourcev1.ResourceClaim) ([]resourcev1.AllocationResult, error)
 
-// Allocator is kube-scheduler's, over the devices that no claim has, or over all.
+// Allocator returns kube-scheduler's device allocator. If all is true, it treats allocated devices
+// as free.
 func (v *StorageView) Allocator(all bool) Allocate {
 	ctx := logr.NewContext(context.Background(), logr.Discard())
 	taken := structured.AllocatedState{AllocatedDevices: sets.New[structured.DeviceID](),
 		AllocatedSharedDeviceIDs: sets.New[structured.SharedDeviceID](), AggregatedCapacity: structured.NewConsumedCapacityCollection()}
-	for claim := range each[*resourcev1.ResourceClaim](v) {
+	for claim := range allObjects[*resourcev1.ResourceClaim](v) {
 		if claim.Status.Allocation == nil || all {
 			continue
 		}
 		for _, d := range claim.Status.Allocation.Devices.Results {
-			take(&taken, d)
+			markAllocated(&taken, d)
 		}
 	}
-	published := sorted(v, func(*resourcev1.ResourceSlice) bool { return true })
+	published := sortedObjects(v, func(*resourcev1.ResourceSlice) bool { return true })
 	for i := range published {
-		published[i] = v.tainted(published[i])
+		published[i] = v.applyTaintRules(published[i])
 	}
-	allocator, err := structured.NewAllocator(ctx, features(), taken, deviceClasses{v}, published, expressions())
+	allocator, err := structured.NewAllocator(ctx, defaultAllocatorFeatures(), taken, deviceClasses{v}, published, celCache())
 	return func(n *v1.Node, claims []*resourcev1.ResourceClaim) ([]resourcev1.AllocationResult, error) {
 		if err != nil {
 			return nil, err
@@ -44,19 +45,19 @@ func (v *StorageView) Allocator(all bool) Allocate {
 	}
 }
 
-// features are those of kube-scheduler as it comes.
+// defaultAllocatorFeatures returns the allocator features that kube-scheduler enables by default.
 // Source: AllocatorFeatures of its plugin dynamicresources, and its feature gates.
-func features() structured.Features {
+func defaultAllocatorFeatures() structured.Features {
 	return structured.Features{AdminAccess: true, ConsumableCapacity: true, DeviceBindingAndStatus: true, DeviceTaints: true,
 		FractionalCapacityRange: true, PartitionableDevices: true, PrioritizedList: true}
 }
 
-// expressions are the selectors of devices, compiled.
-var expressions = sync.OnceValue(func() *cel.Cache { return cel.NewCache(100, cel.Features{EnableConsumableCapacity: true}) })
+// celCache caches compiled device selectors.
+var celCache = sync.OnceValue(func() *cel.Cache { return cel.NewCache(100, cel.Features{EnableConsumableCapacity: true}) })
 
-// take notes a device that a claim has. Access for administration takes nothing.
+// markAllocated records an allocated device. Admin access does not consume the device.
 // Source: foreachAllocatedDevice of kube-scheduler's plugin dynamicresources.
-func take(taken *structured.AllocatedState, d resourcev1.DeviceRequestAllocationResult) {
+func markAllocated(taken *structured.AllocatedState, d resourcev1.DeviceRequestAllocationResult) {
 	id := structured.MakeDeviceID(d.Driver, d.Pool, d.Device)
 	switch {
 	case d.AdminAccess != nil && *d.AdminAccess:
@@ -68,11 +69,11 @@ func take(taken *structured.AllocatedState, d resourcev1.DeviceRequestAllocation
 	}
 }
 
-// tainted is a slice with the taints that rules add to its devices.
-func (v *StorageView) tainted(slice *resourcev1.ResourceSlice) *resourcev1.ResourceSlice {
+// applyTaintRules returns the slice with taints from DeviceTaintRules added to its devices.
+func (v *StorageView) applyTaintRules(slice *resourcev1.ResourceSlice) *resourcev1.ResourceSlice {
 	is := func(wanted *string, name string) bool { return wanted == nil || *wanted == name }
 	own := slice
-	for rule := range each[*resourcev1.DeviceTaintRule](v) {
+	for rule := range allObjects[*resourcev1.DeviceTaintRule](v) {
 		of := rule.Spec.DeviceSelector
 		if of == nil || !is(of.Driver, slice.Spec.Driver) || !is(of.Pool, slice.Spec.Pool.Name) {
 			continue
@@ -89,16 +90,16 @@ func (v *StorageView) tainted(slice *resourcev1.ResourceSlice) *resourcev1.Resou
 	return own
 }
 
-// deviceClasses lists them as the allocator asks for them.
+// deviceClasses implements the allocator's DeviceClass lister.
 type deviceClasses struct{ *StorageView }
 
 func (c deviceClasses) Get(name string) (*resourcev1.DeviceClass, error) {
-	if class := get[*resourcev1.DeviceClass](c.StorageView, "", name); class != nil {
+	if class := getObject[*resourcev1.DeviceClass](c.StorageView, "", name); class != nil {
 		return class, nil
 	}
 	return nil, errors.New("there is none")
 }
 
 func (c deviceClasses) List() ([]*resourcev1.DeviceClass, error) {
-	return slices.Collect(each[*resourcev1.DeviceClass](c.StorageView)), nil
+	return slices.Collect(allObjects[*resourcev1.DeviceClass](c.StorageView)), nil
 }

@@ -11,40 +11,40 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// namespace is what is known of a namespace and who is placed in it.
+// namespace holds a namespace's labels and indexes the Pods and Machines scheduled in it.
 type namespace struct {
 	podinfo.Namespace
 	groups map[labelSet]*labelGroup
-	tagged map[*labelGroup]struct{} // those that bear tags
-	// existingTerms are the terms of placed Pods that name this namespace.
+	tagged map[*labelGroup]struct{} // groups that have binary affinity tags
+	// existingTerms holds the terms of scheduled Pods that name this namespace.
 	existingTerms map[*sharedTerm]struct{}
 }
 
-// labelGroup is the Pods of one namespace with the same labels. A selector is asked
-// once for all of them.
+// labelGroup holds the Pods of one namespace that have identical labels, so a selector is evaluated
+// once per group.
 type labelGroup struct {
 	In      *namespace
 	Labels  labelSet
-	Tags    []string // sorted; nil for most
+	Tags    []string // sorted
 	members []*Placed
 }
 
-// sharedTerm is a term of placed Pods that means the same.
+// sharedTerm is one affinity term with all the scheduled Pods that have an equivalent term.
 type sharedTerm struct {
 	*podinfo.Term
 	id      string
 	holders []holder
-	held    int // by all of them, how many times
+	held    int // sum of holders' times
 }
 
-// holder is a Pod that has a term, and how many times: each counts in scores.
+// holder is a Pod that has a term. Each repetition of the term counts in scores.
 type holder struct {
 	*Placed
 	times int
 }
 
-// hold notes that a Pod has the term, or has it once more.
-func (t *sharedTerm) hold(p *Placed) {
+// addHolder records one occurrence of the term in p.
+func (t *sharedTerm) addHolder(p *Placed) {
 	if len(t.holders) == 0 || t.holders[len(t.holders)-1].Placed != p {
 		t.holders = append(t.holders, holder{Placed: p})
 	}
@@ -54,20 +54,19 @@ func (t *sharedTerm) hold(p *Placed) {
 
 // SetNamespace records a namespace's labels.
 func (s *Snapshot) SetNamespace(object *v1.Namespace) {
-	ns := s.namespace(object.Name)
+	ns := s.ensureNamespace(object.Name)
 	ns.Present, ns.Labels = true, maps.Clone(object.Labels)
 }
 
-// RemoveNamespace forgets a namespace's labels. Its Pods stay until they are
-// removed themselves.
+// RemoveNamespace removes a namespace's labels. Its Pods stay until they are removed individually.
 func (s *Snapshot) RemoveNamespace(name string) {
 	if ns, ok := s.namespaces[name]; ok {
 		ns.Present, ns.Labels = false, nil
-		s.forget(ns)
+		s.deleteNamespaceIfUnused(ns)
 	}
 }
 
-func (s *Snapshot) namespace(name string) *namespace {
+func (s *Snapshot) ensureNamespace(name string) *namespace {
 	ns, ok := s.namespaces[name]
 	if !ok {
 		ns = &namespace{
@@ -79,16 +78,17 @@ func (s *Snapshot) namespace(name string) *namespace {
 	return ns
 }
 
-// forget drops a namespace that nothing speaks of any more.
-func (s *Snapshot) forget(ns *namespace) {
+// deleteNamespaceIfUnused deletes the entry if the namespace does not exist and no Pod or term
+// refers to it.
+func (s *Snapshot) deleteNamespaceIfUnused(ns *namespace) {
 	if !ns.Present && len(ns.groups) == 0 && len(ns.existingTerms) == 0 {
 		delete(s.namespaces, ns.Name)
 	}
 }
 
-// group is the one of some labels, new where there is none.
-func (s *Snapshot) group(inNamespace string, of map[string]string) *labelGroup {
-	ns, set := s.namespace(inNamespace), newLabelSet(of)
+// ensureGroup returns the group for a namespace and labels, creating it if necessary.
+func (s *Snapshot) ensureGroup(inNamespace string, of map[string]string) *labelGroup {
+	ns, set := s.ensureNamespace(inNamespace), newLabelSet(of)
 	group, ok := ns.groups[set]
 	if !ok {
 		group = &labelGroup{In: ns, Labels: set, Tags: binaryaffinity.TagsOf(of)}
@@ -103,11 +103,11 @@ func (s *Snapshot) group(inNamespace string, of map[string]string) *labelGroup {
 func (s *Snapshot) dropGroup(group *labelGroup) {
 	delete(group.In.groups, group.Labels)
 	delete(group.In.tagged, group)
-	s.forget(group.In)
+	s.deleteNamespaceIfUnused(group.In)
 }
 
-// sharedTerm is the one term in the index that means the same.
-func (s *Snapshot) sharedTerm(of *podinfo.Term) *sharedTerm {
+// internTerm returns the indexed term that is equivalent to of, adding it if necessary.
+func (s *Snapshot) internTerm(of *podinfo.Term) *sharedTerm {
 	id := of.Identity()
 	if shared, ok := s.terms[id]; ok {
 		return shared
@@ -118,14 +118,14 @@ func (s *Snapshot) sharedTerm(of *podinfo.Term) *sharedTerm {
 		s.wideTerms[t] = struct{}{}
 	}
 	for _, name := range t.Namespaces {
-		s.namespace(name).existingTerms[t] = struct{}{}
+		s.ensureNamespace(name).existingTerms[t] = struct{}{}
 	}
 	return t
 }
 
-// dropTerm takes a holder out of its term, and the term out of the index with
+// releaseTerm removes one occurrence of the term in p, and removes the term from the index after
 // the last one.
-func (s *Snapshot) dropTerm(t *sharedTerm, p *Placed) {
+func (s *Snapshot) releaseTerm(t *sharedTerm, p *Placed) {
 	i := slices.IndexFunc(t.holders, func(h holder) bool { return h.Placed == p })
 	if t.holders[i].times--; t.holders[i].times == 0 {
 		t.holders = slices.Delete(t.holders, i, i+1)
@@ -138,17 +138,17 @@ func (s *Snapshot) dropTerm(t *sharedTerm, p *Placed) {
 	for _, name := range t.Namespaces {
 		ns := s.namespaces[name]
 		delete(ns.existingTerms, t)
-		s.forget(ns)
+		s.deleteNamespaceIfUnused(ns)
 	}
 }
 
-// labelSet is a set of labels in one string, which takes a third of the memory of a map:
-// by key, each key and each value ended by a zero, which neither has in it. Equal sets are
-// equal, and selectors read one as it is, as labels.Labels.
+// labelSet encodes labels in one string, which takes a third of the memory of a map. Pairs are
+// sorted by key, and each key and value ends with a NUL byte. Equal sets have equal encodings. It
+// implements labels.Labels.
 type labelSet string
 
 func newLabelSet(of map[string]string) labelSet {
-	keys, text := make([]string, 0, 16), make([]byte, 0, 512) // on the stack, for most Pods
+	keys, text := make([]string, 0, 16), make([]byte, 0, 512) // large enough to stay on the stack for most Pods
 	for key := range of {
 		keys = append(keys, key)
 	}
@@ -160,7 +160,7 @@ func newLabelSet(of map[string]string) labelSet {
 	return labelSet(text)
 }
 
-// Lookup returns a label's value, and whether there is one.
+// Lookup returns a label's value and whether the label exists.
 func (l labelSet) Lookup(key string) (string, bool) {
 	for rest := string(l); rest != ""; {
 		var name, value string
@@ -173,17 +173,17 @@ func (l labelSet) Lookup(key string) (string, bool) {
 	return "", false
 }
 
-// Has says whether there is such a label.
+// Has reports whether the label exists.
 func (l labelSet) Has(key string) bool {
 	_, ok := l.Lookup(key)
 	return ok
 }
 
-// Get returns a label's value, empty when there is none.
+// Get returns a label's value, or "" if it does not exist.
 func (l labelSet) Get(key string) string {
 	value, _ := l.Lookup(key)
 	return value
 }
 
-// LookSteps is what a group's labels add to what a selector costs.
+// LookSteps returns the factor by which these labels multiply a selector's step cost.
 func (l labelSet) LookSteps() int { return 2 + len(l)/256 }

@@ -2,13 +2,14 @@ package cluster
 
 import v1 "k8s.io/api/core/v1"
 
-// image is one that some node has, by one of its names: its bytes there by node slot.
+// image records, for one image name, its size on each node that has it. Sizes are keyed by node
+// slot.
 type image struct {
 	name  string
 	sizes map[int32]int64
 }
 
-// setImages records what is on a node.
+// setImages replaces the list of images on a node.
 func (s *Snapshot) setImages(n *NodeInfo, list []v1.ContainerImage) {
 	for _, old := range n.images {
 		if delete(old.sizes, n.Slot); len(old.sizes) == 0 {
@@ -29,9 +30,9 @@ func (s *Snapshot) setImages(n *NodeInfo, list []v1.ContainerImage) {
 	}
 }
 
-// ImageBytes adds, by node slot, the bytes of an image to what nodes have: nil while
-// none has any. An image that few nodes have counts for less, so that not all Pods of it
-// go there.
+// ImageBytes adds the image's size to sums, which is indexed by node slot and allocated when first
+// needed. The size is scaled by the fraction of nodes that have the image, so that its Pods do not
+// all go to the same few nodes.
 // Source: scaledImageScore of kube-scheduler's plugin imagelocality.
 func (o *Overlay) ImageBytes(name string, sums []int64) []int64 {
 	found := o.images[name]

@@ -8,20 +8,20 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// EachMatching calls f with every placed Pod that one of the Pod's own terms speaks of: on a
-// node that exists, not the Pod itself, and of its own kind.
+// EachMatching calls f for every scheduled Pod that matches one of the request's terms. It skips
+// the request itself, Pods on missing nodes, and those for which Knows is false.
 func (c *Cycle) EachMatching(t *podinfo.Term, f func(*Placed)) {
 	if t.NamespaceSelector != nil {
 		c.Spend(len(c.namespaces) * t.Steps)
 		for _, ns := range c.namespaces {
 			if t.Reaches(&ns.Namespace) {
-				c.within(ns, t, f)
+				c.eachMatchingIn(ns, t, f)
 			}
 		}
 	} else {
 		c.Spend(len(t.Namespaces))
 		for _, name := range t.Namespaces {
-			c.within(c.NamespaceOf(name), t, f)
+			c.eachMatchingIn(c.NamespaceOf(name), t, f)
 		}
 	}
 	c.Spend(len(c.added) * t.Steps)
@@ -32,7 +32,7 @@ func (c *Cycle) EachMatching(t *podinfo.Term, f func(*Placed)) {
 	}
 }
 
-func (c *Cycle) within(ns *namespace, t *podinfo.Term, f func(*Placed)) {
+func (c *Cycle) eachMatchingIn(ns *namespace, t *podinfo.Term, f func(*Placed)) {
 	for _, group := range ns.groups {
 		if !c.Spend(t.Steps * group.Labels.LookSteps()) {
 			return
@@ -49,19 +49,19 @@ func (c *Cycle) within(ns *namespace, t *podinfo.Term, f func(*Placed)) {
 	}
 }
 
-// isNeighbour says whether a placed Pod bears upon this one.
+// isNeighbour reports whether a scheduled Pod can affect the request.
 func (c *Cycle) isNeighbour(p *Placed) bool {
 	return !c.isGone(p) && !c.IsSelf(p) && p.Node.Node != nil && c.Knows(p)
 }
 
-// Knows says whether the Pod's terms may speak of another: those of Pods speak of Pods, and
-// those of Machines of Machines, unless Pods are to count.
+// Knows reports whether the request's terms can match p. Pods match only Pods, and Machines match
+// only Machines unless CountPods is set.
 func (c *Cycle) Knows(p *Placed) bool {
 	return p.Kind == c.Pod.Kind || c.CountPods && c.Pod.Kind == podinfo.Machine
 }
 
-// EachExisting calls f with every placed Pod that speaks of the Pod, and the term by which it
-// does: by required anti-affinity where that is asked for, else by those that bear on scores.
+// EachExisting calls f for every term of a scheduled Pod that matches the request. If refusing is
+// true it visits required anti-affinity terms. Otherwise it visits the terms that affect scores.
 func (c *Cycle) EachExisting(refusing bool, f func(*Placed, *podinfo.Term)) {
 	in := c.NamespaceOf(c.Pod.Object.Namespace)
 	speaks := func(t *sharedTerm) bool {
@@ -94,32 +94,32 @@ func (c *Cycle) EachExisting(refusing bool, f func(*Placed, *podinfo.Term)) {
 	}
 }
 
-// Hears says whether what a placed Pod refuses counts.
+// Hears reports whether p's terms apply to the request. See placement.Options.Heard.
 func (c *Cycle) Hears(p *Placed) bool {
 	return c.heardNamespace == "" || c.heardNamespace == p.Group.In.Name
 }
 
-// Eligible says, by node slot, which nodes make domains for a constraint: those that it
-// includes by its policies, and that have all of some keys.
+// Eligible returns, by node slot, which nodes count for a spread constraint. They must satisfy its
+// node inclusion policies and have all the topology keys.
 func (c *Cycle) Eligible(s *podinfo.SpreadConstraint, keys []*Topology) []bool {
 	in := make([]bool, len(c.Slots))
 	if !c.Spend(len(c.Order) * (len(keys) + c.Pod.FilterSteps())) {
 		return in
 	}
 	for _, n := range c.Order {
-		in[n.Slot] = !Lacks(n, keys) && (!s.HonorAffinity || c.Matches(n)) &&
+		in[n.Slot] = !LacksAnyKey(n, keys) && (!s.HonorAffinity || c.Matches(n)) &&
 			(!s.HonorTaints || c.Pod.Admits(n.Taints) && (!n.drained || c.Pod.ToleratesCordon()))
 	}
 	return in
 }
 
-// Lacks says whether a node is without one of some keys.
-func Lacks(n *NodeInfo, keys []*Topology) bool {
+// LacksAnyKey reports whether the node is missing any of the topology keys.
+func LacksAnyKey(n *NodeInfo, keys []*Topology) bool {
 	return slices.ContainsFunc(keys, func(t *Topology) bool { return t.At(n) == NoDomain })
 }
 
-// CountMatching counts the Pods that a constraint spreads, by domain, on the eligible
-// nodes (nil: on all).
+// CountMatching counts the Pods that match a spread constraint in each domain, on eligible nodes
+// only. A nil eligible means all nodes.
 func (c *Cycle) CountMatching(s *podinfo.SpreadConstraint, eligible []bool) *Counts {
 	counts := c.Topology(s.Key).Count()
 	c.EachSpread(s, func(p *Placed) {
@@ -130,8 +130,8 @@ func (c *Cycle) CountMatching(s *podinfo.SpreadConstraint, eligible []bool) *Cou
 	return counts
 }
 
-// EachSpread calls f with every placed Pod that a constraint spreads. What is terminating does
-// not count for a Pod's.
+// EachSpread calls f for every scheduled Pod that matches a spread constraint. Terminating Pods
+// count only if the request is a Machine.
 func (c *Cycle) EachSpread(s *podinfo.SpreadConstraint, f func(*Placed)) {
 	c.EachMatching(c.SpreadTerm(s), func(p *Placed) {
 		if !p.terminating || c.Pod.Kind == podinfo.Machine {
@@ -140,8 +140,8 @@ func (c *Cycle) EachSpread(s *podinfo.SpreadConstraint, f func(*Placed)) {
 	})
 }
 
-// SpreadTerm speaks of those that a constraint spreads. A Pod's counts its own namespace, and
-// with an empty selector nobody, as in the scheduler.
+// SpreadTerm returns a term for the Pods that a spread constraint counts. For a Pod, it covers only
+// the Pod's namespace, and an empty selector matches nothing, as in kube-scheduler.
 func (c *Cycle) SpreadTerm(s *podinfo.SpreadConstraint) *podinfo.Term {
 	t := &podinfo.Term{Selector: s.Selector, Namespaces: []string{c.Pod.Object.Namespace}}
 	switch {

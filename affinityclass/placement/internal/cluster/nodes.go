@@ -11,36 +11,37 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// NodeInfo is what filters and scores read of a node, and the sum of what is on it.
-// Each plugin passes over all nodes, and most read no more than a flag or the slot: what few of
-// them read is apart, so that the rest stays in the processor's caches. BenchmarkGrowth carries it.
+// NodeInfo holds the node fields that plugins read and the total load on the node.
+//
+// Every plugin visits all nodes, and most read only a flag or the slot. Less used fields are behind
+// pointers so that the rest stays in the CPU cache. BenchmarkGrowth measures the effect.
 type NodeInfo struct {
 	Name string
-	// Node has the name, the labels and the declared features; nil while the node is known only
-	// because something is placed on it.
+	// Node has only the name, labels and declared features. It is nil if the node does not exist
+	// but some Pod or Machine is assigned to it.
 	Node          *v1.Node
 	Slot          int32
 	Ready         bool
 	Unschedulable bool
 	Tainted       bool
-	drained       bool // a candidate for nobody, tolerations or not
-	*room
+	drained       bool // never a candidate, regardless of tolerations
+	*nodeResources
 }
 
-// room is what the plugins of resources read.
-type room struct {
-	MaxPods     int64 // that it takes
+// nodeResources holds the fields that the resource plugins read.
+type nodeResources struct {
+	MaxPods     int64 // allocatable Pod count
 	Allocatable Resources
-	pods        Load // what they take of it
-	*details
+	pods        Load // total of the Pods on the node
+	*nodeDetails
 }
 
-type details struct {
-	machines Load // what they take of it
+type nodeDetails struct {
+	machines Load // total of the Machines on the node
 	Taints   []v1.Taint
 	ports    map[podinfo.HostPort][]*Placed
-	mounts   []*Placed // with volumes that may tie a Pod to nodes
-	images   []*image  // that are on it
+	mounts   []*Placed // Pods with volumes that affect placement
+	images   []*image  // images present on the node
 }
 
 func (n *NodeInfo) load(of podinfo.Kind) *Load {
@@ -50,7 +51,7 @@ func (n *NodeInfo) load(of podinfo.Kind) *Load {
 	return &n.pods
 }
 
-// add counts a Pod on the node.
+// add adds a Pod's resources, ports and volumes to the node.
 func (n *NodeInfo) add(p *Placed) {
 	n.load(p.Kind).add(&p.Usage, 1)
 	if p.Extra == nil {
@@ -69,27 +70,27 @@ func (n *NodeInfo) add(p *Placed) {
 	}
 }
 
-// remove takes back what add did.
+// remove undoes add.
 func (n *NodeInfo) remove(p *Placed) {
 	n.load(p.Kind).add(&p.Usage, -1)
 	if p.Extra == nil {
 		return
 	}
 	for _, port := range p.Extra.ports {
-		if n.ports[port] = without(n.ports[port], p); len(n.ports[port]) == 0 {
+		if n.ports[port] = deletePod(n.ports[port], p); len(n.ports[port]) == 0 {
 			delete(n.ports, port)
 		}
 	}
 	if len(p.Extra.Volumes) > 0 {
-		n.mounts = without(n.mounts, p)
+		n.mounts = deletePod(n.mounts, p)
 	}
 }
 
-// Clone is one that may be changed.
+// Clone returns a copy that can be modified independently.
 func (n *NodeInfo) Clone() *NodeInfo {
 	next := *n
-	next.room = new(*n.room)
-	next.details = new(*n.details)
+	next.nodeResources = new(*n.nodeResources)
+	next.nodeDetails = new(*n.nodeDetails)
 	next.ports, next.mounts = maps.Clone(n.ports), slices.Clone(n.mounts)
 	for port, by := range next.ports {
 		next.ports[port] = slices.Clone(by)
@@ -98,10 +99,10 @@ func (n *NodeInfo) Clone() *NodeInfo {
 	return &next
 }
 
-// PortsInUse is how many PortHolders looks at.
+// PortsInUse returns the number of host ports in use, which is the cost of PortHolders.
 func (n *NodeInfo) PortsInUse() int { return len(n.ports) }
 
-// PortHolders are those on the node that exclude a port.
+// PortHolders returns the Pods on the node whose host ports conflict with port.
 func (n *NodeInfo) PortHolders(port podinfo.HostPort) []*Placed {
 	var all []*Placed
 	for used, by := range n.ports {
@@ -112,8 +113,8 @@ func (n *NodeInfo) PortHolders(port podinfo.HostPort) []*Placed {
 	return all
 }
 
-// read takes what filters and scores read of a node.
-func (n *NodeInfo) read(object *v1.Node) {
+// copyFrom copies the fields that plugins need from a Node.
+func (n *NodeInfo) copyFrom(object *v1.Node) {
 	n.Node = &v1.Node{}
 	n.Node.Name, n.Node.Labels = object.Name, maps.Clone(object.Labels)
 	n.Node.Status.DeclaredFeatures = slices.Clone(object.Status.DeclaredFeatures)
@@ -128,33 +129,33 @@ func (n *NodeInfo) read(object *v1.Node) {
 	}))
 }
 
-// nodes are those that there are, and those that are known only because something is
-// placed on them.
-type nodes struct {
-	slots      map[string]int32 // by name
-	Slots      []*NodeInfo      // by NodeInfo.Slot; nil where free
-	free       []*NodeInfo      // to be used again, with their slots
-	Order      []*NodeInfo      // nodes that exist, by name
-	topologies *sync.Map        // *Topology by key, until a node changes its labels
+// nodeIndex holds the existing nodes, and the missing nodes that Pods or Machines are still
+// assigned to. Each node has a slot: a stable small integer that indexes per-node slices.
+type nodeIndex struct {
+	slots      map[string]int32 // slot by node name
+	Slots      []*NodeInfo      // indexed by NodeInfo.Slot; nil for a free slot
+	free       []*NodeInfo      // unused entries, available for reuse
+	Order      []*NodeInfo      // existing nodes, sorted by name
+	topologies *sync.Map        // caches *Topology by label key; cleared when node labels change
 }
 
-// NodeOf is the node of a name; nil where there is none.
-func (s *nodes) NodeOf(name string) *NodeInfo {
+// NodeOf returns the named node, or nil.
+func (s *nodeIndex) NodeOf(name string) *NodeInfo {
 	if slot, ok := s.slots[name]; ok {
 		return s.Slots[slot]
 	}
 	return nil
 }
 
-// find is the place of a node in the order, and whether it exists.
-func (s *nodes) find(name string) (int, bool) {
+// find returns a node's index in Order and whether the node exists.
+func (s *nodeIndex) find(name string) (int, bool) {
 	return slices.BinarySearchFunc(s.Order, name, func(n *NodeInfo, name string) int {
 		return cmp.Compare(n.Name, name)
 	})
 }
 
-// node is the one of a name, new where there is none.
-func (s *nodes) node(name string) *NodeInfo {
+// ensureNode returns the named node, creating its entry if necessary.
+func (s *nodeIndex) ensureNode(name string) *NodeInfo {
 	if n := s.NodeOf(name); n != nil {
 		return n
 	}
@@ -162,27 +163,27 @@ func (s *nodes) node(name string) *NodeInfo {
 		s.grow()
 	}
 	n := s.free[len(s.free)-1]
-	*n.room = room{details: &details{}}
-	*n = NodeInfo{Name: name, Slot: n.Slot, room: n.room}
+	*n.nodeResources = nodeResources{nodeDetails: &nodeDetails{}}
+	*n = NodeInfo{Name: name, Slot: n.Slot, nodeResources: n.nodeResources}
 	s.free, s.Slots[n.Slot], s.slots[name] = s.free[:len(s.free)-1], n, n.Slot
 	return n
 }
 
-// grow adds free slots. Their nodes lie side by side, so that a pass over all of them reads
-// memory in order: BenchmarkGrowth carries it.
-func (s *nodes) grow() {
+// grow adds free slots. It allocates their entries contiguously so that a pass over all nodes reads
+// memory in order. BenchmarkGrowth measures the effect.
+func (s *nodeIndex) grow() {
 	many := min(len(s.Slots)+1, 256)
-	infos, rooms := make([]NodeInfo, many), make([]room, many)
+	infos, resources := make([]NodeInfo, many), make([]nodeResources, many)
 	for i := range infos {
-		infos[i] = NodeInfo{Slot: int32(len(s.Slots)), room: &rooms[i]}
+		infos[i] = NodeInfo{Slot: int32(len(s.Slots)), nodeResources: &resources[i]}
 		s.Slots, s.free = append(s.Slots, nil), append(s.free, &infos[i])
 	}
 	slices.Reverse(s.free)
 }
 
-// set records what a node says of itself.
-func (s *nodes) set(object *v1.Node) *NodeInfo {
-	n := s.node(object.Name)
+// set adds or updates a node and returns its entry.
+func (s *nodeIndex) set(object *v1.Node) *NodeInfo {
+	n := s.ensureNode(object.Name)
 	if n.Node == nil {
 		i, _ := s.find(n.Name)
 		s.Order = slices.Insert(s.Order, i, n)
@@ -190,18 +191,17 @@ func (s *nodes) set(object *v1.Node) *NodeInfo {
 	if n.Node == nil || !maps.Equal(n.Node.Labels, object.Labels) {
 		s.topologies.Clear()
 	}
-	n.read(object)
+	n.copyFrom(object)
 	return n
 }
 
-// SetNode records a node, new or changed.
+// SetNode adds or updates a node.
 func (s *Snapshot) SetNode(object *v1.Node) {
 	s.generation++
 	s.setImages(s.set(object), object.Status.Images)
 }
 
-// RemoveNode forgets a node. What is placed on it stays known and counts again
-// when the node is back.
+// RemoveNode removes a node. Its Pods stay in the snapshot and count again if the node returns.
 func (s *Snapshot) RemoveNode(name string) {
 	s.generation++
 	i, ok := s.find(name)
@@ -213,11 +213,11 @@ func (s *Snapshot) RemoveNode(name string) {
 	n.Node, n.Allocatable, n.MaxPods = nil, Resources{}, 0
 	s.topologies.Clear()
 	s.setImages(n, nil)
-	s.release(n)
+	s.releaseNodeIfUnused(n)
 }
 
-// release forgets a node that neither exists nor bears anything.
-func (s *Snapshot) release(n *NodeInfo) {
+// releaseNodeIfUnused frees the slot of a node that does not exist and has nothing assigned to it.
+func (s *Snapshot) releaseNodeIfUnused(n *NodeInfo) {
 	if n.Node != nil || n.pods.Count+n.machines.Count > 0 {
 		return
 	}

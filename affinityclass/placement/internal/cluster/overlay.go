@@ -11,47 +11,46 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// Overlay is a Snapshot with some Pods and nodes set or gone. It reads the snapshot and
-// never changes it, and is good until the snapshot changes.
+// Overlay is a copy-on-write view of a Snapshot. It never modifies the snapshot and is valid until
+// the snapshot changes.
 type Overlay struct {
 	*Snapshot
-	*nodes  // those of the snapshot, until one is changed
-	added   []*Placed
-	gone    map[*Placed]struct{}
-	drains  bool                           // some node is drained
-	claimed map[objectKey]map[string]int64 // what was added to a quota
-	// Storage is what is known of volumes, with the claims that were bound since.
+	*nodeIndex // shared with the snapshot until a node is modified
+	added      []*Placed
+	gone       map[*Placed]struct{}
+	drains     bool                           // some node is drained
+	claimed    map[objectKey]map[string]int64 // usage added to each quota
+	// Storage is the storage state, including claims bound in this overlay.
 	Storage *StorageView
-	// Scheduler is who places Pods.
+	// Scheduler is kube-scheduler's configuration.
 	Scheduler *Scheduler
-	// CountPods makes Pods the neighbours and the load of Machines, too.
+	// CountPods makes Pods count as neighbours and load for Machines.
 	CountPods bool
 
-	// Done, once it is closed, leaves no steps; it counts where there is a limit.
+	// Done, when closed, exhausts the step limit. It is ignored if there is no limit.
 	Done <-chan struct{}
 
-	limit, spent int64 // steps that one call may take and has taken; no limit is 0
+	limit, spent int64 // step limit (0 for none) and steps used
 }
 
-// NewOverlay begins with nothing changed.
+// NewOverlay returns an overlay with no changes and the given step limit. Zero means no limit.
 func (s *Snapshot) NewOverlay(limit int64) *Overlay {
 	return &Overlay{
-		Snapshot: s, nodes: s.nodes, Storage: &StorageView{store: s.storage}, Scheduler: unconfigured, limit: limit,
+		Snapshot: s, nodeIndex: s.nodeIndex, Storage: &StorageView{objectStore: s.storage}, Scheduler: defaultScheduler, limit: limit,
 		gone: map[*Placed]struct{}{}, claimed: map[objectKey]map[string]int64{},
 	}
 }
 
-// Spend takes steps before the work is done, and is false once there are none left:
-// then the work is left undone, and what was found so far is no answer. A step is about
-// what it costs to look at one node or one placed Pod once. Steps are counted and not
-// timed, so that without Done the same question of the same snapshot is always answered or always cut
-// short.
+// Spend charges steps for work that is about to be done. It returns false once the limit is
+// exceeded; the caller must then skip the work, and partial results are invalid. A step is roughly
+// one visit to a node or a scheduled Pod. Counting steps instead of time makes the result
+// repeatable, unless Done is used.
 func (o *Overlay) Spend(steps int) bool {
 	o.spent += int64(steps)
 	return !o.Exhausted()
 }
 
-// Exhausted says that more steps were asked for than there were.
+// Exhausted reports whether the step limit was exceeded.
 func (o *Overlay) Exhausted() bool { return o.limit > 0 && (o.spent > o.limit || o.done()) }
 
 func (o *Overlay) done() bool {
@@ -63,12 +62,12 @@ func (o *Overlay) done() bool {
 	}
 }
 
-// edit is a node that may be changed: the overlay's own, in place of the snapshot's.
-func (o *Overlay) edit(n *NodeInfo) *NodeInfo {
-	if o.nodes == o.Snapshot.nodes {
-		own := *o.nodes
+// mutableNode returns the overlay's own copy of n, cloning it on first use.
+func (o *Overlay) mutableNode(n *NodeInfo) *NodeInfo {
+	if o.nodeIndex == o.Snapshot.nodeIndex {
+		own := *o.nodeIndex
 		own.Slots, own.Order = slices.Clone(own.Slots), slices.Clone(own.Order)
-		o.nodes = &own
+		o.nodeIndex = &own
 	}
 	own := o.Slots[n.Slot]
 	if int(n.Slot) < len(o.Snapshot.Slots) && own == o.Snapshot.Slots[n.Slot] {
@@ -81,7 +80,7 @@ func (o *Overlay) edit(n *NodeInfo) *NodeInfo {
 	return own
 }
 
-// NamespaceOf is a namespace as the snapshot has it, or one that it has never heard of.
+// NamespaceOf returns the named namespace, or an empty entry if the snapshot has none.
 func (o *Overlay) NamespaceOf(name string) *namespace {
 	if ns, ok := o.namespaces[name]; ok {
 		return ns
@@ -89,22 +88,22 @@ func (o *Overlay) NamespaceOf(name string) *namespace {
 	return &namespace{Namespace: podinfo.Namespace{Name: name}}
 }
 
-// Place adds a Pod to a node for those that come after it, in place of itself where it
-// is placed already.
+// Place adds a Pod to a node so that later requests see it. If the Pod is already scheduled, it
+// moves.
 func (o *Overlay) Place(r *podinfo.PodInfo, on string) {
-	o.evict(o.itself(r))
+	o.evict(o.findExisting(r))
 	p := o.Assumed(r)
 	o.AddPod(p, o.NodeOf(on))
 	o.added = append(o.added, p)
 }
 
-// Assumed is a Pod as it would be placed, on no node yet.
+// Assumed converts a request to a Placed that has no node yet.
 func (o *Overlay) Assumed(r *podinfo.PodInfo) *Placed {
 	p := &Placed{
 		Name: r.Object.Name, uid: r.UID, Kind: r.Kind,
 		Group: &labelGroup{In: o.NamespaceOf(r.Object.Namespace), Labels: newLabelSet(r.Labels), Tags: r.Tags},
 		Usage: Load{Count: 1, Resources: resourcesOf(r.Requests), NonZero: r.NonZero, Pinned: r.Pinned},
-		Extra: &extra{ports: r.Ports, Volumes: r.Volumes},
+		Extra: &podExtra{ports: r.Ports, Volumes: r.Volumes},
 	}
 	if r.Kind == podinfo.Pod {
 		for _, t := range r.PlacedTerms {
@@ -114,20 +113,20 @@ func (o *Overlay) Assumed(r *podinfo.PodInfo) *Placed {
 	return p
 }
 
-// AddPod counts what a Pod takes of a node.
+// AddPod adds a Pod's resources, ports and volumes to a node.
 func (o *Overlay) AddPod(p *Placed, n *NodeInfo) {
-	p.Node = o.edit(n)
+	p.Node = o.mutableNode(n)
 	p.Node.add(p)
 }
 
-// RemovePod takes back what AddPod did.
+// RemovePod undoes AddPod.
 func (o *Overlay) RemovePod(p *Placed) { p.Node.remove(p) }
 
-// evict takes what is placed from where it is.
+// evict removes a scheduled Pod from its node in this overlay. It accepts nil.
 func (o *Overlay) evict(p *Placed) {
 	if p != nil && !o.isGone(p) {
 		o.gone[p] = struct{}{}
-		o.edit(p.Node).remove(p)
+		o.mutableNode(p.Node).remove(p)
 	}
 }
 
@@ -136,15 +135,15 @@ func (o *Overlay) isGone(p *Placed) bool {
 	return gone
 }
 
-// itself is the Pod as it is placed already, or nil: a Pod is never its own neighbour,
-// and a DaemonSet's next Pod takes the place of the one there. UIDs tell Pods of one name
-// apart.
-func (o *Overlay) itself(r *podinfo.PodInfo) *Placed {
+// findExisting returns the scheduled Pod that the request would replace, or nil. That is the Pod
+// itself, matched by name and UID, or the DaemonSet's current Pod on the node. A Pod must not count
+// as its own neighbour.
+func (o *Overlay) findExisting(r *podinfo.PodInfo) *Placed {
 	var p *Placed
 	key := types.NamespacedName{Namespace: r.Object.Namespace, Name: r.Object.Name}
 	switch {
 	case r.Daemon.Set != "":
-		p = o.daemons.at(r.Daemon)
+		p = o.daemons.podToReplace(r.Daemon)
 	case r.Generated:
 	case r.Kind == podinfo.Machine:
 		p = o.machines[key]
@@ -157,8 +156,8 @@ func (o *Overlay) itself(r *podinfo.PodInfo) *Placed {
 	return p
 }
 
-// Considered are the nodes that may become candidates, by name: all, or those of a list when
-// there is one, and never a drained one.
+// Considered returns the nodes to evaluate, sorted by name: those in only, or all if only is nil.
+// Drained nodes are left out.
 func (o *Overlay) Considered(only []string) []*NodeInfo {
 	if only == nil && !o.drains {
 		return o.Order
@@ -170,10 +169,10 @@ func (o *Overlay) Considered(only []string) []*NodeInfo {
 	})
 }
 
-// Drain cordons a node for everybody, and takes Pods and Machines away.
+// Drain marks a node as drained and removes the given Pods and Machines.
 func (o *Overlay) Drain(nodeName string, pods, machines []types.NamespacedName) {
 	if i, ok := o.find(nodeName); ok {
-		o.edit(o.Order[i]).drained, o.drains = true, true
+		o.mutableNode(o.Order[i]).drained, o.drains = true, true
 	}
 	for _, key := range pods {
 		o.evict(o.pods[key])
@@ -184,18 +183,18 @@ func (o *Overlay) Drain(nodeName string, pods, machines []types.NamespacedName) 
 	o.Storage = o.Storage.Left(pods)
 }
 
-// SetNode adds an empty node in place of any that has its name. What CSI drivers say of
-// another node they say of it too, and it has the same devices, all free.
+// SetNode adds an empty node, replacing any node with the same name. The new node copies the CSI
+// drivers and devices of the node named like, with all devices free.
 func (o *Overlay) SetNode(object *v1.Node, like string) {
 	o.RemoveNode(object.Name)
 	o.set(object)
 	o.Storage = o.Storage.withNode(object, like)
 }
 
-// RemoveNode takes a node away, and all that is on it.
+// RemoveNode removes a node and everything on it.
 func (o *Overlay) RemoveNode(name string) {
-	// It has no free nodes: they are the snapshot's, and would be written to.
-	o.nodes = &nodes{slots: maps.Clone(o.slots), Slots: slices.Clone(o.Slots), Order: slices.Clone(o.Order), topologies: &sync.Map{}}
+	// Do not copy the free list: its entries belong to the snapshot and would be overwritten.
+	o.nodeIndex = &nodeIndex{slots: maps.Clone(o.slots), Slots: slices.Clone(o.Slots), Order: slices.Clone(o.Order), topologies: &sync.Map{}}
 	n := o.NodeOf(name)
 	if n == nil {
 		return
@@ -211,5 +210,5 @@ func (o *Overlay) RemoveNode(name string) {
 	if i, exists := o.find(name); exists {
 		o.Order = slices.Delete(o.Order, i, i+1)
 	}
-	delete(o.slots, name) // its slot stays taken, by those who were there
+	delete(o.slots, name) // the slot stays allocated because evicted Pods refer to it
 }

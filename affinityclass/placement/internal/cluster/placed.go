@@ -11,36 +11,36 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// Placed is a Pod or a Machine that has a node. What most do not have is behind
-// one pointer.
+// Placed is a Pod or Machine that is assigned to a node. Rarely used fields are in Extra to save
+// memory.
 type Placed struct {
 	Name  string
 	uid   types.UID
 	Group *labelGroup
 	Node  *NodeInfo
 	Usage Load
-	Extra *extra
+	Extra *podExtra
 	Kind  podinfo.Kind
-	// terminating Pods count for resources and ports, not for spread.
+	// terminating Pods count for resources and ports, but not for topology spread.
 	terminating bool
-	at          int32 // in the members of its group: BenchmarkSetPod
+	groupIndex  int32 // index in Group.members, for constant-time removal
 }
 
-// extra is what few placed Pods have.
-type extra struct {
+// podExtra holds the fields that most scheduled Pods do not need.
+type podExtra struct {
 	ports  []podinfo.HostPort
 	Terms  []*sharedTerm
 	daemon podinfo.Daemon
-	// Volumes are those that may be in the way of another Pod's.
+	// Volumes lists the volumes that can conflict with another Pod's.
 	Volumes []podinfo.Volume
 }
 
-// extraOf is that of a Pod; nil when it has none. A term that cannot be read bears on nobody.
-func (s *Snapshot) extraOf(object *v1.Pod) *extra {
-	e := extra{ports: podinfo.HostPorts(object), Volumes: podinfo.Volumes(object)}
+// newPodExtra returns the Pod's extra fields, or nil if it has none. Invalid terms are ignored.
+func (s *Snapshot) newPodExtra(object *v1.Pod) *podExtra {
+	e := podExtra{ports: podinfo.HostPorts(object), Volumes: podinfo.Volumes(object)}
 	terms, _ := podinfo.PodTerms(object.Spec.Affinity, object.Namespace)
 	for _, t := range terms {
-		e.Terms = append(e.Terms, s.sharedTerm(t))
+		e.Terms = append(e.Terms, s.internTerm(t))
 	}
 	var made bool
 	if e.daemon, made = podinfo.DaemonOf(object); !made && len(e.ports)+len(e.Volumes)+len(e.Terms) == 0 {
@@ -49,13 +49,13 @@ func (s *Snapshot) extraOf(object *v1.Pod) *extra {
 	return new(e)
 }
 
-// Key is its namespace and name.
+// Key returns the namespace and name.
 func (p *Placed) Key() types.NamespacedName {
 	return types.NamespacedName{Namespace: p.Group.In.Name, Name: p.Name}
 }
 
-// ByName compares placed Pods by namespace and name, so that of several that block
-// the same one is named.
+// ByName compares Pods by namespace and name. It makes the choice among several blocking Pods
+// deterministic.
 func ByName(a, b *Placed) int {
 	if a.Group.In != b.Group.In && a.Group.In.Name != b.Group.In.Name {
 		return cmp.Compare(a.Group.In.Name, b.Group.In.Name)
@@ -63,17 +63,18 @@ func ByName(a, b *Placed) int {
 	return cmp.Compare(a.Name, b.Name)
 }
 
-// MatchedBy says whether a term of another Pod speaks of this one.
+// MatchedBy reports whether the term matches this Pod.
 func (p *Placed) MatchedBy(t *podinfo.Term) bool {
 	return t.Reaches(&p.Group.In.Namespace) && t.Selector.Matches(&p.Group.Labels)
 }
 
-// MatchedByAll says whether all of some terms do.
+// MatchedByAll reports whether all the terms match this Pod.
 func (p *Placed) MatchedByAll(terms []*podinfo.Term) bool {
 	return !slices.ContainsFunc(terms, func(t *podinfo.Term) bool { return !p.MatchedBy(t) })
 }
 
-// Refusing are its required anti-affinity terms that speak of a Pod with these labels.
+// Refusing returns p's required anti-affinity terms that match a Pod with the given namespace and
+// labels.
 func (p *Placed) Refusing(in *namespace, of labels.Labels) []*podinfo.Term {
 	var terms []*podinfo.Term
 	for _, t := range p.Extra.Terms {
@@ -84,8 +85,7 @@ func (p *Placed) Refusing(in *namespace, of labels.Labels) []*podinfo.Term {
 	return terms
 }
 
-// SetPod records a Pod, new or changed. A Pod that has no node or is finished is
-// as good as removed.
+// SetPod adds or updates a Pod. An unscheduled or finished Pod is removed instead.
 func (s *Snapshot) SetPod(object *v1.Pod) {
 	key := types.NamespacedName{Namespace: object.Namespace, Name: object.Name}
 	s.RemovePod(key)
@@ -94,30 +94,30 @@ func (s *Snapshot) SetPod(object *v1.Pod) {
 	}
 	needs, counts := podinfo.InUseOf(object)
 	p := &Placed{
-		Name: object.Name, uid: object.UID, Extra: s.extraOf(object), terminating: object.DeletionTimestamp != nil,
+		Name: object.Name, uid: object.UID, Extra: s.newPodExtra(object), terminating: object.DeletionTimestamp != nil,
 		Usage: Load{Count: 1, Resources: resourcesOf(needs), NonZero: counts},
 	}
 	s.pods[key] = p
 	if _, partly := object.Labels[podinfo.PartlyRead]; partly {
-		s.partly = append(s.partly, p)
+		s.partlyRead = append(s.partlyRead, p)
 	}
-	s.land(p, key.Namespace, object.Labels, object.Spec.NodeName)
+	s.addToIndexes(p, key.Namespace, object.Labels, object.Spec.NodeName)
 	s.daemons.add(p)
 }
 
-// RemovePod forgets a Pod.
+// RemovePod removes a Pod.
 func (s *Snapshot) RemovePod(key types.NamespacedName) {
 	s.generation++
 	if p, ok := s.pods[key]; ok {
 		delete(s.pods, key)
-		s.partly = slices.DeleteFunc(s.partly, func(other *Placed) bool { return other == p })
+		s.partlyRead = slices.DeleteFunc(s.partlyRead, func(other *Placed) bool { return other == p })
 		s.daemons.remove(p)
-		s.leave(p)
+		s.removeFromIndexes(p)
 	}
 }
 
-// SetMachine records a placed Kairon Machine, given as JSON; one without a node
-// is as good as removed.
+// SetMachine adds or updates a Kairon Machine, given as JSON. A Machine without a node is removed
+// instead.
 func (s *Snapshot) SetMachine(object []byte) error {
 	m, err := podinfo.ReadMachine(object)
 	if err != nil {
@@ -133,53 +133,53 @@ func (s *Snapshot) SetMachine(object []byte) error {
 		Usage: Load{Count: 1, Resources: resourcesOf(m.Requests()), Pinned: m.Pinned()},
 	}
 	s.machines[key] = p
-	s.land(p, key.Namespace, m.Metadata.Labels, m.Spec.NodeName)
+	s.addToIndexes(p, key.Namespace, m.Metadata.Labels, m.Spec.NodeName)
 	return nil
 }
 
-// RemoveMachine forgets a Machine.
+// RemoveMachine removes a Machine.
 func (s *Snapshot) RemoveMachine(key types.NamespacedName) {
 	s.generation++
 	if p, ok := s.machines[key]; ok {
 		delete(s.machines, key)
-		s.leave(p)
+		s.removeFromIndexes(p)
 	}
 }
 
-// land counts a placed Pod on its node, and among those of its namespace and labels.
-func (s *Snapshot) land(p *Placed, inNamespace string, labels map[string]string, nodeName string) {
-	p.Node = s.node(nodeName)
+// addToIndexes adds p to its node, its label group and the term index.
+func (s *Snapshot) addToIndexes(p *Placed, inNamespace string, labels map[string]string, nodeName string) {
+	p.Node = s.ensureNode(nodeName)
 	p.Node.add(p)
-	p.Group = s.group(inNamespace, labels)
-	p.at = int32(len(p.Group.members)) //nolint:gosec // no cluster has so many Pods
+	p.Group = s.ensureGroup(inNamespace, labels)
+	p.groupIndex = int32(len(p.Group.members)) //nolint:gosec // no cluster has so many Pods
 	p.Group.members = append(p.Group.members, p)
 	if p.Extra != nil {
 		for _, t := range p.Extra.Terms {
-			t.hold(p)
+			t.addHolder(p)
 		}
 	}
 }
 
-// leave takes a placed Pod out of everything it is counted in.
-func (s *Snapshot) leave(p *Placed) {
+// removeFromIndexes undoes addToIndexes.
+func (s *Snapshot) removeFromIndexes(p *Placed) {
 	p.Node.remove(p)
-	s.release(p.Node)
+	s.releaseNodeIfUnused(p.Node)
 	if p.Extra != nil {
 		for _, t := range p.Extra.Terms {
-			s.dropTerm(t, p)
+			s.releaseTerm(t, p)
 		}
 	}
 	last := len(p.Group.members) - 1
-	p.Group.members[p.at] = p.Group.members[last]
-	p.Group.members[p.at].at = p.at
+	p.Group.members[p.groupIndex] = p.Group.members[last]
+	p.Group.members[p.groupIndex].groupIndex = p.groupIndex
 	p.Group.members[last] = nil
 	if p.Group.members = p.Group.members[:last]; last == 0 {
 		s.dropGroup(p.Group)
 	}
 }
 
-// without takes a Pod out of a list, if it is there.
-func without(list []*Placed, p *Placed) []*Placed {
+// deletePod removes p from list if it is present.
+func deletePod(list []*Placed, p *Placed) []*Placed {
 	if i := slices.Index(list, p); i >= 0 {
 		return slices.Delete(list, i, i+1)
 	}

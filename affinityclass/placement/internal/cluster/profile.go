@@ -11,56 +11,60 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// Scheduler is what kube-scheduler is configured to do: a profile for each schedulerName.
+// Scheduler is kube-scheduler's configuration, with one profile per schedulerName.
 type Scheduler struct{ Profiles map[string]*Profile }
 
-// Profile is what a profile of kube-scheduler tells its plugins.
+// Profile holds the plugin settings of one kube-scheduler profile.
 type Profile struct {
-	Weights  map[string]int64 // of the plugins that score, by name
-	Disabled map[string]bool  // the plugins that filter no more, by name
+	Weights  map[string]int64 // score plugin weights, by plugin name
+	Disabled map[string]bool  // disabled filter plugins, by plugin name
 
-	Strategy              Strategy           // of NodeResourcesFit
-	IgnoredResources      []string           // that NodeResourcesFit does not judge: names, and groups before the slash
-	Balanced              []WeightedResource // of NodeResourcesBalancedAllocation
-	VolumeShape           []ShapePoint       // of VolumeBinding
+	Strategy              Strategy           // scoring strategy of NodeResourcesFit
+	IgnoredResources      []string           // resource names and groups that NodeResourcesFit skips
+	Balanced              []WeightedResource // resources of NodeResourcesBalancedAllocation
+	VolumeShape           []ShapePoint       // scoring function of VolumeBinding
 	HardPodAffinityWeight int64
-	// OwnPreferencesOnly leaves the preferences of placed Pods out where the Pod has none.
+	// OwnPreferencesOnly ignores the terms of existing Pods when scoring a Pod that has no
+	// preferred terms.
 	OwnPreferencesOnly bool
 
-	// AddedAffinity is held against each Pod's node, and AddedPreferences score it; nil for none.
+	// AddedAffinity is required of every Pod's node, and AddedPreferences adds to node scores. Both
+	// may be nil.
 	AddedAffinity    *nodeaffinity.NodeSelector
 	AddedPreferences *nodeaffinity.PreferredSchedulingTerms
 
-	// DefaultConstraints are for the Pods that have none; their selectors are the Pod's own.
+	// DefaultConstraints apply to Pods without spread constraints. The selector comes from the
+	// Pod's controller.
 	DefaultConstraints []podinfo.SpreadConstraint
-	// SystemDefaults says that they are kube-scheduler's own: a node may lack their keys.
+	// SystemDefaults is true for kube-scheduler's built-in constraints, which allow a node to lack
+	// their keys.
 	SystemDefaults bool
 
-	// PercentageOfNodesToScore is how many nodes are enough, once they are found feasible; 0
-	// leaves it to the size of the cluster.
+	// PercentageOfNodesToScore is the share of nodes that must be found feasible before the search
+	// stops. Zero derives it from the cluster size.
 	PercentageOfNodesToScore int64
-	// Extenders filter or score beside the plugins, and are not asked here; each with the
-	// points that it may give at most.
+	// Extenders maps each extender to the most points that it can add to a score. Previews do not
+	// call extenders.
 	Extenders map[string]int64
 }
 
-// Strategy is how NodeResourcesFit scores.
+// Strategy is the scoring strategy of NodeResourcesFit.
 type Strategy struct {
 	Type      string // LeastAllocated, MostAllocated or RequestedToCapacityRatio
 	Resources []WeightedResource
-	Shape     []ShapePoint // of RequestedToCapacityRatio
+	Shape     []ShapePoint // only for RequestedToCapacityRatio
 }
 
-// WeightedResource is a resource that scores.
+// WeightedResource is a resource that a plugin scores, with its weight.
 type WeightedResource struct {
 	Name   string
 	Weight int64
 }
 
-// ShapePoint is the score, 0 to 10, at a utilisation in percent.
+// ShapePoint maps a utilization in percent to a score from 0 to 10.
 type ShapePoint struct{ Utilization, Score int64 }
 
-// DefaultProfile is that of a kube-scheduler without a configuration.
+// DefaultProfile returns kube-scheduler's default profile.
 // Source: getDefaultPlugins and the defaults of k8s.io/kubernetes/pkg/scheduler/apis/config/v1,
 // and systemDefaultConstraints of its plugin podtopologyspread, 1.37.
 func DefaultProfile() *Profile {
@@ -82,18 +86,18 @@ func DefaultProfile() *Profile {
 	}
 }
 
-// unconfigured has the default profile alone. It must not be changed.
-var unconfigured = &Scheduler{Profiles: map[string]*Profile{v1.DefaultSchedulerName: DefaultProfile()}}
+// defaultScheduler has only the default profile. It must not be modified.
+var defaultScheduler = &Scheduler{Profiles: map[string]*Profile{v1.DefaultSchedulerName: DefaultProfile()}}
 
-// Ignores says whether NodeResourcesFit leaves a resource to somebody else.
+// Ignores reports whether NodeResourcesFit skips the resource.
 func (p *Profile) Ignores(resource string) bool {
 	group, _, extended := strings.Cut(resource, "/")
 	return extended && (slices.Contains(p.IgnoredResources, resource) || slices.Contains(p.IgnoredResources, group))
 }
 
-// Constraints are the spread constraints of the Pod, hard or soft ones: its own, or where it
-// has none at all the profile's, for those that its controller selects. Services, by which
-// kube-scheduler spreads Pods as well, are not known here.
+// Constraints returns the Pod's hard or soft spread constraints. A Pod that has none gets the
+// profile's defaults, with its controller's selector. kube-scheduler also uses the selectors of
+// matching Services, which are not modelled.
 func (c *Cycle) Constraints(hard bool) []*podinfo.SpreadConstraint {
 	all, none := c.Pod.Spread, len(c.Pod.Spread) == 0 && c.Pod.Kind == podinfo.Pod
 	if none {
@@ -117,9 +121,9 @@ func (c *Cycle) Constraints(hard bool) []*podinfo.SpreadConstraint {
 	return found
 }
 
-// Priority is what a request's priority is worth in this snapshot: that of a Pod by the
-// number the API server wrote on it, else by its class, else by the cluster's default,
-// else 0. Of several defaults the lowest counts, as in the API server.
+// Priority returns the request's priority. For a Pod it uses spec.priority, then the named
+// PriorityClass, then the global default, then 0. If there are several defaults, the lowest
+// applies, as in the API server.
 func (s *Snapshot) Priority(r *podinfo.PodInfo) int64 {
 	switch {
 	case r.PriorityOverride != nil:

@@ -9,28 +9,28 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// Quota is a namespace's hard limits and what is used of them.
+// Quota holds the hard limits and current usage of one quota.
 type Quota struct {
 	objectKey
-	Hard []podinfo.ResourceAmount // by name
+	Hard []podinfo.ResourceAmount // sorted by name
 	Used map[string]int64
 }
 
-// MachineQuota limits the Machines of a namespace. Hard may name machines (how
-// many), cpu and memory; what is used is what the placed Machines use.
+// MachineQuota limits the Machines of a namespace. Hard may contain machines (a count), cpu and
+// memory. Usage is computed from the scheduled Machines.
 type MachineQuota struct {
 	Namespace, Name string
 	Hard            v1.ResourceList
 }
 
-// SetMachineQuota records a quota for Machines.
+// SetMachineQuota adds or updates a quota for Machines.
 func (s *Snapshot) SetMachineQuota(object MachineQuota) {
 	q := &v1.ResourceQuota{Spec: v1.ResourceQuotaSpec{Hard: object.Hard.DeepCopy()}}
 	q.Namespace, q.Name = object.Namespace, object.Name
 	s.put(MachineQuotas, q)
 }
 
-// QuotasOf are the quotas that govern a request, by name: those whose scopes it meets.
+// QuotasOf returns the quotas whose namespace and scopes match the request, sorted by name.
 func (o *Overlay) QuotasOf(r *podinfo.PodInfo) []*Quota {
 	kind := ResourceQuotas
 	if r.Kind == podinfo.Machine {
@@ -46,14 +46,15 @@ func (o *Overlay) QuotasOf(r *podinfo.PodInfo) []*Quota {
 		if len(hard) == 0 {
 			hard = q.Spec.Hard
 		}
-		found = append(found, &Quota{objectKey{kind, key}, podinfo.AmountsOf(hard), o.used(objectKey{kind, key}, q.Status.Used)})
+		found = append(found, &Quota{objectKey{kind, key}, podinfo.AmountsOf(hard), o.currentUsage(objectKey{kind, key}, q.Status.Used)})
 	}
 	slices.SortFunc(found, func(a, b *Quota) int { return cmp.Compare(a.Name, b.Name) })
 	return found
 }
 
-// used is what is used of a quota by now; of a MachineQuota, by the placed Machines.
-func (o *Overlay) used(q objectKey, told v1.ResourceList) map[string]int64 {
+// currentUsage returns a quota's reported usage plus changes in this overlay. For a MachineQuota it
+// sums the scheduled Machines.
+func (o *Overlay) currentUsage(q objectKey, told v1.ResourceList) map[string]int64 {
 	used := map[string]int64{}
 	for _, one := range podinfo.AmountsOf(told) {
 		used[one.Name] = one.Amount
@@ -74,24 +75,23 @@ func (o *Overlay) used(q objectKey, told v1.ResourceList) map[string]int64 {
 	return used
 }
 
-// quotaUsage is what a placed Pod with these limits takes of each name that a quota may limit.
+// quotaUsage returns the usage of a scheduled Pod with the given limits, by quota resource name.
 func (p *Placed) quotaUsage(limits []podinfo.ResourceAmount) map[string]int64 {
 	return (&podinfo.PodInfo{Kind: p.Kind, Requests: p.Usage.list(), Limits: limits}).QuotaUsage()
 }
 
-// OwnUsage is what a Pod that is placed already has in its quotas' usage, and so takes no
-// second time: nothing when it is not, or when it was evicted, as Rank has given that
-// back. Of limits the usage of a placed Pod keeps nothing, so that they count as
-// unchanged.
+// OwnUsage returns what a request that is already scheduled contributes to quota usage, so that it
+// is not charged twice. It returns nil for a new Pod, and for an evicted Pod, whose usage Rank
+// releases. The snapshot does not store limits, so they are assumed to be unchanged.
 func (o *Overlay) OwnUsage(r *podinfo.PodInfo) map[string]int64 {
-	if self := o.itself(r); self != nil {
+	if self := o.findExisting(r); self != nil {
 		return self.quotaUsage(r.Limits)
 	}
 	return nil
 }
 
-// ClaimQuota adds to what is used of a Pod's quotas what it takes beyond its own, or with -1
-// gives it back.
+// ClaimQuota charges the request's usage, minus own, to its quotas. Pass 1 for times to charge and
+// -1 to release.
 func (o *Overlay) ClaimQuota(r *podinfo.PodInfo, times int64, own map[string]int64) {
 	for _, q := range o.QuotasOf(r) {
 		if o.claimed[q.objectKey] == nil {

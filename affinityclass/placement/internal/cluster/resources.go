@@ -6,22 +6,22 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// Resources are amounts by resource. Those that every node has are in place, so that
-// reading them touches no other memory, which BenchmarkGrowth carries.
+// Resources holds amounts by resource. The resources that every node has are stored inline to avoid
+// a map lookup. BenchmarkGrowth measures the effect.
 type Resources struct {
 	fixed [podinfo.FixedResources]int64
-	more  map[string]int64 // of the others, by name; nil while there are none
+	more  map[string]int64 // all other resources, by name; may be nil
 }
 
 func resourcesOf(list []podinfo.ResourceAmount) Resources {
 	var r Resources
 	for _, one := range list {
-		r.count(one.Resource, one.Amount)
+		r.addAmount(one.Resource, one.Amount)
 	}
 	return r
 }
 
-// Of is the amount of one.
+// Of returns the amount of one resource.
 func (r *Resources) Of(of podinfo.Resource) int64 {
 	if of.Number < podinfo.FixedResources {
 		return r.fixed[of.Number]
@@ -29,9 +29,9 @@ func (r *Resources) Of(of podinfo.Resource) int64 {
 	return r.more[of.Name]
 }
 
-// count adds to one. Of what comes to nothing nothing is kept, since whoever makes Pods can
-// make up names.
-func (r *Resources) count(of podinfo.Resource, amount int64) {
+// addAmount adds to one resource. Entries that reach zero are deleted, because Pod authors can
+// invent any number of resource names.
+func (r *Resources) addAmount(of podinfo.Resource, amount int64) {
 	if of.Number < podinfo.FixedResources {
 		r.fixed[of.Number] += amount
 		return
@@ -44,7 +44,7 @@ func (r *Resources) count(of podinfo.Resource, amount int64) {
 	}
 }
 
-// list is what there is of each.
+// list returns the amount of every resource.
 func (r *Resources) list() []podinfo.ResourceAmount {
 	var all []podinfo.ResourceAmount
 	for i, name := range []v1.ResourceName{v1.ResourceCPU, v1.ResourceMemory, v1.ResourceEphemeralStorage} {
@@ -56,15 +56,15 @@ func (r *Resources) list() []podinfo.ResourceAmount {
 	return all
 }
 
-// Load is what a placed Pod takes of its node, or what several do together.
+// Load is the resource usage of one scheduled Pod, or the sum for several.
 type Load struct {
-	Count int64 // of Pods
+	Count int64 // number of Pods
 	Resources
-	NonZero podinfo.NonZero // what they count for in scores
-	Pinned  int64           // whole cpus that Machines have for themselves
+	NonZero podinfo.NonZero // requests as counted for scoring
+	Pinned  int64           // whole CPUs pinned by Machines
 }
 
-// add counts others so many times.
+// add adds others, multiplied by times, to l.
 func (l *Load) add(others *Load, times int64) {
 	l.Count += times * others.Count
 	l.NonZero = l.NonZero.Plus(others.NonZero, times)
@@ -73,6 +73,6 @@ func (l *Load) add(others *Load, times int64) {
 		l.fixed[i] += times * amount
 	}
 	for name, amount := range others.more {
-		l.count(podinfo.ResourceOf(name), times*amount)
+		l.addAmount(podinfo.ResourceOf(name), times*amount)
 	}
 }

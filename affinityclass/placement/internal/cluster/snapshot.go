@@ -1,7 +1,8 @@
-// Package cluster is what a placement reads: the nodes with what runs on them, and what
-// there is of volumes and devices, kept by events in a Snapshot; an Overlay of it with some
-// Pods and nodes set or gone, at a cost of what changed; and a Cycle, one Pod asked of one
-// overlay. It decides nothing, and is pure.
+// Package cluster holds the cluster state that the filter and score plugins read.
+//
+// A Snapshot stores nodes, scheduled Pods, volumes and devices, and is updated from watch events.
+// An Overlay applies hypothetical changes to a Snapshot without copying all of it. A Cycle
+// evaluates one Pod against one Overlay.
 package cluster
 
 import (
@@ -14,46 +15,45 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// Snapshot is what bears on a placement. It has one writer: the methods that
-// change it must not run while another of its methods does. Reading is safe from
-// many goroutines, so a sync.RWMutex around it is enough.
+// Snapshot holds the cluster state that affects placement. Concurrent reads are safe, but a write
+// must not overlap with any other call; guard it with a sync.RWMutex.
 //
-// It copies what it needs; objects given to it may change afterwards.
+// It copies what it needs, so callers may modify objects after passing them in.
 type Snapshot struct {
 	generation uint64
 
-	*nodes
+	*nodeIndex
 
 	namespaces map[string]*namespace
 	pods       map[types.NamespacedName]*Placed
-	partly     []*Placed // of them, those that take more than is known
+	partlyRead []*Placed // Pods that have the PartlyRead label
 	machines   map[types.NamespacedName]*Placed
-	daemons    daemons
-	terms      map[string]*sharedTerm // of placed Pods, by what they mean
+	daemons    daemonIndex
+	terms      map[string]*sharedTerm // terms of scheduled Pods, by Term.Identity
 	wideTerms  map[*sharedTerm]struct{}
 
 	images  map[string]*image // by name
-	storage *store
+	storage *objectStore
 }
 
-// NewSnapshot returns a snapshot that is empty.
+// NewSnapshot returns an empty snapshot.
 func NewSnapshot() *Snapshot {
 	return &Snapshot{
-		nodes:      &nodes{slots: map[string]int32{}, topologies: &sync.Map{}},
+		nodeIndex:  &nodeIndex{slots: map[string]int32{}, topologies: &sync.Map{}},
 		namespaces: map[string]*namespace{},
 		pods:       map[types.NamespacedName]*Placed{},
 		machines:   map[types.NamespacedName]*Placed{},
-		daemons:    daemons{},
+		daemons:    daemonIndex{},
 		terms:      map[string]*sharedTerm{},
 		wideTerms:  map[*sharedTerm]struct{}{},
 		images:     map[string]*image{},
-		storage:    newStore(),
+		storage:    newObjectStore(),
 	}
 }
 
-// Strip forgets all but the nodes and the Pods.
+// Strip removes everything except nodes and Pods.
 func (s *Snapshot) Strip() {
-	s.storage = newStore()
+	s.storage = newObjectStore()
 	for key := range s.machines {
 		s.RemoveMachine(key)
 	}
@@ -62,20 +62,20 @@ func (s *Snapshot) Strip() {
 	}
 }
 
-// Generation counts the changes so far of nodes and of what is placed.
+// Generation returns a counter that increases whenever a node, Pod or Machine changes.
 func (s *Snapshot) Generation() uint64 { return s.generation }
 
-// Pods is how many Pods are placed, Machines not counted.
+// Pods returns the number of scheduled Pods, excluding Machines.
 func (s *Snapshot) Pods() int { return len(s.pods) }
 
-// Resident is a placed Pod, with what it takes of its node: cpu in thousandths, memory in bytes.
+// Resident is a scheduled Pod with its cpu request in millicores and memory request in bytes.
 type Resident struct {
 	Pod         types.NamespacedName
 	Node        string
 	CPU, Memory int64
 }
 
-// Residents are the Pods on some nodes, in no order.
+// Residents yields the Pods on the given nodes, in no particular order.
 func (s *Snapshot) Residents(nodes []string) iter.Seq[Resident] {
 	asked := map[*NodeInfo]bool{}
 	for _, name := range nodes {
@@ -91,10 +91,10 @@ func (s *Snapshot) Residents(nodes []string) iter.Seq[Resident] {
 	}
 }
 
-// Nodes is how many nodes there are.
+// Nodes returns the number of nodes.
 func (s *Snapshot) Nodes() int { return len(s.Order) }
 
-// NodeNames lists the nodes, sorted.
+// NodeNames returns the sorted node names.
 func (s *Snapshot) NodeNames() []string {
 	names := make([]string, len(s.Order))
 	for i, n := range s.Order {

@@ -10,11 +10,11 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// ObjectKind is a kind of objects that are kept as they are. It is called as its type is.
+// ObjectKind is the kind of an object that the snapshot stores whole. It equals the name of the Go
+// type.
 type ObjectKind string
 
-// The kinds that say where volumes and devices are and which nodes reach them, what a
-// priorityClassName stands for, and what a namespace may use.
+// The stored kinds: volumes, devices, priority classes and quotas.
 const (
 	PersistentVolumeClaims ObjectKind = "PersistentVolumeClaim"
 	PersistentVolumes      ObjectKind = "PersistentVolume"
@@ -33,20 +33,20 @@ const (
 	MachineQuotas          ObjectKind = "MachineQuota"
 )
 
-// store holds the objects. A kind is unread until SetRead says that all there are were
-// given, or, where it says nothing, until there is one: then what is not there does
-// not exist.
-type store struct {
+// objectStore holds the objects of each ObjectKind. A kind counts as loaded if SetRead said so or,
+// without a SetRead call, once one object of the kind is added. An object missing from a loaded
+// kind is known not to exist.
+type objectStore struct {
 	objects map[ObjectKind]map[types.NamespacedName]metav1.Object
 	read    map[ObjectKind]bool
 }
 
-func newStore() *store {
-	return &store{objects: map[ObjectKind]map[types.NamespacedName]metav1.Object{}, read: map[ObjectKind]bool{}}
+func newObjectStore() *objectStore {
+	return &objectStore{objects: map[ObjectKind]map[types.NamespacedName]metav1.Object{}, read: map[ObjectKind]bool{}}
 }
 
-// Set records an object of an ObjectKind. It is copied.
-func (s *Snapshot) Set(object metav1.Object) { s.put(kindOf(object), copyOf(object)) }
+// Set stores a copy of an object of one of the ObjectKinds.
+func (s *Snapshot) Set(object metav1.Object) { s.put(kindOf(object), copyWithDefaults(object)) }
 
 func (s *Snapshot) put(kind ObjectKind, object metav1.Object) {
 	of := s.storage
@@ -59,30 +59,31 @@ func (s *Snapshot) put(kind ObjectKind, object metav1.Object) {
 	}
 }
 
-// Expect records an object that is yet to be made; one that is there already stays.
+// Expect stores an object that is about to be created. It keeps an existing object with the same
+// name.
 func (s *Snapshot) Expect(object metav1.Object) {
 	if _, there := s.storage.objects[kindOf(object)][keyOf(object)]; there {
 		return
 	}
 	if claim, ok := object.(*v1.PersistentVolumeClaim); ok {
 		claim = claim.DeepCopy()
-		(&StorageView{store: s.storage}).Complete(claim)
+		(&StorageView{objectStore: s.storage}).Complete(claim)
 		object = claim
 	}
 	s.Set(object)
 }
 
-// Remove forgets such an object.
+// Remove deletes an object stored by Set or Expect.
 func (s *Snapshot) Remove(kind ObjectKind, key types.NamespacedName) {
 	delete(s.storage.objects[kind], key)
 }
 
-// SetRead says whether all objects of such a kind were given. While they were not,
-// a Pod that needs one of them may fit, and no more than that is known.
+// SetRead declares whether all objects of a kind were loaded. A Pod that depends on a kind that is
+// not loaded gets MayFit instead of Fits.
 func (s *Snapshot) SetRead(kind ObjectKind, read bool) { s.storage.read[kind] = read }
 
-// Read says whether what is not there of a kind does not exist.
-func (s *store) Read(kind ObjectKind) bool { return s.read[kind] }
+// Read reports whether all objects of the kind were loaded.
+func (s *objectStore) Read(kind ObjectKind) bool { return s.read[kind] }
 
 func kindOf(object metav1.Object) ObjectKind {
 	return ObjectKind(reflect.TypeOf(object).Elem().Name())
@@ -92,15 +93,15 @@ func keyOf(object metav1.Object) types.NamespacedName {
 	return types.NamespacedName{Namespace: object.GetNamespace(), Name: object.GetName()}
 }
 
-// copyOf is an object of one's own, with what the API server would fill in.
-func copyOf(object metav1.Object) metav1.Object {
+// copyWithDefaults returns a deep copy of the object with the API server's defaults applied.
+func copyWithDefaults(object metav1.Object) metav1.Object {
 	of, _ := object.(runtime.Object)
 	copied, _ := of.DeepCopyObject().(metav1.Object)
 	switch o := copied.(type) {
 	case *resourcev1.ResourceClaim:
-		complete(o.Spec.Devices.Requests)
+		defaultDeviceRequests(o.Spec.Devices.Requests)
 	case *resourcev1.ResourceClaimTemplate:
-		complete(o.Spec.Spec.Devices.Requests)
+		defaultDeviceRequests(o.Spec.Spec.Devices.Requests)
 	}
 	return copied
 }

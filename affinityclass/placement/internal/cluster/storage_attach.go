@@ -16,47 +16,47 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// Attached is a volume as a CSI driver counts it on a node.
+// Attached identifies a volume for counting against a CSI driver's per-node limit.
 type Attached struct{ Driver, Handle string }
 
-// translator tells which CSI driver took over a kind of volume that Kubernetes once had
-// built in, and what its volumes are to the driver.
+// translator maps in-tree volume plugins and their volumes to the CSI drivers that replace them.
 var translator = translation.New()
 
-// takenOver says whether kube-scheduler goes by the CSI driver that took over a kind of
-// volume.
+// isCSIMigrationOn reports whether kube-scheduler treats an in-tree plugin's volumes as CSI
+// volumes.
 // Source: isCSIMigrationOn of kube-scheduler's plugin nodevolumelimits.
-func takenOver(plugin string) bool {
+func isCSIMigrationOn(plugin string) bool {
 	return slices.Contains([]string{
 		plugins.AWSEBSInTreePluginName, plugins.GCEPDInTreePluginName, plugins.AzureDiskInTreePluginName,
 		plugins.CinderInTreePluginName, plugins.PortworxVolumePluginName,
 	}, plugin)
 }
 
-// driverOf is the CSI driver behind a provisioner.
-func driverOf(provisioner string) string {
+// csiDriverName returns the name of the CSI driver for a provisioner, which may be an in-tree
+// plugin.
+func csiDriverName(provisioner string) string {
 	if name, err := translator.GetCSINameFromInTreeName(provisioner); err == nil {
 		return name
 	}
 	return provisioner
 }
 
-// CSI says whether a driver's name can be that of a CSI driver.
+// CSI reports whether Driver is a possible CSI driver name.
 func (a *Attached) CSI() bool { return !strings.Contains(a.Driver, "/") }
 
-// Attached is what a volume attaches to a node: a disk that a Pod names itself, or that of its
-// claim; false where no CSI driver counts it.
+// Attached returns the CSI volume for an inline disk or a claim. It returns false if no CSI driver
+// counts the volume.
 func (v *StorageView) Attached(of *podinfo.Volume, claim *v1.PersistentVolumeClaim, namespace string, node *storagev1.CSINode) (Attached, bool) {
 	var pv *v1.PersistentVolume
 	var err error
 	switch {
 	case of.Disk != nil:
-		if plugin, _ := translator.GetInTreePluginNameFromSpec(nil, of.Disk); node != nil && takenOver(plugin) {
+		if plugin, _ := translator.GetInTreePluginNameFromSpec(nil, of.Disk); node != nil && isCSIMigrationOn(plugin) {
 			pv, err = translator.TranslateInTreeInlineVolumeToCSI(logr.Discard(), of.Disk, namespace)
 		}
 	case claim != nil:
 		if pv = v.Volume(claim.Spec.VolumeName); pv == nil {
-			return v.attachedOfClass(claim, node)
+			return v.attachedByClass(claim, node)
 		}
 		if pv.Spec.CSI == nil && node != nil && VolumePlugin(pv) != "" {
 			pv, err = TranslatedVolume(pv)
@@ -69,40 +69,42 @@ func (v *StorageView) Attached(of *podinfo.Volume, claim *v1.PersistentVolumeCla
 	return found, found.Driver != "" && found.Handle != ""
 }
 
-// attachedOfClass is that of a claim without a volume, which counts by its class.
-func (v *StorageView) attachedOfClass(claim *v1.PersistentVolumeClaim, node *storagev1.CSINode) (Attached, bool) {
+// attachedByClass identifies the volume of an unbound claim, using the provisioner of its
+// StorageClass.
+func (v *StorageView) attachedByClass(claim *v1.PersistentVolumeClaim, node *storagev1.CSINode) (Attached, bool) {
 	class := v.Class(volume.GetPersistentVolumeClaimClass(claim))
 	if class == nil || class.Provisioner == "" {
 		return Attached{}, false
 	}
-	if translator.IsMigratableIntreePluginByName(class.Provisioner) && (node == nil || !takenOver(class.Provisioner)) {
+	if translator.IsMigratableIntreePluginByName(class.Provisioner) && (node == nil || !isCSIMigrationOn(class.Provisioner)) {
 		return Attached{}, false
 	}
-	return Attached{driverOf(class.Provisioner), "(of " + claim.Namespace + "/" + claim.Name + ")"}, true
+	return Attached{csiDriverName(class.Provisioner), "(of " + claim.Namespace + "/" + claim.Name + ")"}, true
 }
 
-// VolumePlugin is the built-in kind of a volume that a CSI driver took over; empty for others.
+// VolumePlugin returns the name of the volume's in-tree plugin if that was migrated to CSI, and ""
+// otherwise.
 func VolumePlugin(pv *v1.PersistentVolume) string {
 	plugin, err := translator.GetInTreePluginNameFromSpec(pv, nil)
-	if err != nil || !takenOver(plugin) {
+	if err != nil || !isCSIMigrationOn(plugin) {
 		return ""
 	}
 	return plugin
 }
 
-// Migrated says whether a node has the CSI driver that took over a built-in kind.
+// Migrated reports whether the node has migrated the in-tree plugin to CSI.
 func Migrated(node *storagev1.CSINode, plugin string) bool {
 	return node != nil && plugin != "" && slices.Contains(strings.Split(node.Annotations[v1.MigratedPluginsAnnotationKey], ","), plugin)
 }
 
-// TranslatedVolume is a volume of a built-in kind as its CSI driver has it, whose labels for
-// places may differ.
+// TranslatedVolume converts an in-tree volume to its CSI form, which may use different topology
+// labels.
 func TranslatedVolume(pv *v1.PersistentVolume) (*v1.PersistentVolume, error) {
 	return translator.TranslateInTreePVToCSI(logr.Discard(), pv)
 }
 
-// HasDriver is what a node says of a driver; nil where it has none.
-func HasDriver(node *storagev1.CSINode, driver string) *storagev1.CSINodeDriver {
+// FindNodeDriver returns the CSINode's entry for a driver, or nil. The node may be nil.
+func FindNodeDriver(node *storagev1.CSINode, driver string) *storagev1.CSINodeDriver {
 	if node != nil {
 		for i := range node.Spec.Drivers {
 			if node.Spec.Drivers[i].Name == driver {
@@ -113,8 +115,8 @@ func HasDriver(node *storagev1.CSINode, driver string) *storagev1.CSINodeDriver 
 	return nil
 }
 
-// withNode is the view with a node of which drivers say what they say of another, and whose
-// devices are like those that the other has to itself.
+// withNode returns a view in which n has copies of the CSINode and the node-local devices of the
+// node named like.
 func (v *StorageView) withNode(n *v1.Node, like string) *StorageView {
 	var objects []metav1.Object
 	if node := v.Node(like); node != nil {
@@ -122,7 +124,7 @@ func (v *StorageView) withNode(n *v1.Node, like string) *StorageView {
 		node.Name = n.Name
 		objects = append(objects, node)
 	}
-	for slice := range each[*resourcev1.ResourceSlice](v) {
+	for slice := range allObjects[*resourcev1.ResourceSlice](v) {
 		if slice.Spec.NodeName == nil || *slice.Spec.NodeName != like {
 			continue
 		}

@@ -7,15 +7,15 @@ import (
 	"k8s.io/component-helpers/storage/volume"
 )
 
-// Binding is a claim that waits for a node, and what was found for it there: a volume, or of
-// a class that makes one the room that its driver tells of.
+// Binding is the storage found on one node for a WaitForFirstConsumer claim: an existing volume, or
+// capacity to provision one.
 type Binding struct {
 	Claim  *v1.PersistentVolumeClaim
-	Volume *v1.PersistentVolume          // nil where one is to be made
-	Room   *storagev1.CSIStorageCapacity // nil where the driver does not tell
+	Volume *v1.PersistentVolume          // nil if a volume will be provisioned
+	Room   *storagev1.CSIStorageCapacity // nil if the driver does not report capacity
 }
 
-// With is the view once a claim is bound to a volume, which may be new.
+// With returns a view in which the claim is bound to pv, which may be a new volume.
 func (v *StorageView) With(claim *v1.PersistentVolumeClaim, pv *v1.PersistentVolume) *StorageView {
 	claim, pv = claim.DeepCopy(), pv.DeepCopy()
 	claim.Spec.VolumeName = pv.Name
@@ -25,19 +25,19 @@ func (v *StorageView) With(claim *v1.PersistentVolumeClaim, pv *v1.PersistentVol
 	return v.with(claim, pv)
 }
 
-// Provisioned is the volume that a class would make for a claim whose Pod is on a node:
-// any node reaches it that is in the same place, by the labels that the driver goes by.
-// Where the driver says nothing of the node it is not known who does, and Placeless is
-// true of the volume.
+// Provisioned returns the volume that would be provisioned for a claim whose Pod runs on node. The
+// volume is accessible from nodes with the same values for the driver's topology keys. If the
+// driver is not registered on the node, the topology is unknown and HasUnknownTopology is true for
+// the volume.
 func (v *StorageView) Provisioned(claim *v1.PersistentVolumeClaim, node *v1.Node) *v1.PersistentVolume {
 	pv := &v1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: "(of " + claim.Namespace + "/" + claim.Name + ")"}}
 	pv.Spec.StorageClassName = volume.GetPersistentVolumeClaimClass(claim)
 	pv.Spec.Capacity, pv.Spec.AccessModes, pv.Spec.VolumeMode = claim.Spec.Resources.Requests, claim.Spec.AccessModes, claim.Spec.VolumeMode
-	driver := driverOf(v.Class(pv.Spec.StorageClassName).Provisioner)
+	driver := csiDriverName(v.Class(pv.Spec.StorageClassName).Provisioner)
 	pv.Spec.CSI = &v1.CSIPersistentVolumeSource{Driver: driver, VolumeHandle: pv.Name}
-	there := HasDriver(v.Node(node.Name), driver)
+	there := FindNodeDriver(v.Node(node.Name), driver)
 	if there == nil {
-		metav1.SetMetaDataAnnotation(&pv.ObjectMeta, placeless, "")
+		metav1.SetMetaDataAnnotation(&pv.ObjectMeta, unknownTopologyAnnotation, "")
 		return pv
 	}
 	var same []v1.NodeSelectorRequirement
@@ -52,9 +52,11 @@ func (v *StorageView) Provisioned(claim *v1.PersistentVolumeClaim, node *v1.Node
 	return pv
 }
 
-// placeless marks a volume that no cluster has: only a view makes one.
-const placeless = "(placeless)"
+// unknownTopologyAnnotation marks a simulated volume. It is not a valid annotation key, so no real
+// volume has it.
+const unknownTopologyAnnotation = "(placeless)"
 
-// Placeless says that a volume is yet to be made, and that it is not known which nodes
-// will reach it.
-func Placeless(pv *v1.PersistentVolume) bool { return metav1.HasAnnotation(pv.ObjectMeta, placeless) }
+// HasUnknownTopology reports whether pv is a simulated volume whose accessible nodes are unknown.
+func HasUnknownTopology(pv *v1.PersistentVolume) bool {
+	return metav1.HasAnnotation(pv.ObjectMeta, unknownTopologyAnnotation)
+}

@@ -14,11 +14,11 @@ import (
 	"k8s.io/component-helpers/storage/volume"
 )
 
-// StorageView is what there is of volumes and devices, in which some objects were set since.
-// It does not change: whoever sets more has the next.
+// StorageView is an immutable view of the stored objects with some of them replaced. Methods that
+// make a change return a new view.
 type StorageView struct {
-	*store
-	since map[objectKey]metav1.Object
+	*objectStore
+	overrides map[objectKey]metav1.Object
 }
 
 type objectKey struct {
@@ -26,22 +26,22 @@ type objectKey struct {
 	types.NamespacedName
 }
 
-// with is the view with some objects set.
+// with returns a view with the given objects added or replaced.
 func (v *StorageView) with(objects ...metav1.Object) *StorageView {
-	next := &StorageView{v.store, maps.Clone(v.since)}
-	if next.since == nil {
-		next.since = map[objectKey]metav1.Object{}
+	next := &StorageView{v.objectStore, maps.Clone(v.overrides)}
+	if next.overrides == nil {
+		next.overrides = map[objectKey]metav1.Object{}
 	}
 	for _, object := range objects {
-		next.since[objectKey{kindOf(object), keyOf(object)}] = object
+		next.overrides[objectKey{kindOf(object), keyOf(object)}] = object
 	}
 	return next
 }
 
-// get is an object as it is by now; nil where there is none.
-func get[T metav1.Object](v *StorageView, namespace, name string) T {
+// getObject returns the named object of type T, or nil.
+func getObject[T metav1.Object](v *StorageView, namespace, name string) T {
 	key := objectKey{ObjectKind(reflect.TypeFor[T]().Elem().Name()), types.NamespacedName{Namespace: namespace, Name: name}}
-	object, changed := v.since[key]
+	object, changed := v.overrides[key]
 	if !changed {
 		object = v.objects[key.kind][key.NamespacedName]
 	}
@@ -49,17 +49,17 @@ func get[T metav1.Object](v *StorageView, namespace, name string) T {
 	return found
 }
 
-// each is all objects of a type, in no order.
-func each[T metav1.Object](v *StorageView) iter.Seq[T] {
+// allObjects yields all objects of type T, in no particular order.
+func allObjects[T metav1.Object](v *StorageView) iter.Seq[T] {
 	return func(yield func(T) bool) {
-		for _, object := range v.since {
+		for _, object := range v.overrides {
 			if found, ok := object.(T); ok && !yield(found) {
 				return
 			}
 		}
 		kind := ObjectKind(reflect.TypeFor[T]().Elem().Name())
 		for key, object := range v.objects[kind] {
-			if _, changed := v.since[objectKey{kind, key}]; changed {
+			if _, changed := v.overrides[objectKey{kind, key}]; changed {
 				continue
 			}
 			if found, ok := object.(T); ok && !yield(found) {
@@ -69,10 +69,10 @@ func each[T metav1.Object](v *StorageView) iter.Seq[T] {
 	}
 }
 
-// sorted are the objects of a type that are wanted, by namespace and name.
-func sorted[T metav1.Object](v *StorageView, wanted func(T) bool) []T {
+// sortedObjects returns the wanted objects of type T, sorted by namespace and name.
+func sortedObjects[T metav1.Object](v *StorageView, wanted func(T) bool) []T {
 	var found []T
-	for object := range each[T](v) {
+	for object := range allObjects[T](v) {
 		if wanted(object) {
 			found = append(found, object)
 		}
@@ -83,55 +83,55 @@ func sorted[T metav1.Object](v *StorageView, wanted func(T) bool) []T {
 	return found
 }
 
-// Claim is a claim; nil where there is none, as of the others.
+// Claim returns the PersistentVolumeClaim, or nil if it does not exist.
 func (v *StorageView) Claim(key types.NamespacedName) *v1.PersistentVolumeClaim {
-	return get[*v1.PersistentVolumeClaim](v, key.Namespace, key.Name)
+	return getObject[*v1.PersistentVolumeClaim](v, key.Namespace, key.Name)
 }
 
-// Volume is a PersistentVolume.
+// Volume returns the named PersistentVolume, or nil.
 func (v *StorageView) Volume(name string) *v1.PersistentVolume {
-	return get[*v1.PersistentVolume](v, "", name)
+	return getObject[*v1.PersistentVolume](v, "", name)
 }
 
-// Class is a StorageClass.
+// Class returns the named StorageClass, or nil.
 func (v *StorageView) Class(name string) *storagev1.StorageClass {
-	return get[*storagev1.StorageClass](v, "", name)
+	return getObject[*storagev1.StorageClass](v, "", name)
 }
 
-// Node is what the drivers say of a node.
+// Node returns the named CSINode, or nil.
 func (v *StorageView) Node(name string) *storagev1.CSINode {
-	return get[*storagev1.CSINode](v, "", name)
+	return getObject[*storagev1.CSINode](v, "", name)
 }
 
-// Driver is a CSIDriver.
+// Driver returns the named CSIDriver, or nil.
 func (v *StorageView) Driver(name string) *storagev1.CSIDriver {
-	return get[*storagev1.CSIDriver](v, "", name)
+	return getObject[*storagev1.CSIDriver](v, "", name)
 }
 
-// Serves says whether a CSI driver is on some node.
+// Serves reports whether the CSI driver is registered on any node.
 func (v *StorageView) Serves(driver string) bool {
-	for node := range each[*storagev1.CSINode](v) {
-		if HasDriver(node, driver) != nil {
+	for node := range allObjects[*storagev1.CSINode](v) {
+		if FindNodeDriver(node, driver) != nil {
 			return true
 		}
 	}
 	return false
 }
 
-// VolumesOf are the volumes of a class, by name.
+// VolumesOf returns the volumes of a StorageClass, sorted by name.
 func (v *StorageView) VolumesOf(class string) []*v1.PersistentVolume {
-	return sorted(v, func(pv *v1.PersistentVolume) bool { return volume.GetPersistentVolumeClass(pv) == class })
+	return sortedObjects(v, func(pv *v1.PersistentVolume) bool { return volume.GetPersistentVolumeClass(pv) == class })
 }
 
-// Capacities are the CSIStorageCapacities of a class, by name.
+// Capacities returns the CSIStorageCapacities of a StorageClass, sorted by namespace and name.
 func (v *StorageView) Capacities(class string) []*storagev1.CSIStorageCapacity {
-	return sorted(v, func(c *storagev1.CSIStorageCapacity) bool { return c.StorageClassName == class })
+	return sortedObjects(v, func(c *storagev1.CSIStorageCapacity) bool { return c.StorageClassName == class })
 }
 
-// Attachments are, by node, the VolumeAttachments that name a volume.
+// Attachments returns the VolumeAttachments that refer to a PersistentVolume, by node name.
 func (v *StorageView) Attachments() map[string][]*storagev1.VolumeAttachment {
 	found := map[string][]*storagev1.VolumeAttachment{}
-	for a := range each[*storagev1.VolumeAttachment](v) {
+	for a := range allObjects[*storagev1.VolumeAttachment](v) {
 		if a.Spec.Attacher != "" && a.Spec.Source.PersistentVolumeName != nil {
 			found[a.Spec.NodeName] = append(found[a.Spec.NodeName], a)
 		}
@@ -139,11 +139,11 @@ func (v *StorageView) Attachments() map[string][]*storagev1.VolumeAttachment {
 	return found
 }
 
-// Complete gives a claim that is yet to be made the default class, if it names none, as
-// the API server would: of several the newest, then the first by name.
+// Complete sets the default StorageClass on a new claim that names none, as the API server does.
+// Among several defaults it picks the newest, then the first by name.
 // Source: GetDefaultClass of k8s.io/kubernetes/pkg/volume/util.
 func (v *StorageView) Complete(claim *v1.PersistentVolumeClaim) {
-	classes := sorted(v, func(class *storagev1.StorageClass) bool {
+	classes := sortedObjects(v, func(class *storagev1.StorageClass) bool {
 		return class.Annotations["storageclass.kubernetes.io/is-default-class"] == "true" || class.Annotations["storageclass.beta.kubernetes.io/is-default-class"] == "true"
 	})
 	if len(classes) > 0 && !volume.PersistentVolumeClaimHasClass(claim) {

@@ -7,31 +7,31 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// Neighbours are those that a Pod's binary value speaks of, by node, and what the Pod
-// sees of them. They are read once a cycle, which costs what the Pod's own namespace
-// has of Pods that bear tags.
+// Neighbours holds the Pods that are relevant to a request's binary affinity, and the result for
+// each node. It is built once per cycle, at a cost proportional to the tagged Pods in the request's
+// namespace.
 type Neighbours struct {
 	ask    binaryaffinity.Ask
-	On     map[int32][]*binaryaffinity.Placed // by node slot, as the next
+	On     map[int32][]*binaryaffinity.Placed // keyed by node slot, like Sights
 	Sights map[int32]binaryaffinity.Sight
-	Alone  binaryaffinity.Sight // of a node where no neighbour is
-	read   int                  // placed Pods looked at
+	Alone  binaryaffinity.Sight // result for a node without neighbours
+	read   int                  // number of scheduled Pods examined
 }
 
-// NeighboursRead is how many placed Pods were read for the binary value.
+// NeighboursRead returns the number of scheduled Pods examined for binary affinity.
 func (c *Cycle) NeighboursRead() int {
-	if c.around == nil {
+	if c.neighbours == nil {
 		return 0
 	}
-	return c.around.read
+	return c.neighbours.read
 }
 
-// Neighbours is who is around, read when it is first asked for.
+// Neighbours returns the request's binary affinity neighbours, loading them on first use.
 func (c *Cycle) Neighbours() *Neighbours {
-	if c.around == nil {
-		c.around = c.readNeighbours()
+	if c.neighbours == nil {
+		c.neighbours = c.readNeighbours()
 	}
-	return c.around
+	return c.neighbours
 }
 
 func (c *Cycle) readNeighbours() *Neighbours {
@@ -51,7 +51,8 @@ func (c *Cycle) readNeighbours() *Neighbours {
 			break
 		}
 		for _, p := range group.members {
-			// A DaemonSet's Pod takes the place of one of another name.
+			// Skip the Pod that a DaemonSet's Pod replaces. Its name differs, so Meet would count
+			// it.
 			if replaced := c.Pod.Daemon.Set != "" && c.IsSelf(p); !replaced && !c.isGone(p) {
 				found.Meet(p)
 			}
@@ -67,22 +68,22 @@ func (c *Cycle) readNeighbours() *Neighbours {
 	return found
 }
 
-// Look is what the Pod sees where these are.
+// Look evaluates the request's binary affinity against the given Pods.
 func (of *Neighbours) Look(pods []*binaryaffinity.Placed) binaryaffinity.Sight {
 	return of.ask.Look(slices.Values(pods))
 }
 
-// Concern says whether the value speaks of one of some sorted tags at all. It spares reading
-// those who make no difference, and decides nothing.
+// Concern reports whether the value mentions any of the sorted tags. It is only an optimization for
+// skipping irrelevant Pods.
 func (of *Neighbours) Concern(tags []string) bool {
-	bearer := binaryaffinity.Placed{Tags: tags} // they may be thousands, and those of a value are few
+	tagged := binaryaffinity.Placed{Tags: tags} // search tags, which can number thousands, for the value's few
 	return len(tags) > 0 && slices.ContainsFunc(binaryaffinity.Words(), func(word binaryaffinity.Word) bool {
-		return slices.ContainsFunc(of.ask.Value.Tags(word), bearer.Bears)
+		return slices.ContainsFunc(of.ask.Value.Tags(word), tagged.Bears)
 	})
 }
 
-// Meet takes a placed Pod in when it is a neighbour. A Machine is none, since
-// kube-scheduler knows nothing of it.
+// Meet adds p if it is a neighbour. Machines are never neighbours, because kube-scheduler does not
+// see them.
 func (of *Neighbours) Meet(p *Placed) {
 	if p.Kind != podinfo.Pod || !of.Concern(p.Group.Tags) {
 		return
@@ -96,7 +97,7 @@ func (of *Neighbours) Meet(p *Placed) {
 	}
 }
 
-// At is what the Pod sees on a node.
+// At returns the binary affinity result for a node.
 func (of *Neighbours) At(n *NodeInfo) binaryaffinity.Sight {
 	if sight, ok := of.Sights[n.Slot]; ok {
 		return sight
@@ -104,9 +105,9 @@ func (of *Neighbours) At(n *NodeInfo) binaryaffinity.Sight {
 	return of.Alone
 }
 
-// FirstOfGroup are the tags that the Pod requires to be with and bears itself, while no
-// neighbour bears them on a node that exists: a Pod whose node is deleted may be told of for a
-// while, and nobody can be beside it.
+// FirstOfGroup returns the required tags that the Pod has itself but no neighbour on an existing
+// node has. A Pod can outlive its deleted node for a while, and nothing can be scheduled next to
+// it.
 func (c *Cycle) FirstOfGroup() []string {
 	around := c.Neighbours()
 	return around.ask.FirstOfGroup(c.Pod.Tags, func(tag string) bool {

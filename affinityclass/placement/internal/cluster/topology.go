@@ -6,16 +6,16 @@ import (
 	v1 "k8s.io/api/core/v1"
 )
 
-// NoDomain is the domain of a node without the key.
+// NoDomain is the domain of a node that lacks the topology key.
 const NoDomain = int32(-1)
 
-// Topology divides the nodes into domains by the value of one label.
+// Topology groups nodes into numbered domains by the value of one label.
 type Topology struct {
-	Values []string // by domain
-	of     []int32  // by node slot
+	Values []string // label value of each domain
+	of     []int32  // domain of each node slot
 }
 
-func (s *nodes) newTopology(key string) *Topology {
+func (s *nodeIndex) newTopology(key string) *Topology {
 	t, domains := &Topology{of: slices.Repeat([]int32{NoDomain}, len(s.Slots))}, map[string]int32{}
 	for _, n := range s.Order {
 		value, ok := n.Node.Labels[key]
@@ -32,7 +32,7 @@ func (s *nodes) newTopology(key string) *Topology {
 	return t
 }
 
-// At is the domain of a node, or none.
+// At returns the node's domain, or NoDomain.
 func (t *Topology) At(n *NodeInfo) int32 {
 	if int(n.Slot) >= len(t.of) {
 		return NoDomain
@@ -40,23 +40,23 @@ func (t *Topology) At(n *NodeInfo) int32 {
 	return t.of[n.Slot]
 }
 
-// Counts is a number for each domain of a key.
+// Counts holds one number per domain of a Topology.
 type Counts struct {
 	*Topology
-	In []int64 // by domain
+	In []int64 // indexed by domain
 }
 
-// Count begins one at 0.
+// Count returns a Counts with every domain at 0.
 func (t *Topology) Count() *Counts { return &Counts{t, make([]int64, len(t.Values))} }
 
-// Add adds to that of a node's domain, where it has one.
+// Add adds amount to the node's domain, if it has one.
 func (k *Counts) Add(n *NodeInfo, amount int64) {
 	if domain := k.At(n); domain != NoDomain {
 		k.In[domain] += amount
 	}
 }
 
-// Of is that of a node's domain, and 0 of a node without one.
+// Of returns the count for the node's domain, or 0 if it has none.
 func (k *Counts) Of(n *NodeInfo) int64 {
 	if domain := k.At(n); domain != NoDomain {
 		return k.In[domain]
@@ -64,14 +64,14 @@ func (k *Counts) Of(n *NodeInfo) int64 {
 	return 0
 }
 
-// Topology returns the domains of a key. Those of the keys that everybody uses are kept
-// until a node changes its labels, others for this cycle.
+// Topology returns the domains for a label key. The hostname, zone and region keys are cached until
+// node labels change. Other keys are cached for this cycle only.
 func (c *Cycle) Topology(key string) *Topology {
-	if t, ok := c.made[key]; ok {
+	if t, ok := c.topologyCache[key]; ok {
 		return t
 	}
 	if c.Exhausted() {
-		return &Topology{} // whatever is found is no answer
+		return &Topology{} // the result will be discarded
 	}
 	kept := key == v1.LabelHostname || key == v1.LabelTopologyZone || key == v1.LabelTopologyRegion
 	found, ok := c.topologies.Load(key)
@@ -84,28 +84,28 @@ func (c *Cycle) Topology(key string) *Topology {
 		c.Spend(2 * len(c.Order))
 	}
 	t, _ := found.(*Topology)
-	c.made[key] = t
+	c.topologyCache[key] = t
 	return t
 }
 
-// Domains is, by domain, the first of some Pods by namespace and name: who is named
-// when the domain is refused or accepted.
+// Domains records, for each domain, the first of a set of Pods by namespace and name. That Pod is
+// the one named in a reason.
 type Domains struct {
 	Topology *Topology
 	pods     []*Placed
-	several  []bool // more than one
+	several  []bool // the domain has more than one Pod
 	found    bool
-	added    []*Placed // by AddPod
+	added    []*Placed // Pods added by Add
 }
 
-// Domains are those of a key, with nobody noted in them yet.
+// Domains returns an empty Domains for a label key.
 func (c *Cycle) Domains(key string) *Domains {
 	t := c.Topology(key)
 	c.Spend(1 + len(t.Values)/2)
 	return &Domains{Topology: t, pods: make([]*Placed, len(t.Values)), several: make([]bool, len(t.Values))}
 }
 
-// Note notes a placed Pod in its domain.
+// Note permanently records a scheduled Pod in its domain.
 func (d *Domains) Note(p *Placed) {
 	domain := d.Topology.At(p.Node)
 	if domain == NoDomain {
@@ -119,22 +119,22 @@ func (d *Domains) Note(p *Placed) {
 	}
 }
 
-// Add notes a Pod that Drop may take away again.
+// Add records a Pod that Drop can remove later.
 func (d *Domains) Add(p *Placed) {
 	if d.Topology.At(p.Node) != NoDomain {
 		d.added = append(d.added, p)
 	}
 }
 
-// Drop takes an added Pod away again.
+// Drop undoes Add.
 func (d *Domains) Drop(p *Placed) {
 	d.added = slices.DeleteFunc(d.added, func(other *Placed) bool { return other == p })
 }
 
-// Any says whether some Pod was noted in some domain.
+// Any reports whether any domain has a Pod.
 func (d *Domains) Any() bool { return d.found || len(d.added) > 0 }
 
-// In is the first that was noted in the domain of a node; nil for nobody.
+// In returns the first Pod in the node's domain, or nil.
 func (d *Domains) In(n *NodeInfo) *Placed {
 	domain := d.Topology.At(n)
 	if domain == NoDomain {
@@ -149,7 +149,7 @@ func (d *Domains) In(n *NodeInfo) *Placed {
 	return first
 }
 
-// Only says whether nobody but p was noted in the domain of a node.
+// Only reports whether the node's domain has no Pod other than p.
 func (d *Domains) Only(n *NodeInfo, p *Placed) bool {
 	domain := d.Topology.At(n)
 	if domain == NoDomain {

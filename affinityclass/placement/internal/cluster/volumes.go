@@ -11,7 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Mounts are the other Pods on a node that have volumes, by namespace and name.
+// Mounts returns the other Pods on a node that have volumes, sorted by namespace and name.
 func (c *Cycle) Mounts(n *NodeInfo) []*Placed {
 	if len(n.mounts) == 0 {
 		return nil
@@ -21,15 +21,15 @@ func (c *Cycle) Mounts(n *NodeInfo) []*Placed {
 	return found
 }
 
-// ClaimOf is the claim that a placed Pod mounts; nil where there is none.
+// ClaimOf returns the claim for a volume of a scheduled Pod, or nil.
 func (c *Cycle) ClaimOf(p *Placed, v *podinfo.Volume) *v1.PersistentVolumeClaim {
 	return c.Storage.Claim(types.NamespacedName{Namespace: p.Group.In.Name, Name: v.Claim(p.Name)})
 }
 
-// Owns says whether an ephemeral claim was made for the placed Pod.
+// Owns reports whether p is the controller of an ephemeral claim.
 func (p *Placed) Owns(claim *v1.PersistentVolumeClaim) bool { return ownedBy(claim, p.uid) }
 
-// Owns says whether an ephemeral claim was made for the Pod.
+// Owns reports whether the request is the controller of an ephemeral claim.
 func (c *Cycle) Owns(claim *v1.PersistentVolumeClaim) bool { return ownedBy(claim, c.Pod.UID) }
 
 func ownedBy(claim *v1.PersistentVolumeClaim, uid types.UID) bool {
@@ -37,28 +37,28 @@ func ownedBy(claim *v1.PersistentVolumeClaim, uid types.UID) bool {
 	return owner != nil && owner.UID == uid
 }
 
-// Claim is the claim that the Pod mounts, as it is or as it will be made with the Pod;
-// nil where there is none and nobody makes one.
+// Claim returns the claim for one of the request's volumes: the existing claim, or the one that
+// will be created with the Pod. It returns nil if there is neither.
 func (c *Cycle) Claim(v *podinfo.Volume) *v1.PersistentVolumeClaim {
 	key := types.NamespacedName{Namespace: c.Pod.Object.Namespace, Name: v.Claim(c.Pod.Object.Name)}
 	claim := c.Storage.Claim(key)
-	if claim != nil && v.Ephemeral && c.Pod.New && c.replaced(claim) {
-		claim = nil // it goes with the Pod whose it is
+	if claim != nil && v.Ephemeral && c.Pod.New && c.ownedByPreviousPod(claim) {
+		claim = nil // the claim is deleted with the old Pod
 	}
 	if claim != nil || !c.Pod.New || v.Template == nil || !v.Ephemeral && !c.Storage.Read(PersistentVolumeClaims) {
 		return claim
 	}
-	return c.template(key, v)
+	return c.claimFromTemplate(key, v)
 }
 
-// replaced says whether a claim is that of a Pod whose name the new one takes.
-func (c *Cycle) replaced(claim *v1.PersistentVolumeClaim) bool {
+// ownedByPreviousPod reports whether the claim belongs to an earlier Pod with the same name.
+func (c *Cycle) ownedByPreviousPod(claim *v1.PersistentVolumeClaim) bool {
 	owner := metav1.GetControllerOfNoCopy(claim)
 	return owner != nil && owner.Kind == "Pod" && owner.Name == c.Pod.Object.Name && owner.UID != c.Pod.UID
 }
 
-// template is a claim of its template, with the class that the API server would give it.
-func (c *Cycle) template(key types.NamespacedName, v *podinfo.Volume) *v1.PersistentVolumeClaim {
+// claimFromTemplate builds the claim for a volume's template and applies the default StorageClass.
+func (c *Cycle) claimFromTemplate(key types.NamespacedName, v *podinfo.Volume) *v1.PersistentVolumeClaim {
 	claim := v.Template.DeepCopy()
 	claim.Namespace, claim.Name = key.Namespace, key.Name
 	if v.Ephemeral {
@@ -68,8 +68,8 @@ func (c *Cycle) template(key types.NamespacedName, v *podinfo.Volume) *v1.Persis
 	return claim
 }
 
-// Driver is what a CSI driver says of itself; nil where it says nothing. One that no node
-// has is none.
+// Driver returns the named CSIDriver, or nil. If CSIDrivers were not loaded and some node has the
+// driver, it records that the result depends on them.
 func (c *Cycle) Driver(name string) *storagev1.CSIDriver {
 	driver := c.Storage.Driver(name)
 	if driver == nil && !c.Storage.Read(CSIDrivers) && c.Storage.Serves(name) {

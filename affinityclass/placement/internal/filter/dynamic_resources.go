@@ -10,16 +10,17 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// dynamicResources is DynamicResources: the node must reach the devices that the Pod's
-// claims have, and have free ones for the claims without.
+// dynamicResources implements kube-scheduler's DynamicResources filter. The node must have access
+// to the devices of allocated claims, and free devices for unallocated claims.
 type dynamicResources struct {
 	*cluster.Cycle
-	view    *cluster.StorageView // that the rest was read of
-	reason  *Reason              // of every node
-	bound   []*reach
+	view    *cluster.StorageView // the view that the fields below were computed from
+	reason  *Reason              // if set, applies to every node
+	bound   []*accessRule
 	waiting []*resourcev1.ResourceClaim
-	last    string // of the claims that wait
-	// allocate finds devices for them; nil where none wait, or not all was read that bears on it.
+	last    string // name of the last claim in waiting
+	// allocate finds devices for waiting. It is nil if there are no such claims or a required kind
+	// was not loaded.
 	allocate cluster.Allocate
 }
 
@@ -28,17 +29,17 @@ func (f *dynamicResources) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bo
 		return false
 	}
 	f.Cycle = c
-	f.read()
+	f.loadClaims()
 	c.NodeSteps += 20 * len(f.waiting)
 	return true
 }
 
-// read sorts the claims of the Pod. It is done again when another Pod was given devices.
-func (f *dynamicResources) read() {
+// loadClaims classifies the Pod's claims. It runs again whenever the storage view changes.
+func (f *dynamicResources) loadClaims() {
 	*f = dynamicResources{Cycle: f.Cycle, view: f.Storage}
 	f.DeviceClaims = nil
 	for _, of := range f.Pod.Claims {
-		if problem := f.sort(of); problem != "" {
+		if problem := f.classifyClaim(of); problem != "" {
 			f.reason = &Reason{Rule: "claim " + of.String() + " " + problem}
 			return
 		}
@@ -55,8 +56,9 @@ func (f *dynamicResources) read() {
 	}
 }
 
-// sort is why a claim keeps the Pod off every node; empty when it does not.
-func (f *dynamicResources) sort(of podinfo.DeviceClaim) string {
+// classifyClaim records a claim as allocated or waiting. If the claim rules out every node, it
+// returns the problem.
+func (f *dynamicResources) classifyClaim(of podinfo.DeviceClaim) string {
 	claim, kind := f.Storage.DeviceClaim(of.NamespacedName), cluster.ResourceClaims
 	if claim == nil && of.Template != "" {
 		claim, kind = f.Storage.Templated(of.NamespacedName, of.Template), cluster.ResourceClaimTemplates
@@ -78,20 +80,20 @@ func (f *dynamicResources) sort(of podinfo.DeviceClaim) string {
 		return ""
 	}
 	if slices.ContainsFunc(devices.Devices.Results, func(d resourcev1.DeviceRequestAllocationResult) bool { return len(d.BindingConditions) > 0 }) {
-		f.Unsure(podinfo.Allocation) // the driver has yet to prepare them
+		f.Unsure(podinfo.Allocation) // the driver has not prepared the devices yet
 	}
-	f.bound = append(f.bound, newReach("claim "+of.String()+" has devices that are", devices.NodeSelector))
+	f.bound = append(f.bound, newAccessRule("claim "+of.String()+" has devices that are", devices.NodeSelector))
 	return ""
 }
 
 func (f *dynamicResources) Filter(n *cluster.NodeInfo) *Reason {
 	if f.view != f.Storage {
-		f.read()
+		f.loadClaims()
 	}
 	if f.reason != nil {
 		return f.reason
 	}
-	if reason := refuse(f.bound, n.Node); reason != nil || f.allocate == nil {
+	if reason := checkAccess(f.bound, n.Node); reason != nil || f.allocate == nil {
 		return reason
 	}
 	found, err := f.allocate(n.Node, f.waiting)
@@ -101,7 +103,7 @@ func (f *dynamicResources) Filter(n *cluster.NodeInfo) *Reason {
 	if len(found) < len(f.waiting) {
 		return &Reason{Rule: "claim " + f.last + " finds too few free devices"}
 	}
-	all := make([]*resourcev1.AllocationResult, len(f.DeviceClaims)) // once the Pod is on the node
+	all := make([]*resourcev1.AllocationResult, len(f.DeviceClaims)) // the allocations if the Pod runs on this node
 	for i, claim := range f.DeviceClaims {
 		if all[i] = claim.Status.Allocation; all[i] == nil {
 			all[i], found = &found[0], found[1:]

@@ -1,6 +1,6 @@
-// Package filter is yes or no for one node: one file a plugin, named as in
-// kube-scheduler, each with PreFilter and Filter. A plugin knows no other; adding one is
-// adding a file and a row. It reads package cluster, changes nothing, and is pure.
+// Package filter decides whether a Pod can run on a node. Each plugin is in its own file, is named
+// after its kube-scheduler counterpart, and implements PreFilter and Filter. Plugins are
+// independent of each other. To add one, create a file and add a Row in Plugins.
 package filter
 
 import (
@@ -12,38 +12,37 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// Plugin is one rule of yes or no for a node, as of kube-scheduler. It is made for one
-// Pod, keeps what it read before it looks at nodes, and knows no other plugin.
+// Plugin is one filter rule. An instance serves one Pod and keeps the state computed by PreFilter.
 type Plugin interface {
-	// PreFilter reads what the rule needs of the overlay, once for all nodes; those
-	// given are still candidates. False skips the rule: it passes every node.
+	// PreFilter computes the state that Filter needs. The nodes are the remaining candidates. It
+	// returns false if every node passes, so that Filter can be skipped.
 	PreFilter(c *cluster.Cycle, nodes []*cluster.NodeInfo) bool
-	// Filter says why the node is dropped; nil when it is not.
+	// Filter returns the reason for dropping the node, or nil if the node passes.
 	Filter(n *cluster.NodeInfo) *Reason
 }
 
-// PreFilterExtensions are those of a rule that depends on other Pods.
+// PreFilterExtensions is implemented by plugins whose result depends on other Pods.
 type PreFilterExtensions interface {
-	// Concerns says whether a Pod bears upon the rule, wherever it is placed.
+	// Concerns reports whether p can affect the result on any node.
 	Concerns(p *cluster.Placed) bool
-	// AddPod counts a Pod that concerns the rule and is placed after PreFilter.
-	// RemovePod takes it back; the Pod still has its node.
+	// AddPod updates the state for a relevant Pod that was placed after PreFilter. RemovePod undoes
+	// that, and needs p.Node to still be set.
 	AddPod(p *cluster.Placed)
 	RemovePod(p *cluster.Placed)
-	// Relax supposes that others that concern the rule land where they help most.
-	// AddPod may not follow.
+	// Relax assumes that the other relevant Pods are placed where they help most. AddPod must not
+	// be called afterwards.
 	Relax(others []*cluster.Placed)
 }
 
-// Row is a plugin by the name that previews show, and by that of kube-scheduler, which one of
-// ours has not.
+// Row is a plugin with its stage name (Name) and its kube-scheduler plugin name (SchedulerName), if
+// it has one.
 type Row struct {
-	Name, Known string
+	Name, SchedulerName string
 	Plugin
 }
 
-// Plugins are the filters in order, a new plugin in each. What the binary value of a Pod
-// requires is judged last.
+// Plugins returns new instances of the filters for the request, in evaluation order. Binary
+// affinity comes after the standard filters.
 func Plugins(c *cluster.Cycle) []Row {
 	if c.Pod.Kind == podinfo.Machine {
 		return []Row{
@@ -53,7 +52,7 @@ func Plugins(c *cluster.Cycle) []Row {
 			{StageAffinity, "", &podAffinity{}}, {StageAntiAffinity, "", &podAntiAffinity{}}, {StageSpread, "", &podTopologySpread{}},
 		}
 	}
-	rows := append(ofNode(),
+	rows := append(nodePropertyPlugins(),
 		Row{StageResources, "NodeResourcesFit", &nodeResourcesFit{}},
 		Row{StageHostPorts, "NodePorts", &nodePorts{}},
 		Row{"volume_restrictions", "VolumeRestrictions", &volumeRestrictions{}},
@@ -69,14 +68,14 @@ func Plugins(c *cluster.Cycle) []Row {
 	if len(c.Pod.Features) > 0 {
 		rows = append(rows, Row{"declared_features", "NodeDeclaredFeatures", &nodeDeclaredFeatures{}})
 	}
-	rows = slices.DeleteFunc(rows, func(row Row) bool { return c.Profile.Disabled[row.Known] })
+	rows = slices.DeleteFunc(rows, func(row Row) bool { return c.Profile.Disabled[row.SchedulerName] })
 	if c.Pod.Unreadable != nil || c.Pod.Unranked != nil {
-		rows = append(rows, Row{"readable", "", &readable{}})
+		rows = append(rows, Row{"readable", "", &validTerms{}})
 	}
 	return rows
 }
 
-func ofNode() []Row {
+func nodePropertyPlugins() []Row {
 	return []Row{
 		{StageNodeName, "NodeName", &nodeName{}},
 		{StageUnschedulable, "NodeUnschedulable", &nodeUnschedulable{}},
@@ -85,7 +84,7 @@ func ofNode() []Row {
 	}
 }
 
-// WithQuotas are the rules, and last the quotas, which hold for every node alike.
+// WithQuotas returns Plugins followed by the quota filter, if a quota applies.
 func WithQuotas(c *cluster.Cycle) []Row {
 	rows := Plugins(c)
 	if len(c.QuotasOf(c.Pod)) > 0 {
@@ -94,37 +93,40 @@ func WithQuotas(c *cluster.Cycle) []Row {
 	return rows
 }
 
-// OfTags are those that bear on what a binary value requires: of the node alone, and
-// last the tags.
-func OfTags() []Row { return append(ofNode(), Row{StageTags, "", &nodeTags{}}) }
-
-// Capacity are the plugins that judge the resources of nodes.
-func Capacity(c *cluster.Cycle, nodes []*cluster.NodeInfo) []Row {
-	return Asked(c, []Row{{Plugin: &nodeResourcesFit{}}, {Plugin: &cpuPinning{}}, {Plugin: &nodeVolumeLimits{}}}, nodes)
+// BinaryAffinityPlugins returns the filters on node properties followed by the binary affinity
+// filter.
+func BinaryAffinityPlugins() []Row {
+	return append(nodePropertyPlugins(), Row{StageTags, "", &nodeTags{}})
 }
 
-// Asked are those of some plugins whose PreFilter finds something to judge.
-func Asked(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo) []Row {
+// CapacityPlugins returns the filters that check node capacity, after running their PreFilter.
+func CapacityPlugins(c *cluster.Cycle, nodes []*cluster.NodeInfo) []Row {
+	return RunPreFilters(c, []Row{{Plugin: &nodeResourcesFit{}}, {Plugin: &cpuPinning{}}, {Plugin: &nodeVolumeLimits{}}}, nodes)
+}
+
+// RunPreFilters runs PreFilter on each plugin and returns those that apply.
+func RunPreFilters(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo) []Row {
 	return slices.DeleteFunc(rows, func(row Row) bool { return !row.PreFilter(c, nodes) })
 }
 
-// Stage is one filter and the nodes it dropped. Without Explain a node is
-// dropped by its first failing stage alone.
+// Stage is one filter and the nodes it dropped. Without Explain, a node appears only in the first
+// stage that it fails.
 type Stage struct {
 	Name      string
-	Remaining int    // nodes left after this stage and all before
+	Remaining int    // nodes left after this and all earlier stages
 	Dropped   []Drop // sorted by node
 }
 
-// Drop is a node and why a stage dropped it.
+// Drop is a node and the reason why a stage dropped it.
 type Drop struct {
 	Node   string
 	Reason *Reason
 }
 
-// Run passes nodes through the stages, until none is left. A node is dropped by the first
-// stage that refuses it; where whole is asked for, every stage judges every node.
-func Run(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo, whole bool) ([]Stage, []*cluster.NodeInfo) {
+// Run passes nodes through the filters and returns the stages and the remaining nodes. Normally it
+// stops evaluating a node at its first failure. If explain is true, every stage evaluates every
+// node.
+func Run(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo, explain bool) ([]Stage, []*cluster.NodeInfo) {
 	var found []Stage
 	left := nodes
 	c.Spend(len(nodes) * c.Pod.FilterSteps())
@@ -134,16 +136,16 @@ func Run(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo, whole bool) ([
 			return nil, nil
 		}
 		c.NodeSteps = 0
-		if len(left) == 0 && !whole {
-			continue // what the others had to do without is told all the same
+		if len(left) == 0 && !explain {
+			continue // keep running PreFilter, which records unloaded kinds and unmodelled features
 		}
 		stage := Stage{Name: row.Name}
 		if asked {
-			left, stage.Dropped = drop(c, row, left)
+			left, stage.Dropped = partitionNodes(c, row, left)
 			c.Spend(len(stage.Dropped) * podinfo.DropSteps)
 		}
-		if asked && whole {
-			_, stage.Dropped = drop(c, row, nodes)
+		if asked && explain {
+			_, stage.Dropped = partitionNodes(c, row, nodes)
 		}
 		stage.Remaining = len(left)
 		found = append(found, stage)
@@ -151,15 +153,16 @@ func Run(c *cluster.Cycle, rows []Row, nodes []*cluster.NodeInfo, whole bool) ([
 	return found, left
 }
 
-// commonRule is how long the text of a reason may be at no cost, in bytes.
-const commonRule = 256
+// freeRuleBytes is the length up to which a reason's text costs no steps.
+const freeRuleBytes = 256
 
-// manyDropped are enough nodes to guess how many of the others will follow, with a quarter to spare.
-const manyDropped = 64
+// dropSampleSize is the number of dropped nodes after which the total is estimated, to size the
+// slice once.
+const dropSampleSize = 64
 
-// drop tells the nodes that pass a plugin from the others.
-func drop(c *cluster.Cycle, row Row, nodes []*cluster.NodeInfo) (kept []*cluster.NodeInfo, dropped []Drop) {
-	from, plugin := 0, row.Plugin // those from here on have passed, and are not among the kept yet
+// partitionNodes splits nodes into those that pass the plugin and those that do not.
+func partitionNodes(c *cluster.Cycle, row Row, nodes []*cluster.NodeInfo) (kept []*cluster.NodeInfo, dropped []Drop) {
+	from, plugin := 0, row.Plugin // nodes[from:i] passed but are not in kept yet
 	for i, n := range nodes {
 		if c.Exhausted() {
 			return nil, nil
@@ -172,10 +175,10 @@ func drop(c *cluster.Cycle, row Row, nodes []*cluster.NodeInfo) (kept []*cluster
 			kept = make([]*cluster.NodeInfo, 0, len(nodes))
 		}
 		if last := len(dropped) - 1; last < 0 || dropped[last].Reason != reason {
-			c.Spend(max(0, len(reason.Rule)-commonRule) / 4) // it is held, and may repeat anything of the Pod
+			c.Spend(max(0, len(reason.Rule)-freeRuleBytes) / 4) // the text is retained and can quote large parts of the Pod
 		}
-		if len(dropped) == manyDropped { // append would leave four times as much behind
-			dropped = slices.Grow(dropped, min(i, manyDropped*5/4)*(len(nodes)-i)/i)
+		if len(dropped) == dropSampleSize { // repeated growth by append would create four times as much garbage
+			dropped = slices.Grow(dropped, min(i, dropSampleSize*5/4)*(len(nodes)-i)/i)
 		}
 		reason.Stage = row.Name
 		kept, dropped, from = append(kept, nodes[from:i]...), append(dropped, Drop{n.Name, reason}), i+1
@@ -186,8 +189,8 @@ func drop(c *cluster.Cycle, row Row, nodes []*cluster.NodeInfo) (kept []*cluster
 	return append(kept, nodes[from:]...), dropped
 }
 
-// First is why the first plugin that drops a node does; nil when none does.
-func First(rows []Row, n *cluster.NodeInfo) *Reason {
+// FirstFailure returns the reason from the first plugin that drops the node, or nil.
+func FirstFailure(rows []Row, n *cluster.NodeInfo) *Reason {
 	for _, row := range rows {
 		if reason := row.Filter(n); reason != nil {
 			reason.Stage = row.Name
@@ -197,8 +200,8 @@ func First(rows []Row, n *cluster.NodeInfo) *Reason {
 	return nil
 }
 
-// Unfit is why a node is none for a Pod that is on it, by what the node is: labels that it
-// selects and the node has no more, and taints that put out whoever does not tolerate them.
+// Unfit returns the reasons why a Pod no longer fits the node it runs on: labels that no longer
+// match, and untolerated NoExecute taints.
 func Unfit(c *cluster.Cycle, n *cluster.NodeInfo) []*Reason {
 	bare := n.Clone()
 	bare.Taints = podinfo.Untolerated(n.Taints, nil, v1.TaintEffectNoExecute)
@@ -207,8 +210,8 @@ func Unfit(c *cluster.Cycle, n *cluster.NodeInfo) []*Reason {
 		rows = append(rows, Row{"architecture", "", &architecture{}})
 	}
 	var reasons []*Reason
-	for _, row := range Asked(c, rows, nil) {
-		if reason := First([]Row{row}, bare); reason != nil {
+	for _, row := range RunPreFilters(c, rows, nil) {
+		if reason := FirstFailure([]Row{row}, bare); reason != nil {
 			reasons = append(reasons, reason)
 		}
 	}

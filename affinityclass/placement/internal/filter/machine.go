@@ -9,8 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// nodeReady is Kairon's: it drops nodes that are not Ready. kube-scheduler does not;
-// the node's taints say it to Pods.
+// nodeReady is Kairon's filter that drops nodes that are not Ready. Pods do not need it, because
+// such nodes are tainted.
 type nodeReady struct{ reason Reason }
 
 func (f *nodeReady) PreFilter(*cluster.Cycle, []*cluster.NodeInfo) bool {
@@ -25,7 +25,7 @@ func (f *nodeReady) Filter(n *cluster.NodeInfo) *Reason {
 	return &f.reason
 }
 
-// architecture is that of a Machine that names one.
+// architecture drops nodes whose CPU architecture differs from the one that a Machine requests.
 type architecture struct {
 	want   string
 	reason *Reason
@@ -44,8 +44,7 @@ func (f *architecture) Filter(n *cluster.NodeInfo) *Reason {
 	return f.reason
 }
 
-// cpuPinning is whole cpus that a Machine wants for itself: they must not be another
-// Machine's already.
+// cpuPinning drops nodes that have too few unpinned CPUs for a Machine that pins its CPUs.
 type cpuPinning struct{ *cluster.Cycle }
 
 func (f *cpuPinning) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {

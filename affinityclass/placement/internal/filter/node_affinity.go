@@ -11,23 +11,24 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 )
 
-// nodeAffinity is NodeAffinity: the plain selector and the required node affinity.
+// nodeAffinity implements kube-scheduler's NodeAffinity filter: nodeSelector and required node
+// affinity.
 type nodeAffinity struct {
 	*cluster.Cycle
-	keys []string // of the selector, sorted
-	reasons[unmet]
-	added *Reason // of a node that the scheduler's profile takes for no Pod
+	keys []string // nodeSelector keys, sorted
+	reasonCache[selectorMismatch]
+	added *Reason // reason for failing the profile's added affinity
 }
 
-// unmet is how a node fails: by the first key of the selector that does not match and
-// how many more, or without a key by the node affinity.
-type unmet struct {
+// selectorMismatch holds the first nodeSelector key that a node fails and the number of further
+// failures. The key is empty if the node fails only the node affinity.
+type selectorMismatch struct {
 	key  string
 	more int
 }
 
 func (f *nodeAffinity) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
-	f.Cycle, f.reasons, f.keys = c, reasons[unmet]{}, slices.Sorted(maps.Keys(c.Pod.NodeSelector))
+	f.Cycle, f.reasonCache, f.keys = c, reasonCache[selectorMismatch]{}, slices.Sorted(maps.Keys(c.Pod.NodeSelector))
 	f.added = &Reason{Term: "that the scheduler adds", Rule: "node affinity that the scheduler adds not satisfied"}
 	return c.Pod.Selects() || c.Profile.AddedAffinity != nil
 }
@@ -39,7 +40,7 @@ func (f *nodeAffinity) Filter(n *cluster.NodeInfo) *Reason {
 	if f.Matches(n) {
 		return nil
 	}
-	var how unmet
+	var how selectorMismatch
 	for _, key := range f.keys {
 		if value, ok := n.Node.Labels[key]; ok && value == f.Pod.NodeSelector[key] {
 			continue
@@ -50,10 +51,10 @@ func (f *nodeAffinity) Filter(n *cluster.NodeInfo) *Reason {
 			how.more++
 		}
 	}
-	return f.of(how, func() *Reason { return f.write(how) })
+	return f.get(how, func() *Reason { return f.newReason(how) })
 }
 
-func (f *nodeAffinity) write(how unmet) *Reason {
+func (f *nodeAffinity) newReason(how selectorMismatch) *Reason {
 	reason, label := &Reason{Term: f.Pod.AffinityText}, how.key+"="+f.Pod.NodeSelector[how.key]
 	switch {
 	case how.key == "":
@@ -62,17 +63,17 @@ func (f *nodeAffinity) write(how unmet) *Reason {
 		reason.Rule = fmt.Sprintf("nodeSelector %s (and %d more) not satisfied", label, how.more)
 	default:
 		reason.Rule = "nodeSelector " + label + " not satisfied"
-		if reason.Term == "" && !ofKubelet(how.key) { // which the label alone might not meet
+		if reason.Term == "" && !isKubeletLabel(how.key) { // with node affinity, adding the label might not be enough
 			reason.Mend = "label the node " + label
 		}
 	}
 	return reason
 }
 
-// ofKubelet says whether a node's label is the kubelet's to set, or its cloud's: it says
-// what the node is, and another value would be no truer for being written.
+// isKubeletLabel reports whether the kubelet or the cloud provider sets the label. Such labels
+// describe the node, so changing them is never suggested as a fix.
 // Source: IsKubeletLabel of k8s.io/kubernetes/pkg/kubelet/apis.
-func ofKubelet(key string) bool {
+func isKubeletLabel(key string) bool {
 	switch key {
 	case v1.LabelHostname, v1.LabelOSStable, v1.LabelArchStable, v1.LabelInstanceType, v1.LabelInstanceTypeStable,
 		v1.LabelTopologyZone, v1.LabelTopologyRegion, v1.LabelFailureDomainBetaZone, v1.LabelFailureDomainBetaRegion,

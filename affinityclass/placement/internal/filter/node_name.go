@@ -2,7 +2,8 @@ package filter
 
 import "github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 
-// nodeName is NodeName: a Pod that names its node takes no other.
+// nodeName implements kube-scheduler's NodeName filter. A Pod with spec.nodeName fits only that
+// node.
 type nodeName struct {
 	name   string
 	reason *Reason

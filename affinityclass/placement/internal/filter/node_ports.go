@@ -6,8 +6,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 )
 
-// nodePorts is host ports that another Pod on the node has: state, not capacity. The
-// first port that is taken names the node, and of those that have it the first by name.
+// nodePorts implements kube-scheduler's NodePorts filter. A host port in use is a conflict, not a
+// capacity shortage. The reason names the first such port and the first Pod, by name, that uses it.
 type nodePorts struct{ *cluster.Cycle }
 
 func (f *nodePorts) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
@@ -24,7 +24,7 @@ func (f *nodePorts) Filter(n *cluster.NodeInfo) *Reason {
 		by := slices.DeleteFunc(n.PortHolders(port), f.IsSelf)
 		switch {
 		case len(by) == 0:
-		case reason != nil: // a second port is a second step
+		case reason != nil: // with two conflicts there is no single fix
 			reason.Mend = ""
 			return reason
 		default:

@@ -9,21 +9,21 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// nodeResourcesFit is everything that the Pod requests of a node's allocatable
-// resources, and one more Pod. The first that is short names the node.
+// nodeResourcesFit implements kube-scheduler's NodeResourcesFit filter. The node must have room for
+// the Pod's requests and a free Pod slot. The summary names the first insufficient resource.
 type nodeResourcesFit struct {
 	*cluster.Cycle
-	requests           []resourceRequest
-	reasons[[2]Amount] // of nodes that are short of no more than two
+	requests               []resourceRequest
+	reasonCache[[2]Amount] // cached for nodes that are short of at most two resources
 }
 
 type resourceRequest struct {
 	podinfo.ResourceAmount
-	devices bool // a device class may have it
+	devices bool // a DeviceClass provides this resource
 }
 
 func (f *nodeResourcesFit) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
-	f.Cycle, f.reasons, f.requests = c, reasons[[2]Amount]{}, make([]resourceRequest, 0, len(c.Pod.Requests))
+	f.Cycle, f.reasonCache, f.requests = c, reasonCache[[2]Amount]{}, make([]resourceRequest, 0, len(c.Pod.Requests))
 	for _, n := range c.Pod.Requests {
 		if !c.Profile.Ignores(n.Name) {
 			f.requests = append(f.requests, resourceRequest{n, n.Number == podinfo.FixedResources && c.Storage.DeviceResource(n.Name)})
@@ -40,7 +40,7 @@ func (f *nodeResourcesFit) Filter(n *cluster.NodeInfo) *Reason {
 		r := &f.requests[i]
 		all := n.Allocatable.Of(r.Resource)
 		free := all - others.Of(r.Resource)
-		if r.Amount > free && (!r.devices || all != 0) { // one that the node has none of may come from a device
+		if r.Amount > free && (!r.devices || all != 0) { // if the node has none, a device may provide it
 			short = append(short, Amount{r.Name, r.Amount, free})
 		}
 	}
@@ -54,5 +54,5 @@ func (f *nodeResourcesFit) Filter(n *cluster.NodeInfo) *Reason {
 	case len(short) > len(few):
 		return write()
 	}
-	return f.of(few, write)
+	return f.get(few, write)
 }

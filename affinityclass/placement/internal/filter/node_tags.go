@@ -12,44 +12,44 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// nodeTags is what the binary value requires of the neighbours' tags. No neighbour is
-// read when it requires nothing. The terms of require_with_tag can match on a node that
-// bears the label of their topology, and on no other.
+// nodeTags enforces the Pod's binary affinity requirements. The terms for require_with_tag use the
+// hostname label as their topology key, so a node without that label fails.
 type nodeTags struct {
 	*cluster.Cycle
 	*cluster.Neighbours
-	reasons[binaryaffinity.Refusal]
-	lacking *Reason // of a node without the label
-	supply  bool    // others may be the neighbour that is wanted
+	reasonCache[binaryaffinity.Refusal]
+	missingLabel *Reason // reason for a node without the hostname label
+	relaxed      bool    // set by Relax: another pending Pod may provide the required tags
 }
 
 func (f *nodeTags) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 	if !c.Pod.Binary.Requires() {
 		return false
 	}
-	f.Cycle, f.Neighbours, f.reasons, f.lacking = c, c.Neighbours(), reasons[binaryaffinity.Refusal]{}, lacks(v1.LabelHostname)
+	f.Cycle, f.Neighbours, f.reasonCache, f.missingLabel = c, c.Neighbours(), reasonCache[binaryaffinity.Refusal]{}, missingLabelReason(v1.LabelHostname)
 	return true
 }
 
 func (f *nodeTags) Filter(n *cluster.NodeInfo) *Reason {
 	if _, ok := n.Node.Labels[v1.LabelHostname]; !ok && len(f.Pod.Binary.RequireWith) > 0 {
-		return f.lacking
+		return f.missingLabel
 	}
 	broken := f.At(n).Refusal
-	if broken == (binaryaffinity.Refusal{}) || f.supply && broken.Word == binaryaffinity.RequireWith {
+	if broken == (binaryaffinity.Refusal{}) || f.relaxed && broken.Word == binaryaffinity.RequireWith {
 		return nil
 	}
-	reason := f.of(broken, func() *Reason {
+	reason := f.get(broken, func() *Reason {
 		return &Reason{Term: strings.TrimSpace(string(broken.Word) + " " + broken.Tag), Rule: broken.String()}
 	})
 	if broken.Word == binaryaffinity.RequireWithout {
-		return f.blocked(n, broken.Tag, *reason)
+		return f.withBlockingPod(n, broken.Tag, *reason)
 	}
 	return reason
 }
 
-// blocked names the first by name of those in the way.
-func (f *nodeTags) blocked(n *cluster.NodeInfo, tag string, reason Reason) *Reason {
+// withBlockingPod returns a copy of reason that names the first Pod, by name, with the forbidden
+// tag.
+func (f *nodeTags) withBlockingPod(n *cluster.NodeInfo, tag string, reason Reason) *Reason {
 	var by *binaryaffinity.Placed
 	for _, p := range f.On[n.Slot] {
 		if p.Bears(tag) && (by == nil || p.Name < by.Name) {
@@ -78,4 +78,4 @@ func (f *nodeTags) RemovePod(p *cluster.Placed) {
 	f.Sights[p.Node.Slot] = f.Look(f.On[p.Node.Slot])
 }
 
-func (f *nodeTags) Relax(others []*cluster.Placed) { f.supply = len(others) > 0 }
+func (f *nodeTags) Relax(others []*cluster.Placed) { f.relaxed = len(others) > 0 }

@@ -7,8 +7,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// nodeUnschedulable is a cordoned node, unless a Pod tolerates the taint that stands
-// for it.
+// nodeUnschedulable implements kube-scheduler's NodeUnschedulable filter. It drops cordoned nodes
+// unless the Pod tolerates the unschedulable taint.
 type nodeUnschedulable struct{ reason *Reason }
 
 func (f *nodeUnschedulable) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {

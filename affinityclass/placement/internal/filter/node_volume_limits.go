@@ -10,19 +10,19 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 )
 
-// nodeVolumeLimits is NodeVolumeLimits: no more volumes on a node than each CSI driver can
-// attach there. A volume that several Pods mount counts once, and one that is still
-// attached although no Pod has it counts too.
+// nodeVolumeLimits implements kube-scheduler's NodeVolumeLimits filter, which enforces each CSI
+// driver's attach limit. A volume shared by several Pods counts once. A volume that is still
+// attached but unused also counts.
 type nodeVolumeLimits struct {
 	*cluster.Cycle
-	attachments map[string][]*storagev1.VolumeAttachment // by node, once they are asked for
+	attachments map[string][]*storagev1.VolumeAttachment // by node name, loaded on first use
 }
 
 func (f *nodeVolumeLimits) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 	if f.Cycle = c; len(c.Pod.Volumes) == 0 {
 		return false
 	}
-	wanted := f.wanted(&storagev1.CSINode{})
+	wanted := f.requestedVolumes(&storagev1.CSINode{})
 	for volume := range wanted {
 		if !volume.CSI() || f.Unread(cluster.CSINodes) {
 			continue
@@ -36,33 +36,33 @@ func (f *nodeVolumeLimits) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bo
 
 func (f *nodeVolumeLimits) Filter(n *cluster.NodeInfo) *Reason {
 	node := f.Storage.Node(n.Name)
-	wanted := f.wanted(node)
+	wanted := f.requestedVolumes(node)
 	if len(wanted) == 0 {
 		return nil
 	}
-	for _, name := range slices.Sorted(maps.Keys(byDriver(wanted))) {
+	for _, name := range slices.Sorted(maps.Keys(countByDriver(wanted))) {
 		driver := f.Storage.Driver(name)
-		if driver != nil && driver.Spec.PreventPodSchedulingIfMissing != nil && *driver.Spec.PreventPodSchedulingIfMissing && cluster.HasDriver(node, name) == nil {
+		if driver != nil && driver.Spec.PreventPodSchedulingIfMissing != nil && *driver.Spec.PreventPodSchedulingIfMissing && cluster.FindNodeDriver(node, name) == nil {
 			return &Reason{Term: name, Rule: "the node has no CSI driver " + name}
 		}
 	}
-	if node == nil || !slices.ContainsFunc(node.Spec.Drivers, limited) {
+	if node == nil || !slices.ContainsFunc(node.Spec.Drivers, hasAttachLimit) {
 		return nil
 	}
-	there, foreign := f.there(n, node)
+	there, foreign := f.volumesInUse(n, node)
 	if foreign != nil {
 		return foreign
 	}
 	wanted = wanted.Difference(there)
-	f.addLeft(there, n)
-	return exceeds(byDriver(wanted), byDriver(there), node)
+	f.addAttachments(there, n)
+	return checkAttachLimits(countByDriver(wanted), countByDriver(there), node)
 }
 
-func limited(d storagev1.CSINodeDriver) bool {
+func hasAttachLimit(d storagev1.CSINodeDriver) bool {
 	return d.Allocatable != nil && d.Allocatable.Count != nil
 }
 
-func byDriver(volumes sets.Set[cluster.Attached]) map[string]int64 {
+func countByDriver(volumes sets.Set[cluster.Attached]) map[string]int64 {
 	count := map[string]int64{}
 	for volume := range volumes {
 		count[volume.Driver]++
@@ -70,8 +70,8 @@ func byDriver(volumes sets.Set[cluster.Attached]) map[string]int64 {
 	return count
 }
 
-// wanted are the volumes that the Pod attaches.
-func (f *nodeVolumeLimits) wanted(node *storagev1.CSINode) sets.Set[cluster.Attached] {
+// requestedVolumes returns the volumes that the Pod would attach.
+func (f *nodeVolumeLimits) requestedVolumes(node *storagev1.CSINode) sets.Set[cluster.Attached] {
 	all := sets.New[cluster.Attached]()
 	for i := range f.Pod.Volumes {
 		v := &f.Pod.Volumes[i]
@@ -82,9 +82,10 @@ func (f *nodeVolumeLimits) wanted(node *storagev1.CSINode) sets.Set[cluster.Atta
 	return all
 }
 
-// there are the volumes that the Pods of a node have. While a Pod there mounts an ephemeral
-// claim that was not made for it, kube-scheduler takes the node for nobody.
-func (f *nodeVolumeLimits) there(n *cluster.NodeInfo, node *storagev1.CSINode) (sets.Set[cluster.Attached], *Reason) {
+// volumesInUse returns the volumes used by the Pods on a node. It returns a reason instead if one
+// of those Pods mounts an ephemeral claim that it does not own, because kube-scheduler then rejects
+// the node.
+func (f *nodeVolumeLimits) volumesInUse(n *cluster.NodeInfo, node *storagev1.CSINode) (sets.Set[cluster.Attached], *Reason) {
 	all := sets.New[cluster.Attached]()
 	if f.Idle {
 		return all, nil
@@ -94,7 +95,7 @@ func (f *nodeVolumeLimits) there(n *cluster.NodeInfo, node *storagev1.CSINode) (
 			v := &p.Extra.Volumes[i]
 			claim := f.ClaimOf(p, v)
 			if claim != nil && v.Ephemeral && !p.Owns(claim) {
-				reason := ofClaim(claim, "was not made for the Pod there that mounts it")
+				reason := claimReason(claim, "was not made for the Pod there that mounts it")
 				reason.Blocking = p.Key()
 				return nil, reason
 			}
@@ -106,8 +107,8 @@ func (f *nodeVolumeLimits) there(n *cluster.NodeInfo, node *storagev1.CSINode) (
 	return all, nil
 }
 
-// addLeft adds the volumes that are attached to a node, whoever has them.
-func (f *nodeVolumeLimits) addLeft(there sets.Set[cluster.Attached], n *cluster.NodeInfo) {
+// addAttachments adds the volumes that have a VolumeAttachment to the node.
+func (f *nodeVolumeLimits) addAttachments(there sets.Set[cluster.Attached], n *cluster.NodeInfo) {
 	if f.Idle {
 		return
 	}
@@ -121,11 +122,11 @@ func (f *nodeVolumeLimits) addLeft(there sets.Set[cluster.Attached], n *cluster.
 	}
 }
 
-// exceeds is the first driver that would have to attach more than it can.
-func exceeds(more, count map[string]int64, node *storagev1.CSINode) *Reason {
+// checkAttachLimits returns a reason for the first driver whose limit would be exceeded, or nil.
+func checkAttachLimits(more, count map[string]int64, node *storagev1.CSINode) *Reason {
 	for _, name := range slices.Sorted(maps.Keys(more)) {
-		driver := cluster.HasDriver(node, name)
-		if driver == nil || !limited(*driver) {
+		driver := cluster.FindNodeDriver(node, name)
+		if driver == nil || !hasAttachLimit(*driver) {
 			continue
 		}
 		if free := int64(*driver.Allocatable.Count) - count[name]; more[name] > free {

@@ -7,19 +7,20 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// podAffinity is required affinity: one neighbour must match every term, and the node
-// must share its domain for each. A Pod that matches its own terms may be the first of
-// its group, on any node that has the keys. A Machine never is, and each of its terms may be
-// met by another neighbour.
+// podAffinity enforces required Pod affinity. An existing Pod must match all the terms, and the
+// node must be in a matching Pod's domain for each term. If there is no such Pod and the request
+// matches its own terms, any node with the topology keys passes.
+//
+// Machines have no such exception, and a different neighbour may satisfy each of their terms.
 type podAffinity struct{ groups []*affinityGroup }
 
-// affinityGroup are terms that one neighbour must match.
+// affinityGroup holds terms that a single neighbour must match together.
 type affinityGroup struct {
-	terms  []*podinfo.Term
-	found  []*cluster.Domains // by term
-	far    []*Reason          // by term, of a node where nobody is near
-	first  bool               // of its group, while no neighbour is found
-	supply bool               // others may be the neighbour, wherever it is wanted
+	terms       []*podinfo.Term
+	found       []*cluster.Domains // per term, the domains with a matching Pod
+	reasons     []*Reason          // per term, the reason for a node outside those domains
+	matchesSelf bool               // the request matches its own terms
+	relaxed     bool               // set by Relax: another pending Pod may satisfy the terms
 }
 
 func (f *podAffinity) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
@@ -40,7 +41,7 @@ func newAffinityGroup(c *cluster.Cycle, terms []*podinfo.Term) *affinityGroup {
 			return g
 		}
 		g.found = append(g.found, c.Domains(t.TopologyKey))
-		g.far = append(g.far, &Reason{Term: t.Text, TopologyKey: t.TopologyKey, Rule: "pod affinity " + t.Text + " not satisfied"})
+		g.reasons = append(g.reasons, &Reason{Term: t.Text, TopologyKey: t.TopologyKey, Rule: "pod affinity " + t.Text + " not satisfied"})
 		c.NodeSteps += t.TextSteps()
 		if i > 0 {
 			steps += t.Steps
@@ -54,7 +55,7 @@ func newAffinityGroup(c *cluster.Cycle, terms []*podinfo.Term) *affinityGroup {
 			d.Note(p)
 		}
 	})
-	g.first = c.Pod.Kind == podinfo.Pod && c.Assumed(c.Pod).MatchedByAll(terms)
+	g.matchesSelf = c.Pod.Kind == podinfo.Pod && c.Assumed(c.Pod).MatchedByAll(terms)
 	return g
 }
 
@@ -68,19 +69,19 @@ func (f *podAffinity) Filter(n *cluster.NodeInfo) *Reason {
 }
 
 func (g *affinityGroup) filter(n *cluster.NodeInfo) *Reason {
-	anybody := g.supply
+	anybody := g.relaxed
 	for i, d := range g.found {
 		if d.Topology.At(n) == cluster.NoDomain {
-			return lacks(g.terms[i].TopologyKey)
+			return missingLabelReason(g.terms[i].TopologyKey)
 		}
 		anybody = anybody || d.Any()
 	}
-	if g.supply || g.first && !anybody {
+	if g.relaxed || g.matchesSelf && !anybody {
 		return nil
 	}
 	for i, d := range g.found {
 		if d.In(n) == nil {
-			return g.far[i]
+			return g.reasons[i]
 		}
 	}
 	return nil
@@ -110,6 +111,6 @@ func (f *podAffinity) RemovePod(p *cluster.Placed) {
 
 func (f *podAffinity) Relax(others []*cluster.Placed) {
 	for _, g := range f.groups {
-		g.supply = slices.ContainsFunc(others, func(p *cluster.Placed) bool { return p.MatchedByAll(g.terms) })
+		g.relaxed = slices.ContainsFunc(others, func(p *cluster.Placed) bool { return p.MatchedByAll(g.terms) })
 	}
 }

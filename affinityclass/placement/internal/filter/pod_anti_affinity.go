@@ -8,20 +8,20 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// podAntiAffinity is a neighbour in the node's domain that one of the Pod's required
-// terms speaks of, or whose own required terms speak of the Pod. That of a Machine is
-// not symmetric: it is its own terms alone.
+// podAntiAffinity enforces required Pod anti-affinity in both directions: the request's terms
+// against existing Pods, and their terms against the request. For a Machine, only its own terms
+// apply.
 type podAntiAffinity struct {
 	*cluster.Cycle
-	terms []antiAffinityTerm    // the Pod's own first
-	at    map[*podinfo.Term]int // of the existing ones
+	terms []antiAffinityTerm    // the request's own terms come first
+	at    map[*podinfo.Term]int // index in terms of each existing Pod's term
 }
 
-// antiAffinityTerm is a term with, by domain, the Pods that it keeps apart from this one.
+// antiAffinityTerm is a term with the conflicting Pods in each domain.
 type antiAffinityTerm struct {
 	*podinfo.Term
 	by     *cluster.Domains
-	reason Reason // but for the Pod in the way
+	reason Reason // template without the Blocking field
 }
 
 func (f *podAntiAffinity) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
@@ -34,9 +34,9 @@ func (f *podAntiAffinity) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) boo
 		c.NodeSteps += t.TextSteps()
 	}
 	if c.Pod.Kind == podinfo.Pod {
-		c.EachExisting(true, func(p *cluster.Placed, t *podinfo.Term) { f.existing(t).Note(p) })
+		c.EachExisting(true, func(p *cluster.Placed, t *podinfo.Term) { f.domainsForExistingTerm(t).Note(p) })
 	}
-	c.NodeSteps += 2 * len(f.terms) // and once more for the one step that would help
+	c.NodeSteps += 2 * len(f.terms) // each term is visited again to find a fix
 	return len(f.terms) > 0
 }
 
@@ -46,8 +46,9 @@ func (f *podAntiAffinity) add(t *podinfo.Term, rule string) *cluster.Domains {
 	return d
 }
 
-// existing are the Pods that bear an existing term, nobody yet where it is new.
-func (f *podAntiAffinity) existing(t *podinfo.Term) *cluster.Domains {
+// domainsForExistingTerm returns the domains of the Pods that have an existing term, creating the
+// entry if necessary.
+func (f *podAntiAffinity) domainsForExistingTerm(t *podinfo.Term) *cluster.Domains {
 	if at, known := f.at[t]; known {
 		return f.terms[at].by
 	}
@@ -67,7 +68,7 @@ func (f *podAntiAffinity) Filter(n *cluster.NodeInfo) *Reason {
 			continue
 		}
 		if !t.reason.Existing {
-			return f.blocked(n, p, t)
+			return f.blockedBy(n, p, t)
 		}
 		if by == nil || cmp.Or(cluster.ByName(p, by), cmp.Compare(t.Text, why.Text)) < 0 {
 			by, why = p, t
@@ -76,12 +77,12 @@ func (f *podAntiAffinity) Filter(n *cluster.NodeInfo) *Reason {
 	if by == nil {
 		return nil
 	}
-	return f.blocked(n, by, why)
+	return f.blockedBy(n, by, why)
 }
 
-// blocked is the reason of a term. It is the one step that would help to move p, when nobody
-// else stands in the way.
-func (f *podAntiAffinity) blocked(n *cluster.NodeInfo, p *cluster.Placed, t *antiAffinityTerm) *Reason {
+// blockedBy returns the reason for a conflict with p. If p is the only conflicting Pod, moving it
+// is the fix.
+func (f *podAntiAffinity) blockedBy(n *cluster.NodeInfo, p *cluster.Placed, t *antiAffinityTerm) *Reason {
 	reason := t.reason
 	reason.Blocking = p.Key()
 	reason.Alone = !slices.ContainsFunc(f.terms, func(t antiAffinityTerm) bool { return !t.by.Only(n, p) })
@@ -89,11 +90,11 @@ func (f *podAntiAffinity) blocked(n *cluster.NodeInfo, p *cluster.Placed, t *ant
 }
 
 func (f *podAntiAffinity) Concerns(p *cluster.Placed) bool {
-	return slices.ContainsFunc(f.Pod.RequiredAntiAffinity, p.MatchedBy) || len(f.refusing(p)) > 0
+	return slices.ContainsFunc(f.Pod.RequiredAntiAffinity, p.MatchedBy) || len(f.termsAgainstRequest(p)) > 0
 }
 
-// refusing are the terms of a Pod that speak of the one that looks for a node.
-func (f *podAntiAffinity) refusing(p *cluster.Placed) []*podinfo.Term {
+// termsAgainstRequest returns p's required anti-affinity terms that match the request.
+func (f *podAntiAffinity) termsAgainstRequest(p *cluster.Placed) []*podinfo.Term {
 	if f.Pod.Kind == podinfo.Machine {
 		return nil
 	}
@@ -106,8 +107,8 @@ func (f *podAntiAffinity) AddPod(p *cluster.Placed) {
 			f.terms[i].by.Add(p)
 		}
 	}
-	for _, t := range f.refusing(p) {
-		f.existing(t).Add(p)
+	for _, t := range f.termsAgainstRequest(p) {
+		f.domainsForExistingTerm(t).Add(p)
 	}
 }
 
@@ -117,5 +118,5 @@ func (f *podAntiAffinity) RemovePod(p *cluster.Placed) {
 	}
 }
 
-// Relax has nothing to suppose: more Pods never end an anti-affinity.
+// Relax does nothing, because additional Pods never resolve an anti-affinity conflict.
 func (f *podAntiAffinity) Relax([]*cluster.Placed) {}

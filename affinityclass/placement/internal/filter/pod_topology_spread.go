@@ -9,31 +9,32 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// podTopologySpread is DoNotSchedule constraints. The domains are those of all nodes
-// that have every key and meet the constraint's policies, candidates or not.
+// podTopologySpread enforces DoNotSchedule spread constraints. The domains come from all nodes that
+// have every topology key and satisfy the constraint's policies, whether or not they are
+// candidates.
 //
-// Kairon's rule for a Machine is another: the domains are those of the nodes still candidates,
-// a domain may have at most maxSkew more than the least of the others, so that 0 is perfect
-// balance, and a node without the key passes.
+// Machines follow Kairon's rule instead. The domains come from the remaining candidates only. A
+// domain may exceed the smallest other domain by at most maxSkew, so 0 means perfect balance. A
+// node without the key passes.
 type podTopologySpread struct{ constraints []*spreadState }
 
 // spreadState is the state of one constraint.
 type spreadState struct {
 	*podinfo.SpreadConstraint
 	*cluster.Counts
-	scope    *podinfo.Term // whom it counts
-	machine  bool
-	eligible []bool  // by node slot, where it counts; nil for everywhere
-	present  []bool  // by domain, those that there are
-	domains  int64   // how many
-	least    int64   // 0 while there are fewer domains than the constraint wants
-	self     int64   // 1 when the Pod itself counts
-	help     int64   // others that may land where there are fewest
-	lacking  *Reason // of a node without the key
-	reasons[skew]
+	scope          *podinfo.Term // selects the Pods to count
+	machine        bool
+	eligible       []bool  // by node slot; nil means all nodes
+	present        []bool  // by domain: it has an eligible node
+	domains        int64   // number of present domains
+	minimum        int64   // smallest count; 0 if there are fewer than minDomains domains
+	self           int64   // 1 if the request matches its own selector
+	pendingHelpers int64   // set by Relax: pending Pods that may fill the smallest domain
+	missingLabel   *Reason // reason for a node without the key
+	reasonCache[skew]
 }
 
-// skew is what a domain would have, and the least that another has.
+// skew holds a domain's count including the request, and the smallest count of any domain.
 type skew struct {
 	domain       int32
 	count, least int64
@@ -56,42 +57,42 @@ func (f *podTopologySpread) PreFilter(c *cluster.Cycle, left []*cluster.NodeInfo
 }
 
 func newSpreadState(c *cluster.Cycle, s *podinfo.SpreadConstraint, left []*cluster.NodeInfo, keys []*cluster.Topology) *spreadState {
-	k := &spreadState{SpreadConstraint: s, scope: c.SpreadTerm(s), machine: c.Pod.Kind == podinfo.Machine, reasons: reasons[skew]{}}
+	k := &spreadState{SpreadConstraint: s, scope: c.SpreadTerm(s), machine: c.Pod.Kind == podinfo.Machine, reasonCache: reasonCache[skew]{}}
 	if !k.machine {
-		left, k.eligible, k.lacking = c.Order, c.Eligible(s, keys), lacks(s.Key)
+		left, k.eligible, k.missingLabel = c.Order, c.Eligible(s, keys), missingLabelReason(s.Key)
 	}
 	k.Counts = c.CountMatching(s, k.eligible)
 	k.present = make([]bool, len(k.Values))
 	for _, n := range left {
-		if domain := k.At(n); domain != cluster.NoDomain && k.counts(n) && !k.present[domain] {
+		if domain := k.At(n); domain != cluster.NoDomain && k.isEligible(n) && !k.present[domain] {
 			k.present[domain] = true
 			k.domains++
 		}
 	}
-	k.least = k.lowest(cluster.NoDomain)
+	k.minimum = k.minCount(cluster.NoDomain)
 	if k.machine || s.Selector.Matches(c.Pod.Labels) {
 		k.self = 1
 	}
 	return k
 }
 
-// counts says whether Pods on a node count.
-func (k *spreadState) counts(n *cluster.NodeInfo) bool {
+// isEligible reports whether Pods on the node count for the constraint.
+func (k *spreadState) isEligible(n *cluster.NodeInfo) bool {
 	return k.eligible == nil || k.eligible[n.Slot]
 }
 
-// few says that there are fewer domains than the constraint wants.
-func (k *spreadState) few() bool { return k.domains < k.MinDomains }
+// belowMinDomains reports whether there are fewer domains than minDomains.
+func (k *spreadState) belowMinDomains() bool { return k.domains < k.MinDomains }
 
-// lowest is the least count of the domains present, but for one; 0 when they are too few.
-// With no domain at all nothing can be skewed.
-func (k *spreadState) lowest(but int32) int64 {
-	if k.few() {
+// minCount returns the smallest count among the present domains, ignoring the domain except. It
+// returns 0 if there are too few domains, and a large number if there are none to compare.
+func (k *spreadState) minCount(except int32) int64 {
+	if k.belowMinDomains() {
 		return 0
 	}
 	least := int64(math.MaxInt32)
 	for domain, there := range k.present {
-		if there && int32(domain) != but {
+		if there && int32(domain) != except {
 			least = min(least, k.In[domain])
 		}
 	}
@@ -110,24 +111,24 @@ func (f *podTopologySpread) Filter(n *cluster.NodeInfo) *Reason {
 func (k *spreadState) filter(n *cluster.NodeInfo) *Reason {
 	domain := k.At(n)
 	if domain == cluster.NoDomain {
-		return k.lacking
+		return k.missingLabel
 	}
-	how := skew{domain, k.In[domain] + k.self, k.least}
+	how := skew{domain, k.In[domain] + k.self, k.minimum}
 	if k.machine {
-		how.least = min(how.count, k.lowest(domain))
+		how.least = min(how.count, k.minCount(domain))
 	}
-	if how.count-how.least <= k.MaxSkew+k.help {
+	if how.count-how.least <= k.MaxSkew+k.pendingHelpers {
 		return nil
 	}
-	return k.of(how, func() *Reason { return k.write(how) })
+	return k.get(how, func() *Reason { return k.newReason(how) })
 }
 
-func (k *spreadState) write(how skew) *Reason {
+func (k *spreadState) newReason(how skew) *Reason {
 	reason := &Reason{
 		Term: k.String(), TopologyKey: k.Key, Rule: fmt.Sprintf("topology spread %s, maxSkew %d, not satisfied", k, k.MaxSkew),
 		Detail: fmt.Sprintf(": %s would have %d, the least %d", k.Values[how.domain], how.count, how.least),
 	}
-	if k.few() {
+	if k.belowMinDomains() {
 		reason.Rule += fmt.Sprintf(" (minDomains %d, and there are %d, so that the least counts as 0)", k.MinDomains, k.domains)
 	}
 	return reason
@@ -144,28 +145,28 @@ func (f *podTopologySpread) RemovePod(p *cluster.Placed) { f.change(p, -1) }
 func (f *podTopologySpread) change(p *cluster.Placed, by int64) {
 	for _, k := range f.constraints {
 		domain := k.At(p.Node)
-		if domain == cluster.NoDomain || !k.counts(p.Node) || !p.MatchedBy(k.scope) {
+		if domain == cluster.NoDomain || !k.isEligible(p.Node) || !p.MatchedBy(k.scope) {
 			continue
 		}
-		last := k.In[domain] == k.least // of the domains that have least, maybe
+		last := k.In[domain] == k.minimum // this may be the last domain with the smallest count
 		k.In[domain] += by
 		switch {
-		case k.few():
+		case k.belowMinDomains():
 		case by < 0:
-			k.least = min(k.least, k.In[domain])
+			k.minimum = min(k.minimum, k.In[domain])
 		case last:
-			k.least = k.lowest(cluster.NoDomain)
+			k.minimum = k.minCount(cluster.NoDomain)
 		}
 	}
 }
 
-// Relax supposes that all the others that a constraint counts land where there are fewest,
-// which helps where there are enough domains.
+// Relax assumes that all matching pending Pods go to the smallest domain. That helps only if there
+// are at least minDomains domains.
 func (f *podTopologySpread) Relax(others []*cluster.Placed) {
 	for _, k := range f.constraints {
 		for _, p := range others {
-			if !k.few() && p.MatchedBy(k.scope) {
-				k.help++
+			if !k.belowMinDomains() && p.MatchedBy(k.scope) {
+				k.pendingHelpers++
 			}
 		}
 	}

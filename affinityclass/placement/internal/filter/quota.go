@@ -2,8 +2,7 @@ package filter
 
 import "github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 
-// resourceQuota is the first hard limit that one more would break. It holds for every
-// node alike.
+// resourceQuota drops every node if the request would exceed a quota.
 type resourceQuota struct{ reason *Reason }
 
 func (f *resourceQuota) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
@@ -13,7 +12,7 @@ func (f *resourceQuota) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool 
 
 func (f *resourceQuota) Filter(*cluster.NodeInfo) *Reason { return f.reason }
 
-// OverQuota is why a quota refuses the Pod on every node alike; nil when none does.
+// OverQuota returns a reason for the first quota limit that the request would exceed, or nil.
 func OverQuota(c *cluster.Cycle) *Reason {
 	takes, own := c.Pod.QuotaUsage(), c.OwnUsage(c.Pod)
 	for _, q := range c.QuotasOf(c.Pod) {
@@ -22,7 +21,7 @@ func OverQuota(c *cluster.Cycle) *Reason {
 			if !c.Idle {
 				short.Have -= q.Used[limit.Name] - own[limit.Name]
 			}
-			if short.Need > 0 && short.Need > short.Have { // what it does not use is not asked of it
+			if short.Need > 0 && short.Need > short.Have { // a limit applies only to resources that the Pod uses
 				return &Reason{
 					Stage: StageQuota, Term: q.String(), Short: []Amount{short},
 					Rule: "quota " + q.Name + ": " + short.String(), Mend: short.Short() + " short in quota " + q.Name,

@@ -10,24 +10,25 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// reach are the nodes that reach a volume or devices.
-type reach struct {
+// accessRule selects the nodes that can access a volume or allocated devices.
+type accessRule struct {
 	nodes  *nodeaffinity.LazyErrorNodeSelector
-	wanted *v1.NodeSelector // the same, as it is written
-	reason *Reason          // of the others
+	wanted *v1.NodeSelector // the selector that nodes was compiled from
+	reason *Reason          // reason for all other nodes
 }
 
-// newReach is of what is only there; nil, which is everywhere, where no node is selected.
-func newReach(of string, wanted *v1.NodeSelector) *reach {
+// newAccessRule returns the rule for a selector, where of describes the volume or devices in
+// messages. A nil selector yields a nil rule, which allows every node.
+func newAccessRule(of string, wanted *v1.NodeSelector) *accessRule {
 	if wanted == nil {
 		return nil
 	}
 	text := podinfo.SelectorText(wanted)
-	return &reach{nodeaffinity.NewLazyErrorNodeSelector(wanted), wanted, &Reason{Term: text, TopologyKey: topologyOf(wanted), Rule: of + " only at " + text}}
+	return &accessRule{nodeaffinity.NewLazyErrorNodeSelector(wanted), wanted, &Reason{Term: text, TopologyKey: topologyKeyOf(wanted), Rule: of + " only at " + text}}
 }
 
-// refuse is why a node does not reach all of some.
-func refuse(all []*reach, n *v1.Node) *Reason {
+// checkAccess returns the reason of the first rule that the node fails, or nil.
+func checkAccess(all []*accessRule, n *v1.Node) *Reason {
 	for _, r := range all {
 		if r == nil {
 			continue
@@ -39,9 +40,9 @@ func refuse(all []*reach, n *v1.Node) *Reason {
 	return nil
 }
 
-// topologyOf is the label by which a volume tells nodes apart, the finest of several; empty
-// where it is not known which that is.
-func topologyOf(s *v1.NodeSelector) string {
+// topologyKeyOf returns the finest topology label that a selector uses, or "" if that cannot be
+// determined.
+func topologyKeyOf(s *v1.NodeSelector) string {
 	var keys []string
 	for _, term := range s.NodeSelectorTerms {
 		for _, r := range term.MatchExpressions {
@@ -59,13 +60,12 @@ func topologyOf(s *v1.NodeSelector) string {
 	return ""
 }
 
-// Reaching is what a node like the given one has to match to reach the volumes and the
-// devices that the Pod has already, a selector for each that names nodes. Of those that are
-// yet to be made it says nothing.
-func Reaching(c *cluster.Cycle, like *cluster.NodeInfo) []*v1.NodeSelector {
-	var all []*reach
+// AccessSelectors returns the selectors that a node similar to like must match to access the Pod's
+// bound volumes and allocated devices. It ignores unbound and unallocated claims.
+func AccessSelectors(c *cluster.Cycle, like *cluster.NodeInfo) []*v1.NodeSelector {
+	var all []*accessRule
 	if f := (&volumeBinding{}); f.PreFilter(c, nil) {
-		all = f.from(like)
+		all = f.accessRulesOn(like)
 	}
 	if f := (&volumeZone{}); f.PreFilter(c, nil) {
 		all = append(all, f.zones...)

@@ -5,11 +5,11 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// readable is what kube-scheduler fails at, whatever the nodes are: terms that it cannot read.
-// Those of preferred node affinity it reads only where more than one node is left.
-type readable struct{ reason *Reason }
+// validTerms drops every node if the Pod has terms that kube-scheduler cannot parse. kube-scheduler
+// parses preferred node affinity only when more than one node is feasible.
+type validTerms struct{ reason *Reason }
 
-func (f *readable) PreFilter(c *cluster.Cycle, left []*cluster.NodeInfo) bool {
+func (f *validTerms) PreFilter(c *cluster.Cycle, left []*cluster.NodeInfo) bool {
 	wrong := c.Pod.Unreadable
 	if wrong == nil && len(left) > 1 && c.Profile.Weights["NodeAffinity"] > 0 && c.Pod.Daemon == (podinfo.Daemon{}) {
 		wrong = c.Pod.Unranked
@@ -21,4 +21,4 @@ func (f *readable) PreFilter(c *cluster.Cycle, left []*cluster.NodeInfo) bool {
 	return true
 }
 
-func (f *readable) Filter(*cluster.NodeInfo) *Reason { return f.reason }
+func (f *validTerms) Filter(*cluster.NodeInfo) *Reason { return f.reason }

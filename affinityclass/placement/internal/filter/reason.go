@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// The stages that others speak of, as previews name them.
+// Names of the stages that other packages refer to.
 const (
 	StageNodeName      = "node_name"
 	StageUnschedulable = "unschedulable"
@@ -28,35 +28,35 @@ const (
 	StageQuota         = "quota"
 )
 
-// Reason is why a stage drops a node: in fields for programs, and by Summary, String and Fix
-// for people. Reasons may be shared between nodes and must not be changed.
+// Reason explains why a stage dropped a node. Summary, String and Fix format it for display.
+// Reasons may be shared between nodes and must not be modified.
 type Reason struct {
 	Stage string
-	// Term is the constraint that is broken, the Pod's own or the blocking Pod's.
+	// Term is the violated constraint.
 	Term string
-	// Existing says that the term is the blocking Pod's and not the Pod's own.
+	// Existing is true if Term belongs to the blocking Pod instead of the request.
 	Existing bool
-	// TopologyKey is the label by whose values the term divides the nodes; empty when
-	// it does not, and when the node lacks the label.
+	// TopologyKey is the term's topology key. It is empty if the term has none or the node lacks
+	// the label.
 	TopologyKey string
-	// Lacks is the label that the term reads and the node has not.
+	// Lacks is a label that the term needs and the node does not have.
 	Lacks string
-	// Short are the quantities that are short.
+	// Short lists the insufficient resources.
 	Short []Amount
-	// Blocking is the Pod whose presence (or whose own term) refuses this node.
+	// Blocking is the existing Pod that causes the conflict.
 	Blocking types.NamespacedName
 
-	// Rule is what failed, in the same words for every node that fails in the same way; empty
-	// where Short says it. Detail is what only this node or its domain shows.
+	// Rule describes the failure with the same text for all nodes that fail in the same way. It may
+	// be empty if Short is set. Detail adds what is specific to this node or domain.
 	Rule, Detail string
-	// Mend is the one change that would pass this stage. Where it is empty and Alone is true,
-	// nothing but what is short or blocking is in the way.
+	// Mend is the single change that would pass this stage. If Mend is empty and Alone is true, the
+	// only obstacle is the resource in Short or the Pod in Blocking.
 	Mend  string
 	Alone bool
 }
 
-// Amount is a quantity of a resource that is short: in the resource's own unit, cpu in
-// thousandths. Have may be negative on a node that is over-committed.
+// Amount is the requested and available quantity of an insufficient resource, in millicores for cpu
+// and base units otherwise. Have is negative on an overcommitted node.
 type Amount struct {
 	Resource   string
 	Need, Have int64
@@ -66,14 +66,13 @@ func (a Amount) String() string {
 	return fmt.Sprintf("%s requests %s, only %s free", a.Resource, podinfo.Quantity(a.Resource, a.Need), podinfo.Quantity(a.Resource, max(a.Have, 0)))
 }
 
-// Short is how much is missing, as a quantity: "600m cpu". On a node that is
-// over-committed that is more than the request asks.
+// Short formats the missing quantity, for example "600m cpu". On an overcommitted node it exceeds
+// the request.
 func (a Amount) Short() string {
 	return podinfo.Quantity(a.Resource, a.Need-a.Have) + " " + a.Resource
 }
 
-// Summary is the reason as an aggregate groups it: the same for every node that
-// fails in the same way.
+// Summary returns text that is the same for all nodes that fail in the same way, for grouping.
 func (r *Reason) Summary() string {
 	if r.Rule == "" && len(r.Short) > 0 {
 		return r.Short[0].String()
@@ -81,7 +80,7 @@ func (r *Reason) Summary() string {
 	return r.Rule
 }
 
-// String is the whole reason, with what only this node or its domain shows.
+// String returns the full reason, including node-specific details.
 func (r *Reason) String() string {
 	text := r.Summary() + r.Detail
 	for _, more := range r.Short[min(1, len(r.Short)):] {
@@ -93,7 +92,7 @@ func (r *Reason) String() string {
 	return text
 }
 
-// Fix is the one change that would pass this stage; empty where there is none.
+// Fix returns the single change that would pass this stage, or "" if there is none.
 func (r *Reason) Fix() string {
 	switch {
 	case r.Mend != "" || !r.Alone:
@@ -105,12 +104,11 @@ func (r *Reason) Fix() string {
 	}
 }
 
-// reasons are by the way in which nodes fail. Of many nodes few fail differently, so those
-// that fail alike share one.
-type reasons[K comparable] map[K]*Reason
+// reasonCache lets nodes that fail in the same way share one Reason. K identifies the way.
+type reasonCache[K comparable] map[K]*Reason
 
-// of is the reason of one way, written where it is new.
-func (r reasons[K]) of(way K, write func() *Reason) *Reason {
+// get returns the cached reason for a key, calling write to create it if necessary.
+func (r reasonCache[K]) get(way K, write func() *Reason) *Reason {
 	reason, ok := r[way]
 	if !ok {
 		reason = write()
@@ -119,7 +117,7 @@ func (r reasons[K]) of(way K, write func() *Reason) *Reason {
 	return reason
 }
 
-// lacks is the reason of a node without a label that a term reads.
-func lacks(key string) *Reason {
+// missingLabelReason returns the reason for a node that lacks a label that a term needs.
+func missingLabelReason(key string) *Reason {
 	return &Reason{Term: key, Lacks: key, Rule: "node has no label " + key}
 }

@@ -10,21 +10,21 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// taintToleration is NoSchedule and NoExecute taints that the Pod does not tolerate.
-// The first names the node.
+// taintToleration implements kube-scheduler's TaintToleration filter for NoSchedule and NoExecute
+// taints. The reason names the first untolerated taint.
 type taintToleration struct {
 	tolerations []v1.Toleration
-	reasons[untolerated]
+	reasonCache[untolerated]
 }
 
 type untolerated struct {
 	key, value string
 	effect     v1.TaintEffect
-	more       bool // others are not tolerated either
+	more       bool // the node has further untolerated taints
 }
 
 func (f *taintToleration) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
-	f.tolerations, f.reasons = c.Pod.Tolerations, reasons[untolerated]{}
+	f.tolerations, f.reasonCache = c.Pod.Tolerations, reasonCache[untolerated]{}
 	return slices.ContainsFunc(c.Order, func(n *cluster.NodeInfo) bool { return n.Tainted })
 }
 
@@ -36,7 +36,7 @@ func (f *taintToleration) Filter(n *cluster.NodeInfo) *Reason {
 	if len(taints) == 0 {
 		return nil
 	}
-	return f.of(untolerated{taints[0].Key, taints[0].Value, taints[0].Effect, len(taints) > 1}, func() *Reason {
+	return f.get(untolerated{taints[0].Key, taints[0].Value, taints[0].Effect, len(taints) > 1}, func() *Reason {
 		text := taints[0].Key
 		if taints[0].Value != "" {
 			text += "=" + taints[0].Value

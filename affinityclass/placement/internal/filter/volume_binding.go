@@ -12,29 +12,29 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// volumeBinding is VolumeBinding: the node must reach the volume of each claim that is
-// bound, and for each other there must be a volume that it reaches, or one must be to be
-// had there.
+// volumeBinding implements kube-scheduler's VolumeBinding filter. The node must have access to the
+// volume of each bound claim. Each unbound claim needs an accessible volume, or a StorageClass that
+// can provision one there.
 type volumeBinding struct {
 	*cluster.Cycle
-	view    *cluster.StorageView // that the rest was read of
-	reason  *Reason              // of every node
-	bound   []boundClaim
-	delayed []*v1.PersistentVolumeClaim
-	volumes map[string][]*v1.PersistentVolume // by class, of those that wait
-	place   v1.Node                           // a node by its labels alone, as volumes know it
+	view           *cluster.StorageView // the view that the fields below were computed from
+	reason         *Reason              // if set, applies to every node
+	bound          []boundClaim
+	delayed        []*v1.PersistentVolumeClaim
+	volumes        map[string][]*v1.PersistentVolume // by StorageClass, for the delayed claims
+	labelsOnlyNode v1.Node                           // scratch node with labels only, for matching volume affinity
 }
 
-// What is not known of claims, as Preview.Unmodelled names it.
+// Entries that this plugin can add to Preview.Unmodelled.
 const (
-	BoundBefore = "claims that are bound before their Pod has a node"
-	Placeless   = "which nodes reach a volume that is yet to be made"
+	UnmodelledImmediateBinding = "claims that are bound before their Pod has a node"
+	UnmodelledVolumeTopology   = "which nodes reach a volume that is yet to be made"
 )
 
-// boundClaim is the nodes that reach the volume of a claim.
+// boundClaim holds the access rules of a bound volume, with and without CSI migration.
 type boundClaim struct {
-	plugin          string // the built-in kind that a CSI driver may have taken over
-	plain, migrated *reach
+	plugin          string // in-tree plugin that a node may have migrated to CSI
+	plain, migrated *accessRule
 }
 
 func (f *volumeBinding) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
@@ -42,7 +42,7 @@ func (f *volumeBinding) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool 
 		return false
 	}
 	f.Cycle = c
-	f.read()
+	f.loadClaims()
 	for _, of := range f.volumes {
 		c.NodeSteps += 4 * len(of)
 	}
@@ -50,18 +50,19 @@ func (f *volumeBinding) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool 
 	return true
 }
 
-// read sorts the claims of the Pod. It is done again when another Pod had some bound.
-func (f *volumeBinding) read() {
+// loadClaims classifies the Pod's claims. It runs again whenever the storage view changes.
+func (f *volumeBinding) loadClaims() {
 	*f = volumeBinding{Cycle: f.Cycle, view: f.Storage, volumes: map[string][]*v1.PersistentVolume{}}
 	for i := range f.Pod.Volumes {
 		if v := &f.Pod.Volumes[i]; v.Disk == nil && f.reason == nil {
-			f.reason = f.sort(v)
+			f.reason = f.classifyClaim(v)
 		}
 	}
 }
 
-// sort is why a claim keeps the Pod off every node; nil when it does not.
-func (f *volumeBinding) sort(v *podinfo.Volume) *Reason {
+// classifyClaim records a volume's claim as bound or delayed. It returns a reason if the claim
+// rules out every node.
+func (f *volumeBinding) classifyClaim(v *podinfo.Volume) *Reason {
 	claim := f.Claim(v)
 	if claim == nil {
 		if f.Unread(cluster.PersistentVolumeClaims) {
@@ -73,50 +74,49 @@ func (f *volumeBinding) sort(v *podinfo.Volume) *Reason {
 		}
 		return &Reason{Rule: "claim " + name + " does not exist", Mend: "create claim " + name}
 	}
-	if isNew(claim) && !v.Ephemeral {
-		f.Unread(cluster.PersistentVolumeClaims) // it may be there already, and bound
+	if isNewClaim(claim) && !v.Ephemeral {
+		f.Unread(cluster.PersistentVolumeClaims) // the claim may already exist and be bound
 	}
 	switch {
 	case claim.Status.Phase == v1.ClaimLost:
-		return ofClaim(claim, "has lost its volume "+claim.Spec.VolumeName)
+		return claimReason(claim, "has lost its volume "+claim.Spec.VolumeName)
 	case claim.DeletionTimestamp != nil:
-		return ofClaim(claim, "is being deleted")
+		return claimReason(claim, "is being deleted")
 	case v.Ephemeral && !f.Owns(claim):
-		return ofClaim(claim, "was not made for this Pod")
-	case bound(claim):
-		return f.bind(claim)
+		return claimReason(claim, "was not made for this Pod")
+	case isBound(claim):
+		return f.addBoundClaim(claim)
 	default:
-		return f.unbound(claim)
+		return f.addUnboundClaim(claim)
 	}
 }
 
-// isNew says whether a claim is yet to be made: each that an API server has stored bears a
-// phase.
-func isNew(claim *v1.PersistentVolumeClaim) bool { return claim.Status.Phase == "" }
+// isNewClaim reports whether a claim has not been created yet. Every stored claim has a phase.
+func isNewClaim(claim *v1.PersistentVolumeClaim) bool { return claim.Status.Phase == "" }
 
-// bound says whether a claim has its volume for good; a file may give by hand one without
-// a phase.
-func bound(claim *v1.PersistentVolumeClaim) bool {
+// isBound reports whether a claim's binding is complete. A claim from a manifest that has a
+// volumeName and no phase counts as bound.
+func isBound(claim *v1.PersistentVolumeClaim) bool {
 	return claim.Spec.VolumeName != "" && (metav1.HasAnnotation(claim.ObjectMeta, volume.AnnBindCompleted) || claim.Status.Phase != v1.ClaimPending)
 }
 
-// bind notes the nodes that reach the volume of a claim.
-func (f *volumeBinding) bind(claim *v1.PersistentVolumeClaim) *Reason {
+// addBoundClaim records which nodes can access the claim's volume.
+func (f *volumeBinding) addBoundClaim(claim *v1.PersistentVolumeClaim) *Reason {
 	pv := f.Storage.Volume(claim.Spec.VolumeName)
 	if pv == nil {
 		if f.Unread(cluster.PersistentVolumes) {
 			return nil
 		}
-		return &Reason{Rule: volumeOf(claim, claim.Spec.VolumeName) + " does not exist"}
+		return &Reason{Rule: describeVolume(claim, claim.Spec.VolumeName) + " does not exist"}
 	}
-	if cluster.Placeless(pv) {
-		f.Unsure(Placeless)
+	if cluster.HasUnknownTopology(pv) {
+		f.Unsure(UnmodelledVolumeTopology)
 	}
-	reachOf := func(pv *v1.PersistentVolume) *reach {
+	reachOf := func(pv *v1.PersistentVolume) *accessRule {
 		if pv.Spec.NodeAffinity == nil {
 			return nil
 		}
-		return newReach(volumeOf(claim, pv.Name)+" is", pv.Spec.NodeAffinity.Required)
+		return newAccessRule(describeVolume(claim, pv.Name)+" is", pv.Spec.NodeAffinity.Required)
 	}
 	b := boundClaim{plugin: cluster.VolumePlugin(pv), plain: reachOf(pv)}
 	if b.migrated = b.plain; b.plugin != "" {
@@ -129,54 +129,54 @@ func (f *volumeBinding) bind(claim *v1.PersistentVolumeClaim) *Reason {
 	return nil
 }
 
-// unbound notes a claim that is bound once its Pod has a node. Others are bound before, or
-// keep the Pod waiting.
-func (f *volumeBinding) unbound(claim *v1.PersistentVolumeClaim) *Reason {
+// addUnboundClaim records a WaitForFirstConsumer claim. Any other claim must be bound before the
+// Pod can be scheduled.
+func (f *volumeBinding) addUnboundClaim(claim *v1.PersistentVolumeClaim) *Reason {
 	name := volume.GetPersistentVolumeClaimClass(claim)
 	class := f.Storage.Class(name)
-	if class == nil && (name != "" || isNew(claim)) && f.Unread(cluster.StorageClasses) {
+	if class == nil && (name != "" || isNewClaim(claim)) && f.Unread(cluster.StorageClasses) {
 		return nil
 	}
 	switch {
 	case class == nil && name != "":
-		reason := ofClaim(claim, "wants StorageClass "+name+", which does not exist")
+		reason := claimReason(claim, "wants StorageClass "+name+", which does not exist")
 		reason.Mend = "create StorageClass " + name
 		return reason
 	case class != nil && class.VolumeBindingMode != nil && *class.VolumeBindingMode == storagev1.VolumeBindingWaitForFirstConsumer && claim.Spec.VolumeName == "":
 		f.delayed, f.volumes[name] = append(f.delayed, claim), f.Storage.VolumesOf(name)
 		if class.Provisioner == volume.NotSupportedProvisioner {
 			f.Unread(cluster.PersistentVolumes)
-		} else if tracks(f.Driver(class.Provisioner)) {
+		} else if reportsCapacity(f.Driver(class.Provisioner)) {
 			f.Unread(cluster.CSIStorageCapacities)
 		}
-	case isNew(claim):
-		f.Unsure(BoundBefore)
+	case isNewClaim(claim):
+		f.Unsure(UnmodelledImmediateBinding)
 	default:
-		return ofClaim(claim, "is not bound, and does not wait for its Pod")
+		return claimReason(claim, "is not bound, and does not wait for its Pod")
 	}
 	return nil
 }
 
 func (f *volumeBinding) Filter(n *cluster.NodeInfo) *Reason {
 	if f.view != f.Storage {
-		f.read()
+		f.loadClaims()
 	}
 	if f.reason != nil {
 		return f.reason
 	}
-	f.place.Labels = n.Node.Labels
-	if reason := refuse(f.from(n), &f.place); reason != nil || len(f.delayed) == 0 {
+	f.labelsOnlyNode.Labels = n.Node.Labels
+	if reason := checkAccess(f.accessRulesOn(n), &f.labelsOnlyNode); reason != nil || len(f.delayed) == 0 {
 		return reason
 	}
-	found, reason := f.find(n)
+	found, reason := f.findBindings(n)
 	f.Bindings[n] = found
 	return reason
 }
 
-// from are the nodes that reach the volumes, as a node has it: its CSI driver may have taken
-// one over.
-func (f *volumeBinding) from(n *cluster.NodeInfo) []*reach {
-	all := make([]*reach, len(f.bound))
+// accessRulesOn returns the access rules of the bound volumes, in their CSI form where the node has
+// migrated the plugin.
+func (f *volumeBinding) accessRulesOn(n *cluster.NodeInfo) []*accessRule {
+	all := make([]*accessRule, len(f.bound))
 	for i, b := range f.bound {
 		if all[i] = b.plain; b.plugin != "" && cluster.Migrated(f.Storage.Node(n.Name), b.plugin) {
 			all[i] = b.migrated
@@ -185,10 +185,10 @@ func (f *volumeBinding) from(n *cluster.NodeInfo) []*reach {
 	return all
 }
 
-func ofClaim(claim *v1.PersistentVolumeClaim, problem string) *Reason {
+func claimReason(claim *v1.PersistentVolumeClaim, problem string) *Reason {
 	return &Reason{Rule: "claim " + claim.Namespace + "/" + claim.Name + " " + problem}
 }
 
-func volumeOf(claim *v1.PersistentVolumeClaim, name string) string {
+func describeVolume(claim *v1.PersistentVolumeClaim, name string) string {
 	return "volume " + name + " of claim " + claim.Namespace + "/" + claim.Name
 }

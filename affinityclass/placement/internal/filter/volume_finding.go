@@ -14,12 +14,13 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// claimSteps is what a claim costs at a node. A selector is read anew there, at a step for each byte.
+// claimSteps is the base cost of one claim on one node. The claim's selector is parsed again for
+// each node, which adds one step per byte.
 const claimSteps = 8
 
-// find is a volume for each claim that waits for a node, the smallest claim first, or why
-// there is none for one of them.
-func (f *volumeBinding) find(n *cluster.NodeInfo) ([]cluster.Binding, *Reason) {
+// findBindings finds storage on a node for each delayed claim, smallest claim first. It returns a
+// reason if some claim cannot be satisfied.
+func (f *volumeBinding) findBindings(n *cluster.NodeInfo) ([]cluster.Binding, *Reason) {
 	var found []cluster.Binding
 	var free, lacking []*v1.PersistentVolumeClaim
 	for _, claim := range f.delayed {
@@ -27,7 +28,7 @@ func (f *volumeBinding) find(n *cluster.NodeInfo) ([]cluster.Binding, *Reason) {
 		case !selected:
 			free = append(free, claim)
 		case node != n.Name:
-			return nil, ofClaim(claim, "is about to be bound for node "+node)
+			return nil, claimReason(claim, "is about to be bound for node "+node)
 		default:
 			lacking = append(lacking, claim)
 		}
@@ -44,7 +45,7 @@ func (f *volumeBinding) find(n *cluster.NodeInfo) ([]cluster.Binding, *Reason) {
 		pv, err := volume.FindMatchingVolume(claim, among, n.Node, taken, true, true)
 		switch {
 		case err != nil:
-			return nil, ofClaim(claim, "has a selector that cannot be read")
+			return nil, claimReason(claim, "has a selector that cannot be read")
 		case pv == nil:
 			lacking = append(lacking, claim)
 		default:
@@ -53,7 +54,7 @@ func (f *volumeBinding) find(n *cluster.NodeInfo) ([]cluster.Binding, *Reason) {
 		}
 	}
 	for _, claim := range lacking {
-		room, reason := f.provisions(claim, n)
+		room, reason := f.checkProvisioning(claim, n)
 		if reason != nil {
 			return nil, reason
 		}
@@ -62,31 +63,31 @@ func (f *volumeBinding) find(n *cluster.NodeInfo) ([]cluster.Binding, *Reason) {
 	return found, nil
 }
 
-// provisions is where the class of a claim makes a volume for a node, as far as its driver
-// tells, or why it does not.
-func (f *volumeBinding) provisions(claim *v1.PersistentVolumeClaim, n *cluster.NodeInfo) (*storagev1.CSIStorageCapacity, *Reason) {
+// checkProvisioning returns a reason if the claim's StorageClass cannot provision a volume for the
+// node. Otherwise it returns the capacity that would be used, if the driver reports any.
+func (f *volumeBinding) checkProvisioning(claim *v1.PersistentVolumeClaim, n *cluster.NodeInfo) (*storagev1.CSIStorageCapacity, *Reason) {
 	class := f.Storage.Class(volume.GetPersistentVolumeClaimClass(claim))
 	if class.Provisioner == "" || class.Provisioner == volume.NotSupportedProvisioner {
 		if !f.Storage.Read(cluster.PersistentVolumes) {
 			return nil, nil
 		}
-		return nil, ofClaim(claim, "finds no volume that this node reaches, and StorageClass "+class.Name+" makes none")
+		return nil, claimReason(claim, "finds no volume that this node reaches, and StorageClass "+class.Name+" makes none")
 	}
-	if allowed := selectorOf(class.AllowedTopologies); allowed != nil {
+	if allowed := selectorForTopologies(class.AllowedTopologies); allowed != nil {
 		if ok, err := corev1.MatchNodeSelectorTerms(n.Node, allowed); !ok || err != nil {
-			reason := ofClaim(claim, "wants StorageClass "+class.Name+", which is only at "+podinfo.SelectorText(allowed))
+			reason := claimReason(claim, "wants StorageClass "+class.Name+", which is only at "+podinfo.SelectorText(allowed))
 			reason.Term = podinfo.SelectorText(allowed)
 			return nil, reason
 		}
 	}
-	return f.space(claim, class, n)
+	return f.findCapacity(claim, class, n)
 }
 
-// space is room for a claim, or why there is none; neither where the driver does not say how
-// much there is.
-func (f *volumeBinding) space(claim *v1.PersistentVolumeClaim, class *storagev1.StorageClass, n *cluster.NodeInfo) (*storagev1.CSIStorageCapacity, *Reason) {
+// findCapacity returns a CSIStorageCapacity that fits the claim, or a reason if there is none. Both
+// are nil if the capacity is not known.
+func (f *volumeBinding) findCapacity(claim *v1.PersistentVolumeClaim, class *storagev1.StorageClass, n *cluster.NodeInfo) (*storagev1.CSIStorageCapacity, *Reason) {
 	size, asks := claim.Spec.Resources.Requests[v1.ResourceStorage]
-	if !asks || !tracks(f.Storage.Driver(class.Provisioner)) || !f.Storage.Read(cluster.CSIStorageCapacities) {
+	if !asks || !reportsCapacity(f.Storage.Driver(class.Provisioner)) || !f.Storage.Read(cluster.CSIStorageCapacities) {
 		return nil, nil
 	}
 	for _, c := range f.Storage.Capacities(class.Name) {
@@ -104,16 +105,17 @@ func (f *volumeBinding) space(claim *v1.PersistentVolumeClaim, class *storagev1.
 			return c, nil
 		}
 	}
-	return nil, ofClaim(claim, "wants "+size.String()+", and StorageClass "+class.Name+" has not as much room there")
+	return nil, claimReason(claim, "wants "+size.String()+", and StorageClass "+class.Name+" has not as much room there")
 }
 
-// tracks says whether a driver tells how much room there is.
-func tracks(driver *storagev1.CSIDriver) bool {
+// reportsCapacity reports whether the driver publishes CSIStorageCapacity objects.
+func reportsCapacity(driver *storagev1.CSIDriver) bool {
 	return driver != nil && driver.Spec.StorageCapacity != nil && *driver.Spec.StorageCapacity
 }
 
-// selectorOf are the nodes for which a class makes volumes; nil for all.
-func selectorOf(allowed []v1.TopologySelectorTerm) *v1.NodeSelector {
+// selectorForTopologies converts a StorageClass's allowedTopologies to a node selector. Nil means
+// all nodes.
+func selectorForTopologies(allowed []v1.TopologySelectorTerm) *v1.NodeSelector {
 	if len(allowed) == 0 {
 		return nil
 	}
@@ -128,15 +130,15 @@ func selectorOf(allowed []v1.TopologySelectorTerm) *v1.NodeSelector {
 	return all
 }
 
-// Reserve binds the claims that waited for a node, of volumes and of devices, to what there
-// is for them, for those who come after the Pod.
+// Reserve binds the Pod's pending volume and device claims on the given node, so that later
+// requests see them as taken.
 func Reserve(o *cluster.Overlay, r *podinfo.PodInfo, on *cluster.NodeInfo) {
 	if r.Kind == podinfo.Machine || len(r.Volumes)+len(r.Claims) == 0 {
 		return
 	}
 	c := o.NewCycle(r, "")
 	if f := (&volumeBinding{}); f.PreFilter(c, nil) {
-		found, _ := f.find(on)
+		found, _ := f.findBindings(on)
 		for _, b := range found {
 			if b.Volume == nil {
 				b.Volume = o.Storage.Provisioned(b.Claim, on.Node)

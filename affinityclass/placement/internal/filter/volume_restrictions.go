@@ -8,13 +8,14 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 )
 
-// volumeRestrictions is VolumeRestrictions: a claim that one Pod alone may use, wherever
-// the other is, and disks that two Pods of a node may not mount.
+// volumeRestrictions implements kube-scheduler's VolumeRestrictions filter. It rejects
+// ReadWriteOncePod claims that are in use anywhere, and inline disks that another Pod on the node
+// has mounted.
 type volumeRestrictions struct {
 	*cluster.Cycle
-	alone []string // claims of ReadWriteOncePod
-	disks []*v1.Volume
-	used  *Reason // of every node
+	exclusiveClaims []string // names of ReadWriteOncePod claims
+	disks           []*v1.Volume
+	used            *Reason // if set, applies to every node
 }
 
 func (f *volumeRestrictions) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
@@ -24,45 +25,45 @@ func (f *volumeRestrictions) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) 
 		if v.Disk != nil {
 			f.disks = append(f.disks, v.Disk)
 		} else if claim := c.Claim(v); claim != nil && !v.Ephemeral && slices.Contains(claim.Spec.AccessModes, v1.ReadWriteOncePod) {
-			f.alone = append(f.alone, claim.Name)
+			f.exclusiveClaims = append(f.exclusiveClaims, claim.Name)
 		}
 	}
-	for i := 0; len(f.alone) > 0 && i < len(c.Slots); i++ {
+	for i := 0; len(f.exclusiveClaims) > 0 && i < len(c.Slots); i++ {
 		if n := c.Slots[i]; n != nil && c.Spend(1) {
-			if user := f.user(n, nil); user != nil && (f.used == nil || user.Blocking.Name < f.used.Blocking.Name) { // slots come as nodes did
+			if user := f.findConflict(n, nil); user != nil && (f.used == nil || user.Blocking.Name < f.used.Blocking.Name) { // slot order depends on insertion order, so choose by name
 				f.used = user
 			}
 		}
 	}
-	return len(f.alone)+len(f.disks) > 0
+	return len(f.exclusiveClaims)+len(f.disks) > 0
 }
 
 func (f *volumeRestrictions) Filter(n *cluster.NodeInfo) *Reason {
 	if f.used != nil {
 		return f.used
 	}
-	return f.user(n, f.disks) // one may have been added since
+	return f.findConflict(n, f.disks) // a Pod may have been added since PreFilter
 }
 
-// user is who on a node has a claim that the Pod wants for itself, or a disk beside which one of
-// some cannot be mounted; nil for nobody.
-func (f *volumeRestrictions) user(n *cluster.NodeInfo, disks []*v1.Volume) *Reason {
+// findConflict returns a reason if a Pod on the node uses one of the request's ReadWriteOncePod
+// claims or conflicts with one of the disks.
+func (f *volumeRestrictions) findConflict(n *cluster.NodeInfo, disks []*v1.Volume) *Reason {
 	for _, p := range f.Mounts(n) {
-		if !f.Spend(len(p.Extra.Volumes) * (len(disks) + len(f.alone))) {
+		if !f.Spend(len(p.Extra.Volumes) * (len(disks) + len(f.exclusiveClaims))) {
 			return nil
 		}
 		for i := range p.Extra.Volumes {
 			v := &p.Extra.Volumes[i]
 			if v.Disk != nil {
 				for _, disk := range disks {
-					if f.Hears(p) && f.Spend(monitors(disk)*monitors(v.Disk)/16) && excludes(disk, v.Disk) {
+					if f.Hears(p) && f.Spend(countMonitors(disk)*countMonitors(v.Disk)/16) && isVolumeConflict(disk, v.Disk) {
 						return &Reason{Rule: "volume " + disk.Name + " is a disk that a Pod there has mounted", Blocking: p.Key()}
 					}
 				}
-			} else if name := v.Claim(p.Name); !v.Ephemeral && p.Group.In.Name == f.Pod.Object.Namespace && slices.Contains(f.alone, name) {
+			} else if name := v.Claim(p.Name); !v.Ephemeral && p.Group.In.Name == f.Pod.Object.Namespace && slices.Contains(f.exclusiveClaims, name) {
 				return &Reason{
 					Rule:     "claim " + f.Pod.Object.Namespace + "/" + name + " is for one Pod alone (ReadWriteOncePod), and in use",
-					Blocking: p.Key(), Alone: len(f.alone) == 1,
+					Blocking: p.Key(), Alone: len(f.exclusiveClaims) == 1,
 				}
 			}
 		}
@@ -70,10 +71,10 @@ func (f *volumeRestrictions) user(n *cluster.NodeInfo, disks []*v1.Volume) *Reas
 	return nil
 }
 
-// excludes says whether a disk cannot be mounted beside another: it is the same, and not
-// both only read it. Of AWS no disk is mounted twice.
+// isVolumeConflict reports whether two volumes refer to the same disk and at least one is writable.
+// An AWS EBS disk conflicts even when read-only.
 // Source: isVolumeConflict of kube-scheduler's plugin volumerestrictions.
-func excludes(a, b *v1.Volume) bool {
+func isVolumeConflict(a, b *v1.Volume) bool {
 	switch {
 	case a.GCEPersistentDisk != nil && b.GCEPersistentDisk != nil:
 		x, y := a.GCEPersistentDisk, b.GCEPersistentDisk
@@ -91,8 +92,9 @@ func excludes(a, b *v1.Volume) bool {
 	}
 }
 
-// monitors is how many a disk of Ceph names: each is compared with each of another.
-func monitors(disk *v1.Volume) int {
+// countMonitors returns the number of Ceph monitors of an RBD volume. Comparing two volumes
+// compares every pair of monitors.
+func countMonitors(disk *v1.Volume) int {
 	if disk.RBD == nil {
 		return 0
 	}

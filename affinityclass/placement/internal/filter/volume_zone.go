@@ -9,12 +9,12 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 )
 
-// volumeZone is VolumeZone: where a volume bears the label of a zone or a region, the
-// node must be in it. Such labels come of the time before volumes had a node affinity. A
-// node that bears none of them passes.
-type volumeZone struct{ zones []*reach }
+// volumeZone implements kube-scheduler's VolumeZone filter. If a volume has a zone or region label,
+// the node must be in that zone or region. These labels predate volume node affinity. A node
+// without any such label passes.
+type volumeZone struct{ zones []*accessRule }
 
-// zoneLabels are those that count, the finest first.
+// zoneLabels returns the zone and region labels, finest first.
 func zoneLabels() []string {
 	return []string{v1.LabelFailureDomainBetaZone, v1.LabelTopologyZone, v1.LabelFailureDomainBetaRegion, v1.LabelTopologyRegion}
 }
@@ -24,7 +24,7 @@ func (f *volumeZone) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 		v := &c.Pod.Volumes[i]
 		claim := c.Claim(v)
 		if claim == nil || v.Ephemeral {
-			continue // VolumeBinding says so
+			continue // VolumeBinding reports a missing claim
 		}
 		pv := c.Storage.Volume(claim.Spec.VolumeName)
 		if pv == nil {
@@ -32,16 +32,16 @@ func (f *volumeZone) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 		}
 		for _, key := range zoneLabels() {
 			if zones := strings.Split(pv.Labels[key], "__"); !slices.Contains(zones, "") {
-				f.zones = append(f.zones, newReach(volumeOf(claim, pv.Name)+" is", inZones(key, zones)))
+				f.zones = append(f.zones, newAccessRule(describeVolume(claim, pv.Name)+" is", zoneSelector(key, zones)))
 			}
 		}
 	}
 	return len(f.zones) > 0
 }
 
-// inZones are the nodes that a label selects or, where they lack it, the one that came after
-// a beta one.
-func inZones(key string, zones []string) *v1.NodeSelector {
+// zoneSelector selects nodes whose label is in zones. For a beta label, it falls back to the stable
+// label on nodes that lack the beta one.
+func zoneSelector(key string, zones []string) *v1.NodeSelector {
 	in := func(key string) v1.NodeSelectorRequirement {
 		return v1.NodeSelectorRequirement{Key: key, Operator: v1.NodeSelectorOpIn, Values: zones}
 	}
@@ -57,5 +57,5 @@ func (f *volumeZone) Filter(n *cluster.NodeInfo) *Reason {
 	if !slices.ContainsFunc(zoneLabels(), func(key string) bool { _, ok := n.Node.Labels[key]; return ok }) {
 		return nil
 	}
-	return refuse(f.zones, n.Node)
+	return checkAccess(f.zones, n.Node)
 }

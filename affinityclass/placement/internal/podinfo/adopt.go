@@ -8,10 +8,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// adopt makes a Pod of a template the workload's i-th: its name, its controller
-// and the labels that the controller adds. A Deployment's Pod belongs to a
-// ReplicaSet and bears its revision, which spread constraints may match.
-func (w *Workload) adopt(pod *v1.Pod, i int) {
+// setControllerFields turns a copy of the template into the workload's i-th Pod by setting its
+// name, owner and controller labels. A Deployment's Pod is owned by a ReplicaSet and has a
+// pod-template-hash label, which spread constraints may match.
+func (w *Workload) setControllerFields(pod *v1.Pod, i int) {
 	if pod.Labels == nil {
 		pod.Labels = map[string]string{}
 	}
@@ -27,7 +27,7 @@ func (w *Workload) adopt(pod *v1.Pod, i int) {
 		pod.Labels["statefulset.kubernetes.io/pod-name"] = pod.Name
 		pod.Labels["apps.kubernetes.io/pod-index"] = ordinal
 		pod.Labels["controller-revision-hash"] = name + "-" + w.revision
-		w.claim(pod)
+		w.addClaimVolumes(pod)
 	case "DaemonSet":
 		pod.Labels["controller-revision-hash"] = w.revision
 	case "Job", "CronJob":
@@ -38,12 +38,12 @@ func (w *Workload) adopt(pod *v1.Pod, i int) {
 	pod.OwnerReferences = []metav1.OwnerReference{{APIVersion: api, Kind: kind, Name: name, Controller: new(true)}}
 }
 
-// podName is the name of the i-th Pod, but for a StatefulSet's.
+// podName returns the name of the i-th Pod of a workload other than a StatefulSet.
 func (w *Workload) podName(i int) string { return w.Metadata.Name + "-" + strconv.Itoa(i) }
 
-// claim gives a StatefulSet's Pod the volumes of its claim templates. One of the same name
-// in the template of the Pod gives way.
-func (w *Workload) claim(pod *v1.Pod) {
+// addClaimVolumes adds a volume for each of a StatefulSet's claim templates, replacing any volume
+// with the same name.
+func (w *Workload) addClaimVolumes(pod *v1.Pod) {
 	for i := range w.Spec.VolumeClaimTemplates {
 		name := w.Spec.VolumeClaimTemplates[i].Name
 		pod.Spec.Volumes = slices.DeleteFunc(pod.Spec.Volumes, func(v v1.Volume) bool { return v.Name == name })
@@ -53,8 +53,8 @@ func (w *Workload) claim(pod *v1.Pod) {
 	}
 }
 
-// templates notes what the claims of a StatefulSet's Pod are made of.
-func (w *Workload) templates(r *PodInfo) {
+// setClaimTemplates links the volumes of a StatefulSet's Pod to their claim templates.
+func (w *Workload) setClaimTemplates(r *PodInfo) {
 	for i := range r.Volumes {
 		for j := range w.Spec.VolumeClaimTemplates {
 			if t := &w.Spec.VolumeClaimTemplates[j]; t.Name == r.Volumes[i].name {
@@ -64,13 +64,13 @@ func (w *Workload) templates(r *PodInfo) {
 	}
 }
 
-// pin makes a Pod a DaemonSet's Pod for one node: it names the node in its affinity, unless
-// it is for any, and tolerates what the node's own condition taints say.
+// makeDaemonPod adds what the DaemonSet controller adds: affinity to the node, unless it is
+// AnyNode, and tolerations for node conditions.
 // Source: the Kubernetes documentation of DaemonSets, "Taints and tolerations".
-func pin(pod *v1.Pod, node string) {
+func makeDaemonPod(pod *v1.Pod, node string) {
 	if node != AnyNode {
 		pod.Name = pod.Name + "-" + node
-		bind(&pod.Spec, node)
+		requireNodeName(&pod.Spec, node)
 	}
 	tolerate := func(effect v1.TaintEffect, keys ...string) {
 		for _, key := range keys {
@@ -84,8 +84,8 @@ func pin(pod *v1.Pod, node string) {
 	tolerate(v1.TaintEffectNoExecute, v1.TaintNodeNotReady, v1.TaintNodeUnreachable)
 }
 
-// bind names a node in each term of the required node affinity.
-func bind(spec *v1.PodSpec, node string) {
+// requireNodeName restricts every term of the required node affinity to the named node.
+func requireNodeName(spec *v1.PodSpec, node string) {
 	if spec.Affinity == nil {
 		spec.Affinity = &v1.Affinity{}
 	}

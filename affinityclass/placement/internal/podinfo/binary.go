@@ -8,10 +8,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 )
 
-// translates says whether a term of the Pod is what admission made of its binary value. Such
-// terms are judged as the value, in the stage affinity_constraints and in the tier, and not
-// once more as terms.
-func (r *PodInfo) translates(t rawTerm) bool {
+// isBinaryTranslation reports whether a term is the translation of the Pod's binary affinity. Such
+// terms are evaluated as binary affinity and must not be evaluated again as ordinary terms.
+func (r *PodInfo) isBinaryTranslation(t rawTerm) bool {
 	required, preferred := binaryaffinity.RequireWith, binaryaffinity.PreferWith
 	if !t.near {
 		required, preferred = binaryaffinity.RequireWithout, binaryaffinity.PreferWithout
@@ -22,8 +21,9 @@ func (r *PodInfo) translates(t rawTerm) bool {
 	return r.Binary.OwnPreferred(preferred, &v1.WeightedPodAffinityTerm{Weight: int32(max(t.weight, -t.weight)), PodAffinityTerm: *t.PodAffinityTerm})
 }
 
-// translated are the terms that admission makes of the value. They can always be read.
-func (r *PodInfo) translated(object *v1.Pod) []*Term {
+// binaryTerms returns the terms that admission adds for the Pod's binary affinity. They are always
+// valid.
+func (r *PodInfo) binaryTerms(object *v1.Pod) []*Term {
 	if r.Binary.Empty() {
 		return nil
 	}
@@ -35,17 +35,18 @@ func (r *PodInfo) translated(object *v1.Pod) []*Term {
 	return terms
 }
 
-// ownBesideValue lists what is not modelled of a value: kube-scheduler wants one
-// neighbour for all required affinity terms of a Pod, and the stages here judge the
-// value's apart from the Pod's own.
-func (r *PodInfo) ownBesideValue() {
+// flagMixedAffinity marks a Pod that has both required Pod affinity and require_with_tag as
+// unmodelled. kube-scheduler needs one Pod to match all those terms, but the filters here evaluate
+// the two kinds separately.
+func (r *PodInfo) flagMixedAffinity() {
 	if len(r.RequiredAffinity) > 0 && len(r.Binary.RequireWith) > 0 {
 		r.Unmodelled = append(r.Unmodelled, "pod affinity beside require_with_tag")
 		slices.Sort(r.Unmodelled)
 	}
 }
 
-// Asker is the request as the one who asks. A name that is ours is nobody's.
+// Asker returns the request's identity for binary affinity. A generated name is left out so that it
+// cannot match an existing Pod.
 func (r *PodInfo) Asker() binaryaffinity.Asker {
 	asker := binaryaffinity.Asker{Namespace: r.Object.Namespace, Name: r.Object.Name, UID: string(r.UID)}
 	if r.Generated {

@@ -11,11 +11,10 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 )
 
-// siblings selects the Pods with which kube-scheduler spreads a Pod that says nothing of it
-// itself: those that its controller selects, as far as the Pod tells. Of a Deployment's these
-// are those of its revision, of others those that bear the labels of its template. It is nil
-// for a Pod that is spread with nobody.
-func siblings(pod *v1.Pod) labels.Selector {
+// defaultSpreadSelector infers the controller's selector from a Pod, for default topology
+// spreading. It uses pod-template-hash if present, and otherwise the labels that come from the
+// template. It returns nil if kube-scheduler does not spread Pods by this kind of controller.
+func defaultSpreadSelector(pod *v1.Pod) labels.Selector {
 	const revision = "pod-template-hash"
 	owner := metav1.GetControllerOfNoCopy(pod)
 	if owner == nil || !slices.Contains([]string{"v1 ReplicationController", "apps/v1 ReplicaSet", "apps/v1 StatefulSet"}, owner.APIVersion+" "+owner.Kind) {
@@ -31,9 +30,9 @@ func siblings(pod *v1.Pod) labels.Selector {
 	return labels.SelectorFromSet(own)
 }
 
-// selector is what a workload selects by; nil for a kind by which nothing is spread, and
-// where it cannot be read.
-func (w *Workload) selector() labels.Selector {
+// spreadSelector returns the workload's selector. It returns nil if the selector is invalid or is
+// not used for default spreading.
+func (w *Workload) spreadSelector() labels.Selector {
 	if len(w.Spec.Selector) == 0 {
 		return nil
 	}
@@ -54,16 +53,15 @@ func (w *Workload) selector() labels.Selector {
 	return nil
 }
 
-// Daemon is a DaemonSet's place on one node: the Pod there now is the one that
-// the next takes the place of, whatever it is called.
+// Daemon identifies a DaemonSet's Pod on one node. A new Pod with the same Daemon replaces the
+// existing one, whatever its name.
 type Daemon struct{ Namespace, Set, Node string }
 
-// AnyNode stands for the places of a DaemonSet on all nodes at once.
+// AnyNode is the Node of a Daemon that stands for all nodes.
 const AnyNode = ""
 
-// DaemonOf is the place of a placed Pod, and whether a DaemonSet made
-// it: one of the group apps, since a kind of that name in another group promises no
-// Pod for each node.
+// DaemonOf returns the Daemon of a scheduled Pod, and whether an apps DaemonSet controls the Pod. A
+// kind with that name in another group need not run one Pod per node.
 func DaemonOf(object *v1.Pod) (Daemon, bool) {
 	owner := metav1.GetControllerOfNoCopy(object)
 	if owner == nil || owner.Kind != "DaemonSet" || !strings.HasPrefix(owner.APIVersion, "apps/") {

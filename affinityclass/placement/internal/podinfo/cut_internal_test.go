@@ -36,7 +36,7 @@ func TestCuttingATemplateChangesNoRequest(t *testing.T) {
 		return &pod
 	}
 	small := read()
-	cutTemplate(small)
+	stripUnusedFields(small)
 	for _, gone := range []string{"args", "command", "env", "volumeMounts", "note", "managedFields", "emptyDir", `"csi"`} {
 		if text, _ := json.Marshal(small); strings.Contains(string(text), gone) {
 			t.Errorf("%s is kept", gone)

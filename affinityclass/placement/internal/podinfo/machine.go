@@ -12,7 +12,8 @@ import (
 	"sigs.k8s.io/json"
 )
 
-// MachineObject is what placement reads of a Kairon Machine, kairon.zyvor.dev/v1alpha1.
+// MachineObject holds the fields of a Kairon Machine (kairon.zyvor.dev/v1alpha1) that affect
+// placement.
 type MachineObject struct {
 	APIVersion string            `json:"apiVersion"`
 	Kind       string            `json:"kind"`
@@ -20,7 +21,7 @@ type MachineObject struct {
 	Spec       MachineSpec       `json:"spec"`
 }
 
-// MachineSpec is what bears on the placement of a Machine; its other fields are not read.
+// MachineSpec holds the fields of a Machine's spec that affect placement.
 type MachineSpec struct {
 	NodeName   string `json:"nodeName"`
 	Priority   int64  `json:"priority"`
@@ -49,7 +50,7 @@ type machinePlacement struct {
 	Spread       []machineTerm     `json:"topologySpreadConstraints"`
 }
 
-// machineTerm is a term or a constraint: the selector is a plain map.
+// machineTerm is a Machine's affinity term or spread constraint. Its selector is a plain map.
 type machineTerm struct {
 	Weight            int64                            `json:"weight"`
 	LabelSelector     map[string]string                `json:"labelSelector"`
@@ -58,7 +59,7 @@ type machineTerm struct {
 	WhenUnsatisfiable v1.UnsatisfiableConstraintAction `json:"whenUnsatisfiable"`
 }
 
-// ReadMachine reads a Machine in JSON.
+// ReadMachine decodes a Machine from JSON.
 func ReadMachine(object []byte) (*MachineObject, error) {
 	var m MachineObject
 	if err := json.UnmarshalCaseSensitivePreserveInts(object, &m); err != nil {
@@ -80,7 +81,7 @@ func (m *MachineObject) cpus() *resource.Quantity {
 	return m.Spec.Resources.CPU
 }
 
-// Requests is what a Machine takes of its node.
+// Requests returns the Machine's cpu and memory requests.
 func (m *MachineObject) Requests() []ResourceAmount {
 	var requests []ResourceAmount
 	if q := m.cpus(); q != nil && !q.IsZero() {
@@ -92,7 +93,7 @@ func (m *MachineObject) Requests() []ResourceAmount {
 	return requests
 }
 
-// Pinned is how many whole cpus the Machine wants for itself.
+// Pinned returns the number of whole CPUs that the Machine uses exclusively.
 func (m *MachineObject) Pinned() int64 {
 	if q := m.cpus(); q != nil && (m.Spec.CPUPinning || m.Spec.Resources.Pinned) {
 		return q.Value()

@@ -13,9 +13,9 @@ import (
 	"sigs.k8s.io/json"
 )
 
-// request makes a request of a Machine. The error says which term names no topology: it would
-// mean nothing, and a hard one must not.
-func (m *MachineObject) request() (*PodInfo, error) {
+// toPodInfo builds a request from a Machine. A term without a topologyKey is an error, so that a
+// hard constraint is never silently ignored.
+func (m *MachineObject) toPodInfo() (*PodInfo, error) {
 	p := &m.Spec.Placement
 	r := &PodInfo{
 		Object:       Ref{m.APIVersion, m.Kind, m.Metadata.Namespace, m.Metadata.Name},
@@ -38,7 +38,7 @@ func (m *MachineObject) request() (*PodInfo, error) {
 			if t.TopologyKey == "" && err == nil {
 				err = fmt.Errorf("read Machine %s/%s: spec.placement.%s[%d].topologyKey: required", m.Metadata.Namespace, m.Metadata.Name, field, i)
 			}
-			all = append(all, t.term(sign))
+			all = append(all, t.toTerm(sign))
 		}
 		return all
 	}
@@ -52,21 +52,22 @@ func (m *MachineObject) request() (*PodInfo, error) {
 	return r, err
 }
 
-// maxWeight is so small that a sum of a thousand stays a number. Weights have no range of
-// their own; nobody can tell the difference from one greater still.
+// maxWeight caps a Machine's weights, which have no limit of their own, so that the sum of a
+// thousand cannot overflow.
 const maxWeight = int64(1) << 52
 
-// term is a required term, or with a sign a preferred one. It reaches every namespace.
-func (t *machineTerm) term(sign int64) *Term {
+// toTerm returns a required term if sign is 0, and a preferred term otherwise. The term matches all
+// namespaces.
+func (t *machineTerm) toTerm(sign int64) *Term {
 	selector := labels.SelectorFromSet(t.LabelSelector)
 	return &Term{
 		TopologyKey: t.TopologyKey, Selector: selector, NamespaceSelector: labels.Everything(),
-		Text: described(selector) + " on " + t.TopologyKey, Weight: sign * max(min(t.Weight, maxWeight), -maxWeight),
+		Text: formatSelector(selector) + " on " + t.TopologyKey, Weight: sign * max(min(t.Weight, maxWeight), -maxWeight),
 	}
 }
 
-// machineSet is what placement reads of a Kairon MachineSet: so many Machines of one
-// template, whose labels stand beside its spec.
+// machineSet holds the fields of a Kairon MachineSet that affect placement. The template's labels
+// are next to its spec, not under metadata.
 type machineSet struct {
 	APIVersion string            `json:"apiVersion"`
 	Metadata   metav1.ObjectMeta `json:"metadata"`
@@ -79,10 +80,10 @@ type machineSet struct {
 	} `json:"spec"`
 }
 
-// setLabel is the label by which a Machine names the set that made it.
-const setLabel = "kairon.zyvor.dev/machineset"
+// machineSetLabel is the label that names a Machine's MachineSet.
+const machineSetLabel = "kairon.zyvor.dev/machineset"
 
-// fromMachineSet makes a request for each Machine of a set.
+// fromMachineSet builds one request for each Machine of a MachineSet.
 func fromMachineSet(object []byte, copies Copies) ([]*PodInfo, error) {
 	var set machineSet
 	if err := json.UnmarshalCaseSensitivePreserveInts(object, &set); err != nil {
@@ -97,14 +98,14 @@ func fromMachineSet(object []byte, copies Copies) ([]*PodInfo, error) {
 	if err := copies.Bound(many); err != nil {
 		return nil, fmt.Errorf("MachineSet %s: %w", set.Metadata.Name, err)
 	}
-	labels := map[string]string{setLabel: set.Metadata.Name}
+	labels := map[string]string{machineSetLabel: set.Metadata.Name}
 	maps.Copy(labels, set.Spec.Template.Labels)
 	all := make([]*PodInfo, 0, many)
 	for i := range many {
 		m := &MachineObject{APIVersion: set.APIVersion, Kind: "Machine", Spec: set.Spec.Template.Spec}
 		m.Metadata.Namespace, m.Metadata.Name = cmp.Or(set.Metadata.Namespace, metav1.NamespaceDefault), set.Metadata.Name+"-"+strconv.Itoa(i)
 		m.Metadata.Labels = labels
-		r, err := m.request()
+		r, err := m.toPodInfo()
 		if err != nil {
 			return nil, err
 		}

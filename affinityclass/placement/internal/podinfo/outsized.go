@@ -8,44 +8,47 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 )
 
-// mostElements is some twenty times what a common Pod has in all its lists and maps.
-const mostElements = 2048
+// maxElements is about 20 times the total number of list and map elements in a typical Pod.
+const maxElements = 2048
 
-// PartlyRead is a label that no API server stores. A placed Pod that bears it takes more of its node
-// than it says: while there is one, no Pod Fits.
+// PartlyRead is a label for scheduled Pods whose spec was truncated. It is not a valid key, so no
+// real Pod has it. While such a Pod exists, no preview returns Fits.
 const PartlyRead = "?partly-read"
 
-// ExceedsLimits says whether an object of the API has more elements in its lists and maps than a server
-// can afford of a stranger, or a quantity that no node has: a sum with 1e999999 takes a second.
-// So it is where init containers times resources are twice as many: what sidecars ask is summed anew
-// for each.
+// ExceedsLimits reports whether an API object is too expensive to handle as untrusted input. That
+// is the case if:
+//
+//	its lists and maps have more than maxElements elements in total;
+//	it has a huge quantity, because adding 1e999999 takes a second; or
+//	init containers times distinct resources exceeds twice maxElements,
+//	because sidecar requests are summed again for each init container.
 func ExceedsLimits(object any) bool {
-	s := size{resources: map[string]bool{}}
+	s := sizeCounter{resources: map[string]bool{}}
 	s.add(reflect.ValueOf(object))
-	return s.elements > mostElements || s.inits*len(s.resources) > 2*mostElements
+	return s.elements > maxElements || s.inits*len(s.resources) > 2*maxElements
 }
 
-// size is what was counted of an object so far.
-type size struct {
+// sizeCounter accumulates the counts for ExceedsLimits.
+type sizeCounter struct {
 	elements, inits int
 	resources       map[string]bool
 }
 
-func (s *size) add(v reflect.Value) {
+func (s *sizeCounter) add(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer:
 		s.add(v.Elem())
 	case reflect.Struct:
 		s.addFields(v)
 	case reflect.Map:
-		for each := v.MapRange(); s.elements <= mostElements && each.Next(); s.elements++ {
+		for each := v.MapRange(); s.elements <= maxElements && each.Next(); s.elements++ {
 			if v.Type() == reflect.TypeFor[v1.ResourceList]() {
 				s.resources[each.Key().String()] = true
 			}
 			s.add(each.Value())
 		}
 	case reflect.Slice:
-		for i := 0; s.elements <= mostElements && i < v.Len() && v.Type().Elem().Kind() != reflect.Uint8; i++ {
+		for i := 0; s.elements <= maxElements && i < v.Len() && v.Type().Elem().Kind() != reflect.Uint8; i++ {
 			s.elements++
 			s.add(v.Index(i))
 		}
@@ -53,10 +56,10 @@ func (s *size) add(v reflect.Value) {
 	}
 }
 
-func (s *size) addFields(v reflect.Value) {
+func (s *sizeCounter) addFields(v reflect.Value) {
 	if q, is := reflect.TypeAssert[resource.Quantity](v); is {
 		if IsHugeQuantity(&q) {
-			s.elements += mostElements + 1
+			s.elements += maxElements + 1
 		}
 		return
 	}
@@ -70,7 +73,7 @@ func (s *size) addFields(v reflect.Value) {
 	}
 }
 
-// IsHugeQuantity says whether a quantity is 1e30 or more, which no node has.
+// IsHugeQuantity reports whether the magnitude of q is 1e30 or more, which no node can provide.
 func IsHugeQuantity(q *resource.Quantity) bool {
 	size := math.Abs(q.AsApproximateFloat64())
 	return size >= 1e30 || math.IsNaN(size)

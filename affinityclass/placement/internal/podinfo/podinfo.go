@@ -1,6 +1,5 @@
-// Package podinfo is the Pods, and Machines, that look for a node, with their terms
-// parsed: from a Pod, from a workload's template as its controller would create them,
-// or from a Kairon Machine. It knows nothing of a cluster, and is pure.
+// Package podinfo parses Pods, workload templates and Kairon Machines into the form that the filter
+// and score plugins need. It does not depend on cluster state.
 package podinfo
 
 import (
@@ -18,69 +17,69 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 )
 
-// PodInfo is a Pod, or a Machine, that is to be placed: compiled once, and asked
-// of any snapshot. It does not change.
+// PodInfo is a parsed Pod or Machine to place. It is immutable and can be evaluated against any
+// snapshot.
 type PodInfo struct {
 	Object Ref
 	UID    types.UID
 	Kind   Kind
-	// Generated says that the name is ours: no placed Pod can be the request itself.
+	// Generated is true if this package invented the name, so no existing Pod is the same Pod.
 	Generated bool
-	// New says that the Pod is yet to be made: so are the claims that are its own.
+	// New is true if the Pod, and therefore its ephemeral claims, do not exist yet.
 	New    bool
-	Daemon Daemon // its place, when a DaemonSet would make it
+	Daemon Daemon // set for a DaemonSet's Pod
 	Labels labels.Set
 
 	NodeName             string
 	Architecture         string
 	NodeSelector         map[string]string
 	NodeAffinity         nodeaffinity.RequiredNodeAffinity
-	AffinityText         string // the required node affinity, for people; empty for none
+	AffinityText         string // the required node affinity for display; empty if there is none
 	Tolerations          []v1.Toleration
 	Requests             []ResourceAmount
-	NonZero              NonZero  // what it counts for in scores, once placed
-	Images               []string // of its containers and volumes, one for each
+	NonZero              NonZero  // requests as counted for scoring
+	Images               []string // one entry per container and image volume
 	Limits               []ResourceAmount
 	Pinned               int64
 	Ports                []HostPort
 	Spread               []SpreadConstraint
-	RequiredAffinity     []*Term // required affinity
-	RequiredAntiAffinity []*Term // required anti-affinity
+	RequiredAffinity     []*Term
+	RequiredAntiAffinity []*Term
 	Preferred            []*Term
 	PreferredNodes       *nodeaffinity.PreferredSchedulingTerms
-	requireSteps         int // what NodeAffinity costs at each node
-	preferSteps          int // and PreferredNodes
+	requireSteps         int // per-node step cost of NodeAffinity
+	preferSteps          int // per-node step cost of PreferredNodes
 	Claims               []DeviceClaim
-	Volumes              []Volume // that may tie it to some nodes
+	Volumes              []Volume // only those that affect placement
 
-	Scheduler  string          // the profile that it asks for
-	Controlled labels.Selector // whom it is spread with by default; nil for nobody
+	Scheduler  string          // the schedulerName
+	Controlled labels.Selector // selector for default topology spreading; may be nil
 
-	Binary binaryaffinity.Value // what it asks of the tags of its neighbours
-	Tags   []string             // those it bears itself, sorted
-	// PlacedTerms are all that it says of other Pods, the terms that translate its value
-	// among them: once it is placed, others are held to them or scored by them.
+	Binary binaryaffinity.Value // the Pod's binary affinity
+	Tags   []string             // the Pod's own tags, sorted
+	// PlacedTerms holds all Pod affinity and anti-affinity terms, including the translation of
+	// Binary. Once the Pod is placed, they apply to later requests.
 	PlacedTerms []*Term
 
 	Pod              *v1.Pod  // for priority and quota scopes; nil for a Machine
-	Features         []string // that its node has to declare
-	Unreadable       error    // what kube-scheduler fails at; nil for most
-	Unranked         error    // what it fails at where it has a choice of nodes
-	Priority         int64    // a Machine's
-	PriorityOverride *int64   // the priority asked about, in place of its own
+	Features         []string // features that the node must declare
+	Unreadable       error    // an invalid term that always makes scheduling fail
+	Unranked         error    // an invalid preferred term that makes scoring fail
+	Priority         int64    // Machines only
+	PriorityOverride *int64   // set by WithPriority
 	Unmodelled       []string
 }
 
-// Kind tells a Pod from a Machine.
+// Kind distinguishes Pods from Machines.
 type Kind uint8
 
-// Of a Machine the rules are Kairon's.
+// The kinds of request. Machines follow Kairon's placement rules.
 const (
 	Pod Kind = iota
 	Machine
 )
 
-// Ref names an object.
+// Ref identifies an object.
 type Ref struct {
 	APIVersion string `json:"apiVersion,omitempty"`
 	Kind       string `json:"kind,omitempty"`
@@ -88,23 +87,23 @@ type Ref struct {
 	Name       string `json:"name,omitempty"`
 }
 
-// WithPriority is the request as it would be with another priority.
+// WithPriority returns a copy of the request with a different priority.
 func (r *PodInfo) WithPriority(priority int64) *PodInfo {
 	next := *r
 	next.PriorityOverride = &priority
 	return &next
 }
 
-// Anew is the Pod as its controller would make it once more: on no node, and the claims
-// that are its own are made with it.
+// Anew returns a copy of the request as its controller would recreate it: without a node or UID,
+// and with new ephemeral claims.
 func (r *PodInfo) Anew() *PodInfo {
 	next := *r
 	next.UID, next.NodeName, next.New = "", "", true
 	return &next
 }
 
-// Crosses says whether a term of its own, required or preferred, speaks of Pods of
-// another namespace than its own.
+// Crosses reports whether any of the Pod's required or preferred terms can match Pods in another
+// namespace.
 func (r *PodInfo) Crosses() bool {
 	out := func(t *Term) bool {
 		return t.NamespaceSelector != nil || slices.ContainsFunc(t.Namespaces, func(name string) bool { return name != r.Object.Namespace })
@@ -113,10 +112,11 @@ func (r *PodInfo) Crosses() bool {
 		slices.ContainsFunc(r.Preferred, out)
 }
 
-// Selects says whether it has a node selector or required node affinity.
+// Selects reports whether the Pod has a nodeSelector or required node affinity.
 func (r *PodInfo) Selects() bool { return r.AffinityText != "" || len(r.NodeSelector) > 0 }
 
-// AffinityOfLabels says that it has a required node affinity, of which no term reads a field.
+// AffinityOfLabels reports whether the Pod has required node affinity that does not use
+// matchFields.
 func (r *PodInfo) AffinityOfLabels() bool {
 	if r.Pod == nil {
 		return false
@@ -125,18 +125,19 @@ func (r *PodInfo) AffinityOfLabels() bool {
 	return len(required) > 0 && !slices.ContainsFunc(required, func(t v1.NodeSelectorTerm) bool { return len(t.MatchFields) > 0 })
 }
 
-// FromPod makes a request of a Pod as the API server stores it. The error says what no API
-// server stores. A Pod with selectors that cannot be read finds no node, as kube-scheduler
-// fails at it. A binary value that cannot be read asks nothing: only admission refuses one.
-func FromPod(object *v1.Pod) (*PodInfo, error) { return fromOwn(object.DeepCopy()) }
+// FromPod builds a request from a Pod as the API server stores it. It returns an error for negative
+// resource requests. A Pod with an invalid selector gets no candidates, as with kube-scheduler. A
+// malformed binary affinity value is ignored; only admission rejects it.
+func FromPod(object *v1.Pod) (*PodInfo, error) { return fromOwnedPod(object.DeepCopy()) }
 
-// fromSent is of a Pod that is yet to be stored: the API server refuses what cannot be read.
-func fromSent(object *v1.Pod) (*PodInfo, error) {
-	if err := Affordable(object); err != nil {
+// fromUnstoredPod builds a request from a Pod that is about to be created. An invalid selector is
+// an error, because the API server would reject the Pod.
+func fromUnstoredPod(object *v1.Pod) (*PodInfo, error) {
+	if err := CheckAffinitySize(object); err != nil {
 		return nil, err
 	}
 	mergeLabelKeys(object)
-	r, err := fromOwn(object)
+	r, err := fromOwnedPod(object)
 	if err == nil && r.Unreadable != nil {
 		err = fmt.Errorf("read Pod %s/%s: %w", object.Namespace, r.Object.Name, r.Unreadable)
 	}
@@ -147,8 +148,8 @@ func fromSent(object *v1.Pod) (*PodInfo, error) {
 	return r, nil
 }
 
-// fromOwn is FromPod of a Pod that nobody else has.
-func fromOwn(object *v1.Pod) (*PodInfo, error) {
+// fromOwnedPod is FromPod without the copy. The request takes ownership of the Pod.
+func fromOwnedPod(object *v1.Pod) (*PodInfo, error) {
 	r := &PodInfo{
 		Object:       Ref{"v1", "Pod", object.Namespace, object.Name},
 		UID:          object.UID,
@@ -160,21 +161,21 @@ func fromOwn(object *v1.Pod) (*PodInfo, error) {
 		Tolerations:  object.Spec.Tolerations,
 		Requests:     PodRequests(object, Requested()),
 		NonZero:      NonZeroRequests(object, Requested()),
-		Images:       images(object),
-		Controlled:   siblings(object),
+		Images:       podImages(object),
+		Controlled:   defaultSpreadSelector(object),
 		Scheduler:    cmp.Or(object.Spec.SchedulerName, v1.DefaultSchedulerName),
 		Limits:       AmountsOf(resource.PodLimits(object, Requested())),
 		Ports:        HostPorts(object),
 		Claims:       deviceClaims(object),
 		Volumes:      Volumes(object),
 		Pod:          object,
-		Unmodelled:   unmodelled(object),
-		Features:     features(&object.Spec),
+		Unmodelled:   unmodelledFeatures(object),
+		Features:     requiredNodeFeatures(&object.Spec),
 	}
 	if object.Name == "" {
 		r.Generated, r.Object.Name = true, object.GenerateName+"0"
 	}
-	parsed, _ := binaryaffinity.Of(object.Annotations, binaryaffinity.Path(nil)) // with errors it is empty
+	parsed, _ := binaryaffinity.Of(object.Annotations, binaryaffinity.Path(nil)) // empty on error
 	r.Binary, r.Tags = parsed.Value, binaryaffinity.TagsOf(object.Labels)
 	for _, n := range r.Requests {
 		if n.Amount < 0 {
@@ -187,12 +188,12 @@ func fromOwn(object *v1.Pod) (*PodInfo, error) {
 }
 
 func (r *PodInfo) compile(object *v1.Pod) error {
-	err := r.readTerms(object)
+	err := r.compilePodTerms(object)
 	if err != nil {
 		return err
 	}
-	r.ownBesideValue()
-	if r.Spread, err = spreadOf(object); err != nil {
+	r.flagMixedAffinity()
+	if r.Spread, err = compileSpreadConstraints(object); err != nil {
 		return fmt.Errorf("topologySpreadConstraints: %w", err)
 	}
 	if a := object.Spec.Affinity; a != nil && a.NodeAffinity != nil {

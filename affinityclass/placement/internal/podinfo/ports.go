@@ -7,9 +7,9 @@ import (
 	v1 "k8s.io/api/core/v1"
 )
 
-// HostPort is a port that a Pod takes of its node.
+// HostPort is a port that a Pod binds on its node.
 type HostPort struct {
-	ip       string // anyAddress when the Pod names none
+	ip       string // anyAddress if hostIP is not set
 	protocol v1.Protocol
 	port     int32
 }
@@ -24,15 +24,14 @@ func (p HostPort) String() string {
 	return text
 }
 
-// Conflicts says whether two Pods with these ports exclude each other: the same
-// port and protocol, on the same address or with one of them on any.
+// Conflicts reports whether two ports have the same number and protocol and overlapping addresses.
 func (p HostPort) Conflicts(other HostPort) bool {
 	return p.port == other.port && p.protocol == other.protocol &&
 		(p.ip == other.ip || p.ip == anyAddress || other.ip == anyAddress)
 }
 
-// HostPorts are the ports of the containers that run as long as the Pod does:
-// its containers and its sidecars.
+// HostPorts returns the host ports of a Pod's containers and sidecars. Other init containers do not
+// count.
 func HostPorts(object *v1.Pod) []HostPort {
 	var ports []HostPort
 	for _, c := range object.Spec.InitContainers {

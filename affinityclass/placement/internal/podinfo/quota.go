@@ -7,7 +7,7 @@ import (
 	v1 "k8s.io/api/core/v1"
 )
 
-// QuotaUsage is what a request takes of each name that a quota may limit.
+// QuotaUsage returns the request's usage by quota resource name.
 func (r *PodInfo) QuotaUsage() map[string]int64 {
 	if r.Kind == Machine {
 		all := map[string]int64{"machines": 1}
@@ -29,7 +29,7 @@ func (r *PodInfo) QuotaUsage() map[string]int64 {
 	return all
 }
 
-// InScopes says whether it meets all scopes of a quota.
+// InScopes reports whether the Pod matches all scopes of a quota.
 func (r *PodInfo) InScopes(quota *v1.ResourceQuotaSpec) bool {
 	for _, scope := range quota.Scopes {
 		if !r.inScope(&v1.ScopedResourceSelectorRequirement{ScopeName: scope, Operator: v1.ScopeSelectorOpExists}) {
@@ -42,7 +42,7 @@ func (r *PodInfo) InScopes(quota *v1.ResourceQuotaSpec) bool {
 
 func (r *PodInfo) inScope(scope *v1.ScopedResourceSelectorRequirement) bool {
 	terminating := r.Pod.Spec.ActiveDeadlineSeconds != nil
-	bestEffort := !slices.ContainsFunc(slices.Concat(r.Requests, r.Limits), guarantees)
+	bestEffort := !slices.ContainsFunc(slices.Concat(r.Requests, r.Limits), affectsQOS)
 	switch scope.ScopeName {
 	case v1.ResourceQuotaScopeTerminating:
 		return terminating
@@ -55,23 +55,23 @@ func (r *PodInfo) inScope(scope *v1.ScopedResourceSelectorRequirement) bool {
 	case v1.ResourceQuotaScopeCrossNamespacePodAffinity:
 		return crossesNamespaces(r.Pod)
 	case v1.ResourceQuotaScopePriorityClass:
-		return inClass(scope, r.Pod.Spec.PriorityClassName)
+		return matchesPriorityClass(scope, r.Pod.Spec.PriorityClassName)
 	default:
 		return false
 	}
 }
 
-// guarantees says whether a request or limit takes a Pod out of the class
-// BestEffort: of cpu or memory, and of nothing else.
+// affectsQOS reports whether a request or limit takes a Pod out of the BestEffort class. Only cpu
+// and memory do.
 // Source: ComputePodQOS of k8s.io/kubernetes/pkg/apis/core/v1/helper/qos.
-func guarantees(n ResourceAmount) bool { return n.Number <= memory && n.Amount > 0 }
+func affectsQOS(n ResourceAmount) bool { return n.Number <= memory && n.Amount > 0 }
 
-// crossesNamespaces says whether any Pod term names a namespace or selects some.
+// crossesNamespaces reports whether any Pod affinity term sets namespaces or namespaceSelector.
 func crossesNamespaces(pod *v1.Pod) bool {
 	return slices.ContainsFunc(rawTerms(pod.Spec.Affinity), func(t rawTerm) bool { return len(t.Namespaces) > 0 || t.NamespaceSelector != nil })
 }
 
-func inClass(scope *v1.ScopedResourceSelectorRequirement, class string) bool {
+func matchesPriorityClass(scope *v1.ScopedResourceSelectorRequirement, class string) bool {
 	switch scope.Operator {
 	case v1.ScopeSelectorOpIn:
 		return slices.Contains(scope.Values, class)

@@ -12,7 +12,7 @@ import (
 	"k8s.io/component-helpers/resource"
 )
 
-// The first resources, which every node has, are numbered; others are told by name.
+// Array indexes of the resources that every node has. FixedResources is their count.
 const (
 	CPU = iota
 	memory
@@ -20,13 +20,14 @@ const (
 	FixedResources
 )
 
-// Resource is a resource by its name and its number, which others than the first share.
+// Resource identifies a resource. Number is its array index, or FixedResources if it must be looked
+// up by name.
 type Resource struct {
 	Name   string
 	Number int
 }
 
-// ResourceOf is the resource of a name.
+// ResourceOf returns the Resource with the given name.
 func ResourceOf(name string) Resource {
 	switch v1.ResourceName(name) {
 	case v1.ResourceCPU:
@@ -40,13 +41,13 @@ func ResourceOf(name string) Resource {
 	}
 }
 
-// ResourceAmount is what a request asks of one resource.
+// ResourceAmount is an amount of one resource.
 type ResourceAmount struct {
 	Resource
 	Amount int64
 }
 
-// AmountsOf are those of a list, by name.
+// AmountsOf converts a resource list to amounts, sorted by name.
 func AmountsOf(list v1.ResourceList) []ResourceAmount {
 	all := make([]ResourceAmount, 0, len(list))
 	for _, name := range slices.Sorted(maps.Keys(list)) {
@@ -55,10 +56,9 @@ func AmountsOf(list v1.ResourceList) []ResourceAmount {
 	return all
 }
 
-// PodRequests is what a Pod asks as Kubernetes counts it: init and sidecar
-// containers, overhead and Pod-level requests; first cpu, memory and
-// ephemeral-storage, then the rest by name. Of a placed Pod the status counts too,
-// which says what a resize has not given back yet.
+// PodRequests returns a Pod's non-zero requests as Kubernetes computes them, including init and
+// sidecar containers, overhead and Pod-level requests. The order is cpu, memory, ephemeral-storage,
+// and then the rest by name.
 func PodRequests(pod *v1.Pod, options resource.PodResourcesOptions) []ResourceAmount {
 	if needs, plain := plainRequests(pod); plain && options.NonMissingContainerRequests == nil {
 		return needs
@@ -74,10 +74,11 @@ func anyRequests(pod *v1.Pod, options resource.PodResourcesOptions) []ResourceAm
 	return needs
 }
 
-// Requested is the requests of a Pod as it is created.
+// Requested returns the options for computing the requests of a new Pod.
 func Requested() resource.PodResourcesOptions { return resource.PodResourcesOptions{} }
 
-// InUse is the requests of a placed Pod, with what a resize has not given back yet.
+// InUse returns the options for a scheduled Pod. They include resources that a resize has not
+// released yet.
 func InUse() resource.PodResourcesOptions {
 	return resource.PodResourcesOptions{
 		UseStatusResources: true,
@@ -85,9 +86,9 @@ func InUse() resource.PodResourcesOptions {
 	}
 }
 
-// Counted says whether kube-scheduler counts a resource on nodes: cpu, memory,
-// ephemeral-storage, huge pages, attachable volumes and whatever has a domain.
-// Other bare names (storage, say) are nobody's.
+// Counted reports whether kube-scheduler accounts for a resource on nodes: cpu, memory,
+// ephemeral-storage, huge pages, attachable volumes and names with a domain. It ignores other
+// names, such as storage.
 func Counted(name v1.ResourceName) bool {
 	text := string(name)
 	return ResourceOf(text).Number < FixedResources ||
@@ -95,8 +96,8 @@ func Counted(name v1.ResourceName) bool {
 		strings.HasPrefix(text, v1.ResourceHugePagesPrefix) || strings.HasPrefix(text, v1.ResourceAttachableVolumesPrefix)
 }
 
-// AmountOf is a quantity as kube-scheduler counts it: in the resource's own unit, cpu in
-// thousandths, whether it is requested of a node or of a quota.
+// AmountOf converts a quantity to kube-scheduler's units: millicores for cpu, including its quota
+// names, and base units otherwise.
 func AmountOf(name v1.ResourceName, q quantity.Quantity) int64 {
 	switch name {
 	case v1.ResourceCPU, v1.ResourceRequestsCPU, v1.ResourceLimitsCPU:
@@ -106,8 +107,8 @@ func AmountOf(name v1.ResourceName, q quantity.Quantity) int64 {
 	}
 }
 
-// Quantity writes an amount as Kubernetes does: cpu in cores or thousandths,
-// bytes in powers of two where they are round.
+// Quantity formats an amount as Kubernetes does: cores or millicores for cpu, and binary suffixes
+// for bytes where they are exact.
 func Quantity(name string, amount int64) string {
 	switch name {
 	case "cpu", "requests.cpu", "limits.cpu":

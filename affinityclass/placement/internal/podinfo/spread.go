@@ -6,7 +6,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 )
 
-// SpreadConstraint is a topology spread constraint, compiled.
+// SpreadConstraint is a compiled topology spread constraint.
 type SpreadConstraint struct {
 	Key           string
 	Selector      labels.Selector
@@ -17,23 +17,23 @@ type SpreadConstraint struct {
 	HonorTaints   bool
 }
 
-func (c *SpreadConstraint) String() string { return described(c.Selector) + " on " + c.Key }
+func (c *SpreadConstraint) String() string { return formatSelector(c.Selector) + " on " + c.Key }
 
-// spreadOf compiles a Pod's constraints with the scheduler's defaults: at least
-// one domain, node affinity honoured, taints ignored.
-func spreadOf(object *v1.Pod) ([]SpreadConstraint, error) {
+// compileSpreadConstraints compiles a Pod's topology spread constraints.
+func compileSpreadConstraints(object *v1.Pod) ([]SpreadConstraint, error) {
 	var all []SpreadConstraint
 	for _, raw := range object.Spec.TopologySpreadConstraints {
 		selector, err := metav1.LabelSelectorAsSelector(raw.LabelSelector)
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, NewSpreadConstraint(&raw, narrowed(selector, raw.MatchLabelKeys, object.Labels)))
+		all = append(all, NewSpreadConstraint(&raw, addMatchLabelKeys(selector, raw.MatchLabelKeys, object.Labels)))
 	}
 	return all, nil
 }
 
-// NewSpreadConstraint compiles one for the Pods that are selected.
+// NewSpreadConstraint compiles a constraint with the given selector. It applies kube-scheduler's
+// defaults: minDomains 1, node affinity honoured and taints ignored.
 func NewSpreadConstraint(raw *v1.TopologySpreadConstraint, selector labels.Selector) SpreadConstraint {
 	c := SpreadConstraint{
 		Key: raw.TopologyKey, MaxSkew: int64(raw.MaxSkew), MinDomains: 1, Selector: selector,
@@ -47,9 +47,9 @@ func NewSpreadConstraint(raw *v1.TopologySpreadConstraint, selector labels.Selec
 	return c
 }
 
-// narrowed adds the Pod's own values of the keys to a selector; one that matches
-// nothing stays so.
-func narrowed(selector labels.Selector, keys []string, of map[string]string) labels.Selector {
+// addMatchLabelKeys adds the Pod's own values for keys to a selector. A selector that matches
+// nothing is returned unchanged.
+func addMatchLabelKeys(selector labels.Selector, keys []string, of map[string]string) labels.Selector {
 	requirements, selectable := selector.Requirements()
 	if !selectable {
 		return selector

@@ -8,12 +8,12 @@ import (
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 )
 
-// ErrTooMuch says that what a Pod asks of nodes is not held against them, for what that would cost.
+// ErrTooMuch is returned for a Pod that is too expensive to evaluate.
 var ErrTooMuch = errors.New("of what it asks of nodes there is too much to look at")
 
-// Affordable is ErrTooMuch of a Pod whose node affinity takes longer to read than one term of 512
-// requirements: kube-scheduler's parser takes the square of their number.
-func Affordable(pod *v1.Pod) error {
+// CheckAffinitySize returns ErrTooMuch if the Pod's node affinity takes longer to parse than one
+// term with 512 requirements. kube-scheduler's parser is quadratic in the requirements of a term.
+func CheckAffinitySize(pod *v1.Pod) error {
 	left := 512 * 512
 	take := func(term v1.NodeSelectorTerm) { left -= len(term.MatchExpressions) * len(term.MatchExpressions) }
 	required, preferred := nodeTerms(pod)
@@ -40,8 +40,8 @@ func nodeTerms(pod *v1.Pod) (required []v1.NodeSelectorTerm, preferred []v1.Pref
 	return required, a.PreferredDuringSchedulingIgnoredDuringExecution
 }
 
-// countSteps finds what the node affinity costs at each node. The faults of terms that cannot be
-// read are gathered anew at each.
+// countSteps computes the per-node cost of the node affinity. Invalid terms cost more, because the
+// matcher collects their errors again for each node.
 func (r *PodInfo) countSteps() {
 	required, preferred := nodeTerms(r.Pod)
 	r.requireSteps = len(r.AffinityText) / 16
@@ -53,26 +53,25 @@ func (r *PodInfo) countSteps() {
 	}
 }
 
-// nodeSteps is what one node costs, by what the Pod says of nodes: stages, and texts
-// that are written where they drop the node.
+// nodeSteps is the base cost of filtering or scoring one node.
 const nodeSteps = 8
 
-// DropSteps is what it costs more to word why a node is dropped, as most are apart.
+// DropSteps is the additional cost of building the reason for a dropped node.
 const DropSteps = 40
 
-// FilterSteps is what it costs to filter one node. Each resource that a node is short of is kept
-// with its reason, so those beyond the usual few count for their memory.
+// FilterSteps returns the cost of filtering one node. A reason stores every insufficient resource,
+// so an unusual number of requests is also charged for its memory.
 func (r *PodInfo) FilterSteps() int {
 	resources := 2*len(r.Requests) + 14*max(0, len(r.Requests)-2*FixedResources)
 	return nodeSteps + len(r.NodeSelector) + r.requireSteps + len(r.Tolerations) + resources + 4*len(r.Ports)
 }
 
-// ScoreSteps is what it costs to score one node.
+// ScoreSteps returns the cost of scoring one node.
 func (r *PodInfo) ScoreSteps() int {
 	return nodeSteps + len(r.Preferred) + len(r.Spread) + len(r.Tolerations) + r.preferSteps
 }
 
-// MatchSteps is what it costs to ask a term about one set of labels or one namespace.
+// MatchSteps returns the cost of matching the term against one label set or namespace.
 func (t *Term) MatchSteps() int {
 	steps := 1 + len(t.Namespaces)/4
 	steps += selectorSteps(t.Selector)
@@ -90,5 +89,5 @@ func selectorSteps(selector labels.Selector) (steps int) {
 	return steps
 }
 
-// TextSteps is what it costs to write a term where it drops a node.
+// TextSteps returns the cost of including the term's text in a reason.
 func (t *Term) TextSteps() int { return 1 + len(t.Text)/64 }

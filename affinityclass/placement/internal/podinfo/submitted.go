@@ -12,14 +12,14 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 )
 
-// FromNewPod makes a request of a Pod as it is submitted: what the API server would fill
-// in is filled in. The Pod is the request's from then on.
+// FromNewPod builds a request from a Pod that has not been stored yet, applying the API server's
+// defaults. It takes ownership of pod and modifies it.
 func FromNewPod(pod *v1.Pod) (*PodInfo, error) {
 	pod.Namespace = cmp.Or(pod.Namespace, metav1.NamespaceDefault)
-	complete(pod)
-	wanted := features(&pod.Spec)
-	cutTemplate(pod)
-	r, err := fromSent(pod)
+	applyDefaults(pod)
+	wanted := requiredNodeFeatures(&pod.Spec)
+	stripUnusedFields(pod)
+	r, err := fromUnstoredPod(pod)
 	if err != nil {
 		return nil, err
 	}
@@ -27,18 +27,16 @@ func FromNewPod(pod *v1.Pod) (*PodInfo, error) {
 	return r, nil
 }
 
-// complete fills in what the API server would fill in of a Pod that was never
-// sent to it, as far as it bears on a placement: requests that follow from
-// limits, the host ports of a Pod in the host's network, and for five minutes the
-// toleration of nodes that are away.
+// applyDefaults applies the API server defaults that affect placement: requests from limits, host
+// ports for hostNetwork, and five-minute tolerations for not-ready and unreachable nodes.
 // Source: the defaults of k8s.io/kubernetes/pkg/apis/core/v1, and its admission
 // plugin DefaultTolerationSeconds.
-func complete(pod *v1.Pod) {
-	requested := map[v1.ResourceName]bool{} // by some container
+func applyDefaults(pod *v1.Pod) {
+	requested := map[v1.ResourceName]bool{} // resources that some container requests
 	for _, containers := range [][]v1.Container{pod.Spec.InitContainers, pod.Spec.Containers} {
 		for i := range containers {
 			c := &containers[i]
-			c.Resources.Requests = fromLimits(c.Resources.Requests, c.Resources.Limits)
+			c.Resources.Requests = defaultRequestsFromLimits(c.Resources.Requests, c.Resources.Limits)
 			for name := range c.Resources.Requests {
 				requested[name] = true
 			}
@@ -49,10 +47,10 @@ func complete(pod *v1.Pod) {
 			}
 		}
 	}
-	if r := pod.Spec.Resources; r != nil { // where a container asks, the sum counts and not the limit
+	if r := pod.Spec.Resources; r != nil { // Pod-level limits are the default only for resources that no container requests
 		limits := maps.Clone(r.Limits)
 		maps.DeleteFunc(limits, func(name v1.ResourceName, _ resource.Quantity) bool { return requested[name] })
-		r.Requests = fromLimits(r.Requests, limits)
+		r.Requests = defaultRequestsFromLimits(r.Requests, limits)
 	}
 	for _, key := range []string{v1.TaintNodeNotReady, v1.TaintNodeUnreachable} {
 		said := slices.ContainsFunc(pod.Spec.Tolerations, func(t v1.Toleration) bool {
@@ -66,7 +64,7 @@ func complete(pod *v1.Pod) {
 	}
 }
 
-func fromLimits(requests, limits v1.ResourceList) v1.ResourceList {
+func defaultRequestsFromLimits(requests, limits v1.ResourceList) v1.ResourceList {
 	if len(limits) == 0 {
 		return requests
 	}
@@ -75,9 +73,8 @@ func fromLimits(requests, limits v1.ResourceList) v1.ResourceList {
 	return all
 }
 
-// mergeLabelKeys makes requirements on the Pod's own labels of matchLabelKeys and
-// mismatchLabelKeys, as the API server does when a Pod is created; a Pod that is
-// stored has them, by the labels that it had then.
+// mergeLabelKeys converts matchLabelKeys and mismatchLabelKeys into selector requirements, as the
+// API server does on creation. A stored Pod already has them, based on its labels at that time.
 // Source: applyMatchLabelKeysAndMismatchLabelKeys of
 // k8s.io/kubernetes/pkg/registry/core/pod.
 func mergeLabelKeys(pod *v1.Pod) {
@@ -101,10 +98,9 @@ func mergeLabelKeys(pod *v1.Pod) {
 	}
 }
 
-// cutTemplate leaves of a workload's Pod what a Request is made of. The rest may be
-// most of it, arguments, environment and mounts, and would be kept once a Pod. No
-// preview is another for it.
-func cutTemplate(pod *v1.Pod) {
+// stripUnusedFields removes the fields that do not affect placement. Arguments, environment and
+// mounts can be most of a template and would be kept once per Pod.
+func stripUnusedFields(pod *v1.Pod) {
 	value, asks := pod.Annotations[binaryaffinity.Annotation]
 	pod.Annotations, pod.ManagedFields = nil, nil
 	if asks {
@@ -115,14 +111,14 @@ func cutTemplate(pod *v1.Pod) {
 		NodeName: s.NodeName, NodeSelector: s.NodeSelector, Affinity: s.Affinity, Tolerations: s.Tolerations,
 		TopologySpreadConstraints: s.TopologySpreadConstraints, SchedulerName: s.SchedulerName, SchedulingGates: s.SchedulingGates,
 		Priority: s.Priority, PriorityClassName: s.PriorityClassName, ActiveDeadlineSeconds: s.ActiveDeadlineSeconds,
-		Containers: cutContainers(s.Containers), InitContainers: cutContainers(s.InitContainers),
+		Containers: stripContainers(s.Containers), InitContainers: stripContainers(s.InitContainers),
 		Resources: s.Resources, Overhead: s.Overhead, RuntimeClassName: s.RuntimeClassName,
 		ResourceClaims: s.ResourceClaims, HostNetwork: s.HostNetwork,
 		Volumes: slices.DeleteFunc(s.Volumes, func(v v1.Volume) bool { return v.Image == nil && !VolumeAffectsPlacement(&v) }),
 	}
 }
 
-func cutContainers(containers []v1.Container) []v1.Container {
+func stripContainers(containers []v1.Container) []v1.Container {
 	for i := range containers {
 		c := &containers[i]
 		*c = v1.Container{Name: c.Name, Image: c.Image, Resources: c.Resources, Ports: c.Ports, RestartPolicy: c.RestartPolicy}

@@ -13,34 +13,31 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 )
 
-// Term is a Pod affinity or anti-affinity term, compiled. Required anti-affinity
-// of placed Pods is indexed by term, since one term is asked once for all that
-// bear it.
+// Term is a compiled Pod affinity or anti-affinity term.
 type Term struct {
-	TopologyKey string // the topology key
+	TopologyKey string
 	Selector    labels.Selector
 	Namespaces  []string
-	// NamespaceSelector selects namespaces by label; nil when the term does not.
+	// NamespaceSelector selects namespaces by label. It is nil if the term has none.
 	NamespaceSelector labels.Selector
-	Text              string // for people: "app=db on kubernetes.io/hostname"
+	Text              string // for display: "app=db on kubernetes.io/hostname"
 
-	Near   bool  // affinity, not anti-affinity
-	Weight int64 // of a preferred term, negative for anti-affinity; 0 of a required one
+	Near   bool  // true for affinity, false for anti-affinity
+	Weight int64 // 0 if required; negative for preferred anti-affinity
 
-	Steps int // what it costs to ask it once
+	Steps int // step cost of one match
 }
 
-// Namespace is what a term reads of a namespace.
+// Namespace holds the namespace fields that a term matches on.
 type Namespace struct {
 	Name    string
 	Labels  labels.Set
-	Present bool // the object exists; others are here because a Pod is
+	Present bool // the Namespace object is in the snapshot
 }
 
-// compile reads a term as the scheduler does: one that names no namespace means
-// the owner's. Its label keys are in its selector already, by the values that the
-// owner had when it was created.
-func compile(raw *rawTerm, inNamespace string) (*Term, error) {
+// compileTerm compiles a term as kube-scheduler does. A term that names no namespace means the
+// Pod's own. Its matchLabelKeys must already be merged into the selector.
+func compileTerm(raw *rawTerm, inNamespace string) (*Term, error) {
 	selector, err := metav1.LabelSelectorAsSelector(raw.LabelSelector)
 	if err != nil {
 		return nil, err
@@ -56,14 +53,14 @@ func compile(raw *rawTerm, inNamespace string) (*Term, error) {
 	} else if len(raw.Namespaces) == 0 {
 		t.Namespaces = []string{inNamespace}
 	}
-	t.Text = described(selector) + " on " + t.TopologyKey
+	t.Text = formatSelector(selector) + " on " + t.TopologyKey
 	t.Steps = t.MatchSteps()
 	return t, nil
 }
 
-// described writes a selector for people. The two that say nothing, every Pod
-// and no Pod, differ in this alone.
-func described(selector labels.Selector) string {
+// formatSelector formats a selector for display. The match-all and match-none selectors both print
+// as an empty string, so they get explicit names.
+func formatSelector(selector labels.Selector) string {
 	if _, selectable := selector.Requirements(); !selectable {
 		return "no Pod"
 	}
@@ -73,45 +70,44 @@ func described(selector labels.Selector) string {
 	return selector.String()
 }
 
-// Matches says whether a placed Pod's term speaks of a Pod with these labels in
-// the namespace.
+// Matches reports whether an existing Pod's term matches a Pod with the given namespace and labels.
 func (t *Term) Matches(in *Namespace, of labels.Labels) bool {
 	reached := slices.Contains(t.Namespaces, in.Name) || t.NamespaceSelector != nil && t.NamespaceSelector.Matches(in.Labels)
 	return reached && t.Selector.Matches(of)
 }
 
-// Reaches says whether a request's own term speaks of Pods in the namespace. The
-// scheduler lists the namespaces of a selector, so that one without an object is
-// reached only when all are.
+// Reaches reports whether a request's own term covers the namespace. kube-scheduler resolves a
+// namespaceSelector by listing Namespace objects, so only an empty selector covers a namespace
+// whose object is missing.
 func (t *Term) Reaches(in *Namespace) bool {
 	return slices.Contains(t.Namespaces, in.Name) ||
 		t.NamespaceSelector != nil && (t.NamespaceSelector.Empty() || in.Present && t.NamespaceSelector.Matches(in.Labels))
 }
 
-// Refuses says that it is required anti-affinity: a placed Pod keeps others off by it. By
-// any other term it only bears on how nodes score.
+// Refuses reports whether the term is required anti-affinity. That is the only kind of term by
+// which an existing Pod filters nodes; the others affect only scores.
 func (t *Term) Refuses() bool { return !t.Near && t.Weight == 0 }
 
-// Identity is equal for terms that mean the same to every Pod.
+// Identity returns a key that is equal for equivalent terms.
 func (t *Term) Identity() string {
 	wide := "-"
 	if t.NamespaceSelector != nil {
-		wide = "+" + described(t.NamespaceSelector)
+		wide = "+" + formatSelector(t.NamespaceSelector)
 	}
 	kind := strconv.FormatBool(t.Near) + strconv.FormatInt(t.Weight, 10)
-	id, _ := json.Marshal([]string{t.TopologyKey, described(t.Selector), wide, strings.Join(t.Namespaces, ","), kind})
+	id, _ := json.Marshal([]string{t.TopologyKey, formatSelector(t.Selector), wide, strings.Join(t.Namespaces, ","), kind})
 	return string(id)
 }
 
-// rawTerm is a term by which a Pod speaks of other Pods, as it is written.
+// rawTerm is a Pod affinity or anti-affinity term before compilation.
 type rawTerm struct {
 	*v1.PodAffinityTerm
 	field  string
-	near   bool  // affinity, not anti-affinity
-	weight int64 // of a preferred term, negative for anti-affinity; 0 of a required one
+	near   bool  // true for affinity, false for anti-affinity
+	weight int64 // 0 if required; negative for preferred anti-affinity
 }
 
-// rawTerms are those of an affinity, which may be nil.
+// rawTerms returns all Pod affinity and anti-affinity terms of a, which may be nil.
 func rawTerms(a *v1.Affinity) []rawTerm {
 	var all []rawTerm
 	add := func(required []v1.PodAffinityTerm, preferred []v1.WeightedPodAffinityTerm, field string, sign int64) {
@@ -131,17 +127,17 @@ func rawTerms(a *v1.Affinity) []rawTerm {
 	return all
 }
 
-// PodTerms are the terms by which a Pod of a namespace speaks of other Pods. Those that
-// cannot be read are left out and reported.
+// PodTerms compiles the affinity and anti-affinity terms of a Pod in the given namespace. It
+// returns the valid terms, and an error for the invalid ones.
 func PodTerms(a *v1.Affinity, inNamespace string) ([]*Term, error) {
-	return compileAll(rawTerms(a), inNamespace)
+	return compileTerms(rawTerms(a), inNamespace)
 }
 
-func compileAll(all []rawTerm, inNamespace string) ([]*Term, error) {
+func compileTerms(all []rawTerm, inNamespace string) ([]*Term, error) {
 	var terms []*Term
 	var wrong error
 	for _, raw := range all {
-		t, err := compile(&raw, inNamespace)
+		t, err := compileTerm(&raw, inNamespace)
 		if err != nil {
 			wrong = errors.Join(wrong, fmt.Errorf("%s: %w", raw.field, err))
 			continue
@@ -151,10 +147,9 @@ func compileAll(all []rawTerm, inNamespace string) ([]*Term, error) {
 	return terms, wrong
 }
 
-// readTerms takes the Pod's terms apart: those of the filters, those of the scores, and all
-// by which it will bear on others once it is placed.
-func (r *PodInfo) readTerms(object *v1.Pod) error {
-	own, err := compileAll(slices.DeleteFunc(rawTerms(object.Spec.Affinity), r.translates), object.Namespace)
+// compilePodTerms fills RequiredAffinity, RequiredAntiAffinity, Preferred and PlacedTerms.
+func (r *PodInfo) compilePodTerms(object *v1.Pod) error {
+	own, err := compileTerms(slices.DeleteFunc(rawTerms(object.Spec.Affinity), r.isBinaryTranslation), object.Namespace)
 	if err != nil {
 		return err
 	}
@@ -168,6 +163,6 @@ func (r *PodInfo) readTerms(object *v1.Pod) error {
 			r.RequiredAntiAffinity = append(r.RequiredAntiAffinity, t)
 		}
 	}
-	r.PlacedTerms = append(slices.Clip(own), r.translated(object)...)
+	r.PlacedTerms = append(slices.Clip(own), r.binaryTerms(object)...)
 	return nil
 }

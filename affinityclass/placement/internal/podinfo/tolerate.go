@@ -8,13 +8,13 @@ import (
 	"k8s.io/component-helpers/scheduling/corev1"
 )
 
-// Tolerates says whether one of the tolerations answers the taint. Their numeric operators
-// are off in Kubernetes unless a gate is opened.
+// Tolerates reports whether any of the tolerations matches the taint. The Gt and Lt operators are
+// disabled, as they are by default in Kubernetes.
 func Tolerates(tolerations []v1.Toleration, taint *v1.Taint) bool {
 	return corev1.TolerationsTolerateTaint(logr.Discard(), tolerations, taint, false)
 }
 
-// Untolerated are the taints of some effects that no toleration answers.
+// Untolerated returns the taints with one of the given effects that no toleration matches.
 func Untolerated(taints []v1.Taint, tolerations []v1.Toleration, effects ...v1.TaintEffect) []v1.Taint {
 	var left []v1.Taint
 	for i := range taints {
@@ -25,12 +25,12 @@ func Untolerated(taints []v1.Taint, tolerations []v1.Toleration, effects ...v1.T
 	return left
 }
 
-// Admits says whether a node's taints let the Pod in.
+// Admits reports whether the Pod tolerates all NoSchedule and NoExecute taints in the list.
 func (r *PodInfo) Admits(taints []v1.Taint) bool {
 	return len(Untolerated(taints, r.Tolerations, v1.TaintEffectNoSchedule, v1.TaintEffectNoExecute)) == 0
 }
 
-// ToleratesCordon says whether it may be placed on a node that is cordoned.
+// ToleratesCordon reports whether the Pod can be scheduled on a cordoned node.
 func (r *PodInfo) ToleratesCordon() bool {
 	return Tolerates(r.Tolerations, &v1.Taint{Key: v1.TaintNodeUnschedulable, Effect: v1.TaintEffectNoSchedule})
 }

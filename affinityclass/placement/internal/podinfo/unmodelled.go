@@ -13,11 +13,11 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/nodeset"
 )
 
-// unmodelled names what the Pod uses and no stage judges.
-func unmodelled(object *v1.Pod) []string {
+// unmodelledFeatures returns the features that the Pod uses and no stage evaluates.
+func unmodelledFeatures(object *v1.Pod) []string {
 	spec := &object.Spec
 	uses := map[string]bool{
-		Allocation:                  slices.ContainsFunc(PodRequests(object, Requested()), byClass),
+		Allocation:                  slices.ContainsFunc(PodRequests(object, Requested()), isDeviceClassResource),
 		"scheduling gates":          len(spec.SchedulingGates) > 0,
 		Preemption:                  spec.PriorityClassName != "" || spec.Priority != nil && *spec.Priority > 0,
 		"overhead of runtime class": spec.RuntimeClassName != nil && spec.Overhead == nil,
@@ -34,28 +34,28 @@ func unmodelled(object *v1.Pod) []string {
 }
 
 const (
-	// Allocation of devices for an extended resource is kube-scheduler's own.
+	// Allocation is device allocation for extended resources, which only kube-scheduler performs.
 	Allocation = "DRA allocation"
-	// Preemption makes room and takes none: it bears on a Pod for which there is none.
+	// Preemption can only add candidates, so it matters only for a Pod that has none.
 	Preemption = "preemption"
-	// Eviction comes after some time, where a node bears a taint that is tolerated so long.
+	// Eviction applies when a node has a NoExecute taint that the Pod tolerates for a limited time.
 	Eviction = "eviction by NoExecute"
 )
 
-// byClass says whether a resource stands for a claim on a device class.
-func byClass(n ResourceAmount) bool {
+// isDeviceClassResource reports whether a resource name refers to a DeviceClass.
+func isDeviceClassResource(n ResourceAmount) bool {
 	return strings.HasPrefix(n.Name, resourcev1.ResourceDeviceClassPrefix)
 }
 
-// Expires says whether a toleration ends some time after the taint came. The
-// API server gives every Pod two such, which say nothing about the Pod.
+// Expires reports whether a toleration has a time limit. It ignores the two that the API server
+// adds to every Pod.
 func Expires(t v1.Toleration) bool {
 	defaulted := t.Key == v1.TaintNodeNotReady || t.Key == v1.TaintNodeUnreachable
 	return t.TolerationSeconds != nil && !defaulted
 }
 
-// nodeAffinityText writes required node affinity down for people, and of each term that no
-// node can match, why.
+// nodeAffinityText formats the required node affinity for display, with an explanation after each
+// term that cannot match any node.
 func nodeAffinityText(object *v1.Pod) string {
 	a := object.Spec.Affinity
 	if a == nil || a.NodeAffinity == nil || a.NodeAffinity.RequiredDuringSchedulingIgnoredDuringExecution == nil {
@@ -66,11 +66,11 @@ func nodeAffinityText(object *v1.Pod) string {
 	for _, never := range nodeset.Nevers(object.Spec.NodeSelector, required) {
 		terms[never.Term] = strings.TrimSpace(terms[never.Term] + " (" + never.Why + ")")
 	}
-	return joined(terms)
+	return joinTerms(terms)
 }
 
-// SelectorText writes a node selector down for people.
-func SelectorText(s *v1.NodeSelector) string { return joined(termTexts(s)) }
+// SelectorText formats a node selector for display.
+func SelectorText(s *v1.NodeSelector) string { return joinTerms(termTexts(s)) }
 
 func termTexts(s *v1.NodeSelector) []string {
 	var terms []string
@@ -84,21 +84,21 @@ func termTexts(s *v1.NodeSelector) []string {
 	return terms
 }
 
-func joined(terms []string) string {
+func joinTerms(terms []string) string {
 	if text := strings.Join(terms, ", or "); text != "" {
 		return text
 	}
-	return "without terms" // which no node meets
+	return "without terms" // a selector without terms matches no node
 }
 
-// scheduler is the version of kube-scheduler whose rules these are.
-var scheduler = version.MustParse("1.37.0")
+// schedulerVersion is the kube-scheduler version that this package models.
+var schedulerVersion = version.MustParse("1.37.0")
 
-// features are those that a node has to declare for a Pod; nil for most.
+// requiredNodeFeatures returns the features that a node must declare to run the Pod.
 // Source: PreFilter of kube-scheduler's plugin nodedeclaredfeatures.
-func features(spec *v1.PodSpec) []string {
+func requiredNodeFeatures(spec *v1.PodSpec) []string {
 	framework := nodedeclaredfeatures.DefaultFramework
-	wanted, err := framework.InferForPodScheduling(&types.PodInfo{Spec: spec}, scheduler)
+	wanted, err := framework.InferForPodScheduling(&types.PodInfo{Spec: spec}, schedulerVersion)
 	if err != nil || wanted.IsEmpty() {
 		return nil
 	}

@@ -6,19 +6,19 @@ import (
 	"k8s.io/dynamic-resource-allocation/resourceclaim"
 )
 
-// Volume is one that a Pod mounts and that may tie it to some nodes: a claim, or a disk
-// that the Pod names itself.
+// Volume is a Pod volume that affects placement: a claim or an inline disk.
 type Volume struct {
 	name  string
 	claim string
-	// Ephemeral says that the claim is made for the Pod, and is its own.
+	// Ephemeral is true if the claim is created for the Pod and owned by it.
 	Ephemeral bool
-	// Template is what the claim is made of where there is none; nil where nobody makes it.
+	// Template is used to create the claim if it does not exist. It is nil if nothing creates the
+	// claim.
 	Template *v1.PersistentVolumeClaim
 	Disk     *v1.Volume // nil for a claim
 }
 
-// Claim names the claim of a Pod of this name; empty for a disk.
+// Claim returns the claim name for a Pod with the given name, or "" for an inline disk.
 func (v *Volume) Claim(pod string) string {
 	if v.Ephemeral {
 		return pod + "-" + v.name
@@ -26,7 +26,7 @@ func (v *Volume) Claim(pod string) string {
 	return v.claim
 }
 
-// Volumes are those of a Pod that may tie it to some nodes, in its order.
+// Volumes returns the Pod's volumes that affect placement, in spec order.
 func Volumes(object *v1.Pod) []Volume {
 	var all []Volume
 	for i := range object.Spec.Volumes {
@@ -47,19 +47,21 @@ func Volumes(object *v1.Pod) []Volume {
 	return all
 }
 
-// VolumeAffectsPlacement says whether a volume may tie a Pod to some nodes, or be in the way of another Pod's.
+// VolumeAffectsPlacement reports whether a volume can restrict a Pod to some nodes or conflict with
+// another Pod's volume.
 func VolumeAffectsPlacement(v *v1.Volume) bool {
 	return v.PersistentVolumeClaim != nil || v.Ephemeral != nil || v.GCEPersistentDisk != nil || v.AWSElasticBlockStore != nil ||
 		v.ISCSI != nil || v.RBD != nil || v.AzureDisk != nil || v.Cinder != nil || v.PortworxVolume != nil
 }
 
-// DeviceClaim is a ResourceClaim that a Pod has, or will have.
+// DeviceClaim refers to a ResourceClaim of a Pod.
 type DeviceClaim struct {
 	types.NamespacedName
-	Template string // of which it is yet to be made; empty for most
+	Template string // the ResourceClaimTemplate, if the claim is not created yet
 }
 
-// deviceClaims are those that a Pod names, and those that are made for it.
+// deviceClaims returns the Pod's ResourceClaims, including those still to be created from
+// templates.
 func deviceClaims(object *v1.Pod) []DeviceClaim {
 	var claims []DeviceClaim
 	for i := range object.Spec.ResourceClaims {
@@ -67,7 +69,7 @@ func deviceClaims(object *v1.Pod) []DeviceClaim {
 		next := DeviceClaim{NamespacedName: types.NamespacedName{Namespace: object.Namespace}}
 		switch name, _, err := resourceclaim.Name(object, claim); {
 		case err == nil && name == nil:
-			continue // none is needed
+			continue // the Pod's status shows that no claim is needed
 		case err == nil:
 			next.Name = *name
 		case claim.ResourceClaimTemplateName != nil:

@@ -15,17 +15,17 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 )
 
-// Copies says how many Pods a workload gives.
+// Copies controls how many Pods are generated from a workload.
 type Copies struct {
-	// Replicas overrides what the workload asks for, when not nil.
+	// Replicas, if not nil, overrides the workload's replica count.
 	Replicas *int
-	// Nodes are those of the cluster: a DaemonSet gives one Pod for each.
+	// Nodes lists the cluster's nodes. A DaemonSet gets one Pod for each.
 	Nodes []string
-	// Most is how many Pods an object may give; 0 for any number.
+	// Most limits the Pods generated from one object. Zero means no limit.
 	Most int
 }
 
-// Bound refuses a number of Pods beyond Most, before any is made.
+// Bound returns an error if count exceeds Most.
 func (c *Copies) Bound(count int) error {
 	if c.Most > 0 && count > c.Most {
 		return fmt.Errorf("%d Pods are too many to place at once: on %d nodes no more than %d are", count, len(c.Nodes), c.Most)
@@ -33,22 +33,22 @@ func (c *Copies) Bound(count int) error {
 	return nil
 }
 
-// Workload is an object with a Pod template, read once. Nothing is made of it yet, so
-// that a caller can bound what is. Requests, or AnyNode, is to be called once: it takes
-// the template.
+// Workload is a decoded object that has a Pod template. No Pods are generated until Requests or
+// AnyNode is called, so callers can check limits first. Call only one of those methods, once,
+// because they modify the template.
 type Workload struct {
 	owner
 	template v1.Pod
-	revision string // of the template, once it is prepared
+	revision string // hash of the template, set by prepareTemplate
 	features []string
 }
 
-// ExceedsLimits says whether its Pods, or their claims, are.
+// ExceedsLimits reports whether the Pod template or the claim templates are too large to evaluate.
 func (w *Workload) ExceedsLimits() bool {
 	return ExceedsLimits(&w.template) || ExceedsLimits(w.Spec.VolumeClaimTemplates)
 }
 
-// owner is what is read of a workload beside its template.
+// owner holds the workload's fields other than its Pod template.
 type owner struct {
 	metav1.TypeMeta `json:",inline"`
 	Metadata        metav1.ObjectMeta `json:"metadata"`
@@ -71,7 +71,7 @@ type job struct {
 	Completions *int `json:"completions"`
 }
 
-// FromObject makes the requests of an object in JSON, as package placement says.
+// FromObject builds requests from a JSON object. See placement.FromObject.
 func FromObject(object []byte, copies Copies) ([]*PodInfo, bool, error) {
 	one := func(r *PodInfo, err error) ([]*PodInfo, bool, error) {
 		if err != nil {
@@ -89,7 +89,7 @@ func FromObject(object []byte, copies Copies) ([]*PodInfo, bool, error) {
 		if err != nil {
 			return nil, false, err
 		}
-		return one(m.request())
+		return one(m.toPodInfo())
 	case schema.GroupKind{Group: "kairon.zyvor.dev", Kind: "MachineSet"}:
 		requests, err := fromMachineSet(object, copies)
 		return requests, err == nil, err
@@ -108,7 +108,7 @@ func FromObject(object []byte, copies Copies) ([]*PodInfo, bool, error) {
 	return requests, err == nil, err
 }
 
-// ReadWorkload reads an object in JSON; false when its kind has no Pod template.
+// ReadWorkload decodes a JSON object. It returns false if the kind has no Pod template.
 func ReadWorkload(object []byte) (*Workload, bool, error) {
 	var w Workload
 	if err := kjson.UnmarshalCaseSensitivePreserveInts(object, &w.owner); err != nil {
@@ -125,13 +125,13 @@ func ReadWorkload(object []byte) (*Workload, bool, error) {
 	return &w, true, nil
 }
 
-// SetNamespace puts the workload into a namespace, by default default.
+// SetNamespace sets the workload's namespace. An empty name means "default".
 func (w *Workload) SetNamespace(name string) {
 	w.template.Namespace = cmp.Or(name, metav1.NamespaceDefault)
 }
 
-// Count is how many Pods the workload gives at a time, by its own account; false for a
-// DaemonSet, which gives one for each node.
+// Count returns the number of Pods that the workload runs at once. It returns false for a
+// DaemonSet, whose count depends on the nodes.
 func (w *Workload) Count() (int, bool) {
 	many, most := w.Spec.Replicas, (*int)(nil)
 	switch w.Kind {
@@ -150,9 +150,9 @@ func (w *Workload) Count() (int, bool) {
 	return max(count, 0), w.Kind != "DaemonSet"
 }
 
-// Requests makes one request a Pod, each as the workload's controller would create it.
+// Requests returns one request for each Pod that the workload's controller would create.
 func (w *Workload) Requests(copies Copies) ([]*PodInfo, error) {
-	w.prepare()
+	w.prepareTemplate()
 	count, known := w.Count()
 	if !known {
 		count = len(copies.Nodes)
@@ -164,7 +164,7 @@ func (w *Workload) Requests(copies Copies) ([]*PodInfo, error) {
 	}
 	requests := make([]*PodInfo, 0, count)
 	for i := range count {
-		if i > 0 && known && w.Kind != "StatefulSet" { // they differ in their names alone
+		if i > 0 && known && w.Kind != "StatefulSet" { // the Pods differ only in name
 			next := *requests[0]
 			next.Object.Name = w.podName(i)
 			requests = append(requests, &next)
@@ -174,7 +174,7 @@ func (w *Workload) Requests(copies Copies) ([]*PodInfo, error) {
 		if !known {
 			node = copies.Nodes[i]
 		}
-		r, err := w.request(i, node)
+		r, err := w.buildRequest(i, node)
 		if err != nil {
 			return nil, err
 		}
@@ -183,40 +183,38 @@ func (w *Workload) Requests(copies Copies) ([]*PodInfo, error) {
 	return requests, nil
 }
 
-// AnyNode makes one request of a DaemonSet: its Pod as it is before the controller binds
-// it to a node. The candidates of its preview are the nodes that would run one, found in
-// one look instead of one for each node.
+// AnyNode returns one request for a DaemonSet's Pod that is not tied to a node. The candidates of
+// its preview are the nodes that would run the Pod, so one preview replaces one per node.
 func (w *Workload) AnyNode() (*PodInfo, error) {
-	w.prepare()
-	return w.request(0, AnyNode)
+	w.prepareTemplate()
+	return w.buildRequest(0, AnyNode)
 }
 
-// prepare makes of the template what all its Pods have in common, and nothing that no
-// placement reads. The revision is equal for equal templates; it is not the hash that the
-// controllers write.
-func (w *Workload) prepare() {
-	complete(&w.template)
+// prepareTemplate applies defaults to the template and strips unused fields. Equal templates get
+// equal revisions, but the revision is not the hash that the real controllers compute.
+func (w *Workload) prepareTemplate() {
+	applyDefaults(&w.template)
 	hash := fnv.New32a()
 	text, _ := json.Marshal(w.template.Spec)
 	_, _ = hash.Write(text)
-	w.revision, w.features = strconv.FormatUint(uint64(hash.Sum32()), 36), features(&w.template.Spec)
-	cutTemplate(&w.template)
+	w.revision, w.features = strconv.FormatUint(uint64(hash.Sum32()), 36), requiredNodeFeatures(&w.template.Spec)
+	stripUnusedFields(&w.template)
 }
 
-// request makes the i-th Pod; that of a DaemonSet is for a node.
-func (w *Workload) request(i int, node string) (*PodInfo, error) {
+// buildRequest builds the request for the i-th Pod. The node is used only for a DaemonSet.
+func (w *Workload) buildRequest(i int, node string) (*PodInfo, error) {
 	pod := w.template.DeepCopy()
-	w.adopt(pod, i)
+	w.setControllerFields(pod, i)
 	if w.Kind == "DaemonSet" {
-		pin(pod, node)
+		makeDaemonPod(pod, node)
 	}
-	r, err := fromSent(pod)
+	r, err := fromUnstoredPod(pod)
 	if err != nil {
 		return nil, fmt.Errorf("%s %s: %w", w.Kind, w.Metadata.Name, err)
 	}
 	r.Generated, r.Features = w.Kind != "StatefulSet", w.features
-	w.templates(r)
-	if own := w.selector(); own != nil {
+	w.setClaimTemplates(r)
+	if own := w.spreadSelector(); own != nil {
 		r.Controlled = own
 	}
 	if w.Kind == "DaemonSet" {

@@ -13,56 +13,57 @@ type Candidate struct {
 	*NodeScore
 }
 
-// NodeScore is how a candidate ranks. Candidates that score alike share one; it
-// must not be changed.
+// NodeScore holds a candidate's scores. Candidates with equal scores share one, so it must not be
+// modified.
 type NodeScore struct {
-	Tier  int64 // the binary score; 0 when nothing binary is asked
+	Tier  int64 // binary affinity score; 0 if the Pod has no preferences
 	Score int64 // the sum of Terms
-	// Odds is how likely the node is, from 0 to 1; 0 where kube-scheduler does not rank.
+	// Odds is the probability, from 0 to 1, that kube-scheduler picks the node. It is 0 if another
+	// scheduler or profile ranks.
 	Odds  float64
 	Terms []Term
-	// Affinity is what the tier was made of; nil when nothing binary is asked.
+	// Affinity explains Tier. It is nil if the Pod has no binary affinity preferences.
 	Affinity *Affinity
 }
 
-// Term is what one plugin gives.
+// Term is one plugin's contribution to a score.
 type Term struct {
 	Name  string
-	Raw   int64 // before it is normalised and weighted
+	Raw   int64 // before normalization and weighting
 	Value int64
 }
 
-// Affinity counts the neighbours that made a binary score.
+// Affinity lists the neighbours that contributed to a binary affinity score.
 type Affinity struct {
 	InstanceCount int
 	Considered    []string
 }
 
-// maxPlugins is how many plugins a profile may have.
+// maxPlugins is the largest number of score plugins in a profile.
 const maxPlugins = 9
 
-// scores are the tier of a node, by whose neighbours it has that (its slot and 1, 0 for
-// nobody's), and what each plugin gives it.
-type scores [2 + maxPlugins]int64
+// scoreRow holds a node's raw scores. Element 0 is the tier. Element 1 is the node's slot plus 1 if
+// neighbours contributed to the tier, and 0 otherwise. The plugin scores follow.
+type scoreRow [2 + maxPlugins]int64
 
-// table numbers the rows of scores that differ. Of many nodes few do, so that what is
-// normalised, summed and shown is once for all that score alike, and no preview keeps more;
-// BenchmarkPreview carries it.
-type table struct {
+// scoreTable stores each distinct scoreRow once. Most nodes have the same scores, so this saves
+// both normalization work and memory in the preview. BenchmarkPreview measures the effect.
+type scoreTable struct {
 	*cluster.Cycle
 	plugins []Row
-	rows    []scores
+	rows    []scoreRow
 }
 
-// number is that of each node's row. Nodes next to each other often score alike.
-func (t *table) number(nodes []*cluster.NodeInfo) []int32 {
-	var row scores
-	of, numbers, prefers := make([]int32, len(nodes)), map[scores]int32{}, t.Pod.Binary.Prefers()
+// scoreNodes scores the nodes and returns the index of each node's row. It compares with the
+// previous node first, because adjacent nodes often have equal scores.
+func (t *scoreTable) scoreNodes(nodes []*cluster.NodeInfo) []int32 {
+	var row scoreRow
+	of, numbers, prefers := make([]int32, len(nodes)), map[scoreRow]int32{}, t.Pod.Binary.Prefers()
 	for at, n := range nodes {
 		alike := at > 0
 		set := func(column int, value int64) { alike, row[column] = alike && row[column] == value, value }
 		if prefers {
-			tier, whose := t.tier(n)
+			tier, whose := t.tierColumns(n)
 			set(0, tier)
 			set(1, whose)
 		}
@@ -83,27 +84,27 @@ func (t *table) number(nodes []*cluster.NodeInfo) []int32 {
 	return of
 }
 
-// tier is how a row begins.
-func (t *table) tier(n *cluster.NodeInfo) (tier, whose int64) {
+// tierColumns returns the first two elements of the node's row.
+func (t *scoreTable) tierColumns(n *cluster.NodeInfo) (tier, whose int64) {
 	if sight := t.Neighbours().At(n); sight.InstanceCount > 0 {
 		return sight.Score, 1 + int64(n.Slot)
 	}
 	return 0, 0
 }
 
-// list is what is shown of each row.
-func (t *table) list() []NodeScore {
+// nodeScores converts each row to a normalized and weighted NodeScore.
+func (t *scoreTable) nodeScores() []NodeScore {
 	list, terms := make([]NodeScore, len(t.rows)), make([]Term, len(t.rows)*len(t.plugins))
 	for i, row := range t.rows {
 		list[i].Tier, list[i].Terms = row[0], terms[:0:len(t.plugins)]
 		terms = terms[len(t.plugins):]
 		if t.Pod.Binary.Prefers() {
-			sight := t.Neighbours().Sights[int32(row[1]-1)] // of nobody's it is empty
+			sight := t.Neighbours().Sights[int32(row[1]-1)] // slot -1 yields the zero value
 			list[i].Affinity = &Affinity{sight.InstanceCount, sight.Considered}
 		}
 	}
 	for i := range t.plugins {
-		for at, value := range t.normalized(i) {
+		for at, value := range t.normalizedScores(i) {
 			term := Term{Name: t.plugins[i].Name, Raw: t.rows[at][2+i], Value: t.plugins[i].Weight * value}
 			if term.Raw == Ignored {
 				term.Raw = 0
@@ -117,8 +118,8 @@ func (t *table) list() []NodeScore {
 	return list
 }
 
-// normalized is what a plugin gives to each row, before its weight.
-func (t *table) normalized(plugin int) []int64 {
+// normalizedScores returns one plugin's normalized score for each row, before weighting.
+func (t *scoreTable) normalizedScores(plugin int) []int64 {
 	values, counted := make([]int64, len(t.rows)), make([]int64, 0, len(t.rows))
 	for i := range t.rows {
 		if values[i] = t.rows[i][2+plugin]; values[i] != Ignored {
@@ -138,9 +139,9 @@ func (t *table) normalized(plugin int) []int64 {
 	return values
 }
 
-// ranksOf is by row how many different ones are better: of a higher tier, where tiers
-// count, or of a higher score.
-func ranksOf(list []NodeScore, tiers bool) []int32 {
+// computeRanks returns each row's dense rank, starting at 0 for the best. Rows are compared by tier
+// first if tiers is true, and then by score.
+func computeRanks(list []NodeScore, tiers bool) []int32 {
 	compare := func(a, b int32) int {
 		if by := cmp.Compare(list[b].Tier, list[a].Tier); tiers && by != 0 {
 			return by

@@ -2,8 +2,8 @@ package score
 
 import "github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 
-// deviceHint is the nodes that own the devices allocated to the Pod's claims. A pool
-// that several nodes own, or none, hints at nothing.
+// deviceHint prefers nodes that own the devices allocated to the request's claims. It ignores pools
+// that do not belong to exactly one node.
 type deviceHint struct{ on map[string]bool }
 
 func (s *deviceHint) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {

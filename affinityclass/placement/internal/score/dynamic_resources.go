@@ -8,8 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 )
 
-// dynamicResources prefers nodes whose devices stand early in what a claim would take, where
-// it lists several.
+// dynamicResources prefers nodes that can satisfy earlier entries of a claim's firstAvailable list.
 type dynamicResources struct{ *cluster.Cycle }
 
 func (s *dynamicResources) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {

@@ -2,7 +2,7 @@ package score
 
 import "github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 
-// imageLocality prefers nodes that have the Pod's images already, by their size.
+// imageLocality prefers nodes that already have the Pod's images, weighted by size.
 // Source: kube-scheduler's plugin imagelocality.
 type imageLocality struct {
 	bytes []int64 // by node slot
@@ -10,12 +10,12 @@ type imageLocality struct {
 }
 
 const (
-	leastBytes  = 23 << 20
-	bytesAPiece = 1000 << 20 // of one image, that count
+	minImageBytes    = 23 << 20
+	maxBytesPerImage = 1000 << 20 // size above which an image adds nothing more
 )
 
 func (s *imageLocality) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
-	s.most = bytesAPiece * int64(len(c.Pod.Images))
+	s.most = maxBytesPerImage * int64(len(c.Pod.Images))
 	for _, name := range c.Pod.Images {
 		s.bytes = c.ImageBytes(name, s.bytes)
 	}
@@ -23,6 +23,6 @@ func (s *imageLocality) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 }
 
 func (s *imageLocality) Score(n *cluster.NodeInfo) int64 {
-	bytes := min(max(s.bytes[n.Slot], leastBytes), s.most)
-	return MaxNodeScore * (bytes - leastBytes) / (s.most - leastBytes)
+	bytes := min(max(s.bytes[n.Slot], minImageBytes), s.most)
+	return MaxNodeScore * (bytes - minImageBytes) / (s.most - minImageBytes)
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// interPodAffinity adds up, by domain, the weights of the Pod's preferences for those that
-// are there, and of theirs for the Pod. What one of them requires to be near weighs too.
+// interPodAffinity sums, per domain, the weights of the Pod's preferred terms that match existing
+// Pods and of their terms that match the Pod. The required affinity of existing Pods counts with
+// HardPodAffinityWeight.
 type interPodAffinity struct{ sums []*cluster.Counts }
 
 func (s *interPodAffinity) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {

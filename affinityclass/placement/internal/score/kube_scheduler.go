@@ -7,8 +7,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 )
 
-// kubeScheduler are the plugins of kube-scheduler, with their weights in a profile.
-func kubeScheduler(p *cluster.Profile) []Row {
+// kubeSchedulerPlugins returns kube-scheduler's score plugins with their weights in the profile.
+func kubeSchedulerPlugins(p *cluster.Profile) []Row {
 	rows := []Row{
 		{Name: "NodeResourcesFit", Plugin: &nodeResourcesFit{}},
 		{Name: "NodeResourcesBalancedAllocation", Plugin: &nodeResourcesBalancedAllocation{}},
@@ -26,7 +26,7 @@ func kubeScheduler(p *cluster.Profile) []Row {
 	return rows
 }
 
-// normalize brings scores to 0 up to MaxNodeScore by the greatest of them.
+// normalize scales scores so that the highest becomes MaxNodeScore.
 // Source: DefaultNormalizeScore of kube-scheduler's package helper.
 func normalize(scores []int64) {
 	most := slices.Max(scores)
@@ -37,9 +37,9 @@ func normalize(scores []int64) {
 	}
 }
 
-// Unmodelled names who decides beside what is known here, and of how many points of a node's
-// score nothing is known: those of extenders, and of the plugins whose volumes or devices were
-// not read.
+// Unmodelled returns the external schedulers or extenders that also affect the Pod, and the most
+// score points that cannot be predicted. Those points come from extenders and from plugins whose
+// volumes or devices were not loaded.
 func Unmodelled(c *cluster.Cycle, profile Profile) (names []string, points int64) {
 	if profile != KubeScheduler {
 		return nil, 0
@@ -60,37 +60,36 @@ func Unmodelled(c *cluster.Cycle, profile Profile) (names []string, points int64
 	return names, points
 }
 
-// How many feasible nodes kube-scheduler is content with, on a cluster of at least so many.
+// Parameters for the number of feasible nodes after which kube-scheduler stops searching.
 // Source: numFeasibleNodesToFind of kube-scheduler.
 const (
-	fewNodes       = 100
-	leastPercent   = 5
-	mostPercent    = 50
-	nodesAPercent  = 125
-	wholeInPercent = 100
+	minNodesToScore = 100
+	minPercent      = 5
+	basePercent     = 50
+	nodesPerPercent = 125
+	hundredPercent  = 100
 )
 
-// looked is how many of the feasible nodes kube-scheduler scores.
-func looked(c *cluster.Cycle, feasible int) int {
+// numNodesToScore returns how many of the feasible nodes kube-scheduler scores.
+func numNodesToScore(c *cluster.Cycle, feasible int) int {
 	nodes := len(c.Order)
-	if nodes < fewNodes {
+	if nodes < minNodesToScore {
 		return feasible
 	}
 	percent := int(c.Profile.PercentageOfNodesToScore)
 	if percent == 0 {
-		percent = max(mostPercent-nodes/nodesAPercent, leastPercent)
+		percent = max(basePercent-nodes/nodesPerPercent, minPercent)
 	}
-	return min(feasible, max(nodes*percent/wholeInPercent, fewNodes))
+	return min(feasible, max(nodes*percent/hundredPercent, minNodesToScore))
 }
 
-// never is where odds are counted no further. Those of thousands of nodes would become subnormal
-// numbers, with which a processor is slow.
-const never = 1e-18
+// negligibleOdds is the probability below which setOdds stops multiplying. With thousands of nodes
+// the values would become subnormal, which is slow on many CPUs.
+const negligibleOdds = 1e-18
 
-// setOdds says how likely each candidate is. Of nodes that score alike each is as likely:
-// which of them kube-scheduler takes rests on an order that it alone knows. So does which
-// nodes it looks at, where it does not look at all: a node that scores less wins when none
-// that is better is among them.
+// setOdds computes the probability of each candidate. kube-scheduler's tie-breaking and sampling
+// cannot be observed, so both are treated as random. Tied nodes are equally likely, and a node with
+// a lower score wins if the sample contains no better node.
 func setOdds(list []NodeScore, ranks, many []int32, looked int) {
 	left := 0
 	for _, n := range many {
@@ -100,7 +99,7 @@ func setOdds(list []NodeScore, ranks, many []int32, looked int) {
 	odds, none := make([]float64, len(many)), 1.0
 	for rank, n := range many {
 		before := none
-		for ; n > 0 && none > never; n-- {
+		for ; n > 0 && none > negligibleOdds; n-- {
 			none *= float64(max(unseen, 0)) / float64(left)
 			unseen, left = unseen-1, left-1
 		}

@@ -2,8 +2,9 @@ package score
 
 import "github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 
-// leastLoaded are the plugins of Kairon's rules, each with its own weight in it.
-func leastLoaded() []Row {
+// leastLoadedPlugins returns Kairon's score plugins. Each has weight 1 because its score is already
+// weighted.
+func leastLoadedPlugins() []Row {
 	return []Row{
 		{"load", &load{}, 1},
 		{"preferredAffinity", &softTerms{sign: 1}, 1}, {"preferredAntiAffinity", &softTerms{sign: -1}, 1},
@@ -13,11 +14,11 @@ func leastLoaded() []Row {
 }
 
 const (
-	// preferNoSchedulePenalty is what an untolerated PreferNoSchedule taint
-	// costs a node, once, however many it bears.
+	// preferNoSchedulePenalty is subtracted once from a node that has any untolerated
+	// PreferNoSchedule taint.
 	preferNoSchedulePenalty = 30
-	// deviceHintBonus is what a node gains by owning the devices that are
-	// already allocated to the Pod's claims. A hint, never an allocation.
+	// deviceHintBonus is added to a node that owns devices already allocated to the request's
+	// claims.
 	deviceHintBonus = 30
 )
 
@@ -31,11 +32,12 @@ func (s *load) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 
 func (s *load) Score(n *cluster.NodeInfo) int64 { return -s.Neighbouring(n) }
 
-// softTerms weighs every soft Pod term of one sign whose neighbour is in the node's domain.
+// softTerms adds the weight of each preferred term of one sign that matches a neighbour in the
+// node's domain.
 type softTerms struct {
 	sign    int64
 	weights []int64
-	near    []*cluster.Domains // by weight
+	near    []*cluster.Domains // parallel to weights
 }
 
 func (s *softTerms) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
@@ -63,8 +65,8 @@ func (s *softTerms) Score(n *cluster.NodeInfo) int64 {
 	return total
 }
 
-// matchingPods subtracts the matching Pods of the node's domain, for every spread constraint,
-// hard ones too.
+// matchingPods subtracts the number of matching Pods in the node's domain for every spread
+// constraint, hard or soft.
 type matchingPods struct{ counts []*cluster.Counts }
 
 func (s *matchingPods) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
@@ -85,7 +87,7 @@ func (s *matchingPods) Score(n *cluster.NodeInfo) int64 {
 	return total
 }
 
-// softTaints is whether the Pod does not tolerate a soft taint of the node.
+// softTaints penalizes nodes with untolerated PreferNoSchedule taints.
 type softTaints struct{ taintToleration }
 
 func (s *softTaints) Score(n *cluster.NodeInfo) int64 {
@@ -95,7 +97,7 @@ func (s *softTaints) Score(n *cluster.NodeInfo) int64 {
 // NormalizeScore leaves the scores as they are.
 func (*softTaints) NormalizeScore([]int64) {}
 
-// softNodes is preferred node affinity, as it is before it is normalised.
+// softNodes scores preferred node affinity without normalization.
 type softNodes struct{ nodeAffinity }
 
 // NormalizeScore leaves the scores as they are.

@@ -6,8 +6,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 )
 
-// nodeAffinity adds up the weights of the preferred node terms that a node meets: the Pod's,
-// and those that the profile adds.
+// nodeAffinity sums the weights of the preferred node affinity terms that a node matches, including
+// those that the profile adds.
 type nodeAffinity struct {
 	terms []*nodeaffinity.PreferredSchedulingTerms
 }

@@ -6,11 +6,11 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 )
 
-// nodeResourcesBalancedAllocation prefers nodes whose resources would be used more evenly
-// with the Pod than without it. A Pod that asks for none of them is not scored.
+// nodeResourcesBalancedAllocation prefers nodes whose resource usage becomes more balanced with the
+// Pod. It skips a Pod that requests none of the configured resources.
 type nodeResourcesBalancedAllocation struct {
 	*cluster.Cycle
-	resources []resource
+	resources []scoredResource
 }
 
 func (s *nodeResourcesBalancedAllocation) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
@@ -18,7 +18,7 @@ func (s *nodeResourcesBalancedAllocation) PreScore(c *cluster.Cycle, _ []*cluste
 	for _, r := range c.Pod.Requests {
 		requests[r.Name] = r.Amount
 	}
-	s.Cycle, s.resources = c, resourcesOf(c.Profile.Balanced, requests)
+	s.Cycle, s.resources = c, scoredResources(c.Profile.Balanced, requests)
 	for _, r := range c.Profile.Balanced {
 		if requests[r.Name] != 0 {
 			return true
@@ -29,7 +29,7 @@ func (s *nodeResourcesBalancedAllocation) PreScore(c *cluster.Cycle, _ []*cluste
 
 func (s *nodeResourcesBalancedAllocation) Score(n *cluster.NodeInfo) int64 {
 	others := s.Others(n)
-	with, without := make([]float64, 0, 4), make([]float64, 0, 4) // on the stack, for most profiles
+	with, without := make([]float64, 0, 4), make([]float64, 0, 4) // large enough to stay on the stack for most profiles
 	for i := range s.resources {
 		r := &s.resources[i]
 		if capacity := float64(n.Allocatable.Of(r.Resource)); capacity != 0 {
@@ -38,16 +38,16 @@ func (s *nodeResourcesBalancedAllocation) Score(n *cluster.NodeInfo) int64 {
 			without = append(without, min(float64(used)/capacity, 1))
 		}
 	}
-	return MaxNodeScore/2 + (MaxNodeScore/2+evenness(with)-evenness(without))/2
+	return MaxNodeScore/2 + (MaxNodeScore/2+balanceScore(with)-balanceScore(without))/2
 }
 
-// evenness of what is used of each resource, as shares of 1, is MaxNodeScore where all are
-// the same, and less by their deviation.
-func evenness(shares []float64) int64 {
+// balanceScore returns MaxNodeScore for equal usage fractions, reduced in proportion to their
+// standard deviation.
+func balanceScore(shares []float64) int64 {
 	deviation := 0.0
 	switch len(shares) {
 	case 0, 1:
-	case 2: // which is the same, and rounded as kube-scheduler does
+	case 2: // equivalent to the general case, but rounds as kube-scheduler does
 		deviation = math.Abs((shares[0] - shares[1]) / 2)
 	default:
 		mean, squares := 0.0, 0.0

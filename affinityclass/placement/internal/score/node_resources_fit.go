@@ -10,19 +10,18 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// nodeResourcesFit scores how much of a node would be allocated with the Pod, by the
-// strategy of the profile.
+// nodeResourcesFit scores a node's utilization with the Pod added, using the profile's strategy.
 type nodeResourcesFit struct {
 	*cluster.Cycle
-	resources []resource
-	shape     []cluster.ShapePoint // of RequestedToCapacityRatio; nil of the others
-	least     bool                 // LeastAllocated: what is left scores, not what is taken
+	resources []scoredResource
+	shape     []cluster.ShapePoint // set only for RequestedToCapacityRatio
+	least     bool                 // LeastAllocated: score the free share instead of the used share
 }
 
 func (s *nodeResourcesFit) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 	s.Cycle, s.shape = c, c.Profile.Strategy.Shape
 	s.least = s.shape == nil && c.Profile.Strategy.Type != "MostAllocated"
-	s.resources = resourcesOf(c.Profile.Strategy.Resources, s.requests())
+	s.resources = scoredResources(c.Profile.Strategy.Resources, s.containerRequests())
 	return true
 }
 
@@ -41,13 +40,13 @@ func (s *nodeResourcesFit) Score(n *cluster.NodeInfo) int64 {
 		} else {
 			requested += others.Of(r.Resource)
 		}
-		part := min(requested, capacity) // of which Pods that ask for nothing may count for more
+		part := min(requested, capacity) // default requests can add up to more than the capacity
 		if s.least {
 			part = capacity - part
 		}
 		score := quotient(part*MaxNodeScore, capacity)
 		if s.shape != nil {
-			score = onShape(s.shape, score)
+			score = interpolateShape(s.shape, score)
 		}
 		if score > 0 || s.shape == nil {
 			sum, weights = sum+score*r.weight, weights+r.weight
@@ -63,9 +62,9 @@ func (s *nodeResourcesFit) Score(n *cluster.NodeInfo) int64 {
 	}
 }
 
-// requests is what the containers ask for. Of other resources than cpu and memory it is read
-// where the strategy has one.
-func (s *nodeResourcesFit) requests() map[string]int64 {
+// containerRequests returns the containers' requests. It computes resources other than cpu and
+// memory only if the strategy uses one.
+func (s *nodeResourcesFit) containerRequests() map[string]int64 {
 	all := map[string]int64{}
 	if slices.ContainsFunc(s.Profile.Strategy.Resources, func(r cluster.WeightedResource) bool {
 		return r.Name != string(v1.ResourceCPU) && r.Name != string(v1.ResourceMemory)
@@ -77,8 +76,8 @@ func (s *nodeResourcesFit) requests() map[string]int64 {
 	return all
 }
 
-// quotient is a / b. Of numbers this small that of floats has the same whole part, and many
-// processors find it several times as fast: BenchmarkPreview carries it.
+// quotient returns a / b. Below 2^52, floating-point division gives the same integer part and is
+// several times faster on many CPUs. BenchmarkPreview measures the effect.
 func quotient(a, b int64) int64 {
 	if (a|b)>>52 != 0 {
 		return a / b
@@ -86,9 +85,10 @@ func quotient(a, b int64) int64 {
 	return int64(float64(a) / float64(b))
 }
 
-// onShape is the score at a utilisation in percent, on the straight line between two points.
-func onShape(shape []cluster.ShapePoint, at int64) int64 {
-	const scale = 10 // from a shape's score to a node's
+// interpolateShape returns the score for a utilization in percent, interpolating linearly between
+// the shape's points.
+func interpolateShape(shape []cluster.ShapePoint, at int64) int64 {
+	const scale = 10 // converts a shape score (0 to 10) to a node score
 	for i, point := range shape {
 		switch {
 		case at > point.Utilization:
@@ -102,22 +102,22 @@ func onShape(shape []cluster.ShapePoint, at int64) int64 {
 	return shape[len(shape)-1].Score * scale
 }
 
-// resource is one by which a plugin scores.
-type resource struct {
+// scoredResource is a resource that a plugin scores.
+type scoredResource struct {
 	podinfo.Resource
-	request int64 // of the Pod
+	request int64 // the Pod's request
 	weight  int64
 }
 
-// resourcesOf are those that count. One that has a domain, huge
-// pages and attachable volumes count where the Pod asks for them alone.
+// scoredResources returns the configured resources that apply to the Pod. Extended resources, huge
+// pages and attachable volumes apply only if the Pod requests them.
 // Source: calculateNodeAllocatableRequest of kube-scheduler's plugin noderesources.
-func resourcesOf(names []cluster.WeightedResource, requests map[string]int64) []resource {
-	var found []resource
+func scoredResources(names []cluster.WeightedResource, requests map[string]int64) []scoredResource {
+	var found []scoredResource
 	for _, r := range names {
 		of := podinfo.ResourceOf(r.Name)
 		if of.Number < podinfo.FixedResources || requests[r.Name] != 0 {
-			found = append(found, resource{of, requests[r.Name], r.Weight})
+			found = append(found, scoredResource{of, requests[r.Name], r.Weight})
 		}
 	}
 	return found

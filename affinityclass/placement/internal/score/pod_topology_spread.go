@@ -10,18 +10,18 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// podTopologySpread prefers domains where few of the Pods are that a soft constraint
-// spreads. Domains of which there are many weigh more.
+// podTopologySpread prefers domains with few Pods that match the ScheduleAnyway constraints. A
+// constraint with more domains has more weight.
 type podTopologySpread struct {
 	constraints []*spreadState
-	keys        []*cluster.Topology // without one of which a node is left out
+	keys        []*cluster.Topology // nodes that lack any of these keys are ignored
 }
 
 // spreadState is the state of one constraint.
 type spreadState struct {
 	*podinfo.SpreadConstraint
 	topology *cluster.Topology
-	counts   []int64 // by domain, or of kubernetes.io/hostname by node slot
+	counts   []int64 // by domain; by node slot for kubernetes.io/hostname
 	weight   float64
 }
 
@@ -37,23 +37,23 @@ func (s *podTopologySpread) PreScore(c *cluster.Cycle, left []*cluster.NodeInfo)
 		if c.Exhausted() {
 			return false
 		}
-		if k.Key == v1.LabelHostname { // of a host all that are on it count
+		if k.Key == v1.LabelHostname { // count every Pod on the host, regardless of node inclusion policies
 			k.counts = make([]int64, len(c.Slots))
 			c.EachSpread(k.SpreadConstraint, func(p *cluster.Placed) { k.counts[p.Node.Slot]++ })
 		} else {
 			k.counts = c.CountMatching(k.SpreadConstraint, c.Eligible(k.SpreadConstraint, s.keys)).In
 		}
-		k.weight = math.Log(float64(k.domains(left, s.keys) + 2))
+		k.weight = math.Log(float64(k.countDomains(left, s.keys) + 2))
 	}
 	return len(s.constraints) > 0
 }
 
-// domains is how many there are among the nodes that are left. Those without the key are
-// one together, and each host is one.
-func (k *spreadState) domains(left []*cluster.NodeInfo, keys []*cluster.Topology) int {
+// countDomains returns the number of domains among the remaining nodes. Nodes without the key form
+// one domain. For the hostname key, each node is a domain.
+func (k *spreadState) countDomains(left []*cluster.NodeInfo, keys []*cluster.Topology) int {
 	many, seen := 0, make([]bool, len(k.topology.Values)+1)
 	for _, n := range left {
-		if cluster.Lacks(n, keys) {
+		if cluster.LacksAnyKey(n, keys) {
 			continue
 		}
 		domain := &seen[k.topology.At(n)+1]
@@ -66,7 +66,7 @@ func (k *spreadState) domains(left []*cluster.NodeInfo, keys []*cluster.Topology
 }
 
 func (s *podTopologySpread) Score(n *cluster.NodeInfo) int64 {
-	if cluster.Lacks(n, s.keys) {
+	if cluster.LacksAnyKey(n, s.keys) {
 		return Ignored
 	}
 	sum := 0.0

@@ -1,6 +1,6 @@
-// Package score is how the nodes that are left rank: one plugin a file, named as in
-// kube-scheduler, each with PreScore, Score and NormalizeScore, and the profiles that name
-// them. It reads package cluster, changes nothing, and is pure.
+// Package score ranks the nodes that passed the filters. The plugins are named after their
+// kube-scheduler counterparts and implement PreScore, Score and optionally NormalizeScore. A
+// Profile selects the set of plugins.
 package score
 
 import (
@@ -12,45 +12,45 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// Plugin gives each node a part of its score. It is made for one Pod.
+// Plugin computes one part of each node's score. An instance serves one Pod.
 type Plugin interface {
-	// PreScore reads what the plugin needs, once for all nodes that are left. False leaves
-	// it out.
+	// PreScore computes the state that Score needs for the remaining nodes. It returns false to
+	// skip the plugin.
 	PreScore(c *cluster.Cycle, left []*cluster.NodeInfo) bool
 	Score(n *cluster.NodeInfo) int64
 }
 
-// Normalizer is a plugin whose scores mean something beside each other alone.
+// Normalizer is implemented by plugins whose raw scores are only meaningful relative to each other.
 type Normalizer interface {
-	// NormalizeScore brings scores to 0 up to MaxNodeScore. Each stands there once, however
-	// many nodes have it.
+	// NormalizeScore scales scores to the range 0 to MaxNodeScore. One entry may stand for many
+	// nodes.
 	NormalizeScore(scores []int64)
 }
 
-// Ignored is the score of a node that a plugin leaves out: it has 0, and the others are
-// normalised without it.
+// Ignored is the score of a node that a plugin skips. The node gets 0 and does not affect
+// normalization.
 const Ignored = math.MinInt64
 
-// MaxNodeScore is the most that a plugin gives a node, before its weight.
+// MaxNodeScore is the highest score that a plugin gives a node, before weighting.
 const MaxNodeScore = 100
 
-// Row is a plugin by the name that candidates show, with its weight.
+// Row is a plugin with its display name and weight.
 type Row struct {
 	Name string
 	Plugin
 	Weight int64
 }
 
-// Profile is a way to rank.
+// Profile selects how nodes are ranked.
 type Profile string
 
-// The profiles. A Machine is ranked by LeastLoaded alone.
+// The profiles. Machines always use LeastLoaded.
 const (
 	KubeScheduler Profile = "KubeScheduler"
 	LeastLoaded   Profile = "LeastLoaded"
 )
 
-// ProfileOf is the profile that ranks the nodes of a Pod, where one is asked for or none.
+// ProfileOf returns the profile for a request, given the caller's choice, which may be empty.
 func ProfileOf(r *podinfo.PodInfo, asked Profile) Profile {
 	switch {
 	case r.Kind == podinfo.Machine:
@@ -62,15 +62,15 @@ func ProfileOf(r *podinfo.PodInfo, asked Profile) Profile {
 	}
 }
 
-// rows are the plugins that the Pod and the nodes call for.
-func rows(c *cluster.Cycle, left []*cluster.NodeInfo, profile Profile) []Row {
-	all := leastLoaded()
+// activePlugins runs PreScore and returns the profile's plugins that apply.
+func activePlugins(c *cluster.Cycle, left []*cluster.NodeInfo, profile Profile) []Row {
+	all := leastLoadedPlugins()
 	switch {
 	case profile != KubeScheduler:
 	case c.Elsewhere:
 		return nil
 	default:
-		all = kubeScheduler(c.Profile)
+		all = kubeSchedulerPlugins(c.Profile)
 	}
 	var asked []Row
 	for _, row := range all {
@@ -81,26 +81,26 @@ func rows(c *cluster.Cycle, left []*cluster.NodeInfo, profile Profile) []Row {
 	return asked
 }
 
-// Rank orders the nodes that are left, best first. Of those that are alike none is favoured
-// for its name: the Pod's own name picks which of the best is first; the others follow by
-// name. Beside them is how many share the first place. It is nil when no steps are left.
+// Rank returns the nodes best first, and the number that tie for first place. A hash of the Pod's
+// name picks one of the tied nodes to swap into first position, so that no node is favoured for its
+// name. Other ties stay in name order. Rank returns nil if the step limit is exceeded.
 func Rank(c *cluster.Cycle, left []*cluster.NodeInfo, profile Profile) ([]Candidate, int) {
-	plugins := rows(c, left, profile)
+	plugins := activePlugins(c, left, profile)
 	if !c.Spend(len(left) * c.Pod.ScoreSteps()) {
 		return nil, 0
 	}
-	rows := &table{Cycle: c, plugins: plugins}
-	of := rows.number(left)
-	found := rows.list()
-	ranks := ranksOf(found, profile == LeastLoaded)
-	many := make([]int32, slices.Max(ranks)+1) // candidates of each rank
+	rows := &scoreTable{Cycle: c, plugins: plugins}
+	of := rows.scoreNodes(left)
+	found := rows.nodeScores()
+	ranks := computeRanks(found, profile == LeastLoaded)
+	many := make([]int32, slices.Max(ranks)+1) // number of candidates with each rank
 	for _, row := range of {
 		many[ranks[row]]++
 	}
 	if profile == KubeScheduler && !c.Elsewhere {
-		setOdds(found, ranks, many, looked(c, len(left)))
+		setOdds(found, ranks, many, numNodesToScore(c, len(left)))
 	}
-	next := make([]int32, len(many)) // they are counted out instead of compared, which BenchmarkGrowth carries
+	next := make([]int32, len(many)) // counting sort; BenchmarkGrowth measures the effect
 	for i := range many[1:] {
 		next[i+1] = next[i] + many[i]
 	}
@@ -110,13 +110,13 @@ func Rank(c *cluster.Cycle, left []*cluster.NodeInfo, profile Profile) ([]Candid
 		list[*at] = Candidate{left[i].Name, &found[row]}
 		*at++
 	}
-	first := pick(c.Pod.Object, int(many[0]))
+	first := pickByName(c.Pod.Object, int(many[0]))
 	list[0], list[first] = list[first], list[0]
 	return list, int(many[0])
 }
 
-// pick is one of so many, which the name of the Pod says.
-func pick(of podinfo.Ref, many int) int {
+// pickByName returns an index below many, derived from a hash of the Pod's namespace and name.
+func pickByName(of podinfo.Ref, many int) int {
 	hash := fnv.New32a()
 	_, _ = hash.Write([]byte(of.Namespace + "/" + of.Name))
 	return int(hash.Sum32() % uint32(many))

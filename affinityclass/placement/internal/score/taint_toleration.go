@@ -7,8 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// taintToleration prefers nodes with few PreferNoSchedule taints that the Pod does not
-// tolerate.
+// taintToleration prefers nodes with few untolerated PreferNoSchedule taints.
 type taintToleration struct{ tolerations []v1.Toleration }
 
 func (s *taintToleration) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {

@@ -8,9 +8,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 )
 
-// volumeBinding scores, by class, how much the claims that wait would take of the volumes that
-// were found for them on a node, or where there are none of the room for new ones. Claims that
-// are bound score nothing.
+// volumeBinding scores, per StorageClass, how much of the matched volumes the unbound claims would
+// use. If no existing volume matched, it uses the capacity for provisioning instead. Bound claims
+// do not count.
 type volumeBinding struct{ *cluster.Cycle }
 
 func (s *volumeBinding) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
@@ -18,13 +18,13 @@ func (s *volumeBinding) PreScore(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 	return len(c.Bindings) > 0
 }
 
-// storage is what claims of a class ask for, and what there is; in bytes.
-type storage struct{ requested, capacity int64 }
+// storageUsage is the requested and available bytes of one StorageClass.
+type storageUsage struct{ requested, capacity int64 }
 
 func (s *volumeBinding) Score(n *cluster.NodeInfo) int64 {
-	classes := classesOf(s.Bindings[n], true)
+	classes := usageByClass(s.Bindings[n], true)
 	if len(classes) == 0 {
-		classes = classesOf(s.Bindings[n], false)
+		classes = usageByClass(s.Bindings[n], false)
 	}
 	if len(classes) == 0 {
 		return 0
@@ -35,22 +35,23 @@ func (s *volumeBinding) Score(n *cluster.NodeInfo) int64 {
 		if class.capacity > 0 && class.requested <= class.capacity {
 			at = class.requested * 100 / class.capacity
 		}
-		sum += onShape(s.Profile.VolumeShape, at)
+		sum += interpolateShape(s.Profile.VolumeShape, at)
 	}
 	return int64(math.Round(float64(sum) / float64(len(classes))))
 }
 
-// classesOf adds up the volumes that there are, or the room for new ones.
-func classesOf(all []cluster.Binding, there bool) map[string]storage {
-	found := map[string]storage{}
+// usageByClass sums the bindings per StorageClass: those with existing volumes if existing is true,
+// and those with provisioning capacity otherwise.
+func usageByClass(all []cluster.Binding, existing bool) map[string]storageUsage {
+	found := map[string]storageUsage{}
 	for _, b := range all {
 		name := volume.GetPersistentVolumeClaimClass(b.Claim)
 		class := found[name]
 		switch {
-		case there && b.Volume != nil:
+		case existing && b.Volume != nil:
 			class.capacity += b.Volume.Spec.Capacity.Storage().Value()
-		case !there && b.Room != nil && b.Room.Capacity != nil:
-			class.capacity = b.Room.Capacity.Value() // of all of them together
+		case !existing && b.Room != nil && b.Room.Capacity != nil:
+			class.capacity = b.Room.Capacity.Value() // shared by all claims of the class
 		default:
 			continue
 		}
