@@ -129,3 +129,18 @@ func intersectSelectors(a, b *corev1.NodeSelector) *corev1.NodeSelector {
 func isEmptyTerm(term corev1.NodeSelectorTerm) bool {
 	return len(term.MatchExpressions)+len(term.MatchFields) == 0
 }
+
+// Has reports whether the node belongs to the class. A term that Kubernetes cannot parse matches no
+// node.
+func (c *Class) Has(node *corev1.Node) bool {
+	for _, p := range c.pairs {
+		if value, ok := node.Labels[p.key]; !ok || value != p.value {
+			return false
+		}
+	}
+	if c.selector == nil {
+		return true
+	}
+	matches, err := c.matcher.Match(node)
+	return matches && err == nil
+}

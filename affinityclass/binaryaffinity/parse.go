@@ -1,10 +1,17 @@
 package binaryaffinity
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 
+	"github.com/agext/levenshtein"
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
 // Size limits of a value. A tag counts once for each keyword that lists it, and a tag with weight
@@ -80,4 +87,206 @@ func findDuplicateKeys(members []member, at *field.Path) (errs field.ErrorList) 
 
 func tooManyTagsError(at *field.Path, count int) *field.Error {
 	return field.Invalid(at, fmt.Sprintf("%d tags", count), fmt.Sprintf("may not name more than %d tags in all", MaxTags))
+}
+
+// member is one key of the JSON object with its unparsed value.
+type member struct {
+	name string
+	raw  jsontext.Value
+}
+
+func (m member) isKeyword() bool { return slices.Contains(Words(), Word(m.name)) }
+
+func (m member) path(at *field.Path) *field.Path {
+	if m.isKeyword() {
+		return at.Child(m.name)
+	}
+	return at.Key(truncate(m.name))
+}
+
+// describeKind names the JSON type of raw for an error message.
+func describeKind(raw jsontext.Value) string {
+	switch raw.Kind() {
+	case 'n':
+		return "null"
+	case 't', 'f':
+		return "a boolean"
+	case '"':
+		return "a string"
+	case '0':
+		return "a number"
+	case '{':
+		return "an object"
+	case '[':
+		return "a list"
+	}
+	return "not JSON"
+}
+
+// readObject splits a JSON object into its members, keeping their order and any duplicate keys.
+func readObject(text string, at *field.Path) ([]member, *field.Error) {
+	decoder := jsontext.NewDecoder(bytes.NewBufferString(text), jsontext.AllowDuplicateNames(true))
+	if text == "" {
+		return nil, field.Invalid(at, "", "must be a JSON object, is empty; to ask nothing, leave the annotation out")
+	}
+	if kind := decoder.PeekKind(); kind != '{' {
+		return nil, notObjectError(decoder, at)
+	}
+	members, err := readMembers(decoder, at)
+	if err != nil {
+		return nil, err
+	}
+	if rest := strings.TrimLeft(text[decoder.InputOffset():], " \t\r\n"); rest != "" {
+		return nil, field.Invalid(at, truncate(rest), "nothing may follow the JSON object")
+	}
+	return members, nil
+}
+
+func notObjectError(decoder *jsontext.Decoder, at *field.Path) *field.Error {
+	raw, err := decoder.ReadValue()
+	if err != nil {
+		return invalidJSONError(at)
+	}
+	return field.Invalid(at, truncate(string(raw)), "must be a JSON object, is "+describeKind(raw))
+}
+
+func readMembers(decoder *jsontext.Decoder, at *field.Path) (members []member, bad *field.Error) {
+	if _, err := decoder.ReadToken(); err != nil {
+		return nil, invalidJSONError(at)
+	}
+	for decoder.PeekKind() != '}' {
+		name, err := decoder.ReadToken()
+		if err != nil || name.Kind() != '"' {
+			return nil, invalidJSONError(at)
+		}
+		m := member{name: name.String()}
+		raw, err := decoder.ReadValue()
+		if err != nil {
+			return nil, invalidJSONError(m.path(at))
+		}
+		m.raw = raw.Clone()
+		members = append(members, m)
+	}
+	if _, err := decoder.ReadToken(); err != nil {
+		return nil, invalidJSONError(at)
+	}
+	return members, nil
+}
+
+func invalidJSONError(at *field.Path) *field.Error {
+	return &field.Error{Type: field.ErrorTypeInvalid, Field: at.String(), BadValue: field.OmitValueType{}, Detail: "is not JSON"}
+}
+
+// truncate shortens untrusted input to 64 bytes for use in a message.
+func truncate(written string) string { return bounded.Shorten(written, 64) }
+
+// parseBinary parses a value written with the four keywords. Any other key is an error.
+func parseBinary(members []member, at *field.Path) (value Value, errs field.ErrorList) {
+	for _, m := range members {
+		if !m.isKeyword() {
+			errs = append(errs, unknownKeyError(m, at))
+			continue
+		}
+		tags, bad := parseTags(m, at)
+		errs = append(errs, bad...)
+		*value.list(Word(m.name)) = tags
+	}
+	if len(errs) > 0 {
+		return value, errs
+	}
+	errs = findContradictions(value, at)
+	value = value.normalize()
+	if count := value.countTags(); count > MaxTags {
+		errs = append(errs, tooManyTagsError(at, count))
+	}
+	return value, errs
+}
+
+func unknownKeyError(m member, at *field.Path) *field.Error {
+	if word := suggestWord(m); word != "" {
+		return field.Invalid(m.path(at), truncate(m.name), `is not a word of a binary value; did you mean "`+string(word)+`"?`)
+	}
+	return field.Invalid(m.path(at), truncate(m.name), "weights and the words of a binary value cannot be mixed")
+}
+
+func parseTags(m member, at *field.Path) (tags []string, errs field.ErrorList) {
+	if m.raw.Kind() != '[' {
+		return nil, field.ErrorList{field.Invalid(m.path(at), truncate(string(m.raw)), "must be a list of tags, is "+describeKind(m.raw))}
+	}
+	var list []jsontext.Value
+	if err := json.Unmarshal(m.raw, &list, jsontext.AllowDuplicateNames(true)); err != nil {
+		return nil, field.ErrorList{invalidJSONError(m.path(at))}
+	}
+	for i, raw := range list {
+		tag, bad := parseTag(raw, m.path(at).Index(i))
+		if bad != nil {
+			errs = append(errs, bad)
+			continue
+		}
+		tags = append(tags, tag)
+	}
+	return tags, errs
+}
+
+func parseTag(raw jsontext.Value, at *field.Path) (string, *field.Error) {
+	if raw.Kind() != '"' {
+		return "", field.Invalid(at, truncate(string(raw)), "must be a tag, is "+describeKind(raw))
+	}
+	text, err := jsontext.AppendUnquote(nil, raw)
+	if err != nil {
+		return "", invalidJSONError(at)
+	}
+	if problems := validateTag(string(text)); len(problems) > 0 {
+		return "", field.Invalid(at, truncate(string(text)), "is not a tag: "+strings.Join(problems, "; "))
+	}
+	return string(text), nil
+}
+
+// findContradictions reports tags that are both required and forbidden, which no node can satisfy.
+func findContradictions(value Value, at *field.Path) (errs field.ErrorList) {
+	for i, tag := range value.RequireWithout {
+		if slices.Contains(value.RequireWith, tag) {
+			errs = append(errs, field.Invalid(at.Child(string(RequireWithout)).Index(i), tag, "the tag is required with and without"))
+		}
+	}
+	return errs
+}
+
+// maxTypos is the largest edit distance at which a key counts as a misspelled keyword.
+const maxTypos = 3
+
+// suggestWord returns the keyword that a member's name was probably meant to be, or "". If the
+// member's value is a list, it cannot be a weight, so a matching "require" or "prefer" prefix is
+// enough.
+func suggestWord(m member) Word {
+	name := strings.ToLower(strings.ReplaceAll(m.name, "-", "_"))
+	if len(name) <= len(RequireWithout)+maxTypos {
+		if word := nearest(name, maxTypos, Words()); word != "" {
+			return word
+		}
+	}
+	if m.raw.Kind() != '[' || len(name) > maxTagLength {
+		return ""
+	}
+	for _, verb := range []string{"require", "prefer"} {
+		if strings.HasPrefix(name, verb) {
+			alike := slices.DeleteFunc(Words(), func(w Word) bool { return !strings.HasPrefix(string(w), verb) })
+			return nearest(name, maxTagLength, alike)
+		}
+	}
+	return ""
+}
+
+// maxTagLength is the length limit of a tag. Longer names get no suggestion.
+const maxTagLength = 63
+
+// nearest is the word with the fewest letters wrong, of those with no more than most.
+func nearest(name string, most int, words []Word) (best Word) {
+	least := most + 1
+	for _, word := range words {
+		if wrong := levenshtein.Distance(name, string(word), nil); wrong < least {
+			best, least = word, wrong
+		}
+	}
+	return best
 }

@@ -1,7 +1,11 @@
 package binaryaffinity
 
 import (
+	"slices"
+	"strings"
+
 	v1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
 // Terms holds the Pod affinity terms to append to a Pod, grouped by the list they belong in.
@@ -84,4 +88,107 @@ func preferredTerms(tags []string) (terms []v1.WeightedPodAffinityTerm) {
 		terms = append(terms, v1.WeightedPodAffinityTerm{Weight: PreferredWeight, PodAffinityTerm: termForTag(tag)})
 	}
 	return terms
+}
+
+// PreferredWeight is the weight of every preferred term that Translate creates. It is the maximum
+// that the API allows. All terms share it because binary affinity has no weights.
+const PreferredWeight = 100
+
+// TranslatedAnnotation records on a Pod the value whose terms the webhook added.
+const TranslatedAnnotation = "affinity.cozystack.io/translated"
+
+// termForTag returns a term that matches Pods with the tag in the same namespace and on the same
+// host.
+func termForTag(tag string) v1.PodAffinityTerm {
+	return v1.PodAffinityTerm{
+		LabelSelector: &metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{
+			{Key: TagPrefix + tag, Operator: metav1.LabelSelectorOpExists},
+		}},
+		TopologyKey: v1.LabelHostname,
+	}
+}
+
+// tagOfTerm is the inverse of termForTag. It returns "" for any other term, including one that
+// selects more or fewer Pods.
+func tagOfTerm(t *v1.PodAffinityTerm) string {
+	if t.TopologyKey != v1.LabelHostname || len(t.Namespaces) > 0 || t.NamespaceSelector != nil ||
+		len(t.MatchLabelKeys) > 0 || len(t.MismatchLabelKeys) > 0 {
+		return ""
+	}
+	s := t.LabelSelector
+	if s == nil || len(s.MatchLabels) > 0 || len(s.MatchExpressions) != 1 {
+		return ""
+	}
+	e := s.MatchExpressions[0]
+	tag, found := strings.CutPrefix(e.Key, TagPrefix)
+	if !found || e.Operator != metav1.LabelSelectorOpExists || len(e.Values) > 0 {
+		return ""
+	}
+	return tag
+}
+
+// Own reports whether a required term is the translation of one of v's tags. Pass RequireWith for
+// an affinity term and RequireWithout for an anti-affinity term. An identical term that the user
+// wrote also counts, because it has the same effect.
+func (v Value) Own(word Word, t *v1.PodAffinityTerm) bool {
+	return (word == RequireWith || word == RequireWithout) && v.translates(word, t)
+}
+
+// OwnPreferred is like Own for a preferred term, with PreferWith or PreferWithout.
+func (v Value) OwnPreferred(word Word, t *v1.WeightedPodAffinityTerm) bool {
+	return (word == PreferWith || word == PreferWithout) && t.Weight == PreferredWeight &&
+		v.translates(word, &t.PodAffinityTerm)
+}
+
+func (v Value) translates(word Word, t *v1.PodAffinityTerm) bool {
+	tag := tagOfTerm(t)
+	return tag != "" && slices.Contains(v.Tags(word), tag)
+}
+
+// untranslatedPart returns the part of v that has no corresponding term in affinity.
+func untranslatedPart(v Value, affinity *v1.Affinity) Value {
+	there := translatedPart(v, affinity)
+	var out Value
+	for _, word := range Words() {
+		for _, tag := range v.Tags(word) {
+			if !slices.Contains(there.Tags(word), tag) {
+				*out.list(word) = append(*out.list(word), tag)
+			}
+		}
+	}
+	return out
+}
+
+// translatedPart returns the part of v that already has corresponding terms in affinity.
+func translatedPart(v Value, affinity *v1.Affinity) (out Value) {
+	if affinity == nil {
+		return out
+	}
+	if with := affinity.PodAffinity; with != nil {
+		out.RequireWith = v.requiredIn(RequireWith, with.RequiredDuringSchedulingIgnoredDuringExecution)
+		out.PreferWith = v.preferredIn(PreferWith, with.PreferredDuringSchedulingIgnoredDuringExecution)
+	}
+	if without := affinity.PodAntiAffinity; without != nil {
+		out.RequireWithout = v.requiredIn(RequireWithout, without.RequiredDuringSchedulingIgnoredDuringExecution)
+		out.PreferWithout = v.preferredIn(PreferWithout, without.PreferredDuringSchedulingIgnoredDuringExecution)
+	}
+	return out
+}
+
+func (v Value) requiredIn(word Word, terms []v1.PodAffinityTerm) (tags []string) {
+	for i := range terms {
+		if v.Own(word, &terms[i]) {
+			tags = append(tags, tagOfTerm(&terms[i]))
+		}
+	}
+	return tags
+}
+
+func (v Value) preferredIn(word Word, terms []v1.WeightedPodAffinityTerm) (tags []string) {
+	for i := range terms {
+		if v.OwnPreferred(word, &terms[i]) {
+			tags = append(tags, tagOfTerm(&terms[i].PodAffinityTerm))
+		}
+	}
+	return tags
 }

@@ -168,3 +168,84 @@ func (u *universe) span(low, high int64) (from, to int32) {
 	}
 	return u.first[u.rangeOf(low)], u.first[u.rangeOf(high)+1]
 }
+
+// project converts v to a set of atoms: those that contain at least one of its strings, and absent
+// if v allows it. This loses no information, because every outer constraint includes either all
+// strings of an atom or none.
+func (u *universe) project(v *values, m *meter) atomSet {
+	if !m.spend(1 + len(u.full)/wordsPerStep) {
+		return u.full
+	}
+	set := newAtomSet(u.size())
+	if v.absent {
+		set.add(absent)
+	}
+	if v.listed {
+		for _, value := range v.only {
+			set.add(u.atomOf(value))
+		}
+		return set
+	}
+	u.projectUnlisted(set, v, m)
+	return set
+}
+
+// projectUnlisted does the work of project when v is not an explicit list.
+func (u *universe) projectUnlisted(set atomSet, v *values, m *meter) {
+	from, to := int32(1), u.size()
+	if v.integer {
+		from, to = u.span(v.low, v.high)
+	}
+	for id := from; id < to && m.spend(1); id++ {
+		if u.overlaps(id, v, m) {
+			set.add(id)
+		}
+	}
+}
+
+// overlaps reports whether the atom contains a string of v. The atom must not be absent, and v must
+// not be an explicit list.
+func (u *universe) overlaps(id int32, v *values, m *meter) bool {
+	a := u.atoms[id]
+	switch {
+	case !a.fresh:
+		return v.allowsUnlisted(a.value)
+	case a.in == none:
+		return true // a finite formula cannot exclude every word
+	}
+	low, high := u.bounds(a.in)
+	_, ok := findFreeInteger(max(low, v.low), min(high, v.high), u.freeFor(v), m)
+	return ok
+}
+
+// freeFor returns a predicate for strings that the outer set does not mention and v does not
+// exclude.
+func (u *universe) freeFor(v *values) func(string) bool {
+	return func(s string) bool { return u.isUnmentioned(s) && v.notExcluded(s) }
+}
+
+// atomSet is a bit set over the atoms of one universe.
+type atomSet []uint64
+
+func newAtomSet(size int32) atomSet { return make(atomSet, (size+63)/64) }
+
+func (s atomSet) has(atom int32) bool { return s[atom/64]>>(atom%64)&1 != 0 }
+
+func (s atomSet) add(atom int32) { s[atom/64] |= 1 << (atom % 64) }
+
+// intersects reports whether the sets have an atom in common.
+func (s atomSet) intersects(other atomSet) bool {
+	for i := range s {
+		if s[i]&other[i] != 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// remove deletes the atoms of other from s.
+func (s atomSet) remove(other atomSet) {
+	for i := range s {
+		s[i] &^= other[i]
+	}
+}

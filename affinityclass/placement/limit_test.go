@@ -1,12 +1,14 @@
 package placement_test
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	v1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
@@ -124,5 +126,67 @@ func TestThousandsOfTagsOfANeighbourAreNotGoneThrough(t *testing.T) {
 		if !s.Constrain(r).Broken() {
 			t.Fatal("the last tag is not seen")
 		}
+	}
+}
+
+// Kubernetes bounds none of these by less, and each is told of each node.
+func TestALimitBoundsWhatReasonsRepeat(t *testing.T) {
+	const nodes, enough = 100, 300_000
+	for length, cut := range map[int]bool{10: false, 250_000: true} {
+		word := strings.Repeat("n", length)
+		s := cluster(storageClass("late", "any"), claim("data", "", "late", func(c *v1.PersistentVolumeClaim) {
+			c.Annotations = map[string]string{"volume.kubernetes.io/selected-node": word}
+		}))
+		for i := range nodes {
+			s.SetNode(node(nodeName(i)))
+			s.SetPod(pod(nodeName(i), on(nodeName(i)), hostPort(9100)))
+		}
+		for what, p := range map[string]*v1.Pod{
+			"a selected node": pod("db", mounts("data")),
+			"an address":      pod("db", hostPort(9100), func(p *v1.Pod) { p.Spec.Containers[0].Ports[0].HostIP = word }),
+		} {
+			if got := s.Preview(request(t, p), placement.Options{Limit: enough}); got.Cut != cut {
+				t.Errorf("%s of %d bytes: cut short is %t", what, length, got.Cut)
+			}
+		}
+	}
+}
+
+// At each node, and for each volume of a Pod, the selectors of claims and of room are read anew.
+func TestALimitBoundsTheSearchForVolumes(t *testing.T) {
+	const many, enough = 1000, 5000
+	long := &metav1.LabelSelector{}
+	for i := range many {
+		long.MatchExpressions = append(long.MatchExpressions, metav1.LabelSelectorRequirement{Key: strconv.Itoa(i), Operator: metav1.LabelSelectorOpDoesNotExist})
+	}
+	room := &storagev1.CSIStorageCapacity{StorageClassName: "tracked", NodeTopology: long, Capacity: volume("", "").Spec.Capacity.Storage()}
+	s := zones(storageClass("late", "any"), storageClass("tracked", "tracks"), room,
+		&storagev1.CSIDriver{ObjectMeta: metav1.ObjectMeta{Name: "tracks"}, Spec: storagev1.CSIDriverSpec{StorageCapacity: new(true)}},
+		claim("plain", "", "late"), claim("roomy", "", "tracked"),
+		claim("choosy", "", "late", func(c *v1.PersistentVolumeClaim) { c.Spec.Selector = long }))
+	for _, tt := range []struct {
+		claim string
+		times int
+		cut   bool
+	}{{"plain", 1, false}, {"plain", many / 2, true}, {"choosy", 1, true}, {"roomy", 1, true}} {
+		p := pod("db")
+		for range tt.times {
+			mounts(tt.claim)(p)
+		}
+		if got := s.Preview(request(t, p), placement.Options{Limit: enough}); got.Cut != tt.cut {
+			t.Errorf("%d times %s: cut short is %t", tt.times, tt.claim, got.Cut)
+		}
+	}
+}
+
+func TestALimitBoundsTheMonitorsThatAreCompared(t *testing.T) {
+	monitored := func(by string) func(*v1.Pod) {
+		return func(p *v1.Pod) {
+			p.Spec.Volumes = []v1.Volume{{VolumeSource: v1.VolumeSource{RBD: &v1.RBDVolumeSource{CephMonitors: slices.Repeat([]string{by}, 1000)}}}}
+		}
+	}
+	s := zones(pod("there", on("a"), monitored("one")))
+	if !s.Preview(request(t, pod("db", monitored("another"))), placement.Options{Limit: 5000}).Cut {
+		t.Error("a million comparisons cost no more than one")
 	}
 }

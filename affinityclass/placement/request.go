@@ -4,7 +4,6 @@ import (
 	v1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
-	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
@@ -76,44 +75,3 @@ type Workload = podinfo.Workload
 
 // ReadWorkload decodes a JSON object. It returns false if the kind has no Pod template.
 func ReadWorkload(object []byte) (*Workload, bool, error) { return podinfo.ReadWorkload(object) }
-
-// Options configures a preview. The zero value uses the default profile, considers all nodes and
-// stops at each node's first failing stage.
-type Options struct {
-	// Profile selects how candidates are scored. The default is KubeScheduler. Machines always use
-	// LeastLoaded.
-	Profile Profile
-	// Scheduler is kube-scheduler's configuration, or nil for the defaults. The methods of Overlay
-	// use Overlay.Scheduler instead.
-	Scheduler *Scheduler
-	// CountPods makes the terms, spread constraints and load score of Machines count Pods too.
-	// Kairon itself does not count them.
-	CountPods bool
-	// Nodes, if not nil, restricts the candidates to these nodes. An empty non-nil slice allows
-	// none.
-	Nodes []string
-	// Explain runs every stage on every node and fills Preview.Matrix.
-	Explain bool
-	// Limit, if not 0, is the maximum number of steps for all requests of one call. A step is
-	// roughly one visit to a node or a scheduled Pod. The preview that exceeds the limit is marked
-	// Cut and later requests are skipped. The extra work of Explain is not counted.
-	Limit int64
-	// Done, when closed, has the same effect as exceeding Limit. It is ignored if Limit is 0. It
-	// guards against work that steps underestimate, but makes the result depend on timing.
-	Done <-chan struct{}
-	// Heard, if not empty, is the only namespace whose existing Pods can exclude a request through
-	// their anti-affinity. The preview then reveals no terms from other namespaces, but may have
-	// more candidates than kube-scheduler finds.
-	Heard string
-}
-
-func (o Options) overlay(s *Snapshot) *cluster.Overlay { return o.configure(s.NewOverlay(o.Limit)) }
-
-// configure applies Done and Scheduler to an overlay.
-func (o Options) configure(overlay *cluster.Overlay) *cluster.Overlay {
-	overlay.Done = o.Done
-	if o.Scheduler != nil {
-		overlay.Scheduler = o.Scheduler
-	}
-	return overlay
-}

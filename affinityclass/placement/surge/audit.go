@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	v1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
@@ -220,4 +221,27 @@ func (a *auditor) placeholderRequest(r *Reservation, placeholder *Placeholder) (
 		return nil, nil, fmt.Errorf("read placeholder: %w", err)
 	}
 	return pod, request, nil
+}
+
+// Unmodelled lists a Pod's features that the audit could not evaluate (What) and the object kinds
+// that were not loaded (Unread).
+type Unmodelled struct {
+	Pod          types.NamespacedName
+	What, Unread []string // sorted
+}
+
+// collectCaveats fills the report's Unmodelled, Terminating and Unmanaged lists.
+func (a *auditor) collectCaveats() {
+	for i, pod := range a.leaving {
+		key := keyOf(pod)
+		if p := a.report.Elsewhere[i].Preview; p.Unknown() != nil {
+			a.report.Unmodelled = append(a.report.Unmodelled, Unmodelled{key, p.Unmodelled, p.Unread})
+		}
+		if pod.DeletionTimestamp != nil {
+			a.report.Terminating = append(a.report.Terminating, key)
+		}
+		if metav1.GetControllerOf(pod) == nil {
+			a.report.Unmanaged = append(a.report.Unmanaged, key)
+		}
+	}
 }

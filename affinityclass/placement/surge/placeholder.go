@@ -8,6 +8,7 @@ import (
 	v1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
@@ -93,35 +94,6 @@ func (p *Placeholder) nodeAffinity(node *v1.Node) (*v1.Affinity, error) {
 	return &v1.Affinity{NodeAffinity: &v1.NodeAffinity{RequiredDuringSchedulingIgnoredDuringExecution: &v1.NodeSelector{NodeSelectorTerms: terms}}}, nil
 }
 
-// tolerationsFor returns tolerations for the NoSchedule and NoExecute taints in the list.
-func tolerationsFor(taints []v1.Taint) []v1.Toleration {
-	var all []v1.Toleration
-	for _, taint := range taints {
-		if taint.Effect != v1.TaintEffectPreferNoSchedule {
-			all = append(all, v1.Toleration{Key: taint.Key, Operator: v1.TolerationOpEqual, Value: taint.Value, Effect: taint.Effect})
-		}
-	}
-	return all
-}
-
-// Lasting returns the taints that a new node of the same type would also have.
-func (p *Placeholder) Lasting(taints []v1.Taint) []v1.Taint {
-	return slices.DeleteFunc(slices.Clone(taints), func(taint v1.Taint) bool {
-		return isTransientTaint(taint.Key) || slices.Contains(p.Maintenance, taint.Key)
-	})
-}
-
-// isTransientTaint reports whether a taint describes a node's condition or lifecycle. A placeholder
-// that tolerated it could be scheduled on another node that is about to be removed. Source: the
-// well-known taints of Kubernetes, its cloud providers, Karpenter and the cluster autoscaler.
-func isTransientTaint(key string) bool {
-	switch key {
-	case "karpenter.sh/disrupted", "karpenter.sh/disruption", "ToBeDeletedByClusterAutoscaler", "DeletionCandidateOfClusterAutoscaler":
-		return true
-	}
-	return strings.HasPrefix(key, "node.kubernetes.io/") || strings.HasPrefix(key, "node.cloudprovider.kubernetes.io/")
-}
-
 // resourceRequirements converts amounts to requests, and adds limits for resources that cannot be
 // overcommitted.
 func resourceRequirements(requests placement.Amounts) v1.ResourceRequirements {
@@ -152,4 +124,24 @@ func hasOnlyHugePages(requests placement.Amounts) bool {
 		huge = huge || strings.HasPrefix(string(name), v1.ResourceHugePagesPrefix)
 	}
 	return huge
+}
+
+// Reserving returns the placeholder for a drain without auditing it. It returns nil if there is
+// nothing to reserve or a resource cannot be reserved.
+func Reserving(q *Question) (*v1.Pod, error) {
+	a, err := newAuditor(q)
+	if err != nil {
+		return nil, err
+	}
+	a.constrainPlaceholder()
+	reservation := Reserve(a.candidate, q.Mode)
+	if !reservation.Reserves() {
+		return nil, nil
+	}
+	return a.placeholder.Pod(a.candidate, reservation)
+}
+
+// Key returns the namespace and name of the placeholder for a node.
+func (p *Placeholder) Key(node string) types.NamespacedName {
+	return types.NamespacedName{Namespace: p.Namespace, Name: placeholderName(node)}
 }

@@ -139,3 +139,31 @@ func formatQuantity(name v1.ResourceName, amount int64) string {
 	q := placement.Quantity(name, amount)
 	return q.String()
 }
+
+// Budget is a resource limit set by the user, such as a node pool's, and its current usage.
+type Budget struct{ Limit, InUse placement.Amounts }
+
+// Headroom is the result of checking a reservation against a Budget.
+type Headroom string
+
+const (
+	// Sufficient means that the reservation currently fits within the limit.
+	Sufficient Headroom = "Sufficient"
+	// InsufficientHeadroom means that the reservation would exceed the limit.
+	InsufficientHeadroom Headroom = "InsufficientHeadroom"
+)
+
+// Check compares a reservation with the budget and returns the excess for each resource. The result
+// is advisory, because usage can change before the placeholder is created.
+func (b *Budget) Check(r *Reservation) (Headroom, placement.Amounts) {
+	short := placement.Amounts{}
+	for name, limit := range b.Limit {
+		if amount := r.Requests[name] + b.InUse[name] - limit; r.Requests[name] > 0 && amount > 0 {
+			short[name] = amount
+		}
+	}
+	if len(short) > 0 {
+		return InsufficientHeadroom, short
+	}
+	return Sufficient, nil
+}

@@ -3,12 +3,16 @@ package podinfo
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"strconv"
 	"strings"
 
 	v1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 	"sigs.k8s.io/json"
 )
 
@@ -108,4 +112,106 @@ func (m *MachineObject) claims() []DeviceClaim {
 		claims = append(claims, DeviceClaim{NamespacedName: types.NamespacedName{Namespace: m.Metadata.Namespace, Name: name}})
 	}
 	return claims
+}
+
+// toPodInfo builds a request from a Machine. A term without a topologyKey is an error, so that a
+// hard constraint is never silently ignored.
+func (m *MachineObject) toPodInfo() (*PodInfo, error) {
+	p := &m.Spec.Placement
+	r := &PodInfo{
+		Object:       Ref{m.APIVersion, m.Kind, m.Metadata.Namespace, m.Metadata.Name},
+		UID:          m.Metadata.UID,
+		Kind:         Machine,
+		Labels:       m.Metadata.Labels,
+		NodeName:     m.Spec.NodeName,
+		Architecture: p.Architecture,
+		NodeSelector: p.NodeSelector,
+		NodeAffinity: nodeaffinity.NewRequiredNodeAffinity(p.NodeSelector, nil),
+		Tolerations:  p.Tolerations,
+		Requests:     m.Requests(),
+		Pinned:       m.Pinned(),
+		Priority:     m.Spec.Priority,
+		Claims:       m.claims(),
+	}
+	var err error
+	terms := func(field string, raw []machineTerm, sign int64) (all []*Term) {
+		for i, t := range raw {
+			if t.TopologyKey == "" && err == nil {
+				err = fmt.Errorf("read Machine %s/%s: spec.placement.%s[%d].topologyKey: required", m.Metadata.Namespace, m.Metadata.Name, field, i)
+			}
+			all = append(all, t.toTerm(sign))
+		}
+		return all
+	}
+	r.RequiredAffinity, r.RequiredAntiAffinity = terms("affinity", p.Affinity, 0), terms("antiAffinity", p.AntiAffinity, 0)
+	r.Preferred = append(terms("preferredAffinity", p.Preferred, 1), terms("preferredAntiAffinity", p.Avoided, -1)...)
+	for i, t := range terms("topologySpreadConstraints", p.Spread, 0) {
+		r.Spread = append(r.Spread, SpreadConstraint{
+			Key: t.TopologyKey, Selector: t.Selector, MaxSkew: p.Spread[i].MaxSkew, Hard: p.Spread[i].WhenUnsatisfiable == v1.DoNotSchedule,
+		})
+	}
+	return r, err
+}
+
+// maxWeight caps a Machine's weights, which have no limit of their own, so that the sum of a
+// thousand cannot overflow.
+const maxWeight = int64(1) << 52
+
+// toTerm returns a required term if sign is 0, and a preferred term otherwise. The term matches all
+// namespaces.
+func (t *machineTerm) toTerm(sign int64) *Term {
+	selector := labels.SelectorFromSet(t.LabelSelector)
+	return &Term{
+		TopologyKey: t.TopologyKey, Selector: selector, NamespaceSelector: labels.Everything(),
+		Text: formatSelector(selector) + " on " + t.TopologyKey, Weight: sign * max(min(t.Weight, maxWeight), -maxWeight),
+	}
+}
+
+// machineSet holds the fields of a Kairon MachineSet that affect placement. The template's labels
+// are next to its spec, not under metadata.
+type machineSet struct {
+	APIVersion string            `json:"apiVersion"`
+	Metadata   metav1.ObjectMeta `json:"metadata"`
+	Spec       struct {
+		Replicas *int `json:"replicas"`
+		Template struct {
+			Labels map[string]string `json:"labels"`
+			Spec   MachineSpec       `json:"spec"`
+		} `json:"template"`
+	} `json:"spec"`
+}
+
+// machineSetLabel is the label that names a Machine's MachineSet.
+const machineSetLabel = "kairon.zyvor.dev/machineset"
+
+// fromMachineSet builds one request for each Machine of a MachineSet.
+func fromMachineSet(object []byte, copies Copies) ([]*PodInfo, error) {
+	var set machineSet
+	if err := json.UnmarshalCaseSensitivePreserveInts(object, &set); err != nil {
+		return nil, fmt.Errorf("read MachineSet: %w", err)
+	}
+	many := 1
+	for _, asked := range []*int{set.Spec.Replicas, copies.Replicas} {
+		if asked != nil {
+			many = max(*asked, 0)
+		}
+	}
+	if err := copies.Bound(many); err != nil {
+		return nil, fmt.Errorf("MachineSet %s: %w", set.Metadata.Name, err)
+	}
+	labels := map[string]string{machineSetLabel: set.Metadata.Name}
+	maps.Copy(labels, set.Spec.Template.Labels)
+	all := make([]*PodInfo, 0, many)
+	for i := range many {
+		m := &MachineObject{APIVersion: set.APIVersion, Kind: "Machine", Spec: set.Spec.Template.Spec}
+		m.Metadata.Namespace, m.Metadata.Name = cmp.Or(set.Metadata.Namespace, metav1.NamespaceDefault), set.Metadata.Name+"-"+strconv.Itoa(i)
+		m.Metadata.Labels = labels
+		r, err := m.toPodInfo()
+		if err != nil {
+			return nil, err
+		}
+		r.Generated = true
+		all = append(all, r)
+	}
+	return all, nil
 }

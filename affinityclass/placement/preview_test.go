@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	v1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
@@ -161,5 +162,99 @@ func TestUnmodelled(t *testing.T) {
 	}
 	if plain := ask(t, cluster(node("a")), pod("web")); plain.Unmodelled != nil {
 		t.Errorf("a plain Pod uses %v", plain.Unmodelled)
+	}
+}
+
+func TestExplainJudgesEveryStage(t *testing.T) {
+	gpu := taint("dedicated", "gpu", v1.TaintEffectNoSchedule)
+	s := cluster(
+		node("both", gpu), pod("db", on("both"), asks("cpu", "4")),
+		node("fine"),
+		node("full"), pod("mq", on("full"), asks("cpu", "3600m")),
+		node("tainted", gpu),
+	)
+	p := s.Preview(request(t, pod("web", asks("cpu", "1"))), placement.Options{Explain: true})
+	got := map[string][]string{}
+	for _, row := range p.Matrix {
+		line := []string{row.Fix}
+		for _, why := range row.Reasons {
+			line = append(line, why.Stage+": "+why.String())
+		}
+		got[row.Node] = line
+	}
+	want := map[string][]string{
+		"both":    {"", "taints: untolerated NoSchedule taint dedicated=gpu", "resources: cpu requests 1, only 0 free"},
+		"fine":    {""},
+		"full":    {"600m cpu short", "resources: cpu requests 1, only 400m free"},
+		"tainted": {"tolerate dedicated=gpu:NoSchedule", "taints: untolerated NoSchedule taint dedicated=gpu"},
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("matrix (-want +got):\n%s", diff)
+	}
+	if p.Winner != "fine" || p.Verdict != placement.Fits {
+		t.Errorf("got %s on %q", p.Verdict, p.Winner)
+	}
+	if diff := cmp.Diff(ask(t, s, pod("web", asks("cpu", "1"))).Reasons(), p.Reasons()); diff != "" {
+		t.Errorf("the aggregate differs from that without explain:\n%s", diff)
+	}
+}
+
+func TestFixes(t *testing.T) {
+	tests := []struct {
+		name  string
+		state []any
+		pod   *v1.Pod
+		want  string
+	}{
+		{"a cordon", []any{node("a", cordoned)}, pod("web"), "uncordon the node"},
+		{"a label", []any{node("a")}, pod("web", selects("disk", "ssd")), "label the node disk=ssd"},
+		{"a label that says what the node is", []any{node("a")}, pod("web", selects(v1.LabelHostname, "b")), ""},
+		{"another of these, of old", []any{node("a")}, pod("web", selects("beta.kubernetes.io/arch", "arm64")), ""},
+		{"one of the kubelet's own", []any{node("a")}, pod("web", selects("gpu.node.kubernetes.io/count", "2")), ""},
+		{"two labels are two steps", []any{node("a")}, pod("web", selects("disk", "ssd"), selects("zone", "x")), ""},
+		{"two taints are two steps", []any{node("a", taint("k", "", v1.TaintEffectNoSchedule), taint("l", "", v1.TaintEffectNoExecute))}, pod("web"), ""},
+		{"two resources are two steps", []any{node("a")}, pod("web", asks("cpu", "5"), asks("memory", "20Gi")), ""},
+		{"bytes are written as bytes", []any{node("a")}, pod("web", asks("memory", "20Gi")), "4Gi memory short"},
+		{"a port", []any{node("a"), pod("db", on("a"), hostPort(80))}, pod("web", hostPort(80)), "free host port 80/TCP"},
+		{"two ports are two steps", []any{node("a"), pod("db", on("a"), hostPort(80), hostPort(81))}, pod("web", hostPort(80), hostPort(81)), ""},
+		{"a neighbour", []any{node("a"), pod("db", on("a"), apart("web", host))}, pod("web"), "move shop/db away"},
+		{"two neighbours are two steps", []any{node("a"), pod("d1", on("a"), app("db")), pod("d2", on("a"), app("db"))}, pod("web", apart("db", host)), ""},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			p := cluster(tt.state...).Preview(request(t, tt.pod), placement.Options{Explain: true})
+			if got := p.Matrix[0].Fix; got != tt.want {
+				t.Errorf("got %q, want %q", got, tt.want)
+			}
+		})
+	}
+}
+
+// Whoever acts on a reason reads its fields, not its sentence.
+func TestAReasonHasItsFactsInFields(t *testing.T) {
+	db := types.NamespacedName{Namespace: "shop", Name: "db"}
+	tests := []struct {
+		state []any
+		pod   *v1.Pod
+		want  placement.Reason
+	}{
+		{[]any{node("a"), pod("db", on("a"), app("db"))}, pod("web", apart("db", host)),
+			placement.Reason{Stage: placement.StageAntiAffinity, Term: "app=db on " + host, TopologyKey: host, Blocking: db, Alone: true,
+				Rule: "pod anti-affinity app=db on " + host + " not satisfied"}},
+		{[]any{node("a"), pod("db", on("a"), apart("web", host))}, pod("web", app("web")),
+			placement.Reason{Stage: placement.StageAntiAffinity, Term: "app=web on " + host, TopologyKey: host, Existing: true, Blocking: db, Alone: true,
+				Rule: "refused by the anti-affinity of a Pod there: app=web on " + host}},
+		{[]any{node("a")}, pod("web", near("db", "rack")),
+			placement.Reason{Stage: placement.StageAffinity, Term: "rack", Lacks: "rack", Rule: "node has no label rack"}},
+		{[]any{node("a", taint("pool", "db", v1.TaintEffectNoSchedule))}, pod("web"),
+			placement.Reason{Stage: placement.StageTaints, Term: "pool=db:NoSchedule", Rule: "untolerated NoSchedule taint pool=db", Mend: "tolerate pool=db:NoSchedule"}},
+		{[]any{node("a")}, pod("web", binary(withWeb)),
+			placement.Reason{Stage: placement.StageTags, Term: "require_with_tag web", Rule: "require_with_tag web: no Pod there bears it"}},
+	}
+	for _, tt := range tests {
+		stages := ask(t, cluster(tt.state...), tt.pod).Stages
+		if diff := cmp.Diff(&tt.want, stages[len(stages)-1].Dropped[0].Reason); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", tt.want.String(), diff)
+		}
 	}
 }

@@ -127,26 +127,3 @@ func isReady(pod *v1.Pod) bool {
 		return c.Type == v1.PodReady && c.Status == v1.ConditionTrue
 	})
 }
-
-// Unmodelled lists a Pod's features that the audit could not evaluate (What) and the object kinds
-// that were not loaded (Unread).
-type Unmodelled struct {
-	Pod          types.NamespacedName
-	What, Unread []string // sorted
-}
-
-// collectCaveats fills the report's Unmodelled, Terminating and Unmanaged lists.
-func (a *auditor) collectCaveats() {
-	for i, pod := range a.leaving {
-		key := keyOf(pod)
-		if p := a.report.Elsewhere[i].Preview; p.Unknown() != nil {
-			a.report.Unmodelled = append(a.report.Unmodelled, Unmodelled{key, p.Unmodelled, p.Unread})
-		}
-		if pod.DeletionTimestamp != nil {
-			a.report.Terminating = append(a.report.Terminating, key)
-		}
-		if metav1.GetControllerOf(pod) == nil {
-			a.report.Unmanaged = append(a.report.Unmanaged, key)
-		}
-	}
-}

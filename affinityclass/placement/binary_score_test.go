@@ -1,7 +1,9 @@
 package placement_test
 
 import (
+	"encoding/json"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -139,5 +141,110 @@ func TestWhoPrefersAndRequiresNothingReadsNobody(t *testing.T) {
 func translatedIfReadable(p *v1.Pod) {
 	if _, errs := binaryaffinity.Of(p.Annotations, nil); len(errs) == 0 {
 		translated(p)
+	}
+}
+
+// TestAvoid is about what is to be avoided. It fails when the scorer takes no
+// notice of that, and nothing else here does.
+func TestAvoid(t *testing.T) {
+	nodes := []any{node("x"), node("y")}
+	for _, tt := range []struct {
+		reason, value, want string
+		state               []any
+	}{
+		{"whom it would not be with outweighs load", `{"prefer_without_tag":["noisy"]}`, "y +0 -2, x -1 -1",
+			append(crowded("x", "noisy", 1), pod("u", on("y")), pod("s", on("y")))},
+		{"three to be with outvote one to be without, +2 against +1", both, "x +2 -4, y +1 -1",
+			slices.Concat(crowded("x", "a", 3), crowded("x", "b", 1), crowded("y", "a", 1))},
+		{"as many for as against are nobody", both, "y +0 0, x +0 -2", slices.Concat(crowded("x", "a", 1), crowded("x", "b", 1))},
+		{"a weighted value says the same", `{"a":7,"b":-7}`, "x +2 -4, y -1 -1",
+			slices.Concat(crowded("x", "a", 3), crowded("x", "b", 1), crowded("y", "b", 1))},
+	} {
+		t.Run(tt.reason, func(t *testing.T) {
+			if got := standing(askLoad(t, cluster(append(tt.state, nodes...)...), pod("new", binary(tt.value), translated))); got != tt.want {
+				t.Errorf("got %s, want %s", got, tt.want)
+			}
+		})
+	}
+	t.Run("weights of one magnitude and both signs rank as their binary value", func(t *testing.T) {
+		rankAlike(t, func(random *rand.Rand) int64 { return random.Int64N(3) - 1 })
+	})
+	t.Run("with the only node without it dropped, there was no choice", func(t *testing.T) {
+		s := cluster(slices.Concat([]any{node("x", cordoned), node("y"), node("z")}, crowded("y", "b", 1), crowded("z", "b", 1))...)
+		p := askLoad(t, s, pod("new", binary(both)))
+		if p.Informative || p.AffineNode != "x" {
+			t.Errorf("got %v, %q of %q", p.Informative, p.InformativeReason, p.AffineNode)
+		}
+	})
+}
+
+// weighs orders nodes as the weighted form did: the weights of the tags of the
+// Pods on each, summed.
+func weighs(weights map[string]int64, on map[string][]string) map[string]int64 {
+	sums := map[string]int64{}
+	for name, tags := range on {
+		for _, tag := range tags {
+			sums[name] += weights[tag]
+		}
+	}
+	return sums
+}
+
+// scene puts tagged Pods on five nodes at random.
+func scene(random *rand.Rand) (there map[string][]string, state []any) {
+	there = map[string][]string{}
+	for i := range 5 {
+		name := fmt.Sprintf("n%d", i)
+		state, there[name] = append(state, node(name)), nil
+		for j := range random.IntN(6) {
+			tag := string(rune('a' + random.IntN(3)))
+			there[name] = append(there[name], tag)
+			state = append(state, pod(fmt.Sprintf("p-%d-%d", i, j), on(name), bears(tag)))
+		}
+	}
+	return there, state
+}
+
+// A weighted value and its binary equivalent rank alike when all weights have
+// one magnitude: the tiers are the sums of the weights, divided by it.
+func TestWeightsOfOneMagnitudeRankAsTheirBinaryValue(t *testing.T) {
+	rankAlike(t, func(random *rand.Rand) int64 { return random.Int64N(2) })
+}
+
+func rankAlike(t *testing.T, sign func(*rand.Rand) int64) {
+	random := rand.New(rand.NewPCG(7, 7))
+	for range 200 {
+		magnitude, weights := 1+random.Int64N(100), map[string]int64{}
+		for _, tag := range []string{"a", "b", "c"} {
+			weights[tag] = magnitude * sign(random)
+		}
+		there, state := scene(random)
+		text, _ := json.Marshal(weights)
+		parsed, _ := binaryaffinity.Parse(string(text), nil)
+		s, sums := cluster(state...), weighs(weights, there)
+		weighted, equivalent := askLoad(t, s, pod("new", binary(string(text)))), askLoad(t, s, pod("new", binary(parsed.Value.String())))
+		if diff := cmp.Diff(standing(weighted), standing(equivalent)); diff != "" {
+			t.Fatalf("seed 7,7: %s and %s rank differently:\n%s", text, parsed.Value, diff)
+		}
+		for i, c := range weighted.Candidates {
+			if c.Tier*magnitude != sums[c.Node] {
+				t.Fatalf("seed 7,7: %s on %s: tier %d, by weight %d", text, c.Node, c.Tier, sums[c.Node])
+			}
+			if i > 0 && sums[c.Node] > sums[weighted.Candidates[i-1].Node] {
+				t.Fatalf("seed 7,7: %s: %s is out of order in %s", text, c.Node, standing(weighted))
+			}
+		}
+	}
+}
+
+// With weights of several magnitudes the order is another: that is what is
+// given up.
+func TestWeightsOfMixedMagnitudesRankOtherwise(t *testing.T) {
+	weights := map[string]int64{"a": 100, "b": 1}
+	state := slices.Concat([]any{node("x"), node("y")}, crowded("x", "a", 1), crowded("y", "b", 2))
+	sums := weighs(weights, map[string][]string{"x": {"a"}, "y": {"b", "b"}})
+	p := askLoad(t, cluster(state...), pod("new", binary(`{"a":100,"b":1}`)))
+	if got, want := standing(p), "y +2 -2, x +1 -1"; sums["x"] <= sums["y"] || got != want {
+		t.Errorf("by weight %v; got %s, want %s", sums, got, want)
 	}
 }

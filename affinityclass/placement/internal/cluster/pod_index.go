@@ -3,7 +3,6 @@ package cluster
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	v1 "k8s.io/api/core/v1"
 
@@ -141,49 +140,3 @@ func (s *Snapshot) releaseTerm(t *sharedTerm, p *Placed) {
 		s.deleteNamespaceIfUnused(ns)
 	}
 }
-
-// labelSet encodes labels in one string, which takes a third of the memory of a map. Pairs are
-// sorted by key, and each key and value ends with a NUL byte. Equal sets have equal encodings. It
-// implements labels.Labels.
-type labelSet string
-
-func newLabelSet(of map[string]string) labelSet {
-	keys, text := make([]string, 0, 16), make([]byte, 0, 512) // large enough to stay on the stack for most Pods
-	for key := range of {
-		keys = append(keys, key)
-	}
-	slices.Sort(keys)
-	for _, key := range keys {
-		text = append(append(text, key...), 0)
-		text = append(append(text, of[key]...), 0)
-	}
-	return labelSet(text)
-}
-
-// Lookup returns a label's value and whether the label exists.
-func (l labelSet) Lookup(key string) (string, bool) {
-	for rest := string(l); rest != ""; {
-		var name, value string
-		name, rest, _ = strings.Cut(rest, "\x00")
-		value, rest, _ = strings.Cut(rest, "\x00")
-		if name == key {
-			return value, true
-		}
-	}
-	return "", false
-}
-
-// Has reports whether the label exists.
-func (l labelSet) Has(key string) bool {
-	_, ok := l.Lookup(key)
-	return ok
-}
-
-// Get returns a label's value, or "" if it does not exist.
-func (l labelSet) Get(key string) string {
-	value, _ := l.Lookup(key)
-	return value
-}
-
-// LookSteps returns the factor by which these labels multiply a selector's step cost.
-func (l labelSet) LookSteps() int { return 2 + len(l)/256 }

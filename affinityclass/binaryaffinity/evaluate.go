@@ -1,0 +1,180 @@
+package binaryaffinity
+
+import (
+	"iter"
+	"slices"
+)
+
+// Ask pairs a binary affinity value with the Pod that requests it.
+type Ask struct {
+	Value Value
+	Asker Asker
+}
+
+// Sight is the result of evaluating a value against the Pods on one node.
+type Sight struct {
+	// Score adds 1 for each PreferWith tag and subtracts 1 for each PreferWithout tag, for every
+	// neighbour. Many matches of one kind therefore outweigh a few of the other.
+	Score int64
+	// InstanceCount is the number of neighbours that contributed to Score.
+	InstanceCount int
+	// Considered lists the names of those neighbours, sorted.
+	Considered []string
+	// Refusal is the requirement that the node violates. It is zero if the node is acceptable.
+	Refusal Refusal
+}
+
+// Look evaluates the value against the Pods on one node. It does not iterate over pods if the value
+// is empty.
+func (a Ask) Look(pods iter.Seq[*Placed]) Sight {
+	if a.Value.Empty() || pods == nil {
+		return Sight{}
+	}
+	var sight Sight
+	seen := tagMatches{without: len(a.Value.RequireWithout)}
+	for p := range pods {
+		if !a.Asker.Neighbour(p) {
+			continue
+		}
+		seen.add(a.Value, p)
+		score, matches := a.Value.score(p)
+		sight.Score += score
+		if matches {
+			sight.InstanceCount++
+			sight.Considered = append(sight.Considered, p.Name)
+		}
+	}
+	slices.Sort(sight.Considered)
+	sight.Refusal = seen.refusal(a.Value)
+	return sight
+}
+
+// score returns one neighbour's contribution to the score, and whether the neighbour has any tag
+// named in a preference.
+func (v Value) score(p *Placed) (sum int64, matches bool) {
+	for _, tag := range v.PreferWith {
+		if p.Bears(tag) {
+			sum, matches = sum+1, true
+		}
+	}
+	for _, tag := range v.PreferWithout {
+		if p.Bears(tag) {
+			sum, matches = sum-1, true
+		}
+	}
+	return sum, matches
+}
+
+// Refusal identifies the requirement that a node violates. It is comparable, so it can be a map
+// key.
+type Refusal struct {
+	Word Word
+	// Tag is the missing or forbidden tag. It is empty if every required tag is on the node but no
+	// single neighbour has them all.
+	Tag string
+}
+
+func (r Refusal) String() string {
+	switch {
+	case r.Word == RequireWithout:
+		return string(r.Word) + " " + r.Tag + ": a Pod there bears it"
+	case r.Tag == "" && r.Word == RequireWith:
+		return string(r.Word) + ": no one Pod there bears all the tags"
+	case r.Word == RequireWith:
+		return string(r.Word) + " " + r.Tag + ": no Pod there bears it"
+	}
+	return ""
+}
+
+// Stage is the name of the binary affinity filter in reports and previews.
+const Stage = "affinity_constraints"
+
+// tagMatches records which of a value's required tags the neighbours on one node have.
+type tagMatches struct {
+	all     bool            // a single neighbour has every RequireWith tag
+	with    map[string]bool // RequireWith tags that some neighbour has
+	without int             // index of the first RequireWithout tag found, or the length of that list
+}
+
+func (f *tagMatches) add(v Value, p *Placed) {
+	count := 0
+	for _, tag := range v.RequireWith {
+		if p.Bears(tag) {
+			if f.with == nil {
+				f.with = map[string]bool{}
+			}
+			f.with[tag] = true
+			count++
+		}
+	}
+	f.all = f.all || count == len(v.RequireWith)
+	for i, tag := range v.RequireWithout[:f.without] {
+		if p.Bears(tag) {
+			f.without = i
+			break
+		}
+	}
+}
+
+// refusal returns the first requirement that the node violates, or the zero Refusal.
+func (f *tagMatches) refusal(v Value) Refusal {
+	for _, tag := range v.RequireWith {
+		if !f.with[tag] {
+			return Refusal{Word: RequireWith, Tag: tag}
+		}
+	}
+	if len(v.RequireWith) > 0 && !f.all {
+		return Refusal{Word: RequireWith}
+	}
+	if f.without < len(v.RequireWithout) {
+		return Refusal{Word: RequireWithout, Tag: v.RequireWithout[f.without]}
+	}
+	return Refusal{}
+}
+
+// FirstOfGroup returns the RequireWith tags that the Pod has itself but no scheduled Pod has. Such a Pod stays pending by design. To start a group, create a Pod that has the tag and
+// either does not require it or uses prefer_with_tag.
+func (a Ask) FirstOfGroup(own []string, scheduledPodHas func(tag string) bool) (tags []string) {
+	for _, tag := range a.Value.RequireWith {
+		if slices.Contains(own, tag) && !scheduledPodHas(tag) {
+			tags = append(tags, tag)
+		}
+	}
+	return tags
+}
+
+// Placed describes an existing Pod that may be a neighbour.
+type Placed struct {
+	Namespace, Name, UID string
+	Node                 string   // empty if the Pod is not scheduled
+	Tags                 []string // sorted
+	Finished             bool     // the Pod succeeded or failed
+}
+
+// Bears reports whether the Pod has the tag.
+func (p *Placed) Bears(tag string) bool {
+	_, found := slices.BinarySearch(p.Tags, tag)
+	return found
+}
+
+func (p *Placed) isInactive() bool { return p.Node == "" || p.Finished }
+
+// Asker identifies the Pod whose value is being evaluated. UID is empty if the Pod is not stored
+// yet. Name is also empty if such a Pod uses generateName.
+type Asker struct {
+	Namespace, Name, UID string
+}
+
+// Neighbour reports whether p counts for filtering and scoring. A neighbour is a scheduled,
+// unfinished Pod in the same namespace that has at least one tag and is not the asking Pod itself.
+func (a Asker) Neighbour(p *Placed) bool {
+	return !p.isInactive() && !a.isSamePod(p) && len(p.Tags) > 0 && p.Namespace == a.Namespace
+}
+
+// isSamePod compares UIDs if both are known, because a name can be reused.
+func (a Asker) isSamePod(p *Placed) bool {
+	if a.UID != "" && p.UID != "" {
+		return a.UID == p.UID
+	}
+	return a.Name != "" && a.Name == p.Name && a.Namespace == p.Namespace
+}

@@ -1,0 +1,118 @@
+package affinityclass
+
+import (
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+
+	"github.com/cozystack/affinityclass/affinityclass/nodeset"
+)
+
+// Constraints holds the fields of a PodSpec that restrict the Pod's nodes. Its JSON is a subset of
+// a PodSpec's, so callers can decode only these fields.
+type Constraints struct {
+	NodeSelector map[string]string `json:"nodeSelector,omitempty"`
+	Affinity     *Affinity         `json:"affinity,omitempty"`
+}
+
+// Affinity mirrors a Pod's affinity. Classes check only NodeAffinity. The Pod affinity fields are
+// for other callers, such as the binary affinity checks.
+type Affinity struct {
+	NodeAffinity    *NodeAffinity           `json:"nodeAffinity,omitempty"`
+	PodAffinity     *corev1.PodAffinity     `json:"podAffinity,omitempty"`
+	PodAntiAffinity *corev1.PodAntiAffinity `json:"podAntiAffinity,omitempty"`
+}
+
+// ToPods returns the Pod affinity and anti-affinity, or nil if a is nil.
+func (a *Affinity) ToPods() *corev1.Affinity {
+	if a == nil {
+		return nil
+	}
+	return &corev1.Affinity{PodAffinity: a.PodAffinity, PodAntiAffinity: a.PodAntiAffinity}
+}
+
+// NodeAffinity mirrors a Pod's node affinity. Only Required counts towards a class. Preferred is
+// read to find terms that kube-scheduler cannot parse.
+type NodeAffinity struct {
+	Required  *corev1.NodeSelector             `json:"requiredDuringSchedulingIgnoredDuringExecution,omitempty"`
+	Preferred []corev1.PreferredSchedulingTerm `json:"preferredDuringSchedulingIgnoredDuringExecution,omitempty"`
+}
+
+// The Pod fields that can satisfy a class.
+const (
+	NodeSelectorField = "spec.nodeSelector"
+	NodeAffinityField = "spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution"
+
+	preferredField = "spec.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution"
+)
+
+// NotImplied is the Got value of a Violation when the Pod's node affinity mentions the label key
+// but still allows nodes without the required value.
+const NotImplied = "not implied by affinity"
+
+func (c Constraints) required() *corev1.NodeSelector {
+	if c.Affinity == nil || c.Affinity.NodeAffinity == nil {
+		return nil
+	}
+	return c.Affinity.NodeAffinity.Required
+}
+
+// Nevers describes the node affinity terms that match no node, each with its field path. The API
+// server accepts such terms. Preferred terms that can leave the Pod pending come first.
+func (c Constraints) Nevers() []string {
+	fatal, texts := c.preferredNevers()
+	for _, never := range nodeset.Nevers(c.NodeSelector, c.required()) {
+		fatal = append(fatal, fmt.Sprintf("%s.nodeSelectorTerms[%d]: %s", NodeAffinityField, never.Term, never))
+	}
+	return append(fatal, texts...)
+}
+
+// preferredNevers describes the preferred terms that match no node. A term is fatal if
+// kube-scheduler cannot parse it: scheduling then fails whenever there is more than one node to
+// score. The other terms have no effect.
+func (c Constraints) preferredNevers() (fatal, idle []string) {
+	if c.Affinity == nil || c.Affinity.NodeAffinity == nil || len(c.Affinity.NodeAffinity.Preferred) == 0 {
+		return nil, nil
+	}
+	terms, all := c.Affinity.NodeAffinity.Preferred, &corev1.NodeSelector{}
+	for i := range terms {
+		all.NodeSelectorTerms = append(all.NodeSelectorTerms, terms[i].Preference)
+	}
+	for _, never := range nodeset.Nevers(nil, all) {
+		at := fmt.Sprintf("%s[%d].preference: ", preferredField, never.Term)
+		if isUnparsable(terms[never.Term]) {
+			fatal = append(fatal, at+"kube-scheduler fails at it and leaves the Pod pending, unless one node alone is left: "+never.String())
+		} else {
+			idle = append(idle, at+never.String())
+		}
+	}
+	return fatal, idle
+}
+
+// isUnparsable reports whether kube-scheduler rejects the term. It parses one requirement at a
+// time, because the parser is quadratic in the number of requirements.
+func isUnparsable(term corev1.PreferredSchedulingTerm) bool {
+	fails := func(part corev1.NodeSelectorTerm) bool {
+		_, err := nodeaffinity.NewPreferredSchedulingTerms([]corev1.PreferredSchedulingTerm{{Weight: term.Weight, Preference: part}})
+		return err != nil
+	}
+	for one := range slices.Chunk(term.Preference.MatchExpressions, 1) {
+		if fails(corev1.NodeSelectorTerm{MatchExpressions: one}) {
+			return true
+		}
+	}
+	return fails(corev1.NodeSelectorTerm{MatchFields: term.Preference.MatchFields})
+}
+
+// allowedNodes returns the set of nodes that the constraints allow.
+func (c Constraints) allowedNodes() nodeset.Set { return nodeset.Of(c.NodeSelector, c.required()) }
+
+// mentionsKey reports whether the required node affinity has a requirement on the label key.
+func (c Constraints) mentionsKey(key string) bool {
+	selector := c.required()
+	return selector != nil && slices.ContainsFunc(selector.NodeSelectorTerms, func(term corev1.NodeSelectorTerm) bool {
+		return slices.ContainsFunc(term.MatchExpressions, func(r corev1.NodeSelectorRequirement) bool { return r.Key == key })
+	})
+}

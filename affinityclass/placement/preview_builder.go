@@ -1,0 +1,248 @@
+package placement
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	v1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
+	"github.com/cozystack/affinityclass/affinityclass/placement/internal/filter"
+	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
+	"github.com/cozystack/affinityclass/affinityclass/placement/internal/score"
+)
+
+// previewBuilder holds the state needed to compute one Preview.
+type previewBuilder struct {
+	*cluster.Cycle
+	*Preview
+	options    Options
+	considered []*cluster.NodeInfo
+}
+
+// buildPreview runs the filters and then scores the remaining nodes.
+func buildPreview(o *cluster.Overlay, r *Request, options Options) *Preview {
+	o.CountPods = options.CountPods
+	c := o.NewCycle(r, options.Heard)
+	m := &previewBuilder{Cycle: c, options: options, considered: o.Considered(options.Nodes)}
+	m.Preview = &Preview{
+		Object: r.Object, Profile: score.ProfileOf(r, options.Profile), Priority: o.Priority(r),
+		Forced: options.Nodes != nil, Informative: true,
+		Total: len(m.considered),
+	}
+	if c.Elsewhere {
+		m.Scheduler = r.Scheduler
+	}
+	found, left := filter.Run(c, filter.WithQuotas(c), m.considered, options.Explain)
+	beside, points := score.Unmodelled(c, m.Preview.Profile)
+	m.UnmodelledPoints, m.Preview.Unread = points, c.Lacking()
+	m.Preview.Unmodelled = slices.Sorted(slices.Values(slices.Concat(c.Unmodelled(), beside)))
+	if c.Exhausted() {
+		return m.withoutResults()
+	}
+	m.Stages = found
+	if options.Explain {
+		m.fillMatrix()
+	}
+	m.setVerdict(left)
+	m.annotateBinaryAffinity()
+	if c.Exhausted() {
+		return m.withoutResults()
+	}
+	return m.Preview
+}
+
+// setVerdict sets the verdict and ranks the remaining nodes, if any.
+func (m *previewBuilder) setVerdict(left []*cluster.NodeInfo) {
+	if len(left) == 0 {
+		m.diagnoseNoCandidates()
+		return
+	}
+	m.Verdict = Fits
+	m.Preview.Unmodelled = slices.DeleteFunc(m.Preview.Unmodelled, func(what string) bool { return what == podinfo.Preemption })
+	if m.Doubtful() {
+		m.Verdict = MayFit
+	}
+	m.Candidates, m.Tied = score.Rank(m.Cycle, left, m.Preview.Profile)
+	switch {
+	case len(m.Candidates) == 0: // the step limit was exceeded
+	case m.Scheduler != "":
+		m.Tied = 0 // the other scheduler's ranking is unknown
+	default:
+		m.Winner = m.Candidates[0].Node
+	}
+}
+
+// withoutResults returns a copy of p that is marked Cut and has no verdict, stages or candidates.
+func (p *Preview) withoutResults() *Preview {
+	return &Preview{
+		Object: p.Object, Profile: p.Profile, Priority: p.Priority, Forced: p.Forced, Informative: true,
+		Total: p.Total, Scheduler: p.Scheduler, Unmodelled: p.Unmodelled, UnmodelledPoints: p.UnmodelledPoints, Unread: p.Unread, Cut: true,
+	}
+}
+
+// fillMatrix fills Preview.Matrix with every reason for every node, and suggests a fix where one
+// change is enough.
+func (m *previewBuilder) fillMatrix() {
+	m.Matrix = make([]NodeReport, len(m.considered))
+	rows := make(map[string]*NodeReport, len(m.considered))
+	for i, n := range m.considered {
+		m.Matrix[i].Node = n.Name
+		rows[n.Name] = &m.Matrix[i]
+	}
+	for _, stage := range m.Stages {
+		for _, drop := range stage.Dropped {
+			rows[drop.Node].Reasons = append(rows[drop.Node].Reasons, drop.Reason)
+		}
+	}
+	for _, row := range rows {
+		if len(row.Reasons) == 1 || len(row.Reasons) == 2 && isOnlyCordoned(row.Reasons) {
+			row.Fix = row.Reasons[0].Fix()
+		}
+	}
+}
+
+// isOnlyCordoned reports whether the two reasons are spec.unschedulable and its corresponding
+// taint.
+func isOnlyCordoned(reasons []*Reason) bool {
+	return reasons[0].Stage == StageUnschedulable && reasons[1].Term == v1.TaintNodeUnschedulable+":"+string(v1.TaintEffectNoSchedule) && reasons[1].Fix() != ""
+}
+
+// diagnoseNoCandidates chooses between Unsatisfiable and NoCapacity. It runs the filters again as
+// if all resources were free. The verdict is NoCapacity only if some node then passes, so a
+// shortage cannot hide a conflict.
+func (m *previewBuilder) diagnoseNoCandidates() {
+	m.Verdict = Unsatisfiable
+	_, could := filter.Run(m.Vacant(), filter.WithQuotas(m.Cycle), m.considered, false)
+	if len(could) == 0 || !m.Spend(len(could)*(podinfo.DropSteps+m.Pod.FilterSteps())) {
+		return
+	}
+	m.Verdict, m.Transient = NoCapacity, true
+	m.Shortfall = findShortfall(m.Cycle, could)
+	m.Full = describeFullNodes(m.Pod.Binary, len(could), m.Shortfall)
+}
+
+// findShortfall returns the limiting resource on the node that is closest to fitting, measured by
+// the missing fraction of the request. If no node is short, it returns the limiting quota.
+func findShortfall(c *cluster.Cycle, could []*cluster.NodeInfo) *Shortfall {
+	plugins := filter.CapacityPlugins(c, could)
+	missing := func(a Amount) float64 { return float64(a.Need-a.Have) / float64(max(a.Need, 1)) }
+	more := func(a, b Amount) int { return cmp.Compare(missing(a), missing(b)) }
+	var nearest *Shortfall
+	for _, n := range could {
+		reason := filter.FirstFailure(plugins, n)
+		if reason == nil || len(reason.Short) == 0 {
+			continue
+		}
+		if most := slices.MaxFunc(reason.Short, more); nearest == nil || more(most, nearest.Amount) < 0 {
+			nearest = &Shortfall{Node: n.Name, Amount: most}
+		}
+	}
+	if reason := filter.OverQuota(c); nearest == nil && reason != nil {
+		return &Shortfall{Amount: reason.Short[0], Quota: reason.Term}
+	}
+	return nearest
+}
+
+// describeFullNodes explains that a shortage concerns only the nodes that satisfy the Pod's binary
+// affinity requirements. It returns "" if there are no requirements or a quota is the limit.
+func describeFullNodes(value binaryaffinity.Value, nodes int, short *Shortfall) string {
+	if !value.Requires() || short == nil || short.Quota != "" {
+		return ""
+	}
+	if nodes == 1 {
+		return "full only on the 1 node that satisfies " + formatRequiredTags(value)
+	}
+	return fmt.Sprintf("full only on the %d nodes that satisfy %s", nodes, formatRequiredTags(value))
+}
+
+// formatRequiredTags formats the requirements of a value, for example "require_with_tag web and
+// require_without_tag batch, noisy".
+func formatRequiredTags(v binaryaffinity.Value) string {
+	var parts []string
+	for _, word := range []binaryaffinity.Word{binaryaffinity.RequireWith, binaryaffinity.RequireWithout} {
+		if tags := v.Tags(word); len(tags) > 0 {
+			parts = append(parts, string(word)+" "+strings.Join(tags, ", "))
+		}
+	}
+	return strings.Join(parts, " and ")
+}
+
+// annotateBinaryAffinity records whether the Pod's binary affinity preferences could affect the
+// result, and whether the Pod is the first of its group. A placement that had no alternatives
+// neither honours nor violates a preference.
+func (m *previewBuilder) annotateBinaryAffinity() {
+	if !m.Spend(m.Total) {
+		return
+	}
+	if m.Verdict == Unsatisfiable && m.stageDroppedNodes(filter.StageTags) {
+		m.Preview.FirstOfGroup = m.Cycle.FirstOfGroup()
+	}
+	if m.Pod.Binary.Prefers() {
+		m.InformativeReason = m.explainNoChoice()
+		m.Informative = m.InformativeReason == ""
+	}
+	m.Preview.Neighbours = m.NeighboursRead()
+}
+
+// stageDroppedNodes reports whether the stage dropped any node that earlier stages had kept.
+func (p *Preview) stageDroppedNodes(stage string) bool {
+	before := p.Total
+	for _, s := range p.Stages {
+		if s.Name == stage {
+			return s.Remaining < before
+		}
+		before = s.Remaining
+	}
+	return false
+}
+
+// explainNoChoice returns why the preferences could not take effect: there were fewer than two
+// candidates, or the most preferred node is not a candidate. Otherwise it returns "".
+func (m *previewBuilder) explainNoChoice() string {
+	if len(m.Candidates) < 2 {
+		return fmt.Sprintf("only %d candidates", len(m.Candidates))
+	}
+	node, how := m.findPreferredNonCandidate()
+	if node == "" {
+		return ""
+	}
+	m.AffineNode = node
+	return "affine node not a candidate: " + how
+}
+
+// findPreferredNonCandidate returns the non-candidate with the best binary affinity score, if it
+// beats every candidate, and the reason why it is not a candidate.
+func (m *previewBuilder) findPreferredNonCandidate() (node, how string) {
+	best := m.Candidates[0].Tier
+	for i := range m.Candidates {
+		best = max(best, m.Candidates[i].Tier)
+	}
+	for _, stage := range m.Stages {
+		for _, drop := range stage.Dropped {
+			if score := m.Cycle.Neighbours().At(m.NodeOf(drop.Node)).Score; score > best {
+				best, node, how = score, drop.Node, "dropped by "+stage.Name
+			}
+		}
+	}
+	for _, n := range m.unconsideredNodes() {
+		if score := m.Cycle.Neighbours().At(n).Score; score > best {
+			best, node, how = score, n.Name, "not among the nodes asked about"
+		}
+	}
+	return node, how
+}
+
+// unconsideredNodes returns the nodes that Options.Nodes leaves out.
+func (m *previewBuilder) unconsideredNodes() []*cluster.NodeInfo {
+	if m.options.Nodes == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(m.Order), func(n *cluster.NodeInfo) bool {
+		_, asked := slices.BinarySearchFunc(m.considered, n.Name, func(n *cluster.NodeInfo, name string) int { return cmp.Compare(n.Name, name) })
+		return asked
+	})
+}
