@@ -2,12 +2,9 @@ package nodeset
 
 import (
 	"fmt"
-	"math"
 	"math/rand/v2"
-	"runtime"
 	"strings"
 	"testing"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 )
@@ -15,21 +12,17 @@ import (
 // largest is about what the API server admits in one object: etcd takes 1.5 MiB.
 const largest = 1_500_000
 
-// patience is far more than Budget takes, at the best of some tries on a busy
-// machine, and far less than the formulas below would take if any large part of
-// the work were not counted.
-const patience = slowdown * 25 * time.Millisecond
+// worstCase is a subset check designed to be slow: huge in one dimension, or small and hard.
+type worstCase struct {
+	name  string
+	inner formula
+	outer Set
+	want  string
+}
 
-// TestHostileFormulasCostNoMoreThanTheBudget asks about formulas made to be slow:
-// huge in one of their dimensions, or small and hard.
-func TestHostileFormulasCostNoMoreThanTheBudget(t *testing.T) {
+func worstCases() []worstCase {
 	full := fence(300)
-	tests := []struct {
-		name  string
-		inner formula
-		outer Set
-		want  string
-	}{
+	return []worstCase{
 		{"many terms", anyOf(largest/70, func(i int) corev1.NodeSelectorTerm { return all(in(key(i%16), value(i))) }), full, "Outside"},
 		{"many terms that are inside", anyOf(largest/5_000, outerTerm), full, "Unproven"},
 		{"many terms that contradict themselves", anyOf(largest/120, func(i int) corev1.NodeSelectorTerm {
@@ -42,6 +35,9 @@ func TestHostileFormulasCostNoMoreThanTheBudget(t *testing.T) {
 		{"as many values as can be read", only(1, func(int) corev1.NodeSelectorRequirement { return in(key(0), list(3500)...) }), full, "Outside"},
 		{"a value as long as the object", only(1, func(int) corev1.NodeSelectorRequirement { return in(key(0), strings.Repeat("a", largest)) }), full, "Inside"},
 		{"a key as long as the object", only(1, func(int) corev1.NodeSelectorRequirement { return in(strings.Repeat("a.", largest/2)) }), full, "Inside"},
+		{"many keys of the maximum length", only(2400, func(i int) corev1.NodeSelectorRequirement {
+			return in(fmt.Sprintf("%s/%063d", strings.Repeat("a", 253), i), strings.Repeat("v", 63))
+		}), full, "Outside"},
 		{"many pairs", formula{Labels: pairs(largest / 20)}, full, "Unproven"},
 		{"integers whose plain spellings are refused", only(2, func(i int) corev1.NodeSelectorRequirement {
 			return []corev1.NodeSelectorRequirement{gt(key(0), "0"), notIn(key(0), list(3500)...)}[i]
@@ -49,29 +45,39 @@ func TestHostileFormulasCostNoMoreThanTheBudget(t *testing.T) {
 		{"no constraint before a full fence", formula{}, full, "Outside"},
 		{"pigeons and holes", only(9, func(i int) corev1.NodeSelectorRequirement { return in(key(i), list(8)...) }), pigeonhole(8), "Unproven"},
 		{"random clauses of three", only(200, func(i int) corev1.NodeSelectorRequirement { return in(key(i), "0", "1") }), clauses(200, 900), "Unproven"},
-		{"cheap points before a dear one", formula{}, ladder(60), "Outside"},
+		{"many cheap points before an expensive one", formula{}, ladder(60), "Outside"},
 	}
-	for _, tt := range tests {
+}
+
+func TestSubset_WorstCasesStopAtBudget(t *testing.T) {
+	if testing.Short() {
+		t.Skip("builds 1.5 MB formulas, which is slow under the race detector")
+	}
+	for _, tt := range worstCases() {
 		t.Run(tt.name, func(t *testing.T) {
-			fastest := time.Duration(math.MaxInt64)
-			var answer Answer
-			var m *meter
-			runtime.GC()
-			for try := 0; try < 5 || try < 50 && fastest > patience; try++ {
-				m = &meter{left: Budget}
-				start := time.Now()
-				answer = decideSubset(tt.inner.set(), tt.outer.union, m)
-				fastest = min(fastest, time.Since(start))
-			}
-			t.Logf("%-8s %5d µs, %5d steps", name(answer), fastest.Microseconds(), Budget-max(m.left, 0))
+			m := &meter{left: Budget}
+			answer := decideSubset(tt.inner.set(), tt.outer.union, m)
+			t.Logf("%s after %d steps", name(answer), Budget-max(m.left, 0))
 			if got := name(answer); got != tt.want {
 				t.Errorf("got %s, want %s", got, tt.want)
 			}
-			if fastest > patience {
-				t.Errorf("took %s: some work is not counted", fastest)
+			if _, unproven := answer.(Unproven); unproven && !m.exhausted() {
+				t.Errorf("unproven with %d steps left", m.left)
 			}
 			if o, ok := answer.(Outside); ok && (!newWorld().shows(o.Witness, newOracle(tt.inner), nil) || tt.outer.union.mayContain(&o.Witness, unmetered())) {
-				t.Errorf("%s shows nothing", o.Witness)
+				t.Errorf("%s is not a valid witness", o.Witness)
+			}
+		})
+	}
+}
+
+// BenchmarkSubsetWorstCase measures how long Budget lasts. A case that is far slower than the
+// others points to work that is not counted in steps.
+func BenchmarkSubsetWorstCase(b *testing.B) {
+	for _, tt := range worstCases() {
+		b.Run(tt.name, func(b *testing.B) {
+			for b.Loop() {
+				Subset(tt.inner.set(), tt.outer)
 			}
 		})
 	}

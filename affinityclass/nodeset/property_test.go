@@ -18,6 +18,9 @@ func size() int { return draws.Size(100_000, 1_000_000) }
 // TestSubsetAgreesWithTheSchedulersMatcher decides random pairs and compares each
 // answer with a search through all nodes that could matter.
 func TestSubsetAgreesWithTheSchedulersMatcher(t *testing.T) {
+	if testing.Short() {
+		t.Skip("checks 100,000 random formulas, which is slow under the race detector")
+	}
 	s, cases, start := draws.Seed(t), size(), time.Now()
 	counts := map[string]int{}
 	most := 0

@@ -82,6 +82,9 @@ func TestOrderDoesNotMatter(t *testing.T) {
 
 // However a snapshot came to its state, it answers as one that began with it.
 func TestEventsLeaveNoTrace(t *testing.T) {
+	if testing.Short() {
+		t.Skip("replays many random event sequences, which is slow under the race detector")
+	}
 	objects := town()
 	want := answers(t, cluster(objects...))
 	for seed := range int64(20) {

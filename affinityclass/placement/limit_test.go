@@ -17,6 +17,9 @@ import (
 // Everything a Pod can ask much of costs steps, at least one for each time that
 // something is looked at.
 func TestALimitBoundsWhateverAPodAsksMuchOf(t *testing.T) {
+	if testing.Short() {
+		t.Skip("previews Pods with 1,000 constraints, which is slow under the race detector")
+	}
 	const nodes, many = 100, 1000
 	s := city(nodes)
 	term := func() v1.PodAffinityTerm {

@@ -141,6 +141,9 @@ func exoduses(t *testing.T, visit func(*exodus)) {
 
 // A snapshot with a drained node answers as one from which the Pods were removed.
 func TestADrainedSnapshotAnswersAsAfterTheDrain(t *testing.T) {
+	if testing.Short() {
+		t.Skip("compares many random clusters, which is slow under the race detector")
+	}
 	exoduses(t, func(d *exodus) {
 		drained := d.before().Drain("n0", d.keys())
 		after, only := d.after(), placement.Options{Nodes: d.others()}
@@ -157,6 +160,9 @@ func TestADrainedSnapshotAnswersAsAfterTheDrain(t *testing.T) {
 
 // What Together says of a node is what Rank says when that node is the only one.
 func TestTogetherIsRankOnEachNode(t *testing.T) {
+	if testing.Short() {
+		t.Skip("compares many random clusters, which is slow under the race detector")
+	}
 	refused, accepted := map[string]int{}, 0
 	exoduses(t, func(d *exodus) {
 		requests, after := d.requests(t), d.after()
@@ -319,6 +325,9 @@ func TestNothingOfTheCallersIsKept(t *testing.T) {
 
 // An overlay answers as the snapshot would that was changed in the same way.
 func TestAnOverlayWithNodesSetOrGoneAnswersAsASnapshot(t *testing.T) {
+	if testing.Short() {
+		t.Skip("compares many random clusters, which is slow under the race detector")
+	}
 	exoduses(t, func(d *exodus) {
 		added := node("new", zone("z0"), label("rack", "1"))
 		there := d.pod("there")
