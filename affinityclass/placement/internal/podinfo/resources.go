@@ -60,13 +60,6 @@ func AmountsOf(list v1.ResourceList) []ResourceAmount {
 // sidecar containers, overhead and Pod-level requests. The order is cpu, memory, ephemeral-storage,
 // and then the rest by name.
 func PodRequests(pod *v1.Pod, options resource.PodResourcesOptions) []ResourceAmount {
-	if needs, plain := plainRequests(pod); plain && options.NonMissingContainerRequests == nil {
-		return needs
-	}
-	return anyRequests(pod, options)
-}
-
-func anyRequests(pod *v1.Pod, options resource.PodResourcesOptions) []ResourceAmount {
 	needs := slices.DeleteFunc(AmountsOf(resource.PodRequests(pod, options)), func(n ResourceAmount) bool {
 		return n.Amount == 0 || !Counted(v1.ResourceName(n.Name))
 	})
