@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/agext/levenshtein"
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/suggest"
 )
 
 // Size limits of a value. A tag counts once for each keyword that lists it, and a tag with weight
@@ -261,7 +261,7 @@ const maxTypos = 3
 func suggestWord(m member) Word {
 	name := strings.ToLower(strings.ReplaceAll(m.name, "-", "_"))
 	if len(name) <= len(RequireWithout)+maxTypos {
-		if word := nearest(name, maxTypos, Words()); word != "" {
+		if word := suggest.Closest(name, Words(), maxTypos); word != "" {
 			return word
 		}
 	}
@@ -271,7 +271,7 @@ func suggestWord(m member) Word {
 	for _, verb := range []string{"require", "prefer"} {
 		if strings.HasPrefix(name, verb) {
 			alike := slices.DeleteFunc(Words(), func(w Word) bool { return !strings.HasPrefix(string(w), verb) })
-			return nearest(name, maxTagLength, alike)
+			return suggest.Closest(name, alike, maxTagLength)
 		}
 	}
 	return ""
@@ -279,14 +279,3 @@ func suggestWord(m member) Word {
 
 // maxTagLength is the length limit of a tag. Longer names get no suggestion.
 const maxTagLength = 63
-
-// nearest is the word with the fewest letters wrong, of those with no more than most.
-func nearest(name string, most int, words []Word) (best Word) {
-	least := most + 1
-	for _, word := range words {
-		if wrong := levenshtein.Distance(name, string(word), nil); wrong < least {
-			best, least = word, wrong
-		}
-	}
-	return best
-}
