@@ -64,7 +64,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-func TestCheckDoesNotAllocateWhenTheContractIsKept(t *testing.T) {
+func TestCheck_NoAllocationWhenSatisfied(t *testing.T) {
 	c := compile(t, class("dc1", map[string]string{"zone": "dc1"}))
 	pod := affinityclass.Constraints{NodeSelector: map[string]string{"zone": "dc1"}}
 	if allocs := testing.AllocsPerRun(100, func() { c.Check(pod) }); allocs != 0 {
@@ -72,14 +72,14 @@ func TestCheckDoesNotAllocateWhenTheContractIsKept(t *testing.T) {
 	}
 }
 
-func TestCompileRefusesAClassWithoutNodes(t *testing.T) {
+func TestCompile_RejectsEmptySelector(t *testing.T) {
 	_, err := affinityclass.Compile(class("none", nil))
 	if !errors.Is(err, affinityclass.ErrNoSelector) {
 		t.Fatalf("got %v, want ErrNoSelector", err)
 	}
 }
 
-func TestCompileKeepsNothingOfItsInput(t *testing.T) {
+func TestCompile_CopiesInput(t *testing.T) {
 	selector := map[string]string{"zone": "dc1"}
 	c := compile(t, class("dc1", selector))
 	selector["zone"] = "dc2"
@@ -100,13 +100,13 @@ func TestContradicts(t *testing.T) {
 	}
 }
 
-func TestActionDefaultsToDeny(t *testing.T) {
+func TestAction_DefaultsToDeny(t *testing.T) {
 	if got := compile(t, class("dc1", map[string]string{"zone": "dc1"})).Action(); got != v1alpha1.Deny {
 		t.Errorf("got %q, want Deny: a class stored without an action must not be the laxer", got)
 	}
 }
 
-// in is a requirement; of an affinity, one term each.
+// in returns a requirement with the In operator.
 func in(key string, values ...string) corev1.NodeSelectorRequirement {
 	return corev1.NodeSelectorRequirement{Key: key, Operator: corev1.NodeSelectorOpIn, Values: values}
 }
@@ -129,7 +129,7 @@ func either(name string, zones ...string) *v1alpha1.AffinityClass {
 	return c
 }
 
-func TestTheContractIsEntailmentNotText(t *testing.T) {
+func TestCheck_ComparesMeaningNotText(t *testing.T) {
 	dc1 := compile(t, class("dc1", map[string]string{"zone": "dc1"}))
 	dc12 := compile(t, either("dc12", "dc1", "dc2"))
 	tests := []struct {
@@ -166,7 +166,7 @@ func TestTheContractIsEntailmentNotText(t *testing.T) {
 	}
 }
 
-func TestAnEnormousAffinityIsStillAnswered(t *testing.T) {
+func TestCheck_HugeAffinity(t *testing.T) {
 	var terms []corev1.NodeSelectorRequirement
 	for i := range 5000 {
 		values := make([]string, 16)
@@ -180,10 +180,10 @@ func TestAnEnormousAffinityIsStillAnswered(t *testing.T) {
 	}
 }
 
-func TestContradictionsOfClassesWithTerms(t *testing.T) {
+func TestContradicts_WithTerms(t *testing.T) {
 	dc12, dc23, dc34 := compile(t, either("dc12", "dc1", "dc2")), compile(t, either("dc23", "dc2", "dc3")), compile(t, either("dc34", "dc3", "dc4"))
 	dc1 := compile(t, class("dc1", map[string]string{"zone": "dc1"}))
-	stored := either("dc12-or-none", "dc1", "dc2") // with a term that matches nothing, which the CRD refuses
+	stored := either("dc12-or-none", "dc1", "dc2") // gets an empty term, which the CRD would reject
 	stored.Spec.NodeSelectorTerms = append(stored.Spec.NodeSelectorTerms, v1alpha1.NodeSelectorTerm{})
 	loose := compile(t, stored)
 	for _, tt := range []struct {
@@ -196,13 +196,13 @@ func TestContradictionsOfClassesWithTerms(t *testing.T) {
 	}
 }
 
-func TestOnceTheBudgetIsSpentNothingElseIsAsked(t *testing.T) {
+func TestCheck_StopsAfterBudgetIsExhausted(t *testing.T) {
 	selector := map[string]string{}
 	for i := range 16 {
 		selector[fmt.Sprintf("key-%02d", i)] = "v"
 	}
 	c := compile(t, class("dc1", selector))
-	// So many values that reading them alone is past the budget.
+	// Parsing this many values alone exceeds the budget.
 	values := make([]string, 60_000)
 	for i := range values {
 		values[i] = fmt.Sprintf("v%d", i)

@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-func TestExemptionCovers(t *testing.T) {
+func TestExemption_Covers(t *testing.T) {
 	now := time.Date(2026, 6, 1, 12, 0, 0, 0, time.UTC)
 	job := schema.GroupKind{Group: "batch", Kind: "Job"}
 	creation := affinityclass.Creation{
@@ -60,7 +60,7 @@ func TestExemptionCovers(t *testing.T) {
 	}
 }
 
-func TestAnExemptionWithAnUnreadableSelectorIsNone(t *testing.T) {
+func TestCompileExemption_RejectsInvalidSelector(t *testing.T) {
 	object := &v1alpha1.AffinityExemption{}
 	object.Spec.PodSelector = &v1alpha1.PodSelector{MatchExpressions: []v1alpha1.PodSelectorRequirement{{Key: "a", Operator: "Like"}}}
 	if _, err := affinityclass.CompileExemption(object); err == nil {

@@ -27,7 +27,7 @@ func zones(values ...string) affinityclass.Constraints {
 	return affinityclass.Constraints{Affinity: &affinityclass.Affinity{NodeAffinity: &affinityclass.NodeAffinity{Required: selector}}}
 }
 
-func TestAFenceHoldsTheUnionOfItsClasses(t *testing.T) {
+func TestFence_IsUnionOfClasses(t *testing.T) {
 	dc1 := compiled(t, "dc1", v1alpha1.AffinityClassSpec{NodeSelector: map[string]string{"zone": "dc1"}})
 	either := compiled(t, "either", v1alpha1.AffinityClassSpec{NodeSelectorTerms: []v1alpha1.NodeSelectorTerm{{MatchExpressions: []v1alpha1.NodeSelectorRequirement{
 		{Key: "zone", Operator: corev1.NodeSelectorOpIn, Values: []string{"dc2", "dc3"}}}}}})
@@ -50,7 +50,7 @@ func TestAFenceHoldsTheUnionOfItsClasses(t *testing.T) {
 	}
 }
 
-func TestAFenceOfNoClassHoldsNothing(t *testing.T) {
+func TestFence_EmptyAllowsNoNode(t *testing.T) {
 	pod := affinityclass.Constraints{NodeSelector: map[string]string{"zone": "dc1"}}
 	for name, fence := range map[string]affinityclass.Fence{
 		"of no list": {}, "of none": affinityclass.NewFence(nil, nil), "of classes that do not exist": affinityclass.NewFence([]string{"gone"}, nil),
@@ -61,7 +61,7 @@ func TestAFenceOfNoClassHoldsNothing(t *testing.T) {
 	}
 }
 
-func TestAPlainPodInsideAFenceCostsNoAllocation(t *testing.T) {
+func TestFence_NoAllocationForPlainNodeSelector(t *testing.T) {
 	dc1 := compiled(t, "dc1", v1alpha1.AffinityClassSpec{NodeSelector: map[string]string{"zone": "dc1"}})
 	fence := affinityclass.NewFence([]string{"dc1"}, []*affinityclass.Class{dc1})
 	pod := affinityclass.Constraints{NodeSelector: map[string]string{"zone": "dc1"}}
@@ -70,7 +70,7 @@ func TestAPlainPodInsideAFenceCostsNoAllocation(t *testing.T) {
 	}
 }
 
-func TestSchedulingSaysTheWholeContract(t *testing.T) {
+func TestScheduling_ExpressesWholeClass(t *testing.T) {
 	class := compiled(t, "both", v1alpha1.AffinityClassSpec{
 		NodeSelector: map[string]string{"disk": "ssd"},
 		NodeSelectorTerms: []v1alpha1.NodeSelectorTerm{

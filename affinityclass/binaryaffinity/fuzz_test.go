@@ -12,9 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 )
 
-// FuzzParse holds the parser to what can be said of any text: no panic, an answer
-// that is all of one kind, nothing accepted that the rules refuse, and print and
-// parse that undo each other.
+// FuzzParse checks that Parse never panics, returns either a value or errors, accepts only valid
+// values, and round-trips through String.
 func FuzzParse(f *testing.F) {
 	for _, e := range corpus(f) {
 		f.Add(e.text())
@@ -32,7 +31,7 @@ func FuzzParse(f *testing.F) {
 			}
 			return
 		}
-		lawful(t, text, parsed)
+		checkValidValue(t, text, parsed)
 		again, errs := binaryaffinity.Parse(parsed.Value.String(), at())
 		if diff := cmp.Diff(binaryaffinity.Parsed{Value: parsed.Value}, again); diff != "" || len(errs) > 0 {
 			t.Fatalf("%s reads back with %v as %s", parsed.Value, errs, diff)
@@ -40,7 +39,7 @@ func FuzzParse(f *testing.F) {
 	})
 }
 
-func lawful(t *testing.T, text string, parsed binaryaffinity.Parsed) {
+func checkValidValue(t *testing.T, text string, parsed binaryaffinity.Parsed) {
 	v, object := parsed.Value, map[string]json.RawMessage{}
 	if err := json.Unmarshal([]byte(text), &object); err != nil || object == nil || len(text) > binaryaffinity.MaxBytes {
 		t.Fatalf("accepted %q, which is no small object: %v", text, err)

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 )
 
-// entry is a line of the corpus; its head says what the fields mean.
+// entry is one line of the test corpus. The header of the corpus file describes the fields.
 type entry struct {
 	Value, Verdict, Path, Says, Becomes string
 	Pad                                 int
@@ -36,7 +36,7 @@ func corpus(t testing.TB) []entry {
 
 func at() *field.Path { return binaryaffinity.Path(nil) }
 
-func TestEveryValueOfTheCorpusHasItsAnswer(t *testing.T) {
+func TestParse_Corpus(t *testing.T) {
 	entries := corpus(t)
 	if len(entries) < 200 {
 		t.Fatalf("the corpus has %d values, wanted 200 at least", len(entries))

@@ -23,7 +23,7 @@ func affinity(t *testing.T, text string) *v1.Affinity {
 	return &a
 }
 
-func TestEachWordBecomesATermATag(t *testing.T) {
+func TestTranslate_OneTermPerTag(t *testing.T) {
 	const exists = `labelSelector: {matchExpressions: [{key: tag.affinity.cozystack.io/t, operator: Exists}]}, topologyKey: kubernetes.io/hostname`
 	for word, want := range map[string]string{
 		"require_with_tag":    `podAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{` + exists + `}]}`,
@@ -47,7 +47,7 @@ func TestEachWordBecomesATermATag(t *testing.T) {
 	}
 }
 
-func TestATermIsTheTranslationOnlyWhenItSaysTheSame(t *testing.T) {
+func TestOwn_MatchesOnlyEquivalentTerms(t *testing.T) {
 	for name, change := range map[string]func(*v1.PodAffinityTerm){
 		"over zones":          func(p *v1.PodAffinityTerm) { p.TopologyKey = v1.LabelTopologyZone },
 		"of named namespaces": func(p *v1.PodAffinityTerm) { p.Namespaces = []string{"bank"} },
@@ -95,8 +95,8 @@ func TestATermIsTheTranslationOnlyWhenItSaysTheSame(t *testing.T) {
 	}
 }
 
-// Other mutators may add terms and reorder all of them between two calls.
-func TestATranslationIsAppendedOnceInWhateverOrder(t *testing.T) {
+// Other mutating webhooks may add or reorder terms between two calls.
+func TestTranslate_IdempotentInAnyOrder(t *testing.T) {
 	v, random := value(t, everyWord), rand.New(rand.NewPCG(1, 2))
 	theirs := affinity(t, `{nodeAffinity: {}, podAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: zone}]}}`)
 	before := theirs.DeepCopy()
@@ -130,7 +130,7 @@ func shuffle[T any](random *rand.Rand, list []T) {
 	random.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
 }
 
-func TestASoftTermIsNotMissedOnAFinalPod(t *testing.T) {
+func TestMissing_IgnoresPreferences(t *testing.T) {
 	v := value(t, everyWord)
 	want := binaryaffinity.Value{RequireWith: []string{"a", "b"}, RequireWithout: []string{"c", "d"}}
 	if diff := cmp.Diff(want, binaryaffinity.Missing(v, &v1.Affinity{})); diff != "" {

@@ -39,7 +39,7 @@ func zonesOf(key string, values ...string) formula {
 	return only(1, func(int) corev1.NodeSelectorRequirement { return in(key, values...) })
 }
 
-// tenants is a fence of classes as people write them: one label each.
+// tenants returns a typical fence of n classes with one label each.
 func tenants(n int) Set {
 	var sets []Set
 	for i := range n {

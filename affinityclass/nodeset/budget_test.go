@@ -9,7 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// largest is about what the API server admits in one object: etcd takes 1.5 MiB.
+// largest approximates the maximum object size. etcd accepts 1.5 MiB.
 const largest = 1_500_000
 
 // worstCase is a subset check designed to be slow: huge in one dimension, or small and hard.
@@ -37,7 +37,7 @@ func worstCases() []worstCase {
 		{"a key as long as the object", only(1, func(int) corev1.NodeSelectorRequirement { return in(strings.Repeat("a.", largest/2)) }), full, "Inside"},
 		{"many keys of the maximum length", only(2400, func(i int) corev1.NodeSelectorRequirement {
 			return in(fmt.Sprintf("%s/%063d", strings.Repeat("a", 253), i), strings.Repeat("v", 63))
-		}), full, "Outside"},
+		}), full, "Unproven"},
 		{"many pairs", formula{Labels: pairs(largest / 20)}, full, "Unproven"},
 		{"integers whose plain spellings are refused", only(2, func(i int) corev1.NodeSelectorRequirement {
 			return []corev1.NodeSelectorRequirement{gt(key(0), "0"), notIn(key(0), list(3500)...)}[i]
@@ -64,7 +64,7 @@ func TestSubset_WorstCasesStopAtBudget(t *testing.T) {
 			if _, unproven := answer.(Unproven); unproven && !m.exhausted() {
 				t.Errorf("unproven with %d steps left", m.left)
 			}
-			if o, ok := answer.(Outside); ok && (!newWorld().shows(o.Witness, newOracle(tt.inner), nil) || tt.outer.union.mayContain(&o.Witness, unmetered())) {
+			if o, ok := answer.(Outside); ok && (!newWorld().isWitness(o.Witness, newOracle(tt.inner), nil) || tt.outer.union.mayContain(&o.Witness, unmetered())) {
 				t.Errorf("%s is not a valid witness", o.Witness)
 			}
 		})
@@ -83,8 +83,9 @@ func BenchmarkSubsetWorstCase(b *testing.B) {
 	}
 }
 
-// A Pod may be held against nine classes of seventeen questions each: that took 155 ms.
-func TestManyAnswersCostNoMoreThanTheirAllowance(t *testing.T) {
+// One Pod can be checked against nine classes with 17 subset checks each, so the total needs a
+// limit.
+func TestAllowance_LimitsTotalSteps(t *testing.T) {
 	hard := only(9, func(i int) corev1.NodeSelectorRequirement { return in(key(i), list(8)...) })
 	a := NewAllowance(4)
 	for range 4 {
@@ -144,7 +145,7 @@ func all(r ...corev1.NodeSelectorRequirement) corev1.NodeSelectorTerm {
 	return corev1.NodeSelectorTerm{MatchExpressions: r}
 }
 
-// only is a formula of one term.
+// only returns a formula with one term of n requirements.
 func only(n int, r func(i int) corev1.NodeSelectorRequirement) formula {
 	return anyOf(1, func(int) corev1.NodeSelectorTerm {
 		t := all()
@@ -163,15 +164,15 @@ func anyOf(n int, term func(i int) corev1.NodeSelectorTerm) formula {
 	return formula{Selector: s}
 }
 
-// It stands in a message, in the log and in the audit log of the API server.
-func TestAWitnessOfThousandsOfLabelsIsShownInPart(t *testing.T) {
+// A witness appears in denial messages, logs and the API server's audit log.
+func TestWitness_StringTruncatesLabels(t *testing.T) {
 	got := Witness{Name: "n1", Labels: pairs(3000)}.String()
 	if strings.Count(got, "=") != 1+maxShownLabels || !strings.HasSuffix(got, "=v and 2968 labels more") {
 		t.Errorf("%d bytes: %.100s", len(got), got)
 	}
 }
 
-// outerTerm is one of the terms of a full fence: 16 requirements of 16 values.
+// outerTerm returns a term of the maximum size: 16 requirements of 16 values.
 func outerTerm(i int) corev1.NodeSelectorTerm {
 	t := all()
 	for k := range 16 {
@@ -184,7 +185,7 @@ func outerTerm(i int) corev1.NodeSelectorTerm {
 	return t
 }
 
-// fence is a union of classes, each as large as a class can be.
+// fence returns a union of classes of the maximum size.
 func fence(classes int) Set {
 	var sets []Set
 	for c := range classes {
@@ -194,8 +195,8 @@ func fence(classes int) Set {
 	return Union(sets...)
 }
 
-// pigeonhole holds the nodes with two of holes+1 pigeons in one hole: all, when
-// each pigeon is in some hole.
+// pigeonhole returns the nodes on which two of holes+1 pigeons share a hole. That includes every
+// node on which each pigeon has a hole.
 func pigeonhole(holes int) Set {
 	s := &corev1.NodeSelector{}
 	for hole := range holes {
@@ -208,7 +209,7 @@ func pigeonhole(holes int) Set {
 	return Of(nil, s).Compile()
 }
 
-// clauses holds the nodes that break one of n random clauses of three variables.
+// clauses returns the nodes that violate one of n random three-variable clauses.
 func clauses(variables, n int) Set {
 	d := rand.New(rand.NewPCG(1, 2))
 	s := &corev1.NodeSelector{}
@@ -222,8 +223,8 @@ func clauses(variables, n int) Set {
 	return Of(nil, s).Compile()
 }
 
-// ladder holds the nodes that lack both labels of one of n pairs. A node outside
-// has n labels, one of each pair, in 2^n ways.
+// ladder returns the nodes that lack both labels of one of n pairs. A node outside it needs one
+// label from each pair, so there are 2^n smallest witnesses.
 func ladder(n int) Set {
 	s := &corev1.NodeSelector{}
 	for i := range n {

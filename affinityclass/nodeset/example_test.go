@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/nodeset"
 )
 
-// A class of two zones, and a Pod that would also run in a third.
+// The class covers two zones, and the Pod could also run in a third.
 func ExampleSubset() {
 	const zone = "topology.kubernetes.io/zone"
 	in := func(zones ...string) *corev1.NodeSelector {

@@ -2,8 +2,8 @@ package nodeset
 
 import "testing"
 
-// FuzzSubset asks about two formulas in the notation of the tests. The nodes that
-// it tries need not be enough for any formula, so only what they show is wrong.
+// FuzzSubset checks two formulas written in the test notation. The sample nodes may not cover every
+// case, so it fails only on a definite counterexample.
 func FuzzSubset(f *testing.F) {
 	f.Add("disk=ssd; zone in dc1 dc3", "zone in dc1 | zone in dc2")
 	f.Add("a gt 7; a notin 8 08 | b absent", "a gt 8; a lt 10 | a exists; b notin x")
@@ -24,7 +24,7 @@ func FuzzSubset(f *testing.F) {
 				t.Errorf("%s ⊆ %s: some node is outside", in, out)
 			}
 		case Outside:
-			if !valid(a.Witness) || !w.shows(a.Witness, i, o) || least != none && least < len(a.Witness.Labels) {
+			if !valid(a.Witness) || !w.isWitness(a.Witness, i, o) || least != none && least < len(a.Witness.Labels) {
 				t.Errorf("%s ⊆ %s: %s shows nothing, or there is a smaller one of %d", in, out, a.Witness, least)
 			}
 		case Unproven:

@@ -7,19 +7,19 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// dice makes formulas over universes so small that they often touch.
-type dice struct {
+// generator generates formulas from so few keys and values that they often overlap.
+type generator struct {
 	*rand.Rand
 	keys int
 }
 
-func (d dice) chance(percent int) bool { return d.IntN(100) < percent }
+func (d generator) chance(percent int) bool { return d.IntN(100) < percent }
 
-func one[T any](d dice, list ...T) T { return list[d.IntN(len(list))] }
+func one[T any](d generator, list ...T) T { return list[d.IntN(len(list))] }
 
-// pair is an inner formula and the formulas of an outer union: unrelated, or the
-// inner one drawn from the outer ones by changes.
-func (d dice) pair() (inner formula, outer []formula) {
+// pair returns an inner formula and the formulas of an outer union. The inner one is either
+// independent or a mutation of the outer ones.
+func (d generator) pair() (inner formula, outer []formula) {
 	for range 1 + d.IntN(2) {
 		outer = append(outer, d.formula())
 	}
@@ -41,7 +41,7 @@ func (d dice) pair() (inner formula, outer []formula) {
 	return inner, outer
 }
 
-func (d dice) formula() formula {
+func (d generator) formula() formula {
 	f := formula{}
 	if d.chance(35) {
 		f.Labels = map[string]string{}
@@ -55,7 +55,7 @@ func (d dice) formula() formula {
 	return f
 }
 
-func (d dice) selector() *corev1.NodeSelector {
+func (d generator) selector() *corev1.NodeSelector {
 	if d.chance(2) {
 		return nil
 	}
@@ -73,7 +73,7 @@ func (d dice) selector() *corev1.NodeSelector {
 	return s
 }
 
-func (d dice) expression() corev1.NodeSelectorRequirement {
+func (d generator) expression() corev1.NodeSelectorRequirement {
 	r := corev1.NodeSelectorRequirement{Key: d.key()}
 	r.Operator = one(d, corev1.NodeSelectorOpIn, corev1.NodeSelectorOpIn, corev1.NodeSelectorOpNotIn, corev1.NodeSelectorOpNotIn,
 		corev1.NodeSelectorOpExists, corev1.NodeSelectorOpDoesNotExist, corev1.NodeSelectorOpGt, corev1.NodeSelectorOpLt)
@@ -91,8 +91,8 @@ func (d dice) expression() corev1.NodeSelectorRequirement {
 	return r
 }
 
-// spoil makes a requirement that Kubernetes cannot parse, most times.
-func (d dice) spoil(r *corev1.NodeSelectorRequirement) {
+// spoil changes a requirement so that it is usually invalid.
+func (d generator) spoil(r *corev1.NodeSelectorRequirement) {
 	switch d.IntN(5) {
 	case 0:
 		r.Operator = one[corev1.NodeSelectorOperator](d, "", "in", "Equals")
@@ -107,7 +107,7 @@ func (d dice) spoil(r *corev1.NodeSelectorRequirement) {
 	}
 }
 
-func (d dice) field() corev1.NodeSelectorRequirement {
+func (d generator) field() corev1.NodeSelectorRequirement {
 	r := corev1.NodeSelectorRequirement{
 		Key:      nodeNameField,
 		Operator: one(d, corev1.NodeSelectorOpIn, corev1.NodeSelectorOpNotIn),
@@ -125,12 +125,12 @@ func (d dice) field() corev1.NodeSelectorRequirement {
 	return r
 }
 
-func (d dice) key() string { return keys[d.IntN(d.keys)] }
+func (d generator) key() string { return keys[d.IntN(d.keys)] }
 
-// keys has the key that is spelled as the node's name is: they are not the same.
+// keys includes a label named metadata.name, which must not be confused with the field.
 var keys = []string{"a", "example.com/b", "metadata.name"}
 
-func (d dice) value() string {
+func (d generator) value() string {
 	if d.chance(1) {
 		return one(d, "-1", "+8", "x y")
 	}

@@ -6,13 +6,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// parse reads a formula as tests write it:
+// parse reads a formula in the test notation. For example,
 //
 //	disk=ssd; zone in dc1 dc3; cpu gt 8 | @ in n1
 //
-// is the nodeSelector disk=ssd with two terms: one on labels, one on the node's
-// name. A nodeSelector alone leaves the selector nil; "none" is one without terms,
-// "()" an empty term. Words that are no operator are kept as they are.
+// is the nodeSelector disk=ssd with two terms, one on labels and one on the node's name. A
+// nodeSelector alone leaves the selector nil. "none" is a selector without terms and "()" is an
+// empty term. Unknown operators are kept unchanged.
 func parse(text string) formula {
 	var f formula
 	for t := range strings.SplitSeq(text, "|") {

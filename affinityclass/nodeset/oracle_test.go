@@ -12,8 +12,7 @@ import (
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 )
 
-// formula is a set before Of, so that the scheduler's own matcher can be asked
-// about it as well.
+// formula holds the arguments of Of, so that the scheduler's matcher can evaluate them too.
 type formula struct {
 	Labels   map[string]string
 	Selector *corev1.NodeSelector
@@ -35,14 +34,14 @@ func newOracle(formulas ...formula) oracle {
 
 func (o oracle) match(node *corev1.Node) bool {
 	return slices.ContainsFunc(o, func(r nodeaffinity.RequiredNodeAffinity) bool {
-		matched, _ := r.Match(node) // an error is a term that matches nothing
+		matched, _ := r.Match(node) // an invalid term matches nothing
 		return matched
 	})
 }
 
-// world is enough nodes to tell apart whatever some formulas can: for each key
-// absence, every value they hold, a word they do not hold, and integers that they
-// do not hold on, below and above each bound.
+// world is a set of nodes large enough to distinguish the given formulas. For each key it has
+// absence, every mentioned value, an unmentioned word, and unmentioned integers at, below and above
+// each bound.
 type world struct {
 	keys   []string
 	values [][]string
@@ -66,7 +65,7 @@ func newWorld(formulas ...formula) world {
 		}
 		for _, term := range terms(f.Selector) {
 			for _, r := range term.MatchExpressions {
-				see(r.Key, slices.Concat(r.Values, around(r))...)
+				see(r.Key, slices.Concat(r.Values, integersAround(r))...)
 			}
 			for _, r := range term.MatchFields {
 				for _, name := range r.Values {
@@ -75,10 +74,10 @@ func newWorld(formulas ...formula) world {
 			}
 		}
 	}
-	w := world{names: held(names)}
+	w := world{names: sortedValues(names)}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		if isLabelKey(key) {
-			w.keys, w.values = append(w.keys, key), append(w.values, held(values[key]))
+			w.keys, w.values = append(w.keys, key), append(w.values, sortedValues(values[key]))
 		}
 	}
 	return w
@@ -91,14 +90,14 @@ func terms(s *corev1.NodeSelector) []corev1.NodeSelectorTerm {
 	return s.NodeSelectorTerms
 }
 
-func held(set map[string]bool) []string {
+func sortedValues(set map[string]bool) []string {
 	maps.DeleteFunc(set, func(_ string, valid bool) bool { return !valid })
 	return slices.Sorted(maps.Keys(set))
 }
 
-// around has the integers next to a bound in their shortest and their longest
-// spelling, which no generated formula has.
-func around(r corev1.NodeSelectorRequirement) []string {
+// integersAround returns the integers next to a bound in their shortest and longest spellings. No generated
+// formula uses the longest.
+func integersAround(r corev1.NodeSelectorRequirement) []string {
 	if r.Operator != corev1.NodeSelectorOpGt && r.Operator != corev1.NodeSelectorOpLt {
 		return nil
 	}
@@ -114,7 +113,7 @@ func around(r corev1.NodeSelectorRequirement) []string {
 	return list
 }
 
-// size is how many nodes the world has.
+// size returns the number of nodes in the world.
 func (w world) size() int {
 	n := len(w.names)
 	for _, values := range w.values {
@@ -125,10 +124,10 @@ func (w world) size() int {
 	return n
 }
 
-// smallest is the least number of labels of a node of the world that is in inner
-// and not in outer; none if there is no such node.
+// smallest returns the fewest labels of any node in the world that is in inner but not in outer, or
+// none if there is no such node.
 func (w world) smallest(inner, outer oracle) int {
-	h := &hunt{world: w, inner: inner, outer: outer, best: math.MaxInt}
+	h := &bruteForceSearch{world: w, inner: inner, outer: outer, best: math.MaxInt}
 	h.node.Labels = map[string]string{}
 	h.label(0)
 	if h.best == math.MaxInt {
@@ -137,14 +136,14 @@ func (w world) smallest(inner, outer oracle) int {
 	return h.best
 }
 
-type hunt struct {
+type bruteForceSearch struct {
 	world
 	inner, outer oracle
 	node         corev1.Node
 	best         int
 }
 
-func (h *hunt) label(i int) {
+func (h *bruteForceSearch) label(i int) {
 	if len(h.node.Labels) >= h.best {
 		return
 	}
@@ -160,7 +159,7 @@ func (h *hunt) label(i int) {
 	delete(h.node.Labels, h.keys[i])
 }
 
-func (h *hunt) judge() {
+func (h *bruteForceSearch) judge() {
 	for _, name := range h.names {
 		h.node.Name = name
 		if h.inner.match(&h.node) && !h.outer.match(&h.node) {
@@ -170,9 +169,9 @@ func (h *hunt) judge() {
 	}
 }
 
-// shows says whether a witness is a node in inner and not in outer, under every
-// name if it has none.
-func (w world) shows(witness Witness, inner, outer oracle) bool {
+// isWitness reports whether the witness is in inner but not in outer. A witness without a name must be
+// so under every name.
+func (w world) isWitness(witness Witness, inner, outer oracle) bool {
 	names := w.names
 	if witness.Name != "" {
 		names = []string{witness.Name}

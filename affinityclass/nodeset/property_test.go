@@ -11,13 +11,12 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
-// size is how many random pairs the property test decides; make test-long asks
-// for more.
+// size returns the number of random pairs to check. It is larger under make test-long.
 func size() int { return draws.Size(100_000, 1_000_000) }
 
-// TestSubsetAgreesWithTheSchedulersMatcher decides random pairs and compares each
-// answer with a search through all nodes that could matter.
-func TestSubsetAgreesWithTheSchedulersMatcher(t *testing.T) {
+// Each result for a random pair of formulas is compared with a brute-force search over all relevant
+// nodes.
+func TestSubset_AgreesWithSchedulerMatcher(t *testing.T) {
 	if testing.Short() {
 		t.Skip("checks 100,000 random formulas, which is slow under the race detector")
 	}
@@ -25,7 +24,7 @@ func TestSubsetAgreesWithTheSchedulersMatcher(t *testing.T) {
 	counts := map[string]int{}
 	most := 0
 	for i := range cases {
-		d := dice{rand.New(rand.NewPCG(s, uint64(i))), 0}
+		d := generator{rand.New(rand.NewPCG(s, uint64(i))), 0}
 		d.keys = one(d, 1, 2, 2, 2, 3)
 		inner, outer := d.pair()
 		answer, steps := decideCase(inner, outer)
@@ -45,11 +44,11 @@ func TestSubsetAgreesWithTheSchedulersMatcher(t *testing.T) {
 
 func decideCase(inner formula, outer []formula) (Answer, int) {
 	m := &meter{left: Budget}
-	answer := decideSubset(inner.set(), union1(outer).union, m)
+	answer := decideSubset(inner.set(), unionOfFormulas(outer).union, m)
 	return answer, Budget - m.left
 }
 
-func union1(formulas []formula) Set {
+func unionOfFormulas(formulas []formula) Set {
 	var sets []Set
 	for _, f := range formulas {
 		sets = append(sets, f.set())
@@ -57,7 +56,7 @@ func union1(formulas []formula) Set {
 	return Union(sets...)
 }
 
-// check says what is wrong with an answer, nothing if it is right.
+// check describes what is wrong with an answer, or returns "" if it is correct.
 func check(answer Answer, inner formula, outer []formula) string {
 	w := newWorld(append(outer, inner)...)
 	in, out := newOracle(inner), newOracle(outer...)
@@ -71,7 +70,7 @@ func check(answer Answer, inner formula, outer []formula) string {
 		switch {
 		case least == none:
 			return "no node is outside"
-		case !w.shows(a.Witness, in, out):
+		case !w.isWitness(a.Witness, in, out):
 			return "the witness shows nothing"
 		case !valid(a.Witness):
 			return "the witness is not a node that can be"
@@ -101,5 +100,5 @@ func show(formulas ...formula) string {
 	return string(text)
 }
 
-// name is the kind of an answer.
+// name returns the type name of an answer.
 func name(answer Answer) string { return reflect.TypeOf(answer).Name() }

@@ -8,7 +8,7 @@ import (
 )
 
 func TestSubset(t *testing.T) {
-	spellings := func(n string) string { // all label values that are this integer
+	spellings := func(n string) string { // every label value that parses as this integer
 		var list []string
 		for s := n; len(s) <= 63; s = "0" + s {
 			list = append(list, s)
@@ -124,7 +124,7 @@ func TestUnion(t *testing.T) {
 	}
 }
 
-func TestACompiledSetKeepsNothingOfItsInput(t *testing.T) {
+func TestCompile_CopiesInput(t *testing.T) {
 	class := parse("disk=ssd; zone in dc1 dc2; cpu notin 1 2")
 	compiled := class.set().Compile()
 	pod := parse("disk=ssd; zone in dc1; cpu notin 1 2").set()
@@ -137,7 +137,7 @@ func TestACompiledSetKeepsNothingOfItsInput(t *testing.T) {
 	}
 }
 
-func TestTheInputIsLeftAsItWas(t *testing.T) {
+func TestSubset_DoesNotModifyInput(t *testing.T) {
 	pod := parse("zone notin b a; zone in d c; zone notin z y")
 	before := show(pod)
 	Subset(pod.set(), parse("zone in x").set())
@@ -147,7 +147,7 @@ func TestTheInputIsLeftAsItWas(t *testing.T) {
 	}
 }
 
-func TestTheSameQuestionHasTheSameAnswer(t *testing.T) {
+func TestSubset_Deterministic(t *testing.T) {
 	inner := formula{Labels: pairs(20)}
 	outer := formula{Labels: pairs(40)}
 	want := fmt.Sprint(Subset(inner.set(), outer.set()))
@@ -159,9 +159,9 @@ func TestTheSameQuestionHasTheSameAnswer(t *testing.T) {
 	}
 }
 
-// TestAWitnessFoundLateIsShrunk ends the budget at each step, also where there is
-// a witness already and not yet a smallest one.
-func TestAWitnessFoundLateIsShrunk(t *testing.T) {
+// The budget is made to run out at every possible step, including after a non-minimal witness was
+// found.
+func TestSubset_ShrinksWitnessWhenBudgetRunsOut(t *testing.T) {
 	tests := []struct{ name, outer, first, last string }{
 		{"a label taken before a better one", "a absent; b absent | b absent; c absent | d absent; e absent | e absent; f absent",
 			"b=other, e=other", "b=other, e=other"},
@@ -178,7 +178,7 @@ func TestAWitnessFoundLateIsShrunk(t *testing.T) {
 				if !ok {
 					continue
 				}
-				if !w.shows(answer.Witness, in, out) {
+				if !w.isWitness(answer.Witness, in, out) {
 					t.Fatalf("budget %d: %s shows nothing", budget, answer.Witness)
 				}
 				seen = append(seen, answer.Witness.String())
@@ -190,7 +190,7 @@ func TestAWitnessFoundLateIsShrunk(t *testing.T) {
 	}
 }
 
-func TestTheLiteralQuestionDoesNotAllocate(t *testing.T) {
+func TestSubset_LiteralCaseDoesNotAllocate(t *testing.T) {
 	inner := Of(map[string]string{"disk": "ssd", zone: "dc1", "pool": "p7"}, parse("a exists").Selector)
 	for name, outer := range map[string]Set{"class": parse(zone + "=dc1; disk=ssd").set().Compile(), "fence": tenants(200)} {
 		allocs := testing.AllocsPerRun(100, func() {

@@ -8,10 +8,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
-// TestSyntaxAgreesWithKubernetes compares the rules with those they stand for, on
-// random strings of telling characters and lengths.
-func TestSyntaxAgreesWithKubernetes(t *testing.T) {
-	d := dice{rand.New(rand.NewPCG(7, 7)), 0}
+// The length checks must not reject anything that apimachinery accepts.
+func TestSyntax_AgreesWithKubernetes(t *testing.T) {
+	d := generator{rand.New(rand.NewPCG(7, 7)), 0}
 	good := 0
 	for range 50_000 {
 		s := d.text()
@@ -30,8 +29,8 @@ func TestSyntaxAgreesWithKubernetes(t *testing.T) {
 	}
 }
 
-// text is mostly good, and now and then as long as a rule allows, or longer.
-func (d dice) text() string {
+// text returns a string that is usually valid and sometimes at or beyond a length limit.
+func (d generator) text() string {
 	var b strings.Builder
 	for range d.IntN(6) {
 		b.WriteString(one(d, "a", "b", "0", "9", "Z", "a", "0", "-", ".", "_", "/", "é", " "))

@@ -23,7 +23,7 @@ func TestNevers(t *testing.T) {
 	tests := []struct {
 		name string
 		term corev1.NodeSelectorTerm
-		want string // empty: some node matches
+		want string // empty if some node matches
 	}{
 		{"one that a node can match", expressions(is("ver", "Gt", "150")), ""},
 		{"a comparison with a fraction", expressions(is("ver", "Gt", "150.1")), "matchExpressions[0] (ver Gt 150.1): the value is no whole number of 0 or more, so it matches no node"},

@@ -7,11 +7,11 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// However many of the others come first, in whatever order and wherever they land, a Pod that
-// is assured of a node finds one.
-func TestWhoIsAssuredOfANodeFindsOne(t *testing.T) {
+// If Assured is true, the Pod must fit after any number of the others were placed in any order on
+// any nodes.
+func TestAssured_HoldsForEveryOrder(t *testing.T) {
 	assured, unsure := 0, 0
-	exoduses(t, func(d *exodus) {
+	forEachDrainScenario(t, func(d *drainScenario) {
 		s, requests := d.before(), d.requests(t)
 		for i, r := range requests {
 			others := slices.Delete(slices.Clone(requests), i, i+1)

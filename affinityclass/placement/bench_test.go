@@ -11,9 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// newcomers are the four cases that are also asked of kube-scheduler's plugins
-// in test/conformance.
-func newcomers() map[string]*v1.Pod {
+// benchmarkPods returns the four Pods that test/conformance also runs through kube-scheduler's plugins.
+func benchmarkPods() map[string]*v1.Pod {
 	base := func(change ...func(*v1.Pod)) *v1.Pod {
 		change = append(change, in("team-3"), app("app-3"), asks(v1.ResourceCPU, "100m"))
 		return pod("newcomer", change...)
@@ -28,8 +27,8 @@ func newcomers() map[string]*v1.Pod {
 
 func BenchmarkPreview(b *testing.B) {
 	for _, n := range []int{500, 1000, 5000, 15000} {
-		s := city(n)
-		for name, p := range newcomers() {
+		s := largeCluster(n)
+		for name, p := range benchmarkPods() {
 			r := request(b, p)
 			b.Run(name+"/"+strconv.Itoa(n), func(b *testing.B) {
 				b.ReportAllocs()
@@ -41,24 +40,23 @@ func BenchmarkPreview(b *testing.B) {
 	}
 }
 
-// BenchmarkGrowth previews in a small and in a large cluster by turns and reports
-// how many times longer the large one takes; as many as it has more nodes, 15, is
-// linear. All clusters are held the whole time, so that the collector has the
-// same work; of the turns the shortest count, which nothing else interrupted.
+// BenchmarkGrowth reports how many times longer a preview takes in a cluster with 15 times the
+// nodes. All clusters stay in memory throughout, so garbage collection costs the same, and the
+// fastest run of each counts.
 //
-// One small cluster fits into the processor's caches. The figure "uncached" is against fifteen of
-// them in turn, which take as much memory as the large one.
+// One small cluster fits in the CPU cache. The "uncached" figure therefore compares with 15 small
+// clusters in turn, which use as much memory as the large one.
 func BenchmarkGrowth(b *testing.B) {
-	small, large := make([]*placement.Snapshot, 15), city(15000)
+	small, large := make([]*placement.Snapshot, 15), largeCluster(15000)
 	for i := range small {
-		small[i] = city(1000)
+		small[i] = largeCluster(1000)
 	}
-	for name, p := range newcomers() {
+	for name, p := range benchmarkPods() {
 		r := request(b, p)
 		b.Run(name, func(b *testing.B) {
 			one, all, other := time.Hour, time.Hour, time.Hour
 			for b.Loop() {
-				one, all, other = min(one, took(r, small[0])), min(all, took(r, small...)), min(other, took(r, large))
+				one, all, other = min(one, fastestPass(r, small[0])), min(all, fastestPass(r, small...)), min(other, fastestPass(r, large))
 			}
 			b.ReportMetric(float64(other)/float64(one), "growth")
 			b.ReportMetric(15*float64(other)/float64(all), "uncached")
@@ -67,8 +65,8 @@ func BenchmarkGrowth(b *testing.B) {
 	}
 }
 
-// took is the shortest of three turns through the snapshots.
-func took(r *placement.Request, snapshots ...*placement.Snapshot) time.Duration {
+// fastestPass returns the fastest of three passes over the snapshots.
+func fastestPass(r *placement.Request, snapshots ...*placement.Snapshot) time.Duration {
 	least := time.Hour
 	for range 3 {
 		start := time.Now()
@@ -80,11 +78,11 @@ func took(r *placement.Request, snapshots ...*placement.Snapshot) time.Duration 
 	return least
 }
 
-// An event takes the same time however many Pods there are.
+// The cost of an update should not depend on the number of Pods.
 func BenchmarkSetPod(b *testing.B) {
 	for _, n := range []int{500, 15000} {
-		s := city(n)
-		p := citizen(3, n)
+		s := largeCluster(n)
+		p := largeClusterPod(3, n)
 		b.Run(strconv.Itoa(n), func(b *testing.B) {
 			for b.Loop() {
 				s.SetPod(p)
@@ -93,10 +91,10 @@ func BenchmarkSetPod(b *testing.B) {
 	}
 }
 
-// A placed Pod must cost the snapshot less than this.
+// bytesPerPod is the snapshot's memory limit for one scheduled Pod.
 const bytesPerPod = 700
 
-func TestPlacedPodsAreSmall(t *testing.T) {
+func TestSnapshot_MemoryPerPod(t *testing.T) {
 	const nodes = 1000
 	tests := []struct {
 		name   string
@@ -116,8 +114,8 @@ func TestPlacedPodsAreSmall(t *testing.T) {
 			}
 			without := heap()
 			for i := range 10 * nodes {
-				p := citizen(i, nodes)
-				p.Name = string([]byte(p.Name)) // as decoded: shared with nothing
+				p := largeClusterPod(i, nodes)
+				p.Name = string([]byte(p.Name)) // a separate allocation, as after decoding
 				tt.change(i, p)
 				s.SetPod(p)
 			}

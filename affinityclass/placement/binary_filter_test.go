@@ -12,8 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// bears gives a Pod tags; its label's value is of no account.
-func bears(tags ...string) func(*v1.Pod) {
+// withTags adds tags to a Pod. The label values do not matter.
+func withTags(tags ...string) func(*v1.Pod) {
 	return func(p *v1.Pod) {
 		for _, tag := range tags {
 			p.Labels[binaryaffinity.TagPrefix+tag] = "any"
@@ -21,12 +21,12 @@ func bears(tags ...string) func(*v1.Pod) {
 	}
 }
 
-// binary gives a Pod a value.
+// binary sets a Pod's binary affinity annotation.
 func binary(text string) func(*v1.Pod) {
 	return func(p *v1.Pod) { p.Annotations = map[string]string{binaryaffinity.Annotation: text} }
 }
 
-// translated gives a Pod the terms of its value, as admission does.
+// translated adds the terms for a Pod's binary affinity, as admission does.
 func translated(p *v1.Pod) {
 	parsed, errs := binaryaffinity.Of(p.Annotations, binaryaffinity.Path(nil))
 	if len(errs) > 0 {
@@ -35,7 +35,7 @@ func translated(p *v1.Pod) {
 	p.Spec.Affinity = binaryaffinity.Translate(parsed.Value, p.Spec.Affinity).Append(p.Spec.Affinity)
 }
 
-func nameless(n *v1.Node) { delete(n.Labels, v1.LabelHostname) }
+func withoutHostname(n *v1.Node) { delete(n.Labels, v1.LabelHostname) }
 
 const (
 	withWeb      = `{"require_with_tag":["web"]}`
@@ -44,8 +44,8 @@ const (
 	hasBatch     = "require_without_tag batch: a Pod there bears it"
 )
 
-func TestWhatABinaryValueRequires(t *testing.T) {
-	web, batch := pod("web", on("a"), bears("web")), pod("job", on("a"), bears("batch"))
+func TestBinaryFilter_Requirements(t *testing.T) {
+	web, batch := pod("web", on("a"), withTags("web")), pod("job", on("a"), withTags("batch"))
 	tests := []struct {
 		reason string
 		state  []any
@@ -57,24 +57,24 @@ func TestWhatABinaryValueRequires(t *testing.T) {
 		{"without a tag, only where it is not", []any{node("a"), node("b"), batch}, pod("new", binary(withoutBatch)), "b", "1 node(s): " + hasBatch},
 		{"translated, the native stages leave it to this one", []any{node("a"), node("b"), web}, pod("new", binary(withWeb), translated), "a", "1 node(s): " + noWeb},
 		{"and so they do for what is to be without", []any{node("a"), node("b"), batch}, pod("new", binary(withoutBatch), translated), "b", "1 node(s): " + hasBatch},
-		{"two tags are wanted of one neighbour", []any{node("a"), web, pod("db", on("a"), bears("db"))}, pod("new", binary(`{"require_with_tag":["db","web"]}`)), "",
+		{"two tags are wanted of one neighbour", []any{node("a"), web, pod("db", on("a"), withTags("db"))}, pod("new", binary(`{"require_with_tag":["db","web"]}`)), "",
 			"1 node(s): require_with_tag: no one Pod there bears all the tags"},
 		{"it is judged last", []any{node("a", cordoned), node("b")}, pod("new", binary(withWeb)), "", "1 node(s): node unschedulable; 1 node(s): " + noWeb},
-		{"the first of a group is refused, whatever the terms would allow", []any{node("a")}, pod("new", bears("web"), binary(withWeb), translated), "", "1 node(s): " + noWeb},
-		{"a Pod is no neighbour of its own", []any{node("a"), pod("new", on("a"), bears("web"))}, pod("new", bears("web"), binary(withWeb)), "", "1 node(s): " + noWeb},
-		{"nor in its own way", []any{node("a"), pod("new", on("a"), bears("batch"))}, pod("new", bears("batch"), binary(withoutBatch)), "a", ""},
+		{"the first of a group is refused, whatever the terms would allow", []any{node("a")}, pod("new", withTags("web"), binary(withWeb), translated), "", "1 node(s): " + noWeb},
+		{"a Pod is no neighbour of its own", []any{node("a"), pod("new", on("a"), withTags("web"))}, pod("new", withTags("web"), binary(withWeb)), "", "1 node(s): " + noWeb},
+		{"nor in its own way", []any{node("a"), pod("new", on("a"), withTags("batch"))}, pod("new", withTags("batch"), binary(withoutBatch)), "a", ""},
 		{"a predecessor of the same name is one", []any{node("a"), web}, pod("web", func(p *v1.Pod) { p.UID = "another" }, binary(withWeb)), "a", ""},
-		{"a tag in another namespace does not satisfy", []any{node("a"), pod("web", in("bank"), on("a"), bears("web"))}, pod("new", binary(withWeb)), "", "1 node(s): " + noWeb},
-		{"nor does it trip", []any{node("a"), pod("job", in("bank"), on("a"), bears("batch"))}, pod("new", binary(withoutBatch)), "a", ""},
-		{"a finished Pod counts for nothing", []any{node("a"), pod("web", on("a"), bears("web"), done)}, pod("new", binary(withWeb)), "", "1 node(s): " + noWeb},
+		{"a tag in another namespace does not satisfy", []any{node("a"), pod("web", in("bank"), on("a"), withTags("web"))}, pod("new", binary(withWeb)), "", "1 node(s): " + noWeb},
+		{"nor does it trip", []any{node("a"), pod("job", in("bank"), on("a"), withTags("batch"))}, pod("new", binary(withoutBatch)), "a", ""},
+		{"a finished Pod counts for nothing", []any{node("a"), pod("web", on("a"), withTags("web"), done)}, pod("new", binary(withWeb)), "", "1 node(s): " + noWeb},
 		{"a Machine bears no tag", []any{node("a"), machineOn("a", binaryaffinity.TagPrefix+"web")}, pod("new", binary(withWeb)), "", "1 node(s): " + noWeb},
-		{"a node without a hostname satisfies nobody who is to be with a tag", []any{node("a", nameless), web}, pod("new", binary(withWeb)), "", "1 node(s): node has no label kubernetes.io/hostname"},
-		{"who is to be without one is told by the node", []any{node("a", nameless), node("b", nameless), batch}, pod("new", binary(withoutBatch)), "b", "1 node(s): " + hasBatch},
+		{"a node without a hostname satisfies nobody who is to be with a tag", []any{node("a", withoutHostname), web}, pod("new", binary(withWeb)), "", "1 node(s): node has no label kubernetes.io/hostname"},
+		{"who is to be without one is told by the node", []any{node("a", withoutHostname), node("b", withoutHostname), batch}, pod("new", binary(withoutBatch)), "b", "1 node(s): " + hasBatch},
 		{"a value that cannot be read asks nothing", []any{node("a")}, pod("new", binary(`{"require_with_tag":"web"}`)), "a", ""},
 		{"a preference drops nobody", []any{node("a"), batch}, pod("new", binary(`{"prefer_without_tag":["batch"]}`), translated), "a", ""},
 		{"a term of the Pod's own that no word says stays a term", []any{node("a"), node("b"), web}, pod("new", binary(`{"prefer_with_tag":["web"]}`), near("web", host)), "a",
 			"1 node(s): pod affinity app=web on " + host + " not satisfied"},
-		{"the terms of a Pod that is there repel", []any{node("a"), node("b"), pod("db", on("a"), binary(withoutBatch), translated)}, pod("new", bears("batch")), "b",
+		{"the terms of a Pod that is there repel", []any{node("a"), node("b"), pod("db", on("a"), binary(withoutBatch), translated)}, pod("new", withTags("batch")), "b",
 			"1 node(s): refused by the anti-affinity of a Pod there: " + binaryaffinity.TagPrefix + "batch on " + host},
 	}
 	for _, tt := range tests {
@@ -89,16 +89,16 @@ func TestWhatABinaryValueRequires(t *testing.T) {
 	}
 }
 
-// machineOn is a placed Machine with a label.
+// machineOn returns a scheduled Machine with a label.
 func machineOn(name, label string) string {
 	return `{"apiVersion":"kairon.zyvor.dev/v1alpha1","kind":"Machine","metadata":{"namespace":"shop","name":"vm","labels":{"` +
 		label + `":""}},"spec":{"nodeName":"` + name + `"}}`
 }
 
-// What is there may have come and gone; the tags must follow.
-func TestTagsFollowThePods(t *testing.T) {
+// The tag index must follow Pods as they are added, changed and removed.
+func TestBinaryFilter_FollowsPodUpdates(t *testing.T) {
 	asking := pod("new", binary(withWeb))
-	s := cluster(node("a"), pod("web-1", on("a"), app("web"), bears("web")), pod("web-2", on("a"), app("web"), bears("web")))
+	s := cluster(node("a"), pod("web-1", on("a"), app("web"), withTags("web")), pod("web-2", on("a"), app("web"), withTags("web")))
 	step := func(reason, want string) {
 		t.Helper()
 		if got := strings.Join(names(ask(t, s, asking)), " "); got != want {
@@ -110,23 +110,23 @@ func TestTagsFollowThePods(t *testing.T) {
 	step("one bears it", "a")
 	s.SetPod(pod("web-2", on("a"), app("web")))
 	step("the last has lost its tag", "")
-	s.SetPod(pod("web-2", on("a"), app("web"), bears("web")))
+	s.SetPod(pod("web-2", on("a"), app("web"), withTags("web")))
 	step("it has it again", "a")
-	s.SetPod(pod("web-2", on("a"), app("web"), bears("web"), done))
+	s.SetPod(pod("web-2", on("a"), app("web"), withTags("web"), done))
 	step("it is finished", "")
 }
 
-func TestWhoStandsInTheWay(t *testing.T) {
+func TestBinaryFilter_BlockingPod(t *testing.T) {
 	asking := pod("new", binary(`{"require_with_tag":["web"],"require_without_tag":["batch"]}`))
 	tests := []struct {
 		reason, want, fix string
 		there             []any
 	}{
 		{"one alone, it is to be moved", hasBatch + ": shop/job", "move shop/job away",
-			[]any{pod("job", on("a"), bears("batch")), pod("web", on("a"), bears("web"))}},
+			[]any{pod("job", on("a"), withTags("batch")), pod("web", on("a"), withTags("web"))}},
 		{"of two the first is named, and moving it is not enough", hasBatch + ": shop/job-1", "",
-			[]any{pod("job-2", on("a"), bears("batch")), pod("job-1", on("a"), bears("batch")), pod("web", on("a"), bears("web"))}},
-		{"the one in the way is the one to be with", hasBatch + ": shop/both", "", []any{pod("both", on("a"), bears("batch", "web"))}},
+			[]any{pod("job-2", on("a"), withTags("batch")), pod("job-1", on("a"), withTags("batch")), pod("web", on("a"), withTags("web"))}},
+		{"the one in the way is the one to be with", hasBatch + ": shop/both", "", []any{pod("both", on("a"), withTags("batch", "web"))}},
 		{"nobody is in the way of being alone", noWeb, "", nil},
 	}
 	for _, tt := range tests {
@@ -144,21 +144,20 @@ func TestWhoStandsInTheWay(t *testing.T) {
 	}
 }
 
-// Those placed in one Rank are neighbours of those that follow, in their own
-// namespace alone.
-func TestRankShowsTags(t *testing.T) {
+// Pods placed by one Rank call are neighbours of later requests in the same namespace.
+func TestRank_PlacedPodsHaveTags(t *testing.T) {
 	with, without := pod("new", binary(withWeb)), pod("new", binary(withoutBatch))
 	tests := []struct {
 		reason string
 		pods   []*v1.Pod
 		want   []string
 	}{
-		{"the second finds the tag of the first", []*v1.Pod{pod("one", bears("web")), with}, []string{"one 0 Fits a", "new 0 Fits a"}},
-		{"but not that of another namespace", []*v1.Pod{pod("one", in("bank"), bears("web")), with}, []string{"one 0 Fits a", "new 0 Unsatisfiable"}},
-		{"the second meets the tag of the first", []*v1.Pod{pod("one", bears("batch")), without}, []string{"one 0 Fits a", "new 0 Unsatisfiable"}},
-		{"but not that of another namespace either", []*v1.Pod{pod("one", in("bank"), bears("batch")), without}, []string{"one 0 Fits a", "new 0 Fits a"}},
-		{"one placed keeps what it is to be without away", []*v1.Pod{without, pod("two", bears("batch"))}, []string{"new 0 Fits a", "two 0 Unsatisfiable"}},
-		{"and does so by the terms it was given", []*v1.Pod{pod("new", binary(withoutBatch), translated), pod("two", bears("batch"))}, []string{"new 0 Fits a", "two 0 Unsatisfiable"}},
+		{"the second finds the tag of the first", []*v1.Pod{pod("one", withTags("web")), with}, []string{"one 0 Fits a", "new 0 Fits a"}},
+		{"but not that of another namespace", []*v1.Pod{pod("one", in("bank"), withTags("web")), with}, []string{"one 0 Fits a", "new 0 Unsatisfiable"}},
+		{"the second meets the tag of the first", []*v1.Pod{pod("one", withTags("batch")), without}, []string{"one 0 Fits a", "new 0 Unsatisfiable"}},
+		{"but not that of another namespace either", []*v1.Pod{pod("one", in("bank"), withTags("batch")), without}, []string{"one 0 Fits a", "new 0 Fits a"}},
+		{"one placed keeps what it is to be without away", []*v1.Pod{without, pod("two", withTags("batch"))}, []string{"new 0 Fits a", "two 0 Unsatisfiable"}},
+		{"and does so by the terms it was given", []*v1.Pod{pod("new", binary(withoutBatch), translated), pod("two", withTags("batch"))}, []string{"new 0 Fits a", "two 0 Unsatisfiable"}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.reason, func(t *testing.T) {
@@ -166,14 +165,14 @@ func TestRankShowsTags(t *testing.T) {
 			for _, p := range tt.pods {
 				requests = append(requests, request(t, p))
 			}
-			if diff := cmp.Diff(tt.want, told(placement.Rank(cluster(node("a")), requests, placement.Options{}))); diff != "" {
+			if diff := cmp.Diff(tt.want, summarizePreviews(placement.Rank(cluster(node("a")), requests, placement.Options{}))); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		})
 	}
 }
 
-func TestAffinityOfItsOwnBesideTheValueIsListedAsNotModelled(t *testing.T) {
+func TestBinaryFilter_WithOwnAffinityIsUnmodelled(t *testing.T) {
 	for _, tt := range []struct {
 		reason string
 		pod    *v1.Pod

@@ -20,16 +20,16 @@ const (
 	both     = `{"prefer_with_tag":["a"],"prefer_without_tag":["b"]}`
 )
 
-// crowded are Pods of a tag on a node.
-func crowded(name, tag string, many int) (pods []any) {
+// podsWithTag returns many Pods with a tag on one node.
+func podsWithTag(name, tag string, many int) (pods []any) {
 	for i := range many {
-		pods = append(pods, pod(fmt.Sprintf("%s-%s-%d", name, tag, i), on(name), bears(tag)))
+		pods = append(pods, pod(fmt.Sprintf("%s-%s-%d", name, tag, i), on(name), withTags(tag)))
 	}
 	return pods
 }
 
-// standing is how the candidates stand, best first: node, tier and score.
-func standing(p *placement.Preview) string {
+// formatRanking formats the candidates, best first, as node, tier and score.
+func formatRanking(p *placement.Preview) string {
 	var all []string
 	for _, c := range p.Candidates {
 		all = append(all, fmt.Sprintf("%s %+d %d", c.Node, c.Tier, c.Score))
@@ -37,7 +37,7 @@ func standing(p *placement.Preview) string {
 	return strings.Join(all, ", ")
 }
 
-func TestTiers(t *testing.T) {
+func TestTier_Ranking(t *testing.T) {
 	busy := func(name string, many int) (pods []any) {
 		for i := range many {
 			pods = append(pods, pod(fmt.Sprintf("busy-%s-%d", name, i), on(name)))
@@ -51,27 +51,26 @@ func TestTiers(t *testing.T) {
 		value  string
 		want   string
 	}{
-		{"load cannot outvote a preference", slices.Concat(crowded("x", "web", 1), busy("x", 9)), likesWeb, "x +1 -10, y +0 0, z +0 0"},
-		{"within a tier load decides", slices.Concat(crowded("x", "web", 1), crowded("y", "web", 1), busy("x", 2)), likesWeb, "y +1 -1, x +1 -3, z +0 0"},
-		{"five weigh more than one", slices.Concat(crowded("x", "web", 1), crowded("y", "web", 5)), likesWeb, "y +5 -5, x +1 -1, z +0 0"},
-		{"a tag in another namespace neither draws nor repels", []any{pod("w", in("bank"), on("x"), bears("a")), pod("v", in("bank"), on("y"), bears("b")), pod("u", on("x")), pod("s", on("z")), pod("r", on("z"))}, both,
+		{"load cannot outvote a preference", slices.Concat(podsWithTag("x", "web", 1), busy("x", 9)), likesWeb, "x +1 -10, y +0 0, z +0 0"},
+		{"within a tier load decides", slices.Concat(podsWithTag("x", "web", 1), podsWithTag("y", "web", 1), busy("x", 2)), likesWeb, "y +1 -1, x +1 -3, z +0 0"},
+		{"five weigh more than one", slices.Concat(podsWithTag("x", "web", 1), podsWithTag("y", "web", 5)), likesWeb, "y +5 -5, x +1 -1, z +0 0"},
+		{"a tag in another namespace neither draws nor repels", []any{pod("w", in("bank"), on("x"), withTags("a")), pod("v", in("bank"), on("y"), withTags("b")), pod("u", on("x")), pod("s", on("z")), pod("r", on("z"))}, both,
 			"y +0 -1, x +0 -2, z +0 -2"},
-		{"the Pod itself draws nobody", []any{pod("new", on("x"), bears("a")), pod("u", on("y")), pod("s", on("z")), pod("r", on("z"))}, both, "x +0 0, y +0 -1, z +0 -2"},
-		{"nothing to score, all stand in tier 0", slices.Concat(crowded("x", "a", 1), crowded("y", "b", 2)), `{}`, "z +0 0, x +0 -1, y +0 -2"},
-		{"what is required scores nothing", slices.Concat(crowded("x", "a", 2), crowded("y", "a", 1)), `{"require_with_tag":["a"]}`, "y +0 -1, x +0 -2"},
+		{"the Pod itself draws nobody", []any{pod("new", on("x"), withTags("a")), pod("u", on("y")), pod("s", on("z")), pod("r", on("z"))}, both, "x +0 0, y +0 -1, z +0 -2"},
+		{"nothing to score, all stand in tier 0", slices.Concat(podsWithTag("x", "a", 1), podsWithTag("y", "b", 2)), `{}`, "z +0 0, x +0 -1, y +0 -2"},
+		{"what is required scores nothing", slices.Concat(podsWithTag("x", "a", 2), podsWithTag("y", "a", 1)), `{"require_with_tag":["a"]}`, "y +0 -1, x +0 -2"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.reason, func(t *testing.T) {
-			p := askLoad(t, cluster(slices.Concat(nodes, tt.state)...), pod("new", binary(tt.value), translated))
-			if diff := cmp.Diff(sortedTies(tt.want), sortedTies(standing(p))); diff != "" {
+			p := previewLeastLoaded(t, cluster(slices.Concat(nodes, tt.state)...), pod("new", binary(tt.value), translated))
+			if diff := cmp.Diff(sortedTies(tt.want), sortedTies(formatRanking(p))); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		})
 	}
 }
 
-// sortedTies orders those that stand alike by name: the hash of their names is
-// not what these tests are about.
+// sortedTies sorts tied candidates by name, so that tests do not depend on the tie-break hash.
 func sortedTies(text string) []string {
 	all := strings.Split(text, ", ")
 	rank := func(line string) string { _, rest, _ := strings.Cut(line, " "); return rest }
@@ -83,22 +82,22 @@ func sortedTies(text string) []string {
 	return all
 }
 
-// A tie is between candidates of the winning tier alone.
-func TestTheWinnerIsOfTheHighestTier(t *testing.T) {
-	state := append(crowded("x", "web", 1), node("x"), node("y"), node("z"), pod("u", on("y")), pod("s", on("z")))
-	p := askLoad(t, cluster(state...), pod("new", binary(likesWeb)))
+// Only candidates in the highest tier can tie for first place.
+func TestTier_WinnerHasHighestTier(t *testing.T) {
+	state := append(podsWithTag("x", "web", 1), node("x"), node("y"), node("z"), pod("u", on("y")), pod("s", on("z")))
+	p := previewLeastLoaded(t, cluster(state...), pod("new", binary(likesWeb)))
 	if p.Winner != "x" || p.Tied != 1 || p.Tie() != nil || len(p.Candidates) != 3 {
-		t.Errorf("got %s of %v", p.Winner, standing(p))
+		t.Errorf("got %s of %v", p.Winner, formatRanking(p))
 	}
-	p = askLoad(t, cluster(append(state, crowded("y", "web", 1)[0], pod("v", on("x")))...), pod("new", binary(likesWeb)))
+	p = previewLeastLoaded(t, cluster(append(state, podsWithTag("y", "web", 1)[0], pod("v", on("x")))...), pod("new", binary(likesWeb)))
 	if diff := cmp.Diff([]string{"x", "y"}, p.Tie()); diff != "" {
-		t.Errorf("tie of the first tier (-want +got):\n%s\nof %s", diff, standing(p))
+		t.Errorf("tie of the first tier (-want +got):\n%s\nof %s", diff, formatRanking(p))
 	}
 }
 
-func TestACandidateShowsWhatMadeItsTier(t *testing.T) {
-	s := cluster(node("x"), node("y"), node("z"), pod("two", on("x"), bears("a")), pod("one", on("x"), bears("b")), pod("three", on("y"), bears("c")))
-	p := askLoad(t, s, pod("new", binary(`{"prefer_with_tag":["a","b"]}`)))
+func TestTier_CandidateListsNeighbours(t *testing.T) {
+	s := cluster(node("x"), node("y"), node("z"), pod("two", on("x"), withTags("a")), pod("one", on("x"), withTags("b")), pod("three", on("y"), withTags("c")))
+	p := previewLeastLoaded(t, s, pod("new", binary(`{"prefer_with_tag":["a","b"]}`)))
 	got := map[string]*placement.Affinity{}
 	for _, c := range p.Candidates {
 		got[c.Node] = c.Affinity
@@ -109,30 +108,30 @@ func TestACandidateShowsWhatMadeItsTier(t *testing.T) {
 	}
 }
 
-// The terms that translate a preference are scored in the tier and nowhere else.
-func TestATranslatedPreferenceIsScoredOnce(t *testing.T) {
-	s := cluster(node("x"), node("y"), pod("web", on("x"), bears("a")), pod("job", on("y"), bears("b")))
-	plain, terms := askLoad(t, s, pod("new", binary(both))), askLoad(t, s, pod("new", binary(both), translated))
-	if diff := cmp.Diff(standing(plain), standing(terms)); diff != "" {
+// The terms that translate a preference count in the tier and in no other score.
+func TestTier_TranslatedPreferenceScoredOnce(t *testing.T) {
+	s := cluster(node("x"), node("y"), pod("web", on("x"), withTags("a")), pod("job", on("y"), withTags("b")))
+	plain, terms := previewLeastLoaded(t, s, pod("new", binary(both))), previewLeastLoaded(t, s, pod("new", binary(both), translated))
+	if diff := cmp.Diff(formatRanking(plain), formatRanking(terms)); diff != "" {
 		t.Errorf("with its terms (-without +with):\n%s", diff)
 	}
 	foreign := pod("new", binary(both), translated, func(p *v1.Pod) {
 		p.Spec.Affinity.PodAffinity.PreferredDuringSchedulingIgnoredDuringExecution[0].Weight = 99
 	})
-	if got, want := standing(askLoad(t, s, foreign)), "x +1 98, "; !strings.HasPrefix(got, want) {
+	if got, want := formatRanking(previewLeastLoaded(t, s, foreign)), "x +1 98, "; !strings.HasPrefix(got, want) {
 		t.Errorf("a term of another weight is the Pod's own: got %s, want %s first", got, want)
 	}
 }
 
-func TestWhoPrefersAndRequiresNothingReadsNobody(t *testing.T) {
-	state := append(crowded("x", "web", 5), node("x"), node("y"))
+func TestTier_EmptyValueReadsNoPods(t *testing.T) {
+	state := append(podsWithTag("x", "web", 5), node("x"), node("y"))
 	for value, want := range map[string]int{`{}`: 0, `{"web":0}`: 0, `{"prefer_with_tag":"unreadable"}`: 0, likesWeb: 5, withWeb: 5, `{"prefer_with_tag":["nobody"]}`: 0} {
-		p := askLoad(t, cluster(state...), pod("new", bears("web"), binary(value), translatedIfReadable))
+		p := previewLeastLoaded(t, cluster(state...), pod("new", withTags("web"), binary(value), translatedIfReadable))
 		if p.Neighbours != want {
 			t.Errorf("%s: %d Pods were read, want %d", value, p.Neighbours, want)
 		}
 	}
-	p := askLoad(t, cluster(state...), pod("new", bears("web")))
+	p := previewLeastLoaded(t, cluster(state...), pod("new", withTags("web")))
 	if p.Neighbours != 0 || p.Candidates[0].Affinity != nil || p.Candidates[0].Tier != 0 || !p.Informative {
 		t.Errorf("without a value: %d read, %+v", p.Neighbours, p.Candidates[0].NodeScore)
 	}
@@ -144,43 +143,42 @@ func translatedIfReadable(p *v1.Pod) {
 	}
 }
 
-// TestAvoid is about what is to be avoided. It fails when the scorer takes no
-// notice of that, and nothing else here does.
-func TestAvoid(t *testing.T) {
+// This is the only test in the package that fails if scoring ignores prefer_without_tag.
+func TestRank_PreferWithout(t *testing.T) {
 	nodes := []any{node("x"), node("y")}
 	for _, tt := range []struct {
 		reason, value, want string
 		state               []any
 	}{
 		{"whom it would not be with outweighs load", `{"prefer_without_tag":["noisy"]}`, "y +0 -2, x -1 -1",
-			append(crowded("x", "noisy", 1), pod("u", on("y")), pod("s", on("y")))},
+			append(podsWithTag("x", "noisy", 1), pod("u", on("y")), pod("s", on("y")))},
 		{"three to be with outvote one to be without, +2 against +1", both, "x +2 -4, y +1 -1",
-			slices.Concat(crowded("x", "a", 3), crowded("x", "b", 1), crowded("y", "a", 1))},
-		{"as many for as against are nobody", both, "y +0 0, x +0 -2", slices.Concat(crowded("x", "a", 1), crowded("x", "b", 1))},
+			slices.Concat(podsWithTag("x", "a", 3), podsWithTag("x", "b", 1), podsWithTag("y", "a", 1))},
+		{"as many for as against are nobody", both, "y +0 0, x +0 -2", slices.Concat(podsWithTag("x", "a", 1), podsWithTag("x", "b", 1))},
 		{"a weighted value says the same", `{"a":7,"b":-7}`, "x +2 -4, y -1 -1",
-			slices.Concat(crowded("x", "a", 3), crowded("x", "b", 1), crowded("y", "b", 1))},
+			slices.Concat(podsWithTag("x", "a", 3), podsWithTag("x", "b", 1), podsWithTag("y", "b", 1))},
 	} {
 		t.Run(tt.reason, func(t *testing.T) {
-			if got := standing(askLoad(t, cluster(append(tt.state, nodes...)...), pod("new", binary(tt.value), translated))); got != tt.want {
+			if got := formatRanking(previewLeastLoaded(t, cluster(append(tt.state, nodes...)...), pod("new", binary(tt.value), translated))); got != tt.want {
 				t.Errorf("got %s, want %s", got, tt.want)
 			}
 		})
 	}
 	t.Run("weights of one magnitude and both signs rank as their binary value", func(t *testing.T) {
-		rankAlike(t, func(random *rand.Rand) int64 { return random.Int64N(3) - 1 })
+		checkSameRanking(t, func(random *rand.Rand) int64 { return random.Int64N(3) - 1 })
 	})
 	t.Run("with the only node without it dropped, there was no choice", func(t *testing.T) {
-		s := cluster(slices.Concat([]any{node("x", cordoned), node("y"), node("z")}, crowded("y", "b", 1), crowded("z", "b", 1))...)
-		p := askLoad(t, s, pod("new", binary(both)))
+		s := cluster(slices.Concat([]any{node("x", cordoned), node("y"), node("z")}, podsWithTag("y", "b", 1), podsWithTag("z", "b", 1))...)
+		p := previewLeastLoaded(t, s, pod("new", binary(both)))
 		if p.Informative || p.AffineNode != "x" {
 			t.Errorf("got %v, %q of %q", p.Informative, p.InformativeReason, p.AffineNode)
 		}
 	})
 }
 
-// weighs orders nodes as the weighted form did: the weights of the tags of the
-// Pods on each, summed.
-func weighs(weights map[string]int64, on map[string][]string) map[string]int64 {
+// weightedScores scores each node by the deprecated weighted syntax, as the sum of the weights of its Pods'
+// tags.
+func weightedScores(weights map[string]int64, on map[string][]string) map[string]int64 {
 	sums := map[string]int64{}
 	for name, tags := range on {
 		for _, tag := range tags {
@@ -190,8 +188,8 @@ func weighs(weights map[string]int64, on map[string][]string) map[string]int64 {
 	return sums
 }
 
-// scene puts tagged Pods on five nodes at random.
-func scene(random *rand.Rand) (there map[string][]string, state []any) {
+// randomTaggedPods places tagged Pods randomly on five nodes.
+func randomTaggedPods(random *rand.Rand) (there map[string][]string, state []any) {
 	there = map[string][]string{}
 	for i := range 5 {
 		name := fmt.Sprintf("n%d", i)
@@ -199,31 +197,31 @@ func scene(random *rand.Rand) (there map[string][]string, state []any) {
 		for j := range random.IntN(6) {
 			tag := string(rune('a' + random.IntN(3)))
 			there[name] = append(there[name], tag)
-			state = append(state, pod(fmt.Sprintf("p-%d-%d", i, j), on(name), bears(tag)))
+			state = append(state, pod(fmt.Sprintf("p-%d-%d", i, j), on(name), withTags(tag)))
 		}
 	}
 	return there, state
 }
 
-// A weighted value and its binary equivalent rank alike when all weights have
-// one magnitude: the tiers are the sums of the weights, divided by it.
-func TestWeightsOfOneMagnitudeRankAsTheirBinaryValue(t *testing.T) {
-	rankAlike(t, func(random *rand.Rand) int64 { return random.Int64N(2) })
+// If all weights have the same magnitude, a weighted value ranks like its binary equivalent. Each
+// tier is the sum of the weights divided by that magnitude.
+func TestWeighted_EqualMagnitudesRankLikeBinary(t *testing.T) {
+	checkSameRanking(t, func(random *rand.Rand) int64 { return random.Int64N(2) })
 }
 
-func rankAlike(t *testing.T, sign func(*rand.Rand) int64) {
+func checkSameRanking(t *testing.T, sign func(*rand.Rand) int64) {
 	random := rand.New(rand.NewPCG(7, 7))
 	for range 200 {
 		magnitude, weights := 1+random.Int64N(100), map[string]int64{}
 		for _, tag := range []string{"a", "b", "c"} {
 			weights[tag] = magnitude * sign(random)
 		}
-		there, state := scene(random)
+		there, state := randomTaggedPods(random)
 		text, _ := json.Marshal(weights)
 		parsed, _ := binaryaffinity.Parse(string(text), nil)
-		s, sums := cluster(state...), weighs(weights, there)
-		weighted, equivalent := askLoad(t, s, pod("new", binary(string(text)))), askLoad(t, s, pod("new", binary(parsed.Value.String())))
-		if diff := cmp.Diff(standing(weighted), standing(equivalent)); diff != "" {
+		s, sums := cluster(state...), weightedScores(weights, there)
+		weighted, equivalent := previewLeastLoaded(t, s, pod("new", binary(string(text)))), previewLeastLoaded(t, s, pod("new", binary(parsed.Value.String())))
+		if diff := cmp.Diff(formatRanking(weighted), formatRanking(equivalent)); diff != "" {
 			t.Fatalf("seed 7,7: %s and %s rank differently:\n%s", text, parsed.Value, diff)
 		}
 		for i, c := range weighted.Candidates {
@@ -231,20 +229,19 @@ func rankAlike(t *testing.T, sign func(*rand.Rand) int64) {
 				t.Fatalf("seed 7,7: %s on %s: tier %d, by weight %d", text, c.Node, c.Tier, sums[c.Node])
 			}
 			if i > 0 && sums[c.Node] > sums[weighted.Candidates[i-1].Node] {
-				t.Fatalf("seed 7,7: %s: %s is out of order in %s", text, c.Node, standing(weighted))
+				t.Fatalf("seed 7,7: %s: %s is out of order in %s", text, c.Node, formatRanking(weighted))
 			}
 		}
 	}
 }
 
-// With weights of several magnitudes the order is another: that is what is
-// given up.
-func TestWeightsOfMixedMagnitudesRankOtherwise(t *testing.T) {
+// With different magnitudes, conversion changes the order. That is intended.
+func TestWeighted_MixedMagnitudesRankDifferently(t *testing.T) {
 	weights := map[string]int64{"a": 100, "b": 1}
-	state := slices.Concat([]any{node("x"), node("y")}, crowded("x", "a", 1), crowded("y", "b", 2))
-	sums := weighs(weights, map[string][]string{"x": {"a"}, "y": {"b", "b"}})
-	p := askLoad(t, cluster(state...), pod("new", binary(`{"a":100,"b":1}`)))
-	if got, want := standing(p), "y +2 -2, x +1 -1"; sums["x"] <= sums["y"] || got != want {
+	state := slices.Concat([]any{node("x"), node("y")}, podsWithTag("x", "a", 1), podsWithTag("y", "b", 2))
+	sums := weightedScores(weights, map[string][]string{"x": {"a"}, "y": {"b", "b"}})
+	p := previewLeastLoaded(t, cluster(state...), pod("new", binary(`{"a":100,"b":1}`)))
+	if got, want := formatRanking(p), "y +2 -2, x +1 -1"; sums["x"] <= sums["y"] || got != want {
 		t.Errorf("by weight %v; got %s, want %s", sums, got, want)
 	}
 }

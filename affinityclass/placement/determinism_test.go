@@ -14,8 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// town is the objects of a small cluster in which much is refused.
-func town() []any {
+// smallCluster returns the objects of a small cluster in which many filters drop nodes.
+func smallCluster() []any {
 	var all []any
 	for i := range 30 {
 		n := node("n"+strconv.Itoa(i), zone("z"+strconv.Itoa(i%4)))
@@ -33,30 +33,30 @@ func town() []any {
 			hostPort(int32(8000 + i%3))(p)
 		}
 		if i%4 == 1 {
-			bears("t" + strconv.Itoa(i%3))(p)
+			withTags("t" + strconv.Itoa(i%3))(p)
 		}
 		all = append(all, p)
 	}
 	return all
 }
 
-func strangers() []*v1.Pod {
+func probePods() []*v1.Pod {
 	return []*v1.Pod{
 		pod("s0", asks("cpu", "1")),
 		pod("s1", app("app-1"), apart("app-2", host), hostPort(8000)),
 		pod("s2", app("app-2"), spreads("app-2", zoned, 1), near("app-3", zoned)),
 		pod("s3", app("app-3"), apart("app-3", zoned)),
-		pod("s4", bears("t0"), binary(`{"prefer_with_tag":["t0"],"prefer_without_tag":["t1"],"require_without_tag":["t2"]}`), translated),
-		pod("s5", bears("t2"), binary(`{"require_with_tag":["t0"]}`), translated),
+		pod("s4", withTags("t0"), binary(`{"prefer_with_tag":["t0"],"prefer_without_tag":["t1"],"require_without_tag":["t2"]}`), translated),
+		pod("s5", withTags("t2"), binary(`{"require_with_tag":["t0"]}`), translated),
 	}
 }
 
-// answers is everything that is told of the strangers.
-func answers(t *testing.T, s *placement.Snapshot) string {
+// previewsAsText returns the previews of the probe Pods as text.
+func previewsAsText(t *testing.T, s *placement.Snapshot) string {
 	t.Helper()
 	var text []byte
 	for _, explain := range []bool{false, true} {
-		for _, p := range strangers() {
+		for _, p := range probePods() {
 			preview := s.Preview(request(t, p), placement.Options{Explain: explain})
 			line, err := json.Marshal(preview)
 			if err != nil {
@@ -68,43 +68,42 @@ func answers(t *testing.T, s *placement.Snapshot) string {
 	return string(text)
 }
 
-func TestOrderDoesNotMatter(t *testing.T) {
-	objects := town()
-	want := answers(t, cluster(objects...))
+func TestSnapshot_InsertionOrderIrrelevant(t *testing.T) {
+	objects := smallCluster()
+	want := previewsAsText(t, cluster(objects...))
 	for seed := range int64(20) {
 		random := rand.New(rand.NewPCG(uint64(seed), 0))
 		random.Shuffle(len(objects), func(i, j int) { objects[i], objects[j] = objects[j], objects[i] })
-		if got := answers(t, cluster(objects...)); got != want {
+		if got := previewsAsText(t, cluster(objects...)); got != want {
 			t.Fatalf("seed %d: another order, another answer:\n%s\n%s", seed, want, got)
 		}
 	}
 }
 
-// However a snapshot came to its state, it answers as one that began with it.
-func TestEventsLeaveNoTrace(t *testing.T) {
+// Results depend only on the snapshot's final state, not on the events that led to it.
+func TestSnapshot_EventHistoryIrrelevant(t *testing.T) {
 	if testing.Short() {
 		t.Skip("replays many random event sequences, which is slow under the race detector")
 	}
-	objects := town()
-	want := answers(t, cluster(objects...))
+	objects := smallCluster()
+	want := previewsAsText(t, cluster(objects...))
 	for seed := range int64(20) {
 		random := rand.New(rand.NewPCG(uint64(seed), 0))
 		s := cluster()
 		for range 2000 {
-			disturb(s, random, objects)
+			applyRandomEvent(s, random, objects)
 		}
 		for _, o := range objects {
 			set(s, o)
 		}
-		if got := answers(t, s); got != want {
+		if got := previewsAsText(t, s); got != want {
 			t.Fatalf("seed %d: the past shows:\n%s\n%s", seed, want, got)
 		}
 	}
 }
 
-// disturb sets or removes an object at random, or sets it otherwise than it will
-// be in the end.
-func disturb(s *placement.Snapshot, random *rand.Rand, objects []any) {
+// applyRandomEvent randomly adds, removes or temporarily modifies an object.
+func applyRandomEvent(s *placement.Snapshot, random *rand.Rand, objects []any) {
 	o := objects[random.IntN(len(objects))]
 	switch {
 	case random.IntN(3) == 0:
@@ -116,7 +115,7 @@ func disturb(s *placement.Snapshot, random *rand.Rand, objects []any) {
 			other := p.DeepCopy()
 			on("n" + strconv.Itoa(random.IntN(35)))(other)
 			app("app-" + strconv.Itoa(random.IntN(9)))(other)
-			bears("t" + strconv.Itoa(random.IntN(3)))(other)
+			withTags("t" + strconv.Itoa(random.IntN(3)))(other)
 			hostPort(8000)(other)
 			apart("app-1", zoned)(other)
 			s.SetPod(other)
@@ -144,14 +143,14 @@ func remove(s *placement.Snapshot, o any) {
 	}
 }
 
-// Any number may ask one snapshot at a time; the race detector watches.
-func TestPreviewsRunTogether(t *testing.T) {
-	s := cluster(town()...)
-	want := answers(t, s)
+// Concurrent previews of one snapshot must pass the race detector.
+func TestPreview_Concurrent(t *testing.T) {
+	s := cluster(smallCluster()...)
+	want := previewsAsText(t, s)
 	var together sync.WaitGroup
 	for range 4 {
 		together.Go(func() {
-			if got := answers(t, s); got != want {
+			if got := previewsAsText(t, s); got != want {
 				t.Error("another answer beside others")
 			}
 		})
@@ -159,9 +158,8 @@ func TestPreviewsRunTogether(t *testing.T) {
 	together.Wait()
 }
 
-// A tie goes to the same node every time, and to different nodes for different
-// Pods.
-func TestTiesAreSpreadByTheNameOfThePod(t *testing.T) {
+// A tie always resolves the same way for one Pod, and differently for different Pods.
+func TestPreview_TiesBrokenByPodName(t *testing.T) {
 	s := cluster(node("a"), node("b"), node("c"))
 	won := map[string]bool{}
 	for i := range 20 {
@@ -179,8 +177,8 @@ func TestTiesAreSpreadByTheNameOfThePod(t *testing.T) {
 	}
 }
 
-// While a DaemonSet surges it has two Pods on a node.
-func TestWhichPodOfADaemonSetGivesWayDoesNotRestOnTheirOrder(t *testing.T) {
+// During a surge rollout a DaemonSet has two Pods on a node.
+func TestPreview_ReplacedDaemonPodIndependentOfOrder(t *testing.T) {
 	next := requests(t, workload("apps/v1", "DaemonSet", `"template":{"spec":{"containers":[{"name":"main","ports":[{"containerPort":9100,"hostPort":9100}]}]}}`), "a")[0]
 	owned := func(p *v1.Pod) {
 		p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "DaemonSet", Name: "web", Controller: new(true)}}
@@ -198,7 +196,7 @@ func TestWhichPodOfADaemonSetGivesWayDoesNotRestOnTheirOrder(t *testing.T) {
 	}
 }
 
-func TestWhoIsSaidToHaveAClaimDoesNotRestOnTheOrderOfTheNodes(t *testing.T) {
+func TestPreview_ClaimHolderIndependentOfNodeOrder(t *testing.T) {
 	alone := func(c *v1.PersistentVolumeClaim) {
 		c.Spec.AccessModes = []v1.PersistentVolumeAccessMode{v1.ReadWriteOncePod}
 	}

@@ -26,17 +26,17 @@ func requests(t *testing.T, object string, nodes ...string) []*placement.Request
 	return all
 }
 
-func TestANamespaceMayBeNamedTwice(t *testing.T) {
+func TestTerms_DuplicateNamespace(t *testing.T) {
 	p := pod("d", on("a"), apart("web", host))
 	p.Spec.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution[0].Namespaces = []string{"ghost", "ghost"}
 	s := cluster(node("a"), p)
-	s.RemovePod(types.NamespacedName{Namespace: "shop", Name: "d"}) // which must not panic
+	s.RemovePod(types.NamespacedName{Namespace: "shop", Name: "d"}) // must not panic
 	if s.Pods() != 0 {
 		t.Error("the Pod is still there")
 	}
 }
 
-func TestAStoredPodKeepsTheLabelKeysItWasCreatedWith(t *testing.T) {
+func TestFromPod_KeepsStoredMatchLabelKeys(t *testing.T) {
 	old := pod("old", on("a"), app("db"), revision("2"), apart("web", host))
 	term := &old.Spec.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution[0]
 	term.MatchLabelKeys = []string{"rev"}
@@ -49,7 +49,7 @@ func TestAStoredPodKeepsTheLabelKeysItWasCreatedWith(t *testing.T) {
 	}
 }
 
-func TestAPodThatWasNeverSentMergesItsLabelKeys(t *testing.T) {
+func TestFromObject_MergesMatchLabelKeys(t *testing.T) {
 	p := pod("web", revision("2"), apart("web", host))
 	p.UID = ""
 	p.Spec.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution[0].MatchLabelKeys = []string{"rev"}
@@ -61,11 +61,11 @@ func TestAPodThatWasNeverSentMergesItsLabelKeys(t *testing.T) {
 	}
 }
 
-func TestWhatRunsAlreadyCountsOnce(t *testing.T) {
+func TestPreview_RunningPodCountsOnce(t *testing.T) {
 	set := workload("apps/v1", "StatefulSet", `"replicas":2,"template":{"metadata":{"labels":{"app":"web"}},
 		"spec":{"containers":[{"name":"main","resources":{"requests":{"cpu":"3"}}}]}}`)
 	s := cluster(node("a"), node("b"), pod("x", on("a")), pod("web-0", on("a"), asks("cpu", "3")))
-	got := told(placement.Rank(s, requests(t, set), placement.Options{}))
+	got := summarizePreviews(placement.Rank(s, requests(t, set), placement.Options{}))
 	if diff := cmp.Diff([]string{"web-0 0 Fits b", "web-1 0 Fits a"}, got); diff != "" {
 		t.Errorf("web-0 goes to the emptier node and leaves its own to web-1 (-want +got):\n%s", diff)
 	}
@@ -76,7 +76,7 @@ func TestWhatRunsAlreadyCountsOnce(t *testing.T) {
 	}
 }
 
-func TestQuotasAreThoseOfKubernetes(t *testing.T) {
+func TestQuota_FollowsKubernetesRules(t *testing.T) {
 	crossing := pod("web", apart("db", host))
 	crossing.Spec.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution[0].NamespaceSelector = &metav1.LabelSelector{}
 	roomy := node("a", allocatable("example.com/vcpu", "4"), allocatable("example.com/gpu", "4"))
@@ -98,7 +98,7 @@ func TestQuotasAreThoseOfKubernetes(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			p := ask(t, cluster(roomy, tt.quota), tt.pod)
 			if tt.want == placement.NoCapacity && p.Verdict == placement.Unsatisfiable {
-				tt.want = p.Verdict // a request above the hard limit: no usage to free
+				tt.want = p.Verdict // the request exceeds the hard limit, so freeing usage cannot help
 			}
 			if p.Verdict != tt.want {
 				t.Errorf("%s %s, want %s", p.Verdict, p.Aggregate(), tt.want)
@@ -107,7 +107,7 @@ func TestQuotasAreThoseOfKubernetes(t *testing.T) {
 	}
 }
 
-func TestNodesThatAreAwayAreWaitedFor(t *testing.T) {
+func TestFromObject_ToleratesUnavailableNodes(t *testing.T) {
 	deployment := workload("apps/v1", "Deployment", `"template":{"metadata":{"labels":{"app":"web"}},"spec":{"containers":[{"name":"main"}]}}`)
 	p := cluster(node("a", taint(v1.TaintNodeUnreachable, "", v1.TaintEffectNoExecute))).Preview(requests(t, deployment)[0], placement.Options{})
 	if p.Verdict != placement.Fits {
@@ -115,7 +115,7 @@ func TestNodesThatAreAwayAreWaitedFor(t *testing.T) {
 	}
 }
 
-func TestFixesOfNodesAsTheyAre(t *testing.T) {
+func TestExplain_FixesForNodeState(t *testing.T) {
 	explained := func(s *placement.Snapshot, p *v1.Pod) *placement.Preview {
 		return s.Preview(request(t, p), placement.Options{Explain: true})
 	}
@@ -129,7 +129,7 @@ func TestFixesOfNodesAsTheyAre(t *testing.T) {
 	}
 }
 
-func TestDevicesByTheNameOfAResource(t *testing.T) {
+func TestPreview_DevicesByResourceName(t *testing.T) {
 	wanting := pod("web", asks("example.com/gpu", "1"))
 	name := "example.com/gpu"
 	class := &resourcev1.DeviceClass{ObjectMeta: metav1.ObjectMeta{Name: "gpu"}, Spec: resourcev1.DeviceClassSpec{ExtendedResourceName: &name}}
@@ -158,9 +158,9 @@ func prefersNode(r v1.NodeSelectorRequirement) func(*v1.Pod) {
 	}
 }
 
-// Where it has a choice kube-scheduler reads preferences, and fails at a Pod whose it cannot.
-// Others are placed all the same.
-func TestAPreferenceThatCannotBeReadKeepsThePodPending(t *testing.T) {
+// kube-scheduler parses preferred node affinity only when several nodes are feasible, and then
+// fails if it is invalid. Other Pods are still placed.
+func TestPreview_InvalidPreferenceKeepsPodPending(t *testing.T) {
 	stuck := pod("stuck", prefersNode(v1.NodeSelectorRequirement{Key: "ver", Operator: v1.NodeSelectorOpGt, Values: []string{"150.1"}}))
 	if p := ask(t, cluster(node("a")), stuck); p.Verdict != placement.Fits || p.Winner != "a" {
 		t.Errorf("on one node: %s on %v", p.Verdict, names(p))
@@ -174,8 +174,8 @@ func TestAPreferenceThatCannotBeReadKeepsThePodPending(t *testing.T) {
 	}
 }
 
-// An old API server let in selectors that nobody can read.
-func TestASelectorThatCannotBeReadKeepsThePodPending(t *testing.T) {
+// Older API servers accepted invalid selectors.
+func TestPreview_InvalidSelectorKeepsPodPending(t *testing.T) {
 	old := pod("old", apart("web", host))
 	old.Spec.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution[0].LabelSelector.MatchLabels["app"] = "not a label"
 	if p := ask(t, cluster(node("a")), old); p.Verdict != placement.Unsatisfiable || !strings.Contains(p.Aggregate(), "stays pending: podAntiAffinity: ") {
@@ -183,7 +183,7 @@ func TestASelectorThatCannotBeReadKeepsThePodPending(t *testing.T) {
 	}
 }
 
-func TestAPodWantsNodesThatDeclareWhatItUses(t *testing.T) {
+func TestPreview_DeclaredFeatures(t *testing.T) {
 	remaps := func(p *v1.Pod) { p.Spec.HostNetwork, p.Spec.HostUsers = true, new(false) }
 	declares := func(n *v1.Node) { n.Status.DeclaredFeatures = []string{"UserNamespacesHostNetworkSupport"} }
 	for name, p := range map[string]*placement.Preview{
@@ -197,7 +197,7 @@ func TestAPodWantsNodesThatDeclareWhatItUses(t *testing.T) {
 	}
 }
 
-func TestNonsenseIsRefused(t *testing.T) {
+func TestRequest_RejectsInvalidInput(t *testing.T) {
 	_, err := placement.FromPod(pod("web", asks("cpu", "-4")))
 	if want := "read Pod shop/web: requests of cpu: -4 is less than nothing"; fmt.Sprint(err) != want {
 		t.Errorf("got %v, want %s", err, want)
@@ -208,7 +208,7 @@ func TestNonsenseIsRefused(t *testing.T) {
 	}
 }
 
-func TestNumbersOfAMachineHaveNoRange(t *testing.T) {
+func TestMachine_ExtremeNumbers(t *testing.T) {
 	s := cluster(node("a"), node("b"), placed("w", web, "a"), placed("d", `"tier":"db"`, "a"))
 	weight := `{"weight":6000000000000000000,"labelSelector":{"tier":%q},"topologyKey":"kubernetes.io/hostname"}`
 	machine := wants(`"preferredAffinity":[` + fmt.Sprintf(weight, "web") + "," + fmt.Sprintf(weight, "db") + `]`)
@@ -221,7 +221,7 @@ func TestNumbersOfAMachineHaveNoRange(t *testing.T) {
 	}
 }
 
-func TestNewNamespacesKeepTheOrderOfNames(t *testing.T) {
+func TestPreview_NewNamespacesSortByName(t *testing.T) {
 	for range 50 {
 		pods := []*v1.Pod{pod("p-b", in("new"), apart("web", host)), pod("p-a", in("new"), apart("web", zoned)), pod("web", in("new"))}
 		var all []*placement.Request
@@ -235,7 +235,7 @@ func TestNewNamespacesKeepTheOrderOfNames(t *testing.T) {
 	}
 }
 
-func TestADaemonSetTakesItsOwnPlaces(t *testing.T) {
+func TestDaemonSet_ReplacesOwnPods(t *testing.T) {
 	set := workload("apps/v1", "DaemonSet", `"template":{"metadata":{"labels":{"app":"web"}},"spec":{"nodeSelector":{"gpu":"1"},
 		"containers":[{"name":"main","ports":[{"containerPort":9100,"hostPort":9100}]}]}}`)
 	controller := true
@@ -252,8 +252,8 @@ func TestADaemonSetTakesItsOwnPlaces(t *testing.T) {
 	}
 }
 
-// A Pod can name any resource; names that are gone must leave nothing behind.
-func TestNamesOfResourcesAreGivenAwayAgain(t *testing.T) {
+// A Pod can request any resource name, so removing it must free the memory for those names.
+func TestSnapshot_FreesResourceNames(t *testing.T) {
 	s := cluster(node("a", allocatable("example.com/keep", "2")), node("b"))
 	for i := range 1000 {
 		name := v1.ResourceName(fmt.Sprintf("example.com/r%d", i))
@@ -272,7 +272,7 @@ func TestNamesOfResourcesAreGivenAwayAgain(t *testing.T) {
 	}
 }
 
-func TestAResizeOfAPlacedPodCountsAtItsGreatest(t *testing.T) {
+func TestPreview_ResizeCountsLargerSize(t *testing.T) {
 	p := pod("big", on("a"), asks("cpu", "1"))
 	p.Status.ContainerStatuses = []v1.ContainerStatus{{Name: "main",
 		AllocatedResources: v1.ResourceList{"cpu": resource.MustParse("3")},
@@ -282,7 +282,7 @@ func TestAResizeOfAPlacedPodCountsAtItsGreatest(t *testing.T) {
 	}
 }
 
-func TestPreferencesOfAPodAddUp(t *testing.T) {
+func TestScore_PreferencesAddUp(t *testing.T) {
 	soft := func(app string, weight int32) []v1.WeightedPodAffinityTerm {
 		return []v1.WeightedPodAffinityTerm{{Weight: weight, PodAffinityTerm: v1.PodAffinityTerm{LabelSelector: matching(app), TopologyKey: host}}}
 	}
@@ -292,7 +292,7 @@ func TestPreferencesOfAPodAddUp(t *testing.T) {
 	affinity(p).NodeAffinity = &v1.NodeAffinity{PreferredDuringSchedulingIgnoredDuringExecution: []v1.PreferredSchedulingTerm{{
 		Weight: 5, Preference: v1.NodeSelectorTerm{MatchExpressions: []v1.NodeSelectorRequirement{{Key: "disk", Operator: v1.NodeSelectorOpIn, Values: []string{"ssd"}}}}}}}
 	toleration(v1.Toleration{Key: "soft", Operator: v1.TolerationOpExists})(p)
-	got := askLoad(t, cluster(node("a", taint("soft", "", v1.TaintEffectPreferNoSchedule)), node("b", label("disk", "ssd")), node("c"),
+	got := previewLeastLoaded(t, cluster(node("a", taint("soft", "", v1.TaintEffectPreferNoSchedule)), node("b", label("disk", "ssd")), node("c"),
 		pod("web", on("a")), pod("db", on("b"))), p)
 	var scores []string
 	for _, c := range got.Candidates {
@@ -310,7 +310,7 @@ func TestPreferencesOfAPodAddUp(t *testing.T) {
 	}
 }
 
-func TestAMachineIsNotItsOwnNeighbour(t *testing.T) {
+func TestMachine_NotItsOwnNeighbour(t *testing.T) {
 	apartFromWeb := `"antiAffinity":[{"labelSelector":{"tier":"web"},"topologyKey":"kubernetes.io/hostname"}]`
 	running := vm("m", web, `"nodeName":"a","placement":{`+apartFromWeb+`}`)
 	p := cluster(node("a"), running).Preview(machineRequest(t, running), placement.Options{})
@@ -319,7 +319,7 @@ func TestAMachineIsNotItsOwnNeighbour(t *testing.T) {
 	}
 }
 
-func TestTolerationsOfAMachine(t *testing.T) {
+func TestMachine_Tolerations(t *testing.T) {
 	tainted := cluster(node("a", taint("dedicated", "gpu", v1.TaintEffectNoSchedule)))
 	for _, tt := range []struct{ name, toleration, want string }{
 		{"an empty key with Exists tolerates everything", `{"operator":"Exists"}`, "a"},
@@ -334,7 +334,7 @@ func TestTolerationsOfAMachine(t *testing.T) {
 	}
 }
 
-func TestADaemonSetInOneLookTakesItsOwnPlaces(t *testing.T) {
+func TestAnyNode_ReplacesOwnPods(t *testing.T) {
 	set := workload("apps/v1", "DaemonSet", `"template":{"metadata":{"labels":{"app":"web"}},"spec":{
 		"containers":[{"name":"main","resources":{"requests":{"cpu":"3"}},"ports":[{"containerPort":9100,"hostPort":9100}]}]}}`)
 	r, err := anyNode([]byte(set))
@@ -354,7 +354,7 @@ func TestADaemonSetInOneLookTakesItsOwnPlaces(t *testing.T) {
 	}
 }
 
-func TestPortsInUseAreCountedAndAClosedDoneCutsShort(t *testing.T) {
+func TestLimit_CountsPortsAndHonoursDone(t *testing.T) {
 	ports := func(from int32) func(*v1.Pod) {
 		return func(p *v1.Pod) {
 			p.Spec.Containers = []v1.Container{{Name: "c"}}

@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// A snapshot is kept by events; a preview of it says where a Pod could land.
+// Fill a snapshot with nodes and Pods, then preview where a new Pod can run.
 func ExampleSnapshot_Preview() {
 	s := placement.NewSnapshot()
 	for _, zone := range []string{"east", "west"} {
@@ -37,8 +37,8 @@ func ExampleSnapshot_Preview() {
 	// 1 node(s): nodeSelector topology.kubernetes.io/zone=west not satisfied
 }
 
-// The requests of a workload are placed one after another. What does not fit any
-// more says what is short.
+// Rank places a workload's Pods one at a time. The preview of a Pod that no longer fits shows the
+// shortfall.
 func ExampleRank() {
 	s := placement.NewSnapshot()
 	s.SetNode(&v1.Node{
@@ -67,7 +67,7 @@ func ExampleRank() {
 	// 600m cpu short
 }
 
-// Explain judges every node at every stage and names the one step that helps.
+// Explain runs every stage on every node and suggests a fix where one change is enough.
 func ExampleOptions_explain() {
 	s := placement.NewSnapshot()
 	s.SetNode(&v1.Node{

@@ -17,7 +17,7 @@ const (
 	zoned = v1.LabelTopologyZone
 )
 
-func dying(p *v1.Pod) { p.DeletionTimestamp = &metav1.Time{Time: time.Unix(0, 0)} }
+func terminating(p *v1.Pod) { p.DeletionTimestamp = &metav1.Time{Time: time.Unix(0, 0)} }
 
 func done(p *v1.Pod) { p.Status.Phase = v1.PodSucceeded }
 
@@ -39,11 +39,11 @@ func policies(affinity, taints v1.NodeInclusionPolicy) func(*v1.TopologySpreadCo
 	return func(c *v1.TopologySpreadConstraint) { c.NodeAffinityPolicy, c.NodeTaintsPolicy = &affinity, &taints }
 }
 
-func space(name string, labels map[string]string) *v1.Namespace {
+func namespaceWithLabels(name string, labels map[string]string) *v1.Namespace {
 	return &v1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels}}
 }
 
-func TestCandidates(t *testing.T) {
+func TestPreview_Candidates(t *testing.T) {
 	gpu := taint("dedicated", "gpu", v1.TaintEffectNoSchedule)
 	tests := []struct {
 		name   string
@@ -69,7 +69,7 @@ func TestCandidates(t *testing.T) {
 		{"requests count against what is in use", []any{node("a"), pod("db", on("a"), asks("cpu", "3"))}, pod("web", asks("cpu", "2")), "",
 			"1 node(s): cpu requests 2, only 1 free"},
 		{"a finished Pod uses nothing", []any{node("a"), pod("db", on("a"), asks("cpu", "3"), done)}, pod("web", asks("cpu", "2")), "a", ""},
-		{"a terminating Pod still does", []any{node("a"), pod("db", on("a"), asks("cpu", "3"), dying)}, pod("web", asks("cpu", "2")), "",
+		{"a terminating Pod still does", []any{node("a"), pod("db", on("a"), asks("cpu", "3"), terminating)}, pod("web", asks("cpu", "2")), "",
 			"1 node(s): cpu requests 2, only 1 free"},
 		{"a sidecar adds to the containers", []any{node("a")}, pod("web", asks("cpu", "3"), sidecar("1500m")), "",
 			"1 node(s): cpu requests 4500m, only 4 free"},
@@ -86,7 +86,7 @@ func TestCandidates(t *testing.T) {
 			"1 node(s): host port 80/TCP taken"},
 		{"a domain may not run ahead", []any{node("a", zone("x")), node("b", zone("y")), pod("w1", on("a"), app("web"))},
 			pod("w2", app("web"), spreads("web", zoned, 1)), "b", "1 node(s): topology spread app=web on " + zoned + ", maxSkew 1, not satisfied"},
-		{"a terminating Pod spreads no more", []any{node("a", zone("x")), node("b", zone("y")), pod("w1", on("a"), app("web"), dying)},
+		{"a terminating Pod spreads no more", []any{node("a", zone("x")), node("b", zone("y")), pod("w1", on("a"), app("web"), terminating)},
 			pod("w2", app("web"), spreads("web", zoned, 1)), "a b", ""},
 		{"a node without the key takes none that spread", []any{node("a", zone("x")), node("b")},
 			pod("w2", app("web"), spreads("web", zoned, 1)), "a", "1 node(s): node has no label " + zoned},
@@ -108,14 +108,14 @@ func TestCandidates(t *testing.T) {
 			"1 node(s): pod affinity app=web on " + host + " not satisfied"},
 		{"another namespace's Pods are no neighbours", []any{node("a"), pod("db", in("other"), on("a"))}, pod("web", near("db", host)), "",
 			"1 node(s): pod affinity app=db on " + host + " not satisfied"},
-		{"unless a namespace selector reaches them", []any{node("a"), space("other", map[string]string{"team": "x"}), pod("db", in("other"), on("a"))},
+		{"unless a namespace selector reaches them", []any{node("a"), namespaceWithLabels("other", map[string]string{"team": "x"}), pod("db", in("other"), on("a"))},
 			pod("web", near("db", host), everywhere(map[string]string{"team": "x"})), "a", ""},
 		{"anti-affinity refuses the domain", []any{node("a"), node("b"), pod("w1", on("a"), app("web"))}, pod("w2", app("web"), apart("web", host)), "b",
 			"1 node(s): pod anti-affinity app=web on " + host + " not satisfied"},
 		{"and so does that of a Pod already there", []any{node("a"), node("b"), pod("db", on("a"), apart("web", host))}, pod("web"), "b",
 			"1 node(s): refused by the anti-affinity of a Pod there: app=web on " + host},
 		{"a term without a selector repels nobody, one with an empty selector everybody",
-			[]any{node("a"), node("b"), pod("d1", on("a"), repels(nil)), pod("d2", on("b"), repels(&metav1.LabelSelector{}))}, pod("web"), "a",
+			[]any{node("a"), node("b"), pod("d1", on("a"), antiAffinityTo(nil)), pod("d2", on("b"), antiAffinityTo(&metav1.LabelSelector{}))}, pod("web"), "a",
 			"1 node(s): refused by the anti-affinity of a Pod there: any Pod on " + host},
 		{"a Pod is not its own neighbour", []any{node("a"), pod("web", on("a"), apart("web", host), hostPort(80), asks("cpu", "3"))},
 			pod("web", apart("web", host), hostPort(80), asks("cpu", "3")), "a", ""},
@@ -135,8 +135,8 @@ func TestCandidates(t *testing.T) {
 	}
 }
 
-// repels forbids whom the selector matches on the same host.
-func repels(selector *metav1.LabelSelector) func(*v1.Pod) {
+// antiAffinityTo adds host anti-affinity against the Pods that the selector matches.
+func antiAffinityTo(selector *metav1.LabelSelector) func(*v1.Pod) {
 	return func(p *v1.Pod) {
 		apart("", host)(p)
 		p.Spec.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution[0].LabelSelector = selector
@@ -145,7 +145,7 @@ func repels(selector *metav1.LabelSelector) func(*v1.Pod) {
 
 func revision(value string) func(*v1.Pod) { return func(p *v1.Pod) { p.Labels["rev"] = value } }
 
-// everywhere widens the Pod's affinity terms to the namespaces with these labels.
+// everywhere extends the Pod's affinity terms to the namespaces with these labels.
 func everywhere(labels map[string]string) func(*v1.Pod) {
 	return func(p *v1.Pod) {
 		terms := p.Spec.Affinity.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution

@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// node is a Ready node with a hostname, room for 110 Pods, 4 cpus and 16Gi.
+// node returns a Ready node with a hostname label, 110 Pod slots, 4 CPUs and 16Gi.
 func node(name string, change ...func(*v1.Node)) *v1.Node {
 	n := &v1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{v1.LabelHostname: name}}}
 	n.Status.Allocatable = v1.ResourceList{
@@ -43,7 +43,7 @@ func allocatable(name v1.ResourceName, amount string) func(*v1.Node) {
 	return func(n *v1.Node) { n.Status.Allocatable[name] = resource.MustParse(amount) }
 }
 
-// pod is shop/NAME with one container that asks nothing, labelled app=NAME.
+// pod returns shop/NAME, labelled app=NAME, with one container and no requests.
 func pod(name string, change ...func(*v1.Pod)) *v1.Pod {
 	p := &v1.Pod{ObjectMeta: metav1.ObjectMeta{
 		Namespace: "shop", Name: name, UID: types.UID("uid-" + name), Labels: map[string]string{"app": name},
@@ -93,7 +93,7 @@ func matching(app string) *metav1.LabelSelector {
 	return &metav1.LabelSelector{MatchLabels: map[string]string{"app": app}}
 }
 
-// near requires a Pod of the app in the same domain; apart forbids one.
+// near requires a Pod of the app in the same domain, and apart forbids one.
 func near(app, key string) func(*v1.Pod) {
 	return func(p *v1.Pod) {
 		a := affinity(p)
@@ -137,7 +137,7 @@ func spreads(app, key string, skew int32, change ...func(*v1.TopologySpreadConst
 	}
 }
 
-// cluster is a snapshot of nodes, Pods and namespaces.
+// cluster returns a snapshot of the given objects.
 func cluster(objects ...any) *placement.Snapshot {
 	s := placement.NewSnapshot()
 	for _, object := range objects {
@@ -184,13 +184,13 @@ func ask(t testing.TB, s *placement.Snapshot, p *v1.Pod) *placement.Preview {
 	return s.Preview(request(t, p), placement.Options{})
 }
 
-// askLoad asks by Kairon's rules, in which what a binary value prefers ranks first.
-func askLoad(t testing.TB, s *placement.Snapshot, p *v1.Pod) *placement.Preview {
+// previewLeastLoaded previews with the LeastLoaded profile, which ranks by binary affinity first.
+func previewLeastLoaded(t testing.TB, s *placement.Snapshot, p *v1.Pod) *placement.Preview {
 	t.Helper()
 	return s.Preview(request(t, p), placement.Options{Profile: placement.LeastLoaded})
 }
 
-// names lists the candidates, best first.
+// names returns the candidates, best first.
 func names(p *placement.Preview) []string {
 	var all []string
 	for _, c := range p.Candidates {
@@ -199,10 +199,10 @@ func names(p *placement.Preview) []string {
 	return all
 }
 
-// city is a cluster of n nodes in three zones with ten Pods each, of 500
-// applications; every tenth application keeps its Pods apart by host. Nodes come
-// by name, as an API server lists them.
-func city(n int) *placement.Snapshot {
+// largeCluster returns a cluster of n nodes in three zones, with ten Pods per node from 500 applications.
+// Every tenth application has host anti-affinity. Nodes are added in name order, as an API server
+// lists them.
+func largeCluster(n int) *placement.Snapshot {
 	s := placement.NewSnapshot()
 	for i := range n {
 		s.SetNode(node(nodeName(i), zone("zone-"+strconv.Itoa(i%3)), func(n *v1.Node) {
@@ -211,14 +211,14 @@ func city(n int) *placement.Snapshot {
 		}))
 	}
 	for i := range 10 * n {
-		s.SetPod(citizen(i, n))
+		s.SetPod(largeClusterPod(i, n))
 	}
 	return s
 }
 
 func nodeName(i int) string { return fmt.Sprintf("node-%05d", i) }
 
-func citizen(i, nodes int) *v1.Pod {
+func largeClusterPod(i, nodes int) *v1.Pod {
 	name := "app-" + strconv.Itoa(i%500)
 	p := pod(name+"-7d9f8c6b5-"+strconv.Itoa(i), in("team-"+strconv.Itoa(i%50)), app(name),
 		on(nodeName((i*7+i/nodes)%nodes)), asks(v1.ResourceCPU, strconv.Itoa(100+i%5)+"m"),

@@ -14,14 +14,13 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// Everything a Pod can ask much of costs steps, at least one for each time that
-// something is looked at.
-func TestALimitBoundsWhateverAPodAsksMuchOf(t *testing.T) {
+// Every list that a Pod can make long must cost at least one step per visit.
+func TestLimit_CountsEveryLargeField(t *testing.T) {
 	if testing.Short() {
 		t.Skip("previews Pods with 1,000 constraints, which is slow under the race detector")
 	}
 	const nodes, many = 100, 1000
-	s := city(nodes)
+	s := largeCluster(nodes)
 	term := func() v1.PodAffinityTerm {
 		return v1.PodAffinityTerm{LabelSelector: matching("app-3"), TopologyKey: v1.LabelHostname, NamespaceSelector: &metav1.LabelSelector{}}
 	}
@@ -92,9 +91,9 @@ func TestALimitBoundsWhateverAPodAsksMuchOf(t *testing.T) {
 	}
 }
 
-// Where the limit ends, the previews do, always at the same Pod.
-func TestALimitIsSharedByTheRequests(t *testing.T) {
-	s := city(100)
+// The previews stop at the limit, always at the same Pod.
+func TestLimit_SharedByRequests(t *testing.T) {
+	s := largeCluster(100)
 	r := request(t, pod("newcomer", in("team-3"), app("app-3")))
 	requests := []*placement.Request{r, r, r, r, r, r, r, r}
 	whole := placement.Rank(s, requests, placement.Options{})
@@ -113,13 +112,13 @@ func TestALimitIsSharedByTheRequests(t *testing.T) {
 	}
 }
 
-// No step is counted for the tags of each neighbour. Were they gone through, this took very many minutes.
-func TestThousandsOfTagsOfANeighbourAreNotGoneThrough(t *testing.T) {
+// A neighbour's tags cost no steps, so they must not be scanned. If they are, this test times out.
+func TestConstrain_DoesNotScanNeighbourTags(t *testing.T) {
 	var tags []string
 	for i := range 20_063 {
 		tags = append(tags, strconv.Itoa(100_000+i))
 	}
-	s, bearer := cluster(node("a")), pod("bearer", bears(tags[:20_000]...))
+	s, bearer := cluster(node("a")), pod("bearer", withTags(tags[:20_000]...))
 	for i := range 10 {
 		bearer.Name, bearer.Spec.NodeName = strconv.Itoa(i), "a"
 		s.SetPod(bearer.DeepCopy())
@@ -132,8 +131,8 @@ func TestThousandsOfTagsOfANeighbourAreNotGoneThrough(t *testing.T) {
 	}
 }
 
-// Kubernetes bounds none of these by less, and each is told of each node.
-func TestALimitBoundsWhatReasonsRepeat(t *testing.T) {
+// Kubernetes allows these fields to be this large, and each appears in every node's reason.
+func TestLimit_CountsReasonText(t *testing.T) {
 	const nodes, enough = 100, 300_000
 	for length, cut := range map[int]bool{10: false, 250_000: true} {
 		word := strings.Repeat("n", length)
@@ -155,8 +154,8 @@ func TestALimitBoundsWhatReasonsRepeat(t *testing.T) {
 	}
 }
 
-// At each node, and for each volume of a Pod, the selectors of claims and of room are read anew.
-func TestALimitBoundsTheSearchForVolumes(t *testing.T) {
+// The selectors of claims and storage capacities are parsed again for each node and volume.
+func TestLimit_CountsVolumeSearch(t *testing.T) {
 	const many, enough = 1000, 5000
 	long := &metav1.LabelSelector{}
 	for i := range many {
@@ -182,7 +181,7 @@ func TestALimitBoundsTheSearchForVolumes(t *testing.T) {
 	}
 }
 
-func TestALimitBoundsTheMonitorsThatAreCompared(t *testing.T) {
+func TestLimit_CountsCephMonitors(t *testing.T) {
 	monitored := func(by string) func(*v1.Pod) {
 		return func(p *v1.Pod) {
 			p.Spec.Volumes = []v1.Volume{{VolumeSource: v1.VolumeSource{RBD: &v1.RBDVolumeSource{CephMonitors: slices.Repeat([]string{by}, 1000)}}}}

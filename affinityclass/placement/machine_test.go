@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// vm is a Machine in JSON; spec is what stands between the braces of its spec.
+// vm returns a Machine as JSON. The spec argument holds the members of its spec object.
 func vm(name, labels, spec string) string {
 	return fmt.Sprintf(`{"apiVersion":"kairon.zyvor.dev/v1alpha1","kind":"Machine",
 		"metadata":{"namespace":"vms","name":%q,"labels":{%s}},"spec":{%s}}`, name, labels, spec)
@@ -31,7 +31,7 @@ func wants(placement string) string { return vm("new", web, `"placement":{`+plac
 const hardZones = `"topologySpreadConstraints":[{"topologyKey":"topology.kubernetes.io/zone","labelSelector":{"tier":"web"},
 	"whenUnsatisfiable":"DoNotSchedule"`
 
-func TestMachineCandidates(t *testing.T) {
+func TestMachine_Candidates(t *testing.T) {
 	notReady := func(n *v1.Node) { n.Status.Conditions[0].Status = v1.ConditionFalse }
 	two := []any{node("a", zone("x")), node("b", zone("y"))}
 	with := func(more ...any) []any { return append(slices.Clone(two), more...) }
@@ -85,7 +85,7 @@ func pinnedOn(node string, cpus int) string {
 	return vm("pinned-on-"+node, web, fmt.Sprintf(`"nodeName":%q,"cpuPinning":true,"resources":{"vcpus":%d}`, node, cpus))
 }
 
-func TestMachineScores(t *testing.T) {
+func TestMachine_Scores(t *testing.T) {
 	prefers := func(weight int, selector string) string {
 		return wants(fmt.Sprintf(`"preferredAffinity":[{"weight":%d,"labelSelector":{%s},"topologyKey":"kubernetes.io/hostname"}]`, weight, selector))
 	}
@@ -116,8 +116,8 @@ func TestMachineScores(t *testing.T) {
 	}
 }
 
-// A hint comes from a claim that is allocated, through a pool that one node owns.
-func TestDeviceHints(t *testing.T) {
+// A hint needs an allocated claim whose pool belongs to exactly one node.
+func TestMachine_DeviceHints(t *testing.T) {
 	allocated := &resourcev1.ResourceClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "vms", Name: "gpu"}}
 	allocated.Status.Allocation = &resourcev1.AllocationResult{Devices: resourcev1.DeviceAllocationResult{
 		Results: []resourcev1.DeviceRequestAllocationResult{{Driver: "gpu.example.com", Pool: "pool"}}}}
@@ -155,8 +155,8 @@ func TestDeviceHints(t *testing.T) {
 	}
 }
 
-// What Kairon's guide to placement says of its rules, on its own values where it has some.
-func TestTheRulesOfKaironsGuide(t *testing.T) {
+// These cases follow Kairon's placement guide, using its example values where it has any.
+func TestMachine_KaironRules(t *testing.T) {
 	gpu := func(name string) *v1.Node { return node(name, taint("dedicated", "gpu", v1.TaintEffectNoSchedule)) }
 	tolerates := func(toleration string) string { return wants(`"tolerations":[{` + toleration + `}]`) }
 	const cache = `"affinity":[{"labelSelector":{"tier":"web"},"topologyKey":"kubernetes.io/hostname"}],
@@ -196,8 +196,8 @@ func TestTheRulesOfKaironsGuide(t *testing.T) {
 	}
 }
 
-// Those of higher priority come first, whatever its sign; equal ones in the order given.
-func TestMachinesWaitInTheOrderOfTheirPriority(t *testing.T) {
+// Machines are placed by descending priority, which may be negative, and then in the order given.
+func TestMachine_PriorityOrder(t *testing.T) {
 	var requests []*placement.Request
 	for i, priority := range []int{0, 10, -5, 0, 1 << 40} {
 		requests = append(requests, machineRequest(t, vm(fmt.Sprint(i), web, fmt.Sprintf(`"priority":%d`, priority))))
@@ -211,8 +211,8 @@ func TestMachinesWaitInTheOrderOfTheirPriority(t *testing.T) {
 	}
 }
 
-// Machines count Machines; Pods count where that is asked for.
-func TestWhomAMachineCounts(t *testing.T) {
+// Machines count only other Machines unless CountPods is set.
+func TestMachine_CountPods(t *testing.T) {
 	s := cluster(node("a"), node("b"), pod("db-1", on("a")), pod("db-2", on("a")), placed("m", web, "b"))
 	r := machineRequest(t, wants(`"preferredAffinity":[{"weight":20,"labelSelector":{"app":"db-1"},"topologyKey":"kubernetes.io/hostname"}],
 		"topologySpreadConstraints":[{"labelSelector":{"app":"db-2"},"topologyKey":"kubernetes.io/hostname"}]`))
@@ -227,9 +227,8 @@ func TestWhomAMachineCounts(t *testing.T) {
 	}
 }
 
-// Where others are to be placed as well, a Machine may wait for one of them, and no node is
-// refused for it.
-func TestAMachineMayWaitForOthersThatAreToBePlaced(t *testing.T) {
+// Another pending Machine may satisfy the affinity, so Possible must not rule out nodes for it.
+func TestMachine_PossibleWithPendingNeighbours(t *testing.T) {
 	nearWeb := `"affinity":[{"labelSelector":{"tier":"web"},"topologyKey":"kubernetes.io/hostname"}]`
 	for _, tt := range []struct {
 		name, machine string
@@ -253,7 +252,7 @@ func TestAMachineMayWaitForOthersThatAreToBePlaced(t *testing.T) {
 	}
 }
 
-func TestAMachineSetGivesItsReplicas(t *testing.T) {
+func TestMachineSet_OneRequestPerReplica(t *testing.T) {
 	text := `{"apiVersion":"kairon.zyvor.dev/v1alpha1","kind":"MachineSet","metadata":{"namespace":"vms","name":"web"},"spec":{"replicas":3,"template":{
 		"labels":{"tier":"web"},"spec":{"priority":5,"placement":{"antiAffinity":[{"labelSelector":{"kairon.zyvor.dev/machineset":"web"},"topologyKey":"kubernetes.io/hostname"}]}}}}}`
 	for _, tt := range []struct {

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-func TestVerdicts(t *testing.T) {
+func TestPreview_Verdicts(t *testing.T) {
 	full := pod("db", on("a"), asks("cpu", "4"))
 	tests := []struct {
 		name    string
@@ -49,7 +49,7 @@ func TestVerdicts(t *testing.T) {
 	}
 }
 
-func TestCodes(t *testing.T) {
+func TestVerdict_Code(t *testing.T) {
 	for verdict, want := range map[placement.Verdict]int{placement.Fits: 0, placement.Unsatisfiable: 409, placement.NoCapacity: 507} {
 		if got := verdict.Code(); got != want {
 			t.Errorf("%s: got %d, want %d", verdict, got, want)
@@ -57,7 +57,7 @@ func TestCodes(t *testing.T) {
 	}
 }
 
-func TestForcedCandidates(t *testing.T) {
+func TestPreview_RestrictedNodes(t *testing.T) {
 	s := cluster(node("a"), node("b"))
 	tests := []struct {
 		name   string
@@ -88,7 +88,7 @@ func TestForcedCandidates(t *testing.T) {
 	}
 }
 
-// A node is named by its first failing reason, and the largest group leads.
+// Each node counts under its first failing reason, and the largest group comes first.
 func TestAggregate(t *testing.T) {
 	s := cluster(
 		node("a"), node("b"),
@@ -103,7 +103,7 @@ func TestAggregate(t *testing.T) {
 	}
 }
 
-func TestAggregateShowsEightGroups(t *testing.T) {
+func TestAggregate_LimitedToEightGroups(t *testing.T) {
 	var state []any
 	for i := range 10 {
 		state = append(state, node("n"+strconv.Itoa(i), taint("k", strconv.Itoa(i), v1.TaintEffectNoSchedule)))
@@ -114,7 +114,7 @@ func TestAggregateShowsEightGroups(t *testing.T) {
 	}
 }
 
-func TestReasonsSayWhyNothingCanMatch(t *testing.T) {
+func TestReasons_ExplainUnsatisfiableTerms(t *testing.T) {
 	wants := func(p *v1.Pod) {
 		affinity(p).NodeAffinity = &v1.NodeAffinity{RequiredDuringSchedulingIgnoredDuringExecution: &v1.NodeSelector{NodeSelectorTerms: []v1.NodeSelectorTerm{
 			{MatchExpressions: []v1.NodeSelectorRequirement{{Key: "ver", Operator: v1.NodeSelectorOpGt, Values: []string{"150.1"}}}}}}}
@@ -130,7 +130,7 @@ func TestReasonsSayWhyNothingCanMatch(t *testing.T) {
 	}
 }
 
-func TestDroppedNamesTheBlockingPod(t *testing.T) {
+func TestReason_NamesBlockingPod(t *testing.T) {
 	s := cluster(node("a"), pod("db-1", on("a"), app("db"), apart("web", host)), pod("db-0", on("a"), app("db"), apart("web", host)))
 	p := ask(t, s, pod("web"))
 	last := p.Stages[len(p.Stages)-1]
@@ -141,7 +141,7 @@ func TestDroppedNamesTheBlockingPod(t *testing.T) {
 	}
 }
 
-func TestUnmodelled(t *testing.T) {
+func TestPreview_Unmodelled(t *testing.T) {
 	p := ask(t, cluster(node("a")), pod("web", func(p *v1.Pod) {
 		p.Spec.Volumes = []v1.Volume{{VolumeSource: v1.VolumeSource{PersistentVolumeClaim: &v1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}}}}
 		p.Spec.ResourceClaims = []v1.PodResourceClaim{{Name: "gpu"}}
@@ -165,7 +165,7 @@ func TestUnmodelled(t *testing.T) {
 	}
 }
 
-func TestExplainJudgesEveryStage(t *testing.T) {
+func TestExplain_RunsEveryStage(t *testing.T) {
 	gpu := taint("dedicated", "gpu", v1.TaintEffectNoSchedule)
 	s := cluster(
 		node("both", gpu), pod("db", on("both"), asks("cpu", "4")),
@@ -199,7 +199,7 @@ func TestExplainJudgesEveryStage(t *testing.T) {
 	}
 }
 
-func TestFixes(t *testing.T) {
+func TestExplain_Fixes(t *testing.T) {
 	tests := []struct {
 		name  string
 		state []any
@@ -230,8 +230,8 @@ func TestFixes(t *testing.T) {
 	}
 }
 
-// Whoever acts on a reason reads its fields, not its sentence.
-func TestAReasonHasItsFactsInFields(t *testing.T) {
+// Programs read a reason's fields instead of parsing its text.
+func TestReason_Fields(t *testing.T) {
 	db := types.NamespacedName{Namespace: "shop", Name: "db"}
 	tests := []struct {
 		state []any

@@ -16,8 +16,8 @@ import (
 
 func class(name string) func(*v1.Pod) { return func(p *v1.Pod) { p.Spec.PriorityClassName = name } }
 
-// told is what became of each request, in the order they were placed.
-func told(previews []*placement.Preview) []string {
+// summarizePreviews summarizes each preview, in placement order.
+func summarizePreviews(previews []*placement.Preview) []string {
 	var lines []string
 	for _, p := range previews {
 		line := fmt.Sprintf("%s %d %s", p.Object.Name, p.Priority, p.Verdict)
@@ -29,7 +29,7 @@ func told(previews []*placement.Preview) []string {
 	return lines
 }
 
-func TestRankPlacesByPriority(t *testing.T) {
+func TestRank_ByPriority(t *testing.T) {
 	classes := []any{
 		priorityClass("high", 10), priorityClass("low", -5),
 		&schedulingv1.PriorityClass{ObjectMeta: metav1.ObjectMeta{Name: "usual"}, Value: 1, GlobalDefault: true},
@@ -62,7 +62,7 @@ func TestRankPlacesByPriority(t *testing.T) {
 			}
 			s := cluster(tt.state...)
 			before := s.Generation()
-			if diff := cmp.Diff(tt.want, told(placement.Rank(s, requests, placement.Options{}))); diff != "" {
+			if diff := cmp.Diff(tt.want, summarizePreviews(placement.Rank(s, requests, placement.Options{}))); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 			if s.Generation() != before {
@@ -76,11 +76,11 @@ func priorityClass(name string, value int32) *schedulingv1.PriorityClass {
 	return &schedulingv1.PriorityClass{ObjectMeta: metav1.ObjectMeta{Name: name}, Value: value}
 }
 
-func TestRankAsksWhatIf(t *testing.T) {
+func TestRank_WithPriority(t *testing.T) {
 	big := asks("cpu", "4")
 	requests := []*placement.Request{request(t, pod("one", big)), request(t, pod("two", big)).WithPriority(7)}
 	previews := placement.Rank(cluster(node("a")), requests, placement.Options{})
-	if diff := cmp.Diff([]string{"two 7 Fits a", "one 0 NoCapacity"}, told(previews)); diff != "" {
+	if diff := cmp.Diff([]string{"two 7 Fits a", "one 0 NoCapacity"}, summarizePreviews(previews)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 	if previews[0].Index != 1 {
@@ -126,14 +126,14 @@ func TestQuota(t *testing.T) {
 				requests = append(requests, request(t, p))
 			}
 			previews := placement.Rank(cluster(node("a"), high, tt.quota), requests, placement.Options{})
-			if diff := cmp.Diff(tt.want, told(previews)); diff != "" {
+			if diff := cmp.Diff(tt.want, summarizePreviews(previews)); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		})
 	}
 }
 
-func TestQuotaSaysWhatIsShort(t *testing.T) {
+func TestQuota_Shortfall(t *testing.T) {
 	s := cluster(node("a"), quota("requests.cpu=1", "requests.cpu=800m"))
 	p := ask(t, s, pod("one", asks("cpu", "500m")))
 	if got, want := p.Aggregate(), "1 node(s): quota q: requests.cpu requests 500m, only 200m free"; got != want {
@@ -144,14 +144,14 @@ func TestQuotaSaysWhatIsShort(t *testing.T) {
 	}
 }
 
-func TestMachineQuota(t *testing.T) {
+func TestQuota_Machines(t *testing.T) {
 	s := cluster(node("a"), placed("m", web, "a"))
 	s.SetMachineQuota(placement.MachineQuota{Namespace: "vms", Name: "q", Hard: v1.ResourceList{"machines": resource.MustParse("2")}})
 	requests := []*placement.Request{
 		machineRequest(t, vm("one", web, "")), machineRequest(t, vm("urgent", web, `"priority":10`)),
 	}
 	want := []string{"urgent 10 Fits a", "one 0 NoCapacity"}
-	if diff := cmp.Diff(want, told(placement.Rank(s, requests, placement.Options{}))); diff != "" {
+	if diff := cmp.Diff(want, summarizePreviews(placement.Rank(s, requests, placement.Options{}))); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-func TestWhatBecameOfAValueIsTold(t *testing.T) {
+func TestRecord_Outcomes(t *testing.T) {
 	full := allocatable(v1.ResourceCPU, "0")
 	for _, tt := range []struct {
 		name, value, on string
@@ -18,14 +18,14 @@ func TestWhatBecameOfAValueIsTold(t *testing.T) {
 		want            placement.Outcome
 	}{
 		{"nothing is asked", "", "a", []any{node("a"), node("b")}, placement.NotAsked},
-		{"beside the one that it prefers", `{"prefer_with_tag":["web"]}`, "a", []any{node("a"), node("b"), pod("w", on("a"), bears("web"))}, placement.Honoured},
-		{"away from it", `{"prefer_with_tag":["web"]}`, "b", []any{node("a"), node("b"), pod("w", on("a"), bears("web"))}, placement.Outweighed},
+		{"beside the one that it prefers", `{"prefer_with_tag":["web"]}`, "a", []any{node("a"), node("b"), pod("w", on("a"), withTags("web"))}, placement.Honoured},
+		{"away from it", `{"prefer_with_tag":["web"]}`, "b", []any{node("a"), node("b"), pod("w", on("a"), withTags("web"))}, placement.Outweighed},
 		{"nobody bears the tag", `{"prefer_with_tag":["web"]}`, "a", []any{node("a"), node("b")}, placement.NoEffect},
-		{"one node has room", `{"prefer_with_tag":["web"]}`, "b", []any{node("a", full), node("b"), pod("w", on("a"), bears("web"))}, placement.NoEffect},
-		{"the best is full", `{"prefer_with_tag":["web"]}`, "b", []any{node("a", full), node("b"), node("c"), pod("w", on("a"), bears("web"))}, placement.CouldNot},
-		{"the one that it requires", `{"require_with_tag":["web"]}`, "a", []any{node("a"), node("b"), pod("w", on("a"), bears("web"))}, placement.Honoured},
+		{"one node has room", `{"prefer_with_tag":["web"]}`, "b", []any{node("a", full), node("b"), pod("w", on("a"), withTags("web"))}, placement.NoEffect},
+		{"the best is full", `{"prefer_with_tag":["web"]}`, "b", []any{node("a", full), node("b"), node("c"), pod("w", on("a"), withTags("web"))}, placement.CouldNot},
+		{"the one that it requires", `{"require_with_tag":["web"]}`, "a", []any{node("a"), node("b"), pod("w", on("a"), withTags("web"))}, placement.Honoured},
 		{"nobody whom it must not be with", `{"require_without_tag":["web"]}`, "a", []any{node("a"), node("b")}, placement.NoEffect},
-		{"where it cannot be", `{"require_with_tag":["web"]}`, "b", []any{node("a"), node("b"), pod("w", on("a"), bears("web"))}, placement.Untold},
+		{"where it cannot be", `{"require_with_tag":["web"]}`, "b", []any{node("a"), node("b"), pod("w", on("a"), withTags("web"))}, placement.Untold},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			bound := pod("new", asks(v1.ResourceCPU, "1"), on(tt.on), binary(tt.value))
@@ -40,8 +40,8 @@ func TestWhatBecameOfAValueIsTold(t *testing.T) {
 	}
 }
 
-func TestARecordSaysWhatThereWasToChooseFrom(t *testing.T) {
-	s := cluster(node("a"), node("b"), node("c", taint("dedicated", "gpu", v1.TaintEffectNoSchedule)), pod("w", on("b"), bears("web")))
+func TestRecord_ListsAlternatives(t *testing.T) {
+	s := cluster(node("a"), node("b"), node("c", taint("dedicated", "gpu", v1.TaintEffectNoSchedule)), pod("w", on("b"), withTags("web")))
 	got, err := s.Record(pod("new", on("b"), binary(`{"prefer_with_tag":["web"]}`)), placement.Options{})
 	if err != nil {
 		t.Fatal(err)

@@ -54,7 +54,7 @@ func TestFromObject(t *testing.T) {
 	}
 }
 
-func TestFromObjectRefuses(t *testing.T) {
+func TestFromObject_Errors(t *testing.T) {
 	tests := []struct{ name, object, want string }{
 		{"what is no JSON", `{`, "read object: unexpected end of JSON input"},
 		{"a workload without a template", workload("apps/v1", "Deployment", ""), "Deployment: spec.template is missing"},
@@ -71,8 +71,8 @@ func TestFromObjectRefuses(t *testing.T) {
 	}
 }
 
-// What the API server and the controllers would add bears on the placement.
-func TestFromObjectFillsIn(t *testing.T) {
+// Fields that the API server and the controllers add affect placement.
+func TestFromObject_AppliesDefaults(t *testing.T) {
 	spreading := strings.Replace(template, `"spec":{`, `"spec":{"topologySpreadConstraints":[{"topologyKey":"kubernetes.io/hostname",
 		"maxSkew":1,"whenUnsatisfiable":"DoNotSchedule","labelSelector":{"matchLabels":{"app":"web"}},"matchLabelKeys":["pod-template-hash"]}],`, 1)
 	hosted := strings.Replace(template, `"name":"main"`, `"name":"main","ports":[{"containerPort":80}]`, 1)
@@ -111,8 +111,8 @@ func TestFromObjectFillsIn(t *testing.T) {
 	}
 }
 
-// The API server tells names of fields apart by case, and drops what it does not know.
-func TestFromObjectTellsFieldsApartByCase(t *testing.T) {
+// The API server treats field names as case-sensitive and drops unknown fields.
+func TestFromObject_CaseSensitiveFields(t *testing.T) {
 	for _, object := range []string{
 		`{"apiVersion":"v1","kind":"Pod","metadata":{"name":"web"},"spec":{"NodeName":"elsewhere"}}`,
 		workload("apps/v1", "Deployment", `"Replicas":7,"template":{"spec":{"nodename":"elsewhere"}}`),
@@ -131,8 +131,8 @@ func TestFromObjectTellsFieldsApartByCase(t *testing.T) {
 const daemonSet = `{"apiVersion":"apps/v1","kind":"DaemonSet","metadata":{"namespace":"shop","name":"agent"},` +
 	`"spec":{"template":{"metadata":{"labels":{"app":"agent"}},"spec":{"nodeSelector":{"disk":"ssd"},"containers":[{"name":"c","resources":{"limits":{"cpu":"3"}}}]}}}}`
 
-// One look finds the nodes on which the Pods that the controller would bind fit.
-func TestADaemonSetInOneLookIsItsPodsOneByOne(t *testing.T) {
+// One AnyNode preview must find the same nodes as one preview per DaemonSet Pod.
+func TestAnyNode_MatchesPerNodePreviews(t *testing.T) {
 	ssd := label("disk", "ssd")
 	s := cluster(
 		node("fits", ssd), node("other"), node("cordoned", ssd, cordoned, taint(v1.TaintNodeUnschedulable, "", v1.TaintEffectNoSchedule)),
@@ -168,7 +168,7 @@ func anyNode(object []byte) (*placement.Request, error) {
 	return w.AnyNode()
 }
 
-func TestWhatHasNoTemplateIsNoWorkload(t *testing.T) {
+func TestReadWorkload_KindWithoutTemplate(t *testing.T) {
 	for object, fails := range map[string]bool{
 		`{"apiVersion":"v1","kind":"Pod"}`: false, `{"apiVersion":"apps/v1","kind":"DaemonSet","spec":{}}`: true, `[`: true, `null`: false,
 	} {
@@ -178,7 +178,7 @@ func TestWhatHasNoTemplateIsNoWorkload(t *testing.T) {
 	}
 }
 
-func TestCount(t *testing.T) {
+func TestWorkload_Count(t *testing.T) {
 	const of = `{"apiVersion":"%s","kind":"%s","metadata":{"name":"web"},"spec":{%s"template":{"spec":{}},"jobTemplate":{"spec":{%s"template":{"spec":{}}}}}}`
 	tests := []struct {
 		api, kind, spec, job string

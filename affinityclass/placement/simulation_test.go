@@ -17,21 +17,21 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
-// exodus is a small random cluster whose first node is being drained.
-type exodus struct {
+// drainScenario is a small random cluster whose first node is being drained.
+type drainScenario struct {
 	*rand.Rand
 	nodes   []*v1.Node
 	pods    []*v1.Pod
 	leaving []*v1.Pod
 }
 
-func (d *exodus) pick(values ...string) string { return values[d.IntN(len(values))] }
+func (d *drainScenario) pick(values ...string) string { return values[d.IntN(len(values))] }
 
-func (d *exodus) app() string { return d.pick("a", "b", "c") }
+func (d *drainScenario) app() string { return d.pick("a", "b", "c") }
 
-func (d *exodus) key() string { return d.pick(host, host, v1.LabelTopologyZone, "rack") }
+func (d *drainScenario) key() string { return d.pick(host, host, v1.LabelTopologyZone, "rack") }
 
-func (d *exodus) build() {
+func (d *drainScenario) build() {
 	for i := range 3 + d.IntN(5) {
 		n := node("n"+strconv.Itoa(i), zone("z"+strconv.Itoa(d.IntN(3))), allocatable(v1.ResourceCPU, d.pick("2", "4", "8")), allocatable(v1.ResourcePods, d.pick("4", "9")))
 		if d.IntN(4) > 0 {
@@ -51,7 +51,7 @@ func (d *exodus) build() {
 	}
 }
 
-func (d *exodus) pod(name string, change ...func(*v1.Pod)) *v1.Pod {
+func (d *drainScenario) pod(name string, change ...func(*v1.Pod)) *v1.Pod {
 	p := pod(name, app(d.app()), asks(v1.ResourceCPU, d.pick("100m", "500m", "1", "2")))
 	for _, f := range []func(*v1.Pod){
 		apart(d.app(), d.key()), near(d.app(), d.key()), spreads(d.app(), d.key(), int32(1+d.IntN(2)), func(c *v1.TopologySpreadConstraint) {
@@ -64,7 +64,7 @@ func (d *exodus) pod(name string, change ...func(*v1.Pod)) *v1.Pod {
 		}),
 		hostPort(int32(80 + d.IntN(2))), func(p *v1.Pod) { p.Spec.Priority = new(int32(d.IntN(3))) },
 		toleration(v1.Toleration{Operator: v1.TolerationOpExists}), asks("example.com/gpu", "1"),
-		bears(d.pick("web", "batch")), binary(d.pick(withWeb, withoutBatch)),
+		withTags(d.pick("web", "batch")), binary(d.pick(withWeb, withoutBatch)),
 	} {
 		if d.IntN(5) == 0 {
 			f(p)
@@ -76,8 +76,8 @@ func (d *exodus) pod(name string, change ...func(*v1.Pod)) *v1.Pod {
 	return p
 }
 
-// before is the cluster with everybody; after is what a drain makes of it.
-func (d *exodus) before() *placement.Snapshot {
+// before returns the cluster with all its Pods, and after returns it once drained.
+func (d *drainScenario) before() *placement.Snapshot {
 	s := placement.NewSnapshot()
 	for _, n := range d.nodes {
 		s.SetNode(n)
@@ -88,7 +88,7 @@ func (d *exodus) before() *placement.Snapshot {
 	return s
 }
 
-func (d *exodus) after() *placement.Snapshot {
+func (d *drainScenario) after() *placement.Snapshot {
 	s := d.before()
 	drained := d.nodes[0].DeepCopy()
 	cordoned(drained)
@@ -100,7 +100,7 @@ func (d *exodus) after() *placement.Snapshot {
 	return s
 }
 
-func (d *exodus) keys() []types.NamespacedName {
+func (d *drainScenario) keys() []types.NamespacedName {
 	var keys []types.NamespacedName
 	for _, p := range d.leaving {
 		keys = append(keys, types.NamespacedName{Namespace: p.Namespace, Name: p.Name})
@@ -108,8 +108,8 @@ func (d *exodus) keys() []types.NamespacedName {
 	return keys
 }
 
-// requests are for the Pods that left, to be placed anew.
-func (d *exodus) requests(t *testing.T) []*placement.Request {
+// requests returns the requests that replace the evicted Pods.
+func (d *drainScenario) requests(t *testing.T) []*placement.Request {
 	var all []*placement.Request
 	for _, p := range d.leaving {
 		p = p.DeepCopy()
@@ -119,7 +119,7 @@ func (d *exodus) requests(t *testing.T) []*placement.Request {
 	return all
 }
 
-func (d *exodus) others() []string {
+func (d *drainScenario) others() []string {
 	var names []string
 	for _, n := range d.nodes[1:] {
 		names = append(names, n.Name)
@@ -127,11 +127,11 @@ func (d *exodus) others() []string {
 	return names
 }
 
-func exoduses(t *testing.T, visit func(*exodus)) {
+func forEachDrainScenario(t *testing.T, visit func(*drainScenario)) {
 	t.Helper()
 	source := rand.New(rand.NewPCG(draws.Seed(t), 0))
 	for i := range 1000 {
-		d := &exodus{Rand: source}
+		d := &drainScenario{Rand: source}
 		d.build()
 		if visit(d); t.Failed() {
 			t.Fatalf("in cluster %d", i)
@@ -139,12 +139,12 @@ func exoduses(t *testing.T, visit func(*exodus)) {
 	}
 }
 
-// A snapshot with a drained node answers as one from which the Pods were removed.
-func TestADrainedSnapshotAnswersAsAfterTheDrain(t *testing.T) {
+// An overlay with a drained node must behave like a snapshot without the evicted Pods.
+func TestDrain_MatchesSnapshotAfterDrain(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compares many random clusters, which is slow under the race detector")
 	}
-	exoduses(t, func(d *exodus) {
+	forEachDrainScenario(t, func(d *drainScenario) {
 		drained := d.before().Drain("n0", d.keys())
 		after, only := d.after(), placement.Options{Nodes: d.others()}
 		want := placement.Rank(after, d.requests(t), only)
@@ -158,13 +158,13 @@ func TestADrainedSnapshotAnswersAsAfterTheDrain(t *testing.T) {
 	})
 }
 
-// What Together says of a node is what Rank says when that node is the only one.
-func TestTogetherIsRankOnEachNode(t *testing.T) {
+// Together must agree with Rank restricted to each single node.
+func TestTogether_MatchesRankPerNode(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compares many random clusters, which is slow under the race detector")
 	}
 	refused, accepted := map[string]int{}, 0
-	exoduses(t, func(d *exodus) {
+	forEachDrainScenario(t, func(d *drainScenario) {
 		requests, after := d.requests(t), d.after()
 		for _, lodging := range d.before().Drain("n0", d.keys()).Together(requests, d.others()) {
 			want, got := map[int]string{}, map[int]string{}
@@ -174,7 +174,7 @@ func TestTogetherIsRankOnEachNode(t *testing.T) {
 				}
 			}
 			for _, r := range lodging.Refused {
-				got[r.Request] = inShort(r.Reason)
+				got[r.Request] = reasonWithoutBlocker(r.Reason)
 				refused[r.Reason.Stage]++
 			}
 			accepted += len(requests) - len(got)
@@ -193,21 +193,21 @@ func TestTogetherIsRankOnEachNode(t *testing.T) {
 
 func dropped(p *placement.Preview) string {
 	last := p.Stages[len(p.Stages)-1]
-	return inShort(last.Dropped[0].Reason)
+	return reasonWithoutBlocker(last.Dropped[0].Reason)
 }
 
-// inShort leaves out which of several Pods that stand in the way is named.
-func inShort(reason *placement.Reason) string {
+// reasonWithoutBlocker formats a reason without the blocking Pod, which may be any of several.
+func reasonWithoutBlocker(reason *placement.Reason) string {
 	if reason.Stage == placement.StageAntiAffinity {
 		return reason.Stage
 	}
 	return reason.Stage + ": " + reason.Summary()
 }
 
-// Whatever order the Pods land in, each lands where Possible said it might.
-func TestPossibleLeavesNoNodeOut(t *testing.T) {
+// In every placement order, each Pod must get a node that Possible listed.
+func TestPossible_OmitsNoNode(t *testing.T) {
 	empty := 0
-	exoduses(t, func(d *exodus) {
+	forEachDrainScenario(t, func(d *drainScenario) {
 		drained := d.before().Drain("n0", d.keys())
 		requests := d.requests(t)
 		d.Shuffle(len(requests), func(i, j int) { requests[i], requests[j] = requests[j].WithPriority(0), requests[i].WithPriority(0) })
@@ -229,7 +229,7 @@ func TestPossibleLeavesNoNodeOut(t *testing.T) {
 	}
 }
 
-func TestADrainGivesBackQuota(t *testing.T) {
+func TestDrain_ReleasesQuota(t *testing.T) {
 	quota := &v1.ResourceQuota{}
 	quota.Namespace, quota.Name = "shop", "pods"
 	quota.Status.Hard = v1.ResourceList{v1.ResourcePods: resource.MustParse("2")}
@@ -244,8 +244,8 @@ func TestADrainGivesBackQuota(t *testing.T) {
 	}
 }
 
-// What leaves is given back once: a quota that was lowered takes only so many again.
-func TestADrainGivesBackQuotaOnce(t *testing.T) {
+// Evicted usage is released only once, so a lowered quota admits only some of the Pods.
+func TestDrain_ReleasesQuotaOnce(t *testing.T) {
 	quota := &v1.ResourceQuota{}
 	quota.Namespace, quota.Name = "shop", "pods"
 	quota.Status.Hard = v1.ResourceList{v1.ResourcePods: resource.MustParse("1")}
@@ -258,8 +258,8 @@ func TestADrainGivesBackQuotaOnce(t *testing.T) {
 	}
 }
 
-// A Pod of another node that is taken away leaves its room, its ports and its terms.
-func TestADrainTakesAPodOfAnotherNodeAway(t *testing.T) {
+// Evicting a Pod from another node frees its resources and ports and removes its terms.
+func TestDrain_EvictsPodOfAnotherNode(t *testing.T) {
 	there := pod("there", on("b"), asks(v1.ResourceCPU, "3"), hostPort(80), apart("web", host))
 	s := cluster(node("a"), node("b", allocatable(v1.ResourceCPU, "4")), pod("web", app("web"), on("a")), there)
 	again := request(t, pod("web", app("web"), asks(v1.ResourceCPU, "3"), hostPort(80)))
@@ -277,7 +277,7 @@ func TestADrainTakesAPodOfAnotherNodeAway(t *testing.T) {
 	}
 }
 
-func TestTheDrainedNodeTakesNobodyBack(t *testing.T) {
+func TestDrain_DrainedNodeIsNoCandidate(t *testing.T) {
 	s := cluster(node("a"))
 	r := request(t, pod("db", toleration(v1.Toleration{Operator: v1.TolerationOpExists})))
 	d := s.Drain("a", nil)
@@ -289,20 +289,19 @@ func TestTheDrainedNodeTakesNobodyBack(t *testing.T) {
 	}
 }
 
-// What a rank has placed counts for the next request exactly as if it were
-// placed in the snapshot.
-func TestRankSeesWhatASnapshotWould(t *testing.T) {
-	for _, first := range strangers() {
-		for _, second := range strangers() {
+// A Pod placed by Rank must affect the next request exactly as a Pod in the snapshot would.
+func TestRank_MatchesSnapshotWithPlacedPods(t *testing.T) {
+	for _, first := range probePods() {
+		for _, second := range probePods() {
 			second.Name += "-too"
 			requests := []*placement.Request{request(t, first), request(t, second)}
-			previews := placement.Rank(cluster(town()...), requests, placement.Options{})
+			previews := placement.Rank(cluster(smallCluster()...), requests, placement.Options{})
 			if previews[0].Winner == "" {
 				continue
 			}
 			bound := first.DeepCopy()
 			bound.Spec.NodeName = previews[0].Winner
-			want := ask(t, cluster(append(town(), bound)...), second)
+			want := ask(t, cluster(append(smallCluster(), bound)...), second)
 			want.Index = 1
 			if diff := cmp.Diff(want, previews[1], cmp.AllowUnexported(placement.Reason{})); diff != "" {
 				t.Errorf("%s after %s (-snapshot +rank):\n%s", second.Name, first.Name, diff)
@@ -311,8 +310,8 @@ func TestRankSeesWhatASnapshotWould(t *testing.T) {
 	}
 }
 
-// The requester's objects may change after they were given.
-func TestNothingOfTheCallersIsKept(t *testing.T) {
+// Callers may modify their objects after passing them in.
+func TestSnapshot_CopiesInput(t *testing.T) {
 	n, p := node("a", label("disk", "ssd")), pod("web", selects("disk", "ssd"))
 	s := cluster(n)
 	r := request(t, p)
@@ -323,15 +322,15 @@ func TestNothingOfTheCallersIsKept(t *testing.T) {
 	}
 }
 
-// An overlay answers as the snapshot would that was changed in the same way.
-func TestAnOverlayWithNodesSetOrGoneAnswersAsASnapshot(t *testing.T) {
+// An overlay must behave like a snapshot with the same changes.
+func TestOverlay_MatchesChangedSnapshot(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compares many random clusters, which is slow under the race detector")
 	}
-	exoduses(t, func(d *exodus) {
+	forEachDrainScenario(t, func(d *drainScenario) {
 		added := node("new", zone("z0"), label("rack", "1"))
 		there := d.pod("there")
-		there.Annotations = nil // by admission it would have terms that stand for the value
+		there.Annotations = nil // a stored Pod would have the translated terms instead
 		changed, gone := d.before().Overlay(), d.nodes[1].Name
 		changed.RemoveNode(gone)
 		changed.SetNode(added, "n0")
@@ -354,8 +353,8 @@ func TestAnOverlayWithNodesSetOrGoneAnswersAsASnapshot(t *testing.T) {
 	})
 }
 
-// A new node like another has its CSI drivers and its devices, and none of them is in use.
-func TestANodeLikeAnotherHasItsDriversAndDevices(t *testing.T) {
+// A new node copies the CSI drivers and devices of its model, with none in use.
+func TestOverlay_SetNodeCopiesDriversAndDevices(t *testing.T) {
 	csi := func(pv *v1.PersistentVolume) {
 		pv.Spec.CSI = &v1.CSIPersistentVolumeSource{Driver: "ebs", VolumeHandle: pv.Name}
 	}
@@ -371,10 +370,10 @@ func TestANodeLikeAnotherHasItsDriversAndDevices(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		pods []*v1.Pod
-		want int // that find a node
+		want int // number of Pods that fit
 	}{
 		{"one volume a node, and the old one has it", []*v1.Pod{pod("x", mounts("b")), pod("y", mounts("c"))}, 1},
-		{"one gpu a node", []*v1.Pod{pod("x", trains), pod("y", trains), pod("z", trains)}, 2},
+		{"one gpu a node", []*v1.Pod{pod("x", withGPUClaim), pod("y", withGPUClaim), pod("z", withGPUClaim)}, 2},
 	} {
 		var requests []*placement.Request
 		for _, p := range tt.pods {

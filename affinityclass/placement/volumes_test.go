@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// volume is a PersistentVolume that nodes of a zone reach.
+// volume returns a PersistentVolume that is accessible from one zone.
 func volume(name, zone string, change ...func(*v1.PersistentVolume)) *v1.PersistentVolume {
 	pv := &v1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: name}, Status: v1.PersistentVolumeStatus{Phase: v1.VolumeAvailable}}
 	pv.Spec.StorageClassName, pv.Spec.Capacity = "local", v1.ResourceList{v1.ResourceStorage: resource.MustParse("10Gi")}
@@ -31,7 +31,8 @@ func volume(name, zone string, change ...func(*v1.PersistentVolume)) *v1.Persist
 	return pv
 }
 
-// claim is one in shop that is bound to a volume; with "" it waits.
+// claim returns a claim in namespace shop, bound to the named volume or unbound if the name is
+// empty.
 func claim(name, to, class string, change ...func(*v1.PersistentVolumeClaim)) *v1.PersistentVolumeClaim {
 	c := &v1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name}, Status: v1.PersistentVolumeClaimStatus{Phase: v1.ClaimPending}}
 	c.Spec.StorageClassName, c.Spec.VolumeName = &class, to
@@ -62,12 +63,12 @@ func mounts(claim string) func(*v1.Pod) {
 	}
 }
 
-// zones is a node in each of two, and what else there is.
+// zones returns a snapshot with one node in each of two zones, plus the given objects.
 func zones(objects ...any) *placement.Snapshot {
 	return cluster(append([]any{node("a", zone("z1")), node("b", zone("z2"))}, objects...)...)
 }
 
-func TestABoundVolumeTiesItsPod(t *testing.T) {
+func TestVolumes_BoundVolumeRestrictsNodes(t *testing.T) {
 	p := ask(t, zones(volume("pv-1", "z1"), claim("data", "pv-1", "local")), pod("db", mounts("data")))
 	if p.Verdict != placement.Fits || !slices.Equal(names(p), []string{"a"}) {
 		t.Errorf("%s on %v, unread %v", p.Verdict, names(p), p.Unread)
@@ -87,7 +88,7 @@ func TestABoundVolumeTiesItsPod(t *testing.T) {
 	}
 }
 
-func TestWhatWasNotReadOfVolumesIsNoFit(t *testing.T) {
+func TestVolumes_UnloadedKindGivesMayFit(t *testing.T) {
 	csi := func(pv *v1.PersistentVolume) {
 		pv.Spec.CSI = &v1.CSIPersistentVolumeSource{Driver: "ebs", VolumeHandle: "1"}
 	}
@@ -111,7 +112,7 @@ func TestWhatWasNotReadOfVolumesIsNoFit(t *testing.T) {
 	}
 }
 
-func TestWhatIsMissingSaysWhatWouldHelp(t *testing.T) {
+func TestVolumes_FixForMissingObject(t *testing.T) {
 	s := zones(claim("old", "", "gone"))
 	s.SetRead(placement.StorageClasses, true)
 	for name, want := range map[string]string{"data": "create claim shop/data", "old": "create StorageClass gone"} {
@@ -122,9 +123,9 @@ func TestWhatIsMissingSaysWhatWouldHelp(t *testing.T) {
 	}
 }
 
-// Each Pod of a StatefulSet has a claim of its own, and a volume that one took is gone for
-// the next.
-func TestTheNextPodSeesTheVolumesThatWereTaken(t *testing.T) {
+// Each Pod of a StatefulSet has its own claim, and a volume taken by one is unavailable to the
+// next.
+func TestVolumes_TakenByEarlierPod(t *testing.T) {
 	const set = `{"apiVersion":"apps/v1","kind":"StatefulSet","metadata":{"namespace":"shop","name":"db"},"spec":{"replicas":3,
 		"volumeClaimTemplates":[{"metadata":{"name":"data"},"spec":{"accessModes":["ReadWriteOnce"],"resources":{"requests":{"storage":"1Gi"}}}}],
 		"template":{"metadata":{"labels":{"app":"db"}},"spec":{"containers":[{"name":"c"}]}}}}`
@@ -145,7 +146,7 @@ func TestTheNextPodSeesTheVolumesThatWereTaken(t *testing.T) {
 	}
 }
 
-func TestAClaimForOnePodAloneNamesWhoHasIt(t *testing.T) {
+func TestVolumes_ReadWriteOncePodNamesUser(t *testing.T) {
 	alone := func(c *v1.PersistentVolumeClaim) {
 		c.Spec.AccessModes = []v1.PersistentVolumeAccessMode{v1.ReadWriteOncePod}
 	}
@@ -160,8 +161,8 @@ func TestAClaimForOnePodAloneNamesWhoHasIt(t *testing.T) {
 	}
 }
 
-// Two Pods that leave a node may each find a place on another, and not both.
-func TestPodsThatLeaveTogetherShareTheVolumesOfANode(t *testing.T) {
+// Two evicted Pods may each fit on a node alone, but not together.
+func TestVolumes_SharedByEvictedPods(t *testing.T) {
 	s := zones(storageClass("local", "kubernetes.io/no-provisioner"), volume("pv-2", "z2"), claim("one", "", "local"), claim("two", "", "local"))
 	requests := []*placement.Request{request(t, pod("one", mounts("one"))), request(t, pod("two", mounts("two")))}
 	found := s.Drain("a", nil).Together(requests, []string{"b"})
@@ -170,8 +171,8 @@ func TestPodsThatLeaveTogetherShareTheVolumesOfANode(t *testing.T) {
 	}
 }
 
-// The volume of a Pod that leaves stays where it is.
-func TestADrainedPodFollowsItsVolume(t *testing.T) {
+// An evicted Pod's volume stays where it is.
+func TestVolumes_EvictedPodFollowsVolume(t *testing.T) {
 	s := zones(node("c", zone("z1")), volume("pv-1", "z1"), claim("data", "pv-1", "local"), pod("db", on("a"), mounts("data")))
 	leaving := s.Drain("a", []types.NamespacedName{{Namespace: "shop", Name: "db"}})
 	p := leaving.Preview(request(t, pod("db", mounts("data"))), placement.Options{})
@@ -180,7 +181,7 @@ func TestADrainedPodFollowsItsVolume(t *testing.T) {
 	}
 }
 
-func TestNodesThatCanAttachNoMoreAreShortOfCapacity(t *testing.T) {
+func TestVolumes_AttachLimitIsNoCapacity(t *testing.T) {
 	csi := func(pv *v1.PersistentVolume) {
 		pv.Spec.CSI = &v1.CSIPersistentVolumeSource{Driver: "ebs", VolumeHandle: pv.Name}
 	}
@@ -194,8 +195,8 @@ func TestNodesThatCanAttachNoMoreAreShortOfCapacity(t *testing.T) {
 	}
 }
 
-// Devices that are allocated already are on some nodes, and their Pod goes there.
-func TestAPodFollowsItsDevices(t *testing.T) {
+// A Pod must run on a node that can access its allocated devices.
+func TestDevices_AllocatedRestrictNodes(t *testing.T) {
 	gpu := func(p *v1.Pod) {
 		p.Spec.ResourceClaims = []v1.PodResourceClaim{{Name: "gpu", ResourceClaimName: new("gpu")}}
 	}
@@ -212,12 +213,12 @@ func TestAPodFollowsItsDevices(t *testing.T) {
 	}
 }
 
-// trains has a claim of its own on a gpu, by a template.
-func trains(p *v1.Pod) {
+// withGPUClaim gives a Pod its own GPU claim from a template.
+func withGPUClaim(p *v1.Pod) {
 	p.Spec.ResourceClaims = []v1.PodResourceClaim{{Name: "gpu", ResourceClaimTemplateName: new("gpu")}}
 }
 
-// gpu is the template, the one gpu of a node, and the class of both.
+// gpu returns a claim template, one GPU on the node, and their DeviceClass.
 func gpu(node string) []any {
 	template := &resourcev1.ResourceClaimTemplate{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "gpu"}}
 	template.Spec.Spec.Devices.Requests = []resourcev1.DeviceRequest{{Name: "one", Exactly: &resourcev1.ExactDeviceRequest{DeviceClassName: "gpu"}}}
@@ -226,19 +227,19 @@ func gpu(node string) []any {
 	return []any{template, slice, &resourcev1.DeviceClass{ObjectMeta: metav1.ObjectMeta{Name: "gpu"}}}
 }
 
-func TestDevicesAreGivenOnce(t *testing.T) {
+func TestDevices_AllocatedOnce(t *testing.T) {
 	s := zones(gpu("b")[:2]...)
 	for _, kind := range []placement.ObjectKind{placement.ResourceClaims, placement.DeviceClasses, placement.DeviceTaintRules} {
 		s.SetRead(kind, true)
 	}
-	if p, want := ask(t, s, pod("train", trains)), "2 node(s): claim shop/train-gpu cannot have devices: request one: could not retrieve device class gpu: there is none"; p.Aggregate() != want {
+	if p, want := ask(t, s, pod("train", withGPUClaim)), "2 node(s): claim shop/train-gpu cannot have devices: request one: could not retrieve device class gpu: there is none"; p.Aggregate() != want {
 		t.Errorf("%s: got %s, want %s", p.Verdict, p.Aggregate(), want)
 	}
 	s = zones(gpu("b")...)
 	for _, kind := range []placement.ObjectKind{placement.ResourceClaims, placement.DeviceTaintRules} {
 		s.SetRead(kind, true)
 	}
-	both := placement.Rank(s, []*placement.Request{request(t, pod("first", trains)), request(t, pod("second", trains))}, placement.Options{})
+	both := placement.Rank(s, []*placement.Request{request(t, pod("first", withGPUClaim)), request(t, pod("second", withGPUClaim))}, placement.Options{})
 	if both[0].Verdict != placement.Fits || both[0].Winner != "b" {
 		t.Errorf("the first: %s on %v: %s", both[0].Verdict, names(both[0]), both[0].Aggregate())
 	}
@@ -247,9 +248,9 @@ func TestDevicesAreGivenOnce(t *testing.T) {
 	}
 }
 
-// Of bound claims nothing is decided that is not modelled; of those that wait the volumes count
-// that they would fill, and of the room for new ones how much is left.
-func TestVolumesScore(t *testing.T) {
+// Bound claims do not affect the score. Unbound claims score by how much they would use of a
+// matching volume, or of the capacity for new volumes.
+func TestVolumes_Score(t *testing.T) {
 	driver := &storagev1.CSIDriver{ObjectMeta: metav1.ObjectMeta{Name: "spacy"}, Spec: storagev1.CSIDriverSpec{StorageCapacity: new(true)}}
 	room := func(zone, size string) *storagev1.CSIStorageCapacity {
 		return &storagev1.CSIStorageCapacity{ObjectMeta: metav1.ObjectMeta{Name: zone}, StorageClassName: "made", Capacity: new(resource.MustParse(size)),

@@ -17,10 +17,11 @@ import (
 
 const cityNodes, cityPods, cityOut = 5000, 50000, 20
 
-// city is nodes in three zones with ten Pods each of 2,000 applications. One in ten keeps its
-// Pods apart by host, one spreads them over the zones, and each has a budget.
-func city() *site {
-	var s site
+// largeCluster returns nodes in three zones, with ten Pods per node from 2,000 applications. One
+// application in ten has host anti-affinity and one has a zone spread. All have a
+// PodDisruptionBudget.
+func largeCluster() *testCluster {
+	var s testCluster
 	for i := range cityNodes {
 		s.node(fmt.Sprintf("node-%05d", i), func(n *v1.Node) {
 			n.Labels[v1.LabelTopologyZone] = "zone-" + strconv.Itoa(i%3)
@@ -49,17 +50,17 @@ func city() *site {
 	return &s
 }
 
-// BenchmarkMake plans the maintenance of 20 of 5,000 nodes with 50,000 Pods. The bars are 5 s
-// on two cores, and 1 GiB for the cluster and the plan together.
+// BenchmarkMake plans the maintenance of 20 nodes in a cluster of 5,000 nodes and 50,000 Pods. The
+// targets are 5 s on two cores, and 1 GiB for the cluster and the plan together.
 func BenchmarkMake(b *testing.B) {
-	s := city()
+	s := largeCluster()
 	var names []string
 	for i := range cityOut {
 		names = append(names, s.nodes[i*cityNodes/cityOut].Name)
 	}
 	q := s.ask(names...)
 	b.ReportAllocs()
-	start := worked(b)
+	start := cpuTime(b)
 	var p *maintenance.Plan
 	for b.Loop() {
 		var err error
@@ -67,16 +68,15 @@ func BenchmarkMake(b *testing.B) {
 			b.Fatal(err)
 		}
 	}
-	b.ReportMetric((worked(b)-start).Seconds()/float64(b.N), "cpu-s/op")
+	b.ReportMetric((cpuTime(b)-start).Seconds()/float64(b.N), "cpu-s/op")
 	var memory runtime.MemStats
 	runtime.ReadMemStats(&memory)
 	b.ReportMetric(float64(memory.Sys)/(1<<20), "MiB")
 	b.ReportMetric(float64(p.Cost.Moves), "moves")
 }
 
-// worked is how long the processors worked for this program, whoever else was at work
-// meanwhile.
-func worked(tb testing.TB) time.Duration {
+// cpuTime returns the CPU time of this process, which other processes do not affect.
+func cpuTime(tb testing.TB) time.Duration {
 	tb.Helper()
 	var usage syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {

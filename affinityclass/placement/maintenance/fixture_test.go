@@ -14,14 +14,14 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 )
 
-// site is a cluster of nodes with four cpus, and who is on them.
-type site struct {
+// testCluster is a test cluster of nodes with four CPUs each.
+type testCluster struct {
 	nodes   []*v1.Node
 	pods    []*v1.Pod
 	budgets []*policyv1.PodDisruptionBudget
 }
 
-func (s *site) node(name string, change ...func(*v1.Node)) {
+func (s *testCluster) node(name string, change ...func(*v1.Node)) {
 	n := &v1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{v1.LabelHostname: name}}}
 	n.Status.Allocatable = v1.ResourceList{v1.ResourceCPU: resource.MustParse("4"), v1.ResourceMemory: resource.MustParse("16Gi"), v1.ResourcePods: resource.MustParse("110")}
 	for _, c := range change {
@@ -30,8 +30,8 @@ func (s *site) node(name string, change ...func(*v1.Node)) {
 	s.nodes = append(s.nodes, n)
 }
 
-// pod is shop/NAME of a ReplicaSet, labelled app=APP, on a node.
-func (s *site) pod(name, app, node, cpu string, change ...func(*v1.Pod)) {
+// pod adds shop/NAME to a node. It belongs to a ReplicaSet and is labelled app=APP.
+func (s *testCluster) pod(name, app, node, cpu string, change ...func(*v1.Pod)) {
 	p := &v1.Pod{ObjectMeta: metav1.ObjectMeta{
 		Namespace: "shop", Name: name, UID: types.UID(name), Labels: map[string]string{"app": app},
 		OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: app, Controller: new(true)}},
@@ -45,15 +45,15 @@ func (s *site) pod(name, app, node, cpu string, change ...func(*v1.Pod)) {
 	s.pods = append(s.pods, p)
 }
 
-// budget lets so many Pods of an app go at a time.
-func (s *site) budget(app string, allowed int32) {
+// budget adds a PodDisruptionBudget that allows the given number of evictions.
+func (s *testCluster) budget(app string, allowed int32) {
 	b := &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: app}}
 	b.Spec.Selector, b.Status.DisruptionsAllowed = &metav1.LabelSelector{MatchLabels: map[string]string{"app": app}}, allowed
 	s.budgets = append(s.budgets, b)
 }
 
-// ask is about some nodes, one at a time.
-func (s *site) ask(names ...string) *maintenance.Question {
+// ask returns a Question for draining the named nodes one at a time.
+func (s *testCluster) ask(names ...string) *maintenance.Question {
 	q := &maintenance.Question{
 		Snapshot: placement.NewSnapshot(), Hosts: s.nodes, Parallel: 1, Budgets: map[types.NamespacedName]*policyv1.PodDisruptionBudget{},
 		Placeholder: surge.Placeholder{Namespace: "default", Image: "pause"}, Mode: func(*v1.Node) surge.Mode { return surge.DrainSized },
@@ -85,7 +85,7 @@ func (s *site) ask(names ...string) *maintenance.Question {
 	return q
 }
 
-// machine is a virtual machine on a node.
+// machine adds a Machine to a node.
 func machine(t *testing.T, q *maintenance.Question, name, node, cpus string) {
 	t.Helper()
 	text := []byte(`{"apiVersion":"kairon.zyvor.dev/v1alpha1","kind":"Machine","metadata":{"namespace":"vms","name":"` + name + `"},` +

@@ -6,10 +6,10 @@ import (
 	v1 "k8s.io/api/core/v1"
 )
 
-// A placeholder that tolerated the taint of a rack that is to be moved would be at home on
-// each of its nodes.
-func TestNoPlaceholderToleratesTheMarkOfAllNodesOfThePlan(t *testing.T) {
-	var s site
+// A placeholder that tolerated the maintenance taint of a rack could be scheduled on any node of
+// that rack.
+func TestMake_PlaceholdersDoNotTolerateMaintenanceTaint(t *testing.T) {
+	var s testCluster
 	marked := func(n *v1.Node) {
 		n.Spec.Taints = []v1.Taint{{Key: "rack", Value: "moves", Effect: v1.TaintEffectNoSchedule}, {Key: "pool", Effect: v1.TaintEffectNoSchedule}}
 	}

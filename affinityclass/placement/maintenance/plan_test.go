@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/maintenance"
 )
 
-// order is the nodes of each step.
+// order returns the nodes of each step.
 func order(p *maintenance.Plan) (steps [][]string) {
 	for _, step := range p.Steps {
 		steps = append(steps, step.Nodes)
@@ -31,9 +31,10 @@ func place(t *testing.T, p *maintenance.Plan, pod string) maintenance.Place {
 	return maintenance.Place{}
 }
 
-// The rest has room for the Pods of small alone. Once small is back, those of large fit there.
-func TestTheNodeThatNeedsLeastGoesFirst(t *testing.T) {
-	var s site
+// The other nodes have room only for the Pods of "small". Once it is back, the Pods of "large" fit
+// there.
+func TestMake_SmallestNodeFirst(t *testing.T) {
+	var s testCluster
 	for _, name := range []string{"large", "small", "rest"} {
 		s.node(name)
 	}
@@ -55,10 +56,10 @@ func TestTheNodeThatNeedsLeastGoesFirst(t *testing.T) {
 	}
 }
 
-// In the order given, the Pods of the first node go to the others, which have most room, and
-// move again with each.
-func TestNoPodMovesTwice(t *testing.T) {
-	var s site
+// In the user's order, the first node's Pods would go to the other nodes of the plan, which have
+// the most room, and move again with each drain.
+func TestMake_NoPodMovesTwice(t *testing.T) {
+	var s testCluster
 	for _, name := range []string{"a", "b", "c", "rest"} {
 		s.node(name)
 	}
@@ -70,8 +71,8 @@ func TestNoPodMovesTwice(t *testing.T) {
 	}
 }
 
-func TestNodesAtATimeShareNoBudgetWhereTheyNeedNot(t *testing.T) {
-	var s site
+func TestMake_ParallelNodesAvoidSharedBudgets(t *testing.T) {
+	var s testCluster
 	for _, name := range []string{"a", "b", "c", "d", "rest"} {
 		s.node(name)
 	}
@@ -88,10 +89,10 @@ func TestNodesAtATimeShareNoBudgetWhereTheyNeedNot(t *testing.T) {
 	}
 }
 
-// Every node of the class is to be maintained: the Pods can go nowhere, unless one takes them
-// until it is its turn.
-func TestRollingOpensAsFewNodesAsNeedBe(t *testing.T) {
-	var s site
+// Every node of the class is in the plan, so the Pods fit only if one node stays open until its own
+// step.
+func TestMake_RollingOpensFewestNodes(t *testing.T) {
+	var s testCluster
 	inClass := func(p *v1.Pod) { p.Spec.NodeSelector = map[string]string{"class": "x"} }
 	for _, name := range []string{"a", "b", "c"} {
 		s.node(name, func(n *v1.Node) { n.Labels["class"] = "x" })
@@ -112,8 +113,8 @@ func TestRollingOpensAsFewNodesAsNeedBe(t *testing.T) {
 	}
 }
 
-func TestWhatStopsAPlanIsTold(t *testing.T) {
-	var s site
+func TestMake_ReportsBlockers(t *testing.T) {
+	var s testCluster
 	s.node("a")
 	s.node("rest")
 	s.pod("pinned", "pinned", "a", "1", func(p *v1.Pod) { p.Spec.NodeSelector = map[string]string{v1.LabelHostname: "a"} })
@@ -134,10 +135,9 @@ func TestWhatStopsAPlanIsTold(t *testing.T) {
 	}
 }
 
-// A node that is cordoned for the plan, and marked by a taint, is a host again once it is back, and the snapshot is as
-// it was.
-func TestACordonedNodeComesBack(t *testing.T) {
-	var s site
+// A cordoned and tainted node accepts Pods again after its step, and Make restores the snapshot.
+func TestMake_CordonedNodeReturns(t *testing.T) {
+	var s testCluster
 	cordoned := func(n *v1.Node) {
 		n.Spec.Unschedulable = true
 		n.Spec.Taints = []v1.Taint{{Key: v1.TaintNodeUnschedulable, Effect: v1.TaintEffectNoSchedule}, {Key: "window", Value: "tonight", Effect: v1.TaintEffectNoSchedule}}
@@ -155,9 +155,9 @@ func TestACordonedNodeComesBack(t *testing.T) {
 	}
 }
 
-// The taint of a cordon goes a moment after the cordon.
-func TestANodeThatWasPutBackJustNowIsAHost(t *testing.T) {
-	var s site
+// The unschedulable taint is removed shortly after the node is uncordoned.
+func TestMake_IgnoresLingeringCordonTaint(t *testing.T) {
+	var s testCluster
 	s.node("a")
 	s.node("back", func(n *v1.Node) {
 		n.Spec.Taints = []v1.Taint{{Key: v1.TaintNodeUnschedulable, Effect: v1.TaintEffectNoSchedule}}
@@ -168,8 +168,8 @@ func TestANodeThatWasPutBackJustNowIsAHost(t *testing.T) {
 	}
 }
 
-func TestPlaceholdersOfAnEarlierRunMakeRoom(t *testing.T) {
-	var s site
+func TestMake_ExistingPlaceholdersFreeCapacity(t *testing.T) {
+	var s testCluster
 	s.node("a")
 	s.node("rest")
 	s.pod("web", "web", "a", "3")
@@ -182,9 +182,9 @@ func TestPlaceholdersOfAnEarlierRunMakeRoom(t *testing.T) {
 	}
 }
 
-// A Pod that waits for a node may take the room first.
-func TestWhoWaitsMayTakeTheRoom(t *testing.T) {
-	var s site
+// A pending Pod may take the capacity first.
+func TestMake_PendingPodsMayTakeCapacity(t *testing.T) {
+	var s testCluster
 	s.node("a")
 	s.node("rest")
 	s.pod("web", "web", "a", "3")
@@ -197,9 +197,9 @@ func TestWhoWaitsMayTakeTheRoom(t *testing.T) {
 	}
 }
 
-// Machines are placed among the Pods; one that fits nowhere is told.
-func TestMachinesMoveToo(t *testing.T) {
-	var s site
+// Machines are placed together with the Pods, and one that fits nowhere is reported.
+func TestMake_MovesMachines(t *testing.T) {
+	var s testCluster
 	ready := func(n *v1.Node) {
 		n.Status.Conditions = []v1.NodeCondition{{Type: v1.NodeReady, Status: v1.ConditionTrue}}
 	}

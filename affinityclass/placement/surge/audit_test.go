@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 )
 
-// question is about the drain of n1 in a cluster of nodes, Pods and budgets.
+// question returns a Question for draining n1 in a cluster of the given objects.
 func question(objects ...any) *surge.Question {
 	q := &surge.Question{
 		Snapshot: placement.NewSnapshot(), Survey: surge.NewSurvey("n1"), Mode: surge.DrainSized,
@@ -50,7 +50,7 @@ func runAudit(t *testing.T, q *surge.Question) *surge.Report {
 	return report
 }
 
-// refusals are what the absorbing hosts refuse: "pod stage class blocking".
+// refusals returns the Pods that each host rejects, as "pod stage class blocking".
 func refusals(r *surge.Report) map[string][]string {
 	found := map[string][]string{}
 	for _, host := range r.Hosts {
@@ -63,9 +63,9 @@ func refusals(r *surge.Report) map[string][]string {
 	return found
 }
 
-// Two services that need much cpu must not share a host. A drain-sized placeholder
-// finds room beside the other; a whole node's worth does not.
-func TestTheDecisionRecordsCase(t *testing.T) {
+// Two services with large cpu requests must not share a host. A drain-sized placeholder fits next
+// to the other service, but a whole-node placeholder does not.
+func TestAudit_AntiAffinityInBothModes(t *testing.T) {
 	q := question(node("n1"), node("n2"), node("n3"),
 		pod("db-1", on("n1"), app("db"), asks(cpu, "1500m"), apart("web", host)), pod("log-1", on("n1"), asks(cpu, "200m")),
 		pod("web-1", on("n2"), app("web"), asks(cpu, "1500m")), pod("busy-1", on("n3"), asks(cpu, "3")))
@@ -90,7 +90,7 @@ func TestTheDecisionRecordsCase(t *testing.T) {
 	}
 }
 
-func TestAuditJudgesTheAbsorbingHosts(t *testing.T) {
+func TestAudit_EvaluatesAbsorbingHosts(t *testing.T) {
 	small := pod("a-1", on("n1"), app("a"), asks(cpu, "1"))
 	tests := []struct {
 		name, reason string
@@ -136,7 +136,7 @@ func TestAuditJudgesTheAbsorbingHosts(t *testing.T) {
 	}
 }
 
-func TestAPodWithoutAPlace(t *testing.T) {
+func TestAudit_PodFitsNowhere(t *testing.T) {
 	r := runAudit(t, question(node("n1"), node("n2"), node("n3"),
 		pod("a-1", on("n1"), asks(cpu, "3")), pod("a-2", on("n1"), asks(cpu, "1")), pod("b", on("n2"), asks(cpu, "1")), pod("c", on("n3"), asks(cpu, "3500m"))))
 	first, second := r.Elsewhere[0], r.Elsewhere[1]
@@ -148,7 +148,7 @@ func TestAPodWithoutAPlace(t *testing.T) {
 	}
 }
 
-func TestTheCandidateIsNeverAHost(t *testing.T) {
+func TestAudit_CandidateIsNeverHost(t *testing.T) {
 	q := question(node("n1"), pod("a-1", on("n1"), func(p *v1.Pod) {
 		p.Spec.Tolerations = []v1.Toleration{{Operator: v1.TolerationOpExists}}
 	}))
@@ -158,7 +158,7 @@ func TestTheCandidateIsNeverAHost(t *testing.T) {
 	}
 }
 
-func TestRequireSameNarrowsAtAPrice(t *testing.T) {
+func TestAudit_Narrowings(t *testing.T) {
 	kind := v1.LabelInstanceTypeStable
 	q := question(node("n1", label(kind, "small")), node("n2", label(kind, "small")), node("n3", label(kind, "large"), has(cpu, "16")),
 		pod("a-1", on("n1"), asks(cpu, "1")), pod("b-1", on("n3"), asks(cpu, "2")))
@@ -183,7 +183,7 @@ func TestRequireSameNarrowsAtAPrice(t *testing.T) {
 	}
 }
 
-func TestWhatTheAuditDoesNotKnowIsListed(t *testing.T) {
+func TestAudit_ListsUnmodelled(t *testing.T) {
 	claimed := pod("db-0", on("n1"), app("db"), func(p *v1.Pod) {
 		p.OwnerReferences = nil
 		p.Spec.Volumes = []v1.Volume{{Name: "data", VolumeSource: v1.VolumeSource{PersistentVolumeClaim: &v1.PersistentVolumeClaimVolumeSource{ClaimName: "data-db-0"}}}}
@@ -201,13 +201,13 @@ func TestWhatTheAuditDoesNotKnowIsListed(t *testing.T) {
 	}
 }
 
-func TestAuditOfANodeThatIsNotThere(t *testing.T) {
+func TestAudit_MissingNode(t *testing.T) {
 	if _, err := surge.Audit(question(node("n2"))); !errors.Is(err, surge.ErrNoNode) {
 		t.Errorf("got %v", err)
 	}
 }
 
-func TestAuditOfWhatIsRefused(t *testing.T) {
+func TestAudit_RefusedReservation(t *testing.T) {
 	r := runAudit(t, question(node("n1"), node("n2", has(gpu, "1")), pod("a-1", on("n1"), asks(gpu, "1"))))
 	if r.Placeholder != nil || len(r.Hosts) > 0 || len(r.DrainSized.Refused) != 1 {
 		t.Errorf("placeholder %v, hosts %v", r.Placeholder, r.Hosts)
@@ -217,8 +217,8 @@ func TestAuditOfWhatIsRefused(t *testing.T) {
 	}
 }
 
-// Whoever asks again after the placeholder was applied gets the answer of before.
-func TestThePlaceholderThatIsThereAlreadyIsNoNeighbour(t *testing.T) {
+// Auditing again after the placeholder was created must give the same result.
+func TestAudit_IgnoresExistingPlaceholder(t *testing.T) {
 	there := func(at string, change ...func(*v1.Pod)) *v1.Pod {
 		unowned := func(p *v1.Pod) { p.Namespace, p.OwnerReferences = "default", nil }
 		return pod("surge-n1", append([]func(*v1.Pod){unowned, on(at), asks(cpu, "3")}, change...)...)
@@ -260,8 +260,8 @@ func TestThePlaceholderThatIsThereAlreadyIsNoNeighbour(t *testing.T) {
 	}
 }
 
-// Of a dump that gives an object twice the last counts, as in the snapshot.
-func TestAnObjectGivenTwiceCountsOnce(t *testing.T) {
+// If the input contains an object twice, the last one counts, as in the snapshot.
+func TestAudit_DuplicateObjects(t *testing.T) {
 	budget := &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "a"}, Spec: policyv1.PodDisruptionBudgetSpec{Selector: matching("a-1")}}
 	a, busy := pod("a-1", on("n1"), asks(cpu, "1")), pod("busy", on("n2"))
 	once := []any{node("n1"), node("n2"), node("n3"), a, busy, budget}
@@ -276,7 +276,7 @@ func TestAnObjectGivenTwiceCountsOnce(t *testing.T) {
 	}
 }
 
-func TestTheBudgetsThatHoldUpADrain(t *testing.T) {
+func TestAudit_DisruptionBudgets(t *testing.T) {
 	budget := func(name string, allowed int32, change ...func(*policyv1.PodDisruptionBudget)) *policyv1.PodDisruptionBudget {
 		b := &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name}, Spec: policyv1.PodDisruptionBudgetSpec{Selector: matching("a")}}
 		b.Status.DisruptionsAllowed = allowed
@@ -344,7 +344,7 @@ func quota(namespace, hard, used string) *v1.ResourceQuota {
 	return q
 }
 
-func TestAQuotaRefusesOnEveryNode(t *testing.T) {
+func TestAudit_QuotaRejectsEveryNode(t *testing.T) {
 	r := runAudit(t, question(node("n1"), node("n2"), pod("a", on("n1")), pod("b", on("n1")), quota("shop", "1", "2")))
 	if got := r.Elsewhere[0]; got.Node != "n2" || got.OverQuota() != nil {
 		t.Errorf("the first has a place: %+v", got)

@@ -16,11 +16,10 @@ import (
 
 const benchNodes, benchPods = 1000, 30000
 
-// city is a cluster of a thousand nodes in three zones with thirty thousand Pods
-// of five hundred applications. One in ten keeps its Pods apart by host, one
-// spreads over the zones. The first node has a hundred Pods of fifty applications;
-// most hosts have room for all of them, so that most are judged.
-func city() (*placement.Snapshot, *surge.Survey) {
+// largeCluster returns a cluster of 1,000 nodes in three zones, with 30,000 Pods from 500 applications. One
+// application in ten has host anti-affinity and one has a zone spread. The first node has 100 Pods
+// from 50 applications. Most other nodes have room for all of them and are therefore evaluated.
+func largeCluster() (*placement.Snapshot, *surge.Survey) {
 	s, survey := placement.NewSnapshot(), surge.NewSurvey(hostName(0))
 	for i := range benchNodes {
 		n := node(hostName(i), label(zoneKey, "zone-"+strconv.Itoa(i%3)), has(cpu, "16"), has(memory, "64Gi"), has(v1.ResourcePods, "250"))
@@ -28,7 +27,7 @@ func city() (*placement.Snapshot, *surge.Survey) {
 		survey.AddNode(n)
 	}
 	for i := range benchPods {
-		p := citizen(i)
+		p := largeClusterPod(i)
 		s.SetPod(p)
 		survey.AddPod(p)
 	}
@@ -37,7 +36,7 @@ func city() (*placement.Snapshot, *surge.Survey) {
 
 func hostName(i int) string { return fmt.Sprintf("node-%05d", i) }
 
-func citizen(i int) *v1.Pod {
+func largeClusterPod(i int) *v1.Pod {
 	at, kind := hostName(1+(i*7+i/benchNodes)%(benchNodes-1)), i%500
 	if i < 100 {
 		at, kind = hostName(0), i%50
@@ -53,7 +52,7 @@ func citizen(i int) *v1.Pod {
 	return p
 }
 
-// plain are a hundred Pods that ask nothing of their neighbours.
+// plain returns 100 requests without Pod affinity.
 func plain(tb testing.TB) []*placement.Request {
 	tb.Helper()
 	var all []*placement.Request
@@ -67,22 +66,21 @@ func plain(tb testing.TB) []*placement.Request {
 	return all
 }
 
-// BenchmarkAuditAgainstPreviews audits the drain of a node with 100 Pods and asks 100
-// plain previews of the same cluster, by turns, and reports the ratio of the shortest
-// of each; the bar is 3.
+// BenchmarkAuditAgainstPreviews reports the time to audit a drain of 100 Pods, divided by the time
+// for 100 plain previews. The target is 3.
 func BenchmarkAuditAgainstPreviews(b *testing.B) {
-	s, survey := city()
+	s, survey := largeCluster()
 	requests := plain(b)
 	var previews, audit time.Duration
 	turn := 0
-	for b.Loop() { // the least of some by turns: others share the machine
-		previews = least(turn, previews, clock(func() {
+	for b.Loop() { // alternate and keep the fastest run, to reduce noise
+		previews = least(turn, previews, measureCPUTime(func() {
 			for _, r := range requests {
 				s.Preview(r, placement.Options{})
 			}
 		}))
 		var report *surge.Report
-		audit = least(turn, audit, clock(func() { report = ask(b, s, survey, surge.DrainSized) }))
+		audit = least(turn, audit, measureCPUTime(func() { report = ask(b, s, survey, surge.DrainSized) }))
 		if len(report.Leaving) != 100 || len(report.Hosts) < benchNodes/2 {
 			b.Fatalf("%d Pods leave, %d hosts are judged", len(report.Leaving), len(report.Hosts))
 		}
@@ -98,16 +96,15 @@ func least(turn int, so, now time.Duration) time.Duration {
 	return min(so, now)
 }
 
-// clock is the time that the work took of the processors, whoever else was at work
-// meanwhile.
-func clock(work func()) time.Duration {
+// measureCPUTime returns the CPU time that work takes, which other processes do not affect.
+func measureCPUTime(work func()) time.Duration {
 	runtime.GC()
-	start := spent()
+	start := cpuTime()
 	work()
-	return spent() - start
+	return cpuTime() - start
 }
 
-func spent() time.Duration {
+func cpuTime() time.Duration {
 	var usage syscall.Rusage
 	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
 		panic(err)
@@ -125,7 +122,7 @@ func ask(tb testing.TB, s *placement.Snapshot, survey *surge.Survey, mode surge.
 }
 
 func BenchmarkAudit(b *testing.B) {
-	s, survey := city()
+	s, survey := largeCluster()
 	b.ReportAllocs()
 	for b.Loop() {
 		ask(b, s, survey, surge.DrainSized)
@@ -133,7 +130,7 @@ func BenchmarkAudit(b *testing.B) {
 }
 
 func BenchmarkHundredPreviews(b *testing.B) {
-	s, _ := city()
+	s, _ := largeCluster()
 	requests := plain(b)
 	b.ReportAllocs()
 	for b.Loop() {

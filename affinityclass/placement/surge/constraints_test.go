@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 )
 
-// term is one alternative of a node selector: each of these, KEY=VALUE,VALUE.
+// term builds a node selector term from requirements written as KEY=VALUE,VALUE.
 func term(asked ...string) v1.NodeSelectorTerm {
 	var t v1.NodeSelectorTerm
 	for _, one := range asked {
@@ -29,7 +29,7 @@ func requires(terms ...v1.NodeSelectorTerm) func(*v1.Pod) {
 	}
 }
 
-// volume is the disk of shop/data, which only some nodes reach.
+// volume returns the volume of shop/data, accessible from the nodes that match the terms.
 func volume(terms ...v1.NodeSelectorTerm) *v1.PersistentVolume {
 	return &v1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: "disk"}, Spec: v1.PersistentVolumeSpec{
 		ClaimRef:     &v1.ObjectReference{Namespace: "shop", Name: "data"},
@@ -37,7 +37,7 @@ func volume(terms ...v1.NodeSelectorTerm) *v1.PersistentVolume {
 	}}
 }
 
-// data is shop/data, bound to it; claims mounts it.
+// data returns the bound claim shop/data, and claims mounts it.
 func data() *v1.PersistentVolumeClaim {
 	return &v1.PersistentVolumeClaim{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "data", Annotations: map[string]string{"pv.kubernetes.io/bind-completed": "yes"}},
@@ -49,8 +49,8 @@ func claims(p *v1.Pod) {
 	p.Spec.Volumes = []v1.Volume{{Name: "data", VolumeSource: v1.VolumeSource{PersistentVolumeClaim: &v1.PersistentVolumeClaimVolumeSource{ClaimName: "data"}}}}
 }
 
-// Of n1 in zone a the other nodes are n2 in zone a, n3 in zone b and n4 in zone c.
-func TestThePlaceholderGoesWhereThePodsMayGo(t *testing.T) {
+// The candidate n1 and node n2 are in zone a, n3 is in zone b, and n4 is in zone c.
+func TestPlaceholder_FollowsPodConstraints(t *testing.T) {
 	const driver = "linbit.com/hostname"
 	in := func(name, zone string, change ...func(*v1.Node)) *v1.Node {
 		return node(name, append(change, label(zoneKey, zone), label(regionKey, "eu"), label(driver, name))...)
@@ -62,7 +62,7 @@ func TestThePlaceholderGoesWhereThePodsMayGo(t *testing.T) {
 		name  string
 		there []any
 		keys  []string
-		want  []string // where it could land
+		want  []string // nodes that fit the placeholder
 	}{
 		{"anywhere, like they", one(), nil, all},
 		{"in the zone that one selects", one(selects(zoneKey, "a")), []string{zoneKey}, []string{"n2"}},
@@ -96,8 +96,9 @@ func TestThePlaceholderGoesWhereThePodsMayGo(t *testing.T) {
 	}
 }
 
-// Which volumes refuse a node is not told of those that were refused before.
-func TestAVolumesZoneCountsWhereNoHostIsLeftToAskIt(t *testing.T) {
+// The zone must come from the volume itself, because nodes dropped by an earlier stage never reach
+// the volume filter.
+func TestPlaceholder_FollowsVolumeZoneWithoutCandidates(t *testing.T) {
 	in := func(name, zone string, change ...func(*v1.Node)) *v1.Node {
 		return node(name, append(change, label(zoneKey, zone))...)
 	}
@@ -110,7 +111,7 @@ func TestAVolumesZoneCountsWhereNoHostIsLeftToAskIt(t *testing.T) {
 	}
 }
 
-func TestThePlaceholderKeepsToTheClass(t *testing.T) {
+func TestPlaceholder_StaysInClass(t *testing.T) {
 	q := question(node("n1", label("pool", "db")), node("n2", label("pool", "db")), node("n3"), pod("p", on("n1")))
 	q.ClassOf = func(*v1.Pod) *v1.NodeSelector {
 		return &v1.NodeSelector{NodeSelectorTerms: []v1.NodeSelectorTerm{term("pool=db")}}
@@ -124,15 +125,15 @@ func TestThePlaceholderKeepsToTheClass(t *testing.T) {
 	}
 }
 
-func TestThePlaceholderDoesNotTolerateMaintenance(t *testing.T) {
+func TestPlaceholder_DoesNotTolerateMaintenance(t *testing.T) {
 	anything := func(p *v1.Pod) { p.Spec.Tolerations = []v1.Toleration{{Operator: v1.TolerationOpExists}} }
 	byName := func(p *v1.Pod) { p.Spec.Tolerations = []v1.Toleration{{Key: "pool", Operator: v1.TolerationOpExists}} }
 	for _, tt := range []struct {
 		name  string
 		pod   func(*v1.Pod)
 		there []any
-		keys  []string // given
-		want  []string // tolerated
+		keys  []string // configured maintenance taints
+		want  []string // taints that the placeholder tolerates
 	}{
 		{"what the user names", anything, []any{node("n1", taint("pool", "db"), taint("rack", "moves")), node("n2", taint("pool", "db"), taint("rack", "moves"))}, []string{"rack"}, []string{"pool"}},
 		{"what this node alone has", anything, []any{node("n1", taint("pool", "db"), taint("rack", "moves")), node("n2", taint("pool", "db"))}, nil, []string{"pool"}},
@@ -152,7 +153,7 @@ func TestThePlaceholderDoesNotTolerateMaintenance(t *testing.T) {
 	}
 }
 
-func TestMarksAreOnAllThatAreMaintainedAndOnNoOther(t *testing.T) {
+func TestMarks_OnAllMaintainedNodesOnly(t *testing.T) {
 	maintained := []*v1.Node{node("n1", taint("rack", "moves"), taint("pool", "db"), taint("one", "")), node("n2", taint("rack", "moves"), taint("pool", "db"))}
 	if diff := cmp.Diff([]string{"rack"}, surge.Marks(maintained, []*v1.Node{node("n3", taint("pool", "db"))}, nil)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

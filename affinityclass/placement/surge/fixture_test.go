@@ -13,7 +13,7 @@ import (
 
 const host, zoneKey, regionKey = v1.LabelHostname, v1.LabelTopologyZone, v1.LabelTopologyRegion
 
-// node is a Ready node with room for 110 Pods, 4 cpus and 16Gi.
+// node returns a Ready node with 110 Pod slots, 4 CPUs and 16Gi.
 func node(name string, change ...func(*v1.Node)) *v1.Node {
 	n := &v1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{host: name}}}
 	n.Status.Allocatable = v1.ResourceList{
@@ -38,8 +38,8 @@ func taint(key, value string) func(*v1.Node) {
 	}
 }
 
-// pod is shop/NAME of a ReplicaSet, labelled app=NAME, with one container that
-// asks nothing.
+// pod returns shop/NAME, owned by a ReplicaSet and labelled app=NAME, with one container and no
+// requests.
 func pod(name string, change ...func(*v1.Pod)) *v1.Pod {
 	p := &v1.Pod{ObjectMeta: metav1.ObjectMeta{
 		Namespace: "shop", Name: name, UID: types.UID("uid-" + name), Labels: map[string]string{"app": name},
@@ -73,8 +73,8 @@ func request(c *v1.Container, name v1.ResourceName, amount string) {
 	c.Resources.Requests[name] = resource.MustParse(amount)
 }
 
-// starts adds an init container; with sidecar as its change it stays.
-func starts(name v1.ResourceName, amount string, change ...func(*v1.Container)) func(*v1.Pod) {
+// initContainer adds an init container. Pass sidecar to keep it running.
+func initContainer(name v1.ResourceName, amount string, change ...func(*v1.Container)) func(*v1.Pod) {
 	return func(p *v1.Pod) {
 		c := v1.Container{Name: "init"}
 		request(&c, name, amount)
@@ -97,7 +97,7 @@ func matching(app string) *metav1.LabelSelector {
 	return &metav1.LabelSelector{MatchLabels: map[string]string{"app": app}}
 }
 
-// apart refuses Pods of an app in the domain; near wants one there.
+// apart forbids Pods of an app in the same domain, and near requires one.
 func apart(app, key string) func(*v1.Pod) {
 	return func(p *v1.Pod) {
 		a := affinity(p)

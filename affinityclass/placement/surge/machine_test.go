@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
-func TestANodeWithAMachineIsNotFreeToDrain(t *testing.T) {
+func TestAudit_NodeWithMachine(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		cpu  int
@@ -36,7 +36,7 @@ func TestANodeWithAMachineIsNotFreeToDrain(t *testing.T) {
 	}
 }
 
-// addMachine puts shop/NAME on a node.
+// addMachine adds the Machine shop/NAME to a node.
 func addMachine(t *testing.T, q *surge.Question, name, on string, cpus int, priority int32) {
 	t.Helper()
 	vm := fmt.Appendf(nil, `{"apiVersion":"kairon.zyvor.dev/v1alpha1","kind":"Machine","metadata":{"namespace":"shop","name":%q},
@@ -51,25 +51,25 @@ func addMachine(t *testing.T, q *surge.Question, name, on string, cpus int, prio
 	q.Survey.AddMachine(requests[0])
 }
 
-// leaver is who leaves, with what it takes.
-type leaver struct {
+// evictedWorkload is an evicted Pod or Machine with its request.
+type evictedWorkload struct {
 	name     string
 	machine  bool
 	cpus     int
 	priority int32
 }
 
-// Pods and Machines leave one node together, by priority and Pods first: a Machine needs room
-// beside both, and kube-scheduler gives a Pod what Machines have.
-func TestPodsAndMachinesLeaveTogether(t *testing.T) {
-	d := drawer{rand.New(rand.NewPCG(draws.Seed(t), 1))}
+// Pods and Machines are placed by priority, with Pods first. A Machine must fit next to both kinds,
+// while kube-scheduler ignores Machines when it places a Pod.
+func TestAudit_PodsAndMachinesTogether(t *testing.T) {
+	d := generator{rand.New(rand.NewPCG(draws.Seed(t), 1))}
 	placed, nowhere := 0, 0
 	for range 300 {
 		q := question(node("n1"), node("n2"), node("n3"), node("n4"))
-		pods, machines := map[string]int{}, map[string]int{} // cpus in use, by node
-		var leaving []leaver
+		pods, machines := map[string]int{}, map[string]int{} // CPUs in use, by node
+		var leaving []evictedWorkload
 		for i := range 10 {
-			l := leaver{fmt.Sprint("x", i), i >= 5, 1 + d.IntN(3), int32(d.IntN(3) - 1)}
+			l := evictedWorkload{fmt.Sprint("x", i), i >= 5, 1 + d.IntN(3), int32(d.IntN(3) - 1)}
 			at := "n" + strconv.Itoa(1+d.IntN(4))
 			if at == "n1" {
 				leaving = append(leaving, l)
@@ -91,7 +91,7 @@ func TestPodsAndMachinesLeaveTogether(t *testing.T) {
 		for _, place := range slices.Concat(r.Elsewhere, r.Machines) {
 			where[place.Pod.Name] = place.Node
 		}
-		slices.SortStableFunc(leaving, func(a, b leaver) int { return cmp.Compare(b.priority, a.priority) })
+		slices.SortStableFunc(leaving, func(a, b evictedWorkload) int { return cmp.Compare(b.priority, a.priority) })
 		for _, l := range leaving {
 			fits := func(at string) bool {
 				return l.machine && pods[at]+machines[at]+l.cpus <= 4 || !l.machine && pods[at]+l.cpus <= 4

@@ -13,7 +13,7 @@ func selects(key, value string) func(*v1.Pod) {
 	return func(p *v1.Pod) { p.Spec.NodeSelector = map[string]string{key: value} }
 }
 
-func TestWhatANewNodeLikeThisTakes(t *testing.T) {
+func TestAudit_NewNode(t *testing.T) {
 	cordoned := func(n *v1.Node) {
 		n.Spec.Unschedulable = true
 		n.Spec.Taints = append(n.Spec.Taints, v1.Taint{Key: v1.TaintNodeUnschedulable, Effect: v1.TaintEffectNoSchedule})
@@ -21,7 +21,7 @@ func TestWhatANewNodeLikeThisTakes(t *testing.T) {
 	for _, tt := range []struct {
 		name    string
 		objects []any
-		want    map[string]string // refused: by which stage
+		want    map[string]string // the stage that rejects each Pod
 	}{
 		{"what finds no room elsewhere", []any{node("n1", cordoned), node("n2", has(cpu, "1")), pod("a", on("n1"), asks(cpu, "3"))}, nil},
 		{"nobody who is bound to this very node", []any{node("n1"), node("n2"), pod("a", on("n1"), selects(host, "n1")), pod("b", on("n1"))},
@@ -61,8 +61,8 @@ func TestWhatANewNodeLikeThisTakes(t *testing.T) {
 	}
 }
 
-// A node of a type that the same pool makes as well may be large enough.
-func TestOtherTypesOfThePoolAreAsked(t *testing.T) {
+// Another instance type in the same pool may be large enough.
+func TestAudit_OtherInstanceTypes(t *testing.T) {
 	of := func(pool, kind string) func(*v1.Node) {
 		return func(n *v1.Node) { n.Labels[surge.PoolLabel], n.Labels[v1.LabelInstanceTypeStable] = pool, kind }
 	}

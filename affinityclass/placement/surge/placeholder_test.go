@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 )
 
-func TestThePlaceholder(t *testing.T) {
+func TestPlaceholder_Pod(t *testing.T) {
 	n := node("n1", label("pool", "db"), taint("pool", "db"), taint(v1.TaintNodeUnschedulable, ""), has(gpu, "2"))
 	c := candidate(n, pod("a", asks(cpu, "1"), asks(gpu, "1")))
 	p, err := (&surge.Placeholder{Namespace: "default", Image: "pause", PriorityClass: "low", Same: []string{"pool"}}).Pod(c, surge.Reserve(c, surge.DrainSized))
@@ -35,7 +35,7 @@ func TestThePlaceholder(t *testing.T) {
 	}
 }
 
-func TestTheModeChangesTheRequestsAlone(t *testing.T) {
+func TestPlaceholder_ModeAffectsOnlyRequests(t *testing.T) {
 	c := candidate(node("n1"), pod("a", asks(cpu, "1")))
 	var pods []*v1.Pod
 	for _, mode := range modes() {
@@ -54,7 +54,7 @@ func TestTheModeChangesTheRequestsAlone(t *testing.T) {
 	}
 }
 
-func TestThePlaceholderOfALongNameHasAName(t *testing.T) {
+func TestPlaceholder_LongNodeName(t *testing.T) {
 	c := candidate(node(strings.Repeat("abcdefg.", 31)+"abcde"), pod("a"))
 	p, err := (&surge.Placeholder{}).Pod(c, surge.Reserve(c, surge.DrainSized))
 	if err != nil || len(p.Name) > 253 || strings.HasSuffix(p.Name, ".") {
@@ -62,7 +62,7 @@ func TestThePlaceholderOfALongNameHasAName(t *testing.T) {
 	}
 }
 
-func TestThePlaceholderToleratesWhatAnAdministratorSet(t *testing.T) {
+func TestPlaceholder_ToleratesPermanentTaints(t *testing.T) {
 	c := candidate(node("n1", taint("pool", "db"), taint("node.kubernetes.io/not-ready", ""), taint("karpenter.sh/disrupted", ""),
 		taint("ToBeDeletedByClusterAutoscaler", "1"), taint("DeletionCandidateOfClusterAutoscaler", "1"), taint("node.cloudprovider.kubernetes.io/shutdown", "")),
 		pod("a", on("n1")))
@@ -72,7 +72,7 @@ func TestThePlaceholderToleratesWhatAnAdministratorSet(t *testing.T) {
 	}
 }
 
-func TestAPlaceholderOfHugePagesSaysThatItAsksNoCPU(t *testing.T) {
+func TestPlaceholder_HugePagesAddZeroCPU(t *testing.T) {
 	const huge v1.ResourceName = "hugepages-2Mi"
 	for _, tt := range []struct {
 		change []func(*v1.Pod)

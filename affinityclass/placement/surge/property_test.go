@@ -12,10 +12,10 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
-// drawer draws candidates; the same source gives the same.
-type drawer struct{ *rand.Rand }
+// generator generates random candidates, reproducibly for a given source.
+type generator struct{ *rand.Rand }
 
-func (d drawer) quantity(name v1.ResourceName, most int64) string {
+func (d generator) quantity(name v1.ResourceName, most int64) string {
 	switch name {
 	case cpu:
 		return strconv.FormatInt(100*d.Int64N(most*10), 10) + "m"
@@ -26,7 +26,7 @@ func (d drawer) quantity(name v1.ResourceName, most int64) string {
 	}
 }
 
-func (d drawer) node() *v1.Node {
+func (d generator) node() *v1.Node {
 	n := node("n1", has(cpu, d.quantity(cpu, 9)), has(memory, d.quantity(memory, 9)))
 	for _, name := range []v1.ResourceName{gpu, disk} {
 		if d.IntN(2) == 0 {
@@ -36,7 +36,7 @@ func (d drawer) node() *v1.Node {
 	return n
 }
 
-func (d drawer) pod(i int) *v1.Pod {
+func (d generator) pod(i int) *v1.Pod {
 	p := pod("p" + strconv.Itoa(i))
 	for _, name := range []v1.ResourceName{cpu, memory, gpu, disk} {
 		switch d.IntN(5) {
@@ -44,7 +44,7 @@ func (d drawer) pod(i int) *v1.Pod {
 			asks(name, d.quantity(name, 3))(p)
 		case 1:
 			if name == cpu || name == memory {
-				starts(name, d.quantity(name, 4))(p)
+				initContainer(name, d.quantity(name, 4))(p)
 			}
 		}
 	}
@@ -61,8 +61,8 @@ func (d drawer) pod(i int) *v1.Pod {
 
 func modes() []surge.Mode { return []surge.Mode{surge.DrainSized, surge.WholeNode} }
 
-func TestPropertiesOfReservations(t *testing.T) {
-	d := drawer{rand.New(rand.NewPCG(draws.Seed(t), 0))}
+func TestReserve_Properties(t *testing.T) {
+	d := generator{rand.New(rand.NewPCG(draws.Seed(t), 0))}
 	reserved, refused, clamped := 0, 0, 0
 	for range 5000 {
 		c := candidate(d.node())
@@ -72,10 +72,10 @@ func TestPropertiesOfReservations(t *testing.T) {
 		for _, mode := range modes() {
 			r := surge.Reserve(c, mode)
 			reserved, refused, clamped = reserved+len(r.Requests), refused+len(r.Refused), clamped+len(r.Clamped)
-			withinTheLimit(t, r)
-			growsWith(t, c, r, d.pod(99))
+			checkWithinLimit(t, r)
+			checkMonotonic(t, c, r, d.pod(99))
 		}
-		neverLess(t, surge.Reserve(c, surge.DrainSized), surge.Reserve(c, surge.WholeNode))
+		checkWholeNodeNotSmaller(t, surge.Reserve(c, surge.DrainSized), surge.Reserve(c, surge.WholeNode))
 		if t.Failed() {
 			t.Fatalf("candidate %+v", c)
 		}
@@ -85,7 +85,7 @@ func TestPropertiesOfReservations(t *testing.T) {
 	}
 }
 
-func withinTheLimit(t *testing.T, r *surge.Reservation) {
+func checkWithinLimit(t *testing.T, r *surge.Reservation) {
 	t.Helper()
 	for name, amount := range r.Requests {
 		if amount > r.Limit[name] || amount <= 0 {
@@ -100,8 +100,8 @@ func withinTheLimit(t *testing.T, r *surge.Reservation) {
 	}
 }
 
-// neverLess holds where neither refuses: a refusal asks nothing at all.
-func neverLess(t *testing.T, drain, whole *surge.Reservation) {
+// checkWholeNodeNotSmaller checks that whole-node requests at least as much as drain-sized, if neither is refused.
+func checkWholeNodeNotSmaller(t *testing.T, drain, whole *surge.Reservation) {
 	t.Helper()
 	if !whole.Reserves() {
 		if len(drain.Refused) == 0 && len(drain.Requests) > 0 {
@@ -116,9 +116,8 @@ func neverLess(t *testing.T, drain, whole *surge.Reservation) {
 	}
 }
 
-// growsWith adds a Pod that has to move: nothing that was asked is asked less of,
-// and what was refused stays so.
-func growsWith(t *testing.T, c *surge.Candidate, before *surge.Reservation, more *v1.Pod) {
+// checkMonotonic checks that adding an evicted Pod lowers no request and removes no refusal.
+func checkMonotonic(t *testing.T, c *surge.Candidate, before *surge.Reservation, more *v1.Pod) {
 	t.Helper()
 	more.OwnerReferences[0].Kind, more.Annotations, more.Status.Phase = "ReplicaSet", nil, ""
 	after := surge.Reserve(candidate(c.Node, append(c.Pods, more)...), before.Mode)

@@ -43,7 +43,7 @@ func TestReserve(t *testing.T) {
 			candidate(node("n1", has(disk, "10Gi"), has(memory, "4Gi")), pod("a", asks(disk, "1Gi"))),
 			map[string]string{"ephemeral-storage": "1Gi"}, map[string]string{"cpu": "4", "memory": "4Gi", "ephemeral-storage": "10Gi"}},
 		{"init containers and sidecars count as the scheduler counts them", "the greater of one by one and together",
-			candidate(small, pod("a", asks(cpu, "1"), starts(cpu, "2")), pod("b", asks(cpu, "100m"), starts(cpu, "300m", sidecar))),
+			candidate(small, pod("a", asks(cpu, "1"), initContainer(cpu, "2")), pod("b", asks(cpu, "100m"), initContainer(cpu, "300m", sidecar))),
 			map[string]string{"cpu": "2400m"}, map[string]string{"cpu": "4", "memory": "4Gi"}},
 		{"a limit that is not positive is not raised to", "the drain asks no memory, and none can be asked",
 			candidate(small, pod("a", asks(cpu, "1")), pod("d", daemon, asks(memory, "5Gi"))),
@@ -75,7 +75,7 @@ func texts(all placement.Amounts) map[string]string {
 	return found
 }
 
-func TestReserveTellsTheShortfall(t *testing.T) {
+func TestReserve_ReportsClampedAmount(t *testing.T) {
 	c := candidate(node("n1"), pod("a", asks(cpu, "6"), asks(memory, "1Gi")), pod("d", daemon, asks(cpu, "500m")))
 	for _, mode := range []surge.Mode{surge.DrainSized, surge.WholeNode} {
 		r := surge.Reserve(c, mode)
@@ -85,7 +85,7 @@ func TestReserveTellsTheShortfall(t *testing.T) {
 	}
 }
 
-func TestReserveRefuses(t *testing.T) {
+func TestReserve_Refusals(t *testing.T) {
 	full := []*v1.Pod{pod("d", daemon, asks(memory, "17Gi"))}
 	tests := []struct {
 		name, reason string
@@ -117,7 +117,7 @@ func TestReserveRefuses(t *testing.T) {
 	}
 }
 
-func TestARefusalSpeaksOfWhatWasObserved(t *testing.T) {
+func TestRefusal_String(t *testing.T) {
 	r := surge.Reserve(candidate(node("n1"), pod("a", asks(memory, "1Gi")), pod("d", daemon, asks(memory, "17Gi"))), surge.WholeNode)
 	want := "memory: the node's allocatable less its DaemonSets and static Pods is -1Gi, so none can be reserved; " +
 		"this speaks of this node and this resource alone: another node type, or fewer DaemonSets, may have room, and these examples are not exhaustive"
@@ -126,7 +126,7 @@ func TestARefusalSpeaksOfWhatWasObserved(t *testing.T) {
 	}
 }
 
-func TestHeadroom(t *testing.T) {
+func TestBudget_Check(t *testing.T) {
 	budget := surge.Budget{Limit: placement.Amounts{cpu: 16000}, InUse: placement.Amounts{cpu: 13000}}
 	c := candidate(node("n1"), pod("a", asks(cpu, "2"), asks(memory, "1Gi")))
 	if verdict, short := budget.Check(surge.Reserve(c, surge.DrainSized)); verdict != surge.Sufficient || len(short) > 0 {
@@ -138,15 +138,15 @@ func TestHeadroom(t *testing.T) {
 	}
 }
 
-func TestADaemonSetIsOfTheGroupApps(t *testing.T) {
+func TestReschedulable_OnlyAppsDaemonSetsStay(t *testing.T) {
 	other := pod("a", on("n1"), daemon, asks(cpu, "1"), func(p *v1.Pod) { p.OwnerReferences[0].APIVersion = "example.com/v1" })
 	if got := candidate(node("n1"), other, pod("b", on("n1"), daemon)).Reschedulable(); len(got) != 1 || got[0] != other {
 		t.Errorf("a Pod of another group's DaemonSet has to land elsewhere, got %v", got)
 	}
 }
 
-// What a node does not say that it has would be left out without a word.
-func TestAWholeNodesWorthNamesWhatItHasNoneOf(t *testing.T) {
+// A resource that the node does not report must not be omitted silently.
+func TestReservation_Unlimited(t *testing.T) {
 	without := candidate(node("n1", has(memory, "0")), pod("a", asks(cpu, "1")))
 	for _, tt := range []struct {
 		name string

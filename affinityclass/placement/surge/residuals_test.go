@@ -36,10 +36,10 @@ func TestResiduals(t *testing.T) {
 	}
 }
 
-// There is no fourth way: an occupied host that takes a whole node's worth does so
-// for one of the reasons that are named.
-func TestEveryOccupiedHostIsExplained(t *testing.T) {
-	d := drawer{rand.New(rand.NewPCG(draws.Seed(t), 0))}
+// Whenever an occupied host fits a whole-node placeholder, one of the three residuals must explain
+// it.
+func TestResiduals_ExplainEveryOccupiedHost(t *testing.T) {
+	d := generator{rand.New(rand.NewPCG(draws.Seed(t), 0))}
 	occupied := 0
 	for range 1000 {
 		objects := []any{node("n1", has(cpu, d.quantity(cpu, 5)), has(memory, d.quantity(memory, 5)))}

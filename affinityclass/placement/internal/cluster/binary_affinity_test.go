@@ -11,9 +11,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 )
 
-// bearer is one of many placed Pods of fifty namespaces, ten a node; each bears
-// one of twenty tags and has labels of its own, as a StatefulSet's Pods have.
-func bearer(i int) *v1.Pod {
+// taggedPod returns one of many scheduled Pods in 50 namespaces, ten per node. Each has one of 20 tags
+// and unique labels, like a StatefulSet's Pods.
+func taggedPod(i int) *v1.Pod {
 	p := &v1.Pod{ObjectMeta: metav1.ObjectMeta{
 		Namespace: fmt.Sprintf("team-%d", i/10%50), Name: fmt.Sprintf("pod-%d", i), UID: types.UID(fmt.Sprintf("uid-%d", i)),
 		Labels: map[string]string{"pod": fmt.Sprint(i), fmt.Sprintf("%stag-%02d", binaryaffinity.TagPrefix, i%20): ""},
@@ -22,18 +22,17 @@ func bearer(i int) *v1.Pod {
 	return p
 }
 
-func bearers(many int) *Snapshot {
+func snapshotOfTaggedPods(many int) *Snapshot {
 	s := NewSnapshot()
 	for i := range many {
-		s.SetPod(bearer(i))
+		s.SetPod(taggedPod(i))
 	}
 	return s
 }
 
-// An update does the same work however many Pods are placed: it allocates as
-// much, and it touches one group of one namespace.
-func TestAnUpdateOfATaggedPodIsTheSameWorkAtAHundredThousand(t *testing.T) {
-	p := bearer(17)
+// An update allocates the same amount and touches one label group, however many Pods there are.
+func TestSetPod_TaggedUpdateCostIsConstant(t *testing.T) {
+	p := taggedPod(17)
 	key := types.NamespacedName{Namespace: p.Namespace, Name: p.Name}
 	work := func(s *Snapshot) float64 {
 		return testing.AllocsPerRun(200, func() {
@@ -41,7 +40,7 @@ func TestAnUpdateOfATaggedPodIsTheSameWorkAtAHundredThousand(t *testing.T) {
 			s.SetPod(p)
 		})
 	}
-	few, many := bearers(1_000), bearers(100_000)
+	few, many := snapshotOfTaggedPods(1_000), snapshotOfTaggedPods(100_000)
 	if at1k, at100k := work(few), work(many); at1k != at100k {
 		t.Errorf("%v allocations at 1,000 Pods, %v at 100,000", at1k, at100k)
 	}
@@ -50,12 +49,12 @@ func TestAnUpdateOfATaggedPodIsTheSameWorkAtAHundredThousand(t *testing.T) {
 	}
 }
 
-// Pods that have gone leave nothing among those who bear tags.
-func TestNobodyIsRememberedForATag(t *testing.T) {
-	s := bearers(1_000)
+// Removed Pods leave no entries in the index of tagged groups.
+func TestRemovePod_ClearsTagIndex(t *testing.T) {
+	s := snapshotOfTaggedPods(1_000)
 	s.SetNamespace(&v1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "team-0"}})
 	for i := range 1_000 {
-		s.RemovePod(types.NamespacedName{Namespace: bearer(i).Namespace, Name: bearer(i).Name})
+		s.RemovePod(types.NamespacedName{Namespace: taggedPod(i).Namespace, Name: taggedPod(i).Name})
 	}
 	if len(s.namespaces) != 1 || len(s.namespaces["team-0"].tagged) != 0 {
 		t.Errorf("%d namespaces are left, and %d groups in team-0", len(s.namespaces), len(s.namespaces["team-0"].tagged))
@@ -64,9 +63,9 @@ func TestNobodyIsRememberedForATag(t *testing.T) {
 
 func BenchmarkSetTaggedPod(b *testing.B) {
 	for _, many := range []int{1_000, 100_000} {
-		s, pods := bearers(many), make([]*v1.Pod, 100)
+		s, pods := snapshotOfTaggedPods(many), make([]*v1.Pod, 100)
 		for i := range pods {
-			pods[i] = bearer(i)
+			pods[i] = taggedPod(i)
 		}
 		b.Run(fmt.Sprint(many), func(b *testing.B) {
 			b.ReportAllocs()

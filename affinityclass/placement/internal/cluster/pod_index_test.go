@@ -11,9 +11,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// A Pod that goes is looked for once for each term and port that it has. Among 200 Pods that
-// each stood there 2,000 times that took two seconds, for which all previews and watches waited.
-func TestWhatAPodRepeatsIsIndexedOnce(t *testing.T) {
+// Removing a Pod searches the index once per term and port. Indexing every repetition would make
+// that quadratic, and would block all previews and watches meanwhile.
+func TestSetPod_IndexesRepeatedTermsAndPortsOnce(t *testing.T) {
 	const pods, times = 3, 100
 	s, pod := NewSnapshot(), &v1.Pod{}
 	pod.Spec.NodeName = "a"

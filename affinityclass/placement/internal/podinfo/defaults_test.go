@@ -10,8 +10,8 @@ import (
 	v1 "k8s.io/api/core/v1"
 )
 
-// whole has every field that a Request reads, and beside them what none does.
-const whole = `{"metadata":{"namespace":"shop","name":"web","labels":{"app":"web","tag.affinity.cozystack.io/db":""},
+// fullPodJSON is a Pod with every field that a request uses, and some that it does not.
+const fullPodJSON = `{"metadata":{"namespace":"shop","name":"web","labels":{"app":"web","tag.affinity.cozystack.io/db":""},
 "annotations":{"note":"long","affinity.cozystack.io/binary":"{\"require_with_tag\":[\"db\"]}"},"managedFields":[{"manager":"m"}]},
 "spec":{"nodeName":"n1","nodeSelector":{"zone":"a"},"tolerations":[{"key":"t","operator":"Exists","tolerationSeconds":9}],
 "affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"k","operator":"Exists"}]}]},
@@ -27,10 +27,10 @@ const whole = `{"metadata":{"namespace":"shop","name":"web","labels":{"app":"web
 "containers":[{"name":"c","image":"x","args":["a"],"command":["b"],"env":[{"name":"E"}],"volumeMounts":[{"name":"v0","mountPath":"/v"}],
 "resources":{"requests":{"memory":"1Gi","deviceclass.resource.kubernetes.io/gpu":"1"},"limits":{"memory":"1Gi"}},"ports":[{"containerPort":80,"hostPort":80,"hostIP":"1.2.3.4","protocol":"UDP"}]}]}}`
 
-func TestCuttingATemplateChangesNoRequest(t *testing.T) {
+func TestStripUnusedFields_KeepsRequestUnchanged(t *testing.T) {
 	read := func() *v1.Pod {
 		var pod v1.Pod
-		if err := json.Unmarshal([]byte(whole), &pod); err != nil {
+		if err := json.Unmarshal([]byte(fullPodJSON), &pod); err != nil {
 			t.Fatal(err)
 		}
 		return &pod
@@ -53,7 +53,7 @@ func TestCuttingATemplateChangesNoRequest(t *testing.T) {
 	if len(want.Unmodelled) < 5 || len(want.Ports) < 2 || len(want.Requests) < 2 {
 		t.Fatalf("the Pod is to have all: %v, %v, %v", want.Unmodelled, want.Ports, want.Requests)
 	}
-	for _, r := range []*PodInfo{got, want} { // what is read of the Pod itself
+	for _, r := range []*PodInfo{got, want} { // compare the fields that are read from the Pod itself
 		slices.SortFunc(r.Limits, func(a, b ResourceAmount) int { return strings.Compare(a.Name, b.Name) })
 		r.Pod = &v1.Pod{Spec: v1.PodSpec{
 			Affinity: r.Pod.Spec.Affinity, Priority: r.Pod.Spec.Priority,
