@@ -64,6 +64,7 @@ func checkTrailingContent(text []byte) error {
 
 func parseJSONValues(text []byte, line int) (found []rawValue, at int, err error) {
 	decoder := json.NewDecoder(bytes.NewReader(text))
+	counted := 0 // line is the line of this offset
 	for {
 		start := skipSeparators(text, int(decoder.InputOffset()))
 		if start < len(text) && text[start] == '#' {
@@ -75,7 +76,9 @@ func parseJSONValues(text []byte, line int) (found []rawValue, at int, err error
 		if errors.Is(err, io.EOF) {
 			return found, 0, nil
 		}
-		at := line + bytes.Count(text[:start], []byte("\n"))
+		line += bytes.Count(text[counted:start], []byte("\n"))
+		counted = start
+		at := line
 		if err != nil {
 			return found, at, err
 		}

@@ -12,7 +12,7 @@ import (
 )
 
 // checkText checks a stream of manifests without forcing a class.
-func checkText(t *testing.T, text string) *check.Report {
+func checkText(t testing.TB, text string) *check.Report {
 	t.Helper()
 	kinds := check.NewKinds(workload.Operators(), false)
 	source := files.Source{Namespace: "shop", Stdin: strings.NewReader(text)}

@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
@@ -164,5 +165,34 @@ func TestParallel_ErrorPosition(t *testing.T) {
 	_, err := files.Parallel(files.Source{}, []string{file}, files.Work[check.Item]{Reduce: kinds.Item, Number: (*check.Item).Number})
 	if want := fmt.Sprintf("%s: document 42, line %d: ", file, line); err == nil || !strings.HasPrefix(err.Error(), want) {
 		t.Errorf("got %v, want %s", err, want)
+	}
+}
+
+// BenchmarkGrowth reports how much longer a check takes for four times as many objects. The ratio
+// is about 4 if time is linear in the size of the input.
+func BenchmarkGrowth(b *testing.B) {
+	for name, object := range map[string]string{
+		"concatenated JSON": `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"p%[1]d","annotations":{"a":"` + strings.Repeat("x", 1000) + `"}}}` + "\n",
+		"releases with valuesFrom": "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: r%[1]d}, spec: {valuesFrom: [{kind: ConfigMap, name: c%[1]d}]}}\n---\n" +
+			"{apiVersion: v1, kind: ConfigMap, metadata: {name: c%[1]d}, data: {values.yaml: 'affinityClass: dc1'}}\n---\n",
+	} {
+		b.Run(name, func(b *testing.B) {
+			measure := func(objects int) time.Duration {
+				var text strings.Builder
+				for i := range objects {
+					fmt.Fprintf(&text, object, i)
+				}
+				text.WriteString("---\n" + class)
+				start := time.Now()
+				checkText(b, text.String())
+				return time.Since(start)
+			}
+			var small, large time.Duration
+			for b.Loop() {
+				small += measure(2000)
+				large += measure(8000)
+			}
+			b.ReportMetric(float64(large)/float64(small), "ratio")
+		})
 	}
 }

@@ -72,7 +72,7 @@ func (in *Input) newChecker(ctx context.Context, known []manifest.Document) (*ch
 	options := audit.Options{Creator: in.Creator, Now: in.Now}
 	options.Class, options.Releases, options.State, options.Deliveries = in.Class, read.Releases(), review.NotAsked{}, in.Deliveries
 	options.Deployers = state.Fixed{State: read}
-	options.Values = valuesSources(known)
+	options.Values = newValuesSources(known)
 	if read.Held(state.Node)+read.Held(state.Pod) > 0 { // the input looks like a cluster snapshot
 		loader.Lacking(state.Node, state.Pod)
 		options.State = state.Neighbours{Fixed: state.Fixed{State: read}}

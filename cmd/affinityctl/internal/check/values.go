@@ -14,23 +14,35 @@ import (
 )
 
 // valuesSources serves spec.valuesFrom references from the ConfigMaps and Secrets in the input.
-type valuesSources []manifest.Document
+// The JSON of an object is nil if it was dropped because the object names no class.
+type valuesSources map[valuesSourceKey][]byte
 
-func (g valuesSources) Values(_ context.Context, namespace string, from review.ValuesReference) ([]byte, error) {
-	for i := range g {
-		object := g[i].Object
-		if object.GroupKind != (schema.GroupKind{Kind: from.Kind}) || object.Namespace != namespace || object.Name != from.Name {
-			continue
+type valuesSourceKey struct{ kind, namespace, name string }
+
+// newValuesSources indexes the documents of the core API group. The first of a name is used.
+func newValuesSources(documents []manifest.Document) valuesSources {
+	sources := valuesSources{}
+	for i := range documents {
+		object := documents[i].Object
+		key := valuesSourceKey{object.Kind, object.Namespace, object.Name}
+		if _, seen := sources[key]; !seen && object.Group == "" {
+			sources[key] = documents[i].JSON
 		}
-		if g[i].JSON == nil {
-			return nil, nil // the JSON was dropped because it names no class
-		}
-		return readDataKey(g[i].JSON, from.Kind, from.Key())
 	}
-	if from.Optional {
+	return sources
+}
+
+func (s valuesSources) Values(_ context.Context, namespace string, from review.ValuesReference) ([]byte, error) {
+	object, found := s[valuesSourceKey{from.Kind, namespace, from.Name}]
+	switch {
+	case !found && from.Optional:
 		return nil, review.ErrNoValues
+	case !found:
+		return nil, errNotInInput
+	case object == nil:
+		return nil, nil
 	}
-	return nil, errNotInInput
+	return readDataKey(object, from.Kind, from.Key())
 }
 
 // errNotInInput is returned for a required source that is not in the input. It is assumed to exist in
