@@ -219,7 +219,7 @@ func TestTrace(t *testing.T) {
 			name:    "a child release whose parent could not be read is unknown",
 			diagram: []string{"Pod shop/p @ shop/web-db @ shop/web !timeout"},
 			want:    "unknown for now HelmRelease shop/web",
-			reason:  "the parent may bear the class",
+			reason:  "the parent may name the class",
 		},
 		{
 			name:    "a child release stands when its label names a release elsewhere",

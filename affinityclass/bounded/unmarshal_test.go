@@ -95,7 +95,7 @@ func TestUnmarshal_LargeInputDecodesLikeSmall(t *testing.T) {
 	twice := strings.Replace(small, `"c":""`, `"a":""`, 1)
 	for _, rest := range []string{"[]", list(bounded.Elements), list(bounded.Elements) + "x"} {
 		if err := bounded.Unmarshal(fmt.Appendf(nil, twice, rest), &thing{}, 0); err == nil {
-			t.Errorf("a name that stands twice was read beside %d bytes", len(rest))
+			t.Errorf("a duplicate name was accepted next to %d bytes", len(rest))
 		}
 	}
 }

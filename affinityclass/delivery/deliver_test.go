@@ -191,7 +191,7 @@ func TestDeliver_UndoKeepsUserEdits(t *testing.T) {
 	before := delivery.Release{Values: jsontext.Value(`{"nodeSelector":{"` + zone + `":"dc2"},"tolerations":[{"key":"a"}]}`)}
 	had, _ := form.Deliver(before, fullClass(t))
 	for _, tt := range []struct{ name, now, want string }{
-		{"all is written anew", string(before.Values), string(before.Values)},
+		{"all values are overwritten", string(before.Values), string(before.Values)},
 		{"a pair is added to what is shown", `{"nodeSelector":{"disk":"ssd","` + zone + `":"dc2","x":"y"},"tolerations":[{"key":"a"},{"key":"fast","operator":"Exists"},{"key":"b"}]}`,
 			`{"nodeSelector":{"` + zone + `":"dc2","x":"y"},"tolerations":[{"key":"a"},{"key":"b"}]}`},
 		{"all is taken away", `{}`, `{}`},

@@ -288,7 +288,7 @@ func TestRead_ReportsDuplicateFields(t *testing.T) {
 	}
 	for _, text := range []string{`{"apiVersion":"v1","kind":"List","items":[{` + head + `}],"items":[]}`, "apiVersion: v1\nkind: List\nitems:\n- {apiVersion: v1, kind: Pod}\nitems: []\n"} {
 		if documents, err := manifest.Read("list", strings.NewReader(text)); err == nil {
-			t.Errorf("a List whose items stand twice has %d", len(documents))
+			t.Errorf("a List with duplicate items fields gave %d objects", len(documents))
 		}
 	}
 }

@@ -53,7 +53,7 @@ func TestTableFind_BuildsTemplates(t *testing.T) {
 				{"spec.templates.podTemplates[0].spec", "spec.templates.podTemplates[0].spec.nodeSelector", "spec.templates.podTemplates[0].spec.affinity.nodeAffinity", of(`{"a":"b"}`, "null")},
 				{"spec.defaults.templates.podTemplate", "spec.defaults.templates.podTemplate", "spec.defaults.templates.podTemplate", "{}"},
 			}, ""},
-		{"what runs elsewhere makes no Pods here", "argoproj.io", "Rollout", `{"spec":{"workloadRef":{"name":"a"}}}`, nil, "the Deployment is judged by itself"},
+		{"what runs elsewhere makes no Pods here", "argoproj.io", "Rollout", `{"spec":{"workloadRef":{"name":"a"}}}`, nil, "the Deployment is evaluated separately"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -251,7 +251,7 @@ func TestReads_ErrorClassification(t *testing.T) {
 		{name: "throttled", answer: apierrors.NewTooManyRequests("slow down", 0)},
 		{name: "a server that timed out", answer: apierrors.NewTimeoutError("etcd", 0)},
 		{name: "a broken server", answer: apierrors.NewInternalError(errors.New("oh"))},
-		{name: "a server that is away", answer: apierrors.NewServiceUnavailable("starting")},
+		{name: "an unavailable server", answer: apierrors.NewServiceUnavailable("starting")},
 		{name: "an aggregated API that is gone", answer: apierrors.NewGenericServerResponse(http.StatusBadGateway, "get", resource, "c", "bad gateway", 0, true)},
 	} {
 		t.Run(test.name, func(t *testing.T) {

@@ -12,10 +12,10 @@ const chunkSize = 64
 
 // evaluateAll evaluates the items on all CPUs and returns the results in input order. If several items
 // fail, it returns the error of the first.
-func evaluateAll(ctx context.Context, items []Item, judge func(context.Context, *Item) ([]Result, error)) ([]Result, error) {
+func evaluateAll(ctx context.Context, items []Item, evaluate func(context.Context, *Item) ([]Result, error)) ([]Result, error) {
 	found, errs := make([][]Result, len(items)), make([]error, len(items))
 	workqueue.ParallelizeUntil(ctx, runtime.GOMAXPROCS(0), len(items), func(i int) {
-		found[i], errs[i] = judge(ctx, &items[i])
+		found[i], errs[i] = evaluate(ctx, &items[i])
 	}, workqueue.WithChunkSize(chunkSize))
 	var results []Result
 	for i := range items {

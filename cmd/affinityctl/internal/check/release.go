@@ -26,9 +26,9 @@ func (in *Input) Admit(ctx context.Context, release *manifest.Document) (review.
 
 // Judged returns a copy of the input in which the items have become context.
 func (in *Input) Judged() Input {
-	judged := *in
-	judged.Context, judged.Items, judged.Class = in.allDocuments(), nil, ""
-	return judged
+	result := *in
+	result.Context, judged.Items, judged.Class = in.allDocuments(), nil, ""
+	return result
 }
 
 // Unchecked records why the Pods that the object causes were not checked. The item is then reported as
