@@ -17,7 +17,7 @@ func TestDerive(t *testing.T) {
 		choice policy.Choice
 		want   policy.Derived
 	}{
-		{"what is named", policy.Choice{Named: "dc1", Default: "dc2"}, policy.Derived{Class: "dc1", Source: policy.Explicit}},
+		{"the named class", policy.Choice{Named: "dc1", Default: "dc2"}, policy.Derived{Class: "dc1", Source: policy.Explicit}},
 		{"nothing", policy.Choice{}, policy.Derived{}},
 		{"the default, at creation", policy.Choice{Default: "dc2"}, policy.Derived{Class: "dc2", Source: policy.Default}},
 		{"no default later", policy.Choice{Default: "dc2", Before: had("", "")}, policy.Derived{}},
@@ -26,7 +26,7 @@ func TestDerive(t *testing.T) {
 		{"a name that is taken back is not kept", policy.Choice{Default: "dc2", Before: had("dc1", policy.Explicit), Settled: true},
 			policy.Derived{Previous: []string{"dc1"}}},
 		{"the parent's", policy.Choice{Child: true, Parent: "dc1", Default: "dc2"}, policy.Derived{Class: "dc1", Source: policy.Parent}},
-		{"no default for a part", policy.Choice{Child: true, Default: "dc2"}, policy.Derived{}},
+		{"no default for a child", policy.Choice{Child: true, Default: "dc2"}, policy.Derived{}},
 		{"its own name where the parent has none", policy.Choice{Child: true, Named: "dc1"}, policy.Derived{Class: "dc1", Source: policy.Explicit}},
 		{"none in another cluster", policy.Choice{Remote: true, Named: "dc1", Default: "dc2"}, policy.Derived{}},
 		{"a change keeps the old one", policy.Choice{Named: "dc2", Before: had("dc1", policy.Explicit), Settled: true},
@@ -43,15 +43,15 @@ func TestDerive(t *testing.T) {
 			policy.Derived{Class: "dc2", Source: policy.Explicit}},
 		{"a first class on what runs without one", policy.Choice{Named: "dc1", Before: had("", ""), Settled: true},
 			policy.Derived{Class: "dc1", Source: policy.Explicit, Previous: []string{policy.NoneBefore}}},
-		{"what is named elsewhere", policy.Choice{Named: "dc1", Taken: true, Default: "dc2"}, policy.Derived{Class: "dc1", Source: policy.Taken}},
-		{"what is not there yet may name one", policy.Choice{Unread: true, Default: "dc2"}, policy.Derived{Source: policy.Taken}},
-		{"and still", policy.Choice{Unread: true, Before: had("", policy.Taken)}, policy.Derived{Source: policy.Taken}},
-		{"it names one: no Pod of none ran before", policy.Choice{Named: "dc1", Taken: true, Before: had("", policy.Taken)}, policy.Derived{Class: "dc1", Source: policy.Taken}},
+		{"a class named in valuesFrom", policy.Choice{Named: "dc1", Taken: true, Default: "dc2"}, policy.Derived{Class: "dc1", Source: policy.Taken}},
+		{"a valuesFrom object is missing", policy.Choice{Unread: true, Default: "dc2"}, policy.Derived{Source: policy.Taken}},
+		{"it is still missing", policy.Choice{Unread: true, Before: had("", policy.Taken)}, policy.Derived{Source: policy.Taken}},
+		{"it appears and names a class; there is no previous class", policy.Choice{Named: "dc1", Taken: true, Before: had("", policy.Taken)}, policy.Derived{Class: "dc1", Source: policy.Taken}},
 		{"it names none: the default, as at creation", policy.Choice{Default: "dc2", Before: had("", policy.Taken)}, policy.Derived{Class: "dc2", Source: policy.Default}},
 		{"it names none, and there is no default", policy.Choice{Before: had("", policy.Taken)}, policy.Derived{}},
-		{"what runs keeps its class until it is there", policy.Choice{Unread: true, Before: had("dc1", policy.Explicit), Settled: true},
+		{"an existing release keeps its class meanwhile", policy.Choice{Unread: true, Before: had("dc1", policy.Explicit), Settled: true},
 			policy.Derived{Class: "dc1", Source: policy.Taken}},
-		{"what runs without a class goes on", policy.Choice{Unread: true, Before: had("", ""), Settled: true}, policy.Derived{}},
+		{"an existing release without a class stays so", policy.Choice{Unread: true, Before: had("", ""), Settled: true}, policy.Derived{}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			got := policy.Derive(tt.choice)
@@ -65,7 +65,7 @@ func TestDerive(t *testing.T) {
 	}
 }
 
-func TestFormerClassesAreBoundedAndTheOldestIsKept(t *testing.T) {
+func TestDerive_BoundsPreviousClassesAndKeepsOldest(t *testing.T) {
 	before := policy.Derived{Class: "c0", Source: policy.Explicit}
 	for _, name := range []string{"c1", "c2", "c3", "c4", "c5", "c6", "c7", "c8", "c9", "c10", "c11"} {
 		before = policy.Derive(policy.Choice{Named: name, Before: &before})
@@ -75,7 +75,7 @@ func TestFormerClassesAreBoundedAndTheOldestIsKept(t *testing.T) {
 	}
 }
 
-func TestDerivedIsReadAsItIsWritten(t *testing.T) {
+func TestReadDerived_RoundTrip(t *testing.T) {
 	want := policy.Derived{Class: "dc1", Source: policy.Parent, Previous: []string{"-", "dc2"}}
 	got := policy.ReadDerived(map[string]string{policy.ClassLabel: "dc1"}, want.Annotations())
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -83,7 +83,7 @@ func TestDerivedIsReadAsItIsWritten(t *testing.T) {
 	}
 }
 
-func TestOfAListThatAdmissionDidNotWriteLittleIsTaken(t *testing.T) {
+func TestReadDerived_DropsInvalidPreviousClasses(t *testing.T) {
 	for text, want := range map[string][]string{
 		"dc1,dc1,Not_A_Name,,dc2": {"dc1", "dc2"}, "a,b,c,d,e,f,g,h,i": nil, "": nil,
 	} {

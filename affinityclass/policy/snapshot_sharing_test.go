@@ -15,15 +15,15 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
-// A table that is copied for each of its entries costs eight times as much an
-// entry when it is eight times as large.
-func TestAChangeCostsNoMoreInALargeCluster(t *testing.T) {
+// If each update copied the whole map, an update would cost eight times as much in a snapshot that
+// is eight times as large.
+func TestSnapshot_UpdateAllocationsDoNotGrow(t *testing.T) {
 	const small, large = 1_000, 8_000
 	exemption := &v1alpha1.AffinityExemption{Spec: v1alpha1.AffinityExemptionSpec{Usernames: []string{"jane"}, Reason: "x"}}
 	for name, add := range map[string]func(*policy.Snapshot, int) *policy.Snapshot{
 		"tenants": func(s *policy.Snapshot, i int) *policy.Snapshot {
 			next := s.WithTenant(tenantEntry("tenant-root", fmt.Sprintf("t%d", i), "", "dc1"))
-			next.Tenancy(fmt.Sprintf("tenant-t%d", i/2)) // reviews go on
+			next.Tenancy(fmt.Sprintf("tenant-t%d", i/2)) // reviews run between updates
 			return next
 		},
 		"namespaces": func(s *policy.Snapshot, i int) *policy.Snapshot {
@@ -45,7 +45,7 @@ func TestAChangeCostsNoMoreInALargeCluster(t *testing.T) {
 	}
 }
 
-// bytesEach is what is allocated, kept or not, for each of n additions.
+// bytesEach returns the average number of bytes allocated by each of n additions.
 func bytesEach(n int, add func(*policy.Snapshot, int) *policy.Snapshot) uint64 {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
@@ -57,11 +57,11 @@ func bytesEach(n int, add func(*policy.Snapshot, int) *policy.Snapshot) uint64 {
 	return (after.TotalAlloc - before.TotalAlloc) / uint64(n)
 }
 
-func TestWhatAChangeDoesNotTouchStaysFound(t *testing.T) {
+func TestTenancy_StaysCachedAfterUnrelatedChange(t *testing.T) {
 	before := tenants(tenantEntry("tenant-root", "acme", "", "dc1"), tenantEntry("tenant-acme", "web", "", "dc1", "dc2"), tenantEntry("tenant-root", "bank", "", "dc3"))
 	for name, tt := range map[string]struct {
 		after      *policy.Snapshot
-		acme, bank bool // found anew: the one below acme, and bank
+		acme, bank bool // whether the tenancies of acme's child and of bank are recomputed
 	}{
 		"another tenant":            {before.WithTenant(tenantEntry("tenant-root", "new", "", "dc1")), false, false},
 		"a tenant that goes":        {before.WithoutTenant("tenant-root", "bank"), false, true},
@@ -70,27 +70,27 @@ func TestWhatAChangeDoesNotTouchStaysFound(t *testing.T) {
 		"the root":                  {before.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "root"}), true, true},
 		"a class that bank allows":  {before.With(class("dc3", "dc9")), false, true},
 		"a class that goes":         {before.Without("dc1"), true, false},
-		"a class of nobody":         {before.With(class("dc9", "dc9")), false, false},
+		"an unused class":           {before.With(class("dc9", "dc9")), false, false},
 		"a namespace":               {before.WithNamespace("tenant-acme-web", policy.Namespace{Tenant: true}), false, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			acme, bank := before.Tenancy("tenant-acme-web"), before.Tenancy("tenant-bank")
 			if got := tt.after.Tenancy("tenant-acme-web") != acme; got != tt.acme {
-				t.Errorf("the tenant below acme is found anew: %v", got)
+				t.Errorf("the tenant below acme is recomputed: %v", got)
 			}
 			if got := tt.after.Tenancy("tenant-bank") != bank; got != tt.bank {
-				t.Errorf("bank is found anew: %v", got)
+				t.Errorf("bank is recomputed: %v", got)
 			}
 		})
 	}
 }
 
-// Snapshots of one origin share what they found, and each must answer by itself alone,
-// in whatever order they are asked and at once.
-func TestSnapshotsThatShareAnswerAlone(t *testing.T) {
+// Related snapshots share their cached tenancies. Each must still return its own result, in any
+// order and concurrently.
+func TestTenancy_SharedCacheIsCorrectForEachSnapshot(t *testing.T) {
 	random := rand.New(rand.NewPCG(draws.Seed(t), 0))
 	all := []stage{{policy.New(), nil}}
-	for range 100 { // mostly one of another, with short branches
+	for range 100 { // a long chain with short branches
 		next := all[max(0, len(all)-1-random.IntN(3))].next(random)
 		next.snapshot.Tenancy("tenant-a-b")
 		all = append(all, next)
@@ -107,8 +107,7 @@ func TestSnapshotsThatShareAnswerAlone(t *testing.T) {
 	wait.Wait()
 }
 
-// stage is a snapshot and the changes that made it, of which a snapshot that shares
-// nothing can be made.
+// stage is a snapshot and the updates that produced it, from which an unshared copy can be built.
 type stage struct {
 	snapshot *policy.Snapshot
 	changes  []func(*policy.Snapshot) *policy.Snapshot
@@ -148,7 +147,7 @@ func (s stage) compare(t *testing.T) {
 	}
 }
 
-// told is all that a snapshot says of a namespace.
+// describeNamespace returns everything that a snapshot reports about a namespace.
 func describeNamespace(s *policy.Snapshot, namespace string) map[string]any {
 	tenancy := *s.Tenancy(namespace)
 	answer := map[string]any{"names": s.Names(), "below": s.Below(namespace)}

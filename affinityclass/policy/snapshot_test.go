@@ -22,7 +22,7 @@ func class(name, zone string) *v1alpha1.AffinityClass {
 	return c
 }
 
-func TestAChangeGivesANewSnapshotAndLeavesTheOld(t *testing.T) {
+func TestSnapshot_IsImmutable(t *testing.T) {
 	before := policy.New(class("dc1", "dc1"))
 	added := before.With(class("dc2", "dc2"))
 	removed := added.Without("dc1")
@@ -58,8 +58,8 @@ func TestClass(t *testing.T) {
 	}
 }
 
-// A watch that missed the deletion lists the new class as a change of the old one.
-func TestAClassOfTheSameGenerationMayBeAnother(t *testing.T) {
+// A watch that missed the deletion reports a recreated class as an update with the same generation.
+func TestSnapshot_DetectsRecreatedClass(t *testing.T) {
 	in := func(zone string) *v1alpha1.AffinityClass {
 		class := &v1alpha1.AffinityClass{Spec: v1alpha1.AffinityClassSpec{NodeSelector: map[string]string{"zone": zone}}}
 		class.Name, class.Generation = "near", 1

@@ -8,7 +8,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// stored draws a release: the class that it names, and what it bears of ours.
+// storedRelease returns a release that names a class and has the given derived label and
+// annotations.
 func storedRelease(named, label, source, previous string) *lineage.Object {
 	return &lineage.Object{
 		GroupKind: lineage.HelmRelease, Namespace: "shop", Name: "web",
@@ -18,7 +19,7 @@ func storedRelease(named, label, source, previous string) *lineage.Object {
 	}
 }
 
-func TestAReleaseStandsForWhatItNamesUntilItIsDerived(t *testing.T) {
+func TestOfRelease_UsesNamedClassUntilDerived(t *testing.T) {
 	for _, tt := range []struct {
 		name      string
 		release   *lineage.Object
@@ -28,11 +29,11 @@ func TestAReleaseStandsForWhatItNamesUntilItIsDerived(t *testing.T) {
 	}{
 		{"derived", storedRelease("dc1", "dc1", "explicit", ""), "dc1", "", false},
 		{"stored before its namespace was governed", storedRelease("dc1", "", "", ""), "dc1", "", true},
-		{"named another class while nobody was asked", storedRelease("dc2", "dc1", "explicit", ""), "dc2", "dc1", true},
+		{"changed its class without admission", storedRelease("dc2", "dc1", "explicit", ""), "dc2", "dc1", true},
 		{"of a class that its values are taken from", storedRelease("", "dc1", "explicit", ""), "dc1", "", false},
 		{"of its tenant's default", storedRelease("", "dc1", "default", ""), "dc1", "", false},
-		{"a part that names what its parent had", storedRelease("dc2", "dc1", "parent", ""), "dc1", "", false},
-		{"a label that nobody derived", storedRelease("", "dc1", "", ""), "dc1", "", false},
+		{"a child that inherited its class", storedRelease("dc2", "dc1", "parent", ""), "dc1", "", false},
+		{"a label without a source", storedRelease("", "dc1", "", ""), "dc1", "", false},
 		{"names nothing that could be a class", storedRelease(lineage.NoClassName, "", "", ""), lineage.NoClassName, "", true},
 		{"without a class", storedRelease("", "", "", ""), "", "", false},
 	} {
@@ -48,7 +49,7 @@ func TestAReleaseStandsForWhatItNamesUntilItIsDerived(t *testing.T) {
 	}
 }
 
-func TestOnlyWhatAdmissionWouldDeriveIsAwaited(t *testing.T) {
+func TestAwaits_OnlyIfAdmissionWouldSucceed(t *testing.T) {
 	s := policy.New(class("dc1", "dc1"))
 	governed := s.WithNamespace("shop", policy.Namespace{Mode: policy.Deny})
 	remote := storedRelease("dc1", "", "", "")
@@ -62,7 +63,7 @@ func TestOnlyWhatAdmissionWouldDeriveIsAwaited(t *testing.T) {
 		{"in a governed namespace", governed, storedRelease("dc1", "", "", ""), true},
 		{"elsewhere", s, storedRelease("dc1", "", "", ""), false},
 		{"a class that does not exist", governed, storedRelease("dc9", "", "", ""), false},
-		{"what is no name", governed, storedRelease(lineage.NoClassName, "", "", ""), false},
+		{"an invalid name", governed, storedRelease(lineage.NoClassName, "", "", ""), false},
 		{"on another cluster", governed, remote, false},
 	} {
 		if got := tt.policy.Awaits(tt.release); got != tt.want {
@@ -71,7 +72,7 @@ func TestOnlyWhatAdmissionWouldDeriveIsAwaited(t *testing.T) {
 	}
 }
 
-func TestWhoMayNameAnotherClassElsewhere(t *testing.T) {
+func TestMayTake(t *testing.T) {
 	governed := policy.New().WithNamespace("shop", policy.Namespace{Mode: policy.Deny})
 	release := func(class string, source policy.Source, takes ...string) *lineage.Object {
 		object := &lineage.Object{Namespace: "shop", Release: &lineage.Release{TakesFrom: takes}, Labels: map[string]string{}, Annotations: map[string]string{}}
@@ -90,12 +91,12 @@ func TestWhoMayNameAnotherClassElsewhere(t *testing.T) {
 		want    bool
 	}{
 		{"one without a class", governed, release("", "", "ConfigMap"), true},
-		{"one that takes its values from what is not read", governed, release("", "", "Secret"), false},
+		{"valuesFrom of a kind that is not read", governed, release("", "", "Secret"), false},
 		{"one whose class is named there", governed, release("dc1", policy.Taken, "ConfigMap"), true},
-		{"one that awaits it, whatever is read by now", governed, release("", policy.Taken), true},
+		{"an unresolved class", governed, release("", policy.Taken), true},
 		{"one with a class of its own", governed, release("dc1", policy.Explicit, "ConfigMap"), false},
-		{"one that says that it has none", governed, withEmptyClassAnnotation(release("", "", "ConfigMap")), false},
-		{"one that nobody governs", policy.New(), release("", "", "ConfigMap"), false},
+		{"an empty class annotation", governed, withEmptyClassAnnotation(release("", "", "ConfigMap")), false},
+		{"an ungoverned namespace", policy.New(), release("", "", "ConfigMap"), false},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			if got := tt.policy.MayTake(tt.release, []string{"ConfigMap"}); got != tt.want {
@@ -105,7 +106,7 @@ func TestWhoMayNameAnotherClassElsewhere(t *testing.T) {
 	}
 }
 
-// refusing is a release that wants no class, whatever names one elsewhere.
+// withEmptyClassAnnotation opts a release out of any class.
 func withEmptyClassAnnotation(release *lineage.Object) *lineage.Object {
 	release.Annotations[policy.ClassAnnotation] = ""
 	return release

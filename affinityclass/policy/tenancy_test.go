@@ -21,7 +21,7 @@ func tenantEntry(namespace, name, byDefault string, allowed ...string) policy.Te
 	return policy.Tenant{Namespace: namespace, Name: name, Allowed: allowed, Default: byDefault}
 }
 
-func TestTheEffectiveListIsTheIntersectionAlongThePath(t *testing.T) {
+func TestTenancy_IntersectsListsAlongPath(t *testing.T) {
 	open := func(namespace, name, byDefault string) policy.Tenant {
 		return policy.Tenant{Namespace: namespace, Name: name, Default: byDefault}
 	}
@@ -31,7 +31,7 @@ func TestTheEffectiveListIsTheIntersectionAlongThePath(t *testing.T) {
 		namespace string
 		want      policy.Tenancy
 	}{
-		{"no tenant's namespace is restricted by none", nil, "shop", policy.Tenancy{}},
+		{"a namespace outside all tenants is unrestricted", nil, "shop", policy.Tenancy{}},
 		{"without a list nothing is restricted", []policy.Tenant{open("tenant-root", "acme", "dc1")}, "tenant-acme",
 			policy.Tenancy{Tenant: true, Default: "dc1"}},
 		{"a list restricts", []policy.Tenant{tenantEntry("tenant-root", "acme", "", "dc2", "dc1")}, "tenant-acme",
@@ -73,7 +73,7 @@ func TestTheEffectiveListIsTheIntersectionAlongThePath(t *testing.T) {
 	}
 }
 
-func TestATenantsNamespaceWithoutItsTenantAllowsNothing(t *testing.T) {
+func TestTenancy_MissingTenantAllowsNothing(t *testing.T) {
 	s := tenants(tenantEntry("tenant-root", "acme", "", "dc1")).WithNamespace("tenant-acme", policy.Namespace{Mode: policy.Deny, Tenant: true})
 	if got := s.Tenancy("tenant-acme"); got.Missing || !got.Allows("dc1") {
 		t.Fatalf("got %+v", got)
@@ -81,10 +81,10 @@ func TestATenantsNamespaceWithoutItsTenantAllowsNothing(t *testing.T) {
 	s = s.WithoutTenant("tenant-root", "acme")
 	got := s.Tenancy("tenant-acme")
 	if !got.Missing || !got.Restricted || got.Allows("dc1") {
-		t.Errorf("a policy that is lost is open: %+v", got)
+		t.Errorf("a missing Tenant lifts the restrictions: %+v", got)
 	}
 	if _, outside := got.Fence.Check(affinityclass.Constraints{NodeSelector: map[string]string{"zone": "dc1"}}); !outside {
-		t.Error("its fence lets a Pod through")
+		t.Error("the fence admits a Pod")
 	}
 	for _, name := range []string{"tenant-root-x", "shop"} {
 		if got := s.WithNamespace(name, policy.Namespace{Tenant: true}).Tenancy(name); !got.Missing {
@@ -97,7 +97,7 @@ func TestATenantsNamespaceWithoutItsTenantAllowsNothing(t *testing.T) {
 	}
 }
 
-func TestAChangeOfAClassOrATenantIsSeenAtOnce(t *testing.T) {
+func TestTenancy_ReflectsClassAndTenantChanges(t *testing.T) {
 	before := tenants(tenantEntry("tenant-root", "acme", "", "dc1", "dc4"))
 	dc4 := affinityclass.Constraints{NodeSelector: map[string]string{"zone": "dc4"}}
 	if _, outside := before.Tenancy("tenant-acme").Fence.Check(dc4); !outside {

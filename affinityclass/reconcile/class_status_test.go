@@ -17,14 +17,14 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// fixedReferrers is how many refer to every class, read live.
+// fixedReferrers reports the same number of live referrers for every class.
 type fixedReferrers int
 
 func (r fixedReferrers) Referrers(context.Context, string, int) ([]string, int, error) {
 	return nil, int(r), nil
 }
 
-// stateOf is a State that was told of the classes that a cluster has.
+// stateOf returns a State with the classes that the client has.
 func stateOf(t *testing.T, c client.Client) *state.State {
 	t.Helper()
 	s := state.New(state.Options{Extent: state.TagsOnly, Whole: []schema.GroupKind{state.AffinityClass, state.AffinityExemption, state.Node}})
@@ -40,7 +40,7 @@ func stateOf(t *testing.T, c client.Client) *state.State {
 	return s
 }
 
-func TestAClassIsHeldWhileAReleaseOrATenantRefersToIt(t *testing.T) {
+func TestClassReconciler_KeepsFinalizerWhileInUse(t *testing.T) {
 	class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: "dc1"}}
 	class.Spec.NodeSelector = map[string]string{"zone": "dc1"}
 	c := fake.NewClientBuilder().WithScheme(newScheme(t)).WithStatusSubresource(class).WithObjects(class).Build()
@@ -73,11 +73,11 @@ func TestAClassIsHeldWhileAReleaseOrATenantRefersToIt(t *testing.T) {
 	}
 }
 
-func TestAClassThatATenantRefersToOutlivesItsDeletion(t *testing.T) {
+func TestClassReconciler_TenantBlocksDeletion(t *testing.T) {
 	class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: "dc1"}}
 	c := fake.NewClientBuilder().WithScheme(newScheme(t)).WithStatusSubresource(class).WithObjects(class).Build()
 	usage := NewUsage()
-	look := func() error {
+	reconcile := func() error {
 		t.Helper()
 		reconciler := &classReconciler{state: stateOf(t, c), writer: c, usage: usage, live: fixedReferrers(0), recorder: record.NewFakeRecorder(10)}
 		if _, err := reconciler.Reconcile(t.Context(), ctrlreconcile.Request{NamespacedName: client.ObjectKeyFromObject(class)}); err != nil {
@@ -86,17 +86,17 @@ func TestAClassThatATenantRefersToOutlivesItsDeletion(t *testing.T) {
 		return c.Get(t.Context(), client.ObjectKeyFromObject(class), class)
 	}
 	usage.SetTenant("tenant-root/acme", []string{"dc1"})
-	if err := look(); err != nil {
+	if err := reconcile(); err != nil {
 		t.Fatal(err)
 	}
 	if err := c.Delete(t.Context(), class); err != nil {
 		t.Fatal(err)
 	}
-	if err := look(); err != nil || class.DeletionTimestamp == nil {
-		t.Fatalf("the class is not held: %v", err)
+	if err := reconcile(); err != nil || class.DeletionTimestamp == nil {
+		t.Fatalf("the finalizer did not block deletion: %v", err)
 	}
 	usage.SetTenant("tenant-root/acme", nil)
-	if err := look(); !apierrors.IsNotFound(err) {
-		t.Errorf("the class is not let go: %v", err)
+	if err := reconcile(); !apierrors.IsNotFound(err) {
+		t.Errorf("the class was not deleted: %v", err)
 	}
 }

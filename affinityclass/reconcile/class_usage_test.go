@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// changedClasses are the classes whose count changed since it was last asked.
+// changedClasses returns the classes that were enqueued since the last call.
 func (u *Usage) changedClasses() []string {
 	time.Sleep(debounceDelay)
 	synctest.Wait()
@@ -21,7 +21,7 @@ func (u *Usage) changedClasses() []string {
 	return names
 }
 
-// startedUsage is a Usage that an elected replica listens to.
+// startedUsage returns a Usage that is attached to a queue, as on the leader.
 func startedUsage(t *testing.T) *Usage {
 	u := NewUsage()
 	if err := u.start(t.Context(), newQueue(t)); err != nil {
@@ -30,14 +30,14 @@ func startedUsage(t *testing.T) *Usage {
 	return u
 }
 
-func TestUsageFollowsReleases(t *testing.T) { synctest.Test(t, usageFollowsReleases) }
+func TestUsage_CountsReleases(t *testing.T) { synctest.Test(t, usageCountsReleases) }
 
-func usageFollowsReleases(t *testing.T) {
+func usageCountsReleases(t *testing.T) {
 	u := startedUsage(t)
 	for _, step := range []struct {
 		name, release, class string
 		dc1, dc2             int32
-		told                 string
+		enqueued             string
 	}{
 		{"a release names a class", "shop/web", "dc1", 1, 0, "[dc1]"},
 		{"another names it too", "shop/db", "dc1", 2, 0, "[dc1]"},
@@ -51,20 +51,20 @@ func usageFollowsReleases(t *testing.T) {
 		if dc2, _ := u.Of("dc2"); dc1 != step.dc1 || dc2 != step.dc2 {
 			t.Errorf("%s: got %d and %d", step.name, dc1, dc2)
 		}
-		if got := fmt.Sprint(u.changedClasses()); got != step.told {
-			t.Errorf("%s: told of %s, want %s", step.name, got, step.told)
+		if got := fmt.Sprint(u.changedClasses()); got != step.enqueued {
+			t.Errorf("%s: enqueued %s, want %s", step.name, got, step.enqueued)
 		}
 	}
 	if len(u.releases.classes) != 1 || len(u.releases.count) != 1 {
-		t.Errorf("what is gone is kept: %v", u.releases)
+		t.Errorf("deleted entries remain: %v", u.releases)
 	}
 }
 
-func TestUsageFollowsTenantsBesideReleases(t *testing.T) {
-	synctest.Test(t, usageFollowsTenantsBesideReleases)
+func TestUsage_CountsTenantsSeparately(t *testing.T) {
+	synctest.Test(t, usageCountsTenantsSeparately)
 }
 
-func usageFollowsTenantsBesideReleases(t *testing.T) {
+func usageCountsTenantsSeparately(t *testing.T) {
 	u := startedUsage(t)
 	u.Set("shop/web", "dc1")
 	u.changedClasses()
@@ -72,13 +72,13 @@ func usageFollowsTenantsBesideReleases(t *testing.T) {
 		name, tenant string
 		classes      []string
 		dc1, dc2     int32
-		told         string
+		enqueued     string
 	}{
 		{"a tenant lists a class and has it for its default", "tenant-root/acme", []string{"dc2", "dc1", "dc2"}, 1, 1, "[dc1 dc2]"},
 		{"another has a default alone", "tenant-root/zoo", []string{"dc2"}, 1, 2, "[dc2]"},
 		{"the same in another order changes nothing", "tenant-root/acme", []string{"dc1", "dc2"}, 1, 2, "[]"},
 		{"no default refers to nothing", "tenant-root/zoo", []string{"", "dc2"}, 1, 2, "[]"},
-		{"only what changes is told", "tenant-root/acme", []string{"dc2", "dc3"}, 0, 2, "[dc1 dc3]"},
+		{"only changed classes are enqueued", "tenant-root/acme", []string{"dc2", "dc3"}, 0, 2, "[dc1 dc3]"},
 		{"a tenant of the name of a release is another thing", "shop/web", []string{"dc1"}, 1, 2, "[dc1]"},
 		{"one is gone", "tenant-root/acme", nil, 1, 1, "[dc2 dc3]"},
 		{"one that was never there is gone", "tenant-root/none", nil, 1, 1, "[]"},
@@ -88,16 +88,16 @@ func usageFollowsTenantsBesideReleases(t *testing.T) {
 		if _, dc2 := u.Of("dc2"); releases != 1 || dc1 != step.dc1 || dc2 != step.dc2 {
 			t.Errorf("%s: got %d releases, %d and %d tenants", step.name, releases, dc1, dc2)
 		}
-		if got := fmt.Sprint(u.changedClasses()); got != step.told {
-			t.Errorf("%s: told of %s, want %s", step.name, got, step.told)
+		if got := fmt.Sprint(u.changedClasses()); got != step.enqueued {
+			t.Errorf("%s: enqueued %s, want %s", step.name, got, step.enqueued)
 		}
 	}
 	if len(u.tenants.classes) != 2 || len(u.tenants.count) != 2 {
-		t.Errorf("what is gone is kept: %v", u.tenants)
+		t.Errorf("deleted entries remain: %v", u.tenants)
 	}
 }
 
-func TestUsageKeepsNoListOfItsCaller(t *testing.T) {
+func TestUsage_CopiesCallersSlice(t *testing.T) {
 	u := NewUsage()
 	list := []string{"dc2", "dc1"}
 	u.SetTenant("tenant-root/acme", list)
@@ -108,8 +108,8 @@ func TestUsageKeepsNoListOfItsCaller(t *testing.T) {
 	}
 }
 
-// Each look at a class counts all nodes and may write its status.
-func TestAReleaseThatChangesItsClassAgainAndAgainHasItLookedAtOnceASecond(t *testing.T) {
+// Each reconcile of a class counts all nodes and may write its status, so changes must be batched.
+func TestUsage_DebouncesChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		u := startedUsage(t)
 		for range 500 {
@@ -118,10 +118,10 @@ func TestAReleaseThatChangesItsClassAgainAndAgainHasItLookedAtOnceASecond(t *tes
 			time.Sleep(time.Millisecond)
 		}
 		if early := drainQueue(u.changed.queue); len(early) > 0 {
-			t.Errorf("after half a second of changes %v wait to be looked at", early)
+			t.Errorf("after half a second of changes %v are already enqueued", early)
 		}
-		if told := fmt.Sprint(u.changedClasses()); told != "[dc1 dc2]" {
-			t.Errorf("told of %s", told)
+		if enqueued := fmt.Sprint(u.changedClasses()); enqueued != "[dc1 dc2]" {
+			t.Errorf("enqueued %s", enqueued)
 		}
 	})
 }

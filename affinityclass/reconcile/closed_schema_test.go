@@ -6,23 +6,24 @@ import (
 
 	"k8s.io/client-go/tools/record"
 
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// singleRelease is a cluster with one release.
+// singleRelease returns the same release for every name.
 type singleRelease struct{ release *lineage.Object }
 
 func (o singleRelease) Release(string, string) (*lineage.Object, bool) { return o.release, true }
 
-func TestAReleaseThatItsSchemaHoldsUpIsToldSo(t *testing.T) {
+func TestClosedSchemaReconciler_RecordsEvent(t *testing.T) {
 	content := func(status, message string) map[string]any {
 		return map[string]any{"status": map[string]any{"conditions": []any{map[string]any{"type": "Ready", "status": status, "message": message}}}}
 	}
 	const helm = "values don't meet the specifications of the schema(s) in the following chart(s):\ntraefik:\n- at '': additional properties '_scheduling' not allowed"
 	for _, tt := range []struct {
 		name, status, message, class string
-		told                         bool
+		wantEvent                    bool
 	}{
 		{"refused for the class", "False", helm, "dc1", true},
 		{"refused for something else", "False", strings.ReplaceAll(helm, "_scheduling", "replica"), "dc1", false},
@@ -36,18 +37,18 @@ func TestAReleaseThatItsSchemaHoldsUpIsToldSo(t *testing.T) {
 				release.Labels = map[string]string{policy.ClassLabel: tt.class}
 			}
 			recorder := record.NewFakeRecorder(1)
-			teller := &closedSchemaReconciler{singleRelease{release}, recorder}
-			if _, err := teller.Reconcile(t.Context(), request(nameOf(release))); err != nil {
+			reconciler := &closedSchemaReconciler{singleRelease{release}, recorder}
+			if _, err := reconciler.Reconcile(t.Context(), request(nameOf(release))); err != nil {
 				t.Fatal(err)
 			}
 			select {
 			case event := <-recorder.Events:
-				if !tt.told || !strings.Contains(event, "Warning SchemaClosed the schema of its chart refuses _scheduling") {
-					t.Errorf("told %s", event)
+				if !tt.wantEvent || !strings.Contains(event, "Warning SchemaClosed "+delivery.ClosedSchemaAdvice) {
+					t.Errorf("unexpected Event %s", event)
 				}
 			default:
-				if tt.told {
-					t.Error("nothing is told")
+				if tt.wantEvent {
+					t.Error("no Event was recorded")
 				}
 			}
 		})

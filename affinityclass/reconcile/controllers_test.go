@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-func TestAReplicaElectedAgainRunsAgainAndLeavesNothingBehind(t *testing.T) {
+func TestRun_CanRestartAndDetachesQueues(t *testing.T) {
 	config := Config{
 		State:   state.New(state.Options{Whole: []schema.GroupKind{state.AffinityClass, state.AffinityExemption, state.Node}}),
 		Changes: &Changes{}, Usage: NewUsage(), Children: NewChildren(family{}), Closed: emptyClosed(), Log: logr.Discard(),
@@ -23,7 +23,7 @@ func TestAReplicaElectedAgainRunsAgainAndLeavesNothingBehind(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 		defer cancel()
 		if err := Run(ctx, config); err != nil {
-			t.Errorf("until it is no longer elected: %v", err)
+			t.Errorf("Run returned %v", err)
 		}
 	}
 	left := func() (queues int) {
@@ -38,12 +38,12 @@ func TestAReplicaElectedAgainRunsAgainAndLeavesNothingBehind(t *testing.T) {
 	}
 	for deadline := time.Now().Add(10 * time.Second); left() > 0; time.Sleep(time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("%d relays still pass on to a controller that has ended", left())
+			t.Fatalf("%d enqueuers are still attached to a stopped controller", left())
 		}
 	}
 }
 
-// emptyClosed has no releases.
+// emptyClosed returns a Closed without releases.
 func emptyClosed() *Closed { return &Closed{Releases: state.New(state.Options{}).Releases()} }
 
 func newScheme(t *testing.T) *runtime.Scheme {

@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// viewJSON is what the people of a namespace are told; empty for nothing.
+// viewJSON returns the status of a namespace's NamespaceAffinity as JSON, or "" if there is none.
 func viewJSON(t *testing.T, c client.Client, namespace string) string {
 	t.Helper()
 	object := &v1alpha1.NamespaceAffinity{}
@@ -36,15 +36,15 @@ func viewJSON(t *testing.T, c client.Client, namespace string) string {
 	return string(text)
 }
 
-// newViewClient is a cluster that selects NamespaceAffinities by name, as every API server does.
+// newViewClient returns a fake client that supports the metadata.name field selector.
 func newViewClient(t *testing.T) *fake.ClientBuilder {
 	t.Helper()
 	return fake.NewClientBuilder().WithScheme(newScheme(t)).
 		WithIndex(&v1alpha1.NamespaceAffinity{}, "metadata.name", func(object client.Object) []string { return []string{object.GetName()} })
 }
 
-// Who has every right in a namespace can make any number of them, of 1.5 MiB each.
-func TestNoNamespaceAffinityOfAnotherNameIsRead(t *testing.T) {
+// An admin of a namespace can create any number of NamespaceAffinities, of 1.5 MiB each.
+func TestViews_IgnoresObjectsWithOtherNames(t *testing.T) {
 	ours, theirs := &v1alpha1.NamespaceAffinity{}, &v1alpha1.NamespaceAffinity{}
 	ours.Namespace, ours.Name, theirs.Namespace, theirs.Name = "shop", v1alpha1.NamespaceAffinityName, "shop", "ballast"
 	read := 0
@@ -58,7 +58,7 @@ func TestNoNamespaceAffinityOfAnotherNameIsRead(t *testing.T) {
 	}
 }
 
-func TestANamespaceIsToldWhatHoldsThereAndNothingOfOthers(t *testing.T) {
+func TestViews_ShowsOnlyOwnNamespace(t *testing.T) {
 	exemption := &v1alpha1.AffinityExemption{Spec: v1alpha1.AffinityExemptionSpec{
 		Usernames: []string{"jane", "system:serviceaccount:cdi:cdi-sa", "system:serviceaccount:tenant-hidden:robot"}, Namespaces: []string{"tenant-hidden", "tenant-shop"}, Reason: "disks"}}
 	exemption.Name = "importer"
@@ -71,7 +71,7 @@ func TestANamespaceIsToldWhatHoldsThereAndNothingOfOthers(t *testing.T) {
 		WithExemption(exemption).WithExemption(elsewhere)
 	c := newViewClient(t).Build()
 	p := &Placements{Keep: time.Hour}
-	look := func(v *Views) {
+	sync := func(v *Views) {
 		t.Helper()
 		if err := v.sync(t.Context(), c); err != nil {
 			t.Fatal(err)
@@ -79,7 +79,7 @@ func TestANamespaceIsToldWhatHoldsThereAndNothingOfOthers(t *testing.T) {
 	}
 	first := &Views{Policy: func() *policy.Snapshot { return now }, Reader: c, Placements: p}
 	first.reset()
-	look(first)
+	sync(first)
 	const want = `{"mode":"deny","tenant":true,"restricted":true,"allowedClasses":["dc1"],"defaultClass":"dc1","exemptions":[{"name":"importer","spec":` +
 		`{"usernames":["(a user who is not named here)","system:serviceaccount:cdi:cdi-sa","(a user who is not named here)"],"namespaces":["tenant-shop"],"reason":"disks"}}]}`
 	if got := viewJSON(t, c, "tenant-shop"); got != want {
@@ -92,18 +92,18 @@ func TestANamespaceIsToldWhatHoldsThereAndNothingOfOthers(t *testing.T) {
 		return errors.New("busy")
 	}})
 	if err := first.sync(t.Context(), busy); err == nil {
-		t.Error("a write that failed is not told")
+		t.Error("a failed write was not reported")
 	}
-	look(first) // and is made up for
+	sync(first) // retries the failed write
 	got := viewJSON(t, c, "tenant-shop")
 	if !strings.Contains(got, `"pod":"web-0"`) || strings.Contains(got, "hidden") {
 		t.Errorf("after a Pod was placed: %s", got)
 	}
 
 	now = now.WithoutNamespace("tenant-hidden")
-	next := &Views{Policy: first.Policy, Reader: c, Placements: &Placements{Keep: time.Hour}} // another replica is elected
+	next := &Views{Policy: first.Policy, Reader: c, Placements: &Placements{Keep: time.Hour}} // a new leader
 	next.reset()
-	look(next)
+	sync(next)
 	if left := viewJSON(t, c, "tenant-hidden"); left != "" || viewJSON(t, c, "tenant-shop") != got {
 		t.Errorf("after another replica was elected: %s\nand of a namespace that is governed no more: %s", viewJSON(t, c, "tenant-shop"), left)
 	}

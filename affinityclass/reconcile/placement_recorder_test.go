@@ -25,7 +25,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// newRecorder is what records placements of a cluster of these nodes, where shop is governed.
+// newRecorder returns a Placements for a cluster with that many nodes and the governed namespace
+// shop.
 func newRecorder(t *testing.T, nodes int) (*Placements, client.Client) {
 	t.Helper()
 	s := state.New(state.Options{Extent: state.Previews, Whole: []schema.GroupKind{state.Node}})
@@ -48,7 +49,7 @@ func newRecorder(t *testing.T, nodes int) (*Placements, client.Client) {
 	return &Placements{State: s, Reader: c, Namespace: "affinity-system", Keep: time.Hour, Every: time.Millisecond}, c
 }
 
-// boundPod is a Pod that the scheduler just placed.
+// boundPod returns a Pod that the scheduler has just bound.
 func boundPod(namespace, name, node string) *corev1.Pod {
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, UID: types.UID(name), Labels: map[string]string{policy.ClassLabel: "dc1"}}}
 	pod.Spec.NodeName = node
@@ -56,7 +57,7 @@ func boundPod(namespace, name, node string) *corev1.Pod {
 	return pod
 }
 
-// storedRecords are the records that are stored.
+// storedRecords returns the records in all ConfigMaps.
 func storedRecords(t *testing.T, c client.Client) (found []placement.Record) {
 	t.Helper()
 	var list corev1.ConfigMapList
@@ -78,7 +79,7 @@ func storedRecords(t *testing.T, c client.Client) (found []placement.Record) {
 	return found
 }
 
-func TestOnlyTheElectedReplicaRecordsAndItWritesWhatIsLeft(t *testing.T) {
+func TestPlacements_RecordsOnlyAsLeaderAndFlushesOnExit(t *testing.T) {
 	p, c := newRecorder(t, 200)
 	p.Every = time.Hour
 	p.Bound(boundPod("shop", "early", "node-000"))
@@ -110,12 +111,12 @@ func TestOnlyTheElectedReplicaRecordsAndItWritesWhatIsLeft(t *testing.T) {
 	}
 }
 
-// The API server gives a Pod the labels of its binding, and does not look at them.
-func TestALabelOfAnyLengthKeepsNobodysRecordFromBeingStored(t *testing.T) {
+// The API server copies the labels of a Binding to the Pod without validating them.
+func TestPlacements_OversizedRecordDoesNotBlockOthers(t *testing.T) {
 	p, c := newRecorder(t, 1)
 	p.setWorkTime(rate.NewLimiter(rate.Inf, workMicrosBurst))
 	long := boundPod("shop", "long", "node-000")
-	long.Labels[policy.ClassLabel] = strings.Repeat("x", corev1.MaxSecretSize) // as much as a ConfigMap holds
+	long.Labels[policy.ClassLabel] = strings.Repeat("x", corev1.MaxSecretSize) // the size limit of a ConfigMap
 	p.Bound(long)
 	p.Bound(boundPod("shop", "next", "node-000"))
 	if p.lost != 1 || len(p.historyOf("shop")) != 1 {
@@ -129,7 +130,7 @@ func TestALabelOfAnyLengthKeepsNobodysRecordFromBeingStored(t *testing.T) {
 	}
 }
 
-func TestRecordsEnd(t *testing.T) {
+func TestPlacements_DeletesExpiredRecords(t *testing.T) {
 	p, c := newRecorder(t, 1)
 	for name, at := range map[string]time.Time{"old": time.Now().Add(-2 * time.Hour), "new": time.Now(), "older": time.Now().Add(-time.Minute)} {
 		object := p.newConfigMap([]string{"{}"}, 0)
@@ -157,8 +158,8 @@ func TestRecordsEnd(t *testing.T) {
 	}
 }
 
-// While nothing can be written, memory is bounded and what is lost is counted.
-func TestAHundredThousandPodsTakeBoundedMemory(t *testing.T) {
+// While records cannot be written, memory stays bounded and the dropped records are counted.
+func TestPlacements_BoundsPendingMemory(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: records 100,000 Pods to measure the heap")
 	}

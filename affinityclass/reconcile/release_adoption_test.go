@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// enableAdoption has a cluster's releases derived by a policy that may change.
+// enableAdoption gives the cluster's Children an Adoption with the given policy.
 func enableAdoption(c *cluster, now *policy.Snapshot) {
 	all := func() []*lineage.Object {
 		var found []*lineage.Object
@@ -40,7 +40,7 @@ func dc1() *policy.Snapshot {
 	return policy.New(class)
 }
 
-func TestWhoIsElectedLooksAtEveryReleaseThatIsNotDerived(t *testing.T) {
+func TestAdoption_StartEnqueuesUnderivedReleases(t *testing.T) {
 	c, _ := newCluster("shop/web dc1")
 	c.releases[web.NamespacedName] = releaseWithClass("shop/web", "dc1")
 	enableAdoption(c, dc1().WithNamespace("shop", policy.Namespace{Mode: policy.Deny}))
@@ -49,11 +49,11 @@ func TestWhoIsElectedLooksAtEveryReleaseThatIsNotDerived(t *testing.T) {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff([]string{"shop/web"}, drainQueue(q)); diff != "" {
-		t.Errorf("looked at (-want +got):\n%s", diff)
+		t.Errorf("enqueued (-want +got):\n%s", diff)
 	}
 }
 
-func TestAReleaseThatWasStoredUnaskedIsTouchedUntilItIsDerived(t *testing.T) {
+func TestAdoption_TouchesUnderivedRelease(t *testing.T) {
 	governed := policy.Namespace{Mode: policy.Deny}
 	for _, tt := range []struct {
 		name    string
@@ -65,7 +65,7 @@ func TestAReleaseThatWasStoredUnaskedIsTouchedUntilItIsDerived(t *testing.T) {
 		{"in a governed namespace", dc1().WithNamespace("shop", governed), releaseWithClass("shop/web", "dc1"), 1, time.Second},
 		{"not elsewhere", dc1(), releaseWithClass("shop/web", "dc1"), 0, 0},
 		{"not before its class is there", policy.New().WithNamespace("shop", governed), releaseWithClass("shop/web", "dc1"), 0, underivedInterval},
-		{"nor one that names none", dc1().WithNamespace("shop", governed), release("shop/web"), 0, 0},
+		{"not if it names no class", dc1().WithNamespace("shop", governed), release("shop/web"), 0, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			c, _ := newCluster()
@@ -74,27 +74,27 @@ func TestAReleaseThatWasStoredUnaskedIsTouchedUntilItIsDerived(t *testing.T) {
 			enableAdoption(c, tt.policy)
 			result, err := c.children.newResyncReconciler(c).Reconcile(t.Context(), web)
 			if err != nil || len(c.patches) != tt.touches || result.RequeueAfter != tt.again {
-				t.Errorf("%d touches, the next look in %s, %v", len(c.patches), result.RequeueAfter, err)
+				t.Errorf("%d touches, requeue after %s, %v", len(c.patches), result.RequeueAfter, err)
 			}
 		})
 	}
 }
 
-func TestWebhooksThatAreThereAgainAreNoticedSoon(t *testing.T) {
+func TestAdoption_CapsRetryDelay(t *testing.T) {
 	c, _ := newCluster()
 	c.ignoreTouches = true
 	c.releases[web.NamespacedName] = releaseWithClass("shop/web", "dc1")
 	enableAdoption(c, dc1().WithNamespace("shop", policy.Namespace{Mode: policy.Deny}))
-	toucher := c.children.newResyncReconciler(c)
+	reconciler := c.children.newResyncReconciler(c)
 	for range 12 {
-		result, err := toucher.Reconcile(t.Context(), web)
+		result, err := reconciler.Reconcile(t.Context(), web)
 		if err != nil || result.RequeueAfter > underivedInterval || result.RequeueAfter == 0 {
-			t.Fatalf("the next look is in %s, %v", result.RequeueAfter, err)
+			t.Fatalf("requeue after %s, %v", result.RequeueAfter, err)
 		}
 	}
 }
 
-func TestAClassInAConfigMapIsSeenWithoutAWrite(t *testing.T) {
+func TestAdoption_FindsConfigMapClassWithDryRun(t *testing.T) {
 	for class, touches := range map[string]int{"": 0, "dc1": 1} {
 		c, _ := newCluster()
 		c.ignoreTouches, c.valuesFromClass = true, class
@@ -104,12 +104,12 @@ func TestAClassInAConfigMapIsSeenWithoutAWrite(t *testing.T) {
 		enableAdoption(c, dc1().WithNamespace("shop", policy.Namespace{Mode: policy.Deny}))
 		result, err := c.children.newResyncReconciler(c).Reconcile(t.Context(), web)
 		if err != nil || len(c.patches) != touches || result.RequeueAfter != valuesFromInterval {
-			t.Errorf("class %q: %d touches, the next look in %s, %v", class, len(c.patches), result.RequeueAfter, err)
+			t.Errorf("class %q: %d touches, requeue after %s, %v", class, len(c.patches), result.RequeueAfter, err)
 		}
 	}
 }
 
-func TestAClassInWhatIsNotReadIsNotAskedFor(t *testing.T) {
+func TestAdoption_SkipsValuesFromKindsThatAreNotRead(t *testing.T) {
 	c, _ := newCluster()
 	object := release("shop/web")
 	object.Release.TakesFrom = []string{"Secret"}
@@ -117,13 +117,13 @@ func TestAClassInWhatIsNotReadIsNotAskedFor(t *testing.T) {
 	enableAdoption(c, dc1().WithNamespace("shop", policy.Namespace{Mode: policy.Deny}))
 	result, err := c.children.newResyncReconciler(c).Reconcile(t.Context(), web)
 	if err != nil || c.dryRuns != 0 || result.RequeueAfter != 0 {
-		t.Errorf("%d trials, the next look in %s, %v", c.dryRuns, result.RequeueAfter, err)
+		t.Errorf("%d dry runs, requeue after %s, %v", c.dryRuns, result.RequeueAfter, err)
 	}
 }
 
-// However many releases may name a class in a ConfigMap, one that is to follow its parent is
-// touched at once, and each of the others has its turn.
-func TestTrialsHoldNobodyUp(t *testing.T) {
+// A child with a stale class is touched at once, however many releases wait for a dry run. Each of
+// those still gets its dry run.
+func TestAdoption_DryRunsDoNotDelayTouches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const many = 100
 		c, _ := newCluster("shop/web dc2", "shop/web-db dc1 <web")
@@ -137,33 +137,33 @@ func TestTrialsHoldNobodyUp(t *testing.T) {
 			now = now.WithNamespace(fmt.Sprintf("r%d", i), policy.Namespace{Mode: policy.Deny})
 		}
 		enableAdoption(c, now)
-		start, toucher := time.Now(), c.children.newResyncReconciler(c)
+		start, reconciler := time.Now(), c.children.newResyncReconciler(c)
 		var last time.Duration
 		again := map[types.NamespacedName]time.Duration{}
 		for name := range c.releases {
 			if name.Namespace == "shop" {
 				continue
 			}
-			result, err := toucher.Reconcile(t.Context(), request(name))
+			result, err := reconciler.Reconcile(t.Context(), request(name))
 			if err != nil {
 				t.Fatal(err)
 			}
 			last, again[name] = max(last, result.RequeueAfter%valuesFromInterval), result.RequeueAfter
 		}
-		if _, err := toucher.Reconcile(t.Context(), web); err != nil || len(c.patches) != 1 || time.Since(start) != 0 {
+		if _, err := reconciler.Reconcile(t.Context(), web); err != nil || len(c.patches) != 1 || time.Since(start) != 0 {
 			t.Errorf("%d touches after %s, %v", len(c.patches), time.Since(start), err)
 		}
 		if want := (many - dryRunsPerSecond) * time.Second / dryRunsPerSecond; last != want {
-			t.Errorf("the last has its turn in %s, want %s", last, want)
+			t.Errorf("the last dry run is in %s, want %s", last, want)
 		}
 		var all sync.WaitGroup
-		var one sync.Mutex // who reconciles
+		var one sync.Mutex // the controller has a single worker
 		for name, after := range again {
 			all.Go(func() {
 				for after < valuesFromInterval {
 					time.Sleep(after)
 					one.Lock()
-					result, err := toucher.Reconcile(t.Context(), request(name))
+					result, err := reconciler.Reconcile(t.Context(), request(name))
 					one.Unlock()
 					if after = result.RequeueAfter; err != nil {
 						t.Error(err)
@@ -178,18 +178,18 @@ func TestTrialsHoldNobodyUp(t *testing.T) {
 	})
 }
 
-// An entry for a chart reaches the releases that have their class already.
-func TestAnotherDeliveryReachesWhatIsThere(t *testing.T) {
+// A new delivery entry for a chart applies to releases that already have their class.
+func TestAdoption_AppliesChangedDelivery(t *testing.T) {
 	traefik := delivery.Config{Deliveries: []delivery.ForChart{{Chart: "traefik", Delivery: delivery.Delivery{Form: delivery.PostRenderer}}}}
 	for _, tt := range []struct {
-		name            string
-		config          delivery.Config
-		changed         int64
-		trials, touches int
+		name             string
+		config           delivery.Config
+		changed          int64
+		dryRuns, touches int
 	}{
-		{"as it was", delivery.Config{}, 1, 0, 0},
-		{"otherwise", traefik, 1, 1, 1},
-		{"otherwise, and nothing comes of it", traefik, 0, 1, 0},
+		{"unchanged", delivery.Config{}, 1, 0, 0},
+		{"changed", traefik, 1, 1, 1},
+		{"changed, with no effect on the release", traefik, 0, 1, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			c, _ := newCluster("shop/web dc1")
@@ -199,18 +199,18 @@ func TestAnotherDeliveryReachesWhatIsThere(t *testing.T) {
 			enableAdoption(c, dc1().WithNamespace("shop", policy.Namespace{Mode: policy.Deny}))
 			c.children.Adopt.Deliveries = tt.config
 			q := newQueue(t)
-			if err := c.children.start(t.Context(), q); err != nil || (len(drainQueue(q)) > 0) != (tt.trials > 0) {
-				t.Errorf("who is elected looks at %s, %v", drainQueue(q), err)
+			if err := c.children.start(t.Context(), q); err != nil || (len(drainQueue(q)) > 0) != (tt.dryRuns > 0) {
+				t.Errorf("start enqueued %s, %v", drainQueue(q), err)
 			}
-			if _, err := c.children.newResyncReconciler(c).Reconcile(t.Context(), web); err != nil || c.dryRuns != tt.trials || len(c.patches) != tt.touches {
-				t.Errorf("%d trials, %d touches, %v", c.dryRuns, len(c.patches), err)
+			if _, err := c.children.newResyncReconciler(c).Reconcile(t.Context(), web); err != nil || c.dryRuns != tt.dryRuns || len(c.patches) != tt.touches {
+				t.Errorf("%d dry runs, %d touches, %v", c.dryRuns, len(c.patches), err)
 			}
 		})
 	}
 }
 
-// Its Pods are refused until the ConfigMap is there.
-func TestAReleaseThatAwaitsItsClassIsTriedOften(t *testing.T) {
+// The release's Pods are denied until the ConfigMap exists.
+func TestAdoption_RetriesUnresolvedClassSoon(t *testing.T) {
 	c, _ := newCluster()
 	object := release("shop/web")
 	object.Annotations = map[string]string{policy.SourceAnnotation: string(policy.Taken)}
@@ -218,6 +218,6 @@ func TestAReleaseThatAwaitsItsClassIsTriedOften(t *testing.T) {
 	enableAdoption(c, dc1().WithNamespace("shop", policy.Namespace{Mode: policy.Deny}))
 	result, err := c.children.newResyncReconciler(c).Reconcile(t.Context(), web)
 	if err != nil || c.dryRuns != 1 || len(c.patches) != 0 || result.RequeueAfter != unresolvedInterval {
-		t.Errorf("%d trials, %d touches, the next look in %s, %v", c.dryRuns, len(c.patches), result.RequeueAfter, err)
+		t.Errorf("%d dry runs, %d touches, requeue after %s, %v", c.dryRuns, len(c.patches), result.RequeueAfter, err)
 	}
 }

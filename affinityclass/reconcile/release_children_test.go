@@ -15,8 +15,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// release draws one: "shop/web dc1", with "<web" or "<zoo/web" for its parent, and
-// "app", "remote", "gone" or "derived" for what else it is.
+// release builds a release from a description such as "shop/web dc1". Further words set the parent
+// ("<web" or "<zoo/web"), the target namespace ("->shop"), or a flag: "app", "remote", "gone" or
+// "derived".
 func release(drawn string) *lineage.Object {
 	words := strings.Fields(drawn)
 	namespace, name, _ := strings.Cut(words[0], "/")
@@ -54,7 +55,7 @@ func describe(object *lineage.Object, word string) {
 	}
 }
 
-func TestWhichPartsStray(t *testing.T) {
+func TestStaleChildren(t *testing.T) {
 	tests := []struct {
 		name   string
 		reason string
@@ -62,30 +63,30 @@ func TestWhichPartsStray(t *testing.T) {
 		child  string
 		want   bool
 	}{
-		{name: "a part of another class", parent: "shop/web dc2", child: "shop/web-db dc1 <web", want: true},
-		{name: "a part without a class", parent: "shop/web dc2", child: "shop/web-db <web", want: true},
-		{name: "a part of the same class", parent: "shop/web dc2", child: "shop/web-db dc2 <web"},
+		{name: "a child of another class", parent: "shop/web dc2", child: "shop/web-db dc1 <web", want: true},
+		{name: "a child without a class", parent: "shop/web dc2", child: "shop/web-db <web", want: true},
+		{name: "a child of the same class", parent: "shop/web dc2", child: "shop/web-db dc2 <web"},
 		{name: "an application of its own", parent: "shop/web dc2", child: "shop/db dc1 app <web"},
-		{name: "a part on another cluster", parent: "shop/web dc2", child: "shop/web-db dc1 remote <web"},
-		{name: "a part that is being deleted", parent: "shop/web dc2", child: "shop/web-db dc1 gone <web"},
-		{name: "a part of one that is being deleted", parent: "shop/web dc2 gone", child: "shop/web-db dc1 <web"},
-		{name: "a part that got its class from one that has none now", parent: "shop/web", child: "shop/web-db dc1 derived <web", want: true},
-		{name: "a part that named its class itself, of one that has none", reason: "it may", parent: "shop/web", child: "shop/web-db dc1 <web"},
-		{name: "a part in the namespace into which the parent deploys", parent: "flux/web dc2 ->shop", child: "shop/web-db dc1 <flux/web", want: true},
-		{name: "a part in a namespace into which it does not", reason: "anybody may write the label", parent: "flux/web dc2", child: "shop/web-db dc1 <flux/web"},
-		{name: "a part of one that deploys to another cluster", parent: "shop/web dc2 remote", child: "shop/web-db dc1 <web"},
+		{name: "a child on another cluster", parent: "shop/web dc2", child: "shop/web-db dc1 remote <web"},
+		{name: "a child that is being deleted", parent: "shop/web dc2", child: "shop/web-db dc1 gone <web"},
+		{name: "a child of a parent that is being deleted", parent: "shop/web dc2 gone", child: "shop/web-db dc1 <web"},
+		{name: "a child that got its class from one that has none now", parent: "shop/web", child: "shop/web-db dc1 derived <web", want: true},
+		{name: "a child that named its class itself, of one that has none", reason: "it may", parent: "shop/web", child: "shop/web-db dc1 <web"},
+		{name: "a child in the namespace into which the parent deploys", parent: "flux/web dc2 ->shop", child: "shop/web-db dc1 <flux/web", want: true},
+		{name: "a child in a namespace into which it does not", reason: "anybody may write the label", parent: "flux/web dc2", child: "shop/web-db dc1 <flux/web"},
+		{name: "a child of a parent that deploys to another cluster", parent: "shop/web dc2 remote", child: "shop/web-db dc1 <web"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			got := staleChildren(release(test.parent), []*lineage.Object{release(test.child)})
 			if (len(got) == 1) != test.want {
-				t.Errorf("strays are %v, want one: %v; %s", got, test.want, test.reason)
+				t.Errorf("stale children are %v, want one: %v; %s", got, test.want, test.reason)
 			}
 		})
 	}
 }
 
-// drainQueue takes what is in a queue, in its order.
+// drainQueue empties a queue and returns its items in order.
 func drainQueue(q queue) []string {
 	var names []string
 	for q.Len() > 0 {
@@ -102,7 +103,7 @@ func newQueue(t *testing.T) queue {
 	return q
 }
 
-func TestWhichChangesHaveAParentLookedAt(t *testing.T) {
+func TestChildren_ChangedEnqueuesAffectedReleases(t *testing.T) {
 	tests := []struct {
 		name   string
 		reason string
@@ -113,12 +114,12 @@ func TestWhichChangesHaveAParentLookedAt(t *testing.T) {
 		{name: "its class changed", before: "shop/web dc1", after: "shop/web dc2", want: []string{"shop/web"}},
 		{name: "its class was removed", before: "shop/web dc1", after: "shop/web", want: []string{"shop/web"}},
 		{name: "its class is the same", before: "shop/web dc1", after: "shop/web dc1 derived"},
-		{name: "a release is new", reason: "its parts may be there before it", after: "shop/web dc1", want: []string{"shop/web"}},
-		{name: "a part is new", reason: "it may have been admitted while its parent changed", after: "shop/web-db dc1 <web", want: []string{"shop/web-db", "shop/web"}},
-		{name: "the class of a part changed", before: "shop/web-db dc1 <web", after: "shop/web-db dc2 <web", want: []string{"shop/web-db", "shop/web"}},
-		{name: "a part has another parent", before: "shop/web-db dc1 <web", after: "shop/web-db dc1 <zoo/web", want: []string{"zoo/web"}},
-		{name: "a part has no parent any more", before: "shop/web-db dc1 <web", after: "shop/web-db dc1"},
-		{name: "a part was touched", before: "shop/web-db dc1 <web", after: "shop/web-db dc1 <web derived"},
+		{name: "a release is new", reason: "its children may already exist", after: "shop/web dc1", want: []string{"shop/web"}},
+		{name: "a child is new", reason: "it may have been admitted while its parent changed", after: "shop/web-db dc1 <web", want: []string{"shop/web-db", "shop/web"}},
+		{name: "the class of a child changed", before: "shop/web-db dc1 <web", after: "shop/web-db dc2 <web", want: []string{"shop/web-db", "shop/web"}},
+		{name: "a child has another parent", before: "shop/web-db dc1 <web", after: "shop/web-db dc1 <zoo/web", want: []string{"zoo/web"}},
+		{name: "a child has no parent any more", before: "shop/web-db dc1 <web", after: "shop/web-db dc1"},
+		{name: "a child was touched", before: "shop/web-db dc1 <web", after: "shop/web-db dc1 <web derived"},
 		{name: "a release is gone", before: "shop/web dc1"},
 	}
 	for _, test := range tests {
@@ -132,46 +133,46 @@ func TestWhichChangesHaveAParentLookedAt(t *testing.T) {
 			}
 			c := NewChildren(family{})
 			q := newQueue(t)
-			c.Changed(before, after) // not elected: to no effect
+			c.Changed(before, after) // dropped: not the leader yet
 			if err := c.start(t.Context(), q); err != nil {
 				t.Fatal(err)
 			}
 			c.Changed(before, after)
 			if diff := cmp.Diff(test.want, drainQueue(q)); diff != "" {
-				t.Errorf("looked at (-want +got); %s:\n%s", test.reason, diff)
+				t.Errorf("enqueued (-want +got); %s:\n%s", test.reason, diff)
 			}
 		})
 	}
 }
 
-func TestWhoIsElectedLooksAtEveryParentFirst(t *testing.T) {
+func TestChildren_StartEnqueuesEveryParent(t *testing.T) {
 	c := NewChildren(newFamily("shop/web dc1", "shop/web-db dc1 <web", "shop/web-far dc1 <zoo/gone"))
 	q := newQueue(t)
 	if err := c.start(t.Context(), q); err != nil {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff([]string{"shop/web", "zoo/gone"}, drainQueue(q)); diff != "" {
-		t.Errorf("looked at (-want +got):\n%s", diff)
+		t.Errorf("enqueued (-want +got):\n%s", diff)
 	}
 }
 
-func TestWhoIsNoLongerElectedIsToldOfNothing(t *testing.T) {
+func TestChildren_DropsChangesAfterLosingLeadership(t *testing.T) {
 	c, old, next := NewChildren(family{}), newQueue(t), newQueue(t)
 	for _, q := range []queue{old, next} {
 		if err := c.start(t.Context(), q); err != nil {
 			t.Fatal(err)
 		}
 	}
-	c.detach(old) // the end of an earlier election comes late
+	c.detach(old) // the previous term ends late
 	c.Changed(nil, release("shop/web dc1"))
 	c.detach(next)
 	c.Changed(nil, release("shop/db dc1"))
 	if got := fmt.Sprint(drainQueue(old), drainQueue(next)); got != "[] [shop/web]" {
-		t.Errorf("told of %s", got)
+		t.Errorf("enqueued %s", got)
 	}
 }
 
-// family is Releases of a test.
+// family is a fake Releases.
 type family map[types.NamespacedName]*lineage.Object
 
 func newFamily(drawn ...string) family {

@@ -21,18 +21,18 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// cluster admits touches as the webhook does: a part gets the class of its parent.
+// cluster is a fake client that handles a touch like the webhook: a child gets its parent's class.
 type cluster struct {
 	client.Client
 	mu              sync.Mutex
 	releases        family
 	children        *Children
 	patches         []string
-	dryRuns         int    // patches of which nothing was stored
-	changed         int64  // how often the spec of a release changes by one
-	err             error  // of every patch
-	ignoreTouches   bool   // to touches, as a replica that is behind
-	valuesFromClass string // the class in what releases take values from
+	dryRuns         int
+	changed         int64  // how much a touch raises the generation
+	err             error  // returned by every patch
+	ignoreTouches   bool   // act like a replica with a stale cache
+	valuesFromClass string // the class that valuesFrom names
 	latency         time.Duration
 }
 
@@ -89,7 +89,7 @@ func (c *cluster) admit(name types.NamespacedName) {
 	c.set(before, c.releases[parent].Labels[policy.ClassLabel])
 }
 
-// set gives a release a class and tells of it.
+// set changes the class of a release and reports the change to Children.
 func (c *cluster) set(before *lineage.Object, class string) {
 	after := *before
 	after.Labels = maps.Clone(before.Labels)
@@ -100,7 +100,7 @@ func (c *cluster) set(before *lineage.Object, class string) {
 	}
 }
 
-// classes are those of all releases, by their names.
+// classes returns the class of each release, by name.
 func (c *cluster) classes() map[string]string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -121,9 +121,9 @@ func newCluster(drawn ...string) (*cluster, *resyncReconciler) {
 
 var web = request(types.NamespacedName{Namespace: "shop", Name: "web"})
 
-func TestATouchIsOneAnnotation(t *testing.T) {
-	c, toucher := newCluster("shop/web dc2", "shop/web-db dc1 <web", "shop/web-cache dc2 <web")
-	if _, err := toucher.Reconcile(t.Context(), web); err != nil {
+func TestResync_PatchesOneAnnotation(t *testing.T) {
+	c, reconciler := newCluster("shop/web dc2", "shop/web-db dc1 <web", "shop/web-cache dc2 <web")
+	if _, err := reconciler.Reconcile(t.Context(), web); err != nil {
 		t.Fatal(err)
 	}
 	want := []string{`application/merge-patch+json helm.toolkit.fluxcd.io/v2, Kind=HelmRelease shop/web-db ` +
@@ -133,16 +133,16 @@ func TestATouchIsOneAnnotation(t *testing.T) {
 	}
 }
 
-func TestAPartThatStillStraysIsTouchedAgainLaterAndLater(t *testing.T) {
-	synctest.Test(t, touchedLaterAndLater)
+func TestResync_BacksOffWhileChildStaysStale(t *testing.T) {
+	synctest.Test(t, backsOffWhileChildStaysStale)
 }
 
-func touchedLaterAndLater(t *testing.T) {
-	c, toucher := newCluster("shop/web dc2", "shop/web-db dc1 <web")
+func backsOffWhileChildStaysStale(t *testing.T) {
+	c, reconciler := newCluster("shop/web dc2", "shop/web-db dc1 <web")
 	c.ignoreTouches = true
 	var pauses []time.Duration
 	for range 11 {
-		result, err := toucher.Reconcile(t.Context(), web)
+		result, err := reconciler.Reconcile(t.Context(), web)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -154,23 +154,23 @@ func touchedLaterAndLater(t *testing.T) {
 	}
 	c.ignoreTouches = false
 	for _, want := range []time.Duration{600, 0} {
-		if result, err := toucher.Reconcile(t.Context(), web); err != nil || result.RequeueAfter != want*time.Second {
-			t.Errorf("the next look is in %s, want %d s (%v)", result.RequeueAfter, want, err)
+		if result, err := reconciler.Reconcile(t.Context(), web); err != nil || result.RequeueAfter != want*time.Second {
+			t.Errorf("requeue after %s, want %d s (%v)", result.RequeueAfter, want, err)
 		}
 	}
 	if touches := len(c.patches); touches != 12 {
 		t.Errorf("%d touches, want 12", touches)
 	}
 	c.set(release("shop/web"), "dc1")
-	if result, err := toucher.Reconcile(t.Context(), web); err != nil || result.RequeueAfter != time.Second {
-		t.Errorf("the pauses do not begin anew: %s, %v", result.RequeueAfter, err)
+	if result, err := reconciler.Reconcile(t.Context(), web); err != nil || result.RequeueAfter != time.Second {
+		t.Errorf("the backoff was not reset: %s, %v", result.RequeueAfter, err)
 	}
 }
 
-func TestAPartThatCannotBeTouchedHoldsUpNoOther(t *testing.T) {
-	c, toucher := newCluster("shop/web dc2", "shop/web-db dc1 <web", "shop/web-cache dc1 <web")
+func TestResync_ContinuesAfterFailedTouch(t *testing.T) {
+	c, reconciler := newCluster("shop/web dc2", "shop/web-db dc1 <web", "shop/web-cache dc1 <web")
 	c.err = errors.New("refused")
-	if _, err := toucher.Reconcile(t.Context(), web); !errors.Is(err, c.err) {
+	if _, err := reconciler.Reconcile(t.Context(), web); !errors.Is(err, c.err) {
 		t.Errorf("the error is %v", err)
 	}
 	if len(c.patches) != 2 {
@@ -178,17 +178,17 @@ func TestAPartThatCannotBeTouchedHoldsUpNoOther(t *testing.T) {
 	}
 }
 
-func TestTouchesAreLimited(t *testing.T) {
+func TestResync_RateLimitsTouches(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, toucher := newCluster("shop/web dc2")
+		c, reconciler := newCluster("shop/web dc2")
 		for i := range 100 {
 			child := release(fmt.Sprintf("shop/web-%d dc1 <web", i))
 			c.releases[types.NamespacedName{Namespace: child.Namespace, Name: child.Name}] = child
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 250*time.Millisecond)
 		defer cancel()
-		if _, err := toucher.Reconcile(ctx, web); err != nil {
-			t.Errorf("the end is no error: %v", err)
+		if _, err := reconciler.Reconcile(ctx, web); err != nil {
+			t.Errorf("cancellation must not be an error: %v", err)
 		}
 		if touches := len(c.patches); touches < touchBurst || touches > touchBurst+4 {
 			t.Errorf("%d touches in a quarter of a second", touches)
@@ -196,9 +196,9 @@ func TestTouchesAreLimited(t *testing.T) {
 	})
 }
 
-// Releases are given one class after the other, without an end: their parts took all the
-// touches that there are. It gives their tenant no more to have them in several namespaces.
-func TestAClassThatNeverSettlesLeavesOthersTheirTurns(t *testing.T) {
+// A tenant that keeps changing the class of its releases must not use up all touches, even from
+// several namespaces.
+func TestResync_LimitsTouchesPerTenant(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		drawn, loud := []string{"shop/web dc2", "shop/web-db dc1 <web"}, []string{"tenant-loud", "tenant-loud-a", "tenant-loud-a-b"}
 		for _, namespace := range loud {
@@ -207,13 +207,13 @@ func TestAClassThatNeverSettlesLeavesOthersTheirTurns(t *testing.T) {
 				drawn = append(drawn, fmt.Sprintf("%s/web-%d dc1 <web", namespace, i))
 			}
 		}
-		c, toucher := newCluster(drawn...)
+		c, reconciler := newCluster(drawn...)
 		const seconds = 30
 		for i := range seconds * 4 {
 			for _, namespace := range loud {
 				changing := types.NamespacedName{Namespace: namespace, Name: "web"}
 				c.set(c.releases[changing], fmt.Sprint("dc", 3+i))
-				if _, err := toucher.Reconcile(t.Context(), request(changing)); err != nil {
+				if _, err := reconciler.Reconcile(t.Context(), request(changing)); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -223,20 +223,20 @@ func TestAClassThatNeverSettlesLeavesOthersTheirTurns(t *testing.T) {
 			t.Errorf("%d touches for one tenant in %d s", touches, seconds)
 		}
 		began := time.Now()
-		if _, err := toucher.Reconcile(t.Context(), web); err != nil || c.classes()["web-db"] != "dc2" || time.Since(began) > 0 {
-			t.Errorf("another's part waited %s for its turn, and has class %s: %v", time.Since(began), c.classes()["web-db"], err)
+		if _, err := reconciler.Reconcile(t.Context(), web); err != nil || c.classes()["web-db"] != "dc2" || time.Since(began) > 0 {
+			t.Errorf("another tenant's child waited %s, and has class %s: %v", time.Since(began), c.classes()["web-db"], err)
 		}
 	})
 }
 
-// One goroutine touches for all, and a tenant can make the admission of its releases slow.
-func TestSlowTouchesLeaveOthersTheirTime(t *testing.T) {
+// One goroutine serves all tenants, and a tenant can make the admission of its releases slow.
+func TestResync_LimitsTimePerTenant(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, toucher := newCluster("shop/web dc2", "shop/web-db dc1 <web", "shop/web-cache dc1 <web")
+		c, reconciler := newCluster("shop/web dc2", "shop/web-db dc1 <web", "shop/web-cache dc1 <web")
 		c.ignoreTouches, c.latency = true, 3*time.Second
 		const all = 10 * time.Minute
 		for began := time.Now(); time.Since(began) < all; time.Sleep(time.Second / 10) {
-			if _, err := toucher.Reconcile(t.Context(), web); err != nil {
+			if _, err := reconciler.Reconcile(t.Context(), web); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -246,9 +246,9 @@ func TestSlowTouchesLeaveOthersTheirTime(t *testing.T) {
 	})
 }
 
-// The elected replica brings a whole tree to the class of its root: first what it
-// finds, then what changes.
-func TestAClassReachesWhatIsBelow(t *testing.T) {
+// The leader propagates the root's class through a tree of releases, at the start and after a
+// change.
+func TestRun_PropagatesClassToDescendants(t *testing.T) {
 	c, _ := newCluster("shop/web dc1 app", "shop/a <web", "shop/b <a", "shop/c <b", "shop/db dc9 app <web")
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)

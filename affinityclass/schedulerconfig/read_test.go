@@ -20,7 +20,7 @@ func convertDocument(text string) (*placement.Scheduler, error) {
 	return schedulerconfig.Read(manifest.NewReader("scheduler.yaml", strings.NewReader(text)))
 }
 
-func TestAConfigurationThatSaysNothingIsTheDefault(t *testing.T) {
+func TestRead_EmptyConfigurationIsDefault(t *testing.T) {
 	for _, text := range []string{head, head + "profiles: [{}]\n", head + "profiles: [{schedulerName: default-scheduler, plugins: {}}]\n"} {
 		s, err := convertDocument(text)
 		if err != nil {
@@ -37,7 +37,7 @@ func TestAConfigurationThatSaysNothingIsTheDefault(t *testing.T) {
 	}
 }
 
-func TestProfiles(t *testing.T) {
+func TestRead_Profiles(t *testing.T) {
 	s, err := convertDocument(head + `percentageOfNodesToScore: 30
 profiles:
 - schedulerName: default-scheduler
@@ -77,7 +77,7 @@ extenders:
 	}
 }
 
-func TestWhatKubeSchedulerWouldRefuse(t *testing.T) {
+func TestRead_RejectsInvalidConfiguration(t *testing.T) {
 	profile := func(text string) string { return head + "profiles:\n- " + text + "\n" }
 	args := func(name, text string) string {
 		return profile("pluginConfig: [{name: " + name + ", args: " + text + "}]")
@@ -87,8 +87,8 @@ func TestWhatKubeSchedulerWouldRefuse(t *testing.T) {
 		{"another kind", "apiVersion: v1\nkind: Pod\n", "v1 Pod is not read"},
 		{"nothing", "", "one KubeSchedulerConfiguration"},
 		{"two", head + "---\n" + head, "one KubeSchedulerConfiguration"},
-		{"a plugin that there is not", profile("plugins: {score: {enabled: [{name: NodeResourceFit}]}}"), `profiles[0].plugins.score.enabled[0].name: Unsupported value: "NodeResourceFit"`},
-		{"one that is disabled", profile("plugins: {filter: {disabled: [{name: X}]}}"), "profiles[0].plugins.filter.disabled[0].name"},
+		{"an unknown plugin", profile("plugins: {score: {enabled: [{name: NodeResourceFit}]}}"), `profiles[0].plugins.score.enabled[0].name: Unsupported value: "NodeResourceFit"`},
+		{"an unknown disabled plugin", profile("plugins: {filter: {disabled: [{name: X}]}}"), "profiles[0].plugins.filter.disabled[0].name"},
 		{"one that does not score", profile("plugins: {score: {enabled: [{name: NodeName}]}}"), "does nothing at this extension point"},
 		{"a weight of 0", profile("plugins: {score: {enabled: [{name: NodeResourcesFit, weight: 0}]}}"), "profiles[0].plugins.score.enabled[0].weight: Invalid value: 0"},
 		{"a weight that is no int32", profile("plugins: {score: {enabled: [{name: NodeResourcesFit, weight: 99999999999}]}}"), "weight"},
@@ -99,8 +99,8 @@ func TestWhatKubeSchedulerWouldRefuse(t *testing.T) {
 		{"a weight above the allowed", args("InterPodAffinity", "{hardPodAffinityWeight: 101}"), "args.hardPodAffinityWeight: Invalid value: 101"},
 		{"a resource's weight above the allowed", args("NodeResourcesFit", "{scoringStrategy: {type: LeastAllocated, resources: [{name: cpu, weight: 101}]}}"), "resources[0].weight: Invalid value: 101"},
 		{"arguments of another plugin", args("InterPodAffinity", "{kind: NodeAffinityArgs}"), "args.kind: Unsupported value"},
-		{"a strategy that there is not", args("NodeResourcesFit", "{scoringStrategy: {type: Best}}"), "scoringStrategy.type: Unsupported value"},
-		{"a shape that goes back", args("NodeResourcesFit", "{scoringStrategy: {type: RequestedToCapacityRatio, requestedToCapacityRatio: {shape: [{utilization: 9, score: 1}, {utilization: 8, score: 1}]}}}"), "shape[1].utilization"},
+		{"an unknown strategy", args("NodeResourcesFit", "{scoringStrategy: {type: Best}}"), "scoringStrategy.type: Unsupported value"},
+		{"a shape with decreasing utilization", args("NodeResourcesFit", "{scoringStrategy: {type: RequestedToCapacityRatio, requestedToCapacityRatio: {shape: [{utilization: 9, score: 1}, {utilization: 8, score: 1}]}}}"), "shape[1].utilization"},
 		{"system defaults with a list", args("PodTopologySpread", "{defaultConstraints: [{maxSkew: 1, topologyKey: rack, whenUnsatisfiable: ScheduleAnyway}]}"), "defaultingType"},
 		{"a constraint with a selector", args("PodTopologySpread", "{defaultingType: List, defaultConstraints: [{maxSkew: 1, topologyKey: rack, whenUnsatisfiable: ScheduleAnyway, labelSelector: {}}]}"), "labelSelector: Forbidden"},
 		{"an added affinity that cannot be read", args("NodeAffinity", "{addedAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: a, operator: Like}]}]}}}"), "addedAffinity.requiredDuringSchedulingIgnoredDuringExecution"},
@@ -115,13 +115,13 @@ func TestWhatKubeSchedulerWouldRefuse(t *testing.T) {
 				t.Fatalf("got %v, want %q", err, tt.want)
 			}
 			if tt.text != "" && !strings.HasPrefix(err.Error(), "scheduler.yaml: document ") {
-				t.Errorf("it does not say where: %v", err)
+				t.Errorf("the error has no position: %v", err)
 			}
 		})
 	}
 }
 
-func TestErrorsNameTheLineOfTheValue(t *testing.T) {
+func TestRead_ErrorsIncludeLine(t *testing.T) {
 	const text = head + `profiles:
 - schedulerName: a
 - schedulerName: b
@@ -151,7 +151,7 @@ func TestErrorsNameTheLineOfTheValue(t *testing.T) {
 	}
 }
 
-func TestTheShapeByWhichVolumesScore(t *testing.T) {
+func TestRead_VolumeBindingShape(t *testing.T) {
 	s, err := convertDocument(head + "profiles: [{pluginConfig: [{name: VolumeBinding, args: {shape: [{utilization: 0, score: 0}, {utilization: 100, score: 10}]}}]}]\n")
 	if err != nil {
 		t.Fatal(err)
@@ -161,7 +161,7 @@ func TestTheShapeByWhichVolumesScore(t *testing.T) {
 	}
 }
 
-// FuzzRead wants an error, or a configuration by which a Pod can be placed.
+// FuzzRead checks that Read returns either an error or a configuration that a preview can use.
 func FuzzRead(f *testing.F) {
 	f.Add(`profiles: [{schedulerName: default-scheduler, plugins: {score: {enabled: [{name: ImageLocality, weight: 3}], disabled: [{name: "*"}]}}}]`)
 	f.Add(`profiles: [{pluginConfig: [{name: NodeResourcesFit, args: {scoringStrategy: {type: RequestedToCapacityRatio, resources: [{name: cpu, weight: 1}],

@@ -49,7 +49,7 @@ func FuzzInspect(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text []byte) {
 		_, as, err := theirs.Decode(text, &kind, &corev1.Pod{})
 		strict, is := runtime.AsStrictDecodingError(err)
-		if err != nil && !is || *as != kind || !jsontext.Value(text).IsValid() { // no Pod; fields that stand twice are a manifest's to find
+		if err != nil && !is || *as != kind || !jsontext.Value(text).IsValid() { // not a Pod, or duplicate fields, which package manifest reports
 			return
 		}
 		var want, got []string

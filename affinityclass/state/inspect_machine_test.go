@@ -9,8 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
-// Kairon takes what is misspelt for none, so it is told.
-func TestWhatIsMisspeltInAMachineIsNamed(t *testing.T) {
+// Kairon silently ignores misspelled fields and values, so Inspect must report them.
+func TestInspect_ReportsMachineMisspellings(t *testing.T) {
 	const spec = `{"image":{"path":"x"},"placment":{},"placement":{"nodeSelectr":{},"odd":1,
 		"tolerations":[{"operator":"Exist","effect":"noSchedule"},{"operator":"Equal","effect":"NoExecute"}],
 		"topologySpreadConstraints":[{"topologyKey":"zone","whenUnsatisfiable":"DoNotSchedul"},{"whenUnsatisfiable":"ScheduleAnyway"}]}}`

@@ -11,8 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// A namespace waited for the preview, and all of the policy for the namespace.
-func TestASlowPreviewHoldsNoTenantBack(t *testing.T) {
+// A namespace update waits for the placement lock, and must not hold the policy lock meanwhile.
+func TestState_SlowPreviewDoesNotBlockPolicyUpdates(t *testing.T) {
 	s := New(Options{Extent: Previews})
 	s.Placed(func(*placement.Snapshot) {
 		go s.SetUnread(StorageClass, "", nil)

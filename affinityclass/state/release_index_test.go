@@ -13,7 +13,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// childOf is a release, a part of the one that parent names; none where it is empty.
+// childOf returns a release in the namespace shop whose Flux labels name the parent, if one is
+// given.
 func childOf(name, parentNamespace, parent string) *unstructured.Unstructured {
 	release := Lookup(HelmRelease).New().(*unstructured.Unstructured)
 	release.SetNamespace("shop")
@@ -33,7 +34,7 @@ func toLineage(release *unstructured.Unstructured) *lineage.Object {
 	return lineage.FromRelease(release, release.Object)
 }
 
-// describeFamilies draws every parent with its children.
+// describeFamilies returns one line for each parent, listing its children.
 func (r *Releases) describeFamilies() []string {
 	var drawn []string
 	for _, parent := range r.Parents() {
@@ -46,7 +47,7 @@ func (r *Releases) describeFamilies() []string {
 	return drawn
 }
 
-func TestChildrenFollowTheirLabels(t *testing.T) {
+func TestReleases_IndexesChildrenByFluxLabels(t *testing.T) {
 	c := newReleases()
 	remove := func(release *unstructured.Unstructured) { c.remove(client.ObjectKeyFromObject(release)) }
 	set := func(release *unstructured.Unstructured) { c.set(toLineage(release)) }
@@ -56,15 +57,15 @@ func TestChildrenFollowTheirLabels(t *testing.T) {
 		object *unstructured.Unstructured
 		want   []string
 	}{
-		{"a release of its own has no parent", set, childOf("web", "", ""), nil},
-		{"without a namespace the own one is meant", set, childOf("web-db", "", "web"), []string{"shop/web: web-db"}},
-		{"with its own it is the same parent", set, childOf("web-cache", "shop", "web"), []string{"shop/web: web-cache web-db"}},
+		{"a release without Flux labels has no parent", set, childOf("web", "", ""), nil},
+		{"the parent's namespace defaults to the child's", set, childOf("web-db", "", "web"), []string{"shop/web: web-db"}},
+		{"an explicit namespace names the same parent", set, childOf("web-cache", "shop", "web"), []string{"shop/web: web-cache web-db"}},
 		{"a parent need not be there", set, childOf("web-far", "zoo", "gone"), []string{"shop/web: web-cache web-db", "zoo/gone: web-far"}},
 		{"an update keeps one entry", set, childOf("web-db", "", "web"), []string{"shop/web: web-cache web-db", "zoo/gone: web-far"}},
 		{"one moves to another parent", set, childOf("web-db", "zoo", "gone"), []string{"shop/web: web-cache", "zoo/gone: web-db web-far"}},
 		{"one leaves its parent", set, childOf("web-cache", "", ""), []string{"zoo/gone: web-db web-far"}},
 		{"a namespace alone names nothing", set, childOf("web-cache", "zoo", ""), []string{"zoo/gone: web-db web-far"}},
-		{"one is deleted, as the cache held it", remove, childOf("web-db", "", ""), []string{"zoo/gone: web-far"}},
+		{"deletion uses the cached labels", remove, childOf("web-db", "", ""), []string{"zoo/gone: web-far"}},
 		{"one that was never there is deleted", remove, childOf("none", "zoo", "gone"), []string{"zoo/gone: web-far"}},
 		{"the last one is deleted", remove, childOf("web-far", "zoo", "gone"), nil},
 	} {
@@ -74,11 +75,11 @@ func TestChildrenFollowTheirLabels(t *testing.T) {
 		}
 	}
 	if len(c.children) != 0 {
-		t.Errorf("what is gone is kept: %v", c.children)
+		t.Errorf("deleted entries remain: %v", c.children)
 	}
 }
 
-func TestAChildIsAsTheCacheHoldsIt(t *testing.T) {
+func TestReleases_ChildrenReturnsCurrentVersion(t *testing.T) {
 	c := newReleases()
 	c.set(toLineage(childOf("web-db", "", "web")))
 	moved := childOf("web-db", "", "web")
@@ -90,7 +91,7 @@ func TestAChildIsAsTheCacheHoldsIt(t *testing.T) {
 	}
 	c.remove(client.ObjectKeyFromObject(moved))
 	if got := c.Children("shop", "web"); len(got) != 0 {
-		t.Errorf("a deletion that was missed leaves %v", got)
+		t.Errorf("children remain after deletion: %v", got)
 	}
 }
 
@@ -136,8 +137,8 @@ func TestReleases_Deploying(t *testing.T) {
 	}
 }
 
-// An event costs the same in a large family as in a small one.
-func BenchmarkAnEventOfOneChild(b *testing.B) {
+// The cost of an update should not depend on the number of siblings.
+func BenchmarkReleases_SetChild(b *testing.B) {
 	for _, siblings := range []int{10, 10_000} {
 		b.Run(fmt.Sprint(siblings, " siblings"), func(b *testing.B) {
 			c := newReleases()

@@ -6,12 +6,14 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/lineage"
 )
 
 func set(t *testing.T, s *state.State, kind schema.GroupKind, text string) {
@@ -30,7 +32,7 @@ const tenantRelease = `{"apiVersion":"helm.toolkit.fluxcd.io/v2","kind":"HelmRel
 		"apps.cozystack.io/application.kind":"Tenant","apps.cozystack.io/application.name":"a"}},
 	"spec":{"values":{"allowedAffinityClasses":["dc1"],"defaultAffinityClass":"dc1","secret":"x"}}}`
 
-func TestAReleaseThatIsATenantsNoLongerIsDropped(t *testing.T) {
+func TestState_DropsTenantWhenReleaseLosesItsLabels(t *testing.T) {
 	s := state.New(state.Options{Tenants: state.FromReleases})
 	set(t, s, state.HelmRelease, tenantRelease)
 	if got := s.Policy().Tenancy("tenant-a"); !got.Restricted || !got.Allows("dc1") || got.Allows("dc2") {
@@ -38,11 +40,11 @@ func TestAReleaseThatIsATenantsNoLongerIsDropped(t *testing.T) {
 	}
 	set(t, s, state.HelmRelease, `{"apiVersion":"helm.toolkit.fluxcd.io/v2","kind":"HelmRelease","metadata":{"namespace":"tenant-root","name":"tenant-a"}}`)
 	if got := s.Policy().TenantNamespaces(); len(got) != 0 {
-		t.Errorf("a release that stands for no Tenant leaves %v", got)
+		t.Errorf("tenants remain after the release lost its labels: %v", got)
 	}
 }
 
-func TestValuesAreKeptOfATenantsReleaseAlone(t *testing.T) {
+func TestStripRelease_KeepsAllowedClassesOnlyForTenantReleases(t *testing.T) {
 	entry := state.Lookup(state.HelmRelease)
 	for source, want := range map[state.TenantSource]bool{state.FromReleases: true, state.FromTenants: false} {
 		object, _, err := entry.Decode([]byte(tenantRelease), "")
@@ -58,7 +60,7 @@ func TestValuesAreKeptOfATenantsReleaseAlone(t *testing.T) {
 	}
 }
 
-func TestWhatWasNotReadIsAnErrorAndNotAnAnswer(t *testing.T) {
+func TestFixed_UnreadKindIsAnError(t *testing.T) {
 	reason := errors.New("forbidden")
 	for _, kind := range []schema.GroupKind{state.AffinityClass, state.Tenant, state.Namespace} {
 		s := state.New(state.Options{})
@@ -71,7 +73,7 @@ func TestWhatWasNotReadIsAnErrorAndNotAnAnswer(t *testing.T) {
 			t.Errorf("%s of namespace a unread: %v", kind, err)
 		}
 		if _, err := fixed.Live(context.Background(), "b", nil); err != nil {
-			t.Errorf("of namespace b all was read: %v", err)
+			t.Errorf("namespace b was read, but got error %v", err)
 		}
 		s.SetUnread(kind, "", reason)
 		if _, err := fixed.Live(context.Background(), "b", nil); !errors.Is(err, reason) {
@@ -80,7 +82,7 @@ func TestWhatWasNotReadIsAnErrorAndNotAnAnswer(t *testing.T) {
 	}
 }
 
-func TestNamespacesAreGovernedByTheirLabels(t *testing.T) {
+func TestState_NamespaceLabelsSetMode(t *testing.T) {
 	s := state.New(state.Options{})
 	set(t, s, state.Namespace, `{"metadata":{"name":"a","labels":{"affinity.cozystack.io/enforce":"warn"}}}`)
 	if got, ok := s.Policy().Namespace("a"); !ok || got.Mode != policy.Warn {
@@ -92,7 +94,7 @@ func TestNamespacesAreGovernedByTheirLabels(t *testing.T) {
 	}
 }
 
-func TestFindingsNameTheFieldThatWasMeant(t *testing.T) {
+func TestInspect_SuggestsClosestField(t *testing.T) {
 	deployment := schema.GroupVersionKind{Group: "apps", Version: "v1", Kind: "Deployment"}
 	text := `{"apiVersion":"apps/v1","kind":"Deployment","spec":{"template":{"spec":{"nodeSelectr":{"a":"b"},
 		"NodeSelector":{"a":"b"},"containers":[{"name":"a","imag":"b"}]}},"replicas":1,"zzzz":1}}`
@@ -111,21 +113,11 @@ func TestFindingsNameTheFieldThatWasMeant(t *testing.T) {
 	}
 	custom := schema.GroupVersionKind{Group: "example.com", Version: "v1", Kind: "Cache"}
 	if findings, err = state.Inspect(custom, []byte(`{"spec":{"a":1}}`)); err != nil || len(findings) != 0 {
-		t.Errorf("of a kind that nobody knows: %v, %v", findings, err)
+		t.Errorf("unknown kind: got %v, %v, want no findings", findings, err)
 	}
 }
 
-func TestASourceOfTenantsIsOneOfItsWords(t *testing.T) {
-	source := state.FromTenants
-	if err := source.Set("helmrelease"); err == nil || source != state.FromTenants {
-		t.Errorf("a slip of the pen is taken: %v", source)
-	}
-	if err := source.Set("helmreleases"); err != nil || source != state.FromReleases {
-		t.Errorf("%v, %v", source, err)
-	}
-}
-
-func TestNodesThatAreKeptWholeArePlacedForWhoeverAsks(t *testing.T) {
+func TestState_PlacesDeferredNodesOnFirstUse(t *testing.T) {
 	for name, placed := range map[string]func(*state.State) []string{
 		"Placement": func(s *state.State) []string { return s.Placement().NodeNames() },
 		"Placed": func(s *state.State) (names []string) {
@@ -143,5 +135,55 @@ func TestNodesThatAreKeptWholeArePlacedForWhoeverAsks(t *testing.T) {
 		if diff := cmp.Diff([][]string{{"before"}, {"before", "later"}}, [][]string{first, placed(s)}); diff != "" {
 			t.Errorf("%s:\n%s", name, diff)
 		}
+	}
+}
+
+func TestStripRelease_KeepsOnlyUsedFields(t *testing.T) {
+	whole := map[string]any{
+		"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease",
+		"metadata": map[string]any{
+			"name": "web", "namespace": "shop", "generation": int64(7), "deletionTimestamp": "2026-01-01T00:00:00Z",
+			"labels":        map[string]any{lineage.LabelFluxName: "b"},
+			"annotations":   map[string]any{policy.ClassAnnotation: "d", "kubectl.kubernetes.io/last-applied-configuration": "{}"},
+			"managedFields": []any{map[string]any{"manager": "helm"}},
+		},
+		"spec": map[string]any{
+			"targetNamespace": "zoo", "values": map[string]any{"password": "x", "_scheduling": map[string]any{"affinityClass": "dc1"}},
+			"valuesFrom": []any{
+				map[string]any{"kind": "Secret", "name": "hidden", "targetPath": "password"}, map[string]any{"kind": "ConfigMap", "name": "common"},
+			},
+			"chart":      map[string]any{"spec": map[string]any{"chart": "traefik", "version": "1.x"}},
+			"kubeConfig": map[string]any{"secretRef": map[string]any{"name": "guest"}},
+		},
+		"status": map[string]any{
+			"observedGeneration": int64(6), "history": []any{"long"},
+			"conditions": []any{
+				map[string]any{"type": "Released", "status": "True"},
+				map[string]any{"type": "Ready", "status": "True", "message": "long"},
+			},
+		},
+	}
+	before := lineage.FromRelease(&unstructured.Unstructured{Object: whole}, whole)
+	object := &unstructured.Unstructured{Object: whole}
+	state.Lookup(state.HelmRelease).Cut(state.Options{}, object)
+	if diff := cmp.Diff(before, lineage.FromRelease(object, object.Object)); diff != "" {
+		t.Errorf("whole (-), trimmed (+):\n%s", diff)
+	}
+	want := map[string]any{
+		"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease",
+		"metadata": map[string]any{
+			"name": "web", "namespace": "shop", "generation": int64(7), "deletionTimestamp": "2026-01-01T00:00:00Z",
+			"labels": map[string]any{lineage.LabelFluxName: "b"}, "annotations": map[string]any{policy.ClassAnnotation: "d"},
+		},
+		"spec": map[string]any{
+			"targetNamespace": "zoo", "kubeConfig": map[string]any{}, "chart": map[string]any{"spec": map[string]any{"chart": "traefik"}},
+			"values": map[string]any{"_scheduling": map[string]any{}}, "valuesFrom": []any{map[string]any{"kind": "ConfigMap"}},
+		},
+		"status": map[string]any{
+			"observedGeneration": int64(6), "conditions": []any{map[string]any{"type": "Ready", "status": "True"}},
+		},
+	}
+	if diff := cmp.Diff(want, object.Object); diff != "" {
+		t.Errorf("wanted (-), got (+):\n%s", diff)
 	}
 }

@@ -8,10 +8,9 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/lineage"
 )
 
-func TestATenantIsReadFromItsRelease(t *testing.T) {
+func TestTenantSource_ReadsTenantFromRelease(t *testing.T) {
 	release := func(name, kind string, values any) *unstructured.Unstructured {
 		u := state.Lookup(state.HelmRelease).New().(*unstructured.Unstructured)
 		u.SetNamespace("tenant-root")
@@ -32,12 +31,12 @@ func TestATenantIsReadFromItsRelease(t *testing.T) {
 			&policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{}}},
 		{"a list that cannot be read allows nothing", release("tenant-acme", "Tenant", map[string]any{"allowedAffinityClasses": []any{"dc1", 7.0}}),
 			&policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{}}},
-		{"a list that is none allows nothing", release("tenant-acme", "Tenant", map[string]any{"allowedAffinityClasses": "dc1"}),
+		{"a string instead of a list allows nothing", release("tenant-acme", "Tenant", map[string]any{"allowedAffinityClasses": "dc1"}),
 			&policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{}}},
 		{"values that are no object allow nothing", release("tenant-acme", "Tenant", "dc1"),
 			&policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{}}},
 		{"another application is no Tenant", release("tenant-acme", "Bucket", nil), nil},
-		{"nor is a release of another name", release("mine", "Tenant", nil), nil},
+		{"a release with another name is no Tenant", release("mine", "Tenant", nil), nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			got, ok := state.FromReleases.Read(tt.release)
@@ -53,52 +52,12 @@ func TestATenantIsReadFromItsRelease(t *testing.T) {
 	}
 }
 
-func TestACutKeepsWhatIsReadAndNothingElse(t *testing.T) {
-	whole := map[string]any{
-		"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease",
-		"metadata": map[string]any{
-			"name": "web", "namespace": "shop", "generation": int64(7), "deletionTimestamp": "2026-01-01T00:00:00Z",
-			"labels":        map[string]any{lineage.LabelFluxName: "b"},
-			"annotations":   map[string]any{policy.ClassAnnotation: "d", "kubectl.kubernetes.io/last-applied-configuration": "{}"},
-			"managedFields": []any{map[string]any{"manager": "helm"}},
-		},
-		"spec": map[string]any{
-			"targetNamespace": "zoo", "values": map[string]any{"password": "x", "_scheduling": map[string]any{"affinityClass": "dc1"}},
-			"valuesFrom": []any{
-				map[string]any{"kind": "Secret", "name": "hidden", "targetPath": "password"}, map[string]any{"kind": "ConfigMap", "name": "common"},
-			},
-			"chart":      map[string]any{"spec": map[string]any{"chart": "traefik", "version": "1.x"}},
-			"kubeConfig": map[string]any{"secretRef": map[string]any{"name": "guest"}},
-		},
-		"status": map[string]any{
-			"observedGeneration": int64(6), "history": []any{"long"},
-			"conditions": []any{
-				map[string]any{"type": "Released", "status": "True"},
-				map[string]any{"type": "Ready", "status": "True", "message": "long"},
-			},
-		},
+func TestTenantSource_SetRejectsUnknownValue(t *testing.T) {
+	source := state.FromTenants
+	if err := source.Set("helmrelease"); err == nil || source != state.FromTenants {
+		t.Errorf("an unknown source was accepted: %v", source)
 	}
-	before := lineage.FromRelease(&unstructured.Unstructured{Object: whole}, whole)
-	object := &unstructured.Unstructured{Object: whole}
-	state.Lookup(state.HelmRelease).Cut(state.Options{}, object)
-	if diff := cmp.Diff(before, lineage.FromRelease(object, object.Object)); diff != "" {
-		t.Errorf("whole (-), trimmed (+):\n%s", diff)
-	}
-	want := map[string]any{
-		"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease",
-		"metadata": map[string]any{
-			"name": "web", "namespace": "shop", "generation": int64(7), "deletionTimestamp": "2026-01-01T00:00:00Z",
-			"labels": map[string]any{lineage.LabelFluxName: "b"}, "annotations": map[string]any{policy.ClassAnnotation: "d"},
-		},
-		"spec": map[string]any{
-			"targetNamespace": "zoo", "kubeConfig": map[string]any{}, "chart": map[string]any{"spec": map[string]any{"chart": "traefik"}},
-			"values": map[string]any{"_scheduling": map[string]any{}}, "valuesFrom": []any{map[string]any{"kind": "ConfigMap"}},
-		},
-		"status": map[string]any{
-			"observedGeneration": int64(6), "conditions": []any{map[string]any{"type": "Ready", "status": "True"}},
-		},
-	}
-	if diff := cmp.Diff(want, object.Object); diff != "" {
-		t.Errorf("wanted (-), got (+):\n%s", diff)
+	if err := source.Set("helmreleases"); err != nil || source != state.FromReleases {
+		t.Errorf("%v, %v", source, err)
 	}
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Of a release's values a watch keeps the class alone, and it reads as in the whole.
-func TestTheClassThatAReleaseNamesOutlastsTheCut(t *testing.T) {
+// A stripped release names the same class as the original, and has no other values.
+func TestStripRelease_KeepsNamedClass(t *testing.T) {
 	for name, values := range map[string]any{
 		"named":       map[string]any{"affinityClass": "dc1", "password": "x"},
 		"none":        map[string]any{"password": "x"},
@@ -35,7 +35,7 @@ func TestTheClassThatAReleaseNamesOutlastsTheCut(t *testing.T) {
 			whole.SetLabels(map[string]string{lineage.LabelApplicationKind: "Tenant", lineage.LabelApplicationName: "a"})
 			whole.Object["spec"] = map[string]any{"values": values}
 			want := toLineage(whole).Release.Class
-			for range 2 { // cutting twice is cutting once
+			for range 2 { // stripping is idempotent
 				stripRelease(Options{Tenants: tenants}, whole)
 				if got := toLineage(whole).Release.Class; got != want {
 					t.Errorf("%s: names %q, cut %q", name, want, got)
@@ -49,8 +49,9 @@ func TestTheClassThatAReleaseNamesOutlastsTheCut(t *testing.T) {
 	}
 }
 
-// An update that adds them is not reviewed, so nothing else bounds them.
-func TestOfAReleaseNoMoreIsKeptThanIsRead(t *testing.T) {
+// An update that only adds labels, annotations or owners is not reviewed, so nothing else limits
+// them.
+func TestStripRelease_BoundsMetadata(t *testing.T) {
 	labels, annotations := map[string]string{policy.ClassLabel: "dc1", lineage.LabelFluxName: "above"}, map[string]string{}
 	for _, key := range []string{policy.ClassAnnotation, policy.SourceAnnotation, policy.PreviousAnnotation, policy.ResolveAnnotation,
 		delivery.FormAnnotation, delivery.ValuesAnnotation, delivery.RecordAnnotation, delivery.InjectAnnotation} {
@@ -70,11 +71,11 @@ func TestOfAReleaseNoMoreIsKeptThanIsRead(t *testing.T) {
 		t.Fatalf("%d bytes are kept: %v", len(text), err)
 	}
 	if !maps.Equal(release.GetLabels(), labels) || !maps.Equal(release.GetAnnotations(), annotations) || metav1.GetControllerOf(release) == nil {
-		t.Errorf("not all is kept that is read: %v", release)
+		t.Errorf("a field that is read was stripped: %v", release)
 	}
 }
 
-func TestAReleaseIsCutAlikeWholeAndByItsShape(t *testing.T) {
+func TestStripRelease_AgreesWithReleaseShape(t *testing.T) {
 	const release = `{"apiVersion":"helm.toolkit.fluxcd.io/v2","kind":"HelmRelease","metadata":{"name":"tenant-a","namespace":"tenant-root","uid":"u",
 		"resourceVersion":"7","generation":3,"deletionTimestamp":"2026-01-01T00:00:00Z","managedFields":[{"fieldsV1":{"unread":{}}}],
 		"labels":{"unread":"","apps.cozystack.io/application.kind":"Tenant","apps.cozystack.io/application.name":"a"},

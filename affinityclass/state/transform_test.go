@@ -22,9 +22,9 @@ import (
 
 var hugeRequest = corev1.ResourceList{corev1.ResourceEphemeralStorage: resource.MustParse("1e999999")}
 
-func TestAnOutsizedPodIsNotHeldAndNothingFitsBesideIt(t *testing.T) {
+func TestStripPod_OversizedPodMakesPreviewUncertain(t *testing.T) {
 	disk := corev1.Volume{VolumeSource: corev1.VolumeSource{GCEPersistentDisk: &corev1.GCEPersistentDiskVolumeSource{}}}
-	inits := make([]corev1.Container, 500) // what the sidecar asks is summed anew for each: 1,000 and 500 took seconds
+	inits := make([]corev1.Container, 500) // the sidecar's requests are summed again for each one
 	inits[0].RestartPolicy, inits[0].Resources.Requests = new(corev1.ContainerRestartPolicyAlways), corev1.ResourceList{}
 	for i := range 10 {
 		inits[0].Resources.Requests[corev1.ResourceName(fmt.Sprint("example.com/", i))] = resource.MustParse("1")
@@ -52,7 +52,7 @@ func TestAnOutsizedPodIsNotHeldAndNothingFitsBesideIt(t *testing.T) {
 	}
 }
 
-func TestNothingOutsizedIsHeldOfWhatStandsInANamespace(t *testing.T) {
+func TestCut_BoundsEveryNamespacedKind(t *testing.T) {
 	labelled := metav1.ObjectMeta{Labels: map[string]string{}}
 	for i := range 3000 {
 		labelled.Labels[fmt.Sprint(i)] = ""
@@ -75,13 +75,14 @@ func TestNothingOutsizedIsHeldOfWhatStandsInANamespace(t *testing.T) {
 				continue
 			}
 			if kind.Cut(options, object); placement.ExceedsLimits(object) || len(object.GetLabels()) == len(labelled.Labels) {
-				t.Errorf("%s %d is held as it is", kind.Kind, i)
+				t.Errorf("%s %d was not stripped", kind.Kind, i)
 			}
 		}
 	}
 }
 
-// retainedBytes is how many bytes stay of each of some objects, which differ by the word that they are given.
+// retainedBytes returns the average memory that a State retains per object. Each object is built
+// from a different word, so that they share no strings.
 func retainedBytes(t *testing.T, object func(word string) client.Object) int64 {
 	t.Helper()
 	const objects = 8
@@ -89,7 +90,7 @@ func retainedBytes(t *testing.T, object func(word string) client.Object) int64 {
 		var stats runtime.MemStats
 		runtime.GC()
 		runtime.ReadMemStats(&stats)
-		return int64(stats.HeapAlloc) //nolint:gosec // far less
+		return int64(stats.HeapAlloc) //nolint:gosec // the heap is far below the int64 limit
 	}
 	s, before := New(Options{Extent: Previews}), heap()
 	for i := range objects {
@@ -128,8 +129,8 @@ func podWithAntiAffinity(terms ...corev1.PodAffinityTerm) client.Object {
 		PodAntiAffinity: &corev1.PodAntiAffinity{RequiredDuringSchedulingIgnoredDuringExecution: terms}}}}
 }
 
-// A quota of a hundred Pods is to be no way to take the memory of a replica.
-func TestLittleIsHeldOfAPodOrAClaimOfAnySize(t *testing.T) {
+// A tenant with a quota of 100 Pods must not be able to exhaust a replica's memory.
+func TestCut_BoundsMemoryOfPodsAndClaims(t *testing.T) {
 	long := func(word string) string { return strings.Repeat(word, 500_000) }
 	owners := func(word string) []metav1.OwnerReference {
 		return []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "DaemonSet", Name: long(word), Controller: new(true)}}
@@ -166,16 +167,16 @@ func TestLittleIsHeldOfAPodOrAClaimOfAnySize(t *testing.T) {
 		},
 	} {
 		most := int64(256 << 10)
-		if what == "namespaces" || what == "terms" { // their number bounds them
+		if what == "namespaces" || what == "terms" { // limited by count, not by size
 			most *= 4
 		}
 		if held := retainedBytes(t, object); held > most {
-			t.Errorf("%s: %d KiB are held", what, held>>10)
+			t.Errorf("%s: %d KiB retained", what, held>>10)
 		}
 	}
 }
 
-func TestTheSameThousandTagsAreHeldAndListed(t *testing.T) {
+func TestStripPod_KeepsSameTagsAsTagsShape(t *testing.T) {
 	for _, many := range []int{1001, 5000} {
 		held, listed := podWithLabels(numbered(many, "%s%d", binaryaffinity.TagPrefix)), &corev1.Pod{}
 		text, err := json.Marshal(held)
@@ -184,7 +185,7 @@ func TestTheSameThousandTagsAreHeldAndListed(t *testing.T) {
 		}
 		stripPod(Options{Extent: Previews}, held)
 		if tags := binaryaffinity.TagsOf(held.GetLabels()); err != nil || len(tags) != 1000 || !slices.Equal(tags, binaryaffinity.TagsOf(listed.Labels)) {
-			t.Errorf("of %d tags %d are held and %d listed, %v", many, len(tags), len(listed.Labels), err)
+			t.Errorf("%d tags: %d kept by stripPod, %d by TagsShape, error %v", many, len(tags), len(listed.Labels), err)
 		}
 	}
 }

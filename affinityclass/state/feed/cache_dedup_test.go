@@ -6,7 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-func TestSiblingsShareAllButWhatTheyDifferIn(t *testing.T) {
+func TestSharePodFields_SharesOnlyEqualFields(t *testing.T) {
 	sibling := func(node, image string) *corev1.Pod {
 		made := &corev1.Pod{Spec: corev1.PodSpec{
 			NodeName:   node,

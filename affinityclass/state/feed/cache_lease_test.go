@@ -22,7 +22,7 @@ func newWatchedCache() *ObjectCache {
 	return &ObjectCache{lists: map[schema.GroupKind][]*CachedObject{state.Node: nil, state.Pod: nil}}
 }
 
-// applyRandomEvents has some nodes and Pods come, change and go.
+// applyRandomEvents adds, changes and deletes some nodes and Pods.
 func applyRandomEvents(t *testing.T, m *ObjectCache, random *rand.Rand) {
 	t.Helper()
 	for range random.IntN(8) {
@@ -42,8 +42,8 @@ func applyRandomEvents(t *testing.T, m *ObjectCache, random *rand.Rand) {
 	}
 }
 
-// describePlacement tells what a State of these options has placed that is filled from a Mirror.
-func describePlacement(t *testing.T, m *ObjectCache, options state.Options) (told []string) {
+// describePlacement fills a State from a cache and describes its placement snapshot.
+func describePlacement(t *testing.T, m *ObjectCache, options state.Options) (notified []string) {
 	t.Helper()
 	s := state.New(options)
 	if err := (Cluster{Mirror: m}).List(t.Context(), s, "", state.Node, state.Pod); err != nil {
@@ -51,67 +51,67 @@ func describePlacement(t *testing.T, m *ObjectCache, options state.Options) (tol
 	}
 	nodes := s.Placement().NodeNames()
 	for r := range s.Placement().Residents(nodes) {
-		told = append(told, fmt.Sprint(r))
+		notified = append(notified, fmt.Sprint(r))
 	}
-	slices.Sort(told)
-	return append(told, fmt.Sprint(nodes, s.Placement().Pods(), s.Held(state.Pod)))
+	slices.Sort(notified)
+	return append(notified, fmt.Sprint(nodes, s.Placement().Pods(), s.Held(state.Pod)))
 }
 
-func TestALoanHasWhatThereWasWhenItWasTaken(t *testing.T) {
+func TestSnapshotLease_ReflectsCacheWhenTaken(t *testing.T) {
 	m, random := newWatchedCache(), rand.New(rand.NewPCG(1, 2))
-	var loans [2]SnapshotLease // which are returned in any order
+	var leases [2]SnapshotLease // returned in any order
 	var wanted [2][]string
 	for round := range 500 {
 		applyRandomEvents(t, m, random)
 		n := random.IntN(2)
 		now := describePlacement(t, m, state.Options{})
-		if loans[n].Take(m) {
+		if leases[n].Take(m) {
 			wanted[n] = now
 			continue
 		}
-		if diff := cmp.Diff(wanted[n], describePlacement(t, loans[n].Mirror, state.Options{Placed: loans[n].Placed})); diff != "" {
-			t.Fatalf("round %d: placed anew (-) and lent (+):\n%s", round, diff)
+		if diff := cmp.Diff(wanted[n], describePlacement(t, leases[n].Mirror, state.Options{Placed: leases[n].Placed})); diff != "" {
+			t.Fatalf("round %d: rebuilt (-) and leased (+):\n%s", round, diff)
 		}
-		loans[n].Return()
+		leases[n].Return()
 	}
 }
 
-func TestALoanCostsWhatHasChanged(t *testing.T) {
-	m, random, loan := newWatchedCache(), rand.New(rand.NewPCG(1, 2)), SnapshotLease{}
+func TestSnapshotLease_ReusesUnchangedSnapshot(t *testing.T) {
+	m, random, lease := newWatchedCache(), rand.New(rand.NewPCG(1, 2)), SnapshotLease{}
 	for range 20 {
 		applyRandomEvents(t, m, random)
 	}
-	loan.Take(m)
-	placed, changes := loan.Placed, loan.Placed.Generation()
-	loan.Return()
-	loan.Take(m)
-	describePlacement(t, loan.Mirror, state.Options{Placed: loan.Placed})
-	if loan.Placed != placed || placed.Generation() != changes || placed.Pods() == 0 {
-		t.Errorf("%d Pods; the same placement: %t, after %d and %d changes", placed.Pods(), loan.Placed == placed, changes, placed.Generation())
+	lease.Take(m)
+	placed, changes := lease.Placed, lease.Placed.Generation()
+	lease.Return()
+	lease.Take(m)
+	describePlacement(t, lease.Mirror, state.Options{Placed: lease.Placed})
+	if lease.Placed != placed || placed.Generation() != changes || placed.Pods() == 0 {
+		t.Errorf("%d Pods; the same placement: %t, after %d and %d changes", placed.Pods(), lease.Placed == placed, changes, placed.Generation())
 	}
 }
 
-func TestNothingIsLentOfAKindThatIsNotFollowed(t *testing.T) {
+func TestSnapshotLease_NeedsNodesAndPods(t *testing.T) {
 	m := newWatchedCache()
 	delete(m.lists, state.Pod)
-	if loan := new(SnapshotLease); loan.Take(m) || loan.Take(nil) {
-		t.Error("it is lent")
+	if lease := new(SnapshotLease); lease.Take(m) || lease.Take(nil) {
+		t.Error("Take succeeded")
 	}
 }
 
-func TestWhatOneAddsToALoanIsNotLentOn(t *testing.T) {
-	m, loan := newWatchedCache(), SnapshotLease{}
-	loan.Take(m)
-	loan.Placed.Expect(&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "data"}})
-	loan.Placed.SetRead(placement.PersistentVolumes, true)
-	loan.Placed.SetNamespace(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "a"}})
-	if err := loan.Placed.SetMachine([]byte(`{"apiVersion":"kairon.zyvor.dev/v1alpha1","kind":"Machine","metadata":{"namespace":"a","name":"m"},"spec":{"nodeName":"n"}}`)); err != nil {
+func TestSnapshotLease_ReturnDropsAddedObjects(t *testing.T) {
+	m, lease := newWatchedCache(), SnapshotLease{}
+	lease.Take(m)
+	lease.Placed.Expect(&corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: "data"}})
+	lease.Placed.SetRead(placement.PersistentVolumes, true)
+	lease.Placed.SetNamespace(&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "a"}})
+	if err := lease.Placed.SetMachine([]byte(`{"apiVersion":"kairon.zyvor.dev/v1alpha1","kind":"Machine","metadata":{"namespace":"a","name":"m"},"spec":{"nodeName":"n"}}`)); err != nil {
 		t.Fatal(err)
 	}
-	loan.Return()
-	loan.Take(m)
-	free := func(at cmp.Path) bool { return at.Last().String() == ".generation" || at.Last().String() == ".nodes" } // of which slots stay
-	if diff := cmp.Diff(placement.NewSnapshot(), loan.Placed, cmp.Exporter(func(reflect.Type) bool { return true }), cmp.FilterPath(free, cmp.Ignore())); diff != "" {
-		t.Errorf("a new one (-) and the one that is lent (+):\n%s", diff)
+	lease.Return()
+	lease.Take(m)
+	free := func(at cmp.Path) bool { return at.Last().String() == ".generation" || at.Last().String() == ".nodes" } // nodes keeps its emptied slots
+	if diff := cmp.Diff(placement.NewSnapshot(), lease.Placed, cmp.Exporter(func(reflect.Type) bool { return true }), cmp.FilterPath(free, cmp.Ignore())); diff != "" {
+		t.Errorf("new (-) and leased (+) snapshot:\n%s", diff)
 	}
 }

@@ -24,7 +24,7 @@ func node(name string) *corev1.Node {
 	return n
 }
 
-// pod is shop/NAME on a node, with tags.
+// pod returns a Pod in the namespace shop, on a node and with tags.
 func pod(name, on string, tags ...string) *corev1.Pod {
 	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
 		Namespace: "shop", Name: name, UID: types.UID("uid-" + name), Labels: map[string]string{"app": "web"},
@@ -47,7 +47,7 @@ func withPhase(phase corev1.PodPhase, p *corev1.Pod) *corev1.Pod {
 	return p
 }
 
-// fixture is a State fed by hand.
+// fixture is a Watch whose stores the test calls directly, without a reflector.
 type fixture struct {
 	*Watch
 	nodes, pods *watchStore
@@ -58,7 +58,7 @@ func newFixture(extent state.Extent) fixture {
 	return fixture{w, w.kinds[state.Node], w.kinds[state.Pod]}
 }
 
-// podsPerNode is how many Pods are placed on each node that exists, as a preview shows it.
+// podsPerNode describes how many Pods a preview sees on each node.
 func (f fixture) podsPerNode(t *testing.T) string {
 	t.Helper()
 	request, err := placement.FromPod(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", GenerateName: "new-"}})

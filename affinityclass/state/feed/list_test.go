@@ -13,8 +13,8 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
-// Each sum with it took a second.
-func TestAVastQuantityIsReadAsOneThatNoNodeHasEither(t *testing.T) {
+// Arithmetic on 1e999999 takes about a second per operation.
+func TestClusterList_ClampsHugeQuantities(t *testing.T) {
 	const text = `{"apiVersion":"v1","kind":"Pod","metadata":{"namespace":"shop","name":"a"},"spec":{"containers":[{"resources":{"requests":{"cpu":"1","memory":"1e999999"}}}]}}`
 	server, s := apiserver.New(t, text), state.New(state.Options{Whole: state.Placing()})
 	reader, err := client.New(server.Config(), client.Options{Scheme: state.Scheme()})
@@ -32,7 +32,7 @@ func TestAVastQuantityIsReadAsOneThatNoNodeHasEither(t *testing.T) {
 	}
 }
 
-func TestAVerbDecodesOfReleasesWhatItReads(t *testing.T) {
+func TestClusterList_DecodesOnlyUsedReleaseFields(t *testing.T) {
 	server, labels := apiserver.New(t, ""), ""
 	for i := range 2000 {
 		labels += fmt.Sprintf(`"l%d":"",`, i)

@@ -19,17 +19,17 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
-// pagingReader lists from slices, one page after another, and counts the calls.
+// pagingReader is a fake client that lists nodes and Pods in pages, and counts the calls.
 type pagingReader struct {
 	client.Reader
 	nodes []*corev1.Node
 	pods  []*corev1.Pod
-	size  int           // of a page
-	takes time.Duration // a call; zero: a millisecond
+	size  int           // items per page
+	takes time.Duration // latency of a call, at least a millisecond
 	err   error
 
 	nodeLists, podLists atomic.Int32
-	version             atomic.Value // of the newest object
+	version             atomic.Value // the current resourceVersion
 }
 
 func (r *pagingReader) List(_ context.Context, list client.ObjectList, options ...client.ListOption) error {
@@ -59,7 +59,7 @@ func (r *pagingReader) List(_ context.Context, list client.ObjectList, options .
 	return r.err
 }
 
-// continueToken is a token as long as what was listed already; empty at the end.
+// continueToken encodes an offset as the length of the token. It returns "" at the end of the list.
 func continueToken(from, of int) string {
 	if from >= of {
 		return ""
@@ -67,7 +67,7 @@ func continueToken(from, of int) string {
 	return strings.Repeat("x", from)
 }
 
-func TestALiveReadHasTheBearersOfTheNamespaceAlone(t *testing.T) {
+func TestPlacesLive_ReturnsTaggedPodsOfNamespace(t *testing.T) {
 	elsewhere := pod("w4", "n1", "web")
 	elsewhere.Namespace = "other"
 	r := &pagingReader{size: 2, nodes: []*corev1.Node{node("n1"), node("n2"), node("n3")}, pods: []*corev1.Pod{
@@ -82,11 +82,11 @@ func TestALiveReadHasTheBearersOfTheNamespaceAlone(t *testing.T) {
 		t.Errorf("%d nodes, want all three of two pages", got)
 	}
 	if got := snapshot.Pods(); got != 3 {
-		t.Errorf("%d Pods, want the three of the namespace that are placed and bear a tag", got)
+		t.Errorf("%d Pods, want the three of the namespace that are scheduled and tagged", got)
 	}
 }
 
-func TestABurstSharesLiveReads(t *testing.T) {
+func TestPlacesLive_ConcurrentCallsShareLists(t *testing.T) {
 	r := &pagingReader{size: 500, nodes: []*corev1.Node{node("n1")}, pods: []*corev1.Pod{pod("w1", "n1", "web")}}
 	i := NewPlaces(nil, nil, r)
 	var wait sync.WaitGroup
@@ -99,15 +99,16 @@ func TestABurstSharesLiveReads(t *testing.T) {
 		})
 	}
 	wait.Wait()
-	// The first of each of four asks at once; the others share the next call.
+	// In each of the four namespaces the first caller lists at once, and the others share the next
+	// list.
 	if nodes, pods := r.nodeLists.Load(), r.podLists.Load(); nodes > 8 || pods > 12 {
 		t.Errorf("200 reviews made %d lists of nodes and %d of Pods", nodes, pods)
 	}
 }
 
-// Tenants who try refused Pods again and again cost the API server no more than a part of
-// its time, and each still gets an answer.
-func TestListsRunAQuarterOfTheTimeHoweverOftenAnybodyAsks(t *testing.T) {
+// Constant retries of denied Pods put a bounded load on the API server, and every caller still gets
+// a result.
+func TestPlacesLive_ListsAtMostAQuarterOfTheTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const takes, lasts = 200 * time.Millisecond, 10 * time.Second
 		r := &pagingReader{size: 500, takes: takes, nodes: []*corev1.Node{node("n1")}}
@@ -115,7 +116,7 @@ func TestListsRunAQuarterOfTheTimeHoweverOftenAnybodyAsks(t *testing.T) {
 		var wait sync.WaitGroup
 		for range int(lasts / (10 * time.Millisecond)) {
 			wait.Go(func() {
-				ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second) // a review's
+				ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second) // the deadline of a review
 				defer cancel()
 				if _, err := i.Live(ctx, "shop"); err != nil {
 					t.Errorf("got %v", err)
@@ -131,9 +132,8 @@ func TestListsRunAQuarterOfTheTimeHoweverOftenAnybodyAsks(t *testing.T) {
 	})
 }
 
-// Where a list takes so long that a review cannot wait for its turn, it ends in time and
-// cannot tell.
-func TestWhoCannotWaitForAListIsToldSoInTime(t *testing.T) {
+// A review whose deadline comes before the next list gets an error by that deadline.
+func TestPlacesLive_RespectsDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &pagingReader{size: 500, takes: 2 * time.Second, nodes: []*corev1.Node{node("n1")}}
 		i := NewPlaces(nil, nil, r)
@@ -151,9 +151,9 @@ func TestWhoCannotWaitForAListIsToldSoInTime(t *testing.T) {
 	})
 }
 
-// Where lists take long, memory that has all that was stored before the question answers
-// it: at 5,000 nodes, where one took 0.6 s, reviews could not wait for their turn.
-func TestMemoryThatHasCaughtUpIsAsGoodAsAList(t *testing.T) {
+// With 5,000 nodes a list takes 0.6 s, and reviews cannot wait for the rate limit. A watch that has
+// caught up with the API server then replaces the list.
+func TestPlacesReadSince_UsesCaughtUpWatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(state.TagsOnly)
 		r := &pagingReader{size: 500, takes: 2 * time.Second, nodes: []*corev1.Node{node("n1")}}
@@ -169,14 +169,14 @@ func TestMemoryThatHasCaughtUpIsAsGoodAsAList(t *testing.T) {
 			return pods, ok
 		}
 		if _, ok := read(); ok {
-			t.Error("before a list was slow nobody is to wait for a watch")
+			t.Error("ReadSince used the watch before any list was slow")
 		}
 		if _, err := i.Live(t.Context(), "shop"); err != nil {
 			t.Fatal(err)
 		}
 		f.pods.UpdateResourceVersion("80")
 		if _, ok := read(); ok {
-			t.Error("the watch of nodes is behind, and it was believed")
+			t.Error("ReadSince used a node watch that is behind")
 		}
 		time.AfterFunc(100*time.Millisecond, func() {
 			if err := f.pods.Add(pod("w2", "n1", "web")); err != nil {
@@ -186,20 +186,20 @@ func TestMemoryThatHasCaughtUpIsAsGoodAsAList(t *testing.T) {
 		})
 		began := time.Now()
 		if pods, ok := read(); !ok || pods != 2 || time.Since(began) > time.Second {
-			t.Errorf("%v after %s with %d Pods, want both that were told of meanwhile", ok, time.Since(began), pods)
+			t.Errorf("%v after %s with %d Pods, want both Pods", ok, time.Since(began), pods)
 		}
-		r.version.Store("100") // a list that is read anew may be older
+		r.version.Store("100") // a new list may be older than the current version
 		if err := f.nodes.Replace(anyOf(node("n1")), "65"); err != nil {
 			t.Fatal(err)
 		}
 		if _, ok := read(); ok {
-			t.Error("a list that was older than the question was believed")
+			t.Error("ReadSince used a list that is older than the call")
 		}
 		time.Sleep(time.Minute)
 	})
 }
 
-func TestALiveReadIsNeverOlderThanItsQuestion(t *testing.T) {
+func TestPlacesLive_IsNeverOlderThanTheCall(t *testing.T) {
 	r := &pagingReader{size: 500, nodes: []*corev1.Node{node("n1")}}
 	i := NewPlaces(nil, nil, r)
 	if _, err := i.Live(t.Context(), "shop"); err != nil {
@@ -208,14 +208,14 @@ func TestALiveReadIsNeverOlderThanItsQuestion(t *testing.T) {
 	r.pods = append(r.pods, pod("w1", "n1", "web"))
 	snapshot, err := i.Live(t.Context(), "shop")
 	if err != nil || snapshot.Pods() != 1 {
-		t.Errorf("%d Pods, %v: the Pod was there before the question", snapshot.Pods(), err)
+		t.Errorf("%d Pods, %v: the Pod existed before the call", snapshot.Pods(), err)
 	}
 }
 
-func TestAFailedLiveReadIsAnErrorAndIsNotRemembered(t *testing.T) {
-	r := &pagingReader{size: 500, err: errors.New("etcd is away")}
+func TestPlacesLive_DoesNotCacheErrors(t *testing.T) {
+	r := &pagingReader{size: 500, err: errors.New("etcd is unavailable")}
 	i := NewPlaces(nil, nil, r)
-	if _, err := i.Live(t.Context(), "shop"); err == nil || !strings.Contains(err.Error(), "list pods: etcd is away") {
+	if _, err := i.Live(t.Context(), "shop"); err == nil || !strings.Contains(err.Error(), "list pods: etcd is unavailable") {
 		t.Errorf("got %v", err)
 	}
 	r.err = nil
@@ -225,12 +225,12 @@ func TestAFailedLiveReadIsAnErrorAndIsNotRemembered(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := i.Live(ctx, "shop"); !errors.Is(err, context.Canceled) {
-		t.Errorf("got %v, want the end of the review", err)
+		t.Errorf("got %v, want context.Canceled", err)
 	}
 }
 
-// Changes wait for all who read, and who comes to read after them for the changes.
-func TestOneTenantHoldsTheSnapshotHalfOfTheTimeAtMost(t *testing.T) {
+// Updates wait for all readers, and later readers wait for the updates.
+func TestPlacesReadFor_LimitsTenantToHalfTheTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFixture(state.TagsOnly)
 		for _, kind := range Placed() {
@@ -259,6 +259,6 @@ func TestOneTenantHoldsTheSnapshotHalfOfTheTimeAtMost(t *testing.T) {
 		if all.Wait(); reads.Load() != 15 {
 			t.Errorf("%d reads of %s in %s", reads.Load(), costly, time.Since(began))
 		}
-		time.Sleep(costly) // until its last turn has ended
+		time.Sleep(costly) // let the last pause end
 	})
 }

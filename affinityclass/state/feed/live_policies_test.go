@@ -32,13 +32,13 @@ func class(name, zone string) *v1alpha1.AffinityClass {
 	return c
 }
 
-// reader answers Get from a map, slowly, and counts.
+// reader is a fake client that serves objects from maps with a small delay, and counts the reads.
 type reader struct {
 	client.Reader
 	classes map[string]*v1alpha1.AffinityClass
 	tenants map[client.ObjectKey]*tenantv1.Tenant
 	err     error
-	// exemptions is the error of their list.
+	// exemptions is the error for listing AffinityExemptions.
 	exemptions error
 
 	reads, classReads atomic.Int32
@@ -65,7 +65,7 @@ func (r *reader) Get(_ context.Context, key client.ObjectKey, into client.Object
 	return fmt.Errorf("a %T is read by its name", into)
 }
 
-// List answers with all classes and no exemptions, and counts.
+// List returns all classes and no exemptions.
 func (r *reader) List(_ context.Context, list client.ObjectList, _ ...client.ListOption) error {
 	r.reads.Add(1)
 	time.Sleep(time.Millisecond)
@@ -103,7 +103,7 @@ func tenant(namespace, name string, allowed ...string) *tenantv1.Tenant {
 	return t
 }
 
-func TestEventsFromManyGoroutinesAreAllKept(t *testing.T) {
+func TestState_ConcurrentSetsAreAllKept(t *testing.T) {
 	s, _ := newTestPolicies(nil)
 	var wait sync.WaitGroup
 	for _, name := range []string{"a", "b", "c", "d", "e", "f", "g", "h"} {
@@ -115,7 +115,7 @@ func TestEventsFromManyGoroutinesAreAllKept(t *testing.T) {
 	}
 }
 
-func TestLiveReadsTheNamedClassesAlone(t *testing.T) {
+func TestPoliciesLive_IgnoresCachedClasses(t *testing.T) {
 	r := &reader{classes: map[string]*v1alpha1.AffinityClass{"new": class("new", "dc1")}}
 	s, p := newTestPolicies(r)
 	set(t, s, class("gone", "dc9"))
@@ -124,21 +124,21 @@ func TestLiveReadsTheNamedClassesAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := got.Class("new"); err != nil {
-		t.Errorf("a class that the watch has not told of: %v", err)
+		t.Errorf("a class that the watch has not seen: %v", err)
 	}
 	if _, err := got.Class("gone"); !errors.Is(err, policy.ErrClassNotFound) {
 		t.Errorf("a class deleted since: %v", err)
 	}
 }
 
-func TestLiveNeverTurnsAnErrorIntoAbsence(t *testing.T) {
+func TestPoliciesLive_ReturnsAPIErrors(t *testing.T) {
 	r := &reader{err: apierrors.NewForbidden(schema.GroupResource{}, "dc1", nil)}
 	if _, err := NewPolicies(state.New(state.Options{}), r).Live(context.Background(), "shop", []string{"dc1"}); !apierrors.IsForbidden(err) {
 		t.Errorf("got %v", err)
 	}
 }
 
-func TestLiveReadsNoClassWhereNoneIsNamedOrAllowed(t *testing.T) {
+func TestPoliciesLive_SkipsClassesWhenNoneIsNeeded(t *testing.T) {
 	r := &reader{}
 	got, err := NewPolicies(state.New(state.Options{}), r).Live(context.Background(), "shop", nil)
 	if err != nil || len(got.Names()) > 0 || r.classReads.Load() > 0 {
@@ -146,14 +146,14 @@ func TestLiveReadsNoClassWhereNoneIsNamedOrAllowed(t *testing.T) {
 	}
 }
 
-func TestAKindThatIsNotServedIsNotAnAbsentClass(t *testing.T) {
+func TestPoliciesLive_MissingCRDIsAnError(t *testing.T) {
 	r := &reader{err: apierrors.NewGenericServerResponse(404, "get", schema.GroupResource{Resource: "affinityclasses"}, "dc1", "404 page not found", 0, true)}
 	if _, err := NewPolicies(state.New(state.Options{}), r).Live(context.Background(), "shop", []string{"dc1"}); err == nil {
-		t.Error("the class was said not to exist, though nobody could know")
+		t.Error("a missing CRD was reported as a missing class")
 	}
 }
 
-func TestLiveReadsAreShared(t *testing.T) {
+func TestPoliciesLive_ConcurrentCallsShareReads(t *testing.T) {
 	r := &reader{classes: map[string]*v1alpha1.AffinityClass{"dc1": class("dc1", "dc1")}}
 	_, p := newTestPolicies(r)
 	var wait sync.WaitGroup
@@ -170,9 +170,9 @@ func TestLiveReadsAreShared(t *testing.T) {
 	}
 }
 
-// Whoever names ever other classes reads no more than who names one: a read for each name
-// took the turns of all other namespaces.
-func TestATenantThatNamesEverOtherClassesTakesNobodysTurn(t *testing.T) {
+// Naming many different classes must not cause more reads than naming one, or a tenant could use up
+// the client's rate limit.
+func TestPoliciesLive_DistinctClassNamesShareReads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := &reader{}
 		_, p := newTestPolicies(r)
@@ -193,8 +193,8 @@ func TestATenantThatNamesEverOtherClassesTakesNobodysTurn(t *testing.T) {
 	})
 }
 
-func TestWhatCouldNotBeReadIsNamed(t *testing.T) {
-	r := &reader{exemptions: errors.New("etcd is away")}
+func TestPoliciesLive_ErrorNamesUnreadKind(t *testing.T) {
+	r := &reader{exemptions: errors.New("etcd is unavailable")}
 	_, err := NewPolicies(state.New(state.Options{}), r).Live(context.Background(), "shop", []string{"dc1"})
 	var unread *policy.Unread
 	if !errors.As(err, &unread) || unread.What != "the AffinityExemptions" || !errors.Is(err, r.exemptions) {
@@ -202,7 +202,7 @@ func TestWhatCouldNotBeReadIsNamed(t *testing.T) {
 	}
 }
 
-func TestANamespaceThatNothingIsKnownOfIsReadFirst(t *testing.T) {
+func TestPoliciesCurrent_ReadsUnknownNamespaceLive(t *testing.T) {
 	r := &reader{tenants: map[client.ObjectKey]*tenantv1.Tenant{{Namespace: "tenant-root", Name: "acme"}: tenant("tenant-root", "acme", "dc1")}}
 	s, p := newTestPolicies(r)
 	got, err := p.Current(context.Background(), "tenant-acme")
@@ -219,7 +219,7 @@ func TestANamespaceThatNothingIsKnownOfIsReadFirst(t *testing.T) {
 	}
 }
 
-func TestLiveReadsThePathAndWhatItAllows(t *testing.T) {
+func TestPoliciesLive_ReadsTenantsAndAllowedClasses(t *testing.T) {
 	r := &reader{
 		classes: map[string]*v1alpha1.AffinityClass{"dc1": class("dc1", "dc1"), "dc2": class("dc2", "dc2"), "dc3": class("dc3", "dc3")},
 		tenants: map[client.ObjectKey]*tenantv1.Tenant{
@@ -239,9 +239,9 @@ func TestLiveReadsThePathAndWhatItAllows(t *testing.T) {
 	}
 }
 
-// The client lets 200 reads of a kind through in a second, whoever asks: a tenant that named many
-// Tenants in dry runs, or had many namespaces, took them all.
-func TestLiveReadsComeOutOfTheirTenantsShare(t *testing.T) {
+// The client allows 200 reads of a kind per second in total. A tenant must not use them all by
+// naming many Tenants in dry runs, or by having many namespaces.
+func TestLiveReads_AreLimitedPerTenant(t *testing.T) {
 	r, l := &reader{}, &pagingReader{size: 1}
 	for what, begin := range map[string]func() func(context.Context, string){
 		"Tenants": func() func(context.Context, string) {
@@ -276,14 +276,14 @@ func TestLiveReadsComeOutOfTheirTenantsShare(t *testing.T) {
 				t.Errorf("%s: another waited for %s", what, time.Since(began))
 			}
 			all.Wait()
-			time.Sleep(time.Minute) // until every pace has ended
+			time.Sleep(time.Minute) // let all rate limit timers end
 			reads()
 		}
 		t.Run(what, func(t *testing.T) { synctest.Test(t, crowd) })
 	}
 }
 
-func TestNoMoreSubtenantsAreReadThanAreNamed(t *testing.T) {
+func TestSubtenants_ReadsOnlyUpToLimit(t *testing.T) {
 	server := apiserver.New(t, "")
 	for i := range 20 {
 		server.Add(t, fmt.Appendf(nil, `{"apiVersion":"apps.cozystack.io/v1alpha1","kind":"Tenant","metadata":{"namespace":"tenant-a","name":"t%02d"}}`, i))
@@ -294,8 +294,9 @@ func TestNoMoreSubtenantsAreReadThanAreNamed(t *testing.T) {
 	}
 }
 
-// No exemption covers an account of a governed namespace: in a policy that lacks some, one would.
-func TestThereIsNoPolicyBeforeAllNamespacesAreRead(t *testing.T) {
+// Exemptions never cover service accounts of governed namespaces. With a partial list of
+// namespaces, one could.
+func TestPolicies_FailUntilNamespacesAreSynced(t *testing.T) {
 	s, p := newTestPolicies(&reader{})
 	p.Watch = NewWatch(nil, s, logr.Discard())
 	shop := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "shop", Labels: map[string]string{policy.EnforceLabel: "deny"}}}
@@ -309,7 +310,7 @@ func TestThereIsNoPolicyBeforeAllNamespacesAreRead(t *testing.T) {
 		return current, live
 	}
 	if current, live := ask(); current == nil || live == nil {
-		t.Errorf("with the first of the list: %v from memory, %v live", current, live)
+		t.Errorf("with the first of the list: %v from the cache, %v live", current, live)
 	}
 	if err := errors.Join(namespaces.Replace(anyOf(shop), "1"), errors.Join(ask())); err != nil {
 		t.Errorf("with all of it: %v", err)

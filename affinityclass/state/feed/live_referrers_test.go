@@ -11,8 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
-// Before a namespace is adopted its releases name classes and bear no label.
-func TestAClassIsReferredToBeforeItIsDerived(t *testing.T) {
+// Until a namespace is adopted, its releases name classes but have no class label.
+func TestReferrers_IncludesUnderivedReleases(t *testing.T) {
 	const release = "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: %s, namespace: shop, labels: {apps.cozystack.io/affinity-class: %q}}\nspec: {values: {affinityClass: %q}}\n---\n"
 	server := apiserver.New(t, fmt.Sprintf(release, "derived", "dc1", "dc1")+fmt.Sprintf(release, "named", "", "dc1")+
 		fmt.Sprintf(release, "moved", "dc1", "dc2")+fmt.Sprintf(release, "other", "dc2", "dc2")+fmt.Sprintf(release, "mended", "", "dc1"))
@@ -24,7 +24,7 @@ func TestAClassIsReferredToBeforeItIsDerived(t *testing.T) {
 	if err := (feed.Cluster{Reader: reader, Mapper: reader.RESTMapper()}).List(t.Context(), s, "", state.HelmRelease); err != nil {
 		t.Fatal(err)
 	}
-	server.Add(t, []byte(`{"apiVersion":"helm.toolkit.fluxcd.io/v2","kind":"HelmRelease","metadata":{"name":"mended","namespace":"shop"}}`)) // which the State is yet to be told
+	server.Add(t, []byte(`{"apiVersion":"helm.toolkit.fluxcd.io/v2","kind":"HelmRelease","metadata":{"name":"mended","namespace":"shop"}}`)) // the State does not see this update
 	names, total, err := feed.NewPolicies(s, reader).Referrers(t.Context(), "dc1", 5)
 	if got, want := fmt.Sprint(names, total, err), "[HelmRelease shop/derived HelmRelease shop/moved HelmRelease shop/named] 3 <nil>"; got != want {
 		t.Errorf("got %s, want %s", got, want)

@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 )
 
-func TestStandardInputIsReadAsOftenAsItIsAskedFor(t *testing.T) {
+func TestAgain_RereadsInput(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "text")
 	if err := os.WriteFile(file, []byte("passed over, a text"), 0o600); err != nil {
 		t.Fatal(err)
@@ -41,7 +41,7 @@ func TestStandardInputIsReadAsOftenAsItIsAskedFor(t *testing.T) {
 	}
 }
 
-func TestWithoutAPlaceForItALargeInputIsReadOnce(t *testing.T) {
+func TestAgain_ReadsOnceWithoutTempDir(t *testing.T) {
 	t.Setenv("TMPDIR", filepath.Join(t.TempDir(), "none"))
 	again, size, _, err := feed.Again(strings.NewReader("a text"), 3)
 	if err != nil || size != 0 {

@@ -18,7 +18,7 @@ func cpu(amount string) corev1.ResourceList {
 	return corev1.ResourceList{corev1.ResourceCPU: resource.MustParse(amount)}
 }
 
-// complexPod is a Pod that is in the way of others in every manner there is.
+// complexPod returns a Pod that affects the scheduling of other Pods in many ways.
 func complexPod() *corev1.Pod {
 	p := pod("heavy", "n1", "web", "db")
 	always := corev1.ContainerRestartPolicyAlways
@@ -54,7 +54,7 @@ func complexPod() *corev1.Pod {
 	return p
 }
 
-// newPodRequest is shop/new, changed.
+// newPodRequest returns the placement request of the Pod shop/new, after applying change.
 func newPodRequest(t *testing.T, change func(*corev1.Pod)) *placement.Request {
 	t.Helper()
 	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: "new"}}
@@ -67,7 +67,7 @@ func newPodRequest(t *testing.T, change func(*corev1.Pod)) *placement.Request {
 	return request
 }
 
-// daemonSetRequest is what the DaemonSet of the heavy Pod, or another one, makes after it.
+// daemonSetRequest returns the placement request of the named DaemonSet's next Pod.
 func daemonSetRequest(t *testing.T, set string) *placement.Request {
 	t.Helper()
 	w, _, err := placement.ReadWorkload(fmt.Appendf(nil, `{"apiVersion":"apps/v1","kind":"DaemonSet","metadata":{"namespace":"shop","name":%q},`+
@@ -82,9 +82,9 @@ func daemonSetRequest(t *testing.T, set string) *placement.Request {
 	return request
 }
 
-// A newcomer to a node with the Pod is told the same of it whole and cut: its
-// resources, resized ones too, its ports, its terms and whose it is.
-func TestWhatACutLeavesIsInTheWayAsTheWholePodIs(t *testing.T) {
+// A preview gives the same result next to a complete Pod and a stripped one. This covers resources,
+// resizes, ports, affinity terms and the controller.
+func TestCut_DoesNotChangePreviews(t *testing.T) {
 	newcomers := map[string]*placement.Request{
 		"asks nothing":  newPodRequest(t, func(*corev1.Pod) {}),
 		"has no room":   newPodRequest(t, func(p *corev1.Pod) { p.Spec.Containers[0].Resources.Requests = cpu("1500m") }),
@@ -128,11 +128,11 @@ func TestWhatACutLeavesIsInTheWayAsTheWholePodIs(t *testing.T) {
 		}
 	}
 	if len(verdicts) != 3 {
-		t.Errorf("only %v come up: the cases tell too little", verdicts)
+		t.Errorf("only %v come up: the cases do not cover enough verdicts", verdicts)
 	}
 }
 
-func TestACutLeavesNothingThatNobodyReads(t *testing.T) {
+func TestCut_RemovesUnusedPodFields(t *testing.T) {
 	for _, name := range []state.Extent{state.Previews, state.TagsOnly} {
 		cut := func(pod *corev1.Pod) { state.Lookup(state.Pod).Cut(state.Options{Extent: name}, pod) }
 		once := complexPod()

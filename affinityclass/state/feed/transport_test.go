@@ -25,8 +25,8 @@ func (text fixedResponse) RoundTrip(*http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: http.StatusOK, Header: http.Header{"Content-Type": {"application/json"}}, Body: io.NopCloser(strings.NewReader(string(text)))}, nil
 }
 
-// Eight releases of 1.4 MB, read at once before their denials, took 721 MiB.
-func TestValuesOfReleasesAreNeverDecodedAndAWatchLosesNothing(t *testing.T) {
+// Decoding eight releases of 1.4 MB each without the filter takes 721 MiB.
+func TestFieldFilterTransport_DropsValuesAndKeepsWatchFields(t *testing.T) {
 	const releases, values, release = "/apis/helm.toolkit.fluxcd.io/v2/namespaces/a/helmreleases", `"x":[{}]`, `{"spec":{"values":{"x":[{}]}}}`
 	for path, text := range map[string]string{
 		releases + "/web": release,
@@ -48,9 +48,9 @@ func TestValuesOfReleasesAreNeverDecodedAndAWatchLosesNothing(t *testing.T) {
 	}
 }
 
-// Where Tenants are a platform's own, no schema of ours has looked at them. One that could not be
-// decoded ended the watch of all, so that a class which was withdrawn afterwards stayed usable.
-func TestATenantOfAnotherFormAllowsNothingAndEndsNoList(t *testing.T) {
+// A platform's own Tenant can have any schema. If one that cannot be decoded broke the watch, a
+// class withdrawn from any tenant would stay usable.
+func TestFieldFilterTransport_MalformedTenantAllowsNothing(t *testing.T) {
 	server := apiserver.New(t, "")
 	closed := []string{`[]`, `{"allowedAffinityClasses":"dc1"}`, `{"allowedAffinityClasses":{"dc1":1}}`, `{"allowedAffinityClasses":["dc1",7,["dc2"]]}`}
 	for i, spec := range append(closed, `{"allowedAffinityClasses":["dc1"],"defaultAffinityClass":7}`, `{"allowedAffinityClasses":null}`, `null`) {
@@ -67,8 +67,9 @@ func TestATenantOfAnotherFormAllowsNothingAndEndsNoList(t *testing.T) {
 	}
 }
 
-// newFilteringClient reads as the server does. The API server of the tests answers in JSON, and a real one
-// in protobuf where that is accepted, of which nothing can be left out.
+// newFilteringClient returns a client that is configured like the server's. It fails the test if a
+// filtered request accepts protobuf: the fake API server always sends JSON, but a real one would
+// send protobuf, which cannot be filtered.
 func newFilteringClient(t *testing.T, server *apiserver.Server) client.Client {
 	t.Helper()
 	server.Before(func(r *http.Request) {
@@ -85,7 +86,7 @@ func newFilteringClient(t *testing.T, server *apiserver.Server) client.Client {
 	return reader
 }
 
-// heapMeasuringReader notes the most memory that an answer held, once it was decoded.
+// heapMeasuringReader records the most memory that a decoded response used.
 type heapMeasuringReader struct {
 	client.Reader
 	bytes int64
@@ -99,7 +100,7 @@ func (h *heapMeasuringReader) List(ctx context.Context, list client.ObjectList, 
 	return err
 }
 
-func TestOfAListNothingIsDecodedThatIsNotRead(t *testing.T) {
+func TestFieldFilterTransport_BoundsMemoryOfLists(t *testing.T) {
 	server, labels := apiserver.New(t, "{apiVersion: v1, kind: Node, metadata: {name: a}}"), ""
 	for i := range 2000 {
 		labels += fmt.Sprintf(`"l%d":"",`, i)
@@ -129,8 +130,8 @@ func (h *heapMeasuringReader) Get(ctx context.Context, key client.ObjectKey, obj
 	return err
 }
 
-// A small review names nine owners, or sixteen ConfigMaps, and has each read anew.
-func TestOfAnOwnerAndOfValuesNothingIsDecodedThatIsNotRead(t *testing.T) {
+// One small review can cause reads of nine owners or sixteen ConfigMaps.
+func TestFieldFilterTransport_BoundsMemoryOfOwnersAndValues(t *testing.T) {
 	var many strings.Builder
 	for i := range 50_000 {
 		fmt.Fprintf(&many, `"l%d":"",`, i)

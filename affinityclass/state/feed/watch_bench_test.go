@@ -12,7 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// clusterWithPods has ten tagged Pods a node, of fifty namespaces and twenty tags.
+// clusterWithPods returns a fixture with ten tagged Pods per node, in 50 namespaces and with 20
+// tags.
 func clusterWithPods(tb testing.TB, pods int) fixture {
 	tb.Helper()
 	f := newFixture(state.Previews)
@@ -35,8 +36,8 @@ func numberedPod(i int) *corev1.Pod {
 	return p
 }
 
-// hotPods is few enough for a processor's cache to hold what an update touches at
-// either size: how slow memory is says nothing of the snapshot.
+// hotPods returns few enough Pods for their data to stay in the CPU cache at any cluster size, so
+// that the benchmarks measure the snapshot and not memory latency.
 func hotPods() (pods []*corev1.Pod) {
 	for i := range 100 {
 		pods = append(pods, numberedPod(i))
@@ -44,7 +45,7 @@ func hotPods() (pods []*corev1.Pod) {
 	return pods
 }
 
-// recreatePods has Pods leave and come.
+// recreatePods deletes each Pod and adds it again.
 func recreatePods(tb testing.TB, f fixture, pods []*corev1.Pod) {
 	for _, p := range pods {
 		if err := f.pods.Delete(p); err != nil {
@@ -85,8 +86,8 @@ func BenchmarkUpdateScaling(b *testing.B) {
 	b.ReportMetric(float64(slices.Min(at100k))/float64(slices.Min(at1k)), "ratio")
 }
 
-// docs/operations.md says so.
-func TestAPlacedPodTakesLessThanAKilobyte(t *testing.T) {
+// The sizing guidance in the docs relies on this figure.
+func TestWatchStore_PodUsesLessThanAKilobyte(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: caches 20,000 Pods to measure the heap")
 	}

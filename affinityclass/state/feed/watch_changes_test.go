@@ -25,31 +25,31 @@ var nodesResource = feed.Resource{GroupVersionKind: state.Node.WithVersion("v1")
 
 const node = `{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "a"}}`
 
-func TestChangesAreToldAndSoIsThatNoneCanBe(t *testing.T) {
+func TestChanges_ReportsEventsAndFailures(t *testing.T) {
 	cluster := apiserver.New(t, node)
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	told, ended := make(chan error), make(chan struct{})
+	notified, ended := make(chan error), make(chan struct{})
 	go func() {
 		defer close(ended)
 		feed.Changes(ctx, cluster.Config(), nodesResource, func(err error) {
 			select {
-			case told <- err:
+			case notified <- err:
 			case <-ctx.Done():
 			}
 		})
 	}()
-	if err := <-told; err != nil {
-		t.Errorf("what may have changed before the watch: %v", err)
+	if err := <-notified; err != nil {
+		t.Errorf("the initial call: %v", err)
 	}
 	harness.Holds(t, "the nodes are listed and watched", func() bool { return cluster.Asked("/api/v1/nodes") == 2 })
 	cluster.Add(t, []byte(node))
-	if err := <-told; err != nil {
+	if err := <-notified; err != nil {
 		t.Errorf("a change: %v", err)
 	}
 	cluster.Refuse(func(string) *apierrors.StatusError { return apierrors.NewServiceUnavailable("away") })
 	cluster.CloseClientConnections()
-	for err := range told { // the end of the watch is told as a change
+	for err := range notified { // skip changes until the failure is reported
 		if err != nil {
 			break
 		}
@@ -58,7 +58,7 @@ func TestChangesAreToldAndSoIsThatNoneCanBe(t *testing.T) {
 	<-ended
 }
 
-func TestAMirrorSaysThatItWasForbiddenAndGoesOn(t *testing.T) {
+func TestObjectCache_ReportsForbiddenAndRetries(t *testing.T) {
 	cluster, mirror := apiserver.New(t, node), &feed.ObjectCache{}
 	var refusals atomic.Int32
 	mirror.Listen(t.Context(), func(_ schema.GroupKind, err error) {
@@ -74,15 +74,15 @@ func TestAMirrorSaysThatItWasForbiddenAndGoesOn(t *testing.T) {
 		t.Errorf("followed: %v, after %d refusals", followed, refusals.Load())
 	}
 	cluster.Refuse(func(string) *apierrors.StatusError { return nil })
-	harness.Holds(t, "the node is held", func() bool { all, _ := mirror.List(state.Node, ""); return len(all) == 1 })
+	harness.Holds(t, "the node is cached", func() bool { all, _ := mirror.List(state.Node, ""); return len(all) == 1 })
 }
 
-func TestWhoBeginsToListenIsToldWhenTheMirrorChangedLast(t *testing.T) {
+func TestObjectCache_ListenReturnsTimeOfLastChange(t *testing.T) {
 	cluster, mirror := apiserver.New(t, node), &feed.ObjectCache{}
 	mirror.Follow(t.Context(), cluster.Config(), nodesResource)
 	before := time.Now()
 	cluster.Add(t, []byte(strings.Replace(node, `"a"`, `"b"`, 1)))
-	harness.Holds(t, "the node is held", func() bool { all, _ := mirror.List(state.Node, ""); return len(all) == 2 })
+	harness.Holds(t, "the node is cached", func() bool { all, _ := mirror.List(state.Node, ""); return len(all) == 2 })
 	after := time.Now()
 	if last := mirror.Listen(t.Context(), func(schema.GroupKind, error) {}); last.Before(before) || last.After(after) {
 		t.Errorf("at %s, want from %s to %s", last, before, after)

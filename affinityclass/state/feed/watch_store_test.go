@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
-func TestTheSnapshotFollowsEvents(t *testing.T) {
+func TestWatchStore_AppliesEvents(t *testing.T) {
 	tests := []struct {
 		name   string
 		reason string
@@ -31,10 +31,10 @@ func TestTheSnapshotFollowsEvents(t *testing.T) {
 		{"a Pod without tags is kept for previews", "it takes room", state.Previews, func(f fixture) []error {
 			return []error{f.pods.Add(pod("plain", "n1")), f.pods.Add(pod("web", "n1", "web"))}
 		}, "n1:2 n2:0 "},
-		{"a Pod that loses its last tag goes", "it is nobody's neighbour any more", state.TagsOnly, func(f fixture) []error {
+		{"a Pod that loses its last tag goes", "binary affinity ignores it", state.TagsOnly, func(f fixture) []error {
 			return []error{f.pods.Add(pod("web", "n1", "web")), f.pods.Update(pod("web", "n1"))}
 		}, "n1:0 n2:0 "},
-		{"a Pod that finishes goes", "it holds no place", state.TagsOnly, func(f fixture) []error {
+		{"a Pod that finishes goes", "it uses no resources", state.TagsOnly, func(f fixture) []error {
 			return []error{f.pods.Add(pod("web", "n1", "web")), f.pods.Update(withPhase(corev1.PodSucceeded, pod("web", "n1", "web")))}
 		}, "n1:0 n2:0 "},
 		{"a Pod that waits is not kept", "it has no node", state.Previews, func(f fixture) []error {
@@ -43,10 +43,10 @@ func TestTheSnapshotFollowsEvents(t *testing.T) {
 		{"a name used again stands for the later Pod", "a StatefulSet's Pod comes back elsewhere", state.TagsOnly, func(f fixture) []error {
 			return []error{f.pods.Add(pod("db-0", "n1", "db")), f.pods.Add(withUID(pod("db-0", "n2", "db"), "later"))}
 		}, "n1:0 n2:1 "},
-		{"a deletion told late leaves the successor", "the uid is another's", state.TagsOnly, func(f fixture) []error {
+		{"a late deletion keeps the newer Pod", "the uid is another's", state.TagsOnly, func(f fixture) []error {
 			return []error{f.pods.Add(withUID(pod("db-0", "n2", "db"), "later")), f.pods.Delete(pod("db-0", "n1", "db"))}
 		}, "n1:0 n2:1 "},
-		{"a deletion of which only the key was seen", "the watch was away", state.TagsOnly, func(f fixture) []error {
+		{"a deletion of which only the key was seen", "the watch was disconnected", state.TagsOnly, func(f fixture) []error {
 			return []error{f.pods.Add(pod("db-0", "n1", "db")),
 				f.pods.Delete(cache.DeletedFinalStateUnknown{Key: "shop/db-0", Obj: pod("db-0", "n1", "db")})}
 		}, "n1:0 n2:0 "},
@@ -56,16 +56,16 @@ func TestTheSnapshotFollowsEvents(t *testing.T) {
 		{"a list in which a Pod has lost its tags drops it", "the change was missed", state.TagsOnly, func(f fixture) []error {
 			return []error{f.pods.Add(pod("a", "n1", "web")), f.pods.Replace(anyOf(pod("a", "n1")), "7")}
 		}, "n1:0 n2:0 "},
-		{"a list in which a Pod stands twice", "a page may repeat what moved", state.TagsOnly, func(f fixture) []error {
+		{"a list that contains a Pod twice", "a page may repeat what moved", state.TagsOnly, func(f fixture) []error {
 			return []error{f.pods.Replace(anyOf(pod("a", "n1", "web"), pod("a", "n1", "web")), "7")}
 		}, "n1:1 n2:0 "},
-		{"a node that is deleted takes nobody in", "it is no candidate", state.TagsOnly, func(f fixture) []error {
+		{"a deleted node is removed", "it is no candidate", state.TagsOnly, func(f fixture) []error {
 			return []error{f.pods.Add(pod("a", "n1", "web")), f.nodes.Delete(node("n1"))}
 		}, "n2:0 "},
 		{"a node that comes back still has its Pods", "they were not evicted yet", state.TagsOnly, func(f fixture) []error {
 			return []error{f.pods.Add(pod("a", "n1", "web")), f.nodes.Delete(node("n1")), f.nodes.Add(node("n1"))}
 		}, "n1:1 n2:0 "},
-		{"a node that a list has not is gone", "its deletion was missed", state.TagsOnly, func(f fixture) []error {
+		{"a node missing from a list is removed", "its deletion was missed", state.TagsOnly, func(f fixture) []error {
 			return []error{f.nodes.Replace(anyOf(node("n2")), "7")}
 		}, "n2:0 "},
 	}
@@ -87,16 +87,16 @@ func TestTheSnapshotFollowsEvents(t *testing.T) {
 	}
 }
 
-// What changes of an object and is not read changes nothing, and holds no reader up.
-func TestAChangeThatNobodyReadsIsNotWritten(t *testing.T) {
+// An update of fields that are stripped must not write to the snapshot, which would block readers.
+func TestWatchStore_SkipsIrrelevantUpdates(t *testing.T) {
 	tests := []struct {
 		name   string
 		extent state.Extent
 		change func(*corev1.Pod, *corev1.Node)
-		writes uint64 // at least
+		writes uint64 // the minimum; 0 means none
 	}{
 		{"a new version alone", state.Previews, func(p *corev1.Pod, n *corev1.Node) {}, 0},
-		{"a Pod is ready, and a node says again that it is", state.Previews, func(p *corev1.Pod, n *corev1.Node) {
+		{"Pod readiness and a node heartbeat", state.Previews, func(p *corev1.Pod, n *corev1.Node) {
 			p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
 			n.Status.Conditions[0].LastHeartbeatTime = metav1.Now()
 		}, 0},
@@ -105,8 +105,8 @@ func TestAChangeThatNobodyReadsIsNotWritten(t *testing.T) {
 		{"a Pod's resize waits", state.Previews, func(p *corev1.Pod, _ *corev1.Node) {
 			p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodResizePending, Reason: corev1.PodReasonInfeasible}}
 		}, 1},
-		{"a Pod bears another tag", state.TagsOnly, func(p *corev1.Pod, _ *corev1.Node) { p.Labels[binaryaffinity.TagPrefix+"db"] = "" }, 1},
-		{"a Pod of its name", state.TagsOnly, func(p *corev1.Pod, _ *corev1.Node) { p.UID = "later" }, 1},
+		{"a Pod gets another tag", state.TagsOnly, func(p *corev1.Pod, _ *corev1.Node) { p.Labels[binaryaffinity.TagPrefix+"db"] = "" }, 1},
+		{"a Pod is recreated", state.TagsOnly, func(p *corev1.Pod, _ *corev1.Node) { p.UID = "later" }, 1},
 		{"a node is not ready", state.TagsOnly, func(_ *corev1.Pod, n *corev1.Node) { n.Status.Conditions[0].Status = corev1.ConditionFalse }, 1},
 		{"a node is tainted", state.TagsOnly, func(_ *corev1.Pod, n *corev1.Node) { n.Spec.Taints = []corev1.Taint{{Key: "gpu"}} }, 1},
 	}
@@ -132,8 +132,8 @@ func TestAChangeThatNobodyReadsIsNotWritten(t *testing.T) {
 	}
 }
 
-// A Pod without tags costs nothing: neither a place nor the memory of its name.
-func TestTenThousandPodsWithoutTagsAreNotKept(t *testing.T) {
+// With TagsOnly, an untagged Pod has neither an entry in the snapshot nor a fingerprint.
+func TestWatchStore_DropsUntaggedPods(t *testing.T) {
 	f := newFixture(state.TagsOnly)
 	for i := range 10_000 {
 		if err := f.pods.Add(pod(fmt.Sprintf("plain-%d", i), "n1")); err != nil {
@@ -144,11 +144,11 @@ func TestTenThousandPodsWithoutTagsAreNotKept(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(f.pods.known) != 1 || f.state.Placement().Pods() != 1 {
-		t.Errorf("%d names and %d Pods are kept, want those of the one that bears a tag", len(f.pods.known), f.state.Placement().Pods())
+		t.Errorf("%d names and %d Pods are kept, want only the tagged Pod", len(f.pods.known), f.state.Placement().Pods())
 	}
 }
 
-func TestAnObjectOfAnotherKindIsAnError(t *testing.T) {
+func TestWatchStore_RejectsWrongKind(t *testing.T) {
 	f := newFixture(state.TagsOnly)
 	for _, err := range []error{f.pods.Add(node("n1")), f.pods.Delete(node("n1")), f.pods.Replace(anyOf(node("n1")), "1")} {
 		if err == nil || !strings.Contains(err.Error(), "*v1.Node among objects of kind Pod") {
@@ -156,11 +156,11 @@ func TestAnObjectOfAnotherKindIsAnError(t *testing.T) {
 		}
 	}
 	if f.pods.hasSynced() {
-		t.Error("a list that could not be read is no complete fill")
+		t.Error("the store is synced after a failed list")
 	}
 }
 
-// podSet is what a watch of Pods tells of, some of it missed.
+// podSet is the true set of Pods, some of whose events the watch misses.
 type podSet map[string]*corev1.Pod
 
 func (w podSet) list() []any {
@@ -171,8 +171,8 @@ func (w podSet) list() []any {
 	return all
 }
 
-// Whatever was missed, after a list the snapshot is that of the list alone.
-func TestAfterAListNothingOfWhatWasMissedIsLeft(t *testing.T) {
+// After a new list the snapshot matches that list, whichever events were missed.
+func TestWatchStore_ReplaceRepairsMissedEvents(t *testing.T) {
 	random := rand.New(rand.NewPCG(draws.Seed(t), 0))
 	for _, extent := range []state.Extent{state.TagsOnly, state.Previews} {
 		f, there := newFixture(extent), podSet{}
@@ -200,15 +200,15 @@ func TestAfterAListNothingOfWhatWasMissedIsLeft(t *testing.T) {
 	}
 }
 
-// applyRandomChange changes the world, and tells of it three times in four.
+// applyRandomChange changes one Pod, and delivers the event three times in four.
 func applyRandomChange(t *testing.T, random *rand.Rand, f fixture, there podSet) {
 	t.Helper()
 	name := fmt.Sprintf("p%d", random.IntN(30))
-	told := random.IntN(4) > 0
+	notified := random.IntN(4) > 0
 	var err error
 	if before, ok := there[name]; ok && random.IntN(2) == 0 {
 		delete(there, name)
-		if told {
+		if notified {
 			err = f.pods.Delete(before.DeepCopy())
 		}
 	} else {
@@ -216,7 +216,7 @@ func applyRandomChange(t *testing.T, random *rand.Rand, f fixture, there podSet)
 		p := pod(name, []string{"", "n0", "n1", "n2"}[random.IntN(4)], tags...)
 		p = withUID(withPhase([]corev1.PodPhase{corev1.PodRunning, corev1.PodFailed}[random.IntN(2)], p), p.UID)
 		there[name] = p
-		if told {
+		if notified {
 			err = f.pods.Update(p.DeepCopy())
 		}
 	}
@@ -225,19 +225,19 @@ func applyRandomChange(t *testing.T, random *rand.Rand, f fixture, there podSet)
 	}
 }
 
-// Only what is bound while it is followed has a moment that can be told.
-func TestWhoIsBoundIsToldOfOnceBeforeTheStateKnows(t *testing.T) {
+// The time of binding is known only for Pods that are bound during the watch.
+func TestWatchStore_CallsBoundOnceBeforeUpdate(t *testing.T) {
 	f := newFixture(state.Previews)
-	var told []string
+	var notified []string
 	f.pods.owner.Bound = func(pod *corev1.Pod) {
-		told = append(told, fmt.Sprintf("%s beside %d with %d containers", pod.Name, f.state.Placement().Pods(), len(pod.Spec.Containers)))
+		notified = append(notified, fmt.Sprintf("%s beside %d with %d containers", pod.Name, f.state.Placement().Pods(), len(pod.Spec.Containers)))
 	}
 	err := errors.Join(
 		f.pods.Replace(anyOf(pod("listed", "n1")), "1"),
 		f.pods.Add(pod("waits", "")), f.pods.Add(pod("web", "n1")), f.pods.Update(pod("web", "n1")), f.pods.Add(withUID(pod("web", "n1"), "later")),
 		f.pods.Replace(anyOf(pod("missed", "n1")), "9"),
 	)
-	if want := "web beside 1 with 1 containers,web beside 2 with 1 containers"; err != nil || strings.Join(told, ",") != want {
-		t.Errorf("told of %v, want %s; %v", told, want, err)
+	if want := "web beside 1 with 1 containers,web beside 2 with 1 containers"; err != nil || strings.Join(notified, ",") != want {
+		t.Errorf("Bound got %v, want %s; error %v", notified, want, err)
 	}
 }

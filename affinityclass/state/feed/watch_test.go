@@ -24,14 +24,14 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// streamingClient is an API server that streams its lists: each watch begins with what there
-// is, and goes on with what is sent.
+// streamingClient is a fake client with streamed lists: each watch starts with the existing
+// objects, and continues with the events that the test sends.
 type streamingClient struct {
 	client.WithWatch
 	mu     sync.Mutex
 	nodes  []*corev1.Node
 	pods   []*corev1.Pod
-	asked  []string // field selectors of watches of Pods
+	asked  []string // the field selectors of the Pod watches
 	during *watch.FakeWatcher
 }
 
@@ -64,7 +64,7 @@ func (s *streamingClient) Watch(_ context.Context, kind client.ObjectList, optio
 
 func (s *streamingClient) RESTMapper() meta.RESTMapper { return mapper() }
 
-// mapper serves every kind of the table.
+// mapper returns a RESTMapper for all registered kinds.
 func mapper() meta.RESTMapper {
 	m := meta.NewDefaultRESTMapper(nil)
 	for _, kind := range state.Kinds(state.Options{}) {
@@ -73,7 +73,7 @@ func mapper() meta.RESTMapper {
 	return m
 }
 
-// newPlacementWatch follows nodes, Pods that bear tags, and namespaces.
+// newPlacementWatch returns a Watch of nodes, tagged Pods and namespaces.
 func newPlacementWatch(watcher client.WithWatch) *Watch {
 	w := NewWatch(watcher, state.New(state.Options{Extent: state.TagsOnly}), logr.Discard())
 	maps.DeleteFunc(w.kinds, func(kind schema.GroupKind, _ *watchStore) bool { return !slices.Contains(Placed(), kind) })
@@ -86,12 +86,12 @@ func (s *streamingClient) podWatch() *watch.FakeWatcher {
 	return s.during
 }
 
-func TestTheInventoryIsReadyAfterItsFirstListsAndThenFollows(t *testing.T) {
+func TestWatch_SyncsThenAppliesEvents(t *testing.T) {
 	s := &streamingClient{nodes: []*corev1.Node{node("n1")}, pods: []*corev1.Pod{pod("plain", "n1"), pod("w1", "n1", "web")}}
 	i := newPlacementWatch(s)
 	places := NewPlaces(i.state, i, nil)
-	if places.Read(func(*placement.Snapshot) { t.Error("a snapshot is shown that was never filled") }) || i.HasSynced(Placed()...) {
-		t.Error("the inventory is ready before it has begun")
+	if places.Read(func(*placement.Snapshot) { t.Error("Read called f before the watches synced") }) || i.HasSynced(Placed()...) {
+		t.Error("the watch is synced before it started")
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error)
@@ -102,30 +102,30 @@ func TestTheInventoryIsReadyAfterItsFirstListsAndThenFollows(t *testing.T) {
 	}
 	harness.Holds(t, "the first lists are read", func() bool { return i.HasSynced(Placed()...) })
 	if pods() != 1 {
-		t.Errorf("%d Pods, want the one that bears a tag", pods())
+		t.Errorf("%d Pods, want only the tagged Pod", pods())
 	}
 	s.podWatch().Add(pod("w2", "n1", "web"))
-	harness.Holds(t, "a new Pod is told of", func() bool { return pods() == 2 })
+	harness.Holds(t, "the new Pod is cached", func() bool { return pods() == 2 })
 	s.podWatch().Delete(pod("w1", "n1", "web"))
-	harness.Holds(t, "a Pod goes", func() bool { return pods() == 1 })
+	harness.Holds(t, "the deleted Pod is gone", func() bool { return pods() == 1 })
 
 	cancel()
 	if err := <-ended; err != nil {
 		t.Errorf("Start ended with %v", err)
 	}
 	if want := "spec.nodeName!=,status.phase!=Failed,status.phase!=Succeeded"; s.asked[0] != want {
-		t.Errorf("Pods are asked for by %q, want %q: those that wait or are done are not sent", s.asked[0], want)
+		t.Errorf("Pods are asked for by %q, want %q: pending and finished Pods must be excluded", s.asked[0], want)
 	}
 }
 
-// setLastContact makes a fixture that heard of every kind so long ago.
+// setLastContact backdates the last contact of every kind.
 func setLastContact(w *Watch, long time.Duration) {
 	for _, f := range w.kinds {
 		f.lastContact.Store(time.Now().Add(-long).UnixNano())
 	}
 }
 
-func TestTheAgeIsOfTheKindSilentTheLongest(t *testing.T) {
+func TestWatch_AgeIsThatOfStalestKind(t *testing.T) {
 	f := newFixture(state.TagsOnly)
 	if f.Age() != 0 {
 		t.Errorf("before anything is read it is %v old", f.Age())
@@ -136,16 +136,16 @@ func TestTheAgeIsOfTheKindSilentTheLongest(t *testing.T) {
 	}
 	f.nodes.UpdateResourceVersion("7") // a bookmark
 	if age := f.Age(); age < time.Hour {
-		t.Errorf("nodes were heard of and Pods not, and it is %v old", age)
+		t.Errorf("only nodes had an event, but the age is %v", age)
 	}
 	f.pods.UpdateResourceVersion("8")
 	f.kinds[state.Namespace].UpdateResourceVersion("9")
 	if age := f.Age(); age > time.Minute {
-		t.Errorf("all were heard of, and it is %v old", age)
+		t.Errorf("all kinds had an event, but the age is %v", age)
 	}
 }
 
-func TestAWatchKeepsTheInventoryYoung(t *testing.T) {
+func TestWatch_BookmarkResetsAge(t *testing.T) {
 	s := &streamingClient{nodes: []*corev1.Node{node("n1")}, pods: []*corev1.Pod{pod("w1", "n1", "web")}}
 	i := newPlacementWatch(s)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -158,14 +158,14 @@ func TestAWatchKeepsTheInventoryYoung(t *testing.T) {
 		t.Fatalf("it is %v old", i.Age())
 	}
 	s.podWatch().Action(watch.Bookmark, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{ResourceVersion: "9"}})
-	harness.Holds(t, "a bookmark makes it young", func() bool { return i.Age() < time.Minute })
+	harness.Holds(t, "a bookmark resets the age", func() bool { return i.Age() < time.Minute })
 	cancel()
 	if err := <-ended; err != nil {
 		t.Error(err)
 	}
 }
 
-// forbiddenClient refuses every list and watch.
+// forbiddenClient fails every list and watch.
 type forbiddenClient struct{ client.WithWatch }
 
 func (forbiddenClient) RESTMapper() meta.RESTMapper { return mapper() }
@@ -178,7 +178,7 @@ func (forbiddenClient) Watch(context.Context, client.ObjectList, ...client.ListO
 	return nil, errors.New("forbidden")
 }
 
-func TestWhatIsRefusedKeepsNothingYoung(t *testing.T) {
+func TestWatch_ForbiddenRequestsDoNotResetAge(t *testing.T) {
 	i := newPlacementWatch(forbiddenClient{})
 	setLastContact(i, time.Hour)
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
@@ -191,8 +191,8 @@ func TestWhatIsRefusedKeepsNothingYoung(t *testing.T) {
 	}
 }
 
-// failingWatchClient begins every watch and ends it at once, and lists nothing: so it is where an object
-// cannot be read.
+// failingWatchClient fails every watch right after it starts, and fails every list, as happens when
+// an object cannot be decoded.
 type failingWatchClient struct {
 	forbiddenClient
 	listed chan struct{}
@@ -212,23 +212,23 @@ func (failingWatchClient) Watch(context.Context, client.ObjectList, ...client.Li
 	return w, nil
 }
 
-func TestAListThatBeginsAndNeverEndsKeepsNothingYoung(t *testing.T) {
+func TestWatch_IncompleteListDoesNotResetAge(t *testing.T) {
 	e := failingWatchClient{listed: make(chan struct{})}
 	i := newPlacementWatch(e)
 	setLastContact(i, time.Hour)
 	go i.kinds[state.Namespace].run(t.Context(), logr.Discard())
-	<-e.listed // after it was tried as a stream
+	<-e.listed // the fallback after the streamed list failed
 	if heard := time.Since(time.Unix(0, i.kinds[state.Namespace].lastContact.Load())); heard < time.Hour {
-		t.Errorf("nothing could be read, and it was heard of %v ago", heard)
+		t.Errorf("nothing could be read, but the last contact was %v ago", heard)
 	}
 }
 
-// noKindsClient is an API server that serves no kind.
+// noKindsClient is a fake client of a cluster that serves no kinds.
 type noKindsClient struct{ client.WithWatch }
 
 func (noKindsClient) RESTMapper() meta.RESTMapper { return meta.NewDefaultRESTMapper(nil) }
 
-func TestAKindIsAbsentOnceAnAPIServerThatIsUpSaysSo(t *testing.T) {
+func TestWatch_KindIsAbsentOnlyOnceAPIServerIsReady(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var up atomic.Bool
 		w := NewWatch(noKindsClient{}, state.New(state.Options{}), logr.Discard())
