@@ -27,7 +27,7 @@ func (in *Input) Admit(ctx context.Context, release *manifest.Document) (review.
 // Judged returns a copy of the input in which the items have become context.
 func (in *Input) Judged() Input {
 	result := *in
-	result.Context, judged.Items, judged.Class = in.allDocuments(), nil, ""
+	result.Context, result.Items, result.Class = in.allDocuments(), nil, ""
 	return result
 }
 
