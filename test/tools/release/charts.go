@@ -48,7 +48,7 @@ func (r *release) charts(context.Context) error {
 // What a release sets in its charts: their versions, and where the image is.
 var (
 	versions = regexp.MustCompile(`(?m)^(version|appVersion): .*$`)
-	images   = regexp.MustCompile(`(?m)^(  repository): .*/` + server + `$`)
+	images   = regexp.MustCompile(`(?m)^( +repository): .*/(` + server + `|` + client + `)$`)
 )
 
 // chart gives a chart's metadata as JSON, and the chart packed, without its tests.
@@ -65,7 +65,7 @@ func (r *release) chart(name string) (metadata, packed []byte, err error) {
 			text = versions.ReplaceAll(text, []byte("$1: "+r.plain()))
 			metadata = text
 		case "values.yaml":
-			text = images.ReplaceAll(text, []byte("$1: "+r.repository+"/"+server))
+			text = images.ReplaceAll(text, []byte("$1: "+r.repository+"/$2"))
 		}
 		entries = append(entries, entry{path.Join(name, file), 0o644, text})
 		return err

@@ -26,24 +26,32 @@ func (r *release) images(context.Context) error {
 		return err
 	}
 	for _, name := range []string{server, client} {
-		index := mutate.IndexMediaType(empty.Index, types.OCIImageIndex)
-		for _, p := range r.built {
-			if p.name != name || p.os != "linux" {
-				continue
-			}
-			image, err := r.image(p)
-			if err != nil {
-				return err
-			}
-			index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: image,
-				Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: p.os, Architecture: p.arch}}})
+		index, err := r.imageIndex(name)
+		if err != nil {
+			return err
 		}
-		annotated := mutate.Annotations(index, r.labels(name)).(v1.ImageIndex)
-		if err := path.AppendIndex(annotated, layout.WithAnnotations(map[string]string{refName: name + ":" + r.plain()})); err != nil {
+		if err := path.AppendIndex(index, layout.WithAnnotations(map[string]string{refName: name + ":" + r.plain()})); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// imageIndex returns the multi-platform image of the named program.
+func (r *release) imageIndex(name string) (v1.ImageIndex, error) {
+	index := mutate.IndexMediaType(empty.Index, types.OCIImageIndex)
+	for _, p := range r.built {
+		if p.name != name || p.os != "linux" {
+			continue
+		}
+		image, err := r.image(p)
+		if err != nil {
+			return nil, err
+		}
+		index = mutate.AppendManifests(index, mutate.IndexAddendum{Add: image,
+			Descriptor: v1.Descriptor{Platform: &v1.Platform{OS: p.os, Architecture: p.arch}}})
+	}
+	return mutate.Annotations(index, r.labels(name)).(v1.ImageIndex), nil
 }
 
 func (r *release) image(p program) (v1.Image, error) {

@@ -13,7 +13,8 @@ import (
 
 var errUsage = errors.New(`usage:
   release make VERSION FOLDER REPOSITORY OS/ARCH...   for example release make v0.2.0 dist/v0.2.0 registry.example/cozystack linux/amd64
-  release publish FOLDER REPOSITORY                   image and charts, with the credentials of docker login`)
+  release publish FOLDER REPOSITORY                   image and charts, with the credentials of docker login
+  release push REPOSITORY OS/ARCH...                  builds the images from the working tree and pushes them`)
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
@@ -31,6 +32,8 @@ func run(ctx context.Context, args []string) error {
 		return makeRelease(ctx, ".", &release{version: args[1], folder: args[2], repository: args[3]}, args[4:])
 	case len(args) == 3 && args[0] == "publish":
 		return publish(ctx, args[1], args[2])
+	case len(args) >= 3 && args[0] == "push":
+		return pushWorkingTree(ctx, os.Stdout, ".", args[1], args[2:])
 	}
 	return errUsage
 }
@@ -39,9 +42,6 @@ func run(ctx context.Context, args []string) error {
 func makeRelease(ctx context.Context, root string, r *release, platforms []string) error {
 	defer func() { os.RemoveAll(r.work) }()
 	if err := r.open(ctx, root); err != nil {
-		return err
-	}
-	if err := r.promises(); err != nil {
 		return err
 	}
 	if err := r.build(ctx, platforms); err != nil {

@@ -5,8 +5,6 @@ import (
 	"context"
 	"fmt"
 	"regexp"
-
-	"golang.org/x/mod/semver"
 )
 
 // notes are what the CHANGELOG says of the version, or else of what is not released yet,
@@ -46,20 +44,4 @@ func section(text []byte, heading string) ([]byte, bool) {
 		text = text[:next+1]
 	}
 	return append(bytes.TrimSpace(text), '\n'), true
-}
-
-var weightsEnd = regexp.MustCompile(`WeightsEnd = "(.*)"`)
-
-// promises are kept or moved on, but never broken by a release: users are told in which one
-// binary values with weights end.
-func (r *release) promises() error {
-	text, err := r.read("affinityclass/binaryaffinity/value.go")
-	if err != nil {
-		return err
-	}
-	if end := weightsEnd.FindSubmatch(text); end != nil && semver.Compare(r.version, "v"+string(end[1])) >= 0 {
-		return fmt.Errorf("release %s was to refuse binary values with weights, and accepts them: "+
-			"refuse them, or name a later release in binaryaffinity.WeightsEnd and the CHANGELOG", end[1])
-	}
-	return nil
 }

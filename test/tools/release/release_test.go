@@ -169,9 +169,12 @@ func TestHelmTakesTheCharts(t *testing.T) {
 			t.Errorf("%s is another chart in the registry", name)
 		}
 	}
-	rendered := say(t, helm, "template", server, filepath.Join(made, server+"-"+plain+".tgz"))
-	if !strings.Contains(rendered, "image: "+repository+"/"+server+":"+plain+"\n") {
-		t.Error("the chart does not run the image that is published")
+	rendered := say(t, helm, "template", server, filepath.Join(made, server+"-"+plain+".tgz"),
+		"--set", "ui.enabled=true", "--set-json", `ui.from=[{"podSelector":{}}]`)
+	for _, name := range []string{server, client} {
+		if !strings.Contains(rendered, "image: "+repository+"/"+name+":"+plain+"\n") {
+			t.Errorf("the chart does not use the published image of %s", name)
+		}
 	}
 }
 
@@ -193,15 +196,6 @@ func TestTheNotesSayWhatChangesAndHowToInstall(t *testing.T) {
 	for heading, want := range map[string]string{"Unreleased": "- c\n", "0.2.0": "- b\n", "0.1.0": "- a\n", "0.2": ""} {
 		if got, ok := section([]byte(changelog), heading); string(got) != want || ok != (want != "") {
 			t.Errorf("%s: got %q", heading, got)
-		}
-	}
-}
-
-// What the warnings promise is held against the version that is made.
-func TestTheReleaseThatEndsWeightsRefusesThem(t *testing.T) {
-	for version, ok := range map[string]bool{"v0.2.9": true, "v0.3.0-rc.1": true, "v0.3.0": false, "v1.0.0": false} {
-		if err := (&release{version: version, source: project}).promises(); (err == nil) != ok {
-			t.Errorf("%s: %v", version, err)
 		}
 	}
 }

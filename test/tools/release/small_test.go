@@ -67,13 +67,7 @@ func small(ctx context.Context, root string) error {
 	}
 	files := map[string]string{"LICENSE": "none\n", "go.mod": "module example.org/small\n\ngo 1.26.0\n",
 		"cmd/affinityctl/main.go": smallProgram, "cmd/affinity-webhook/main.go": smallProgram}
-	for _, name := range []string{"CHANGELOG.md", "affinityclass/binaryaffinity/value.go"} {
-		text, err := os.ReadFile(filepath.Join(project, name))
-		if err != nil {
-			return err
-		}
-		files[name] = string(text)
-	}
+	files["CHANGELOG.md"] = "# Changelog\n\n## Unreleased\n\n### Deprecated\n\n- A feature.\n"
 	for name, text := range files {
 		path := filepath.Join(root, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
