@@ -13,19 +13,21 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: "1.26.x"
+          check-latest: true # the newest patch release; go.mod only sets the minimum
       - run: make fuzz
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
           name: inputs
           path: "**/testdata/fuzz/**"
-  new-draws:
+  new-seeds:
     runs-on: ubuntu-latest
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
-      - run: AFFINITYCLASS_TEST_SEED=new make test
+          go-version: "1.26.x"
+          check-latest: true # the newest patch release; go.mod only sets the minimum
+      - run: AFFINITYCLASS_TEST_SEED=new make test test-integration

@@ -21,7 +21,8 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: "1.26.x"
+          check-latest: true # the newest patch release; go.mod only sets the minimum
       - uses: sigstore/cosign-installer@v3
       - run: make release VERSION="$VERSION" REPOSITORY="$REPOSITORY"
       - name: Publish image and charts, and sign them

@@ -16,6 +16,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: "1.26.x"
+          check-latest: true # the newest patch release; go.mod only sets the minimum
           cache-dependency-path: "**/go.sum"
       - run: .ci/run

@@ -15,5 +15,6 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
         with:
-          go-version-file: go.mod
+          go-version: "1.26.x"
+          check-latest: true # the newest patch release; go.mod only sets the minimum
       - run: go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./...
