@@ -22,6 +22,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/yaml"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
@@ -163,19 +164,25 @@ func (p *Platform) established(ctx context.Context) error {
 	})
 }
 
-// Enforced waits until the API server asks the webhook: its configurations
-// reach it by a watch. A Pod with a broken owner is refused by nobody else.
+// Enforced waits until the API server calls the validating webhook, which it learns about through
+// a watch. The probe is a dry run of a Pod with a malformed binary-affinity annotation.
 func (p *Platform) Enforced(ctx context.Context) error {
 	const name = "enforced-probe"
 	err := p.ControlPlane.CreateNamespace(ctx, name, map[string]string{"affinity.cozystack.io/enforce": "deny"})
 	if err != nil && !apierrors.IsAlreadyExists(err) {
 		return err
 	}
-	probe := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: name, OwnerReferences: []metav1.OwnerReference{
-		{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: "gone", UID: "gone"}}},
-		Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "c", Image: "i"}}}}
-	return wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, patience, true, func(ctx context.Context) (bool, error) {
-		err := p.Client.Create(ctx, probe.DeepCopy(), client.DryRunAll)
-		return apierrors.IsConflict(err) && strings.Contains(err.Error(), "owner reference"), nil
+	probe := &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: name, Annotations: map[string]string{binaryaffinity.Annotation: "malformed"}},
+		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "c", Image: "i"}}},
+	}
+	var last error
+	err = wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, patience, true, func(ctx context.Context) (bool, error) {
+		last = p.Client.Create(ctx, probe.DeepCopy(), client.DryRunAll)
+		return last != nil && strings.Contains(last.Error(), "admission webhook") && strings.Contains(last.Error(), binaryaffinity.Annotation), nil
 	})
+	if err != nil {
+		return fmt.Errorf("wait for the webhook to deny the probe Pod: %w", errors.Join(err, last))
+	}
+	return nil
 }
