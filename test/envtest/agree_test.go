@@ -18,9 +18,6 @@ import (
 	"github.com/cozystack/affinityclass/config/crd"
 )
 
-// judged counts the objects that both have judged, by kind and verdict.
-var judged = map[string]int{}
-
 // agree creates an object without keeping it and holds what the rules say of it
 // offline to what the API server says: the verdict and each cause, with its path,
 // its type and its words. It returns the server's answer.
@@ -61,7 +58,6 @@ func compare(t *testing.T, server error, o, old []byte) {
 	t.Helper()
 	broken, err := crd.Validate(t.Context(), o, old)
 	if apierrors.IsBadRequest(server) && err != nil {
-		judged["unreadable"]++
 		return
 	}
 	if err != nil || server != nil && !apierrors.IsInvalid(server) {
@@ -69,17 +65,7 @@ func compare(t *testing.T, server error, o, old []byte) {
 	}
 	if diff := cmp.Diff(causes(server), offline(broken)); diff != "" {
 		t.Errorf("%.2000s:\nwhat is wrong (-the API server +the rules):\n%s", o, diff)
-		return
 	}
-	var head metav1.TypeMeta
-	if err := json.Unmarshal(o, &head); err != nil {
-		t.Fatal(err)
-	}
-	what := map[bool]string{true: "good", false: "bad"}[server == nil] + " " + head.Kind
-	if old != nil {
-		what += ", updates"
-	}
-	judged[what]++
 }
 
 // causes are those of the API server's answer, sorted.

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
@@ -52,17 +51,14 @@ func TestTheLargestClassIsAccepted(t *testing.T) {
 	if err := agree(t, c, largest); err != nil {
 		t.Fatalf("create without keeping: %.500v", err)
 	}
-	start := time.Now()
 	if err := c.Create(t.Context(), largest); err != nil {
 		t.Fatalf("create: %.500v", err)
 	}
 	remove(t, c, name)
-	created := time.Since(start)
 	largest.Spec.Description = "another"
 	if err := c.Update(t.Context(), largest); err != nil {
 		t.Fatalf("update: %.500v", err)
 	}
-	t.Logf("created in %v, updated in %v", created, time.Since(start)-created)
 }
 
 func TestOneMoreThanTheLargestIsRefused(t *testing.T) {
