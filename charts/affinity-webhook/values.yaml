@@ -1,195 +1,294 @@
-# Every value is described in values.schema.json too, which helm checks.
+# Helm validates these values against values.schema.json.
 
+# The image of the server.
 image:
+  # Image repository. No image is published under the default name, and the project does not
+  # control that registry account. `make install REPOSITORY=...` builds an image and sets this.
   repository: cozystack/affinity-webhook
-  # Empty: the chart's appVersion.
+  # Image tag. Empty means the chart's appVersion.
   tag: ""
-  # With a digest the tag is only for people to read.
+  # Image digest (sha256:...). If set, it selects the image and the tag is only informative.
   digest: ""
+  # Pull policy for the server and UI images.
   pullPolicy: IfNotPresent
+# Secrets for pulling the server and UI images, as a list of {name: ...}.
 imagePullSecrets: []
 
+# Replaces the chart name in object names and labels.
 nameOverride: ""
+# Replaces the whole prefix of object names.
 fullnameOverride: ""
 
-# While no replica answers, no Pod is created in a governed namespace: keep two.
+# Number of server replicas. Keep at least two: while no replica is ready, Pods cannot be
+# created in namespaces in deny mode.
 replicas: 2
+# The PodDisruptionBudget of the server.
 podDisruptionBudget:
+  # Number or percentage of replicas that must stay available during a node drain.
   minAvailable: 1
+# PriorityClass of the server Pods. Empty means none.
 priorityClassName: system-cluster-critical
+# GKE admits Pods of the system-cluster-critical and system-node-critical PriorityClasses only in
+# a namespace that has a ResourceQuota for them.
+resourceQuota:
+  # Create that ResourceQuota when priorityClassName is one of the two. It sets no practical limit.
+  enabled: true
+# Resource requests and limits of the server. The Go garbage collector aims to stay below 90% of
+# the memory limit. See docs/operations/sizing.md.
 resources:
   requests:
     cpu: 100m
     memory: 128Mi
   limits:
-    # The server keeps below nine tenths of it as far as it can; docs/operations.md, Sizes.
     memory: 512Mi
+# Node selector of the server Pods.
 nodeSelector: {}
+# Tolerations of the server Pods.
 tolerations: []
+# Affinity of the server Pods.
 affinity: {}
+# Extra annotations for the server Pods.
 podAnnotations: {}
+# Extra labels for the server Pods.
 podLabels: {}
 
+# Run the server on the node's network. Use it when the API server cannot reach Pod addresses,
+# as on EKS with an overlay network. The three ports under `server` must be free on the nodes,
+# each replica needs its own node, and a rollout stops one replica before it starts the next.
+# It cannot be combined with networkPolicy.enabled.
+hostNetwork: false
+
+# Pod security context of the server and the UI. On OpenShift, which assigns user IDs, set
+# runAsUser, runAsGroup and fsGroup to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  seccompProfile:
+    type: RuntimeDefault
+# Container security context of the server and the UI.
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop:
+      - ALL
+
+# Settings of the server process.
 server:
-  # debug, info, error, or a number: the higher, the more.
+  # Port on which the server receives admission requests. The Service port is always 443.
+  # The default firewall of a private GKE cluster allows only 443 and 10250: use 10250 there.
+  port: 9443
+  # Port of the Prometheus metrics.
+  metricsPort: 8080
+  # Port of the liveness and readiness probes.
+  probePort: 8081
+  # Log level: debug, info, error, or a positive number. A higher number logs more.
   logLevel: info
-  # Labels Pods with their application. Off where another webhook already sets
-  # apps.cozystack.io/application.{group,kind,name}.
+  # Add the labels apps.cozystack.io/application.{group,kind,name} to Pods. Turn this off if
+  # another webhook already sets them.
   lineageLabels: true
-  # What Tenants are read from: tenants, or helmreleases where the platform's own kind
-  # lacks the two fields and its releases of Tenants have them among their values.
+  # Where the server reads each tenant's default and allowed classes: `tenants` (Tenant objects)
+  # or `helmreleases` (the values of the tenants' HelmReleases). Use helmreleases if the
+  # platform's Tenant kind lacks those two fields.
   tenantSource: tenants
-  # Reads of owners that are not remembered share this budget.
+  # Rate limit for reading owners that are not cached from the API server.
   kubeAPI:
+    # Sustained requests per second.
     qps: 200
+    # Largest burst of requests.
     burst: 400
+  # Extra command-line flags for the server.
   extraArgs: []
 
-# How classes reach the charts that do not read _scheduling, by the name of the chart; the
-# annotations of a release win. docs/charts.md has the places of well-known charts.
+# How a class is passed to charts that do not read the _scheduling value, by chart name.
+# Annotations on a HelmRelease take precedence. examples/deliveries.yaml has entries for
+# well-known charts; see docs/guides/charts.md.
 deliveries: []
 #  - chart: traefik
 #    delivery: values
 #    values: {nodeSelector: nodeSelector, affinity: affinity, tolerations: tolerations}
 
-# Where a class is looked for that a release names in what it takes values from, of
-# ConfigMap and Secret. Each is read live, never kept; the server may then get them all.
+# Kinds in a HelmRelease's spec.valuesFrom in which the server looks for a class name: ConfigMap,
+# Secret, or both. The server gets permission to read every object of these kinds. It does not
+# cache them.
 valuesFrom: [ConfigMap]
 
-# Dry runs of Pods and workloads in governed namespaces are answered with where the
-# Pods could land, and those of changes of policy with whose verdict would change. Off: the
-# server keeps only Pods with tags in memory, and may not ask what users may do.
+# Previews are warnings in the response to a server-side dry run.
 previews:
+  # For a Pod or workload in a governed namespace, report where its Pods can be scheduled. For a
+  # policy change, report which verdicts would change. If false, the server caches only Pods with
+  # binary-affinity tags and has no permission to create SubjectAccessReviews.
   enabled: true
-  # ConfigMap of the server's namespace whose key config.yaml is the
-  # KubeSchedulerConfiguration of the cluster; empty: kube-scheduler has none. A change of it
-  # counts once the server is started anew.
+  # Name of a ConfigMap in the release namespace whose key config.yaml holds the cluster's
+  # KubeSchedulerConfiguration. Empty means the default scheduler configuration. Restart the
+  # server after you change the ConfigMap.
   schedulerConfigMap: ""
 
-# How each Pod of a governed namespace came to its node, for affinityctl placements. Kept in
-# ConfigMaps beside the server, since they name nodes: whoever may read ConfigMaps there sees
-# them. Needs previews.
+# Records of how each Pod in a governed namespace was placed, for `affinityctl placements`.
 placementRecords:
+  # Store the records in ConfigMaps in the release namespace. They contain node names, which
+  # anyone who can read ConfigMaps there can see. Requires previews.enabled.
   enabled: false
-  # Go's notation of a duration; of more than 100,000 records the latest are kept.
+  # How long records are kept, as a Go duration. Only the newest 100,000 are kept.
   keep: 24h
 
-# Writes the reviews of Pods that each replica answers to files, for affinityctl replay: what
-# another policy would have said. They have names, labels and placement of Pods and of their
-# owners, and no more of them.
+# Records of Pod reviews, which `affinityctl replay` evaluates against another policy.
 reviewRecords:
+  # Make each replica write its reviews to files. A record holds only the names, labels and
+  # placement fields of a Pod and its owners.
   enabled: false
-  # What holds /reviews, where each Pod of the server has a folder of its name: up to 128 MB for
-  # the newest reviews, and 32 files of older ones, a tenth of that each. On a volume that
-  # outlives Pods, folders of those that are gone are yours to delete.
+  # Volume source mounted at /reviews. Each server Pod writes to a directory named after it: up to
+  # 128 MB of recent reviews, plus 32 older files of about a tenth of that size each. On a persistent
+  # volume, you must delete the directories of Pods that no longer exist.
   volume:
     emptyDir: {}
 
-# While no replica answers, no Pod is created in a governed namespace. With this, one is if its
-# nodeSelector keeps the classes of all applications of its namespace, whichever it is of: an
-# admission policy of the API server's own judges it.
+# Keep admitting some Pods in deny mode while the server is down. A ValidatingAdmissionPolicy then
+# admits a Pod if its nodeSelector satisfies the classes of all applications in its namespace.
+# See docs/operations/outages.md.
 failStatic: false
 
-# The elected replica audits the governed namespaces every ten minutes, and writes what it finds
-# into the PolicyReport affinity-webhook of each. The CRD of wgpolicyk8s.io/v1alpha2 comes with
-# whatever shows them. The server may then list the ownerKinds too.
+# Audit the governed namespaces every ten minutes and write the results to a PolicyReport named
+# affinity-webhook in each. You must install the wgpolicyk8s.io/v1alpha2 CRD yourself. The server
+# also gets permission to list the built-in workloads, ownerKinds and extraOwnerKinds.
 policyReports: false
 
+# Settings for the affinity.cozystack.io/binary annotation.
 binaryAffinity:
-  # What becomes of a Pod whose require_with_tag or require_without_tag leaves no node
-  # now: Deny (409), or Warn, and it waits where an autoscaler sees it.
+  # What happens to a Pod when no current node satisfies its require_with_tag or
+  # require_without_tag: `Deny` rejects it with status 409; `Warn` admits it, so that it stays
+  # Pending where an autoscaler can see it.
   unsatisfiableRequire: Deny
-  # Refuses values with weights already, as release 0.3.0 will.
+  # Deny annotation values that use the deprecated weights, instead of warning about them.
   refuseWeights: false
 
+# The CustomResourceDefinitions.
 crds:
-  # CRDs are ordinary templates, so that an upgrade brings their new fields, with
-  # helm.sh/resource-policy: keep, so that neither an uninstall nor switching this
-  # off removes them with every AffinityClass of the cluster.
+  # Install and upgrade the CRDs with the release. They are annotated helm.sh/resource-policy: keep,
+  # so neither uninstalling nor turning this off deletes them or their objects.
   install: true
-  # Tenants among them. Off where a platform serves tenants.apps.cozystack.io by an
-  # API server of its own: the two cannot be served side by side.
+  # Include the Tenant CRD. Turn this off if an aggregated API server, such as Cozystack's, already
+  # serves tenants.apps.cozystack.io: the two cannot coexist.
   tenants: true
 
-# A namespace is governed by its label affinity.cozystack.io/enforce. A platform
-# that labels the namespaces of its tenants may have those governed from birth:
-# a namespace with labelKey (and one of labelValues, unless empty) and without
-# affinity.cozystack.io/enforce has this mode.
+# Govern namespaces by a label that your platform already sets, so that they are governed from
+# their creation. The label affinity.cozystack.io/enforce takes precedence where it is present.
 platformNamespaces:
+  # Key of the platform's label. Empty means that only affinity.cozystack.io/enforce counts.
   labelKey: ""
+  # Values of the label that select a namespace. Empty means any value.
   labelValues: []
+  # Mode of the selected namespaces: deny, warn or audit.
   mode: deny
 
-# Never governed, beside kube-system and the release's own namespace.
+# Namespaces that are never governed, in addition to kube-system and the release namespace.
 excludedNamespaces: []
 
-# Who may set, change or remove the labels of namespaces that decide what is
-# governed. Everybody else who writes namespaces must leave them as they are.
-# Controllers that only finalize or update a namespace need no mention here.
-# Add the account that creates the namespaces of tenants, for example
-# system:serviceaccount:flux-system:helm-controller.
+# Who may set, change or remove the namespace labels that decide what is governed:
+# affinity.cozystack.io/enforce, affinity.cozystack.io/tenant, cozystack.io/system and
+# platformNamespaces.labelKey. Anyone with RBAC permission to create AffinityClasses may always do
+# so. List other accounts here, such as the one that creates tenant namespaces. Controllers that
+# update a namespace without changing these labels need no entry.
 namespaceLabels:
+  # User names, for example system:serviceaccount:flux-system:helm-controller.
   users: []
+  # Group names.
   groups:
     - system:masters
     - kubeadm:cluster-admins
 
-# Groups that may read AffinityClasses, as everybody who deploys has to: whoever is to name
-# one must see which there are. Their status counts releases and names none.
+# Groups that may read AffinityClasses. Everyone who deploys applications needs this to choose a
+# class. The status of a class counts HelmReleases but does not name them.
 classReaders: ["system:authenticated"]
 
+# The TLS certificate of the server.
 certificates:
+  # `cert-manager` issues and renews the certificate, and must be installed first. `helm` generates a
+  # self-signed certificate that is valid for ten years and keeps it across upgrades; do not use it
+  # with Argo CD or `helm template`, which generate a new one on every render. `existing` uses
+  # secretName and caBundle.
+  provider: cert-manager
+  # For the existing provider: a Secret in the release namespace with tls.crt and tls.key. The
+  # certificate must be valid for the DNS name of the Service, by default
+  # affinity-webhook.affinity-system.svc.
+  secretName: ""
+  # For the existing provider: the certificate of the CA that signed tls.crt, as PEM text or
+  # base64-encoded PEM.
+  caBundle: ""
+  # For the cert-manager provider: the CA certificate.
   ca:
+    # Lifetime of the CA certificate.
     duration: 87600h
+    # How long before it expires the CA certificate is renewed.
     renewBefore: 8760h
+  # For the cert-manager provider: the serving certificate.
   leaf:
+    # Lifetime of the serving certificate.
     duration: 720h
+    # How long before it expires the serving certificate is renewed. Keep this above 72h, when the
+    # AffinityCertificateExpiring alert fires.
     renewBefore: 240h
 
-# Who may call the webhook's port: an AdmissionReview is believed as it comes. Let it be
-# the API server alone, by the certificate that it calls with, or by where it calls from;
-# docs/security.md, "Who may ask".
+# Require a client certificate on the webhook port. The server trusts the content of every admission
+# request, so only the API server should be able to send one. See docs/security.md.
 clients:
-  # A ConfigMap beside the server, with the CA of that certificate under ca.crt.
+  # Name of a ConfigMap in the release namespace whose key ca.crt holds the CA of the API server's
+  # client certificate. Empty means that no client certificate is required.
   caConfigMap: ""
-  # Common names of the certificate; empty: any that the CA signed.
+  # Accepted common names. Empty means any certificate that the CA signed.
   allowedNames: []
+# Restrict the webhook port by source address, instead of or in addition to `clients`.
 networkPolicy:
+  # Create a NetworkPolicy. Metrics and probes stay reachable from everywhere.
   enabled: false
-  # Peers of a NetworkPolicy, such as {ipBlock: {cidr: 192.0.2.10/32}} for each node of
-  # the control plane.
+  # NetworkPolicy peers from which the API server connects, such as {ipBlock: {cidr: 192.0.2.10/32}}
+  # for each control-plane node. Required if enabled.
   apiServer: []
 
+# Metrics scraping by the Prometheus operator.
 serviceMonitor:
+  # Create a ServiceMonitor.
   enabled: false
+  # Scrape interval.
   interval: 30s
+  # Extra labels for the ServiceMonitor.
   labels: {}
 
-# The alerts of docs/operations.md, for a cluster with the Prometheus operator. The
-# one for the certificate fires three days before its end: renewBefore of the leaf
-# is to be more than that.
+# Alerts for the Prometheus operator. See docs/operations/monitoring.md.
 prometheusRule:
+  # Create a PrometheusRule.
   enabled: false
+  # Extra labels for the PrometheusRule.
   labels: {}
 
-# A Grafana dashboard, as a ConfigMap with the label grafana_dashboard: "1".
+# A Grafana dashboard.
 dashboard:
+  # Create a ConfigMap with the dashboard and the label grafana_dashboard: "1".
   enabled: false
+  # Extra labels for the ConfigMap.
   labels: {}
 
-# The page of affinityctl ui, behind a proxy that knows the users and passes on the bearer token
-# that each has for the API server. The page has no rights of its own; docs/page.md.
+# The web UI (`affinityctl ui`). It has no RBAC permissions of its own. Run it behind a proxy that
+# authenticates users and forwards each user's Kubernetes bearer token. See docs/guides/ui.md.
 ui:
+  # Deploy the web UI.
   enabled: false
+  # The image of the web UI.
   image:
+    # Image repository. As with image.repository, no image is published under the default name.
     repository: cozystack/affinityctl
-    # Empty: the chart's appVersion.
+    # Image tag. Empty means the chart's appVersion.
     tag: ""
+    # Image digest (sha256:...). If set, it selects the image and the tag is only informative.
     digest: ""
-  # Names, with their port if they have one, by which the proxy calls it; empty: any.
+  # Accepted values of the Host header, with the port if there is one. Empty means any.
   hosts: []
-  # Peers of a NetworkPolicy: the proxy's Pods. The page is not encrypted, and takes tokens.
+  # NetworkPolicy peers that may connect, normally the proxy's Pods. Required if enabled, because
+  # the UI receives bearer tokens over plain HTTP.
   from: []
+  # Resource requests and limits of the web UI.
   resources:
     requests:
       cpu: 50m
@@ -197,32 +296,66 @@ ui:
     limits:
       memory: 1Gi
 
-# Kinds that own Pods, directly or through other kinds; the server may get (their
-# metadata is all it reads) but list them only for policyReports. Further kinds: here, or
-# in any ClusterRole labelled affinity.cozystack.io/owner-kinds: "true". Secrets
-# are refused: no Secret owns a Pod.
+# More kinds that own Pods, directly or through other objects, in addition to ownerKinds. The
+# server may `get` them to follow a Pod's owners, and requests only their metadata. Secrets and
+# wildcards are rejected. A ClusterRole labelled affinity.cozystack.io/owner-kinds: "true" has the
+# same effect.
+extraOwnerKinds: []
+#  - {group: example.com, resources: [widgets]}
+
+# The custom resources of well-known operators that the server may `get` as owners. Setting this
+# replaces the whole list; to add a kind, use extraOwnerKinds. The built-in kinds (Pods, workloads,
+# Services, Ingresses and PersistentVolumeClaims) are always granted.
 ownerKinds:
-  - {group: "", resources: [persistentvolumeclaims, pods, replicationcontrollers]}
+  - {group: acid.zalan.do, resources: [postgresqls]}
   - {group: acme.cert-manager.io, resources: [challenges, orders]}
-  - {group: apps, resources: [daemonsets, deployments, replicasets, statefulsets]}
-  - {group: apps.foundationdb.org, resources: [foundationdbclusters]}
-  - {group: batch, resources: [cronjobs, jobs]}
+  - {group: agent.k8s.elastic.co, resources: [agents]}
+  - {group: apm.k8s.elastic.co, resources: [apmservers]}
+  - {group: apps.foundationdb.org, resources: [foundationdbbackups, foundationdbclusters]}
+  - {group: apps.kruise.io, resources: [advancedcronjobs, broadcastjobs, clonesets, daemonsets, statefulsets, uniteddeployments]}
+  - {group: argoproj.io, resources: [analysisruns, cronworkflows, experiments, rollouts, workflows]}
+  - {group: backups.cozystack.io, resources: [backupjobs, plans, restorejobs]}
+  - {group: beat.k8s.elastic.co, resources: [beats]}
   - {group: cdi.kubevirt.io, resources: [dataimportcrons, datavolumes]}
   - {group: cert-manager.io, resources: [certificaterequests, certificates]}
   - {group: clickhouse-keeper.altinity.com, resources: [clickhousekeeperinstallations]}
   - {group: clickhouse.altinity.com, resources: [clickhouseinstallations]}
   - {group: cluster.x-k8s.io, resources: [clusters, machinedeployments, machines, machinesets]}
+  - {group: controlplane.cluster.x-k8s.io, resources: [kamajicontrolplanes]}
   - {group: core.strimzi.io, resources: [strimzipodsets]}
   - {group: databases.spotahome.com, resources: [redisfailovers]}
+  - {group: elasticsearch.k8s.elastic.co, resources: [elasticsearches]}
+  - {group: enterprisesearch.k8s.elastic.co, resources: [enterprisesearches]}
+  - {group: etcd-operator.cozystack.io, resources: [etcdclusters, etcdmembers, etcdsnapshots]}
   - {group: etcd.aenix.io, resources: [etcdclusters, etcdmembers]}
-  - {group: k8s.mariadb.com, resources: [backups, mariadbs, maxscales, restores]}
-  - {group: kafka.strimzi.io, resources: [kafkabridges, kafkaconnects, kafkanodepools, kafkas]}
+  - {group: gateway.cozystack.io, resources: [tenantgateways]}
+  - {group: gateway.networking.k8s.io, resources: [gateways]}
+  - {group: grafana.integreatly.org, resources: [grafanas]}
+  - {group: k8s.keycloak.org, resources: [keycloakrealmimports, keycloaks]}
+  - {group: k8s.mariadb.com, resources: [backups, mariadbs, maxscales, physicalbackups, restores, sqljobs]}
+  - {group: kafka.strimzi.io, resources: [kafkabridges, kafkaconnects, kafkamirrormaker2s, kafkanodepools, kafkas]}
   - {group: kamaji.clastix.io, resources: [tenantcontrolplanes]}
+  - {group: keda.sh, resources: [scaledjobs]}
+  - {group: kibana.k8s.elastic.co, resources: [kibanas]}
   - {group: kubevirt.io, resources: [virtualmachineinstancereplicasets, virtualmachineinstances, virtualmachines]}
-  - {group: networking.k8s.io, resources: [ingresses]}
-  - {group: operator.victoriametrics.com, resources: [vlogs, vmagents, vmalertmanagers, vmalerts, vmclusters, vmsingles]}
+  - {group: logstash.k8s.elastic.co, resources: [logstashes]}
+  - {group: maps.k8s.elastic.co, resources: [elasticmapsservers]}
+  - {group: minio.min.io, resources: [tenants]}
+  - {group: monitoring.coreos.com, resources: [alertmanagers, prometheusagents, prometheuses, thanosrulers]}
+  - {group: nats.io, resources: [natsclusters]}
+  - {group: opensearch.opster.io, resources: [opensearchclusters]}
+  - {group: opensearch.org, resources: [opensearchclusters]}
+  - {group: operator.victoriametrics.com, resources: [vlagents, vlclusters, vlogs, vlsingles, vmagents, vmalertmanagers, vmalerts, vmauths, vmclusters, vmsingles]}
   - {group: pool.kubevirt.io, resources: [virtualmachinepools]}
   - {group: postgresql.cnpg.io, resources: [clusters, poolers]}
   - {group: psmdb.percona.com, resources: [perconaservermongodbs]}
   - {group: rabbitmq.com, resources: [rabbitmqclusters]}
+  - {group: ray.io, resources: [rayclusters, raycronjobs, rayjobs, rayservices]}
+  - {group: redis.redis.opstreelabs.in, resources: [redis, redisclusters, redisreplications, redissentinels]}
   - {group: seaweed.seaweedfs.com, resources: [seaweeds]}
+  - {group: serving.knative.dev, resources: [configurations, revisions, services]}
+  - {group: sources.knative.dev, resources: [apiserversources, containersources]}
+  - {group: sparkoperator.k8s.io, resources: [scheduledsparkapplications, sparkapplications, sparkconnects]}
+  - {group: tekton.dev, resources: [customruns, pipelineruns, taskruns]}
+  - {group: triggers.tekton.dev, resources: [eventlisteners]}
+  - {group: velero.io, resources: [backuprepositories, backups, datadownloads, datauploads, podvolumebackups, podvolumerestores, restores, schedules]}

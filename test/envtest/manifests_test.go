@@ -75,7 +75,7 @@ func TestTheAPIServerTakesTheWholeInstallation(t *testing.T) {
 	}
 	want := map[string]int{
 		"ClusterRole": 6, "ClusterRoleBinding": 3, "ConfigMap": 1, "CustomResourceDefinition": 4, "Deployment": 1,
-		"MutatingWebhookConfiguration": 2, "Namespace": 1, "PodDisruptionBudget": 1, "Role": 1, "RoleBinding": 1,
+		"MutatingWebhookConfiguration": 2, "Namespace": 1, "PodDisruptionBudget": 1, "ResourceQuota": 1, "Role": 1, "RoleBinding": 1,
 		"Service": 1, "ServiceAccount": 1, "ValidatingAdmissionPolicy": 5, "ValidatingAdmissionPolicyBinding": 5,
 		"ValidatingWebhookConfiguration": 1,
 	}

@@ -22,6 +22,10 @@ const (
 	system  = "cozystack.io/system"
 	// writers may do everything to namespaces, as far as roles go.
 	writers = "writers-of-namespaces"
+	// classCreators is a group that may create AffinityClasses and nothing else.
+	classCreators = "class-creators"
+	// boundAdmins is a group that is bound to cluster-admin and is not in the value namespaceLabels.
+	boundAdmins = "bound-admins"
 )
 
 // protected installs the policy and waits until the API server heeds it.
@@ -43,6 +47,17 @@ func protected(t *testing.T) {
 		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: writers},
 		Subjects:   []rbacv1.Subject{subject},
 	})
+	keep(t, c, &rbacv1.ClusterRole{
+		ObjectMeta: metav1.ObjectMeta{Name: classCreators},
+		Rules:      []rbacv1.PolicyRule{{APIGroups: []string{"cozystack.io"}, Resources: []string{"affinityclasses"}, Verbs: []string{"create"}}},
+	})
+	for group, role := range map[string]string{classCreators: classCreators, boundAdmins: "cluster-admin"} {
+		keep(t, c, &rbacv1.ClusterRoleBinding{
+			ObjectMeta: metav1.ObjectMeta{Name: group},
+			RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: role},
+			Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.GroupKind, Name: group}},
+		})
+	}
 	probe := namespace("probe", map[string]string{enforce: "deny"})
 	somebody := as(t, "somebody", writers)
 	harness.Holds(t, "the policy is heeded", func() bool {
@@ -65,7 +80,7 @@ func keep(t *testing.T, c client.Client, o client.Object) {
 
 // refused is the error if it is the policy's.
 func refused(err error) error {
-	if apierrors.IsForbidden(err) && strings.Contains(err.Error(), "decides which Pods are judged") {
+	if apierrors.IsForbidden(err) && strings.Contains(err.Error(), "chart value namespaceLabels") {
 		return err
 	}
 	return nil
@@ -85,6 +100,8 @@ func TestOnlyThoseNamedChangeTheLabelsOfNamespaces(t *testing.T) {
 	}{
 		{"an administrator", root, true},
 		{"a cluster administrator as kubeadm names them", as(t, "kubernetes-admin", "kubeadm:cluster-admins", writers), true},
+		{"a user bound to cluster-admin", as(t, "admin", boundAdmins), true},
+		{"a user who may create AffinityClasses", as(t, "class-owner", classCreators, writers), true},
 		{"somebody who may write namespaces", as(t, "somebody", writers), false},
 		{"the controller of namespaces", as(t, "system:serviceaccount:kube-system:namespace-controller", writers), false},
 	}
@@ -104,6 +121,30 @@ func TestOnlyThoseNamedChangeTheLabelsOfNamespaces(t *testing.T) {
 					t.Errorf("the answer is %v; to be refused by the policy: %v", err, want)
 				}
 			})
+		}
+	}
+}
+
+// A RoleBinding to cluster-admin grants every permission, but only inside its namespace.
+func TestNamespaceLabels_NamespaceAdminIsDenied(t *testing.T) {
+	protected(t)
+	root, owned := admin(t), namespace("labels-owned", map[string]string{enforce: "deny"})
+	if err := root.Create(t.Context(), owned); err != nil {
+		t.Fatal(err)
+	}
+	keep(t, root, &rbacv1.RoleBinding{
+		ObjectMeta: metav1.ObjectMeta{Name: "owner", Namespace: owned.Name},
+		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "cluster-admin"},
+		Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: "owner"}},
+	})
+	owner := as(t, "owner")
+	owned.Labels["team"] = "a"
+	harness.Eventually(t, func() error { return owner.Update(t.Context(), owned) })
+	for name, change := range map[string]func(map[string]string){"remove the mode": without(enforce), "set the system label": set(system, "true")} {
+		changed := owned.DeepCopy()
+		change(changed.Labels)
+		if err := owner.Update(t.Context(), changed); refused(err) == nil {
+			t.Errorf("%s: got %v, want a denial by the policy", name, err)
 		}
 	}
 }

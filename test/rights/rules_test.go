@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-	rbacv1 "k8s.io/api/rbac/v1"
-	"sigs.k8s.io/yaml"
+	"k8s.io/apimachinery/pkg/api/meta"
 
+	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
@@ -53,44 +53,36 @@ func TestOwnersAreOnlyGot(t *testing.T) {
 	if rules := all[ownersRole]; len(rules) != 0 {
 		t.Errorf("%s is filled by aggregation, and has rules of its own: %v", ownersRole, rules)
 	}
-	var granted, wanted []right
+	if len(all[ownersOfOurs]) == 0 {
+		t.Fatalf("%s has no rules", ownersOfOurs)
+	}
 	for _, rule := range all[ownersOfOurs] {
-		granted = append(granted, rightsOf(rule)...)
-	}
-	for _, kinds := range ownerKinds(t) {
-		kinds.Verbs = []string{"get"}
-		wanted = append(wanted, rightsOf(kinds)...)
-	}
-	if diff := cmp.Diff(sorted(wanted), sorted(granted)); diff != "" {
-		t.Errorf("rights on owners (-get of the value ownerKinds +granted):\n%s", diff)
-	}
-	for _, r := range granted {
-		if strings.Contains(r.resource, "*") || r.resource == "secrets" {
-			t.Errorf("%s is granted", r)
+		for _, r := range rightsOf(rule) {
+			if r.verb != "get" || strings.Contains(r.resource, "*") || r.resource == "secrets" {
+				t.Errorf("%s is granted", r)
+			}
 		}
 	}
 }
 
-// ownerKinds is the chart's default, as rules without verbs.
-func ownerKinds(t *testing.T) []rbacv1.PolicyRule {
-	t.Helper()
-	var values struct {
-		OwnerKinds []struct {
-			Group     string
-			Resources []string
+// An operator that `check` knows must not have its Pods denied because their owner is unreadable.
+func TestOwnerKinds_CoverBuiltInWorkloadsAndOperatorTable(t *testing.T) {
+	var granted []right
+	for _, rule := range roles(t)[ownersOfOurs] {
+		granted = append(granted, rightsOf(rule)...)
+	}
+	// The CRDs of these kinds do not use the plural that Kubernetes would guess.
+	irregular := map[string]string{"Elasticsearch": "elasticsearches", "EnterpriseSearch": "enterprisesearches", "Logstash": "logstashes", "Redis": "redis"}
+	for _, kind := range slices.Concat(workload.BuiltInKinds(), workload.Operators().Kinds()) {
+		plural, ok := irregular[kind.Kind]
+		if !ok {
+			guessed, _ := meta.UnsafeGuessKindToResource(kind.WithVersion("v1"))
+			plural = guessed.Resource
+		}
+		if !slices.Contains(granted, right{verb: "get", resource: qualified(plural, kind.Group)}) {
+			t.Errorf("the server may not get %s: add {group: %s, resources: [%s]} to ownerKinds in values.yaml and run make generate", kind, kind.Group, plural)
 		}
 	}
-	if err := yaml.Unmarshal([]byte(read(t, "charts/affinity-webhook/values.yaml")), &values); err != nil {
-		t.Fatal(err)
-	}
-	if len(values.OwnerKinds) == 0 {
-		t.Fatal("the chart's values have no ownerKinds")
-	}
-	var rules []rbacv1.PolicyRule
-	for _, kinds := range values.OwnerKinds {
-		rules = append(rules, rbacv1.PolicyRule{APIGroups: []string{kinds.Group}, Resources: kinds.Resources})
-	}
-	return rules
 }
 
 // covers tells whether a call rests on this right.

@@ -22,9 +22,14 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 
 {{- define "affinity-webhook.labels" -}}
 {{ include "affinity-webhook.selectorLabels" . }}
-app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/version: {{ include "affinity-webhook.labelValue" .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
-helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
+helm.sh/chart: {{ include "affinity-webhook.labelValue" (printf "%s-%s" .Chart.Name .Chart.Version) }}
+{{- end }}
+
+{{/* Turns a version into a valid label value. Flux appends +digest to the version of an OCI chart. */}}
+{{- define "affinity-webhook.labelValue" -}}
+{{- replace "+" "_" . | trunc 63 | trimAll "-_." }}
 {{- end }}
 
 {{- define "affinity-webhook.image" -}}
@@ -32,7 +37,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- end }}
 
 {{- define "affinity-webhook.imageOf" -}}
-{{- $image := printf "%s:%s" .image.repository (default .root.Chart.AppVersion .image.tag) }}
+{{- $image := printf "%s:%s" .image.repository (default (replace "+" "_" .root.Chart.AppVersion) .image.tag) }}
 {{- with .image.digest }}{{ $image = printf "%s@%s" $image . }}{{ end }}
 {{- $image }}
 {{- end }}

@@ -7,6 +7,7 @@ templates:
   - rbac/owner-kinds.yaml
   - rbac/leader-election.yaml
   - rbac/placement-records.yaml
+  - rbac/policy-reports.yaml
 tests:
   - it: keeps records in its own namespace alone, and only where it is told to
     template: rbac/placement-records.yaml
@@ -75,26 +76,49 @@ tests:
           path: aggregationRule.clusterRoleSelectors[0].matchLabels
           value: {affinity.cozystack.io/owner-kinds: "true"}
 
-  - it: only gets owners
+  - it: grants only get on owners, and adds extraOwnerKinds to ownerKinds
     template: rbac/owner-kinds.yaml
     documentSelector: {path: metadata.name, value: affinity-webhook-owner-kinds-known}
     set:
-      ownerKinds:
-        - {group: apps, resources: [replicasets, deployments]}
+      extraOwnerKinds:
+        - {group: example.com, resources: [widgets, gadgets]}
+        - {group: postgresql.cnpg.io, resources: [backups, clusters]}
     asserts:
-      - equal:
-          path: rules
-          value:
-            - {apiGroups: [apps], resources: [deployments, replicasets], verbs: [get]}
+      - contains: {path: rules, content: {apiGroups: [example.com], resources: [gadgets, widgets], verbs: [get]}}
+      - contains: {path: rules, content: {apiGroups: [postgresql.cnpg.io], resources: [backups, clusters, poolers], verbs: [get]}}
+      - contains: {path: rules, content: {apiGroups: [keda.sh], resources: [scaledjobs], verbs: [get]}}
       - equal: {path: 'metadata.labels["affinity.cozystack.io/owner-kinds"]', value: "true"}
 
-  - it: may own nothing at all
+  - it: grants the built-in kinds when ownerKinds is empty
     template: rbac/owner-kinds.yaml
     documentSelector: {path: metadata.name, value: affinity-webhook-owner-kinds-known}
     set:
       ownerKinds: []
     asserts:
-      - equal: {path: rules, value: []}
+      - equal:
+          path: rules
+          value:
+            - {apiGroups: [""], resources: [persistentvolumeclaims, pods, replicationcontrollers, services], verbs: [get]}
+            - {apiGroups: [apps], resources: [daemonsets, deployments, replicasets, statefulsets], verbs: [get]}
+            - {apiGroups: [batch], resources: [cronjobs, jobs], verbs: [get]}
+            - {apiGroups: [networking.k8s.io], resources: [ingresses], verbs: [get]}
+
+  - it: lists workloads and configured kinds for PolicyReports, but not Services
+    template: rbac/policy-reports.yaml
+    documentSelector: {path: kind, value: ClusterRole}
+    set:
+      policyReports: true
+      ownerKinds: []
+      extraOwnerKinds: [{group: example.com, resources: [widgets]}]
+    asserts:
+      - equal:
+          path: rules
+          value:
+            - {apiGroups: [wgpolicyk8s.io], resources: [policyreports], resourceNames: [affinity-webhook], verbs: [create, delete, list, patch]}
+            - {apiGroups: [""], resources: [replicationcontrollers], verbs: [list]}
+            - {apiGroups: [apps], resources: [daemonsets, deployments, replicasets, statefulsets], verbs: [list]}
+            - {apiGroups: [batch], resources: [cronjobs, jobs], verbs: [list]}
+            - {apiGroups: [example.com], resources: [widgets], verbs: [list]}
 
   - it: holds its own lease and no other
     template: rbac/leader-election.yaml

@@ -42,3 +42,25 @@ tests:
       crds: {tenants: "no"}
     asserts:
       - failedTemplate: {errorPattern: "tenants"}
+  - it: rejects Secrets in extraOwnerKinds
+    set:
+      extraOwnerKinds: [{group: "", resources: [secrets]}]
+    asserts:
+      - failedTemplate: {errorPattern: "extraOwnerKinds"}
+  - it: rejects a wildcard in extraOwnerKinds
+    set:
+      extraOwnerKinds: [{group: "", resources: ["*"]}]
+    asserts:
+      - failedTemplate: {errorPattern: "extraOwnerKinds"}
+  - it: rejects an unknown certificate provider
+    set:
+      certificates.provider: vault
+    asserts:
+      - failedTemplate: {errorPattern: "provider"}
+  - it: accepts global and top-level keys that start with an underscore
+    set:
+      global: {registry: example.org}
+      _cluster: {root-host: example.org}
+      _namespace: {etcd: tenant-root}
+    asserts:
+      - notFailedTemplate: {}

@@ -23,13 +23,13 @@ groups:
             Owners or classes cannot be read, or Pods come without the terms that were added to them (reason BinaryLost),
             so Pods wait. The server's log names the object and the error.
       - alert: AffinityOwnerKindForbidden
-        expr: sum(rate(affinity_review_total{reason="OwnerForbidden"}[15m])) > 0
+        expr: sum(rate(affinity_review_total{verdict="Unknown",reason="OwnerForbidden"}[15m])) > 0
         labels:
           severity: warning
         annotations:
           summary: Pods are owned by a kind that the affinity webhook may not read
           description: >-
-            Extend the chart's value ownerKinds; the refusal and the server's log name the kind.
+            Extend the chart's value extraOwnerKinds; the refusal and the server's log name the kind.
       - alert: AffinityWebhookPanic
         # Of why panic and preview. The first panic makes its series, of which increase sees nothing.
         expr: >-

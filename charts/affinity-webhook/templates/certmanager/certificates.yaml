@@ -1,8 +1,15 @@
 {{/*
-A CA that lives long signs leaves that do not. With a leaf signed by itself, each
-renewal would change the caBundle before the Pods' mounted secret has followed,
-and every review in between would fail.
+A long-lived CA signs short-lived serving certificates. With a self-signed serving certificate,
+each renewal would change the caBundle before the kubelet updates the mounted Secret, and every
+admission request in between would fail.
 */}}
+{{- if eq (include "affinity-webhook.certificateProvider" .) "cert-manager" }}
+{{- /* lookup finds nothing offline (helm template, Argo CD), where the cluster's APIs are unknown. */}}
+{{- if not (.Capabilities.APIVersions.Has "cert-manager.io/v1") }}
+{{- if lookup "v1" "Namespace" "" "kube-system" }}
+{{- fail "cert-manager is not installed: the cluster does not serve cert-manager.io/v1. Install cert-manager, or set certificates.provider=helm for a self-signed certificate, or certificates.provider=existing for your own" }}
+{{- end }}
+{{- end }}
 {{- $name := include "affinity-webhook.fullname" . -}}
 apiVersion: cert-manager.io/v1
 kind: Issuer
@@ -73,3 +80,4 @@ spec:
     group: cert-manager.io
     kind: Issuer
     name: {{ $name }}-ca
+{{- end }}

@@ -17,8 +17,8 @@ metadata:
 spec:
   {{- toYaml $spec | nindent 2 }}
 {{- $root := . }}
-{{- $scopes := dict "" (include "affinity-webhook.optedIn" .) }}
-{{- if .Values.platformNamespaces.labelKey }}
+{{- $scopes := dict "" (include "affinity-webhook.inMode" (dict "root" . "mode" "deny")) }}
+{{- if and .Values.platformNamespaces.labelKey (eq .Values.platformNamespaces.mode "deny") }}
 {{- $scopes = set $scopes "-platform" (include "affinity-webhook.platform" .) }}
 {{- end }}
 {{- range $suffix, $selector := $scopes }}

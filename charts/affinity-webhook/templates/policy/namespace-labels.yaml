@@ -1,10 +1,16 @@
 {{/*
-The labels of a namespace decide whether its Pods are judged. This policy is
-evaluated by the API server itself: it holds while the server is away. Status and
-finalize are listed because labels can be changed through them, too. Who has every
-right in a namespace can delete it without its finalizer, which leaves its RoleBindings, and
-by these apply it anew, without labels: so the right to create one must not come from within it.
-Every replica holds the labels of each namespace, so their number has a bound.
+Protects the namespace labels that decide which Pods are governed. The API server evaluates this
+policy itself, so it also applies while the webhook server is down. The status and finalize
+subresources are included because they can change labels too.
+
+The users and groups in the value namespaceLabels are exempt. For everyone else:
+1. Changing a protected label requires permission to create AffinityClasses. The check has no
+   namespace, so a RoleBinding cannot satisfy it. cozystack.io/system is protected even on a
+   namespace that is not governed yet, because it would cancel a mode that is set later.
+2. Creating a namespace requires cluster-wide permission. An administrator of a namespace can
+   delete it without its finalizer, which leaves its RoleBindings behind, and could then use them
+   to recreate the namespace without labels.
+3. The number of labels is limited, because every replica caches the labels of all namespaces.
 */}}
 {{- $name := printf "%s-namespace-labels" (include "affinity-webhook.fullname" .) -}}
 {{- $keys := list "affinity.cozystack.io/enforce" "affinity.cozystack.io/tenant" "cozystack.io/system" -}}
@@ -51,12 +57,16 @@ spec:
         (k in variables.before) != (k in variables.after)
         || (k in variables.before && variables.before[k] != variables.after[k]))
   validations:
-    - expression: variables.changed.size() == 0
+    - expression: >-
+        variables.changed.size() == 0
+        || authorizer.group('cozystack.io').resource('affinityclasses').check('create').allowed()
       reason: Forbidden
-      message: the labels that decide which Pods are judged are changed only by the users and groups that the policy names
+      message: >-
+        changing a label that controls AffinityClass enforcement requires permission to create AffinityClasses,
+        or a user or group listed in the chart value namespaceLabels
       messageExpression: >-
-        'label ' + variables.changed.join(', ')
-        + ' decides which Pods are judged: only the users and groups that the policy names may set, change or remove it'
+        'changing label ' + variables.changed.join(', ')
+        + ' requires permission to create AffinityClasses, or a user or group listed in the chart value namespaceLabels'
     - expression: >-
         request.operation != 'CREATE'
         || authorizer.group('').resource('namespaces').name(object.metadata.name).check('create').allowed()

@@ -23,15 +23,13 @@ metadata:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
     affinity.cozystack.io/owner-kinds: "true"
 rules:
-  {{- range .Values.ownerKinds }}
+  {{- range include "affinity-webhook.ownerKinds" . | fromYamlArray }}
   - apiGroups:
       - {{ .group | quote }}
     resources:
       {{- toYaml (sortAlpha .resources) | nindent 6 }}
     verbs:
       - get
-  {{- else }}
-  []
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

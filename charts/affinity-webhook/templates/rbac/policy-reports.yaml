@@ -13,7 +13,7 @@ rules:
     resourceNames: [affinity-webhook]
     verbs: [create, delete, list, patch]
   # A Pod that is refused is seen only in what lacks it.
-  {{- range .Values.ownerKinds }}
+  {{- range concat (include "affinity-webhook.workloadKinds" . | fromYamlArray) (include "affinity-webhook.configuredOwnerKinds" . | fromYamlArray) }}
   - apiGroups: [{{ .group | quote }}]
     resources: {{ toJson (sortAlpha .resources) }}
     verbs: [list]

@@ -1,3 +1,10 @@
+{{- /* helm upgrade --reuse-values from an older release has none of these keys. */}}
+{{- $port := .Values.server.port | default 9443 | int }}
+{{- $metricsPort := .Values.server.metricsPort | default 8080 | int }}
+{{- $probePort := .Values.server.probePort | default 8081 | int }}
+{{- if ne (list $port $metricsPort $probePort | uniq | len) 3 }}
+{{- fail (printf "server.port (%d), server.metricsPort (%d) and server.probePort (%d) must be three different ports" $port $metricsPort $probePort) }}
+{{- end -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -13,8 +20,14 @@ spec:
   strategy:
     type: RollingUpdate
     rollingUpdate:
+      {{- if .Values.hostNetwork }}
+      # An extra Pod would need a spare node, because the old Pods still hold their host ports.
+      maxUnavailable: 1
+      maxSurge: 0
+      {{- else }}
       maxUnavailable: 0
       maxSurge: 1
+      {{- end }}
   template:
     metadata:
       labels:
@@ -24,11 +37,18 @@ spec:
         {{- end }}
       annotations:
         checksum/config: {{ pick .Values "deliveries" "valuesFrom" | toJson | sha256sum }}
+        {{- if eq (include "affinity-webhook.certificateProvider" .) "helm" }}
+        checksum/certificate: {{ include "affinity-webhook.caBundle" . | sha256sum }}
+        {{- end }}
         {{- with .Values.podAnnotations }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
       serviceAccountName: {{ include "affinity-webhook.fullname" . }}
+      {{- if .Values.hostNetwork }}
+      hostNetwork: true
+      dnsPolicy: ClusterFirstWithHostNet
+      {{- end }}
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ . }}
       {{- end }}
@@ -39,12 +59,7 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
-        seccompProfile:
-          type: RuntimeDefault
+        {{- include "affinity-webhook.podSecurityContext" . | nindent 8 }}
       # Two replicas on one node are better than one replica.
       topologySpreadConstraints:
         {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
@@ -76,9 +91,9 @@ spec:
           command:
             - /affinity-webhook
           args:
-            - --webhook-port=9443
-            - --metrics-bind-address=:8080
-            - --health-probe-bind-address=:8081
+            - --webhook-port={{ $port }}
+            - --metrics-bind-address=:{{ $metricsPort }}
+            - --health-probe-bind-address=:{{ $probePort }}
             - --cert-dir=/certs
             - --config=/config/config.yaml
             - --leader-elect
@@ -133,11 +148,11 @@ spec:
             {{- end }}
           ports:
             - name: webhook
-              containerPort: 9443
+              containerPort: {{ $port }}
             - name: metrics
-              containerPort: 8080
+              containerPort: {{ $metricsPort }}
             - name: probes
-              containerPort: 8081
+              containerPort: {{ $probePort }}
           livenessProbe:
             httpGet:
               path: /healthz
@@ -158,11 +173,7 @@ spec:
           resources:
             {{- toYaml .Values.resources | nindent 12 }}
           securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
+            {{- include "affinity-webhook.securityContext" . | nindent 12 }}
           volumeMounts:
             - name: certs
               mountPath: /certs
@@ -187,7 +198,7 @@ spec:
       volumes:
         - name: certs
           secret:
-            secretName: {{ include "affinity-webhook.fullname" . }}-tls
+            secretName: {{ include "affinity-webhook.certificateSecret" . }}
         - name: config
           configMap:
             name: {{ include "affinity-webhook.fullname" . }}

@@ -1,4 +1,7 @@
 {{- if .Values.networkPolicy.enabled }}
+{{- if .Values.hostNetwork }}
+{{- fail "networkPolicy.enabled has no effect with hostNetwork, because NetworkPolicies do not apply to Pods on the node's network; set clients.caConfigMap instead" }}
+{{- end }}
 {{- if not .Values.networkPolicy.apiServer }}
 {{- fail "networkPolicy.apiServer has to say where the API server calls from: an empty list lets everybody in" }}
 {{- end }}

@@ -31,11 +31,7 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 65532
-        runAsGroup: 65532
-        seccompProfile:
-          type: RuntimeDefault
+        {{- include "affinity-webhook.podSecurityContext" . | nindent 8 }}
       containers:
         - name: affinityctl
           image: {{ include "affinity-webhook.imageOf" (dict "root" . "image" .Values.ui.image) }}
@@ -63,11 +59,7 @@ spec:
           resources:
             {{- toYaml .Values.ui.resources | nindent 12 }}
           securityContext:
-            allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
-            capabilities:
-              drop:
-                - ALL
+            {{- include "affinity-webhook.securityContext" . | nindent 12 }}
           volumeMounts:
             - name: ca
               mountPath: /ca
