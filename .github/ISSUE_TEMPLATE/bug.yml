@@ -1,27 +1,27 @@
-name: Something is wrong
-description: A Pod was refused or let in, or a command answered, other than it should have been
+name: Bug report
+description: A Pod was wrongly admitted or denied, or a command gave a wrong result
 labels: [bug]
 body:
   - type: markdown
     attributes:
-      value: If a Pod could leave its class by it, please report it privately, under the Security tab.
+      value: If the bug lets a Pod run outside its class, please report it privately on the Security tab.
   - type: textarea
     id: happened
     attributes:
       label: What happened, and what did you expect?
-      description: The whole message, as it was printed. docs/messages.md explains each.
+      description: Paste the complete message. docs/reference/messages.md explains each one.
     validations:
       required: true
   - type: textarea
     id: manifests
     attributes:
-      label: Manifests by which it can be seen
-      description: The class, and the Pod or its workload. Best is a call of `affinityctl check` on them.
+      label: Manifests that reproduce it
+      description: The class and the Pod or workload, ideally with an `affinityctl check` command that shows the problem.
       render: yaml
   - type: input
     id: version
     attributes:
       label: Version
-      description: What `affinityctl version` prints, and the version of Kubernetes
+      description: The output of `affinityctl version`, and your Kubernetes version
     validations:
       required: true

@@ -1,5 +1,5 @@
 blank_issues_enabled: false
 contact_links:
-  - name: A Pod could leave its class
+  - name: Security vulnerability
     url: https://github.com/cozystack/affinityclass/security/advisories/new
-    about: Please report it privately
+    about: If a Pod can run outside its class, please report it privately

@@ -1,12 +1,12 @@
-name: Something is missing
-description: What you would like to do and cannot
+name: Feature request
+description: Something that you want to do and cannot do today
 labels: [enhancement]
 body:
   - type: textarea
     id: need
     attributes:
       label: What do you want to do?
-      description: The situation, rather than the solution
+      description: Describe the problem rather than a solution
     validations:
       required: true
   - type: textarea

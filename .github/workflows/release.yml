@@ -14,7 +14,7 @@ jobs:
       id-token: write
       packages: write
     env:
-      REGISTRY: ${{ vars.REGISTRY }} # a host, set for the repository
+      REGISTRY: ${{ vars.REGISTRY }} # the registry host, set as a repository variable
       REPOSITORY: ${{ vars.REGISTRY }}/${{ github.repository_owner }}
       VERSION: ${{ github.ref_name }}
     steps:

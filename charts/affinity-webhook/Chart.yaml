@@ -1,10 +1,10 @@
 apiVersion: v2
 name: affinity-webhook
-description: An admission server that checks that every Pod of an application lands where its AffinityClass promises.
+description: An admission webhook that checks that every Pod of an application can run only on the nodes of its AffinityClass
 type: application
 version: 0.1.0
 appVersion: 0.1.0
-# The rules of the CRD use the CEL format library, which an API server takes from 1.32 on.
+# The CRD validation rules use the CEL format library, which needs Kubernetes 1.32.
 kubeVersion: ">=1.32.0-0"
 home: https://github.com/cozystack/affinityclass
 sources:

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: cozy-lib
-description: Helpers that let the Pods of a chart keep the AffinityClass of their release
+description: Template helpers that apply a release's AffinityClass to its Pods
 type: library
 version: 0.1.0
 home: https://github.com/cozystack/affinityclass
@@ -11,5 +11,5 @@ annotations:
   artifacthub.io/category: integration-delivery
   artifacthub.io/links: |
     - name: Documentation
-      url: https://github.com/cozystack/affinityclass/blob/main/docs/charts.md
+      url: https://github.com/cozystack/affinityclass/blob/main/docs/guides/charts.md
 keywords: [scheduling, multi-tenancy]

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: tenant
-description: The namespace of a tenant, and what the charts in it are told about AffinityClasses
+description: Creates a tenant's namespace and passes its allowed and default AffinityClasses to the charts in it
 type: application
 version: 0.1.0
 home: https://github.com/cozystack/affinityclass
@@ -11,5 +11,5 @@ annotations:
   artifacthub.io/category: integration-delivery
   artifacthub.io/links: |
     - name: Documentation
-      url: https://github.com/cozystack/affinityclass/blob/main/docs/tenants.md
+      url: https://github.com/cozystack/affinityclass/blob/main/docs/guides/tenants.md
 keywords: [scheduling, multi-tenancy]

@@ -1,19 +1,19 @@
-# The release is called after the tenant, acme or tenant-acme, and lives in the
-# namespace of the tenant's parent. In tenant-root it makes the namespace
-# tenant-acme, in tenant-acme a release called web makes tenant-acme-web.
+# Name the release after the tenant (acme or tenant-acme) and install it in the parent's namespace.
+# Release acme in tenant-root creates the namespace tenant-acme. Release web in tenant-acme creates
+# tenant-acme-web.
 
-# Which classes the tenant may use, of those that its parent may. Absent is no
-# restriction of its own; an empty list is none at all.
+# The classes that the tenant may use, limited to those that its parent may use. If absent, the
+# tenant inherits the parent's list. An empty list allows no class.
 # allowedAffinityClasses: [dc1, dc2]
 
-# The class of an application that names none. Empty is the parent's.
+# The class of applications that name none. Empty inherits the parent's default.
 defaultAffinityClass: ""
 
-# How strict the webhook is in the namespace: deny, warn or audit. Never milder than in
-# that of the parent, as the chart finds it.
+# The mode of the namespace: deny, warn or audit. If the parent's namespace has a stricter mode when
+# the chart is rendered, that mode is used.
 enforce: deny
 
 tenant:
-  # Create the Tenant itself. Only for a cluster without the platform: there, this
-  # release comes of a Tenant. A namespace whose Tenant is missing allows no class.
+  # Create the Tenant object. Leave this off on a platform such as Cozystack, which creates this
+  # release from a Tenant. A tenant namespace without a Tenant object allows no class.
   create: false

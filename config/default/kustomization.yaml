@@ -1,5 +1,5 @@
-# Everything, for those who do not use Helm: kubectl apply --server-side -k config/default
-# The folders beside this one are the chart, rendered with its default values.
+# Installs everything without Helm: kubectl apply --server-side -k config/default
+# The sibling directories are the chart, rendered with its default values.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources:

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: cozylib
-description: Renders every helper of cozy-lib by itself, since a library chart renders nothing
+description: Renders each cozy-lib helper separately for tests, because a library chart cannot be rendered
 version: 0.1.0
 dependencies:
   - {name: cozy-lib, version: 0.1.0}

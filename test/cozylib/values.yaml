@@ -1,2 +1,2 @@
-# What a chart says of its own, for merge.
+# The chart's own placement settings, for the merge helper.
 own: {}

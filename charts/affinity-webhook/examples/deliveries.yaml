@@ -1,6 +1,6 @@
-# How a class reaches well-known charts, as values for this chart:
-# helm upgrade ... -f examples/deliveries.yaml. Made by affinityctl deliver, and proved by
-# affinityctl check --delivery; docs/charts.md says of which versions.
+# Values that pass a class to well-known charts: helm upgrade ... -f examples/deliveries.yaml
+# The entries come from `affinityctl deliver` and were verified with `affinityctl check --delivery`.
+# docs/guides/charts.md lists the chart versions.
 deliveries:
   - chart: traefik
     delivery: values

@@ -1,8 +1,8 @@
-{{/* What admission finds changed between two objects. */}}
+{{/* CEL expressions for the admission rules that restrict what the server itself may change. */}}
 
 {{/*
-changedKeys takes the expressions of two maps, words for the keys and those that may
-differ, and writes the list of the other keys in which the maps differ.
+Returns a CEL expression for the list of keys that differ between two maps. Takes a list: the
+expression of the old map, that of the new map, a prefix for each reported key, and the keys to ignore.
 */}}
 {{- define "affinity-webhook.changedKeys" -}}
 {{- $before := index . 0 }}
@@ -12,7 +12,7 @@ differ, and writes the list of the other keys in which the maps differ.
 .map(k, '{{ index . 2 }}' + k)
 {{- end }}
 
-{{/* The request is made by the server's own account. */}}
+{{/* A CEL expression that is true for a request by the server's ServiceAccount. */}}
 {{- define "affinity-webhook.byTheServer" -}}
 request.userInfo.username == {{ printf "system:serviceaccount:%s:%s" .Release.Namespace (include "affinity-webhook.fullname" .) | toJson }}
 {{- end }}

@@ -1,10 +1,10 @@
-{{/* Names and labels. */}}
+{{/* Object names, labels, images and shared flags. */}}
 
 {{- define "affinity-webhook.name" -}}
 {{- default .Chart.Name .Values.nameOverride | trunc 50 | trimSuffix "-" }}
 {{- end }}
 
-{{/* At most 50 characters, so that suffixes fit into a name of 63. */}}
+{{/* At most 50 characters, so that the name stays within 63 with a suffix. */}}
 {{- define "affinity-webhook.fullname" -}}
 {{- if .Values.fullnameOverride }}
 {{- .Values.fullnameOverride | trunc 50 | trimSuffix "-" }}
@@ -42,7 +42,7 @@ helm.sh/chart: {{ include "affinity-webhook.labelValue" (printf "%s-%s" .Chart.N
 {{- $image }}
 {{- end }}
 
-{{/* The flags that say how namespaces, Tenants and binary values are read: the same for whoever decides. */}}
+{{/* Flags that decide how policy is evaluated. The server and the UI must get the same ones. */}}
 {{- define "affinity-webhook.rules" -}}
 - --tenant-source={{ .Values.server.tenantSource }}
 - --excluded-namespaces={{ list "kube-system" .Release.Namespace | concat .Values.excludedNamespaces | uniq | sortAlpha | join "," }}

@@ -1,4 +1,4 @@
-suite: what comes with the server
+suite: CRDs, certificates and admission policies
 release:
   name: affinity-webhook
   namespace: affinity-system
@@ -12,33 +12,33 @@ templates:
   - webhook/release-touch.yaml
   - monitoring/servicemonitor.yaml
 tests:
-  - it: keeps the CRDs, whatever becomes of the release
+  - it: marks the CRDs to be kept on uninstall
     template: crd/crds.yaml
     asserts:
       - hasDocuments: {count: 4}
       - isKind: {of: CustomResourceDefinition}
       - equal: {path: 'metadata.annotations["helm.sh/resource-policy"]', value: keep}
 
-  - it: installs CRDs by an explicit value, never by what the cluster has
+  - it: installs no CRDs when crds.install is false
     template: crd/crds.yaml
     set: {crds.install: false}
     asserts:
       - hasDocuments: {count: 0}
 
-  - it: brings the CRD of Tenants, kept as the others
+  - it: installs the Tenant CRD and marks it to be kept
     template: crd/crds.yaml
     documentSelector: {path: metadata.name, value: tenants.apps.cozystack.io}
     asserts:
       - equal: {path: 'metadata.annotations["helm.sh/resource-policy"]', value: keep}
 
-  - it: leaves Tenants to a platform that serves them by an API server of its own
+  - it: omits the Tenant CRD when crds.tenants is false
     template: crd/crds.yaml
     set: {crds.tenants: false}
     asserts:
       - hasDocuments: {count: 3}
       - notEqual: {path: spec.group, value: apps.cozystack.io}
 
-  - it: signs short leaves with a CA that lives long
+  - it: creates a long-lived CA that keeps its key
     template: certmanager/certificates.yaml
     documentSelector: {path: spec.isCA, value: true}
     asserts:
@@ -48,7 +48,7 @@ tests:
       - equal: {path: spec.duration, value: 87600h}
       - equal: {path: spec.privateKey.rotationPolicy, value: Never}
 
-  - it: names the Service in the leaf
+  - it: issues the serving certificate for the Service's DNS name
     template: certmanager/certificates.yaml
     documentSelector: {path: metadata.name, value: affinity-webhook}
     asserts:
@@ -56,7 +56,7 @@ tests:
       - equal: {path: spec.secretName, value: affinity-webhook-tls}
       - contains: {path: spec.dnsNames, content: affinity-webhook.affinity-system.svc}
 
-  - it: watches every way to change a namespace's labels
+  - it: guards namespace labels on the resource and both subresources
     template: policy/namespace-labels.yaml
     documentSelector: {path: kind, value: ValidatingAdmissionPolicy}
     asserts:
@@ -70,7 +70,7 @@ tests:
               resources: [namespaces, namespaces/status, namespaces/finalize]
               scope: Cluster
 
-  - it: protects the platform's label as it does ours
+  - it: guards the platform's label too
     template: policy/namespace-labels.yaml
     documentSelector: {path: kind, value: ValidatingAdmissionPolicy}
     set:
@@ -80,7 +80,7 @@ tests:
           path: spec.variables[2].expression
           pattern: '"affinity.cozystack.io/enforce","affinity.cozystack.io/tenant","cozystack.io/system","platform.example.org/tenant"'
 
-  - it: refuses a mode that means nothing to everybody, and warns where one stands
+  - it: rejects an invalid mode from every user and warns about an existing one
     template: policy/namespace-mode.yaml
     asserts:
       - notExists: {path: spec.matchConditions}
@@ -94,7 +94,7 @@ tests:
           value: {key: affinity.cozystack.io/enforce, operator: NotIn, values: [audit, deny, warn]}
         documentIndex: 1
 
-  - it: confines its own account wherever the server is installed, before its own webhooks are asked
+  - it: restricts the server's HelmRelease patches under any release name and namespace
     template: webhook/release-touch.yaml
     release: {name: other, namespace: zoo}
     asserts:
@@ -104,7 +104,7 @@ tests:
       - notExists: {path: "webhooks[0].namespaceSelector"}
       - equal: {path: "webhooks[0].matchConditions[0].expression", value: 'request.userInfo.username == "system:serviceaccount:zoo:other-affinity-webhook"'}
 
-  - it: confines what its account changes of classes
+  - it: restricts the server's AffinityClass patches
     template: policy/class-finalizer.yaml
     documentSelector: {path: kind, value: ValidatingAdmissionPolicy}
     release: {name: other, namespace: zoo}
@@ -114,19 +114,19 @@ tests:
       - equal: {path: "spec.matchConditions[0].expression", value: 'request.userInfo.username == "system:serviceaccount:zoo:other-affinity-webhook"'}
       - equal: {path: "spec.matchConstraints.resourceRules[0].resources", value: [affinityclasses]}
 
-  - it: refuses what its account may not do
+  - it: binds the class-finalizer policy with the Deny action
     template: policy/class-finalizer.yaml
     documentSelector: {path: kind, value: ValidatingAdmissionPolicyBinding}
     asserts:
       - equal: {path: spec.policyName, value: affinity-webhook-class-finalizer}
       - equal: {path: spec.validationActions, value: [Deny]}
 
-  - it: has no ServiceMonitor unless asked
+  - it: creates no ServiceMonitor by default
     template: monitoring/servicemonitor.yaml
     asserts:
       - hasDocuments: {count: 0}
 
-  - it: scrapes the metrics port when asked
+  - it: scrapes the metrics port when the ServiceMonitor is enabled
     template: monitoring/servicemonitor.yaml
     set: {serviceMonitor.enabled: true}
     asserts:

@@ -1,4 +1,4 @@
-suite: what tells operators
+suite: alerts and dashboard
 release:
   name: affinity-webhook
   namespace: affinity-system
@@ -6,11 +6,11 @@ templates:
   - monitoring/prometheusrule.yaml
   - monitoring/dashboard.yaml
 tests:
-  - it: brings neither alerts nor a dashboard unless asked
+  - it: creates neither by default
     asserts:
       - hasDocuments: {count: 0}
 
-  - it: has an alert for each line of the operations guide
+  - it: creates a PrometheusRule with all alerts
     template: monitoring/prometheusrule.yaml
     set:
       prometheusRule: {enabled: true, labels: {release: prometheus}}
@@ -22,7 +22,7 @@ tests:
       - equal: {path: "spec.groups[0].rules[0].alert", value: AffinityWebhookAbsent}
       - equal: {path: "spec.groups[0].rules[0].labels.severity", value: critical}
 
-  - it: leaves to Prometheus what is Prometheus's to fill in
+  - it: does not expand Prometheus templates
     template: monitoring/prometheusrule.yaml
     set:
       prometheusRule.enabled: true
@@ -43,7 +43,7 @@ tests:
       - matchRegex: {path: 'data["affinity-webhook.json"]', pattern: '^\{\n'}
       - matchRegex: {path: 'data["affinity-webhook.json"]', pattern: '\{\{verdict\}\}'}
 
-  - it: refuses a value that neither has
+  - it: rejects an unknown dashboard value
     set:
       dashboard.interval: 30s
     asserts:

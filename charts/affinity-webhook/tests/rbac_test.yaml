@@ -1,4 +1,4 @@
-suite: what the server may do
+suite: RBAC permissions of the server
 release:
   name: affinity-webhook
   namespace: affinity-system
@@ -9,12 +9,12 @@ templates:
   - rbac/placement-records.yaml
   - rbac/policy-reports.yaml
 tests:
-  - it: keeps records in its own namespace alone, and only where it is told to
+  - it: grants nothing for placement records by default
     template: rbac/placement-records.yaml
     asserts:
       - hasDocuments: {count: 0}
 
-  - it: makes, counts and deletes records there
+  - it: grants ConfigMap access for placement records in the release namespace
     template: rbac/placement-records.yaml
     documentSelector: {path: kind, value: Role}
     set:
@@ -26,7 +26,7 @@ tests:
           value:
             - {apiGroups: [""], resources: [configmaps], verbs: [create, delete, list]}
 
-  - it: writes Events, and of our own kinds finalizers and status
+  - it: grants exactly the expected cluster-wide permissions
     template: rbac/server.yaml
     documentSelector: {path: kind, value: ClusterRole}
     asserts:
@@ -47,7 +47,7 @@ tests:
             - {apiGroups: [storage.k8s.io], resources: [csidrivers, csinodes, csistoragecapacities, storageclasses, volumeattachments], verbs: [list, watch]}
             - {apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create]}
 
-  - it: asks nothing about users without previews
+  - it: grants no SubjectAccessReviews without previews
     template: rbac/server.yaml
     documentSelector: {path: kind, value: ClusterRole}
     set:
@@ -58,7 +58,7 @@ tests:
           path: rules
           content: {apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create]}
 
-  - it: reads Secrets only where the platform says so
+  - it: reads Secrets only when valuesFrom includes them
     template: rbac/server.yaml
     documentSelector: {path: kind, value: ClusterRole}
     set:
@@ -66,7 +66,7 @@ tests:
     asserts:
       - contains: {path: rules, content: {apiGroups: [""], resources: [configmaps, secrets], verbs: [get]}}
 
-  - it: leaves the aggregated role to the control plane to fill
+  - it: leaves the rules of the aggregated role to Kubernetes
     template: rbac/owner-kinds.yaml
     documentSelector: {path: 'aggregationRule.clusterRoleSelectors[0].matchLabels["affinity.cozystack.io/owner-kinds"]', value: "true"}
     asserts:
@@ -120,7 +120,7 @@ tests:
             - {apiGroups: [batch], resources: [cronjobs, jobs], verbs: [list]}
             - {apiGroups: [example.com], resources: [widgets], verbs: [list]}
 
-  - it: holds its own lease and no other
+  - it: restricts Lease access to its own Lease
     template: rbac/leader-election.yaml
     documentSelector: {path: kind, value: Role}
     asserts:

@@ -1,4 +1,4 @@
-suite: the server
+suite: the server's Deployment and related objects
 release:
   name: affinity-webhook
   namespace: affinity-system
@@ -16,12 +16,12 @@ tests:
       - equal: {path: "spec.template.spec.topologySpreadConstraints[0].topologyKey", value: kubernetes.io/hostname}
       - equal: {path: "spec.template.spec.topologySpreadConstraints[1].topologyKey", value: topology.kubernetes.io/zone}
 
-  - it: never rolls out by taking a replica away first
+  - it: starts a new replica before it stops an old one
     template: server/deployment.yaml
     asserts:
       - equal: {path: spec.strategy.rollingUpdate.maxUnavailable, value: 0}
 
-  - it: runs with no right on its node
+  - it: runs unprivileged
     template: server/deployment.yaml
     asserts:
       - equal: {path: spec.template.spec.securityContext.runAsNonRoot, value: true}
@@ -33,7 +33,7 @@ tests:
             readOnlyRootFilesystem: true
             capabilities: {drop: [ALL]}
 
-  - it: records placements where it is told to
+  - it: passes the placement record flags
     template: server/deployment.yaml
     set:
       placementRecords: {enabled: true, keep: 48h}
@@ -41,7 +41,7 @@ tests:
       - contains: {path: "spec.template.spec.containers[0].args", content: --placement-records=48h}
       - contains: {path: "spec.template.spec.containers[0].args", content: --placement-records-namespace=affinity-system}
 
-  - it: records reviews where it is told to
+  - it: passes the review record flag and mounts its volume
     template: server/deployment.yaml
     set:
       reviewRecords: {enabled: true}
@@ -51,7 +51,7 @@ tests:
       - contains: {path: "spec.template.spec.containers[0].volumeMounts", content: {name: reviews, mountPath: /reviews}}
       - contains: {path: spec.template.spec.volumes, content: {name: reviews, emptyDir: {}}}
 
-  - it: passes its options
+  - it: passes server values as flags
     template: server/deployment.yaml
     set:
       server.lineageLabels: false
@@ -80,7 +80,7 @@ tests:
             - --zap-log-level=3
             - --extra
 
-  - it: mounts the configuration of kube-scheduler
+  - it: mounts the scheduler configuration
     template: server/deployment.yaml
     set:
       previews: {schedulerConfigMap: kube-scheduler}
@@ -95,7 +95,7 @@ tests:
           path: spec.template.spec.volumes
           content: {name: scheduler, configMap: {name: kube-scheduler}}
 
-  - it: tells the server the limit of its memory
+  - it: passes the memory limit to the server
     template: server/deployment.yaml
     asserts:
       - equal:
@@ -104,18 +104,18 @@ tests:
             - name: MEMORY_LIMIT
               valueFrom: {resourceFieldRef: {resource: limits.memory}}
 
-  - it: takes traffic only when it is ready
+  - it: has readiness and liveness probes
     template: server/deployment.yaml
     asserts:
       - equal: {path: "spec.template.spec.containers[0].readinessProbe.httpGet", value: {path: /readyz, port: probes}}
       - equal: {path: "spec.template.spec.containers[0].livenessProbe.httpGet", value: {path: /healthz, port: probes}}
 
-  - it: serves the certificate that cert-manager issues
+  - it: mounts the Secret that cert-manager issues
     template: server/deployment.yaml
     asserts:
       - equal: {path: "spec.template.spec.volumes[0].secret.secretName", value: affinity-webhook-tls}
 
-  - it: is told how classes reach charts
+  - it: writes deliveries to the configuration file
     template: server/config.yaml
     set:
       deliveries: [{chart: traefik, delivery: values, values: {nodeSelector: nodeSelector}}]
@@ -131,7 +131,7 @@ tests:
             valuesFrom:
             - ConfigMap
 
-  - it: takes a digest beside the tag
+  - it: appends the digest to the image tag
     template: server/deployment.yaml
     set:
       image: {repository: registry.example.org/a, tag: v1, digest: "sha256:0123456789012345678901234567890123456789012345678901234567890123"}
@@ -140,18 +140,18 @@ tests:
           path: spec.template.spec.containers[0].image
           value: registry.example.org/a:v1@sha256:0123456789012345678901234567890123456789012345678901234567890123
 
-  - it: keeps one replica through drains, and an unready one holds no drain up
+  - it: has a PodDisruptionBudget that allows evicting unready replicas
     template: server/poddisruptionbudget.yaml
     asserts:
       - equal: {path: spec.minAvailable, value: 1}
       - equal: {path: spec.unhealthyPodEvictionPolicy, value: AlwaysAllow}
 
-  - it: is reached at the port that the webhooks name
+  - it: exposes the webhook on Service port 443
     template: server/service.yaml
     asserts:
       - equal: {path: "spec.ports[0]", value: {name: webhook, port: 443, targetPort: webhook}}
 
-  - it: asks the API server for a certificate
+  - it: requires a client certificate when clients is set
     template: server/deployment.yaml
     set:
       clients: {caConfigMap: callers, allowedNames: [kube-apiserver]}
@@ -161,12 +161,12 @@ tests:
       - contains: {path: "spec.template.spec.containers[0].volumeMounts", content: {name: clients, mountPath: /clients, readOnly: true}}
       - contains: {path: spec.template.spec.volumes, content: {name: clients, configMap: {name: callers}}}
 
-  - it: has no NetworkPolicy unless asked
+  - it: creates no NetworkPolicy by default
     template: server/networkpolicy.yaml
     asserts:
       - hasDocuments: {count: 0}
 
-  - it: lets the API server alone reach the webhooks
+  - it: allows only the API server to reach the webhook port
     template: server/networkpolicy.yaml
     set:
       networkPolicy: {enabled: true, apiServer: [{ipBlock: {cidr: 192.0.2.10/32}}]}
@@ -177,7 +177,7 @@ tests:
             - {from: [{ipBlock: {cidr: 192.0.2.10/32}}], ports: [{port: webhook}]}
             - {ports: [{port: metrics}, {port: probes}]}
 
-  - it: refuses a NetworkPolicy that would let anybody in
+  - it: rejects a NetworkPolicy without peers
     template: server/networkpolicy.yaml
     set:
       networkPolicy: {enabled: true}

@@ -1,15 +1,15 @@
-suite: the page of affinityctl in the cluster
+suite: web UI
 release:
   name: affinity-webhook
   namespace: affinity-system
 templates:
   - ui/ui.yaml
 tests:
-  - it: is not there unless asked
+  - it: is not deployed by default
     asserts:
       - hasDocuments: {count: 0}
 
-  - it: has no rights of its own
+  - it: has no credentials of its own
     set:
       ui: {enabled: true, from: [{podSelector: {matchLabels: {app: proxy}}}]}
     documentSelector: {path: kind, value: Deployment}
@@ -20,7 +20,7 @@ tests:
       - notMatchRegex: {path: "spec.template.spec.containers[0].args[6]", pattern: token}
       - equal: {path: "spec.template.spec.containers[0].securityContext.readOnlyRootFilesystem", value: true}
 
-  - it: takes the rules of the server
+  - it: gets the same policy flags as the server
     set:
       server.tenantSource: helmreleases
       binaryAffinity.refuseWeights: true
@@ -31,7 +31,7 @@ tests:
       - contains: {path: "spec.template.spec.containers[0].args", content: --refuse-weights}
       - contains: {path: "spec.template.spec.containers[0].args", content: --host=affinity.example.com}
 
-  - it: is reached by the proxy alone
+  - it: accepts connections only from the proxy
     set:
       ui: {enabled: true, from: [{podSelector: {matchLabels: {app: proxy}}}]}
     documentSelector: {path: kind, value: NetworkPolicy}
@@ -39,7 +39,7 @@ tests:
       - equal: {path: "spec.ingress[0].from[0].podSelector.matchLabels.app", value: proxy}
       - equal: {path: "spec.podSelector.matchLabels[\"app.kubernetes.io/name\"]", value: affinity-webhook-ui}
 
-  - it: does not take tokens from everybody
+  - it: requires ui.from
     set:
       ui.enabled: true
     asserts:

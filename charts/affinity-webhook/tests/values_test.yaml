@@ -1,43 +1,43 @@
-suite: values that are refused
+suite: values schema
 templates:
   - rbac/owner-kinds.yaml
 tests:
-  - it: refuses Secrets among the owners
+  - it: rejects Secrets in ownerKinds
     set:
       ownerKinds: [{group: "", resources: [secrets]}]
     asserts:
       - failedTemplate: {errorPattern: "ownerKinds"}
-  - it: refuses every resource at once, which has Secrets in it
+  - it: rejects a wildcard resource in ownerKinds
     set:
       ownerKinds: [{group: "", resources: ["*"]}]
     asserts:
       - failedTemplate: {errorPattern: "ownerKinds"}
-  - it: refuses every group at once
+  - it: rejects a wildcard group in ownerKinds
     set:
       ownerKinds: [{group: "*", resources: [pods]}]
     asserts:
       - failedTemplate: {errorPattern: "ownerKinds"}
-  - it: refuses a mode that the server does not know
+  - it: rejects an unknown mode
     set:
       platformNamespaces: {labelKey: a, mode: enforce}
     asserts:
       - failedTemplate: {errorPattern: "platformNamespaces"}
-  - it: refuses the opt-in label as the platform's
+  - it: rejects the enforce label as the platform's label
     set:
       platformNamespaces: {labelKey: affinity.cozystack.io/enforce}
     asserts:
       - failedTemplate: {errorPattern: "platformNamespaces"}
-  - it: refuses a value that it does not have
+  - it: rejects an unknown key
     set:
       replica: 3
     asserts:
       - failedTemplate: {errorPattern: "replica"}
-  - it: refuses to run no replica
+  - it: rejects zero replicas
     set:
       replicas: 0
     asserts:
       - failedTemplate: {errorPattern: "replicas"}
-  - it: refuses a word where Tenants are to be switched off
+  - it: rejects a string for crds.tenants
     set:
       crds: {tenants: "no"}
     asserts:

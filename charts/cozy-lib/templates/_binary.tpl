@@ -1,15 +1,15 @@
 {{/*
-What the Pods of a chart are to each other: the tags that they bear, and beside whom
-they ask to be placed. A chart has two values for it, either of which may be missing:
+Helpers for binary affinity: a Pod carries tags, and asks to run with or without Pods that carry
+other tags. They read two optional values:
 
   affinityTags: [web]
   binaryAffinity: {require_with_tag: [], require_without_tag: [], prefer_with_tag: [cache], prefer_without_tag: []}
 
-The webhook refuses a Pod whose annotation cannot be read. What a chart can see of it,
-it refuses when it is rendered, and names the value.
+The webhook denies a Pod whose annotation is invalid. These helpers catch such mistakes earlier:
+rendering fails with the path of the value.
 */}}
 
-{{/* The annotation, under annotations of a Pod template: nothing where nothing is asked. */}}
+{{/* Renders the annotation for a Pod template, or nothing if binaryAffinity is empty. */}}
 {{- define "cozy-lib.scheduling.binaryAffinity" -}}
 {{- $value := .Values.binaryAffinity }}
 {{- if not (kindIs "invalid" $value) }}
@@ -26,7 +26,7 @@ affinity.cozystack.io/binary: '{{ printf "{%s}" (join "," .) }}'
 {{- end }}
 {{- end -}}
 
-{{/* The labels by which a Pod bears its tags, under labels of a Pod template. */}}
+{{/* Renders the tag labels for a Pod template. */}}
 {{- define "cozy-lib.scheduling.tags" -}}
 {{- $tags := .Values.affinityTags }}
 {{- if not (kindIs "invalid" $tags) }}
@@ -42,7 +42,7 @@ tag.affinity.cozystack.io/{{ $tag }}: ""
 ["require_with_tag", "require_without_tag", "prefer_with_tag", "prefer_without_tag"]
 {{- end -}}
 
-{{/* Called with the value; it renders nothing, or fails. */}}
+{{/* Takes the binaryAffinity value and fails if it is invalid. Renders nothing. */}}
 {{- define "cozy-lib.binary.check" -}}
 {{- if not (kindIs "map" .) }}
 {{- fail (printf "binaryAffinity: must be an object of lists of tags, is %s" (include "cozy-lib.binary.kind" .)) }}
@@ -66,7 +66,7 @@ tag.affinity.cozystack.io/{{ $tag }}: ""
 {{- end }}
 {{- end -}}
 
-{{/* Called with the name of a value and the list that it has to be. */}}
+{{/* Takes a list of the name of a value and the value. Fails unless the value is a list of valid tags. */}}
 {{- define "cozy-lib.binary.checkTags" -}}
 {{- $name := first . }}
 {{- $tags := last . }}

@@ -1,12 +1,10 @@
 {{/*
-The class and what a chart says of its own. Called with a list: the root context,
-and the chart's dict of nodeSelector, affinity and tolerations, any of which may be
-missing:
+Merges the class with the chart's own placement, so that a Pod must satisfy both. Takes a list of
+the root context and a dict with the optional keys nodeSelector, affinity and tolerations:
 
   include "cozy-lib.scheduling.merge" (list . .Values.placement)
 
-A Pod then has to fulfil both. What the chart prefers, and its affinity to other
-Pods, stays as it is.
+The chart's preferred node affinity and its Pod affinity are not changed.
 */}}
 {{- define "cozy-lib.scheduling.merge" -}}
 {{- $root := first . }}
@@ -27,7 +25,7 @@ Pods, stays as it is.
 {{- end }}
 {{- end -}}
 
-{{/* Neither wins where both name a key: the chart would silently not get its node. */}}
+{{/* Fails if the chart and the class set one key to different values, instead of silently picking one. */}}
 {{- define "cozy-lib.scheduling.mergedSelector" -}}
 {{- $root := first . }}
 {{- $class := $root.Values._scheduling | default dict }}
@@ -41,7 +39,7 @@ Pods, stays as it is.
 {{- toJson $selector }}
 {{- end -}}
 
-{{/* Required node affinity is an OR of terms: each of the chart's with each of the class's. */}}
+{{/* Node selector terms are ORed, so each term of the chart is combined with each term of the class. */}}
 {{- define "cozy-lib.scheduling.mergedAffinity" -}}
 {{- $affinity := (last .).affinity | default dict | deepCopy }}
 {{- $wanted := include "cozy-lib.scheduling.termsBeyondSelector" (first .) | fromJsonArray }}

@@ -1,22 +1,21 @@
 {{/*
-Where the Pods of an application may run, as its AffinityClass says. The platform
-hands the class to the chart in its values, and nobody else does:
+Helpers that render the scheduling constraints of an application's AffinityClass. The webhook, or
+the platform, writes the class into the release's values. Users do not set it:
 
   _scheduling: {affinityClass, nodeSelector, nodeAffinity, tolerations}
 
-nodeAffinity says the whole class, nodeSelector the part of it that a node selector
-can say. Any of them may be empty, null or missing: where the platform handed over
-nothing, every helper renders nothing.
+nodeAffinity expresses the whole class, and nodeSelector the part that a node selector can express.
+Each may be empty, null or missing. Without _scheduling, the helpers render nothing.
 
-All but merge are called with the root context: include "..." .
+Call every helper except merge with the root context: include "..." .
 */}}
 
-{{/* The one include, for the spec of a Pod: whatever the class needs there. */}}
+{{/* Renders all fields that the class needs in a Pod spec. Most charts need only this helper. */}}
 {{- define "cozy-lib.scheduling.podSpec" -}}
 {{- include "cozy-lib.scheduling.merge" (list . dict) }}
 {{- end -}}
 
-{{/* nodeSelector: nothing for a class that has only terms. */}}
+{{/* Renders nodeSelector, or nothing for a class that has only node selector terms. */}}
 {{- define "cozy-lib.scheduling.nodeSelector" -}}
 {{- with (.Values._scheduling | default dict).nodeSelector -}}
 nodeSelector:
@@ -24,7 +23,7 @@ nodeSelector:
 {{- end }}
 {{- end -}}
 
-{{/* nodeAffinity: the whole class, for what has no nodeSelector of its own. */}}
+{{/* Renders the whole class as nodeAffinity, for resources that have no nodeSelector field. */}}
 {{- define "cozy-lib.scheduling.nodeAffinity" -}}
 {{- with include "cozy-lib.scheduling.terms" . | fromJsonArray -}}
 nodeAffinity:
@@ -34,7 +33,7 @@ nodeAffinity:
 {{- end }}
 {{- end -}}
 
-{{/* tolerations: */}}
+{{/* Renders the class's tolerations. */}}
 {{- define "cozy-lib.scheduling.tolerations" -}}
 {{- with (.Values._scheduling | default dict).tolerations -}}
 tolerations:

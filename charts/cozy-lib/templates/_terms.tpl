@@ -1,13 +1,13 @@
-{{/* Node selector terms as JSON, which is what one helper can hand to another. */}}
+{{/* Internal helpers for node selector terms. They return JSON, because a helper can only return text. */}}
 
-{{/* The whole class. A platform that knows only selectors hands over no terms. */}}
+{{/* The terms of the whole class. Falls back to nodeSelector if the platform provides no nodeAffinity. */}}
 {{- define "cozy-lib.scheduling.terms" -}}
 {{- $affinity := (.Values._scheduling | default dict).nodeAffinity | default dict }}
 {{- $required := $affinity.requiredDuringSchedulingIgnoredDuringExecution | default dict }}
 {{- $required.nodeSelectorTerms | default (include "cozy-lib.scheduling.selectorTerms" . | fromJsonArray) | toJson }}
 {{- end -}}
 
-{{/* What the class's node selector says, as terms. */}}
+{{/* The class's nodeSelector, converted to terms. */}}
 {{- define "cozy-lib.scheduling.selectorTerms" -}}
 {{- $expressions := list }}
 {{- range $key, $value := (.Values._scheduling | default dict).nodeSelector }}
@@ -16,15 +16,15 @@
 {{- empty $expressions | ternary list (list (dict "matchExpressions" $expressions)) | toJson }}
 {{- end -}}
 
-{{/* The terms that a node selector cannot say: none, or else those of the whole class. */}}
+{{/* The terms of the whole class, or none if nodeSelector already expresses it. */}}
 {{- define "cozy-lib.scheduling.termsBeyondSelector" -}}
 {{- $terms := include "cozy-lib.scheduling.terms" . }}
 {{- eq $terms (include "cozy-lib.scheduling.selectorTerms" .) | ternary "[]" $terms }}
 {{- end -}}
 
 {{/*
-Called with two lists of terms: those that hold where one of each list does. A term
-that says nothing matches no node, so it must not vanish in its conjunction.
+Takes two lists of terms and returns terms that match the nodes that both lists match. An empty
+term matches no node, so combining it with another term gives an empty term.
 */}}
 {{- define "cozy-lib.scheduling.both" -}}
 {{- $both := list }}

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: affine
-description: An example of a custom resource that knows affinity and no node selector
+description: Example of a custom resource that has an affinity field but no nodeSelector
 version: 0.1.0
 dependencies:
   - {name: cozy-lib, version: 0.1.0}

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: cron
-description: An example of a chart whose CronJob and Helm hook keep its class
+description: Example that applies its class to a CronJob and a Helm hook
 version: 0.1.0
 dependencies:
   - {name: cozy-lib, version: 0.1.0}

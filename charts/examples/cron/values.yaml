@@ -1,11 +1,11 @@
 schedule: "*/5 * * * *"
 image: example.com/backup:1
 
-# The AffinityClass of the application; empty is what the tenant prescribes.
+# The AffinityClass of the application. Empty means the tenant's default.
 affinityClass: ""
 
-# Where the Pods may run. The platform fills it in from the class of the release;
-# nobody else does.
+# The scheduling constraints of the release's class. The webhook or the platform writes this value.
+# Do not set it yourself.
 _scheduling:
   affinityClass: ""
   nodeSelector: {}

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: db
-description: An example of a chart without a Pod template; an operator makes the Pods of its database
+description: Example without a Pod template, in which an operator creates the database Pods
 version: 0.1.0
 dependencies:
   - {name: cozy-lib, version: 0.1.0}

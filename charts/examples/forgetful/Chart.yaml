@@ -1,6 +1,6 @@
 apiVersion: v2
 name: forgetful
-description: An example of a chart whose Deployment forgets the node selector; the Pods of its hook keep it
+description: Example of a mistake, in which the hooks apply the class but the Deployment does not
 version: 0.1.0
 dependencies:
   - {name: cozy-lib, version: 0.1.0}

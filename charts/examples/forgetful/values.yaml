@@ -1,8 +1,8 @@
 replicas: 2
 image: example.com/proxy:1
 
-# Where the Pods may run. The platform fills it in from the class of the release;
-# nobody else does.
+# The scheduling constraints of the release's class. The webhook or the platform writes this value.
+# Do not set it yourself.
 _scheduling:
   affinityClass: ""
   nodeSelector: {}

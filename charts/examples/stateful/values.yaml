@@ -1,10 +1,10 @@
 replicas: 2
 image: example.com/redis:1
 
-# The AffinityClass of the application; empty is what the tenant prescribes.
+# The AffinityClass of the application. Empty means the tenant's default.
 affinityClass: ""
 
-# What the chart asks of nodes by itself, whatever the class.
+# The chart's own placement settings, which are merged with the class.
 placement:
   nodeSelector: {}
   affinity:
@@ -16,14 +16,14 @@ placement:
               - {key: example.com/disk, operator: In, values: [nvme]}
   tolerations: []
 
-# The tags that the Pods bear, and beside the bearers of which tags they ask to be:
+# The Pods' own tags, and the tags of Pods that they must or should run with or without:
 # require_with_tag, require_without_tag, prefer_with_tag, prefer_without_tag.
 affinityTags: [cache]
 binaryAffinity:
   prefer_without_tag: [cache]
 
-# Where the Pods may run. The platform fills it in from the class of the release;
-# nobody else does.
+# The scheduling constraints of the release's class. The webhook or the platform writes this value.
+# Do not set it yourself.
 _scheduling:
   affinityClass: ""
   nodeSelector: {}

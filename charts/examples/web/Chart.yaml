@@ -1,6 +1,6 @@
 apiVersion: v2
 name: web
-description: An example of a chart whose every Pod keeps its class, those of its hooks included
+description: Example that applies its class to all Pods, including those of hooks
 version: 0.1.0
 dependencies:
   - {name: cozy-lib, version: 0.1.0}

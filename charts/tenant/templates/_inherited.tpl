@@ -1,8 +1,8 @@
-{{/* What the charts in the namespace are told, as YAML. */}}
+{{/* Computes the values that charts in the tenant's namespace receive through the cozystack-values Secret. */}}
 
 {{/*
-What the Secret of the parent says: nothing where there is none, as when the chart
-is rendered without a cluster. That of tenant-root is its own parent.
+The values in the parent's Secret. Empty if the Secret does not exist or the chart is rendered
+offline. The root tenant reads its own Secret.
 */}}
 {{- define "tenant.parentValues" -}}
 {{- $secret := lookup "v1" "Secret" .Release.Namespace "cozystack-values" | default dict }}
@@ -14,9 +14,9 @@ is rendered without a cluster. That of tenant-root is its own parent.
 {{- end -}}
 
 {{/*
-As the webhook does: the list is what both allow, the default the nearest one in
-the list. A parent that says nothing of a list allows all, one that says [] none,
-so the key must not come or go on the way.
+Applies the same inheritance as the webhook: the allowed classes are the intersection of the
+tenant's and the parent's, and the default is the nearest one that is allowed. An absent list
+allows all classes and an empty list allows none, so the two must stay distinct.
 */}}
 {{- define "tenant.values" -}}
 {{- $values := include "tenant.parentValues" . | fromYaml }}

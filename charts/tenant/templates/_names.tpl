@@ -1,6 +1,6 @@
-{{/* Names, by the rule that the webhook goes by. */}}
+{{/* The tenant's name and namespace, by the same rule as in the webhook. */}}
 
-{{/* With dashes in their names, two tenants could have one namespace. */}}
+{{/* Dashes are not allowed, because two tenants could then map to the same namespace. */}}
 {{- define "tenant.name" -}}
 {{- $name := trimPrefix "tenant-" .Release.Name }}
 {{- if not (regexMatch "^[a-z0-9]{1,63}$" $name) }}

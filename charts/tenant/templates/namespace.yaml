@@ -1,10 +1,10 @@
-{{- /* tenant-root is there before any release in it: label it by hand. */}}
+{{- /* The namespace tenant-root exists before this release, so an administrator must label it. */}}
 {{- $namespace := include "tenant.namespace" . }}
 {{- if ne $namespace .Release.Namespace }}
-{{- /* Whoever manages the parent chooses these values: they make nothing milder than it is there. */}}
+{{- /* The parent's users choose these values, so the mode is never less strict than the parent's. */}}
 {{- $mode := .Values.enforce }}
 {{- $parent := lookup "v1" "Namespace" "" .Release.Namespace }}
-{{- /* A tenant without the label may be governed by the platform's; a value that means nothing is deny. */}}
+{{- /* A parent without the label may be governed through platformNamespaces, so assume deny. An invalid mode also counts as deny. */}}
 {{- $unlabelled := ternary "audit" "deny" (or (empty $parent) (eq .Release.Namespace "tenant-root")) }}
 {{- $above := dig "metadata" "labels" "affinity.cozystack.io/enforce" $unlabelled $parent }}
 {{- if not (has $above (list "warn" "audit")) }}

@@ -5,7 +5,7 @@ release:
   name: web
   namespace: tenant-acme
 tests:
-  - it: is never milder than that of its parent
+  - it: is never less strict than the parent's
     set: {enforce: audit}
     kubernetesProvider:
       scheme:
@@ -18,7 +18,7 @@ tests:
           metadata: {name: tenant-acme, labels: {affinity.cozystack.io/enforce: deny}}
     asserts:
       - equal: {path: 'metadata.labels["affinity.cozystack.io/enforce"]', value: deny}
-  - it: may be stricter
+  - it: may be stricter than the parent's
     set: {enforce: deny}
     kubernetesProvider:
       scheme:

@@ -1,7 +1,7 @@
 suite: the namespace of a tenant
 templates: [namespace.yaml, secret.yaml, tenant.yaml, NOTES.txt]
 tests:
-  - it: is named after a tenant in tenant-root alone
+  - it: is tenant-NAME for a child of the root
     release: {name: acme, namespace: tenant-root}
     template: namespace.yaml
     asserts:
@@ -13,26 +13,26 @@ tests:
               affinity.cozystack.io/enforce: deny
               affinity.cozystack.io/tenant: "true"
 
-  - it: is the same for a release named as the platform does
+  - it: ignores the prefix tenant- of the release name
     release: {name: tenant-acme, namespace: tenant-root}
     template: namespace.yaml
     asserts:
       - equal: {path: metadata.name, value: tenant-acme}
 
-  - it: is named after the parent's elsewhere
+  - it: extends the parent's namespace for a deeper tenant
     release: {name: tenant-web, namespace: tenant-acme}
     template: namespace.yaml
     asserts:
       - equal: {path: metadata.name, value: tenant-acme-web}
 
-  - it: has the mode that the values say
+  - it: has the mode from the values
     release: {name: acme, namespace: tenant-root}
     set: {enforce: audit}
     template: namespace.yaml
     asserts:
       - equal: {path: 'metadata.labels["affinity.cozystack.io/enforce"]', value: audit}
 
-  - it: is tenant-root for root, which is there before and has to be labelled by hand
+  - it: is not created for the root tenant
     release: {name: root, namespace: tenant-root}
     set: {enforce: warn}
     asserts:
@@ -41,7 +41,7 @@ tests:
       - template: NOTES.txt
         matchRegexRaw: {pattern: "kubectl label namespace tenant-root affinity.cozystack.io/tenant=true affinity.cozystack.io/enforce=warn"}
 
-  - it: may be called root below others
+  - it: allows the name root for a deeper tenant
     release: {name: root, namespace: tenant-acme}
     template: namespace.yaml
     asserts:

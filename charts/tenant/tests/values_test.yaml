@@ -1,8 +1,8 @@
-suite: what the charts of a tenant are told
+suite: the cozystack-values Secret
 release: {name: tenant-acme, namespace: tenant-root}
 templates: [secret.yaml]
 tests:
-  - it: tells what the tenant says
+  - it: holds the tenant's allowed and default classes
     set: {allowedAffinityClasses: [dc1, dc2], defaultAffinityClass: dc1}
     asserts:
       - equal: {path: metadata.namespace, value: tenant-acme}
@@ -15,7 +15,7 @@ tests:
               - dc2
               defaultAffinityClass: dc1
 
-  - it: tells nothing of a list where nobody says one
+  - it: omits the list when no tenant sets one
     asserts:
       - equal: {path: metadata.namespace, value: tenant-acme}
       - equal:
@@ -23,7 +23,7 @@ tests:
           value: |
             _namespace: {}
 
-  - it: takes null for a list that nobody says
+  - it: treats a null list as absent
     set: {allowedAffinityClasses: null, defaultAffinityClass: null}
     asserts:
       - equal: {path: metadata.namespace, value: tenant-acme}
@@ -32,7 +32,7 @@ tests:
           value: |
             _namespace: {}
 
-  - it: keeps the empty list, which allows none
+  - it: keeps an empty list, which allows no class
     set: {allowedAffinityClasses: []}
     asserts:
       - equal: {path: metadata.namespace, value: tenant-acme}
@@ -42,7 +42,7 @@ tests:
             _namespace:
               allowedAffinityClasses: []
 
-  - it: inherits from the parent what the tenant does not say, and all that is not about classes
+  - it: inherits unset and unrelated values from the parent
     kubernetesProvider:
       scheme:
         "v1/Secret": {gvr: {version: v1, resource: secrets}, namespaced: true}
@@ -73,7 +73,7 @@ tests:
               defaultAffinityClass: dc1
               monitoring: tenant-root
 
-  - it: narrows what the parent allows, in the order of the tenant
+  - it: intersects the list with the parent's, in the tenant's order
     set: {allowedAffinityClasses: [dc2, dc3]}
     kubernetesProvider:
       scheme:
@@ -103,7 +103,7 @@ tests:
               - dc2
               monitoring: tenant-root
 
-  - it: takes the parent's default where its own is not allowed
+  - it: uses the parent's default when its own is not allowed
     set: {allowedAffinityClasses: [dc1, dc3], defaultAffinityClass: dc3}
     kubernetesProvider:
       scheme:
@@ -134,7 +134,7 @@ tests:
               defaultAffinityClass: dc1
               monitoring: tenant-root
 
-  - it: takes its own default before the parent's
+  - it: prefers its own default to the parent's
     set: {defaultAffinityClass: dc2}
     kubernetesProvider:
       scheme:
@@ -166,7 +166,7 @@ tests:
               defaultAffinityClass: dc2
               monitoring: tenant-root
 
-  - it: allows none beneath a parent that may use none
+  - it: allows no class when the parent allows none
     set: {allowedAffinityClasses: [dc1], defaultAffinityClass: dc1}
     kubernetesProvider:
       scheme:
@@ -187,7 +187,7 @@ tests:
             _namespace:
               allowedAffinityClasses: []
 
-  - it: inherits the empty list
+  - it: inherits an empty list
     kubernetesProvider:
       scheme:
         "v1/Secret": {gvr: {version: v1, resource: secrets}, namespaced: true}
@@ -206,7 +206,7 @@ tests:
             _namespace:
               allowedAffinityClasses: []
 
-  - it: inherits from the parent alone, at any depth
+  - it: inherits only from the direct parent
     release: {name: web, namespace: tenant-acme}
     kubernetesProvider:
       scheme:
@@ -238,7 +238,7 @@ tests:
               defaultAffinityClass: dc1
               monitoring: tenant-root
 
-  - it: takes a parent that says null for one that says nothing
+  - it: treats null in the parent's values as absent
     set: {allowedAffinityClasses: [dc1]}
     kubernetesProvider:
       scheme:
@@ -260,7 +260,7 @@ tests:
               allowedAffinityClasses:
               - dc1
 
-  - it: does not inherit from itself in tenant-root, and keeps the rest
+  - it: does not inherit classes from itself in tenant-root, but keeps other values
     release: {name: tenant-root, namespace: tenant-root}
     kubernetesProvider:
       scheme:
@@ -288,7 +288,7 @@ tests:
             _namespace:
               monitoring: tenant-root
 
-  - it: fails where the parent's Secret cannot be read
+  - it: fails when the parent's Secret is not valid YAML
     kubernetesProvider:
       scheme:
         "v1/Secret": {gvr: {version: v1, resource: secrets}, namespaced: true}

@@ -1,4 +1,4 @@
-{{- /* What the chart says of its own, once it has been merged. */}}
+{{- /* Renders the chart's own placement value after a merge, to show that merge does not modify it. */}}
 {{- $_ := include "cozy-lib.scheduling.merge" (list . .Values.own) }}
 apiVersion: v1
 kind: ConfigMap

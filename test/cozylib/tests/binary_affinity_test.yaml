@@ -1,7 +1,7 @@
-suite: beside whom a Pod asks to be
+suite: binary-affinity helpers
 templates: [binary-affinity.yaml]
 tests:
-  - it: renders nothing where nothing is asked
+  - it: renders nothing without values
     asserts:
       - equal: {path: metadata, value: {name: binary-affinity}}
 
@@ -15,7 +15,7 @@ tests:
     asserts:
       - equal: {path: metadata, value: {name: binary-affinity}}
 
-  - it: has the words in order and each tag once
+  - it: renders the keys in a fixed order and removes duplicate tags
     set:
       binaryAffinity:
         prefer_without_tag: [noisy]
@@ -27,17 +27,17 @@ tests:
           path: metadata.annotations
           value: {affinity.cozystack.io/binary: '{"require_with_tag":["db","web"],"require_without_tag":["batch"],"prefer_with_tag":["cache"],"prefer_without_tag":["noisy"]}'}
 
-  - it: lets a tag be required and preferred
+  - it: allows a tag to be both required and preferred
     set: {binaryAffinity: {require_with_tag: [a], prefer_with_tag: [a]}}
     asserts:
       - equal: {path: 'metadata.annotations["affinity.cozystack.io/binary"]', value: '{"require_with_tag":["a"],"prefer_with_tag":["a"]}'}
 
-  - it: bears tags by labels
+  - it: renders tags as labels
     set: {affinityTags: [web, A.b_c-9, web]}
     asserts:
       - equal: {path: metadata.labels, value: {tag.affinity.cozystack.io/A.b_c-9: "", tag.affinity.cozystack.io/web: ""}}
 
-  - it: takes 64 tags, each counted once a word
+  - it: accepts 64 tags, counting a tag once per list
     set:
       binaryAffinity:
         prefer_with_tag: &with [a00, a01, a02, a03, a04, a05, a06, a07, a08, a09, a10, a11, a12, a13, a14, a15, a16, a17, a18, a19, a20, a21, a22, a23, a24, a25, a26, a27, a28, a29, a30, a31, a31]
@@ -45,62 +45,62 @@ tests:
     asserts:
       - exists: {path: 'metadata.annotations["affinity.cozystack.io/binary"]'}
 
-  - it: takes no more than 64
+  - it: rejects 65 tags
     set: {binaryAffinity: {prefer_with_tag: *with, prefer_without_tag: *without, require_with_tag: [one-more]}}
     asserts:
       - failedTemplate: {errorMessage: 'binaryAffinity: may not name more than 64 tags in all, names 65'}
 
-  - it: refuses what is no object
+  - it: rejects a string in place of the object
     set: {binaryAffinity: '{"require_with_tag": ["web"]}'}
     asserts:
       - failedTemplate: {errorMessage: 'binaryAffinity: must be an object of lists of tags, is a string'}
 
-  - it: refuses an empty list, which is no object either
+  - it: rejects a list in place of the object
     set: {binaryAffinity: []}
     asserts:
       - failedTemplate: {errorMessage: 'binaryAffinity: must be an object of lists of tags, is a list'}
 
-  - it: refuses another spelling of a word
+  - it: rejects a misspelled key
     set: {binaryAffinity: {require_with_tags: [web]}}
     asserts:
       - failedTemplate: {errorMessage: 'binaryAffinity.require_with_tags: may only be require_with_tag, require_without_tag, prefer_with_tag, prefer_without_tag; weights are not accepted here'}
 
-  - it: refuses weights
+  - it: rejects weights
     set: {binaryAffinity: {db: -50}}
     asserts:
       - failedTemplate: {errorMessage: 'binaryAffinity.db: may only be require_with_tag, require_without_tag, prefer_with_tag, prefer_without_tag; weights are not accepted here'}
 
-  - it: refuses a tag in the place of a list
+  - it: rejects a string in place of a list
     set: {binaryAffinity: {require_with_tag: web}}
     asserts:
       - failedTemplate: {errorMessage: 'binaryAffinity.require_with_tag: must be a list of tags, is a string'}
 
-  - it: refuses a number in the place of a tag
+  - it: rejects a number as a tag
     set: {binaryAffinity: {require_with_tag: [web, 1]}}
     asserts:
       - failedTemplate: {errorMessage: 'binaryAffinity.require_with_tag[1]: must be a tag, is a number; quote it'}
 
-  - it: refuses a null in the place of a tag
+  - it: rejects null as a tag
     set: {binaryAffinity: {require_with_tag: [null]}}
     asserts:
       - failedTemplate: {errorMessage: 'binaryAffinity.require_with_tag[0]: must be a tag, is null; quote it'}
 
-  - it: refuses what no label can be called
+  - it: rejects a tag that is not a valid label name
     set: {binaryAffinity: {prefer_with_tag: [web/1]}}
     asserts:
       - failedTemplate: {errorMessage: 'binaryAffinity.prefer_with_tag[0]: "web/1" is not a tag: 1 to 63 letters, digits, -, _ or ., the first and the last a letter or a digit'}
 
-  - it: refuses an empty tag
+  - it: rejects an empty tag
     set: {binaryAffinity: {prefer_with_tag: [""]}}
     asserts:
       - failedTemplate: {errorMessage: 'binaryAffinity.prefer_with_tag[0]: "" is not a tag: 1 to 63 letters, digits, -, _ or ., the first and the last a letter or a digit'}
 
-  - it: refuses a tag of 64 characters
+  - it: rejects a tag of 64 characters
     set: {affinityTags: [aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa]}
     asserts:
       - failedTemplate: {errorMessage: 'affinityTags[0]: "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa" is not a tag: 1 to 63 letters, digits, -, _ or ., the first and the last a letter or a digit'}
 
-  - it: refuses a tag that is required with and without
+  - it: rejects a tag in both require lists
     set: {binaryAffinity: {require_with_tag: [a, b], require_without_tag: [c, b]}}
     asserts:
       - failedTemplate: {errorMessage: 'binaryAffinity.require_without_tag: tag "b" is required with and without'}

@@ -1,7 +1,7 @@
-suite: the class and what the chart says of its own
+suite: merging the class with the chart's own placement
 templates: [merge.yaml, merge-and-see.yaml]
 tests:
-  - it: joins node selectors and leaves the chart's affinity to itself
+  - it: merges node selectors and keeps the chart's affinity
     values: [classes/dc1.yaml]
     set:
       own:
@@ -16,7 +16,7 @@ tests:
       - equal: {path: spec.nodeSelector, value: {kubernetes.io/os: linux, topology.kubernetes.io/zone: dc1}}
       - equal: {path: spec.affinity, value: *own}
 
-  - it: is content when both say the same of a key
+  - it: accepts a key with the same value in both
     values: [classes/dc1.yaml]
     set:
       own.nodeSelector: {topology.kubernetes.io/zone: dc1}
@@ -24,7 +24,7 @@ tests:
     asserts:
       - equal: {path: spec.nodeSelector, value: {topology.kubernetes.io/zone: dc1}}
 
-  - it: fails when they disagree, and names both values
+  - it: fails on conflicting values and names both
     release: {name: web}
     values: [classes/dc1.yaml]
     set:
@@ -34,7 +34,7 @@ tests:
       - failedTemplate:
           errorMessage: 'nodeSelector topology.kubernetes.io/zone: chart cozylib asks for "dc2", AffinityClass "dc1" of release web for "dc1"; take the key out of the chart''s own nodeSelector, or choose another class'
 
-  - it: takes the class's terms where the chart requires nothing, and keeps the rest
+  - it: adds the class's terms when the chart has no required affinity
     values: [classes/dc12.yaml]
     set:
       own.affinity:
@@ -56,7 +56,7 @@ tests:
                   - matchFields: [{key: metadata.name, operator: In, values: [spare]}]
             podAntiAffinity: *apart
 
-  - it: requires one term of the chart and one of the class together
+  - it: combines each term of the chart with each term of the class
     values: [classes/dc12.yaml]
     set:
       own.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms:
@@ -78,7 +78,7 @@ tests:
                 - {key: metadata.name, operator: NotIn, values: [old]}
                 - {key: metadata.name, operator: In, values: [spare]}
 
-  - it: says nothing twice
+  - it: removes duplicates
     values: [classes/gpu.yaml]
     set:
       own:
@@ -101,7 +101,7 @@ tests:
             - {key: spot, operator: Exists}
             - {key: gpu, operator: Exists, effect: NoSchedule}
 
-  - it: keeps a term that matches no node from matching the nodes of the class
+  - it: keeps an empty term empty, so that it still matches no node
     values: [classes/dc12.yaml]
     set:
       own.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms:
@@ -112,7 +112,7 @@ tests:
           path: spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms
           value: [{}]
 
-  - it: takes a chart that says null for one that says nothing
+  - it: treats null as absent
     values: [classes/dc12.yaml]
     set:
       own: {nodeSelector: null, affinity: {nodeAffinity: null}, tolerations: null}
@@ -122,7 +122,7 @@ tests:
       - notExists: {path: spec.nodeSelector}
       - notExists: {path: spec.tolerations}
 
-  - it: leaves the chart's values as they were
+  - it: does not modify the chart's values
     values: [classes/gpu.yaml]
     set:
       own: &untouched {nodeSelector: {kubernetes.io/os: linux}, affinity: {nodeAffinity: {}}}

@@ -1,37 +1,37 @@
-suite: the platform injected nothing
+suite: a release without a class
 templates: [pod-spec.yaml, node-selector.yaml, tolerations.yaml, merge.yaml, node-affinity.yaml]
 tests:
-  - it: renders nothing for nothing at all
+  - it: renders nothing without _scheduling
     set: {}
     asserts:
       - equal: {path: spec, value: {containers: [{name: main, image: example.com/main:1}]}}
 
-  - it: renders nothing for null for _scheduling
+  - it: renders nothing when _scheduling is null
     set: {_scheduling: null}
     asserts:
       - equal: {path: spec, value: {containers: [{name: main, image: example.com/main:1}]}}
 
-  - it: renders nothing for nulls within _scheduling
+  - it: renders nothing when its fields are null
     set: {_scheduling: {affinityClass: null, nodeSelector: null, nodeAffinity: null, tolerations: null}}
     asserts:
       - equal: {path: spec, value: {containers: [{name: main, image: example.com/main:1}]}}
 
-  - it: renders nothing for a null for the terms
+  - it: renders nothing when the terms are null
     set: {_scheduling: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: null}}}
     asserts:
       - equal: {path: spec, value: {containers: [{name: main, image: example.com/main:1}]}}
 
-  - it: renders nothing for no terms
+  - it: renders nothing when the terms are empty
     set: {_scheduling: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: []}}}}
     asserts:
       - equal: {path: spec, value: {containers: [{name: main, image: example.com/main:1}]}}
 
-  - it: renders nothing for nothing in every part
+  - it: renders nothing when every field is empty
     values: [classes/nothing.yaml]
     asserts:
       - equal: {path: spec, value: {containers: [{name: main, image: example.com/main:1}]}}
 
-  - it: leaves what the chart says of its own
+  - it: keeps the chart's own placement
     set:
       own:
         nodeSelector: {kubernetes.io/os: linux}

@@ -1,7 +1,7 @@
-suite: one piece at a time
+suite: helpers for single fields
 templates: [node-selector.yaml, node-affinity.yaml, tolerations.yaml]
 tests:
-  - it: says the selector of a class as a node selector
+  - it: renders the nodeSelector
     values: [classes/gpu.yaml]
     template: node-selector.yaml
     asserts:
@@ -9,13 +9,13 @@ tests:
       - notExists: {path: spec.affinity}
       - notExists: {path: spec.tolerations}
 
-  - it: has no node selector for a class of terms
+  - it: renders no nodeSelector for a class with only terms
     values: [classes/dc12.yaml]
     template: node-selector.yaml
     asserts:
       - notExists: {path: spec.nodeSelector}
 
-  - it: says the whole class as node affinity
+  - it: renders the whole class as node affinity
     values: [classes/gpu.yaml]
     template: node-affinity.yaml
     asserts:
@@ -29,7 +29,7 @@ tests:
                       - {key: node.kubernetes.io/gpu, operator: In, values: ["true"]}
                       - {key: topology.kubernetes.io/zone, operator: NotIn, values: [dc3]}
 
-  - it: says a plain selector as node affinity too
+  - it: renders a selector-only class as node affinity
     values: [classes/dc1.yaml]
     template: node-affinity.yaml
     asserts:
@@ -39,7 +39,7 @@ tests:
             - matchExpressions:
                 - {key: topology.kubernetes.io/zone, operator: In, values: [dc1]}
 
-  - it: makes node affinity of a selector where a platform hands over nothing else
+  - it: derives node affinity when the platform provides only a nodeSelector
     set:
       _scheduling.nodeSelector: {topology.kubernetes.io/zone: dc1, node.kubernetes.io/gpu: "true"}
     template: node-affinity.yaml
@@ -51,7 +51,7 @@ tests:
                 - {key: node.kubernetes.io/gpu, operator: In, values: ["true"]}
                 - {key: topology.kubernetes.io/zone, operator: In, values: [dc1]}
 
-  - it: says the tolerations of a class
+  - it: renders the tolerations
     values: [classes/gpu.yaml]
     template: tolerations.yaml
     asserts:

@@ -1,7 +1,7 @@
-suite: the one include
+suite: the podSpec helper
 templates: [pod-spec.yaml]
 tests:
-  - it: needs no affinity for a class of labels
+  - it: renders no affinity for a selector-only class
     values: [classes/dc1.yaml]
     asserts:
       - equal:
@@ -10,7 +10,7 @@ tests:
             nodeSelector: {topology.kubernetes.io/zone: dc1}
             containers: [{name: main, image: example.com/main:1}]
 
-  - it: says a class of terms as affinity
+  - it: renders terms as affinity
     values: [classes/dc12.yaml]
     asserts:
       - equal:
@@ -26,7 +26,7 @@ tests:
                         - {key: metadata.name, operator: In, values: [spare]}
             containers: [{name: main, image: example.com/main:1}]
 
-  - it: says a class of everything with all three
+  - it: renders nodeSelector, affinity and tolerations together
     values: [classes/gpu.yaml]
     asserts:
       - equal:
@@ -44,7 +44,7 @@ tests:
               - {key: gpu, operator: Exists, effect: NoSchedule}
             containers: [{name: main, image: example.com/main:1}]
 
-  - it: keeps texts that look like numbers
+  - it: keeps numeric-looking values as strings
     set:
       _scheduling.nodeSelector: {example.com/rack: "007"}
     asserts:

@@ -1,5 +1,5 @@
-# The alerts of docs/operations.md. Not a template: what stands in braces is
-# Prometheus's to fill in.
+# Prometheus alerts; see docs/operations/monitoring.md. This is not a Helm template: Prometheus
+# expands the expressions in braces.
 groups:
   - name: affinity-webhook
     rules:
@@ -31,7 +31,8 @@ groups:
           description: >-
             Extend the chart's value extraOwnerKinds; the refusal and the server's log name the kind.
       - alert: AffinityWebhookPanic
-        # Of why panic and preview. The first panic makes its series, of which increase sees nothing.
+        # "p.*" matches why="panic" and why="preview". The second clause catches the first panic,
+        # which creates the series and so is invisible to increase().
         expr: >-
           increase(affinity_review_failed_total{why=~"p.*"}[15m]) > 0
           or affinity_review_failed_total{why="panic"} unless affinity_review_failed_total{why="panic"} offset 15m

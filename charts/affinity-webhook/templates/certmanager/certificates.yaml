@@ -34,7 +34,7 @@ spec:
   secretName: {{ $name }}-ca
   duration: {{ .Values.certificates.ca.duration }}
   renewBefore: {{ .Values.certificates.ca.renewBefore }}
-  # The key stays when the CA is renewed: leaves signed before still verify.
+  # Keep the key when the CA is renewed, so that earlier serving certificates still verify.
   privateKey:
     algorithm: ECDSA
     size: 256

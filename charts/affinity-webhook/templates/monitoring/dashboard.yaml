@@ -1,5 +1,5 @@
 {{- if .Values.dashboard.enabled }}
-# Grafana's sidecar takes up ConfigMaps that have the label.
+# Grafana's sidecar loads ConfigMaps that have the label grafana_dashboard.
 apiVersion: v1
 kind: ConfigMap
 metadata:

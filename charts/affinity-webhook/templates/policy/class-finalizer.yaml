@@ -1,8 +1,7 @@
 {{/*
-The server may patch AffinityClasses, to hold one in use by a finalizer: RBAC knows no
-narrower right. This policy narrows it to that finalizer. It is evaluated by the API
-server itself, and so holds whatever the server does. What else is excepted in metadata
-is written by the API server.
+The server patches AffinityClasses to add and remove its in-use finalizer. RBAC cannot limit a
+patch to one field, so this policy does. The API server evaluates it, so it also restricts a
+compromised server. The other ignored metadata fields are written by the API server.
 */}}
 {{- $name := printf "%s-class-finalizer" (include "affinity-webhook.fullname" .) -}}
 apiVersion: admissionregistration.k8s.io/v1

@@ -1,8 +1,8 @@
 {{- if .Values.failStatic }}
 {{- /*
-Judges the Pods of which no replica was asked when they were created; webhooks ask about all
-others, and refuse them while nobody answers. What the elected replica writes into the
-ConfigMap is all that the policy knows of classes, and stays while no replica runs.
+Validates Pods in deny mode that the mutating webhook did not mark, because the server was down
+when they were created. The validating webhook handles marked Pods and fails closed. The policy's
+only input is the ConfigMap below, which the leader keeps current and which outlasts an outage.
 */}}
 {{- $name := printf "%s-fail-static" (include "affinity-webhook.fullname" .) }}
 {{- $spec := .Files.Get "files/static/policy.yaml" | fromYaml }}

@@ -1,10 +1,11 @@
 {{/*
-The API server gives a Pod the annotations of its binding, and nobody is asked about the Pod
-then. No kubelet holds a mirror Pod to its constraints, and no scheduler makes one. Nor
-does anybody hold a binding to them: the Pod takes the room of its node until the kubelet has it
-stored as failed, which a label of the binding can prevent. And kube-scheduler keeps the room of
-whatever node a Pod's status nominates. So a tenant neither binds nor nominates, in the
-namespaces that deny: they are selected as for the webhooks.
+Closes three ways to occupy a node outside a Pod's class without a Pod admission request. It
+applies to namespaces in deny mode.
+1. The API server copies a Binding's annotations to the Pod, and the kubelet does not check the
+   constraints of a mirror Pod. So no Binding may carry the mirror annotation.
+2. Nothing checks a Binding against the Pod's constraints. The Pod uses the node's capacity until
+   the kubelet marks it Failed, which a label on the Binding can prevent. So tenants may not bind.
+3. kube-scheduler reserves capacity on a Pod's nominated node. So tenants may not nominate.
 */}}
 {{- $name := printf "%s-mirror-binding" (include "affinity-webhook.fullname" .) -}}
 apiVersion: admissionregistration.k8s.io/v1

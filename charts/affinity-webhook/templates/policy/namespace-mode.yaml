@@ -1,9 +1,8 @@
 {{/*
-The mode of a namespace is one of three words. Another value is refused as it is
-written, whoever writes it. Where one stands already, written while this policy was
-away, it counts as deny (docs/adr/0005-unknown-mode.md), and whoever writes in the
-namespace is warned. A write that leaves such a value as it is passes: finalizers must
-not wait for it.
+The first policy rejects a new value of affinity.cozystack.io/enforce other than audit, deny or
+warn, from any user. An invalid value that was set before the policy existed counts as deny
+(docs/adr/0005-unknown-mode.md), and the second policy warns everyone who writes in that
+namespace. An update that keeps such a value is admitted, so that finalizers are not blocked.
 */}}
 {{- $name := printf "%s-namespace-mode" (include "affinity-webhook.fullname" .) -}}
 {{- $modes := include "affinity-webhook.modes" . | fromYamlArray | toJson -}}

@@ -7,7 +7,7 @@ metadata:
   labels:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
 rules:
-  # A create cannot be confined to a name.
+  # RBAC cannot restrict create to a name.
   - apiGroups:
       - coordination.k8s.io
     resources:

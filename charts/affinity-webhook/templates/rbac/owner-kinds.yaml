@@ -1,7 +1,6 @@
 {{/*
-The kinds that lineage passes through. The first role has no rules of its own: the
-control plane fills it from every ClusterRole with the label, so that an operator's
-chart can add its kinds without touching ours.
+Permission to read the owners of Pods. The first ClusterRole has no rules of its own: Kubernetes
+aggregates every ClusterRole with the label into it, so an operator's chart can add its own kinds.
 */}}
 {{- $name := printf "%s-owner-kinds" (include "affinity-webhook.fullname" .) -}}
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,6 +1,6 @@
 {{- if .Values.placementRecords.enabled }}
 {{- $name := printf "%s-placement-records" (include "affinity-webhook.fullname" .) -}}
-# ConfigMaps that never change, one for many Pods.
+# Placement records are stored in immutable ConfigMaps, each for many Pods.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -34,7 +34,7 @@ subjects:
     name: {{ include "affinity-webhook.fullname" . }}
     namespace: {{ .Release.Namespace }}
 ---
-# RBAC cannot confine a create to a name, and the server's own configuration stands here too.
+# RBAC cannot restrict create to a name, and the server's own configuration is in the same namespace.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

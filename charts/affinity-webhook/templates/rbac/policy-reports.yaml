@@ -7,12 +7,12 @@ metadata:
   labels:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
 rules:
-  # Its own alone: they are applied, and listed, by name.
+  # Only the server's own reports: it applies and lists them by name.
   - apiGroups: [wgpolicyk8s.io]
     resources: [policyreports]
     resourceNames: [affinity-webhook]
     verbs: [create, delete, list, patch]
-  # A Pod that is refused is seen only in what lacks it.
+  # A denied Pod does not exist, so the audit lists workloads to find those that lack Pods.
   {{- range concat (include "affinity-webhook.workloadKinds" . | fromYamlArray) (include "affinity-webhook.configuredOwnerKinds" . | fromYamlArray) }}
   - apiGroups: [{{ .group | quote }}]
     resources: {{ toJson (sortAlpha .resources) }}

@@ -1,10 +1,12 @@
 {{/*
-What people may read. The first role joins the built-in view, and by it edit and admin. The
-second joins edit alone: the values of a release may hold what is secret. AffinityClasses
-have no namespace, so that a right in one does not reach them: the third role is bound to
-the groups of the value classReaders. An AffinityExemption names namespaces and accounts of
-others, and is for those alone who may view the whole cluster: a NamespaceAffinity tells what
-of it, and of the Tenants above, holds in one's own namespace.
+Read permissions for users.
+- The -view role is aggregated into the built-in view role, and so into edit and admin.
+- The -edit role is not part of view, because the values of a HelmRelease may contain secrets.
+- The -classes role is bound to the groups in classReaders. AffinityClasses are cluster-scoped, so
+  a RoleBinding cannot grant access to them.
+AffinityExemptions name other users' namespaces and accounts, so only cluster-wide viewers can read
+them. Other users read the NamespaceAffinity of their namespace, which summarizes the exemptions
+and Tenants that apply there.
 */}}
 {{- $name := include "affinity-webhook.fullname" . -}}
 apiVersion: rbac.authorization.k8s.io/v1

@@ -52,7 +52,7 @@ spec:
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ . }}
       {{- end }}
-      # The pause before the stop, and the 30 s that reviews in flight have.
+      # Covers the preStop delay and the 30 s that running requests get to finish.
       terminationGracePeriodSeconds: 40
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets:
@@ -60,7 +60,7 @@ spec:
       {{- end }}
       securityContext:
         {{- include "affinity-webhook.podSecurityContext" . | nindent 8 }}
-      # Two replicas on one node are better than one replica.
+      # Spreading is only a preference: two replicas on one node are better than one replica.
       topologySpreadConstraints:
         {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
         - topologyKey: {{ . }}
@@ -135,7 +135,7 @@ spec:
             {{- toYaml . | nindent 12 }}
             {{- end }}
           env:
-            # Nine tenths of it are what the collector keeps below.
+            # The server sets the Go memory limit to 90% of this.
             - name: MEMORY_LIMIT
               valueFrom:
                 resourceFieldRef:
@@ -164,8 +164,7 @@ spec:
               path: /readyz
               port: probes
             periodSeconds: 5
-          # The API server goes on sending for a moment after the endpoint is
-          # taken away.
+          # The API server keeps sending requests for a moment after the endpoint is removed.
           lifecycle:
             preStop:
               sleep:

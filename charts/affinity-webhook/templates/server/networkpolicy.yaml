@@ -23,7 +23,7 @@ spec:
         {{- toYaml .Values.networkPolicy.apiServer | nindent 8 }}
       ports:
         - port: webhook
-    # Metrics and probes tell nothing that is a tenant's, and take nothing in.
+    # Metrics and probes are read-only and expose no tenant data.
     - ports:
         - port: metrics
         - port: probes

@@ -7,7 +7,7 @@ metadata:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
 spec:
   minAvailable: {{ .Values.podDisruptionBudget.minAvailable }}
-  # A replica that does not answer must not hold up the drain of its node.
+  # An unready replica must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:

@@ -1,6 +1,6 @@
 {{/*
-The page reads with the token of each request and has no rights of its own: no ServiceAccount
-token is given to it, and no role bound.
+The web UI reads the cluster with the bearer token of each request. It has no ServiceAccount
+token and no role binding of its own.
 */}}
 {{- if .Values.ui.enabled }}
 {{- if not .Values.ui.from }}
@@ -64,7 +64,7 @@ spec:
             - name: ca
               mountPath: /ca
               readOnly: true
-            # What the API server serves, which is the same for everybody.
+            # The API discovery cache, which is the same for all users.
             - name: cache
               mountPath: /cache
       volumes:

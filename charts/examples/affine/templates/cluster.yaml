@@ -1,4 +1,4 @@
-{{- /* As for an operator whose resource has no field for a node selector. */}}
+{{- /* Uses only node affinity, as for an operator whose resource has no nodeSelector field. */}}
 apiVersion: postgresql.cnpg.io/v1
 kind: Cluster
 metadata:

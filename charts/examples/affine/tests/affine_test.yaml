@@ -1,9 +1,9 @@
-suite: a resource that knows affinity alone
+suite: a custom resource with only an affinity field
 release:
   name: db
   namespace: shop
 tests:
-  - it: says the whole class as node affinity
+  - it: renders the whole class as node affinity
     set:
       affinityClass: dc12
       _scheduling.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms: &terms
@@ -20,7 +20,7 @@ tests:
               requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: *terms}
             tolerations: *tolerations
 
-  - it: says a selector as node affinity
+  - it: converts a nodeSelector to node affinity
     set:
       _scheduling.nodeSelector: {topology.kubernetes.io/zone: dc1}
     asserts:
@@ -30,6 +30,6 @@ tests:
             - matchExpressions:
                 - {key: topology.kubernetes.io/zone, operator: In, values: [dc1]}
 
-  - it: says nothing of nodes where the platform says nothing
+  - it: renders no constraints without _scheduling
     asserts:
       - equal: {path: spec.affinity, value: {enablePodAntiAffinity: false}}

@@ -1,4 +1,4 @@
-{{- /* The Pod of a hook is a Pod of the release: it keeps its class too. */}}
+{{- /* Hook Pods belong to the release, so they must satisfy its class too. */}}
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -1,4 +1,4 @@
-suite: a chart that runs at times
+suite: a chart with a CronJob and a hook
 release:
   name: backup
   namespace: shop
@@ -6,7 +6,7 @@ templates:
   - cronjob.yaml
   - hook.yaml
 tests:
-  - it: keeps its class in the Pods of its CronJob
+  - it: applies the class to the CronJob
     template: cronjob.yaml
     set:
       affinityClass: dc1
@@ -16,7 +16,7 @@ tests:
           path: spec.jobTemplate.spec.template.spec.nodeSelector
           value: {topology.kubernetes.io/zone: dc1}
 
-  - it: keeps it in the Pod of its hook
+  - it: applies the class to the hook
     template: hook.yaml
     set:
       _scheduling.nodeSelector: {topology.kubernetes.io/zone: dc1}
@@ -26,7 +26,7 @@ tests:
           path: spec.template.spec.nodeSelector
           value: {topology.kubernetes.io/zone: dc1}
 
-  - it: takes the terms of a class in both
+  - it: applies node selector terms to both
     set:
       _scheduling.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms: &terms
         - matchExpressions:
@@ -41,7 +41,7 @@ tests:
           path: spec.template.spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms
           value: *terms
 
-  - it: says nothing of nodes where the platform says nothing
+  - it: renders no constraints without _scheduling
     asserts:
       - template: cronjob.yaml
         equal:

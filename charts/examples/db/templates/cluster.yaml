@@ -1,4 +1,4 @@
-{{- /* The operator takes the three beside each other, and copies them to its Pods. */}}
+{{- /* The operator copies nodeSelector, nodeAffinity and tolerations from here to its Pods. */}}
 apiVersion: postgresql.cnpg.io/v1
 kind: Cluster
 metadata:

@@ -1,9 +1,9 @@
-suite: a database that keeps its class
+suite: a database that an operator runs
 release:
   name: db
   namespace: shop
 tests:
-  - it: hands the node selector of the platform to the operator
+  - it: passes the nodeSelector to the operator
     set:
       _scheduling.nodeSelector: {topology.kubernetes.io/zone: dc2}
     asserts:
@@ -12,17 +12,17 @@ tests:
           path: spec.affinity.nodeSelector
           value: {topology.kubernetes.io/zone: dc2}
 
-  - it: says nothing of nodes where the platform says nothing
+  - it: renders no constraints without _scheduling
     asserts:
       - notExists: {path: spec.affinity}
 
-  - it: refuses a database without instances
+  - it: rejects zero instances
     set:
       instances: 0
     asserts:
       - failedTemplate: {errorPattern: "minimum"}
 
-  - it: hands over the terms of a class that no node selector can say
+  - it: passes node selector terms to the operator
     set:
       _scheduling.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms: &terms
         - matchExpressions:

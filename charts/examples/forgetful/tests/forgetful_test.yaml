@@ -1,17 +1,17 @@
-suite: a chart that forgets its class
+suite: a chart whose Deployment omits the class
 release:
   name: proxy
   namespace: shop
 set:
   _scheduling.nodeSelector: {topology.kubernetes.io/zone: dc1}
 tests:
-  - it: forgets the node selector of the platform in its Deployment
+  - it: omits the nodeSelector from the Deployment
     template: deployment.yaml
     asserts:
       - isKind: {of: Deployment}
       - notExists: {path: spec.template.spec.nodeSelector}
 
-  - it: remembers it in its hooks
+  - it: applies the nodeSelector to the hooks
     template: hooks.yaml
     asserts:
       - equal:

@@ -1,25 +1,25 @@
-suite: its Pods spread, as far as that can be had
+suite: binary affinity that spreads the Pods
 release:
   name: cache
 templates:
   - statefulset.yaml
   - service.yaml
 tests:
-  - it: bears a tag and prefers to be without it
+  - it: tags the Pods and prefers nodes without that tag
     template: statefulset.yaml
     asserts:
       - equal: {path: spec.template.metadata.labels, value: {app: cache, tag.affinity.cozystack.io/cache: ""}}
       - equal: {path: spec.template.metadata.annotations, value: {affinity.cozystack.io/binary: '{"prefer_without_tag":["cache"]}'}}
       - equal: {path: spec.selector.matchLabels, value: {app: cache}}
 
-  - it: asks for nothing where its user asks for nothing
+  - it: renders nothing for empty values
     template: statefulset.yaml
     set: {affinityTags: [], binaryAffinity: null}
     asserts:
       - equal: {path: spec.template.metadata.labels, value: {app: cache}}
       - notExists: {path: spec.template.metadata.annotations}
 
-  - it: fails for a value that the webhook would refuse
+  - it: fails for a value that the webhook would deny
     template: statefulset.yaml
     set: {binaryAffinity.require_with_tags: [web]}
     asserts:

@@ -1,4 +1,4 @@
-suite: a chart with wishes of its own
+suite: a chart with its own placement settings
 release:
   name: cache
   namespace: shop
@@ -6,7 +6,7 @@ templates:
   - statefulset.yaml
   - service.yaml
 tests:
-  - it: keeps its preference beside the class
+  - it: keeps its preferred affinity next to the class
     template: statefulset.yaml
     set:
       affinityClass: dc1
@@ -19,7 +19,7 @@ tests:
           value: *terms
       - lengthEqual: {path: spec.template.spec.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution, count: 1}
 
-  - it: asks for its own labels and those of the class
+  - it: merges its nodeSelector with that of the class
     template: statefulset.yaml
     set:
       placement.nodeSelector: {example.com/disk: nvme}
@@ -29,7 +29,7 @@ tests:
           path: spec.template.spec.nodeSelector
           value: {topology.kubernetes.io/zone: dc1, example.com/disk: nvme}
 
-  - it: fails when it asks for other nodes than the class
+  - it: fails when its nodeSelector conflicts with the class
     template: statefulset.yaml
     set:
       placement.nodeSelector: {topology.kubernetes.io/zone: dc2}
@@ -37,14 +37,14 @@ tests:
     asserts:
       - failedTemplate: {errorPattern: 'chart stateful asks for "dc2", AffinityClass "dc1" of release cache for "dc1"'}
 
-  - it: has only its preference where the platform says nothing
+  - it: renders only its own preference without _scheduling
     template: statefulset.yaml
     asserts:
       - notExists: {path: spec.template.spec.nodeSelector}
       - notExists: {path: spec.template.spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution}
       - exists: {path: spec.template.spec.affinity.nodeAffinity.preferredDuringSchedulingIgnoredDuringExecution}
 
-  - it: refuses a class whose name is none
+  - it: rejects an invalid class name
     set:
       affinityClass: DC 1
     asserts:

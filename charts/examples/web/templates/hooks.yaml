@@ -1,4 +1,4 @@
-{{- /* Pods of hooks are Pods of the release: they keep its class too. */}}
+{{- /* Hook Pods belong to the release, so they must satisfy its class too. */}}
 {{- range $name, $hook := dict "prepare" "pre-install,pre-upgrade" "check" "post-install,post-upgrade" }}
 ---
 apiVersion: batch/v1

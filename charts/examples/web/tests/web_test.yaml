@@ -1,4 +1,4 @@
-suite: a chart that keeps its class
+suite: a chart that applies its class to all Pods
 release:
   name: web
   namespace: shop
@@ -7,7 +7,7 @@ templates:
   - hooks.yaml
   - service.yaml
 tests:
-  - it: takes the node selector of the platform for its Deployment
+  - it: applies the nodeSelector to the Deployment
     template: deployment.yaml
     set:
       _scheduling.nodeSelector: {topology.kubernetes.io/zone: dc1}
@@ -16,7 +16,7 @@ tests:
           path: spec.template.spec.nodeSelector
           value: {topology.kubernetes.io/zone: dc1}
 
-  - it: takes it for its hooks
+  - it: applies the nodeSelector to the hooks
     template: hooks.yaml
     set:
       _scheduling.nodeSelector: {topology.kubernetes.io/zone: dc1}
@@ -27,18 +27,18 @@ tests:
           value: {topology.kubernetes.io/zone: dc1}
       - exists: {path: 'metadata.annotations["helm.sh/hook"]'}
 
-  - it: says nothing of nodes where the platform says nothing
+  - it: renders no constraints without _scheduling
     templates: [deployment.yaml, hooks.yaml]
     asserts:
       - notExists: {path: spec.template.spec.nodeSelector}
 
-  - it: refuses a node selector that is none
+  - it: rejects a nodeSelector that is not an object
     set:
       _scheduling.nodeSelector: dc1
     asserts:
       - failedTemplate: {errorPattern: "got string, want null or object"}
 
-  - it: takes the terms of a class that no node selector can say
+  - it: applies node selector terms
     templates: [deployment.yaml, hooks.yaml]
     set:
       _scheduling.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms: &terms
@@ -50,7 +50,7 @@ tests:
           value: *terms
       - notExists: {path: spec.template.spec.nodeSelector}
 
-  - it: takes null for nothing
+  - it: treats null as absent
     templates: [deployment.yaml, hooks.yaml]
     set:
       _scheduling: null
@@ -58,7 +58,7 @@ tests:
       - notExists: {path: spec.template.spec.nodeSelector}
       - notExists: {path: spec.template.spec.affinity}
 
-  - it: knows no class among its values, so that a release names it in its annotation
+  - it: has no affinityClass value, so a HelmRelease must use the annotation
     set:
       affinityClass: dc1
     asserts:

@@ -1,4 +1,4 @@
-# A class of one label.
+# A class with one nodeSelector label.
 _scheduling:
   affinityClass: dc1
   nodeSelector: {topology.kubernetes.io/zone: dc1}

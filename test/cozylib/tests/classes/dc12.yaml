@@ -1,4 +1,4 @@
-# A class that only terms can say.
+# A class that needs node selector terms.
 _scheduling:
   affinityClass: dc12
   nodeSelector: {}

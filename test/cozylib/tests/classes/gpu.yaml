@@ -1,4 +1,4 @@
-# A class of both, whose nodes are tainted.
+# A class with a nodeSelector, terms and tolerations.
 _scheduling:
   affinityClass: gpu
   nodeSelector: {node.kubernetes.io/gpu: "true"}

@@ -1,4 +1,4 @@
-# What the platform says of a release without a class, at most.
+# The empty values that a platform may write for a release without a class.
 _scheduling:
   affinityClass: ""
   nodeSelector: {}
