@@ -27,17 +27,17 @@ import (
 	_ "github.com/cert-manager/cert-manager/pkg/issuer/selfsigned"
 )
 
-// workers of each controller: cert-manager's own default.
+// workers is the number of workers per controller, as in cert-manager's defaults.
 const workers = 5
 
-// controllers are those of Issuers, Certificates and CertificateRequests.
+// controllers holds the Issuer, Certificate and CertificateRequest controllers.
 type controllers struct {
 	shared *controller.Context
 	byName map[string]controller.Interface
 	synced atomic.Bool
 }
 
-// newControllers makes all that are compiled in, with cert-manager's defaults.
+// newControllers creates every imported controller with cert-manager's defaults.
 func newControllers(ctx context.Context, kubeconfig string) (*controllers, error) {
 	factory, err := controller.NewContextFactory(ctx, controller.ContextOptions{
 		Kubeconfig:         kubeconfig,
@@ -63,8 +63,8 @@ func newControllers(ctx context.Context, kubeconfig string) (*controllers, error
 	return c, nil
 }
 
-// start runs them in the group until its context ends. The informers are started
-// last: each controller has asked for its own by then.
+// start runs the controllers in the group until ctx ends. It starts the informers last, after every
+// controller has registered the ones that it needs.
 func (c *controllers) start(ctx context.Context, group *errgroup.Group) {
 	for _, name := range slices.Sorted(maps.Keys(c.byName)) {
 		group.Go(func() error {

@@ -21,14 +21,14 @@ import (
 	"github.com/cert-manager/cert-manager/pkg/util"
 )
 
-// newInjector makes the manager that writes CAs into webhook configurations: the
-// two kinds that a chart with webhooks has.
+// newInjector returns a manager that injects CAs into mutating and validating webhook
+// configurations.
 func newInjector(ctx context.Context, kubeconfig, health string) (ctrl.Manager, error) {
 	config, err := clientcmd.BuildConfigFromFlags("", kubeconfig)
 	if err != nil {
 		return nil, fmt.Errorf("find the API server: %w", err)
 	}
-	// The injector takes the name under which it applies from the user agent.
+	// The injector derives its field manager name from the user agent.
 	config = util.RestConfigWithUserAgent(config, "cainjector")
 	scheme := runtime.NewScheme()
 	if err := errors.Join(clientgoscheme.AddToScheme(scheme), certmanagerv1.AddToScheme(scheme)); err != nil {
@@ -38,8 +38,7 @@ func newInjector(ctx context.Context, kubeconfig, health string) (ctrl.Manager, 
 		Scheme:                 scheme,
 		Metrics:                server.Options{BindAddress: "0"},
 		HealthProbeBindAddress: health,
-		// cert-manager's injector watches the metadata of Secrets and reads the one
-		// it needs.
+		// The injector watches only the metadata of Secrets, and reads a Secret directly when it needs it.
 		Client: client.Options{Cache: &client.CacheOptions{DisableFor: []client.Object{&corev1.Secret{}}}},
 	})
 	if err != nil {
@@ -55,11 +54,12 @@ func newInjector(ctx context.Context, kubeconfig, health string) (ctrl.Manager, 
 	if err != nil {
 		return nil, fmt.Errorf("register the injectors: %w", err)
 	}
-	return manager, manager.AddReadyzCheck("injector", injecting(manager))
+	return manager, manager.AddReadyzCheck("injector", injectorReady(manager))
 }
 
-// injecting is content when the kinds that it writes to are watched.
-func injecting(manager ctrl.Manager) func(*http.Request) error {
+// injectorReady returns a readiness check that passes once the webhook configuration informers have
+// synced.
+func injectorReady(manager ctrl.Manager) func(*http.Request) error {
 	return func(request *http.Request) error {
 		for _, kind := range []client.Object{&admissionv1.MutatingWebhookConfiguration{}, &admissionv1.ValidatingWebhookConfiguration{}} {
 			if _, err := manager.GetCache().GetInformer(request.Context(), kind, cache.BlockUntilSynced(true)); err != nil {

@@ -17,7 +17,7 @@ import (
 
 func main() {
 	kubeconfig := os.Getenv("KUBECONFIG")
-	health := flag.String("health-address", "0", "address of /readyz; 0 is none")
+	health := flag.String("health-address", "0", "address of /readyz; 0 disables it")
 	flag.Parse()
 	ctrl.SetLogger(logs.Log)
 	ctx := log.IntoContext(ctrl.SetupSignalHandler(), logs.Log)
@@ -27,32 +27,31 @@ func main() {
 	}
 }
 
-// run ends when ctx does, or with the first controller that fails.
+// run returns when ctx ends or a controller fails.
 func run(ctx context.Context, kubeconfig, health string) error {
 	injector, err := newInjector(ctx, kubeconfig, health)
 	if err != nil {
-		return fmt.Errorf("make the injector of CAs: %w", err)
+		return fmt.Errorf("create the CA injector: %w", err)
 	}
 	group, ctx := errgroup.WithContext(ctx)
 	controllers, err := newControllers(ctx, kubeconfig)
 	if err != nil {
-		return fmt.Errorf("make the controllers of certificates: %w", err)
+		return fmt.Errorf("create the certificate controllers: %w", err)
 	}
-	if err := injector.AddReadyzCheck("controllers", controllers.watching); err != nil {
-		return fmt.Errorf("tell the controllers' readiness: %w", err)
+	if err := injector.AddReadyzCheck("controllers", controllers.checkSynced); err != nil {
+		return fmt.Errorf("add the readiness check: %w", err)
 	}
 	group.Go(func() error { return injector.Start(ctx) })
 	controllers.start(ctx, group)
 	return group.Wait()
 }
 
-var errNotWatching = errors.New("not everything is watched yet")
+var errNotSynced = errors.New("informers have not synced yet")
 
-// watching is content when each kind has been read once: what is created from
-// then on is seen.
-func (c *controllers) watching(*http.Request) error {
+// checkSynced is a readiness check that passes once all informers have synced.
+func (c *controllers) checkSynced(*http.Request) error {
 	if !c.synced.Load() {
-		return errNotWatching
+		return errNotSynced
 	}
 	return nil
 }

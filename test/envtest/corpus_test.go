@@ -10,8 +10,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// The corpus on which the rules are tested offline, judged by the API server too.
-func TestTheAPIServerAndTheRulesSayTheSameOfTheCorpus(t *testing.T) {
+// The corpus of the offline validation tests must get the same results from the API server.
+func TestValidationParity_Corpus(t *testing.T) {
 	text, err := os.ReadFile(filepath.Join(root, "config", "crd", "testdata", "corpus.yaml"))
 	if err != nil {
 		t.Fatal(err)
@@ -23,22 +23,22 @@ func TestTheAPIServerAndTheRulesSayTheSameOfTheCorpus(t *testing.T) {
 	if err := yaml.Unmarshal(text, &corpus); err != nil {
 		t.Fatal(err)
 	}
-	c := admin(t)
+	c := adminClient(t)
 	for _, subject := range corpus {
 		t.Run(subject.Name, func(t *testing.T) {
-			o := decoded(t, subject.Object)
+			o := decodeObject(t, subject.Object)
 			if subject.Old == nil {
-				_ = agree(t, c, o)
+				_ = checkCreateParity(t, c, o)
 				return
 			}
-			old := decoded(t, subject.Old)
-			keep(t, c, old)
-			_ = agreeOnUpdate(t, c, o, old)
+			old := decodeObject(t, subject.Old)
+			createForTest(t, c, old)
+			_ = checkUpdateParity(t, c, o, old)
 		})
 	}
 }
 
-func decoded(t *testing.T, text []byte) *unstructured.Unstructured {
+func decodeObject(t *testing.T, text []byte) *unstructured.Unstructured {
 	t.Helper()
 	o := &unstructured.Unstructured{}
 	if err := json.Unmarshal(text, &o.Object); err != nil {

@@ -1,8 +1,7 @@
-// Package envtest holds the tests that need an API server and its etcd, and
-// nothing else of a control plane: what the server makes of our CRDs, policies
-// and webhook configurations.
+// Package envtest tests the CRDs, admission policies and webhook configurations against a real API
+// server and etcd, without controllers.
 //
-// One API server serves the whole package; tests keep apart by the names of their
-// objects. Where its programs are missing the tests fail: a test that skips itself
-// proves nothing.
+// The tests share one API server and use distinct object names. Tests that install cluster-wide
+// policies do not run in parallel. If the control plane binaries are missing, the tests fail
+// instead of skipping.
 package envtest

@@ -11,8 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// held is a class with a finalizer of ours and one of somebody else.
-func held(name string) *v1alpha1.AffinityClass {
+// classWithFinalizers returns a class with the server's finalizer and another one.
+func classWithFinalizers(name string) *v1alpha1.AffinityClass {
 	class := &v1alpha1.AffinityClass{}
 	class.Name, class.Finalizers = name, []string{"example.org/other", "affinity.cozystack.io/in-use"}
 	class.Labels = map[string]string{"team": "a"}
@@ -20,45 +20,45 @@ func held(name string) *v1alpha1.AffinityClass {
 	return class
 }
 
-func TestTheServerChangesOfAClassOnlyItsFinalizer(t *testing.T) {
-	confined(t, held("probe"))
+func TestClassFinalizerPolicy_ServerMayChangeOnlyItsFinalizer(t *testing.T) {
+	installServerRestrictions(t, classWithFinalizers("probe"))
 	t.Cleanup(func() {
 		patch := client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"finalizers":null}}`))
-		if err := client.IgnoreNotFound(admin(t).Patch(context.Background(), held("held"), patch)); err != nil {
+		if err := client.IgnoreNotFound(adminClient(t).Patch(context.Background(), classWithFinalizers("held"), patch)); err != nil {
 			t.Error(err)
 		}
 	})
-	keep(t, admin(t), held("held"))
-	server, somebody := as(t, account, patchers), as(t, "somebody", patchers)
-	for _, tt := range []struct{ name, patch, refused string }{
-		{"lets go", `{"metadata":{"finalizers":["example.org/other"]}}`, ""},
+	createForTest(t, adminClient(t), classWithFinalizers("held"))
+	server, somebody := clientAs(t, account, patchers), clientAs(t, "somebody", patchers)
+	for _, tt := range []struct{ name, patch, wantErr string }{
+		{"removes its finalizer", `{"metadata":{"finalizers":["example.org/other"]}}`, ""},
 		{"changes nothing", `{}`, ""},
-		{"lets go for another", `{"metadata":{"finalizers":["affinity.cozystack.io/in-use"]}}`, "not metadata.finalizers example.org/other"},
-		{"holds by another name", `{"metadata":{"finalizers":["example.org/other","affinity.cozystack.io/in-use","example.org/more"]}}`, "not metadata.finalizers example.org/more"},
-		{"tells another story of the class", `{"spec":{"description":"any node"}}`, "not spec"},
-		{"softens the class", `{"spec":{"enforcementAction":"Audit"}}`, "not spec"},
+		{"removes another finalizer", `{"metadata":{"finalizers":["affinity.cozystack.io/in-use"]}}`, "not metadata.finalizers example.org/other"},
+		{"adds another finalizer", `{"metadata":{"finalizers":["example.org/other","affinity.cozystack.io/in-use","example.org/more"]}}`, "not metadata.finalizers example.org/more"},
+		{"changes the description", `{"spec":{"description":"any node"}}`, "not spec"},
+		{"changes the enforcement action", `{"spec":{"enforcementAction":"Audit"}}`, "not spec"},
 		{"labels it", `{"metadata":{"labels":{"team":"b"}}}`, "not metadata.labels"},
 		{"annotates it", `{"metadata":{"annotations":{"a":"b"}}}`, "not metadata.annotations"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			patch := client.RawPatch(types.MergePatchType, []byte(tt.patch))
-			err := server.Patch(t.Context(), held("held"), patch, client.DryRunAll)
+			err := server.Patch(t.Context(), classWithFinalizers("held"), patch, client.DryRunAll)
 			switch {
-			case tt.refused == "" && err != nil:
-				t.Errorf("refused: %v", err)
-			case tt.refused != "" && (!beyond(err) || !strings.Contains(err.Error(), tt.refused)):
-				t.Errorf("the answer is %v, want it to say %q", err, tt.refused)
+			case tt.wantErr == "" && err != nil:
+				t.Errorf("rejected: %v", err)
+			case tt.wantErr != "" && (!isRestrictionDenial(err) || !strings.Contains(err.Error(), tt.wantErr)):
+				t.Errorf("got %v, want an error that contains %q", err, tt.wantErr)
 			}
-			if err := somebody.Patch(t.Context(), held("held"), patch, client.DryRunAll); err != nil {
-				t.Errorf("it concerns others: %v", err)
+			if err := somebody.Patch(t.Context(), classWithFinalizers("held"), patch, client.DryRunAll); err != nil {
+				t.Errorf("another user is denied too: %v", err)
 			}
 		})
 	}
-	if err := server.Delete(t.Context(), held("held"), client.DryRunAll); !beyond(err) {
-		t.Errorf("a deletion is answered with %v", err)
+	if err := server.Delete(t.Context(), classWithFinalizers("held"), client.DryRunAll); !isRestrictionDenial(err) {
+		t.Errorf("delete: got %v, want a denial", err)
 	}
 	status := client.RawPatch(types.MergePatchType, []byte(`{"status":{"releases":1}}`))
-	if err := server.Status().Patch(t.Context(), held("held"), status, client.DryRunAll); err != nil {
-		t.Errorf("its status is the server's: %v", err)
+	if err := server.Status().Patch(t.Context(), classWithFinalizers("held"), status, client.DryRunAll); err != nil {
+		t.Errorf("the server may not patch the status: %v", err)
 	}
 }

@@ -17,17 +17,18 @@ import (
 
 const chart = root + "/charts/affinity-webhook"
 
-// Whatever is done to the release, the cluster keeps its classes. It needs an API
-// server of its own: Helm must be the one that installs the CRD. The class is made
-// while no release is installed: its webhooks have no server here.
-func TestClassesSurviveTheReleaseThatBroughtThem(t *testing.T) {
+// Classes survive every Helm operation. The test needs its own API server, because Helm must
+// install the CRDs. The class is created while no release is installed, because no server answers
+// the webhooks.
+func TestChart_ClassesSurviveUninstall(t *testing.T) {
+	t.Parallel()
 	helm, c := newHelm(t)
 	helm.run(t, "install", "affinity", chart, "--create-namespace")
 	helm.run(t, "uninstall", "affinity")
-	if err := c.Create(t.Context(), class("dc1", map[string]string{"zone": "dc1"})); err != nil {
+	if err := c.Create(t.Context(), newClass("dc1", map[string]string{"zone": "dc1"})); err != nil {
 		t.Fatal(err)
 	}
-	born := read(t, c).UID
+	born := getClass(t, c).UID
 	steps := []struct {
 		name string
 		args []string
@@ -38,23 +39,23 @@ func TestClassesSurviveTheReleaseThatBroughtThem(t *testing.T) {
 		{"an upgrade that no longer installs CRDs", []string{"upgrade", "affinity", chart, "--set", "crds.install=false"}},
 		{"an upgrade that installs them again", []string{"upgrade", "affinity", chart}},
 		{"an uninstall", []string{"uninstall", "affinity"}},
-		{"an installation anew", []string{"install", "affinity", chart}},
+		{"a second installation", []string{"install", "affinity", chart}},
 		{"a last uninstall", []string{"uninstall", "affinity"}},
 	}
 	for _, step := range steps {
 		helm.run(t, step.args...)
-		if after := read(t, c).UID; after != born {
-			t.Fatalf("after %s the class is another one", step.name)
+		if after := getClass(t, c).UID; after != born {
+			t.Fatalf("after %s the class was recreated", step.name)
 		}
 	}
 	var webhooks admissionv1.ValidatingWebhookConfiguration
 	err := c.Get(t.Context(), client.ObjectKey{Name: "affinity-affinity-webhook"}, &webhooks)
 	if !apierrors.IsNotFound(err) {
-		t.Errorf("the webhooks must go with the release: %v", err)
+		t.Errorf("the webhook configuration still exists after uninstall: %v", err)
 	}
 }
 
-func read(t *testing.T, c client.Client) *v1alpha1.AffinityClass {
+func getClass(t *testing.T, c client.Client) *v1alpha1.AffinityClass {
 	t.Helper()
 	var class v1alpha1.AffinityClass
 	if err := c.Get(t.Context(), client.ObjectKey{Name: "dc1"}, &class); err != nil {
@@ -63,13 +64,14 @@ func read(t *testing.T, c client.Client) *v1alpha1.AffinityClass {
 	return &class
 }
 
-// helm runs Helm's own program against an API server of its own.
+// helm runs the helm binary against a dedicated API server.
 type helm struct {
 	server *controlplane.ControlPlane
 	home   string
 }
 
-// newHelm gives a client too. The kinds of cert-manager are there.
+// newHelm starts an API server with stand-ins for cert-manager's CRDs, and also returns a client
+// for it.
 func newHelm(t *testing.T) (*helm, client.Client) {
 	t.Helper()
 	server := controlplane.ForTest(t, controlplane.Options{Components: controlplane.APIOnly()})
@@ -83,8 +85,8 @@ func newHelm(t *testing.T) (*helm, client.Client) {
 	return &helm{server: server, home: t.TempDir()}, newClient(t, config)
 }
 
-// program is the path of one that is in bin/.
-func program(t *testing.T, name string) string {
+// programPath returns the path of a binary in bin/.
+func programPath(t *testing.T, name string) string {
 	t.Helper()
 	path, err := controlplane.Binary(name)
 	if err != nil {
@@ -93,11 +95,11 @@ func program(t *testing.T, name string) string {
 	return path
 }
 
-// template renders the chart.
-func template(t *testing.T, args ...string) []byte {
+// renderChart runs helm template on the chart.
+func renderChart(t *testing.T, args ...string) []byte {
 	t.Helper()
 	var problems bytes.Buffer
-	command := exec.CommandContext(t.Context(), program(t, "helm"), append([]string{"template", "affinity", chart}, args...)...)
+	command := exec.CommandContext(t.Context(), programPath(t, "helm"), append([]string{"template", "affinity", chart}, args...)...)
 	command.Stderr = &problems
 	stream, err := command.Output()
 	if err != nil {
@@ -108,7 +110,7 @@ func template(t *testing.T, args ...string) []byte {
 
 func (h *helm) run(t *testing.T, args ...string) {
 	t.Helper()
-	command := exec.CommandContext(t.Context(), program(t, "helm"), append(args, "--namespace", "affinity-system", "--kubeconfig", h.server.Kubeconfig())...)
+	command := exec.CommandContext(t.Context(), programPath(t, "helm"), append(args, "--namespace", "affinity-system", "--kubeconfig", h.server.Kubeconfig())...)
 	command.Env = append(os.Environ(), "HELM_CACHE_HOME="+h.home, "HELM_CONFIG_HOME="+h.home, "HELM_DATA_HOME="+h.home)
 	if output, err := command.CombinedOutput(); err != nil {
 		t.Fatalf("helm %v: %v\n%s", args, err, output)

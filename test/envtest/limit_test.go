@@ -11,13 +11,13 @@ import (
 
 const zeros = "000000000000000000000000000000000000000000000000000000000000000" // 63
 
-// longKey is a label key of 317 characters.
+// longKey returns a label key of 317 characters.
 func longKey(i int) string {
 	return subdomain(253) + "/" + fmt.Sprintf("k%062d", i)
 }
 
-// largest is a class that is in everything as large as may be.
-func largest(name string) *v1alpha1.AffinityClass {
+// largestClass returns a class in which every field is at its limit.
+func largestClass(name string) *v1alpha1.AffinityClass {
 	var term v1alpha1.NodeSelectorTerm
 	selector := map[string]string{}
 	var tolerations []v1alpha1.Toleration
@@ -26,42 +26,44 @@ func largest(name string) *v1alpha1.AffinityClass {
 		for j := range values {
 			values[j] = fmt.Sprintf("%063d", j)
 		}
-		requirement := requires(longKey(i), "NotIn", values...)
+		requirement := newRequirement(longKey(i), "NotIn", values...)
 		if i == 0 {
-			requirement = requires(longKey(i), "Gt", zeros)
+			requirement = newRequirement(longKey(i), "Gt", zeros)
 		}
 		term.MatchExpressions = append(term.MatchExpressions, requirement)
 		term.MatchFields = append(term.MatchFields, v1alpha1.NodeFieldRequirement{Key: "metadata.name", Operator: "NotIn", Values: []string{subdomain(253)}})
 		selector[longKey(i)] = zeros
 		tolerations = append(tolerations, v1alpha1.Toleration{Key: longKey(i), Value: zeros, Effect: "PreferNoSchedule"})
 	}
-	c := with(slices.Repeat([]v1alpha1.NodeSelectorTerm{term}, 16)...)
+	c := classWithTerms(slices.Repeat([]v1alpha1.NodeSelectorTerm{term}, 16)...)
 	c.Name, c.Spec.NodeSelector, c.Spec.Tolerations = name, selector, tolerations
 	c.Spec.Description = strings.Repeat("d", 256)
-	c = c.DeepCopy() // the terms share memory so far
+	c = c.DeepCopy() // the repeated terms share their slices
 	return c
 }
 
-// The rules of the largest class keep within the API server's limit of cost, when
-// it is created and when it is updated.
-func TestTheLargestClassIsAccepted(t *testing.T) {
-	c := admin(t)
+// The CEL rules must stay within the API server's cost limit for the largest class, on create and
+// on update.
+func TestClassLimits_LargestIsAccepted(t *testing.T) {
+	t.Parallel()
+	c := adminClient(t)
 	name := strings.Repeat("l", 63)
-	largest := largest(name)
-	if err := agree(t, c, largest); err != nil {
-		t.Fatalf("create without keeping: %.500v", err)
+	largest := largestClass(name)
+	if err := checkCreateParity(t, c, largest); err != nil {
+		t.Fatalf("dry-run create: %.500v", err)
 	}
 	if err := c.Create(t.Context(), largest); err != nil {
 		t.Fatalf("create: %.500v", err)
 	}
-	remove(t, c, name)
+	deleteAfterTest(t, c, name)
 	largest.Spec.Description = "another"
 	if err := c.Update(t.Context(), largest); err != nil {
 		t.Fatalf("update: %.500v", err)
 	}
 }
 
-func TestOneMoreThanTheLargestIsRefused(t *testing.T) {
+func TestClassLimits_LargerIsRejected(t *testing.T) {
+	t.Parallel()
 	last := func(c *v1alpha1.AffinityClass) *v1alpha1.NodeSelectorTerm { return &c.Spec.NodeSelectorTerms[15] }
 	requirement := func(c *v1alpha1.AffinityClass) *v1alpha1.NodeSelectorRequirement {
 		return &last(c).MatchExpressions[15]
@@ -69,7 +71,7 @@ func TestOneMoreThanTheLargestIsRefused(t *testing.T) {
 	tests := []struct {
 		name    string
 		grow    func(c *v1alpha1.AffinityClass)
-		refused string
+		wantErr string
 	}{
 		{"a pair", func(c *v1alpha1.AffinityClass) { c.Spec.NodeSelector["k"] = "v" }, "spec.nodeSelector"},
 		{"a term", func(c *v1alpha1.AffinityClass) {
@@ -93,10 +95,10 @@ func TestOneMoreThanTheLargestIsRefused(t *testing.T) {
 		{"a character of a toleration's key", func(c *v1alpha1.AffinityClass) { c.Spec.Tolerations[15].Key += "k" }, "spec.tolerations[15].key"},
 		{"a character of the description", func(c *v1alpha1.AffinityClass) { c.Spec.Description += "d" }, "spec.description"},
 	}
-	c := admin(t)
+	c := adminClient(t)
 	for _, test := range tests {
-		larger := largest("larger")
+		larger := largestClass("larger")
 		test.grow(larger)
-		verdict{test.name, larger, test.refused + ": Too"}.check(t, c)
+		validationCase{test.name, larger, test.wantErr + ": Too"}.check(t, c)
 	}
 }

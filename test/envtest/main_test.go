@@ -21,7 +21,7 @@ const root = "../.."
 
 var (
 	cp *controlplane.ControlPlane
-	// config is an administrator's.
+	// config has administrator permissions.
 	config *rest.Config
 )
 
@@ -38,14 +38,14 @@ func TestMain(m *testing.M) {
 	})
 }
 
-// admin is a client that may do everything.
-func admin(t *testing.T) client.Client {
+// adminClient returns a client with administrator permissions.
+func adminClient(t *testing.T) client.Client {
 	t.Helper()
 	return newClient(t, config)
 }
 
-// as is a client of a user in these groups, who may do what roles say.
-func as(t *testing.T, user string, groups ...string) client.Client {
+// clientAs returns a client that impersonates the user and groups.
+func clientAs(t *testing.T, user string, groups ...string) client.Client {
 	t.Helper()
 	other := rest.CopyConfig(config)
 	other.Impersonate = rest.ImpersonationConfig{UserName: user, Groups: append(groups, "system:authenticated")}

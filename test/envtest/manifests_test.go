@@ -17,8 +17,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// objects decodes every document of a YAML stream.
-func objects(stream []byte) ([]*unstructured.Unstructured, error) {
+// decodeObjects decodes every document of a YAML stream.
+func decodeObjects(stream []byte) ([]*unstructured.Unstructured, error) {
 	decoder := yaml.NewYAMLOrJSONDecoder(bytes.NewReader(stream), 4096)
 	var all []*unstructured.Unstructured
 	for {
@@ -36,33 +36,33 @@ func objects(stream []byte) ([]*unstructured.Unstructured, error) {
 	}
 }
 
-// installation is config/default as kubectl builds it.
-func installation(t *testing.T) []*unstructured.Unstructured {
+// defaultManifests returns the objects of config/default, built with kubectl kustomize.
+func defaultManifests(t *testing.T) []*unstructured.Unstructured {
 	t.Helper()
 	var problems bytes.Buffer
-	command := exec.CommandContext(t.Context(), program(t, "kubectl"), "kustomize", filepath.Join(root, "config", "default"))
+	command := exec.CommandContext(t.Context(), programPath(t, "kubectl"), "kustomize", filepath.Join(root, "config", "default"))
 	command.Stderr = &problems
 	stream, err := command.Output()
 	if err != nil {
 		t.Fatalf("build config/default: %v\n%s", err, &problems)
 	}
-	all, err := objects(stream)
+	all, err := decodeObjects(stream)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return all
 }
 
-// The API server compiles expressions and checks every field: a typing error in
-// the chart is found here. cert-manager's kinds are not served here.
-func TestTheAPIServerTakesTheWholeInstallation(t *testing.T) {
-	c := admin(t)
+// The API server compiles the CEL expressions and validates every field, so this test catches typos
+// in the chart. It skips cert-manager's kinds, which are not installed.
+func TestDefaultManifests_AreAccepted(t *testing.T) {
+	c := adminClient(t)
 	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: "affinity-system"}}
 	if err := c.Create(t.Context(), namespace); err != nil {
 		t.Fatal(err)
 	}
 	kinds := map[string]int{}
-	for _, o := range installation(t) {
+	for _, o := range defaultManifests(t) {
 		if o.GroupVersionKind().Group == "cert-manager.io" {
 			continue
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// warnings are those that a client was told.
+// warnings collects the warnings that a client receives.
 type warnings struct {
 	mu    sync.Mutex
 	texts []string
@@ -34,40 +34,40 @@ func (w *warnings) take() string {
 	return told
 }
 
-// unguarded is a namespace whose mode means nothing, made while the policy is away: that of
-// a test before is heeded for a moment longer.
-func unguarded(t *testing.T, name string) *corev1.Namespace {
+// createInvalidModeNamespace creates a namespace with an invalid mode before the policy is
+// installed. It retries, because the policy of an earlier test may still be in effect.
+func createInvalidModeNamespace(t *testing.T, name string) *corev1.Namespace {
 	t.Helper()
 	made := namespace(name, map[string]string{enforce: "Deny"})
-	harness.Eventually(t, func() error { return admin(t).Create(t.Context(), made) })
+	harness.Eventually(t, func() error { return adminClient(t).Create(t.Context(), made) })
 	return made
 }
 
-func TestAModeThatMeansNothingIsRefusedToEverybody(t *testing.T) {
-	root, standing := admin(t), unguarded(t, "mode-standing")
-	protected(t)
+func TestNamespaceMode_InvalidValueIsRejected(t *testing.T) {
+	root, standing := adminClient(t), createInvalidModeNamespace(t, "mode-standing")
+	installPolicies(t)
 	for _, tt := range []struct {
 		mode    string
-		refused bool
+		wantErr bool
 	}{{"Deny", true}, {"deni", true}, {"", true}, {"off", true}, {"deny", false}, {"warn", false}, {"audit", false}} {
 		err := root.Create(t.Context(), namespace("mode-new", map[string]string{enforce: tt.mode}), client.DryRunAll)
-		if refused := apierrors.IsInvalid(err) && strings.Contains(err.Error(), "means nothing: it must be audit, deny or warn"); refused != tt.refused || !refused && err != nil {
-			t.Errorf("%q: the answer is %v", tt.mode, err)
+		if refused := apierrors.IsInvalid(err) && strings.Contains(err.Error(), "means nothing: it must be audit, deny or warn"); refused != tt.wantErr || !refused && err != nil {
+			t.Errorf("%q: got %v", tt.mode, err)
 		}
 	}
 	standing.Labels["team"] = "a"
 	if err := root.Update(t.Context(), standing); err != nil {
-		t.Errorf("another label beside one that stands: %v", err)
+		t.Errorf("changing another label while the mode is invalid: %v", err)
 	}
 	standing.Labels[enforce] = "deni"
 	if err := root.Update(t.Context(), standing); !apierrors.IsInvalid(err) {
-		t.Errorf("from one slip to the next: %v", err)
+		t.Errorf("changing one invalid mode to another: %v", err)
 	}
 }
 
-func TestWhoeverWritesWhereAModeMeansNothingIsWarned(t *testing.T) {
-	unguarded(t, "mode-warned")
-	protected(t)
+func TestNamespaceMode_ExistingInvalidValueWarns(t *testing.T) {
+	createInvalidModeNamespace(t, "mode-warned")
+	installPolicies(t)
 	told := &warnings{}
 	writer := rest.CopyConfig(config)
 	writer.WarningHandlerWithContext = told

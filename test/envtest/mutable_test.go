@@ -10,7 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-func TestEverythingElseMayChange(t *testing.T) {
+func TestClassUpdate_OtherFieldsMayChange(t *testing.T) {
+	t.Parallel()
 	const same = `{"nodeSelector":{"zone":"dc1","disk":""},"nodeSelectorTerms":[{"matchExpressions":[{"key":"k","operator":"In","values":["a",""]},{"key":"l","operator":"Exists"}]}]}`
 	tests := []struct {
 		name  string
@@ -33,21 +34,21 @@ func TestEverythingElseMayChange(t *testing.T) {
 		{"a JSON patch that removes spec and adds the same", patch(types.JSONPatchType, `[{"op":"remove","path":"/spec"},{"op":"add","path":"/spec","value":`+same+`}]`)},
 		{"an apply of the same selector", apply(object{"nodeSelector": object{"zone": "dc1", "disk": ""}})},
 	}
-	c := admin(t)
+	c := adminClient(t)
 	for i, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			if err := test.write(t, c, created(t, c, 100+i).Name); err != nil {
+			if err := test.write(t, c, createClass(t, c, 100+i).Name); err != nil {
 				t.Error(err)
 			}
 		})
 	}
 }
 
-// created is a class with pairs and terms, for the time of the test.
-func created(t *testing.T, c client.Client, number int) *v1alpha1.AffinityClass {
+// createClass creates a class with a nodeSelector and terms until the test ends.
+func createClass(t *testing.T, c client.Client, number int) *v1alpha1.AffinityClass {
 	t.Helper()
-	class := class(fmt.Sprintf("immutable-%d", number), map[string]string{"zone": "dc1", "disk": ""})
-	class.Spec.NodeSelectorTerms = with(term(requires("k", "In", "a", ""), requires("l", "Exists"))).Spec.NodeSelectorTerms
-	keep(t, c, class)
+	class := newClass(fmt.Sprintf("immutable-%d", number), map[string]string{"zone": "dc1", "disk": ""})
+	class.Spec.NodeSelectorTerms = classWithTerms(term(newRequirement("k", "In", "a", ""), newRequirement("l", "Exists"))).Spec.NodeSelectorTerms
+	createForTest(t, c, class)
 	return class
 }

@@ -20,19 +20,19 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-// put creates objects for as long as the test runs.
-func put(t *testing.T, objects ...client.Object) {
+// createAll creates the objects. It does not delete them.
+func createAll(t *testing.T, objects ...client.Object) {
 	t.Helper()
 	for _, object := range objects {
-		if err := admin(t).Create(t.Context(), object); err != nil {
+		if err := adminClient(t).Create(t.Context(), object); err != nil {
 			t.Fatal(err)
 		}
 	}
 }
 
-// reader makes an account that may read all of a namespace, or with "" of the cluster, and
-// gives its token.
-func reader(t *testing.T, name, namespace string) string {
+// createReaderToken creates a ServiceAccount that may read everything in the namespace, or in the
+// cluster if namespace is empty, and returns its token.
+func createReaderToken(t *testing.T, name, namespace string) string {
 	t.Helper()
 	account := &corev1.ServiceAccount{}
 	account.Name, account.Namespace = name, "default"
@@ -44,15 +44,15 @@ func reader(t *testing.T, name, namespace string) string {
 		binding.SetNamespace(namespace)
 	}
 	binding.SetName(name)
-	put(t, account, binding)
+	createAll(t, account, binding)
 	token := &authenticationv1.TokenRequest{}
-	if err := admin(t).SubResource("token").Create(t.Context(), account, token); err != nil {
+	if err := adminClient(t).SubResource("token").Create(t.Context(), account, token); err != nil {
 		t.Fatal(err)
 	}
 	return token.Status.Token
 }
 
-func release(namespace, name string) client.Object {
+func newUIRelease(namespace, name string) client.Object {
 	object := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{
 		"interval": "1m", "chart": map[string]any{"spec": map[string]any{"chart": "web", "sourceRef": map[string]any{"kind": "HelmRepository", "name": "charts"}}},
 	}}}
@@ -63,8 +63,8 @@ func release(namespace, name string) client.Object {
 	return object
 }
 
-// proxied runs the page as the chart does, and gives its address.
-func proxied(t *testing.T) string {
+// startUI runs the web UI as the chart does, and returns its URL.
+func startUI(t *testing.T) string {
 	t.Helper()
 	program, err := controlplane.Binary("affinityctl")
 	if err != nil {
@@ -84,7 +84,7 @@ func proxied(t *testing.T) string {
 	}
 	t.Cleanup(func() {
 		_ = page.Process.Signal(os.Interrupt)
-		_ = page.Wait() // it has answered all by now
+		_ = page.Wait() // all requests have finished
 	})
 	line, err := bufio.NewReader(out).ReadString('\n')
 	if err != nil {
@@ -93,21 +93,22 @@ func proxied(t *testing.T) string {
 	return "http://" + regexp.MustCompile(`[0-9.]+:[0-9]+`).FindString(line)
 }
 
-// Behind a proxy the page shows each what kubectl would, and nothing of another.
-func TestThePageShowsEachWhatHeMayRead(t *testing.T) {
+// Behind a proxy, the UI shows each user only what that user could read with kubectl.
+func TestUIBehindProxy_UsesEachUsersPermissions(t *testing.T) {
+	t.Parallel()
 	rules := []rbacv1.PolicyRule{{APIGroups: []string{"*"}, Resources: []string{"*"}, Verbs: []string{"get", "list", "watch"}}}
 	role, classes := &rbacv1.ClusterRole{Rules: rules}, &rbacv1.ClusterRole{Rules: []rbacv1.PolicyRule{{APIGroups: []string{"cozystack.io"}, Resources: []string{"affinityclasses"}, Verbs: []string{"get", "list"}}}}
 	role.Name, classes.Name = "page-reader", "page-classes"
 	everybody := &rbacv1.ClusterRoleBinding{Subjects: []rbacv1.Subject{{Kind: "Group", APIGroup: rbacv1.GroupName, Name: "system:authenticated"}}, RoleRef: rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "page-classes"}}
 	everybody.Name = "page-classes"
-	put(t, role, classes, everybody)
+	createAll(t, role, classes, everybody)
 	for _, name := range []string{"page-a", "page-b"} {
 		namespace := &corev1.Namespace{}
 		namespace.Name = name
-		put(t, namespace, release(name, "secret-of-"+name))
+		createAll(t, namespace, newUIRelease(name, "secret-of-"+name))
 	}
-	tokens := map[string]string{"jane": reader(t, "jane", "page-a"), "joe": reader(t, "joe", "page-b"), "admin": reader(t, "root", ""), "nobody": "", "forged": "e30.e30.e30"}
-	at := proxied(t)
+	tokens := map[string]string{"jane": createReaderToken(t, "jane", "page-a"), "joe": createReaderToken(t, "joe", "page-b"), "admin": createReaderToken(t, "root", ""), "nobody": "", "forged": "e30.e30.e30"}
+	at := startUI(t)
 	for _, tt := range []struct {
 		who, path string
 		status    int

@@ -12,12 +12,12 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
-// Random objects, from pieces at and around every limit, so that about half of
-// them are good.
-func TestTheAPIServerAndTheRulesAgreeOnRandomObjects(t *testing.T) {
+// The objects are built from values at and around every limit, so that about half of them are
+// valid.
+func TestValidationParity_RandomObjects(t *testing.T) {
 	count := draws.Size(300, 20_000)
 	random := rand.New(rand.NewPCG(draws.Seed(t), 0))
-	c := admin(t)
+	c := adminClient(t)
 	for what, one := range map[string]func() client.Object{
 		"classes":    func() client.Object { return randomClass(random) },
 		"exemptions": func() client.Object { return randomExemption(random) },
@@ -25,7 +25,7 @@ func TestTheAPIServerAndTheRulesAgreeOnRandomObjects(t *testing.T) {
 	} {
 		good := 0
 		for range count {
-			if agree(t, c, one()) == nil {
+			if checkCreateParity(t, c, one()) == nil {
 				good++
 			}
 			if t.Failed() {
@@ -34,16 +34,16 @@ func TestTheAPIServerAndTheRulesAgreeOnRandomObjects(t *testing.T) {
 		}
 		t.Logf("%d of %d %s were good", good, count, what)
 		if good < count/10 || good > count-count/10 {
-			t.Error("nearly all are good or bad: they say little")
+			t.Error("nearly all objects are valid, or nearly all are invalid")
 		}
 	}
 }
 
 func randomClass(random *rand.Rand) *v1alpha1.AffinityClass {
 	name := randomText(random, "ab0-", []int{1, 2, 8, 62, 63, 64}, "a")
-	c := class(name, randomPairs(random))
-	c.Spec.NodeSelectorTerms = several(random, func() v1alpha1.NodeSelectorTerm { return randomTerm(random) })
-	c.Spec.Tolerations = several(random, func() v1alpha1.Toleration { return randomToleration(random) })
+	c := newClass(name, randomPairs(random))
+	c.Spec.NodeSelectorTerms = randomList(random, func() v1alpha1.NodeSelectorTerm { return randomTerm(random) })
+	c.Spec.Tolerations = randomList(random, func() v1alpha1.Toleration { return randomToleration(random) })
 	return c
 }
 
@@ -52,13 +52,13 @@ func randomTenant(random *rand.Rand) *tenantv1.Tenant {
 		return randomText(random, "abcdefghijklmnopqrstuvwxyz0-", []int{0, 1, 8, 62, 63, 64}[1-min(1, random.IntN(40)):], "a")
 	}
 	name := randomText(random, "ab0", []int{1, 8, 62, 63, 64}, "a")
-	return tenantOf(oddly(random, []string{name}, []string{"a-" + name}), oddly(random, []string{class()}, []string{""}), several(random, class)...)
+	return newTenant(pickMostlyValid(random, []string{name}, []string{"a-" + name}), pickMostlyValid(random, []string{class()}, []string{""}), randomList(random, class)...)
 }
 
 func randomPairs(random *rand.Rand) map[string]string {
 	pairs := map[string]string{}
 	for range []int{0, 1, 1, 1, 1, 2, 3, 15, 16, 17}[random.IntN(10)] {
-		pairs[randomKey(random)] = randomValue(random)
+		labelPairs[randomKey(random)] = randomValue(random)
 	}
 	return pairs
 }
@@ -75,9 +75,8 @@ func randomKey(random *rand.Rand) string {
 	return randomText(random, "ab0-.", []int{1, 3, 252, 253, 254}, "a") + "/" + name
 }
 
-// randomText has one of the lengths. Nineteen times of twenty it is filler at the
-// places where syntax is strict, so that long texts are not always bad; and once
-// in forty it has a stranger in it.
+// randomText returns a string of one of the lengths. It usually puts filler where the syntax is
+// strict, so that long strings can be valid. One time in 40 it inserts an invalid character.
 func randomText(random *rand.Rand, alphabet string, lengths []int, filler string) string {
 	length := lengths[random.IntN(len(lengths)-min(1, random.IntN(8)))]
 	text := make([]byte, length)

@@ -19,14 +19,14 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// seen are the paths of the reviews that arrived.
-type seen struct {
+// recordingWebhook is a stand-in for the server that records the path of each admission request.
+type recordingWebhook struct {
 	mu    sync.Mutex
 	paths []string
 }
 
-// take returns and forgets what arrived; nil if nothing did.
-func (s *seen) take() []string {
+// take returns the recorded paths and clears them.
+func (s *recordingWebhook) take() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	paths := s.paths
@@ -34,8 +34,8 @@ func (s *seen) take() []string {
 	return paths
 }
 
-// ServeHTTP allows everything.
-func (s *seen) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+// ServeHTTP admits every request.
+func (s *recordingWebhook) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var review admissionv1.AdmissionReview
 	if err := json.NewDecoder(r.Body).Decode(&review); err != nil || review.Request == nil {
 		http.Error(w, "no review", http.StatusBadRequest)
@@ -51,26 +51,26 @@ func (s *seen) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// reviewed installs the chart's webhook configurations, pointed at a server of
-// the test, and lets everybody create Pods.
-func reviewed(t *testing.T, c client.Client) *seen {
+// installRecordingWebhook installs the chart's webhook configurations, pointed at a
+// recordingWebhook, and lets all users create Pods.
+func installRecordingWebhook(t *testing.T, c client.Client) *recordingWebhook {
 	t.Helper()
-	s := &seen{}
+	s := &recordingWebhook{}
 	web := httptest.NewTLSServer(s)
 	t.Cleanup(web.Close)
 	bundle := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: web.Certificate().Raw})
-	keep(t, c, &rbacv1.ClusterRole{
+	createForTest(t, c, &rbacv1.ClusterRole{
 		ObjectMeta: metav1.ObjectMeta{Name: "scope-pods"},
 		Rules:      []rbacv1.PolicyRule{{APIGroups: []string{""}, Resources: []string{"pods"}, Verbs: []string{"create"}}},
 	})
-	keep(t, c, &rbacv1.ClusterRoleBinding{
+	createForTest(t, c, &rbacv1.ClusterRoleBinding{
 		ObjectMeta: metav1.ObjectMeta{Name: "scope-pods"},
 		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "scope-pods"},
 		Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.GroupKind, Name: "system:authenticated"}},
 	})
-	stream := template(t, "--namespace", releaseNamespace, "--set", "platformNamespaces.labelKey="+platform,
+	stream := renderChart(t, "--namespace", releaseNamespace, "--set", "platformNamespaces.labelKey="+platform,
 		"--show-only", "templates/webhook/mutating.yaml", "--show-only", "templates/webhook/validating.yaml")
-	all, err := objects(stream)
+	all, err := decodeObjects(stream)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,42 +79,42 @@ func reviewed(t *testing.T, c client.Client) *seen {
 		var validating registration.ValidatingWebhookConfiguration
 		switch o.GetKind() {
 		case "MutatingWebhookConfiguration":
-			convert(t, o.Object, &mutating)
+			convertObject(t, o.Object, &mutating)
 			for i := range mutating.Webhooks {
-				point(&mutating.Webhooks[i].ClientConfig, web.URL, bundle)
+				redirectWebhook(&mutating.Webhooks[i].ClientConfig, web.URL, bundle)
 			}
-			keep(t, c, &mutating)
+			createForTest(t, c, &mutating)
 		case "ValidatingWebhookConfiguration":
-			convert(t, o.Object, &validating)
+			convertObject(t, o.Object, &validating)
 			for i := range validating.Webhooks {
-				point(&validating.Webhooks[i].ClientConfig, web.URL, bundle)
+				redirectWebhook(&validating.Webhooks[i].ClientConfig, web.URL, bundle)
 			}
-			keep(t, c, &validating)
+			createForTest(t, c, &validating)
 		}
 	}
-	heeded(t, c, s)
+	waitForWebhooks(t, c, s)
 	return s
 }
 
-func convert(t *testing.T, from map[string]any, to any) {
+func convertObject(t *testing.T, from map[string]any, to any) {
 	t.Helper()
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(from, to, true); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func point(config *registration.WebhookClientConfig, host string, bundle []byte) {
+func redirectWebhook(config *registration.WebhookClientConfig, host string, bundle []byte) {
 	url := host + *config.Service.Path
 	*config = registration.WebhookClientConfig{URL: &url, CABundle: bundle}
 }
 
-// heeded waits until the API server calls both webhooks.
-func heeded(t *testing.T, c client.Client, s *seen) {
+// waitForWebhooks waits until the API server calls both webhooks.
+func waitForWebhooks(t *testing.T, c client.Client, s *recordingWebhook) {
 	t.Helper()
-	labelled(t, c, "scope-probe", map[string]string{enforce: "deny"})
+	ensureNamespace(t, c, "scope-probe", map[string]string{enforce: "deny"})
 	harness.Holds(t, "the webhooks are called", func() bool {
 		s.take()
-		if err := c.Create(t.Context(), podIn("scope-probe", false), client.DryRunAll); err != nil {
+		if err := c.Create(t.Context(), newPod("scope-probe", false), client.DryRunAll); err != nil {
 			t.Fatal(err)
 		}
 		return slices.Equal(s.take(), []string{mutate, validate})

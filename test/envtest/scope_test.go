@@ -18,9 +18,9 @@ const (
 	releaseNamespace = "scope-release"
 )
 
-// What the API server sends, with the chart's own configurations and its platform
-// label set: each Pod once a path, or not at all.
-func TestWhichPodsAreSentForReview(t *testing.T) {
+// With the chart's webhook configurations and a platform label, the API server sends a Pod to each
+// path once, or not at all.
+func TestWebhookScope_SelectsPods(t *testing.T) {
 	both := []string{mutate, validate}
 	tests := []struct {
 		name   string
@@ -43,16 +43,16 @@ func TestWhichPodsAreSentForReview(t *testing.T) {
 		{name: releaseNamespace, labels: map[string]string{enforce: "deny", platform: "a"}},
 		{name: "kube-system", labels: map[string]string{enforce: "deny", platform: "a"}},
 	}
-	root := admin(t)
-	seen := reviewed(t, root)
+	root := adminClient(t)
+	seen := installRecordingWebhook(t, root)
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			labelled(t, root, namespaceOf(test.name), test.labels)
+			ensureNamespace(t, root, namespaceOf(test.name), test.labels)
 			creator := root
 			if test.as != nil {
-				creator = as(t, test.as[0], test.as[1:]...)
+				creator = clientAs(t, test.as[0], test.as[1:]...)
 			}
-			pod := podIn(namespaceOf(test.name), test.mirror)
+			pod := newPod(namespaceOf(test.name), test.mirror)
 			if err := creator.Create(t.Context(), pod, client.DryRunAll); err != nil {
 				t.Fatal(err)
 			}
@@ -70,8 +70,9 @@ func namespaceOf(test string) string {
 	return "scope-" + test
 }
 
-// labelled makes sure that the namespace is there with these labels.
-func labelled(t *testing.T, c client.Client, name string, labels map[string]string) {
+// ensureNamespace creates the namespace with the labels, or adds them to an existing one until the
+// test ends.
+func ensureNamespace(t *testing.T, c client.Client, name string, labels map[string]string) {
 	t.Helper()
 	created := namespace(name, labels)
 	err := c.Create(t.Context(), created)
@@ -96,7 +97,7 @@ func labelled(t *testing.T, c client.Client, name string, labels map[string]stri
 	})
 }
 
-func podIn(namespace string, mirrored bool) *corev1.Pod {
+func newPod(namespace string, mirrored bool) *corev1.Pod {
 	pod := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{GenerateName: "p-", Namespace: namespace},
 		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "c", Image: "i"}}},

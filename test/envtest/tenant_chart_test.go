@@ -9,8 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-// The people of a parent write the values of its children, and ask for audit.
-func TestTheNamespaceOfAChildIsNoMilderThanItsParent(t *testing.T) {
+// The users of a parent tenant write their child's values, and here they ask for audit.
+func TestTenantChart_ModeIsAtLeastAsStrictAsParent(t *testing.T) {
 	helm, err := controlplane.Binary("helm")
 	if err != nil {
 		t.Fatal(err)

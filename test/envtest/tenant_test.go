@@ -13,7 +13,7 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
-func tenantOf(name, byDefault string, allowed ...string) *tenantv1.Tenant {
+func newTenant(name, byDefault string, allowed ...string) *tenantv1.Tenant {
 	return &tenantv1.Tenant{
 		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: "default"},
 		Spec:       tenantv1.TenantSpec{AllowedAffinityClasses: allowed, DefaultAffinityClass: byDefault},
@@ -23,37 +23,38 @@ func tenantOf(name, byDefault string, allowed ...string) *tenantv1.Tenant {
 func classNames(count int) []string {
 	names := make([]string, count)
 	for i := range names {
-		names[i] = strings.Repeat("n", 60) + fmt.Sprintf("%03d", i)
+		generateNames[i] = strings.Repeat("n", 60) + fmt.Sprintf("%03d", i)
 	}
 	return names
 }
 
-func TestTheAPIServerAndTheRulesSayTheSameOfTenants(t *testing.T) {
-	c := admin(t)
-	for _, test := range []verdict{
-		{name: "a plain tenant", object: tenantOf("acme", "dc1", "dc1", "dc2")},
-		{name: "one without restriction", object: tenantOf("acme", "")},
-		{name: "a name that begins with a digit", object: tenantOf("3com", "")},
-		{name: "a name of 63 characters", object: tenantOf(strings.Repeat("a", 63), "")},
-		{name: "a name of 64 characters", object: tenantOf(strings.Repeat("a", 64), ""), refused: "DNS label without dashes"},
-		{name: "a name with a dash", object: tenantOf("acme-web", ""), refused: "DNS label without dashes"},
-		{name: "a name with a dot", object: tenantOf("acme.web", ""), refused: "DNS label without dashes"},
-		{name: "256 classes with the longest names", object: tenantOf("acme", "", classNames(256)...)},
-		{name: "257 classes", object: tenantOf("acme", "", classNames(257)...), refused: "must have at most 256 items"},
-		{name: "a class twice", object: tenantOf("acme", "", "dc1", "dc1"), refused: "spec.allowedAffinityClasses[1]: Duplicate"},
-		{name: "a pattern", object: tenantOf("acme", "", "dc*"), refused: "every class must be the name of an AffinityClass"},
-		{name: "an empty class", object: tenantOf("acme", "", ""), refused: "every class must be the name of an AffinityClass"},
-		{name: "a class of 64 characters", object: tenantOf("acme", "", strings.Repeat("a", 64)), refused: "may not be more than 63"},
-		{name: "a default in capitals", object: tenantOf("acme", "DC1"), refused: "the default must be the name of an AffinityClass"},
-		{name: "a default of 64 characters", object: tenantOf("acme", strings.Repeat("a", 64)), refused: "may not be more than 63"},
+func TestValidationParity_Tenants(t *testing.T) {
+	t.Parallel()
+	c := adminClient(t)
+	for _, test := range []validationCase{
+		{name: "a plain tenant", object: newTenant("acme", "dc1", "dc1", "dc2")},
+		{name: "one without restriction", object: newTenant("acme", "")},
+		{name: "a name that begins with a digit", object: newTenant("3com", "")},
+		{name: "a name of 63 characters", object: newTenant(strings.Repeat("a", 63), "")},
+		{name: "a name of 64 characters", object: newTenant(strings.Repeat("a", 64), ""), wantErr: "DNS label without dashes"},
+		{name: "a name with a dash", object: newTenant("acme-web", ""), wantErr: "DNS label without dashes"},
+		{name: "a name with a dot", object: newTenant("acme.web", ""), wantErr: "DNS label without dashes"},
+		{name: "256 classes with the longest names", object: newTenant("acme", "", classNames(256)...)},
+		{name: "257 classes", object: newTenant("acme", "", classNames(257)...), wantErr: "must have at most 256 items"},
+		{name: "a class twice", object: newTenant("acme", "", "dc1", "dc1"), wantErr: "spec.allowedAffinityClasses[1]: Duplicate"},
+		{name: "a pattern", object: newTenant("acme", "", "dc*"), wantErr: "every class must be the name of an AffinityClass"},
+		{name: "an empty class", object: newTenant("acme", "", ""), wantErr: "every class must be the name of an AffinityClass"},
+		{name: "a class of 64 characters", object: newTenant("acme", "", strings.Repeat("a", 64)), wantErr: "may not be more than 63"},
+		{name: "a default in capitals", object: newTenant("acme", "DC1"), wantErr: "the default must be the name of an AffinityClass"},
+		{name: "a default of 64 characters", object: newTenant("acme", strings.Repeat("a", 64)), wantErr: "may not be more than 63"},
 	} {
 		test.check(t, c)
 	}
 }
 
-// An empty list is another policy than none, and what the platform adds is its own.
-func TestTheAPIServerKeepsAListAsItIsAndWhatThePlatformAdds(t *testing.T) {
-	c := admin(t)
+// An empty list and an absent list are different policies, and a platform may add its own fields.
+func TestTenant_KeepsEmptyListAndUnknownFields(t *testing.T) {
+	c := adminClient(t)
 	for name, spec := range map[string]map[string]any{
 		"absent":  {"etcd": true, "resourceQuotas": map[string]any{"cpu": "4"}},
 		"empty":   {"allowedAffinityClasses": []any{}, "etcd": true},
@@ -63,7 +64,7 @@ func TestTheAPIServerKeepsAListAsItIsAndWhatThePlatformAdds(t *testing.T) {
 		created.SetGroupVersionKind(tenantv1.GroupVersion.WithKind("Tenant"))
 		created.SetNamespace("default")
 		created.SetName(name)
-		keep(t, c, created)
+		createForTest(t, c, created)
 		stored := &unstructured.Unstructured{Object: map[string]any{}}
 		stored.SetGroupVersionKind(created.GroupVersionKind())
 		var typed tenantv1.Tenant
@@ -84,20 +85,20 @@ func TestTheAPIServerKeepsAListAsItIsAndWhatThePlatformAdds(t *testing.T) {
 		"empty":   {"Name": "empty", "Allowed": "[]", "Default": nil},
 		"classes": {"Name": "classes", "Allowed": `["dc2","dc1"]`, "Default": "dc1"},
 	} {
-		if diff := cmp.Diff(want, printed(t, "/apis/apps.cozystack.io/v1alpha1/namespaces/default/tenants/"+name)); diff != "" {
+		if diff := cmp.Diff(want, tableRowAt(t, "/apis/apps.cozystack.io/v1alpha1/namespaces/default/tenants/"+name)); diff != "" {
 			t.Errorf("columns (-want +got):\n%s", diff)
 		}
 	}
 }
 
-// As everywhere in Kubernetes, and in the values of a chart.
-func TestNullIsAnAbsentList(t *testing.T) {
+// Null means absent, as elsewhere in Kubernetes and in Helm values.
+func TestTenant_NullListIsAbsent(t *testing.T) {
 	null := &unstructured.Unstructured{Object: map[string]any{"spec": map[string]any{"allowedAffinityClasses": nil, "etcd": true}}}
 	null.SetGroupVersionKind(tenantv1.GroupVersion.WithKind("Tenant"))
 	null.SetNamespace("default")
 	null.SetName("null")
-	keep(t, admin(t), null)
+	createForTest(t, adminClient(t), null)
 	if diff := cmp.Diff(any(map[string]any{"etcd": true}), null.Object["spec"]); diff != "" {
-		t.Errorf("stored is (-want +got):\n%s", diff)
+		t.Errorf("stored spec (-want +got):\n%s", diff)
 	}
 }

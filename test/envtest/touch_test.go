@@ -16,43 +16,43 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// account is the server's, as config/ has it.
+// account is the server's user name in config/.
 const account = "system:serviceaccount:affinity-system:affinity-webhook"
 
-// patchers may do everything to HelmReleases and AffinityClasses, as far as roles go: what
-// is refused here is refused by a policy.
+// patchers is a group with every RBAC permission on HelmReleases and AffinityClasses, so that a
+// denial can only come from admission.
 const patchers = "patchers-of-what-is-confined"
 
-// confined installs what confines the server's account; probe is an object that it may not
-// create.
-func confined(t *testing.T, probe client.Object) {
+// installServerRestrictions installs the policies that restrict the server's account, and waits
+// until they deny creating probe.
+func installServerRestrictions(t *testing.T, probe client.Object) {
 	t.Helper()
-	c := admin(t)
-	for _, o := range installation(t) {
+	c := adminClient(t)
+	for _, o := range defaultManifests(t) {
 		if strings.HasPrefix(o.GetKind(), "ValidatingAdmissionPolicy") && !strings.HasSuffix(o.GetName(), "-namespace-labels") {
-			keep(t, c, o)
+			createForTest(t, c, o)
 		}
 	}
-	keep(t, c, &rbacv1.ClusterRole{
+	createForTest(t, c, &rbacv1.ClusterRole{
 		ObjectMeta: metav1.ObjectMeta{Name: patchers},
 		Rules: []rbacv1.PolicyRule{
 			{APIGroups: []string{"helm.toolkit.fluxcd.io"}, Resources: []string{"helmreleases", "helmreleases/status"}, Verbs: []string{"*"}},
 			{APIGroups: []string{"cozystack.io"}, Resources: []string{"affinityclasses", "affinityclasses/status"}, Verbs: []string{"*"}},
 		},
 	})
-	keep(t, c, &rbacv1.ClusterRoleBinding{
+	createForTest(t, c, &rbacv1.ClusterRoleBinding{
 		ObjectMeta: metav1.ObjectMeta{Name: patchers},
 		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: patchers},
 		Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.GroupKind, Name: patchers}},
 	})
-	server := as(t, account, patchers)
-	harness.Holds(t, "the policy is heeded", func() bool {
-		return beyond(server.Create(t.Context(), probe, client.DryRunAll))
+	server := clientAs(t, account, patchers)
+	harness.Holds(t, "the policy takes effect", func() bool {
+		return isRestrictionDenial(server.Create(t.Context(), probe, client.DryRunAll))
 	})
 }
 
-// beyond says whether the policy refused: what was done is beyond the account.
-func beyond(err error) bool {
+// isRestrictionDenial reports whether one of those policies denied the request.
+func isRestrictionDenial(err error) bool {
 	return apierrors.IsForbidden(err) && strings.Contains(err.Error(), "the affinity webhook ")
 }
 
@@ -72,81 +72,82 @@ func helmRelease(name string) *unstructured.Unstructured {
 	return release
 }
 
-// onlyTouches installs what confines the server's account on releases. Nobody answers it here.
-func onlyTouches(t *testing.T, release *unstructured.Unstructured) {
+// installTouchWebhook installs the webhook that restricts the server's HelmRelease patches. No
+// server runs, so a request that matches its conditions fails.
+func installTouchWebhook(t *testing.T, release *unstructured.Unstructured) {
 	t.Helper()
-	confined(t, held("probe"))
-	keep(t, admin(t), release)
-	for _, o := range installation(t) {
+	installServerRestrictions(t, classWithFinalizers("probe"))
+	createForTest(t, adminClient(t), release)
+	for _, o := range defaultManifests(t) {
 		if strings.HasSuffix(o.GetName(), "-release-touch") {
-			keep(t, admin(t), o)
+			createForTest(t, adminClient(t), o)
 		}
 	}
-	harness.Holds(t, "the webhook is heeded", func() bool {
-		return beyondATouch(try(t, as(t, account, patchers), release.GetName(), `{"spec":{"suspend":true}}`))
+	harness.Holds(t, "the webhook takes effect", func() bool {
+		return isTouchDenial(dryRunPatch(t, clientAs(t, account, patchers), release.GetName(), `{"spec":{"suspend":true}}`))
 	})
 }
 
-func beyondATouch(err error) bool {
+func isTouchDenial(err error) bool {
 	return err != nil && strings.Contains(err.Error(), `failed calling webhook "release-touch.affinity.cozystack.io"`)
 }
 
-func try(t *testing.T, c client.Client, release, patch string) error {
+func dryRunPatch(t *testing.T, c client.Client, release, patch string) error {
 	return c.Patch(t.Context(), helmRelease(release), client.RawPatch(types.MergePatchType, []byte(patch)), client.DryRunAll)
 }
 
 const touch = `{"metadata":{"annotations":{"affinity.cozystack.io/resolve":"now"}}}`
 
-var beyondTouches = map[string]string{
-	"records a delivery":          `{"metadata":{"annotations":{"affinity.cozystack.io/delivered":"{}"}}}`,
-	"names a former class":        `{"metadata":{"annotations":{"affinity.cozystack.io/previous-class":"-"}}}`,
-	"touches and names a class":   `{"metadata":{"annotations":{"affinity.cozystack.io/resolve":"now","affinity.cozystack.io/class":"dc2"}}}`,
-	"removes another annotation":  `{"metadata":{"annotations":{"note":null}}}`,
-	"removes all annotations":     `{"metadata":{"annotations":null}}`,
-	"sets the class label":        `{"metadata":{"labels":{"apps.cozystack.io/affinity-class":"dc2"}}}`,
-	"removes all labels":          `{"metadata":{"labels":null}}`,
-	"changes the owners":          `{"metadata":{"ownerReferences":[{"apiVersion":"v1","kind":"ConfigMap","name":"other","uid":"2"}]}}`,
-	"removes the finalizer":       `{"metadata":{"finalizers":null}}`,
-	"sets another chart":          `{"spec":{"chartRef":{"name":"db"}}}`,
-	"writes what is derived":      `{"spec":{"values":{"_scheduling":{"affinityClass":"dc2"}}}}`,
-	"writes where a class went":   `{"spec":{"values":{"former":{"image":"i"}}}}`,
-	"removes all values":          `{"spec":{"values":null}}`,
-	"has the chart rendered anew": `{"spec":{"postRenderers":[{"kustomize":{"patches":[]}}]}}`,
+var forbiddenPatches = map[string]string{
+	"records a delivery":         `{"metadata":{"annotations":{"affinity.cozystack.io/delivered":"{}"}}}`,
+	"sets the previous class":    `{"metadata":{"annotations":{"affinity.cozystack.io/previous-class":"-"}}}`,
+	"touches and names a class":  `{"metadata":{"annotations":{"affinity.cozystack.io/resolve":"now","affinity.cozystack.io/class":"dc2"}}}`,
+	"removes another annotation": `{"metadata":{"annotations":{"note":null}}}`,
+	"removes all annotations":    `{"metadata":{"annotations":null}}`,
+	"sets the class label":       `{"metadata":{"labels":{"apps.cozystack.io/affinity-class":"dc2"}}}`,
+	"removes all labels":         `{"metadata":{"labels":null}}`,
+	"changes the owners":         `{"metadata":{"ownerReferences":[{"apiVersion":"v1","kind":"ConfigMap","name":"other","uid":"2"}]}}`,
+	"removes the finalizer":      `{"metadata":{"finalizers":null}}`,
+	"sets another chart":         `{"spec":{"chartRef":{"name":"db"}}}`,
+	"changes _scheduling":        `{"spec":{"values":{"_scheduling":{"affinityClass":"dc2"}}}}`,
+	"changes a delivered value":  `{"spec":{"values":{"former":{"image":"i"}}}}`,
+	"removes all values":         `{"spec":{"values":null}}`,
+	"adds a post-renderer":       `{"spec":{"postRenderers":[{"kustomize":{"patches":[]}}]}}`,
 }
 
-func TestTheServerSendsOfAReleaseOnlyATouch(t *testing.T) {
-	onlyTouches(t, releasable(t, "confined"))
-	server, somebody := as(t, account, patchers), as(t, "somebody", patchers)
-	if err := try(t, server, "confined", touch); err != nil {
-		t.Errorf("a touch is refused: %v", err)
+func TestReleaseTouch_ServerMayChangeOnlyResolveAnnotation(t *testing.T) {
+	installTouchWebhook(t, releaseWithCleanup(t, "confined"))
+	server, somebody := clientAs(t, account, patchers), clientAs(t, "somebody", patchers)
+	if err := dryRunPatch(t, server, "confined", touch); err != nil {
+		t.Errorf("a touch is denied: %v", err)
 	}
-	for name, patch := range beyondTouches {
-		if err := try(t, server, "confined", patch); !beyondATouch(err) {
-			t.Errorf("%s: the answer is %v", name, err)
+	for name, patch := range forbiddenPatches {
+		if err := dryRunPatch(t, server, "confined", patch); !isTouchDenial(err) {
+			t.Errorf("%s: got %v", name, err)
 		}
-		if err := try(t, somebody, "confined", patch); err != nil {
-			t.Errorf("%s: it concerns others: %v", name, err)
+		if err := dryRunPatch(t, somebody, "confined", patch); err != nil {
+			t.Errorf("%s: another user is denied too: %v", name, err)
 		}
 	}
 }
 
-// releasable is a release that can be deleted in the end: without its finalizer.
-func releasable(t *testing.T, name string) *unstructured.Unstructured {
+// releaseWithCleanup returns a HelmRelease whose finalizer is removed when the test ends.
+func releaseWithCleanup(t *testing.T, name string) *unstructured.Unstructured {
 	t.Helper()
 	t.Cleanup(func() {
 		patch := client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"finalizers":null}}`))
-		if err := client.IgnoreNotFound(admin(t).Patch(context.Background(), helmRelease(name), patch)); err != nil {
+		if err := client.IgnoreNotFound(adminClient(t).Patch(context.Background(), helmRelease(name), patch)); err != nil {
 			t.Error(err)
 		}
 	})
 	return helmRelease(name)
 }
 
-func TestTheServerTouchesAReleaseWithoutAnnotations(t *testing.T) {
-	bare := releasable(t, "bare")
+func TestReleaseTouch_ReleaseWithoutAnnotations(t *testing.T) {
+	bare := releaseWithCleanup(t, "bare")
 	bare.SetAnnotations(nil)
-	onlyTouches(t, bare)
-	if err := try(t, as(t, account, patchers), "bare", touch); err != nil {
+	installTouchWebhook(t, bare)
+	if err := dryRunPatch(t, clientAs(t, account, patchers), "bare", touch); err != nil {
 		t.Error(err)
 	}
 }

@@ -11,14 +11,14 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// The ways in which a client can write a class that exists.
+// Helpers that write an existing class by update, patch or server-side apply.
 
 type object = map[string]any
 
-func remove(t *testing.T, c client.Client, name string) {
+func deleteAfterTest(t *testing.T, c client.Client, name string) {
 	t.Cleanup(func() {
-		// The test's own context is done by now.
-		if err := c.Delete(context.Background(), class(name, nil)); err != nil {
+		// The test's context is already canceled during cleanup.
+		if err := c.Delete(context.Background(), newClass(name, nil)); err != nil {
 			t.Error(err)
 		}
 	})

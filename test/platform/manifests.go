@@ -27,10 +27,8 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-var zero time.Time
-
-// Manifests are the objects of a directory of the repository, in the order of
-// its files; kustomizations, which are not objects, are passed over.
+// Manifests returns the objects in the YAML files of a repository directory, in file order. It
+// skips kustomization.yaml.
 func Manifests(dir string) ([]*unstructured.Unstructured, error) {
 	root, err := controlplane.Root()
 	if err != nil {
@@ -45,7 +43,7 @@ func Manifests(dir string) ([]*unstructured.Unstructured, error) {
 		if filepath.Base(file) == "kustomization.yaml" {
 			continue
 		}
-		found, err := open(file)
+		found, err := readManifest(file)
 		if err != nil {
 			return nil, err
 		}
@@ -54,8 +52,8 @@ func Manifests(dir string) ([]*unstructured.Unstructured, error) {
 	return objects, nil
 }
 
-// Rendered are the objects that templates of the server's chart make, with values as --set
-// has them.
+// Rendered returns the objects that the given templates of the server's chart produce. Each value
+// has the syntax of helm's --set.
 func Rendered(ctx context.Context, values []string, templates ...string) ([]*unstructured.Unstructured, error) {
 	root, err := controlplane.Root()
 	if err != nil {
@@ -64,7 +62,7 @@ func Rendered(ctx context.Context, values []string, templates ...string) ([]*uns
 	return RenderedChart(ctx, filepath.Join(root, "charts", Server), values, templates...)
 }
 
-// RenderedChart is Rendered of the chart of any version: a folder, or an archive.
+// RenderedChart is Rendered for the chart in any directory or archive.
 func RenderedChart(ctx context.Context, chart string, values []string, templates ...string) ([]*unstructured.Unstructured, error) {
 	helm, err := controlplane.Binary("helm")
 	if err != nil {
@@ -81,19 +79,19 @@ func RenderedChart(ctx context.Context, chart string, values []string, templates
 	if err != nil {
 		return nil, fmt.Errorf("render the chart: %w", err)
 	}
-	return decode("the chart", bytes.NewReader(text))
+	return decodeObjects("the chart", bytes.NewReader(text))
 }
 
-func open(file string) ([]*unstructured.Unstructured, error) {
+func readManifest(file string) ([]*unstructured.Unstructured, error) {
 	in, err := os.Open(file)
 	if err != nil {
 		return nil, err
 	}
 	defer in.Close()
-	return decode(file, in)
+	return decodeObjects(file, in)
 }
 
-func decode(name string, in io.Reader) ([]*unstructured.Unstructured, error) {
+func decodeObjects(name string, in io.Reader) ([]*unstructured.Unstructured, error) {
 	decoder := yaml.NewYAMLOrJSONDecoder(in, 4096)
 	var objects []*unstructured.Unstructured
 	for {
@@ -121,9 +119,9 @@ func (p *Platform) Apply(ctx context.Context, objects ...*unstructured.Unstructu
 	return nil
 }
 
-// loopback is a Service that leads to this machine. By a Service the API server calls as it does
-// in a cluster, over HTTP/1.1; a URL on loopback it would call over HTTP/2.
-// Source: k8s.io/apiserver, pkg/util/webhook/client.go.
+// loopback is the name of a Service that resolves to 127.0.0.1. The API server calls a Service over
+// HTTP/1.1, as in a real cluster, but would call a loopback URL over HTTP/2. See k8s.io/apiserver,
+// pkg/util/webhook/client.go.
 const loopback = "loopback"
 
 func loopbackService() *unstructured.Unstructured {
@@ -133,8 +131,9 @@ func loopbackService() *unstructured.Unstructured {
 	}}
 }
 
-// pointAt has every webhook called at the port of a URL on loopback, with the same path.
-func pointAt(object *unstructured.Unstructured, url string, ca []byte) error {
+// redirectWebhooks points every webhook of a configuration at the loopback port of url, keeping its
+// path.
+func redirectWebhooks(object *unstructured.Unstructured, url string, ca []byte) error {
 	address, err := netip.ParseAddrPort(strings.TrimPrefix(url, "https://"))
 	if err != nil {
 		return err
@@ -155,11 +154,11 @@ func pointAt(object *unstructured.Unstructured, url string, ca []byte) error {
 	return unstructured.SetNestedSlice(object.Object, hooks, "webhooks")
 }
 
-const patience = 60 * time.Second
+const waitTimeout = 60 * time.Second
 
-// established waits until the kinds are served.
-func (p *Platform) established(ctx context.Context) error {
-	return wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, patience, true, func(ctx context.Context) (bool, error) {
+// waitForCRDs waits until the API server serves AffinityClasses.
+func (p *Platform) waitForCRDs(ctx context.Context) error {
+	return wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, waitTimeout, true, func(ctx context.Context) (bool, error) {
 		return p.Client.List(ctx, &v1alpha1.AffinityClassList{}) == nil, nil
 	})
 }
@@ -177,7 +176,7 @@ func (p *Platform) Enforced(ctx context.Context) error {
 		Spec:       corev1.PodSpec{Containers: []corev1.Container{{Name: "c", Image: "i"}}},
 	}
 	var last error
-	err = wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, patience, true, func(ctx context.Context) (bool, error) {
+	err = wait.PollUntilContextTimeout(ctx, 100*time.Millisecond, waitTimeout, true, func(ctx context.Context) (bool, error) {
 		last = p.Client.Create(ctx, probe.DeepCopy(), client.DryRunAll)
 		return last != nil && strings.Contains(last.Error(), "admission webhook") && strings.Contains(last.Error(), binaryaffinity.Annotation), nil
 	})

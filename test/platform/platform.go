@@ -1,11 +1,10 @@
-// Package platform installs the affinity webhook on a control plane, for the
-// demo and the tests: the CRDs, roles, admission policy and webhook
-// configurations that the chart makes, and the real server as a process.
+// Package platform installs the affinity webhook on a test control plane, for the demo and the
+// tests. It applies the chart's CRDs, roles, admission policies and webhook configurations, and
+// runs the real server as a process with the chart's ServiceAccount.
 //
-// One thing stands in for another: the webhook configurations reach the server
-// by a Service that names loopback and a caBundle made for the run, where the chart
-// has endpoints and cert-manager. The server is the ServiceAccount that the chart
-// makes, with no more rights than its roles give.
+// Networking and certificates are stand-ins: the webhook configurations name a Service that
+// resolves to loopback, and their caBundle is the control plane's CA. Package test/install tests
+// the chart with Helm and without these changes.
 package platform
 
 import (
@@ -16,7 +15,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -25,33 +24,39 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-// Namespace is where the chart's defaults put the server.
+// Namespace is the server's namespace in config/.
 const Namespace = "affinity-system"
 
-// Server is the name of the server's process, for Kill, Restart and the others
-// of the control plane.
+// Server is the name of the server's process, for ControlPlane.Kill, Restart and similar methods.
 const Server = "affinity-webhook"
 
-// Options of an installation; the zero value is one server with the chart's flags.
+// The kinds are registered once, because parallel tests read the global scheme.
+func init() {
+	utilruntime.Must(v1alpha1.AddToScheme(scheme.Scheme))
+	utilruntime.Must(tenantv1.AddToScheme(scheme.Scheme))
+}
+
+// Options configures an installation. The zero value runs one server with the chart's defaults.
 type Options struct {
-	Flags []string // added to the server's own; the last one wins
-	Env   []string // of the server's process
-	// URL is what the webhook configurations name instead of the server itself,
-	// such as a proxy of a test.
+	Flags []string // appended to the server's flags; the last of two equal flags wins
+	Env   []string // extra environment of the server process
+	// URL, if set, replaces the server's address in the webhook configurations, for example to put a
+	// proxy in between.
 	URL string
 }
 
 // Platform is an installed affinity webhook.
 type Platform struct {
 	ControlPlane *controlplane.ControlPlane
-	// Client is an administrator's; it knows AffinityClasses, Tenants and the built-in kinds.
+	// Client has administrator permissions, and supports AffinityClasses, Tenants and the built-in
+	// kinds.
 	Client client.Client
-	// URL of the server, Probes of its probes, Metrics of its metrics.
+	// URL, Probes and Metrics are the URLs of the server's webhook, probe and metrics endpoints.
 	URL, Probes, Metrics string
 	certificates         string
 }
 
-// Install puts everything in place and returns when the server is ready.
+// Install installs everything and waits until the API server calls the webhook.
 func Install(ctx context.Context, cp *controlplane.ControlPlane, options Options) (*Platform, error) {
 	p, err := Prepare(ctx, cp)
 	if err != nil {
@@ -67,14 +72,14 @@ func Install(ctx context.Context, cp *controlplane.ControlPlane, options Options
 	return p, p.Webhooks(ctx, url)
 }
 
-// Prepare is Install without a server and the webhooks that name it, for tests
-// that do these steps themselves.
+// Prepare is Install without the server and the webhook configurations, for tests that set those up
+// themselves.
 func Prepare(ctx context.Context, cp *controlplane.ControlPlane) (*Platform, error) {
 	p := &Platform{ControlPlane: cp, certificates: filepath.Join(cp.Dir(), "serving")}
 	if err := p.connect(); err != nil {
 		return nil, err
 	}
-	return p, p.definitions(ctx)
+	return p, p.installPrerequisites(ctx)
 }
 
 func (p *Platform) connect() error {
@@ -82,18 +87,13 @@ func (p *Platform) connect() error {
 	if err != nil {
 		return err
 	}
-	for _, add := range []func(*runtime.Scheme) error{v1alpha1.AddToScheme, tenantv1.AddToScheme} {
-		if err := add(scheme.Scheme); err != nil {
-			return err
-		}
-	}
 	p.Client, err = client.New(config, client.Options{Scheme: scheme.Scheme})
 	return err
 }
 
-// definitions applies what must be there before the server is: kinds, roles and
-// the policy on namespace labels.
-func (p *Platform) definitions(ctx context.Context) error {
+// installPrerequisites applies the CRDs, roles and admission policies that must exist before the
+// server starts.
+func (p *Platform) installPrerequisites(ctx context.Context) error {
 	if err := p.ControlPlane.CreateNamespace(ctx, Namespace, nil); err != nil {
 		return err
 	}
@@ -109,11 +109,11 @@ func (p *Platform) definitions(ctx context.Context) error {
 			return err
 		}
 	}
-	return p.established(ctx)
+	return p.waitForCRDs(ctx)
 }
 
-// Webhooks applies the configurations, pointed at a URL, and returns when the API
-// server asks there and is answered.
+// Webhooks applies the webhook configurations for a server at url, and waits until the API server
+// calls it.
 func (p *Platform) Webhooks(ctx context.Context, url string) error {
 	if err := p.Configure(ctx, url); err != nil {
 		return err
@@ -121,7 +121,7 @@ func (p *Platform) Webhooks(ctx context.Context, url string) error {
 	return p.Enforced(ctx)
 }
 
-// Configure is Webhooks for when nobody answers at the URL.
+// Configure is Webhooks without the wait, for a server that is not running.
 func (p *Platform) Configure(ctx context.Context, url string) error {
 	objects, err := Manifests("config/webhook")
 	if err != nil {
@@ -130,18 +130,18 @@ func (p *Platform) Configure(ctx context.Context, url string) error {
 	return p.Point(ctx, url, objects...)
 }
 
-// Point applies webhook configurations, pointed at a URL.
+// Point applies the given webhook configurations for a server at url.
 func (p *Platform) Point(ctx context.Context, url string, objects ...*unstructured.Unstructured) error {
 	for _, object := range objects {
-		if err := pointAt(object, url, p.ControlPlane.CA().CertPEM()); err != nil {
+		if err := redirectWebhooks(object, url, p.ControlPlane.CA().CertPEM()); err != nil {
 			return err
 		}
 	}
 	return p.Apply(ctx, objects...)
 }
 
-// Issue writes the server's certificate; a running server takes it up by itself.
-// The zero end is a year from now.
+// Issue writes a serving certificate that expires at end, or in a year if end is zero. A running
+// server reloads it.
 func (p *Platform) Issue(end time.Time) error {
 	if end.IsZero() {
 		end = time.Now().AddDate(1, 0, 0)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"time"
 
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
@@ -13,12 +14,12 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-// Account is the user that the server is to the API server.
+// Account is the user name of the server's ServiceAccount.
 const Account = "system:serviceaccount:" + Namespace + ":affinity-webhook"
 
-// Serve starts the server and returns when it says that it is ready.
+// Serve starts the server and waits until it is ready.
 func (p *Platform) Serve(ctx context.Context, options Options) error {
-	if err := p.Issue(zero); err != nil {
+	if err := p.Issue(time.Time{}); err != nil {
 		return err
 	}
 	process, err := p.Process(Server, options)
@@ -28,8 +29,8 @@ func (p *Platform) Serve(ctx context.Context, options Options) error {
 	return p.ControlPlane.Run(ctx, process)
 }
 
-// Process is a server to be run beside the control plane, on free ports, which
-// become the Platform's; more than one can run, under names of their own.
+// Process returns the definition of a server process on free ports, and sets URL, Probes and
+// Metrics to them. Use different names to run several replicas.
 func (p *Platform) Process(name string, options Options) (controlplane.Process, error) {
 	binary, err := controlplane.Binary(Server)
 	if err != nil {
@@ -61,20 +62,20 @@ func (p *Platform) Process(name string, options Options) (controlplane.Process, 
 	}, nil
 }
 
-// Kubeconfig writes a kubeconfig of a user and gives its path.
+// Kubeconfig writes a kubeconfig for the user and returns its path.
 func (p *Platform) Kubeconfig(name, user string, groups ...string) (string, error) {
 	config, err := p.ControlPlane.ConfigFor(user, groups...)
 	if err != nil {
 		return "", err
 	}
 	path := filepath.Join(p.ControlPlane.Dir(), name+".kubeconfig")
-	if err := clientcmd.WriteToFile(*kubeconfigOf(config), path); err != nil {
+	if err := clientcmd.WriteToFile(*newKubeconfig(config), path); err != nil {
 		return "", fmt.Errorf("write %s: %w", path, err)
 	}
 	return path, os.Chmod(path, 0o600)
 }
 
-func kubeconfigOf(config *rest.Config) *api.Config {
+func newKubeconfig(config *rest.Config) *api.Config {
 	k := api.NewConfig()
 	k.Clusters["demo"] = &api.Cluster{Server: config.Host, CertificateAuthorityData: config.CAData}
 	k.AuthInfos["user"] = &api.AuthInfo{ClientCertificateData: config.CertData, ClientKeyData: config.KeyData}

@@ -31,45 +31,46 @@ const (
 	zone = "topology.kubernetes.io/zone"
 )
 
-// The day: the server starts, is elected, lets Pods in, and refuses others again
-// and again. It is the ServiceAccount of the chart, with the chart's roles.
-func TestADayNeedsEveryRightAndNoOther(t *testing.T) {
+// The server runs with the chart's ServiceAccount and roles. It starts, becomes the leader, admits
+// some Pods and repeatedly denies others.
+func TestServer_UsesEveryPermissionAndNoOther(t *testing.T) {
+	t.Parallel()
 	ctrl.SetLogger(logr.Discard())
 	cp := controlplane.ForTest(t, controlplane.Options{
 		Components: []string{controlplane.Etcd, controlplane.APIServer, controlplane.ControllerManager}, Audit: true,
 	})
-	world, err := platform.Install(t.Context(), cp, platform.Options{Env: []string{listing}})
+	world, err := platform.Install(t.Context(), cp, platform.Options{Env: []string{disableWatchList}})
 	if err != nil {
 		t.Fatal(err)
 	}
-	live(t, world)
-	rehearse(t, world)
-	retell(t, world)
-	typeChecked(t, world)
-	joinOneThatStreams(t, world)
-	var ofOwners []right
-	for _, rule := range roles(t)[ownersOfOurs] {
-		ofOwners = append(ofOwners, rightsOf(rule)...)
+	deployApplications(t, world)
+	dryRunPods(t, world)
+	changeNamespacePolicy(t, world)
+	checkPolicyTypes(t, world)
+	startStreamingReplica(t, world)
+	var ownerPermissions []permission
+	for _, rule := range chartRoles(t)[knownOwnersRole] {
+		ownerPermissions = append(ownerPermissions, expandRule(rule)...)
 	}
-	harness.Eventually(t, func() error { return unused(calls(t, cp), ofOwners) })
+	harness.Eventually(t, func() error { return checkAllUsed(serverRequests(t, cp), ownerPermissions) })
 
-	all := calls(t, cp)
-	t.Logf("%d calls of the server on that day", len(all))
+	all := serverRequests(t, cp)
+	t.Logf("the server made %d requests", len(all))
 	for _, call := range all {
 		if code := call.ResponseStatus.Code; code == 401 || code == 403 {
 			t.Errorf("%s %s was answered with %d: %s", call.Verb, call.RequestURI, code, call.ResponseStatus.Message)
 		}
-		used := rightOf(call)
-		covered := func(n need) bool { return n.covers(used, ofOwners) }
-		if used.resource != "" && !slices.ContainsFunc(needed, covered) {
-			t.Errorf("%s is a call for which the table has no right", used)
+		used := permissionFor(call)
+		covered := func(n requirement) bool { return n.covers(used, ownerPermissions) }
+		if used.resource != "" && !slices.ContainsFunc(requirements, covered) {
+			t.Errorf("%s was used but is not in requirements", used)
 		}
 	}
 }
 
-// live is what people do on that day: in the end the application moves to another
-// class.
-func live(t *testing.T, world *platform.Platform) {
+// deployApplications creates classes, a tenant and workloads, and finally moves the application to
+// another class.
+func deployApplications(t *testing.T, world *platform.Platform) {
 	t.Helper()
 	for namespace, labels := range map[string]map[string]string{
 		tenantv1.Root: nil, shop: {"affinity.cozystack.io/enforce": "deny", policy.TenantLabel: "true"},
@@ -81,7 +82,7 @@ func live(t *testing.T, world *platform.Platform) {
 	exemption := &v1alpha1.AffinityExemption{ObjectMeta: metav1.ObjectMeta{Name: "importer"}}
 	exemption.Spec = v1alpha1.AffinityExemptionSpec{Usernames: []string{"system:serviceaccount:cdi:importer"}, Reason: "imports disks"}
 	for _, object := range []client.Object{
-		class("dc1"), class("dc2"), tenant(t), exemption, release(), part(), noted(),
+		class("dc1"), class("dc2"), tenant(t), exemption, release(), childRelease(), releaseWithValuesFrom(),
 		replicaSet("good", map[string]string{zone: "dc1"}), replicaSet("bad", nil),
 	} {
 		if err := world.Client.Create(t.Context(), object); err != nil {
@@ -94,15 +95,16 @@ func live(t *testing.T, world *platform.Platform) {
 			return err
 		}
 		if good.Status.Replicas != *good.Spec.Replicas {
-			return fmt.Errorf("%d Pods of ReplicaSet good were let in, wanted %d", good.Status.Replicas, *good.Spec.Replicas)
+			return fmt.Errorf("%d Pods of ReplicaSet good were admitted, want %d", good.Status.Replicas, *good.Spec.Replicas)
 		}
 		return nil
 	})
-	move(t, world)
+	changeClass(t, world)
 }
 
-// rehearse tries a Pod, of which nothing is stored, and one that no node can satisfy.
-func rehearse(t *testing.T, world *platform.Platform) {
+// dryRunPods requests a preview of one Pod, and a dry run of another whose binary affinity no node
+// satisfies.
+func dryRunPods(t *testing.T, world *platform.Platform) {
 	t.Helper()
 	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: shop, Name: "tried"}}
 	pod.Spec = replicaSet("tried", map[string]string{zone: "dc1"}).Spec.Template.Spec
@@ -121,10 +123,10 @@ func rehearse(t *testing.T, world *platform.Platform) {
 	})
 }
 
-// retell changes what holds in the namespace of the shop, and governs another one for a while.
-func retell(t *testing.T, world *platform.Platform) {
+// changeNamespacePolicy makes the leader create, patch and delete NamespaceAffinity objects.
+func changeNamespacePolicy(t *testing.T, world *platform.Platform) {
 	t.Helper()
-	told := func(namespace string, holds func(*v1alpha1.NamespaceAffinity, error) bool) {
+	waitForAffinity := func(namespace string, holds func(*v1alpha1.NamespaceAffinity, error) bool) {
 		t.Helper()
 		harness.Eventually(t, func() error {
 			found := &v1alpha1.NamespaceAffinity{}
@@ -140,38 +142,38 @@ func retell(t *testing.T, world *platform.Platform) {
 			return err == nil && found.Status.DefaultClass == byDefault && (byDefault == "" || len(found.Status.Exemptions) == 1)
 		}
 	}
-	told(shop, is(""))
+	waitForAffinity(shop, is(""))
 	change := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"defaultAffinityClass":"dc1"}}`))
 	if err := world.Client.Patch(t.Context(), tenant(t), change); err != nil {
 		t.Fatal(err)
 	}
-	told(shop, is("dc1"))
+	waitForAffinity(shop, is("dc1"))
 	const while = "for-a-while"
 	if err := world.ControlPlane.CreateNamespace(t.Context(), while, map[string]string{policy.EnforceLabel: "audit"}); err != nil {
 		t.Fatal(err)
 	}
-	told(while, is(""))
+	waitForAffinity(while, is(""))
 	free := client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"labels":{"affinity.cozystack.io/enforce":null}}}`))
 	if err := world.Client.Patch(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: while}}, free); err != nil {
 		t.Fatal(err)
 	}
-	told(while, func(_ *v1alpha1.NamespaceAffinity, err error) bool { return apierrors.IsNotFound(err) })
+	waitForAffinity(while, func(_ *v1alpha1.NamespaceAffinity, err error) bool { return apierrors.IsNotFound(err) })
 }
 
-// move changes the class of the application and waits for its part to follow.
-func move(t *testing.T, world *platform.Platform) {
+// changeClass changes the application's class and waits until its child release follows.
+func changeClass(t *testing.T, world *platform.Platform) {
 	t.Helper()
 	to := client.RawPatch(types.MergePatchType, []byte(`{"spec":{"values":{"affinityClass":"dc2"}}}`))
 	if err := world.Client.Patch(t.Context(), release(), to); err != nil {
 		t.Fatal(err)
 	}
 	harness.Eventually(t, func() error {
-		moved := part()
+		moved := childRelease()
 		if err := world.Client.Get(t.Context(), client.ObjectKeyFromObject(moved), moved); err != nil {
 			return err
 		}
 		if class := moved.GetLabels()[policy.ClassLabel]; class != "dc2" || moved.GetAnnotations()[policy.ResolveAnnotation] == "" {
-			return fmt.Errorf("the part has class %q, and the annotations %v", class, moved.GetAnnotations())
+			return fmt.Errorf("the child release has class %q, and the annotations %v", class, moved.GetAnnotations())
 		}
 		return nil
 	})
@@ -183,7 +185,7 @@ func class(name string) *v1alpha1.AffinityClass {
 	return made
 }
 
-// tenant owns the namespace of the day.
+// tenant returns the Tenant that owns the namespace shop.
 func tenant(t *testing.T) *unstructured.Unstructured {
 	t.Helper()
 	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&tenantv1.Tenant{
@@ -198,13 +200,12 @@ func tenant(t *testing.T) *unstructured.Unstructured {
 	return made
 }
 
-// listing makes a server list before it watches, as all do where the API server
-// does not stream its lists. The first one does: it is elected, and so makes every
-// kind of call.
-const listing = "KUBE_FEATURE_WatchListClient=false"
+// disableWatchList makes a server list before it watches, as it does when the API server cannot
+// stream lists. The test sets it on the leader, which makes every kind of request.
+const disableWatchList = "KUBE_FEATURE_WatchListClient=false"
 
-// joinOneThatStreams starts another replica, which asks for its lists as a stream.
-func joinOneThatStreams(t *testing.T, world *platform.Platform) {
+// startStreamingReplica starts a second replica that uses streaming lists.
+func startStreamingReplica(t *testing.T, world *platform.Platform) {
 	t.Helper()
 	process, err := world.Process("streams-its-lists", platform.Options{})
 	if err != nil {
@@ -223,15 +224,15 @@ func release() *unstructured.Unstructured {
 	return object
 }
 
-// part is a release that the release deployed.
-func part() *unstructured.Unstructured {
+// childRelease returns a HelmRelease that the application's release deployed.
+func childRelease() *unstructured.Unstructured {
 	object := helmRelease("web-db", map[string]any{})
 	object.SetLabels(map[string]string{lineage.LabelFluxName: "web", lineage.LabelFluxNamespace: shop})
 	return object
 }
 
-// noted is a release whose class may stand in a ConfigMap.
-func noted() *unstructured.Unstructured {
+// releaseWithValuesFrom returns a HelmRelease whose class may be named in a ConfigMap.
+func releaseWithValuesFrom() *unstructured.Unstructured {
 	object := helmRelease("noted", map[string]any{})
 	object.Object["spec"].(map[string]any)["valuesFrom"] = []any{map[string]any{"kind": "ConfigMap", "name": "common", "optional": true}}
 	return object
@@ -245,7 +246,7 @@ func helmRelease(name string, values map[string]any) *unstructured.Unstructured 
 	}}
 }
 
-// replicaSet is of the release; its controller creates the Pods.
+// replicaSet returns a ReplicaSet of the application. The controller manager creates its Pods.
 func replicaSet(name string, nodes map[string]string) *appsv1.ReplicaSet {
 	app, replicas := map[string]string{"app": name}, int32(2)
 	return &appsv1.ReplicaSet{
@@ -258,8 +259,8 @@ func replicaSet(name string, nodes map[string]string) *appsv1.ReplicaSet {
 	}
 }
 
-// calls are the server's, from its start.
-func calls(t *testing.T, cp *controlplane.ControlPlane) []auditv1.Event {
+// serverRequests returns the server's requests from the audit log.
+func serverRequests(t *testing.T, cp *controlplane.ControlPlane) []auditv1.Event {
 	t.Helper()
 	events, err := cp.AuditEvents()
 	if err != nil {
@@ -270,30 +271,30 @@ func calls(t *testing.T, cp *controlplane.ControlPlane) []auditv1.Event {
 	})
 }
 
-// rightOf is the right that a call needs; without a resource for discovery, which
-// everybody may ask.
-func rightOf(call auditv1.Event) right {
+// permissionFor returns the permission that a request needs. It is empty for discovery, which is
+// open to all users.
+func permissionFor(call auditv1.Event) permission {
 	if call.ObjectRef == nil {
-		return right{}
+		return permission{}
 	}
 	resource := call.ObjectRef.Resource
 	if part := call.ObjectRef.Subresource; part != "" {
 		resource += "/" + part
 	}
-	return right{call.Verb, qualified(resource, call.ObjectRef.APIGroup), call.ObjectRef.Name}
+	return permission{call.Verb, qualified(resource, call.ObjectRef.APIGroup), call.ObjectRef.Name}
 }
 
-// unused is an error while there are rights that no call has needed.
-func unused(calls []auditv1.Event, ofOwners []right) error {
-	var idle []right
-	for _, need := range needed {
-		used := func(call auditv1.Event) bool { return need.covers(rightOf(call), ofOwners) }
+// checkAllUsed returns an error if no request has used some required permission.
+func checkAllUsed(calls []auditv1.Event, ownerPermissions []permission) error {
+	var idle []permission
+	for _, requirement := range requirements {
+		used := func(call auditv1.Event) bool { return requirement.covers(permissionFor(call), ownerPermissions) }
 		if !slices.ContainsFunc(calls, used) {
-			idle = append(idle, need.right)
+			idle = append(idle, requirement.permission)
 		}
 	}
 	if len(idle) > 0 {
-		return fmt.Errorf("rights that no call has needed: %v", idle)
+		return fmt.Errorf("permissions that no request used: %v", idle)
 	}
 	return nil
 }

@@ -13,21 +13,21 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
-// typeChecked waits for what the control plane says of our admission policies, whose
-// expressions are to fit the kinds that they are about. That it looks at these kinds
-// is seen by a policy that does not fit.
-func typeChecked(t *testing.T, world *platform.Platform) {
+// checkPolicyTypes checks that the controller manager finds no type errors in the chart's admission
+// policies. For each one it also creates a policy with a deliberate error, to prove that type
+// checking covers the same kinds.
+func checkPolicyTypes(t *testing.T, world *platform.Platform) {
 	t.Helper()
 	var ours admissionv1.ValidatingAdmissionPolicyList
 	if err := world.Client.List(t.Context(), &ours, client.MatchingLabels{"app.kubernetes.io/name": "affinity-webhook"}); err != nil {
 		t.Fatal(err)
 	}
 	if len(ours.Items) == 0 {
-		t.Fatal("no admission policy of ours is there")
+		t.Fatal("the chart's admission policies are not installed")
 	}
 	for _, policy := range ours.Items {
-		if warnings := warningsOf(t, world, policy.Name); len(warnings) > 0 {
-			t.Errorf("the expressions of ValidatingAdmissionPolicy %s do not fit: %v", policy.Name, warnings)
+		if warnings := typeCheckWarnings(t, world, policy.Name); len(warnings) > 0 {
+			t.Errorf("the expressions of ValidatingAdmissionPolicy %s have type errors: %v", policy.Name, warnings)
 		}
 		unfit := &admissionv1.ValidatingAdmissionPolicy{ObjectMeta: metav1.ObjectMeta{Name: policy.Name + "-unfit"}}
 		unfit.Spec.MatchConstraints = policy.Spec.MatchConstraints
@@ -35,13 +35,13 @@ func typeChecked(t *testing.T, world *platform.Platform) {
 		if err := world.Client.Create(t.Context(), unfit); err != nil {
 			t.Fatal(err)
 		}
-		if warnings := fmt.Sprint(warningsOf(t, world, unfit.Name)); !strings.Contains(warnings, "undefined field 'noSuchField'") {
-			t.Errorf("expressions like those of %s are not looked at: %s", policy.Name, warnings)
+		if warnings := fmt.Sprint(typeCheckWarnings(t, world, unfit.Name)); !strings.Contains(warnings, "undefined field 'noSuchField'") {
+			t.Errorf("expressions like those of %s are not type-checked: %s", policy.Name, warnings)
 		}
 	}
 }
 
-func warningsOf(t *testing.T, world *platform.Platform, name string) []admissionv1.ExpressionWarning {
+func typeCheckWarnings(t *testing.T, world *platform.Platform, name string) []admissionv1.ExpressionWarning {
 	t.Helper()
 	var policy admissionv1.ValidatingAdmissionPolicy
 	harness.Eventually(t, func() error {

@@ -16,48 +16,48 @@ import (
 )
 
 const (
-	ownersRole     = "ClusterRole affinity-webhook-owner-kinds"
-	ownersOfOurs   = "ClusterRole affinity-webhook-owner-kinds-known"
-	securityModel  = "docs/security.md"
-	rightsHeadline = "## What the server may do"
+	ownersRole      = "ClusterRole affinity-webhook-owner-kinds"
+	knownOwnersRole = "ClusterRole affinity-webhook-owner-kinds-known"
+	securityModel   = "docs/security.md"
+	rightsHeadline  = "## What the server may do"
 )
 
-func TestEachRuleHasACallThatNeedsIt(t *testing.T) {
-	var granted, wanted []right
-	for name, rules := range roles(t) {
+func TestRoles_GrantExactlyTheRequiredPermissions(t *testing.T) {
+	var granted, wanted []permission
+	for name, rules := range chartRoles(t) {
 		for _, rule := range rules {
 			if len(rule.NonResourceURLs) > 0 {
-				t.Errorf("%s: a rule on paths, which nothing needs: %v", name, rule)
+				t.Errorf("%s: unneeded rule for non-resource URLs: %v", name, rule)
 			}
-			if name != ownersOfOurs {
-				granted = append(granted, rightsOf(rule)...)
+			if name != knownOwnersRole {
+				granted = append(granted, expandRule(rule)...)
 			}
 		}
 	}
-	for _, need := range needed {
-		if need.resource != owners {
-			wanted = append(wanted, need.right)
+	for _, requirement := range requirements {
+		if requirement.resource != owners {
+			wanted = append(wanted, requirement.permission)
 		}
-		if need.call == "" {
-			t.Errorf("%s: no call is said to need it", need)
+		if requirement.call == "" {
+			t.Errorf("%s: the requirement has no purpose", requirement)
 		}
 	}
-	if diff := cmp.Diff(sorted(wanted), sorted(granted)); diff != "" {
-		t.Errorf("rights of the server (-needed by a call +granted):\n%s", diff)
+	if diff := cmp.Diff(sortedNames(wanted), sortedNames(granted)); diff != "" {
+		t.Errorf("permissions of the server (-required +granted):\n%s", diff)
 	}
 }
 
-// Owners may be read one by one: listing would tell of objects that own no Pod.
-func TestOwnersAreOnlyGot(t *testing.T) {
-	all := roles(t)
+// Listing would also reveal objects that own no Pod.
+func TestOwnerKinds_GrantOnlyGet(t *testing.T) {
+	all := chartRoles(t)
 	if rules := all[ownersRole]; len(rules) != 0 {
 		t.Errorf("%s is filled by aggregation, and has rules of its own: %v", ownersRole, rules)
 	}
-	if len(all[ownersOfOurs]) == 0 {
-		t.Fatalf("%s has no rules", ownersOfOurs)
+	if len(all[knownOwnersRole]) == 0 {
+		t.Fatalf("%s has no rules", knownOwnersRole)
 	}
-	for _, rule := range all[ownersOfOurs] {
-		for _, r := range rightsOf(rule) {
+	for _, rule := range all[knownOwnersRole] {
+		for _, r := range expandRule(rule) {
 			if r.verb != "get" || strings.Contains(r.resource, "*") || r.resource == "secrets" {
 				t.Errorf("%s is granted", r)
 			}
@@ -67,9 +67,9 @@ func TestOwnersAreOnlyGot(t *testing.T) {
 
 // An operator that `check` knows must not have its Pods denied because their owner is unreadable.
 func TestOwnerKinds_CoverBuiltInWorkloadsAndOperatorTable(t *testing.T) {
-	var granted []right
-	for _, rule := range roles(t)[ownersOfOurs] {
-		granted = append(granted, rightsOf(rule)...)
+	var granted []permission
+	for _, rule := range chartRoles(t)[knownOwnersRole] {
+		granted = append(granted, expandRule(rule)...)
 	}
 	// The CRDs of these kinds do not use the plural that Kubernetes would guess.
 	irregular := map[string]string{"Elasticsearch": "elasticsearches", "EnterpriseSearch": "enterprisesearches", "Logstash": "logstashes", "Redis": "redis"}
@@ -79,42 +79,42 @@ func TestOwnerKinds_CoverBuiltInWorkloadsAndOperatorTable(t *testing.T) {
 			guessed, _ := meta.UnsafeGuessKindToResource(kind.WithVersion("v1"))
 			plural = guessed.Resource
 		}
-		if !slices.Contains(granted, right{verb: "get", resource: qualified(plural, kind.Group)}) {
+		if !slices.Contains(granted, permission{verb: "get", resource: qualified(plural, kind.Group)}) {
 			t.Errorf("the server may not get %s: add {group: %s, resources: [%s]} to ownerKinds in values.yaml and run make generate", kind, kind.Group, plural)
 		}
 	}
 }
 
-// covers tells whether a call rests on this right.
-func (n need) covers(used right, ofOwners []right) bool {
+// covers reports whether a request that used the permission falls under this requirement.
+func (n requirement) covers(used permission, ownerPermissions []permission) bool {
 	if n.resource == owners {
-		return slices.Contains(ofOwners, right{used.verb, used.resource, ""})
+		return slices.Contains(ownerPermissions, permission{used.verb, used.resource, ""})
 	}
 	return n.verb == used.verb && n.resource == used.resource && (n.name == "" || n.name == used.name)
 }
 
-// A row of the security model: verb, resource, name of the object, call.
+// row matches a row of the documented table: verb, resource, optional object name, purpose.
 var row = regexp.MustCompile("(?m)^\\| `(\\w+)` \\| `([^`]+)`(?: `([^`]+)`)? \\| ([^|]+) \\|$")
 
-func TestTheSecurityModelNamesEachRightAndItsCall(t *testing.T) {
-	_, section, found := strings.Cut(read(t, securityModel), rightsHeadline)
+func TestDocs_ListEveryPermission(t *testing.T) {
+	_, section, found := strings.Cut(readFile(t, securityModel), rightsHeadline)
 	if !found {
 		t.Fatalf("%s has no section %q", securityModel, rightsHeadline)
 	}
 	section, _, _ = strings.Cut(section, "\n## ")
 	var told, known []string
 	for _, cells := range row.FindAllStringSubmatch(section, -1) {
-		told = append(told, right{cells[1], cells[2], cells[3]}.String()+": "+cells[4])
+		told = append(told, permission{cells[1], cells[2], cells[3]}.String()+": "+cells[4])
 	}
-	for _, need := range needed {
-		known = append(known, need.String()+": "+need.call)
+	for _, requirement := range requirements {
+		known = append(known, requirement.String()+": "+requirement.call)
 	}
 	if diff := cmp.Diff(known, told); diff != "" {
-		t.Errorf("the table of %s (-needed +told):\n%s", securityModel, diff)
+		t.Errorf("the table of %s (-required +documented):\n%s", securityModel, diff)
 	}
 }
 
-func read(t *testing.T, file string) string {
+func readFile(t *testing.T, file string) string {
 	t.Helper()
 	root, err := controlplane.Root()
 	if err != nil {

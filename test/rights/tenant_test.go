@@ -24,27 +24,27 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
-// hidden is in the name of whatever the other tenant has.
+// hidden is part of the name of every object of the other tenant.
 const hidden = "hidden"
 
 const files = "../../cmd/affinityctl/testdata/examples/"
 
-// asked is a question of a tenant, with what is in the answer of one who may edit, and of one
-// who may only view where that is less.
-type asked struct {
-	question     string
-	code         int
-	answer, less string
+// commandCase is an affinityctl command line with its exit code and a substring of its output.
+// viewerOutput, if set, replaces output for a user who has only the view role.
+type commandCase struct {
+	args                 string
+	code                 int
+	output, viewerOutput string
 }
 
-// What a tenant may not read is named, with the right that it takes.
+// A command names the permission that the tenant lacks.
 const (
 	noRelease = `cannot get resource "helmreleases"`
 	noNode    = `cannot list resource "nodes"`
 	broken    = `AffinityClass "dc1" requires nodeSelector topology.kubernetes.io/zone=dc1`
 )
 
-var everyVerb = []asked{
+var commandCases = []commandCase{
 	{"why pod/web-0", 4, broken, noRelease},
 	{"why rs/web", 1, broken, noRelease},
 	{"why hr/web", 4, broken, noRelease},
@@ -71,28 +71,29 @@ var everyVerb = []asked{
 	{"tenants", 4, `cannot list resource "tenants"`, ""},
 	{"maintain n1", 4, noNode, ""},
 	{"export vap", 4, `cannot list resource "helmreleases"`, ""},
-	{"ui --snapshot none.yaml", 2, "none.yaml", ""}, // the page itself: test/envtest
+	{"ui --snapshot none.yaml", 2, "none.yaml", ""}, // test/envtest tests the UI itself
 	{"check -f " + files + "deployment.yaml --classes " + files + "classes --class dc1", 0, "1 allowed", ""},
 	{"deliver --chart ../../charts/examples/web", 0, "annotations", ""},
 	{"replay " + files + "reviews.jsonl", 0, "0 otherwise", ""},
 	{"version", 0, "affinityctl", ""},
 }
 
-// informed are questions whose answers rest on Tenants and exemptions: the server tells a
-// namespace what of them holds there.
-var informed = []asked{
+// casesWithNamespaceAffinity are commands that depend on Tenants and exemptions, which a tenant
+// cannot read. They succeed once the namespace has a NamespaceAffinity.
+var casesWithNamespaceAffinity = []commandCase{
 	{"why pod/web-0", 1, broken, ""},
 	{"why -f " + files + "pod.yaml", 1, "it may leave its tenant's AffinityClasses", ""},
 	{"classes", 1, "yes, default", ""},
 	{"placements", 0, "Honoured", ""},
 }
 
-// Every verb gives a tenant its answer, or says what it may not read; no answer is green for
-// want of reading, and none names what another tenant has.
-func TestEveryVerbAnswersATenant(t *testing.T) {
-	for _, verb := range regexp.MustCompile(`(?m)^affinityctl (.*?) [\[(|A-Z-].*flags\]$`).FindAllStringSubmatch(read(t, "docs/affinityctl.md"), -1) {
-		if !slices.ContainsFunc(everyVerb, func(a asked) bool { return strings.HasPrefix(a.question+" ", verb[1]+" ") }) {
-			t.Errorf("affinityctl %s is not asked", verb[1])
+// Every command either works for a tenant or names what it may not read. None reports success for
+// data that it could not read, and none reveals another tenant's objects.
+func TestCommands_WithTenantPermissions(t *testing.T) {
+	t.Parallel()
+	for _, verb := range regexp.MustCompile(`(?m)^affinityctl (.*?) [\[(|A-Z-].*flags\]$`).FindAllStringSubmatch(readFile(t, "docs/affinityctl.md"), -1) {
+		if !slices.ContainsFunc(commandCases, func(a commandCase) bool { return strings.HasPrefix(a.args+" ", verb[1]+" ") }) {
+			t.Errorf("affinityctl %s has no test case", verb[1])
 		}
 	}
 	cp := controlplane.ForTest(t, controlplane.Options{
@@ -102,17 +103,17 @@ func TestEveryVerbAnswersATenant(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	twoTenants(t, world)
+	createTwoTenants(t, world)
 	for _, role := range []string{"view", "edit", "admin"} {
-		kubeconfig := bound(t, world, role)
-		for _, a := range everyVerb {
-			want, code := a.answer, a.code
-			if role == "view" && a.less != "" {
-				want = a.less
+		kubeconfig := kubeconfigWithRole(t, world, role)
+		for _, a := range commandCases {
+			want, code := a.output, a.code
+			if role == "view" && a.viewerOutput != "" {
+				want = a.viewerOutput
 			}
-			out, got := ask(t, kubeconfig, a.question)
-			if !strings.Contains(out, want) || got != code && (want != a.less || got == 0) || strings.Contains(out, hidden) {
-				t.Errorf("%s: %s: exit code %d, want %d and %q:\n%s", role, a.question, got, code, want, out)
+			out, got := runCommand(t, kubeconfig, a.args)
+			if !strings.Contains(out, want) || got != code && (want != a.viewerOutput || got == 0) || strings.Contains(out, hidden) {
+				t.Errorf("%s: %s: exit code %d, want %d and %q:\n%s", role, a.args, got, code, want, out)
 			}
 		}
 	}
@@ -126,15 +127,15 @@ func TestEveryVerbAnswersATenant(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, a := range informed {
-		if out, code := ask(t, kubeconfig, a.question+" --namespace "+shop); !strings.Contains(out, a.answer) || code != a.code {
-			t.Errorf("%s: exit code %d, want %d and %q:\n%s", a.question, code, a.code, a.answer, out)
+	for _, a := range casesWithNamespaceAffinity {
+		if out, code := runCommand(t, kubeconfig, a.args+" --namespace "+shop); !strings.Contains(out, a.output) || code != a.code {
+			t.Errorf("%s: exit code %d, want %d and %q:\n%s", a.args, code, a.code, a.output, out)
 		}
 	}
 }
 
-// twoTenants have Pods on one node, each of an application that leaves its class.
-func twoTenants(t *testing.T, world *platform.Platform) {
+// createTwoTenants creates two tenants, each with a Pod on the same node that violates its class.
+func createTwoTenants(t *testing.T, world *platform.Platform) {
 	t.Helper()
 	for _, space := range []string{tenantv1.Root, shop, "tenant-" + hidden} {
 		labels := map[string]string{policy.EnforceLabel: "deny", policy.TenantLabel: "true"}
@@ -163,9 +164,9 @@ func twoTenants(t *testing.T, world *platform.Platform) {
 	}
 }
 
-// bound is the kubeconfig of a user with a built-in role in the namespace of the shop, once
-// that role has what the chart adds to it.
-func bound(t *testing.T, world *platform.Platform, role string) string {
+// kubeconfigWithRole binds a user to a built-in role in the namespace shop, waits until the chart's
+// rules are aggregated into that role, and returns the user's kubeconfig.
+func kubeconfigWithRole(t *testing.T, world *platform.Platform, role string) string {
 	t.Helper()
 	binding := &rbacv1.RoleBinding{ObjectMeta: metav1.ObjectMeta{Namespace: shop, Name: role},
 		RoleRef:  rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: role},
@@ -177,7 +178,7 @@ func bound(t *testing.T, world *platform.Platform, role string) string {
 		built := &rbacv1.ClusterRole{}
 		err := world.Client.Get(t.Context(), client.ObjectKey{Name: role}, built)
 		if err == nil && !slices.ContainsFunc(built.Rules, func(r rbacv1.PolicyRule) bool { return slices.Contains(r.Resources, "tenants") }) {
-			err = errors.New("ClusterRole " + role + " has nothing of the chart's yet")
+			err = errors.New("ClusterRole " + role + " does not have the chart's rules yet")
 		}
 		return err
 	})
@@ -196,15 +197,15 @@ func bound(t *testing.T, world *platform.Platform, role string) string {
 	return kubeconfig
 }
 
-// ask runs affinityctl and gives all that it said.
-func ask(t *testing.T, kubeconfig, question string) (string, int) {
+// runCommand runs affinityctl and returns its combined output and exit code.
+func runCommand(t *testing.T, kubeconfig, args string) (string, int) {
 	t.Helper()
 	path, err := controlplane.Binary("affinityctl")
 	if err != nil {
 		t.Fatal(err)
 	}
 	var said bytes.Buffer
-	command := exec.CommandContext(t.Context(), path, strings.Split(question, " ")...)
+	command := exec.CommandContext(t.Context(), path, strings.Split(args, " ")...)
 	command.Stdout, command.Stderr, command.Env = &said, &said, []string{"HOME=" + t.TempDir(), "KUBECONFIG=" + kubeconfig}
 	if err := command.Run(); err != nil && !errors.As(err, new(*exec.ExitError)) {
 		t.Fatal(err)

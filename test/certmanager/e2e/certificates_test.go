@@ -22,7 +22,7 @@ const (
 	caName     = name + "-ca" // of the Certificate and of its Secret
 )
 
-func TestCertificatesAreIssuedInjectedAndRenewedUnderLoad(t *testing.T) {
+func TestCertManager_IssuesInjectsAndRenewsUnderLoad(t *testing.T) {
 	w := startWorld(t)
 	chart := newHelm(t, w.cp)
 	began := time.Now()
@@ -31,7 +31,7 @@ func TestCertificatesAreIssuedInjectedAndRenewedUnderLoad(t *testing.T) {
 	ca := w.secret(t, caName).Data["tls.crt"]
 	w.awaitBundle(t, ca)
 	reviews := &load{world: w, address: w.runServer(t)}
-	w.openShop(t)
+	w.createApplication(t)
 
 	stop := reviews.run(t.Context())
 	defer stop()
@@ -67,19 +67,20 @@ func TestCertificatesAreIssuedInjectedAndRenewedUnderLoad(t *testing.T) {
 	})
 	stop()
 	reviews.report(t)
-	w.uninstalled(t, chart)
+	w.checkUninstall(t, chart)
 }
 
-// uninstalled removes the release: what it judged by stays, and judges no more.
-func (w *world) uninstalled(t *testing.T, chart *helm) {
+// checkUninstall uninstalls the release and checks that the class remains but is no longer
+// enforced.
+func (w *world) checkUninstall(t *testing.T, chart *helm) {
 	t.Helper()
 	chart.uninstall(t)
 	if err := w.Client.Get(t.Context(), client.ObjectKey{Name: "dc1"}, &v1alpha1.AffinityClass{}); err != nil {
-		t.Errorf("the class has gone with the release: %v", err)
+		t.Errorf("uninstalling deleted the class: %v", err)
 	}
 	harness.Eventually(t, func() error { return w.Client.Create(t.Context(), badPod(), client.DryRunAll) })
 	err := w.Client.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: name}, &certmanagerv1.Certificate{})
 	if !apierrors.IsNotFound(err) {
-		t.Errorf("the Certificate must go with the release: %v", err)
+		t.Errorf("the Certificate still exists after uninstall: %v", err)
 	}
 }

@@ -16,9 +16,9 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-const helmPatience = 5 * time.Minute
+const helmTimeout = 5 * time.Minute
 
-// helm is the SDK, set up as `helm --namespace affinity-system` is.
+// helm is the Helm SDK, configured like `helm --namespace affinity-system`.
 type helm struct {
 	config *action.Configuration
 	chart  *chart.Chart
@@ -44,13 +44,13 @@ func newHelm(t *testing.T, cp *controlplane.ControlPlane) *helm {
 	return h
 }
 
-// install returns when Helm finds everything ready: the certificates, too.
+// install waits until Helm finds every object ready, including the Certificates.
 func (h *helm) install(t *testing.T) {
 	t.Helper()
 	install := action.NewInstall(h.config)
 	install.ReleaseName, install.Namespace, install.CreateNamespace = name, namespace, true
-	install.Timeout, install.WaitStrategy = helmPatience, kube.StatusWatcherStrategy
-	install.PostRenderer = unprivileged{}
+	install.Timeout, install.WaitStrategy = helmTimeout, kube.StatusWatcherStrategy
+	install.PostRenderer = portRewriter{}
 	if _, err := install.RunWithContext(t.Context(), h.chart, map[string]any{}); err != nil {
 		t.Fatalf("helm install: %v", err)
 	}
@@ -60,8 +60,8 @@ func (h *helm) upgrade(t *testing.T) {
 	t.Helper()
 	upgrade := action.NewUpgrade(h.config)
 	upgrade.Namespace = namespace
-	upgrade.Timeout, upgrade.WaitStrategy = helmPatience, kube.StatusWatcherStrategy
-	upgrade.PostRenderer = unprivileged{}
+	upgrade.Timeout, upgrade.WaitStrategy = helmTimeout, kube.StatusWatcherStrategy
+	upgrade.PostRenderer = portRewriter{}
 	if _, err := upgrade.RunWithContext(t.Context(), name, h.chart, map[string]any{}); err != nil {
 		t.Fatalf("helm upgrade: %v", err)
 	}
@@ -70,19 +70,19 @@ func (h *helm) upgrade(t *testing.T) {
 func (h *helm) uninstall(t *testing.T) {
 	t.Helper()
 	uninstall := action.NewUninstall(h.config)
-	uninstall.Timeout, uninstall.WaitStrategy = helmPatience, kube.StatusWatcherStrategy
+	uninstall.Timeout, uninstall.WaitStrategy = helmTimeout, kube.StatusWatcherStrategy
 	if _, err := uninstall.Run(name); err != nil {
 		t.Fatalf("helm uninstall: %v", err)
 	}
 }
 
-// unprivileged is a post-renderer: the Service's port, and the one that the
-// webhooks name, are not below 1024.
-type unprivileged struct{}
+// portRewriter is a post-renderer that replaces port 443 in the Service and the webhooks with an
+// unprivileged port.
+type portRewriter struct{}
 
 var privileged = regexp.MustCompile(`(?m)^(\s*(?:- )?port: )443$`)
 
 // Run implements postrenderer.PostRenderer.
-func (unprivileged) Run(manifests *bytes.Buffer) (*bytes.Buffer, error) {
+func (portRewriter) Run(manifests *bytes.Buffer) (*bytes.Buffer, error) {
 	return bytes.NewBuffer(privileged.ReplaceAll(manifests.Bytes(), []byte("${1}"+webhookPort))), nil
 }

@@ -1,22 +1,16 @@
-// Package e2e_test installs the chart as an operator does, with the Helm SDK, on a
-// real control plane with cert-manager's own controllers, and watches certificates
-// being issued, their CA injected, and both renewed while reviews go on.
+// Package e2e_test installs the chart with the Helm SDK on a real control plane with cert-manager's
+// real controllers. It checks that certificates are issued, injected and renewed while admission
+// requests keep succeeding. Run it with `make e2e-certmanager`; it is separate because building
+// cert-manager takes minutes.
 //
-// It is not part of `make test`, since it first builds cert-manager for some
-// minutes: `make e2e-certmanager`.
+// There are no kubelets and no Service network, so these parts are stand-ins:
 //
-// What stands in, for there are neither kubelets nor a Service network here:
-//
-//   - The network of Services is 127.77.0.0/16, which is all loopback on Linux, and
-//     the server listens on the address of its own Service. So the API server finds
-//     it as it would in a cluster: by the Service that the webhook configurations
-//     name, checking the Service's name in the certificate against the injected CA.
-//     Port 443 is 8443 throughout, by a post-renderer: nobody has to be root.
-//   - The Deployment's Pods run on a node of KWOK, so nothing runs in them. One real
-//     process runs beside, with the arguments of the Deployment and as its
-//     ServiceAccount.
-//   - The Secret is mounted for it by mount, which changes files as a kubelet does,
-//     and as late.
+//   - The Service range is 127.77.0.0/16, which is loopback on Linux, and the server listens on its
+//     Service's address. The API server therefore verifies the Service's name against the injected
+//     CA, as in a real cluster. A post-renderer changes port 443 to 8443, so root is not needed.
+//   - The Deployment's Pods are on a KWOK node and run nothing. One real server process runs with
+//     the Deployment's arguments and ServiceAccount.
+//   - mountSecret updates the certificate files as a kubelet does, with a delay.
 package e2e_test
 
 import (
@@ -45,11 +39,11 @@ import (
 const (
 	serviceNetwork = "127.77.0.0/16"
 	namespace      = "affinity-system"
-	name           = "affinity-webhook" // of the release, and so of what the chart makes
+	name           = "affinity-webhook" // the release name, which also names the chart's objects
 	certManager    = "github.com/cert-manager/cert-manager"
 )
 
-// world is a control plane with cert-manager at work.
+// world is a control plane with cert-manager running.
 type world struct {
 	*platform.Platform
 	cp *controlplane.ControlPlane
@@ -89,8 +83,8 @@ func newClient(t *testing.T, cp *controlplane.ControlPlane) client.Client {
 	return c
 }
 
-// certManagerCRDs is their folder, which is in cert-manager's module, seen from the
-// root of the repository.
+// certManagerCRDs returns the CRD directory of cert-manager's module, relative to the repository
+// root.
 func certManagerCRDs(t *testing.T) string {
 	t.Helper()
 	module, err := exec.CommandContext(t.Context(), "go", "list", "-m", "-f", "{{.Dir}}", certManager).Output()

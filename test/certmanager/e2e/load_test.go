@@ -20,15 +20,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-const pause = 10 * time.Millisecond // between two reviews of one kind: others work here too
+const pause = 10 * time.Millisecond // between two requests of one kind, to leave CPU for the control plane
 
-// load is reviews without end, each with its answer checked.
+// load sends admission requests continuously and checks each response.
 //
-// Two kinds: through the API server, which keeps its connections, and on a new
-// connection each time, made as the API server makes its own: it trusts the
-// caBundle that the configuration has at that moment, and asks for the name of the
-// Service. Without the second kind a certificate that does not fit its CA would
-// stay unseen for as long as an old connection lives.
+// Some go through the API server, which reuses its connections. Others open a new TLS connection
+// each time and verify it as the API server would, with the current caBundle and the Service's
+// name. Without those, a certificate that does not match the CA would go unnoticed while an old
+// connection lives.
 type load struct {
 	world   *world
 	address string
@@ -49,7 +48,7 @@ func (l *load) run(ctx context.Context) (stop func()) {
 		group.Go(func() {
 			for ctx.Err() == nil {
 				err := review(ctx)
-				if ctx.Err() == nil { // what the end has cut short is no failure
+				if ctx.Err() == nil { // a request canceled by the end of the test is not a failure
 					l.count(kind, err)
 				}
 				time.Sleep(pause)
@@ -69,7 +68,7 @@ func (l *load) count(kind string, err error) {
 	l.failures = append(l.failures, fmt.Sprintf("%s: %v", kind, err))
 }
 
-// served is how many new connections were given this leaf.
+// served returns how many new connections were served the certificate with this serial number.
 func (l *load) served(serial string) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -91,10 +90,10 @@ func (l *load) good(ctx context.Context) error {
 }
 
 func (l *load) bad(ctx context.Context) error {
-	return refused(l.world.Client.Create(ctx, badPod(), client.DryRunAll))
+	return checkDenied(l.world.Client.Create(ctx, badPod(), client.DryRunAll))
 }
 
-// connect asks for a review on a new connection.
+// connect sends an admission request on a new connection.
 func (l *load) connect(ctx context.Context) error {
 	var configured admissionregistrationv1.ValidatingWebhookConfiguration
 	if err := l.world.Client.Get(ctx, client.ObjectKey{Name: name}, &configured); err != nil {
@@ -118,8 +117,8 @@ func (l *load) connect(ctx context.Context) error {
 	return err
 }
 
-// review has the good Pod judged, and gives the serial number of the certificate
-// that was shown.
+// review sends an admission request for the good Pod and returns the serial number of the server's
+// certificate.
 func review(ctx context.Context, by *http.Client, url string) (serial string, err error) {
 	pod := goodPod()
 	pod.TypeMeta = metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"}
@@ -156,7 +155,7 @@ func review(ctx context.Context, by *http.Client, url string) (serial string, er
 		return "", fmt.Errorf("read the answer, %s: %w", response.Status, err)
 	}
 	if answered.Response == nil || !answered.Response.Allowed {
-		return "", fmt.Errorf("the good Pod was refused: %+v", answered.Response)
+		return "", fmt.Errorf("the good Pod was denied: %+v", answered.Response)
 	}
 	return response.TLS.PeerCertificates[0].SerialNumber.String(), nil
 }
@@ -170,7 +169,7 @@ func (l *load) report(t *testing.T) {
 	}
 	for _, kind := range []string{"good Pods", "bad Pods", "new connections"} {
 		if passed[kind] < 100 {
-			t.Errorf("only %d reviews of %s: too few to tell", passed[kind], kind)
+			t.Errorf("only %d reviews of %s: want at least 100", passed[kind], kind)
 		}
 	}
 	if len(l.leaves) < 6 {

@@ -12,19 +12,17 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// lag is how late a mounted Secret follows: with a kubelet up to a minute. What is
-// shown here is the same after two seconds: in between, the old leaf meets the new
-// caBundle.
-const lag = 2 * time.Second
+// mountDelay is how long a mounted Secret lags behind the API. A kubelet takes up to a minute; two
+// seconds are enough for the old certificate to meet the new caBundle.
+const mountDelay = 2 * time.Second
 
-// mount keeps a Secret as files, until the test ends, in the folder that it
-// returns. A change comes as a kubelet makes it: the new files in a folder of their
-// own, and then, at once, a link to that folder instead of the old one.
-func (w *world) mount(t *testing.T, secret string) (folder string) {
+// mountSecret returns a directory that mirrors the Secret until the test ends. Like a kubelet, it
+// writes each version to a new subdirectory and then swaps a symlink.
+func (w *world) mountSecret(t *testing.T, secret string) (folder string) {
 	t.Helper()
 	folder = t.TempDir()
 	mounted := w.secret(t, secret)
-	if err := project(folder, mounted); err != nil {
+	if err := writeSecretFiles(folder, mounted); err != nil {
 		t.Fatal(err)
 	}
 	for file := range mounted.Data {
@@ -34,7 +32,7 @@ func (w *world) mount(t *testing.T, secret string) (folder string) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
-	go func() { ended <- w.follow(ctx, folder, mounted) }()
+	go func() { ended <- w.syncSecret(ctx, folder, mounted) }()
 	t.Cleanup(func() {
 		cancel()
 		if err := <-ended; err != nil {
@@ -44,8 +42,8 @@ func (w *world) mount(t *testing.T, secret string) (folder string) {
 	return folder
 }
 
-// follow writes each later state of the Secret.
-func (w *world) follow(ctx context.Context, folder string, mounted *corev1.Secret) error {
+// syncSecret writes each new version of the Secret to the directory.
+func (w *world) syncSecret(ctx context.Context, folder string, mounted *corev1.Secret) error {
 	for {
 		select {
 		case <-ctx.Done():
@@ -55,22 +53,22 @@ func (w *world) follow(ctx context.Context, folder string, mounted *corev1.Secre
 		latest := &corev1.Secret{}
 		err := w.Client.Get(ctx, client.ObjectKeyFromObject(mounted), latest)
 		if err != nil || latest.ResourceVersion == mounted.ResourceVersion {
-			continue // gone, or the API server is away: a mount stays as it is
+			continue // like a kubelet, keep the files if the Secret cannot be read
 		}
 		select {
 		case <-ctx.Done():
 			return nil
-		case <-time.After(lag):
+		case <-time.After(mountDelay):
 		}
-		if err := project(folder, latest); err != nil {
+		if err := writeSecretFiles(folder, latest); err != nil {
 			return err
 		}
 		mounted = latest
 	}
 }
 
-// project puts the Secret's files in the place of those that were there.
-func project(folder string, secret *corev1.Secret) error {
+// writeSecretFiles atomically replaces the files in the directory with those of the Secret.
+func writeSecretFiles(folder string, secret *corev1.Secret) error {
 	version := ".." + secret.ResourceVersion
 	if err := os.Mkdir(filepath.Join(folder, version), 0o700); err != nil {
 		return err

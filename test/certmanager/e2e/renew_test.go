@@ -20,7 +20,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// renewLeaf returns when the server shows a new leaf.
+// renewLeaf renews the serving certificate and waits until the server uses it.
 func (w *world) renewLeaf(t *testing.T, reviews *load) {
 	t.Helper()
 	began := time.Now()
@@ -29,7 +29,7 @@ func (w *world) renewLeaf(t *testing.T, reviews *load) {
 	var serial string
 	harness.Eventually(t, func() error {
 		if serial = serialOf(t, w.secret(t, leafSecret).Data["tls.crt"]); serial == before {
-			return errors.New("the leaf has not been issued anew")
+			return errors.New("the leaf has not been reissued")
 		}
 		return nil
 	})
@@ -43,8 +43,8 @@ func (w *world) renewLeaf(t *testing.T, reviews *load) {
 	t.Logf("a new leaf was issued after %.1f s and served after %.1f s", issued.Seconds(), time.Since(began).Seconds())
 }
 
-// renewCA renews the CA and then the leaf, from which the caBundle is taken. The
-// injector keeps the old CA beside the new one.
+// renewCA renews the CA and then the serving certificate, whose Secret is the source of the
+// caBundle. The injector keeps the old CA in the bundle too.
 func (w *world) renewCA(t *testing.T, reviews *load) {
 	t.Helper()
 	before := w.secret(t, caName)
@@ -53,11 +53,11 @@ func (w *world) renewCA(t *testing.T, reviews *load) {
 	if !bytes.Equal(after.Data["tls.key"], before.Data["tls.key"]) {
 		t.Error("the key of the CA has changed: leaves signed before do not verify any more")
 	}
-	w.signedBy(t, reviews, after.Data["tls.crt"])
+	w.renewUntilSignedBy(t, reviews, after.Data["tls.crt"])
 }
 
-// loseCA deletes the CA with its key. The leaf carries what it verifies by, so it
-// goes on until its renewal, and through that by the injector's keeping both CAs.
+// loseCA deletes the CA and its key. The serving certificate's Secret has a copy of the old CA, so
+// requests keep working. After the renewal they keep working because the injector keeps both CAs.
 func (w *world) loseCA(t *testing.T, reviews *load) {
 	t.Helper()
 	before := w.secret(t, caName)
@@ -68,12 +68,12 @@ func (w *world) loseCA(t *testing.T, reviews *load) {
 	if bytes.Equal(after.Data["tls.key"], before.Data["tls.key"]) {
 		t.Fatal("the lost key is back")
 	}
-	w.signedBy(t, reviews, after.Data["tls.crt"])
+	w.renewUntilSignedBy(t, reviews, after.Data["tls.crt"])
 }
 
-// signedBy renews the leaf until it is one of this CA: cert-manager signs by what
-// its cache has, which may be behind for a moment.
-func (w *world) signedBy(t *testing.T, reviews *load, ca []byte) {
+// renewUntilSignedBy renews the serving certificate until this CA has signed it. cert-manager's
+// cache may briefly hold the previous CA.
+func (w *world) renewUntilSignedBy(t *testing.T, reviews *load, ca []byte) {
 	t.Helper()
 	for w.renewLeaf(t, reviews); !bytes.Equal(w.secret(t, leafSecret).Data["ca.crt"], ca); {
 		w.renewLeaf(t, reviews)
@@ -81,7 +81,7 @@ func (w *world) signedBy(t *testing.T, reviews *load, ca []byte) {
 	w.awaitBundle(t, ca)
 }
 
-// awaitOtherCA waits for a CA that is not the one before.
+// awaitOtherCA waits until the CA certificate differs from before.
 func (w *world) awaitOtherCA(t *testing.T, before *corev1.Secret) *corev1.Secret {
 	t.Helper()
 	after := &corev1.Secret{}
@@ -90,14 +90,14 @@ func (w *world) awaitOtherCA(t *testing.T, before *corev1.Secret) *corev1.Secret
 			return err
 		}
 		if bytes.Equal(after.Data["tls.crt"], before.Data["tls.crt"]) {
-			return errors.New("the CA has not been issued anew")
+			return errors.New("the CA has not been reissued")
 		}
 		return nil
 	})
 	return after
 }
 
-// renew asks cert-manager to issue a Certificate anew, as `cmctl renew` does.
+// renew makes cert-manager reissue a Certificate, as `cmctl renew` does.
 func (w *world) renew(t *testing.T, certificate string) {
 	t.Helper()
 	harness.Eventually(t, func() error {
@@ -111,7 +111,7 @@ func (w *world) renew(t *testing.T, certificate string) {
 	})
 }
 
-// bundles are the caBundles of every webhook.
+// bundles returns the caBundle of every webhook.
 func (w *world) bundles(t *testing.T) [][]byte {
 	t.Helper()
 	var mutating admissionregistrationv1.MutatingWebhookConfiguration

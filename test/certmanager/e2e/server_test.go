@@ -17,11 +17,11 @@ import (
 
 const webhookPort = "8443"
 
-// runServer runs what the Deployment would, on the address of the Service, and
-// returns that address when the server is ready.
+// runServer runs the Deployment's container as a process on the Service's address, waits until it
+// is ready, and returns that address.
 func (w *world) runServer(t *testing.T) (address string) {
 	t.Helper()
-	args := w.mounted(t, w.rendered(t))
+	args := w.serverArgs(t, w.serverPodSpec(t))
 	var service corev1.Service
 	if err := w.Client.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: name}, &service); err != nil {
 		t.Fatal(err)
@@ -53,8 +53,8 @@ func (w *world) runServer(t *testing.T) (address string) {
 	return service.Spec.ClusterIP + ":" + webhookPort
 }
 
-// rendered is the Pod of the Deployment.
-func (w *world) rendered(t *testing.T) *corev1.PodSpec {
+// serverPodSpec returns the Pod spec of the installed Deployment.
+func (w *world) serverPodSpec(t *testing.T) *corev1.PodSpec {
 	t.Helper()
 	var deployment appsv1.Deployment
 	if err := w.Client.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: name}, &deployment); err != nil {
@@ -67,14 +67,13 @@ func (w *world) rendered(t *testing.T) *corev1.PodSpec {
 	return pod
 }
 
-// mounted are the arguments of the Pod's container, with a folder of this machine in place of
-// each that is mounted there.
-func (w *world) mounted(t *testing.T, pod *corev1.PodSpec) []string {
+// serverArgs returns the container's arguments, with each mount path replaced by a local directory.
+func (w *world) serverArgs(t *testing.T, pod *corev1.PodSpec) []string {
 	t.Helper()
 	args := slices.Clone(pod.Containers[0].Args)
 	for _, mount := range pod.Containers[0].VolumeMounts {
 		at := slices.IndexFunc(pod.Volumes, func(v corev1.Volume) bool { return v.Name == mount.Name })
-		folder := w.volume(t, &pod.Volumes[at])
+		folder := w.volumeDir(t, &pod.Volumes[at])
 		for i, arg := range args {
 			if flag, path, _ := strings.Cut(arg, "="); path == mount.MountPath || strings.HasPrefix(path, mount.MountPath+"/") {
 				args[i] = flag + "=" + folder + strings.TrimPrefix(path, mount.MountPath)
@@ -84,11 +83,12 @@ func (w *world) mounted(t *testing.T, pod *corev1.PodSpec) []string {
 	return args
 }
 
-// volume is a folder with the files of a Secret, which follow it, or of a ConfigMap.
-func (w *world) volume(t *testing.T, volume *corev1.Volume) (folder string) {
+// volumeDir returns a directory with the files of a ConfigMap or Secret volume. A Secret's files
+// are kept up to date.
+func (w *world) volumeDir(t *testing.T, volume *corev1.Volume) (folder string) {
 	t.Helper()
 	if volume.Secret != nil {
-		return w.mount(t, volume.Secret.SecretName)
+		return w.mountSecret(t, volume.Secret.SecretName)
 	}
 	if volume.ConfigMap == nil {
 		t.Fatalf("what is mounted as %s is neither a Secret nor a ConfigMap", volume.Name)

@@ -17,9 +17,9 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// openShop makes a governed namespace with a release of the class dc1, and returns
-// when Pods are judged there.
-func (w *world) openShop(t *testing.T) {
+// createApplication creates a governed namespace with a HelmRelease of class dc1, and waits until
+// the class is enforced.
+func (w *world) createApplication(t *testing.T) {
 	t.Helper()
 	if err := w.cp.CreateNamespace(t.Context(), shop, map[string]string{"affinity.cozystack.io/enforce": "deny"}); err != nil {
 		t.Fatal(err)
@@ -36,9 +36,9 @@ func (w *world) openShop(t *testing.T) {
 		lineage.LabelApplicationGroup: "apps.cozystack.io", lineage.LabelApplicationKind: "Bucket", lineage.LabelApplicationName: "web",
 	})
 	w.create(t, class, release)
-	harness.Eventually(t, func() error { return refused(w.Client.Create(t.Context(), badPod(), client.DryRunAll)) })
+	harness.Eventually(t, func() error { return checkDenied(w.Client.Create(t.Context(), badPod(), client.DryRunAll)) })
 	if err := w.Client.Create(t.Context(), goodPod(), client.DryRunAll); err != nil {
-		t.Fatalf("a Pod that keeps its class: %v", err)
+		t.Fatalf("a Pod that satisfies its class: %v", err)
 	}
 }
 
@@ -46,7 +46,7 @@ func fluxLabels() map[string]string {
 	return map[string]string{lineage.LabelFluxName: "web", lineage.LabelFluxNamespace: shop}
 }
 
-// goodPod keeps the class of the release that its label names.
+// goodPod returns a Pod that satisfies the class of its release.
 func goodPod() *corev1.Pod {
 	pod := badPod()
 	pod.Name = "good"
@@ -61,11 +61,11 @@ func badPod() *corev1.Pod {
 	}
 }
 
-// refused is no error if the Pod was refused for what is wrong with it.
-func refused(err error) error {
+// checkDenied returns nil if err is a denial for violating the class.
+func checkDenied(err error) error {
 	switch {
 	case err == nil:
-		return errors.New("a Pod that breaks its class was let in")
+		return errors.New("a Pod that violates its class was admitted")
 	case apierrors.IsForbidden(err) && strings.Contains(err.Error(), `AffinityClass "dc1"`):
 		return nil
 	}

@@ -22,7 +22,7 @@ type entry struct {
 	text []byte
 }
 
-// pack makes a .tar.gz in which nothing depends on who packs it, or when.
+// pack returns a .tar.gz archive that does not depend on the current user or time.
 func pack(date time.Time, entries []entry) ([]byte, error) {
 	entries = slices.SortedFunc(slices.Values(entries), func(a, b entry) int { return cmp.Compare(a.name, b.name) })
 	var b bytes.Buffer
@@ -44,9 +44,9 @@ func pack(date time.Time, entries []entry) ([]byte, error) {
 	return b.Bytes(), err
 }
 
-// archives are the client of each platform with its manual, completions and license.
-func (r *release) archives(ctx context.Context) error {
-	beside, err := r.beside(ctx)
+// writeArchives writes an archive of the client for each platform.
+func (r *release) writeArchives(ctx context.Context) error {
+	beside, err := r.archiveExtras(ctx)
 	if err != nil {
 		return err
 	}
@@ -62,24 +62,24 @@ func (r *release) archives(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := r.write(r.file(p)+".tar.gz", packed); err != nil {
+		if err := r.write(r.baseName(p)+".tar.gz", packed); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// beside is what an archive holds beside the program.
-func (r *release) beside(ctx context.Context) ([]entry, error) {
+// archiveExtras returns the license, man pages and shell completions for the client's archive.
+func (r *release) archiveExtras(ctx context.Context) ([]entry, error) {
 	license, err := r.read("LICENSE")
 	if err != nil {
 		return nil, err
 	}
-	manual, err := r.manual()
+	manual, err := r.manPage()
 	if err != nil {
 		return nil, err
 	}
-	program, err := r.here()
+	program, err := r.hostClient()
 	if err != nil {
 		return nil, err
 	}
@@ -99,8 +99,8 @@ func (r *release) beside(ctx context.Context) ([]entry, error) {
 	return entries, nil
 }
 
-// manual is the reference of all verbs as a page for man.
-func (r *release) manual() ([]byte, error) {
+// manPage converts the CLI reference to a man page.
+func (r *release) manPage() ([]byte, error) {
 	text, err := r.read("docs/affinityctl.md")
 	if err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func (r *release) manual() ([]byte, error) {
 	if !ok {
 		return nil, fmt.Errorf("docs/affinityctl.md does not begin with its title")
 	}
-	head := fmt.Sprintf("%% \"AFFINITYCTL\" \"1\" \"%s\" \"affinityctl %s\" \"\"\n\n# NAME\n\naffinityctl - placement of Pods by class\n\n# DESCRIPTION\n",
+	head := fmt.Sprintf("%% \"AFFINITYCTL\" \"1\" \"%s\" \"affinityctl %s\" \"\"\n\n# NAME\n\naffinityctl - check, explain and preview Pod placement\n\n# DESCRIPTION\n",
 		r.date.Format("January 2006"), r.version)
 	return md2man.Render(append([]byte(head), text...)), nil
 }

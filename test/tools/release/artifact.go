@@ -11,20 +11,20 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 )
 
-// The media types of a chart in a registry, by Helm's documentation of OCI registries.
+// The media types of a Helm chart in an OCI registry, from Helm's documentation.
 const (
 	chartConfig  types.MediaType = "application/vnd.cncf.helm.config.v1+json"
 	chartContent types.MediaType = "application/vnd.cncf.helm.chart.content.v1.tar+gzip"
 )
 
-// chartImage is a chart as a registry keeps it: metadata where an image has its
-// configuration, and the packed chart as the one layer.
+// chartImage is a chart as an OCI artifact: its metadata is the config, and its archive is the only
+// layer.
 type chartImage struct {
 	metadata, manifest []byte
 	layer              v1.Layer
 }
 
-func artifact(metadata, packed []byte, annotations map[string]string) (v1.Image, error) {
+func newChartArtifact(metadata, packed []byte, annotations map[string]string) (v1.Image, error) {
 	digest, size, err := v1.SHA256(bytes.NewReader(metadata))
 	if err != nil {
 		return nil, err
@@ -47,7 +47,7 @@ func (c chartImage) RawConfigFile() ([]byte, error)      { return c.metadata, ni
 func (c chartImage) RawManifest() ([]byte, error)        { return c.manifest, nil }
 func (c chartImage) MediaType() (types.MediaType, error) { return types.OCIManifestSchema1, nil }
 
-// LayerByDigest is asked for the chart alone.
+// LayerByDigest returns the chart archive.
 func (c chartImage) LayerByDigest(digest v1.Hash) (partial.CompressedLayer, error) {
 	if own, err := c.layer.Digest(); err != nil || own != digest {
 		return nil, fmt.Errorf("a chart has no layer %s", digest)

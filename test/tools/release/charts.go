@@ -14,45 +14,45 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// published are the charts that a release has; the others are examples.
+// published lists the charts in a release. The other charts are examples.
 var published = []string{server, "cozy-lib", "tenant"}
 
-func (r *release) layout() string { return filepath.Join(r.folder, "oci") }
+func (r *release) layoutDir() string { return filepath.Join(r.folder, "oci") }
 
-// charts packs each chart for whoever downloads it, and puts it into the layout as
-// Helm would push it.
-func (r *release) charts(context.Context) error {
-	into, err := layout.FromPath(r.layout())
+// writeCharts writes each chart as an archive, and adds it to the OCI layout as helm push would.
+func (r *release) writeCharts(context.Context) error {
+	into, err := layout.FromPath(r.layoutDir())
 	if err != nil {
 		return err
 	}
 	for _, name := range published {
-		metadata, packed, err := r.chart(name)
+		metadata, packed, err := r.packChart(name)
 		if err != nil {
 			return err
 		}
-		if err := r.write(name+"-"+r.plain()+".tgz", packed); err != nil {
+		if err := r.write(name+"-"+r.bareVersion()+".tgz", packed); err != nil {
 			return err
 		}
-		image, err := artifact(metadata, packed, r.labels(name))
+		image, err := newChartArtifact(metadata, packed, r.labels(name))
 		if err != nil {
 			return err
 		}
-		if err := into.AppendImage(image, layout.WithAnnotations(map[string]string{refName: "charts/" + name + ":" + r.plain()})); err != nil {
+		if err := into.AppendImage(image, layout.WithAnnotations(map[string]string{refName: "charts/" + name + ":" + r.bareVersion()})); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// What a release sets in its charts: their versions, and where the image is.
+// These match the lines that a release rewrites in its charts: the versions and the image
+// repositories.
 var (
 	versions = regexp.MustCompile(`(?m)^(version|appVersion): .*$`)
 	images   = regexp.MustCompile(`(?m)^( +repository): .*/(` + server + `|` + client + `)$`)
 )
 
-// chart gives a chart's metadata as JSON, and the chart packed, without its tests.
-func (r *release) chart(name string) (metadata, packed []byte, err error) {
+// packChart returns a chart's metadata as JSON, and its archive without the tests.
+func (r *release) packChart(name string) (metadata, packed []byte, err error) {
 	var entries []entry
 	folder := filepath.Join(r.source, "charts", name)
 	err = fs.WalkDir(os.DirFS(folder), ".", func(file string, found fs.DirEntry, err error) error {
@@ -62,7 +62,7 @@ func (r *release) chart(name string) (metadata, packed []byte, err error) {
 		text, err := os.ReadFile(filepath.Join(folder, file))
 		switch file {
 		case "Chart.yaml":
-			text = versions.ReplaceAll(text, []byte("$1: "+r.plain()))
+			text = versions.ReplaceAll(text, []byte("$1: "+r.bareVersion()))
 			metadata = text
 		case "values.yaml":
 			text = images.ReplaceAll(text, []byte("$1: "+r.repository+"/$2"))

@@ -14,14 +14,14 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 )
 
-// refName is the annotation by which a layout names what it holds.
+// refName is the annotation that names an entry of an OCI layout.
 const refName = "org.opencontainers.image.ref.name"
 
-// images makes the layout, and in it an image of each program for each platform: the server,
-// and the client for the page in the cluster. An image holds the program alone: it trusts the
-// CA that its Pod is given, and no other.
-func (r *release) images(context.Context) error {
-	path, err := layout.Write(r.layout(), empty.Index)
+// writeImages creates the OCI layout with a multi-platform image of the server and one of the
+// client, which runs the web UI. An image contains only its program. It has no CA bundle, so it
+// trusts only the CA that its Pod is given.
+func (r *release) writeImages(context.Context) error {
+	path, err := layout.Write(r.layoutDir(), empty.Index)
 	if err != nil {
 		return err
 	}
@@ -30,7 +30,7 @@ func (r *release) images(context.Context) error {
 		if err != nil {
 			return err
 		}
-		if err := path.AppendIndex(index, layout.WithAnnotations(map[string]string{refName: name + ":" + r.plain()})); err != nil {
+		if err := path.AppendIndex(index, layout.WithAnnotations(map[string]string{refName: name + ":" + r.bareVersion()})); err != nil {
 			return err
 		}
 	}
@@ -78,11 +78,11 @@ func (r *release) image(p program) (v1.Image, error) {
 	return mutate.Append(base, mutate.Addendum{Layer: layer, History: v1.History{Created: v1.Time{Time: r.date}, CreatedBy: "make release"}})
 }
 
-// labels say what a thing in a registry is made of.
+// labels returns the standard OCI annotations for an image or chart.
 func (r *release) labels(title string) map[string]string {
 	return map[string]string{
 		"org.opencontainers.image.title":    title,
-		"org.opencontainers.image.version":  r.plain(),
+		"org.opencontainers.image.version":  r.bareVersion(),
 		"org.opencontainers.image.revision": r.commit,
 		"org.opencontainers.image.created":  r.date.Format("2006-01-02T15:04:05Z"),
 		"org.opencontainers.image.source":   home,

@@ -1,6 +1,9 @@
-// Command release makes what is published of a version, and publishes the part of it
-// that goes to a registry. The same commit and the same Go give the same bytes, in
-// whatever folder: what is made is made of a clean clone, and dated by the commit.
+// Command release builds the files, images and charts of a release, and pushes images and charts to
+// a registry.
+//
+// A release is reproducible: it is built from a clean clone and dated by its commit, so the same
+// commit and Go version give the same bytes in any directory. The push command instead builds only
+// the images, from the working tree, for `make install`.
 package main
 
 import (
@@ -13,7 +16,7 @@ import (
 
 var errUsage = errors.New(`usage:
   release make VERSION FOLDER REPOSITORY OS/ARCH...   for example release make v0.2.0 dist/v0.2.0 registry.example/cozystack linux/amd64
-  release publish FOLDER REPOSITORY                   image and charts, with the credentials of docker login
+  release publish FOLDER REPOSITORY                   pushes images and charts with the credentials of docker login
   release push REPOSITORY OS/ARCH...                  builds the images from the working tree and pushes them`)
 
 func main() {
@@ -41,13 +44,13 @@ func run(ctx context.Context, args []string) error {
 // makeRelease writes the release of the commit that is checked out in root.
 func makeRelease(ctx context.Context, root string, r *release, platforms []string) error {
 	defer func() { os.RemoveAll(r.work) }()
-	if err := r.open(ctx, root); err != nil {
+	if err := r.cloneCommit(ctx, root); err != nil {
 		return err
 	}
 	if err := r.build(ctx, platforms); err != nil {
 		return err
 	}
-	for _, step := range []func(context.Context) error{r.notes, r.archives, r.images, r.charts, r.install, r.plugin, r.materials, r.checksums} {
+	for _, step := range []func(context.Context) error{r.writeNotes, r.writeArchives, r.writeImages, r.writeCharts, r.writeInstallManifest, r.writeKrewManifest, r.writeSBOMs, r.writeChecksums} {
 		if err := step(ctx); err != nil {
 			return err
 		}

@@ -17,15 +17,15 @@ import (
 
 const home = "https://github.com/cozystack/affinityclass"
 
-// install is config/default as one file, for this version.
-func (r *release) install(context.Context) error {
-	text, err := r.resources("config/default")
+// writeInstallManifest writes config/default as one file, with the release's version and image.
+func (r *release) writeInstallManifest(context.Context) error {
+	text, err := r.concatResources("config/default")
 	if err != nil {
 		return err
 	}
 	for form, now := range map[*regexp.Regexp]string{
-		versionLabel: `"` + r.plain() + `"`,
-		imageOf:      r.repository + "/" + server + ":" + r.plain(),
+		versionLabel: `"` + r.bareVersion() + `"`,
+		imageOf:      r.repository + "/" + server + ":" + r.bareVersion(),
 	} {
 		if !form.Match(text) {
 			return fmt.Errorf("config/ has no %q: run make generate", form)
@@ -35,14 +35,15 @@ func (r *release) install(context.Context) error {
 	return r.write("install.yaml", text)
 }
 
-// What a release sets in config/, which names the versions that the chart has between releases.
+// These match the version label and the image in config/, which a release rewrites.
 var (
 	versionLabel = regexp.MustCompile(`(app\.kubernetes\.io/version: )".*"`)
 	imageOf      = regexp.MustCompile(`(image: ).*/` + server + `:.*`)
 )
 
-// resources joins what a kustomization lists; those of config/ do nothing but list.
-func (r *release) resources(folder string) ([]byte, error) {
+// concatResources concatenates the resources of a kustomization. Those in config/ use no other
+// kustomize feature.
+func (r *release) concatResources(folder string) ([]byte, error) {
 	text, err := r.read(folder + "/kustomization.yaml")
 	if err != nil {
 		return nil, err
@@ -56,7 +57,7 @@ func (r *release) resources(folder string) ([]byte, error) {
 		name = path.Join(folder, name)
 		read := r.read
 		if path.Ext(name) != ".yaml" {
-			read = r.resources
+			read = r.concatResources
 		}
 		text, err := read(name)
 		if err != nil {
@@ -70,7 +71,7 @@ func (r *release) resources(folder string) ([]byte, error) {
 	return joined, nil
 }
 
-// krew is the manifest by which krew installs the plugin.
+// krew is the template of the manifest that installs affinityctl as a kubectl plugin.
 var krew = template.Must(template.New("krew").Parse(`apiVersion: krew.googlecontainertools.github.com/v1alpha2
 kind: Plugin
 metadata:
@@ -78,11 +79,11 @@ metadata:
 spec:
   version: {{ .Version }}
   homepage: {{ .Home }}
-  shortDescription: Say where Pods may land, and why not elsewhere
+  shortDescription: Check, explain and preview Pod placement
   description: |
-    Takes the decisions of the affinity webhook on files, charts and clusters: whether
-    each Pod of an application stays inside the nodes of its AffinityClass, what would
-    make it, and where it could land. Reads with your own rights, writes nothing.
+    Makes the affinity webhook's decisions on files, charts and clusters: whether each Pod
+    can run only on the nodes of its AffinityClass, how to fix it if not, and where it can
+    be scheduled. It uses your own RBAC permissions.
   platforms:
 {{- range .Archives }}
     - selector:
@@ -95,15 +96,15 @@ spec:
 {{- end }}
 `))
 
-func (r *release) plugin(context.Context) error {
+func (r *release) writeKrewManifest(context.Context) error {
 	type archive struct{ OS, Arch, File, Sum string }
 	var archives []archive
 	for _, p := range r.built {
 		if p.name != client {
 			continue
 		}
-		file := r.file(p) + ".tar.gz"
-		sum, err := r.sum(file)
+		file := r.baseName(p) + ".tar.gz"
+		sum, err := r.sha256Hex(file)
 		if err != nil {
 			return err
 		}
@@ -116,20 +117,20 @@ func (r *release) plugin(context.Context) error {
 	return r.write("affinity.yaml", b.Bytes())
 }
 
-func (r *release) sum(file string) (string, error) {
+func (r *release) sha256Hex(file string) (string, error) {
 	text, err := fs.ReadFile(os.DirFS(r.folder), file)
 	sum := sha256.Sum256(text)
 	return hex.EncodeToString(sum[:]), err
 }
 
-// checksums lists everything else, in the form that sha256sum -c reads.
-func (r *release) checksums(context.Context) error {
+// writeChecksums writes the checksums of all other files, in the format of sha256sum -c.
+func (r *release) writeChecksums(context.Context) error {
 	var b bytes.Buffer
 	err := fs.WalkDir(os.DirFS(r.folder), ".", func(file string, found fs.DirEntry, err error) error {
 		if err != nil || found.IsDir() {
 			return err
 		}
-		sum, err := r.sum(file)
+		sum, err := r.sha256Hex(file)
 		fmt.Fprintf(&b, "%s  %s\n", sum, file)
 		return err
 	})

@@ -7,19 +7,19 @@ import (
 	"regexp"
 )
 
-// notes are what the CHANGELOG says of the version, or else of what is not released yet,
-// and how to install it.
-func (r *release) notes(context.Context) error {
+// writeNotes writes the release notes: the version's section of the changelog, or else the
+// Unreleased section, and install commands.
+func (r *release) writeNotes(context.Context) error {
 	text, err := r.read("CHANGELOG.md")
 	if err != nil {
 		return err
 	}
-	changes, ok := section(text, r.plain())
+	changes, ok := changelogSection(text, r.bareVersion())
 	if !ok {
-		changes, ok = section(text, "Unreleased")
+		changes, ok = changelogSection(text, "Unreleased")
 	}
 	if !ok {
-		return fmt.Errorf("CHANGELOG.md has neither a section %s nor Unreleased", r.plain())
+		return fmt.Errorf("CHANGELOG.md has neither a section %s nor Unreleased", r.bareVersion())
 	}
 	return r.write("notes.md", fmt.Appendf(changes, `
 ### Install
@@ -30,11 +30,11 @@ helm install %[2]s oci://%[3]s/charts/%[2]s --version %[4]s \
 %[1]s
 
 Without Helm: %[5]skubectl apply --server-side -f install.yaml%[5]s
-`, "```", server, r.repository, r.plain(), "`"))
+`, "```", server, r.repository, r.bareVersion(), "`"))
 }
 
-// section is what stands under a heading of the CHANGELOG, with or without a date.
-func section(text []byte, heading string) ([]byte, bool) {
+// changelogSection returns the text under a changelog heading. The heading may have a date.
+func changelogSection(text []byte, heading string) ([]byte, bool) {
 	found := regexp.MustCompile(`(?m)^## \[?` + regexp.QuoteMeta(heading) + `(\]| |$).*\n`).FindIndex(text)
 	if found == nil {
 		return nil, false

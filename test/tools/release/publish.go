@@ -14,22 +14,22 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 )
 
-// publish sends a release to the repository that it was made for: its charts run the
-// image from there.
+// publish pushes a release to the repository that it was built for, which is where its charts
+// expect the images.
 func publish(ctx context.Context, folder, repository string) error {
 	text, err := os.ReadFile(filepath.Join(folder, "install.yaml"))
 	if err != nil {
 		return err
 	}
 	if image := repository + "/" + server + ":"; !bytes.Contains(text, []byte("image: "+image)) {
-		return fmt.Errorf("the release in %s runs no image %s…: make it with REPOSITORY=%s", folder, image, repository)
+		return fmt.Errorf("the release in %s does not use the image %s…: rebuild it with REPOSITORY=%s", folder, image, repository)
 	}
-	return send(ctx, folder, repository)
+	return pushLayout(ctx, folder, repository)
 }
 
-// send puts all that the layout of a release holds into a repository, each under its
-// name there, and prints it with its digest, by which it can be signed.
-func send(ctx context.Context, folder, repository string) error {
+// pushLayout pushes every entry of the release's OCI layout, and prints each reference with its
+// digest for signing.
+func pushLayout(ctx context.Context, folder, repository string) error {
 	index, err := layout.ImageIndexFromPath(filepath.Join(folder, "oci"))
 	if err != nil {
 		return err
@@ -38,29 +38,29 @@ func send(ctx context.Context, folder, repository string) error {
 	if err != nil {
 		return err
 	}
-	for _, held := range manifest.Manifests {
-		to, err := name.ParseReference(repository + "/" + held.Annotations[refName])
+	for _, descriptor := range manifest.Manifests {
+		to, err := name.ParseReference(repository + "/" + descriptor.Annotations[refName])
 		if err != nil {
 			return err
 		}
-		if err := push(ctx, index, held, to); err != nil {
+		if err := push(ctx, index, descriptor, to); err != nil {
 			return fmt.Errorf("push %s: %w", to, err)
 		}
-		fmt.Printf("%s@%s\n", to.Context(), held.Digest)
+		fmt.Printf("%s@%s\n", to.Context(), descriptor.Digest)
 	}
 	return nil
 }
 
-func push(ctx context.Context, from v1.ImageIndex, held v1.Descriptor, to name.Reference) error {
+func push(ctx context.Context, from v1.ImageIndex, descriptor v1.Descriptor, to name.Reference) error {
 	options := []remote.Option{remote.WithContext(ctx), remote.WithAuthFromKeychain(authn.DefaultKeychain)}
-	if held.MediaType.IsIndex() {
-		index, err := from.ImageIndex(held.Digest)
+	if descriptor.MediaType.IsIndex() {
+		index, err := from.ImageIndex(descriptor.Digest)
 		if err != nil {
 			return err
 		}
 		return remote.WriteIndex(to, index, options...)
 	}
-	image, err := from.Image(held.Digest)
+	image, err := from.Image(descriptor.Digest)
 	if err != nil {
 		return err
 	}

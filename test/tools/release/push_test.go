@@ -14,7 +14,7 @@ import (
 
 func TestPushWorkingTree_PushesUncommittedChangesUnderNewTags(t *testing.T) {
 	root := t.TempDir()
-	if err := small(t.Context(), root); err != nil {
+	if err := writeSampleProject(t.Context(), root); err != nil {
 		t.Fatal(err)
 	}
 	served := httptest.NewServer(registry.New())
@@ -22,7 +22,7 @@ func TestPushWorkingTree_PushesUncommittedChangesUnderNewTags(t *testing.T) {
 	target := strings.TrimPrefix(served.URL, "http://") + "/project"
 	var out strings.Builder
 	for _, edit := range []string{"first", "second"} {
-		source := strings.Replace(smallProgram, "version ", edit, 1)
+		source := strings.Replace(sampleProgram, "version ", edit, 1)
 		if err := os.WriteFile(filepath.Join(root, "cmd", server, "main.go"), []byte(source), 0o644); err != nil {
 			t.Fatal(err)
 		}

@@ -21,14 +21,14 @@ import (
 
 func read(t *testing.T, name string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(made, name))
+	text, err := os.ReadFile(filepath.Join(releaseDir, name))
 	if err != nil {
 		t.Fatal(err)
 	}
 	return string(text)
 }
 
-func say(t *testing.T, name string, args ...string) string {
+func runProgram(t *testing.T, name string, args ...string) string {
 	t.Helper()
 	out, err := output(exec.CommandContext(t.Context(), name, args...))
 	if err != nil {
@@ -37,12 +37,12 @@ func say(t *testing.T, name string, args ...string) string {
 	return string(out)
 }
 
-func TestTheSameCommitGivesTheSameBytesInAnyFolder(t *testing.T) {
+func TestRelease_IsReproducible(t *testing.T) {
 	var sums [2]string
 	for i := range sums {
 		dir := filepath.Join(t.TempDir(), strings.Repeat("deeper/", i))
 		folder := filepath.Join(dir, "made")
-		if err := makeSmall(t.Context(), filepath.Join(dir, "project"), folder); err != nil {
+		if err := makeSampleRelease(t.Context(), filepath.Join(dir, "project"), folder); err != nil {
 			t.Fatal(err)
 		}
 		text, err := os.ReadFile(filepath.Join(folder, "checksums.txt"))
@@ -56,9 +56,9 @@ func TestTheSameCommitGivesTheSameBytesInAnyFolder(t *testing.T) {
 	}
 }
 
-func TestTheChecksumsAreOfEveryFile(t *testing.T) {
+func TestChecksums_CoverEveryFile(t *testing.T) {
 	sums := read(t, "checksums.txt")
-	err := fs.WalkDir(os.DirFS(made), ".", func(file string, found fs.DirEntry, err error) error {
+	err := fs.WalkDir(os.DirFS(releaseDir), ".", func(file string, found fs.DirEntry, err error) error {
 		if err == nil && !found.IsDir() && file != "checksums.txt" && !strings.Contains(sums, "  "+file+"\n") {
 			t.Errorf("no checksum of %s", file)
 		}
@@ -68,16 +68,16 @@ func TestTheChecksumsAreOfEveryFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	command := exec.CommandContext(t.Context(), "sha256sum", "--check", "--quiet", "checksums.txt")
-	command.Dir = made
+	command.Dir = releaseDir
 	if out, err := command.CombinedOutput(); err != nil {
 		t.Errorf("%v: %s", err, out)
 	}
 }
 
-// image is the server's for this machine, as the layout has it.
+// image returns the server's image for this machine from the release's OCI layout.
 func image(t *testing.T) v1.Image {
 	t.Helper()
-	index, err := layout.ImageIndexFromPath(filepath.Join(made, "oci"))
+	index, err := layout.ImageIndexFromPath(filepath.Join(releaseDir, "oci"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -96,9 +96,9 @@ func image(t *testing.T) v1.Image {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, held := range manifest.Manifests {
-		if held.Platform.OS == runtime.GOOS && held.Platform.Architecture == runtime.GOARCH {
-			found, err := images.Image(held.Digest)
+	for _, descriptor := range manifest.Manifests {
+		if descriptor.Platform.OS == runtime.GOOS && descriptor.Platform.Architecture == runtime.GOARCH {
+			found, err := images.Image(descriptor.Digest)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -109,7 +109,7 @@ func image(t *testing.T) v1.Image {
 	return nil
 }
 
-func TestTheImageStarts(t *testing.T) {
+func TestImage_Starts(t *testing.T) {
 	image := image(t)
 	config, err := image.ConfigFile()
 	if err != nil {
@@ -126,16 +126,16 @@ func TestTheImageStarts(t *testing.T) {
 	if out, err := unpack.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	if said := say(t, filepath.Join(root, config.Config.Entrypoint[0]), "--version"); !strings.Contains(said, "version "+version) {
+	if said := runProgram(t, filepath.Join(root, config.Config.Entrypoint[0]), "--version"); !strings.Contains(said, "version "+version) {
 		t.Errorf("%q does not name %s", said, version)
 	}
 }
 
-func TestTheArchiveHoldsTheClient(t *testing.T) {
+func TestArchive_ContainsClient(t *testing.T) {
 	root := t.TempDir()
 	plain := strings.TrimPrefix(version, "v")
-	say(t, "tar", "-xzf", filepath.Join(made, "affinityctl_"+plain+"_"+runtime.GOOS+"_"+runtime.GOARCH+".tar.gz"), "-C", root)
-	if said := say(t, filepath.Join(root, client), "version"); !strings.Contains(said, "version "+version) {
+	runProgram(t, "tar", "-xzf", filepath.Join(releaseDir, "affinityctl_"+plain+"_"+runtime.GOOS+"_"+runtime.GOARCH+".tar.gz"), "-C", root)
+	if said := runProgram(t, filepath.Join(root, client), "version"); !strings.Contains(said, "version "+version) {
 		t.Errorf("%q does not name %s", said, version)
 	}
 	for _, name := range []string{"LICENSE", "man/man1/affinityctl.1", "completions/affinityctl.bash"} {
@@ -145,8 +145,8 @@ func TestTheArchiveHoldsTheClient(t *testing.T) {
 	}
 }
 
-// Helm pulls the charts from a registry, and renders what is in the folder.
-func TestHelmTakesTheCharts(t *testing.T) {
+// Helm must be able to pull the charts from a registry and render them.
+func TestCharts_PullAndRender(t *testing.T) {
 	helm := filepath.Join(project, "bin", "helm")
 	if _, err := os.Stat(helm); err != nil {
 		t.Fatalf("run make control-plane: %v", err)
@@ -154,13 +154,13 @@ func TestHelmTakesTheCharts(t *testing.T) {
 	served := httptest.NewServer(registry.New())
 	defer served.Close()
 	host := strings.TrimPrefix(served.URL, "http://")
-	if err := send(t.Context(), made, host+"/project"); err != nil {
+	if err := pushLayout(t.Context(), releaseDir, host+"/project"); err != nil {
 		t.Fatal(err)
 	}
 	plain := strings.TrimPrefix(version, "v")
 	for _, name := range published {
 		pulled := t.TempDir()
-		say(t, helm, "pull", "oci://"+host+"/project/charts/"+name, "--version", plain, "--plain-http", "--destination", pulled)
+		runProgram(t, helm, "pull", "oci://"+host+"/project/charts/"+name, "--version", plain, "--plain-http", "--destination", pulled)
 		text, err := os.ReadFile(filepath.Join(pulled, name+"-"+plain+".tgz"))
 		if err != nil {
 			t.Fatal(err)
@@ -169,7 +169,7 @@ func TestHelmTakesTheCharts(t *testing.T) {
 			t.Errorf("%s is another chart in the registry", name)
 		}
 	}
-	rendered := say(t, helm, "template", server, filepath.Join(made, server+"-"+plain+".tgz"),
+	rendered := runProgram(t, helm, "template", server, filepath.Join(releaseDir, server+"-"+plain+".tgz"),
 		"--set", "ui.enabled=true", "--set-json", `ui.from=[{"podSelector":{}}]`)
 	for _, name := range []string{server, client} {
 		if !strings.Contains(rendered, "image: "+repository+"/"+name+":"+plain+"\n") {
@@ -178,14 +178,14 @@ func TestHelmTakesTheCharts(t *testing.T) {
 	}
 }
 
-func TestAReleaseGoesWhereItsChartsLook(t *testing.T) {
-	err := publish(t.Context(), made, "registry.example/another")
+func TestPublish_RejectsAnotherRepository(t *testing.T) {
+	err := publish(t.Context(), releaseDir, "registry.example/another")
 	if err == nil || !strings.Contains(err.Error(), "REPOSITORY=registry.example/another") {
 		t.Errorf("its charts run the image of %s: %v", repository, err)
 	}
 }
 
-func TestTheNotesSayWhatChangesAndHowToInstall(t *testing.T) {
+func TestNotes_ContainChangesAndInstallCommand(t *testing.T) {
 	notes := read(t, "notes.md")
 	for _, want := range []string{"### Deprecated\n", "oci://" + repository + "/charts/" + server + " --version " + strings.TrimPrefix(version, "v")} {
 		if !strings.Contains(notes, want) {
@@ -194,13 +194,13 @@ func TestTheNotesSayWhatChangesAndHowToInstall(t *testing.T) {
 	}
 	const changelog = "# Changelog\n\n## Unreleased\n\n- c\n\n## [0.2.0] - 2026-01-02\n\n- b\n\n## 0.1.0\n\n- a\n"
 	for heading, want := range map[string]string{"Unreleased": "- c\n", "0.2.0": "- b\n", "0.1.0": "- a\n", "0.2": ""} {
-		if got, ok := section([]byte(changelog), heading); string(got) != want || ok != (want != "") {
+		if got, ok := changelogSection([]byte(changelog), heading); string(got) != want || ok != (want != "") {
 			t.Errorf("%s: got %q", heading, got)
 		}
 	}
 }
 
-func TestTheManifestsNameWhatIsThere(t *testing.T) {
+func TestManifests_MatchRelease(t *testing.T) {
 	plain := strings.TrimPrefix(version, "v")
 	if text := read(t, "install.yaml"); !strings.Contains(text, "image: "+repository+"/"+server+":"+plain+"\n") || !strings.Contains(text, "kind: CustomResourceDefinition") {
 		t.Error("install.yaml does not install this version")
@@ -216,16 +216,16 @@ func TestTheManifestsNameWhatIsThere(t *testing.T) {
 	}
 }
 
-// The schemas come with the library that writes the bills of materials.
-func TestTheBillsOfMaterialsFitTheirSchema(t *testing.T) {
-	module := strings.TrimSpace(say(t, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/CycloneDX/cyclonedx-go"))
+// The CycloneDX library ships the schemas.
+func TestSBOMs_MatchSchema(t *testing.T) {
+	module := strings.TrimSpace(runProgram(t, "go", "list", "-m", "-f", "{{.Dir}}", "github.com/CycloneDX/cyclonedx-go"))
 	compiler := jsonschema.NewCompiler()
 	compiler.UseLoader(schemas(filepath.Join(module, "schema")))
 	schema, err := compiler.Compile("http://cyclonedx.org/schema/bom-1.6.schema.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	bills, err := filepath.Glob(filepath.Join(made, "*.cdx.json"))
+	bills, err := filepath.Glob(filepath.Join(releaseDir, "*.cdx.json"))
 	if err != nil || len(bills) < 2 {
 		t.Fatalf("%d bills of materials, %v", len(bills), err)
 	}
@@ -240,7 +240,7 @@ func TestTheBillsOfMaterialsFitTheirSchema(t *testing.T) {
 	}
 }
 
-// schemas loads by the last part of a URL, from a folder.
+// schemas is a directory from which a schema is loaded by the last element of its URL.
 type schemas string
 
 func (folder schemas) Load(url string) (any, error) {

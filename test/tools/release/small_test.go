@@ -12,16 +12,16 @@ import (
 
 const project = "../../.."
 
-// made is the release that is looked at, RELEASE, of the version VERSION for REPOSITORY.
-// Without them it is one of two small programs with the project's own charts and manifests.
-var made, version, repository = os.Getenv("RELEASE"), os.Getenv("VERSION"), os.Getenv("REPOSITORY")
+// The release under test. Set RELEASE, VERSION and REPOSITORY to test a real one. By default the
+// tests build one from two stand-in programs and the project's real charts and manifests.
+var releaseDir, version, repository = os.Getenv("RELEASE"), os.Getenv("VERSION"), os.Getenv("REPOSITORY")
 
 // here is this machine's platform.
 const here = runtime.GOOS + "/" + runtime.GOARCH
 
 func TestMain(m *testing.M) {
 	os.Exit(func() int {
-		if made != "" {
+		if releaseDir != "" {
 			return m.Run()
 		}
 		work, err := os.MkdirTemp("", "release")
@@ -29,23 +29,23 @@ func TestMain(m *testing.M) {
 			panic(err)
 		}
 		defer os.RemoveAll(work)
-		made, version, repository = filepath.Join(work, "made"), "v0.0.3", "registry.example/owner"
-		if err := makeSmall(context.Background(), filepath.Join(work, "project"), made); err != nil {
+		releaseDir, version, repository = filepath.Join(work, "made"), "v0.0.3", "registry.example/owner"
+		if err := makeSampleRelease(context.Background(), filepath.Join(work, "project"), releaseDir); err != nil {
 			panic(err)
 		}
 		return m.Run()
 	}())
 }
 
-func makeSmall(ctx context.Context, root, folder string) error {
-	if err := small(ctx, root); err != nil {
+func makeSampleRelease(ctx context.Context, root, folder string) error {
+	if err := writeSampleProject(ctx, root); err != nil {
 		return err
 	}
 	return makeRelease(ctx, root, &release{version: "v0.0.3", folder: folder, repository: repository}, []string{here, "linux/arm64"})
 }
 
-// smallProgram says which version it is, whatever it is asked.
-const smallProgram = `package main
+// sampleProgram is a stand-in for both programs. It prints its version and ignores its arguments.
+const sampleProgram = `package main
 
 import (
 	"os"
@@ -58,15 +58,15 @@ func main() {
 }
 `
 
-// small makes a repository with all that a release reads.
-func small(ctx context.Context, root string) error {
+// writeSampleProject creates a Git repository with every file that a release reads.
+func writeSampleProject(ctx context.Context, root string) error {
 	for _, folder := range []string{"charts", "config", "docs"} {
 		if err := os.CopyFS(filepath.Join(root, folder), os.DirFS(filepath.Join(project, folder))); err != nil {
 			return err
 		}
 	}
 	files := map[string]string{"LICENSE": "none\n", "go.mod": "module example.org/small\n\ngo 1.26.0\n",
-		"cmd/affinityctl/main.go": smallProgram, "cmd/affinity-webhook/main.go": smallProgram}
+		"cmd/affinityctl/main.go": sampleProgram, "cmd/affinity-webhook/main.go": sampleProgram}
 	files["CHANGELOG.md"] = "# Changelog\n\n## Unreleased\n\n### Deprecated\n\n- A feature.\n"
 	for name, text := range files {
 		path := filepath.Join(root, name)

@@ -15,23 +15,23 @@ import (
 	"golang.org/x/mod/semver"
 )
 
-// release is one that is being made.
+// release holds the state of a release that is being built.
 type release struct {
-	version    string // with its v
-	folder     string // where the release goes
-	repository string // where image and charts are published, as in registry.example/owner
+	version    string // with the leading v
+	folder     string // output directory
+	repository string // where images and charts are published, such as registry.example/owner
 	commit     string
 	date       time.Time // of the commit
-	source     string    // a clean clone, where the commit has the version as its tag
-	work       string    // holds the clone and the programs
+	source     string    // the source tree to build
+	work       string    // temporary directory for the clone and the programs
 	built      []program
 }
 
-// open clones the commit and tags the clone, so that Go's own tools write version,
-// commit and date into the programs. What is not committed is not in it.
-func (r *release) open(ctx context.Context, root string) (err error) {
+// cloneCommit clones and tags the current commit, so that go build stamps the version, commit and
+// date into the programs. Uncommitted changes are not included.
+func (r *release) cloneCommit(ctx context.Context, root string) (err error) {
 	if semver.Canonical(r.version) != r.version {
-		return fmt.Errorf("%q is no version such as v0.2.0 or v0.2.0-rc.1", r.version)
+		return fmt.Errorf("%q is not a version such as v0.2.0 or v0.2.0-rc.1", r.version)
 	}
 	if _, err := name.NewRepository(r.repository + "/" + server); err != nil {
 		return fmt.Errorf("REPOSITORY: %w", err)
@@ -73,7 +73,7 @@ func git(ctx context.Context, dir string, args ...string) (string, error) {
 	return strings.TrimSpace(string(out)), err
 }
 
-// output is what a command prints; what it complains of is in the error.
+// output runs a command and returns its standard output. An error includes its standard error.
 func output(command *exec.Cmd) ([]byte, error) {
 	out, err := command.Output()
 	var failed *exec.ExitError
@@ -83,10 +83,10 @@ func output(command *exec.Cmd) ([]byte, error) {
 	return out, err
 }
 
-// plain is the version as charts and images have it, without the v.
-func (r *release) plain() string { return strings.TrimPrefix(r.version, "v") }
+// bareVersion returns the version without the leading v, as charts and images use it.
+func (r *release) bareVersion() string { return strings.TrimPrefix(r.version, "v") }
 
-// read gives a file of the commit.
+// read returns a file of the released commit.
 func (r *release) read(name string) ([]byte, error) {
 	return os.ReadFile(filepath.Join(r.source, filepath.FromSlash(name)))
 }
