@@ -58,7 +58,7 @@ func randomTenant(random *rand.Rand) *tenantv1.Tenant {
 func randomPairs(random *rand.Rand) map[string]string {
 	pairs := map[string]string{}
 	for range []int{0, 1, 1, 1, 1, 2, 3, 15, 16, 17}[random.IntN(10)] {
-		labelPairs[randomKey(random)] = randomValue(random)
+		pairs[randomKey(random)] = randomValue(random)
 	}
 	return pairs
 }

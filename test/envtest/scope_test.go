@@ -27,9 +27,14 @@ func TestWebhookScope_SelectsPods(t *testing.T) {
 		labels map[string]string
 		as     []string
 		mirror bool
+		binary bool
 		want   []string
 	}{
 		{name: "opted-in", labels: map[string]string{enforce: "deny"}, want: both},
+		{name: "warn", labels: map[string]string{enforce: "warn"}, want: []string{mutate + "/warn", validate + "/warn"}},
+		{name: "audit", labels: map[string]string{enforce: "audit"}, want: []string{mutate + "/audit", validate + "/audit"}},
+		{name: "audit-with-binary-affinity", labels: map[string]string{enforce: "audit"}, binary: true, want: []string{mutate + "/audit", validate + "/audit"}},
+		{name: "platform-and-audit", labels: map[string]string{platform: "a", enforce: "audit"}, want: []string{mutate + "/audit", validate + "/audit"}},
 		{name: "unlabelled"},
 		{name: "unknown-mode", labels: map[string]string{enforce: "off"}, want: both},
 		{name: "platform", labels: map[string]string{platform: "a"}, want: both},
@@ -53,6 +58,9 @@ func TestWebhookScope_SelectsPods(t *testing.T) {
 				creator = clientAs(t, test.as[0], test.as[1:]...)
 			}
 			pod := newPod(namespaceOf(test.name), test.mirror)
+			if test.binary {
+				metav1.SetMetaDataAnnotation(&pod.ObjectMeta, "affinity.cozystack.io/binary", `{"prefer_with_tag":["web"]}`)
+			}
 			if err := creator.Create(t.Context(), pod, client.DryRunAll); err != nil {
 				t.Fatal(err)
 			}

@@ -23,7 +23,7 @@ func newTenant(name, byDefault string, allowed ...string) *tenantv1.Tenant {
 func classNames(count int) []string {
 	names := make([]string, count)
 	for i := range names {
-		generateNames[i] = strings.Repeat("n", 60) + fmt.Sprintf("%03d", i)
+		names[i] = strings.Repeat("n", 60) + fmt.Sprintf("%03d", i)
 	}
 	return names
 }
