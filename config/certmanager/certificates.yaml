@@ -14,7 +14,7 @@ spec:
   secretName: affinity-webhook-ca
   duration: 87600h
   renewBefore: 8760h
-  # The key stays when the CA is renewed: leaves signed before still verify.
+  # Keep the key when the CA is renewed, so that earlier serving certificates still verify.
   privateKey:
     algorithm: ECDSA
     size: 256

@@ -43,12 +43,16 @@ spec:
         (k in variables.before) != (k in variables.after)
         || (k in variables.before && variables.before[k] != variables.after[k]))
   validations:
-    - expression: variables.changed.size() == 0
+    - expression: >-
+        variables.changed.size() == 0
+        || authorizer.group('cozystack.io').resource('affinityclasses').check('create').allowed()
       reason: Forbidden
-      message: the labels that decide which Pods are judged are changed only by the users and groups that the policy names
+      message: >-
+        changing a label that controls AffinityClass enforcement requires permission to create AffinityClasses,
+        or a user or group listed in the chart value namespaceLabels
       messageExpression: >-
-        'label ' + variables.changed.join(', ')
-        + ' decides which Pods are judged: only the users and groups that the policy names may set, change or remove it'
+        'changing label ' + variables.changed.join(', ')
+        + ' requires permission to create AffinityClasses, or a user or group listed in the chart value namespaceLabels'
     - expression: >-
         request.operation != 'CREATE'
         || authorizer.group('').resource('namespaces').name(object.metadata.name).check('create').allowed()

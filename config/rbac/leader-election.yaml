@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/instance: affinity-webhook
     app.kubernetes.io/version: "0.1.0"
 rules:
-  # A create cannot be confined to a name.
+  # RBAC cannot restrict create to a name.
   - apiGroups:
       - coordination.k8s.io
     resources:

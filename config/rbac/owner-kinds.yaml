@@ -29,6 +29,13 @@ rules:
       - persistentvolumeclaims
       - pods
       - replicationcontrollers
+      - services
+    verbs:
+      - get
+  - apiGroups:
+      - "acid.zalan.do"
+    resources:
+      - postgresqls
     verbs:
       - get
   - apiGroups:
@@ -36,6 +43,18 @@ rules:
     resources:
       - challenges
       - orders
+    verbs:
+      - get
+  - apiGroups:
+      - "agent.k8s.elastic.co"
+    resources:
+      - agents
+    verbs:
+      - get
+  - apiGroups:
+      - "apm.k8s.elastic.co"
+    resources:
+      - apmservers
     verbs:
       - get
   - apiGroups:
@@ -50,7 +69,37 @@ rules:
   - apiGroups:
       - "apps.foundationdb.org"
     resources:
+      - foundationdbbackups
       - foundationdbclusters
+    verbs:
+      - get
+  - apiGroups:
+      - "apps.kruise.io"
+    resources:
+      - advancedcronjobs
+      - broadcastjobs
+      - clonesets
+      - daemonsets
+      - statefulsets
+      - uniteddeployments
+    verbs:
+      - get
+  - apiGroups:
+      - "argoproj.io"
+    resources:
+      - analysisruns
+      - cronworkflows
+      - experiments
+      - rollouts
+      - workflows
+    verbs:
+      - get
+  - apiGroups:
+      - "backups.cozystack.io"
+    resources:
+      - backupjobs
+      - plans
+      - restorejobs
     verbs:
       - get
   - apiGroups:
@@ -58,6 +107,12 @@ rules:
     resources:
       - cronjobs
       - jobs
+    verbs:
+      - get
+  - apiGroups:
+      - "beat.k8s.elastic.co"
+    resources:
+      - beats
     verbs:
       - get
   - apiGroups:
@@ -96,6 +151,12 @@ rules:
     verbs:
       - get
   - apiGroups:
+      - "controlplane.cluster.x-k8s.io"
+    resources:
+      - kamajicontrolplanes
+    verbs:
+      - get
+  - apiGroups:
       - "core.strimzi.io"
     resources:
       - strimzipodsets
@@ -108,10 +169,55 @@ rules:
     verbs:
       - get
   - apiGroups:
+      - "elasticsearch.k8s.elastic.co"
+    resources:
+      - elasticsearches
+    verbs:
+      - get
+  - apiGroups:
+      - "enterprisesearch.k8s.elastic.co"
+    resources:
+      - enterprisesearches
+    verbs:
+      - get
+  - apiGroups:
+      - "etcd-operator.cozystack.io"
+    resources:
+      - etcdclusters
+      - etcdmembers
+      - etcdsnapshots
+    verbs:
+      - get
+  - apiGroups:
       - "etcd.aenix.io"
     resources:
       - etcdclusters
       - etcdmembers
+    verbs:
+      - get
+  - apiGroups:
+      - "gateway.cozystack.io"
+    resources:
+      - tenantgateways
+    verbs:
+      - get
+  - apiGroups:
+      - "gateway.networking.k8s.io"
+    resources:
+      - gateways
+    verbs:
+      - get
+  - apiGroups:
+      - "grafana.integreatly.org"
+    resources:
+      - grafanas
+    verbs:
+      - get
+  - apiGroups:
+      - "k8s.keycloak.org"
+    resources:
+      - keycloakrealmimports
+      - keycloaks
     verbs:
       - get
   - apiGroups:
@@ -120,7 +226,9 @@ rules:
       - backups
       - mariadbs
       - maxscales
+      - physicalbackups
       - restores
+      - sqljobs
     verbs:
       - get
   - apiGroups:
@@ -128,6 +236,7 @@ rules:
     resources:
       - kafkabridges
       - kafkaconnects
+      - kafkamirrormaker2s
       - kafkanodepools
       - kafkas
     verbs:
@@ -139,11 +248,56 @@ rules:
     verbs:
       - get
   - apiGroups:
+      - "keda.sh"
+    resources:
+      - scaledjobs
+    verbs:
+      - get
+  - apiGroups:
+      - "kibana.k8s.elastic.co"
+    resources:
+      - kibanas
+    verbs:
+      - get
+  - apiGroups:
       - "kubevirt.io"
     resources:
       - virtualmachineinstancereplicasets
       - virtualmachineinstances
       - virtualmachines
+    verbs:
+      - get
+  - apiGroups:
+      - "logstash.k8s.elastic.co"
+    resources:
+      - logstashes
+    verbs:
+      - get
+  - apiGroups:
+      - "maps.k8s.elastic.co"
+    resources:
+      - elasticmapsservers
+    verbs:
+      - get
+  - apiGroups:
+      - "minio.min.io"
+    resources:
+      - tenants
+    verbs:
+      - get
+  - apiGroups:
+      - "monitoring.coreos.com"
+    resources:
+      - alertmanagers
+      - prometheusagents
+      - prometheuses
+      - thanosrulers
+    verbs:
+      - get
+  - apiGroups:
+      - "nats.io"
+    resources:
+      - natsclusters
     verbs:
       - get
   - apiGroups:
@@ -153,12 +307,28 @@ rules:
     verbs:
       - get
   - apiGroups:
+      - "opensearch.opster.io"
+    resources:
+      - opensearchclusters
+    verbs:
+      - get
+  - apiGroups:
+      - "opensearch.org"
+    resources:
+      - opensearchclusters
+    verbs:
+      - get
+  - apiGroups:
       - "operator.victoriametrics.com"
     resources:
+      - vlagents
+      - vlclusters
       - vlogs
+      - vlsingles
       - vmagents
       - vmalertmanagers
       - vmalerts
+      - vmauths
       - vmclusters
       - vmsingles
     verbs:
@@ -189,9 +359,77 @@ rules:
     verbs:
       - get
   - apiGroups:
+      - "ray.io"
+    resources:
+      - rayclusters
+      - raycronjobs
+      - rayjobs
+      - rayservices
+    verbs:
+      - get
+  - apiGroups:
+      - "redis.redis.opstreelabs.in"
+    resources:
+      - redis
+      - redisclusters
+      - redisreplications
+      - redissentinels
+    verbs:
+      - get
+  - apiGroups:
       - "seaweed.seaweedfs.com"
     resources:
       - seaweeds
+    verbs:
+      - get
+  - apiGroups:
+      - "serving.knative.dev"
+    resources:
+      - configurations
+      - revisions
+      - services
+    verbs:
+      - get
+  - apiGroups:
+      - "sources.knative.dev"
+    resources:
+      - apiserversources
+      - containersources
+    verbs:
+      - get
+  - apiGroups:
+      - "sparkoperator.k8s.io"
+    resources:
+      - scheduledsparkapplications
+      - sparkapplications
+      - sparkconnects
+    verbs:
+      - get
+  - apiGroups:
+      - "tekton.dev"
+    resources:
+      - customruns
+      - pipelineruns
+      - taskruns
+    verbs:
+      - get
+  - apiGroups:
+      - "triggers.tekton.dev"
+    resources:
+      - eventlisteners
+    verbs:
+      - get
+  - apiGroups:
+      - "velero.io"
+    resources:
+      - backuprepositories
+      - backups
+      - datadownloads
+      - datauploads
+      - podvolumebackups
+      - podvolumerestores
+      - restores
+      - schedules
     verbs:
       - get
 

@@ -8,8 +8,8 @@ metadata:
     app.kubernetes.io/instance: affinity-webhook
     app.kubernetes.io/version: "0.1.0"
 rules:
-  # The policy snapshot, and what is read live before a denial. A class in use is held
-  # by a finalizer: an admission policy confines what is patched to that.
+  # Classes and exemptions are cached, and listed again before a denial. An admission policy
+  # restricts the patch to the finalizer that protects a class in use.
   - apiGroups:
       - cozystack.io
     resources:
@@ -25,7 +25,7 @@ rules:
     verbs:
       - list
       - watch
-  # Which classes each tenant may use, and what is read live before a denial.
+  # The classes that each tenant may use: cached, and read again before a denial.
   - apiGroups:
       - apps.cozystack.io
     resources:
@@ -34,7 +34,7 @@ rules:
       - get
       - list
       - watch
-  # What the elected replica observed.
+  # The leader writes status.
   - apiGroups:
       - cozystack.io
     resources:
@@ -42,7 +42,7 @@ rules:
       - affinityexemptions/status
     verbs:
       - patch
-  # What the people of a namespace are told of what holds there, by the elected replica.
+  # The leader publishes the effective policy of each governed namespace.
   - apiGroups:
       - cozystack.io
     resources:
@@ -52,8 +52,8 @@ rules:
       - delete
       - list
       - patch
-  # Of a namespace the labels say whether it is governed, and a tenant's, and so
-  # whether its ServiceAccounts can be exempt.
+  # A namespace's labels determine whether it is governed and whether it belongs to a tenant,
+  # which decides whether its ServiceAccounts can be exempt.
   - apiGroups:
       - ""
     resources:
@@ -62,9 +62,8 @@ rules:
       - get
       - list
       - watch
-  # The nodes of a class are counted in its status. Nodes and placed Pods are held
-  # against what a Pod requires of its neighbours, and are listed live before a denial;
-  # previews of dry runs read them too.
+  # For the node counts in class status, binary-affinity checks and previews. They are listed
+  # again before a binary-affinity denial.
   - apiGroups:
       - ""
     resources:
@@ -73,9 +72,9 @@ rules:
     verbs:
       - list
       - watch
-  # Where lineage ends: from the cache, and live before a denial. The parts of an
-  # application are patched to have them follow its class: a webhook configuration
-  # confines that to one annotation.
+  # A Pod's lineage ends at a HelmRelease: cached, and read again before a denial. The leader
+  # patches child releases so that they follow their parent's class. The release-touch webhook
+  # restricts that patch to one annotation.
   - apiGroups:
       - helm.toolkit.fluxcd.io
     resources:
@@ -85,15 +84,15 @@ rules:
       - list
       - patch
       - watch
-  # The class of a release that names none by itself, in what it takes values from.
+  # To find a class name in a HelmRelease's spec.valuesFrom.
   - apiGroups:
       - ""
     resources:
       - configmaps
     verbs:
       - get
-  # Denials, told to those who never see an API warning, and changes of a class. An Event
-  # that repeats is patched.
+  # Events report class changes, and denials that users would not otherwise see. A repeated
+  # Event is patched.
   - apiGroups:
       - ""
     resources:
@@ -101,7 +100,7 @@ rules:
     verbs:
       - create
       - patch
-  # Where volumes are, and which nodes reach them: a preview of a Pod with a claim.
+  # For previews of Pods that use volumes.
   - apiGroups:
       - ""
     resources:
@@ -121,7 +120,7 @@ rules:
     verbs:
       - list
       - watch
-  # Whether who tries a Pod may see nodes and Pods, and so be shown a whole preview.
+  # To check whether the user of a dry run may see node and Pod names in a preview.
   - apiGroups:
       - authorization.k8s.io
     resources:

@@ -29,16 +29,16 @@ spec:
     spec:
       serviceAccountName: affinity-webhook
       priorityClassName: system-cluster-critical
-      # The pause before the stop, and the 30 s that reviews in flight have.
+      # Covers the preStop delay and the 30 s that running requests get to finish.
       terminationGracePeriodSeconds: 40
       securityContext:
+        fsGroup: 65532
+        runAsGroup: 65532
         runAsNonRoot: true
         runAsUser: 65532
-        runAsGroup: 65532
-        fsGroup: 65532
         seccompProfile:
           type: RuntimeDefault
-      # Two replicas on one node are better than one replica.
+      # Spreading is only a preference: two replicas on one node are better than one replica.
       topologySpreadConstraints:
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
@@ -81,7 +81,7 @@ spec:
             - --kube-api-burst=400
             - --zap-log-level=info
           env:
-            # Nine tenths of it are what the collector keeps below.
+            # The server sets the Go memory limit to 90% of this.
             - name: MEMORY_LIMIT
               valueFrom:
                 resourceFieldRef:
@@ -104,8 +104,7 @@ spec:
               path: /readyz
               port: probes
             periodSeconds: 5
-          # The API server goes on sending for a moment after the endpoint is
-          # taken away.
+          # The API server keeps sending requests for a moment after the endpoint is removed.
           lifecycle:
             preStop:
               sleep:
@@ -118,10 +117,10 @@ spec:
               memory: 128Mi
           securityContext:
             allowPrivilegeEscalation: false
-            readOnlyRootFilesystem: true
             capabilities:
               drop:
-                - ALL
+              - ALL
+            readOnlyRootFilesystem: true
           volumeMounts:
             - name: certs
               mountPath: /certs

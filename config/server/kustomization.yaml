@@ -5,4 +5,5 @@ resources:
   - config.yaml
   - deployment.yaml
   - poddisruptionbudget.yaml
+  - resourcequota.yaml
   - service.yaml

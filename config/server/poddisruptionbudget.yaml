@@ -10,7 +10,7 @@ metadata:
     app.kubernetes.io/version: "0.1.0"
 spec:
   minAvailable: 1
-  # A replica that does not answer must not hold up the drain of its node.
+  # An unready replica must not block a node drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:

@@ -27,6 +27,103 @@ webhooks:
       matchExpressions:
         - key: affinity.cozystack.io/enforce
           operator: Exists
+        - key: affinity.cozystack.io/enforce
+          operator: NotIn
+          values:
+            - audit
+            - warn
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+            - affinity-system
+            - kube-system
+        - key: cozystack.io/system
+          operator: NotIn
+          values:
+            - "true"
+    matchConditions:
+      - name: not-a-mirror-pod-made-by-a-node
+        expression: >-
+          !(request.operation == 'CREATE' && has(object.metadata.annotations)
+          && 'kubernetes.io/config.mirror' in object.metadata.annotations
+          && has(request.userInfo.groups)
+          && 'system:nodes' in request.userInfo.groups)
+    rules:
+      - apiGroups:
+        - ""
+        apiVersions:
+        - v1
+        operations:
+        - CREATE
+        resources:
+        - pods
+        scope: Namespaced
+    reinvocationPolicy: IfNeeded
+  - name: mutate-pod-warn.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /mutate-pod/warn
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
+    namespaceSelector:
+      matchExpressions:
+        - key: affinity.cozystack.io/enforce
+          operator: In
+          values:
+            - warn
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+            - affinity-system
+            - kube-system
+        - key: cozystack.io/system
+          operator: NotIn
+          values:
+            - "true"
+    matchConditions:
+      - name: not-a-mirror-pod-made-by-a-node
+        expression: >-
+          !(request.operation == 'CREATE' && has(object.metadata.annotations)
+          && 'kubernetes.io/config.mirror' in object.metadata.annotations
+          && has(request.userInfo.groups)
+          && 'system:nodes' in request.userInfo.groups)
+    rules:
+      - apiGroups:
+        - ""
+        apiVersions:
+        - v1
+        operations:
+        - CREATE
+        resources:
+        - pods
+        scope: Namespaced
+    reinvocationPolicy: IfNeeded
+  - name: mutate-pod-audit.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /mutate-pod/audit
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
+    namespaceSelector:
+      matchExpressions:
+        - key: affinity.cozystack.io/enforce
+          operator: In
+          values:
+            - audit
         - key: kubernetes.io/metadata.name
           operator: NotIn
           values:
@@ -71,6 +168,11 @@ webhooks:
       matchExpressions:
         - key: affinity.cozystack.io/enforce
           operator: Exists
+        - key: affinity.cozystack.io/enforce
+          operator: NotIn
+          values:
+            - audit
+            - warn
         - key: kubernetes.io/metadata.name
           operator: NotIn
           values:
@@ -133,6 +235,235 @@ webhooks:
       matchExpressions:
         - key: affinity.cozystack.io/enforce
           operator: Exists
+        - key: affinity.cozystack.io/enforce
+          operator: NotIn
+          values:
+            - audit
+            - warn
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+            - affinity-system
+            - kube-system
+        - key: cozystack.io/system
+          operator: NotIn
+          values:
+            - "true"
+    matchConditions:
+      - name: not-being-deleted
+        expression: "!has(object.metadata.deletionTimestamp)"
+      - name: another-spec-after-a-change-of-class
+        expression: >-
+          request.operation == 'UPDATE'
+          && oldObject.metadata.?annotations[?'affinity.cozystack.io/previous-class'].hasValue()
+          && object.?spec != oldObject.?spec
+    rules:
+      - apiGroups:
+        - helm.toolkit.fluxcd.io
+        apiVersions:
+        - v2
+        operations:
+        - CREATE
+        - UPDATE
+        resources:
+        - helmreleases
+        scope: Namespaced
+    reinvocationPolicy: IfNeeded
+  - name: mutate-helmrelease-warn.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /mutate-helmrelease/warn
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
+    namespaceSelector:
+      matchExpressions:
+        - key: affinity.cozystack.io/enforce
+          operator: In
+          values:
+            - warn
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+            - affinity-system
+            - kube-system
+        - key: cozystack.io/system
+          operator: NotIn
+          values:
+            - "true"
+    matchConditions:
+      - name: not-being-deleted
+        expression: "!has(object.metadata.deletionTimestamp)"
+      - name: created-or-another-class
+        expression: >-
+          request.operation == 'CREATE'
+          || ['apps.cozystack.io/affinity-class', 'apps.cozystack.io/application.group', 'apps.cozystack.io/application.kind',
+          'apps.cozystack.io/application.name', 'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace']
+          .exists(k, object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])
+          || ['affinity.cozystack.io/class', 'affinity.cozystack.io/class-source', 'affinity.cozystack.io/delivered',
+          'affinity.cozystack.io/delivery', 'affinity.cozystack.io/inject-values', 'affinity.cozystack.io/previous-class',
+          'affinity.cozystack.io/resolve', 'affinity.cozystack.io/values']
+          .exists(k, object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])
+          || object.metadata.?ownerReferences != oldObject.metadata.?ownerReferences
+          || object.?spec.?kubeConfig.hasValue() != oldObject.?spec.?kubeConfig.hasValue()
+          || object.?spec.?chart.?spec.?chart != oldObject.?spec.?chart.?spec.?chart
+          || object.?spec.?chartRef.?name != oldObject.?spec.?chartRef.?name
+          || object.?spec.?valuesFrom != oldObject.?spec.?valuesFrom
+          || (object.metadata.?annotations[?'affinity.cozystack.io/class-source'].orValue('') == 'valuesFrom' && object.?spec != oldObject.?spec)
+          || (object.metadata.?annotations[?'affinity.cozystack.io/delivered'].hasValue()
+          && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers != oldObject.?spec.?postRenderers))
+          || (type(object.?spec.?values.orValue(0)) == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({}))
+          || (type(object.?spec.?values.orValue(0)) == type({})
+          && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k] != oldObject.spec.values[?k]))
+    rules:
+      - apiGroups:
+        - helm.toolkit.fluxcd.io
+        apiVersions:
+        - v2
+        operations:
+        - CREATE
+        - UPDATE
+        resources:
+        - helmreleases
+        scope: Namespaced
+    reinvocationPolicy: IfNeeded
+  - name: settle-helmrelease-warn.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /mutate-helmrelease/warn
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
+    namespaceSelector:
+      matchExpressions:
+        - key: affinity.cozystack.io/enforce
+          operator: In
+          values:
+            - warn
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+            - affinity-system
+            - kube-system
+        - key: cozystack.io/system
+          operator: NotIn
+          values:
+            - "true"
+    matchConditions:
+      - name: not-being-deleted
+        expression: "!has(object.metadata.deletionTimestamp)"
+      - name: another-spec-after-a-change-of-class
+        expression: >-
+          request.operation == 'UPDATE'
+          && oldObject.metadata.?annotations[?'affinity.cozystack.io/previous-class'].hasValue()
+          && object.?spec != oldObject.?spec
+    rules:
+      - apiGroups:
+        - helm.toolkit.fluxcd.io
+        apiVersions:
+        - v2
+        operations:
+        - CREATE
+        - UPDATE
+        resources:
+        - helmreleases
+        scope: Namespaced
+    reinvocationPolicy: IfNeeded
+  - name: mutate-helmrelease-audit.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /mutate-helmrelease/audit
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
+    namespaceSelector:
+      matchExpressions:
+        - key: affinity.cozystack.io/enforce
+          operator: In
+          values:
+            - audit
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+            - affinity-system
+            - kube-system
+        - key: cozystack.io/system
+          operator: NotIn
+          values:
+            - "true"
+    matchConditions:
+      - name: not-being-deleted
+        expression: "!has(object.metadata.deletionTimestamp)"
+      - name: created-or-another-class
+        expression: >-
+          request.operation == 'CREATE'
+          || ['apps.cozystack.io/affinity-class', 'apps.cozystack.io/application.group', 'apps.cozystack.io/application.kind',
+          'apps.cozystack.io/application.name', 'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace']
+          .exists(k, object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])
+          || ['affinity.cozystack.io/class', 'affinity.cozystack.io/class-source', 'affinity.cozystack.io/delivered',
+          'affinity.cozystack.io/delivery', 'affinity.cozystack.io/inject-values', 'affinity.cozystack.io/previous-class',
+          'affinity.cozystack.io/resolve', 'affinity.cozystack.io/values']
+          .exists(k, object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])
+          || object.metadata.?ownerReferences != oldObject.metadata.?ownerReferences
+          || object.?spec.?kubeConfig.hasValue() != oldObject.?spec.?kubeConfig.hasValue()
+          || object.?spec.?chart.?spec.?chart != oldObject.?spec.?chart.?spec.?chart
+          || object.?spec.?chartRef.?name != oldObject.?spec.?chartRef.?name
+          || object.?spec.?valuesFrom != oldObject.?spec.?valuesFrom
+          || (object.metadata.?annotations[?'affinity.cozystack.io/class-source'].orValue('') == 'valuesFrom' && object.?spec != oldObject.?spec)
+          || (object.metadata.?annotations[?'affinity.cozystack.io/delivered'].hasValue()
+          && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers != oldObject.?spec.?postRenderers))
+          || (type(object.?spec.?values.orValue(0)) == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({}))
+          || (type(object.?spec.?values.orValue(0)) == type({})
+          && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k] != oldObject.spec.values[?k]))
+    rules:
+      - apiGroups:
+        - helm.toolkit.fluxcd.io
+        apiVersions:
+        - v2
+        operations:
+        - CREATE
+        - UPDATE
+        resources:
+        - helmreleases
+        scope: Namespaced
+    reinvocationPolicy: IfNeeded
+  - name: settle-helmrelease-audit.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /mutate-helmrelease/audit
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
+    namespaceSelector:
+      matchExpressions:
+        - key: affinity.cozystack.io/enforce
+          operator: In
+          values:
+            - audit
         - key: kubernetes.io/metadata.name
           operator: NotIn
           values:

@@ -74,6 +74,60 @@ webhooks:
         namespace: affinity-system
         path: /validate-pod/warn
         port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
+    namespaceSelector:
+      matchExpressions:
+        - key: affinity.cozystack.io/enforce
+          operator: In
+          values:
+            - warn
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+            - affinity-system
+            - kube-system
+        - key: cozystack.io/system
+          operator: NotIn
+          values:
+            - "true"
+    matchConditions:
+      - name: not-a-mirror-pod-made-by-a-node
+        expression: >-
+          !(request.operation == 'CREATE' && has(object.metadata.annotations)
+          && 'kubernetes.io/config.mirror' in object.metadata.annotations
+          && has(request.userInfo.groups)
+          && 'system:nodes' in request.userInfo.groups)
+      - name: created-or-ready-to-be-scheduled-or-asking-anew
+        expression: >-
+          request.operation == 'CREATE'
+          || (has(oldObject.spec.schedulingGates) && oldObject.spec.schedulingGates.size() > 0
+          && (!has(object.spec.schedulingGates) || object.spec.schedulingGates.size() == 0))
+          || object.metadata.?annotations[?'affinity.cozystack.io/binary'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary']
+      - expression: '!(object.metadata.?annotations[?''affinity.cozystack.io/binary''].hasValue())'
+        name: no-binary-affinity
+    rules:
+      - apiGroups:
+        - ""
+        apiVersions:
+        - v1
+        operations:
+        - CREATE
+        - UPDATE
+        resources:
+        - pods
+        scope: Namespaced
+  - name: validate-pod-warn-binary.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /validate-pod/warn
+        port: 443
     failurePolicy: Fail
     matchPolicy: Equivalent
     sideEffects: NoneOnDryRun
@@ -106,6 +160,8 @@ webhooks:
           || (has(oldObject.spec.schedulingGates) && oldObject.spec.schedulingGates.size() > 0
           && (!has(object.spec.schedulingGates) || object.spec.schedulingGates.size() == 0))
           || object.metadata.?annotations[?'affinity.cozystack.io/binary'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary']
+      - expression: object.metadata.?annotations[?'affinity.cozystack.io/binary'].hasValue()
+        name: binary-affinity
     rules:
       - apiGroups:
         - ""
@@ -118,6 +174,60 @@ webhooks:
         - pods
         scope: Namespaced
   - name: validate-pod-audit.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /validate-pod/audit
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
+    namespaceSelector:
+      matchExpressions:
+        - key: affinity.cozystack.io/enforce
+          operator: In
+          values:
+            - audit
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+            - affinity-system
+            - kube-system
+        - key: cozystack.io/system
+          operator: NotIn
+          values:
+            - "true"
+    matchConditions:
+      - name: not-a-mirror-pod-made-by-a-node
+        expression: >-
+          !(request.operation == 'CREATE' && has(object.metadata.annotations)
+          && 'kubernetes.io/config.mirror' in object.metadata.annotations
+          && has(request.userInfo.groups)
+          && 'system:nodes' in request.userInfo.groups)
+      - name: created-or-ready-to-be-scheduled-or-asking-anew
+        expression: >-
+          request.operation == 'CREATE'
+          || (has(oldObject.spec.schedulingGates) && oldObject.spec.schedulingGates.size() > 0
+          && (!has(object.spec.schedulingGates) || object.spec.schedulingGates.size() == 0))
+          || object.metadata.?annotations[?'affinity.cozystack.io/binary'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary']
+      - expression: '!(object.metadata.?annotations[?''affinity.cozystack.io/binary''].hasValue())'
+        name: no-binary-affinity
+    rules:
+      - apiGroups:
+        - ""
+        apiVersions:
+        - v1
+        operations:
+        - CREATE
+        - UPDATE
+        resources:
+        - pods
+        scope: Namespaced
+  - name: validate-pod-audit-binary.affinity.cozystack.io
     admissionReviewVersions:
       - v1
     clientConfig:
@@ -158,6 +268,8 @@ webhooks:
           || (has(oldObject.spec.schedulingGates) && oldObject.spec.schedulingGates.size() > 0
           && (!has(object.spec.schedulingGates) || object.spec.schedulingGates.size() == 0))
           || object.metadata.?annotations[?'affinity.cozystack.io/binary'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary']
+      - expression: object.metadata.?annotations[?'affinity.cozystack.io/binary'].hasValue()
+        name: binary-affinity
     rules:
       - apiGroups:
         - ""
@@ -387,6 +499,11 @@ webhooks:
       matchExpressions:
         - key: affinity.cozystack.io/enforce
           operator: Exists
+        - key: affinity.cozystack.io/enforce
+          operator: NotIn
+          values:
+            - audit
+            - warn
         - key: kubernetes.io/metadata.name
           operator: NotIn
           values:
@@ -420,6 +537,278 @@ webhooks:
           || (type(object.?spec.?values.orValue(0)) == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({}))
           || (type(object.?spec.?values.orValue(0)) == type({})
           && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k] != oldObject.spec.values[?k]))
+    rules:
+      - apiGroups:
+        - helm.toolkit.fluxcd.io
+        apiVersions:
+        - v2
+        operations:
+        - CREATE
+        - UPDATE
+        resources:
+        - helmreleases
+        scope: Namespaced
+  - name: validate-helmrelease-warn.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /validate-helmrelease/warn
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
+    namespaceSelector:
+      matchExpressions:
+        - key: affinity.cozystack.io/enforce
+          operator: In
+          values:
+            - warn
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+            - affinity-system
+            - kube-system
+        - key: cozystack.io/system
+          operator: NotIn
+          values:
+            - "true"
+    matchConditions:
+      - name: not-being-deleted
+        expression: "!has(object.metadata.deletionTimestamp)"
+      - name: created-or-another-class
+        expression: >-
+          request.operation == 'CREATE'
+          || ['apps.cozystack.io/affinity-class', 'apps.cozystack.io/application.group', 'apps.cozystack.io/application.kind',
+          'apps.cozystack.io/application.name', 'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace']
+          .exists(k, object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])
+          || ['affinity.cozystack.io/class', 'affinity.cozystack.io/class-source', 'affinity.cozystack.io/delivered',
+          'affinity.cozystack.io/delivery', 'affinity.cozystack.io/inject-values', 'affinity.cozystack.io/previous-class',
+          'affinity.cozystack.io/resolve', 'affinity.cozystack.io/values']
+          .exists(k, object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])
+          || object.metadata.?ownerReferences != oldObject.metadata.?ownerReferences
+          || object.?spec.?kubeConfig.hasValue() != oldObject.?spec.?kubeConfig.hasValue()
+          || object.?spec.?chart.?spec.?chart != oldObject.?spec.?chart.?spec.?chart
+          || object.?spec.?chartRef.?name != oldObject.?spec.?chartRef.?name
+          || object.?spec.?valuesFrom != oldObject.?spec.?valuesFrom
+          || (object.metadata.?annotations[?'affinity.cozystack.io/class-source'].orValue('') == 'valuesFrom' && object.?spec != oldObject.?spec)
+          || (object.metadata.?annotations[?'affinity.cozystack.io/delivered'].hasValue()
+          && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers != oldObject.?spec.?postRenderers))
+          || (type(object.?spec.?values.orValue(0)) == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({}))
+          || (type(object.?spec.?values.orValue(0)) == type({})
+          && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k] != oldObject.spec.values[?k]))
+      - expression: '!(object.metadata.?annotations[?''affinity.cozystack.io/class''].orValue('''')
+          != '''' || (type(object.?spec.?values.orValue(0)) == type({}) && ''affinityClass''
+          in object.spec.values && object.spec.values.affinityClass != null && object.spec.values.affinityClass
+          != ''''))'
+        name: names-no-class
+    rules:
+      - apiGroups:
+        - helm.toolkit.fluxcd.io
+        apiVersions:
+        - v2
+        operations:
+        - CREATE
+        - UPDATE
+        resources:
+        - helmreleases
+        scope: Namespaced
+  - name: validate-helmrelease-warn-class.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /validate-helmrelease
+        port: 443
+    failurePolicy: Fail
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
+    namespaceSelector:
+      matchExpressions:
+        - key: affinity.cozystack.io/enforce
+          operator: In
+          values:
+            - warn
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+            - affinity-system
+            - kube-system
+        - key: cozystack.io/system
+          operator: NotIn
+          values:
+            - "true"
+    matchConditions:
+      - name: not-being-deleted
+        expression: "!has(object.metadata.deletionTimestamp)"
+      - name: created-or-another-class
+        expression: >-
+          request.operation == 'CREATE'
+          || ['apps.cozystack.io/affinity-class', 'apps.cozystack.io/application.group', 'apps.cozystack.io/application.kind',
+          'apps.cozystack.io/application.name', 'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace']
+          .exists(k, object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])
+          || ['affinity.cozystack.io/class', 'affinity.cozystack.io/class-source', 'affinity.cozystack.io/delivered',
+          'affinity.cozystack.io/delivery', 'affinity.cozystack.io/inject-values', 'affinity.cozystack.io/previous-class',
+          'affinity.cozystack.io/resolve', 'affinity.cozystack.io/values']
+          .exists(k, object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])
+          || object.metadata.?ownerReferences != oldObject.metadata.?ownerReferences
+          || object.?spec.?kubeConfig.hasValue() != oldObject.?spec.?kubeConfig.hasValue()
+          || object.?spec.?chart.?spec.?chart != oldObject.?spec.?chart.?spec.?chart
+          || object.?spec.?chartRef.?name != oldObject.?spec.?chartRef.?name
+          || object.?spec.?valuesFrom != oldObject.?spec.?valuesFrom
+          || (object.metadata.?annotations[?'affinity.cozystack.io/class-source'].orValue('') == 'valuesFrom' && object.?spec != oldObject.?spec)
+          || (object.metadata.?annotations[?'affinity.cozystack.io/delivered'].hasValue()
+          && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers != oldObject.?spec.?postRenderers))
+          || (type(object.?spec.?values.orValue(0)) == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({}))
+          || (type(object.?spec.?values.orValue(0)) == type({})
+          && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k] != oldObject.spec.values[?k]))
+      - expression: object.metadata.?annotations[?'affinity.cozystack.io/class'].orValue('')
+          != '' || (type(object.?spec.?values.orValue(0)) == type({}) && 'affinityClass'
+          in object.spec.values && object.spec.values.affinityClass != null && object.spec.values.affinityClass
+          != '')
+        name: names-a-class
+    rules:
+      - apiGroups:
+        - helm.toolkit.fluxcd.io
+        apiVersions:
+        - v2
+        operations:
+        - CREATE
+        - UPDATE
+        resources:
+        - helmreleases
+        scope: Namespaced
+  - name: validate-helmrelease-audit.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /validate-helmrelease/audit
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
+    namespaceSelector:
+      matchExpressions:
+        - key: affinity.cozystack.io/enforce
+          operator: In
+          values:
+            - audit
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+            - affinity-system
+            - kube-system
+        - key: cozystack.io/system
+          operator: NotIn
+          values:
+            - "true"
+    matchConditions:
+      - name: not-being-deleted
+        expression: "!has(object.metadata.deletionTimestamp)"
+      - name: created-or-another-class
+        expression: >-
+          request.operation == 'CREATE'
+          || ['apps.cozystack.io/affinity-class', 'apps.cozystack.io/application.group', 'apps.cozystack.io/application.kind',
+          'apps.cozystack.io/application.name', 'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace']
+          .exists(k, object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])
+          || ['affinity.cozystack.io/class', 'affinity.cozystack.io/class-source', 'affinity.cozystack.io/delivered',
+          'affinity.cozystack.io/delivery', 'affinity.cozystack.io/inject-values', 'affinity.cozystack.io/previous-class',
+          'affinity.cozystack.io/resolve', 'affinity.cozystack.io/values']
+          .exists(k, object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])
+          || object.metadata.?ownerReferences != oldObject.metadata.?ownerReferences
+          || object.?spec.?kubeConfig.hasValue() != oldObject.?spec.?kubeConfig.hasValue()
+          || object.?spec.?chart.?spec.?chart != oldObject.?spec.?chart.?spec.?chart
+          || object.?spec.?chartRef.?name != oldObject.?spec.?chartRef.?name
+          || object.?spec.?valuesFrom != oldObject.?spec.?valuesFrom
+          || (object.metadata.?annotations[?'affinity.cozystack.io/class-source'].orValue('') == 'valuesFrom' && object.?spec != oldObject.?spec)
+          || (object.metadata.?annotations[?'affinity.cozystack.io/delivered'].hasValue()
+          && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers != oldObject.?spec.?postRenderers))
+          || (type(object.?spec.?values.orValue(0)) == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({}))
+          || (type(object.?spec.?values.orValue(0)) == type({})
+          && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k] != oldObject.spec.values[?k]))
+      - expression: '!(object.metadata.?annotations[?''affinity.cozystack.io/class''].orValue('''')
+          != '''' || (type(object.?spec.?values.orValue(0)) == type({}) && ''affinityClass''
+          in object.spec.values && object.spec.values.affinityClass != null && object.spec.values.affinityClass
+          != ''''))'
+        name: names-no-class
+    rules:
+      - apiGroups:
+        - helm.toolkit.fluxcd.io
+        apiVersions:
+        - v2
+        operations:
+        - CREATE
+        - UPDATE
+        resources:
+        - helmreleases
+        scope: Namespaced
+  - name: validate-helmrelease-audit-class.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /validate-helmrelease
+        port: 443
+    failurePolicy: Fail
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 5
+    namespaceSelector:
+      matchExpressions:
+        - key: affinity.cozystack.io/enforce
+          operator: In
+          values:
+            - audit
+        - key: kubernetes.io/metadata.name
+          operator: NotIn
+          values:
+            - affinity-system
+            - kube-system
+        - key: cozystack.io/system
+          operator: NotIn
+          values:
+            - "true"
+    matchConditions:
+      - name: not-being-deleted
+        expression: "!has(object.metadata.deletionTimestamp)"
+      - name: created-or-another-class
+        expression: >-
+          request.operation == 'CREATE'
+          || ['apps.cozystack.io/affinity-class', 'apps.cozystack.io/application.group', 'apps.cozystack.io/application.kind',
+          'apps.cozystack.io/application.name', 'helm.toolkit.fluxcd.io/name', 'helm.toolkit.fluxcd.io/namespace']
+          .exists(k, object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])
+          || ['affinity.cozystack.io/class', 'affinity.cozystack.io/class-source', 'affinity.cozystack.io/delivered',
+          'affinity.cozystack.io/delivery', 'affinity.cozystack.io/inject-values', 'affinity.cozystack.io/previous-class',
+          'affinity.cozystack.io/resolve', 'affinity.cozystack.io/values']
+          .exists(k, object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])
+          || object.metadata.?ownerReferences != oldObject.metadata.?ownerReferences
+          || object.?spec.?kubeConfig.hasValue() != oldObject.?spec.?kubeConfig.hasValue()
+          || object.?spec.?chart.?spec.?chart != oldObject.?spec.?chart.?spec.?chart
+          || object.?spec.?chartRef.?name != oldObject.?spec.?chartRef.?name
+          || object.?spec.?valuesFrom != oldObject.?spec.?valuesFrom
+          || (object.metadata.?annotations[?'affinity.cozystack.io/class-source'].orValue('') == 'valuesFrom' && object.?spec != oldObject.?spec)
+          || (object.metadata.?annotations[?'affinity.cozystack.io/delivered'].hasValue()
+          && (object.?spec.?values != oldObject.?spec.?values || object.?spec.?postRenderers != oldObject.?spec.?postRenderers))
+          || (type(object.?spec.?values.orValue(0)) == type({})) != (type(oldObject.?spec.?values.orValue(0)) == type({}))
+          || (type(object.?spec.?values.orValue(0)) == type({})
+          && ['affinityClass', '_scheduling'].exists(k, object.spec.values[?k] != oldObject.spec.values[?k]))
+      - expression: object.metadata.?annotations[?'affinity.cozystack.io/class'].orValue('')
+          != '' || (type(object.?spec.?values.orValue(0)) == type({}) && 'affinityClass'
+          in object.spec.values && object.spec.values.affinityClass != null && object.spec.values.affinityClass
+          != '')
+        name: names-a-class
     rules:
       - apiGroups:
         - helm.toolkit.fluxcd.io
