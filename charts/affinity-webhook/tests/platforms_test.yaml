@@ -42,8 +42,19 @@ tests:
     asserts:
       - failedTemplate: {errorPattern: "hostNetwork"}
 
-  - it: leaves user IDs to OpenShift and applies the container security context
-    templates: [server/deployment.yaml, ui/ui.yaml]
+  - it: leaves user IDs to OpenShift and applies securityContext to the server
+    template: server/deployment.yaml
+    set:
+      podSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}
+      securityContext: {readOnlyRootFilesystem: false}
+    asserts:
+      - equal: {path: spec.template.spec.securityContext, value: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}}
+      - equal:
+          path: spec.template.spec.containers[0].securityContext
+          value: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: false, capabilities: {drop: [ALL]}}
+
+  - it: applies both security contexts to the UI
+    template: ui/ui.yaml
     documentSelector: {path: kind, value: Deployment}
     set:
       podSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}
