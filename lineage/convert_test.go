@@ -35,7 +35,7 @@ func TestReadRelease(t *testing.T) {
 			content: `{"spec":{"kubeConfig":null}}`,
 		},
 		{
-			name: "of what its values are taken from, what may name a class",
+			name: "only valuesFrom entries that can set the class are listed",
 			content: `{"spec":{"valuesFrom":[{"kind":"Secret","targetPath":"image.tag"},{"kind":"ConfigMap","name":"a"},{"kind":"ConfigMap","name":"b"},
 				{"kind":"Secret","targetPath":"affinityClass"},7]}}`,
 			want: lineage.Release{TakesFrom: []string{"ConfigMap", "Secret"}},
@@ -80,7 +80,7 @@ func TestChainString(t *testing.T) {
 		{name: "an empty chain is empty", want: ""},
 		{name: "a Pod may have no name yet", chain: []lineage.Hop{{Object: pod}}, want: "new Pod in shop"},
 		{
-			name:  "a hop that was not read is told by its reference",
+			name:  "an unread hop is shown by its reference",
 			chain: []lineage.Hop{{Object: pod}, {Ref: node}, {Ref: release}},
 			want:  "new Pod in shop < Node a < HelmRelease flux/web",
 		},

@@ -68,7 +68,7 @@ func TestTrace_StopsAtFirstUnknownKind(t *testing.T) {
 		return nil, fmt.Errorf("read owner %s: %w", ref, lineage.ErrNoKind)
 	})
 	outcome := lineage.Trace(context.Background(), world.Start, getter)
-	if got := formatOutcome(outcome); got != "unknown for good Thing shop/t" || reads != 1 {
+	if got := formatOutcome(outcome); got != "unknown permanently Thing shop/t" || reads != 1 {
 		t.Errorf("%s after %d reads", got, reads)
 	}
 }
@@ -165,11 +165,11 @@ func (g getter) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, erro
 func TestTrace_IncompleteGetterResultIsUnknown(t *testing.T) {
 	world := chains.Draw("Pod shop/p < HelmRelease web")
 	for name, object := range map[string]*lineage.Object{
-		"nothing":             nil,
-		"a release in halves": {GroupKind: lineage.HelmRelease, Namespace: "shop", Name: "web", UID: world.Objects[1].UID},
+		"nothing":                          nil,
+		"a release without Release fields": {GroupKind: lineage.HelmRelease, Namespace: "shop", Name: "web", UID: world.Objects[1].UID},
 	} {
 		get := getter(func(context.Context, lineage.Ref) (*lineage.Object, error) { return object, nil })
-		if got := formatOutcome(lineage.Trace(context.Background(), world.Start, get)); got != "unknown for now HelmRelease shop/web" {
+		if got := formatOutcome(lineage.Trace(context.Background(), world.Start, get)); got != "unknown temporarily HelmRelease shop/web" {
 			t.Errorf("%s: %s", name, got)
 		}
 	}

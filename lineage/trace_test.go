@@ -27,9 +27,9 @@ func formatOutcome(outcome lineage.Outcome) string {
 		return "broken " + o.Hop.Ref.String() + ": " + string(o.Why)
 	case lineage.Unknown:
 		if o.Lasting {
-			return "unknown for good " + o.Hop.Ref.String()
+			return "unknown permanently " + o.Hop.Ref.String()
 		}
-		return "unknown for now " + o.Hop.Ref.String()
+		return "unknown temporarily " + o.Hop.Ref.String()
 	}
 	return "no outcome"
 }
@@ -110,12 +110,12 @@ func TestTrace(t *testing.T) {
 		{
 			name:    "a label whose release could not be read now is unknown",
 			diagram: []string{"Pod shop/p @ shop/web !timeout"},
-			want:    "unknown for now HelmRelease shop/web",
+			want:    "unknown temporarily HelmRelease shop/web",
 		},
 		{
-			name:    "a label whose release we may not read is unknown for good",
+			name:    "a label whose release we may not read is unknown permanently",
 			diagram: []string{"Pod shop/p @ shop/web !forbidden"},
-			want:    "unknown for good HelmRelease shop/web",
+			want:    "unknown permanently HelmRelease shop/web",
 		},
 		{
 			name:    "an owner that is gone breaks the chain",
@@ -130,17 +130,17 @@ func TestTrace(t *testing.T) {
 		{
 			name:    "an owner that could not be read now is unknown",
 			diagram: []string{"Pod shop/p < ReplicaSet r !timeout"},
-			want:    "unknown for now ReplicaSet shop/r",
+			want:    "unknown temporarily ReplicaSet shop/r",
 		},
 		{
-			name:    "an owner we may not read is unknown for good",
+			name:    "an owner we may not read is unknown permanently",
 			diagram: []string{"Pod shop/p < Kafka k !forbidden"},
-			want:    "unknown for good Kafka shop/k",
+			want:    "unknown permanently Kafka shop/k",
 		},
 		{
-			name:    "an owner of a kind that nobody serves is unknown for good",
+			name:    "an owner of a kind that nobody serves is unknown permanently",
 			diagram: []string{"Pod shop/p < Kafka k !nokind"},
-			want:    "unknown for good Kafka shop/k",
+			want:    "unknown permanently Kafka shop/k",
 		},
 		{
 			name:    "owners that own each other are a cycle",
@@ -201,7 +201,7 @@ func TestTrace(t *testing.T) {
 			diagram: []string{
 				"Pod shop/p <- ConfigMap a !gone", "Pod shop/p <- ConfigMap b !timeout", "Pod shop/p <- ConfigMap c @ shop/web",
 			},
-			want: "unknown for now ConfigMap shop/b",
+			want: "unknown temporarily ConfigMap shop/b",
 		},
 		{
 			name: "a broken reference outranks two releases",
@@ -218,7 +218,7 @@ func TestTrace(t *testing.T) {
 		{
 			name:    "a child release whose parent could not be read is unknown",
 			diagram: []string{"Pod shop/p @ shop/web-db @ shop/web !timeout"},
-			want:    "unknown for now HelmRelease shop/web",
+			want:    "unknown temporarily HelmRelease shop/web",
 			reason:  "the parent may name the class",
 		},
 		{

@@ -16,10 +16,10 @@ func TestShorten(t *testing.T) {
 	}{
 		{"short enough", "abcdef", 6, "abcdef"},
 		{"one byte too long", "abcdefg", 6, "abc…"},
-		{"a cut within a character goes before it", "abéé", 5, "ab…"},
-		{"no space before the mark", "ab cdefg", 6, "ab…"},
-		{"no character ends in time", "€€€€", 5, "…"},
-		{"bytes that begin no character", strings.Repeat("\x80", 9), 6, "…"},
+		{"a character is not split", "abéé", 5, "ab…"},
+		{"no space before the ellipsis", "ab cdefg", 6, "ab…"},
+		{"no whole character fits", "€€€€", 5, "…"},
+		{"invalid UTF-8", strings.Repeat("\x80", 9), 6, "…"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

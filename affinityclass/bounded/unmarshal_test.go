@@ -39,19 +39,19 @@ func TestUnmarshal_Limits(t *testing.T) {
 	tests := []struct {
 		name, text, place string
 	}{
-		{"a list at the bound", `{"list":` + list(2*half) + `}`, ""},
-		{"a list beyond it", `{"list":` + list(2*half+1) + `}`, "list[16384]"},
-		{"a map at the bound", `{"map":` + object(2*half) + `}`, ""},
-		{"a map beyond it", `{"map":` + object(2*half+1) + `}`, "map"},
+		{"a list at the limit", `{"list":` + list(2*half) + `}`, ""},
+		{"a list over the limit", `{"list":` + list(2*half+1) + `}`, "list[16384]"},
+		{"a map at the limit", `{"map":` + object(2*half) + `}`, ""},
+		{"a map over the limit", `{"map":` + object(2*half+1) + `}`, "map"},
 		{"both together", `{"list":` + list(half) + `,"map":` + object(half+1) + `}`, "map"},
 		{"a list in a list", `{"nested":[[0],[` + strings.Repeat("0,", 2*half) + `0]]}`, "nested[1]"},
-		{"what nobody reads", `{"other":` + list(10*half) + `,"list":[{}]}`, ""},
-		{"text that looks like much", `{"map":{"a":"` + strings.Repeat(",", 10*half) + `"}}`, ""},
-		{"names at the bound", `{"other":` + object(bounded.Names-1) + `}`, ""},
-		{"names beyond it", `{"other":` + object(bounded.Names) + `}`, "other"},
-		{"names in objects within one another", `{"a":{"other":[` + object(bounded.Names/2) + `,{"b":` + strings.Replace(object(bounded.Names), "{", `{"c":{},`, 1) + `}]}}`, "a.other[1]"},
-		{"names in objects beside one another", `{"other":[` + object(bounded.Names-2) + `,` + object(bounded.Names-2) + `]}`, ""},
-		{"both, of which what is read is told", `{"a":` + object(bounded.Names) + `,"list":` + list(2*half+1) + `}`, "list[16384]"},
+		{"a field that is not decoded", `{"other":` + list(10*half) + `,"list":[{}]}`, ""},
+		{"commas inside a string", `{"map":{"a":"` + strings.Repeat(",", 10*half) + `"}}`, ""},
+		{"names at the limit", `{"other":` + object(bounded.Names-1) + `}`, ""},
+		{"names over the limit", `{"other":` + object(bounded.Names) + `}`, "other"},
+		{"names in nested objects", `{"a":{"other":[` + object(bounded.Names/2) + `,{"b":` + strings.Replace(object(bounded.Names), "{", `{"c":{},`, 1) + `}]}}`, "a.other[1]"},
+		{"names in sibling objects", `{"other":[` + object(bounded.Names-2) + `,` + object(bounded.Names-2) + `]}`, ""},
+		{"both limits exceeded: the element limit is reported", `{"a":` + object(bounded.Names) + `,"list":` + list(2*half+1) + `}`, "list[16384]"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -20,8 +20,8 @@ func TestYAMLToJSON_AliasLimit(t *testing.T) {
 	for _, tt := range []struct {
 		name, text, want string // want: the JSON; empty: refused
 	}{
-		{"what honest values do", "small: &small {cpu: 1}\na: *small\nb: {<<: *small, gpu: 2}\n", `{"a":{"cpu":1},"b":{"cpu":1,"gpu":2},"small":{"cpu":1}}`},
-		{"signs that are none", `{a: "x & y", b: "* * * * *"}`, `{"a":"x \u0026 y","b":"* * * * *"}`},
+		{"ordinary use of aliases", "small: &small {cpu: 1}\na: *small\nb: {<<: *small, gpu: 2}\n", `{"a":{"cpu":1},"b":{"cpu":1,"gpu":2},"small":{"cpu":1}}`},
+		{"& and * inside strings", `{a: "x & y", b: "* * * * *"}`, `{"a":"x \u0026 y","b":"* * * * *"}`},
 		{"a long string many times", repeat(16<<10, 100), ""},
 		{"a short one very many times", repeat(1, bounded.Elements), ""},
 		{"aliases of aliases", doubled.String(), ""},

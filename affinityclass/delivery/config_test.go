@@ -31,19 +31,19 @@ func TestConfigFor_Precedence(t *testing.T) {
 		want        delivery.Delivery
 		wrong       string // the annotation that is invalid, if any
 	}{
-		{"nobody", "web", nil, delivery.Delivery{Form: delivery.Scheduling}, ""},
-		{"the platform", "traefik", nil, delivery.Delivery{Form: delivery.Values, Values: at("nodeSelector")}, ""},
-		{"the platform, of a chart by its path", "./charts/closed", nil, delivery.Delivery{Form: delivery.PostRenderer}, ""},
-		{"the release over the platform", "closed", map[string]string{delivery.FormAnnotation: "none"}, delivery.Delivery{Form: delivery.None}, ""},
-		{"its places over the platform's", "traefik", map[string]string{delivery.ValuesAnnotation: "a.b: nodeSelector"}, delivery.Delivery{Form: delivery.Values, Values: at("a.b")}, ""},
-		{"the platform has the places", "traefik", map[string]string{delivery.FormAnnotation: "values"}, delivery.Delivery{Form: delivery.Values, Values: at("nodeSelector")}, ""},
-		{"the older name", "closed", map[string]string{delivery.InjectAnnotation: "false"}, delivery.Delivery{Form: delivery.None}, ""},
+		{"default", "web", nil, delivery.Delivery{Form: delivery.Scheduling}, ""},
+		{"config", "traefik", nil, delivery.Delivery{Form: delivery.Values, Values: at("nodeSelector")}, ""},
+		{"config, with the chart given by path", "./charts/closed", nil, delivery.Delivery{Form: delivery.PostRenderer}, ""},
+		{"the form annotation overrides the config", "closed", map[string]string{delivery.FormAnnotation: "none"}, delivery.Delivery{Form: delivery.None}, ""},
+		{"the values annotation overrides the config", "traefik", map[string]string{delivery.ValuesAnnotation: "a.b: nodeSelector"}, delivery.Delivery{Form: delivery.Values, Values: at("a.b")}, ""},
+		{"form from the annotation, paths from the config", "traefik", map[string]string{delivery.FormAnnotation: "values"}, delivery.Delivery{Form: delivery.Values, Values: at("nodeSelector")}, ""},
+		{"the inject-values annotation", "closed", map[string]string{delivery.InjectAnnotation: "false"}, delivery.Delivery{Form: delivery.None}, ""},
 		{"no such form", "web", map[string]string{delivery.FormAnnotation: "magic"}, delivery.Delivery{}, delivery.FormAnnotation},
-		{"no places", "web", map[string]string{delivery.FormAnnotation: "values"}, delivery.Delivery{}, delivery.FormAnnotation},
-		{"no map", "web", map[string]string{delivery.ValuesAnnotation: "- a"}, delivery.Delivery{}, delivery.ValuesAnnotation},
+		{"no paths", "web", map[string]string{delivery.FormAnnotation: "values"}, delivery.Delivery{}, delivery.FormAnnotation},
+		{"not a map", "web", map[string]string{delivery.ValuesAnnotation: "- a"}, delivery.Delivery{}, delivery.ValuesAnnotation},
 		{"no such part", "web", map[string]string{delivery.ValuesAnnotation: "a: selector"}, delivery.Delivery{}, delivery.ValuesAnnotation},
 		{"an element of a list", "web", map[string]string{delivery.ValuesAnnotation: "a[0].b: nodeSelector"}, delivery.Delivery{}, delivery.ValuesAnnotation},
-		{"one inside of another", "web", map[string]string{delivery.ValuesAnnotation: "{a: affinity, a.nodeAffinity: nodeAffinity}"}, delivery.Delivery{}, delivery.ValuesAnnotation},
+		{"nested paths", "web", map[string]string{delivery.ValuesAnnotation: "{a: affinity, a.nodeAffinity: nodeAffinity}"}, delivery.Delivery{}, delivery.ValuesAnnotation},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			got, err := config.For(tt.chart, tt.annotations)

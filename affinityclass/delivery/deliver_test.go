@@ -80,22 +80,22 @@ func TestDeliver_ValuesForm(t *testing.T) {
 		want   string
 		notes  []string
 	}{
-		{"where nothing was", map[string]delivery.Part{"a.nodeSelector": delivery.NodeSelector}, zoneClass(t, "dc1"), ``, `{"a":{"nodeSelector":{"` + zone + `":"dc1"}}}`, nil},
-		{"beside a selector of the user's", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}, zoneClass(t, "dc1"), `{"nodeSelector":{"disk":"hdd"}}`,
+		{"no existing value", map[string]delivery.Part{"a.nodeSelector": delivery.NodeSelector}, zoneClass(t, "dc1"), ``, `{"a":{"nodeSelector":{"` + zone + `":"dc1"}}}`, nil},
+		{"merged with the user's selector", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}, zoneClass(t, "dc1"), `{"nodeSelector":{"disk":"hdd"}}`,
 			`{"nodeSelector":{"disk":"hdd","` + zone + `":"dc1"}}`, nil},
-		{"in place of another value, with a warning", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}, zoneClass(t, "dc1"), `{"nodeSelector":{"` + zone + `":"dc2"}}`,
+		{"a conflicting label is overridden with a warning", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}, zoneClass(t, "dc1"), `{"nodeSelector":{"` + zone + `":"dc2"}}`,
 			`{"nodeSelector":{"` + zone + `":"dc1"}}`, []string{`spec.values.nodeSelector: ` + zone + ` is "dc1", and not "dc2", as AffinityClass "dc1" has it`}},
-		{"terms with those of the user", map[string]delivery.Part{"affinity": delivery.Affinity, "tolerations": delivery.Tolerations}, fullClass(t),
+		{"combined with the user's terms", map[string]delivery.Part{"affinity": delivery.Affinity, "tolerations": delivery.Tolerations}, fullClass(t),
 			`{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"mine","operator":"Exists"}]}]}},"podAntiAffinity":{}},"tolerations":[{"key":"old"}]}`,
 			`{"affinity":{"nodeAffinity":` + fmt.Sprintf(wanted, `{"key":"mine","operator":"Exists"},`) + `,"podAntiAffinity":{}},"tolerations":[{"key":"old"},{"key":"fast","operator":"Exists"}]}`, nil},
-		{"a selector says it all: charts drop their own affinity for one that they are given", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector, "affinity": delivery.Affinity},
+		{"a redundant affinity is not set", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector, "affinity": delivery.Affinity},
 			zoneClass(t, "dc1"), `{}`, `{"nodeSelector":{"` + zone + `":"dc1"}}`, nil},
-		{"a class that the places cannot say", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}, fullClass(t), `{}`, `{"nodeSelector":{"disk":"ssd"}}`, []string{
+		{"the paths cannot express the class", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}, fullClass(t), `{}`, `{"nodeSelector":{"disk":"ssd"}}`, []string{
 			`no place of the chart takes an affinity, and AffinityClass "fast" has nodeSelectorTerms: its Pods will not keep it`,
 			`no place of the chart takes tolerations, and AffinityClass "fast" has some: its Pods may stay Pending`}},
-		{"something in the way", map[string]delivery.Part{"a.nodeSelector": delivery.NodeSelector, "nodeSelector": delivery.NodeSelector}, zoneClass(t, "dc1"), `{"a":"x","nodeSelector":[]}`, `{"a":"x","nodeSelector":[]}`, []string{
+		{"values of the wrong type", map[string]delivery.Part{"a.nodeSelector": delivery.NodeSelector, "nodeSelector": delivery.NodeSelector}, zoneClass(t, "dc1"), `{"a":"x","nodeSelector":[]}`, `{"a":"x","nodeSelector":[]}`, []string{
 			`spec.values.a.nodeSelector: it is not given the class: something above it is no object`, `spec.values.nodeSelector: it is not given the class: it is no object`}},
-		{"without the key that a closed schema refuses", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}, zoneClass(t, "dc1"), `{"_scheduling":{}}`, `{"nodeSelector":{"` + zone + `":"dc1"}}`, nil},
+		{"_scheduling is removed", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}, zoneClass(t, "dc1"), `{"_scheduling":{}}`, `{"nodeSelector":{"` + zone + `":"dc1"}}`, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			form := delivery.Delivery{Form: delivery.Values, Values: tt.places}
@@ -192,10 +192,10 @@ func TestDeliver_UndoKeepsUserEdits(t *testing.T) {
 	had, _ := form.Deliver(before, fullClass(t))
 	for _, tt := range []struct{ name, now, want string }{
 		{"all values are overwritten", string(before.Values), string(before.Values)},
-		{"a pair is added to what is shown", `{"nodeSelector":{"disk":"ssd","` + zone + `":"dc2","x":"y"},"tolerations":[{"key":"a"},{"key":"fast","operator":"Exists"},{"key":"b"}]}`,
+		{"entries are added to the delivered values", `{"nodeSelector":{"disk":"ssd","` + zone + `":"dc2","x":"y"},"tolerations":[{"key":"a"},{"key":"fast","operator":"Exists"},{"key":"b"}]}`,
 			`{"nodeSelector":{"` + zone + `":"dc2","x":"y"},"tolerations":[{"key":"a"},{"key":"b"}]}`},
-		{"all is taken away", `{}`, `{}`},
-		{"a term of its own", `{"affinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[` + fmt.Sprintf(term, "n") + `]}}}`,
+		{"all values are removed", `{}`, `{}`},
+		{"the user adds a term", `{"affinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[` + fmt.Sprintf(term, "n") + `]}}}`,
 			`{"affinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[` + fmt.Sprintf(term, "n") + `]}}}`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -231,8 +231,8 @@ func TestDeliver_UndoSkipsOversizedInput(t *testing.T) {
 		{"a class", a, `{"path":["p"],"part":"nodeAffinity"}`, b, `{"matchExpressions":[{"key":"b","operator":"Exists"}]}`},
 		{"many terms", a, `{"path":["p"],"part":"nodeAffinity"}`, many(b, 10_000), many(b, 10_000)},
 		{"long terms", a, `{"path":["p"],"part":"nodeAffinity"}`, `{"matchExpressions":[` + many(`{"key":"a"}`, 10_000) + `]}`, `{"matchExpressions":[` + many(`{"key":"a"}`, 10_000) + `]}`},
-		{"more than any class has", many(a, 17), `{"path":["p"],"part":"nodeAffinity"}`, b, b},
-		{"one place twice", a, many(`{"path":["p"],"part":"nodeAffinity"}`, 2), b, b},
+		{"a class over the CRD limits", many(a, 17), `{"path":["p"],"part":"nodeAffinity"}`, b, b},
+		{"a duplicate path", a, many(`{"path":["p"],"part":"nodeAffinity"}`, 2), b, b},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			record := `{"class":{"nodeAffinity":` + affinity(tt.class) + `},"places":[` + tt.places + `]}`
@@ -331,17 +331,17 @@ func TestConfig_Differs(t *testing.T) {
 		notes       map[string]string
 		want        bool
 	}{
-		{"as before", "web", delivery.Delivery{Form: delivery.Scheduling}, nil, false},
-		{"an entry is new", "traefik", delivery.Delivery{Form: delivery.Scheduling}, nil, true},
-		{"and heeded", "traefik", delivery.Delivery{Form: delivery.Values, Values: map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}}, nil, false},
-		{"its places are others", "traefik", delivery.Delivery{Form: delivery.Values, Values: map[string]delivery.Part{`pod\.spec.nodeSelector`: delivery.NodeSelector}}, nil, true},
-		{"the release says it itself", "traefik", delivery.Delivery{Form: delivery.PostRenderer}, map[string]string{delivery.FormAnnotation: "postRenderer"}, false},
-		{"an entry is gone", "web", delivery.Delivery{Form: delivery.PostRenderer}, nil, true},
-		{"a post renderer in place of places", "redis", delivery.Delivery{Form: delivery.Values, Values: map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}}, nil, true},
+		{"default delivery unchanged", "web", delivery.Delivery{Form: delivery.Scheduling}, nil, false},
+		{"a config entry was added", "traefik", delivery.Delivery{Form: delivery.Scheduling}, nil, true},
+		{"already delivered as configured", "traefik", delivery.Delivery{Form: delivery.Values, Values: map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}}, nil, false},
+		{"the paths changed", "traefik", delivery.Delivery{Form: delivery.Values, Values: map[string]delivery.Part{`pod\.spec.nodeSelector`: delivery.NodeSelector}}, nil, true},
+		{"an annotation overrides the config", "traefik", delivery.Delivery{Form: delivery.PostRenderer}, map[string]string{delivery.FormAnnotation: "postRenderer"}, false},
+		{"a config entry was removed", "web", delivery.Delivery{Form: delivery.PostRenderer}, nil, true},
+		{"values changed to postRenderer", "redis", delivery.Delivery{Form: delivery.Values, Values: map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}}, nil, true},
 		{"a post renderer", "redis", delivery.Delivery{Form: delivery.PostRenderer}, nil, false},
-		{"none any more", "own", delivery.Delivery{Form: delivery.Scheduling}, nil, true},
+		{"changed to none", "own", delivery.Delivery{Form: delivery.Scheduling}, nil, true},
 		{"none", "own", delivery.Delivery{Form: delivery.None}, nil, false},
-		{"an entry of none is gone", "web", delivery.Delivery{Form: delivery.None}, nil, true},
+		{"a none entry was removed", "web", delivery.Delivery{Form: delivery.None}, nil, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			release, _ := tt.had.Deliver(delivery.Release{}, class)

@@ -44,7 +44,7 @@ func TestRead(t *testing.T) {
 			want:  []string{"1:1 Pod shop/a"},
 		},
 		{
-			name:  "several documents, the empty ones passed over",
+			name:  "empty documents are skipped",
 			input: "---\n# first\n\napiVersion: v1\nkind: Pod\nmetadata: {name: a}\n---\n---\nnull\n---\nkind: Pod\napiVersion: v1\nmetadata: {name: b}",
 			want:  []string{"1:4 Pod shop/a", "2:11 Pod shop/b"},
 		},
@@ -153,7 +153,7 @@ func TestRead_ErrorPosition(t *testing.T) {
 			want:  "f.yaml: document 1, line 1: the object has no apiVersion",
 		},
 		{
-			name:  "a Kind written with a capital is no kind",
+			name:  "field names are case-sensitive",
 			input: "apiVersion: v1\nKind: Pod\n",
 			is:    manifest.ErrNoKind,
 			want:  "f.yaml: document 1, line 1: the object has no kind",
@@ -203,7 +203,7 @@ func TestRead_ErrorPosition(t *testing.T) {
 			}
 			var where *manifest.Error
 			if !errors.As(err, &where) || test.is != nil && !errors.Is(err, test.is) {
-				t.Errorf("%#v is not what a caller can ask for", err)
+				t.Errorf("%#v does not match with errors.As and errors.Is", err)
 			}
 		})
 	}
@@ -273,7 +273,7 @@ func TestRead_ReportsDuplicateFields(t *testing.T) {
 		{"JSON that is merged by some readers", `{` + head + `,"spec":{"nodeSelector":{"a":"b"},"nodeSelector":{"c":"d"}}}`, "[spec.nodeSelector]", `"nodeSelector":{"c":"d"}`},
 		{"a List", `{"apiVersion":"v1","kind":"List","items":[{` + head + `},{` + head + `,"spec":{"a":1,"a":2}}]}`, "[spec.a]", `"a":2`},
 		{"a List in YAML", "apiVersion: v1\nkind: List\nitems:\n- {apiVersion: v1, kind: Pod}\n- apiVersion: v1\n  kind: Pod\n  spec: {a: 1, a: 2}\n", "[spec.a]", `"a":2`},
-		{"a merge, which is none", "apiVersion: v1\nkind: Pod\nspec: &s {a: 1}\nother: {<<: *s, a: 2}\n", "[]", `"other":{"a":2}`},
+		{"a merge key is not a duplicate", "apiVersion: v1\nkind: Pod\nspec: &s {a: 1}\nother: {<<: *s, a: 2}\n", "[]", `"other":{"a":2}`},
 	} {
 		t.Run(tt.form, func(t *testing.T) {
 			documents, err := manifest.Read("pod.yaml", strings.NewReader(tt.text))
@@ -282,7 +282,7 @@ func TestRead_ReportsDuplicateFields(t *testing.T) {
 			}
 			d := documents[len(documents)-1]
 			if got := fmt.Sprint(d.Twice); got != tt.twice || !strings.Contains(string(d.JSON), tt.last) {
-				t.Errorf("twice are %s, want %s; the object is %s, want %s", got, tt.twice, d.JSON, tt.last)
+				t.Errorf("duplicates are %s, want %s; the object is %s, want %s", got, tt.twice, d.JSON, tt.last)
 			}
 		})
 	}
@@ -346,10 +346,10 @@ func TestRead_RejectsPaginatedList(t *testing.T) {
 	}
 	long := strings.Repeat("- apiVersion: v1\n  kind: Pod\n  metadata: {name: a, annotations: {text: \""+strings.Repeat("x", 100)+"\"}}\n", 12000)
 	for name, text := range map[string]string{
-		"in YAML":          "apiVersion: v1\nkind: PodList\nmetadata: {continue: abc}\nitems:\n- metadata: {name: a}\n",
-		"in JSON":          `{"apiVersion":"v1","kind":"List","metadata":{"continue":"abc"},"items":[]}`,
-		"a long one":       "apiVersion: v1\nkind: List\nitems:\n" + long + "metadata:\n  continue: abc\n",
-		"a long one, told": "apiVersion: v1\nkind: List\nmetadata:\n  continue: abc\nitems:\n" + long,
+		"in YAML":                        "apiVersion: v1\nkind: PodList\nmetadata: {continue: abc}\nitems:\n- metadata: {name: a}\n",
+		"in JSON":                        `{"apiVersion":"v1","kind":"List","metadata":{"continue":"abc"},"items":[]}`,
+		"a long one":                     "apiVersion: v1\nkind: List\nitems:\n" + long + "metadata:\n  continue: abc\n",
+		"a long one with metadata first": "apiVersion: v1\nkind: List\nmetadata:\n  continue: abc\nitems:\n" + long,
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := manifest.Read("dump", strings.NewReader(text))

@@ -45,17 +45,17 @@ func TestRead_SplitListMatchesWholeList(t *testing.T) {
 		{"without a line end", "apiVersion: v1\nkind: List\nitems:\n" + podA + strings.TrimSuffix(podB, "\n")},
 		{"with Windows line ends", strings.ReplaceAll("apiVersion: v1\nitems:\n"+podA+podB+"kind: List\n", "\n", "\r\n")},
 		{"typed, with items that take its kind", "apiVersion: apps/v1\nkind: DeploymentList\nitems:\n- metadata: {name: a}\n- metadata: {name: b}\n"},
-		{"with nothing and comments among its items", "apiVersion: v1\nkind: List\nitems:\n# one\n- null\n" + podB + "# two\n"},
+		{"with null and comments among its items", "apiVersion: v1\nkind: List\nitems:\n# one\n- null\n" + podB + "# two\n"},
 		{"with a List in it", "apiVersion: v1\nkind: List\nitems:\n- apiVersion: v1\n  kind: List\n  items:\n  - apiVersion: v1\n    kind: Pod\n    metadata: {name: a}\n" + podB},
-		{"no List: items are something else's", "apiVersion: example.org/v1\nkind: Basket\nitems:\n- a\n- b\n"},
-		{"no List: items in a block of text", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata:\n  text: |\n    items:\n    - a\n"},
+		{"not a List: another kind with items", "apiVersion: example.org/v1\nkind: Basket\nitems:\n- a\n- b\n"},
+		{"not a List: items in a block scalar", "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\ndata:\n  text: |\n    items:\n    - a\n"},
 		{"in JSON", "{\n  \"apiVersion\": \"v1\",\n  \"items\": [\n    " + jsonA + ",\n\n    " + jsonB + "\n  ],\n  \"kind\": \"List\",\n  \"metadata\": {}\n}\n"},
 		{"in JSON, and others after it", "\n{\"kind\":\"List\",\"apiVersion\":\"v1\",\"items\":[" + jsonA + ",\n" + jsonB + "]}\n" + jsonA + "\n---\napiVersion: v1\nkind: Pod\nmetadata: {name: x}\n---\n" + jsonB},
 		{"in JSON and typed", "{\"kind\":\"PodList\",\"apiVersion\":\"v1\",\"metadata\":{},\"items\":[\n{\"metadata\":{\"name\":\"a\"}},\n{\"metadata\":{\"name\":\"b\"}}]}\n"},
 		{"in JSON and empty", "{\"apiVersion\":\"v1\",\"kind\":\"List\",\"metadata\":{\"resourceVersion\":\"\"},\"items\":[\n\n]\n}\n" + jsonA},
-		{"no List in JSON", "{\"apiVersion\":\"example.org/v1\",\"kind\":\"Basket\",\"metadata\":{\"name\":\"a\"},\n\"items\":[\n1,2]\n}\n"},
+		{"not a List, in JSON", "{\"apiVersion\":\"example.org/v1\",\"kind\":\"Basket\",\"metadata\":{\"name\":\"a\"},\n\"items\":[\n1,2]\n}\n"},
 		{"a flow mapping that only looks like JSON", "{apiVersion: v1, kind: List,\nitems: [{apiVersion: v1, kind: Pod, metadata: {name: a}}]\n}\n"},
-		{"in a row: read as a whole", "apiVersion: v1\nkind: List\nitems: [{apiVersion: v1, kind: Pod, metadata: {name: a}}]\n"},
+		{"a flow sequence is not split", "apiVersion: v1\nkind: List\nitems: [{apiVersion: v1, kind: Pod, metadata: {name: a}}]\n"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -137,7 +137,7 @@ func FuzzCut(f *testing.F) {
 		whole, wholeErr := readSplit(strings.NewReader(input), streamListBytes)
 		cut, cutErr := readSplit(strings.NewReader(input), 30)
 		if wholeErr != nil && cutErr == nil {
-			t.Fatalf("the whole is refused (%v), its parts are not", wholeErr)
+			t.Fatalf("the whole List fails (%v), but its items do not", wholeErr)
 		}
 		if cutErr != nil {
 			return

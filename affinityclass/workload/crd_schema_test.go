@@ -22,12 +22,12 @@ func TestOfDefinition_InfersRoles(t *testing.T) {
 		want       []workload.Role
 	}{
 		{"the spec itself", `{properties: {` + constraints + `}}`, []workload.Role{role("spec")}},
-		{"each of a list", `{properties: {pools: {type: array, items: {properties: {` + constraints + `}}}}}`, []workload.Role{role("spec.pools[]")}},
-		{"each of a map", `{properties: {pools: {additionalProperties: {properties: {` + constraints + `}}}}}`, []workload.Role{role("spec.pools.*")}},
-		{"what every object has", `{required: [template], properties: {template: {required: [spec], properties: {spec: {properties: {` + constraints + `}}}}}}`, []workload.Role{role("spec", "template.spec")}},
-		{"what an object may have", `{properties: {template: {properties: {spec: {properties: {` + constraints + `}}}}}}`, []workload.Role{role("spec.template.spec")}},
+		{"list elements", `{properties: {pools: {type: array, items: {properties: {` + constraints + `}}}}}`, []workload.Role{role("spec.pools[]")}},
+		{"map values", `{properties: {pools: {additionalProperties: {properties: {` + constraints + `}}}}}`, []workload.Role{role("spec.pools.*")}},
+		{"required fields", `{required: [template], properties: {template: {required: [spec], properties: {spec: {properties: {` + constraints + `}}}}}}`, []workload.Role{role("spec", "template.spec")}},
+		{"optional fields", `{properties: {template: {properties: {spec: {properties: {` + constraints + `}}}}}}`, []workload.Role{role("spec.template.spec")}},
 		{"a template without a schema", `{properties: {podTemplate: {type: object, x-kubernetes-preserve-unknown-fields: true}}}`, []workload.Role{role("spec", "podTemplate.spec")}},
-		{"an affinity of another sort", `{properties: {affinity: {type: string}, additional: {additionalProperties: false}}}`, nil},
+		{"an unrelated field named affinity", `{properties: {affinity: {type: string}, additional: {additionalProperties: false}}}`, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			crd, err := yaml.YAMLToJSON([]byte(`{spec: {group: example.org, names: {kind: Cache}, versions: [{storage: false}, {storage: true, schema: {openAPIV3Schema: {properties: {spec: ` + tt.spec + `}}}}]}}`))

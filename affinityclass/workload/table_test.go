@@ -23,18 +23,18 @@ func TestTableFind_BuildsTemplates(t *testing.T) {
 		want        []pod
 		reason      string
 	}{
-		{"fields under names of their own", "postgresql.cnpg.io", "Cluster", `{"spec":{"affinity":{"nodeSelector":{"a":"b"}}}}`,
+		{"fields with operator-specific paths", "postgresql.cnpg.io", "Cluster", `{"spec":{"affinity":{"nodeSelector":{"a":"b"}}}}`,
 			[]pod{{"spec.affinity", "spec.affinity.nodeSelector", "spec.affinity.nodeAffinity", of(`{"a":"b"}`, "null")}}, ""},
 		{"a Pod that has no node selector", "kafka.strimzi.io", "KafkaNodePool", `{"spec":{"template":{"pod":{"affinity":{"nodeAffinity":{}}}}}}`,
 			[]pod{{"spec.template.pod", "", "spec.template.pod.affinity.nodeAffinity", of("null", "{}")}}, ""},
-		{"nothing is said: where it would be", "kafka.strimzi.io", "KafkaNodePool", `{"spec":{}}`,
+		{"absent fields keep their paths", "kafka.strimzi.io", "KafkaNodePool", `{"spec":{}}`,
 			[]pod{{"spec.template.pod", "", "spec.template.pod.affinity.nodeAffinity", of("null", "null")}}, "the operator makes Pods without it"},
 		{"no spec at all", "rabbitmq.com", "RabbitmqCluster", `{}`,
 			[]pod{{"spec", "spec.override.statefulSet.spec.template.spec.nodeSelector", "spec.affinity.nodeAffinity", of("null", "null")}}, "it has defaults"},
 		{"an override wins", "rabbitmq.com", "RabbitmqCluster",
 			`{"spec":{"affinity":{"nodeAffinity":{"x":1}},"override":{"statefulSet":{"spec":{"template":{"spec":{"affinity":{"nodeAffinity":{"y":1}}}}}}}}}`,
 			[]pod{{"spec", "spec.override.statefulSet.spec.template.spec.nodeSelector", "spec.override.statefulSet.spec.template.spec.affinity.nodeAffinity", of("null", `{"y":1}`)}}, ""},
-		{"each of a list, and only what is enabled", "psmdb.percona.com", "PerconaServerMongoDB",
+		{"every list element, but only enabled components", "psmdb.percona.com", "PerconaServerMongoDB",
 			`{"spec":{"replsets":[{"arbiter":{"enabled":false}},{"nodeSelector":{"a":"b"},"arbiter":{"enabled":true}}]}}`,
 			[]pod{
 				{"spec.replsets[0]", "spec.replsets[0].nodeSelector", "spec.replsets[0].affinity.advanced.nodeAffinity", of("null", "null")},
@@ -47,13 +47,13 @@ func TestTableFind_BuildsTemplates(t *testing.T) {
 				{"spec.processes.general.podTemplate.spec", "spec.processes.general.podTemplate.spec.nodeSelector", "spec.processes.general.podTemplate.spec.affinity.nodeAffinity", of(`{"a":"b"}`, "null")},
 				{"spec.processes.general.podTemplate.spec", "spec.processes.general.podTemplate.spec.nodeSelector", "spec.processes.general.podTemplate.spec.affinity.nodeAffinity", of(`{"a":"b"}`, "null")},
 			}, ""},
-		{"templates that nothing refers to leave bare Pods", "clickhouse.altinity.com", "ClickHouseInstallation",
+		{"unreferenced templates leave the Pods unconstrained", "clickhouse.altinity.com", "ClickHouseInstallation",
 			`{"spec":{"templates":{"podTemplates":[{"spec":{"nodeSelector":{"a":"b"}}}]}}}`,
 			[]pod{
 				{"spec.templates.podTemplates[0].spec", "spec.templates.podTemplates[0].spec.nodeSelector", "spec.templates.podTemplates[0].spec.affinity.nodeAffinity", of(`{"a":"b"}`, "null")},
 				{"spec.defaults.templates.podTemplate", "spec.defaults.templates.podTemplate", "spec.defaults.templates.podTemplate", "{}"},
 			}, ""},
-		{"what runs elsewhere makes no Pods here", "argoproj.io", "Rollout", `{"spec":{"workloadRef":{"name":"a"}}}`, nil, "the Deployment is evaluated separately"},
+		{"a workloadRef creates no Pods of its own", "argoproj.io", "Rollout", `{"spec":{"workloadRef":{"name":"a"}}}`, nil, "the Deployment is evaluated separately"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -97,9 +97,9 @@ func TestEntry_Validate(t *testing.T) {
 		{"no roles: it makes no Pods", workload.Entry{Group: "a.org", Kind: "A"}, ""},
 		{"no kind", workload.Entry{Group: "a.org"}, "kind: "},
 		{"a group of Kubernetes", workload.Entry{Group: "apps", Kind: "A"}, `group: "apps"`},
-		{"no place", workload.Entry{Group: "a.org", Kind: "A", Roles: []workload.Role{role, {NodeSelector: []string{"a"}}}}, "roles[1].at: "},
+		{"no at", workload.Entry{Group: "a.org", Kind: "A", Roles: []workload.Role{role, {NodeSelector: []string{"a"}}}}, "roles[1].at: "},
 		{"no field", workload.Entry{Group: "a.org", Kind: "A", Roles: []workload.Role{{At: "spec"}}}, "roles[0].nodeSelector: "},
-		{"no path", workload.Entry{Group: "a.org", Kind: "A", Roles: []workload.Role{{At: "spec.a[0]", Bare: "b"}}}, `roles[0].at: "spec.a[0]"`},
+		{"invalid path", workload.Entry{Group: "a.org", Kind: "A", Roles: []workload.Role{{At: "spec.a[0]", Bare: "b"}}}, `roles[0].at: "spec.a[0]"`},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -22,12 +22,12 @@ func TestOwnerCache_MemoryLimit(t *testing.T) {
 			memo.add(lineage.Ref{Name: "x", UID: uid}, readResult{object: objectWithOwners(uid, owners), at: time.Now()})
 		}
 		took := int64(Heap()) - int64(before)
-		t.Logf("%d owners each: %d MiB, %d remembered", owners, took>>20, memo.entries.Len())
+		t.Logf("%d owners each: %d MiB, %d cached", owners, took>>20, memo.entries.Len())
 		if took > most {
 			t.Errorf("owners with %d owners each take %d MiB", owners, took>>20)
 		}
 		if usual := owners <= 10; usual && memo.entries.Len() != size {
-			t.Errorf("of owners with %d owners %d are remembered", owners, memo.entries.Len())
+			t.Errorf("of owners with %d owners %d are cached", owners, memo.entries.Len())
 		}
 		runtime.KeepAlive(memo)
 	}

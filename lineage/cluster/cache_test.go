@@ -24,9 +24,9 @@ func TestOwnerCache_DoesNotRetainLongStrings(t *testing.T) {
 		server.Add(t, fmt.Appendf(nil, stored, releases, "HelmRelease", i, strings.Repeat("x", long)))
 	}
 	for what, names := range map[string]func(int) (version, kind string){
-		"the version of an owner":          func(int) (string, string) { return "apps/" + strings.Repeat("v", long), "ReplicaSet" },
-		"that of a kind that is not there": func(i int) (string, string) { return "apps/" + strings.Repeat("v", long), fmt.Sprint("K", i) },
-		"the annotations of a release":     func(int) (string, string) { return releases, "HelmRelease" },
+		"the version of an owner":         func(int) (string, string) { return "apps/" + strings.Repeat("v", long), "ReplicaSet" },
+		"the version of an unserved kind": func(i int) (string, string) { return "apps/" + strings.Repeat("v", long), fmt.Sprint("K", i) },
+		"the annotations of a release":    func(int) (string, string) { return releases, "HelmRelease" },
 	} {
 		reader := newReader(t, server, cluster.Options{Pace: time.Nanosecond, RefreshPace: time.Nanosecond, Share: cluster.Share{RefreshBurst: many}})
 		before := cluster.Heap()

@@ -62,7 +62,7 @@ func TestDiscovery_ManyUnknownGroupsInOnePod(t *testing.T) {
 	reader := newReader(t, server, cluster.Options{})
 	outcome := lineage.Trace(t.Context(), world.Start, reader.Begin("shop"))
 	if got, ok := outcome.(lineage.Unknown); !ok || !got.Lasting {
-		t.Errorf("%T %+v, wanted unknown for good", outcome, outcome)
+		t.Errorf("%T %+v, wanted unknown permanently", outcome, outcome)
 	}
 	if server.Asked("/apis") != 2 || server.Reads() != 0 {
 		t.Errorf("%d discoveries, %d reads", server.Asked("/apis"), server.Reads())
@@ -89,7 +89,7 @@ func TestDiscovery_RateLimitedPerNamespace(t *testing.T) {
 		}
 	}
 	if none != 3 || later != 297 || server.Asked("/apis") != 5 {
-		t.Errorf("%d told, %d put off, %d discoveries; wanted 3, 297 and 5", none, later, server.Asked("/apis"))
+		t.Errorf("%d unserved, %d rate limited, %d discoveries; wanted 3, 297 and 5", none, later, server.Asked("/apis"))
 	}
 	server.Serve(chains.Kinds()["Kafka"])
 	if _, err := reader.Begin("quiet").Get(t.Context(), refOf(world.Find("Kafka", "k"))); err != nil {

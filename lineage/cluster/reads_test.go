@@ -208,7 +208,7 @@ func TestReads_CacheKeyIncludesNamespaceAndUID(t *testing.T) {
 			t.Errorf("another uid got %v, %v", object, err)
 		}
 		if server.Reads() != before+1 {
-			t.Errorf("a read with another uid was remembered under the uid asked for")
+			t.Errorf("a read with another uid was cached under the uid asked for")
 		}
 	}
 }
@@ -276,7 +276,7 @@ func TestReads_ErrorClassification(t *testing.T) {
 			}
 			server.Refuse(allowAll)
 			if _, err := reader.Begin("shop").Get(t.Context(), refOf(owner)); err != nil {
-				t.Errorf("the failure was remembered: %v", err)
+				t.Errorf("the failure was cached: %v", err)
 			}
 		})
 	}
@@ -425,14 +425,14 @@ func TestObserver_ForeignReleaseLooksMissing(t *testing.T) {
 	}
 	for chain, counts := range told {
 		if diff := cmp.Diff(told["absent"], counts); diff != "" {
-			t.Errorf("%s: an Observer is told (+), of what is not there (-):\n%s", chain, diff)
+			t.Errorf("%s: Observer events differ from those for a missing release (-missing +got):\n%s", chain, diff)
 		}
 	}
 }
 
 func TestNew_RequiresConfig(t *testing.T) {
 	if _, err := cluster.New(cluster.Options{}); err == nil {
-		t.Error("made a reader of nothing")
+		t.Error("New succeeded without a Config")
 	}
 }
 

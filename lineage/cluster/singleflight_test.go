@@ -202,8 +202,8 @@ func TestGroup_FinishedCallServesOnlyEarlierTickets(t *testing.T) {
 			want  int64
 		}{
 			{"the first caller", cluster.Now(), 1},
-			{"one who came before the call", before, 1},
-			{"one who names no moment", cluster.Ticket{}, 2},
+			{"a caller with an earlier ticket", before, 1},
+			{"a caller with the zero ticket", cluster.Ticket{}, 2},
 		} {
 			if number, err := group.Do(t.Context(), "k", step.since, calls.run); number != step.want || err != nil {
 				t.Errorf("%s got call %d, %v, wanted call %d", step.who, number, err, step.want)

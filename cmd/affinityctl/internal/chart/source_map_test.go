@@ -12,10 +12,10 @@ func TestReadMarks(t *testing.T) {
 		newlines   int
 		want       []int
 	}{
-		{"each line its own", markOf(1) + "a\n" + markOf(2) + "b", 1, []int{1, 2}},
-		{"the first of several counts", markOf(3) + "a: " + markOf(4) + "b\n" + markOf(5) + "c", 1, []int{3, 5}},
-		{"lines of one action are all of its line", markOf(3) + "a\nb\nc\n" + markOf(4) + "d", 3, []int{3, 3, 3, 4}},
-		{"another number of lines than without marks", markOf(1) + "a\nb", 0, nil},
+		{"one marker per line", markOf(1) + "a\n" + markOf(2) + "b", 1, []int{1, 2}},
+		{"the first marker on a line wins", markOf(3) + "a: " + markOf(4) + "b\n" + markOf(5) + "c", 1, []int{3, 5}},
+		{"all output of an action maps to its line", markOf(3) + "a\nb\nc\n" + markOf(4) + "d", 3, []int{3, 3, 3, 4}},
+		{"the line count changed", markOf(1) + "a\nb", 0, nil},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

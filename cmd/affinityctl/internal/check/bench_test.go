@@ -150,7 +150,7 @@ func TestRun_KeepsFileOrder(t *testing.T) {
 		}
 	}
 	if report.Summary.Allowed == 0 || report.Summary.Denied == 0 {
-		t.Errorf("a class that stands last does not count: %+v", report.Summary)
+		t.Errorf("a class at the end of the input was ignored: %+v", report.Summary)
 	}
 }
 

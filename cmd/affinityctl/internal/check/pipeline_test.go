@@ -82,7 +82,7 @@ func TestJUnit_FollowsSchema(t *testing.T) {
 			delete(attrs, name)
 		}
 		if len(attrs) > 0 {
-			t.Errorf("attributes that the schema has not: %v", attrs)
+			t.Errorf("attributes that are not in the schema: %v", attrs)
 		}
 		counted := map[string]int{}
 		var order []string
@@ -106,7 +106,7 @@ func TestJUnit_FollowsSchema(t *testing.T) {
 			}
 		}
 		if text := strings.Join(order, " "); !regexp.MustCompile("^properties( testcase)* system-out system-err$").MatchString(text) {
-			t.Errorf("elements stand as %s", text)
+			t.Errorf("wrong element order: %s", text)
 		}
 		own := attributes(suite.Attrs)
 		want := map[string]string{"tests": own["tests"], "failures": own["failures"], "errors": own["errors"], "skipped": own["skipped"]}
@@ -116,7 +116,7 @@ func TestJUnit_FollowsSchema(t *testing.T) {
 		}
 	}
 	if !strings.Contains(out.String(), "warning: Pod shop/warned") {
-		t.Error("what is warned of is not said")
+		t.Error("the warning is missing from the report")
 	}
 }
 
