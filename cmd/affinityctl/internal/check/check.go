@@ -7,10 +7,12 @@ package check
 
 import (
 	"context"
+	"runtime"
 	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/util/workqueue"
 
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
@@ -145,4 +147,24 @@ func (c *checker) evaluate(ctx context.Context, item *Item) ([]Result, error) {
 
 func errorAt(document *manifest.Document, err error) error {
 	return &manifest.Error{File: document.File, Index: document.Index, Line: document.Line, Err: err}
+}
+
+// chunkSize is how many items a worker takes at once, since one verdict takes only microseconds.
+const chunkSize = 64
+
+// evaluateAll evaluates the items on all CPUs and returns the results in input order. If several items
+// fail, it returns the error of the first.
+func evaluateAll(ctx context.Context, items []Item, evaluate func(context.Context, *Item) ([]Result, error)) ([]Result, error) {
+	found, errs := make([][]Result, len(items)), make([]error, len(items))
+	workqueue.ParallelizeUntil(ctx, runtime.GOMAXPROCS(0), len(items), func(i int) {
+		found[i], errs[i] = evaluate(ctx, &items[i])
+	}, workqueue.WithChunkSize(chunkSize))
+	var results []Result
+	for i := range items {
+		if errs[i] != nil {
+			return nil, errs[i]
+		}
+		results = append(results, found[i]...)
+	}
+	return results, ctx.Err()
 }

@@ -92,3 +92,7 @@ func (i *Item) Number(before int) {
 		i.findings[n].Index += before
 	}
 }
+
+// Unchecked records why the Pods that the object causes were not checked. The item is then reported as
+// Unknown, unless the object itself is denied.
+func (i *Item) Unchecked(why string) { i.uncheckedReason = why }

@@ -83,3 +83,11 @@ func (i *Item) result(template *review.Template, v *review.Verdict) Result {
 func (i *Item) source() Source {
 	return Source{File: i.document.File, Document: i.document.Index, Line: i.document.Line, End: i.document.End}
 }
+
+// Add adds results to the report.
+func (r *Report) Add(results ...Result) {
+	r.Results = append(r.Results, results...)
+	for i := range results {
+		r.Summary.Count(results[i].Verdict)
+	}
+}

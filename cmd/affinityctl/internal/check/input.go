@@ -1,12 +1,16 @@
 package check
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // Compiled returns the named class from the input, compiled as the server would compile it.
@@ -32,4 +36,27 @@ func (in *Input) Default(namespace string) (string, error) {
 		return "", err
 	}
 	return read.Policy().Tenancy(namespace).Default, nil
+}
+
+// Admit mutates a HelmRelease in place as admission would, given the input, and returns its verdict. If
+// Tenants could not be read, their restrictions are ignored.
+func (in *Input) Admit(ctx context.Context, release *manifest.Document) (review.Verdict, error) {
+	known := append(slices.Clone(in.allDocuments()), *release)
+	c, _, err := in.newChecker(ctx, known)
+	if err != nil {
+		return review.Verdict{}, err
+	}
+	*release = known[len(known)-1]
+	req, err := c.releaseRequest(release)
+	if err != nil {
+		return review.Verdict{}, err
+	}
+	return evaluateRelease(ctx, c.Able(req.Namespace), req), nil
+}
+
+// Judged returns a copy of the input in which the items have become context.
+func (in *Input) Judged() Input {
+	result := *in
+	result.Context, result.Items, result.Class = in.allDocuments(), nil, ""
+	return result
 }

@@ -3,9 +3,11 @@ package check
 import (
 	"fmt"
 
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	kjson "sigs.k8s.io/json"
 	"sigs.k8s.io/yaml"
 
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 )
 
@@ -35,4 +37,22 @@ func ReadPaths(text []byte) ([]workload.Entry, error) {
 		}
 	}
 	return file.Kinds, nil
+}
+
+// Define infers a table entry from each CustomResourceDefinition among the documents, unless the table
+// already has its kind.
+func (k *Kinds) Define(documents []manifest.Document) error {
+	for i := range documents {
+		if documents[i].Object.GroupKind != (schema.GroupKind{Group: "apiextensions.k8s.io", Kind: "CustomResourceDefinition"}) {
+			continue
+		}
+		entry, err := workload.OfDefinition(documents[i].JSON)
+		if err != nil {
+			return errorAt(&documents[i], err)
+		}
+		if !k.Custom.Has(schema.GroupKind{Group: entry.Group, Kind: entry.Kind}) {
+			k.Custom = k.Custom.With(entry)
+		}
+	}
+	return nil
 }
