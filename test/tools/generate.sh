@@ -21,9 +21,12 @@ write_kustomization() {
 
 generate_types() {
 	say "generating deep copy functions and CRDs"
+	# The API packages import config/crd, which does not compile without its embedded CRDs.
+	local crds
+	crds=$(mktemp -d)
+	(cd "$root" && bin/controller-gen object crd $(printf 'paths=%s ' "${api_packages[@]}") output:crd:dir="$crds")
 	rm -f "$root"/config/crd/*.yaml "$chart"/files/crds/*.yaml
-	mkdir -p "$root/config/crd" "$chart/files/crds"
-	(cd "$root" && bin/controller-gen object crd $(printf 'paths=%s ' "${api_packages[@]}") output:crd:dir=config/crd)
+	mv "$crds"/*.yaml "$root/config/crd/" && rmdir "$crds"
 	cp "$root"/config/crd/*.yaml "$chart/files/crds/"
 	cp "$root/cmd/affinityctl/policy.yaml" "$chart/files/static/"
 	write_kustomization "$root/config/crd"

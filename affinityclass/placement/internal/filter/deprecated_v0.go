@@ -1,0 +1,6 @@
+package filter
+
+// Theirs reports whether the violated term belongs to the blocking Pod.
+//
+// Deprecated: Use the Existing field.
+func (r *Reason) Theirs() bool { return r.Existing }
