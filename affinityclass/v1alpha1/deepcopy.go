@@ -2,8 +2,8 @@ package v1alpha1
 
 import "maps"
 
-// The copies below are written by hand because the generator does not know maps
-// of an alias such as LabelValue.
+// controller-gen cannot generate deep copy functions for maps of a type alias such as
+// LabelValue, so these two are maintained here.
 
 // DeepCopyInto copies the spec into out.
 func (s *AffinityClassSpec) DeepCopyInto(out *AffinityClassSpec) {
@@ -20,7 +20,7 @@ func (s *PodSelector) DeepCopyInto(out *PodSelector) {
 	out.MatchExpressions = deepCopies[PodSelectorRequirement](s.MatchExpressions)
 }
 
-// deepCopier is a pointer to T that copies what it points to.
+// deepCopier is a pointer to T that has a DeepCopyInto method.
 type deepCopier[T any] interface {
 	*T
 	DeepCopyInto(out *T)

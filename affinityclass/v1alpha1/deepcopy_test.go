@@ -8,9 +8,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-func TestADeepCopySharesNothing(t *testing.T) {
+func TestAffinityClass_DeepCopySharesNoMemory(t *testing.T) {
 	build := func() *v1alpha1.AffinityClass {
-		c := termed(map[string]string{"zone": "dc1"}, requires("disk", "In", "ssd"))
+		c := newClassWithTerm(map[string]string{"zone": "dc1"}, nodeRequirement("disk", "In", "ssd"))
 		c.Spec.Tolerations = []v1alpha1.Toleration{{Key: "gpu"}}
 		return c
 	}
@@ -23,19 +23,19 @@ func TestADeepCopySharesNothing(t *testing.T) {
 	changed.Spec.NodeSelectorTerms[0].MatchExpressions[0].Values[0] = "hdd"
 	changed.Spec.Tolerations[0].Key = "tpu"
 	if diff := cmp.Diff(build(), original); diff != "" {
-		t.Errorf("changes of the copy reached the original:\n%s", diff)
+		t.Errorf("modifying the copy changed the original:\n%s", diff)
 	}
 }
 
-func TestADeepCopyOfAnExemptionSharesNothing(t *testing.T) {
-	original := exempting("importer")
-	original.Spec.PodSelector = labelled(map[string]string{"app": "importer"}, podRequires("tier", "In", "a"))
+func TestAffinityExemption_DeepCopySharesNoMemory(t *testing.T) {
+	original := newExemption("importer")
+	original.Spec.PodSelector = newPodSelector(map[string]string{"app": "importer"}, podRequirement("tier", "In", "a"))
 	changed := original.DeepCopy()
 	changed.Spec.Usernames[0] = "other"
 	changed.Spec.PodSelector.MatchLabels["app"] = "other"
 	changed.Spec.PodSelector.MatchExpressions[0].Values[0] = "b"
 	if got := original.Spec; got.Usernames[0] != "importer" || got.PodSelector.MatchLabels["app"] != "importer" ||
 		got.PodSelector.MatchExpressions[0].Values[0] != "a" {
-		t.Errorf("changes of the copy reached the original: %v", got)
+		t.Errorf("modifying the copy changed the original: %v", got)
 	}
 }

@@ -1,11 +1,10 @@
-// Package v1alpha1 holds the API types AffinityClass, AffinityExemption and NamespaceAffinity.
+// Package v1alpha1 defines the AffinityClass, AffinityExemption and NamespaceAffinity
+// API types.
 //
-// The rules that one object must keep are markers on them, from which the
-// CustomResourceDefinitions are generated. They are said nowhere else: the API
-// server runs them on what is to be stored, package config/crd on what is in a file.
-//
-// What a class or an exemption means for a Pod is the affinityclass package's to
-// say; this one never looks at Pods or nodes, and never reads from a cluster.
+// The validation rules exist only as kubebuilder markers, from which the CRDs are
+// generated. The API server enforces them in a cluster, and package config/crd runs
+// them on files. To check a Pod against a class or an exemption, use package
+// affinityclass.
 //
 // +kubebuilder:object:generate=true
 // +groupName=cozystack.io

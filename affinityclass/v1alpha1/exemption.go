@@ -2,12 +2,12 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// AffinityExemption lets Pods pass that a platform controller makes and that
-// cannot carry an application's selector: disk importers, ACME solvers, hot-plug
-// Pods. What decides is who created the Pod, which cannot be forged; the reason
-// is kept on record.
+// AffinityExemption exempts Pods that a platform controller creates and that cannot
+// carry their application's node selector, such as disk importers, ACME solvers and
+// hot-plug Pods. It matches on the authenticated user that creates the Pod, which
+// cannot be forged.
 // ---
-// The column of expires is no date: of a date kubectl says how long ago it was.
+// The Expires column has type string because kubectl prints a date column as an age.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -22,22 +22,22 @@ type AffinityExemption struct {
 	// +optional
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	// Spec says which Pods are let through, and why.
+	// Spec defines which Pods are exempt, and why.
 	// +required
 	Spec AffinityExemptionSpec `json:"spec"`
 
-	// Status is written by the server.
+	// Status is written by the webhook server.
 	// +optional
 	Status AffinityExemptionStatus `json:"status,omitzero"`
 }
 
-// AffinityExemptionSpec is what an administrator writes. A Pod is exempt when
-// everything that is set here fits its creation. One with scheduling gates never is.
+// AffinityExemptionSpec defines which Pods are exempt. A Pod must match every field
+// that is set. A Pod with scheduling gates is never exempt.
 type AffinityExemptionSpec struct {
-	// Usernames of the authenticated creator of the Pod: a whole name, or
-	// "system:serviceaccount:NAMESPACE:*" for every ServiceAccount of a namespace.
-	// The ServiceAccounts of a namespace whose Pods are judged do not count: any
-	// Pod there can wear them.
+	// Usernames lists the users whose Pods are exempt. An entry is an exact user name, or
+	// "system:serviceaccount:NAMESPACE:*" for every ServiceAccount in a namespace.
+	// ServiceAccounts from a governed namespace are ignored, because any Pod in that
+	// namespace can run as them.
 	// +required
 	// +listType=set
 	// +kubebuilder:validation:MinItems=1
@@ -47,7 +47,8 @@ type AffinityExemptionSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(u, !u.contains('*') || u.matches('^system:serviceaccount:[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?:[*]$'))",message="'*' has a meaning only in system:serviceaccount:NAMESPACE:*"
 	Usernames []string `json:"usernames"`
 
-	// Namespaces in which it holds, by name; absent means in all.
+	// Namespaces limits the exemption to Pods in these namespaces. If omitted, it applies
+	// in all namespaces.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MinItems=1
@@ -56,34 +57,37 @@ type AffinityExemptionSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(n, !format.dns1123Label().validate(n).hasValue())",message="every namespace must be a name, a DNS label: patterns have no meaning here"
 	Namespaces []string `json:"namespaces,omitempty"`
 
-	// OwnerKind of the Pod's controller; absent means any, or none.
+	// OwnerKind limits the exemption to Pods whose controller has this kind. If omitted, a
+	// Pod may have any controller or none.
 	// +optional
 	OwnerKind *OwnerKind `json:"ownerKind,omitempty"`
 
-	// PodSelector on the Pod's labels; absent means every Pod.
+	// PodSelector limits the exemption to Pods with matching labels. If omitted, labels
+	// are not checked.
 	// +optional
 	PodSelector *PodSelector `json:"podSelector,omitempty"`
 
-	// Reason for people, and for the record of each Pod let through.
+	// Reason explains why the exemption exists. It is recorded for each exempted Pod.
 	// +required
 	// +kubebuilder:validation:MaxLength=256
 	// +kubebuilder:validation:XValidation:rule="self.matches('[^[:space:]]')",message="a reason must be given: it goes on record with each Pod let through",reason="FieldValueRequired"
 	Reason string `json:"reason"`
 
-	// Expires is when it ceases to count; absent means never.
+	// Expires is the time at which the exemption stops applying. If omitted, it never
+	// expires.
 	// +optional
 	Expires *metav1.Time `json:"expires,omitempty"`
 }
 
-// OwnerKind names a kind in any version.
+// OwnerKind identifies a kind, regardless of its API version.
 type OwnerKind struct {
-	// Group of the kind; absent or empty for the core group.
+	// Group is the API group, such as batch. Omit it for the core group.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:XValidation:rule="size(self) == 0 || !format.dns1123Subdomain().validate(self).hasValue()",message="the group must be a DNS subdomain without a version, such as batch"
 	Group string `json:"group,omitempty"`
 
-	// Kind, such as Job.
+	// Kind is the name of the kind, such as Job.
 	// +required
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[A-Za-z]([-A-Za-z0-9]*[A-Za-z0-9])?$')",message="the kind must be the name of a kind, such as Job"

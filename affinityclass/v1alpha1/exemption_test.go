@@ -9,30 +9,30 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-func exempting(usernames ...string) *v1alpha1.AffinityExemption {
+func newExemption(usernames ...string) *v1alpha1.AffinityExemption {
 	return &v1alpha1.AffinityExemption{
 		ObjectMeta: metav1.ObjectMeta{Name: "importers"},
 		Spec:       v1alpha1.AffinityExemptionSpec{Usernames: usernames, Reason: "imports disks"},
 	}
 }
 
-func labelled(pairs map[string]string, requirements ...v1alpha1.PodSelectorRequirement) *v1alpha1.PodSelector {
+func newPodSelector(pairs map[string]string, requirements ...v1alpha1.PodSelectorRequirement) *v1alpha1.PodSelector {
 	return &v1alpha1.PodSelector{MatchLabels: pairs, MatchExpressions: requirements}
 }
 
-func podRequires(key string, operator metav1.LabelSelectorOperator, values ...string) v1alpha1.PodSelectorRequirement {
+func podRequirement(key string, operator metav1.LabelSelectorOperator, values ...string) v1alpha1.PodSelectorRequirement {
 	return v1alpha1.PodSelectorRequirement{Key: key, Operator: operator, Values: values}
 }
 
-func TestAPodSelectorSelectsAsItsCoreTypeDoes(t *testing.T) {
-	selector, err := metav1.LabelSelectorAsSelector(labelled(map[string]string{"app": "importer"}, podRequires("tier", "NotIn", "a", "b")).LabelSelector())
+func TestPodSelector_LabelSelector(t *testing.T) {
+	selector, err := metav1.LabelSelectorAsSelector(newPodSelector(map[string]string{"app": "importer"}, podRequirement("tier", "NotIn", "a", "b")).LabelSelector())
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !selector.Matches(labels.Set{"app": "importer"}) || selector.Matches(labels.Set{"app": "importer", "tier": "a"}) {
-		t.Errorf("the selector became %s", selector)
+		t.Errorf("unexpected selector %s", selector)
 	}
 	if (*v1alpha1.PodSelector)(nil).LabelSelector() != nil {
-		t.Error("no selector became one")
+		t.Error("LabelSelector() of a nil selector is not nil")
 	}
 }

@@ -5,9 +5,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// NamespaceAffinity tells the people of a governed namespace what is decided elsewhere and
-// holds there: the classes that its tenant leaves it, and the exemptions that touch it. The
-// server writes it and reads nothing of it: it is an answer, and evidence of nothing.
+// NamespaceAffinity shows the users of a governed namespace which policy applies to
+// it: the enforcement mode, the allowed classes and the exemptions. The webhook server
+// writes it for information only. Editing it has no effect on admission.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:path=namespaceaffinities,singular=namespaceaffinity,shortName=nsaff
@@ -20,90 +20,99 @@ type NamespaceAffinity struct {
 	// +optional
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	// Status is what holds in the namespace.
+	// Status describes the policy that applies in the namespace.
 	// +optional
 	Status NamespaceAffinityStatus `json:"status,omitzero"`
 }
 
-// NamespaceAffinityName is the name of the one that a namespace has.
+// NamespaceAffinityName is the name of the single NamespaceAffinity in a namespace.
 const NamespaceAffinityName = "namespace"
 
-// NamespaceAffinityStatus names no namespace but its own, and no object of a tenant.
+// NamespaceAffinityStatus describes the policy of one namespace. It never reveals
+// other namespaces or the Tenant objects that the policy comes from.
 type NamespaceAffinityStatus struct {
-	// Mode in which Pods are judged: deny, warn or audit.
+	// Mode is the enforcement mode of the namespace: deny, warn or audit.
 	// +optional
 	Mode string `json:"mode,omitempty"`
 
-	// Tenant says that the namespace is a tenant's.
+	// Tenant is true if the namespace belongs to a tenant.
 	// +optional
 	Tenant bool `json:"tenant,omitempty"`
 
-	// Closed says that a Tenant on the path to the namespace is lost, so that nothing is allowed.
+	// Closed is true if the Tenant of this namespace, or one of its ancestors, is missing.
+	// No class is allowed in that case.
 	// +optional
 	Closed bool `json:"closed,omitempty"`
 
-	// Restricted says that only the allowed classes may be used.
+	// Restricted is true if only the classes in allowedClasses may be used.
 	// +optional
 	Restricted bool `json:"restricted,omitempty"`
 
-	// AllowedClasses are those that all Tenants on the path leave, where any has a list.
+	// AllowedClasses lists the classes that the Tenant and all its ancestors allow. It is
+	// set only if at least one of them restricts classes.
 	// +optional
 	// +listType=atomic
 	AllowedClasses []string `json:"allowedClasses,omitempty"`
 
-	// DefaultClass is given to an application that names none when it is created.
+	// DefaultClass is assigned to an application that is created without a class.
 	// +optional
 	DefaultClass string `json:"defaultClass,omitempty"`
 
-	// Exemptions that may let Pods of the namespace through.
+	// Exemptions lists the AffinityExemptions that can apply to Pods in the namespace.
 	// +optional
 	// +listType=atomic
 	Exemptions []NamespaceExemption `json:"exemptions,omitempty"`
 
-	// Placements are the latest Pods that were bound, where that is recorded.
+	// Placements lists the most recently scheduled Pods. It is set only if placement
+	// records are enabled.
 	// +optional
 	// +listType=atomic
 	Placements []NamespacePlacement `json:"placements,omitempty"`
 }
 
-// NamespaceExemption is an AffinityExemption as it bears on one namespace.
+// NamespaceExemption is the part of an AffinityExemption that concerns one namespace.
 type NamespaceExemption struct {
-	// Name of the AffinityExemption.
+	// Name is the name of the AffinityExemption.
 	Name string `json:"name"`
 
-	// Spec of it, without other namespaces, and without users who are people.
+	// Spec is the exemption's spec, with other namespaces removed and the names of human
+	// users hidden.
 	// +optional
 	// +kubebuilder:pruning:PreserveUnknownFields
 	Spec runtime.RawExtension `json:"spec,omitzero"`
 }
 
-// NamespacePlacement is how a Pod came to its node, as far as that tells nothing of others.
+// NamespacePlacement records where a Pod was scheduled. It leaves out everything that
+// could reveal other tenants' workloads.
 type NamespacePlacement struct {
-	// Pod by its name.
+	// Pod is the name of the Pod.
 	Pod string `json:"pod"`
 
-	// UID of the Pod.
+	// UID is the UID of the Pod.
 	UID string `json:"uid"`
 
-	// At is when it was bound.
+	// At is the time at which the Pod was bound to its node, in RFC 3339 format.
 	At string `json:"at"`
 
-	// Release that it is of.
+	// Release is the HelmRelease that the Pod belongs to.
 	// +optional
 	Release string `json:"release,omitempty"`
 
-	// Node that it was bound to.
+	// Node is the node that the Pod was bound to.
 	Node string `json:"node"`
 
-	// Class that it was held to.
+	// Class is the AffinityClass that applied to the Pod.
 	// +optional
 	Class string `json:"class,omitempty"`
 
-	// Outside says that the node was not of the class.
+	// Outside is true if the node did not belong to that class.
 	// +optional
 	Outside bool `json:"outside,omitempty"`
 
-	// Outcome is what became of its binary affinity.
+	// Outcome reports how the Pod's binary affinity affected the choice of node: Honoured
+	// (it was followed), NoEffect (all candidate nodes were equal), CouldNot (a better
+	// node was not a candidate), Outweighed (other scores counted for more), Untold (it
+	// could not be determined) or NotAsked (the Pod has no binary affinity).
 	Outcome string `json:"outcome"`
 }
 

@@ -2,11 +2,12 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// PodSelector is a label selector, written as in Kubernetes.
+// PodSelector selects Pods by label. It has the same form as a Kubernetes label
+// selector.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.matchLabels) || has(self.matchExpressions)",message="a podSelector needs a requirement: leave it out to mean every Pod",reason="FieldValueRequired"
 type PodSelector struct {
-	// MatchLabels are labels that the Pod has.
+	// MatchLabels lists labels that the Pod must have.
 	// +optional
 	// +kubebuilder:validation:MinProperties=1
 	// +kubebuilder:validation:MaxProperties=16
@@ -14,7 +15,7 @@ type PodSelector struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(k, !format.labelValue().validate(self[k]).hasValue())",message="every value must be a label value: empty, or at most 63 characters of letters, digits, '-', '_' and '.', beginning and ending with a letter or digit"
 	MatchLabels map[string]LabelValue `json:"matchLabels,omitempty"`
 
-	// MatchExpressions are requirements on the Pod's labels.
+	// MatchExpressions lists requirements that the Pod's labels must all meet.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1
@@ -27,19 +28,20 @@ type PodSelector struct {
 // +kubebuilder:validation:XValidation:rule="!(self.operator in ['In', 'NotIn']) || has(self.values)",message="In and NotIn need a value",reason="FieldValueRequired",fieldPath=".values"
 // +kubebuilder:validation:XValidation:rule="!(self.operator in ['Exists', 'DoesNotExist']) || !has(self.values)",message="Exists and DoesNotExist take no value",reason="FieldValueForbidden",fieldPath=".values"
 type PodSelectorRequirement struct {
-	// Key of the label.
+	// Key is the label key.
 	// +required
 	// +kubebuilder:validation:MaxLength=317
 	// +kubebuilder:validation:XValidation:rule="!format.qualifiedName().validate(self).hasValue()",message="every key must be a label key: a name of at most 63 characters, optionally after a DNS subdomain and a slash"
 	Key string `json:"key"`
 
-	// Operator relates the label to the values. NotIn is met by a Pod without the
-	// label too.
+	// Operator is In, NotIn, Exists or DoesNotExist. NotIn also matches a Pod that does
+	// not have the label.
 	// +required
 	// +kubebuilder:validation:Enum=In;NotIn;Exists;DoesNotExist
 	Operator metav1.LabelSelectorOperator `json:"operator"`
 
-	// Values are one or more for In and NotIn, none for Exists and DoesNotExist.
+	// Values must have at least one entry for In and NotIn. Omit it for Exists and
+	// DoesNotExist.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1
@@ -48,8 +50,9 @@ type PodSelectorRequirement struct {
 	Values []LabelValue `json:"values,omitempty"`
 }
 
-// LabelSelector returns s as the core type; nil, which selects nothing there, for
-// nil. The result shares memory with s and is not to be changed.
+// LabelSelector returns s as a core LabelSelector. It returns nil if s is nil; note
+// that a nil LabelSelector selects nothing. The result shares memory with s and must
+// not be modified.
 func (s *PodSelector) LabelSelector() *metav1.LabelSelector {
 	if s == nil {
 		return nil

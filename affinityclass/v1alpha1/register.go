@@ -9,7 +9,7 @@ import (
 // GroupVersion is the group and version of every type in this package.
 var GroupVersion = schema.GroupVersion{Group: "cozystack.io", Version: "v1alpha1"}
 
-// AddToScheme makes the types of this package known to scheme.
+// AddToScheme registers the types of this package with scheme.
 func AddToScheme(scheme *runtime.Scheme) error {
 	scheme.AddKnownTypes(GroupVersion, &AffinityClass{}, &AffinityClassList{}, &AffinityExemption{}, &AffinityExemptionList{},
 		&NamespaceAffinity{}, &NamespaceAffinityList{})

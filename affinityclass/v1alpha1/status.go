@@ -2,17 +2,18 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// The conditions that the server keeps.
+// Condition types that the webhook server maintains.
 const (
-	// ClassReady of an AffinityClass is true when a node belongs to it.
+	// ClassReady is true when at least one node belongs to the AffinityClass.
 	ClassReady = "Ready"
-	// ExemptionActive of an AffinityExemption is false when it has expired.
+	// ExemptionActive is false when the AffinityExemption has expired.
 	ExemptionActive = "Active"
 )
 
-// AffinityClassStatus is what the elected replica of the server observed.
+// AffinityClassStatus is the observed state of an AffinityClass.
 type AffinityClassStatus struct {
-	// Conditions: Ready is true when a node belongs to the class.
+	// Conditions holds the Ready condition, which is true when at least one node belongs
+	// to the class.
 	// +optional
 	// +listType=map
 	// +listMapKey=type
@@ -20,42 +21,45 @@ type AffinityClassStatus struct {
 	// +patchStrategy=merge
 	Conditions []metav1.Condition `json:"conditions,omitempty" patchStrategy:"merge" patchMergeKey:"type"`
 
-	// Selector is what spec selects nodes by, on a line, as kubectl writes selectors.
+	// Selector shows nodeSelector and nodeSelectorTerms on one line, in the style of a
+	// kubectl label selector.
 	// +optional
 	Selector string `json:"selector,omitempty"`
 
-	// Nodes of the class.
+	// Nodes counts the nodes in the class.
 	// +optional
 	Nodes NodeCounts `json:"nodes"`
 
-	// Releases counts those that name the class.
+	// Releases is the number of HelmReleases that use the class.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	Releases int32 `json:"releases"`
 
-	// Tenants counts those that refer to the class.
+	// Tenants is the number of Tenants that refer to the class.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	Tenants int32 `json:"tenants"`
 }
 
-// NodeCounts counts the nodes of a class. Zero is told, not left out: it is what
-// an administrator looks for.
+// NodeCounts counts the nodes in a class.
+// ---
+// Zero counts are not omitted, because an empty class is what administrators look for.
 type NodeCounts struct {
-	// Matching nodes belong to the class.
+	// Matching is the number of nodes that belong to the class.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	Matching int32 `json:"matching"`
 
-	// Ready nodes are those of the matching that are Ready and schedulable.
+	// Ready is the number of matching nodes that are Ready and schedulable.
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	Ready int32 `json:"ready"`
 }
 
-// AffinityExemptionStatus is what the elected replica of the server observed.
+// AffinityExemptionStatus is the observed state of an AffinityExemption.
 type AffinityExemptionStatus struct {
-	// Conditions: Active is false when the exemption has expired.
+	// Conditions holds the Active condition, which is false when the exemption has
+	// expired.
 	// +optional
 	// +listType=map
 	// +listMapKey=type

@@ -1,14 +1,14 @@
 package v1alpha1
 
-// Surge says how room is reserved before a node of a class is drained.
+// Surge configures how capacity is reserved before a node in the class is drained.
 type Surge struct {
-	// WholeNodeReservation sizes the placeholder Pod to all that the node has
-	// beside its DaemonSets, instead of what its Pods request. Every host with less
-	// free cpu or memory than that is then excluded, which narrows the set of
-	// occupied hosts that take the placeholder and afterwards refuse one of the
-	// Pods. It says nothing of what runs on a host that takes it: a larger host,
-	// one with fewer DaemonSets, or one whose Pods request neither cpu nor memory
-	// may still be occupied. Of a node in several classes, all must set it.
+	// WholeNodeReservation makes the placeholder Pod request the node's whole capacity,
+	// minus its DaemonSets, instead of the sum of the evicted Pods' requests. Nodes with
+	// less free CPU or memory cannot accept the placeholder. This narrows the set of
+	// occupied nodes that accept the placeholder and then reject one of the evicted Pods.
+	// The chosen node can still be occupied: it may be larger, run fewer DaemonSets, or
+	// run Pods that request no CPU or memory. If a node is in several classes, all of them
+	// must set this field.
 	// +optional
 	WholeNodeReservation bool `json:"wholeNodeReservation,omitempty"`
 }

@@ -33,9 +33,9 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          NamespaceAffinity tells the people of a governed namespace what is decided elsewhere and
-          holds there: the classes that its tenant leaves it, and the exemptions that touch it. The
-          server writes it and reads nothing of it: it is an answer, and evidence of nothing.
+          NamespaceAffinity shows the users of a governed namespace which policy applies to
+          it: the enforcement mode, the allowed classes and the exemptions. The webhook server
+          writes it for information only. Editing it has no effect on admission.
         properties:
           apiVersion:
             description: |-
@@ -55,35 +55,39 @@ spec:
           metadata:
             type: object
           status:
-            description: Status is what holds in the namespace.
+            description: Status describes the policy that applies in the namespace.
             properties:
               allowedClasses:
-                description: AllowedClasses are those that all Tenants on the path
-                  leave, where any has a list.
+                description: |-
+                  AllowedClasses lists the classes that the Tenant and all its ancestors allow. It is
+                  set only if at least one of them restricts classes.
                 items:
                   type: string
                 type: array
                 x-kubernetes-list-type: atomic
               closed:
-                description: Closed says that a Tenant on the path to the namespace
-                  is lost, so that nothing is allowed.
+                description: |-
+                  Closed is true if the Tenant of this namespace, or one of its ancestors, is missing.
+                  No class is allowed in that case.
                 type: boolean
               defaultClass:
-                description: DefaultClass is given to an application that names none
-                  when it is created.
+                description: DefaultClass is assigned to an application that is created
+                  without a class.
                 type: string
               exemptions:
-                description: Exemptions that may let Pods of the namespace through.
+                description: Exemptions lists the AffinityExemptions that can apply
+                  to Pods in the namespace.
                 items:
-                  description: NamespaceExemption is an AffinityExemption as it bears
-                    on one namespace.
+                  description: NamespaceExemption is the part of an AffinityExemption
+                    that concerns one namespace.
                   properties:
                     name:
-                      description: Name of the AffinityExemption.
+                      description: Name is the name of the AffinityExemption.
                       type: string
                     spec:
-                      description: Spec of it, without other namespaces, and without
-                        users who are people.
+                      description: |-
+                        Spec is the exemption's spec, with other namespaces removed and the names of human
+                        users hidden.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                   required:
@@ -92,38 +96,49 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               mode:
-                description: 'Mode in which Pods are judged: deny, warn or audit.'
+                description: 'Mode is the enforcement mode of the namespace: deny,
+                  warn or audit.'
                 type: string
               placements:
-                description: Placements are the latest Pods that were bound, where
-                  that is recorded.
+                description: |-
+                  Placements lists the most recently scheduled Pods. It is set only if placement
+                  records are enabled.
                 items:
-                  description: NamespacePlacement is how a Pod came to its node, as
-                    far as that tells nothing of others.
+                  description: |-
+                    NamespacePlacement records where a Pod was scheduled. It leaves out everything that
+                    could reveal other tenants' workloads.
                   properties:
                     at:
-                      description: At is when it was bound.
+                      description: At is the time at which the Pod was bound to its
+                        node, in RFC 3339 format.
                       type: string
                     class:
-                      description: Class that it was held to.
+                      description: Class is the AffinityClass that applied to the
+                        Pod.
                       type: string
                     node:
-                      description: Node that it was bound to.
+                      description: Node is the node that the Pod was bound to.
                       type: string
                     outcome:
-                      description: Outcome is what became of its binary affinity.
+                      description: |-
+                        Outcome reports how the Pod's binary affinity affected the choice of node: Honoured
+                        (it was followed), NoEffect (all candidate nodes were equal), CouldNot (a better
+                        node was not a candidate), Outweighed (other scores counted for more), Untold (it
+                        could not be determined) or NotAsked (the Pod has no binary affinity).
                       type: string
                     outside:
-                      description: Outside says that the node was not of the class.
+                      description: Outside is true if the node did not belong to that
+                        class.
                       type: boolean
                     pod:
-                      description: Pod by its name.
+                      description: Pod is the name of the Pod.
                       type: string
                     release:
-                      description: Release that it is of.
+                      description: Release is the HelmRelease that the Pod belongs
+                        to.
                       type: string
                     uid:
-                      description: UID of the Pod.
+                      description: UID is the UID of the Pod.
                       type: string
                   required:
                   - at
@@ -135,11 +150,11 @@ spec:
                 type: array
                 x-kubernetes-list-type: atomic
               restricted:
-                description: Restricted says that only the allowed classes may be
-                  used.
+                description: Restricted is true if only the classes in allowedClasses
+                  may be used.
                 type: boolean
               tenant:
-                description: Tenant says that the namespace is a tenant's.
+                description: Tenant is true if the namespace belongs to a tenant.
                 type: boolean
             type: object
         type: object

@@ -15,33 +15,33 @@ import (
 	"github.com/cozystack/affinityclass/config/crd"
 )
 
-// subject is a line of the corpus.
-type subject struct {
+// corpusCase is an entry in testdata/corpus.yaml.
+type corpusCase struct {
 	Name        string
 	Object, Old json.RawMessage
 	Want        []string
 	Unreadable  bool
 }
 
-func corpus(t *testing.T) []subject {
+func readCorpus(t *testing.T) []corpusCase {
 	t.Helper()
 	text, err := os.ReadFile("testdata/corpus.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var all []subject
+	var all []corpusCase
 	if err := yaml.UnmarshalStrict(text, &all); err != nil {
 		t.Fatal(err)
 	}
 	return all
 }
 
-func TestEveryFieldThatBreaksARuleIsNamed(t *testing.T) {
-	for _, s := range corpus(t) {
+func TestValidate_ReportsEveryInvalidField(t *testing.T) {
+	for _, s := range readCorpus(t) {
 		t.Run(s.Name, func(t *testing.T) {
 			errs, err := crd.Validate(t.Context(), s.Object, s.Old)
 			if (err != nil) != s.Unreadable {
-				t.Fatalf("it is read with %v", err)
+				t.Fatalf("Validate returned error %v, want an error: %t", err, s.Unreadable)
 			}
 			var got []string
 			for _, err := range errs {
@@ -50,14 +50,14 @@ func TestEveryFieldThatBreaksARuleIsNamed(t *testing.T) {
 			slices.Sort(got)
 			want := slices.Sorted(slices.Values(s.Want))
 			if diff := cmp.Diff(want, got); diff != "" {
-				t.Errorf("fields that break a rule (-want +got): %s\n%v", diff, errs)
+				t.Errorf("invalid fields (-want +got): %s\n%v", diff, errs)
 			}
 		})
 	}
 }
 
-// As in a cluster, where a class from before there was a rule gets its finalizer too.
-func TestWhatIsStoredMalformedMayStayAsItIs(t *testing.T) {
+// A class that was stored before a rule existed must still accept updates, such as a finalizer.
+func TestValidate_UpdateKeepsUnchangedInvalidFields(t *testing.T) {
 	class := func(finalizer, action, selector string) []byte {
 		return fmt.Appendf(nil, `{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityClass","metadata":{"name":"dc1","finalizers":[%s]},`+
 			`"spec":{"enforcementAction":%q,"nodeSelector":{"zone":%q}}}`, finalizer, action, selector)
@@ -68,7 +68,7 @@ func TestWhatIsStoredMalformedMayStayAsItIs(t *testing.T) {
 		want    int
 	}{
 		"a finalizer":             {class(`"affinity.cozystack.io/in-use"`, "Maybe", "-"), 0},
-		"an action that is good":  {class("", "Warn", "-"), 0},
+		"a valid action":          {class("", "Warn", "-"), 0},
 		"another bad action":      {class("", "Perhaps", "-"), 2},
 		"another bad value":       {class("", "Maybe", "--"), 2},
 		"the same, as a creation": {nil, 2},
@@ -83,23 +83,22 @@ func TestWhatIsStoredMalformedMayStayAsItIs(t *testing.T) {
 	}
 }
 
-func TestOnlyTheKindsOfTheProjectHaveRules(t *testing.T) {
+func TestValidate_RejectsUnknownKinds(t *testing.T) {
 	for _, text := range []string{
 		`{"apiVersion":"v1","kind":"Pod"}`, `{"apiVersion":"cozystack.io/v1beta1","kind":"AffinityClass"}`,
 		`{"apiVersion":7}`, `[]`, `null`, `{`, ``,
 	} {
 		if _, err := crd.Validate(t.Context(), []byte(text), nil); err == nil {
-			t.Errorf("there are rules for %s", text)
+			t.Errorf("no error for %s", text)
 		}
 	}
 	class, tenant := []byte(`{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityClass"}`), []byte(`{"apiVersion":"apps.cozystack.io/v1alpha1","kind":"Tenant"}`)
 	if _, err := crd.Validate(t.Context(), class, tenant); err == nil {
-		t.Error("a Tenant became a class")
+		t.Error("no error for an update that changes the kind")
 	}
 }
 
-// The definitions that are compiled in are those of the types that are.
-func TestTheBoundsInTheProgramAreThoseOfTheSchema(t *testing.T) {
+func TestValidate_MaxAllowedClassesMatchesSchema(t *testing.T) {
 	for count, want := range map[int]int{tenantv1.MaxAllowedClasses: 0, tenantv1.MaxAllowedClasses + 1: 2} {
 		tenant := tenantv1.Tenant{TypeMeta: metav1.TypeMeta{APIVersion: tenantv1.GroupVersion.String(), Kind: "Tenant"}}
 		tenant.Name = "acme"

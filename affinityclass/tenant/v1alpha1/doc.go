@@ -1,14 +1,12 @@
-// Package v1alpha1 holds the API type Tenant, and which namespace is whose.
+// Package v1alpha1 defines the Tenant API type and maps Tenants to their namespaces.
 //
-// A platform's own Tenant has more fields than the two that are read here: the
-// CustomResourceDefinition keeps them, and nobody in this project writes a Tenant,
-// so that none is lost. The rules that one object must keep are markers on the type,
-// from which the definition is generated; they are said nowhere else, and do not hold
-// where a platform serves Tenants by an API server of its own.
+// A platform's Tenant has more fields than the two defined here. The CRD preserves
+// them, and this project never writes a Tenant, so they are not lost. The validation
+// rules exist only as kubebuilder markers, from which the CRD is generated. They do
+// not apply on a platform that serves Tenants from its own API server.
 //
-// What a Tenant may use, which takes the whole path to the root into account, is
-// the policy package's to say; this one looks at one object or one name at a
-// time, and never reads from a cluster.
+// The classes that a Tenant may use also depend on its ancestors. Package policy
+// computes them.
 //
 // +kubebuilder:object:generate=true
 // +groupName=apps.cozystack.io

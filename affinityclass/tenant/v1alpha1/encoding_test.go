@@ -13,15 +13,15 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
-func tenant(name, byDefault string, allowed []string) *v1alpha1.Tenant {
+func newTenant(name, byDefault string, allowed []string) *v1alpha1.Tenant {
 	return &v1alpha1.Tenant{
 		ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: "tenant-root"},
 		Spec:       v1alpha1.TenantSpec{AllowedAffinityClasses: allowed, DefaultAffinityClass: byDefault},
 	}
 }
 
-// Each way through which a Tenant may go and come back.
-var ways = map[string]func(in, out *v1alpha1.TenantList) error{
+// roundTrips encode and decode a TenantList in each way that clients do.
+var roundTrips = map[string]func(in, out *v1alpha1.TenantList) error{
 	"JSON": func(in, out *v1alpha1.TenantList) error {
 		text, err := json.Marshal(in)
 		if err != nil {
@@ -29,7 +29,7 @@ var ways = map[string]func(in, out *v1alpha1.TenantList) error{
 		}
 		return json.Unmarshal(text, out)
 	},
-	"the newer JSON": func(in, out *v1alpha1.TenantList) error {
+	"JSON v2": func(in, out *v1alpha1.TenantList) error {
 		text, err := json.Marshal(in)
 		if err != nil {
 			return err
@@ -56,26 +56,26 @@ var ways = map[string]func(in, out *v1alpha1.TenantList) error{
 	},
 }
 
-func TestAnEmptyListStaysEmptyAndAnAbsentOneAbsent(t *testing.T) {
+func TestTenant_RoundTripKeepsEmptyAndAbsentListsDistinct(t *testing.T) {
 	lists := map[string][]string{"absent": nil, "empty": {}, "with classes": {"dc1", "dc2"}}
-	for way, travel := range ways {
+	for encoding, roundTrip := range roundTrips {
 		for kind, list := range lists {
-			t.Run(kind+" through "+way, func(t *testing.T) {
-				was := &v1alpha1.TenantList{Items: []v1alpha1.Tenant{*tenant("acme", "", list), *tenant("web", "dc1", list)}}
+			t.Run(kind+" through "+encoding, func(t *testing.T) {
+				was := &v1alpha1.TenantList{Items: []v1alpha1.Tenant{*newTenant("acme", "", list), *newTenant("web", "dc1", list)}}
 				var is v1alpha1.TenantList
-				if err := travel(was, &is); err != nil {
+				if err := roundTrip(was, &is); err != nil {
 					t.Fatal(err)
 				}
 				if diff := cmp.Diff(was, &is); diff != "" {
-					t.Errorf("what came back differs (-was +is):\n%s", diff)
+					t.Errorf("round trip changed the list (-was +is):\n%s", diff)
 				}
 			})
 		}
 	}
 }
 
-func TestAnAbsentSpecIsNoRestriction(t *testing.T) {
-	text, err := json.Marshal(tenant("acme", "", nil).Spec)
+func TestTenantSpec_JSON(t *testing.T) {
+	text, err := json.Marshal(newTenant("acme", "", nil).Spec)
 	if err != nil || string(text) != "{}" {
 		t.Errorf("a spec without fields is written as %s, %v", text, err)
 	}
@@ -88,15 +88,15 @@ func TestAnAbsentSpecIsNoRestriction(t *testing.T) {
 	}
 }
 
-func TestADeepCopySharesNothing(t *testing.T) {
-	original := tenant("acme", "dc1", []string{"dc1"})
+func TestTenant_DeepCopySharesNoMemory(t *testing.T) {
+	original := newTenant("acme", "dc1", []string{"dc1"})
 	original.DeepCopy().Spec.AllowedAffinityClasses[0] = "dc2"
 	if got := original.Spec.AllowedAffinityClasses[0]; got != "dc1" {
-		t.Errorf("a change of the copy reached the original: %s", got)
+		t.Errorf("modifying the copy changed the original: %s", got)
 	}
 }
 
-func TestTheSchemeKnowsTenants(t *testing.T) {
+func TestAddToScheme_RegistersTenants(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := v1alpha1.AddToScheme(scheme); err != nil {
 		t.Fatal(err)

@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
-// Root is the namespace of the topmost tenant, which is called RootName.
+// Root is the namespace of the root tenant, and RootName is the name of that tenant.
 const (
 	Root     = prefix + RootName
 	RootName = "root"
@@ -15,12 +15,13 @@ const (
 	prefix = "tenant-"
 )
 
-// Namespace says which namespace the Tenant name in the namespace of its parent
-// owns: web in tenant-acme owns tenant-acme-web, one in tenant-root is not named
-// after it, and root in tenant-root owns tenant-root itself. A Tenant anywhere
-// else, or with a name that none may have, owns none.
+// Namespace returns the namespace owned by the Tenant with the given name in namespace
+// parent. Tenant web in tenant-acme owns tenant-acme-web. Tenant acme in tenant-root
+// owns tenant-acme, and Tenant root in tenant-root owns tenant-root itself. It returns
+// false if the name is invalid, the result is too long, or parent is not a tenant
+// namespace.
 func Namespace(parent, name string) (string, bool) {
-	if !isName(name) || Path(parent) == nil {
+	if !isValidName(name) || Path(parent) == nil {
 		return "", false
 	}
 	owned := parent + "-" + name
@@ -33,19 +34,19 @@ func Namespace(parent, name string) (string, bool) {
 	return owned, true
 }
 
-// Path lists the namespaces from the root's down to this one, whose Tenants all
-// have a say here. It is nil for a namespace that no Tenant can own, such as
-// tenant-root-web: those below the root are not named after it.
+// Path returns the tenant namespaces from Root down to namespace, inclusive. It
+// returns nil for a namespace that no Tenant can own. One example is tenant-root-web,
+// because the root's children do not include its name.
 func Path(namespace string) []string {
 	if namespace == Root {
 		return []string{Root}
 	}
-	rest, ours := strings.CutPrefix(namespace, prefix)
-	if !ours || len(namespace) > validation.DNS1123LabelMaxLength {
+	rest, ok := strings.CutPrefix(namespace, prefix)
+	if !ok || len(namespace) > validation.DNS1123LabelMaxLength {
 		return nil
 	}
 	names := strings.Split(rest, "-")
-	if names[0] == RootName || slices.ContainsFunc(names, isNoName) {
+	if names[0] == RootName || slices.ContainsFunc(names, isInvalidName) {
 		return nil
 	}
 	path, at := []string{Root}, strings.TrimSuffix(prefix, "-")
@@ -56,9 +57,9 @@ func Path(namespace string) []string {
 	return path
 }
 
-// Top is the namespace of the tenant right below the root to whom this one belongs: whoever has
-// that may make as many below it as they like, and has one share of what all share. A namespace
-// of no tenant stands for itself.
+// Top returns the namespace of the top-level tenant, a child of the root, that
+// namespace belongs to. Per-tenant limits use it as their key, because a tenant can
+// create any number of subtenants. Any other namespace is returned unchanged.
 func Top(namespace string) string {
 	if path := Path(namespace); len(path) > 1 {
 		return path[1]
@@ -66,10 +67,10 @@ func Top(namespace string) string {
 	return namespace
 }
 
-func isNoName(name string) bool { return !isName(name) }
+func isInvalidName(name string) bool { return !isValidName(name) }
 
-// isName says whether a Tenant may be called so: with dashes, two could own one
-// namespace.
-func isName(name string) bool {
+// isValidName reports whether name is a valid Tenant name. Dashes are not allowed,
+// because two Tenants could then map to the same namespace.
+func isValidName(name string) bool {
 	return len(validation.IsDNS1123Label(name)) == 0 && !strings.Contains(name, "-")
 }

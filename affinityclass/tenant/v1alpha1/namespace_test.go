@@ -9,25 +9,25 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
-func TestNamespaceNamesWhatATenantOwns(t *testing.T) {
+func TestNamespace_FromParentAndName(t *testing.T) {
 	tests := []struct {
 		name   string
 		reason string
 		parent string
 		tenant string
-		want   string // none where it is empty
+		want   string // empty if the Tenant owns no namespace
 	}{
-		{name: "below the root the root is not named", parent: "tenant-root", tenant: "acme", want: "tenant-acme"},
-		{name: "below others the parent is", parent: "tenant-acme", tenant: "web", want: "tenant-acme-web"},
-		{name: "at any depth", parent: "tenant-acme-web", tenant: "eu", want: "tenant-acme-web-eu"},
-		{name: "the root owns the namespace that it is in", parent: "tenant-root", tenant: "root", want: "tenant-root"},
-		{name: "root below another tenant is a name as any other", parent: "tenant-acme", tenant: "root", want: "tenant-acme-root"},
-		{name: "outside the namespaces of tenants a Tenant owns nothing", parent: "default", tenant: "acme"},
-		{name: "the prefix alone is no tenant's namespace", parent: "tenant-", tenant: "acme"},
-		{name: "a name with a dash owns nothing", reason: "acme-web in tenant-root would own what web in tenant-acme owns", parent: "tenant-root", tenant: "acme-web"},
-		{name: "below what no Tenant owns there is nothing to own", parent: "tenant-root-acme", tenant: "web"},
-		{name: "a namespace of 63 characters can be", parent: "tenant-root", tenant: strings.Repeat("a", 56), want: "tenant-" + strings.Repeat("a", 56)},
-		{name: "one of 64 cannot", parent: "tenant-root", tenant: strings.Repeat("a", 57)},
+		{name: "child of the root", parent: "tenant-root", tenant: "acme", want: "tenant-acme"},
+		{name: "child of another tenant", parent: "tenant-acme", tenant: "web", want: "tenant-acme-web"},
+		{name: "grandchild", parent: "tenant-acme-web", tenant: "eu", want: "tenant-acme-web-eu"},
+		{name: "the root itself", parent: "tenant-root", tenant: "root", want: "tenant-root"},
+		{name: "subtenant named root", parent: "tenant-acme", tenant: "root", want: "tenant-acme-root"},
+		{name: "parent is not a tenant namespace", parent: "default", tenant: "acme"},
+		{name: "parent is only the prefix", parent: "tenant-", tenant: "acme"},
+		{name: "name with a dash", reason: "acme-web in tenant-root would collide with web in tenant-acme", parent: "tenant-root", tenant: "acme-web"},
+		{name: "parent that no Tenant can own", parent: "tenant-root-acme", tenant: "web"},
+		{name: "63 characters", parent: "tenant-root", tenant: strings.Repeat("a", 56), want: "tenant-" + strings.Repeat("a", 56)},
+		{name: "64 characters", parent: "tenant-root", tenant: strings.Repeat("a", 57)},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -42,7 +42,7 @@ func TestNamespaceNamesWhatATenantOwns(t *testing.T) {
 	}
 }
 
-func TestPathLeadsFromTheRoot(t *testing.T) {
+func TestPath_StartsAtRoot(t *testing.T) {
 	tests := map[string][]string{
 		"tenant-root":                       {"tenant-root"},
 		"tenant-acme":                       {"tenant-root", "tenant-acme"},
@@ -66,7 +66,7 @@ func TestPathLeadsFromTheRoot(t *testing.T) {
 	}
 }
 
-func TestTopIsTheTenantBelowTheRoot(t *testing.T) {
+func TestTop_ReturnsTopLevelTenant(t *testing.T) {
 	for namespace, want := range map[string]string{
 		"tenant-acme": "tenant-acme", "tenant-acme-web": "tenant-acme", "tenant-acme-web-eu": "tenant-acme",
 		"tenant-root": "tenant-root", "kube-system": "kube-system", "tenant-root-acme": "tenant-root-acme", "": "",

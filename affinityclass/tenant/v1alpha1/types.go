@@ -2,12 +2,12 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// Tenant owns a namespace, and says which AffinityClasses may be used there and
-// in the namespaces of the tenants below it.
+// Tenant owns a namespace. It limits which AffinityClasses may be used in that
+// namespace and in the namespaces of its subtenants.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:scope=Namespaced,path=tenants,singular=tenant
-// +kubebuilder:printcolumn:name="Allowed",type=string,JSONPath=`.spec.allowedAffinityClasses`,description="classes that may be used; [] for none, nothing for no restriction of its own"
+// +kubebuilder:printcolumn:name="Allowed",type=string,JSONPath=`.spec.allowedAffinityClasses`,description="Allowed classes; [] allows none, and a blank value adds no restriction"
 // +kubebuilder:printcolumn:name="Default",type=string,JSONPath=`.spec.defaultAffinityClass`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:validation:XValidation:rule="self.metadata.name.matches('^[a-z0-9]{1,63}$')",message="the name must be a DNS label without dashes: with them, two tenants could have one namespace",fieldPath=".metadata"
@@ -16,22 +16,23 @@ type Tenant struct {
 	// +optional
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	// Spec says which classes the tenant may use. Fields that the platform adds
-	// are kept.
+	// Spec defines which classes the tenant may use. Additional fields set by the platform
+	// are preserved.
 	// +optional
 	Spec TenantSpec `json:"spec,omitzero"`
 }
 
-// MaxAllowedClasses bounds a Tenant's list in the schema, and what is read of one
-// that no schema has bounded.
+// MaxAllowedClasses is the maximum length of AllowedAffinityClasses. The CRD enforces
+// it, and readers apply it to Tenants that the CRD has not validated.
 const MaxAllowedClasses = 256
 
 // TenantSpec is the part of a Tenant that concerns placement.
 //
 // +kubebuilder:pruning:PreserveUnknownFields
 type TenantSpec struct {
-	// AllowedAffinityClasses narrows what the tenants above allow. Absent, it is
-	// no restriction; empty, it allows no class at all.
+	// AllowedAffinityClasses lists the classes that the tenant may use. A class must also
+	// be allowed by every ancestor. If the field is omitted, this Tenant adds no
+	// restriction. An empty list allows no class.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=256
@@ -39,8 +40,7 @@ type TenantSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(c, !format.dns1123Label().validate(c).hasValue())",message="every class must be the name of an AffinityClass: a DNS label of at most 63 characters"
 	AllowedAffinityClasses []string `json:"allowedAffinityClasses,omitzero"`
 
-	// DefaultAffinityClass is given to an application that names no class when it
-	// is created.
+	// DefaultAffinityClass is assigned to an application that is created without a class.
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	// +kubebuilder:validation:XValidation:rule="size(self) == 0 || !format.dns1123Label().validate(self).hasValue()",message="the default must be the name of an AffinityClass: a DNS label of at most 63 characters"

@@ -15,8 +15,7 @@ spec:
   scope: Namespaced
   versions:
   - additionalPrinterColumns:
-    - description: classes that may be used; [] for none, nothing for no restriction
-        of its own
+    - description: Allowed classes; [] allows none, and a blank value adds no restriction
       jsonPath: .spec.allowedAffinityClasses
       name: Allowed
       type: string
@@ -30,8 +29,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          Tenant owns a namespace, and says which AffinityClasses may be used there and
-          in the namespaces of the tenants below it.
+          Tenant owns a namespace. It limits which AffinityClasses may be used in that
+          namespace and in the namespaces of its subtenants.
         properties:
           apiVersion:
             description: |-
@@ -52,13 +51,14 @@ spec:
             type: object
           spec:
             description: |-
-              Spec says which classes the tenant may use. Fields that the platform adds
-              are kept.
+              Spec defines which classes the tenant may use. Additional fields set by the platform
+              are preserved.
             properties:
               allowedAffinityClasses:
                 description: |-
-                  AllowedAffinityClasses narrows what the tenants above allow. Absent, it is
-                  no restriction; empty, it allows no class at all.
+                  AllowedAffinityClasses lists the classes that the tenant may use. A class must also
+                  be allowed by every ancestor. If the field is omitted, this Tenant adds no
+                  restriction. An empty list allows no class.
                 items:
                   maxLength: 63
                   type: string
@@ -70,9 +70,8 @@ spec:
                     label of at most 63 characters'
                   rule: self.all(c, !format.dns1123Label().validate(c).hasValue())
               defaultAffinityClass:
-                description: |-
-                  DefaultAffinityClass is given to an application that names no class when it
-                  is created.
+                description: DefaultAffinityClass is assigned to an application that
+                  is created without a class.
                 maxLength: 63
                 type: string
                 x-kubernetes-validations:

@@ -46,10 +46,10 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          AffinityClass names a set of nodes. It is to placement what a StorageClass is
-          to storage: an administrator says once which nodes "dc1" are, a user picks the
-          name for an application, and every Pod of that application must then be bound
-          to those nodes by its own constraints.
+          AffinityClass names a set of nodes, as a StorageClass names a kind of storage. An
+          administrator defines the class, and a user selects it by name for an application.
+          The node selector or node affinity of every Pod in that application must then
+          restrict the Pod to those nodes.
         properties:
           apiVersion:
             description: |-
@@ -70,20 +70,19 @@ spec:
             type: object
           spec:
             description: |-
-              Spec says which nodes belong to the class and what happens to a Pod that
-              does not keep to them.
+              Spec defines the nodes in the class, and what happens to a Pod that could be
+              scheduled on other nodes.
             properties:
               description:
-                description: Description is a sentence for people who choose among
-                  classes.
+                description: Description helps users choose among classes.
                 maxLength: 256
                 type: string
               enforcementAction:
                 default: Deny
                 description: |-
-                  EnforcementAction says what happens to a Pod that does not keep the
-                  contract: Deny, the default, refuses it; Warn lets it pass with a warning;
-                  Audit lets it pass and records it. It softens nothing else.
+                  EnforcementAction determines what happens to a Pod that violates the class. Deny,
+                  the default, rejects the Pod. Warn admits it with a warning. Audit admits it and
+                  records the violation. The action does not relax any other check.
                 enum:
                 - Deny
                 - Warn
@@ -95,11 +94,10 @@ spec:
                   maxLength: 63
                   type: string
                 description: |-
-                  NodeSelector is the contract: labels that every node of the class has. A
-                  Pod keeps it when its own constraints allow no node without them. It cannot
-                  be changed once the class exists: Pods of running applications would be
-                  refused the next time they are recreated. To move applications, make a new
-                  class.
+                  NodeSelector lists the labels that every node in the class has. A Pod satisfies the
+                  class only if it cannot be scheduled on a node without them. The field is immutable,
+                  because a change would deny the Pods of running applications when they are next
+                  recreated. To move applications to other nodes, create a new class.
                 maxProperties: 16
                 minProperties: 1
                 type: object
@@ -113,24 +111,23 @@ spec:
                   rule: self.all(k, !format.labelValue().validate(self[k]).hasValue())
               nodeSelectorTerms:
                 description: |-
-                  NodeSelectorTerms widen the contract to an OR: a node of the class matches
-                  one of the terms, and has the labels of nodeSelector too. They are written
-                  as in a Pod's required node affinity. They cannot be changed once the class
-                  exists.
+                  NodeSelectorTerms lists alternatives, in the same form as a Pod's required node
+                  affinity. A node is in the class if it matches at least one term and also has the
+                  labels in nodeSelector. The field is immutable.
                 items:
                   description: |-
-                    NodeSelectorTerm is a conjunction of requirements on one node, written as in
-                    Kubernetes.
+                    NodeSelectorTerm matches the nodes that meet all of its requirements. It has the
+                    same form as a term of a Pod's node affinity.
                   properties:
                     matchExpressions:
-                      description: MatchExpressions are requirements on the node's
+                      description: MatchExpressions lists requirements on the node's
                         labels.
                       items:
                         description: NodeSelectorRequirement is a requirement on one
                           label of a node.
                         properties:
                           key:
-                            description: Key of the label.
+                            description: Key is the label key.
                             maxLength: 317
                             type: string
                             x-kubernetes-validations:
@@ -140,8 +137,8 @@ spec:
                               rule: '!format.qualifiedName().validate(self).hasValue()'
                           operator:
                             description: |-
-                              Operator relates the label to the values. NotIn is met by a node without
-                              the label too; Gt and Lt compare integers.
+                              Operator is In, NotIn, Exists, DoesNotExist, Gt or Lt. NotIn also matches a node
+                              that does not have the label. Gt and Lt compare integers.
                             enum:
                             - In
                             - NotIn
@@ -152,8 +149,8 @@ spec:
                             type: string
                           values:
                             description: |-
-                              Values are one or more for In and NotIn, one integer for Gt and Lt, none
-                              for Exists and DoesNotExist.
+                              Values must have at least one entry for In and NotIn, and exactly one integer for Gt
+                              and Lt. Omit it for Exists and DoesNotExist.
                             items:
                               description: LabelValue is the value of a label.
                               maxLength: 63
@@ -194,14 +191,13 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     matchFields:
-                      description: MatchFields are requirements on the node's name.
+                      description: MatchFields lists requirements on the node's name.
                       items:
-                        description: |-
-                          NodeFieldRequirement is a requirement on a field of a node, which can only be
-                          its name.
+                        description: NodeFieldRequirement is a requirement on a node's
+                          name.
                         properties:
                           key:
-                            description: Key is metadata.name.
+                            description: Key must be metadata.name.
                             enum:
                             - metadata.name
                             type: string
@@ -212,7 +208,7 @@ spec:
                             - NotIn
                             type: string
                           values:
-                            description: Values is exactly one name.
+                            description: Values must hold exactly one node name.
                             items:
                               maxLength: 253
                               type: string
@@ -245,36 +241,39 @@ spec:
                 x-kubernetes-list-type: atomic
               surge:
                 description: |-
-                  Surge says how "affinityctl drain" reserves room before a node of the class
-                  is drained. It is no part of the contract.
+                  Surge configures how "affinityctl drain" reserves capacity before a node in the
+                  class is drained. It does not affect admission.
                 properties:
                   wholeNodeReservation:
                     description: |-
-                      WholeNodeReservation sizes the placeholder Pod to all that the node has
-                      beside its DaemonSets, instead of what its Pods request. Every host with less
-                      free cpu or memory than that is then excluded, which narrows the set of
-                      occupied hosts that take the placeholder and afterwards refuse one of the
-                      Pods. It says nothing of what runs on a host that takes it: a larger host,
-                      one with fewer DaemonSets, or one whose Pods request neither cpu nor memory
-                      may still be occupied. Of a node in several classes, all must set it.
+                      WholeNodeReservation makes the placeholder Pod request the node's whole capacity,
+                      minus its DaemonSets, instead of the sum of the evicted Pods' requests. Nodes with
+                      less free CPU or memory cannot accept the placeholder. This narrows the set of
+                      occupied nodes that accept the placeholder and then reject one of the evicted Pods.
+                      The chosen node can still be occupied: it may be larger, run fewer DaemonSets, or
+                      run Pods that request no CPU or memory. If a node is in several classes, all of them
+                      must set this field.
                     type: boolean
                 type: object
               tolerations:
                 description: |-
-                  Tolerations are handed to charts together with the selector, for a class
-                  whose nodes are tainted. They are no part of the contract.
+                  Tolerations are passed to an application's chart together with the selector. Set
+                  them if the nodes in the class are tainted. Pods are not required to have them.
                 items:
-                  description: Toleration is written as in Kubernetes.
+                  description: Toleration has the same form as a toleration in a Pod
+                    spec.
                   properties:
                     effect:
-                      description: Effect of the taint; absent means every effect.
+                      description: Effect is the taint effect. If omitted, the toleration
+                        matches every effect.
                       enum:
                       - NoSchedule
                       - PreferNoSchedule
                       - NoExecute
                       type: string
                     key:
-                      description: Key of the taint; absent means every key.
+                      description: Key is the taint key. If omitted, the toleration
+                        matches every key.
                       maxLength: 317
                       minLength: 1
                       type: string
@@ -283,20 +282,21 @@ spec:
                           63 characters, optionally after a DNS subdomain and a slash'
                         rule: '!format.qualifiedName().validate(self).hasValue()'
                     operator:
-                      description: Operator relates the taint to the value. Equal
-                        is meant where it is absent.
+                      description: Operator is Equal or Exists. If omitted, it is
+                        Equal.
                       enum:
                       - Equal
                       - Exists
                       type: string
                     tolerationSeconds:
                       description: |-
-                        TolerationSeconds is how long a Pod stays on a node with the taint; absent
-                        means for ever.
+                        TolerationSeconds is how long a Pod stays on a node after a NoExecute taint is
+                        added. If omitted, the Pod is never evicted.
                       format: int64
                       type: integer
                     value:
-                      description: Value of the taint.
+                      description: Value is the taint value that the Equal operator
+                        matches.
                       maxLength: 63
                       type: string
                       x-kubernetes-validations:
@@ -339,11 +339,12 @@ spec:
               rule: has(self.nodeSelectorTerms) == has(oldSelf.nodeSelectorTerms)
                 && (!has(self.nodeSelectorTerms) || self.nodeSelectorTerms == oldSelf.nodeSelectorTerms)
           status:
-            description: Status is written by the server.
+            description: Status is written by the webhook server.
             properties:
               conditions:
-                description: 'Conditions: Ready is true when a node belongs to the
-                  class.'
+                description: |-
+                  Conditions holds the Ready condition, which is true when at least one node belongs
+                  to the class.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -403,31 +404,33 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               nodes:
-                description: Nodes of the class.
+                description: Nodes counts the nodes in the class.
                 properties:
                   matching:
-                    description: Matching nodes belong to the class.
+                    description: Matching is the number of nodes that belong to the
+                      class.
                     format: int32
                     minimum: 0
                     type: integer
                   ready:
-                    description: Ready nodes are those of the matching that are Ready
+                    description: Ready is the number of matching nodes that are Ready
                       and schedulable.
                     format: int32
                     minimum: 0
                     type: integer
                 type: object
               releases:
-                description: Releases counts those that name the class.
+                description: Releases is the number of HelmReleases that use the class.
                 format: int32
                 minimum: 0
                 type: integer
               selector:
-                description: Selector is what spec selects nodes by, on a line, as
-                  kubectl writes selectors.
+                description: |-
+                  Selector shows nodeSelector and nodeSelectorTerms on one line, in the style of a
+                  kubectl label selector.
                 type: string
               tenants:
-                description: Tenants counts those that refer to the class.
+                description: Tenants is the number of Tenants that refer to the class.
                 format: int32
                 minimum: 0
                 type: integer

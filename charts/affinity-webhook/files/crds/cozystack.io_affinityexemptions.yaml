@@ -37,10 +37,10 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          AffinityExemption lets Pods pass that a platform controller makes and that
-          cannot carry an application's selector: disk importers, ACME solvers, hot-plug
-          Pods. What decides is who created the Pod, which cannot be forged; the reason
-          is kept on record.
+          AffinityExemption exempts Pods that a platform controller creates and that cannot
+          carry their application's node selector, such as disk importers, ACME solvers and
+          hot-plug Pods. It matches on the authenticated user that creates the Pod, which
+          cannot be forged.
         properties:
           apiVersion:
             description: |-
@@ -60,15 +60,18 @@ spec:
           metadata:
             type: object
           spec:
-            description: Spec says which Pods are let through, and why.
+            description: Spec defines which Pods are exempt, and why.
             properties:
               expires:
-                description: Expires is when it ceases to count; absent means never.
+                description: |-
+                  Expires is the time at which the exemption stops applying. If omitted, it never
+                  expires.
                 format: date-time
                 type: string
               namespaces:
-                description: Namespaces in which it holds, by name; absent means in
-                  all.
+                description: |-
+                  Namespaces limits the exemption to Pods in these namespaces. If omitted, it applies
+                  in all namespaces.
                 items:
                   maxLength: 63
                   type: string
@@ -81,11 +84,13 @@ spec:
                     have no meaning here'
                   rule: self.all(n, !format.dns1123Label().validate(n).hasValue())
               ownerKind:
-                description: OwnerKind of the Pod's controller; absent means any,
-                  or none.
+                description: |-
+                  OwnerKind limits the exemption to Pods whose controller has this kind. If omitted, a
+                  Pod may have any controller or none.
                 properties:
                   group:
-                    description: Group of the kind; absent or empty for the core group.
+                    description: Group is the API group, such as batch. Omit it for
+                      the core group.
                     maxLength: 253
                     type: string
                     x-kubernetes-validations:
@@ -93,7 +98,7 @@ spec:
                         such as batch
                       rule: size(self) == 0 || !format.dns1123Subdomain().validate(self).hasValue()
                   kind:
-                    description: Kind, such as Job.
+                    description: Kind is the name of the kind, such as Job.
                     maxLength: 63
                     type: string
                     x-kubernetes-validations:
@@ -103,16 +108,19 @@ spec:
                 - kind
                 type: object
               podSelector:
-                description: PodSelector on the Pod's labels; absent means every Pod.
+                description: |-
+                  PodSelector limits the exemption to Pods with matching labels. If omitted, labels
+                  are not checked.
                 properties:
                   matchExpressions:
-                    description: MatchExpressions are requirements on the Pod's labels.
+                    description: MatchExpressions lists requirements that the Pod's
+                      labels must all meet.
                     items:
                       description: PodSelectorRequirement is a requirement on one
                         label of a Pod.
                       properties:
                         key:
-                          description: Key of the label.
+                          description: Key is the label key.
                           maxLength: 317
                           type: string
                           x-kubernetes-validations:
@@ -122,8 +130,8 @@ spec:
                             rule: '!format.qualifiedName().validate(self).hasValue()'
                         operator:
                           description: |-
-                            Operator relates the label to the values. NotIn is met by a Pod without the
-                            label too.
+                            Operator is In, NotIn, Exists or DoesNotExist. NotIn also matches a Pod that does
+                            not have the label.
                           enum:
                           - In
                           - NotIn
@@ -131,8 +139,9 @@ spec:
                           - DoesNotExist
                           type: string
                         values:
-                          description: Values are one or more for In and NotIn, none
-                            for Exists and DoesNotExist.
+                          description: |-
+                            Values must have at least one entry for In and NotIn. Omit it for Exists and
+                            DoesNotExist.
                           items:
                             description: LabelValue is the value of a label.
                             maxLength: 63
@@ -169,7 +178,7 @@ spec:
                       description: LabelValue is the value of a label.
                       maxLength: 63
                       type: string
-                    description: MatchLabels are labels that the Pod has.
+                    description: MatchLabels lists labels that the Pod must have.
                     maxProperties: 16
                     minProperties: 1
                     type: object
@@ -188,8 +197,8 @@ spec:
                   reason: FieldValueRequired
                   rule: has(self.matchLabels) || has(self.matchExpressions)
               reason:
-                description: Reason for people, and for the record of each Pod let
-                  through.
+                description: Reason explains why the exemption exists. It is recorded
+                  for each exempted Pod.
                 maxLength: 256
                 type: string
                 x-kubernetes-validations:
@@ -199,10 +208,10 @@ spec:
                   rule: self.matches('[^[:space:]]')
               usernames:
                 description: |-
-                  Usernames of the authenticated creator of the Pod: a whole name, or
-                  "system:serviceaccount:NAMESPACE:*" for every ServiceAccount of a namespace.
-                  The ServiceAccounts of a namespace whose Pods are judged do not count: any
-                  Pod there can wear them.
+                  Usernames lists the users whose Pods are exempt. An entry is an exact user name, or
+                  "system:serviceaccount:NAMESPACE:*" for every ServiceAccount in a namespace.
+                  ServiceAccounts from a governed namespace are ignored, because any Pod in that
+                  namespace can run as them.
                 items:
                   maxLength: 512
                   minLength: 1
@@ -219,10 +228,12 @@ spec:
             - usernames
             type: object
           status:
-            description: Status is written by the server.
+            description: Status is written by the webhook server.
             properties:
               conditions:
-                description: 'Conditions: Active is false when the exemption has expired.'
+                description: |-
+                  Conditions holds the Active condition, which is false when the exemption has
+                  expired.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

@@ -2,10 +2,10 @@ package v1alpha1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// AffinityClass names a set of nodes. It is to placement what a StorageClass is
-// to storage: an administrator says once which nodes "dc1" are, a user picks the
-// name for an application, and every Pod of that application must then be bound
-// to those nodes by its own constraints.
+// AffinityClass names a set of nodes, as a StorageClass names a kind of storage. An
+// administrator defines the class, and a user selects it by name for an application.
+// The node selector or node affinity of every Pod in that application must then
+// restrict the Pod to those nodes.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -23,31 +23,31 @@ type AffinityClass struct {
 	// +optional
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	// Spec says which nodes belong to the class and what happens to a Pod that
-	// does not keep to them.
+	// Spec defines the nodes in the class, and what happens to a Pod that could be
+	// scheduled on other nodes.
 	// +required
 	Spec AffinityClassSpec `json:"spec"`
 
-	// Status is written by the server.
+	// Status is written by the webhook server.
 	// +optional
 	Status AffinityClassStatus `json:"status,omitzero"`
 }
 
-// AffinityClassSpec is what an administrator writes.
-//
-// The rules of immutability sit here rather than on the fields, and compare
-// presence too: a rule on a field is not evaluated by the update that removes
-// the field, nor by the one that adds it again.
+// AffinityClassSpec defines an AffinityClass. At least one of nodeSelector and
+// nodeSelectorTerms is required.
+// ---
+// The immutability rules are on the struct and also compare whether a field is
+// present. A rule on the field itself would not run for an update that removes or adds
+// the field.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.nodeSelector) || has(self.nodeSelectorTerms)",message="at least one of nodeSelector and nodeSelectorTerms is required",reason="FieldValueRequired"
 // +kubebuilder:validation:XValidation:rule="has(self.nodeSelector) == has(oldSelf.nodeSelector) && (!has(self.nodeSelector) || self.nodeSelector == oldSelf.nodeSelector)",message="nodeSelector is immutable: make a new class and move the applications to it",fieldPath=".nodeSelector"
 // +kubebuilder:validation:XValidation:rule="has(self.nodeSelectorTerms) == has(oldSelf.nodeSelectorTerms) && (!has(self.nodeSelectorTerms) || self.nodeSelectorTerms == oldSelf.nodeSelectorTerms)",message="nodeSelectorTerms is immutable: make a new class and move the applications to it",fieldPath=".nodeSelectorTerms"
 type AffinityClassSpec struct {
-	// NodeSelector is the contract: labels that every node of the class has. A
-	// Pod keeps it when its own constraints allow no node without them. It cannot
-	// be changed once the class exists: Pods of running applications would be
-	// refused the next time they are recreated. To move applications, make a new
-	// class.
+	// NodeSelector lists the labels that every node in the class has. A Pod satisfies the
+	// class only if it cannot be scheduled on a node without them. The field is immutable,
+	// because a change would deny the Pods of running applications when they are next
+	// recreated. To move applications to other nodes, create a new class.
 	// +optional
 	// +kubebuilder:validation:MinProperties=1
 	// +kubebuilder:validation:MaxProperties=16
@@ -55,48 +55,46 @@ type AffinityClassSpec struct {
 	// +kubebuilder:validation:XValidation:rule="self.all(k, !format.labelValue().validate(self[k]).hasValue())",message="every value must be a label value: empty, or at most 63 characters of letters, digits, '-', '_' and '.', beginning and ending with a letter or digit"
 	NodeSelector map[string]LabelValue `json:"nodeSelector,omitempty"`
 
-	// NodeSelectorTerms widen the contract to an OR: a node of the class matches
-	// one of the terms, and has the labels of nodeSelector too. They are written
-	// as in a Pod's required node affinity. They cannot be changed once the class
-	// exists.
+	// NodeSelectorTerms lists alternatives, in the same form as a Pod's required node
+	// affinity. A node is in the class if it matches at least one term and also has the
+	// labels in nodeSelector. The field is immutable.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=16
 	NodeSelectorTerms []NodeSelectorTerm `json:"nodeSelectorTerms,omitempty"`
 
-	// Tolerations are handed to charts together with the selector, for a class
-	// whose nodes are tainted. They are no part of the contract.
+	// Tolerations are passed to an application's chart together with the selector. Set
+	// them if the nodes in the class are tainted. Pods are not required to have them.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
 	Tolerations []Toleration `json:"tolerations,omitempty"`
 
-	// EnforcementAction says what happens to a Pod that does not keep the
-	// contract: Deny, the default, refuses it; Warn lets it pass with a warning;
-	// Audit lets it pass and records it. It softens nothing else.
+	// EnforcementAction determines what happens to a Pod that violates the class. Deny,
+	// the default, rejects the Pod. Warn admits it with a warning. Audit admits it and
+	// records the violation. The action does not relax any other check.
 	// +optional
 	// +default="Deny"
 	EnforcementAction EnforcementAction `json:"enforcementAction,omitempty"`
 
-	// Description is a sentence for people who choose among classes.
+	// Description helps users choose among classes.
 	// +optional
 	// +kubebuilder:validation:MaxLength=256
 	Description string `json:"description,omitempty"`
 
-	// Surge says how "affinityctl drain" reserves room before a node of the class
-	// is drained. It is no part of the contract.
+	// Surge configures how "affinityctl drain" reserves capacity before a node in the
+	// class is drained. It does not affect admission.
 	// +optional
 	Surge Surge `json:"surge,omitzero"`
 }
 
-// EnforcementAction is what happens to a Pod that does not keep the contract of
-// its class.
+// EnforcementAction is what happens to a Pod that violates its class.
 //
 // +kubebuilder:validation:Enum=Deny;Warn;Audit
 type EnforcementAction string
 
-// The actions, from the strictest.
+// The enforcement actions, from most to least strict.
 const (
 	Deny  EnforcementAction = "Deny"
 	Warn  EnforcementAction = "Warn"

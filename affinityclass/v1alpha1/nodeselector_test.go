@@ -12,30 +12,29 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-func class(name string, selector map[string]string) *v1alpha1.AffinityClass {
+func newClass(name string, selector map[string]string) *v1alpha1.AffinityClass {
 	return &v1alpha1.AffinityClass{
 		ObjectMeta: metav1.ObjectMeta{Name: name},
 		Spec:       v1alpha1.AffinityClassSpec{NodeSelector: selector},
 	}
 }
 
-func termed(selector map[string]string, requirements ...v1alpha1.NodeSelectorRequirement) *v1alpha1.AffinityClass {
-	c := class("dc12", selector)
+func newClassWithTerm(selector map[string]string, requirements ...v1alpha1.NodeSelectorRequirement) *v1alpha1.AffinityClass {
+	c := newClass("dc12", selector)
 	c.Spec.NodeSelectorTerms = []v1alpha1.NodeSelectorTerm{{MatchExpressions: requirements}}
 	return c
 }
 
 func exists(key string) v1alpha1.NodeSelectorRequirement {
-	return requires(key, corev1.NodeSelectorOpExists)
+	return nodeRequirement(key, corev1.NodeSelectorOpExists)
 }
 
-func requires(key string, operator corev1.NodeSelectorOperator, values ...string) v1alpha1.NodeSelectorRequirement {
+func nodeRequirement(key string, operator corev1.NodeSelectorOperator, values ...string) v1alpha1.NodeSelectorRequirement {
 	return v1alpha1.NodeSelectorRequirement{Key: key, Operator: operator, Values: values}
 }
 
-// Whoever knows the core types knows ours: they are written the same.
-func TestTheCoreTypesReadWhatOursWrite(t *testing.T) {
-	class := termed(nil, requires("zone", "In", "dc1"), exists("gpu"))
+func TestAffinityClassSpec_JSONMatchesCoreTypes(t *testing.T) {
+	class := newClassWithTerm(nil, nodeRequirement("zone", "In", "dc1"), exists("gpu"))
 	class.Spec.NodeSelectorTerms[0].MatchFields = []v1alpha1.NodeFieldRequirement{{Key: "metadata.name", Operator: "NotIn", Values: []string{"n1"}}}
 	second := int64(1)
 	class.Spec.Tolerations = []v1alpha1.Toleration{{Key: "gpu", Operator: "Equal", Value: "yes", Effect: "NoExecute", TolerationSeconds: &second}}
@@ -60,8 +59,8 @@ func TestTheCoreTypesReadWhatOursWrite(t *testing.T) {
 	}
 }
 
-func TestAClassWithoutTermsHasNoCoreSelector(t *testing.T) {
-	if got := class("dc1", map[string]string{"zone": "dc1"}).Spec.NodeSelectorCore(); got != nil {
+func TestNodeSelectorCore_NilWithoutTerms(t *testing.T) {
+	if got := newClass("dc1", map[string]string{"zone": "dc1"}).Spec.NodeSelectorCore(); got != nil {
 		t.Errorf("got %v: a NodeSelector without terms matches nothing", got)
 	}
 }

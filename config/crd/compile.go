@@ -16,52 +16,52 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// definitions are the CustomResourceDefinitions, one in each file.
+// definitions holds one CRD per file.
 //
 //go:embed *.io_*.yaml
 var definitions embed.FS
 
-// kind is one kind's rules, ready to run.
-type kind struct {
+// kindValidator holds the compiled rules for one version of a CRD.
+type kindValidator struct {
 	gvk        schema.GroupVersionKind
 	namespaced bool
-	status     bool // has a status that only its subresource writes
+	status     bool // has a status subresource
 	structural *structural.Structural
 	schema     validation.SchemaValidator
 	cel        *cel.Validator
 }
 
-// kinds are the definitions by their kind, each read and compiled when it is first asked for: the
-// name of a kind is found without reading the file.
-var kinds = sync.OnceValue(func() map[string]func() []*kind {
+// validatorsByKind compiles each CRD on first use. It finds the kind by a text search,
+// to avoid parsing CRDs that are never needed.
+var validatorsByKind = sync.OnceValue(func() map[string]func() []*kindValidator {
 	files, err := definitions.ReadDir(".")
 	must(err)
-	all := map[string]func() []*kind{}
+	all := map[string]func() []*kindValidator{}
 	for _, file := range files {
 		text, err := definitions.ReadFile(file.Name())
 		must(err)
 		_, names, _ := bytes.Cut(text, []byte("\n    kind: "))
 		name, _, _ := bytes.Cut(names, []byte("\n"))
-		all[string(name)] = sync.OnceValue(func() []*kind { return versions(text) })
+		all[string(name)] = sync.OnceValue(func() []*kindValidator { return compileVersions(text) })
 	}
 	return all
 })
 
-func versions(text []byte) (all []*kind) {
+func compileVersions(text []byte) (all []*kindValidator) {
 	definition := &apiextensionsv1.CustomResourceDefinition{}
 	must(yaml.UnmarshalStrict(text, definition))
 	for i := range definition.Spec.Versions {
 		version := &definition.Spec.Versions[i]
 		gvk := schema.GroupVersionKind{Group: definition.Spec.Group, Version: version.Name, Kind: definition.Spec.Names.Kind}
-		all = append(all, compile(gvk, definition.Spec.Scope == apiextensionsv1.NamespaceScoped, version))
+		all = append(all, compileVersion(gvk, definition.Spec.Scope == apiextensionsv1.NamespaceScoped, version))
 	}
 	return all
 }
 
-func compile(gvk schema.GroupVersionKind, namespaced bool, version *apiextensionsv1.CustomResourceDefinitionVersion) *kind {
+func compileVersion(gvk schema.GroupVersionKind, namespaced bool, version *apiextensionsv1.CustomResourceDefinitionVersion) *kindValidator {
 	internal := &apiextensions.CustomResourceValidation{}
 	must(apiextensionsv1.Convert_v1_CustomResourceValidation_To_apiextensions_CustomResourceValidation(version.Schema, internal, nil))
-	k := &kind{gvk: gvk, namespaced: namespaced, status: version.Subresources != nil && version.Subresources.Status != nil}
+	k := &kindValidator{gvk: gvk, namespaced: namespaced, status: version.Subresources != nil && version.Subresources.Status != nil}
 	var err error
 	k.structural, err = structural.NewStructural(internal.OpenAPIV3Schema)
 	must(err)
@@ -71,7 +71,7 @@ func compile(gvk schema.GroupVersionKind, namespaced bool, version *apiextension
 	return k
 }
 
-// must panics of what no input can cause: the definitions are part of the program.
+// must panics on an error in the embedded CRDs. No input can cause one.
 func must(err error) {
 	if err != nil {
 		panic(fmt.Sprintf("the CustomResourceDefinitions of this program: %v", err))

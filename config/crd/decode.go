@@ -13,14 +13,14 @@ import (
 	"sigs.k8s.io/json"
 )
 
-// object is one as the API server holds it before it validates.
+// object is a decoded object after pruning and defaulting.
 type object struct {
 	content map[string]any
 	meta    metav1.ObjectMeta
 }
 
-func find(apiVersion, name string) (*kind, bool) {
-	if versions, known := kinds()[name]; known {
+func findValidator(apiVersion, name string) (*kindValidator, bool) {
+	if versions, known := validatorsByKind()[name]; known {
 		for _, k := range versions() {
 			if k.gvk == schema.FromAPIVersionAndKind(apiVersion, name) {
 				return k, true
@@ -30,14 +30,14 @@ func find(apiVersion, name string) (*kind, bool) {
 	return nil, false
 }
 
-func read(text []byte) (*kind, *object, error) {
+func decodeObject(text []byte) (*kindValidator, *object, error) {
 	o := &object{}
 	if err := json.UnmarshalCaseSensitivePreserveInts(text, &o.content); err != nil {
 		return nil, nil, err
 	}
 	apiVersion, _ := o.content["apiVersion"].(string)
 	name, _ := o.content["kind"].(string)
-	k, known := find(apiVersion, name)
+	k, known := findValidator(apiVersion, name)
 	if !known {
 		return nil, nil, fmt.Errorf("there are no rules for %s of %s", name, apiVersion)
 	}
@@ -52,27 +52,28 @@ func read(text []byte) (*kind, *object, error) {
 		return k, o, nil
 	}
 	o.meta = *meta
-	return k, o, o.complete(k)
+	return k, o, o.defaultMetadata(k)
 }
 
-// suffix stands for the random one of a generated name.
-const suffix = "00000"
+// generatedSuffix replaces the random suffix that the API server appends to
+// generateName.
+const generatedSuffix = "00000"
 
-// complete names an object whose name is to be generated, puts one that says no
-// namespace into the default one, and gives metadata the form in which rules see it.
-func (o *object) complete(k *kind) error {
+// defaultMetadata sets the default namespace and the generated name, and writes the
+// metadata back into the content, where CEL rules read it.
+func (o *object) defaultMetadata(k *kindValidator) error {
 	if k.namespaced && o.meta.Namespace == "" {
 		o.meta.Namespace = metav1.NamespaceDefault
 	}
 	if o.meta.Name == "" && o.meta.GenerateName != "" {
-		o.meta.Name = o.meta.GenerateName[:min(len(o.meta.GenerateName), validation.DNS1123LabelMaxLength-len(suffix))] + suffix
+		o.meta.Name = o.meta.GenerateName[:min(len(o.meta.GenerateName), validation.DNS1123LabelMaxLength-len(generatedSuffix))] + generatedSuffix
 	}
 	return objectmeta.SetObjectMeta(o.content, &o.meta)
 }
 
-// succeed gives an object that comes from a file the identity of the one that it
-// is written over.
-func (o *object) succeed(old *object) {
+// copyIdentityFrom copies the metadata that the API server sets from the stored
+// object. An object from a file lacks it, and update validation requires it.
+func (o *object) copyIdentityFrom(old *object) {
 	o.meta.UID, o.meta.ResourceVersion, o.meta.Generation = old.meta.UID, "1", old.meta.Generation
 	o.meta.CreationTimestamp = old.meta.CreationTimestamp
 	o.meta.DeletionTimestamp, o.meta.DeletionGracePeriodSeconds = old.meta.DeletionTimestamp, old.meta.DeletionGracePeriodSeconds

@@ -2,22 +2,22 @@ package v1alpha1
 
 import corev1 "k8s.io/api/core/v1"
 
-// NodeSelectorTerm is a conjunction of requirements on one node, written as in
-// Kubernetes.
+// NodeSelectorTerm matches the nodes that meet all of its requirements. It has the
+// same form as a term of a Pod's node affinity.
 // ---
-// Unlike in the core type everything has a bound: without them the API server
-// refuses the rules as too costly.
+// Unlike in the core type, every field has a size limit. Without limits, the API
+// server rejects the CEL rules as too expensive.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.matchExpressions) || has(self.matchFields)",message="a term needs a requirement: an empty one matches no node",reason="FieldValueRequired"
 type NodeSelectorTerm struct {
-	// MatchExpressions are requirements on the node's labels.
+	// MatchExpressions lists requirements on the node's labels.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=16
 	MatchExpressions []NodeSelectorRequirement `json:"matchExpressions,omitempty"`
 
-	// MatchFields are requirements on the node's name.
+	// MatchFields lists requirements on the node's name.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1
@@ -27,28 +27,28 @@ type NodeSelectorTerm struct {
 
 // NodeSelectorRequirement is a requirement on one label of a node.
 // ---
-// An empty list of values cannot be stored, although Exists could take one: a
-// client that drops empty fields would change what is immutable. The rule of Gt
-// and Lt is what strconv.ParseInt reads of a label value in base 10 and 64 bits.
+// An empty values list is invalid even for Exists, because a client that drops empty
+// fields would change an immutable field. The rule for Gt and Lt accepts the label
+// values that strconv.ParseInt parses as 64-bit decimal integers.
 //
 // +kubebuilder:validation:XValidation:rule="!(self.operator in ['In', 'NotIn']) || has(self.values)",message="In and NotIn need a value",reason="FieldValueRequired",fieldPath=".values"
 // +kubebuilder:validation:XValidation:rule="!(self.operator in ['Exists', 'DoesNotExist']) || !has(self.values)",message="Exists and DoesNotExist take no value",reason="FieldValueForbidden",fieldPath=".values"
 // +kubebuilder:validation:XValidation:rule="!(self.operator in ['Gt', 'Lt']) || has(self.values) && size(self.values) == 1 && self.values[0].matches('^[0-9]+$') && [self.values[0].find('[1-9][0-9]*$')].all(n, size(n) < 19 || size(n) == 19 && n <= '9223372036854775807')",message="Gt and Lt need exactly one value: a decimal integer of 64 bits",fieldPath=".values"
 type NodeSelectorRequirement struct {
-	// Key of the label.
+	// Key is the label key.
 	// +required
 	// +kubebuilder:validation:MaxLength=317
 	// +kubebuilder:validation:XValidation:rule="!format.qualifiedName().validate(self).hasValue()",message="every key must be a label key: a name of at most 63 characters, optionally after a DNS subdomain and a slash"
 	Key string `json:"key"`
 
-	// Operator relates the label to the values. NotIn is met by a node without
-	// the label too; Gt and Lt compare integers.
+	// Operator is In, NotIn, Exists, DoesNotExist, Gt or Lt. NotIn also matches a node
+	// that does not have the label. Gt and Lt compare integers.
 	// +required
 	// +kubebuilder:validation:Enum=In;NotIn;Exists;DoesNotExist;Gt;Lt
 	Operator corev1.NodeSelectorOperator `json:"operator"`
 
-	// Values are one or more for In and NotIn, one integer for Gt and Lt, none
-	// for Exists and DoesNotExist.
+	// Values must have at least one entry for In and NotIn, and exactly one integer for Gt
+	// and Lt. Omit it for Exists and DoesNotExist.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1
@@ -57,10 +57,9 @@ type NodeSelectorRequirement struct {
 	Values []LabelValue `json:"values,omitempty"`
 }
 
-// NodeFieldRequirement is a requirement on a field of a node, which can only be
-// its name.
+// NodeFieldRequirement is a requirement on a node's name.
 type NodeFieldRequirement struct {
-	// Key is metadata.name.
+	// Key must be metadata.name.
 	// +required
 	// +kubebuilder:validation:Enum=metadata.name
 	Key string `json:"key"`
@@ -70,7 +69,7 @@ type NodeFieldRequirement struct {
 	// +kubebuilder:validation:Enum=In;NotIn
 	Operator corev1.NodeSelectorOperator `json:"operator"`
 
-	// Values is exactly one name.
+	// Values must hold exactly one node name.
 	// +required
 	// +listType=atomic
 	// +kubebuilder:validation:MinItems=1
@@ -82,8 +81,8 @@ type NodeFieldRequirement struct {
 
 // LabelValue is the value of a label.
 // ---
-// It has a name only to carry its bound: without one, the API server must assume
-// values so long that it refuses the rules about them as too costly.
+// The alias exists only to carry the length limit. Without the limit, the API server
+// rejects the CEL rules on label values as too expensive.
 //
 // +kubebuilder:validation:MaxLength=63
 type LabelValue = string
