@@ -41,8 +41,8 @@ type AffinityClass struct {
 // the field.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.nodeSelector) || has(self.nodeSelectorTerms)",message="at least one of nodeSelector and nodeSelectorTerms is required",reason="FieldValueRequired"
-// +kubebuilder:validation:XValidation:rule="has(self.nodeSelector) == has(oldSelf.nodeSelector) && (!has(self.nodeSelector) || self.nodeSelector == oldSelf.nodeSelector)",message="nodeSelector is immutable: make a new class and move the applications to it",fieldPath=".nodeSelector"
-// +kubebuilder:validation:XValidation:rule="has(self.nodeSelectorTerms) == has(oldSelf.nodeSelectorTerms) && (!has(self.nodeSelectorTerms) || self.nodeSelectorTerms == oldSelf.nodeSelectorTerms)",message="nodeSelectorTerms is immutable: make a new class and move the applications to it",fieldPath=".nodeSelectorTerms"
+// +kubebuilder:validation:XValidation:rule="has(self.nodeSelector) == has(oldSelf.nodeSelector) && (!has(self.nodeSelector) || self.nodeSelector == oldSelf.nodeSelector)",message="nodeSelector is immutable: create a new class and move the applications to it",fieldPath=".nodeSelector"
+// +kubebuilder:validation:XValidation:rule="has(self.nodeSelectorTerms) == has(oldSelf.nodeSelectorTerms) && (!has(self.nodeSelectorTerms) || self.nodeSelectorTerms == oldSelf.nodeSelectorTerms)",message="nodeSelectorTerms is immutable: create a new class and move the applications to it",fieldPath=".nodeSelectorTerms"
 type AffinityClassSpec struct {
 	// NodeSelector lists the labels that every node in the class has. A Pod satisfies the
 	// class only if it cannot be scheduled on a node without them. The field is immutable,

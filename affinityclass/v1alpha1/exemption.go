@@ -44,7 +44,7 @@ type AffinityExemptionSpec struct {
 	// +kubebuilder:validation:MaxItems=16
 	// +kubebuilder:validation:items:MinLength=1
 	// +kubebuilder:validation:items:MaxLength=512
-	// +kubebuilder:validation:XValidation:rule="self.all(u, !u.contains('*') || u.matches('^system:serviceaccount:[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?:[*]$'))",message="'*' has a meaning only in system:serviceaccount:NAMESPACE:*"
+	// +kubebuilder:validation:XValidation:rule="self.all(u, !u.contains('*') || u.matches('^system:serviceaccount:[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?:[*]$'))",message="'*' is allowed only in system:serviceaccount:NAMESPACE:*"
 	Usernames []string `json:"usernames"`
 
 	// Namespaces limits the exemption to Pods in these namespaces. If omitted, it applies
@@ -54,7 +54,7 @@ type AffinityExemptionSpec struct {
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=256
 	// +kubebuilder:validation:items:MaxLength=63
-	// +kubebuilder:validation:XValidation:rule="self.all(n, !format.dns1123Label().validate(n).hasValue())",message="every namespace must be a name, a DNS label: patterns have no meaning here"
+	// +kubebuilder:validation:XValidation:rule="self.all(n, !format.dns1123Label().validate(n).hasValue())",message="every namespace must be a DNS label: patterns are not supported"
 	Namespaces []string `json:"namespaces,omitempty"`
 
 	// OwnerKind limits the exemption to Pods whose controller has this kind. If omitted, a
@@ -70,7 +70,7 @@ type AffinityExemptionSpec struct {
 	// Reason explains why the exemption exists. It is recorded for each exempted Pod.
 	// +required
 	// +kubebuilder:validation:MaxLength=256
-	// +kubebuilder:validation:XValidation:rule="self.matches('[^[:space:]]')",message="a reason must be given: it goes on record with each Pod let through",reason="FieldValueRequired"
+	// +kubebuilder:validation:XValidation:rule="self.matches('[^[:space:]]')",message="a reason must be given: it is recorded for each exempted Pod",reason="FieldValueRequired"
 	Reason string `json:"reason"`
 
 	// Expires is the time at which the exemption stops applying. If omitted, it never

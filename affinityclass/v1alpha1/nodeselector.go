@@ -8,7 +8,7 @@ import corev1 "k8s.io/api/core/v1"
 // Unlike in the core type, every field has a size limit. Without limits, the API
 // server rejects the CEL rules as too expensive.
 //
-// +kubebuilder:validation:XValidation:rule="has(self.matchExpressions) || has(self.matchFields)",message="a term needs a requirement: an empty one matches no node",reason="FieldValueRequired"
+// +kubebuilder:validation:XValidation:rule="has(self.matchExpressions) || has(self.matchFields)",message="a term needs a requirement: set matchExpressions or matchFields",reason="FieldValueRequired"
 type NodeSelectorTerm struct {
 	// MatchExpressions lists requirements on the node's labels.
 	// +optional
@@ -33,7 +33,7 @@ type NodeSelectorTerm struct {
 //
 // +kubebuilder:validation:XValidation:rule="!(self.operator in ['In', 'NotIn']) || has(self.values)",message="In and NotIn need a value",reason="FieldValueRequired",fieldPath=".values"
 // +kubebuilder:validation:XValidation:rule="!(self.operator in ['Exists', 'DoesNotExist']) || !has(self.values)",message="Exists and DoesNotExist take no value",reason="FieldValueForbidden",fieldPath=".values"
-// +kubebuilder:validation:XValidation:rule="!(self.operator in ['Gt', 'Lt']) || has(self.values) && size(self.values) == 1 && self.values[0].matches('^[0-9]+$') && [self.values[0].find('[1-9][0-9]*$')].all(n, size(n) < 19 || size(n) == 19 && n <= '9223372036854775807')",message="Gt and Lt need exactly one value: a decimal integer of 64 bits",fieldPath=".values"
+// +kubebuilder:validation:XValidation:rule="!(self.operator in ['Gt', 'Lt']) || has(self.values) && size(self.values) == 1 && self.values[0].matches('^[0-9]+$') && [self.values[0].find('[1-9][0-9]*$')].all(n, size(n) < 19 || size(n) == 19 && n <= '9223372036854775807')",message="Gt and Lt need exactly one value: a 64-bit decimal integer",fieldPath=".values"
 type NodeSelectorRequirement struct {
 	// Key is the label key.
 	// +required

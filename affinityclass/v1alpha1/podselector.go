@@ -5,7 +5,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // PodSelector selects Pods by label. It has the same form as a Kubernetes label
 // selector.
 //
-// +kubebuilder:validation:XValidation:rule="has(self.matchLabels) || has(self.matchExpressions)",message="a podSelector needs a requirement: leave it out to mean every Pod",reason="FieldValueRequired"
+// +kubebuilder:validation:XValidation:rule="has(self.matchLabels) || has(self.matchExpressions)",message="a podSelector needs a requirement: set matchLabels or matchExpressions, or omit podSelector to match every Pod",reason="FieldValueRequired"
 type PodSelector struct {
 	// MatchLabels lists labels that the Pod must have.
 	// +optional

@@ -83,8 +83,8 @@ spec:
         type: object
         x-kubernetes-validations:
         - fieldPath: .metadata
-          message: 'the name must be a DNS label without dashes: with them, two tenants
-            could have one namespace'
+          message: 'the name must be a DNS label without dashes: dashes would let
+            two tenants map to the same namespace'
           rule: self.metadata.name.matches('^[a-z0-9]{1,63}$')
     served: true
     storage: true

@@ -180,8 +180,8 @@ spec:
                           rule: '!(self.operator in [''Exists'', ''DoesNotExist''])
                             || !has(self.values)'
                         - fieldPath: .values
-                          message: 'Gt and Lt need exactly one value: a decimal integer
-                            of 64 bits'
+                          message: 'Gt and Lt need exactly one value: a 64-bit decimal
+                            integer'
                           rule: '!(self.operator in [''Gt'', ''Lt'']) || has(self.values)
                             && size(self.values) == 1 && self.values[0].matches(''^[0-9]+$'')
                             && [self.values[0].find(''[1-9][0-9]*$'')].all(n, size(n)
@@ -231,8 +231,8 @@ spec:
                       x-kubernetes-list-type: atomic
                   type: object
                   x-kubernetes-validations:
-                  - message: 'a term needs a requirement: an empty one matches no
-                      node'
+                  - message: 'a term needs a requirement: set matchExpressions or
+                      matchFields'
                     reason: FieldValueRequired
                     rule: has(self.matchExpressions) || has(self.matchFields)
                 maxItems: 16
@@ -329,12 +329,12 @@ spec:
               reason: FieldValueRequired
               rule: has(self.nodeSelector) || has(self.nodeSelectorTerms)
             - fieldPath: .nodeSelector
-              message: 'nodeSelector is immutable: make a new class and move the applications
-                to it'
+              message: 'nodeSelector is immutable: create a new class and move the
+                applications to it'
               rule: has(self.nodeSelector) == has(oldSelf.nodeSelector) && (!has(self.nodeSelector)
                 || self.nodeSelector == oldSelf.nodeSelector)
             - fieldPath: .nodeSelectorTerms
-              message: 'nodeSelectorTerms is immutable: make a new class and move
+              message: 'nodeSelectorTerms is immutable: create a new class and move
                 the applications to it'
               rule: has(self.nodeSelectorTerms) == has(oldSelf.nodeSelectorTerms)
                 && (!has(self.nodeSelectorTerms) || self.nodeSelectorTerms == oldSelf.nodeSelectorTerms)

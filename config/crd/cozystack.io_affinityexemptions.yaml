@@ -80,8 +80,8 @@ spec:
                 type: array
                 x-kubernetes-list-type: set
                 x-kubernetes-validations:
-                - message: 'every namespace must be a name, a DNS label: patterns
-                    have no meaning here'
+                - message: 'every namespace must be a DNS label: patterns are not
+                    supported'
                   rule: self.all(n, !format.dns1123Label().validate(n).hasValue())
               ownerKind:
                 description: |-
@@ -192,8 +192,8 @@ spec:
                       rule: self.all(k, !format.labelValue().validate(self[k]).hasValue())
                 type: object
                 x-kubernetes-validations:
-                - message: 'a podSelector needs a requirement: leave it out to mean
-                    every Pod'
+                - message: 'a podSelector needs a requirement: set matchLabels or
+                    matchExpressions, or omit podSelector to match every Pod'
                   reason: FieldValueRequired
                   rule: has(self.matchLabels) || has(self.matchExpressions)
               reason:
@@ -202,8 +202,8 @@ spec:
                 maxLength: 256
                 type: string
                 x-kubernetes-validations:
-                - message: 'a reason must be given: it goes on record with each Pod
-                    let through'
+                - message: 'a reason must be given: it is recorded for each exempted
+                    Pod'
                   reason: FieldValueRequired
                   rule: self.matches('[^[:space:]]')
               usernames:
@@ -221,7 +221,7 @@ spec:
                 type: array
                 x-kubernetes-list-type: set
                 x-kubernetes-validations:
-                - message: '''*'' has a meaning only in system:serviceaccount:NAMESPACE:*'
+                - message: '''*'' is allowed only in system:serviceaccount:NAMESPACE:*'
                   rule: self.all(u, !u.contains('*') || u.matches('^system:serviceaccount:[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?:[*]$'))
             required:
             - reason

@@ -10,7 +10,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:printcolumn:name="Allowed",type=string,JSONPath=`.spec.allowedAffinityClasses`,description="Allowed classes; [] allows none, and a blank value adds no restriction"
 // +kubebuilder:printcolumn:name="Default",type=string,JSONPath=`.spec.defaultAffinityClass`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
-// +kubebuilder:validation:XValidation:rule="self.metadata.name.matches('^[a-z0-9]{1,63}$')",message="the name must be a DNS label without dashes: with them, two tenants could have one namespace",fieldPath=".metadata"
+// +kubebuilder:validation:XValidation:rule="self.metadata.name.matches('^[a-z0-9]{1,63}$')",message="the name must be a DNS label without dashes: dashes would let two tenants map to the same namespace",fieldPath=".metadata"
 type Tenant struct {
 	metav1.TypeMeta `json:",inline"`
 	// +optional
