@@ -96,6 +96,7 @@ check "Go files are formatted" check_format
 check "GitHub workflows are valid" check_workflows
 check "every go.mod is tidy" check_tidy
 check "no function is unreachable" "$tools/deadcode.sh"
+check "the public interface is compatible with earlier releases" go -C "$root" run ./test/compat
 check "generated files are up to date" check_generated
 check "charts lint, render and pass their tests" check_charts
 check "the server binary is statically linked" check_static_binary

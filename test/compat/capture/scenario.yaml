@@ -1,0 +1,152 @@
+# These objects set every field of every CRD, and use every form of delivery.
+apiVersion: v1
+kind: Namespace
+metadata: {name: tenant-root}
+---
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: tenant-acme
+  labels: {affinity.cozystack.io/enforce: deny}
+---
+apiVersion: cozystack.io/v1alpha1
+kind: AffinityClass
+metadata: {name: dc1}
+spec:
+  nodeSelector: {zone: dc1}
+---
+apiVersion: cozystack.io/v1alpha1
+kind: AffinityClass
+metadata: {name: fast}
+spec:
+  description: Nodes with fast disks.
+  enforcementAction: Warn
+  nodeSelector: {zone: dc1}
+  nodeSelectorTerms:
+    - matchExpressions: [{key: disk, operator: In, values: [ssd, nvme]}]
+      matchFields: [{key: metadata.name, operator: NotIn, values: [b]}]
+  tolerations:
+    - {key: disk, operator: Equal, value: ssd, effect: NoExecute, tolerationSeconds: 60}
+  surge: {wholeNodeReservation: true}
+---
+apiVersion: cozystack.io/v1alpha1
+kind: AffinityExemption
+metadata: {name: importers}
+spec:
+  usernames: ["system:serviceaccount:cdi:*"]
+  namespaces: [tenant-acme]
+  ownerKind: {group: batch, kind: Job}
+  podSelector:
+    matchLabels: {app: importer}
+    matchExpressions: [{key: tier, operator: NotIn, values: [web]}]
+  reason: Imports disks.
+  expires: "2099-01-01T00:00:00Z"
+# wait
+apiVersion: apps.cozystack.io/v1alpha1
+kind: Tenant
+metadata: {name: acme, namespace: tenant-root}
+spec:
+  allowedAffinityClasses: [dc1, fast]
+  defaultAffinityClass: dc1
+# wait
+apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata:
+  name: web
+  namespace: tenant-acme
+  labels:
+    apps.cozystack.io/application.group: apps.cozystack.io
+    apps.cozystack.io/application.kind: App
+    apps.cozystack.io/application.name: web
+  annotations: {affinity.cozystack.io/class: dc1}
+spec:
+  interval: 5m
+  chart: {spec: {chart: app, sourceRef: {kind: HelmRepository, name: charts}}}
+---
+apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata:
+  name: defaulted
+  namespace: tenant-acme
+  labels:
+    apps.cozystack.io/application.group: apps.cozystack.io
+    apps.cozystack.io/application.kind: App
+    apps.cozystack.io/application.name: defaulted
+spec:
+  interval: 5m
+  chart: {spec: {chart: app, sourceRef: {kind: HelmRepository, name: charts}}}
+---
+apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata:
+  name: named-in-values
+  namespace: tenant-acme
+  labels:
+    apps.cozystack.io/application.group: apps.cozystack.io
+    apps.cozystack.io/application.kind: App
+    apps.cozystack.io/application.name: named-in-values
+spec:
+  interval: 5m
+  chart: {spec: {chart: app, sourceRef: {kind: HelmRepository, name: charts}}}
+  values: {affinityClass: fast, replicas: 2}
+---
+apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata:
+  name: by-values
+  namespace: tenant-acme
+  labels:
+    apps.cozystack.io/application.group: apps.cozystack.io
+    apps.cozystack.io/application.kind: App
+    apps.cozystack.io/application.name: by-values
+  annotations:
+    affinity.cozystack.io/class: fast
+    affinity.cozystack.io/values: "{app.nodeSelector: nodeSelector, app.affinity: affinity, app.tolerations: tolerations}"
+spec:
+  interval: 5m
+  chart: {spec: {chart: app, sourceRef: {kind: HelmRepository, name: charts}}}
+  values: {app: {nodeSelector: {arch: amd64}}}
+---
+apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata:
+  name: by-post-renderer
+  namespace: tenant-acme
+  labels:
+    apps.cozystack.io/application.group: apps.cozystack.io
+    apps.cozystack.io/application.kind: App
+    apps.cozystack.io/application.name: by-post-renderer
+  annotations:
+    affinity.cozystack.io/class: fast
+    affinity.cozystack.io/delivery: postRenderer
+spec:
+  interval: 5m
+  chart: {spec: {chart: app, sourceRef: {kind: HelmRepository, name: charts}}}
+# wait
+apiVersion: v1
+kind: Pod
+metadata:
+  name: web-1
+  namespace: tenant-acme
+  labels:
+    helm.toolkit.fluxcd.io/name: web
+    helm.toolkit.fluxcd.io/namespace: tenant-acme
+    tag.affinity.cozystack.io/web: ""
+spec:
+  nodeSelector: {zone: dc1}
+  containers: [{name: app, image: app}]
+# wait
+apiVersion: v1
+kind: Pod
+metadata:
+  name: web-2
+  namespace: tenant-acme
+  labels:
+    helm.toolkit.fluxcd.io/name: web
+    helm.toolkit.fluxcd.io/namespace: tenant-acme
+    tag.affinity.cozystack.io/web: ""
+  annotations:
+    affinity.cozystack.io/binary: '{"require_with_tag":["web"]}'
+spec:
+  nodeSelector: {zone: dc1}
+  containers: [{name: app, image: app}]
