@@ -95,6 +95,7 @@ linters:
             - "!${base-path}/cmd/**/cmd.go"
             - "!${base-path}/cmd/affinityctl/internal/cmdutil/**"
             - "!${base-path}/cmd/affinityctl/internal/root/**"
+            - "!${base-path}/test/**"
             - "!$test"
           deny:
             - pkg: github.com/spf13/cobra

@@ -43,7 +43,7 @@ func TestEachFaultHasItsRowAndEachRowItsTest(t *testing.T) {
 			t.Errorf("docs/faults.md lacks %s", name)
 		}
 	}
-	known := append(faults, testsIn(t, "cmd/affinity-webhook")...)
+	known := append(faults, testsIn(t, "cmd/affinity-webhook/internal/httpserver")...)
 	for _, name := range told {
 		if !slices.Contains(known, name) {
 			t.Errorf("docs/faults.md names %s, which is no test", name)
