@@ -55,9 +55,13 @@ func (d *Overlay) RemoveNode(name string) {
 }
 
 // Place puts a Pod or Machine on the named node without checking that it fits. One that is already
-// scheduled moves. The node must exist.
+// scheduled moves. If the node does not exist, Place does nothing.
 func (d *Overlay) Place(r *Request, nodeName string) {
-	d.changes = append(d.changes, func(o *cluster.Overlay) { assumePlaced(o, r, nodeName) })
+	d.changes = append(d.changes, func(o *cluster.Overlay) {
+		if o.NodeOf(nodeName) != nil {
+			assumePlaced(o, r, nodeName)
+		}
+	})
 }
 
 func (d *Overlay) overlay() *cluster.Overlay {

@@ -390,3 +390,11 @@ func TestOverlay_SetNodeCopiesDriversAndDevices(t *testing.T) {
 		}
 	}
 }
+
+func TestOverlay_PlaceOnMissingNodeDoesNothing(t *testing.T) {
+	o := cluster(node("a")).Overlay()
+	o.Place(request(t, pod("old", asks(v1.ResourceCPU, "4"))), "missing")
+	if p := o.Preview(request(t, pod("new", asks(v1.ResourceCPU, "4"))), placement.Options{}); p.Winner != "a" {
+		t.Errorf("got winner %q, want a: %s", p.Winner, p.Aggregate())
+	}
+}
