@@ -10,11 +10,6 @@ import (
 // Annotation is the key of the Pod annotation that holds the binary affinity value.
 const Annotation = "affinity.cozystack.io/binary"
 
-// WeightsEnd has no effect.
-//
-// Deprecated: No release rejects values with weights by default. Use --refuse-weights to reject them.
-const WeightsEnd = "0.3.0"
-
 // Word is one of the four keywords of a value.
 type Word string
 
