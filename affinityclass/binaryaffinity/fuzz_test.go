@@ -53,7 +53,7 @@ func checkValidValue(t *testing.T, text string, parsed binaryaffinity.Parsed) {
 		}
 		for _, tag := range tags {
 			if strings.Contains(tag, "/") || len(validation.IsQualifiedName(binaryaffinity.TagPrefix+tag)) > 0 {
-				t.Fatalf("%s has %q, which no label can bear", v, tag)
+				t.Fatalf("%s has %q, which is not a valid label name", v, tag)
 			}
 		}
 		if _, spelled := object[string(word)]; spelled && parsed.Weighted {

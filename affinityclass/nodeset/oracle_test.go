@@ -148,7 +148,7 @@ func (h *bruteForceSearch) label(i int) {
 		return
 	}
 	if i == len(h.keys) {
-		h.judge()
+		h.checkNode()
 		return
 	}
 	h.label(i + 1)
@@ -159,7 +159,7 @@ func (h *bruteForceSearch) label(i int) {
 	delete(h.node.Labels, h.keys[i])
 }
 
-func (h *bruteForceSearch) judge() {
+func (h *bruteForceSearch) checkNode() {
 	for _, name := range h.names {
 		h.node.Name = name
 		if h.inner.match(&h.node) && !h.outer.match(&h.node) {

@@ -59,7 +59,7 @@ func TestBinaryFilter_Requirements(t *testing.T) {
 		{"and so they do for what is to be without", []any{node("a"), node("b"), batch}, pod("new", binary(withoutBatch), translated), "b", "1 node(s): " + hasBatch},
 		{"two tags are wanted of one neighbour", []any{node("a"), web, pod("db", on("a"), withTags("db"))}, pod("new", binary(`{"require_with_tag":["db","web"]}`)), "",
 			"1 node(s): require_with_tag: no one Pod there bears all the tags"},
-		{"it is judged last", []any{node("a", cordoned), node("b")}, pod("new", binary(withWeb)), "", "1 node(s): node unschedulable; 1 node(s): " + noWeb},
+		{"it is evaluated last", []any{node("a", cordoned), node("b")}, pod("new", binary(withWeb)), "", "1 node(s): node unschedulable; 1 node(s): " + noWeb},
 		{"the first of a group is refused, whatever the terms would allow", []any{node("a")}, pod("new", withTags("web"), binary(withWeb), translated), "", "1 node(s): " + noWeb},
 		{"a Pod is no neighbour of its own", []any{node("a"), pod("new", on("a"), withTags("web"))}, pod("new", withTags("web"), binary(withWeb)), "", "1 node(s): " + noWeb},
 		{"nor in its own way", []any{node("a"), pod("new", on("a"), withTags("batch"))}, pod("new", withTags("batch"), binary(withoutBatch)), "a", ""},
@@ -67,7 +67,7 @@ func TestBinaryFilter_Requirements(t *testing.T) {
 		{"a tag in another namespace does not satisfy", []any{node("a"), pod("web", in("bank"), on("a"), withTags("web"))}, pod("new", binary(withWeb)), "", "1 node(s): " + noWeb},
 		{"nor does it trip", []any{node("a"), pod("job", in("bank"), on("a"), withTags("batch"))}, pod("new", binary(withoutBatch)), "a", ""},
 		{"a finished Pod counts for nothing", []any{node("a"), pod("web", on("a"), withTags("web"), done)}, pod("new", binary(withWeb)), "", "1 node(s): " + noWeb},
-		{"a Machine bears no tag", []any{node("a"), machineOn("a", binaryaffinity.TagPrefix+"web")}, pod("new", binary(withWeb)), "", "1 node(s): " + noWeb},
+		{"a Machine has no tag", []any{node("a"), machineOn("a", binaryaffinity.TagPrefix+"web")}, pod("new", binary(withWeb)), "", "1 node(s): " + noWeb},
 		{"a node without a hostname satisfies nobody who is to be with a tag", []any{node("a", withoutHostname), web}, pod("new", binary(withWeb)), "", "1 node(s): node has no label kubernetes.io/hostname"},
 		{"who is to be without one is told by the node", []any{node("a", withoutHostname), node("b", withoutHostname), batch}, pod("new", binary(withoutBatch)), "b", "1 node(s): " + hasBatch},
 		{"a value that cannot be read asks nothing", []any{node("a")}, pod("new", binary(`{"require_with_tag":"web"}`)), "a", ""},
@@ -105,9 +105,9 @@ func TestBinaryFilter_FollowsPodUpdates(t *testing.T) {
 			t.Errorf("%s: candidates %q, want %q", reason, got, want)
 		}
 	}
-	step("two bear it", "a")
+	step("two Pods have the tag", "a")
 	remove(s, pod("web-1"))
-	step("one bears it", "a")
+	step("one Pod has the tag", "a")
 	s.SetPod(pod("web-2", on("a"), app("web")))
 	step("the last has lost its tag", "")
 	s.SetPod(pod("web-2", on("a"), app("web"), withTags("web")))

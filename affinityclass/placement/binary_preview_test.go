@@ -58,7 +58,7 @@ func TestPreview_FirstOfGroup(t *testing.T) {
 	}{
 		{"it waits for its own like", []any{node("x")}, first, []string{"web"}},
 		{"not once somebody is there", append(podsWithTag("x", "web", 1), node("x", cordoned), node("y")), first, nil},
-		{"who does not bear the tag waits for others", []any{node("x")}, pod("new", binary(withWeb)), nil},
+		{"a Pod without the tag is not the first of its group", []any{node("x")}, pod("new", binary(withWeb)), nil},
 		{"what another stage dropped is another matter", []any{node("x", cordoned)}, first, nil},
 	}
 	for _, tt := range tests {

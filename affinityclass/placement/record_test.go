@@ -20,7 +20,7 @@ func TestRecord_Outcomes(t *testing.T) {
 		{"nothing is asked", "", "a", []any{node("a"), node("b")}, placement.NotAsked},
 		{"beside the one that it prefers", `{"prefer_with_tag":["web"]}`, "a", []any{node("a"), node("b"), pod("w", on("a"), withTags("web"))}, placement.Honoured},
 		{"away from it", `{"prefer_with_tag":["web"]}`, "b", []any{node("a"), node("b"), pod("w", on("a"), withTags("web"))}, placement.Outweighed},
-		{"nobody bears the tag", `{"prefer_with_tag":["web"]}`, "a", []any{node("a"), node("b")}, placement.NoEffect},
+		{"no Pod has the tag", `{"prefer_with_tag":["web"]}`, "a", []any{node("a"), node("b")}, placement.NoEffect},
 		{"one node has room", `{"prefer_with_tag":["web"]}`, "b", []any{node("a", full), node("b"), pod("w", on("a"), withTags("web"))}, placement.NoEffect},
 		{"the best is full", `{"prefer_with_tag":["web"]}`, "b", []any{node("a", full), node("b"), node("c"), pod("w", on("a"), withTags("web"))}, placement.CouldNot},
 		{"the one that it requires", `{"require_with_tag":["web"]}`, "a", []any{node("a"), node("b"), pod("w", on("a"), withTags("web"))}, placement.Honoured},

@@ -240,7 +240,7 @@ func TestAudit_IgnoresExistingPlaceholder(t *testing.T) {
 		{"one that something owns", "this project's has no owner", there("n2", func(p *v1.Pod) {
 			p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "v1", Kind: "ConfigMap", Name: "x"}}
 		}), "", true},
-		{"a Pod that bears its label", "anyone may set it", there("n2", func(p *v1.Pod) {
+		{"a Pod that has its label", "anyone may set it", there("n2", func(p *v1.Pod) {
 			p.Name, p.Labels = "mine", map[string]string{"app.kubernetes.io/name": surge.AppName}
 		}), "", true},
 	}
@@ -316,7 +316,7 @@ func TestAudit_DisruptionBudgets(t *testing.T) {
 		{"one of a budget that is met", "the others are healthy", func(*v1.Pod) {}, []any{budget("x", 0, healthy(2, 2), policy(policyv1.IfHealthyBudget))}, nil},
 		{"one of a budget that wants none", "nothing healthy is desired", func(*v1.Pod) {}, []any{budget("x", 0, healthy(0, 0))}, []string{"x " + surge.TooFew}},
 		{"a Ready one that may always go", "the policy is of others", isReady, []any{budget("x", 0, policy(policyv1.AlwaysAllow))}, []string{"x " + surge.TooFew}},
-		{"a status of before", "evictions wait for the controller", isReady, []any{budget("x", 5, stale)}, []string{"x " + surge.Stale}},
+		{"a stale status", "evictions wait for the controller", isReady, []any{budget("x", 5, stale)}, []string{"x " + surge.Stale}},
 		{"a selector that cannot be read", "evictions pass such a budget by", isReady, []any{budget("x", 0, unreadable)}, nil},
 		{"another budget beside such a one", "it alone counts", isReady, []any{budget("x", 0, unreadable), budget("y", 0)}, []string{"y " + surge.TooFew}},
 	}

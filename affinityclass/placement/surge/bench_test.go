@@ -82,7 +82,7 @@ func BenchmarkAuditAgainstPreviews(b *testing.B) {
 		var report *surge.Report
 		audit = least(turn, audit, measureCPUTime(func() { report = ask(b, s, survey, surge.DrainSized) }))
 		if len(report.Leaving) != 100 || len(report.Hosts) < benchNodes/2 {
-			b.Fatalf("%d Pods leave, %d hosts are judged", len(report.Leaving), len(report.Hosts))
+			b.Fatalf("%d Pods leave, %d hosts are evaluated", len(report.Leaving), len(report.Hosts))
 		}
 		turn++
 	}

@@ -45,7 +45,7 @@ func TestSetPod_TaggedUpdateCostIsConstant(t *testing.T) {
 		t.Errorf("%v allocations at 1,000 Pods, %v at 100,000", at1k, at100k)
 	}
 	if groups := len(many.namespaces[p.Namespace].tagged); groups != 2_000 {
-		t.Errorf("%d groups of the namespace bear tags, want one for each of its 2,000 Pods", groups)
+		t.Errorf("%d groups of the namespace have tags, want one for each of its 2,000 Pods", groups)
 	}
 }
 
