@@ -94,5 +94,5 @@ func formatPodList(pods []types.NamespacedName) string {
 	for _, key := range sortKeys(pods) {
 		names = append(names, key.String())
 	}
-	return bounded.Some(names, maxShownPods, len(names))
+	return bounded.JoinTruncated(names, maxShownPods, len(names))
 }
