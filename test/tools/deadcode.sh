@@ -8,7 +8,7 @@ set -euo pipefail
 # print_api_user prints a program that uses the whole exported API of the current module.
 # deadcode treats an exported method as reachable once its type is stored in an interface,
 # and a function as reachable once it can be called through reflection. Generic functions
-# and types are left out, so they need a real caller.
+# and types cannot be used without type arguments, so they are left out.
 print_api_user() {
 	local path files n=0 imports='' uses='' names
 	while read -r path files; do
@@ -23,11 +23,13 @@ print_api_user() {
 }
 
 # find_dead_product_code prints the unreachable functions outside test/ in the current module.
+# The awk filter removes exported generic functions and methods of public packages.
 find_dead_product_code() {
 	# The program must be inside the module. The underscore hides it from ./... patterns.
 	mkdir -p bin/_apiuser
 	print_api_user >bin/_apiuser/main.go
-	"$root/bin/deadcode" -filter "^$(go list -m)" ./bin/_apiuser $(go list ./... | grep -v /test/)
+	"$root/bin/deadcode" -filter "^$(go list -m)" ./bin/_apiuser $(go list ./... | grep -v /test/) |
+		awk '$1 ~ /^cmd\/|(^|\/)internal\// || $NF !~ /^([A-Z][^.]*\.)?[A-Z][^.]*$/'
 }
 
 # self_test checks the result on a scratch module with known live and dead functions.
@@ -37,7 +39,7 @@ self_test() (
 	cd "$scratch" && mkdir -p lib internal/private
 	printf 'module example.com/m\ngo 1.26.0\n' >go.mod
 	printf '%s\n' 'package lib' 'type T struct{}' 'func (t *T) Method() { usedByMethod() }' 'func usedByMethod() {}' \
-		'func Exported() { usedByFunc() }' 'func usedByFunc() {}' 'func dead() {}' >lib/lib.go
+		'func Exported() { usedByFunc() }' 'func usedByFunc() {}' 'func Generic[T any]() {}' 'func dead() {}' >lib/lib.go
 	printf '%s\n' 'package private' 'func Dead() {}' >internal/private/private.go
 	got=$(find_dead_product_code | awk '{print $NF}' | LC_ALL=C sort | xargs)
 	[ "$got" = "Dead dead" ] || { say "deadcode self-test: reported \"$got\", want \"Dead dead\""; exit 1; }

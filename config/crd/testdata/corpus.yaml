@@ -1,6 +1,7 @@
-# Objects, and the fields of which the API server says that they break a rule; of an
-# update, old is the object before. "<nil>" is its note that CEL was not run. unreadable
-# is what does not come as far as rules. Judged offline and by a real API server.
+# Validation cases, run both offline and against a real API server.
+#   want:       the invalid fields; "<nil>" is the API server's note that it skipped the CEL rules
+#   old:        the stored object, for an update
+#   unreadable: the object cannot be decoded, so no rule runs
 - {"name": "class: plain", "object": {"apiVersion": "cozystack.io/v1alpha1", "kind": "AffinityClass", "metadata": {"name": "dc1"}, "spec": {"nodeSelector": {"zone": "dc1"}}}}
 - {"name": "class: an empty value", "object": {"apiVersion": "cozystack.io/v1alpha1", "kind": "AffinityClass", "metadata": {"name": "dc1"}, "spec": {"nodeSelector": {"node-role.kubernetes.io/worker": ""}}}}
 - {"name": "class: 16 pairs", "object": {"apiVersion": "cozystack.io/v1alpha1", "kind": "AffinityClass", "metadata": {"name": "dc1"}, "spec": {"nodeSelector": {"k00": "v", "k01": "v", "k02": "v", "k03": "v", "k04": "v", "k05": "v", "k06": "v", "k07": "v", "k08": "v", "k09": "v", "k10": "v", "k11": "v", "k12": "v", "k13": "v", "k14": "v", "k15": "v"}}}}

@@ -1,8 +1,8 @@
-// Command kubeconform measures affinityctl check beside kubeconform, which holds manifests to
-// their schemas, on one stream of manifests: in processor time, which other work does not
-// change much, the largest resident set, and the time to the first byte of an answer.
+// Command kubeconform runs affinityctl check and the kubeconform schema validator on the same
+// stream of manifests. It reports throughput per CPU second, which other load barely affects,
+// peak resident memory, and the time to the first byte of output.
 //
-// The schemas that kubeconform is given ask for nothing: those of Kubernetes would take it longer.
+// kubeconform gets empty schemas. The real Kubernetes schemas would make it slower.
 package main
 
 import (
@@ -27,7 +27,7 @@ const (
 
 func main() {
 	if len(os.Args) != 3 {
-		log.Fatal("usage: bench-check AFFINITYCTL KUBECONFORM")
+		log.Fatal("usage: go run . AFFINITYCTL KUBECONFORM")
 	}
 	dir, err := os.MkdirTemp("", "stream")
 	if err != nil {
@@ -40,11 +40,11 @@ func main() {
 			log.Fatal(err)
 		}
 	}
-	size, err := write(stream)
+	size, err := writeStream(stream)
 	if err != nil {
 		log.Fatal(err)
 	}
-	fmt.Printf("%d MB in one stream, of manifests of 8 KiB\n", size/1e6)
+	fmt.Printf("%d MB in one stream of 8 KiB manifests\n", size/1e6)
 	measure(size, os.Args[1], "check", "-f", stream, "--class", "dc1")
 	measure(size, os.Args[2], "-schema-location", schemas, "-output", "text", "-verbose", stream)
 }
@@ -60,22 +60,22 @@ func measure(size int64, program string, arguments ...string) {
 	if err := command.Start(); err != nil {
 		log.Fatal(err)
 	}
-	answer := bufio.NewReader(out)
-	_, _ = answer.Peek(1)
+	output := bufio.NewReader(out)
+	_, _ = output.Peek(1)
 	first := time.Since(began)
-	answered, _ := io.Copy(io.Discard, answer)
-	_ = command.Wait() // it says no
+	outputBytes, _ := io.Copy(io.Discard, output)
+	_ = command.Wait() // some manifests violate the class, so check exits with status 1
 	used, ok := command.ProcessState.SysUsage().(*syscall.Rusage)
-	if !ok || answered == 0 {
-		log.Fatalf("%s: no answer", command)
+	if !ok || outputBytes == 0 {
+		log.Fatalf("%s: no output", command)
 	}
 	took := command.ProcessState.UserTime() + command.ProcessState.SystemTime()
-	fmt.Printf("%-12s %5.1f MB/s a core, largest resident set %4d MiB, first answer after %v\n", filepath.Base(program),
+	fmt.Printf("%-12s %5.1f MB/s per core, peak RSS %4d MiB, first output after %v\n", filepath.Base(program),
 		float64(size)/1e6/took.Seconds(), used.Maxrss>>10, first.Round(time.Millisecond))
 }
 
-// write makes the stream. The class that it is held to comes last.
-func write(file string) (size int64, err error) {
+// writeStream writes the manifests, followed by the class to check them against.
+func writeStream(file string) (size int64, err error) {
 	out, err := os.Create(file)
 	if err != nil {
 		return 0, err
@@ -84,7 +84,7 @@ func write(file string) (size int64, err error) {
 	random := rand.New(rand.NewPCG(8, 0))
 	for i := 0; size < streamBytes && err == nil; i++ {
 		var written int
-		written, err = io.WriteString(out, manifest(random, i)+"---\n")
+		written, err = io.WriteString(out, newManifest(random, i)+"---\n")
 		size += int64(written)
 	}
 	if err == nil {
@@ -93,7 +93,7 @@ func write(file string) (size int64, err error) {
 	return size, err
 }
 
-func manifest(random *rand.Rand, i int) string {
+func newManifest(random *rand.Rand, i int) string {
 	var b strings.Builder
 	if i%5 == 4 {
 		fmt.Fprintf(&b, "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: settings-%d\n  namespace: shop\ndata:\n", i)
