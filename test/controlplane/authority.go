@@ -35,7 +35,7 @@ type Pair struct{ Cert, Key []byte }
 func NewAuthority(name string) (*Authority, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("make the key of authority %s: %w", name, err)
+		return nil, fmt.Errorf("generate the key of authority %s: %w", name, err)
 	}
 	template := certificateTemplate(pkix.Name{CommonName: name}, time.Now().Add(lifetime))
 	template.IsCA, template.BasicConstraintsValid = true, true
@@ -87,7 +87,7 @@ func (a *Authority) issue(template *x509.Certificate) (Pair, error) {
 	name := template.Subject.CommonName
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return Pair{}, fmt.Errorf("make the key of %s: %w", name, err)
+		return Pair{}, fmt.Errorf("generate the key of %s: %w", name, err)
 	}
 	raw, err := x509.CreateCertificate(rand.Reader, template, a.certificate, key.Public(), a.key)
 	if err != nil {

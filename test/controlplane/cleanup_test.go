@@ -227,12 +227,12 @@ func processesIn(t *testing.T, dir string) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var living []string
-	for _, place := range places {
-		where, err := os.Readlink(place)
+	var found []string
+	for _, index := range places {
+		where, err := os.Readlink(index)
 		if err == nil && strings.TrimSuffix(where, " (deleted)") == dir {
-			living = append(living, place)
+			found = append(found, index)
 		}
 	}
-	return living
+	return found
 }

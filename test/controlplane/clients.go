@@ -32,7 +32,7 @@ func (cp *ControlPlane) RESTConfig() (*rest.Config, error) {
 func (cp *ControlPlane) ConfigFor(user string, groups ...string) (*rest.Config, error) {
 	pair, err := cp.authority.IssueClient(user, groups...)
 	if err != nil {
-		return nil, fmt.Errorf("make a configuration for %s: %w", user, err)
+		return nil, fmt.Errorf("create a configuration for %s: %w", user, err)
 	}
 	return &rest.Config{
 		Host:  cp.URL(),
@@ -52,9 +52,9 @@ func (cp *ControlPlane) Client() (client.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	direct, err := client.New(config, client.Options{Scheme: scheme.Scheme})
+	admin, err := client.New(config, client.Options{Scheme: scheme.Scheme})
 	if err != nil {
-		return nil, fmt.Errorf("make a client of the control plane: %w", err)
+		return nil, fmt.Errorf("create a client of the control plane: %w", err)
 	}
-	return direct, nil
+	return admin, nil
 }

@@ -91,12 +91,12 @@ func makeDir(wanted string) (string, error) {
 	if wanted == "" {
 		dir, err := os.MkdirTemp("", "affinityclass-controlplane-")
 		if err != nil {
-			return "", fmt.Errorf("make a temporary directory: %w", err)
+			return "", fmt.Errorf("create a temporary directory: %w", err)
 		}
 		return filepath.EvalSymlinks(dir)
 	}
 	if err := os.MkdirAll(wanted, 0o700); err != nil {
-		return "", fmt.Errorf("make the directory of the control plane: %w", err)
+		return "", fmt.Errorf("create the directory of the control plane: %w", err)
 	}
 	entries, err := os.ReadDir(wanted)
 	if err != nil {

@@ -67,15 +67,15 @@ func TestControlPlane_AllComponents(t *testing.T) {
 		})
 	})
 	t.Run("another user is authorized and audited separately", func(t *testing.T) {
-		config, err := cp.ConfigFor("mallory", "strangers")
+		config, err := cp.ConfigFor("mallory", "guests")
 		if err != nil {
 			t.Fatal(err)
 		}
-		stranger, err := client.New(config, client.Options{Scheme: scheme.Scheme})
+		unprivileged, err := client.New(config, client.Options{Scheme: scheme.Scheme})
 		if err != nil {
 			t.Fatal(err)
 		}
-		err = stranger.List(t.Context(), &corev1.PodList{}, client.InNamespace("shop"))
+		err = unprivileged.List(t.Context(), &corev1.PodList{}, client.InNamespace("shop"))
 		if !apierrors.IsForbidden(err) {
 			t.Fatalf("listing Pods without permission returned %v, want Forbidden", err)
 		}

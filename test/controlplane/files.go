@@ -103,7 +103,7 @@ func (cp *ControlPlane) kubeconfig(name string) string { return cp.path(name + "
 func accountKeys() (public, private []byte, err error) {
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	if err != nil {
-		return nil, nil, fmt.Errorf("make the key of service accounts: %w", err)
+		return nil, nil, fmt.Errorf("generate the key of service accounts: %w", err)
 	}
 	raw, err := x509.MarshalPKIXPublicKey(key.Public())
 	if err != nil {

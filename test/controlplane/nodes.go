@@ -35,12 +35,12 @@ type NodeSpec struct {
 // AddNodes creates nodes and waits until Pods can be scheduled on them. Without KWOK, it only
 // creates the Node objects.
 func (cp *ControlPlane) AddNodes(ctx context.Context, specs []NodeSpec) error {
-	direct, err := cp.Client()
+	admin, err := cp.Client()
 	if err != nil {
 		return err
 	}
 	for _, spec := range specs {
-		if err := direct.Create(ctx, spec.node()); err != nil {
+		if err := admin.Create(ctx, spec.node()); err != nil {
 			return fmt.Errorf("create node %s: %w", spec.Name, err)
 		}
 	}
@@ -48,7 +48,7 @@ func (cp *ControlPlane) AddNodes(ctx context.Context, specs []NodeSpec) error {
 		return nil
 	}
 	for _, spec := range specs {
-		err := await(ctx, "node "+spec.Name, func(ctx context.Context) error { return cp.nodeReady(ctx, direct, spec.Name) })
+		err := await(ctx, "node "+spec.Name, func(ctx context.Context) error { return cp.nodeReady(ctx, admin, spec.Name) })
 		if err != nil {
 			return err
 		}

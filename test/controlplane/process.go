@@ -166,8 +166,8 @@ func (cp *ControlPlane) startProcess(process Process) (*runningProcess, error) {
 	if cp.stopping {
 		return nil, fmt.Errorf("start %s: the control plane has been stopped", process.Name)
 	}
-	place := slices.IndexFunc(cp.processes, func(r *runningProcess) bool { return r.Name == process.Name })
-	if place >= 0 && cp.processes[place].alive() {
+	index := slices.IndexFunc(cp.processes, func(r *runningProcess) bool { return r.Name == process.Name })
+	if index >= 0 && cp.processes[index].alive() {
 		return nil, fmt.Errorf("start %s: it is already running", process.Name)
 	}
 	cp.releasePorts(process.Name)
@@ -175,8 +175,8 @@ func (cp *ControlPlane) startProcess(process Process) (*runningProcess, error) {
 	if err != nil {
 		return nil, err
 	}
-	if place >= 0 {
-		cp.processes[place] = started
+	if index >= 0 {
+		cp.processes[index] = started
 	} else {
 		cp.processes = append(cp.processes, started)
 	}

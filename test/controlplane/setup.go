@@ -18,16 +18,16 @@ const VolumeClass = "kwok-volume"
 
 // createDefaults creates the default StorageClass and waits for the default ServiceAccount.
 func (cp *ControlPlane) createDefaults(ctx context.Context) error {
-	direct, err := cp.Client()
+	admin, err := cp.Client()
 	if err != nil {
 		return err
 	}
 	if cp.options.has(Kwok) {
-		if err := direct.Create(ctx, volumeClass()); err != nil {
+		if err := admin.Create(ctx, volumeClass()); err != nil {
 			return fmt.Errorf("create StorageClass %s: %w", VolumeClass, err)
 		}
 	}
-	return cp.awaitServiceAccount(ctx, direct, metav1.NamespaceDefault)
+	return cp.awaitServiceAccount(ctx, admin, metav1.NamespaceDefault)
 }
 
 // volumeClass returns the StorageClass that KWOK's volume stages expect.
@@ -44,15 +44,15 @@ func volumeClass() *storagev1.StorageClass {
 // CreateNamespace creates a namespace and waits for its default ServiceAccount, without which
 // the API server rejects Pods.
 func (cp *ControlPlane) CreateNamespace(ctx context.Context, name string, labels map[string]string) error {
-	direct, err := cp.Client()
+	admin, err := cp.Client()
 	if err != nil {
 		return err
 	}
 	namespace := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels}}
-	if err := direct.Create(ctx, namespace); err != nil {
+	if err := admin.Create(ctx, namespace); err != nil {
 		return fmt.Errorf("create namespace %s: %w", name, err)
 	}
-	return cp.awaitServiceAccount(ctx, direct, name)
+	return cp.awaitServiceAccount(ctx, admin, name)
 }
 
 func (cp *ControlPlane) awaitServiceAccount(ctx context.Context, reader client.Reader, namespace string) error {

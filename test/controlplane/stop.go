@@ -31,9 +31,9 @@ func (cp *ControlPlane) stopProcesses() error {
 	cp.mu.Lock()
 	defer cp.mu.Unlock()
 	cp.stopping = true
-	var deaths []error
+	var crashes []error
 	for _, process := range slices.Backward(cp.processes) {
-		deaths = append(deaths, process.unexpectedExit())
+		crashes = append(crashes, process.unexpectedExit())
 		// Components are killed, because their data is about to be deleted and a graceful API
 		// server would wait for its watchers.
 		if slices.Contains(Everything(), process.Name) {
@@ -46,18 +46,18 @@ func (cp *ControlPlane) stopProcesses() error {
 	for _, reserved := range cp.ports {
 		reserved.release() // Components that never started still hold their ports.
 	}
-	died := errors.Join(deaths...)
-	cp.keepLogs = cp.keepLogs || died != nil
-	return errors.Join(died, cp.removeFiles())
+	crashErr := errors.Join(crashes...)
+	cp.keepLogs = cp.keepLogs || crashErr != nil
+	return errors.Join(crashErr, cp.removeFiles())
 }
 
 func (cp *ControlPlane) removeFiles() error {
-	doomed := cp.dir
+	path := cp.dir
 	if cp.keepLogs {
-		doomed = cp.path(etcdData)
+		path = cp.path(etcdData)
 		cp.logf("the logs are kept in %s", cp.dir)
 	}
-	if err := os.RemoveAll(doomed); err != nil {
+	if err := os.RemoveAll(path); err != nil {
 		return fmt.Errorf("remove the control plane's files: %w", err)
 	}
 	return nil

@@ -19,18 +19,18 @@ func TestAPIServer_HangsAndResumes(t *testing.T) {
 	s := mainServer()
 	s.requireNoRestart(t)
 	s.waitForLog(t, 0, `"elected"`)
-	space := createGovernedNamespace(t, "api-slow")
-	known := createApp(t, space, "known")
-	s.waitUntilCached(t, known)
-	warm := startLoad(t, reviewSender(installed.URL, known))
+	namespace := createGovernedNamespace(t, "api-slow")
+	cached := createApp(t, namespace, "known")
+	s.waitUntilCached(t, cached)
+	warm := startLoad(t, reviewSender(installed.URL, cached))
 	warm.waitUntilHealthy(t)
-	unread := known.withNewReplicaSet(t, "unread")
+	uncached := cached.withNewReplicaSet(t, "unread")
 	from := s.logSize(t)
 
 	must(t, func() error { return cp.Pause(controlplane.APIServer) })
 	t.Cleanup(func() { _ = cp.Resume(controlplane.APIServer) })
-	slow := startLoad(t, reviewSender(installed.URL, known))
-	cold := startLoad(t, reviewSender(installed.URL, unread), reviewSender(installed.URL, unread))
+	slow := startLoad(t, reviewSender(installed.URL, cached))
+	cold := startLoad(t, reviewSender(installed.URL, uncached), reviewSender(installed.URL, uncached))
 	slow.waitForMore(t, 3, good, admitted)
 	slow.waitForMore(t, 3, bad, denied(http.StatusServiceUnavailable))
 	cold.waitForMore(t, 2, good, denied(http.StatusServiceUnavailable))
@@ -54,27 +54,27 @@ func TestAPIServer_HangsAndResumes(t *testing.T) {
 
 func TestEtcd_Restarts(t *testing.T) {
 	mainServer().requireNoRestart(t)
-	known := createApp(t, createGovernedNamespace(t, "etcd-gone"), "known")
-	mainServer().waitUntilCached(t, known)
-	made, warm := startLoad(t, createSender(known)), startLoad(t, reviewSender(installed.URL, known))
-	made.waitUntilHealthy(t)
+	cached := createApp(t, createGovernedNamespace(t, "etcd-gone"), "known")
+	mainServer().waitUntilCached(t, cached)
+	creates, warm := startLoad(t, createSender(cached)), startLoad(t, reviewSender(installed.URL, cached))
+	creates.waitUntilHealthy(t)
 	warm.waitUntilHealthy(t)
-	unread := known.withNewReplicaSet(t, "unread")
+	uncached := cached.withNewReplicaSet(t, "unread")
 
 	must(t, func() error { return cp.Kill(controlplane.Etcd) })
-	cold := startLoad(t, reviewSender(installed.URL, unread))
+	cold := startLoad(t, reviewSender(installed.URL, uncached))
 	warm.waitForMore(t, 2, good, admitted)
 	cold.waitForMore(t, 1, good, denied(http.StatusServiceUnavailable))
 
 	must(t, func() error { return cp.Restart(t.Context(), controlplane.Etcd) })
-	for _, l := range []*load{made, warm, cold} {
+	for _, l := range []*load{creates, warm, cold} {
 		l.waitUntilHealthy(t)
 		l.stop()
 	}
 	warm.checkInvariants(t)
 	cold.checkInvariants(t, denied(http.StatusServiceUnavailable))
-	made.checkInvariants(t, apiServerError, denied(http.StatusServiceUnavailable))
-	made.checkStoredPods(t, known)
+	creates.checkInvariants(t, apiServerError, denied(http.StatusServiceUnavailable))
+	creates.checkStoredPods(t, cached)
 }
 
 // Without the API server, Pods with cached owners are still admitted, but none is denied on
@@ -82,22 +82,22 @@ func TestEtcd_Restarts(t *testing.T) {
 // and NotFound errors must not become verdicts.
 func TestAPIServer_Restarts(t *testing.T) {
 	mainServer().requireNoRestart(t)
-	space := createGovernedNamespace(t, "api-gone")
-	known := createApp(t, space, "known")
-	mainServer().waitUntilCached(t, known)
-	made, warm := startLoad(t, createSender(known)), startLoad(t, reviewSender(installed.URL, known))
-	made.waitUntilHealthy(t)
+	namespace := createGovernedNamespace(t, "api-gone")
+	cached := createApp(t, namespace, "known")
+	mainServer().waitUntilCached(t, cached)
+	creates, warm := startLoad(t, createSender(cached)), startLoad(t, reviewSender(installed.URL, cached))
+	creates.waitUntilHealthy(t)
 	warm.waitUntilHealthy(t)
 
-	cold := []app{known.withNewReplicaSet(t, "unread"), known.withNewDatabase(t, "unread")}
+	cold := []app{cached.withNewReplicaSet(t, "unread"), cached.withNewDatabase(t, "unread")}
 	must(t, func() error { return cp.Kill(controlplane.APIServer) })
-	gone := startLoad(t, reviewSender(installed.URL, known))
-	unread := startLoad(t, reviewSender(installed.URL, cold[0]), reviewSender(installed.URL, cold[1]), unknownKindSender(space))
+	gone := startLoad(t, reviewSender(installed.URL, cached))
+	uncached := startLoad(t, reviewSender(installed.URL, cold[0]), reviewSender(installed.URL, cold[1]), unknownKindSender(namespace))
 	gone.waitForMore(t, 50, good, admitted)
 	gone.waitForMore(t, 50, bad, denied(http.StatusServiceUnavailable))
-	unread.waitForMore(t, 20, good, denied(http.StatusServiceUnavailable))
-	unread.waitForMore(t, 20, bad, denied(http.StatusServiceUnavailable))
-	made.waitForMore(t, 5, good, apiServerError)
+	uncached.waitForMore(t, 20, good, denied(http.StatusServiceUnavailable))
+	uncached.waitForMore(t, 20, bad, denied(http.StatusServiceUnavailable))
+	creates.waitForMore(t, 5, good, apiServerError)
 	gone.stop()
 	gone.checkInvariants(t)
 	if n := gone.count(bad, denied(http.StatusForbidden)); n > 0 {
@@ -106,15 +106,15 @@ func TestAPIServer_Restarts(t *testing.T) {
 
 	must(t, func() error { return cp.Restart(t.Context(), controlplane.APIServer) })
 	back := startLoad(t, reviewSender(installed.URL, cold[0]), reviewSender(installed.URL, cold[1]))
-	for _, l := range []*load{made, warm, unread, back} {
+	for _, l := range []*load{creates, warm, uncached, back} {
 		l.waitUntilHealthy(t)
 		l.stop()
 	}
 	warm.checkInvariants(t)
-	unread.checkInvariants(t, denied(http.StatusServiceUnavailable))
+	uncached.checkInvariants(t, denied(http.StatusServiceUnavailable))
 	back.checkInvariants(t, denied(http.StatusServiceUnavailable))
-	made.checkInvariants(t, apiServerError, webhookUnreachable, denied(http.StatusServiceUnavailable))
-	made.checkStoredPods(t, known)
+	creates.checkInvariants(t, apiServerError, webhookUnreachable, denied(http.StatusServiceUnavailable))
+	creates.checkStoredPods(t, cached)
 }
 
 // withNewDatabase creates a custom resource and returns a copy of the app whose Pods it owns.
@@ -161,19 +161,19 @@ func TestAPIServer_ThrottlesReads(t *testing.T) {
 	f := newAPIProxy(t)
 	s := startReplica(t, "turned-away", f.options(t))
 	s.requireNoRestart(t)
-	known := createApp(t, createGovernedNamespace(t, "turned-away"), "known")
-	s.waitUntilCached(t, known)
-	unread := known.withNewReplicaSet(t, "unread")
-	var turned atomic.Int32
+	cached := createApp(t, createGovernedNamespace(t, "turned-away"), "known")
+	s.waitUntilCached(t, cached)
+	uncached := cached.withNewReplicaSet(t, "unread")
+	var throttled atomic.Int32
 	f.intercept(func(w http.ResponseWriter, r *http.Request) bool {
 		if r.Method != http.MethodGet || r.URL.Query().Get("watch") == "true" {
 			return false
 		}
-		turned.Add(1)
+		throttled.Add(1)
 		writeStatus(w, http.StatusTooManyRequests, metav1.StatusReasonTooManyRequests)
 		return true
 	})
-	warm, cold := startLoad(t, reviewSender(s.URL, known)), startLoad(t, reviewSender(s.URL, unread))
+	warm, cold := startLoad(t, reviewSender(s.URL, cached)), startLoad(t, reviewSender(s.URL, uncached))
 	warm.waitForMore(t, 5, good, admitted)
 	warm.waitForMore(t, 2, bad, denied(http.StatusServiceUnavailable))
 	cold.waitForMore(t, 2, good, denied(http.StatusServiceUnavailable))
@@ -183,7 +183,7 @@ func TestAPIServer_ThrottlesReads(t *testing.T) {
 		l.stop()
 		l.checkInvariants(t, denied(http.StatusServiceUnavailable))
 	}
-	if turned.Load() == 0 {
+	if throttled.Load() == 0 {
 		t.Error("no read was throttled")
 	}
 }
@@ -195,9 +195,9 @@ func TestWatch_ResourceVersionExpired(t *testing.T) {
 	f := newAPIProxy(t)
 	s := startReplica(t, "compacted", f.options(t))
 	s.requireNoRestart(t)
-	known := createApp(t, createGovernedNamespace(t, "compacted"), "known")
-	s.waitUntilCached(t, known)
-	l := startLoad(t, reviewSender(s.URL, known))
+	cached := createApp(t, createGovernedNamespace(t, "compacted"), "known")
+	s.waitUntilCached(t, cached)
+	l := startLoad(t, reviewSender(s.URL, cached))
 	l.waitUntilHealthy(t)
 	var refusedWatches atomic.Int32
 	f.intercept(func(w http.ResponseWriter, r *http.Request) bool {
@@ -214,12 +214,12 @@ func TestWatch_ResourceVersionExpired(t *testing.T) {
 	fresh := newClass("dc-compacted")
 	mustCreate(t, fresh)
 	t.Cleanup(func() { _ = installed.Client.Delete(t.Context(), fresh) })
-	a := app{namespace: known.namespace, name: "new", class: fresh.Name}.deploy(t)
+	a := app{namespace: cached.namespace, name: "new", class: fresh.Name}.deploy(t)
 	after := startLoad(t, reviewSender(s.URL, a))
-	for _, each := range []*load{l, after} {
-		each.waitUntilHealthy(t)
-		each.stop()
-		each.checkInvariants(t, denied(http.StatusServiceUnavailable))
+	for _, l := range []*load{l, after} {
+		l.waitUntilHealthy(t)
+		l.stop()
+		l.checkInvariants(t, denied(http.StatusServiceUnavailable))
 	}
 	if refusedWatches.Load() == 0 {
 		t.Error("no watch was refused")

@@ -18,10 +18,10 @@ import (
 func TestRequest_Malformed(t *testing.T) {
 	s := mainServer()
 	s.requireNoRestart(t)
-	space := createGovernedNamespace(t, "malformed")
-	a := createApp(t, space, "app")
-	honest := startLoad(t, reviewSender(s.URL, a))
-	honest.waitUntilHealthy(t)
+	namespace := createGovernedNamespace(t, "malformed")
+	a := createApp(t, namespace, "app")
+	valid := startLoad(t, reviewSender(s.URL, a))
+	valid.waitUntilHealthy(t)
 	kind := func(group, kind, resource string) func(*admissionv1.AdmissionReview) {
 		return func(r *admissionv1.AdmissionReview) {
 			r.Request.Kind = metav1.GroupVersionKind{Group: group, Version: "v1", Kind: kind}
@@ -80,9 +80,9 @@ func TestRequest_Malformed(t *testing.T) {
 	if want := float64(2 * len(cases)); failures != want {
 		t.Errorf("%v malformed requests were counted, want %v", failures, want)
 	}
-	honest.waitUntilHealthy(t)
-	honest.stop()
-	honest.checkInvariants(t)
+	valid.waitUntilHealthy(t)
+	valid.stop()
+	valid.checkInvariants(t)
 }
 
 // modifiedReview returns the encoded review of a good Pod after applying a change to it.
@@ -134,8 +134,8 @@ func TestRequest_BodySizeLimit(t *testing.T) {
 	for q, want := range map[podKind]outcome{good: admitted, bad: denied(http.StatusForbidden)} {
 		pod := a.pod(q)
 		padPod(pod, mebi)
-		if got, said := createPod(t.Context(), pod); got != want {
-			t.Errorf("a %s Pod of 1 MiB was %s: %.300s", q, got, said)
+		if got, message := createPod(t.Context(), pod); got != want {
+			t.Errorf("a %s Pod of 1 MiB was %s: %.300s", q, got, message)
 		}
 	}
 	t.Logf("resident memory: %.0f MiB", s.residentMiB(t))
@@ -164,13 +164,13 @@ func TestRequest_PodWithTooManyElements(t *testing.T) {
 	s := mainServer()
 	s.requireNoRestart(t)
 	a := createApp(t, createGovernedNamespace(t, "elements"), "app")
-	before, held := s.scrape(t), s.residentMiB(t)
+	before, memoryBefore := s.scrape(t), s.residentMiB(t)
 	var got []float64
 	for _, test := range []struct {
-		name  string
-		write func(*corev1.Pod)
-		want  outcome
-		said  string
+		name    string
+		write   func(*corev1.Pod)
+		want    outcome
+		message string
 	}{
 		{"1,500,000 empty tolerations", func(p *corev1.Pod) { p.Spec.Tolerations = make([]corev1.Toleration, 1_500_000) },
 			apiServerError, "limit is 3145728"},
@@ -188,18 +188,18 @@ func TestRequest_PodWithTooManyElements(t *testing.T) {
 	} {
 		pod := a.pod(good)
 		test.write(pod)
-		what, said := createPod(t.Context(), pod)
-		if what != test.want || !strings.Contains(said, test.said) {
-			t.Errorf("%s: %s: %.400s", test.name, what, said)
+		what, message := createPod(t.Context(), pod)
+		if what != test.want || !strings.Contains(message, test.message) {
+			t.Errorf("%s: %s: %.400s", test.name, what, message)
 		}
-		t.Logf("%s: %s: %.250s", test.name, what, said)
+		t.Logf("%s: %s: %.250s", test.name, what, message)
 		got = append(got, s.residentMiB(t))
 	}
 	if n := increase(before, s.scrape(t), `affinity_review_failed_total{why="too-large"}`); n != 3 {
 		t.Errorf("%v reviews were counted as too large, want 3", n)
 	}
-	t.Logf("resident memory: %.0f MiB before, %.0f MiB after each request", held, got)
-	if most := held + 128; got[len(got)-1] > most {
+	t.Logf("resident memory: %.0f MiB before, %.0f MiB after each request", memoryBefore, got)
+	if most := memoryBefore + 128; got[len(got)-1] > most {
 		t.Errorf("the server uses %.0f MiB, want at most %.0f", got[len(got)-1], most)
 	}
 }

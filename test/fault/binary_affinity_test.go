@@ -48,7 +48,7 @@ func TestBinaryAffinity_ConflictIsReportedWhenListsAreSlow(t *testing.T) {
 	f := newAPIProxy(t)
 	s := startReplica(t, "slow-lists", f.options(t))
 	s.requireNoRestart(t)
-	space := createGovernedNamespace(t, "slow-lists")
+	namespace := createGovernedNamespace(t, "slow-lists")
 	node, pod := createBoundPod(t, createNamespace(t, "placed-there", nil))
 	f.intercept(func(_ http.ResponseWriter, r *http.Request) bool {
 		if asked := r.URL.Query(); asked.Get("limit") == "500" && asked.Get("watch") == "" {
@@ -56,11 +56,11 @@ func TestBinaryAffinity_ConflictIsReportedWhenListsAreSlow(t *testing.T) {
 		}
 		return false
 	})
-	var makers sync.WaitGroup
-	defer makers.Wait()
+	var senders sync.WaitGroup
+	defer senders.Wait()
 	stop := make(chan struct{})
 	defer close(stop)
-	makers.Go(func() {
+	senders.Go(func() {
 		for n := 0; ; n++ {
 			select {
 			case <-stop:
@@ -76,15 +76,15 @@ func TestBinaryAffinity_ConflictIsReportedWhenListsAreSlow(t *testing.T) {
 		}
 	})
 	harness.Holds(t, "the conflict is reported", func() bool {
-		return reviewPod(t, s.URL, podRequiringTag(t, space, "tag")).outcome() == denied(http.StatusConflict)
+		return reviewPod(t, s.URL, podRequiringTag(t, namespace, "tag")).outcome() == denied(http.StatusConflict)
 	})
-	answers := newResultCounts()
+	results := newResultCounts()
 	for n := range 60 {
-		got := reviewPod(t, s.URL, podRequiringTag(t, space, fmt.Sprint("tag-", n%7)))
-		answers.add(result{bad, got.outcome()}, got.body)
+		got := reviewPod(t, s.URL, podRequiringTag(t, namespace, fmt.Sprint("tag-", n%7)))
+		results.add(result{bad, got.outcome()}, got.body)
 	}
-	t.Logf("results: %s", answers)
-	if n := answers.count(bad, denied(http.StatusConflict)); n < 58 { // A watch may lag on a busy machine.
-		t.Errorf("%d of 60 Pods got 409: %s", n, answers.first)
+	t.Logf("results: %s", results)
+	if n := results.count(bad, denied(http.StatusConflict)); n < 58 { // A watch may lag on a busy machine.
+		t.Errorf("%d of 60 Pods got 409: %s", n, results.first)
 	}
 }

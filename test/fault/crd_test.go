@@ -25,8 +25,8 @@ import (
 func TestCRD_AffinityClassDeletedAndRestored(t *testing.T) {
 	running := startReplica(t, "running", platform.Options{})
 	running.requireNoRestart(t)
-	space := createGovernedNamespace(t, "definitions")
-	a := createApp(t, space, "app")
+	namespace := createGovernedNamespace(t, "definitions")
+	a := createApp(t, namespace, "app")
 	for _, q := range []podKind{good, bad} {
 		harness.Eventually(t, func() error { return checkVerdict(t, running, a, q, 0, 403) })
 	}
@@ -72,8 +72,8 @@ func TestCRD_HelmReleaseInstalledLater(t *testing.T) {
 	early := startReplica(t, "early", platform.Options{})
 	early.requireNoRestart(t)
 	early.waitForReadyz(t, http.StatusOK, "[+]releases ok")
-	space := createGovernedNamespace(t, "no-flux")
-	a := app{namespace: space, name: "app", class: "dc1"}
+	namespace := createGovernedNamespace(t, "no-flux")
+	a := app{namespace: namespace, name: "app", class: "dc1"}
 	a = a.withNewReplicaSet(t, "app")
 	for _, q := range []podKind{good, bad} {
 		harness.Eventually(t, func() error { return checkResponse(reviewPod(t, early.URL, a.pod(q)), 0, "NoRelease") })
@@ -100,10 +100,10 @@ func checkVerdict(t *testing.T, s server, a app, q podKind, ifGood, ifBad int32)
 func (s server) waitForReadyz(t *testing.T, code int, texts ...string) {
 	t.Helper()
 	harness.Eventually(t, func() error {
-		got, said := s.probe(t, "/readyz?verbose")
+		got, message := s.probe(t, "/readyz?verbose")
 		for _, text := range texts {
-			if got != code || !strings.Contains(said, text) {
-				return fmt.Errorf("/readyz answers %d %s, want %d with %s", got, said, code, text)
+			if got != code || !strings.Contains(message, text) {
+				return fmt.Errorf("/readyz answers %d %s, want %d with %s", got, message, code, text)
 			}
 		}
 		return nil

@@ -33,18 +33,18 @@ func TestFailStatic_AdmitsNothingTheServerWouldDeny(t *testing.T) {
 	pods := randomPods(t, count)
 	up := dryRunPods(t, p, pods)
 	must(t, func() error { return p.ControlPlane.Kill(platform.Server) })
-	away := dryRunPods(t, p, pods)
+	down := dryRunPods(t, p, pods)
 
 	more := 0
 	for i, pod := range pods {
 		switch {
-		case away[i] == "" && up[i] != "":
+		case down[i] == "" && up[i] != "":
 			t.Errorf("admitted without the server, but denied with it: %s; %+v", up[i], pod)
-		case away[i] != "" && up[i] == "":
+		case down[i] != "" && up[i] == "":
 			more++
 		}
 	}
-	without := len(pods) - len(slices.DeleteFunc(slices.Clone(away), func(why string) bool { return why == "" }))
+	without := len(pods) - len(slices.DeleteFunc(slices.Clone(down), func(why string) bool { return why == "" }))
 	t.Logf("%d of %d Pods were admitted without the server, and %d more with it", without, len(pods), more)
 	if without < len(pods)/20 || more < len(pods)/20 {
 		t.Error("each group must have at least 5% of the Pods for the test to be meaningful")
@@ -129,13 +129,13 @@ func staticReleases() map[types.NamespacedName]string {
 // dryRunPods returns the denial message for each Pod, or "" if the Pod was admitted.
 func dryRunPods(t *testing.T, p *platform.Platform, pods []*corev1.Pod) []string {
 	t.Helper()
-	answers := make([]string, len(pods))
+	results := make([]string, len(pods))
 	workqueue.ParallelizeUntil(t.Context(), 4, len(pods), func(i int) {
 		if err := p.Client.Create(t.Context(), pods[i].DeepCopy(), client.DryRunAll); err != nil {
-			answers[i] = err.Error()
+			results[i] = err.Error()
 		}
 	})
-	return answers
+	return results
 }
 
 // randomPods returns Pods with random node selectors, Flux labels, and fields that the admission

@@ -23,9 +23,9 @@ func TestIsolation_ObjectsInOtherNamespacesLookMissing(t *testing.T) {
 	s := startReplica(t, "secrecy", platform.Options{}) // No other traffic changes this replica's metrics.
 	createNamespace(t, "elsewhere", nil)
 	for i, test := range []struct {
-		name  string
-		hold  func(*testing.T, app) metav1.OwnerReference // creates the object in the other namespace
-		claim func(reference, *testing.T) *corev1.Pod     // returns a Pod that refers to the object
+		name        string
+		createOwner func(*testing.T, app) metav1.OwnerReference // creates the object in the other namespace
+		newPod      func(reference, *testing.T) *corev1.Pod     // returns a Pod that refers to the object
 	}{
 		{"an owner", createReplicaSetOwner, reference.podWithOwner},
 		{"a release as the owner", createReleaseOwner, reference.podWithOwner},
@@ -36,17 +36,17 @@ func TestIsolation_ObjectsInOtherNamespacesLookMissing(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			there := app{namespace: "elsewhere", name: fmt.Sprintf("there-%d", i), class: "dc1"}
-			there.owner = test.hold(t, there)
+			there.owner = test.createOwner(t, there)
 			s.waitUntilCached(t, there)
 			never := there
 			never.name = fmt.Sprintf("never-%d", i)
 			never.owner.Name = never.name
-			var told [2]map[string]any
+			var observed [2]map[string]any
 			for n, of := range []app{never, there} {
 				c := reference{of, createGovernedNamespace(t, fmt.Sprintf("secrecy-%d-%d", i, n))}
-				told[n] = s.observe(t, c, test.claim(c, t))
+				observed[n] = s.observe(t, c, test.newPod(c, t))
 			}
-			if diff := cmp.Diff(told[0], told[1]); diff != "" {
+			if diff := cmp.Diff(observed[0], observed[1]); diff != "" {
 				t.Errorf("observations differ (-missing object +object in another namespace):\n%s", diff)
 			}
 		})
@@ -105,7 +105,7 @@ func (c reference) podWithLabelledOwner(t *testing.T) *corev1.Pod {
 // namespace names are replaced by placeholders, so that results can be compared.
 func (s server) observe(t *testing.T, c reference, pod *corev1.Pod) map[string]any {
 	t.Helper()
-	told := map[string]any{}
+	observed := map[string]any{}
 	same := strings.NewReplacer(c.of.name, "NAME", c.from, "SPACE")
 	for round := range 2 {
 		before := s.scrape(t)
@@ -114,18 +114,18 @@ func (s server) observe(t *testing.T, c reference, pod *corev1.Pod) map[string]a
 			if err != nil {
 				t.Fatal(err)
 			}
-			told[fmt.Sprint(path, round)] = same.Replace(got.body)
+			observed[fmt.Sprint(path, round)] = same.Replace(got.body)
 		}
 		for series, value := range s.scrape(t) {
 			timed := strings.HasPrefix(series, "affinity_review_seconds_bucket") || strings.HasSuffix(strings.SplitN(series, "{", 2)[0], "_seconds") ||
 				strings.HasPrefix(series, "affinity_review_seconds_sum")
 			if strings.HasPrefix(series, "affinity_") && !timed && value != before[series] {
-				told[fmt.Sprint(series, round)] = value - before[series]
+				observed[fmt.Sprint(series, round)] = value - before[series]
 			}
 		}
 	}
-	told["events"] = s.listEvents(t, c.from, same)
-	return told
+	observed["events"] = s.listEvents(t, c.from, same)
+	return observed
 }
 
 // listEvents returns the Events in a namespace. The server writes Events in order, so listEvents
@@ -136,22 +136,22 @@ func (s server) listEvents(t *testing.T, in string, same *strings.Replacer) []st
 	if got := reviewPod(t, s.URL, last.pod(bad)); got.Allowed {
 		t.Errorf("a violating Pod was admitted: %s", got.body)
 	}
-	var told []string
+	var observed []string
 	harness.Eventually(t, func() error {
 		var events corev1.EventList
 		if err := installed.Client.List(t.Context(), &events, client.InNamespace(in)); err != nil {
 			return err
 		}
-		told = nil
+		observed = nil
 		for _, event := range events.Items {
-			told = append(told, same.Replace(fmt.Sprintf("%s %s/%s: %s %s (%d)", event.Source.Component,
+			observed = append(observed, same.Replace(fmt.Sprintf("%s %s/%s: %s %s (%d)", event.Source.Component,
 				event.InvolvedObject.Kind, event.InvolvedObject.Name, event.Reason, event.Message, event.Count)))
 		}
-		slices.Sort(told)
-		if !strings.Contains(strings.Join(told, "\n"), "HelmRelease/last") {
+		slices.Sort(observed)
+		if !strings.Contains(strings.Join(observed, "\n"), "HelmRelease/last") {
 			return errors.New("the last denial has no Event yet")
 		}
 		return nil
 	})
-	return told
+	return observed
 }

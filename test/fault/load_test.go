@@ -31,25 +31,25 @@ type load struct {
 type podSender func(ctx context.Context, q podKind) (outcome, string)
 
 // startLoad runs the senders concurrently. Each alternates between good and bad Pods.
-func startLoad(t *testing.T, makers ...podSender) *load {
+func startLoad(t *testing.T, senders ...podSender) *load {
 	t.Helper()
-	return startLoadWithMix(t, []podKind{good, bad}, makers...)
+	return startLoadWithMix(t, []podKind{good, bad}, senders...)
 }
 
 // typicalMix resembles a healthy cluster: one Pod in eleven violates its class.
 var typicalMix = append(slices.Repeat([]podKind{good}, 10), bad)
 
 // startLoadWithMix runs the senders concurrently. Each cycles through mix.
-func startLoadWithMix(t *testing.T, mix []podKind, makers ...podSender) *load {
+func startLoadWithMix(t *testing.T, mix []podKind, senders ...podSender) *load {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	l := &load{resultCounts: newResultCounts(), cancel: cancel}
-	for _, each := range makers {
+	for _, sender := range senders {
 		l.senders.Go(func() {
 			for n := 0; ctx.Err() == nil; n++ {
 				q := mix[n%len(mix)]
-				outcome, said := each(context.WithoutCancel(ctx), q)
-				l.add(result{q, outcome}, said)
+				outcome, message := sender(context.WithoutCancel(ctx), q)
+				l.add(result{q, outcome}, message)
 				time.Sleep(5 * time.Millisecond) // Leave some CPU for the servers.
 			}
 		})
@@ -84,10 +84,10 @@ func (l *load) waitUntilHealthy(t *testing.T) {
 }
 
 // rateLimited wraps a sender with a rate limit.
-func rateLimited(pace *rate.Limiter, each podSender) podSender {
+func rateLimited(pace *rate.Limiter, sender podSender) podSender {
 	return func(ctx context.Context, q podKind) (outcome, string) {
 		time.Sleep(pace.Reserve().Delay())
-		return each(ctx, q)
+		return sender(ctx, q)
 	}
 }
 
@@ -146,7 +146,7 @@ func (l *load) checkStoredPods(t *testing.T, a app) {
 	}
 }
 
-// podKind says whether a test Pod satisfies its class (good) or violates it (bad).
+// podKind records whether a test Pod satisfies its class (good) or violates it (bad).
 type podKind string
 
 const (
@@ -182,11 +182,11 @@ func newResultCounts() *resultCounts {
 	return &resultCounts{counts: map[result]int{}, first: map[result]string{}}
 }
 
-func (t *resultCounts) add(a result, said string) {
+func (t *resultCounts) add(a result, message string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.counts[a]++; t.counts[a] == 1 {
-		t.first[a] = said
+		t.first[a] = message
 	}
 }
 

@@ -29,8 +29,8 @@ import (
 // documented break-glass commands must work exactly as written.
 func TestOutage_ClusterStartsAndBreakGlassWorks(t *testing.T) {
 	shop := createApp(t, createGovernedNamespace(t, "shop"), "web")
-	made := startLoad(t, createSender(shop))
-	made.waitUntilHealthy(t)
+	creates := startLoad(t, createSender(shop))
+	creates.waitUntilHealthy(t)
 	components := []string{controlplane.Etcd, controlplane.APIServer, controlplane.ControllerManager}
 	for _, name := range append([]string{platform.Server}, components...) {
 		must(t, func() error { return cp.Kill(name) })
@@ -40,11 +40,11 @@ func TestOutage_ClusterStartsAndBreakGlassWorks(t *testing.T) {
 		must(t, func() error { return cp.Restart(t.Context(), name) })
 	}
 	early.waitForReadyz(t, http.StatusOK)
-	made.waitForMore(t, 3, good, webhookUnreachable)
-	made.waitForMore(t, 3, bad, webhookUnreachable)
-	made.stop()
-	made.checkInvariants(t, webhookUnreachable, apiServerError)
-	made.checkStoredPods(t, shop)
+	creates.waitForMore(t, 3, good, webhookUnreachable)
+	creates.waitForMore(t, 3, bad, webhookUnreachable)
+	creates.stop()
+	creates.checkInvariants(t, webhookUnreachable, apiServerError)
+	creates.checkStoredPods(t, shop)
 	for _, free := range []string{platform.Namespace, "kube-system", "default"} {
 		harness.Eventually(t, func() error { // The default ServiceAccount may not exist yet.
 			return installed.Client.Create(t.Context(), newPod(free, "free-"), client.DryRunAll)
@@ -79,10 +79,10 @@ func startWithoutControlPlane(t *testing.T) server {
 
 // The documented commands restart a Deployment whose Pods were rejected during an outage.
 func TestOutage_DocumentedRecoveryRestartsDeployment(t *testing.T) {
-	space := createGovernedNamespace(t, "kicked")
-	a := createApp(t, space, "web")
+	namespace := createGovernedNamespace(t, "kicked")
+	a := createApp(t, namespace, "web")
 	deployment := &appsv1.Deployment{
-		ObjectMeta: metav1.ObjectMeta{Namespace: space, Name: "web", Labels: a.fluxLabels()},
+		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "web", Labels: a.fluxLabels()},
 		Spec: appsv1.DeploymentSpec{Replicas: new(int32(2)), Selector: a.selector("kicked"),
 			Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"app": "kicked"}}, Spec: podSpec("dc1")}},
 	}
@@ -91,7 +91,7 @@ func TestOutage_DocumentedRecoveryRestartsDeployment(t *testing.T) {
 	mustCreate(t, deployment)
 	harness.Eventually(t, func() error {
 		var sets appsv1.ReplicaSetList
-		if err := installed.Client.List(t.Context(), &sets, client.InNamespace(space), client.MatchingLabels{"app": "kicked"}); err != nil {
+		if err := installed.Client.List(t.Context(), &sets, client.InNamespace(namespace), client.MatchingLabels{"app": "kicked"}); err != nil {
 			return err
 		}
 		for _, set := range sets.Items {
@@ -105,11 +105,11 @@ func TestOutage_DocumentedRecoveryRestartsDeployment(t *testing.T) {
 	})
 	service.add(platform.Server, installed.URL)
 	for _, command := range documentedCommands(t, "**Afterwards.**") {
-		runKubectl(t, command+" --namespace="+space)
+		runKubectl(t, command+" --namespace="+namespace)
 	}
 	harness.Eventually(t, func() error {
 		var pods corev1.PodList
-		err := installed.Client.List(t.Context(), &pods, client.InNamespace(space), client.MatchingLabels{"app": "kicked"})
+		err := installed.Client.List(t.Context(), &pods, client.InNamespace(namespace), client.MatchingLabels{"app": "kicked"})
 		if err == nil && len(pods.Items) < 2 {
 			err = fmt.Errorf("%d Pods", len(pods.Items))
 		}
@@ -140,8 +140,8 @@ func restoreEnforcement(t *testing.T) {
 func waitForOutcome(t *testing.T, a app, want outcome) {
 	t.Helper()
 	harness.Eventually(t, func() error {
-		if got, said := createPod(t.Context(), a.pod(bad), client.DryRunAll); got != want {
-			return fmt.Errorf("a Pod was %s, want %s: %s", got, want, said)
+		if got, message := createPod(t.Context(), a.pod(bad), client.DryRunAll); got != want {
+			return fmt.Errorf("a Pod was %s, want %s: %s", got, want, message)
 		}
 		return nil
 	})
@@ -150,11 +150,11 @@ func waitForOutcome(t *testing.T, a app, want outcome) {
 // While the webhook is down, only HelmRelease updates that could change or forge the class are
 // blocked. All others succeed, in particular the removal of finalizers.
 func TestOutage_OnlyClassChangesOfReleasesAreBlocked(t *testing.T) {
-	space := createGovernedNamespace(t, "releases-alone")
-	whole := namedRelease(space, "whole", map[string]any{"affinityClass": "dc1", "replicas": int64(1)})
-	odd := namedRelease(space, "odd", "a text")
-	bare := namedRelease(space, "bare", nil)
-	going := namedRelease(space, "going", map[string]any{"affinityClass": "dc1"})
+	namespace := createGovernedNamespace(t, "releases-alone")
+	whole := namedRelease(namespace, "whole", map[string]any{"affinityClass": "dc1", "replicas": int64(1)})
+	odd := namedRelease(namespace, "odd", "a text")
+	bare := namedRelease(namespace, "bare", nil)
+	going := namedRelease(namespace, "going", map[string]any{"affinityClass": "dc1"})
 	going.SetFinalizers([]string{"example.org/hold"})
 	mustCreate(t, whole, odd, bare, going)
 	if label := whole.GetLabels()["apps.cozystack.io/affinity-class"]; label != "dc1" {
@@ -167,7 +167,7 @@ func TestOutage_OnlyClassChangesOfReleasesAreBlocked(t *testing.T) {
 		name    string
 		release *unstructured.Unstructured
 		patch   string
-		waits   bool
+		blocked bool
 	}{
 		{"another value", whole, `{"spec":{"values":{"replicas":2}}}`, false},
 		{"the controller's own annotations and finalizer", whole, `{"metadata":{"annotations":{"reconcile.fluxcd.io/requestedAt":"now"},"finalizers":["finalizers.fluxcd.io"]}}`, false},
@@ -189,8 +189,8 @@ func TestOutage_OnlyClassChangesOfReleasesAreBlocked(t *testing.T) {
 		{"a parent", whole, `{"metadata":{"labels":{"helm.toolkit.fluxcd.io/name":"bare"}}}`, true},
 	} {
 		err := installed.Client.Patch(t.Context(), tt.release.DeepCopy(), client.RawPatch(types.MergePatchType, []byte(tt.patch)))
-		if waited := err != nil && strings.Contains(err.Error(), "failed calling webhook"); waited != tt.waits || !waited && err != nil {
-			t.Errorf("%s: got %v, want blocked=%v", tt.name, err, tt.waits)
+		if blocked := err != nil && strings.Contains(err.Error(), "failed calling webhook"); blocked != tt.blocked || !blocked && err != nil {
+			t.Errorf("%s: got %v, want blocked=%v", tt.name, err, tt.blocked)
 		}
 	}
 	must(t, func() error { return installed.Client.Delete(t.Context(), going) })
@@ -258,10 +258,10 @@ func runKubectl(t *testing.T, command string) {
 		t.Fatalf("run %q: %v", command, err)
 	}
 	run := exec.CommandContext(context.WithoutCancel(t.Context()), path, append(strings.Fields(args), "--kubeconfig", cp.Kubeconfig())...)
-	var said bytes.Buffer
-	run.Stdout, run.Stderr, run.Env = &said, &said, []string{"HOME=" + t.TempDir()}
+	var message bytes.Buffer
+	run.Stdout, run.Stderr, run.Env = &message, &message, []string{"HOME=" + t.TempDir()}
 	if err := run.Run(); err != nil {
-		t.Fatalf("%s: %v\n%s", command, err, said.String())
+		t.Fatalf("%s: %v\n%s", command, err, message.String())
 	}
-	t.Logf("%s: %s", command, strings.TrimSpace(said.String()))
+	t.Logf("%s: %s", command, strings.TrimSpace(message.String()))
 }

@@ -21,10 +21,10 @@ func TestOverload_QueuedReviewsFailAtTheDeadline(t *testing.T) {
 	f := newAPIProxy(t)
 	s := startReplica(t, "places", f.options(t, "--max-concurrent-reviews=2", "--review-deadline=1s"))
 	s.requireNoRestart(t)
-	space := createGovernedNamespace(t, "places")
-	known := createApp(t, space, "known")
-	s.waitUntilCached(t, known)
-	unread := known.withNewReplicaSet(t, "unread")
+	namespace := createGovernedNamespace(t, "places")
+	cached := createApp(t, namespace, "known")
+	s.waitUntilCached(t, cached)
+	uncached := cached.withNewReplicaSet(t, "unread")
 	before := s.scrape(t)
 
 	var slow gate
@@ -36,7 +36,7 @@ func TestOverload_QueuedReviewsFailAtTheDeadline(t *testing.T) {
 		}
 		return false
 	})
-	crowd := startLoad(t, reviewSender(s.URL, unread), reviewSender(s.URL, unread), reviewSender(s.URL, unread), reviewSender(s.URL, unread), reviewSender(s.URL, known))
+	crowd := startLoad(t, reviewSender(s.URL, uncached), reviewSender(s.URL, uncached), reviewSender(s.URL, uncached), reviewSender(s.URL, uncached), reviewSender(s.URL, cached))
 	crowd.waitForMore(t, 5, good, denied(http.StatusServiceUnavailable))
 	crowd.waitForMore(t, 5, bad, denied(http.StatusServiceUnavailable))
 	if n := increase(before, s.scrape(t), `affinity_review_failed_total{why="overload"}`); n == 0 {
@@ -64,11 +64,11 @@ func TestOverload_HangingReadsDoNotBlockOtherNamespaces(t *testing.T) {
 		return false
 	})
 	noisy := createApp(t, loud, "noisy")
-	var makers []podSender
+	var senders []podSender
 	for i := range 20 { // A namespace may have eight reads in flight.
-		makers = append(makers, reviewSender(s.URL, noisy.withNewReplicaSet(t, fmt.Sprintf("noisy-%d", i))))
+		senders = append(senders, reviewSender(s.URL, noisy.withNewReplicaSet(t, fmt.Sprintf("noisy-%d", i))))
 	}
-	noise := startLoad(t, makers...)
+	noise := startLoad(t, senders...)
 	noise.waitForMore(t, 20, good, denied(http.StatusServiceUnavailable))
 	for i := range 5 {
 		fresh := createApp(t, quiet, fmt.Sprintf("fresh-%d", i))
@@ -90,13 +90,13 @@ func TestOverload_HangingReadsDoNotBlockOtherNamespaces(t *testing.T) {
 func TestOverload_TenThousandReviews(t *testing.T) {
 	s := startReplica(t, "storm", platform.Options{})
 	s.requireNoRestart(t)
-	space := createGovernedNamespace(t, "storm")
+	namespace := createGovernedNamespace(t, "storm")
 	apps := make([]app, 10)
 	for i := range apps {
-		apps[i] = createApp(t, space, fmt.Sprintf("app-%d", i))
+		apps[i] = createApp(t, namespace, fmt.Sprintf("app-%d", i))
 	}
-	const callers, each, real = 200, 50, 300
-	before, held := s.scrape(t), s.residentMiB(t)
+	const callers, perCaller, real = 200, 50, 300
+	before, memoryBefore := s.scrape(t), s.residentMiB(t)
 	set := apps[0].replicaSet("real")
 	set.Spec.Replicas, set.Spec.Template.Spec = new(int32(real)), podSpec("dc1")
 	mustCreate(t, set)
@@ -107,35 +107,35 @@ func TestOverload_TenThousandReviews(t *testing.T) {
 	for i := range callers {
 		wait.Go(func() {
 			ask := reviewSender(s.URL, apps[i%len(apps)])
-			for n := range each {
+			for n := range perCaller {
 				q := []podKind{good, bad}[n%2]
-				outcome, said := ask(t.Context(), q)
-				got.add(result{q, outcome}, said)
+				outcome, message := ask(t.Context(), q)
+				got.add(result{q, outcome}, message)
 			}
 		})
 	}
 	wait.Wait()
 	took := time.Since(start)
 	t.Logf("%d reviews in %s: %.0f a second", got.total(), took.Round(time.Millisecond), float64(got.total())/took.Seconds())
-	t.Logf("resident memory: %.0f MiB before, %.0f MiB after", held, s.residentMiB(t))
+	t.Logf("resident memory: %.0f MiB before, %.0f MiB after", memoryBefore, s.residentMiB(t))
 	got.checkInvariants(t, denied(http.StatusServiceUnavailable))
-	if n := got.total(); n != callers*each {
-		t.Errorf("%d answers, want %d", n, callers*each)
+	if n := got.total(); n != callers*perCaller {
+		t.Errorf("%d answers, want %d", n, callers*perCaller)
 	}
 	late := got.count(good, denied(503)) + got.count(bad, denied(503))
-	if got.count(bad, denied(403))+got.count(good, admitted)+late != callers*each {
+	if got.count(bad, denied(403))+got.count(good, admitted)+late != callers*perCaller {
 		t.Errorf("unexpected outcomes: %s", got)
 	}
 	got.checkOccurred(t, good, admitted)
 	got.checkOccurred(t, bad, denied(403))
 	counted := increase(before, s.scrape(t), "affinity_review_total") + increase(before, s.scrape(t), `affinity_review_failed_total{why="overload"}`)
-	if counted != callers*each {
-		t.Errorf("the metrics counted %v reviews, want %d", counted, callers*each)
+	if counted != callers*perCaller {
+		t.Errorf("the metrics counted %v reviews, want %d", counted, callers*perCaller)
 	}
 
 	harness.Eventually(t, func() error {
 		var pods corev1.PodList
-		err := installed.Client.List(t.Context(), &pods, client.InNamespace(space), client.MatchingLabels{"app": "real"})
+		err := installed.Client.List(t.Context(), &pods, client.InNamespace(namespace), client.MatchingLabels{"app": "real"})
 		if err == nil && len(pods.Items) != real {
 			err = fmt.Errorf("%d real Pods, want %d", len(pods.Items), real)
 		}

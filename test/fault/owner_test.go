@@ -29,10 +29,10 @@ func checkResponse(got reply, code int32, text string) error {
 // A hand-written owner reference does not get a Pod out of its class.
 func TestOwnerWalk_ForgedOwnerReferences(t *testing.T) {
 	mainServer().requireNoRestart(t)
-	space, next := createGovernedNamespace(t, "by-hand"), createGovernedNamespace(t, "by-hand-next")
-	mine, other := createApp(t, space, "mine"), app{namespace: space, name: "other", class: "dc2"}.deploy(t)
+	namespace, next := createGovernedNamespace(t, "by-hand"), createGovernedNamespace(t, "by-hand-next")
+	mine, other := createApp(t, namespace, "mine"), app{namespace: namespace, name: "other", class: "dc2"}.deploy(t)
 	theirs := createApp(t, next, "theirs")
-	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: space, Name: "own"}}
+	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "own"}}
 	mustCreate(t, account)
 	const nowhere = "an owner reference leads to no such object"
 	for _, test := range []struct {
@@ -66,11 +66,11 @@ func TestOwnerWalk_ForgedOwnerReferences(t *testing.T) {
 
 // Anyone can write a Flux label, so it counts only if the release deploys into the Pod's namespace.
 func TestOwnerWalk_ForgedFluxLabels(t *testing.T) {
-	space, next := createGovernedNamespace(t, "flux-label"), createNamespace(t, "flux-label-next", nil)
-	here, away := createApp(t, space, "here"), createApp(t, next, "away")
+	namespace, next := createGovernedNamespace(t, "flux-label"), createNamespace(t, "flux-label-next", nil)
+	here, down := createApp(t, namespace, "here"), createApp(t, next, "away")
 	into := app{namespace: next, name: "into", class: "dc2"}
 	release := into.release()
-	release.Object["spec"].(map[string]any)["targetNamespace"] = space
+	release.Object["spec"].(map[string]any)["targetNamespace"] = namespace
 	mustCreate(t, release)
 	gone := here
 	gone.name = "gone"
@@ -82,16 +82,16 @@ func TestOwnerWalk_ForgedFluxLabels(t *testing.T) {
 	}{
 		{"a release in this namespace", here, 403, `AffinityClass "dc1" requires`},
 		{"a release elsewhere that deploys here", into, 403, `AffinityClass "dc2" requires`},
-		{"a release elsewhere", away, 0, "NoRelease"},
+		{"a release elsewhere", down, 0, "NoRelease"},
 		{"a missing release", gone, 0, "NoRelease"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			pod := reference{test.of, space}.podWithFluxLabels(t)
+			pod := reference{test.of, namespace}.podWithFluxLabels(t)
 			if err := checkResponse(reviewPod(t, installed.URL, pod), test.code, test.text); err != nil {
 				t.Error(err)
 			}
-			if got, said := createPod(t.Context(), pod, client.DryRunAll); got != outcomeForCode(test.code) {
-				t.Errorf("through the API server it was %s: %s", got, said)
+			if got, message := createPod(t.Context(), pod, client.DryRunAll); got != outcomeForCode(test.code) {
+				t.Errorf("through the API server it was %s: %s", got, message)
 			}
 		})
 	}
@@ -107,9 +107,9 @@ func outcomeForCode(code int32) outcome {
 // When an admin grants access to an owner kind, the server uses it without a restart.
 func TestOwnerWalk_ForbiddenKindWorksOnceGranted(t *testing.T) {
 	mainServer().requireNoRestart(t)
-	space := createGovernedNamespace(t, "forbidden-kind")
-	a := createApp(t, space, "held")
-	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: space, Name: "held", Labels: a.fluxLabels()}}
+	namespace := createGovernedNamespace(t, "forbidden-kind")
+	a := createApp(t, namespace, "held")
+	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "held", Labels: a.fluxLabels()}}
 	mustCreate(t, account)
 	a.owner = ownerRef("v1", "ServiceAccount", account.Name, account.UID)
 	l := startLoad(t, reviewSender(installed.URL, a))
@@ -127,8 +127,8 @@ func TestOwnerWalk_ForbiddenKindWorksOnceGranted(t *testing.T) {
 
 func TestOwnerWalk_CyclesAndLongChains(t *testing.T) {
 	mainServer().requireNoRestart(t)
-	space := createGovernedNamespace(t, "chains")
-	a := createApp(t, space, "app")
+	namespace := createGovernedNamespace(t, "chains")
+	a := createApp(t, namespace, "app")
 	chain := []metav1.OwnerReference{a.owner}
 	for i := range 15 {
 		chain = append(chain, createChainLink(t, a, fmt.Sprintf("hop-%d", i), chain[len(chain)-1]))
@@ -146,7 +146,7 @@ func TestOwnerWalk_CyclesAndLongChains(t *testing.T) {
 	two := createChainLink(t, a, "two", one)
 	var set appsv1.ReplicaSet
 	must(t, func() error {
-		return installed.Client.Get(t.Context(), client.ObjectKey{Namespace: space, Name: "one"}, &set)
+		return installed.Client.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: "one"}, &set)
 	})
 	patch := client.MergeFrom(set.DeepCopy()) // An update could conflict with the controller.
 	set.OwnerReferences = []metav1.OwnerReference{two}

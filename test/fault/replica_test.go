@@ -17,15 +17,15 @@ func TestReplica_GracefulShutdown(t *testing.T) {
 	leaving := startReplica(t, "leaving", platform.Options{})
 	service.add(leaving.name, leaving.URL)
 	t.Cleanup(func() { service.remove(leaving.name) })
-	known := createApp(t, createGovernedNamespace(t, "drain"), "known")
-	connectTo(t, leaving, known)
+	cached := createApp(t, createGovernedNamespace(t, "drain"), "known")
+	connectTo(t, leaving, cached)
 
-	made, straight := startLoad(t, createSender(known)), startLoad(t, slices.Repeat([]podSender{reviewSender(service.url, known)}, 24)...)
-	made.waitUntilHealthy(t)
-	straight.waitUntilHealthy(t)
+	creates, direct := startLoad(t, createSender(cached)), startLoad(t, slices.Repeat([]podSender{reviewSender(service.url, cached)}, 24)...)
+	creates.waitUntilHealthy(t)
+	direct.waitUntilHealthy(t)
 	service.remove(leaving.name)
 	must(t, func() error { return cp.Terminate(leaving.name) })
-	for _, l := range []*load{made, straight} {
+	for _, l := range []*load{creates, direct} {
 		l.waitUntilHealthy(t)
 		l.stop()
 		l.checkInvariants(t)
@@ -36,7 +36,7 @@ func TestReplica_GracefulShutdown(t *testing.T) {
 	if n := service.connections()[leaving.name]; n > 0 {
 		t.Errorf("%d connections to the stopped replica are still open", n)
 	}
-	made.checkStoredPods(t, known)
+	creates.checkStoredPods(t, cached)
 }
 
 // The leader is killed without warning, while the Service still sends it connections.
@@ -44,35 +44,35 @@ func TestReplica_KilledLeaderIsReplaced(t *testing.T) {
 	doomed, survivor := mainServer(), startReplica(t, "survivor", platform.Options{})
 	service.add(survivor.name, survivor.URL)
 	t.Cleanup(func() { service.remove(survivor.name) })
-	known := createApp(t, createGovernedNamespace(t, "killed"), "known")
+	cached := createApp(t, createGovernedNamespace(t, "killed"), "known")
 	doomed.waitForLog(t, 0, `"elected"`)
 	leader, survived := leaseHolder(t), survivor.startTime(t)
-	both := startLoad(t, reviewSender(doomed.URL, known), reviewSender(survivor.URL, known))
+	both := startLoad(t, reviewSender(doomed.URL, cached), reviewSender(survivor.URL, cached))
 	both.waitUntilHealthy(t)
 	both.stop()
 	both.checkInvariants(t)
-	connectTo(t, doomed, known)
+	connectTo(t, doomed, cached)
 
-	made, straight := startLoad(t, createSender(known)), startLoad(t, reviewSender(survivor.URL, known))
-	made.waitUntilHealthy(t)
+	creates, direct := startLoad(t, createSender(cached)), startLoad(t, reviewSender(survivor.URL, cached))
+	creates.waitUntilHealthy(t)
 	must(t, func() error { return cp.Kill(doomed.name) })
 	service.remove(doomed.name)
-	made.waitUntilHealthy(t)
+	creates.waitUntilHealthy(t)
 	survivor.waitForLog(t, 0, `"elected"`)
 	if now := leaseHolder(t); now == leader || now == "" {
 		t.Errorf("the lease is held by %q, want a holder other than %q", now, leader)
 	}
 	must(t, func() error { return cp.Restart(t.Context(), doomed.name) })
 	service.add(doomed.name, doomed.URL)
-	returned := startLoad(t, reviewSender(doomed.URL, known))
-	for _, l := range []*load{made, straight, returned} {
+	returned := startLoad(t, reviewSender(doomed.URL, cached))
+	for _, l := range []*load{creates, direct, returned} {
 		l.waitUntilHealthy(t)
 		l.stop()
 	}
-	made.checkInvariants(t, webhookUnreachable)
-	straight.checkInvariants(t)
+	creates.checkInvariants(t, webhookUnreachable)
+	direct.checkInvariants(t)
 	returned.checkInvariants(t)
-	made.checkStoredPods(t, known)
+	creates.checkStoredPods(t, cached)
 	if survivor.startTime(t) != survived {
 		t.Error("the surviving replica restarted")
 	}
@@ -88,18 +88,18 @@ func TestReplica_KilledLeaderIsReplaced(t *testing.T) {
 func TestReplica_HangsAndResumes(t *testing.T) {
 	s := mainServer()
 	s.requireNoRestart(t)
-	known := createApp(t, createGovernedNamespace(t, "hangs"), "known")
-	made := startLoad(t, createSender(known), createSender(known))
-	made.waitUntilHealthy(t)
+	cached := createApp(t, createGovernedNamespace(t, "hangs"), "known")
+	creates := startLoad(t, createSender(cached), createSender(cached))
+	creates.waitUntilHealthy(t)
 	must(t, func() error { return cp.Pause(s.name) })
 	t.Cleanup(func() { _ = cp.Resume(s.name) })
-	made.waitForMore(t, 1, good, webhookUnreachable)
-	made.waitForMore(t, 1, bad, webhookUnreachable)
+	creates.waitForMore(t, 1, good, webhookUnreachable)
+	creates.waitForMore(t, 1, bad, webhookUnreachable)
 	must(t, func() error { return cp.Resume(s.name) })
-	made.waitUntilHealthy(t)
-	made.stop()
-	made.checkInvariants(t, webhookUnreachable)
-	made.checkStoredPods(t, known)
+	creates.waitUntilHealthy(t)
+	creates.stop()
+	creates.checkInvariants(t, webhookUnreachable)
+	creates.checkStoredPods(t, cached)
 }
 
 // connectTo makes the clients reconnect until at least one is connected to the replica.

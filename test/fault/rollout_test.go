@@ -71,22 +71,22 @@ func testRollout(t *testing.T, older, newer *version) {
 	older.install(t, newer)
 	roll(older, func() {})
 
-	known, kept := createTenantApp(t)
+	cached, kept := createTenantApp(t)
 	before := readStoredState(t, kept)
 	pace := rate.NewLimiter(55, 10)
-	made, began := startLoadWithMix(t, typicalMix, slices.Repeat([]podSender{rateLimited(pace, createSender(known))}, 8)...), time.Now()
+	creates, began := startLoadWithMix(t, typicalMix, slices.Repeat([]podSender{rateLimited(pace, createSender(cached))}, 8)...), time.Now()
 	for _, step := range [][2]*version{{older, newer}, {newer, older}} {
 		step[1].install(t, step[0])
-		roll(step[1], func() { made.waitForMore(t, 25, good, admitted) })
+		roll(step[1], func() { creates.waitForMore(t, 25, good, admitted) })
 		if diff := cmp.Diff(before, readStoredState(t, kept)); diff != "" {
 			t.Errorf("before (-) and after (+):\n%s", diff)
 		}
 	}
-	made.stop()
-	t.Logf("%.0f Pods created a second", float64(made.count(good, admitted))/time.Since(began).Seconds())
-	made.checkInvariants(t)
-	made.checkOccurred(t, bad, denied(http.StatusForbidden))
-	made.checkStoredPods(t, known)
+	creates.stop()
+	t.Logf("%.0f Pods created a second", float64(creates.count(good, admitted))/time.Since(began).Seconds())
+	creates.checkInvariants(t)
+	creates.checkOccurred(t, bad, denied(http.StatusForbidden))
+	creates.checkStoredPods(t, cached)
 }
 
 func stopReplicas(t *testing.T, replicas ...server) {
@@ -104,8 +104,8 @@ func createTenantApp(t *testing.T) (app, []client.Object) {
 	exemption := &v1alpha1.AffinityExemption{ObjectMeta: metav1.ObjectMeta{Name: "upgraded"}, Spec: v1alpha1.AffinityExemptionSpec{
 		Usernames: []string{"system:serviceaccount:platform:importer"}, Namespaces: []string{"tenant-upgraded"}, Reason: "imports disks"}}
 	mustCreate(t, exemption)
-	known := createApp(t, "tenant-upgraded", "known")
-	return known, []client.Object{newClass("dc1"), tenant, exemption, known.release()}
+	cached := createApp(t, "tenant-upgraded", "known")
+	return cached, []client.Object{newClass("dc1"), tenant, exemption, cached.release()}
 }
 
 // readStoredState returns the identity, metadata and spec of each object, but not its status.
@@ -135,9 +135,9 @@ func currentVersion(t *testing.T) *version {
 	t.Helper()
 	v := &version{root: t.TempDir()}
 	must(t, func() (err error) {
-		program, unbuilt := controlplane.Binary(platform.Server)
+		program, binaryErr := controlplane.Binary(platform.Server)
 		v.objects, err = platform.Rendered(t.Context(), nil)
-		return errors.Join(err, unbuilt, os.Symlink(program, filepath.Join(v.root, platform.Server)))
+		return errors.Join(err, binaryErr, os.Symlink(program, filepath.Join(v.root, platform.Server)))
 	})
 	return v
 }

@@ -26,69 +26,69 @@ import (
 // is killed every minute, and the certificate is replaced three times. The other replica must
 // not leak memory or goroutines. `make soak` and `make test-long` run it.
 func TestSoak(t *testing.T) {
-	lasts, err := time.ParseDuration(os.Getenv("AFFINITYCLASS_SOAK"))
+	duration, err := time.ParseDuration(os.Getenv("AFFINITYCLASS_SOAK"))
 	if err != nil {
 		t.Skip("AFFINITYCLASS_SOAK is not set to a duration; run make soak")
 	}
-	stays, goes := mainServer(), startReplica(t, "goes", platform.Options{})
-	stays.requireNoRestart(t)
-	service.add(goes.name, goes.URL)
-	t.Cleanup(func() { service.remove(goes.name) })
-	tenant, space := createTenant(t, "soak", "dc1", "dc2"), "tenant-soak"
-	var working sync.RWMutex
-	l := startSoakLoad(t, space, &working)
+	stable, victim := mainServer(), startReplica(t, "goes", platform.Options{})
+	stable.requireNoRestart(t)
+	service.add(victim.name, victim.URL)
+	t.Cleanup(func() { service.remove(victim.name) })
+	tenant, namespace := createTenant(t, "soak", "dc1", "dc2"), "tenant-soak"
+	var loadLock sync.RWMutex
+	l := startSoakLoad(t, namespace, &loadLock)
 	var samples []sample
 	var idle []float64 // idle goroutines after each quarter of the run
 	began, killed, issued := time.Now(), 0, 0
-	for n := 0; time.Since(began) < lasts; n++ {
-		changePolicies(t, tenant, space, n)
+	for n := 0; time.Since(began) < duration; n++ {
+		changePolicies(t, tenant, namespace, n)
 		at := time.Since(began)
-		now := stays.scrape(t)
+		now := stable.scrape(t)
 		samples = append(samples, sample{at, now["go_gc_heap_live_bytes"] / (1 << 20), now["go_goroutines"]})
 		if int(at/time.Minute) > killed {
 			killed++
-			reconnectUntil(t, hasConnectionTo(goes.name)) // Make sure that the kill affects some clients.
-			killAndRestart(t, goes)
+			reconnectUntil(t, hasConnectionTo(victim.name)) // Make sure that the kill affects some clients.
+			killAndRestart(t, victim)
 		}
-		if issued < 3 && at > lasts/4*time.Duration(issued+1) {
+		if issued < 3 && at > duration/4*time.Duration(issued+1) {
 			issued++
-			idle = append(idle, countIdleGoroutines(t, stays, &working))
-			must(t, func() error { return stays.Issue(time.Time{}) })
+			idle = append(idle, countIdleGoroutines(t, stable, &loadLock))
+			must(t, func() error { return stable.Issue(time.Time{}) })
 		}
 		time.Sleep(200 * time.Millisecond)
 	}
-	idle = append(idle, countIdleGoroutines(t, stays, &working))
+	idle = append(idle, countIdleGoroutines(t, stable, &loadLock))
 	l.stop()
 	l.checkInvariants(t, webhookUnreachable) // Calls to a replica that was just killed fail.
 	t.Logf("%s: %.0f creations per second, %d kills, %d certificates",
-		lasts, float64(l.total())/time.Since(began).Seconds(), killed, issued)
+		duration, float64(l.total())/time.Since(began).Seconds(), killed, issued)
 	checkNoLeak(t, samples, idle)
 }
 
 // startSoakLoad creates, binds and deletes up to 50 Pods per second, which an API server on two
-// cores can sustain. Locking working pauses the load.
-func startSoakLoad(t *testing.T, space string, working *sync.RWMutex) *load {
+// cores can sustain. Locking loadLock pauses the load.
+func startSoakLoad(t *testing.T, namespace string, loadLock *sync.RWMutex) *load {
 	t.Helper()
 	pace := rate.NewLimiter(50, 50)
-	pausable := func(each podSender) podSender {
+	pausable := func(sender podSender) podSender {
 		return rateLimited(pace, func(ctx context.Context, q podKind) (outcome, string) {
-			working.RLock()
-			defer working.RUnlock()
-			return each(ctx, q)
+			loadLock.RLock()
+			defer loadLock.RUnlock()
+			return sender(ctx, q)
 		})
 	}
-	var makers []podSender
+	var senders []podSender
 	for i := range 24 {
-		a := app{namespace: space, name: fmt.Sprint("soak-", i), class: "dc1"}
+		a := app{namespace: namespace, name: fmt.Sprint("soak-", i), class: "dc1"}
 		mustCreate(t, releaseWithClassValue(a))
 		a = a.withNewReplicaSet(t, a.name)
-		makers = append(makers, pausable(lifecycleSender(a)))
+		senders = append(senders, pausable(lifecycleSender(a)))
 		a.class = "dc2" // inside the fence, but outside the release's class
-		if got, said := createPod(t.Context(), a.pod(good), client.DryRunAll); got != denied(http.StatusForbidden) {
-			t.Fatalf("a Pod outside its class was %s: %s", got, said)
+		if got, message := createPod(t.Context(), a.pod(good), client.DryRunAll); got != denied(http.StatusForbidden) {
+			t.Fatalf("a Pod outside its class was %s: %s", got, message)
 		}
 	}
-	l := startLoadWithMix(t, typicalMix, makers...)
+	l := startLoadWithMix(t, typicalMix, senders...)
 	l.waitUntilHealthy(t)
 	return l
 }
@@ -112,9 +112,9 @@ func killAndRestart(t *testing.T, s server) {
 
 // changePolicies switches the class of an idle release and the Tenant's default class, and creates
 // and deletes a class.
-func changePolicies(t *testing.T, tenant client.Object, space string, n int) {
+func changePolicies(t *testing.T, tenant client.Object, namespace string, n int) {
 	t.Helper()
-	restless := app{namespace: space, name: "restless", class: "dc1"}
+	restless := app{namespace: namespace, name: "restless", class: "dc1"}
 	if n == 0 {
 		mustCreate(t, releaseWithClassValue(restless))
 	}
@@ -146,15 +146,15 @@ func retryUnavailable(t *testing.T, act func() error) {
 func lifecycleSender(a app) podSender {
 	return func(ctx context.Context, q podKind) (outcome, string) {
 		pod := a.pod(q)
-		got, said := createPod(ctx, pod)
+		got, message := createPod(ctx, pod)
 		if got != admitted {
-			return got, said
+			return got, message
 		}
 		bound := installed.Client.SubResource("binding").Create(ctx, pod, &corev1.Binding{Target: corev1.ObjectReference{Kind: "Node", Name: "soak"}})
 		if err := errors.Join(client.IgnoreNotFound(bound), client.IgnoreNotFound(installed.Client.Delete(ctx, pod))); err != nil && q == good {
 			return apiServerError, err.Error()
 		}
-		return got, said
+		return got, message
 	}
 }
 
@@ -167,10 +167,10 @@ type sample struct {
 
 // countIdleGoroutines pauses the load, closes all connections and counts a replica's goroutines.
 // Under load the count varies too much, because each connection has one or two.
-func countIdleGoroutines(t *testing.T, s server, working *sync.RWMutex) float64 {
+func countIdleGoroutines(t *testing.T, s server, loadLock *sync.RWMutex) float64 {
 	t.Helper()
-	working.Lock()
-	defer working.Unlock()
+	loadLock.Lock()
+	defer loadLock.Unlock()
 	least := math.Inf(1)
 	for range 10 {
 		service.closeConnections()

@@ -24,15 +24,15 @@ const expiryMetric = "affinity_certificate_expiry_seconds"
 func TestCertificate_ExpiresAndIsReloaded(t *testing.T) {
 	s := mainServer()
 	s.requireNoRestart(t)
-	known := createApp(t, createGovernedNamespace(t, "certificate"), "known")
-	made := startLoad(t, createSender(known))
-	made.waitUntilHealthy(t)
+	cached := createApp(t, createGovernedNamespace(t, "certificate"), "known")
+	creates := startLoad(t, createSender(cached))
+	creates.waitUntilHealthy(t)
 
 	must(t, func() error { return s.Issue(time.Now().Add(-time.Minute)) })
 	t.Cleanup(func() { _ = s.Issue(time.Time{}) })
 	reconnectUntil(t, func() error {
-		if made.count(good, webhookUnreachable) == 0 || made.count(bad, webhookUnreachable) == 0 {
-			return fmt.Errorf("the expired certificate is still accepted: %s", made)
+		if creates.count(good, webhookUnreachable) == 0 || creates.count(bad, webhookUnreachable) == 0 {
+			return fmt.Errorf("the expired certificate is still accepted: %s", creates)
 		}
 		return nil
 	})
@@ -41,13 +41,13 @@ func TestCertificate_ExpiresAndIsReloaded(t *testing.T) {
 	}
 
 	must(t, func() error { return s.Issue(time.Time{}) })
-	made.waitUntilHealthy(t)
+	creates.waitUntilHealthy(t)
 	if left := s.scrape(t)[expiryMetric]; left < (300 * 24 * time.Hour).Seconds() {
 		t.Errorf("%s is %v, want about a year", expiryMetric, left)
 	}
-	made.stop()
-	made.checkInvariants(t, webhookUnreachable)
-	made.checkStoredPods(t, known)
+	creates.stop()
+	creates.checkInvariants(t, webhookUnreachable)
+	creates.checkStoredPods(t, cached)
 }
 
 // reconnectUntil keeps closing the connections to the webhook until check returns nil.
@@ -73,13 +73,13 @@ func writeDocumentedAdmissionConfig(t *testing.T, dir string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const folder = "/etc/kubernetes/admission/"
+	const documentedDir = "/etc/kubernetes/admission/"
 	for _, name := range []string{"config.yaml", "kubeconfig.yaml"} {
-		file := regexp.MustCompile(`(?s)\n# ` + folder + name + "\n(.*?)\n(---|```)").FindSubmatch(text)
+		file := regexp.MustCompile(`(?s)\n# ` + documentedDir + name + "\n(.*?)\n(---|```)").FindSubmatch(text)
 		if file == nil {
 			t.Fatalf("docs/security.md has no %s", name)
 		}
-		content := strings.ReplaceAll(string(file[1]), folder, dir+"/")
+		content := strings.ReplaceAll(string(file[1]), documentedDir, dir+"/")
 		content = strings.Replace(content, "affinity-webhook.affinity-system.svc", "'*'", 1)
 		writeFile(t, filepath.Join(dir, name), []byte(content))
 	}

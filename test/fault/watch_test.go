@@ -80,13 +80,13 @@ func (f *apiProxy) simulateStartup() {
 
 func testWithoutTenants(t *testing.T, name string, hide func(*apiProxy)) {
 	t.Helper()
-	space := "tenant-" + createTenant(t, name, "dc1").Name // Only its name links the namespace to the Tenant.
+	namespace := "tenant-" + createTenant(t, name, "dc1").Name // Only its name links the namespace to the Tenant.
 	f := newAPIProxy(t)
 	hide(f)
 	s, process := prepareReplica(t, name, f.options(t))
 	process.Ready = controlplane.HTTPReady(s.Probes+"/readyz?exclude=classes", cp.CA())
 	must(t, func() error { return cp.Run(t.Context(), process) })
-	stray := newPod(space, "stray-")
+	stray := newPod(namespace, "stray-")
 	if err := checkResponse(reviewPod(t, s.URL, stray), http.StatusServiceUnavailable, "could not be read now"); err != nil {
 		t.Error(err)
 	}
@@ -100,13 +100,13 @@ func TestWatch_StalledWhileClassAndReleaseAreCreated(t *testing.T) {
 	f := newAPIProxy(t)
 	s := startReplica(t, "behind", f.options(t))
 	s.requireNoRestart(t)
-	space := createGovernedNamespace(t, "behind")
+	namespace := createGovernedNamespace(t, "behind")
 	f.watches.shut()
 
 	fresh := newClass("dc-new")
 	mustCreate(t, fresh)
 	t.Cleanup(func() { _ = installed.Client.Delete(t.Context(), fresh) })
-	a := app{namespace: space, name: "new", class: fresh.Name}
+	a := app{namespace: namespace, name: "new", class: fresh.Name}
 	mustCreate(t, a.release())
 	a = a.withNewReplicaSet(t, "new")
 	l := startLoad(t, reviewSender(s.URL, a))
@@ -154,8 +154,8 @@ func TestOwnerWalk_ReleaseDeletedBetweenReads(t *testing.T) {
 	f := newAPIProxy(t)
 	s := startReplica(t, "between", f.options(t))
 	s.requireNoRestart(t)
-	space := createGovernedNamespace(t, "between")
-	a := createApp(t, space, "doomed")
+	namespace := createGovernedNamespace(t, "between")
+	a := createApp(t, namespace, "doomed")
 	s.waitUntilCached(t, a)
 	f.watches.shut()
 	var deleted atomic.Int32
@@ -181,7 +181,7 @@ func TestOwnerWalk_ReleaseDeletedBetweenReads(t *testing.T) {
 	f.watches.open()
 
 	// An owner reference has a UID, so recreating the release breaks the chain.
-	b := app{namespace: space, name: "referred", class: "dc1"}
+	b := app{namespace: namespace, name: "referred", class: "dc1"}
 	release := b.release()
 	mustCreate(t, release)
 	b.owner = ownerRef("helm.toolkit.fluxcd.io/v2", "HelmRelease", b.name, release.GetUID())
