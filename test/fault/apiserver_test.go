@@ -19,7 +19,7 @@ func TestAPIServer_HangsAndResumes(t *testing.T) {
 	s := mainServer()
 	s.requireNoRestart(t)
 	s.waitForLog(t, 0, `"elected"`)
-	namespace := createGovernedNamespace(t, "api-slow")
+	namespace := createTwoClassNamespace(t, "api-slow")
 	cached := createApp(t, namespace, "known")
 	s.waitUntilCached(t, cached)
 	warm := startLoad(t, reviewSender(installed.URL, cached))
@@ -54,7 +54,7 @@ func TestAPIServer_HangsAndResumes(t *testing.T) {
 
 func TestEtcd_Restarts(t *testing.T) {
 	mainServer().requireNoRestart(t)
-	cached := createApp(t, createGovernedNamespace(t, "etcd-gone"), "known")
+	cached := createApp(t, createTwoClassNamespace(t, "etcd-gone"), "known")
 	mainServer().waitUntilCached(t, cached)
 	creates, warm := startLoad(t, createSender(cached)), startLoad(t, reviewSender(installed.URL, cached))
 	creates.waitUntilHealthy(t)
@@ -82,7 +82,7 @@ func TestEtcd_Restarts(t *testing.T) {
 // and NotFound errors must not become verdicts.
 func TestAPIServer_Restarts(t *testing.T) {
 	mainServer().requireNoRestart(t)
-	namespace := createGovernedNamespace(t, "api-gone")
+	namespace := createTwoClassNamespace(t, "api-gone")
 	cached := createApp(t, namespace, "known")
 	mainServer().waitUntilCached(t, cached)
 	creates, warm := startLoad(t, createSender(cached)), startLoad(t, reviewSender(installed.URL, cached))
@@ -161,9 +161,13 @@ func TestAPIServer_ThrottlesReads(t *testing.T) {
 	f := newAPIProxy(t)
 	s := startReplica(t, "turned-away", f.options(t))
 	s.requireNoRestart(t)
-	cached := createApp(t, createGovernedNamespace(t, "turned-away"), "known")
+	cached := createApp(t, createTwoClassNamespace(t, "turned-away"), "known")
 	s.waitUntilCached(t, cached)
 	uncached := cached.withNewReplicaSet(t, "unread")
+	// In this namespace, the owner cannot change the verdict on a good Pod.
+	oneClass := createApp(t, createGovernedNamespace(t, "throttled-one-class"), "app")
+	s.waitUntilCached(t, oneClass)
+	oneClass = oneClass.withNewReplicaSet(t, "unread")
 	var throttled atomic.Int32
 	f.intercept(func(w http.ResponseWriter, r *http.Request) bool {
 		if r.Method != http.MethodGet || r.URL.Query().Get("watch") == "true" {
@@ -177,6 +181,12 @@ func TestAPIServer_ThrottlesReads(t *testing.T) {
 	warm.waitForMore(t, 5, good, admitted)
 	warm.waitForMore(t, 2, bad, denied(http.StatusServiceUnavailable))
 	cold.waitForMore(t, 2, good, denied(http.StatusServiceUnavailable))
+	if got := reviewPod(t, s.URL, oneClass.pod(good)); got.outcome() != admitted || len(got.Warnings) == 0 {
+		t.Errorf("a Pod that satisfies the only class in use got %s, want it admitted with a warning", got.body)
+	}
+	if got := reviewPod(t, s.URL, oneClass.pod(bad)); got.outcome() != denied(http.StatusServiceUnavailable) {
+		t.Errorf("a Pod that might violate the only class in use got %s, want 503", got.body)
+	}
 	f.intercept(nil)
 	for _, l := range []*load{warm, cold} {
 		l.waitUntilHealthy(t)

@@ -25,6 +25,16 @@ func createGovernedNamespace(t *testing.T, name string) string {
 	return createNamespace(t, name, map[string]string{enforce: "deny"})
 }
 
+// createTwoClassNamespace creates a namespace in deny mode with a release of class dc2. Next to
+// an app of class dc1, no Pod satisfies every class in use, so a Pod with an unreadable owner is
+// rejected. With only one class, a Pod that satisfies it would be admitted whatever its owner.
+func createTwoClassNamespace(t *testing.T, name string) string {
+	t.Helper()
+	createGovernedNamespace(t, name)
+	mustCreate(t, app{namespace: name, name: "second-class", class: "dc2"}.release())
+	return name
+}
+
 func createNamespace(t *testing.T, name string, labels map[string]string) string {
 	t.Helper()
 	if err := cp.CreateNamespace(t.Context(), name, labels); err != nil {

@@ -41,13 +41,19 @@ func TestIsolation_ObjectsInOtherNamespacesLookMissing(t *testing.T) {
 			never := there
 			never.name = fmt.Sprintf("never-%d", i)
 			never.owner.Name = never.name
-			var observed [2]map[string]any
-			for n, of := range []app{never, there} {
-				c := reference{of, createGovernedNamespace(t, fmt.Sprintf("secrecy-%d-%d", i, n))}
-				observed[n] = s.observe(t, c, test.newPod(c, t))
-			}
-			if diff := cmp.Diff(observed[0], observed[1]); diff != "" {
-				t.Errorf("observations differ (-missing object +object in another namespace):\n%s", diff)
+			// A Pod with a missing owner is denied if a class is in use, and admitted otherwise.
+			for _, classInUse := range []bool{true, false} {
+				var observed [2]map[string]any
+				for n, of := range []app{never, there} {
+					c := reference{of, createGovernedNamespace(t, fmt.Sprintf("secrecy-%d-%d-%t", i, n, classInUse))}
+					if classInUse {
+						s.waitUntilCached(t, createApp(t, c.from, "local"))
+					}
+					observed[n] = s.observe(t, c, test.newPod(c, t))
+				}
+				if diff := cmp.Diff(observed[0], observed[1]); diff != "" {
+					t.Errorf("observations differ (-missing object +object in another namespace), classInUse=%t:\n%s", classInUse, diff)
+				}
 			}
 		})
 	}

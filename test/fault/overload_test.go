@@ -21,7 +21,7 @@ func TestOverload_QueuedReviewsFailAtTheDeadline(t *testing.T) {
 	f := newAPIProxy(t)
 	s := startReplica(t, "places", f.options(t, "--max-concurrent-reviews=2", "--review-deadline=1s"))
 	s.requireNoRestart(t)
-	namespace := createGovernedNamespace(t, "places")
+	namespace := createTwoClassNamespace(t, "places")
 	cached := createApp(t, namespace, "known")
 	s.waitUntilCached(t, cached)
 	uncached := cached.withNewReplicaSet(t, "unread")
@@ -53,7 +53,7 @@ func TestOverload_HangingReadsDoNotBlockOtherNamespaces(t *testing.T) {
 	f := newAPIProxy(t)
 	s := startReplica(t, "shares", f.options(t))
 	s.requireNoRestart(t)
-	loud, quiet := createGovernedNamespace(t, "shares-loud"), createGovernedNamespace(t, "shares-quiet")
+	loud, quiet := createTwoClassNamespace(t, "shares-loud"), createGovernedNamespace(t, "shares-quiet")
 	var slow gate
 	slow.shut()
 	defer slow.open()

@@ -43,13 +43,13 @@ func TestOwnerWalk_ForgedOwnerReferences(t *testing.T) {
 		text   string
 		reason string
 	}{
-		{"one's own controller", mine.owner, good, 0, "ContractKept", ""},
-		{"somebody else's controller, by whose class the Pod is judged", other.owner, good, 403, `AffinityClass "dc2" requires`, "lineage allows it"},
-		{"another namespace's", theirs.owner, good, 409, nowhere, "it is looked up here"},
-		{"a name of here with a uid of there", ownerRef("apps/v1", "ReplicaSet", "mine", theirs.owner.UID), good, 409, nowhere, ""},
-		{"one's own ServiceAccount", ownerRef("v1", "ServiceAccount", "own", account.UID), good, 403, "kind ServiceAccount may not be read", "forbidden to us"},
+		{"the real owner", mine.owner, good, 0, "ContractKept", ""},
+		{"the owner of another app", other.owner, good, 403, `AffinityClass "dc2" requires`, "the class of that app applies"},
+		{"an owner in another namespace", theirs.owner, good, 409, nowhere, "owners are looked up in the Pod's namespace"},
+		{"a local name with a foreign UID", ownerRef("apps/v1", "ReplicaSet", "mine", theirs.owner.UID), good, 409, nowhere, ""},
+		{"a ServiceAccount", ownerRef("v1", "ServiceAccount", "own", account.UID), good, 403, "kind ServiceAccount may not be read", "the server has no RBAC permission for it"},
 		{"a Secret", ownerRef("v1", "Secret", "own", "own"), good, 403, "Secrets are never read", ""},
-		{"a kind that nobody serves", ownerRef("example.org/v1", "Ghost", "own", "own"), good, 403, "kind Ghost.example.org is not served", ""},
+		{"an unknown kind", ownerRef("example.org/v1", "Ghost", "own", "own"), good, 403, "kind Ghost.example.org is not served", ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			a := mine
@@ -107,7 +107,7 @@ func outcomeForCode(code int32) outcome {
 // When an admin grants access to an owner kind, the server uses it without a restart.
 func TestOwnerWalk_ForbiddenKindWorksOnceGranted(t *testing.T) {
 	mainServer().requireNoRestart(t)
-	namespace := createGovernedNamespace(t, "forbidden-kind")
+	namespace := createTwoClassNamespace(t, "forbidden-kind")
 	a := createApp(t, namespace, "held")
 	account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "held", Labels: a.fluxLabels()}}
 	mustCreate(t, account)
@@ -127,7 +127,7 @@ func TestOwnerWalk_ForbiddenKindWorksOnceGranted(t *testing.T) {
 
 func TestOwnerWalk_CyclesAndLongChains(t *testing.T) {
 	mainServer().requireNoRestart(t)
-	namespace := createGovernedNamespace(t, "chains")
+	namespace := createTwoClassNamespace(t, "chains")
 	a := createApp(t, namespace, "app")
 	chain := []metav1.OwnerReference{a.owner}
 	for i := range 15 {

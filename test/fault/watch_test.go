@@ -154,7 +154,7 @@ func TestOwnerWalk_ReleaseDeletedBetweenReads(t *testing.T) {
 	f := newAPIProxy(t)
 	s := startReplica(t, "between", f.options(t))
 	s.requireNoRestart(t)
-	namespace := createGovernedNamespace(t, "between")
+	namespace := createTwoClassNamespace(t, "between")
 	a := createApp(t, namespace, "doomed")
 	s.waitUntilCached(t, a)
 	f.watches.shut()
