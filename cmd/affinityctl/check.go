@@ -143,27 +143,22 @@ func (o *checkOptions) judge(cmd *cobra.Command) (*check.Report, error) {
 	if in.Context, err = source.Read(o.classes); err != nil {
 		return nil, err
 	}
-	if o.chart.Dir == "" {
-		return o.judgeFiles(cmd, source, in)
+	in.Items, err = feed.Parallel(source, o.files, feed.Work[check.Item]{Reduce: in.Kinds.Item, Number: (*check.Item).Number})
+	if err != nil {
+		return nil, o.ofChart(err)
 	}
-	if err := o.read(source, &in); err != nil {
+	if o.chart.Dir != "" {
+		return o.judgeChart(cmd, in)
+	}
+	if err := answerable(&in); err != nil {
 		return nil, err
 	}
-	return o.judgeChart(cmd, in)
-}
-
-// read holds all objects at once.
-func (o *checkOptions) read(source feed.Source, in *check.Input) (err error) {
-	in.Items, err = feed.Parallel(source, o.files, feed.Work[check.Item]{Reduce: in.Kinds.Item, Number: (*check.Item).Number})
-	return o.ofChart(err)
+	return check.Run(cmd.Context(), in)
 }
 
 // ofChart says of files that cannot be read which flag takes them, where they are a chart or
 // its values.
 func (o *checkOptions) ofChart(err error) error {
-	if err == nil {
-		return nil
-	}
 	for _, file := range o.files {
 		if _, missing := os.Stat(filepath.Join(file, "Chart.yaml")); missing == nil {
 			return fmt.Errorf("%s is a chart: use --chart %s", file, file)

@@ -4,10 +4,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 	"github.com/cozystack/affinityclass/test/harness/chains"
-
-	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
 // pooled has one node of a pool, with a Pod.
