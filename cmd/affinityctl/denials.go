@@ -15,9 +15,9 @@ import (
 	"sigs.k8s.io/json"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
-	"github.com/cozystack/affinityclass/lineage/manifest"
 )
 
 type denialsOptions struct{ source }

@@ -20,10 +20,10 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
-	"github.com/cozystack/affinityclass/lineage/manifest"
 )
 
 // kubeFlags choose a cluster and a namespace: they are kubectl's, and mean what they

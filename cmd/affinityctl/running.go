@@ -8,20 +8,11 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
-	"github.com/cozystack/affinityclass/lineage/manifest"
 )
-
-// workloads are the kinds with a Pod template that anybody who may view a namespace may
-// list.
-func workloads() []schema.GroupKind {
-	return []schema.GroupKind{
-		{Kind: "ReplicationController"}, {Group: "apps", Kind: "Deployment"}, {Group: "apps", Kind: "StatefulSet"},
-		{Group: "apps", Kind: "DaemonSet"}, {Group: "apps", Kind: "ReplicaSet"}, {Group: "batch", Kind: "Job"}, {Group: "batch", Kind: "CronJob"},
-	}
-}
 
 // running visits the workloads of a namespace, or with "" of all, the resources of operators
 // and the Pods that have not finished, and the objects of more kinds. What the user may not
@@ -31,7 +22,7 @@ func (c *cluster) running(ctx context.Context, namespace string, visit func(*man
 }
 
 func runningKinds() []schema.GroupKind {
-	return slices.Concat(workloads(), workload.Operators().Kinds(), []schema.GroupKind{state.Pod})
+	return slices.Concat(workload.BuiltInKinds(), workload.Operators().Kinds(), []schema.GroupKind{state.Pod})
 }
 
 // each lists those of the kinds that are served, as running does.

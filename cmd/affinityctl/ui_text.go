@@ -8,7 +8,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
-	"github.com/cozystack/affinityclass/lineage/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
 
 // What a text may stand for that the page is given. A verb takes its files for its user's own.
@@ -37,14 +37,14 @@ func modest(text string) error {
 	return nil
 }
 
-// dearIn is the first value of an object that is bounded.Dear; empty for none.
+// dearIn is the first value of an object that is bounded.IsExpensiveQuantity; empty for none.
 func dearIn(object []byte) string {
 	for values := jsontext.NewDecoder(bytes.NewReader(object), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)); ; {
 		value, err := values.ReadToken()
 		if err != nil {
 			return ""
 		}
-		if text := value.String(); bounded.Dear(text) {
+		if text := value.String(); bounded.IsExpensiveQuantity(text) {
 			return text
 		}
 	}

@@ -11,13 +11,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/lineage"
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
-	"github.com/cozystack/affinityclass/lineage/manifest"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
@@ -79,7 +79,7 @@ func wayUp(ctx context.Context, reads *lineagecluster.Reader, from *lineage.Obje
 func (a *asker) ifBelow(report *whyReport, of *lineage.Object, d *manifest.Document) error {
 	made := slices.ContainsFunc(d.Object.Owners, func(owner metav1.OwnerReference) bool {
 		kind := schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind()
-		return owner.Controller != nil && *owner.Controller && (slices.Contains(workloads(), kind) || workload.Operators().Has(kind))
+		return owner.Controller != nil && *owner.Controller && (slices.Contains(workload.BuiltInKinds(), kind) || workload.Operators().Has(kind))
 	})
 	if made {
 		return nil

@@ -152,7 +152,7 @@ func Notes(notes []string, width int) string {
 }
 
 // Some names the first few, and says how many more there are.
-func Some(names []string, few int) string { return bounded.Some(names, few, len(names)) }
+func Some(names []string, few int) string { return bounded.JoinTruncated(names, few, len(names)) }
 
 // Wrap breaks a line between words where it would pass the width, and indents what
 // follows. A word is never broken: names are copied from here.

@@ -2,22 +2,12 @@ package output
 
 import (
 	"fmt"
-	"strings"
 
-	"github.com/agext/levenshtein"
+	"github.com/cozystack/affinityclass/affinityclass/suggest"
 )
 
-// Nearest is the name that is most like one that there is not, whatever the case of its
-// letters; empty where half of them would have to be wrong.
-func Nearest(name string, names []string) string {
-	best, least := "", len(name)/2+1
-	for _, other := range names {
-		if wrong := levenshtein.Distance(strings.ToLower(name), strings.ToLower(other), nil); wrong < least {
-			best, least = other, wrong
-		}
-	}
-	return best
-}
+// Nearest returns the name closest to a misspelled one, or "" if none is close.
+func Nearest(name string, names []string) string { return suggest.Closest(name, names, len(name)/2) }
 
 // Meant asks, at the end of an error, whether the nearest name was meant; empty without one.
 func Meant(name string, names []string) string {
