@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"time"
@@ -15,10 +16,26 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
+// adoptOptions select the namespace to adopt.
 type adoptOptions struct {
-	auditOptions
-	apply   bool
-	timeout time.Duration
+	namespace string
+	apply     bool          // set the mode label; otherwise nothing is written
+	timeout   time.Duration // how long to wait while no release makes progress
+}
+
+// adoptCommand holds the parsed flags.
+type adoptCommand struct {
+	commonFlags
+	adoptOptions
+}
+
+func (o *adoptCommand) run(cmd *cobra.Command, namespace string) error {
+	o.namespace = namespace
+	report, err := runAdopt(cmd.Context(), o.sourceFor(cmd), o.adoptOptions)
+	if err != nil {
+		return err
+	}
+	return o.tell(cmd, report, report.Next == "" && (report.Mode != policy.Deny || report.blocked()))
 }
 
 // adoption is what becomes of a namespace that is switched on, with its JSON.
@@ -40,7 +57,7 @@ type adoption struct {
 }
 
 func newAdopt() *cobra.Command {
-	o := &adoptOptions{auditOptions: auditOptions{source: newSource(), mode: policy.Deny}, timeout: 10 * time.Minute}
+	o := &adoptCommand{commonFlags: newFlags(), adoptOptions: adoptOptions{timeout: 10 * time.Minute}}
 	cmd := &cobra.Command{
 		Use:   "adopt NAMESPACE",
 		Short: "Say what becomes of a running namespace that is switched on, and do it in steps",
@@ -75,77 +92,72 @@ to be mended, 2 the question was bad, 4 the cluster could not be read or written
 	return cmd
 }
 
-func (o *adoptOptions) run(cmd *cobra.Command, namespace string) error {
-	*o.Namespace, o.adopting = namespace, true
-	found, err := o.look(cmd, namespace)
+// runAdopt reports what governing a namespace would change and which mode comes next. With Apply it
+// also advances the mode, one step at a time, until something would be denied.
+func runAdopt(ctx context.Context, src *source, o adoptOptions) (*adoption, error) {
+	namespace := o.namespace
+	*src.Namespace = namespace
+	found, err := assess(ctx, src, namespace)
 	for err == nil && o.apply && (found.Next != "" || len(found.Awaited) > 0) {
 		if found.Next != "" {
-			err = o.step(cmd, namespace, found.Next)
+			err = setMode(ctx, src, namespace, found.Next)
 		}
 		patient := false
 		if err == nil {
-			patient, err = o.await(cmd, namespace)
+			patient, err = o.await(ctx, src, namespace)
 		}
 		if err == nil {
-			found, err = o.look(cmd, namespace)
+			found, err = assess(ctx, src, namespace)
 		}
 		if !patient {
 			break
 		}
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if err := o.format.Write(cmd.OutOrStdout(), found); err != nil {
-		return err
-	}
-	if found.Next == "" && (found.Mode != policy.Deny || found.blocked()) {
-		return exit{code: exitNo}
-	}
-	return nil
+	return found, nil
 }
 
-// look judges what runs as in mode deny, and says which mode is next.
-func (o *adoptOptions) look(cmd *cobra.Command, namespace string) (*adoption, error) {
-	report, read, err := o.audit(cmd)
+// assess judges what runs as in mode deny, and says which mode is next.
+func assess(ctx context.Context, src *source, namespace string) (*adoption, error) {
+	report, read, err := evaluateAudit(ctx, src, auditOptions{mode: policy.Deny, adopting: true})
 	if err != nil {
 		return nil, err
 	}
-	cluster, err := o.connect()
+	cluster, err := src.connect()
 	if err != nil {
 		return nil, err
 	}
 	object := &corev1.Namespace{}
-	if err := cluster.Reader.Get(cmd.Context(), client.ObjectKey{Name: namespace}, object); err != nil {
+	if err := cluster.Reader.Get(ctx, client.ObjectKey{Name: namespace}, object); err != nil {
 		return nil, unread(fmt.Errorf("read namespace %s: %w", namespace, err))
 	}
 	a := &adoption{Audit: report, Exempt: exemptibles(report)}
-	if mode, governed := o.rules.Scope.ModeOf(namespace, object.Labels); governed {
+	if mode, governed := src.rules.Scope.ModeOf(namespace, object.Labels); governed {
 		a.Mode = mode
 		a.Awaited, _ = awaited(read, namespace)
 	}
 	switch steps := []policy.Mode{policy.Audit, policy.Warn, policy.Deny}; {
 	case a.Mode == "":
-		return a, o.first(cmd, a, read, object)
+		return a, firstStep(ctx, src, a, read, object)
 	case a.Mode != policy.Deny && !a.blocked():
 		a.Next = steps[slices.Index(steps, a.Mode)+1]
 	}
 	return a, nil
 }
 
-// first makes audit the next mode of a namespace that is not governed, unless that refuses
+// firstStep makes audit the next mode of a namespace that is not governed, unless that refuses
 // something too, here or elsewhere.
-func (o *adoptOptions) first(cmd *cobra.Command, a *adoption, read *state.State, namespace *corev1.Namespace) error {
+func firstStep(ctx context.Context, src *source, a *adoption, read *state.State, namespace *corev1.Namespace) error {
 	metav1.SetMetaDataLabel(&namespace.ObjectMeta, policy.EnforceLabel, string(policy.Audit))
-	if _, could := o.rules.Scope.ModeOf(namespace.Name, namespace.Labels); !could {
+	if _, could := src.rules.Scope.ModeOf(namespace.Name, namespace.Labels); !could {
 		return fmt.Errorf("namespace %s is never governed: it is excluded by name, or one of the platform's own", namespace.Name)
 	}
 	if err := need(read, "", state.AffinityExemption); err != nil {
 		return err
 	}
-	mild := o.auditOptions
-	mild.mode = policy.Audit
-	report, _, err := mild.audit(cmd)
+	report, _, err := evaluateAudit(ctx, src, auditOptions{mode: policy.Audit, adopting: true})
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -61,7 +60,7 @@ func (e *exemptible) String() string {
 // Text is the answer for people.
 func (a *adoption) Text(width int) string {
 	var b strings.Builder
-	b.WriteString(auditText{a.Audit}.Text(width))
+	b.WriteString(auditText{Report: a.Audit}.Text(width))
 	now := "not governed"
 	if a.Mode != "" {
 		now = "in mode " + string(a.Mode)
@@ -96,9 +95,9 @@ func (a *adoption) todo() string {
 	}
 }
 
-// step sets the mode of the namespace.
-func (o *adoptOptions) step(cmd *cobra.Command, namespace string, mode policy.Mode) error {
-	cluster, err := o.connect()
+// setMode sets the mode of the namespace.
+func setMode(ctx context.Context, src *source, namespace string, mode policy.Mode) error {
+	cluster, err := src.connect()
 	if err != nil {
 		return err
 	}
@@ -109,32 +108,32 @@ func (o *adoptOptions) step(cmd *cobra.Command, namespace string, mode policy.Mo
 	object := &corev1.Namespace{}
 	object.Name = namespace
 	patch := fmt.Appendf(nil, `{"metadata":{"labels":{%q:%q}}}`, policy.EnforceLabel, mode)
-	if err := writer.Patch(cmd.Context(), object, client.RawPatch("application/merge-patch+json", patch)); err != nil {
+	if err := writer.Patch(ctx, object, client.RawPatch("application/merge-patch+json", patch)); err != nil {
 		return unread(fmt.Errorf("set mode %s of namespace %s: %w", mode, namespace, err))
 	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "namespace %s is in mode %s\n", namespace, mode)
+	fmt.Fprintf(src.stderr, "namespace %s is in mode %s\n", namespace, mode)
 	return nil
 }
 
 // await waits until every release has its class and was upgraded with it. It is patient as
 // long as they get on; false when they did not for the time of --timeout.
-func (o *adoptOptions) await(cmd *cobra.Command, namespace string) (bool, error) {
-	cluster, err := o.connect()
+func (o *adoptOptions) await(ctx context.Context, src *source, namespace string) (bool, error) {
+	cluster, err := src.connect()
 	if err != nil {
 		return false, err
 	}
-	line := output.NewProgress(cmd.ErrOrStderr())
+	line := output.NewProgress(src.stderr)
 	defer line.End()
 	patient, least, since := true, -1, time.Now()
-	err = wait.PollUntilContextCancel(cmd.Context(), time.Second, true, func(ctx context.Context) (bool, error) {
-		read, err := o.policies(ctx, cluster, namespace)
+	err = wait.PollUntilContextCancel(ctx, time.Second, true, func(ctx context.Context) (bool, error) {
+		read, err := src.policies(ctx, cluster, namespace)
 		if err != nil {
 			return false, err
 		}
 		names, steps := awaited(read, namespace)
 		switch {
 		case least < 0 && steps > 0:
-			fmt.Fprintf(cmd.ErrOrStderr(), "waiting until %d releases have their class and are upgraded with it\n", len(names))
+			fmt.Fprintf(src.stderr, "waiting until %d releases have their class and are upgraded with it\n", len(names))
 			fallthrough
 		case steps < least:
 			least, since = steps, time.Now()

@@ -110,18 +110,22 @@ func objectOf(args []string) (string, error) {
 	}
 }
 
-// oneName is a name of a kind that the verb knows by itself, with or without the kind
-// before it: NAME, node/NAME.
+// oneName returns the first argument without its optional "KIND/" prefix, or "" if there is none.
 func oneName(args []string, kinds ...string) string {
 	if len(args) == 0 {
 		return ""
 	}
+	return trimKind(args[0], kinds...)
+}
+
+// trimKind removes a leading "KIND/" from name if KIND is one of kinds.
+func trimKind(name string, kinds ...string) string {
 	for _, kind := range kinds {
-		if name, ok := strings.CutPrefix(args[0], kind+"/"); ok {
-			return name
+		if trimmed, ok := strings.CutPrefix(name, kind+"/"); ok {
+			return trimmed
 		}
 	}
-	return args[0]
+	return name
 }
 
 // about runs a verb that is about one object.

@@ -24,17 +24,66 @@ import (
 // policyReport writes the findings as objects that other tools show.
 const policyReport output.Format = "policyreport"
 
+// auditOptions select what to audit. The namespace is that of the source.
 type auditOptions struct {
-	source
 	everywhere bool
-	failOn     failOn
-	mode       policy.Mode
-	adopting   bool // the namespace is taken for governed
-	misplaced  bool // only who could not enter its node now
+	mode       policy.Mode // evaluate as if every namespace had this mode
+	adopting   bool        // treat the namespace as governed, whatever its labels
+	// requireNodes makes it an error if Nodes cannot be read. Otherwise the report gets a note.
+	requireNodes bool
+	// unreadAsResults also records unreadable Nodes for PolicyReports, which have no notes.
+	unreadAsResults bool
+}
+
+// auditCommand holds the parsed flags.
+type auditCommand struct {
+	commonFlags
+	auditOptions
+	failOn    failOn
+	misplaced bool // --placed
+}
+
+func (o *auditCommand) run(cmd *cobra.Command) error {
+	o.requireNodes, o.unreadAsResults = slices.Contains(o.failOn, "outside"), o.format.Format == policyReport
+	if o.misplaced {
+		report, err := runPlaced(cmd.Context(), o.sourceFor(cmd), o.auditOptions)
+		if err != nil {
+			return err
+		}
+		return o.tell(cmd, report, len(report.Placed)+len(report.Notes) > 0 && !slices.Contains(o.failOn, "none"))
+	}
+	report, err := runAudit(cmd.Context(), o.sourceFor(cmd), o.auditOptions)
+	if err != nil {
+		return err
+	}
+	if o.format.Format == policyReport {
+		err = report.writePolicyReports(cmd.OutOrStdout())
+	} else {
+		err = o.format.Write(cmd.OutOrStdout(), report)
+	}
+	if err == nil && o.failOn.found(&report.Summary) {
+		return exit{code: exitNo}
+	}
+	return err
+}
+
+// writePolicyReports prints the findings as a List of PolicyReports.
+func (r auditText) writePolicyReports(w io.Writer) error {
+	reports := r.PolicyReports("affinity", "affinityctl", time.Now())
+	return output.Object(w, output.YAML, map[string]any{"apiVersion": "v1", "kind": "List", "items": reports})
+}
+
+// runAudit evaluates the running Pods and their workloads as if they were created now.
+func runAudit(ctx context.Context, src *source, o auditOptions) (*auditText, error) {
+	report, _, err := evaluateAudit(ctx, src, o)
+	if err != nil {
+		return nil, err
+	}
+	return &auditText{Report: report}, nil
 }
 
 func newAudit() *cobra.Command {
-	o := &auditOptions{source: newSource(), failOn: failOn{"denied", "missing", "underived", "unknown"}, mode: policy.Deny}
+	o := &auditCommand{commonFlags: newFlags(policyReport), auditOptions: auditOptions{mode: policy.Deny}, failOn: failOn{"denied", "missing", "underived", "unknown"}}
 	cmd := &cobra.Command{
 		Use:   "audit",
 		Short: "List running Pods that would be denied, or are outside their class",
@@ -67,12 +116,7 @@ bad, 4 the cluster could not be read.`,
   # for tools that show PolicyReports
   affinityctl audit -A -o policyreport | kubectl apply --server-side -f -`,
 		Args: byFlag(namespaceByFlag),
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			if o.misplaced {
-				return o.placed(cmd)
-			}
-			return o.run(cmd)
-		},
+		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}
 	f := cmd.Flags()
 	f.BoolVarP(&o.everywhere, "all-namespaces", "A", false, "Pods of all namespaces")
@@ -80,44 +124,21 @@ bad, 4 the cluster could not be read.`,
 	f.Var(&o.failOn, "fail-on", "what makes the exit code 1: denied, missing, outside, underived, unknown, warned, by commas, or none")
 	f.Var(&o.mode, "mode", "judge as in a namespace of this mode: deny, warn or audit")
 	o.rules.AddRules(f)
-	o.format.More = []output.Format{policyReport}
 	o.bind(cmd, "namespace of the Pods; the context's when left out")
 	return cmd
 }
 
-func (o *auditOptions) run(cmd *cobra.Command) error {
-	report, _, err := o.audit(cmd)
-	if err != nil {
-		return err
-	}
-	if err := o.write(cmd.OutOrStdout(), report); err != nil {
-		return err
-	}
-	if o.failOn.found(&report.Summary) {
-		return exit{code: exitNo}
-	}
-	return nil
-}
-
-func (o *auditOptions) write(w io.Writer, report *audit.Report) error {
-	if o.format.Format == policyReport {
-		reports := report.PolicyReports("affinity", "affinityctl", time.Now())
-		return output.Object(w, output.YAML, map[string]any{"apiVersion": "v1", "kind": "List", "items": reports})
-	}
-	return o.format.Write(w, auditText{report})
-}
-
-// audit gives the report, and what it was judged by.
-func (o *auditOptions) audit(cmd *cobra.Command) (*audit.Report, *state.State, error) {
-	cluster, err := o.connect()
+// evaluateAudit is like Run, and also returns the state that the Pods were evaluated against.
+func evaluateAudit(ctx context.Context, src *source, o auditOptions) (*audit.Report, *state.State, error) {
+	cluster, err := src.connect()
 	if err != nil {
 		return nil, nil, err
 	}
-	namespace, err := cluster.in(cmd.Context(), o.everywhere)
+	namespace, err := cluster.in(ctx, o.everywhere)
 	if err != nil {
 		return nil, nil, err
 	}
-	a, read, err := o.begin(cmd.Context(), cluster, namespace)
+	a, read, err := o.begin(ctx, src, cluster, namespace)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -125,9 +146,9 @@ func (o *auditOptions) audit(cmd *cobra.Command) (*audit.Report, *state.State, e
 	if err != nil {
 		return nil, nil, unread(err)
 	}
-	line := output.NewProgress(cmd.ErrOrStderr())
+	line := output.NewProgress(src.stderr)
 	defer line.End()
-	report, err := a.Run(cmd.Context(), cluster.config, operated, namespace, func(pods int) { line.Say("%d Pods judged", pods) })
+	report, err := a.Run(ctx, cluster.config, operated, namespace, func(pods int) { line.Say("%d Pods judged", pods) })
 	if err != nil {
 		return nil, nil, unread(err)
 	}
@@ -135,12 +156,12 @@ func (o *auditOptions) audit(cmd *cobra.Command) (*audit.Report, *state.State, e
 }
 
 // begin reads what the Pods are judged by.
-func (o *auditOptions) begin(ctx context.Context, cluster *cluster, namespace string) (*audit.Audit, *state.State, error) {
+func (o *auditOptions) begin(ctx context.Context, src *source, cluster *cluster, namespace string) (*audit.Audit, *state.State, error) {
 	var needed []schema.GroupKind
-	if slices.Contains(o.failOn, "outside") {
+	if o.requireNodes {
 		needed = append(needed, state.Node)
 	}
-	read, err := o.policies(ctx, cluster, namespace, needed...)
+	read, err := src.policies(ctx, cluster, namespace, needed...)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -152,7 +173,7 @@ func (o *auditOptions) begin(ctx context.Context, cluster *cluster, namespace st
 	a.Adopting = o.adopting
 	if missing := read.Unread("", state.Node); missing != nil {
 		note := "which Pods are on a node outside their class could not be told: " + missing.Error()
-		if o.format.Format == policyReport { // which has no notes
+		if o.unreadAsResults {
 			a.NoteUnread(namespace, note)
 		} else {
 			a.Note(note)

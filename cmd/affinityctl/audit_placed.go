@@ -2,11 +2,11 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -41,15 +41,15 @@ type settled struct {
 	owner string
 }
 
-// placed lists who could not enter its node now.
-func (o *auditOptions) placed(cmd *cobra.Command) error {
-	cluster, err := o.connect()
+// runPlaced lists the Pods and Machines that could not be scheduled onto their current node today.
+func runPlaced(ctx context.Context, src *source, o auditOptions) (*strangers, error) {
+	cluster, err := src.connect()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	namespace, err := cluster.in(cmd.Context(), o.everywhere)
+	namespace, err := cluster.in(ctx, o.everywhere)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	var all []settled
 	var broken error
@@ -64,31 +64,25 @@ func (o *auditOptions) placed(cmd *cobra.Command) error {
 		}
 		all = append(all, settled{request, ownerOf(object)})
 	}}})
-	err = cluster.List(cmd.Context(), read, "", state.Node)
+	err = cluster.List(ctx, read, "", state.Node)
 	if err == nil {
-		err = cluster.List(cmd.Context(), read, namespace, state.Pod, state.Machine)
+		err = cluster.List(ctx, read, namespace, state.Pod, state.Machine)
 	}
 	if err = cmp.Or(err, broken); err != nil {
-		return unread(err)
+		return nil, unread(err)
 	}
 	if err := need(read, namespace, state.Node, state.Pod, state.Machine); err != nil {
-		return err
+		return nil, err
 	}
-	report, judgedBy, err := o.audit(cmd) // the class of a Pod is that of its lineage, whatever its labels say
+	report, judgedBy, err := evaluateAudit(ctx, src, o) // the class of a Pod is that of its lineage, whatever its labels say
 	if err != nil {
-		return err
+		return nil, err
 	}
 	found := strangersAmong(read, all, report)
 	if differs := stricterIn(judgedBy, namespace); differs != nil {
 		found.Notes = append(found.Notes, differs.Error())
 	}
-	if err := o.format.Write(cmd.OutOrStdout(), found); err != nil {
-		return err
-	}
-	if len(found.Placed)+len(found.Notes) > 0 && !slices.Contains(o.failOn, "none") {
-		return exit{code: exitNo}
-	}
-	return nil
+	return found, nil
 }
 
 func strangersAmong(read *state.State, all []settled, report *audit.Report) *strangers {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -19,22 +20,32 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 )
 
+// checkOptions are the inputs of a check, apart from the manifests, which the source names.
 type checkOptions struct {
-	source          // of a cluster templates ask, with --live
-	classes         []string
-	class, creator  string
-	paths, crds     []string
-	config          string // the server's
-	strict          bool
-	chart           chart.Options
-	platform        chart.Platform // that it is installed on
-	delivery        string
-	values, objects []string // files: of the platform's values, and of what templates look up
-	live            bool
+	classes []string // files of AffinityClasses and other context, which is not evaluated
+	class   string   // evaluate every Pod against this class, whatever its release
+	creator string   // the user who creates the Pods, for AffinityExemptions
+	paths   []string // files that locate the Pod constraints of custom kinds
+	crds    []string // files of CustomResourceDefinitions
+	config  string   // the server's configuration file
+	strict  bool     // treat unknown and duplicate fields as errors
+
+	chart    chart.Options // no chart is rendered if Dir is empty
+	charts   []string      // directories of the charts that the chart's HelmReleases deploy
+	delivery string        // a delivery form, or a file written by the deliver command
+	values   []string      // files of values that the platform passes to every chart
+	objects  []string      // files of objects that templates can look up
+	live     bool          // let templates look up objects in the cluster
+}
+
+// checkCommand holds the parsed flags.
+type checkCommand struct {
+	commonFlags
+	checkOptions
 }
 
 func newCheck() *cobra.Command {
-	o := &checkOptions{source: newSource(junit, sarif, github)}
+	o := &checkCommand{commonFlags: newFlags(junit, sarif, github)}
 	cmd := &cobra.Command{
 		Use:   "check (-f FILE | --chart DIR)...",
 		Short: "Judge every Pod and Pod template of manifests or a chart as the server would",
@@ -86,7 +97,7 @@ there is no object in the input, or no file has the class of --class.`,
 	return cmd
 }
 
-func (o *checkOptions) flags(cmd *cobra.Command) {
+func (o *checkCommand) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	o.bindFiles(cmd, "filename", "f", "file or directory to judge, - for standard input; may be repeated")
 	f.StringArrayVar(&o.classes, "classes", nil, "file or directory of AffinityClasses and other context, which is not judged; may be repeated")
@@ -102,14 +113,14 @@ func (o *checkOptions) flags(cmd *cobra.Command) {
 	o.bind(cmd, "namespace of objects that name none")
 }
 
-func (o *checkOptions) run(cmd *cobra.Command) error {
+func (o *checkCommand) run(cmd *cobra.Command) error {
 	if len(o.files) == 0 && o.chart.Dir == "" {
 		return fmt.Errorf("name what to judge with -f FILE, -f DIR, -f - or --chart DIR")
 	}
 	if err := o.alone(cmd); err != nil {
 		return err
 	}
-	report, err := o.judge(cmd)
+	report, err := runCheck(cmd.Context(), o.sourceFor(cmd), o.checkOptions)
 	if err != nil {
 		return err
 	}
@@ -122,44 +133,45 @@ func (o *checkOptions) run(cmd *cobra.Command) error {
 	return nil
 }
 
-func (o *checkOptions) judge(cmd *cobra.Command) (*check.Report, error) {
-	source := o.text(cmd, *o.Namespace)
+// runCheck evaluates the files of the source, and the chart if there is one, as the server would.
+func runCheck(ctx context.Context, src *source, o checkOptions) (*check.Report, error) {
+	reader := src.text(*src.Namespace)
 	table, err := customKinds(o.paths)
 	if err != nil {
 		return nil, err
 	}
 	kinds := check.NewKinds(table, o.strict)
-	definitions, err := source.Read(o.crds)
+	definitions, err := reader.Read(o.crds)
 	if err == nil {
 		err = kinds.Define(definitions)
 	}
 	if err != nil {
 		return nil, err
 	}
-	in := check.Input{Class: o.class, Kinds: kinds, Rules: o.rules, Creator: o.creator, Now: time.Now(), Strict: o.strict}
+	in := check.Input{Class: o.class, Kinds: kinds, Rules: src.rules, Creator: o.creator, Now: time.Now(), Strict: o.strict}
 	if in.Deliveries, err = feed.Deliveries(o.config); err != nil {
 		return nil, err
 	}
-	if in.Context, err = source.Read(o.classes); err != nil {
+	if in.Context, err = reader.Read(o.classes); err != nil {
 		return nil, err
 	}
-	in.Items, err = feed.Parallel(source, o.files, feed.Work[check.Item]{Reduce: in.Kinds.Item, Number: (*check.Item).Number})
+	in.Items, err = feed.Parallel(reader, src.files, feed.Work[check.Item]{Reduce: in.Kinds.Item, Number: (*check.Item).Number})
 	if err != nil {
-		return nil, o.ofChart(err)
+		return nil, ofChart(err, src.files)
 	}
 	if o.chart.Dir != "" {
-		return o.judgeChart(cmd, in)
+		return o.judgeChart(ctx, src, in)
 	}
 	if err := answerable(&in); err != nil {
 		return nil, err
 	}
-	return check.Run(cmd.Context(), in)
+	return check.Run(ctx, in)
 }
 
 // ofChart says of files that cannot be read which flag takes them, where they are a chart or
 // its values.
-func (o *checkOptions) ofChart(err error) error {
-	for _, file := range o.files {
+func ofChart(err error, files []string) error {
+	for _, file := range files {
 		if _, missing := os.Stat(filepath.Join(file, "Chart.yaml")); missing == nil {
 			return fmt.Errorf("%s is a chart: use --chart %s", file, file)
 		}

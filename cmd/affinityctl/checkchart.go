@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -15,7 +16,7 @@ import (
 )
 
 // chartFlags are those that have a meaning with --chart alone.
-func (o *checkOptions) chartFlags(cmd *cobra.Command) {
+func (o *checkCommand) chartFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&o.chart.Dir, "chart", "", "chart to render and judge, as the platform would install it in the class")
 	f.StringArrayVar(&o.chart.Values, "values", nil, "file of values for the chart; may be repeated, a later one over an earlier one")
@@ -24,15 +25,15 @@ func (o *checkOptions) chartFlags(cmd *cobra.Command) {
 	f.StringVar(&o.chart.KubeVersion, "kube-version", "", "Kubernetes version that the chart sees")
 	f.StringArrayVar(&o.chart.APIVersions, "api-versions", nil, "further API version that the chart sees, such as monitoring.coreos.com/v1; may be repeated")
 	f.StringVar(&o.delivery, "delivery", "", "how the class reaches the chart: scheduling, values, postRenderer, none, or a file that deliver has written")
-	f.StringArrayVar(&o.platform.Charts, "charts", nil, "folder of the charts that are deployed by HelmReleases of the chart, by name, or NAME=DIR for one of another name; may be repeated")
+	f.StringArrayVar(&o.charts, "charts", nil, "folder of the charts that are deployed by HelmReleases of the chart, by name, or NAME=DIR for one of another name; may be repeated")
 	f.StringArrayVar(&o.values, "platform-values", nil, "file of values that the platform gives every chart, such as _cluster and _namespace; may be repeated")
-	f.StringArrayVar(&o.objects, "lookup", nil, "file or directory of all objects that templates can look up; may be repeated")
+	f.StringArrayVar(&o.checkOptions.objects, "lookup", nil, "file or directory of all objects that templates can look up; may be repeated")
 	f.BoolVar(&o.live, "live", false, "have templates look objects up in the cluster, with your rights")
 }
 
 // alone refuses flags of a chart where there is none, and those of a connection where no
 // cluster is asked.
-func (o *checkOptions) alone(cmd *cobra.Command) (err error) {
+func (o *checkCommand) alone(cmd *cobra.Command) (err error) {
 	ofChart := []string{"values", "set", "release-name", "kube-version", "api-versions", "delivery", "charts", "platform-values", "lookup", "live"}
 	cmd.Flags().Visit(func(flag *pflag.Flag) {
 		if _, connects := flag.Annotations[connection]; connects && !o.live {
@@ -46,8 +47,8 @@ func (o *checkOptions) alone(cmd *cobra.Command) (err error) {
 }
 
 // judgeChart judges what the chart renders, after the files of the input.
-func (o *checkOptions) judgeChart(cmd *cobra.Command, in check.Input) (*check.Report, error) {
-	o.chart.Namespace = *o.Namespace
+func (o *checkOptions) judgeChart(ctx context.Context, src *source, in check.Input) (*check.Report, error) {
+	o.chart.Namespace = *src.Namespace
 	loaded, err := chart.Load(o.chart)
 	if err != nil {
 		return nil, err
@@ -71,15 +72,16 @@ func (o *checkOptions) judgeChart(cmd *cobra.Command, in check.Input) (*check.Re
 	if err != nil {
 		return nil, err
 	}
-	report, err := check.Run(cmd.Context(), in)
+	report, err := check.Run(ctx, in)
 	if err != nil {
 		return nil, err
 	}
-	if err := o.install(cmd, in.Judged()); err != nil {
+	platform, err := o.install(src, in.Judged())
+	if err != nil {
 		return nil, err
 	}
-	rendered, err := o.platform.Check(cmd.Context(), loaded, release)
-	if err != nil && o.platform.Lookup.Failed != nil {
+	rendered, err := platform.Check(ctx, loaded, release)
+	if err != nil && platform.Lookup.Failed != nil {
 		return nil, unread(err)
 	}
 	if err != nil {
@@ -111,22 +113,21 @@ func classOf(c *chart.Chart, asked, preset string) (string, error) {
 }
 
 // install makes the platform that a chart is installed on.
-func (o *checkOptions) install(cmd *cobra.Command, in check.Input) error {
+func (o *checkOptions) install(src *source, in check.Input) (*chart.Platform, error) {
 	if o.live && len(o.objects) > 0 {
-		return errors.New("--lookup and --live: objects come from files or from a cluster")
+		return nil, errors.New("--lookup and --live: objects come from files or from a cluster")
 	}
-	objects, err := feed.Source{Stdin: cmd.InOrStdin(), Namespace: o.chart.Namespace}.Read(o.objects)
+	objects, err := feed.Source{Stdin: src.stdin, Namespace: o.chart.Namespace}.Read(o.objects)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	p := &o.platform
-	p.Input, p.Lookup = in, &chart.Lookup{Known: len(o.objects) > 0}
+	p := &chart.Platform{Charts: o.charts, Input: in, Lookup: &chart.Lookup{Known: len(o.objects) > 0}}
 	p.Lookup.Give(objects)
 	p.Input.Context = append(p.Input.Context, objects...)
 	if o.live {
-		cluster, err := o.connect()
+		cluster, err := src.connect()
 		if err != nil {
-			return err
+			return nil, err
 		}
 		p.Lookup.Cluster = engine.NewLookupFunction(cluster.config)
 	}
@@ -134,7 +135,7 @@ func (o *checkOptions) install(cmd *cobra.Command, in check.Input) error {
 		p.Values, err = p.Lookup.PlatformValues(o.values, o.chart.Namespace)
 	}
 	if p.Lookup.Failed != nil {
-		return unread(err)
+		return nil, unread(err)
 	}
-	return err
+	return p, err
 }

@@ -15,7 +15,7 @@ const (
 	github output.Format = "github"
 )
 
-func (o *checkOptions) write(w io.Writer, report *check.Report) error {
+func (o *checkCommand) write(w io.Writer, report *check.Report) error {
 	switch o.format.Format {
 	case junit:
 		return check.JUnit(w, report, time.Now())

@@ -2,10 +2,10 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"strings"
 
-	"github.com/spf13/cobra"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -27,41 +27,41 @@ const unknown = "unknown"
 
 // fromCluster reads a cluster for classes: all of it, or with -n what bears on a namespace.
 // Without the classes there is no answer; what else the user may not read is noted.
-func (o *classesOptions) fromCluster(cmd *cobra.Command, options state.Options) (*state.State, error) {
-	cluster, err := o.connect()
+func (s *sight) fromCluster(ctx context.Context, src *source, forNamespace bool, options state.Options) (*state.State, error) {
+	cluster, err := src.connect()
 	if err != nil {
 		return nil, err
 	}
 	kinds := []schema.GroupKind{state.AffinityClass, state.Node}
-	if cmd.Flags().Changed("namespace") {
-		o.here = cluster.namespace
+	if forNamespace {
+		s.here = cluster.namespace
 		options.Whole, options.Extent, options.Tentative = append(options.Whole, state.Pod), state.TagsOnly, true
 		kinds = append(kinds, state.Pod)
-		if err := cluster.hasNamespace(cmd.Context()); err != nil {
+		if err := cluster.hasNamespace(ctx); err != nil {
 			return nil, err
 		}
 	}
 	read := state.New(options)
-	err = cluster.List(cmd.Context(), read, "", kinds...)
+	err = cluster.List(ctx, read, "", kinds...)
 	if err == nil {
-		err = cluster.tenancy(cmd.Context(), read, o.here)
+		err = cluster.tenancy(ctx, read, s.here)
 	}
 	if err != nil {
 		return nil, unread(err)
 	}
 	unserved(read, state.AffinityClass)
 	for _, kind := range []schema.GroupKind{state.AffinityClass, state.Node, state.Pod, state.Namespace, state.HelmRelease, state.Tenant} {
-		missing := read.Unread(o.here, kind)
+		missing := read.Unread(s.here, kind)
 		switch {
 		case missing == nil:
 			continue
 		case kind == state.AffinityClass || !apierrors.IsForbidden(missing):
 			return nil, unread(missing)
 		}
-		o.unseen(missing.Kind, "not known, since you may not read it: "+missing.Error())
+		s.unseen(missing.Kind, "not known, since you may not read it: "+missing.Error())
 	}
 	if differs := stricterIn(read, ""); differs != nil {
-		o.unseen(state.Tenant, differs.Error())
+		s.unseen(state.Tenant, differs.Error())
 	}
 	return read, nil
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -11,9 +12,66 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
+// classesOptions select how the classes are described.
 type classesOptions struct {
-	source
-	sight
+	// forNamespace adds what each class means to the namespace of the source. Files ignore it.
+	forNamespace bool
+}
+
+// classesCommand holds the parsed flags.
+type classesCommand struct {
+	commonFlags
+	classesOptions
+}
+
+func (o *classesCommand) run(cmd *cobra.Command, args []string) error {
+	o.forNamespace = cmd.Flags().Changed("namespace")
+	if len(args) > 0 {
+		detail, err := runClass(cmd.Context(), o.sourceFor(cmd), classDetailOptions{classesOptions: o.classesOptions, name: args[0]})
+		if err != nil {
+			return err
+		}
+		return o.tell(cmd, detail, len(detail.Notes) > 0)
+	}
+	report, err := runClasses(cmd.Context(), o.sourceFor(cmd), o.classesOptions)
+	if err != nil {
+		return err
+	}
+	return o.tell(cmd, report, len(report.Notes) > 0)
+}
+
+// runClasses lists the AffinityClasses with their nodes, releases and Tenants.
+func runClasses(ctx context.Context, src *source, o classesOptions) (*classList, error) {
+	var seen sight
+	read, err := seen.read(ctx, src, o)
+	if err != nil {
+		return nil, err
+	}
+	report := &classList{classItems(read), seen.notes, seen}
+	if seen.here != "" {
+		inNamespace(read, seen.here, report.Classes)
+	}
+	return report, nil
+}
+
+// classDetailOptions select one class.
+type classDetailOptions struct {
+	classesOptions
+	name string // NAME or class/NAME
+}
+
+// runClass reports on one AffinityClass.
+func runClass(ctx context.Context, src *source, o classDetailOptions) (*oneClass, error) {
+	all, err := runClasses(ctx, src, o.classesOptions)
+	if err != nil {
+		return nil, err
+	}
+	name := trimKind(o.name, "class", "affinityclass", "affinityclasses")
+	at := slices.IndexFunc(all.Classes, func(c classItem) bool { return c.Name == name })
+	if at < 0 {
+		return nil, fmt.Errorf("AffinityClass %q not found", name)
+	}
+	return &oneClass{all.Classes[at], all.Notes, all.seen}, nil
 }
 
 // sight is what was looked at for an answer about classes.
@@ -40,7 +98,7 @@ func (s *sight) of(kind schema.GroupKind, text string) string {
 }
 
 func newClasses() *cobra.Command {
-	o := &classesOptions{source: newSource()}
+	o := &classesCommand{commonFlags: newFlags()}
 	cmd := &cobra.Command{
 		Use:   "classes [NAME]",
 		Short: "Show AffinityClasses with their nodes and releases",
@@ -72,34 +130,14 @@ there is no class of that name, 4 the cluster could not be read.`,
 	return cmd
 }
 
-func (o *classesOptions) run(cmd *cobra.Command, args []string) error {
-	read, err := o.read(cmd)
-	if err != nil {
-		return err
-	}
-	found := &classList{classItems(read), o.notes, o.sight}
-	if o.here != "" {
-		inNamespace(read, o.here, found.Classes)
-	}
-	if len(args) == 0 {
-		return o.tell(cmd, found, o.notes)
-	}
-	name := oneName(args, "class", "affinityclass", "affinityclasses")
-	at := slices.IndexFunc(found.Classes, func(c classItem) bool { return c.Name == name })
-	if at < 0 {
-		return fmt.Errorf("AffinityClass %q not found", name)
-	}
-	return o.tell(cmd, &oneClass{found.Classes[at], o.notes, o.sight}, o.notes)
-}
-
-func (o *classesOptions) read(cmd *cobra.Command) (*state.State, error) {
+func (s *sight) read(ctx context.Context, src *source, o classesOptions) (*state.State, error) {
 	options := state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{state.AffinityClass, state.Node}}
-	if len(o.files) == 0 {
-		options.Scope, options.Tenants = o.rules.Scope, o.rules.Tenants
-		return o.fromCluster(cmd, options)
+	if len(src.files) == 0 {
+		options.Scope, options.Tenants = src.rules.Scope, src.rules.Tenants
+		return s.fromCluster(ctx, src, o.forNamespace, options)
 	}
-	tenants := o.rules.Tenants.Kind().GroupKind()
-	read, err := o.state(cmd, options, state.AffinityClass, state.Node, state.HelmRelease, tenants)
+	tenants := src.rules.Tenants.Kind().GroupKind()
+	read, err := src.state(ctx, options, state.AffinityClass, state.Node, state.HelmRelease, tenants)
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +151,7 @@ func (o *classesOptions) read(cmd *cobra.Command) (*state.State, error) {
 		{tenants, state.Tenant, "the files have no Tenants: which refer to a class is not known"},
 	} {
 		if errors.Is(reasonOf(read, each.from), state.ErrNotInFiles) {
-			o.unseen(each.kind, each.note)
+			s.unseen(each.kind, each.note)
 		}
 	}
 	return read, nil

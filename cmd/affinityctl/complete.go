@@ -82,7 +82,7 @@ func offer(names []string) ([]string, cobra.ShellCompDirective) {
 }
 
 // completes gives a shell the names that the flags of the connection take.
-func (k *kubeFlags) completes(cmd *cobra.Command) error {
+func (f *commonFlags) completes(cmd *cobra.Command) error {
 	parts := map[string]func(*clientcmdapi.Config) []string{
 		"context": func(c *clientcmdapi.Config) []string { return slices.Collect(maps.Keys(c.Contexts)) },
 		"cluster": func(c *clientcmdapi.Config) []string { return slices.Collect(maps.Keys(c.Clusters)) },
@@ -90,7 +90,7 @@ func (k *kubeFlags) completes(cmd *cobra.Command) error {
 	}
 	for name, of := range parts {
 		err := cmd.RegisterFlagCompletionFunc(name, func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-			config, err := k.ToRawKubeConfigLoader().RawConfig()
+			config, err := f.ToRawKubeConfigLoader().RawConfig()
 			if err != nil {
 				return offer(nil)
 			}
@@ -101,13 +101,13 @@ func (k *kubeFlags) completes(cmd *cobra.Command) error {
 		}
 	}
 	return cmd.RegisterFlagCompletionFunc("namespace", func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
-		return offer(k.names(cmd, state.Namespace.WithVersion("v1")))
+		return offer(f.names(cmd, state.Namespace.WithVersion("v1")))
 	})
 }
 
 // names are those of the objects of a kind, in the namespace asked about.
-func (k *kubeFlags) names(cmd *cobra.Command, kind schema.GroupVersionKind) []string {
-	cluster, err := k.connect()
+func (f *commonFlags) names(cmd *cobra.Command, kind schema.GroupVersionKind) []string {
+	cluster, err := f.connect()
 	if err != nil {
 		return nil
 	}
@@ -129,16 +129,16 @@ func (k *kubeFlags) names(cmd *cobra.Command, kind schema.GroupVersionKind) []st
 }
 
 // namesOf offers the names of one kind, of the cluster or of the files that the verb reads.
-func (s *source) namesOf(kind schema.GroupKind) cobra.CompletionFunc {
+func (f *commonFlags) namesOf(kind schema.GroupKind) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 		row := state.Lookup(kind)
 		switch {
-		case len(args) > 0, slices.Contains(s.files, "-"):
+		case len(args) > 0, slices.Contains(f.files, "-"):
 			return offer(nil)
-		case len(s.files) == 0:
-			return offer(s.names(cmd, row.GroupVersionKind))
+		case len(f.files) == 0:
+			return offer(f.names(cmd, row.GroupVersionKind))
 		}
-		read, err := s.state(cmd, state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{kind}}, kind)
+		read, err := f.sourceFor(cmd).state(cmd.Context(), state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{kind}}, kind)
 		if err != nil {
 			return offer(nil)
 		}
@@ -152,12 +152,12 @@ func (s *source) namesOf(kind schema.GroupKind) cobra.CompletionFunc {
 
 // objects offers KIND/ of these kinds, or of those that have a lineage, and behind a kind
 // the names of its objects.
-func (s *source) objects(kinds ...string) cobra.CompletionFunc {
+func (f *commonFlags) objects(kinds ...string) cobra.CompletionFunc {
 	if len(kinds) == 0 {
 		kinds = []string{"pod/", "deployment/", "statefulset/", "daemonset/", "replicaset/", "job/", "cronjob/", "helmrelease/"}
 	}
 	return func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
-		if len(args) > 0 || len(s.files) > 0 {
+		if len(args) > 0 || len(f.files) > 0 {
 			return offer(nil)
 		}
 		kind, _, behind := strings.Cut(begun, "/")
@@ -165,13 +165,13 @@ func (s *source) objects(kinds ...string) cobra.CompletionFunc {
 			names, _ := offer(slices.Clone(kinds))
 			return names, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 		}
-		return offer(s.namesBehind(cmd, kind))
+		return offer(f.namesBehind(cmd, kind))
 	}
 }
 
 // namesBehind are KIND/NAME of the objects of a kind, as a user calls it.
-func (s *source) namesBehind(cmd *cobra.Command, kind string) []string {
-	cluster, err := s.connect()
+func (f *commonFlags) namesBehind(cmd *cobra.Command, kind string) []string {
+	cluster, err := f.connect()
 	if err != nil {
 		return nil
 	}
@@ -179,7 +179,7 @@ func (s *source) namesBehind(cmd *cobra.Command, kind string) []string {
 	if err != nil {
 		return nil
 	}
-	names := s.names(cmd, kinds[0])
+	names := f.names(cmd, kinds[0])
 	for i := range names {
 		names[i] = kind + "/" + names[i]
 	}

@@ -15,13 +15,82 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
+// convertOptions select what to convert.
 type convertOptions struct {
-	file   string
-	format output.Choice
+	value *string // a binary affinity value; if nil, File is read
+	file  string  // holds a value or manifests; "" and "-" are standard input
+}
+
+// convertCommand holds the parsed flags.
+type convertCommand struct {
+	commonFlags
+	convertOptions
+}
+
+func (o *convertCommand) run(cmd *cobra.Command, args []string) error {
+	if len(args) > 0 {
+		o.value = &args[0]
+	}
+	report, err := runConvert(o.sourceFor(cmd), o.convertOptions)
+	if err != nil {
+		return err
+	}
+	return report.write(cmd.OutOrStdout(), o.format.Format)
+}
+
+// runConvert rewrites a value, or the values in manifests, without weights.
+func runConvert(src *source, o convertOptions) (*converted, error) {
+	if o.value != nil {
+		if o.file != "" {
+			return nil, errors.New("give a VALUE or -f FILE, not both")
+		}
+		return convertValue(*o.value)
+	}
+	name, text, err := o.read(src.stdin)
+	if err != nil {
+		return nil, err
+	}
+	if bytes.Contains(text, []byte("apiVersion")) {
+		return convertManifests(src.stderr, name, text)
+	}
+	report, err := convertValue(string(text))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return report, nil
+}
+
+func convertValue(text string) (*converted, error) {
+	parsed, err := parseValue(text, binaryaffinity.Path(nil))
+	if err != nil {
+		return nil, err
+	}
+	return &converted{Value: &conversion{parsed.Weighted, parsed.Value.String()}}, nil
+}
+
+// converted is the result of a conversion: either one value or all objects of the manifests.
+type converted struct {
+	Value   *conversion
+	Objects []json.RawMessage
+}
+
+func (r *converted) write(w io.Writer, format output.Format) error {
+	switch {
+	case r.Value != nil && format == output.Text:
+		_, err := fmt.Fprintln(w, r.Value.Value)
+		return err
+	case r.Value != nil:
+		return output.Object(w, format, r.Value)
+	case format != output.JSON:
+		return documents(w, r.Objects)
+	case len(r.Objects) == 1:
+		return output.Object(w, format, r.Objects[0])
+	}
+	return output.Object(w, format, map[string]any{"apiVersion": "v1", "kind": "List", "items": r.Objects})
 }
 
 func newConvert() *cobra.Command {
-	o := &convertOptions{format: output.Formats()}
+	o := &convertCommand{commonFlags: newFlags()}
 	cmd := &cobra.Command{
 		Use:   "convert [VALUE | -f FILE]",
 		Short: "Write values without weights",
@@ -41,37 +110,12 @@ Exit codes: 0 good, 2 the question was bad, a value that cannot be read included
   # manifests, and what would change in the cluster
   affinityctl binary convert -f web.yaml | kubectl diff -f -`,
 		Args: cobra.MaximumNArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := o.run(cmd, args); err != nil {
-				return err
-			}
-			return nil
-		},
+		RunE: o.run,
 	}
 	f := cmd.Flags()
 	f.StringVarP(&o.file, "filename", "f", "", "file with a value or with manifests, - for standard input; that is read when neither it nor VALUE is given")
 	f.VarP(&o.format, "output", "o", o.format.Usage())
 	return cmd
-}
-
-func (o *convertOptions) run(cmd *cobra.Command, args []string) error {
-	if len(args) > 0 {
-		if o.file != "" {
-			return errors.New("give a VALUE or -f FILE, not both")
-		}
-		return o.value(cmd.OutOrStdout(), args[0])
-	}
-	name, text, err := o.read(cmd.InOrStdin())
-	if err != nil {
-		return err
-	}
-	if bytes.Contains(text, []byte("apiVersion")) {
-		return o.manifests(cmd, name, text)
-	}
-	if err := o.value(cmd.OutOrStdout(), string(text)); err != nil {
-		return fmt.Errorf("%s: %w", name, err)
-	}
-	return nil
 }
 
 func (o *convertOptions) read(stdin io.Reader) (name string, text []byte, err error) {
@@ -89,33 +133,21 @@ type conversion struct {
 	Value    string `json:"value"`
 }
 
-func (o *convertOptions) value(w io.Writer, text string) error {
-	parsed, err := parseValue(text, binaryaffinity.Path(nil))
-	if err != nil {
-		return err
-	}
-	if o.format.Format == output.Text {
-		_, err = fmt.Fprintln(w, parsed.Value)
-		return err
-	}
-	return output.Object(w, o.format.Format, conversion{parsed.Weighted, parsed.Value.String()})
-}
-
-// manifests converts all or nothing: a part must not be taken for the whole.
-func (o *convertOptions) manifests(cmd *cobra.Command, name string, text []byte) error {
+// convertManifests converts all or nothing: a part must not be taken for the whole.
+func convertManifests(stderr io.Writer, name string, text []byte) (*converted, error) {
 	documents, err := manifest.Read(name, bytes.NewReader(text))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	var objects []json.RawMessage
 	for i := range documents {
-		object, err := convert(cmd.ErrOrStderr(), &documents[i])
+		object, err := convert(stderr, &documents[i])
 		if err != nil {
-			return &manifest.Error{File: name, Index: documents[i].Index, Line: documents[i].Line, Err: err}
+			return nil, &manifest.Error{File: name, Index: documents[i].Index, Line: documents[i].Line, Err: err}
 		}
 		objects = append(objects, object)
 	}
-	return o.write(cmd.OutOrStdout(), objects)
+	return &converted{Objects: objects}, nil
 }
 
 // convert is the object with its value, if it has one with weights, converted.
@@ -130,16 +162,6 @@ func convert(stderr io.Writer, d *manifest.Document) ([]byte, error) {
 	fmt.Fprintln(stderr, output.Visible(fmt.Sprintf("%s: document %d, line %d: %s: %s: %s becomes %s",
 		d.File, d.Index, d.Line, nameOf(refOf(d)), stored.Path, stored.Value, stored.Parsed.Value)))
 	return stored.Converted(d.JSON)
-}
-
-func (o *convertOptions) write(w io.Writer, objects []json.RawMessage) error {
-	if o.format.Format != output.JSON {
-		return documents(w, objects)
-	}
-	if len(objects) == 1 {
-		return output.Object(w, o.format.Format, objects[0])
-	}
-	return output.Object(w, o.format.Format, map[string]any{"apiVersion": "v1", "kind": "List", "items": objects})
 }
 
 func documents(w io.Writer, objects []json.RawMessage) error {

@@ -1,7 +1,7 @@
 package main
 
 import (
-	"context"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -27,12 +27,8 @@ type judgedKey struct{}
 
 // mostPods is how many Pods of an object that allows on so many nodes. What a Pod takes by itself
 // is counted for a hundred nodes, or for one with each value and each 256 bytes of a large object.
-func mostPods(ctx context.Context, nodes int, object []byte) int {
-	judged, ok := ctx.Value(judgedKey{}).(int)
-	if !ok {
-		judged = judgedAtOnce
-	}
-	return max(1, judged/max(100, nodes, bounded.Values(object)+len(object)/256))
+func mostPods(evaluations, nodes int, object []byte) int {
+	return max(1, cmp.Or(evaluations, judgedAtOnce)/max(100, nodes, bounded.Values(object)+len(object)/256))
 }
 
 // placed makes the requests of an object; false when its kind has no Pod.

@@ -40,15 +40,11 @@ Exit codes: 0 proposed, 2 the chart cannot be read.`,
 			if options.Dir == "" {
 				return errors.New("name the chart with --chart DIR")
 			}
-			loaded, err := chart.Load(options)
+			report, err := runDeliver(options)
 			if err != nil {
 				return err
 			}
-			proposal, notes, err := loaded.Propose()
-			if err != nil {
-				return err
-			}
-			return writeDelivery(cmd.OutOrStdout(), proposal, notes)
+			return report.write(cmd.OutOrStdout())
 		},
 	}
 	f := cmd.Flags()
@@ -77,17 +73,18 @@ func annotationsOf(d delivery.Delivery) (map[string]string, error) {
 	return annotations, nil
 }
 
-func writeDelivery(w io.Writer, d delivery.Delivery, notes []string) error {
+// write prints the notes as YAML comments, and then the annotations.
+func (r *deliverReport) write(w io.Writer) error {
 	var release annotated
 	var err error
-	if release.Metadata.Annotations, err = annotationsOf(d); err != nil {
+	if release.Metadata.Annotations, err = annotationsOf(r.Delivery); err != nil {
 		return err
 	}
 	text, err := yaml.Marshal(release)
 	if err != nil {
 		return err
 	}
-	for _, note := range notes {
+	for _, note := range r.Notes {
 		fmt.Fprint(w, output.Comments(note))
 	}
 	_, err = w.Write(text)
@@ -134,4 +131,23 @@ func delivers(annotations map[string]string) bool {
 	return slices.ContainsFunc([]string{delivery.FormAnnotation, delivery.ValuesAnnotation, delivery.InjectAnnotation}, func(name string) bool {
 		return annotations[name] != ""
 	})
+}
+
+// deliverReport is a proposal for how a class reaches a chart.
+type deliverReport struct {
+	Delivery delivery.Delivery
+	Notes    []string
+}
+
+// runDeliver loads a chart and proposes a delivery for it.
+func runDeliver(options chart.Options) (*deliverReport, error) {
+	loaded, err := chart.Load(options)
+	if err != nil {
+		return nil, err
+	}
+	proposal, notes, err := loaded.Propose()
+	if err != nil {
+		return nil, err
+	}
+	return &deliverReport{Delivery: proposal, Notes: notes}, nil
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strconv"
@@ -20,10 +21,25 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-type denialsOptions struct{ source }
+// denialsOptions is empty: the source selects the namespace.
+type denialsOptions struct{}
+
+// denialsCommand holds the parsed flags.
+type denialsCommand struct {
+	commonFlags
+	denialsOptions
+}
+
+func (o *denialsCommand) run(cmd *cobra.Command) error {
+	report, err := runDenials(cmd.Context(), o.sourceFor(cmd), o.denialsOptions)
+	if err != nil {
+		return err
+	}
+	return o.tell(cmd, report, len(report.Notes) > 0)
+}
 
 func newDenials() *cobra.Command {
-	o := &denialsOptions{newSource()}
+	o := &denialsCommand{commonFlags: newFlags()}
 	cmd := &cobra.Command{
 		Use:   "denials",
 		Short: "Show what the admission server refused or warned about lately, and what to do",
@@ -46,20 +62,23 @@ be read.`,
 	return cmd
 }
 
-func (o *denialsOptions) run(cmd *cobra.Command) error {
-	if err := feed.Once(o.files...); err != nil {
-		return err
+// runDenials lists recent denials and warnings from the Events that the server recorded.
+func runDenials(ctx context.Context, src *source, _ denialsOptions) (*denialList, error) {
+	if err := feed.Once(src.files...); err != nil {
+		return nil, err
 	}
-	found := &denialList{Namespace: *o.Namespace, Denials: []denial{}, at: map[[3]string]int{}, named: map[[4]string]bool{}}
-	read := o.ofCluster
-	if len(o.files) > 0 {
-		read = o.ofFiles
+	found := &denialList{Namespace: *src.Namespace, Denials: []denial{}, at: map[[3]string]int{}, named: map[[4]string]bool{}}
+	var err error
+	if len(src.files) > 0 {
+		err = readEvents(src, found)
+	} else {
+		err = listEvents(ctx, src, found)
 	}
-	if err := read(cmd, found); err != nil {
-		return err
+	if err != nil {
+		return nil, err
 	}
 	slices.SortStableFunc(found.Denials, func(a, b denial) int { return cmp.Compare(b.Last, a.Last) })
-	return o.tell(cmd, found, found.Notes)
+	return found, nil
 }
 
 // server is the component that an Event of the admission server names.
@@ -71,20 +90,20 @@ const (
 	longestText  = 1 << 10 // as the server's messages
 )
 
-func (o *denialsOptions) ofCluster(cmd *cobra.Command, found *denialList) error {
-	cluster, err := o.connect()
-	if err == nil && *o.Namespace != "" {
-		err = cluster.hasNamespace(cmd.Context())
+func listEvents(ctx context.Context, src *source, found *denialList) error {
+	cluster, err := src.connect()
+	if err == nil && *src.Namespace != "" {
+		err = cluster.hasNamespace(ctx)
 	}
 	if err != nil {
 		return err
 	}
-	err = cluster.Each(cmd.Context(), &corev1.EventList{}, func(object client.Object) error {
+	err = cluster.Each(ctx, &corev1.EventList{}, func(object client.Object) error {
 		if event, ok := object.(*corev1.Event); ok {
 			found.add(event)
 		}
 		return nil
-	}, client.InNamespace(*o.Namespace), client.MatchingFields{"source": server}, client.Limit(eventsAtOnce))
+	}, client.InNamespace(*src.Namespace), client.MatchingFields{"source": server}, client.Limit(eventsAtOnce))
 	if err != nil {
 		return unread(fmt.Errorf("list events: %w", err))
 	}
@@ -93,13 +112,13 @@ func (o *denialsOptions) ofCluster(cmd *cobra.Command, found *denialList) error 
 
 var eventKind = schema.GroupKind{Kind: "Event"}
 
-func (o *denialsOptions) ofFiles(cmd *cobra.Command, found *denialList) error {
+func readEvents(src *source, found *denialList) error {
 	found.Notes = []string{"the files have no Events: what was refused is not known"}
 	read := func(kind schema.GroupKind, d *manifest.Document) error {
 		if kind != eventKind {
 			return nil
 		}
-		if found.Notes = nil; d == nil || *o.Namespace != "" && d.Object.Namespace != *o.Namespace {
+		if found.Notes = nil; d == nil || *src.Namespace != "" && d.Object.Namespace != *src.Namespace {
 			return nil
 		}
 		event := &corev1.Event{}
@@ -109,7 +128,7 @@ func (o *denialsOptions) ofFiles(cmd *cobra.Command, found *denialList) error {
 		found.add(event)
 		return nil
 	}
-	return o.dump(cmd, func(d *manifest.Document) error { return read(d.Object.GroupKind, d) }, func(all []*feed.Held) error {
+	return src.dump(func(d *manifest.Document) error { return read(d.Object.GroupKind, d) }, func(all []*feed.Held) error {
 		return visitAll(all, func(held *feed.Held) error {
 			document, _ := held.Reduced.(*manifest.Document)
 			return read(held.Kind, document)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"slices"
 
@@ -15,13 +16,29 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// dependsOptions select the object.
 type dependsOptions struct {
-	source
-	scheduler string // the file of kube-scheduler's configuration
+	object    named
+	scheduler string // file with a KubeSchedulerConfiguration; optional
+}
+
+// dependsCommand holds the parsed flags.
+type dependsCommand struct {
+	commonFlags
+	dependsOptions
+}
+
+func (o *dependsCommand) run(cmd *cobra.Command, object named) error {
+	o.object = object
+	report, err := runDepends(cmd.Context(), o.sourceFor(cmd), o.dependsOptions)
+	if err != nil {
+		return err
+	}
+	return o.tell(cmd, report, slices.ContainsFunc(report.Dependents, func(d dependent) bool { return d.Without != placement.Fits }))
 }
 
 func newDepends() *cobra.Command {
-	o := &dependsOptions{source: newSource()}
+	o := &dependsCommand{commonFlags: newFlags()}
 	cmd := &cobra.Command{
 		Use:   "depends KIND/NAME | KIND NAME",
 		Short: "Show whose Pods require to be with those of an object, and could not come back without",
@@ -47,43 +64,39 @@ told, or there is no such object, 2 the question was bad, 4 the cluster could no
 	return cmd
 }
 
-func (o *dependsOptions) run(cmd *cobra.Command, asked named) error {
-	scheduler, err := schedulerOf(cmd, o.scheduler)
+// runDepends finds the Pods that require the Pods of an object as neighbours, and whether each could
+// be scheduled again without them.
+func runDepends(ctx context.Context, src *source, o dependsOptions) (*dependence, error) {
+	scheduler, err := src.scheduler(o.scheduler)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	cluster, err := o.connect()
+	cluster, err := src.connect()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	found, err := cluster.find(cmd.Context(), asked)
+	found, err := cluster.find(ctx, o.object)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	read, err := o.state(cmd, state.Options{Whole: []schema.GroupKind{state.Pod}}, state.Placing()...)
+	read, err := src.state(ctx, state.Options{Whole: []schema.GroupKind{state.Pod}}, state.Placing()...)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	of := found.Object
 	all := slices.DeleteFunc(state.Objects[*corev1.Pod](read, state.Pod), func(p *corev1.Pod) bool { return p.Spec.NodeName == "" })
-	theirs, err := podsOf(cmd, cluster, of, all)
+	theirs, err := podsOf(ctx, cluster, of, all)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	report := &dependence{Object: nameObject(of), Pods: len(theirs), Dependents: []dependent{}}
 	report.find(read.Placement(), all, theirs, scheduler)
-	if err := o.format.Write(cmd.OutOrStdout(), report); err != nil {
-		return err
-	}
-	if slices.ContainsFunc(report.Dependents, func(d dependent) bool { return d.Without != placement.Fits }) {
-		return exit{code: exitNo}
-	}
-	return nil
+	return report, nil
 }
 
 // podsOf are the Pods on a node, the Pod itself, or those whose lineage passes through the
 // object. One whose lineage cannot be read may be among them: then there is no answer.
-func podsOf(cmd *cobra.Command, cluster *cluster, of *lineage.Object, all []*corev1.Pod) ([]*corev1.Pod, error) {
+func podsOf(ctx context.Context, cluster *cluster, of *lineage.Object, all []*corev1.Pod) ([]*corev1.Pod, error) {
 	reads, err := cluster.lineage(nil)
 	if err != nil {
 		return nil, err
@@ -91,7 +104,7 @@ func podsOf(cmd *cobra.Command, cluster *cluster, of *lineage.Object, all []*cor
 	var spaces []string
 	if of.GroupKind != state.Node && of.GroupKind != state.Pod {
 		var unlisted []error
-		if spaces, unlisted = cluster.spacesOf(cmd.Context(), reads, of); len(unlisted) > 0 {
+		if spaces, unlisted = spacesOf(ctx, cluster, reads, of); len(unlisted) > 0 {
 			return nil, unlisted[0]
 		}
 	}
@@ -107,7 +120,7 @@ func podsOf(cmd *cobra.Command, cluster *cluster, of *lineage.Object, all []*cor
 				found = append(found, pod)
 			}
 		case of.Namespace == "" || slices.Contains(spaces, pod.Namespace):
-			way := wayUp(cmd.Context(), reads, lineage.FromMeta(state.Pod, pod))
+			way := wayUp(ctx, reads, lineage.FromMeta(state.Pod, pod))
 			if passes(way, of) {
 				found = append(found, pod)
 			} else if way.Outcome == "Unknown" {

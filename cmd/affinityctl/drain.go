@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -10,16 +11,36 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/preview"
 )
 
+// drainOptions select the node and describe the placeholder.
 type drainOptions struct {
-	source
 	reserving
-	limit, inUse string
-	absorb       bool
-	scheduler    string // the file of kube-scheduler's configuration
+	node      string // NAME or node/NAME
+	limit     string // RESOURCE=QUANTITY,...; by default the limit of the node's NodePool
+	inUse     string // how much of Limit is in use, in the same form
+	scheduler string // file with a KubeSchedulerConfiguration; optional
+}
+
+// drainCommand holds the parsed flags.
+type drainCommand struct {
+	commonFlags
+	drainOptions
+	absorb bool
+}
+
+func (o *drainCommand) run(cmd *cobra.Command, args []string) error {
+	o.node = args[0]
+	if err := o.reserving.complete(cmd.Flags(), o.format.Format == manifestFormat); err != nil {
+		return err
+	}
+	report, err := runDrain(cmd.Context(), o.sourceFor(cmd), o.drainOptions)
+	if err != nil {
+		return err
+	}
+	return o.answer(cmd, report)
 }
 
 func newDrain() *cobra.Command {
-	o := &drainOptions{source: newSource(manifestFormat)}
+	o := &drainCommand{commonFlags: newFlags(manifestFormat)}
 	cmd := &cobra.Command{
 		Use:   "drain NODE",
 		Short: "Size the reservation that a drain needs, and say what it is worth",
@@ -56,7 +77,7 @@ with -o manifest when the reservation is refused, 2 the question was bad, 4 the 
 		RunE:              o.run,
 	}
 	f := cmd.Flags()
-	o.placeholderFlags(f)
+	o.reserving.addFlags(f)
 	f.StringVar(&o.limit, "limit", "", "limit to hold the reservation to, such as cpu=64,memory=256Gi; by default that of the node's NodePool; a check beforehand, not an invariant")
 	f.StringVar(&o.inUse, "in-use", "", "what is in use of the limit; nothing by default")
 	f.BoolVar(&o.absorb, "require-absorb", false, "exit with 1 when a node that could take the reservation refuses a Pod or, if none could, the rest of the cluster does")
@@ -66,43 +87,44 @@ with -o manifest when the reservation is refused, 2 the question was bad, 4 the 
 	return cmd
 }
 
-func (o *drainOptions) run(cmd *cobra.Command, args []string) error {
-	placeholder, err := o.placeholder(cmd, &o.source)
+// runDrain sizes the placeholder for draining a node, and finds where the evicted Pods could run.
+func runDrain(ctx context.Context, src *source, o drainOptions) (*preview.Drain, error) {
+	placeholder, err := o.placeholder(src)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	budget, err := o.budget()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	scheduler, err := schedulerOf(cmd, o.scheduler)
+	scheduler, err := src.scheduler(o.scheduler)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	node := oneName(args, "node", "nodes", "no")
-	world, err := o.world(cmd, node)
+	node := trimKind(o.node, "node", "nodes", "no")
+	world, err := drainWorld(ctx, src, node)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	world.Seen.Class(o.priorityClass)
 	lacking, err := world.Lacking()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := o.knownPriority(world.State); err != nil {
-		return err
+		return nil, err
 	}
 	candidate, err := world.Survey.Candidate()
 	if err != nil {
-		return fmt.Errorf("node %q not found", node)
+		return nil, fmt.Errorf("node %q not found", node)
 	}
-	mode, classes, notes := o.mode(cmd, world.State, candidate.Node)
+	mode, classes, notes := o.mode(world.State, candidate.Node)
 	lacking = append(lacking, notes...)
 	sure := world.Told()
 	if budget == nil {
 		sure = sure && (candidate.Node.Labels[surge.PoolLabel] == "" || world.Unread("", state.NodePool) == nil)
 		if budget, notes, err = preview.PoolLimit(world.State, candidate.Node); err != nil {
-			return err
+			return nil, err
 		}
 		lacking = append(lacking, notes...)
 	}
@@ -110,15 +132,16 @@ func (o *drainOptions) run(cmd *cobra.Command, args []string) error {
 		Snapshot: world.Placement(), Survey: world.Survey, Mode: mode, Budget: budget, Scheduler: scheduler, ClassOf: preview.Contracts(world.State), Placeholder: placeholder,
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	report := preview.NewDrain(audit, preview.Known{Lacking: lacking, Classes: classes})
-	return o.answer(cmd, report, report.Covered() && sure)
+	report.Certain = report.Covered() && sure
+	return report, nil
 }
 
 // answer writes the report, or says why not; with 1 where it is not what --require-absorb asks.
-func (o *drainOptions) answer(cmd *cobra.Command, report *preview.Drain, sure bool) error {
-	short := o.absorb && !sure
+func (o *drainCommand) answer(cmd *cobra.Command, report *preview.Drain) error {
+	short := o.absorb && !report.Certain
 	if short && o.format.Format == manifestFormat && report.HasManifest() {
 		return exit{code: exitNo, err: fmt.Errorf("no placeholder for %s is printed: it is not sure to give every Pod a place, as --require-absorb asks; -o text says why", report.Candidate)}
 	}
@@ -131,7 +154,7 @@ func (o *drainOptions) answer(cmd *cobra.Command, report *preview.Drain, sure bo
 	return nil
 }
 
-func (o *drainOptions) write(cmd *cobra.Command, report *preview.Drain) error {
+func (o *drainCommand) write(cmd *cobra.Command, report *preview.Drain) error {
 	switch {
 	case o.format.Format != manifestFormat:
 		return o.format.Write(cmd.OutOrStdout(), report)
@@ -147,17 +170,17 @@ func (o *drainOptions) write(cmd *cobra.Command, report *preview.Drain) error {
 	return nil
 }
 
-// world is what is there, of files or of a cluster.
-func (o *drainOptions) world(cmd *cobra.Command, node string) (*preview.World, error) {
+// drainWorld is what is there, of files or of a cluster.
+func drainWorld(ctx context.Context, src *source, node string) (*preview.World, error) {
 	var seen *preview.Seen
-	if len(o.files) > 0 {
+	if len(src.files) > 0 {
 		seen = preview.NewSeen()
 	}
 	w := preview.NewWorld(node, seen)
 	options := state.Options{Whole: append(preview.Whole(), state.AffinityClass, state.NodePool), Observe: state.Observer{Object: w.Object}}
 	kinds := append(state.Placing(), state.DisruptionBudget, state.AffinityClass)
-	read, err := o.known(cmd, options, append(kinds, state.NodePool)...)
-	if err == nil && len(o.files) == 0 {
+	read, err := src.known(ctx, options, append(kinds, state.NodePool)...)
+	if err == nil && len(src.files) == 0 {
 		err = need(read, "", kinds...)
 	}
 	w.State = read

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 	corev1 "k8s.io/api/core/v1"
 	schedulingv1 "k8s.io/api/scheduling/v1"
@@ -25,16 +24,37 @@ import (
 // manifestFormat is the placeholder alone, to be applied.
 const manifestFormat output.Format = "manifest"
 
-// reserving are the flags of a verb that reserves room by placeholders.
+// reserving describe the placeholder Pod that reserves capacity for a drain.
 type reserving struct {
-	same, maintenance    []string
-	free                 bool // of the labels by which the Pods are bound
-	wholeNode            bool
-	image, priorityClass string
+	same          []string // labels whose value the placeholder's node must share with the drained node
+	free          bool     // do not require the labels that bind the evicted Pods, such as their zone
+	maintenance   []string // keys of taints that the placeholder must not tolerate
+	wholeNode     *bool    // reserve a whole node's capacity; nil leaves this to the node's classes
+	image         string
+	priorityClass string
 }
 
-func (r *reserving) placeholderFlags(f *pflag.FlagSet) {
-	f.BoolVar(&r.wholeNode, "whole-node", false, "ask for all that a node has beside its DaemonSets; wins over the classes of the node")
+// complete applies the flags whose presence matters, and validates --image. needsImage is set if the
+// output will be applied. The image is never taken from node status, because anyone who can run a
+// Pod on a node can add images to it.
+func (r *reserving) complete(f *pflag.FlagSet, needsImage bool) error {
+	if needsImage && !f.Changed("image") {
+		return errors.New("--image: name an image that only waits, such as the pause image of your nodes")
+	}
+	if r.image != strings.TrimSpace(r.image) || r.image == "" && f.Changed("image") {
+		return fmt.Errorf("--image %q names no image", r.image)
+	}
+	if !f.Changed("whole-node") {
+		return nil
+	}
+	whole, err := f.GetBool("whole-node")
+	r.wholeNode = &whole
+	return err
+}
+
+// addFlags adds the placeholder flags. Call CompleteFromFlags after parsing.
+func (r *reserving) addFlags(f *pflag.FlagSet) {
+	f.Bool("whole-node", false, "ask for all that a node has beside its DaemonSets; wins over the classes of the node")
 	f.StringArrayVar(&r.same, "require-same", nil, "label whose value a host must share with the node; may be repeated")
 	f.BoolVar(&r.free, "no-require-same", false, "let the placeholder go where the Pods may not: do not require the labels, such as the zone, by which they or their volumes are bound")
 	f.StringArrayVar(&r.maintenance, "maintenance-taint", nil, "key of a taint by which you mark nodes under maintenance, which the placeholder is not to tolerate; may be repeated")
@@ -42,19 +62,12 @@ func (r *reserving) placeholderFlags(f *pflag.FlagSet) {
 	f.StringVar(&r.priorityClass, "priority-class", "", "PriorityClass of the placeholder; one of low value lets the Pods that leave preempt it")
 }
 
-// placeholder holds the flags to what a placeholder can be made of. Its image is never
-// guessed: which images a node tells of, anyone decides who may run a Pod there.
-func (r *reserving) placeholder(cmd *cobra.Command, to *source) (surge.Placeholder, error) {
+// placeholder validates the options and returns the placeholder that they describe.
+func (r *reserving) placeholder(src *source) (surge.Placeholder, error) {
 	// Not the context's namespace: what is reserved must not depend on where somebody last worked.
 	p := surge.Placeholder{
-		Namespace: cmp.Or(*to.Namespace, metav1.NamespaceDefault), Image: r.image, PriorityClass: r.priorityClass,
+		Namespace: cmp.Or(*src.Namespace, metav1.NamespaceDefault), Image: r.image, PriorityClass: r.priorityClass,
 		Same: r.same, Free: r.free, Maintenance: r.maintenance,
-	}
-	if applied := to.format.Format == manifestFormat || to.format.Format == scriptFormat; applied && !cmd.Flags().Changed("image") {
-		return p, errors.New("--image: name an image that only waits, such as the pause image of your nodes")
-	}
-	if r.image != strings.TrimSpace(r.image) || r.image == "" && cmd.Flags().Changed("image") {
-		return p, fmt.Errorf("--image %q names no image", r.image)
 	}
 	if problems := validation.IsDNS1123Label(p.Namespace); len(problems) > 0 {
 		return p, fmt.Errorf("-n %q is no namespace: %s", p.Namespace, strings.Join(problems, "; "))
@@ -67,9 +80,11 @@ func (r *reserving) placeholder(cmd *cobra.Command, to *source) (surge.Placehold
 
 // mode is the flag's, else that of the classes of the node, which are given then, with a note
 // where they differ.
-func (r *reserving) mode(cmd *cobra.Command, read *state.State, node *corev1.Node) (mode surge.Mode, classes, notes []string) {
-	whole := r.wholeNode
-	if !cmd.Flags().Changed("whole-node") {
+func (r *reserving) mode(read *state.State, node *corev1.Node) (mode surge.Mode, classes, notes []string) {
+	var whole bool
+	if r.wholeNode != nil {
+		whole = *r.wholeNode
+	} else {
 		whole, classes, notes = preview.WholeNode(read, node)
 	}
 	if whole {

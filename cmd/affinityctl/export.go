@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -22,14 +23,44 @@ for where the server does not run or is away.`,
 	return cmd
 }
 
+// vapOptions select the namespaces that the policy covers.
 type vapOptions struct {
-	source
-	everywhere bool
-	server     string
+	everywhere bool   // otherwise the namespace of the source
+	server     string // where the policy's parameter ConfigMap is created
+}
+
+// vapCommand holds the parsed flags.
+type vapCommand struct {
+	commonFlags
+	vapOptions
+}
+
+func (o *vapCommand) run(cmd *cobra.Command) error {
+	report, err := runVap(cmd.Context(), o.sourceFor(cmd), o.vapOptions)
+	if err != nil {
+		return err
+	}
+	if err := writeVAP(cmd.OutOrStdout(), report.paramNamespace, report.static, report.mode); err != nil {
+		return err
+	}
+	if report.Incomplete != nil {
+		return exit{code: exitNo, err: report.Incomplete}
+	}
+	return nil
+}
+
+// vapReport holds what the exported policy is generated from.
+type vapReport struct {
+	// Incomplete explains why the policy may be weaker than the server. It is nil if it is not.
+	Incomplete error
+
+	paramNamespace string
+	static         review.Static
+	mode           func(namespace string) policy.Mode
 }
 
 func newExportVAP() *cobra.Command {
-	o := &vapOptions{source: newSource()}
+	o := &vapCommand{commonFlags: newFlags()}
 	cmd := &cobra.Command{
 		Use:   "vap",
 		Short: "Write a ValidatingAdmissionPolicy that lets in only what keeps every class in use",
@@ -67,26 +98,27 @@ could not be read.`,
 	f.BoolVarP(&o.everywhere, "all-namespaces", "A", false, "all governed namespaces")
 	f.StringVar(&o.server, "server-namespace", "affinity-system", "namespace of the parameter: one that tenants cannot write in")
 	o.rules.AddFlags(f)
-	o.kubeFlags.bind(cmd, "namespace of the Pods; the context's when left out")
+	o.bindConnection(cmd, "namespace of the Pods; the context's when left out")
 	return cmd
 }
 
-func (o *vapOptions) run(cmd *cobra.Command) error {
-	cluster, err := o.connect()
+// runVap derives a ValidatingAdmissionPolicy from the releases, Tenants and modes of the cluster.
+func runVap(ctx context.Context, src *source, o vapOptions) (*vapReport, error) {
+	cluster, err := src.connect()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	only, err := cluster.in(cmd.Context(), o.everywhere)
+	only, err := cluster.in(ctx, o.everywhere)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	read, err := o.policies(cmd.Context(), cluster, "", state.HelmRelease)
+	read, err := src.policies(ctx, cluster, "", state.HelmRelease)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	reads, err := cluster.lineage(read.Releases())
 	if err != nil {
-		return err
+		return nil, err
 	}
 	mode := func(namespace string) policy.Mode {
 		governed, _ := read.Policy().Namespace(namespace)
@@ -99,12 +131,11 @@ func (o *vapOptions) run(cmd *cobra.Command) error {
 		}
 	}
 	reviewer := review.New(func(namespace string) review.Reads { return reads.Begin(namespace) }, state.Fixed{State: read}, review.Options{})
-	err = writeVAP(cmd.OutOrStdout(), o.server, reviewer.Static(cmd.Context(), governed, read.Releases().All()), mode)
-	if missing := read.Unread("", audit.ConfigMap); err == nil && missing != nil { // one release must not keep all from having a policy
-		return exit{code: exitNo, err: fmt.Errorf("the policy lacks the class that a release may name in what could not be read: %w", missing)}
+	report := &vapReport{paramNamespace: o.server, static: reviewer.Static(ctx, governed, read.Releases().All()), mode: mode}
+	if missing := read.Unread("", audit.ConfigMap); missing != nil { // one release must not keep all from having a policy
+		report.Incomplete = fmt.Errorf("the policy lacks the class that a release may name in what could not be read: %w", missing)
+	} else {
+		report.Incomplete = stricterIn(read, only)
 	}
-	if differs := stricterIn(read, only); err == nil && differs != nil {
-		return exit{code: exitNo, err: differs}
-	}
-	return err
+	return report, nil
 }

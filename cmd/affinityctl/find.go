@@ -1,18 +1,48 @@
 package main
 
 import (
+	"context"
+
 	"github.com/spf13/cobra"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
+// findOptions select where to search a cluster.
 type findOptions struct {
-	source
-	all bool
+	all bool // otherwise the namespace of the source
+}
+
+// findCommand holds the parsed flags.
+type findCommand struct {
+	commonFlags
+	findOptions
+}
+
+func (o *findCommand) run(cmd *cobra.Command) error {
+	report, err := runFind(cmd.Context(), o.sourceFor(cmd), o.findOptions)
+	if err != nil {
+		return err
+	}
+	return o.tell(cmd, report, report.Summary.Weighted+report.Summary.Unreadable > 0 || len(report.Unlisted) > 0)
+}
+
+// runFind lists the stored values that use weights. It inspects each object as it is read, because
+// a value can be anywhere in an object and a State keeps only the fields that verdicts need.
+func runFind(ctx context.Context, src *source, o findOptions) (*binaryReport, error) {
+	report := &binaryReport{Results: []weighted{}, Unreadable: []unreadable{}}
+	err := src.text(*src.Namespace).Each(src.files, report.Add)
+	if err == nil && len(src.files) == 0 {
+		err = o.fromCluster(ctx, src, report)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return report, nil
 }
 
 func newFind() *cobra.Command {
-	o := &findOptions{source: newSource()}
+	o := &findCommand{commonFlags: newFlags()}
 	cmd := &cobra.Command{
 		Use:   "find [-f FILE...]",
 		Short: "List every stored value that is written with weights",
@@ -38,35 +68,15 @@ question was bad, 4 the cluster could not be read.`,
 	return cmd
 }
 
-// run looks at each object as it passes: a value may stand anywhere in it, and a State keeps no
-// more of an object than a decision reads.
-func (o *findOptions) run(cmd *cobra.Command) error {
-	report := &binaryReport{Results: []weighted{}, Unreadable: []unreadable{}}
-	err := o.text(cmd, *o.Namespace).Each(o.files, report.Add)
-	if err == nil && len(o.files) == 0 {
-		err = o.fromCluster(cmd, report)
-	}
+func (o *findOptions) fromCluster(ctx context.Context, src *source, report *binaryReport) error {
+	cluster, err := src.connect()
 	if err != nil {
 		return err
 	}
-	if err := o.format.Write(cmd.OutOrStdout(), report); err != nil {
+	if report.Namespace, err = cluster.in(ctx, o.all); err != nil {
 		return err
 	}
-	if report.Summary.Weighted+report.Summary.Unreadable > 0 || len(report.Unlisted) > 0 {
-		return exit{code: exitNo}
-	}
-	return nil
-}
-
-func (o *findOptions) fromCluster(cmd *cobra.Command, report *binaryReport) error {
-	cluster, err := o.connect()
-	if err != nil {
-		return err
-	}
-	if report.Namespace, err = cluster.in(cmd.Context(), o.all); err != nil {
-		return err
-	}
-	unlisted, err := cluster.running(cmd.Context(), report.Namespace, report.Add, state.HelmRelease)
+	unlisted, err := cluster.running(ctx, report.Namespace, report.Add, state.HelmRelease)
 	for _, each := range unlisted {
 		report.Unlisted = append(report.Unlisted, each.Error())
 	}

@@ -24,14 +24,37 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// impactOptions describe the change.
 type impactOptions struct {
-	source
-	change []string
-	gone   bool
+	change []string // files of the changed objects; "-" is standard input
+	gone   bool     // the objects are deleted instead of applied
+}
+
+// impactCommand holds the parsed flags.
+type impactCommand struct {
+	commonFlags
+	impactOptions
+}
+
+func (o *impactCommand) run(cmd *cobra.Command) error {
+	report, err := runImpact(cmd.Context(), o.sourceFor(cmd), o.impactOptions)
+	if err != nil {
+		return err
+	}
+	return o.tell(cmd, report, !report.OK())
+}
+
+// loadImpact reads the Pods, workloads and releases of the source, and the policy that applies to them.
+// It fails if one of the changed kinds cannot be read from a cluster.
+func loadImpact(ctx context.Context, src *source, changed []schema.GroupKind) (*audit.Impact, *audit.Decision, error) {
+	if len(src.files) > 0 {
+		return impactOfFiles(src, changed)
+	}
+	return impactOfCluster(ctx, src, changed)
 }
 
 func newImpact() *cobra.Command {
-	o := &impactOptions{source: newSource()}
+	o := &impactCommand{commonFlags: newFlags()}
 	cmd := &cobra.Command{
 		Use:   "impact -f FILE...",
 		Short: "Say whose verdict another class, Tenant, exemption, mode or node label would change",
@@ -70,49 +93,40 @@ was bad, 4 the cluster could not be read.`,
 	return cmd
 }
 
-func (o *impactOptions) run(cmd *cobra.Command) error {
-	if err := feed.Once(slices.Concat(o.change, o.files)...); err != nil {
-		return err
+// runImpact evaluates everything before and after a change, and reports the verdicts that differ.
+func runImpact(ctx context.Context, src *source, o impactOptions) (*impactText, error) {
+	if err := feed.Once(slices.Concat(o.change, src.files)...); err != nil {
+		return nil, err
 	}
-	change, err := o.text(cmd, metav1.NamespaceDefault).Read(o.change)
+	change, err := src.text(metav1.NamespaceDefault).Read(o.change)
 	if err == nil && len(change) == 0 {
 		err = errors.New("name what is to change with -f: no object was given")
 	}
 	var kinds []schema.GroupKind
 	if err == nil {
-		kinds, err = check.Deciding(change, o.rules.Tenants)
+		kinds, err = check.Deciding(change, src.rules.Tenants)
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
-	o.rules.Whole, o.labelled = kinds, namespacesAmong(change)
-	read := o.ofCluster
-	if len(o.files) > 0 {
-		read = o.ofFiles
-	}
-	impact, decision, err := read(cmd, kinds)
+	src.rules.Whole, src.labelled = kinds, namespacesAmong(change)
+	impact, decision, err := loadImpact(ctx, src, kinds)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	changes, slips, err := check.Changes(cmd.Context(), impact.State(), change, o.gone)
+	changes, slips, err := check.Changes(ctx, impact.State(), change, o.gone)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, slip := range slips {
-		fmt.Fprintln(cmd.ErrOrStderr(), "warning:", output.Line(slip))
+		fmt.Fprintln(src.stderr, "warning:", output.Line(slip))
 	}
-	report, err := impact.Foretell(cmd.Context(), decision, changes...)
+	report, err := impact.Foretell(ctx, decision, changes...)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	report.Namespace = *o.Namespace
-	if err := o.format.Write(cmd.OutOrStdout(), impactText{report}); err != nil {
-		return err
-	}
-	if !report.OK() {
-		return exit{code: exitNo}
-	}
-	return nil
+	report.Namespace = *src.Namespace
+	return &impactText{report}, nil
 }
 
 func namespacesAmong(documents []manifest.Document) (names []string) {
@@ -124,17 +138,17 @@ func namespacesAmong(documents []manifest.Document) (names []string) {
 	return names
 }
 
-// ofCluster reads what a user may. Without the kinds that change there is no answer.
-func (o *impactOptions) ofCluster(cmd *cobra.Command, changed []schema.GroupKind) (*audit.Impact, *audit.Decision, error) {
-	ctx, namespace := cmd.Context(), *o.Namespace
-	cluster, err := o.connect()
+// impactOfCluster reads what a user may. Without the kinds that change there is no answer.
+func impactOfCluster(ctx context.Context, src *source, changed []schema.GroupKind) (*audit.Impact, *audit.Decision, error) {
+	namespace := *src.Namespace
+	cluster, err := src.connect()
 	if err == nil && namespace != "" {
 		err = cluster.hasNamespace(ctx)
 	}
 	if err != nil {
 		return nil, nil, err
 	}
-	read, err := o.policies(ctx, cluster, namespace, changed...)
+	read, err := src.policies(ctx, cluster, namespace, changed...)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -161,8 +175,8 @@ func (o *impactOptions) ofCluster(cmd *cobra.Command, changed []schema.GroupKind
 	return impact, decision, err
 }
 
-func (o *impactOptions) ofFiles(cmd *cobra.Command, changed []schema.GroupKind) (*audit.Impact, *audit.Decision, error) {
-	rules := o.rules
+func impactOfFiles(src *source, changed []schema.GroupKind) (*audit.Impact, *audit.Decision, error) {
+	rules := src.rules
 	rules.Extent, rules.Tentative = state.TagsOnly, true
 	rules.Whole = append(rules.Whole, state.Namespace, state.Node)
 	read := state.New(rules)
@@ -171,7 +185,7 @@ func (o *impactOptions) ofFiles(cmd *cobra.Command, changed []schema.GroupKind) 
 	impact := audit.NewImpact(read, kinds)
 	var known []manifest.Document
 	var told serverRules
-	err := o.dump(cmd, func(d *manifest.Document) error {
+	err := src.dump(func(d *manifest.Document) error {
 		if err := files.Add(d); err != nil {
 			return err
 		}
@@ -180,14 +194,14 @@ func (o *impactOptions) ofFiles(cmd *cobra.Command, changed []schema.GroupKind) 
 	}, func(held []*feed.Held) error {
 		return errors.Join(feed.Set(read, held), visitAll(held, told.addHeld), visitAll(held, impact.AddHeld))
 	})
-	if _, has := state.Object[*corev1.Namespace](read, state.Namespace, types.NamespacedName{Name: *o.Namespace}); err == nil && *o.Namespace != "" && !has && read.Held(state.Namespace) > 0 {
-		err = fmt.Errorf("namespace %s not found in the files", *o.Namespace)
+	if _, has := state.Object[*corev1.Namespace](read, state.Namespace, types.NamespacedName{Name: *src.Namespace}); err == nil && *src.Namespace != "" && !has && read.Held(state.Namespace) > 0 {
+		err = fmt.Errorf("namespace %s not found in the files", *src.Namespace)
 	}
 	if err != nil {
 		return nil, nil, err
 	}
-	impact.Only(*o.Namespace)
-	for _, namespace := range o.labelled {
+	impact.Only(*src.Namespace)
+	for _, namespace := range src.labelled {
 		impact.NoteTaken(namespace)
 	}
 	needed := []schema.GroupKind{state.AffinityClass, state.Namespace, state.HelmRelease, state.Node, state.Pod}
@@ -200,13 +214,13 @@ func (o *impactOptions) ofFiles(cmd *cobra.Command, changed []schema.GroupKind) 
 	files.Lacking(needed...)
 	impact.Unread("", needed...)
 	told.against(read)
-	if differs := stricterIn(read, *o.Namespace); differs != nil {
+	if differs := stricterIn(read, *src.Namespace); differs != nil {
 		impact.Note(differs.Error())
 	}
 	options := audit.Options{Now: time.Now()}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
-	walk := walk{read, cmp.Or(holdingOf(cmd).owners, manifest.NewIndex(known...))}
-	return impact, audit.NewDecision(read, review.Files(walk), kinds, options), warn(cmd.ErrOrStderr(), files.Findings)
+	walk := walk{read, cmp.Or(src.cache.owners, manifest.NewIndex(known...))}
+	return impact, audit.NewDecision(read, review.Files(walk), kinds, options), warn(src.stderr, files.Findings)
 }
 
 // walk reads the hops of a lineage from files, and the releases as a State has them now.

@@ -8,14 +8,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/client-go/rest"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -26,56 +23,11 @@ import (
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 )
 
-// kubeFlags choose a cluster and a namespace: they are kubectl's, and mean what they
-// mean there.
-type kubeFlags struct {
-	*genericclioptions.ConfigFlags
-	verb *cobra.Command // that has them
-}
-
 // The rate of calls: a page is one, so these are seldom felt.
 const (
 	qps   = 100
 	burst = 200
 )
-
-func newKubeFlags() kubeFlags {
-	k := kubeFlags{ConfigFlags: genericclioptions.NewConfigFlags(true)}
-	k.WrapConfigFn = func(config *rest.Config) *rest.Config {
-		config.QPS, config.Burst = qps, burst
-		config.Wrap(feed.Shallow)
-		return config
-	}
-	return k
-}
-
-// connection marks flags that the help and the reference show apart from a verb's own.
-const connection = "connection"
-
-// bind adds them to a verb, with what it takes a namespace for.
-func (k *kubeFlags) bind(cmd *cobra.Command, namespace string) {
-	k.verb = cmd
-	own := pflag.NewFlagSet("", pflag.ContinueOnError)
-	k.AddFlags(own)
-	own.VisitAll(func(flag *pflag.Flag) {
-		if flag.Name == "namespace" {
-			flag.Usage, flag.Value = namespace, namespaceFlag{flag.Value, k}
-		} else {
-			flag.Annotations = map[string][]string{connection: nil}
-		}
-		if flag.Name == "cache-dir" {
-			flag.DefValue = "$HOME/.kube/cache" // on every machine, in the help and the reference
-		}
-		cmd.Flags().AddFlag(flag)
-	})
-	cmd.SetUsageFunc(usage)
-}
-
-// namespaceFlag leads from a verb to the flags of its connection.
-type namespaceFlag struct {
-	pflag.Value
-	of *kubeFlags
-}
 
 // cluster is a cluster that is read with the user's own rights, and never written.
 type cluster struct {
@@ -87,11 +39,11 @@ type cluster struct {
 
 // connect finds the cluster. It makes no call. What the user names that there is not is
 // a slip of the pen.
-func (k *kubeFlags) connect() (*cluster, error) {
-	loader := k.ToRawKubeConfigLoader()
-	config, err := k.ToRESTConfig()
+func (s *source) connect() (*cluster, error) {
+	loader := s.ToRawKubeConfigLoader()
+	config, err := s.ToRESTConfig()
 	if raw, unread := loader.RawConfig(); unread == nil {
-		if slip := k.misnamed(&raw); slip != nil {
+		if slip := s.misnamed(&raw); slip != nil {
 			return nil, slip
 		}
 	}
@@ -102,32 +54,32 @@ func (k *kubeFlags) connect() (*cluster, error) {
 	if c.namespace, _, err = loader.Namespace(); err != nil {
 		return nil, err
 	}
-	if c.kinds, err = k.ToRESTMapper(); err != nil {
+	if c.kinds, err = s.ToRESTMapper(); err != nil {
 		return nil, unread(err)
 	}
 	reader, err := client.New(config, client.Options{Scheme: state.Scheme()})
 	if err != nil {
 		return nil, unread(err)
 	}
-	c.Cluster = feed.Cluster{Reader: reader, Mapper: reader.RESTMapper(), Mirror: holdingOf(k.verb).mirror}
+	c.Cluster = feed.Cluster{Reader: reader, Mapper: reader.RESTMapper(), Mirror: s.cache.mirror}
 	return c, nil
 }
 
 // misnamed says what the flags name that the kubeconfig lacks, and that there is none.
-func (k *kubeFlags) misnamed(config *clientcmdapi.Config) error {
-	if len(config.Contexts)+len(config.Clusters) == 0 && *k.APIServer == "" && os.Getenv("KUBERNETES_SERVICE_HOST") == "" {
+func (s *source) misnamed(config *clientcmdapi.Config) error {
+	if len(config.Contexts)+len(config.Clusters) == 0 && *s.APIServer == "" && os.Getenv("KUBERNETES_SERVICE_HOST") == "" {
 		return unread(errors.New("no kubeconfig: use --kubeconfig, or set KUBECONFIG"))
 	}
-	_, context := config.Contexts[*k.Context]
-	_, cluster := config.Clusters[*k.ClusterName]
-	_, user := config.AuthInfos[*k.AuthInfoName]
+	_, context := config.Contexts[*s.Context]
+	_, cluster := config.Clusters[*s.ClusterName]
+	_, user := config.AuthInfos[*s.AuthInfoName]
 	switch {
-	case *k.Context != "" && !context:
-		return fmt.Errorf("the kubeconfig has no such context: %s", *k.Context)
-	case *k.ClusterName != "" && !cluster:
-		return fmt.Errorf("the kubeconfig has no such cluster: %s", *k.ClusterName)
-	case *k.AuthInfoName != "" && !user:
-		return fmt.Errorf("the kubeconfig has no such user: %s", *k.AuthInfoName)
+	case *s.Context != "" && !context:
+		return fmt.Errorf("the kubeconfig has no such context: %s", *s.Context)
+	case *s.ClusterName != "" && !cluster:
+		return fmt.Errorf("the kubeconfig has no such cluster: %s", *s.ClusterName)
+	case *s.AuthInfoName != "" && !user:
+		return fmt.Errorf("the kubeconfig has no such user: %s", *s.AuthInfoName)
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 
@@ -13,10 +14,54 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-type lineageOptions struct{ source }
+// lineageOptions select the object.
+type lineageOptions struct {
+	object named
+}
+
+// lineageCommand holds the parsed flags.
+type lineageCommand struct {
+	commonFlags
+	lineageOptions
+}
+
+func (o *lineageCommand) run(cmd *cobra.Command, object named) error {
+	o.object = object
+	report, err := runLineage(cmd.Context(), o.sourceFor(cmd), o.lineageOptions)
+	if err != nil {
+		return err
+	}
+	if err := o.format.Write(cmd.OutOrStdout(), report); err != nil {
+		return err
+	}
+	switch {
+	case report.Outcome == "Unknown":
+		return unread(errors.New("could not tell: " + report.Why))
+	case report.Outcome != "Resolved":
+		return exit{code: exitNo}
+	}
+	return nil
+}
+
+// runLineage follows the owners of an object up to its HelmRelease. It reads each owner directly
+// instead of loading a State, which keeps only releases and would list whole kinds for a few reads.
+func runLineage(ctx context.Context, src *source, o lineageOptions) (*lineageReport, error) {
+	var object *lineage.Object
+	var owners lineage.Getter
+	var err error
+	if len(src.files) > 0 {
+		object, owners, err = inFiles(src, o.object)
+	} else {
+		object, owners, err = inCluster(ctx, src, o.object)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return newLineageReport(object, lineage.Trace(ctx, object, owners)), nil
+}
 
 func newLineage() *cobra.Command {
-	o := &lineageOptions{newSource()}
+	o := &lineageCommand{commonFlags: newFlags()}
 	cmd := &cobra.Command{
 		Use:   "lineage KIND/NAME | KIND NAME",
 		Short: "Show the chain from an object up to its HelmRelease",
@@ -42,37 +87,13 @@ Exit codes: 0 one release was reached, 1 none or several, or no such object,
 	return cmd
 }
 
-// run walks by itself: of the owners on the way a State keeps only releases, and of a cluster it
-// would have to list whole kinds for a few reads.
-func (o *lineageOptions) run(cmd *cobra.Command, asked named) error {
-	find := o.inCluster
-	if len(o.files) > 0 {
-		find = o.inFiles
-	}
-	object, get, err := find(cmd, asked)
-	if err != nil {
-		return err
-	}
-	report := newLineageReport(object, lineage.Trace(cmd.Context(), object, get))
-	if err := o.format.Write(cmd.OutOrStdout(), report); err != nil {
-		return err
-	}
-	switch {
-	case report.Outcome == "Unknown":
-		return exit{code: exitCluster, err: errors.New("could not tell: " + report.Why)}
-	case report.Outcome != "Resolved":
-		return exit{code: exitNo}
-	}
-	return nil
-}
-
 // inFiles finds the object, and what reads the others, in files.
-func (o *lineageOptions) inFiles(cmd *cobra.Command, asked named) (*lineage.Object, lineage.Getter, error) {
-	if err := feed.Once(o.files...); err != nil {
+func inFiles(src *source, asked named) (*lineage.Object, lineage.Getter, error) {
+	if err := feed.Once(src.files...); err != nil {
 		return nil, nil, err
 	}
-	namespace := cmp.Or(*o.Namespace, metav1.NamespaceDefault)
-	documents, err := o.text(cmd, namespace).Read(o.files)
+	namespace := cmp.Or(*src.Namespace, metav1.NamespaceDefault)
+	documents, err := src.text(namespace).Read(src.files)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -90,8 +111,8 @@ func (o *lineageOptions) inFiles(cmd *cobra.Command, asked named) (*lineage.Obje
 }
 
 // inCluster finds them in the cluster.
-func (o *lineageOptions) inCluster(cmd *cobra.Command, asked named) (*lineage.Object, lineage.Getter, error) {
-	cluster, err := o.connect()
+func inCluster(ctx context.Context, src *source, asked named) (*lineage.Object, lineage.Getter, error) {
+	cluster, err := src.connect()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -99,7 +120,7 @@ func (o *lineageOptions) inCluster(cmd *cobra.Command, asked named) (*lineage.Ob
 	if err != nil {
 		return nil, nil, err
 	}
-	found, err := cluster.find(cmd.Context(), asked)
+	found, err := cluster.find(ctx, asked)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -40,16 +40,18 @@ func (e exit) Error() string { return fmt.Sprint(e.err) }
 // Unwrap gives what was wrong.
 func (e exit) Unwrap() error { return e.err }
 
-func main() {
+func main() { os.Exit(mainCode()) }
+
+// mainCode runs affinityctl with the arguments and streams of the process, and returns its exit
+// status.
+func mainCode() int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop)           // a second signal ends what heeds no context
 	log.SetLogger(logr.Discard())          // the client library complains, at length, of having none
 	utilruntime.ErrorHandlers = nil        // by which it logs, beside, the errors that it gives
 	slog.SetLogLoggerLevel(slog.LevelWarn) // Helm's library tells of every link that it follows
-	code := run(ctx, called(newRoot(), os.Args[0]), os.Stderr)
-	stop()
-	os.Exit(code)
+	return run(ctx, called(newRoot(), os.Args[0]), os.Stderr)
 }
 
 func newRoot() *cobra.Command {

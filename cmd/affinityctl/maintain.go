@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -18,18 +19,39 @@ import (
 // scriptFormat is the plan as commands of kubectl.
 const scriptFormat output.Format = "script"
 
+// maintainOptions select the nodes in exactly one way: by name, by class or by selector.
 type maintainOptions struct {
-	source
 	reserving
-	class, selector string
-	parallel        int
-	resume, rolling bool
-	sure            bool
-	scheduler       string // the file of kube-scheduler's configuration
+	nodes     []string // NAME or node/NAME
+	class     string
+	selector  string
+	parallel  int    // how many nodes to maintain at a time; at least 1
+	resume    bool   // treat nodes that are not cordoned as done
+	rolling   bool   // let nodes that are still waiting for maintenance take Pods
+	scheduler string // file with a KubeSchedulerConfiguration; optional
+}
+
+// maintainCommand holds the parsed flags.
+type maintainCommand struct {
+	commonFlags
+	maintainOptions
+	sure bool
+}
+
+func (o *maintainCommand) run(cmd *cobra.Command, args []string) error {
+	o.nodes = args
+	if err := o.reserving.complete(cmd.Flags(), o.format.Format == scriptFormat); err != nil {
+		return err
+	}
+	report, err := runMaintain(cmd.Context(), o.sourceFor(cmd), o.maintainOptions)
+	if err != nil {
+		return err
+	}
+	return o.write(cmd, report)
 }
 
 func newMaintain() *cobra.Command {
-	o := &maintainOptions{source: newSource(scriptFormat)}
+	o := &maintainCommand{commonFlags: newFlags(scriptFormat)}
 	cmd := &cobra.Command{
 		Use:   "maintain NODE... | --class NAME | -l SELECTOR",
 		Short: "Plan the maintenance of several nodes, one after another",
@@ -66,47 +88,48 @@ to work (-o script prints nothing then), 2 the question was bad, 4 the cluster c
 	f.BoolVar(&o.resume, "resume", false, "go on with a plan that was begun: nodes that are not cordoned are done")
 	f.BoolVar(&o.rolling, "rolling", false, "where the other nodes have no room, let as few nodes as need be take Pods until it is their turn; these Pods move twice")
 	f.BoolVar(&o.sure, "require-absorb", false, "exit with 1 unless every Pod and Machine is sure to have a place, and nothing stops the plan")
-	o.placeholderFlags(f)
+	o.reserving.addFlags(f)
 	schedulerFlag(f, &o.scheduler)
 	o.bindFiles(cmd, "snapshot", "f", "file or directory to read instead of a cluster, - for standard input; may be repeated")
 	o.bind(cmd, "namespace of the placeholders")
 	return cmd
 }
 
-func (o *maintainOptions) run(cmd *cobra.Command, args []string) error {
-	placeholder, err := o.placeholder(cmd, &o.source)
+// runMaintain plans the order in which several nodes are drained, and where their Pods go.
+func runMaintain(ctx context.Context, src *source, o maintainOptions) (*preview.Maintenance, error) {
+	placeholder, err := o.placeholder(src)
 	if err == nil {
-		err = o.asked(args)
+		err = o.asked()
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
-	scheduler, err := schedulerOf(cmd, o.scheduler)
+	scheduler, err := src.scheduler(o.scheduler)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	line := output.NewProgress(cmd.ErrOrStderr())
+	line := output.NewProgress(src.stderr)
 	defer line.End()
-	site, read, err := o.look(cmd, args, line)
+	site, read, err := o.look(ctx, src, line)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	nodes, err := o.choose(read, args)
+	nodes, err := o.choose(src, read)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := o.knownPriority(read); err != nil {
-		return err
+		return nil, err
 	}
 	q := &maintenance.Question{
 		Parallel: o.parallel, Rolling: o.rolling, Scheduler: scheduler, Placeholder: placeholder, ClassOf: preview.Contracts(read),
-		Mode: func(node *corev1.Node) surge.Mode { mode, _, _ := o.mode(cmd, read, node); return mode },
+		Mode: func(node *corev1.Node) surge.Mode { mode, _, _ := o.mode(read, node); return mode },
 		Told: func(drains int) { line.Say("%d drains gone through", drains) },
 	}
 	site.Ask(q, read, nodes.names)
 	plan, err := maintenance.Make(q)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	line.End()
 	unread, notes := site.Unread(read)
@@ -114,12 +137,12 @@ func (o *maintainOptions) run(cmd *cobra.Command, args []string) error {
 	if !o.rolling && plan.Cost.Unplaced > plan.Given.Unplaced {
 		notes = append(notes, "more would have a place if some of the nodes took Pods until it is their turn, as --rolling lets them")
 	}
-	return o.write(cmd, preview.NewMaintenance(plan, o.parallel, nodes.done, unread, notes))
+	return preview.NewMaintenance(plan, o.parallel, nodes.done, unread, notes), nil
 }
 
 // asked refuses what cannot be meant.
-func (o *maintainOptions) asked(args []string) error {
-	ways := min(len(args), 1)
+func (o *maintainOptions) asked() error {
+	ways := min(len(o.nodes), 1)
 	for _, flag := range []string{o.class, o.selector} {
 		ways += min(len(flag), 1)
 	}
@@ -137,7 +160,7 @@ func (o *maintainOptions) asked(args []string) error {
 }
 
 // write gives the plan, and fails where it has to be sure and is not.
-func (o *maintainOptions) write(cmd *cobra.Command, plan *preview.Maintenance) error {
+func (o *maintainCommand) write(cmd *cobra.Command, plan *preview.Maintenance) error {
 	var err error
 	switch {
 	case o.format.Format != scriptFormat:
@@ -145,7 +168,7 @@ func (o *maintainOptions) write(cmd *cobra.Command, plan *preview.Maintenance) e
 	case o.sure && !plan.Works:
 		return exit{code: exitNo, err: errors.New("no script is printed: the plan is not sure to work, as --require-absorb asks; -o text says why")}
 	default:
-		err = plan.Script(cmd.OutOrStdout(), o.sameCluster())
+		err = plan.Script(cmd.OutOrStdout(), sameCluster(o.source))
 	}
 	if err == nil && o.sure && !plan.Works {
 		return exit{code: exitNo}

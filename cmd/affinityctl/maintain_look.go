@@ -1,9 +1,9 @@
 package main
 
 import (
+	"context"
 	"slices"
 
-	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -13,18 +13,18 @@ import (
 
 // look reads what bears on a plan. Of a cluster, the nodes are read first and then what is on
 // those that are meant, so that a slip is told at once.
-func (o *maintainOptions) look(cmd *cobra.Command, args []string, line *output.Progress) (*preview.Site, *state.State, error) {
+func (o *maintainOptions) look(ctx context.Context, src *source, line *output.Progress) (*preview.Site, *state.State, error) {
 	whole := []schema.GroupKind{state.Node, state.DisruptionBudget, state.AffinityClass, state.PriorityClass, state.Namespace}
 	of, seen := func(string) bool { return true }, preview.NewSeen()
-	if len(o.files) == 0 {
-		read, err := o.known(cmd, state.Options{Extent: state.PoliciesOnly, Whole: whole[:1]}, state.Node, state.AffinityClass)
+	if len(src.files) == 0 {
+		read, err := src.known(ctx, state.Options{Extent: state.PoliciesOnly, Whole: whole[:1]}, state.Node, state.AffinityClass)
 		if err == nil {
 			err = need(read, "", state.Node)
 		}
 		if err != nil {
 			return nil, nil, err
 		}
-		nodes, err := o.choose(read, args)
+		nodes, err := o.choose(src, read)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -32,19 +32,19 @@ func (o *maintainOptions) look(cmd *cobra.Command, args []string, line *output.P
 	}
 	site := preview.NewSite(of, func(objects int) { line.Say("%d objects read", objects) }, seen)
 	options := state.Options{Whole: whole, Observe: state.Observer{Object: site.Object}}
-	read, err := o.known(cmd, options, append(state.Placing(), state.DisruptionBudget, state.AffinityClass)...)
+	read, err := src.known(ctx, options, append(state.Placing(), state.DisruptionBudget, state.AffinityClass)...)
 	if err != nil {
 		return nil, nil, err
 	}
-	if len(o.files) > 0 && read.Held(state.Pod) == 0 {
+	if len(src.files) > 0 && read.Held(state.Pod) == 0 {
 		return nil, nil, preview.ErrNoPods
 	}
 	return site, read, need(read, "", state.Node, state.Pod)
 }
 
 // sameCluster are the flags by which kubectl finds the cluster that was read.
-func (o *maintainOptions) sameCluster() []string {
-	if len(o.files) > 0 {
+func sameCluster(src *source) []string {
+	if len(src.files) > 0 {
 		return nil
 	}
 	var flags []string
@@ -53,14 +53,14 @@ func (o *maintainOptions) sameCluster() []string {
 			flags = append(flags, "--"+name+"="+value)
 		}
 	}
-	context := *o.Context
-	if config, err := o.ToRawKubeConfigLoader().RawConfig(); err == nil && context == "" {
+	context := *src.Context
+	if config, err := src.ToRawKubeConfigLoader().RawConfig(); err == nil && context == "" {
 		context = config.CurrentContext
 	}
-	add("kubeconfig", *o.KubeConfig)
+	add("kubeconfig", *src.KubeConfig)
 	add("context", context)
-	add("cluster", *o.ClusterName)
-	add("user", *o.AuthInfoName)
-	add("server", *o.APIServer)
+	add("cluster", *src.ClusterName)
+	add("user", *src.AuthInfoName)
+	add("server", *src.APIServer)
 	return flags
 }

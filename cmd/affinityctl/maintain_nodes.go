@@ -19,17 +19,17 @@ type chosen struct {
 }
 
 // choose finds the nodes that the user means, in the order given or by name.
-func (o *maintainOptions) choose(read *state.State, args []string) (*chosen, error) {
+func (o *maintainOptions) choose(src *source, read *state.State) (*chosen, error) {
 	nodes := state.Objects[*corev1.Node](read, state.Node)
 	var found []*corev1.Node
 	var err error
 	switch {
 	case o.class != "":
-		found, err = o.ofClass(read, nodes)
+		found, err = o.ofClass(src, read, nodes)
 	case o.selector != "":
 		found, err = o.selected(nodes)
 	default:
-		found, err = theseNodes(nodes, args)
+		found, err = theseNodes(nodes, o.nodes)
 	}
 	if err != nil {
 		return nil, err
@@ -52,7 +52,7 @@ func (o *maintainOptions) choose(read *state.State, args []string) (*chosen, err
 func theseNodes(nodes []*corev1.Node, args []string) ([]*corev1.Node, error) {
 	var found []*corev1.Node
 	for _, arg := range args {
-		name := oneName([]string{arg}, "node", "nodes", "no")
+		name := trimKind(arg, "node", "nodes", "no")
 		at := slices.IndexFunc(nodes, func(n *corev1.Node) bool { return n.Name == name })
 		if at < 0 {
 			return nil, fmt.Errorf("node %q not found%s", name, output.Meant(name, namesOf(nodes)))
@@ -72,9 +72,9 @@ func namesOf(nodes []*corev1.Node) []string {
 	return names
 }
 
-func (o *maintainOptions) ofClass(read *state.State, nodes []*corev1.Node) ([]*corev1.Node, error) {
+func (o *maintainOptions) ofClass(src *source, read *state.State, nodes []*corev1.Node) ([]*corev1.Node, error) {
 	if missing := reasonOf(read, state.AffinityClass); missing != nil {
-		if len(o.files) == 0 {
+		if len(src.files) == 0 {
 			missing = unread(missing)
 		}
 		return nil, missing

@@ -77,14 +77,26 @@ func (u *nodeUsage) cells() []string {
 	return cells
 }
 
-// Choose gives the nodes that the flags class, taint and selector leave, in the order of
-// sort-by. An empty value leaves all.
+// Choose is Filter for the web UI.
 func (l *nodeList) Choose(flag func(name string) string) (output.Report, error) {
-	selector, err := apilabels.Parse(flag("selector"))
+	return l.Filter(nodeFilter{Class: flag("class"), Taint: flag("taint"), Selector: flag("selector"), SortBy: flag("sort-by")})
+}
+
+// nodeFilter selects and orders nodes. An empty field matches all.
+type nodeFilter struct {
+	Class    string
+	Taint    string // key[=value][:Effect]
+	Selector string // a label selector
+	SortBy   string // "name" (the default), or a resource to list the fullest nodes first
+}
+
+// Filter returns a report with the matching nodes. It does not modify l.
+func (l *nodeList) Filter(f nodeFilter) (*nodeList, error) {
+	selector, err := apilabels.Parse(f.Selector)
 	if err != nil {
-		return nil, fmt.Errorf("--selector %q: %w", flag("selector"), err)
+		return nil, fmt.Errorf("--selector %q: %w", f.Selector, err)
 	}
-	class, taint, by := flag("class"), flag("taint"), cmp.Or(flag("sort-by"), "name")
+	class, taint, by := f.Class, f.Taint, cmp.Or(f.SortBy, "name")
 	chosen := &nodeList{Nodes: make([]nodeItem, 0, len(l.Nodes)), Notes: l.Notes}
 	for _, n := range l.Nodes {
 		tainted := taint == "" || slices.ContainsFunc(n.Taints, func(t string) bool { return isTaint(t, taint) })
@@ -92,7 +104,10 @@ func (l *nodeList) Choose(flag func(name string) string) (output.Report, error) 
 			chosen.Nodes = append(chosen.Nodes, n)
 		}
 	}
-	return chosen, chosen.sort(by)
+	if err := chosen.sort(by); err != nil {
+		return nil, err
+	}
+	return chosen, nil
 }
 
 // isTaint says whether a taint, key[=value]:Effect, is the one that was asked for with or

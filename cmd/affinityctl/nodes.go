@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -16,20 +17,73 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
+// nodesOptions select the nodes to list.
 type nodesOptions struct {
-	source
-	watch    bool
-	every    time.Duration // between two showings with --watch
-	requests bool
-	notes    []string // what the snapshot lacks
+	requests bool // also read all Pods, and report what they request of each node
+	filter   nodeFilter
+}
+
+// nodesCommand holds the parsed flags.
+type nodesCommand struct {
+	commonFlags
+	nodesOptions
+	watch bool
+	every time.Duration // how often --watch prints the report
+}
+
+// find reports on the named node, or on all nodes, and returns the report's notes.
+func (o *nodesCommand) find(cmd *cobra.Command, args []string) (output.Report, []string, error) {
+	if len(args) > 0 {
+		detail, err := runNode(cmd.Context(), o.sourceFor(cmd), nodeDetailOptions{name: args[0], requests: o.requests})
+		if err != nil {
+			return nil, nil, err
+		}
+		return detail, detail.notes, nil
+	}
+	report, err := runNodes(cmd.Context(), o.sourceFor(cmd), o.nodesOptions)
+	if err != nil {
+		return nil, nil, err
+	}
+	return report, report.Notes, nil
+}
+
+// runNodes lists nodes with their readiness, taints, addresses and AffinityClasses.
+func runNodes(ctx context.Context, src *source, o nodesOptions) (*nodeList, error) {
+	all, _, err := o.loadNodes(ctx, src)
+	if err != nil {
+		return nil, err
+	}
+	return all.Filter(o.filter)
+}
+
+// nodeDetailOptions select one node.
+type nodeDetailOptions struct {
+	name     string // NAME or node/NAME
+	requests bool   // as in Options
+}
+
+// runNode reports on one node.
+func runNode(ctx context.Context, src *source, o nodeDetailOptions) (*oneNode, error) {
+	all, read, err := (&nodesOptions{requests: o.requests}).loadNodes(ctx, src)
+	if err != nil {
+		return nil, err
+	}
+	name := trimKind(o.name, "node", "nodes", "no")
+	at := slices.IndexFunc(all.Nodes, func(n nodeItem) bool { return n.Name == name })
+	if at < 0 {
+		return nil, fmt.Errorf("node %q not found", name)
+	}
+	node := state.Objects[*corev1.Node](read, state.Node)[at].DeepCopy()
+	node.APIVersion, node.Kind = "v1", "Node" // items of a typed list do not have these
+	return &oneNode{node, new(all.Nodes[at]), all.Notes}, nil
 }
 
 func newNodes() *cobra.Command {
-	return (&nodesOptions{every: 5 * time.Second}).command()
+	return (&nodesCommand{every: 5 * time.Second}).command()
 }
 
-func (o *nodesOptions) command() *cobra.Command {
-	o.source = newSource()
+func (o *nodesCommand) command() *cobra.Command {
+	o.commonFlags = newFlags()
 	cmd := &cobra.Command{
 		Use:   "nodes [NAME]",
 		Short: "Show nodes with readiness, taints, addresses and AffinityClasses",
@@ -59,24 +113,24 @@ is no node of that name, 4 the cluster could not be read.`,
 	f.BoolVarP(&o.watch, "watch", "w", false, "show again every 5 seconds, until interrupted")
 	f.BoolP("all-namespaces", "A", false, "ignored: nodes have no namespace")
 	f.BoolVar(&o.requests, "requests", false, "read the Pods too, and show what they request")
-	f.String("class", "", "only nodes of this AffinityClass")
-	f.String("taint", "", "only nodes with this taint: a key, key=value, or either with :Effect")
-	f.StringP("selector", "l", "", "only nodes whose labels match, such as zone=a,!spot")
-	f.String("sort-by", "name", "name or, with --requests, the fullest first by pods, cpu, memory or another resource")
+	f.StringVar(&o.filter.Class, "class", "", "only nodes of this AffinityClass")
+	f.StringVar(&o.filter.Taint, "taint", "", "only nodes with this taint: a key, key=value, or either with :Effect")
+	f.StringVarP(&o.filter.Selector, "selector", "l", "", "only nodes whose labels match, such as zone=a,!spot")
+	f.StringVar(&o.filter.SortBy, "sort-by", "name", "name or, with --requests, the fullest first by pods, cpu, memory or another resource")
 	o.bind(cmd, "ignored: nodes have no namespace")
 	return cmd
 }
 
-func (o *nodesOptions) run(cmd *cobra.Command, args []string) error {
+func (o *nodesCommand) run(cmd *cobra.Command, args []string) error {
 	if err := feed.Once(o.files...); err != nil {
 		return err
 	}
 	if o.watch && len(o.files) > 0 {
 		return errors.New("--watch shows a cluster again and again, and a --snapshot does not change: leave one out")
 	}
-	found, err := o.find(cmd, args)
+	found, notes, err := o.find(cmd, args)
 	if err == nil {
-		err = o.tell(cmd, found, o.notes)
+		err = o.tell(cmd, found, len(notes) > 0)
 	}
 	if err != nil || !o.watch {
 		return err
@@ -97,8 +151,8 @@ func (o *nodesOptions) run(cmd *cobra.Command, args []string) error {
 
 // again shows once more. A cluster that could be read before is waited for: whoever
 // watches nodes may be restarting one.
-func (o *nodesOptions) again(cmd *cobra.Command, args []string) error {
-	found, err := o.find(cmd, args)
+func (o *nodesCommand) again(cmd *cobra.Command, args []string) error {
+	found, _, err := o.find(cmd, args)
 	var end exit
 	switch {
 	case cmd.Context().Err() != nil:
@@ -123,36 +177,26 @@ var nodesLack = map[schema.GroupKind]string{
 	state.Node: "Nodes: which there are", state.AffinityClass: "AffinityClasses: to which the nodes belong", state.Pod: "Pods: what they request",
 }
 
-// find reads the nodes and the classes, and answers about all nodes or the one named.
-func (o *nodesOptions) find(cmd *cobra.Command, args []string) (output.Report, error) {
+// loadNodes describes all nodes, in the same order as the returned State has them.
+func (o *nodesOptions) loadNodes(ctx context.Context, src *source) (*nodeList, *state.State, error) {
 	options, kinds := state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{state.Node}}, []schema.GroupKind{state.Node, state.AffinityClass}
 	asked := requested{}
 	if o.requests {
 		options.Extent, options.Observe.Object = state.TagsOnly, asked.see
 		kinds = append(kinds, state.Pod)
 	}
-	read, err := o.state(cmd, options, kinds...)
+	read, err := src.state(ctx, options, kinds...)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
+	found := &nodeList{Nodes: nodeItems(read)}
 	for _, kind := range kinds {
 		if reasonOf(read, kind) != nil {
-			o.notes = append(o.notes, "the snapshot has no "+nodesLack[kind]+" is not known")
+			found.Notes = append(found.Notes, "the snapshot has no "+nodesLack[kind]+" is not known")
 		}
 	}
-	found := &nodeList{Nodes: nodeItems(read), Notes: o.notes}
 	if o.requests && reasonOf(read, state.Pod) == nil {
 		asked.tell(read, found.Nodes)
 	}
-	if len(args) == 0 {
-		return found.Choose(func(flag string) string { return cmd.Flag(flag).Value.String() })
-	}
-	name := oneName(args, "node", "nodes", "no")
-	at := slices.IndexFunc(found.Nodes, func(n nodeItem) bool { return n.Name == name })
-	if at < 0 {
-		return nil, fmt.Errorf("node %q not found", name)
-	}
-	node := state.Objects[*corev1.Node](read, state.Node)[at].DeepCopy()
-	node.APIVersion, node.Kind = "v1", "Node" // items of a typed list come without
-	return &oneNode{node, new(found.Nodes[at]), found.Notes}, nil
+	return found, read, nil
 }

@@ -49,7 +49,7 @@ func TestNodesAreWatchedUntilInterrupted(t *testing.T) {
 			defer cancel()
 			out := &until{text: between, times: 2, cancel: cancel}
 			var errs bytes.Buffer
-			cmd := (&nodesOptions{every: time.Millisecond}).command()
+			cmd := (&nodesCommand{every: time.Millisecond}).command()
 			cmd.SetArgs([]string{"--watch", "-o", string(format), "--kubeconfig", cluster.Kubeconfig(t, "")})
 			cmd.SetOut(out)
 			if code := run(ctx, cmd, &errs); code != 0 || errs.Len() > 0 {
@@ -74,7 +74,7 @@ func TestAWatchOutlivesAClusterThatIsAway(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
 	away := &until{text: "error: list nodes", times: 2, cancel: cancel}
-	cmd := (&nodesOptions{every: time.Millisecond}).command()
+	cmd := (&nodesCommand{every: time.Millisecond}).command()
 	cmd.SetArgs([]string{"--watch", "--kubeconfig", cluster.Kubeconfig(t, "")})
 	cmd.SetOut(&until{text: "NAME", times: 1, cancel: func() { cluster.Forbid("nodes") }})
 	cmd.SetErr(away)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -17,15 +18,31 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
+// placementsOptions select the records.
 type placementsOptions struct {
-	source
-	everywhere bool
-	release    string
-	server     string // its namespace
+	everywhere bool   // otherwise the namespace of the source
+	pod        string // optional
+	release    string // optional
+	server     string // where the server stores the records
+}
+
+// placementsCommand holds the parsed flags.
+type placementsCommand struct {
+	commonFlags
+	placementsOptions
+}
+
+func (o *placementsCommand) run(cmd *cobra.Command, pod string) error {
+	o.pod = pod
+	report, err := runPlacements(cmd.Context(), o.sourceFor(cmd), o.placementsOptions)
+	if err != nil {
+		return err
+	}
+	return o.tell(cmd, report, len(report.Records) == 0)
 }
 
 func newPlacements() *cobra.Command {
-	o := &placementsOptions{source: newSource()}
+	o := &placementsCommand{commonFlags: newFlags()}
 	cmd := &cobra.Command{
 		Use:   "placements [POD]",
 		Short: "Show how Pods came to their nodes, by what was so when they were bound",
@@ -59,20 +76,21 @@ could not be read.`,
 	return cmd
 }
 
-func (o *placementsOptions) run(cmd *cobra.Command, pod string) error {
-	cluster, err := o.connect()
+// runPlacements reads the records of how Pods came to their nodes.
+func runPlacements(ctx context.Context, src *source, o placementsOptions) (*placements, error) {
+	cluster, err := src.connect()
 	if err != nil {
-		return err
+		return nil, err
 	}
-	namespace, err := cluster.in(cmd.Context(), o.everywhere)
+	namespace, err := cluster.in(ctx, o.everywhere)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	found := &placements{Records: []placement.Record{}, Outcomes: map[placement.Outcome]int{}}
 	var others []string // releases
 	wanted := func(r *placement.Record) bool {
 		switch {
-		case namespace != "" && r.Namespace != namespace, pod != "" && r.Pod != pod:
+		case namespace != "" && r.Namespace != namespace, o.pod != "" && r.Pod != o.pod:
 			return false
 		case o.release != "" && r.Release != o.release:
 			others = append(others, cmp.Or(r.Release, "no release"))
@@ -80,34 +98,28 @@ func (o *placementsOptions) run(cmd *cobra.Command, pod string) error {
 		}
 		return true
 	}
-	stored, err := found.read(cmd, cluster, o.server, wanted)
+	stored, err := found.read(ctx, cluster, o.server, wanted)
 	if apierrors.IsForbidden(err) && namespace != "" {
-		if told, untold := cluster.placed(cmd.Context(), namespace); untold == nil && len(told) > 0 {
+		if told, untold := cluster.placed(ctx, namespace); untold == nil && len(told) > 0 {
 			stored, err = len(told), nil
 			found.take(told, wanted)
 		}
 	}
 	switch {
 	case err != nil:
-		return err
+		return nil, err
 	case stored == 0:
-		return exit{code: exitNo, err: fmt.Errorf("no records in namespace %s: have the platform admin set placementRecords.enabled of the chart, or name the server's namespace by --server-namespace", o.server)}
+		return nil, exit{code: exitNo, err: fmt.Errorf("no records in namespace %s: have the platform admin set placementRecords.enabled of the chart, or name the server's namespace by --server-namespace", o.server)}
 	case len(found.Records) == 0 && len(others) > 0:
 		slices.Sort(others)
-		return fmt.Errorf("no Pod of release %q is recorded, only of %s", o.release, strings.Join(slices.Compact(others), ", "))
+		return nil, fmt.Errorf("no Pod of release %q is recorded, only of %s", o.release, strings.Join(slices.Compact(others), ", "))
 	}
-	if err := o.format.Write(cmd.OutOrStdout(), found); err != nil {
-		return err
-	}
-	if len(found.Records) == 0 {
-		return exit{code: exitNo}
-	}
-	return nil
+	return found, nil
 }
 
 // read takes those records that are wanted, and gives how many objects hold any.
-func (p *placements) read(cmd *cobra.Command, cluster *cluster, server string, wanted func(*placement.Record) bool) (objects int, err error) {
-	err = cluster.Each(cmd.Context(), &corev1.ConfigMapList{}, func(object client.Object) error {
+func (p *placements) read(ctx context.Context, cluster *cluster, server string, wanted func(*placement.Record) bool) (objects int, err error) {
+	err = cluster.Each(ctx, &corev1.ConfigMapList{}, func(object client.Object) error {
 		held, ok := object.(*corev1.ConfigMap)
 		if !ok {
 			return fmt.Errorf("%T is not what was asked for", object)

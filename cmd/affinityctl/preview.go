@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,20 +15,70 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/preview"
 )
 
+// previewOptions select what to place, in exactly one way: Manifests, Object or Pending.
 type previewOptions struct {
-	source
-	wanted            []string // files of what is to be placed
-	nodes, priorities []string
-	replicas          int
-	explain, strict   bool
-	countPods         bool
-	profile, reasons  string
-	scheduler         string // the file of kube-scheduler's configuration
-	residents         residents
+	wanted    []string // files of the Pods, workloads and Machines to place; "-" is standard input
+	object    *named   // an existing Pod or Machine
+	pending   bool     // every Pod and Machine that has no node
+	elsewhere bool     // exclude the current node of Object
+
+	nodes      []string // consider only these nodes
+	priorities []string // overrides, as NAME=N or KIND/NAME=N
+	replicas   *int     // Pods per object; nil for what the object specifies
+	explain    bool     // evaluate every node at every stage
+	strict     bool     // treat unknown and duplicate fields as errors
+	countPods  bool     // count Pods in the terms, spread and load of Machines
+	profile    string   // one of placement.Profiles
+	scheduler  string   // file with a KubeSchedulerConfiguration; optional
+	maxReasons int      // per Pod in the text output; 0 for all
+	// maxEvaluations limits Pods times nodes, and with it memory. 0 selects the default.
+	maxEvaluations int
+}
+
+// previewCommand holds the parsed flags.
+type previewCommand struct {
+	commonFlags
+	previewOptions
+	replicasFlag int
+	reasons      string
+}
+
+func (o *previewCommand) run(cmd *cobra.Command, args []string) (err error) {
+	if len(args) > 0 {
+		object, err := parseNamed(args[0])
+		if err != nil {
+			return byFlag(filesByFlag)(cmd, args)
+		}
+		o.object = &object
+	}
+	if cmd.Flags().Changed("replicas") {
+		o.replicas = &o.replicasFlag
+	}
+	if o.maxReasons, err = o.most(); err != nil {
+		return err
+	}
+	o.maxEvaluations, _ = cmd.Context().Value(judgedKey{}).(int)
+	report, err := runPreview(cmd.Context(), o.sourceFor(cmd), o.previewOptions)
+	if err != nil {
+		return err
+	}
+	if err := o.format.Write(cmd.OutOrStdout(), report); err != nil {
+		return err
+	}
+	switch report.Worst() {
+	case placement.Unsatisfiable, placement.MayFit:
+		return exit{code: exitNo}
+	case placement.NoCapacity:
+		return exit{code: exitCapacity}
+	}
+	if report.Incomplete {
+		return exit{code: exitNo}
+	}
+	return nil
 }
 
 func newPreview() *cobra.Command {
-	o := &previewOptions{source: newSource()}
+	o := &previewCommand{commonFlags: newFlags()}
 	cmd := &cobra.Command{
 		Use:   "preview (-f FILE... | KIND/NAME | --pending)",
 		Short: "Say where Pods could land, and why not elsewhere",
@@ -76,101 +127,89 @@ were free, 4 the cluster could not be read.`,
 	return cmd
 }
 
-func (o *previewOptions) flags(cmd *cobra.Command) {
+func (o *previewCommand) flags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringArrayVarP(&o.wanted, "filename", "f", nil, "file or directory with what is to be placed, - for standard input; may be repeated")
 	o.bindFiles(cmd, "snapshot", "", "file or directory to read instead of a cluster; may be repeated")
 	f.StringArrayVar(&o.nodes, "node", nil, "consider this node alone; may be repeated")
 	f.StringArrayVar(&o.priorities, "priority", nil, "what if: NAME=N or KIND/NAME=N; may be repeated")
-	f.IntVar(&o.replicas, "replicas", 0, "Pods of each object, whatever it asks for; not of a DaemonSet")
+	f.IntVar(&o.replicasFlag, "replicas", 0, "Pods of each object, whatever it asks for; not of a DaemonSet")
 	f.StringVar(&o.reasons, "reasons", "8", "how many reasons the text has of each Pod, or all")
 	f.BoolVar(&o.explain, "explain", false, "judge every node at every stage")
 	f.BoolVar(&o.strict, "strict", false, "make an error of a field that is misspelt, not known, or stands twice")
 	f.StringVar(&o.profile, "profile", string(placement.KubeScheduler), "how to rank Pods: KubeScheduler, or LeastLoaded, by which Machines are ranked in any case")
 	f.BoolVar(&o.countPods, "count-pods", false, "have the terms, the spread and the load of Machines count Pods, too; Kairon counts Machines alone")
 	schedulerFlag(f, &o.scheduler)
-	o.residents.flags(f)
+	f.BoolVar(&o.pending, "pending", false, "place every Pod and Machine that has no node, in the scheduler's order")
+	f.BoolVar(&o.elsewhere, "elsewhere", false, "leave out the node of the Pod or Machine that is named")
 	o.bind(cmd, "namespace of objects that name none")
 }
 
-func (o *previewOptions) run(cmd *cobra.Command, args []string) error {
-	if err := o.residents.parse(args, len(o.wanted)); err != nil {
-		return err
+// runPreview reports on which nodes Pods could be scheduled, and why not on the others.
+func runPreview(ctx context.Context, src *source, o previewOptions) (*preview.Report, error) {
+	existing := &residents{asked: o.object, pending: o.pending, elsewhere: o.elsewhere}
+	if err := existing.parse(len(o.wanted)); err != nil {
+		return nil, err
 	}
-	if len(o.wanted) == 0 && !o.residents.asks() {
-		return errors.New("nothing to place: name a file with -f, or pod/NAME")
+	if len(o.wanted) == 0 && !existing.asks() {
+		return nil, errors.New("nothing to place: name a file with -f, or pod/NAME")
 	}
 	if !slices.Contains(placement.Profiles(), placement.Profile(o.profile)) {
-		return fmt.Errorf("profile %q is not known; there are %s and %s", o.profile, placement.KubeScheduler, placement.LeastLoaded)
+		return nil, fmt.Errorf("profile %q is not known; there are %s and %s", o.profile, placement.KubeScheduler, placement.LeastLoaded)
 	}
-	if err := feed.Once(slices.Concat(o.wanted, o.files, []string{o.scheduler})...); err != nil {
-		return err
+	if err := feed.Once(slices.Concat(o.wanted, src.files, []string{o.scheduler})...); err != nil {
+		return nil, err
 	}
-	reasons, err := o.most()
+	scheduler, err := src.scheduler(o.scheduler)
 	if err != nil {
-		return err
-	}
-	scheduler, err := schedulerOf(cmd, o.scheduler)
-	if err != nil {
-		return err
+		return nil, err
 	}
 	asked, err := priorities(o.priorities)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	world, err := o.world(cmd)
+	world, err := loadWorld(ctx, src, existing)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := o.knownNodes(world.Placement().NodeNames()); err != nil {
-		return err
+		return nil, err
 	}
-	ranked, err := o.rank(cmd, world, asked, placement.Options{
+	ranked, err := o.rank(src, world, asked, placement.Options{
 		Profile: placement.Profile(o.profile), Scheduler: scheduler, Nodes: o.nodes, Explain: o.explain, CountPods: o.countPods,
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	report := preview.New(ranked, reasons)
-	report.Notes = append(o.residents.notes(), world.notes()...)
-	if err := o.format.Write(cmd.OutOrStdout(), report); err != nil {
-		return err
-	}
-	switch report.Worst() {
-	case placement.Unsatisfiable, placement.MayFit:
-		return exit{code: exitNo}
-	case placement.NoCapacity:
-		return exit{code: exitCapacity}
-	}
-	if len(world.unlooked) > 0 || world.seen.Unsure(world.State, o.countPods) {
-		return exit{code: exitNo}
-	}
-	return nil
+	report := preview.New(ranked, o.maxReasons)
+	report.Notes = append(existing.notes(), world.notes()...)
+	report.Incomplete = len(world.unlooked) > 0 || world.seen.Unsure(world.State, o.countPods)
+	return report, nil
 }
 
 // rank places what the files ask for, or what is there.
-func (o *previewOptions) rank(cmd *cobra.Command, w *world, asked *whatIf, options placement.Options) ([]*placement.Preview, error) {
-	if !o.residents.asks() {
-		wanted, err := o.requests(cmd, w, asked)
+func (o *previewOptions) rank(src *source, w *world, asked *whatIf, options placement.Options) ([]*placement.Preview, error) {
+	if !w.existing.asks() {
+		wanted, err := o.requests(src, w, asked)
 		if err != nil {
 			return nil, err
 		}
 		return placement.Rank(w.Placement(), wanted, options), nil
 	}
-	if cmd.Flags().Changed("replicas") {
+	if o.replicas != nil {
 		return nil, errors.New("--replicas goes with -f: what is there is one Pod or Machine each")
 	}
-	wanted, err := o.residents.requests(w.seen)
+	wanted, err := w.existing.requests(w.seen)
 	if err != nil {
 		return nil, err
 	}
-	left := o.residents.leave(w.Placement())
+	left := w.existing.leave(w.Placement())
 	left.Scheduler = options.Scheduler
 	return left.Rank(asked.applyAll(wanted), options), asked.unused()
 }
 
 // most is how many reasons text shows; 0 for all.
-func (o *previewOptions) most() (int, error) {
+func (o *previewCommand) most() (int, error) {
 	if o.reasons == "all" {
 		return 0, nil
 	}

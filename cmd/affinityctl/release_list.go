@@ -18,6 +18,8 @@ type releaseList struct {
 	Namespace string        `json:"namespace,omitempty"` // the one that was read; empty for all
 	Releases  []releaseItem `json:"releases"`            // sorted by namespace and name
 	Notes     []string      `json:"notes,omitempty"`     // what was not read
+
+	incomplete bool // something was unread or had no verdict, before any filter was applied
 }
 
 // releaseItem is one of them; without a name, what leads to none in a namespace.
@@ -130,10 +132,21 @@ func part(s *audit.Standing) releasePart {
 	return releasePart{Object: s.Object, Path: s.Path, Node: s.Node, Class: s.Class, Verdict: s.Verdict, Reason: s.Reason, Outside: s.Outside, Message: s.Message}
 }
 
-// Choose gives the releases that the flags class, verdict and node leave; with node, their
-// Pods there.
+// Choose is Filter for the web UI.
 func (r *releaseList) Choose(flag func(name string) string) (output.Report, error) {
-	class, verdict, node := flag("class"), review.Kind(flag("verdict")), flag("node")
+	return r.Filter(releaseFilter{Class: flag("class"), Verdict: flag("verdict"), Node: flag("node")})
+}
+
+// releaseFilter selects releases. An empty field matches all.
+type releaseFilter struct {
+	Class   string
+	Verdict string
+	Node    string // also lists each release's Pods on this node
+}
+
+// Filter returns a report with the matching releases. It does not modify r.
+func (r *releaseList) Filter(f releaseFilter) (*releaseList, error) {
+	class, verdict, node := f.Class, review.Kind(f.Verdict), f.Node
 	if verdict != "" && !slices.Contains(ranks, verdict) {
 		return nil, fmt.Errorf("--verdict %q is none of %v", verdict, ranks)
 	}
@@ -169,5 +182,5 @@ func (r *releaseList) One(namespace, name string, trace func(*audit.Standing) *l
 		one.Parts = append(one.Parts, part(s))
 		one.Parts[len(one.Parts)-1].Lineage = trace(s)
 	}
-	return &releaseList{Namespace: r.Namespace, Releases: []releaseItem{one}, Notes: r.Notes}, true
+	return &releaseList{Namespace: r.Namespace, Releases: []releaseItem{one}, Notes: r.Notes, incomplete: r.incomplete}, true
 }

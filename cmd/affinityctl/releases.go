@@ -1,21 +1,72 @@
 package main
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// releasesOptions read what impact does, and change nothing.
-type releasesOptions struct{ impactOptions }
+// releasesOptions select the releases to list.
+type releasesOptions struct {
+	name   string        // one release, as NAME or helmrelease/NAME; its report includes all its parts
+	filter releaseFilter // ignored if Name is set
+}
+
+// releasesCommand holds the parsed flags.
+type releasesCommand struct {
+	commonFlags
+	releasesOptions
+}
+
+func (o *releasesCommand) run(cmd *cobra.Command, args []string) error {
+	if len(args) > 0 {
+		o.name = args[0]
+	}
+	report, err := runReleases(cmd.Context(), o.sourceFor(cmd), o.releasesOptions)
+	if err != nil {
+		return err
+	}
+	return o.tell(cmd, report, report.incomplete)
+}
+
+// runReleases lists HelmReleases with their class and the verdicts on their Pods and Pod templates.
+func runReleases(ctx context.Context, src *source, o releasesOptions) (*releaseList, error) {
+	if err := feed.Once(src.files...); err != nil {
+		return nil, err
+	}
+	name := trimKind(o.name, "helmrelease", "helmreleases", "hr")
+	if name != "" && *src.Namespace == "" {
+		*src.Namespace = metav1.NamespaceDefault
+	}
+	loaded, decision, err := loadImpact(ctx, src, nil)
+	if err != nil {
+		return nil, err
+	}
+	standings, err := loaded.Standings(ctx, decision)
+	if err != nil {
+		return nil, unread(err)
+	}
+	all := newReleaseList(loaded, standings)
+	all.Namespace, all.incomplete = *src.Namespace, !all.told()
+	if name == "" {
+		return all.Filter(o.filter)
+	}
+	found, ok := all.One(all.Namespace, name, func(s *audit.Standing) *lineageReport {
+		return newLineageReport(loaded.Lineage(ctx, decision, s))
+	})
+	if !ok {
+		return nil, fmt.Errorf("HelmRelease %s not found in namespace %s", name, all.Namespace)
+	}
+	return found, nil
+}
 
 func newReleases() *cobra.Command {
-	o := &releasesOptions{impactOptions{source: newSource()}}
+	o := &releasesCommand{commonFlags: newFlags()}
 	cmd := &cobra.Command{
 		Use:   "releases [NAME]",
 		Short: "Show HelmReleases with their class, where it comes from, and what becomes of their Pods",
@@ -42,59 +93,11 @@ Exit codes: 0 good, 1 part of the answer could not be read, or a verdict could n
 		RunE: o.run,
 	}
 	f := cmd.Flags()
-	f.String("class", "", "only releases of this AffinityClass")
-	f.String("verdict", "", "only releases of this verdict: NotGoverned, Allowed, Warned, Denied or Unknown")
-	f.String("node", "", "only releases with Pods on this node, and these Pods")
+	f.StringVar(&o.filter.Class, "class", "", "only releases of this AffinityClass")
+	f.StringVar(&o.filter.Verdict, "verdict", "", "only releases of this verdict: NotGoverned, Allowed, Warned, Denied or Unknown")
+	f.StringVar(&o.filter.Node, "node", "", "only releases with Pods on this node, and these Pods")
 	o.bindFiles(cmd, "snapshot", "", "file or directory to read instead of a cluster, - for standard input; may be repeated")
 	o.rules.AddRules(f)
 	o.bind(cmd, "namespace to look at; all when left out, and default for a NAME")
 	return cmd
-}
-
-func (o *releasesOptions) run(cmd *cobra.Command, args []string) error {
-	if err := feed.Once(o.files...); err != nil {
-		return err
-	}
-	name := oneName(args, "helmrelease", "helmreleases", "hr")
-	if name != "" && *o.Namespace == "" {
-		*o.Namespace = metav1.NamespaceDefault
-	}
-	read := o.ofCluster
-	if len(o.files) > 0 {
-		read = o.ofFiles
-	}
-	impact, decision, err := read(cmd, nil)
-	if err != nil {
-		return err
-	}
-	standings, err := impact.Standings(cmd.Context(), decision)
-	if err != nil {
-		return unread(err)
-	}
-	all := newReleaseList(impact, standings)
-	all.Namespace = *o.Namespace
-	var found output.Report
-	if name == "" {
-		found, err = all.Choose(func(flag string) string { return cmd.Flag(flag).Value.String() })
-	} else {
-		found, err = one(cmd, all, name, impact, decision)
-	}
-	if err == nil {
-		err = o.format.Write(cmd.OutOrStdout(), found)
-	}
-	if err == nil && !all.told() {
-		return exit{code: exitNo}
-	}
-	return err
-}
-
-// one is a release with all of its parts.
-func one(cmd *cobra.Command, all *releaseList, name string, impact *audit.Impact, decision *audit.Decision) (output.Report, error) {
-	found, ok := all.One(all.Namespace, name, func(s *audit.Standing) *lineageReport {
-		return newLineageReport(impact.Lineage(cmd.Context(), decision, s))
-	})
-	if !ok {
-		return nil, fmt.Errorf("HelmRelease %s not found in namespace %s", name, all.Namespace)
-	}
-	return found, nil
 }

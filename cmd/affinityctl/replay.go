@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,18 +16,32 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// replayOptions select the recordings and the policy to replay them against.
 type replayOptions struct {
-	with      []string
-	recursive bool
-	format    output.Choice
+	recordings []string // files written by the server's --record-reviews
+	with       []string // files of objects that replace those of the recorded policy
+}
+
+// replayCommand holds the parsed flags.
+type replayCommand struct {
+	commonFlags
+	replayOptions
+}
+
+func (o *replayCommand) run(cmd *cobra.Command, files []string) error {
+	o.recordings = files
+	report, err := runReplay(cmd.Context(), o.sourceFor(cmd), o.replayOptions)
+	if err != nil {
+		return err
+	}
+	return o.tell(cmd, report, len(report.Changed) > 0)
 }
 
 func newReplay() *cobra.Command {
-	o := &replayOptions{format: output.Formats()}
+	o := &replayCommand{commonFlags: newFlags()}
 	cmd := &cobra.Command{
 		Use:   "replay FILE...",
 		Short: "Answer recorded reviews again, by the same policy or by another",
@@ -51,40 +66,35 @@ Exit codes: 0 all answers are the same, 1 some are not, 2 the question was bad.`
 	return cmd
 }
 
-func (o *replayOptions) run(cmd *cobra.Command, files []string) error {
-	change, err := o.change(cmd)
+// runReplay evaluates recorded reviews again, and reports those whose outcome differs.
+func runReplay(ctx context.Context, src *source, o replayOptions) (*replay, error) {
+	change, err := o.change(src)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	report := &replay{Changed: []replayedReview{}}
-	for _, file := range files {
-		if err := report.read(cmd, file, change); err != nil {
-			return fmt.Errorf("%s: %w", file, err)
+	for _, file := range o.recordings {
+		if err := report.read(ctx, file, change); err != nil {
+			return nil, fmt.Errorf("%s: %w", file, err)
 		}
 	}
 	if report.Reviews == 0 {
-		return errors.New("no review is recorded in the files")
+		return nil, errors.New("no review is recorded in the files")
 	}
-	if err := o.format.Write(cmd.OutOrStdout(), report); err != nil {
-		return err
-	}
-	if len(report.Changed) > 0 {
-		return exit{code: exitNo}
-	}
-	return nil
+	return report, nil
 }
 
 // change is what --with makes of a policy.
-func (o *replayOptions) change(cmd *cobra.Command) (func(*policy.Snapshot) *policy.Snapshot, error) {
+func (o *replayOptions) change(src *source) (func(*policy.Snapshot) *policy.Snapshot, error) {
 	if len(o.with) == 0 {
 		return func(then *policy.Snapshot) *policy.Snapshot { return then }, nil
 	}
 	read := state.New(state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{state.AffinityClass, state.AffinityExemption}})
 	files := feed.NewFiles(read)
-	if err := (feed.Source{Stdin: cmd.InOrStdin(), Recursive: o.recursive}).Each(o.with, files.Add); err != nil {
+	if err := (feed.Source{Stdin: src.stdin, Recursive: src.recursive}).Each(o.with, files.Add); err != nil {
 		return nil, err
 	}
-	if err := warn(cmd.ErrOrStderr(), files.Findings); err != nil {
+	if err := warn(src.stderr, files.Findings); err != nil {
 		return nil, err
 	}
 	classes, exemptions := state.Objects[*v1alpha1.AffinityClass](read, state.AffinityClass), state.Objects[*v1alpha1.AffinityExemption](read, state.AffinityExemption)
@@ -108,7 +118,7 @@ func (o *replayOptions) change(cmd *cobra.Command) (func(*policy.Snapshot) *poli
 }
 
 // read answers the reviews of a file.
-func (r *replay) read(cmd *cobra.Command, file string, change func(*policy.Snapshot) *policy.Snapshot) error {
+func (r *replay) read(ctx context.Context, file string, change func(*policy.Snapshot) *policy.Snapshot) error {
 	opened, err := os.Open(file)
 	if err != nil {
 		return err
@@ -142,14 +152,14 @@ func (r *replay) read(cmd *cobra.Command, file string, change func(*policy.Snaps
 		if line.Review == nil {
 			continue
 		}
-		if err := r.judge(cmd, line.Review, by, options); err != nil {
+		if err := r.judge(ctx, line.Review, by, options); err != nil {
 			return fmt.Errorf("line %d: %w", at, err)
 		}
 	}
 }
 
-func (r *replay) judge(cmd *cobra.Command, rec *review.Recording, by *policy.Snapshot, options review.Options) error {
-	verdict := rec.Replay(cmd.Context(), by, options)
+func (r *replay) judge(ctx context.Context, rec *review.Recording, by *policy.Snapshot, options review.Options) error {
+	verdict := rec.Replay(ctx, by, options)
 	now := verdict.Answer()
 	then, err := json.Marshal(rec.Answer)
 	if err != nil {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/spf13/pflag"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -22,40 +21,29 @@ import (
 // residents are the Pods and Machines that are asked about where they exist already: one by
 // name, or all that have no node.
 type residents struct {
-	name      string // KIND/NAME, as the user gave it
+	asked     *named // nil unless one object is named
 	pending   bool
 	elsewhere bool // its own node is no candidate
 
-	asked     named
 	namespace string
 	found     []client.Object
 	gated     int // Pods that wait for their scheduling gates
 }
 
-func (r *residents) flags(f *pflag.FlagSet) {
-	f.BoolVar(&r.pending, "pending", false, "place every Pod and Machine that has no node, in the scheduler's order")
-	f.BoolVar(&r.elsewhere, "elsewhere", false, "leave out the node of the Pod or Machine that is named")
-}
-
 // asks says whether anything is asked about.
-func (r *residents) asks() bool { return r.name != "" || r.pending }
+func (r *residents) asks() bool { return r.asked != nil || r.pending }
 
 // parse holds the flags to what can be asked.
-func (r *residents) parse(args []string, files int) error {
-	if len(args) > 0 {
-		r.name = args[0]
-		var err error
-		if r.asked, err = parseNamed(r.name); err != nil {
-			return byFlag(filesByFlag)(nil, args)
-		}
+func (r *residents) parse(files int) error {
+	if r.asked != nil {
 		if !r.asked.is(&lineage.Object{GroupKind: state.Pod, Name: r.asked.name}) && !r.asked.is(&lineage.Object{GroupKind: state.Machine, Name: r.asked.name}) {
-			return fmt.Errorf("%s: only pod/NAME and machine/NAME have a place already; give the file of other kinds with -f", r.name)
+			return fmt.Errorf("%s: only pod/NAME and machine/NAME have a place already; give the file of other kinds with -f", r.asked)
 		}
 	}
 	switch {
-	case r.name != "" && r.pending, r.asks() && files > 0:
+	case r.asked != nil && r.pending, r.asks() && files > 0:
 		return errors.New("ask about files with -f, about what is there by KIND/NAME, or about all that waits with --pending: one of them")
-	case r.elsewhere && r.name == "":
+	case r.elsewhere && r.asked == nil:
 		return errors.New("--elsewhere goes with KIND/NAME: what has no node yet has none to leave")
 	}
 	return nil
@@ -66,7 +54,7 @@ func (r *residents) see(kind schema.GroupKind, object client.Object) {
 	if kind != state.Pod && kind != state.Machine {
 		return
 	}
-	if r.name != "" {
+	if r.asked != nil {
 		if object.GetNamespace() == r.namespace && r.asked.is(&lineage.Object{GroupKind: kind, Name: object.GetName()}) {
 			r.found = append(r.found, object)
 		}
@@ -97,8 +85,8 @@ func (r *residents) notes() []string {
 // requests are theirs, as if they were made anew, in the order in which they were made.
 // What a dump lacks of what they need is noted.
 func (r *residents) requests(seen *preview.Seen) ([]*placement.Request, error) {
-	if r.name != "" && len(r.found) == 0 {
-		return nil, fmt.Errorf("%s not found in namespace %s", r.name, r.namespace)
+	if r.asked != nil && len(r.found) == 0 {
+		return nil, fmt.Errorf("%s not found in namespace %s", r.asked, r.namespace)
 	}
 	slices.SortFunc(r.found, func(a, b client.Object) int {
 		return cmp.Or(a.GetCreationTimestamp().Compare(b.GetCreationTimestamp().Time),

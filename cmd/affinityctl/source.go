@@ -1,52 +1,61 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
-	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/cli-runtime/pkg/genericclioptions"
+	"k8s.io/client-go/rest"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// source is where a verb reads what is there: the files that the user names, else the
-// cluster.
+// source is where a command reads cluster state: the files that the user named, or else the cluster.
+// A value serves one invocation, and a command may modify it.
 type source struct {
-	kubeFlags
-	files     []string
-	recursive bool
-	rules     state.Options // as the server's
-	format    output.Choice
-	labelled  []string // namespaces that are asked about as if they were governed
+	// ConfigFlags select the cluster and the namespace, as in kubectl.
+	*genericclioptions.ConfigFlags
+
+	files     []string      // to read instead of a cluster; "-" is Stdin
+	recursive bool          // also read the subdirectories of a directory
+	rules     state.Options // the server's settings that affect verdicts
+	labelled  []string      // namespaces to evaluate as if they were governed
+	cache     holding       // objects that are already loaded; optional
+
+	stdin  io.Reader
+	stderr io.Writer // for warnings and progress
 }
 
-// newSource is that of a verb that answers in these formats, beside those of every verb.
-func newSource(more ...output.Format) source {
-	return source{kubeFlags: newKubeFlags(), format: output.Formats(more...)}
+// newSource returns a source that reads the cluster of the default kubeconfig, has no input and
+// discards warnings.
+func newSource() *source {
+	kube := genericclioptions.NewConfigFlags(true)
+	kube.WrapConfigFn = func(config *rest.Config) *rest.Config {
+		config.QPS, config.Burst = qps, burst
+		config.Wrap(feed.Shallow)
+		return config
+	}
+	return &source{ConfigFlags: kube, stdin: strings.NewReader(""), stderr: io.Discard}
 }
 
-// bind adds the flags of the connection, with what the verb takes a namespace for, and -o.
-func (s *source) bind(cmd *cobra.Command, namespace string) {
-	s.kubeFlags.bind(cmd, namespace)
-	cmd.Flags().VarP(&s.format, "output", "o", s.format.Usage())
-}
-
-// bindFiles adds the flag that names files in the place of a cluster.
-func (s *source) bindFiles(cmd *cobra.Command, name, short, usage string) {
-	cmd.Flags().StringArrayVarP(&s.files, name, short, nil, usage)
-	cmd.Flags().BoolVarP(&s.recursive, "recursive", "R", false, "look into the directories of a directory")
+// scheduler reads a KubeSchedulerConfiguration file. It returns nil if file is empty.
+func (s *source) scheduler(file string) (*placement.Scheduler, error) {
+	return feed.Source{Stdin: s.stdin}.Scheduler(file)
 }
 
 // state reads kinds, of every namespace. Of a cluster, what it does not serve has no
 // objects, and what else cannot be read ends the program; what files lack is unread.
-func (s *source) state(cmd *cobra.Command, options state.Options, kinds ...schema.GroupKind) (*state.State, error) {
-	read, err := s.known(cmd, options, kinds...)
+func (s *source) state(ctx context.Context, options state.Options, kinds ...schema.GroupKind) (*state.State, error) {
+	read, err := s.known(ctx, options, kinds...)
 	if err != nil || len(s.files) > 0 {
 		return read, err
 	}
@@ -54,14 +63,14 @@ func (s *source) state(cmd *cobra.Command, options state.Options, kinds ...schem
 }
 
 // known is the same for who can do without some of the kinds: the State says what is unread.
-func (s *source) known(cmd *cobra.Command, options state.Options, kinds ...schema.GroupKind) (*state.State, error) {
+func (s *source) known(ctx context.Context, options state.Options, kinds ...schema.GroupKind) (*state.State, error) {
 	options.Scope, options.Tenants = s.rules.Scope, s.rules.Tenants
-	mirror := holdingOf(cmd).placed(&options)
+	mirror := s.cache.placed(&options)
 	read := state.New(options)
 	if len(s.files) > 0 {
 		files := feed.NewFiles(read)
 		files.Existing = true
-		err := s.dump(cmd, files.Add, func(held []*feed.Held) error {
+		err := s.dump(files.Add, func(held []*feed.Held) error {
 			if !slices.Contains(kinds, state.HelmRelease) {
 				return feed.Set(read, held, state.HelmRelease) // many, and dear to read
 			}
@@ -71,15 +80,15 @@ func (s *source) known(cmd *cobra.Command, options state.Options, kinds ...schem
 			return nil, err
 		}
 		files.Lacking(append(kinds, state.Storage(read.Options())...)...)
-		return read, warn(cmd.ErrOrStderr(), files.Findings)
+		return read, warn(s.stderr, files.Findings)
 	}
 	cluster, err := s.connect()
 	if err == nil {
 		cluster.Mirror = mirror
-		err = cluster.List(cmd.Context(), read, "", append(kinds, state.Storage(read.Options())...)...)
+		err = cluster.List(ctx, read, "", append(kinds, state.Storage(read.Options())...)...)
 	}
 	if err == nil && slices.Contains(kinds, read.Options().Tenants.Kind().GroupKind()) {
-		err = cluster.compare(cmd.Context(), read)
+		err = cluster.compare(ctx, read)
 	}
 	if err != nil {
 		return nil, err
@@ -89,11 +98,11 @@ func (s *source) known(cmd *cobra.Command, options state.Options, kinds ...schem
 }
 
 // dump visits the objects of the files: as they are read or, for the page, as it holds them.
-func (s *source) dump(cmd *cobra.Command, read func(*manifest.Document) error, held func([]*feed.Held) error) error {
-	if mirror := holdingOf(cmd).mirror; mirror != nil {
+func (s *source) dump(read func(*manifest.Document) error, held func([]*feed.Held) error) error {
+	if mirror := s.cache.mirror; mirror != nil {
 		return held(mirror.Files())
 	}
-	return s.text(cmd, metav1.NamespaceDefault).Each(s.files, read)
+	return s.text(metav1.NamespaceDefault).Each(s.files, read)
 }
 
 func visitAll(all []*feed.Held, visit func(*feed.Held) error) error {
@@ -105,15 +114,6 @@ func visitAll(all []*feed.Held, visit func(*feed.Held) error) error {
 	return nil
 }
 
-// tell writes an answer, and ends with 1 where there are notes of what it had to do without.
-func (s *source) tell(cmd *cobra.Command, found output.Report, notes []string) error {
-	err := s.format.Write(cmd.OutOrStdout(), found)
-	if err == nil && len(notes) > 0 {
-		return exit{code: exitNo}
-	}
-	return err
-}
-
 // reasonOf is why a kind was not read; nil when it was.
 func reasonOf(s *state.State, kind schema.GroupKind) error {
 	if missing := s.Unread("", kind); missing != nil {
@@ -123,8 +123,8 @@ func reasonOf(s *state.State, kind schema.GroupKind) error {
 }
 
 // text is what reads files, with the namespace of objects that name none.
-func (s *source) text(cmd *cobra.Command, namespace string) feed.Source {
-	return feed.Source{Stdin: cmd.InOrStdin(), Namespace: namespace, Recursive: s.recursive}
+func (s *source) text(namespace string) feed.Source {
+	return feed.Source{Stdin: s.stdin, Namespace: namespace, Recursive: s.recursive}
 }
 
 // warn tells of fields that were read past.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -17,10 +18,25 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-type tenantsOptions struct{ source }
+// tenantsOptions is empty: all Tenants are listed.
+type tenantsOptions struct{}
+
+// tenantsCommand holds the parsed flags.
+type tenantsCommand struct {
+	commonFlags
+	tenantsOptions
+}
+
+func (o *tenantsCommand) run(cmd *cobra.Command) error {
+	report, err := runTenants(cmd.Context(), o.sourceFor(cmd), o.tenantsOptions)
+	if err != nil {
+		return err
+	}
+	return o.tell(cmd, report, len(report.Notes) > 0)
+}
 
 func newTenants() *cobra.Command {
-	o := &tenantsOptions{newSource()}
+	o := &tenantsCommand{commonFlags: newFlags()}
 	cmd := &cobra.Command{
 		Use:   "tenants",
 		Short: "Show Tenants with the AffinityClasses that each may use, and who decided so",
@@ -44,17 +60,18 @@ could not be read.`,
 	return cmd
 }
 
-func (o *tenantsOptions) run(cmd *cobra.Command) error {
-	if err := feed.Once(o.files...); err != nil {
-		return err
+// runTenants lists the Tenants with the classes that each may use.
+func runTenants(ctx context.Context, src *source, _ tenantsOptions) (*tenantList, error) {
+	if err := feed.Once(src.files...); err != nil {
+		return nil, err
 	}
-	source := cmp.Or(o.rules.Tenants, state.FromTenants).Kind().GroupKind()
-	read, err := o.state(cmd, state.Options{Extent: state.PoliciesOnly, Tentative: true}, source, state.AffinityClass)
+	tenantKind := cmp.Or(src.rules.Tenants, state.FromTenants).Kind().GroupKind()
+	read, err := src.state(ctx, state.Options{Extent: state.PoliciesOnly, Tentative: true}, tenantKind, state.AffinityClass)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	found := &tenantList{Tenants: tenantItems(read.Policy())}
-	for _, kind := range []schema.GroupKind{source, state.AffinityClass} {
+	for _, kind := range []schema.GroupKind{tenantKind, state.AffinityClass} {
 		if missing := reasonOf(read, kind); errors.Is(missing, state.ErrNotInFiles) {
 			found.Notes = append(found.Notes, "not known: "+missing.Error())
 		}
@@ -62,7 +79,7 @@ func (o *tenantsOptions) run(cmd *cobra.Command) error {
 	if differs := stricterIn(read, ""); differs != nil {
 		found.Notes = append(found.Notes, differs.Error())
 	}
-	return o.tell(cmd, found, found.Notes)
+	return found, nil
 }
 
 // tenantList is the answer about all Tenants.

@@ -28,7 +28,7 @@ import (
 )
 
 type uiOptions struct {
-	source
+	commonFlags
 	holding
 	address string
 	port    int
@@ -40,7 +40,7 @@ type uiOptions struct {
 }
 
 func newUI() *cobra.Command {
-	o := &uiOptions{source: newSource()}
+	o := &uiOptions{commonFlags: newFlags()}
 	cmd := &cobra.Command{
 		Use:   "ui",
 		Short: "Show nodes, classes, applications and previews in a browser",
@@ -71,7 +71,7 @@ is in use, 4 there is no cluster to read.`,
 	f.StringArrayVar(&o.hosts, "host", nil, "name, with its port if it has one, by which a proxy calls the page; may be repeated; any when left out")
 	o.bindFiles(cmd, "snapshot", "", "file or directory to read instead of a cluster; may be repeated")
 	o.rules.AddRules(f)
-	o.kubeFlags.bind(cmd, "ignored: all namespaces are shown that you may read")
+	o.bindConnection(cmd, "ignored: all namespaces are shown that you may read")
 	return cmd
 }
 

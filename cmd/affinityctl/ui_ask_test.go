@@ -21,7 +21,7 @@ import (
 
 // Whoever can send a link to a user of the page can send it any number.
 func TestThePageIsNotAskedForMorePodsThanItCanHold(t *testing.T) {
-	o := &uiOptions{source: newSource(), say: func(string) {}}
+	o := &uiOptions{commonFlags: newFlags(), say: func(string) {}}
 	o.files = []string{dump}
 	const pod, many = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"containers":[{"name":"c"}]}}`, "Pods are too many to place at once"
 	const deployment = `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"%s"},"spec":{"replicas":%d,"template":{"spec":{"containers":[{"name":"c"}]}}}}` + "\n---\n"
@@ -49,11 +49,12 @@ func TestWhatThePageHoldsIsAnsweredAsWhatIsRead(t *testing.T) {
 		shop:      {"nodes --requests", "nodes node-a", "releases", "releases web -n shop", "classes", "tenants", "denials", "impact -f " + change},
 		drainDump: {"drain n1", "maintain n1 n3", "preview --explain -f " + web},
 	} {
-		held := &uiOptions{source: newSource(), say: func(string) {}}
+		held := &uiOptions{commonFlags: newFlags(), say: func(string) {}}
 		held.files = []string{file}
 		cmd := &cobra.Command{}
 		cmd.SetContext(t.Context())
-		read := *held
+		read := &uiOptions{commonFlags: newFlags(), say: held.say}
+		read.files = held.files
 		if err := held.hold(cmd); err != nil {
 			t.Fatal(err)
 		}
@@ -69,14 +70,14 @@ func TestWhatThePageHoldsIsAnsweredAsWhatIsRead(t *testing.T) {
 		var asking sync.WaitGroup
 		for _, verb := range append(verbs, verbs...) {
 			asking.Go(func() {
-				if diff := cmp.Diff(said(&read, verb), said(held, verb)); diff != "" {
+				if diff := cmp.Diff(said(read, verb), said(held, verb)); diff != "" {
 					t.Errorf("%s: read (-) and held (+):\n%s", verb, diff)
 				}
 			})
 		}
 		asking.Wait()
 		for _, verb := range slices.Backward(verbs) { // each with what the one before was lent
-			if diff := cmp.Diff(said(&read, verb), said(held, verb)); diff != "" {
+			if diff := cmp.Diff(said(read, verb), said(held, verb)); diff != "" {
 				t.Errorf("%s, alone: read (-) and held (+):\n%s", verb, diff)
 			}
 		}
@@ -84,7 +85,7 @@ func TestWhatThePageHoldsIsAnsweredAsWhatIsRead(t *testing.T) {
 }
 
 func TestQuestionsToThePageShareOnePlacement(t *testing.T) {
-	o, cmd := &uiOptions{source: newSource(), say: func(string) {}}, &cobra.Command{}
+	o, cmd := &uiOptions{commonFlags: newFlags(), say: func(string) {}}, &cobra.Command{}
 	o.files = []string{drainDump}
 	cmd.SetContext(t.Context())
 	if err := o.hold(cmd); err != nil {
@@ -104,7 +105,7 @@ func TestQuestionsToThePageShareOnePlacement(t *testing.T) {
 }
 
 func TestNothingIsLeftOfAQuestionToThePage(t *testing.T) {
-	o := &uiOptions{source: newSource(), say: func(string) {}}
+	o := &uiOptions{commonFlags: newFlags(), say: func(string) {}}
 	o.files = []string{dump}
 	answer := weak.Make(o.Ask(t.Context(), page.User{}, []string{"nodes"}, "").Report.(*nodeList))
 	if runtime.GC(); answer.Value() != nil {

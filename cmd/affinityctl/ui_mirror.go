@@ -74,7 +74,7 @@ func (o *uiOptions) hold(cmd *cobra.Command) (err error) {
 func (o *uiOptions) holdFiles(cmd *cobra.Command) error {
 	files := feed.NewFiles(state.New(o.rules))
 	files.Existing = true
-	err := o.text(cmd, metav1.NamespaceDefault).Each(o.files, func(d *manifest.Document) error {
+	err := o.sourceFor(cmd).text(metav1.NamespaceDefault).Each(o.files, func(d *manifest.Document) error {
 		return cmp.Or(cmd.Context().Err(), o.mirror.Add(files, d))
 	})
 	if err != nil && cmd.Context().Err() == nil {

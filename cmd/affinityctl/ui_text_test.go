@@ -14,7 +14,7 @@ import (
 
 // A form has a MiB, and behind a proxy it is read before any right is asked for.
 func TestATextThatThePageIsGivenStandsForLittleMore(t *testing.T) {
-	o := &uiOptions{source: newSource(), say: func(string) {}}
+	o := &uiOptions{commonFlags: newFlags(), say: func(string) {}}
 	o.files = []string{dump}
 	const node = "{apiVersion: v1, kind: Node, metadata: {name: node-a, labels: {a: b}}}\n"
 	var packed bytes.Buffer

@@ -17,8 +17,8 @@ import (
 
 // connectAs finds the cluster as a verb does that a user of the page asks.
 func (o *uiOptions) connectAs(user page.User) (*cluster, error) {
-	cmd, flags := &cobra.Command{}, newKubeFlags()
-	flags.bind(cmd, "")
+	cmd, flags := &cobra.Command{}, newFlags()
+	flags.bindConnection(cmd, "")
 	cmd.Flags().StringArray("snapshot", nil, "")
 	if err := cmd.ParseFlags(o.given(cmd.Flags(), user)); err != nil {
 		return nil, err

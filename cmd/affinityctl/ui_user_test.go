@@ -16,7 +16,7 @@ func TestAllAccountsOfATenantHaveOneShareOfThePage(t *testing.T) {
 		fmt.Fprintf(w, `{"apiVersion":"authentication.k8s.io/v1","kind":"SelfSubjectReview","status":{"userInfo":{"username":%q}}}`, strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer "))
 	}))
 	defer cluster.Close()
-	o, ui := &uiOptions{proxied: true}, newUI()
+	o, ui := &uiOptions{commonFlags: newFlags(), proxied: true}, newUI()
 	if err := ui.ParseFlags([]string{"--server=" + cluster.URL, "--insecure-skip-tls-verify", "--cache-dir=" + t.TempDir()}); err != nil {
 		t.Fatal(err)
 	}

@@ -20,14 +20,53 @@ import (
 // serverPatience is how long a cluster may take to say which server it has.
 const serverPatience = 5 * time.Second
 
+// versionOptions select where to look for the server.
 type versionOptions struct {
-	kubeFlags
+	alone  bool // do not contact a cluster
 	server string
-	alone  bool
+}
+
+// versionCommand holds the parsed flags.
+type versionCommand struct {
+	commonFlags
+	versionOptions
+}
+
+func (o *versionCommand) run(cmd *cobra.Command) error {
+	report := runVersion(cmd.Context(), o.sourceFor(cmd), o.versionOptions)
+	_, err := io.WriteString(cmd.OutOrStdout(), report.text(cmd.Root().DisplayName()))
+	return err
+}
+
+// versionReport holds the versions of this program and of the server.
+type versionReport struct {
+	Client    string
+	Server    string // empty if no cluster was contacted, or ServerErr is set
+	ServerErr error
+}
+
+// runVersion reports the version of this program and, if there is a kubeconfig, that of the server.
+func runVersion(ctx context.Context, src *source, o versionOptions) *versionReport {
+	report := &versionReport{Client: version()}
+	if raw, err := src.ToRawKubeConfigLoader().RawConfig(); !o.alone && (err != nil || len(raw.Clusters) > 0) {
+		report.Server, report.ServerErr = o.served(ctx, src)
+	}
+	return report
+}
+
+func (r *versionReport) text(program string) string {
+	text := program + " version " + r.Client + "\n"
+	switch {
+	case r.ServerErr != nil:
+		text += "the server's could not be told: " + r.ServerErr.Error() + "\n"
+	case r.Server != "":
+		text += "affinity-webhook version " + r.Server + "\n" + differ(r.Client, r.Server)
+	}
+	return text
 }
 
 func newVersion() *cobra.Command {
-	o := &versionOptions{kubeFlags: newKubeFlags()}
+	o := &versionCommand{commonFlags: newFlags()}
 	cmd := &cobra.Command{
 		Use:   "version",
 		Short: "Say which build this is, and which the server's",
@@ -44,31 +83,16 @@ and whether the two differ: then the server may decide otherwise than this progr
 	f := cmd.Flags()
 	f.BoolVar(&o.alone, "client", false, "ask no cluster")
 	f.StringVar(&o.server, "server-namespace", "affinity-system", "namespace of the server")
-	o.bind(cmd, "")
+	o.bindConnection(cmd, "")
 	f.Lookup("namespace").Hidden = true // of the kubeconfig flags, which all come together
 	return cmd
 }
 
-func (o *versionOptions) run(cmd *cobra.Command) error {
-	text := cmd.Root().DisplayName() + " version " + version() + "\n"
-	raw, err := o.ToRawKubeConfigLoader().RawConfig()
-	if !o.alone && (err != nil || len(raw.Clusters) > 0) {
-		served, err := o.served(cmd.Context())
-		if err != nil {
-			text += "the server's could not be told: " + err.Error() + "\n"
-		} else {
-			text += "affinity-webhook version " + served + "\n" + differ(version(), served)
-		}
-	}
-	_, err = io.WriteString(cmd.OutOrStdout(), text)
-	return err
-}
-
 // served is the version that the chart, or install.yaml, gave the server's Deployment.
-func (o *versionOptions) served(ctx context.Context) (string, error) {
+func (o *versionOptions) served(ctx context.Context, src *source) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, serverPatience)
 	defer cancel()
-	cluster, err := o.connect()
+	cluster, err := src.connect()
 	if err != nil {
 		return "", err
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 
@@ -10,15 +11,41 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// whyOptions select what to explain.
 type whyOptions struct {
-	source
-	strict  bool
-	creator string
-	mode    policy.Mode
+	object  string      // KIND/NAME in the cluster; if empty, the files of the source are evaluated
+	strict  bool        // treat unknown and duplicate fields as errors
+	creator string      // the user who creates the Pods, for AffinityExemptions
+	mode    policy.Mode // evaluate as if the namespace had this mode; optional
+}
+
+// whyCommand holds the parsed flags.
+type whyCommand struct {
+	commonFlags
+	whyOptions
+}
+
+// runWhy explains the server's verdict on an object of the cluster, or on files as if they were
+// created in the cluster now.
+func runWhy(ctx context.Context, src *source, o whyOptions) (*whyReport, error) {
+	a, err := o.asker(ctx, src)
+	if err != nil {
+		return nil, err
+	}
+	report := &whyReport{Items: []whyItem{}}
+	if o.object != "" {
+		err = a.ofCluster(report, o.object)
+	} else {
+		err = a.ofFiles(report, src, o.strict)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return report, nil
 }
 
 func newWhy() *cobra.Command {
-	o := &whyOptions{source: newSource()}
+	o := &whyCommand{commonFlags: newFlags()}
 	cmd := &cobra.Command{
 		Use:   "why KIND/NAME | KIND NAME | -f FILE...",
 		Short: "Say why a Pod is let in, warned about or refused, and what to do",
@@ -60,7 +87,7 @@ question was bad, 4 it could not be told.`,
 	return cmd
 }
 
-func (o *whyOptions) run(cmd *cobra.Command, args []string) error {
+func (o *whyCommand) run(cmd *cobra.Command, args []string) error {
 	object, err := objectOf(args)
 	switch {
 	case err != nil:
@@ -70,16 +97,8 @@ func (o *whyOptions) run(cmd *cobra.Command, args []string) error {
 	case object != "" && len(o.files) > 0:
 		return fmt.Errorf("name what to judge by %s or by -f, not both", object)
 	}
-	asker, err := o.asker(cmd)
-	if err != nil {
-		return err
-	}
-	report := &whyReport{Items: []whyItem{}}
-	if object != "" {
-		err = asker.ofCluster(report, object)
-	} else {
-		err = asker.ofFiles(report, o, cmd.InOrStdin(), cmd.ErrOrStderr())
-	}
+	o.object = object
+	report, err := runWhy(cmd.Context(), o.sourceFor(cmd), o.whyOptions)
 	if err != nil {
 		return err
 	}

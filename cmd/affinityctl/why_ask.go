@@ -5,12 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -41,13 +39,13 @@ type asker struct {
 	planned, stored *audit.Decision
 }
 
-func (o *whyOptions) asker(cmd *cobra.Command) (*asker, error) {
-	found, err := o.connect()
+func (o *whyOptions) asker(ctx context.Context, src *source) (*asker, error) {
+	found, err := src.connect()
 	if err != nil {
 		return nil, err
 	}
-	a := &asker{ctx: cmd.Context(), cluster: found, known: map[string]error{}}
-	rules := o.rules
+	a := &asker{ctx: ctx, cluster: found, known: map[string]error{}}
+	rules := src.rules
 	rules.Extent, rules.Tentative = state.PoliciesOnly, true
 	rules.Whole = []schema.GroupKind{state.Namespace, state.AffinityClass}
 	if o.mode != "" {
@@ -160,21 +158,21 @@ func (a *asker) ofCluster(report *whyReport, arg string) error {
 }
 
 // ofFiles judges the objects of files.
-func (a *asker) ofFiles(report *whyReport, o *whyOptions, stdin io.Reader, stderr io.Writer) error {
-	if err := feed.Once(o.files...); err != nil {
+func (a *asker) ofFiles(report *whyReport, src *source, strict bool) error {
+	if err := feed.Once(src.files...); err != nil {
 		return err
 	}
-	documents, err := feed.Source{Stdin: stdin, Namespace: a.cluster.namespace, Recursive: o.recursive}.Read(o.files)
+	documents, err := src.text(a.cluster.namespace).Read(src.files)
 	if err != nil {
 		return err
 	}
 	for i := range documents {
 		d := &documents[i]
-		findings, err := feed.Inspect(d, o.strict)
+		findings, err := feed.Inspect(d, strict)
 		if err != nil {
 			return err
 		}
-		if err := warn(stderr, findings); err != nil {
+		if err := warn(src.stderr, findings); err != nil {
 			return err
 		}
 		err = a.judge(report, d, false)

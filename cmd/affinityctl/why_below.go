@@ -25,7 +25,7 @@ import (
 // by what runs for it: the workloads, operators' resources and Pods whose lineage passes
 // through it. Of those that make one another the first is asked.
 func (a *asker) below(report *whyReport, of *lineage.Object) error {
-	spaces, unlisted := a.cluster.spacesOf(a.ctx, a.lineage, of)
+	spaces, unlisted := spacesOf(a.ctx, a.cluster, a.lineage, of)
 	for _, space := range spaces {
 		more, err := a.cluster.running(a.ctx, space, func(d *manifest.Document) error { return a.ifBelow(report, of, d) })
 		if err != nil {
@@ -51,7 +51,7 @@ func (a *asker) below(report *whyReport, of *lineage.Object) error {
 
 // spacesOf are the namespaces in which the parts of an object may be: its own, and those into which
 // it or a release among its parts deploys. Where releases could not be listed there may be more.
-func (c *cluster) spacesOf(ctx context.Context, reads *lineagecluster.Reader, of *lineage.Object) (spaces []string, unlisted []error) {
+func spacesOf(ctx context.Context, c *cluster, reads *lineagecluster.Reader, of *lineage.Object) (spaces []string, unlisted []error) {
 	spaces = []string{of.Namespace}
 	for at := 0; at < len(spaces); at++ {
 		read := state.New(state.Options{Extent: state.PoliciesOnly})

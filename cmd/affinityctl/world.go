@@ -2,11 +2,11 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
 
-	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -24,6 +24,7 @@ import (
 // world is what is there, of files or of a cluster.
 type world struct {
 	*state.State
+	existing  *residents
 	seen      *preview.Seen // nil of a cluster, which keeps nothing back
 	namespace string        // of objects that name none
 	spared    int           // Pods that no controller would make
@@ -44,48 +45,45 @@ func (w *world) notes() []string {
 	return append(notes, w.seen.Missing(w.State)...)
 }
 
-// world reads it, and settles the namespace of objects that name none.
-func (o *previewOptions) world(cmd *cobra.Command) (w *world, err error) {
-	w = &world{namespace: cmp.Or(*o.Namespace, metav1.NamespaceDefault)}
-	options := state.Options{Observe: state.Observer{Object: o.residents.see}}
-	if len(o.files) > 0 {
+// loadWorld reads it, and settles the namespace of objects that name none.
+func loadWorld(ctx context.Context, src *source, existing *residents) (w *world, err error) {
+	w = &world{existing: existing, namespace: cmp.Or(*src.Namespace, metav1.NamespaceDefault)}
+	options := state.Options{Observe: state.Observer{Object: existing.see}}
+	if len(src.files) > 0 {
 		w.seen = preview.NewSeen()
 		options.Whole = preview.Whole()
 		options.Observe.Object = func(kind schema.GroupKind, object client.Object) {
 			w.seen.Object(kind, object)
-			o.residents.see(kind, object)
+			existing.see(kind, object)
 		}
-	} else if cluster, err := o.connect(); err == nil {
+	} else if cluster, err := src.connect(); err == nil {
 		w.namespace = cluster.namespace
 	}
-	o.residents.namespace = w.namespace
-	if w.State, err = o.state(cmd, options, state.Placing()...); err != nil {
+	existing.namespace = w.namespace
+	if w.State, err = src.state(ctx, options, state.Placing()...); err != nil {
 		return nil, err
 	}
 	if w.seen != nil && w.Placement().Nodes() == 0 {
 		return nil, errors.New("the snapshot has no Nodes, so it cannot tell where a Pod could land")
 	}
-	if w.seen != nil && o.residents.pending && w.Held(state.Pod) == 0 {
+	if w.seen != nil && existing.pending && w.Held(state.Pod) == 0 {
 		return nil, errors.New("the snapshot has no Pods, so it cannot tell which of them wait for a node")
 	}
 	return w, nil
 }
 
 // requests makes the Pods that the files ask for.
-func (o *previewOptions) requests(cmd *cobra.Command, w *world, asked *whatIf) ([]*placement.Request, error) {
-	copies := placement.Copies{Nodes: w.Placement().NodeNames()}
-	if cmd.Flags().Changed("replicas") {
-		if o.replicas < 0 {
-			return nil, fmt.Errorf("--replicas %d is less than 0", o.replicas)
-		}
-		copies.Replicas = &o.replicas
+func (o *previewOptions) requests(src *source, w *world, asked *whatIf) ([]*placement.Request, error) {
+	copies := placement.Copies{Nodes: w.Placement().NodeNames(), Replicas: o.replicas}
+	if o.replicas != nil && *o.replicas < 0 {
+		return nil, fmt.Errorf("--replicas %d is less than 0", *o.replicas)
 	}
 	var all []*placement.Request
 	pods := false
-	err := o.text(cmd, w.namespace).Each(o.wanted, func(d *manifest.Document) error {
+	err := src.text(w.namespace).Each(o.wanted, func(d *manifest.Document) error {
 		findings, err := feed.Inspect(d, o.strict)
 		if err == nil {
-			err = warn(cmd.ErrOrStderr(), findings)
+			err = warn(src.stderr, findings)
 		}
 		if err != nil {
 			return err
@@ -93,7 +91,7 @@ func (o *previewOptions) requests(cmd *cobra.Command, w *world, asked *whatIf) (
 		if err := w.expect(d); err != nil {
 			return err
 		}
-		copies.Most = mostPods(cmd.Context(), len(copies.Nodes), d.JSON)
+		copies.Most = mostPods(o.maxEvaluations, len(copies.Nodes), d.JSON)
 		found, ok, err := placed(d, copies)
 		if ok {
 			err = copies.Bound(len(all) + len(found))

@@ -32,6 +32,9 @@ type Drain struct {
 	Unmanaged     []string          `json:"unmanaged"` // Pods that nothing creates again
 	Notes         []string          `json:"notes"`     // what the answer had to do without, and what it took for granted
 
+	// Certain reports that every Pod has a place and that nothing that could stop the drain was unread.
+	Certain bool `json:"-"`
+
 	audit *surge.Report
 	known Known
 }

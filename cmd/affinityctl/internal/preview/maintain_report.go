@@ -100,7 +100,7 @@ func stepOf(s maintenance.Step) MaintenanceStep {
 }
 
 func reserveOf(p maintenance.Placeholder) StepReserve {
-	r := StepReserve{Placeholder: Placeholder{p.Pod.Name, quantities(placement.Requests(p.Pod)), tolerated(p.Pod)}, Node: p.For, Hosts: list(p.Hosts), Yields: p.Yields, Stands: p.Stands}
+	r := StepReserve{Placeholder: Placeholder{Name: p.Pod.Name, Requests: quantities(placement.Requests(p.Pod)), Tolerates: tolerated(p.Pod)}, Node: p.For, Hosts: list(p.Hosts), Yields: p.Yields, Stands: p.Stands}
 	if p.OverQuota != nil {
 		r.Refused = p.OverQuota.String()
 	}

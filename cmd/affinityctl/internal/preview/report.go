@@ -6,14 +6,15 @@
 // knows no cluster.
 package preview
 
-import (
-	"github.com/cozystack/affinityclass/affinityclass/placement"
-)
+import "github.com/cozystack/affinityclass/affinityclass/placement"
 
 // Report is the answer, one item for each Pod.
 type Report struct {
 	Items []Item   `json:"items"`
 	Notes []string `json:"notes,omitempty"` // what the answer had to do without
+
+	// Incomplete reports that something that could change the verdict was not evaluated.
+	Incomplete bool `json:"-"`
 }
 
 // Item is where one Pod could land.

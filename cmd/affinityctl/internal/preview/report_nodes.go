@@ -1,8 +1,6 @@
 package preview
 
-import (
-	"github.com/cozystack/affinityclass/affinityclass/placement"
-)
+import "github.com/cozystack/affinityclass/affinityclass/placement"
 
 // alike has nodes that fare alike share one map: one for each Pod on each node would be most of a
 // report.
