@@ -1,0 +1,103 @@
+// Package clitest runs affinityctl in tests, and holds the fixtures that several test packages
+// share.
+package clitest
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"flag"
+	"log"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/root"
+	"github.com/cozystack/affinityclass/test/harness/apiserver"
+)
+
+// Update is the -update flag, which rewrites golden files.
+var Update = flag.Bool("update", false, "write the golden files anew")
+
+// Invoke runs the program in process.
+func Invoke(t *testing.T, stdin string, args ...string) (code int, stdout, stderr string) {
+	t.Helper()
+	var out, errs bytes.Buffer
+	cmd := root.New()
+	cmd.SetArgs(args)
+	cmd.SetIn(strings.NewReader(stdin))
+	cmd.SetOut(&out)
+	cmd.SetErr(&errs)
+	code = root.Execute(context.Background(), cmd, &errs)
+	return code, out.String(), errs.String()
+}
+
+// Golden compares got with a file in testdata/golden.
+func Golden(t *testing.T, name, got string) {
+	t.Helper()
+	file := filepath.Join("testdata", "golden", name)
+	if *Update {
+		if err := os.WriteFile(file, []byte(got), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(string(want), got); diff != "" {
+		t.Errorf("%s\n%s", file, diff)
+	}
+}
+
+// WriteFile puts a text into a file.
+func WriteFile(t *testing.T, text string) string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "input.yaml")
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
+// Serve is a cluster of the objects in a file.
+func Serve(t *testing.T, file string) *apiserver.Server {
+	t.Helper()
+	text, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return apiserver.New(t, strings.ReplaceAll(string(text), "$NOW", time.Now().Format(time.RFC3339)))
+}
+
+// Main runs the tests of a package in cmd/affinityctl, so that every package uses the same relative
+// paths to testdata and golden files can contain them. Call it from TestMain.
+func Main(m *testing.M) {
+	if err := chdirToCommand(); err != nil {
+		log.Fatal(err)
+	}
+	cache, err := os.MkdirTemp("", "affinityctl")
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer os.RemoveAll(cache)
+	os.Setenv("KUBECACHEDIR", cache) // keep out of the user's discovery cache
+	m.Run()
+}
+
+func chdirToCommand() error {
+	dir, err := os.Getwd()
+	if err != nil {
+		return err
+	}
+	for ; filepath.Base(dir) != "affinityctl"; dir = filepath.Dir(dir) {
+		if dir == filepath.Dir(dir) {
+			return errors.New("the test does not run below cmd/affinityctl")
+		}
+	}
+	return os.Chdir(dir)
+}

@@ -1,0 +1,101 @@
+package adopt
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	auditcmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/audit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// Options select the namespace to adopt.
+type Options struct {
+	Namespace string
+	Apply     bool          // set the mode label; otherwise nothing is written
+	Timeout   time.Duration // how long to wait while no release makes progress
+}
+
+// Run reports what governing a namespace would change and which mode comes next. With Apply it
+// also advances the mode, one step at a time, until something would be denied.
+func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
+	namespace := o.Namespace
+	*src.Namespace = namespace
+	found, err := assess(ctx, src, namespace)
+	for err == nil && o.Apply && (found.Next != "" || len(found.Awaited) > 0) {
+		if found.Next != "" {
+			err = setMode(ctx, src, namespace, found.Next)
+		}
+		patient := false
+		if err == nil {
+			patient, err = o.waitForReleases(ctx, src, namespace)
+		}
+		if err == nil {
+			found, err = assess(ctx, src, namespace)
+		}
+		if !patient {
+			break
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return found, nil
+}
+
+// assess judges what runs as in mode deny, and says which mode is next.
+func assess(ctx context.Context, src *source.Source, namespace string) (*Report, error) {
+	report, read, err := auditcmd.Evaluate(ctx, src, auditcmd.Options{Mode: policy.Deny, Adopting: true})
+	if err != nil {
+		return nil, err
+	}
+	cluster, err := src.Connect()
+	if err != nil {
+		return nil, err
+	}
+	object := &corev1.Namespace{}
+	if err := cluster.Reader.Get(ctx, client.ObjectKey{Name: namespace}, object); err != nil {
+		return nil, exit.Unavailable(fmt.Errorf("read namespace %s: %w", namespace, err))
+	}
+	a := &Report{Audit: report, Exempt: exemptionCandidates(report)}
+	if mode, governed := src.Rules.Scope.ModeOf(namespace, object.Labels); governed {
+		a.Mode = mode
+		a.Awaited, _ = pendingReleases(read, namespace)
+	}
+	switch steps := []policy.Mode{policy.Audit, policy.Warn, policy.Deny}; {
+	case a.Mode == "":
+		return a, assessUngoverned(ctx, src, a, read, object)
+	case a.Mode != policy.Deny && !a.blocked():
+		a.Next = steps[slices.Index(steps, a.Mode)+1]
+	}
+	return a, nil
+}
+
+// assessUngoverned makes audit the next mode of a namespace that is not governed, unless that refuses
+// something too, here or elsewhere.
+func assessUngoverned(ctx context.Context, src *source.Source, a *Report, read *state.State, namespace *corev1.Namespace) error {
+	metav1.SetMetaDataLabel(&namespace.ObjectMeta, policy.EnforceLabel, string(policy.Audit))
+	if _, could := src.Rules.Scope.ModeOf(namespace.Name, namespace.Labels); !could {
+		return fmt.Errorf("namespace %s is never governed: it is excluded by name, or one of the platform's own", namespace.Name)
+	}
+	if err := source.RequireKinds(read, "", state.AffinityExemption); err != nil {
+		return err
+	}
+	report, _, err := auditcmd.Evaluate(ctx, src, auditcmd.Options{Mode: policy.Audit, Adopting: true})
+	if err != nil {
+		return err
+	}
+	if a.Ends = audit.ExemptionsOf(read.Policy(), namespace.Name); len(a.Ends)+len(a.releasesWithLostClass()) == 0 && !hasDenials(&report.Summary) {
+		a.Next = policy.Audit
+	}
+	return nil
+}

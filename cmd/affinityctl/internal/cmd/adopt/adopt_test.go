@@ -1,0 +1,102 @@
+package adopt_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/test/harness/apiserver"
+)
+
+func TestAdoptSaysWhatIsNext(t *testing.T) {
+	cluster := clitest.Serve(t, "testdata/world/adopted.yaml")
+	kubeconfig := cluster.Kubeconfig(t, "shop")
+	namespace := func(labels string) {
+		cluster.Add(t, []byte(`{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"late","labels":{`+labels+`}}}`))
+	}
+	for _, tt := range []struct {
+		name, labels string
+		code         int
+		want         string
+	}{
+		{"a class that cannot be had comes first", "", 1, "Mend first, since their Pods would be refused in every mode: late/lost"},
+		{"what would be refused keeps the mode", `"affinity.cozystack.io/enforce":"audit"`, 1, "Namespace late is in mode audit. Mend"},
+	} {
+		namespace(tt.labels)
+		code, out, errs := clitest.Invoke(t, "", "adopt", "late", "--kubeconfig", kubeconfig)
+		if said := strings.Join(strings.Fields(out), " "); code != tt.code || errs != "" || !strings.Contains(said, tt.want) {
+			t.Errorf("%s: exit code %d, stderr %q, want %q in\n%s", tt.name, code, errs, tt.want, out)
+		}
+	}
+	cluster.Add(t, []byte(`{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"empty"}}`))
+	if code, out, _ := clitest.Invoke(t, "", "adopt", "ns/empty", "--kubeconfig", kubeconfig); code != 0 || !strings.Contains(out, "Next: kubectl label namespace empty affinity.cozystack.io/enforce=audit") {
+		t.Errorf("exit code %d:\n%s", code, out)
+	}
+	for _, args := range [][]string{{"adopt"}, {"adopt", "none"}} {
+		if code, _, errs := clitest.Invoke(t, "", append(args, "--kubeconfig", kubeconfig)...); code != 2 || errs == "" {
+			t.Errorf("%v: exit code %d, %q", args, code, errs)
+		}
+	}
+}
+
+func TestAdoptTakesNoFirstStepThatRefusesWhatRuns(t *testing.T) {
+	const namespace = "{apiVersion: v1, kind: Namespace, metadata: {name: cdi}}\n---\n"
+	for _, tt := range []struct {
+		name, world, forbidden, want string
+		code                         int
+	}{
+		{"nothing", "", "", "Next: ", 0},
+		{"a value that cannot be read", "{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: cdi, annotations: {affinity.cozystack.io/binary: '{'}}}", "", "in every mode", 1},
+		{"releases that were not read", "", "helmreleases", "in every mode", 1},
+		{"exemptions that were not read", "", "affinityexemptions", "list affinityexemptions", 4},
+		{"an account of it is exempt", clitest.ExemptedRelease + clitest.ImportersExemption, "", "AffinityExemption importers", 1},
+		{"no webhook can be asked there", "{apiVersion: v1, kind: Namespace, metadata: {name: cdi, labels: {cozystack.io/system: 'true'}}}", "", "never governed", 2},
+	} {
+		cluster := apiserver.New(t, namespace+tt.world)
+		cluster.Forbid(tt.forbidden)
+		code, out, errs := clitest.Invoke(t, "", "adopt", "cdi", "--kubeconfig", cluster.Kubeconfig(t, ""))
+		if code != tt.code || !strings.Contains(out+errs, tt.want) {
+			t.Errorf("%s: exit code %d: %s%s", tt.name, code, out, errs)
+		}
+	}
+}
+
+func TestAdoptForetellsAndAwaitsWhatBecomesOfRunningReleases(t *testing.T) {
+	const (
+		mended = `{"apiVersion":"postgresql.cnpg.io/v1","kind":"Cluster","metadata":{"name":"ledger","namespace":"shop","uid":"c-ledger","labels":{"helm.toolkit.fluxcd.io/name":"web"}},
+		"spec":{"instances":1,"affinity":{"nodeSelector":{"topology.kubernetes.io/zone":"dc1"}}}}`
+		upgraded = `{"apiVersion":"helm.toolkit.fluxcd.io/v2","kind":"HelmRelease","metadata":{"name":"web","namespace":"shop","uid":"hr-web","generation":2,
+		"labels":{"apps.cozystack.io/affinity-class":"dc1"},"annotations":{"affinity.cozystack.io/class-source":"explicit"}},
+		"spec":{"valuesFrom":[{"kind":"ConfigMap","name":"common"}]},"status":{"observedGeneration":1,"conditions":[{"type":"Ready","status":"True"}]}}`
+	)
+	for _, tt := range []struct {
+		name string
+		more []string
+		code int
+		want []string
+	}{
+		{"a class that stands in a ConfigMap", nil, 0, []string{
+			"HelmRelease shop/web (class dc1, mode none): 2 of 2 Pods", "Not given its class: its namespace is not governed", "Next: kubectl label namespace shop",
+			"system:serviceaccount:kube-system:daemon-set-controller (DaemonSet.apps): agent-x", "the account of its operator (Cluster.postgresql.cnpg.io): ledger-1",
+		}},
+		{"what its operator would make now", []string{mended}, 0, []string{
+			"shop/web (class dc1, mode none): 1 of 2 Pods", "1 Pods are of before their workload was changed, and what takes their place keeps its class",
+		}},
+		{"it is derived", []string{clitest.GovernedShop}, 1, []string{"is in mode audit. Releases are being given their class, or are upgraded with it; ask again when they are ready: web"}},
+		{"its chart is upgraded", []string{clitest.GovernedShop, upgraded}, 1, []string{"ask again when they are ready: web"}},
+		{"its upgrade has failed, and its Pods pass as those of before", []string{clitest.GovernedShop, strings.NewReplacer(`"observedGeneration":1`, `"observedGeneration":2`, `"True"`, `"False"`,
+			`"explicit"`, `"explicit","affinity.cozystack.io/previous-class":"-"`).Replace(upgraded)}, 1, []string{"ask again when they are ready: web"}},
+		{"all that breaks its class is exempt", []string{clitest.GovernedShop, strings.Replace(upgraded, `"observedGeneration":1`, `"observedGeneration":2`, 1), clitest.Exemption("agents", clitest.DaemonSetExemptionSpec), clitest.Exemption("databases", clitest.DatabaseExemptionSpec)}, 0, []string{
+			"2 allowed, 0 denied, 0 warned, 0 not governed, 0 unknown", "1 Pods are outside their class or tenant and are let through, if whom it names creates them, by AffinityExemption agents: ours", "enforce=warn",
+		}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			code, out := clitest.InvokeOnRunningShop(t, "adopt", tt.more...)
+			for _, want := range tt.want {
+				if code != tt.code || !strings.Contains(out, want) {
+					t.Errorf("exit code %d, want %d and %q in\n%s", code, tt.code, want, out)
+				}
+			}
+		})
+	}
+}

@@ -1,0 +1,44 @@
+package audit
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// failOn is the value of --fail-on.
+type failOn []string
+
+// Values are what it may name.
+func (f *failOn) Values() []string {
+	return []string{"denied", "missing", "outside", "underived", "unknown", "warned", "none"}
+}
+
+// Set makes failOn a flag.
+func (f *failOn) Set(value string) error {
+	all := strings.Split(value, ",")
+	for _, one := range all {
+		if !slices.Contains(f.Values(), one) {
+			return fmt.Errorf("%q is none of %s", one, strings.Join(f.Values(), ", "))
+		}
+	}
+	if slices.Contains(all, "none") && len(all) > 1 {
+		return errors.New("none stands alone")
+	}
+	*f = all
+	return nil
+}
+
+func (f *failOn) String() string { return strings.Join(*f, ",") }
+
+// Type is shown in the help.
+func (f *failOn) Type() string { return "list" }
+
+func (f *failOn) matches(s *audit.Summary) bool {
+	counts := map[string]int{"denied": s.Denied, "warned": s.Warned, "outside": s.Outside, "unknown": s.Unknown,
+		"missing": s.Missing, "underived": s.Underived}
+	return slices.ContainsFunc(*f, func(what string) bool { return counts[what] > 0 || what == "unknown" && s.Unread() })
+}

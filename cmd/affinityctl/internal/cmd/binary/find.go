@@ -1,0 +1,43 @@
+package binary
+
+import (
+	"context"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+)
+
+// FindOptions select where to search a cluster.
+type FindOptions struct {
+	AllNamespaces bool // otherwise the namespace of the source
+}
+
+// Find lists the stored values that use weights. It inspects each object as it is read, because
+// a value can be anywhere in an object and a State keeps only the fields that verdicts need.
+func Find(ctx context.Context, src *source.Source, o FindOptions) (*FindReport, error) {
+	report := &FindReport{Results: []WeightedValue{}, Unreadable: []UnreadableValue{}}
+	err := src.FileReader(*src.Namespace).Each(src.Files, report.Add)
+	if err == nil && len(src.Files) == 0 {
+		err = o.searchCluster(ctx, src, report)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return report, nil
+}
+
+func (o *FindOptions) searchCluster(ctx context.Context, src *source.Source, report *FindReport) error {
+	cluster, err := src.Connect()
+	if err != nil {
+		return err
+	}
+	if report.Namespace, err = cluster.TargetNamespace(ctx, o.AllNamespaces); err != nil {
+		return err
+	}
+	unlisted, err := cluster.VisitRunning(ctx, report.Namespace, report.Add, state.HelmRelease)
+	for _, each := range unlisted {
+		report.Unlisted = append(report.Unlisted, each.Error())
+	}
+	report.Sort()
+	return err
+}

@@ -1,0 +1,75 @@
+package binary
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+)
+
+func (r *ConvertReport) print(w io.Writer, format output.Format) error {
+	switch {
+	case r.Value != nil && format == output.Text:
+		_, err := fmt.Fprintln(w, r.Value.Value)
+		return err
+	case r.Value != nil:
+		return output.Object(w, format, r.Value)
+	case format != output.JSON:
+		return printDocuments(w, r.Objects)
+	case len(r.Objects) == 1:
+		return output.Object(w, format, r.Objects[0])
+	}
+	return output.Object(w, format, map[string]any{"apiVersion": "v1", "kind": "List", "items": r.Objects})
+}
+
+func printDocuments(w io.Writer, objects []json.RawMessage) error {
+	for i, object := range objects {
+		if i > 0 {
+			fmt.Fprintln(w, "---") // if that fails, so does what follows
+		}
+		if err := output.Object(w, output.YAML, object); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Text is the report for people.
+func (r *FindReport) Text(width int) string {
+	var b strings.Builder
+	var rows []output.Row
+	for _, found := range r.Results {
+		rows = append(rows, output.Row{Cells: []string{
+			displayName(found.Object), cmp.Or(found.pod, "-"), shortValue(found.Value), shortValue(found.Becomes)}})
+	}
+	if len(rows) > 0 {
+		b.WriteString(output.Table(width, []string{"OBJECT", "TEMPLATE", "VALUE", "BECOMES"}, rows))
+	}
+	for _, failure := range r.Unreadable {
+		fmt.Fprintf(&b, "cannot be read: %s: %s\n", displayName(failure.Object), failure.Message)
+	}
+	for _, kind := range r.Unlisted {
+		b.WriteString(output.Wrap("not looked at: "+kind, width, 2))
+	}
+	fmt.Fprintf(&b, "%d weighted, %d binary, %d unreadable", r.Summary.Weighted, r.Summary.Binary, r.Summary.Unreadable)
+	if r.Namespace != "" {
+		fmt.Fprintf(&b, " in namespace %s; -A asks all", r.Namespace)
+	}
+	return b.String() + "\n"
+}
+
+// displayName is an object's name for people.
+func displayName(ref placement.Ref) string {
+	if ref.Namespace == "" {
+		return ref.Kind + " " + ref.Name
+	}
+	return ref.Kind + " " + ref.Namespace + "/" + ref.Name
+}
+
+// shortValue cuts a value to what a table can bear; JSON has it whole.
+func shortValue(value string) string { return bounded.Shorten(value, 80) }

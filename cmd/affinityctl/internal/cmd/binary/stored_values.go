@@ -1,0 +1,122 @@
+package binary
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// storedValue is a binary affinity value that an object bears.
+type storedValue struct {
+	Pod    string // where the Pod template is, such as spec.template; empty for a Pod
+	Path   string // where the value is
+	Value  string // as it was written
+	Parsed binaryaffinity.Parsed
+}
+
+// findStored reads the value of a Pod or of a Pod template. False says that the object
+// bears none. An error is about the object, or about the value, and names the
+// path; then the value asks nothing.
+func findStored(kind schema.GroupKind, object []byte) (storedValue, bool, error) {
+	template, at := workload.Template{JSON: object}, (*field.Path)(nil)
+	if kind != state.Pod {
+		var err error
+		var ok bool
+		if template, ok, err = workload.Find(kind, object); !ok || err != nil {
+			return storedValue{}, false, err
+		}
+		steps := strings.Split(template.Path, ".")
+		at = field.NewPath(steps[0], steps[1:]...)
+	}
+	at = binaryaffinity.Path(at)
+	s := storedValue{Pod: template.Path, Path: at.String()}
+	var pod struct {
+		Metadata struct {
+			Annotations map[string]jsontext.Value `json:"annotations"`
+		} `json:"metadata"`
+	}
+	if err := json.Unmarshal(template.JSON, &pod); err != nil {
+		return s, false, fmt.Errorf("%s: %w", s.Path, err)
+	}
+	value, found := pod.Metadata.Annotations[binaryaffinity.Annotation]
+	if !found {
+		return s, false, nil
+	}
+	text, err := jsontext.AppendUnquote(nil, value)
+	if err != nil {
+		return s, true, fmt.Errorf("%s: must be a string", s.Path)
+	}
+	s.Value = string(text)
+	s.Parsed, err = parseValue(s.Value, at)
+	return s, true, err
+}
+
+// findInherited reads every value that stands somewhere in an object of a kind without a Pod
+// template: operators copy what is written under inheritedMetadata, podMetadata and the like
+// to their Pods, and charts what is among the values of a release.
+func findInherited(object []byte) []inheritedValue {
+	var content any
+	if err := json.Unmarshal(object, &content); err != nil {
+		return []inheritedValue{{err: err}}
+	}
+	return collectValues(content, nil)
+}
+
+// inheritedValue is such a value, with what is wrong with it.
+type inheritedValue struct {
+	storedValue
+	err error
+}
+
+func collectValues(content any, path *field.Path) (found []inheritedValue) {
+	switch content := content.(type) {
+	case map[string]any:
+		for _, key := range slices.Sorted(maps.Keys(content)) {
+			at := path.Child(key)
+			if path == nil {
+				at = field.NewPath(key)
+			}
+			text, ok := content[key].(string)
+			if key != binaryaffinity.Annotation || !ok {
+				found = append(found, collectValues(content[key], at)...)
+				continue
+			}
+			at = path.Key(key)
+			parsed, err := parseValue(text, at)
+			found = append(found, inheritedValue{storedValue{Pod: path.String(), Path: at.String(), Value: text, Parsed: parsed}, err})
+		}
+	case []any:
+		for i, each := range content {
+			found = append(found, collectValues(each, path.Index(i))...)
+		}
+	}
+	return found
+}
+
+// parseValue reads a value; the error has all that is wrong with it.
+func parseValue(text string, at *field.Path) (binaryaffinity.Parsed, error) {
+	parsed, errs := binaryaffinity.Parse(text, at)
+	return parsed, errs.ToAggregate()
+}
+
+// Converted is the object with the value written without weights. Nothing else
+// of it changes.
+func (s storedValue) Converted(object []byte) ([]byte, error) {
+	at := jsontext.Pointer("/metadata/annotations").AppendToken(binaryaffinity.Annotation)
+	if s.Pod != "" {
+		at = jsontext.Pointer("/"+strings.ReplaceAll(s.Pod, ".", "/")) + at
+	}
+	return audit.Patched(object, []review.PatchOp{{Op: "replace", Path: string(at), Value: s.Parsed.Value.String()}})
+}

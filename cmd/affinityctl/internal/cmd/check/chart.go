@@ -1,0 +1,156 @@
+package check
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"helm.sh/helm/v4/pkg/engine"
+	"sigs.k8s.io/yaml"
+
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/chart"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/deliver"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+)
+
+// checkChart judges what the chart renders, after the files of the input.
+func (o *Options) checkChart(ctx context.Context, src *source.Source, in check.Input) (*check.Report, error) {
+	o.Chart.Namespace = *src.Namespace
+	loaded, err := chart.Load(o.Chart)
+	if err != nil {
+		return nil, err
+	}
+	preset, err := in.Default(o.Chart.Namespace)
+	if err != nil {
+		return nil, err
+	}
+	class, err := chooseClass(loaded, in.Class, preset)
+	if err != nil {
+		return nil, err
+	}
+	if _, err := in.Compiled(class); err != nil {
+		return nil, fmt.Errorf("%w; give its file with --classes", err)
+	}
+	annotations, err := deliveryAnnotations(loaded, o.Delivery)
+	if err != nil {
+		return nil, err
+	}
+	release, err := loaded.Release(in.Class, annotations)
+	if err != nil {
+		return nil, err
+	}
+	report, err := check.Run(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+	platform, err := o.newPlatform(src, in.Judged())
+	if err != nil {
+		return nil, err
+	}
+	rendered, err := platform.Check(ctx, loaded, release)
+	if err != nil && platform.Lookup.Failed != nil {
+		return nil, exit.Unavailable(err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	report.Add(rendered.Results...)
+	report.Warnings = append(report.Warnings, rendered.Warnings...)
+	return report, nil
+}
+
+// chooseClass is the class that the platform would give the release: the one asked for,
+// the one that its values name, or the default of the namespace.
+func chooseClass(c *chart.Chart, asked, preset string) (string, error) {
+	named, err := c.ClassNamed()
+	switch {
+	case err != nil:
+		return "", err
+	case asked != "" && named != "" && asked != named:
+		return "", fmt.Errorf("--class %s, but the values name affinityClass %s: the platform would take that", asked, named)
+	case asked == "" && named == "" && preset != "":
+		return preset, nil
+	case asked == "" && named == "":
+		return "", errors.New("name the class of the release with --class, or as affinityClass among its values")
+	case asked == "":
+		return named, nil
+	default:
+		return asked, nil
+	}
+}
+
+// newPlatform makes the platform that a chart is installed on.
+func (o *Options) newPlatform(src *source.Source, in check.Input) (*chart.Platform, error) {
+	if o.Live && len(o.LookupFiles) > 0 {
+		return nil, errors.New("--lookup and --live: objects come from files or from a cluster")
+	}
+	objects, err := feed.Source{Stdin: src.Stdin, Namespace: o.Chart.Namespace}.Read(o.LookupFiles)
+	if err != nil {
+		return nil, err
+	}
+	p := &chart.Platform{Charts: o.ChartDirs, Input: in, Lookup: &chart.Lookup{Known: len(o.LookupFiles) > 0}}
+	p.Lookup.Give(objects)
+	p.Input.Context = append(p.Input.Context, objects...)
+	if o.Live {
+		cluster, err := src.Connect()
+		if err != nil {
+			return nil, err
+		}
+		p.Lookup.Cluster = engine.NewLookupFunction(cluster.Config)
+	}
+	if len(o.PlatformValues) > 0 || o.Live {
+		p.Values, err = p.Lookup.PlatformValues(o.PlatformValues, o.Chart.Namespace)
+	}
+	if p.Lookup.Failed != nil {
+		return nil, exit.Unavailable(err)
+	}
+	return p, err
+}
+
+// deliveryAnnotations are the annotations that --delivery stands for: a form, or a file of what
+// deliver has written.
+func deliveryAnnotations(c *chart.Chart, asked string) (map[string]string, error) {
+	switch delivery.Form(asked) {
+	case "":
+		return nil, nil
+	case delivery.Scheduling, delivery.PostRenderer, delivery.None:
+		return map[string]string{delivery.FormAnnotation: asked}, nil
+	case delivery.Values:
+		proposal, _, err := c.Propose()
+		if err == nil && proposal.Form != delivery.Values {
+			err = fmt.Errorf("--delivery values: the chart has no places of its own: %s is proposed", proposal.Form)
+		}
+		if err != nil {
+			return nil, err
+		}
+		return deliver.Annotations(proposal)
+	}
+	text, err := os.ReadFile(asked)
+	if err != nil {
+		return nil, fmt.Errorf("--delivery: neither a form nor a file: %w", err)
+	}
+	var release deliver.ReleaseMetadata
+	if err := yaml.Unmarshal(text, &release); err != nil {
+		return nil, fmt.Errorf("--delivery %s: %w", asked, err)
+	}
+	if !hasDeliveryAnnotation(release.Metadata.Annotations) {
+		return nil, fmt.Errorf("--delivery %s: it has none of the annotations that affinityctl deliver writes; a file of values goes with --values", asked)
+	}
+	if _, err := (delivery.Config{}).For("", release.Metadata.Annotations); err != nil {
+		return nil, fmt.Errorf("--delivery %s: %w", asked, err)
+	}
+	return release.Metadata.Annotations, nil
+}
+
+// hasDeliveryAnnotation says whether any of the annotations is about how a class is delivered.
+func hasDeliveryAnnotation(annotations map[string]string) bool {
+	return slices.ContainsFunc([]string{delivery.FormAnnotation, delivery.ValuesAnnotation, delivery.InjectAnnotation}, func(name string) bool {
+		return annotations[name] != ""
+	})
+}

@@ -1,0 +1,193 @@
+package check_test
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+)
+
+func TestCheckAnswers(t *testing.T) {
+	tests := []struct {
+		name string
+		args []string
+		code int
+		file string
+	}{
+		{"people get a table with what to do", []string{"-f", "testdata/input"}, 1, "shop.txt"},
+		{"programs get JSON", []string{"-f", "testdata/input", "-o", "json"}, 1, "shop.json"},
+		{"or YAML", []string{"-f", "testdata/input", "-o", "yaml"}, 1, "shop.yaml"},
+		{"one class can be held against everything, ownerless Pods too", []string{"-f", "testdata/input", "--class", "fast"}, 1, "fast.txt"},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			code, out, errs := clitest.Invoke(t, "", append([]string{"check", "--classes", "testdata/classes.yaml"}, tt.args...)...)
+			if code != tt.code || errs != "" {
+				t.Errorf("exit code %d, stderr %q", code, errs)
+			}
+			clitest.Golden(t, tt.file, out)
+		})
+	}
+}
+
+const goodPod = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"nodeSelector":{"topology.kubernetes.io/zone":"dc1"}}}`
+
+func TestCheckExitCodes(t *testing.T) {
+	tests := []struct {
+		name, stdin string
+		args        []string
+		code        int
+		stderr      string // a part of it
+	}{
+		{"all may pass", goodPod, []string{"--class", "dc1", "--classes", "testdata/classes.yaml", "-f", "-"}, 0, ""},
+		{"nothing to judge is no failure", `{"apiVersion":"v1","kind":"Service","metadata":{"name":"a"}}`, []string{"-f", "-"}, 0, ""},
+		{"a class that is in no file", goodPod, []string{"--class", "dc9", "-f", "-"}, 2, "give its file with --classes"},
+		{"nothing at all, as of a render that failed", "", []string{"-f", "-"}, 2, "nothing to check: no object in the files"},
+		{"nothing beside a class", "# none\n", []string{"-f", "-", "--classes", "testdata/classes.yaml", "--class", "dc1"}, 2, "nothing to check"},
+		{"nothing named", "", nil, 2, "name what to judge"},
+		{"a file that is not there", "", []string{"-f", "testdata/none.yaml"}, 2, "testdata/none.yaml"},
+		{"a directory without manifests", "", []string{"-f", "testdata"}, 0, ""},
+		{"no YAML: file, document and line", "a: b\n---\n{\n", []string{"-f", "-"}, 2, "standard input: document 1, line 1: the object has no apiVersion"},
+		{"a template that is missing", `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"a"},"spec":{}}`, []string{"-f", "-"}, 2, "standard input: document 1, line 1: Deployment: spec.template is missing"},
+		{"a selector of another type", `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"nodeSelector":["a"]}}`, []string{"-f", "-"}, 2, "/spec/nodeSelector"},
+		{"a class with a field that means nothing here", `{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityClass","metadata":{"name":"a"},"spec":{"nodeSelectorTerm":[]}}`, []string{"-f", "-"}, 2, `unknown field "spec.nodeSelectorTerm"`},
+		{"a class of another version", `{"apiVersion":"cozystack.io/v9","kind":"AffinityClass","metadata":{"name":"a"}}`, []string{"-f", "-"}, 2, "cozystack.io/v9"},
+		{"a flag that is not there", "", []string{"--nope"}, 2, "--nope"},
+		{"a format that is not there", "", []string{"-f", "-", "-o", "xml"}, 2, "must be one of text, json, yaml, junit, sarif, github"},
+		{"an argument that is no flag", "", []string{"pod.yaml"}, 2, "pod.yaml"},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			code, _, errs := clitest.Invoke(t, tt.stdin, append([]string{"check"}, tt.args...)...)
+			if code != tt.code || !strings.Contains(errs, tt.stderr) || (code == 2) != strings.HasPrefix(errs, "error: ") {
+				t.Errorf("exit code %d, stderr %q; want %d and %q", code, errs, tt.code, tt.stderr)
+			}
+		})
+	}
+}
+
+func TestAPartIsNeverTakenForTheWhole(t *testing.T) {
+	code, out, _ := clitest.Invoke(t, goodPod+"\n---\n{", "check", "--class", "dc9", "-f", "-", "-o", "json")
+	if code != 2 || out != "" {
+		t.Errorf("exit code %d with results %q, though a document could not be read", code, out)
+	}
+}
+
+func TestResultsKeepTheOrderOfTheInput(t *testing.T) {
+	_, out, _ := clitest.Invoke(t, `{"apiVersion":"v1","kind":"List","items":[`+strings.ReplaceAll(goodPod, `"a"`, `"z"`)+","+goodPod+`]}`, "check", "-f", "-", "-o", "json")
+	var report struct {
+		Results []struct{ Object struct{ Name string } }
+	}
+	if err := json.Unmarshal([]byte(out), &report); err != nil {
+		t.Fatal(err)
+	}
+	if report.Results[0].Object.Name != "z" || report.Results[1].Object.Name != "a" {
+		t.Errorf("got %v", report.Results)
+	}
+}
+
+func TestWhatCheckSaysFitsTheTerminal(t *testing.T) {
+	report := &check.Report{Notes: []string{"a note of more words than there is room for on a line of so few columns"},
+		Results: []check.Result{{Verdict: "Denied", Code: 403, Message: "a message of more words than there is room for on a line of so few columns"}}}
+	const width = 50
+	text := report.Text(width)
+	for line := range strings.Lines(text) {
+		if len(line) > width+1 {
+			t.Errorf("%q is longer than %d columns", line, width)
+		}
+	}
+	if said := strings.Join(strings.Fields(text), " "); !strings.Contains(said, "note: "+report.Notes[0]) || !strings.Contains(said, report.Results[0].Message) {
+		t.Errorf("something is lost:\n%s", text)
+	}
+}
+
+func TestCheckPassesNothingThatItHasNotRead(t *testing.T) {
+	const pod = "{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: tenant-acme}}"
+	for _, tt := range []struct {
+		name, input, want string
+		code              int
+	}{
+		{"the refusal of an API server", "{apiVersion: v1, kind: Status, message: forbidden}", "the API server answered", 2},
+		{"items, which kubectl applies in the place of any object", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, items: [" + pod + "]}", "has items and is no List", 2},
+		{"a tenant's namespace that is only named", pod, "its tenant may refuse it", 1},
+	} {
+		if code, out, errs := clitest.Invoke(t, tt.input, "check", "-f", "-"); code != tt.code || !strings.Contains(out+errs, tt.want) {
+			t.Errorf("%s: exit code %d: %s%s", tt.name, code, out, errs)
+		}
+	}
+}
+
+func TestCheckPassesNoPodThatNoReviewWouldRead(t *testing.T) {
+	pod := `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"tolerations":[{}` + strings.Repeat(",{}", 20_000) + "]}}"
+	if code, out, errs := clitest.Invoke(t, pod, "check", "-f", "-"); code != 2 || !strings.Contains(errs, "spec.tolerations[") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+func TestADefinitionThatShowsNothingHidesNoPods(t *testing.T) {
+	open := clitest.WriteFile(t, `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: caches.a.org}, spec: {group: a.org, names: {kind: Cache},
+  versions: [{name: v1, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}`)
+	for spec, want := range map[string]int{"{size: 1}": 0, "{nodeSelector: {a: b}}": 1} {
+		if code, out, errs := clitest.Invoke(t, "{apiVersion: a.org/v1, kind: Cache, metadata: {name: a}, spec: "+spec+"}", "check", "-f", "-", "--crds", open); code != want {
+			t.Errorf("%s: exit code %d: %s%s", spec, code, out, errs)
+		}
+	}
+}
+
+// It is let in, and will be refused when its gate goes.
+func TestAPipelineIsToldOfWhatBreaksItsClassBehindAGate(t *testing.T) {
+	const pod = "{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {schedulingGates: [{name: queue}]}}"
+	for format, want := range map[string]string{"github": "::warning ", "sarif": `"level": "warning"`, "junit": "<system-out>warning: "} {
+		code, out, errs := clitest.Invoke(t, pod, "check", "-f", "-", "--classes", "testdata/classes.yaml", "--class", "dc1", "-o", format)
+		if code != 0 || !strings.Contains(out, want) {
+			t.Errorf("%s: exit code %d: %s%s", format, code, out, errs)
+		}
+	}
+}
+
+const binaryPath = "metadata.annotations[affinity.cozystack.io/binary]"
+
+func TestCheckReadsBinaryValuesAsTheServerDoes(t *testing.T) {
+	pod := func(value string) string {
+		return `{"apiVersion":"v1","kind":"Pod",` + clitest.PodWithBinaryValue(value)[1:] + `}`
+	}
+	deployment := func(value string) string {
+		return `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"a"},"spec":{"template":` + clitest.PodWithBinaryValue(value) + `}}}`
+	}
+	const wrong = `{"require_with_tag":["a"],"require_without_tag":["a/b"]}`
+	for _, tt := range []struct{ reason, object, verdict, field string }{
+		{"a Pod is refused with the path", pod(wrong), "Denied", binaryPath + ".require_without_tag[0]"},
+		{"a template with the path to it", deployment(wrong), "Denied", "spec.template." + binaryPath + ".require_without_tag[0]"},
+		{"a Pod is judged with the terms that it will be given", pod(`{"require_with_tag":["a"]}`), "NotGoverned", ""},
+		{"a template is not asked for them", deployment(`{"require_with_tag":["a"]}`), "NotGoverned", ""},
+		{"weights are accepted", pod(`{"a":-7}`), "NotGoverned", ""},
+	} {
+		t.Run(tt.reason, func(t *testing.T) {
+			code, out, errs := clitest.Invoke(t, tt.object, "check", "-f", "-", "-o", "json")
+			var report struct {
+				Results []struct {
+					Verdict, Reason, Message string
+					Code                     int
+					Violations               []struct{ Field, Message string }
+				}
+			}
+			if err := json.Unmarshal([]byte(out), &report); err != nil || len(report.Results) != 1 {
+				t.Fatalf("%v: %s%s", err, out, errs)
+			}
+			got := report.Results[0]
+			if diff := cmp.Diff(tt.verdict, got.Verdict); diff != "" {
+				t.Fatal(diff)
+			}
+			if tt.field == "" {
+				return
+			}
+			if code != 1 || got.Code != 400 || got.Reason != "BinaryMalformed" || got.Violations[0].Field != tt.field || !strings.Contains(got.Message, tt.field+": ") {
+				t.Errorf("exit code %d: %s", code, out)
+			}
+		})
+	}
+}

@@ -1,0 +1,84 @@
+package check_test
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+)
+
+const (
+	softNamespace = `{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"default","labels":{"affinity.cozystack.io/enforce":"%"}}}`
+	badPod        = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{}}`
+)
+
+func TestTheInputsNamespacesGiveTheMode(t *testing.T) {
+	for _, tt := range []struct {
+		mode, verdict string
+		code          int
+	}{{"deny", "Denied", 1}, {"warn", "Warned", 0}, {"audit", "Allowed", 0}, {"other", "Denied", 1}} {
+		in := strings.Replace(softNamespace, "%", tt.mode, 1) + "\n---\n" + badPod
+		code, out, errs := clitest.Invoke(t, in, "check", "-f", "-", "--classes", "testdata/classes.yaml", "--class", "dc1")
+		if code != tt.code || !strings.Contains(out, tt.verdict) || errs != "" {
+			t.Errorf("%s: exit code %d, %s%s", tt.mode, code, out, errs)
+		}
+	}
+}
+
+// What the API server would say of the object itself, before it asks the webhook.
+func TestObjectsInTheInputAreHeldToTheirRules(t *testing.T) {
+	const (
+		class     = `{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityClass","metadata":{"name":"dc1"},"spec":{%}}`
+		exemption = `{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityExemption","metadata":{"name":"importers"},"spec":{"usernames":["importer"],%}}`
+		tenant    = `{"apiVersion":"apps.cozystack.io/v1alpha1","kind":"Tenant","metadata":{"name":"acme","namespace":"tenant-root"},"spec":{%}}`
+	)
+	for _, tt := range []struct {
+		name, object, spec, reason, message string
+		code                                int
+	}{
+		{"a class", class, `"nodeSelector":{"zone":"dc1"}`, "ClassWellFormed", "", 0},
+		{"one that names no nodes", class, ``, "ClassMalformed", "spec: Required value: at least one of nodeSelector and nodeSelectorTerms is required", 422},
+		{"one with a value that is none", class, `"nodeSelector":{"zone":"-"}`, "ClassMalformed", "spec.nodeSelector: Invalid value: every value must be a label value", 422},
+		{"one with a term that matches nothing", class, `"nodeSelectorTerms":[{}]`, "ClassMalformed", "spec.nodeSelectorTerms[0]: Required value", 422},
+		{"an exemption without a reason", exemption, `"reason":" "`, "ExemptionMalformed", "spec.reason: Required value: a reason must be given", 422},
+		{"one of no namespaces", exemption, `"reason":"r","namespaces":[]`, "ExemptionMalformed", "spec.namespaces: Invalid value", 422},
+		{"a tenant", tenant, ``, "TenantSound", "", 0},
+		{"one with a class twice", tenant, `"allowedAffinityClasses":["dc1","dc1"]`, "TenantMalformed", "spec.allowedAffinityClasses[1]: Duplicate value", 422},
+		{"one with a pattern", tenant, `"allowedAffinityClasses":["dc*"]`, "TenantMalformed", "every class must be the name of an AffinityClass", 422},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			code, out, errs := clitest.Invoke(t, strings.Replace(tt.object, "%", tt.spec, 1), "check", "-f", "-", "-o", "json")
+			if code != min(tt.code, 1) || errs != "" {
+				t.Fatalf("exit code %d, %s%s", code, out, errs)
+			}
+			var report check.Report
+			if err := json.Unmarshal([]byte(out), &report); err != nil || len(report.Results) != 1 {
+				t.Fatalf("%v: %s", err, out)
+			}
+			got := report.Results[0]
+			if string(got.Reason) != tt.reason || int(got.Code) != tt.code || !strings.Contains(got.Message, tt.message) {
+				t.Errorf("got %+v", got)
+			}
+		})
+	}
+}
+
+func TestWhetherAPodIsExemptRestsOnItsCreator(t *testing.T) {
+	const exemption = `{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityExemption","metadata":{"name":"a"},"spec":{"usernames":["jane"],"reason":"x"}}`
+	for _, tt := range []struct {
+		creator string
+		code    int
+		want    string
+	}{
+		{"", 1, "unless jane creates it, whom AffinityExemption a lets through"},
+		{"jane", 0, "1 allowed, 0 denied"},
+		{"joe", 1, "0 allowed, 1 denied"},
+	} {
+		code, out, _ := clitest.Invoke(t, exemption+"\n---\n"+badPod, "check", "-f", "-", "--classes", "testdata/classes.yaml", "--class", "dc1", "--creator", tt.creator)
+		if out = strings.Join(strings.Fields(out), " "); code != tt.code || !strings.Contains(out, tt.want) {
+			t.Errorf("created by %q: exit code %d, no %q in: %s", tt.creator, code, tt.want, out)
+		}
+	}
+}

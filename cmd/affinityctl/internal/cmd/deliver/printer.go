@@ -1,0 +1,28 @@
+package deliver
+
+import (
+	"fmt"
+	"io"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+)
+
+// print prints the notes as YAML comments, and then the annotations.
+func (r *Report) print(w io.Writer) error {
+	var release ReleaseMetadata
+	var err error
+	if release.Metadata.Annotations, err = Annotations(r.Delivery); err != nil {
+		return err
+	}
+	text, err := yaml.Marshal(release)
+	if err != nil {
+		return err
+	}
+	for _, note := range r.Notes {
+		fmt.Fprint(w, output.Comments(note))
+	}
+	_, err = w.Write(text)
+	return err
+}

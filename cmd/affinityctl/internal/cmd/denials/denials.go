@@ -1,0 +1,96 @@
+package denials
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/json"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+)
+
+// Options is empty: the source selects the namespace.
+type Options struct{}
+
+// Run lists recent denials and warnings from the Events that the server recorded.
+func Run(ctx context.Context, src *source.Source, _ Options) (*Report, error) {
+	if err := feed.Once(src.Files...); err != nil {
+		return nil, err
+	}
+	found := &Report{Namespace: *src.Namespace, Denials: []Denial{}, at: map[[3]string]int{}, named: map[[4]string]bool{}}
+	var err error
+	if len(src.Files) > 0 {
+		err = readEvents(src, found)
+	} else {
+		err = listEvents(ctx, src, found)
+	}
+	if err != nil {
+		return nil, err
+	}
+	slices.SortStableFunc(found.Denials, func(a, b Denial) int { return cmp.Compare(b.Last, a.Last) })
+	return found, nil
+}
+
+// EventSource is the component that an Event of the admission server names.
+const EventSource = "affinity-webhook"
+
+// Whoever may write Events can name the server too, and write 1.5 MiB into each.
+const (
+	eventPageSize = 50
+	maxTextLength = 1 << 10 // as the server's messages
+)
+
+func listEvents(ctx context.Context, src *source.Source, found *Report) error {
+	cluster, err := src.Connect()
+	if err == nil && *src.Namespace != "" {
+		err = cluster.CheckNamespace(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	err = cluster.Each(ctx, &corev1.EventList{}, func(object client.Object) error {
+		if event, ok := object.(*corev1.Event); ok {
+			found.add(event)
+		}
+		return nil
+	}, client.InNamespace(*src.Namespace), client.MatchingFields{"source": EventSource}, client.Limit(eventPageSize))
+	if err != nil {
+		return exit.Unavailable(fmt.Errorf("list events: %w", err))
+	}
+	return nil
+}
+
+// EventKind is the kind of core Events.
+var EventKind = schema.GroupKind{Kind: "Event"}
+
+func readEvents(src *source.Source, found *Report) error {
+	found.Notes = []string{"the files have no Events: what was refused is not known"}
+	read := func(kind schema.GroupKind, d *manifest.Document) error {
+		if kind != EventKind {
+			return nil
+		}
+		if found.Notes = nil; d == nil || *src.Namespace != "" && d.Object.Namespace != *src.Namespace {
+			return nil
+		}
+		event := &corev1.Event{}
+		if err := json.UnmarshalCaseSensitivePreserveInts(d.JSON, event); err != nil {
+			return err
+		}
+		found.add(event)
+		return nil
+	}
+	return src.VisitFiles(func(d *manifest.Document) error { return read(d.Object.GroupKind, d) }, func(all []*feed.Held) error {
+		return source.VisitAll(all, func(held *feed.Held) error {
+			document, _ := held.Reduced.(*manifest.Document)
+			return read(held.Kind, document)
+		})
+	})
+}

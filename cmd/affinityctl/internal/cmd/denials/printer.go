@@ -1,0 +1,22 @@
+package denials
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+)
+
+// Text is the list for people.
+func (l *Report) Text(width int) string {
+	if len(l.Denials) == 0 {
+		return cmp.Or(output.Notes(l.Notes, width), "Nothing was refused lately.\n")
+	}
+	rows := make([]output.Row, 0, len(l.Denials))
+	for _, d := range l.Denials {
+		rows = append(rows, output.Row{Note: d.Message, Cells: []string{
+			d.Last, d.Namespace, cmp.Or(d.Release, "-"), cmp.Or(strings.Join(d.Objects, ","), "-"), d.Reason, strconv.Itoa(int(d.Count))}})
+	}
+	return output.Table(width, []string{"LAST", "NAMESPACE", "RELEASE", "OBJECTS", "REASON", "COUNT"}, rows)
+}

@@ -1,0 +1,42 @@
+package depends_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+)
+
+func TestWhoCouldNotComeBackWithoutIsTold(t *testing.T) {
+	for _, tt := range []struct {
+		name, args string
+		code       int
+		says       []string
+	}{
+		{"a workload", "deployment/cache", 1, []string{"1 placed Pod(s) of Deployment cache", "shop/web-0  node-a  require_with_tag cache  Unsatisfiable", "2 node(s): require_with_tag cache"}},
+		{"one of two neighbours", "pod/db-0", 0, []string{"shop/report-0  node-b  app=db on kubernetes.io/hostname  Fits"}},
+		{"a node with one of them", "node node-a", 0, []string{"shop/report-0", "Fits"}},
+		{"whom nobody needs", "pod/web-0", 0, []string{"No Pod requires to be with the 1 placed Pod(s) of Pod web-0."}},
+		{"nothing of the name", "pod/nope", 1, []string{"pod/nope not found in namespace shop"}},
+		{"no object", "", 2, []string{"name an object as KIND/NAME"}},
+		{"no kind", "cache", 2, []string{`"cache" is not KIND/NAME`}},
+		{"a kind that is misspelt", "gadget/cache", 2, []string{"no such kind: gadget"}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			args := append([]string{"depends", "--kubeconfig", clitest.Serve(t, clitest.DependentsSnapshot).Kubeconfig(t, "shop")}, strings.Fields(tt.args)...)
+			code, out, errs := clitest.Invoke(t, "", args...)
+			for _, says := range tt.says {
+				if code != tt.code || !strings.Contains(out+errs, says) {
+					t.Errorf("exit code %d, want %d and %q:\n%s%s", code, tt.code, says, out, errs)
+				}
+			}
+		})
+	}
+	for _, kind := range []string{"nodes", "pods"} {
+		cluster := clitest.Serve(t, clitest.DependentsSnapshot)
+		cluster.Forbid(kind)
+		if code, out, errs := clitest.Invoke(t, "", "depends", "deployment/cache", "--kubeconfig", cluster.Kubeconfig(t, "shop")); code != 4 || out != "" || !strings.Contains(errs, kind) {
+			t.Errorf("who may not list %s: exit code %d: %s%s", kind, code, out, errs)
+		}
+	}
+}

@@ -1,0 +1,88 @@
+package drain
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+)
+
+// Options select the node and describe the placeholder.
+type Options struct {
+	PlaceholderOptions
+	Node            string // NAME or node/NAME
+	Limit           string // RESOURCE=QUANTITY,...; by default the limit of the node's NodePool
+	InUse           string // how much of Limit is in use, in the same form
+	SchedulerConfig string // file with a KubeSchedulerConfiguration; optional
+}
+
+// Run sizes the placeholder for draining a node, and finds where the evicted Pods could run.
+func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
+	placeholder, err := o.NewPlaceholder(src)
+	if err != nil {
+		return nil, err
+	}
+	budget, err := o.budget()
+	if err != nil {
+		return nil, err
+	}
+	scheduler, err := src.ReadScheduler(o.SchedulerConfig)
+	if err != nil {
+		return nil, err
+	}
+	node := source.TrimKind(o.Node, "node", "nodes", "no")
+	world, err := loadState(ctx, src, node)
+	if err != nil {
+		return nil, err
+	}
+	world.coverage.AddPriorityClass(o.PriorityClass)
+	lacking, err := world.coverageNotes()
+	if err != nil {
+		return nil, err
+	}
+	if err := o.CheckPriorityClass(world.State); err != nil {
+		return nil, err
+	}
+	candidate, err := world.Survey.Candidate()
+	if err != nil {
+		return nil, fmt.Errorf("node %q not found", node)
+	}
+	mode, classes, notes := o.ChooseMode(world.State, candidate.Node)
+	lacking = append(lacking, notes...)
+	sure := world.complete()
+	if budget == nil {
+		sure = sure && (candidate.Node.Labels[surge.PoolLabel] == "" || world.Unread("", state.NodePool) == nil)
+		if budget, notes, err = poolLimit(world.State, candidate.Node); err != nil {
+			return nil, err
+		}
+		lacking = append(lacking, notes...)
+	}
+	audit, err := surge.Audit(&surge.Question{
+		Snapshot: world.Placement(), Survey: world.Survey, Mode: mode, Budget: budget, Scheduler: scheduler, ClassOf: ClassSelectors(world.State), Placeholder: placeholder,
+	})
+	if err != nil {
+		return nil, err
+	}
+	report := newReport(audit, reportContext{Lacking: lacking, Classes: classes})
+	report.Certain = report.Covered() && sure
+	return report, nil
+}
+
+// loadState is what is there, of files or of a cluster.
+func loadState(ctx context.Context, src *source.Source, node string) (*drainState, error) {
+	var seen *source.Coverage
+	if len(src.Files) > 0 {
+		seen = source.NewCoverage()
+	}
+	w := newDrainState(node, seen)
+	options := state.Options{Whole: append(source.CoverageKinds(), state.AffinityClass, state.NodePool), Observe: state.Observer{Object: w.observe}}
+	kinds := append(state.Placing(), state.DisruptionBudget, state.AffinityClass)
+	read, err := src.LoadPartial(ctx, options, append(kinds, state.NodePool)...)
+	if err == nil && len(src.Files) == 0 {
+		err = source.RequireKinds(read, "", kinds...)
+	}
+	w.State = read
+	return w, err
+}

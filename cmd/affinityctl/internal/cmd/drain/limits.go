@@ -1,0 +1,100 @@
+package drain
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+)
+
+// budget is the limit that the user keeps; nil for none.
+func (o *Options) budget() (*surge.Budget, error) {
+	if o.Limit == "" {
+		if o.InUse != "" {
+			return nil, errors.New("--in-use says how much of --limit is in use, and there is none")
+		}
+		return nil, nil
+	}
+	limit, err := parseAmounts("--limit", o.Limit)
+	if err != nil {
+		return nil, err
+	}
+	if o.InUse == "" {
+		return &surge.Budget{Limit: limit}, nil
+	}
+	inUse, err := parseAmounts("--in-use", o.InUse)
+	if err != nil {
+		return nil, err
+	}
+	return &surge.Budget{Limit: limit, InUse: inUse}, nil
+}
+
+// parseAmounts reads RESOURCE=QUANTITY,...
+func parseAmounts(flag, text string) (placement.Amounts, error) {
+	list := corev1.ResourceList{}
+	for part := range strings.SplitSeq(text, ",") {
+		name, value, ok := strings.Cut(part, "=")
+		quantity, err := resource.ParseQuantity(value)
+		if !ok || name == "" || err != nil || quantity.Sign() < 0 {
+			return nil, fmt.Errorf("%s %q is not RESOURCE=QUANTITY", flag, part)
+		}
+		if _, twice := list[corev1.ResourceName(name)]; twice {
+			return nil, fmt.Errorf("%s names %s twice", flag, name)
+		}
+		list[corev1.ResourceName(name)] = quantity
+	}
+	counted := placement.Counted(list)
+	for name := range list {
+		if _, ok := counted[name]; !ok {
+			return nil, fmt.Errorf("%s: %s is no resource that a placeholder requests", flag, name)
+		}
+	}
+	return counted, nil
+}
+
+// poolLimit is the limit of the NodePool that made a node, with what its status says is in
+// use; nil where there is none. What is noted says whose it is, or what is not known.
+func poolLimit(read *state.State, node *corev1.Node) (*surge.Budget, []string, error) {
+	name := node.Labels[surge.PoolLabel]
+	if name == "" {
+		return nil, nil, nil
+	}
+	if missing := read.Unread("", state.NodePool); missing != nil {
+		return nil, []string{fmt.Sprintf("NodePool %s was not read: whether its limit has headroom for the placeholder is not known (%s)", name, missing)}, nil
+	}
+	pool, ok := state.Object[*unstructured.Unstructured](read, state.NodePool, types.NamespacedName{Name: name})
+	if !ok {
+		return nil, []string{fmt.Sprintf("there is no NodePool %s, which made the node: no new node would be like it", name)}, nil
+	}
+	limit, err := readAmounts(pool, "spec", "limits")
+	if err != nil || len(limit) == 0 {
+		return nil, nil, err
+	}
+	inUse, err := readAmounts(pool, "status", "resources")
+	return &surge.Budget{Limit: limit, InUse: inUse}, []string{"headroom is that of NodePool " + name + ", by its limits and its status"}, err
+}
+
+// readAmounts reads a list of resources.
+func readAmounts(object *unstructured.Unstructured, path ...string) (placement.Amounts, error) {
+	found, _, err := unstructured.NestedMap(object.Object, path...)
+	if err != nil {
+		return nil, fmt.Errorf("NodePool %s: %w", object.GetName(), err)
+	}
+	list := corev1.ResourceList{}
+	for name, value := range found {
+		quantity, err := resource.ParseQuantity(fmt.Sprint(value))
+		if err != nil {
+			return nil, fmt.Errorf("NodePool %s: %s.%s %v: %w", object.GetName(), path[len(path)-1], name, value, err)
+		}
+		list[corev1.ResourceName(name)] = quantity
+	}
+	return placement.Counted(list), nil
+}

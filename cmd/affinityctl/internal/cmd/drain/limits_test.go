@@ -1,0 +1,83 @@
+package drain_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/test/harness/apiserver"
+	"github.com/cozystack/affinityclass/test/harness/chains"
+)
+
+// pooled has one node of a pool, with a Pod.
+const pooled = `
+apiVersion: v1
+kind: Node
+metadata: {name: n1, labels: {karpenter.sh/nodepool: general}}
+status: {allocatable: {cpu: "4", memory: 8Gi, pods: "9"}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: a, namespace: shop}
+spec: {nodeName: n1, containers: [{name: a, resources: {requests: {cpu: "2"}}}]}
+---
+apiVersion: karpenter.sh/v1
+kind: NodePool
+metadata: {name: general}
+spec: {limits: {cpu: LIMIT, memory: 100Gi}}
+status: {resources: {cpu: "7", memory: 16Gi, nodes: "2"}}
+`
+
+func TestDrainReadsTheLimitOfTheNodePool(t *testing.T) {
+	with := func(limit string) string { return strings.Replace(pooled, "LIMIT", limit, 1) }
+	const of, short = "note: headroom is that of NodePool general", "the limit has no headroom for the placeholder, so no node would be made for it: cpu 1 short"
+	for _, tt := range []struct {
+		name, dump string
+		args       []string
+		code       int
+		want, not  string
+	}{
+		{"there is room", with("10"), nil, 0, of, "no headroom"},
+		{"there is none", with(`"8"`), []string{"--require-absorb"}, 1, short, ""},
+		{"the flag wins", with("8"), []string{"--limit", "cpu=16"}, 0, "Sufficient", of},
+		{"a pool without limits", strings.Replace(with("1"), "{limits: {cpu: 1, memory: 100Gi}}", "{}", 1), nil, 0, "Drain of n1", "eadroom is"},
+		{"a limit that is none", with("much"), nil, 2, "NodePool general: limits.cpu much", ""},
+	} {
+		code, out, errs := clitest.Invoke(t, tt.dump, append([]string{"drain", "n1", "--snapshot", "-"}, tt.args...)...)
+		if code != tt.code || !strings.Contains(out+errs, tt.want) || tt.not != "" && strings.Contains(out, tt.not) {
+			t.Errorf("%s: exit code %d, stderr %q, want %q and not %q in\n%s", tt.name, code, errs, tt.want, tt.not, out)
+		}
+	}
+}
+
+func TestDrainDoesWithoutTheNodePoolsThatItMayNotRead(t *testing.T) {
+	before, _, _ := strings.Cut(pooled, "---\napiVersion: karpenter")
+	cluster := apiserver.New(t, before)
+	cluster.Serve(chains.Kind{GroupVersionKind: state.NodePool.WithVersion("v1"), Resource: "nodepools", ClusterScoped: true})
+	cluster.Forbid("nodepools")
+	code, out, errs := clitest.Invoke(t, "", "drain", "n1", "--kubeconfig", cluster.Kubeconfig(t, ""))
+	if code != 0 || errs != "" || !strings.Contains(out, "NodePool general was not read: whether its limit has headroom for the placeholder is not known") {
+		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
+	}
+}
+
+func TestDrainNamesALargerTypeOfTheNodePool(t *testing.T) {
+	large := `
+---
+apiVersion: v1
+kind: Node
+metadata: {name: n2, labels: {karpenter.sh/nodepool: general, node.kubernetes.io/instance-type: m16}}
+status: {allocatable: {cpu: "16", memory: 64Gi, pods: "1"}}
+---
+apiVersion: v1
+kind: Pod
+metadata: {name: full, namespace: shop}
+spec: {nodeName: n2, containers: [{name: a}]}
+`
+	dump := strings.Replace(strings.Replace(pooled, "LIMIT", "100", 1), `cpu: "2"`, `cpu: "6"`, 1) + large
+	code, out, errs := clitest.Invoke(t, dump, "drain", "n1", "--snapshot", "-")
+	if want := "One of type m16, like n2, would take 1.\n"; code != 0 || errs != "" || !strings.Contains(out, want) || strings.Contains(out, "can go nowhere") {
+		t.Errorf("exit code %d, stderr %q, want %q in\n%s", code, errs, want, out)
+	}
+}

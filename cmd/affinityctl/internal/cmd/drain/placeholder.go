@@ -1,0 +1,105 @@
+package drain
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	schedulingv1 "k8s.io/api/scheduling/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+)
+
+// PlaceholderOptions describe the placeholder Pod that reserves capacity for a drain.
+type PlaceholderOptions struct {
+	RequireSame       []string // labels whose value the placeholder's node must share with the drained node
+	NoRequireSame     bool     // do not require the labels that bind the evicted Pods, such as their zone
+	MaintenanceTaints []string // keys of taints that the placeholder must not tolerate
+	WholeNode         *bool    // reserve a whole node's capacity; nil leaves this to the node's classes
+	Image             string
+	PriorityClass     string
+}
+
+// NewPlaceholder validates the options and returns the placeholder that they describe.
+func (r *PlaceholderOptions) NewPlaceholder(src *source.Source) (surge.Placeholder, error) {
+	// Not the context's namespace: what is reserved must not depend on where somebody last worked.
+	p := surge.Placeholder{
+		Namespace: cmp.Or(*src.Namespace, metav1.NamespaceDefault), Image: r.Image, PriorityClass: r.PriorityClass,
+		Same: r.RequireSame, Free: r.NoRequireSame, Maintenance: r.MaintenanceTaints,
+	}
+	if problems := validation.IsDNS1123Label(p.Namespace); len(problems) > 0 {
+		return p, fmt.Errorf("-n %q is no namespace: %s", p.Namespace, strings.Join(problems, "; "))
+	}
+	if slices.Contains(r.RequireSame, corev1.LabelHostname) {
+		return p, errors.New("--require-same " + corev1.LabelHostname + ": no other node shares a node's hostname, so none could take the placeholder")
+	}
+	return p, nil
+}
+
+// ChooseMode is the flag's, else that of the classes of the node, which are given then, with a note
+// where they differ.
+func (r *PlaceholderOptions) ChooseMode(read *state.State, node *corev1.Node) (ChooseMode surge.Mode, classes, notes []string) {
+	var whole bool
+	if r.WholeNode != nil {
+		whole = *r.WholeNode
+	} else {
+		whole, classes, notes = classesRequireWholeNode(read, node)
+	}
+	if whole {
+		return surge.WholeNode, classes, nil
+	}
+	return surge.DrainSized, nil, notes
+}
+
+// CheckPriorityClass refuses a --priority-class that there is not: the API server would refuse
+// the placeholder.
+func (r *PlaceholderOptions) CheckPriorityClass(read *state.State) error {
+	classes := state.Objects[*schedulingv1.PriorityClass](read, state.PriorityClass)
+	if r.PriorityClass == "" || source.UnreadError(read, state.PriorityClass) != nil || strings.HasPrefix(r.PriorityClass, "system-") ||
+		slices.ContainsFunc(classes, func(c *schedulingv1.PriorityClass) bool { return c.Name == r.PriorityClass }) {
+		return nil
+	}
+	return fmt.Errorf("--priority-class: there is no PriorityClass %q", r.PriorityClass)
+}
+
+// classesRequireWholeNode says whether the classes of a node ask for a whole node's worth: every class
+// that contains it must. The classes that do are given, sorted, and a note where others do not.
+func classesRequireWholeNode(read *state.State, node *corev1.Node) (whole bool, asking, notes []string) {
+	var others []string
+	for _, class := range state.Objects[*v1alpha1.AffinityClass](read, state.AffinityClass) {
+		if compiled, err := affinityclass.Compile(class); err != nil || !compiled.Has(node) {
+			continue
+		}
+		if class.Spec.Surge.WholeNodeReservation {
+			asking = append(asking, class.Name)
+		} else {
+			others = append(others, class.Name)
+		}
+	}
+	if len(asking) > 0 && len(others) > 0 {
+		notes = []string{fmt.Sprintf("AffinityClass %s asks for a whole node's worth, and %s does not: --whole-node decides for this drain",
+			strings.Join(asking, ", "), strings.Join(others, ", "))}
+	}
+	return len(asking) > 0 && len(others) == 0, asking, notes
+}
+
+// ClassSelectors are the nodes of each class, by the name by which Pods bear it.
+func ClassSelectors(read *state.State) func(*corev1.Pod) *corev1.NodeSelector {
+	contracts := map[string]*corev1.NodeSelector{}
+	for _, class := range state.Objects[*v1alpha1.AffinityClass](read, state.AffinityClass) {
+		if compiled, err := affinityclass.Compile(class); err == nil {
+			contracts[class.Name] = compiled.Scheduling().NodeAffinity.Required
+		}
+	}
+	return func(pod *corev1.Pod) *corev1.NodeSelector { return contracts[pod.Labels[policy.ClassLabel]] }
+}

@@ -1,0 +1,375 @@
+package drain
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+)
+
+// Text is the report for people. It is of sentences, and no line of it is broken.
+func (r *Report) Text(int) string {
+	var b strings.Builder
+	r.printSummary(&b)
+	if len(r.Reschedulable) > 0 {
+		r.printHosts(&b)
+		r.printElsewhere(&b)
+		r.printComparison(&b)
+		r.printCaveats(&b)
+	}
+	r.printMachines(&b)
+	if len(r.Notes) > 0 {
+		b.WriteString("\n" + output.Notes(r.Notes, 0))
+	}
+	return b.String()
+}
+
+func (r *Report) printSummary(b *strings.Builder) {
+	if r.nothingToMove() {
+		fmt.Fprintf(b, "Drain of %s: no Pod has to land elsewhere, so nothing is reserved.\n", r.Candidate)
+		return
+	}
+	fmt.Fprintf(b, "Drain of %s: %s to land elsewhere.\n", r.Candidate, CountMovers(len(r.Reschedulable), len(r.Machines), "has", "have"))
+	r.printBlockers(b)
+	if len(r.Reschedulable) == 0 {
+		return
+	}
+	size := r.audit.Size()
+	fmt.Fprintf(b, "Reservation, %s%s: ", size.Mode, r.modeReason())
+	if len(size.Refused) > 0 {
+		fmt.Fprintln(b, "refused.")
+		for _, refusal := range size.Refused {
+			fmt.Fprintf(b, "  %s.\n", refusal)
+		}
+		return
+	}
+	fmt.Fprintf(b, "%s.\n", FormatQuantities(Quantities(size.Requests), "a Pod's place alone, as the Pods request nothing"))
+	if r.Placeholder != nil && len(r.Placeholder.Tolerates) > 0 {
+		fmt.Fprintf(b, "  It tolerates what the node was given: %s.\n", strings.Join(r.Placeholder.Tolerates, ", "))
+	}
+	if len(size.Clamped) > 0 {
+		fmt.Fprintf(b, "  The Pods request more than the node has beside its DaemonSets and static Pods: %s is not reserved.\n", FormatQuantities(r.Clamped, ""))
+	}
+}
+
+func (r *Report) modeReason() string {
+	if len(r.known.Classes) == 0 {
+		return ""
+	}
+	return " (as every class of the node asks: " + strings.Join(r.known.Classes, ", ") + ")"
+}
+
+// printHosts says where the placeholder could land, and how the Pods fare there.
+func (r *Report) printHosts(b *strings.Builder) {
+	size := r.audit.Size()
+	if !size.Reserves() {
+		return
+	}
+	if size.OverQuota != nil {
+		fmt.Fprintf(b, "No node could take it, not a new one either: %s.\n", size.OverQuota)
+		return
+	}
+	if len(size.Absorb) == 0 {
+		fmt.Fprintf(b, "No existing node could take it, of %d: only a new one.\n", len(size.Excluded))
+		printExcluded(b, size)
+		return
+	}
+	fmt.Fprintf(b, "It could land on %d of %d other nodes: %s.\n", len(size.Absorb), len(size.Absorb)+len(size.Excluded), output.JoinShort(size.Absorb))
+	printExcluded(b, size)
+	var whole []string
+	var partly []surge.Host
+	for _, host := range r.candidateHosts() {
+		if len(host.Refused) == 0 {
+			whole = append(whole, host.Node)
+		} else {
+			partly = append(partly, host)
+		}
+	}
+	if len(whole) > 0 {
+		fmt.Fprintf(b, "%s a place on %s.\n", podsHave(len(r.Reschedulable), len(r.Reschedulable)), output.JoinShort(whole))
+	}
+	for _, host := range partly[:min(output.MaxListed, len(partly))] {
+		r.printHost(b, &host)
+	}
+	if more := len(partly) - output.MaxListed; more > 0 {
+		fmt.Fprintf(b, "%d more nodes refuse some of them.\n", more)
+	}
+}
+
+// printExcluded says why the other nodes could not take it.
+func printExcluded(b *strings.Builder, size *surge.Size) {
+	if len(size.Why) > 0 {
+		fmt.Fprintf(b, "  Excluded: %s.\n", strings.Join(size.Why, "; "))
+	}
+}
+
+func (r *Report) printHost(b *strings.Builder, host *surge.Host) {
+	all := len(r.Reschedulable)
+	fmt.Fprintf(b, "%s a place on %s;", podsHave(all-len(host.Refused), all), host.Node)
+	none := func(refused surge.Refused) string {
+		return fmt.Sprintf("%s has none: %s (%s)", refused.Pod, describeReason(refused.Reason), r.audit.Remedy(&refused))
+	}
+	if len(host.Refused) == 1 {
+		fmt.Fprintln(b, " "+none(host.Refused[0]))
+		return
+	}
+	fmt.Fprintln(b)
+	printFirst(b, host.Refused, none)
+}
+
+// printFirst writes a line for each of the first of many, and how many more there are.
+func printFirst[T any](b *strings.Builder, all []T, line func(T) string) {
+	for _, one := range all[:min(output.MaxListed, len(all))] {
+		fmt.Fprintf(b, "  %s\n", line(one))
+	}
+	if more := len(all) - output.MaxListed; more > 0 {
+		fmt.Fprintf(b, "  and %d more\n", more)
+	}
+}
+
+// describeReason says who refuses whom, where two Pods do not go together.
+func describeReason(reason *placement.Reason) string {
+	if reason.Stage != placement.StageAntiAffinity || reason.Blocking.Name == "" {
+		return output.Line(reason.String())
+	}
+	by := "by " + shortTopologyKey(reason.TopologyKey) + " anti-affinity"
+	if reason.Existing {
+		return fmt.Sprintf("%s refuses it %s", reason.Blocking, by)
+	}
+	return fmt.Sprintf("it refuses %s %s", reason.Blocking, by)
+}
+
+func shortTopologyKey(key string) string {
+	switch key {
+	case corev1.LabelHostname:
+		return "hostname"
+	case corev1.LabelTopologyZone:
+		return "zone"
+	case corev1.LabelTopologyRegion:
+		return "region"
+	default:
+		return key
+	}
+}
+
+// printElsewhere says how the Pods fare in the rest of the cluster.
+func (r *Report) printElsewhere(b *strings.Builder) {
+	var without []Elsewhere
+	for _, e := range r.Elsewhere {
+		if e.Verdict != VerdictPlaced {
+			without = append(without, e)
+		}
+	}
+	all := len(r.Elsewhere)
+	if len(without) == 0 {
+		fmt.Fprintf(b, "One after another, %s a place in the rest of the cluster as it is.\n", podsHave(all, all))
+		return
+	}
+	fmt.Fprintf(b, "One after another, %s a place in the rest of the cluster as it is;\n", podsHave(all-len(without), all))
+	printFirst(b, without, func(e Elsewhere) string {
+		return fmt.Sprintf("%s has none%s: %s", e.Pod, DescribeAlternatives(e.Possible), strings.Join(e.Reasons, "; "))
+	})
+	r.printNewNode(b)
+}
+
+// printNewNode says how the Pods would fare on a new node.
+func (r *Report) printNewNode(b *strings.Builder) {
+	all := len(r.Reschedulable)
+	if len(r.NewNode.Refused) == 0 {
+		whole := "all of them"
+		if all == 1 {
+			whole = "it"
+		}
+		fmt.Fprintf(b, "A new node like %s would take %s.\n", r.Candidate, whole)
+		return
+	}
+	fmt.Fprintf(b, "A new node like %s would take %d of %d;\n", r.Candidate, r.NewNode.Takes, all)
+	printFirst(b, r.NewNode.Refused, func(p Pod) string { return "not " + p.Pod + ": " + p.Reason })
+	for _, of := range r.NewNode.Types {
+		if of.Takes > r.NewNode.Takes {
+			fmt.Fprintf(b, "One of type %s, like %s, would take %d.\n", of.Type, of.Node, of.Takes)
+		}
+	}
+}
+
+// DescribeAlternatives says whether who has no place may have one if the others land otherwise.
+func DescribeAlternatives(possible []string) string {
+	if len(possible) > 0 {
+		return ", unless the others land otherwise (" + output.JoinShort(possible) + ")"
+	}
+	return " wherever the others land"
+}
+
+// FormatQuantities lists quantities by name.
+func FormatQuantities(quantities map[string]string, none string) string {
+	var parts []string
+	for _, name := range slices.Sorted(maps.Keys(quantities)) {
+		parts = append(parts, name+" "+quantities[name])
+	}
+	if len(parts) == 0 {
+		return none
+	}
+	return strings.Join(parts, ", ")
+}
+
+func podsHave(pods, all int) string {
+	if pods == 1 {
+		return fmt.Sprintf("1 of %d Pods has", all)
+	}
+	return fmt.Sprintf("%d of %d Pods have", pods, all)
+}
+
+// printComparison shows both sizes side by side.
+func (r *Report) printComparison(b *strings.Builder) {
+	var rows []output.Row
+	for _, size := range []struct {
+		mode surge.Mode
+		*Size
+	}{{surge.DrainSized, &r.Compare.DrainSized}, {surge.WholeNode, &r.Compare.WholeNode}} {
+		asks, absorb, excluded := "refused", "-", "-"
+		if size.Requests != nil {
+			asks, absorb, excluded = FormatQuantities(size.Requests, "-"), strconv.Itoa(size.Absorb), strconv.Itoa(size.Excluded)
+		}
+		headroom := "-"
+		if size.Headroom != nil {
+			headroom = strings.TrimSpace(string(size.Headroom.Verdict) + " " + FormatQuantities(size.Headroom.Short, ""))
+		}
+		rows = append(rows, output.Row{Cells: []string{
+			"  " + string(size.mode), asks, absorb, excluded, strconv.Itoa(len(size.Unplaced)), FormatQuantities(size.Extra, "-"), headroom}})
+	}
+	fmt.Fprintln(b)
+	if r.Compare.DrainSized.Headroom != nil || r.Compare.WholeNode.Headroom != nil {
+		fmt.Fprintln(b, "Headroom is a check beforehand, not an invariant: what is in use may change before the placeholder is there.")
+	}
+	b.WriteString(output.Table(0, []string{"  SIZE", "REQUESTS", "NODES", "EXCLUDED", "UNPLACED", "EXTRA", "HEADROOM"}, rows))
+}
+
+// printMachines says where the Machines could go.
+func (r *Report) printMachines(b *strings.Builder) {
+	if len(r.Machines) == 0 {
+		return
+	}
+	title := "Machines have to go too, and a placeholder Pod reserves nothing for them:"
+	if r.OnlyMachines() {
+		title = "A placeholder Pod would reserve nothing for Machines:"
+	}
+	fmt.Fprintln(b, "\n"+title)
+	printFirst(b, r.Machines, func(e Elsewhere) string {
+		if e.Node != "" {
+			return e.Pod + " could go to " + e.Node
+		}
+		return fmt.Sprintf("%s has no place%s: %s%s", e.Pod, DescribeAlternatives(e.Possible), strings.Join(e.Reasons, "; "), r.newNodeHint(&e))
+	})
+}
+
+// newNodeHint says that a new node would take a Machine that has no place.
+func (r *Report) newNodeHint(e *Elsewhere) string {
+	if slices.ContainsFunc(r.audit.New.Machines, func(m surge.Refused) bool { return m.Pod.String() == e.Pod }) {
+		return ""
+	}
+	return "; a new node like " + r.Candidate + " would take it"
+}
+
+// CountMovers says how many have to go, with the verb for one and for several.
+func CountMovers(pods, machines int, one, several string) string {
+	parts := slices.DeleteFunc([]string{output.Plural(pods, "Pod"), output.Plural(machines, "Machine")}, func(part string) bool { return strings.HasPrefix(part, "0 ") })
+	if pods+machines == 1 {
+		several = one
+	}
+	return cmp.Or(strings.Join(parts, " and "), "0 Pods") + " " + several
+}
+
+// printCaveats are what stands beside the answer: what a whole node's worth does not
+// exclude, what would narrow it, and what the audit does not know.
+func (r *Report) printCaveats(b *strings.Builder) {
+	if len(r.Residuals) > 0 {
+		fmt.Fprintln(b, "\nOccupied hosts take a whole node's worth all the same:")
+	}
+	for _, residual := range r.Residuals {
+		fmt.Fprintf(b, "  %s: %s (%s)\n", residual.Host, residual.Name, residual.Detail)
+	}
+	r.printNarrowing(b)
+	r.printBudgets(b, "\nPodDisruptionBudgets make the drain slower:", false)
+	if len(r.Unmanaged) > 0 {
+		fmt.Fprintf(b, "\nNothing creates these Pods again: %s\n", output.JoinShort(r.Unmanaged))
+	}
+	if len(r.Unmodelled) > 0 {
+		fmt.Fprintln(b, "\nNot known, so that there may be no place:")
+	}
+	for _, u := range r.Unmodelled {
+		p := placement.Preview{Unmodelled: u.What, Unread: u.Unread}
+		fmt.Fprintf(b, "  %s: %s\n", u.Pod, strings.Join(p.Unknown(), "; "))
+	}
+}
+
+// printBudgets lists those that stop the drain, or those that only make it slower.
+func (r *Report) printBudgets(b *strings.Builder, title string, stops bool) {
+	for _, budget := range r.Budgets {
+		if budget.Stops != stops {
+			continue
+		}
+		if title != "" {
+			fmt.Fprintln(b, title)
+			title = ""
+		}
+		fmt.Fprintf(b, "  %s%s\n", budget.Budget, budget.Describe())
+	}
+}
+
+// Describe says how a budget holds up evictions, for people, behind its name.
+func (b *Budget) Describe() string {
+	pods := output.JoinShort(b.Pods)
+	switch {
+	case !b.Stops:
+		return fmt.Sprintf(" allows %d of %d evictions at once, so it takes %d rounds: %s", b.Allowed, len(b.Pods), b.Rounds, pods)
+	case b.Why == surge.TooFew:
+		return " allows no eviction now: " + pods
+	default:
+		return ": " + b.Why + ": " + pods
+	}
+}
+
+func (r *Report) printNarrowing(b *strings.Builder) {
+	r.printBoundLabels(b)
+	for _, n := range r.Narrowing {
+		if n.BoundBy != "" {
+			continue
+		}
+		verb := "would take away"
+		if n.Required {
+			verb = "takes away"
+		}
+		what := "no node"
+		if len(n.Excluded) > 0 {
+			what = output.JoinShort(n.Excluded)
+		}
+		fmt.Fprintf(b, "\n--require-same %s (%s) %s %s; its price: %s.\n", n.Label, n.Value, verb, what, n.Price)
+	}
+}
+
+// printBlockers says what keeps the drain from being finished.
+func (r *Report) printBlockers(b *strings.Builder) {
+	if len(r.Stranded) > 0 {
+		fmt.Fprintf(b, "These can go nowhere, and a new node like %s would not take them either:\n", r.Candidate)
+	}
+	printFirst(b, r.Stranded, func(p Pod) string { return p.Pod + ": " + p.Reason })
+	r.printBudgets(b, "As things stand it cannot be finished, for PodDisruptionBudgets:", true)
+}
+
+// printBoundLabels says what it costs that the placeholder keeps to where the Pods may go.
+func (r *Report) printBoundLabels(b *strings.Builder) {
+	for _, n := range r.Narrowing {
+		if n.BoundBy != "" && len(n.Excluded) > 0 {
+			fmt.Fprintf(b, "\nThe placeholder keeps to %s %s, by which %s is bound: %s instead of %d, without %s. --no-require-same lets it go there.\n",
+				n.Label, n.Value, n.BoundBy, output.Plural(n.Hosts, "host"), n.Hosts+len(n.Excluded), output.JoinShort(n.Excluded))
+		}
+	}
+}

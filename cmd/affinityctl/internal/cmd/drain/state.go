@@ -1,0 +1,88 @@
+package drain
+
+import (
+	"errors"
+
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+)
+
+// drainState is what an audit reads.
+type drainState struct {
+	*state.State
+	Survey   *surge.Survey
+	coverage *source.Coverage
+
+	candidate string
+}
+
+// newDrainState is empty, for the drain of a node.
+func newDrainState(candidate string, seen *source.Coverage) *drainState {
+	return &drainState{Survey: surge.NewSurvey(candidate), coverage: seen, candidate: candidate}
+}
+
+// observe records what a State does not keep of an object that it is told of.
+func (w *drainState) observe(kind schema.GroupKind, object client.Object) {
+	w.coverage.Observe(kind, object)
+	switch o := object.(type) {
+	case *corev1.Node:
+		w.Survey.AddNode(o)
+	case *corev1.Pod:
+		w.Survey.AddPod(o)
+		if o.Spec.NodeName == w.candidate {
+			w.coverage.AddPod(o)
+		}
+	case *policyv1.PodDisruptionBudget:
+		w.Survey.AddBudget(o)
+	case *unstructured.Unstructured:
+		if kind != state.Machine {
+			return
+		}
+		if machine, err := source.PlacementRequest(o); err == nil { // state.Tame leaves none that cannot be read
+			w.Survey.AddMachine(machine)
+		}
+	}
+}
+
+// ErrNoPods says that a dump has none, of any node: of whom would have to land
+// elsewhere it tells nothing.
+var ErrNoPods = errors.New("the snapshot has no Pods, so it cannot tell which of them a drain moves")
+
+// coverageNotes says, a sentence each, what a dump lacks that bears on the answer; nil of
+// a cluster.
+func (w *drainState) coverageNotes() ([]string, error) {
+	if w.coverage == nil {
+		return nil, nil
+	}
+	if w.Held(state.Pod) == 0 {
+		return nil, ErrNoPods
+	}
+	return append(w.coverage.Notes(w.State), w.missingKindNotes()...), nil
+}
+
+// complete says that nothing is lacking which may stop a drain.
+func (w *drainState) complete() bool {
+	return w.coverage == nil || len(w.missingKindNotes())+len(w.coverage.NamespaceNotes(w.State)) == 0
+}
+
+func (w *drainState) missingKindNotes() (notes []string) {
+	if w.Held(state.DisruptionBudget) == 0 {
+		notes = append(notes, "the snapshot has no PodDisruptionBudgets: whether one holds up the drain is not known")
+	}
+	return append(notes, MissingMachinesNotes(w.State, w.Survey)...)
+}
+
+// MissingMachinesNotes returns a note if a snapshot has nodes for Machines but no Machines.
+func MissingMachinesNotes(dump *state.State, nodes *surge.Survey) []string {
+	if dump.Held(state.Machine) > 0 || !nodes.Hosts(state.Machine.Group) {
+		return nil
+	}
+	return []string{"the snapshot has no Machines, and there are nodes for them: whether one has to leave is not known"}
+}

@@ -1,0 +1,56 @@
+package export
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// Options select the namespaces that the policy covers.
+type Options struct {
+	AllNamespaces   bool   // otherwise the namespace of the source
+	ServerNamespace string // where the policy's parameter ConfigMap is created
+}
+
+// Run derives a ValidatingAdmissionPolicy from the releases, Tenants and modes of the cluster.
+func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
+	cluster, err := src.Connect()
+	if err != nil {
+		return nil, err
+	}
+	only, err := cluster.TargetNamespace(ctx, o.AllNamespaces)
+	if err != nil {
+		return nil, err
+	}
+	read, err := src.LoadPolicies(ctx, cluster, "", state.HelmRelease)
+	if err != nil {
+		return nil, err
+	}
+	reads, err := cluster.NewLineageReader(read.Releases())
+	if err != nil {
+		return nil, err
+	}
+	mode := func(namespace string) policy.Mode {
+		governed, _ := read.Policy().Namespace(namespace)
+		return governed.Mode
+	}
+	var governed []string
+	for name, labels := range read.Policy().Governed() {
+		if labels.Mode != "" && (only == "" || name == only) {
+			governed = append(governed, name)
+		}
+	}
+	reviewer := review.New(func(namespace string) review.Reads { return reads.Begin(namespace) }, state.Fixed{State: read}, review.Options{})
+	report := &Report{paramNamespace: o.ServerNamespace, static: reviewer.Static(ctx, governed, read.Releases().All()), mode: mode}
+	if missing := read.Unread("", audit.ConfigMap); missing != nil { // one release must not keep all from having a policy
+		report.Incomplete = fmt.Errorf("the policy lacks the class that a release may name in what could not be read: %w", missing)
+	} else {
+		report.Incomplete = source.RulesMismatch(read, only)
+	}
+	return report, nil
+}

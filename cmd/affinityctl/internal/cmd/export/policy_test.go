@@ -1,0 +1,123 @@
+package export
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/google/cel-go/cel"
+	"k8s.io/apiserver/pkg/cel/environment"
+	"sigs.k8s.io/yaml"
+)
+
+type expression struct{ Name, Expression, MessageExpression string }
+
+// rules are the expressions of the policy, each compiled as the API server does.
+type rules struct {
+	t                                       *testing.T
+	env                                     *cel.Env
+	MatchConditions, Variables, Validations []expression
+}
+
+func newRules(t *testing.T) *rules {
+	t.Helper()
+	r := &rules{t: t}
+	if err := yaml.Unmarshal(staticPolicy, r); err != nil {
+		t.Fatal(err)
+	}
+	var known []cel.EnvOption
+	for _, name := range []string{"object", "request", "params", "variables"} {
+		known = append(known, cel.Variable(name, cel.DynType))
+	}
+	var err error
+	if r.env, err = environment.MustBaseEnvSet(environment.DefaultCompatibilityVersion()).StoredExpressionsEnv().Extend(known...); err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+func (r *rules) eval(expression string, given object) any {
+	r.t.Helper()
+	compiled, issues := r.env.Compile(expression)
+	if issues.Err() != nil {
+		r.t.Fatal(issues.Err())
+	}
+	program, err := r.env.Program(compiled)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	value, _, err := program.Eval(given)
+	if err != nil {
+		r.t.Fatalf("%s: %v", expression, err)
+	}
+	return value.Value()
+}
+
+// refusal is what the policy says of a Pod of a namespace; empty for one that it lets in.
+func (r *rules) refusal(namespace string, pod, selectors object) string {
+	r.t.Helper()
+	given := object{"object": pod, "params": object{"data": selectors}, "request": object{"namespace": namespace, "userInfo": object{}}}
+	variables := object{}
+	for _, each := range r.Variables {
+		variables[each.Name] = r.eval(each.Expression, given)
+	}
+	given["variables"] = variables
+	for _, each := range r.MatchConditions {
+		if r.eval(each.Expression, given) == false {
+			return ""
+		}
+	}
+	for _, each := range r.Validations {
+		if r.eval(each.Expression, given) == true {
+			continue
+		}
+		if each.MessageExpression != "" {
+			return r.eval(each.MessageExpression, given).(string)
+		}
+		return each.Expression
+	}
+	return ""
+}
+
+func TestThePolicyLetsInWhatBearsASelector(t *testing.T) {
+	selectors := object{"one": "zone=dc1", "two": "disk=ssd,zone=dc1", "either": "zone=dc1|disk=ssd,zone=dc2", "free": ""}
+	dc1, ssd := object{"zone": "dc1"}, object{"zone": "dc2", "disk": "ssd", "size": "l"}
+	rules := newRules(t)
+	for _, tt := range []struct {
+		namespace string
+		selector  object
+		want      string
+	}{
+		{"one", dc1, ""}, {"one", ssd, "zone=dc1"}, {"one", nil, "zone=dc1"},
+		{"two", dc1, "disk=ssd, zone=dc1"}, {"two", object{"zone": "dc1", "disk": "ssd"}, ""},
+		{"either", dc1, ""}, {"either", ssd, ""}, {"either", object{"zone": "dc2"}, "zone=dc1 or disk=ssd, zone=dc2"},
+		{"free", nil, ""}, {"unknown", dc1, "variables.selectors != 'none'"},
+	} {
+		podSpec := object{}
+		if tt.selector != nil {
+			podSpec["nodeSelector"] = tt.selector
+		}
+		got := rules.refusal(tt.namespace, object{"metadata": object{"name": "p"}, "spec": podSpec}, selectors)
+		if (got == "") != (tt.want == "") || !strings.HasSuffix(got, tt.want) {
+			t.Errorf("%s, %v: got %q, want %q", tt.namespace, tt.selector, got, tt.want)
+		}
+	}
+	asking := object{"metadata": object{"annotations": object{"affinity.cozystack.io/binary": "{}"}}, "spec": object{}}
+	if got := rules.refusal("free", asking, selectors); got != rules.Validations[1].Expression {
+		t.Errorf("a binary value: got %q", got)
+	}
+	mirror := object{"metadata": object{"annotations": object{"kubernetes.io/config.mirror": "x"}}, "spec": object{}}
+	if got := rules.refusal("free", mirror, selectors); got != rules.Validations[2].Expression {
+		t.Errorf("a mirror: got %q", got)
+	}
+	for namespace, want := range map[string]string{"free": "", "one": rules.Validations[4].Expression} {
+		if got := rules.refusal(namespace, object{"metadata": object{}, "spec": object{"nodeSelector": dc1, "nodeName": "n"}}, selectors); got != want {
+			t.Errorf("with a node in %s: got %q, want %q", namespace, got, want)
+		}
+	}
+	for from, want := range map[string]string{"free": "", "one": rules.Validations[3].Expression} {
+		of := object{"metadata": object{"labels": object{"helm.toolkit.fluxcd.io/namespace": from}}, "spec": object{}}
+		if got := rules.refusal("free", of, selectors); got != want {
+			t.Errorf("of a release in %s: got %q, want %q", from, got, want)
+		}
+	}
+}

@@ -1,0 +1,97 @@
+package export
+
+import (
+	_ "embed"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// The chart has the same file, for the policy that it installs.
+//
+//go:embed policy.yaml
+var staticPolicy []byte
+
+// staticName is that of all objects that are written.
+const staticName = "affinity-static"
+
+const vapHeader = `# Lets a Pod in where its nodeSelector keeps the classes of all applications of its namespace.
+# Written of what there is now: write it anew after a change of releases, Tenants or modes.
+# Refused although the webhook might let it in: a Pod that keeps its class by affinity, that an
+# AffinityExemption covers, that has a binary affinity value or a nodeName, or whose labels name a
+# HelmRelease of another namespace. Not looked at: its owners.
+`
+
+type object = map[string]any
+
+// writeVAP writes a ValidatingAdmissionPolicy, its parameter in the namespace into, and a binding for
+// each mode that a namespace has. Namespaces that it cannot judge are named. Restricted ones
+// among them are bound for their fence alone, or a tenant could take itself out by one release.
+func writeVAP(w io.Writer, into string, static review.Static, mode func(namespace string) policy.Mode) error {
+	maps.Copy(static.Selectors, static.Fences)
+	bound := map[policy.Mode][]string{}
+	for _, namespace := range slices.Sorted(maps.Keys(static.Selectors)) {
+		bound[mode(namespace)] = append(bound[mode(namespace)], namespace)
+	}
+	text := vapHeader
+	for _, namespace := range slices.Sorted(maps.Keys(static.Without)) {
+		text += fmt.Sprintf("# %s: %s: %s\n", describeFallback(static.Fences[namespace]), namespace, output.Line(static.Without[namespace]))
+	}
+	policySpec := object{}
+	if err := yaml.Unmarshal(staticPolicy, &policySpec); err != nil {
+		return err
+	}
+	objects := []object{
+		{"apiVersion": "v1", "kind": "ConfigMap", "metadata": object{"name": staticName, "namespace": into}, "data": static.Selectors},
+		newAdmissionObject("ValidatingAdmissionPolicy", staticName, policySpec),
+	}
+	for _, mode := range policy.Modes() {
+		if len(bound[mode]) > 0 {
+			objects = append(objects, newBinding(mode, into, bound[mode]))
+		}
+	}
+	for _, each := range objects {
+		written, err := yaml.Marshal(each)
+		if err != nil {
+			return err
+		}
+		text += "---\n" + string(written)
+	}
+	_, err := io.WriteString(w, text)
+	return err
+}
+
+// describeFallback says what holds in a namespace whose applications have no selector in common.
+func describeFallback(fence string) string {
+	switch fence {
+	case "":
+		return "Not bound"
+	case review.NoSelector:
+		return "Every Pod is refused"
+	default:
+		return "Held to its tenant's classes alone"
+	}
+}
+
+func newBinding(mode policy.Mode, into string, namespaces []string) object {
+	action := strings.ToUpper(string(mode[:1])) + string(mode[1:])
+	return newAdmissionObject("ValidatingAdmissionPolicyBinding", staticName+"-"+string(mode), object{
+		"policyName": staticName, "validationActions": []string{action},
+		"paramRef": object{"name": staticName, "namespace": into, "parameterNotFoundAction": "Deny"},
+		"matchResources": object{"namespaceSelector": object{"matchExpressions": []object{
+			{"key": "kubernetes.io/metadata.name", "operator": "In", "values": namespaces},
+		}}},
+	})
+}
+
+func newAdmissionObject(kind, name string, spec object) object {
+	return object{"apiVersion": "admissionregistration.k8s.io/v1", "kind": kind, "metadata": object{"name": name}, "spec": spec}
+}

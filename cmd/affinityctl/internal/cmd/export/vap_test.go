@@ -1,0 +1,47 @@
+package export_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/export"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+func TestExportWritesAPolicyOfWhatThereIs(t *testing.T) {
+	cluster := clitest.Serve(t, clitest.ShopSnapshot)
+	config := cluster.Kubeconfig(t, "shop")
+	for _, tt := range []struct {
+		args, want, not string
+	}{
+		{"-A", "  tenant-acme: topology.kubernetes.io/zone=dc1\n", "Not bound"},
+		{"-n shop", "  shop: topology.kubernetes.io/zone=dc1\n", "tenant-acme"},
+		{"-n shop", "validationActions:\n  - Warn\n", "- Deny\n"},
+		{"-n free", "data: {}\n", "PolicyBinding"},
+	} {
+		code, out, errs := clitest.Invoke(t, "", append([]string{"export", "vap", "--kubeconfig", config}, strings.Fields(tt.args)...)...)
+		if code != 0 || errs != "" || !strings.Contains(out, tt.want) || strings.Contains(out, tt.not) {
+			t.Errorf("%s: exit code %d, stderr %q; want %q and not %q in\n%s", tt.args, code, errs, tt.want, tt.not, out)
+		}
+	}
+	cluster.Forbid("helmreleases")
+	if code, out, _ := clitest.Invoke(t, "", "export", "vap", "--kubeconfig", config); code != 4 || out != "" {
+		t.Errorf("without the releases: exit code %d, %s", code, out)
+	}
+}
+
+func TestARestrictedTenantIsBoundWhateverItsApplications(t *testing.T) {
+	var out strings.Builder
+	err := export.WriteVAP(&out, "system", review.Static{
+		Selectors: map[string]string{}, Without: map[string]string{"shop": "why", "tenant-a": "why", "tenant-b": "why"},
+		Fences: map[string]string{"tenant-a": "zone=dc1", "tenant-b": review.NoSelector},
+	}, func(string) policy.Mode { return policy.Deny })
+	got := strings.Join(strings.Fields(out.String()), " ")
+	for _, want := range []string{"Not bound: shop", "alone: tenant-a", "refused: tenant-b", "data: tenant-a: zone=dc1 tenant-b: none", "values: - tenant-a - tenant-b"} {
+		if err != nil || !strings.Contains(got, want) {
+			t.Errorf("%v; want %q in\n%s", err, want, &out)
+		}
+	}
+}

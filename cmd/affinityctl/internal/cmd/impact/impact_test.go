@@ -1,0 +1,181 @@
+package impact_test
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/test/harness/apiserver"
+)
+
+func TestImpactIsTheSameOfAClusterAndOfItsDump(t *testing.T) {
+	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "free")
+	for _, from := range [][]string{{"--snapshot", clitest.ShopSnapshot}, {"--kubeconfig", cluster}} {
+		code, out, errs := clitest.Invoke(t, "", append([]string{"impact", "-f", clitest.ChangeManifest}, from...)...)
+		if code != 1 || errs != "" {
+			t.Errorf("%v: exit code %d, stderr %q", from, code, errs)
+		}
+		clitest.Golden(t, "impact.txt", out)
+	}
+}
+
+func TestImpactTakesAFileAsApplyDoes(t *testing.T) {
+	const node = "{apiVersion: v1, kind: Node, metadata: {name: node-a, "
+	for _, tt := range []struct {
+		name, change string
+		flags        []string
+		code         int
+		want         string
+	}{
+		{"a label more leaves the others", node + "labels: {disk: fast}}}", nil, 0, "0 get worse, 0 change otherwise"},
+		{"null takes one away", node + "labels: {topology.kubernetes.io/zone: null}}}", nil, 1, "outside its class"},
+		{"what has a uid stands for itself", node + "uid: u, labels: {disk: fast}}}", nil, 1, "outside its class"},
+		{"what is deleted is gone", "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}}", []string{"--delete"}, 1, "(ClassNotFound)"},
+		{"an exemption counts for whom it names", "{apiVersion: cozystack.io/v1alpha1, kind: AffinityExemption, metadata: {name: e}, spec: {usernames: [jane], reason: r}}", nil, 0,
+			"Warned (ContractBroken) -> Allowed (Exempt) if jane creates it"},
+		{"one namespace is asked", "{apiVersion: v1, kind: Namespace, metadata: {name: free, labels: {affinity.cozystack.io/enforce: deny}}}", []string{"-n", "free"}, 0, "Namespace free alone was read"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			args := append([]string{"impact", "-f", "-", "--kubeconfig", clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")}, tt.flags...)
+			code, out, errs := clitest.Invoke(t, tt.change, args...)
+			if code != tt.code || errs != "" || !strings.Contains(strings.Join(strings.Fields(out), " "), tt.want) {
+				t.Errorf("exit code %d, stderr %q, want %d and %q:\n%s", code, errs, tt.code, tt.want, out)
+			}
+		})
+	}
+}
+
+// homeless is applied wherever the context of kubectl stands.
+const homeless = "{apiVersion: apps.cozystack.io/v1alpha1, kind: Tenant, metadata: {name: acme}, spec: {allowedAffinityClasses: []}}"
+
+func TestImpactWarnsOfASlipByWhichNothingChanges(t *testing.T) {
+	for metadata, want := range map[string]string{
+		"name: shop, label: {affinity.cozystack.io/enforce: deny}":  `unknown field "metadata.label"`,
+		"name: shpo, labels: {affinity.cozystack.io/enforce: deny}": `shpo is not there, and is taken for a new one`,
+	} {
+		if _, out, errs := clitest.Invoke(t, "{apiVersion: v1, kind: Namespace, metadata: {"+metadata+"}}", "impact", "-f", "-", "--snapshot", clitest.ShopSnapshot); !strings.Contains(errs, want) {
+			t.Errorf("no warning of %s: %s%s", want, out, errs)
+		}
+	}
+}
+
+func TestImpactRefusesWhatIsNoChange(t *testing.T) {
+	for name, tt := range map[string]struct{ change, want string }{
+		"nothing":                  {"", "no object was given"},
+		"a Pod":                    {"{apiVersion: v1, kind: Pod, metadata: {name: a}}", "Pod default/a decides about no other object"},
+		"a class that is refused":  {"{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}, spec: {}}", "document 1, line 1: AffinityClass a: spec"},
+		"a field that is misspelt": {"{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}, spec: {nodeSelector: {a: b}, describe: x}}", "describe"},
+		"a Tenant of no namespace": {homeless, "Tenant acme names no namespace"},
+		"a deletion of nothing":    {"{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}}", "AffinityClass a does not exist"},
+	} {
+		args := []string{"impact", "-f", "-", "--snapshot", clitest.ShopSnapshot}
+		if name == "a deletion of nothing" {
+			args = append(args, "--delete")
+		}
+		if code, out, errs := clitest.Invoke(t, tt.change, args...); code != 2 || out != "" || !strings.Contains(errs, tt.want) {
+			t.Errorf("%s: exit code %d, want 2 and %q: %s%s", name, code, tt.want, out, errs)
+		}
+	}
+}
+
+func TestImpactNeverCountsWhatItCouldNotReadAsGood(t *testing.T) {
+	const harmless = "{apiVersion: v1, kind: Namespace, metadata: {name: free, labels: {a: b}}}"
+	for _, tt := range []struct {
+		forbidden string
+		code      int
+	}{
+		{"pods", 1}, {"nodes", 1}, {"helmreleases", 1}, {"deployments", 1}, {"cronjobs", 1},
+		{"affinityclasses", 4}, {"namespaces", 4}, {"tenants", 4},
+	} {
+		cluster := clitest.Serve(t, clitest.ShopSnapshot)
+		cluster.Forbid(tt.forbidden)
+		code, out, errs := clitest.Invoke(t, harmless, "impact", "-f", "-", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
+		if code != tt.code || !strings.Contains(out+errs, "list "+tt.forbidden+": ") {
+			t.Errorf("%s: exit code %d, want %d:\n%s%s", tt.forbidden, code, tt.code, out, errs)
+		}
+	}
+	text, err := os.ReadFile(clitest.ShopSnapshot)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, lacking := range []string{"Namespace", "Node", "AffinityClass", "HelmRelease", "Tenant"} {
+		dump := clitest.WriteFile(t, strings.ReplaceAll(string(text), "\nkind: "+lacking+"\n", "\nkind: Absent"+lacking+"\n"))
+		code, out, errs := clitest.Invoke(t, harmless, "impact", "-f", "-", "--snapshot", dump)
+		if code != 1 || !strings.Contains(out+errs, "not in the files") {
+			t.Errorf("%s: exit code %d:\n%s%s", lacking, code, out, errs)
+		}
+	}
+}
+
+func TestImpactTakesAwayWhatWasAppliedBeforeAndIsNoMore(t *testing.T) {
+	cluster := clitest.Serve(t, clitest.ShopSnapshot)
+	const labels = `"labels":{"topology.kubernetes.io/zone":"dc1"}`
+	cluster.Add(t, fmt.Appendf(nil, `{"apiVersion":"v1","kind":"Node","metadata":{"name":"node-a",%s,"annotations":{%q:%q}}}`,
+		labels, corev1.LastAppliedConfigAnnotation, `{"metadata":{`+labels+`}}`))
+	code, out, errs := clitest.Invoke(t, "{apiVersion: v1, kind: Node, metadata: {name: node-a, labels: {disk: fast}}}", "impact", "-f", "-", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
+	if code != 1 || !strings.Contains(out, "outside its class") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+func TestImpactOfANodeReachesWhoRequiresItsPodsFromElsewhere(t *testing.T) {
+	cluster := clitest.Serve(t, clitest.ShopSnapshot)
+	const pod = `{"apiVersion":"v1","kind":"Pod","metadata":{"namespace":"free","name":%q,%s},"spec":{"nodeName":%q}}`
+	cluster.Add(t, []byte(`{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"free","labels":{"affinity.cozystack.io/enforce":"deny"}}}`))
+	cluster.Add(t, []byte(`{"apiVersion":"v1","kind":"Node","metadata":{"name":"last","labels":{"kubernetes.io/hostname":"last"}},"status":{"conditions":[{"type":"Ready","status":"True"}]}}`))
+	cluster.Add(t, fmt.Appendf(nil, pod, "bearer", fmt.Sprintf(`"labels":{%q:"true"}`, binaryaffinity.TagPrefix+"db"), "last"))
+	cluster.Add(t, fmt.Appendf(nil, pod, "follower", fmt.Sprintf(`"annotations":{%q:%q}`, binaryaffinity.Annotation, `{"require_with_tag":["db"]}`), ""))
+	code, out, errs := clitest.Invoke(t, "{apiVersion: v1, kind: Node, metadata: {name: last}}", "impact", "--delete", "-f", "-", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
+	if code != 1 || !strings.Contains(out, "follower") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+func TestImpactOfAModeMindsTheClassThatAReleaseTakesFromElsewhere(t *testing.T) {
+	const denying = `{apiVersion: v1, kind: Namespace, metadata: {name: late, labels: {affinity.cozystack.io/enforce: deny}}}`
+	open, closed := apiserver.New(t, clitest.ValuesFromRelease), apiserver.New(t, clitest.ValuesFromRelease)
+	closed.Forbid("configmaps")
+	for _, tt := range []struct {
+		name, says string
+		args       []string
+	}{
+		{"of a cluster", "ContractBroken", []string{"--kubeconfig", open.Kubeconfig(t, "late")}},
+		{"where it may not be read", "HelmRelease late/web: spec.valuesFrom", []string{"-n", "late", "--kubeconfig", closed.Kubeconfig(t, "late")}},
+		{"of files", "may name a class", []string{"--snapshot", clitest.WriteFile(t, clitest.ValuesFromRelease)}},
+	} {
+		code, out, errs := clitest.Invoke(t, denying, append([]string{"impact", "-f", "-"}, tt.args...)...)
+		if code != 1 || !strings.Contains(strings.Join(strings.Fields(out), " "), tt.says) {
+			t.Errorf("%s: exit code %d, want 1 and %q:\n%s%s", tt.name, code, tt.says, out, errs)
+		}
+	}
+}
+
+func TestImpactTellsWhoIsExemptNoMore(t *testing.T) {
+	cluster := []string{"--kubeconfig", apiserver.New(t, clitest.ExemptedRelease+clitest.ImportersExemption+clitest.JobsExemption).Kubeconfig(t, "shop")}
+	for _, tt := range []struct {
+		name, change, want string
+		flags              []string
+	}{
+		{"the namespace of the account is governed", "{apiVersion: v1, kind: Namespace, metadata: {name: cdi, labels: {affinity.cozystack.io/enforce: audit}}}", "Pod importer", cluster},
+		{"a workload has no Pod just now", clitest.JobsExemption, "CronJob backup", append(cluster, "--delete")},
+		{"the dump lacks the exemption that is narrowed", clitest.JobsExemption, "affinityexemptions: not in the files", []string{"--snapshot", clitest.WriteFile(t, clitest.ExemptedRelease)}},
+	} {
+		code, out, errs := clitest.Invoke(t, tt.change, append([]string{"impact", "-f", "-"}, tt.flags...)...)
+		if code != 1 || !strings.Contains(out, tt.want) {
+			t.Errorf("%s: exit code %d: %s%s", tt.name, code, out, errs)
+		}
+	}
+}
+
+func TestANamespaceThatADumpHasNotIsNotWell(t *testing.T) {
+	for _, verb := range []string{"releases", "impact -f " + clitest.ChangeManifest} {
+		if code, out, errs := clitest.Invoke(t, "", strings.Fields(verb+" -n shpo --snapshot "+clitest.ShopSnapshot)...); code != 2 || !strings.Contains(errs, "namespace shpo") {
+			t.Errorf("%s: exit code %d: %s%s", verb, code, out, errs)
+		}
+	}
+}

@@ -1,0 +1,46 @@
+package impact
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// Text is the report for people.
+func (r Report) Text(width int) string {
+	var b strings.Builder
+	release, said := "", ""
+	var names []string
+	end := func() {
+		if len(names) > 0 {
+			b.WriteString(output.Wrap("    "+output.Some(names, audit.Shown), width, 4))
+		}
+		names = nil
+	}
+	for i := range r.Changes {
+		c := &r.Changes[i]
+		if head := cmp.Or(c.Release, "no release, namespace "+c.Object.Namespace); head != release || i == 0 {
+			end()
+			release, said = head, ""
+			b.WriteString(output.Wrap(strings.Replace("HelmRelease "+head, "HelmRelease no", "No", 1), width, 2))
+		}
+		if text := c.Sentence(); text != said {
+			end()
+			said = text
+			b.WriteString(output.Wrap("  "+text, width, 4))
+		}
+		names = append(names, strings.TrimSuffix(c.Object.Kind+" "+c.Object.Name+" "+c.Path, " "))
+	}
+	end()
+	b.WriteString(output.Notes(r.Notes, width))
+	s := r.Summary
+	text := fmt.Sprintf("Judged: %d Pods, templates and releases; %d get worse, %d change otherwise, %d could not be told", s.Judged, s.Worse, s.Other, s.Unknown)
+	if r.Namespace != "" {
+		text += ". Namespace " + r.Namespace + " alone was read"
+	}
+	b.WriteString(output.Wrap(text, width, 2))
+	return b.String()
+}

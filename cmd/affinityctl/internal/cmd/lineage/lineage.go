@@ -1,0 +1,77 @@
+package lineage
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/lineage"
+)
+
+// Options select the object.
+type Options struct {
+	Object source.ObjectRef
+}
+
+// Run follows the owners of an object up to its HelmRelease. It reads each owner directly
+// instead of loading a State, which keeps only releases and would list whole kinds for a few reads.
+func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
+	var object *lineage.Object
+	var owners lineage.Getter
+	var err error
+	if len(src.Files) > 0 {
+		object, owners, err = findInFiles(src, o.Object)
+	} else {
+		object, owners, err = findInCluster(ctx, src, o.Object)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return NewReport(object, lineage.Trace(ctx, object, owners)), nil
+}
+
+// findInFiles finds the object, and what reads the others, in files.
+func findInFiles(src *source.Source, asked source.ObjectRef) (*lineage.Object, lineage.Getter, error) {
+	if err := feed.Once(src.Files...); err != nil {
+		return nil, nil, err
+	}
+	namespace := cmp.Or(*src.Namespace, metav1.NamespaceDefault)
+	documents, err := src.FileReader(namespace).Read(src.Files)
+	if err != nil {
+		return nil, nil, err
+	}
+	var found *lineage.Object
+	for i := range documents {
+		object := documents[i].Object
+		if asked.Matches(object) && (object.Namespace == namespace || object.Namespace == "") {
+			found = object
+		}
+	}
+	if found == nil {
+		return nil, nil, exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("%s not found in namespace %s of the files", asked, namespace)}
+	}
+	return found, manifest.NewIndex(documents...), nil
+}
+
+// findInCluster finds them in the cluster.
+func findInCluster(ctx context.Context, src *source.Source, asked source.ObjectRef) (*lineage.Object, lineage.Getter, error) {
+	cluster, err := src.Connect()
+	if err != nil {
+		return nil, nil, err
+	}
+	reads, err := cluster.NewLineageReader(nil)
+	if err != nil {
+		return nil, nil, err
+	}
+	found, err := cluster.GetObject(ctx, asked)
+	if err != nil {
+		return nil, nil, err
+	}
+	return found.Object, reads.Begin(cluster.Namespace).Live(), nil
+}

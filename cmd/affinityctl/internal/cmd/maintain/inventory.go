@@ -1,0 +1,160 @@
+package maintain
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/placement/maintenance"
+	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+)
+
+// inventory is what a plan for several nodes reads beside a State: it keeps whole what is on
+// them, and no other Pods.
+type inventory struct {
+	// includes says whether what is on a node is kept.
+	includes func(node string) bool
+	// progress hears how many objects were read.
+	progress func(objects int)
+	coverage *source.Coverage // tells what a dump lacks
+
+	read     int
+	pods     map[types.NamespacedName]*corev1.Pod
+	machines map[types.NamespacedName]*placement.Request
+	waiting  map[types.NamespacedName]*placement.Request // Pods that have no node
+	// unowned are the nodes of Pods that nobody owns, placeholders of an earlier run maybe.
+	unowned map[types.NamespacedName]string
+}
+
+// newInventory knows of nothing yet.
+func newInventory(of func(string) bool, told func(int), seen *source.Coverage) *inventory {
+	return &inventory{
+		includes: of, progress: told, coverage: seen, pods: map[types.NamespacedName]*corev1.Pod{},
+		machines: map[types.NamespacedName]*placement.Request{}, waiting: map[types.NamespacedName]*placement.Request{}, unowned: map[types.NamespacedName]string{},
+	}
+}
+
+// observe records one that a State is told of.
+func (s *inventory) observe(kind schema.GroupKind, object client.Object) {
+	s.read++
+	s.progress(s.read)
+	s.coverage.Observe(kind, object)
+	key := client.ObjectKeyFromObject(object)
+	switch o := object.(type) {
+	case *corev1.Pod:
+		s.observePod(key, o)
+	case *unstructured.Unstructured:
+		if kind != state.Machine {
+			return
+		}
+		delete(s.machines, key)
+		if machine, err := source.PlacementRequest(o); err == nil && s.includes(machine.NodeName) { // else the State says what is wrong with it
+			s.machines[key] = machine
+		}
+	}
+}
+
+func (s *inventory) observePod(key types.NamespacedName, observePod *corev1.Pod) {
+	delete(s.pods, key)
+	delete(s.waiting, key)
+	switch on := observePod.Spec.NodeName; {
+	case on == "" && observePod.Status.Phase != corev1.PodSucceeded && observePod.Status.Phase != corev1.PodFailed:
+		if request, err := placement.FromPod(observePod); err == nil { // else no scheduler takes it either
+			s.waiting[key] = request
+		}
+		return
+	case s.includes(on):
+		s.pods[key] = observePod
+	}
+	if len(observePod.OwnerReferences) == 0 {
+		s.unowned[key] = observePod.Spec.NodeName
+	}
+}
+
+// fillQuestion fills a question with the nodes of a plan and what is on them. The State keeps nodes
+// and PodDisruptionBudgets whole.
+func (s *inventory) fillQuestion(q *maintenance.Question, read *state.State, names []string) {
+	q.Snapshot, q.Hosts = read.Placement(), state.Objects[*corev1.Node](read, state.Node)
+	q.Budgets, q.Standing = map[types.NamespacedName]*policyv1.PodDisruptionBudget{}, map[types.NamespacedName]string{}
+	for _, budget := range state.Objects[*policyv1.PodDisruptionBudget](read, state.DisruptionBudget) {
+		q.Budgets[client.ObjectKeyFromObject(budget)] = budget
+	}
+	on := map[string]*surge.Candidate{}
+	for _, name := range names {
+		node, _ := state.Object[*corev1.Node](read, state.Node, types.NamespacedName{Name: name})
+		on[name] = &surge.Candidate{Node: node}
+		q.Nodes = append(q.Nodes, on[name])
+		key := q.Placeholder.Key(name)
+		if at, stands := s.unowned[key]; stands {
+			q.Standing[key] = at
+		}
+	}
+	for _, pod := range s.pods {
+		if candidate := on[pod.Spec.NodeName]; candidate != nil {
+			candidate.Pods = append(candidate.Pods, pod)
+			s.coverage.AddPod(pod)
+		}
+	}
+	for _, machine := range s.machines {
+		if on[machine.NodeName] != nil {
+			q.Machines = append(q.Machines, machine)
+		}
+	}
+	q.Waiting = slices.Collect(maps.Values(s.waiting))
+	for _, all := range [][]*placement.Request{q.Machines, q.Waiting} {
+		slices.SortFunc(all, func(a, b *placement.Request) int {
+			return cmp.Or(cmp.Compare(a.Object.Namespace, b.Object.Namespace), cmp.Compare(a.Object.Name, b.Object.Name))
+		})
+	}
+}
+
+// pendingNotes notes the Pods that wait for a node; nil where there are none.
+func (s *inventory) pendingNotes() []string {
+	if len(s.waiting) == 0 {
+		return nil
+	}
+	return []string{output.Plural(len(s.waiting), "Pod") + " without a node may take room first: a place is sure only where there is enough for them too"}
+}
+
+// unreadNotes says, a sentence each, what could not be read and what is not known for it; then
+// what else a dump lacks.
+func (s *inventory) unreadNotes(read *state.State) (unread, notes []string) {
+	for _, kind := range []struct {
+		schema.GroupKind
+		unknown string
+	}{
+		{state.DisruptionBudget, "whether one holds up a drain is not known"},
+		{state.AffinityClass, "which nodes a class has is not known, so a placeholder may land where the Pods may not"},
+		{state.ResourceQuota, "whether one refuses a Pod is not known"},
+		{state.PriorityClass, "priorities that only a class tells are taken for 0"},
+		{state.Namespace, "a namespaceSelector is taken not to match, unless it matches all"},
+		{state.Machine, "where virtual machines are is not known"},
+	} {
+		missing := read.Unread("", kind.GroupKind)
+		if missing == nil || s.coverage != nil && kind.GroupKind != state.DisruptionBudget {
+			continue // what else a dump lacks is told below
+		}
+		unread = append(unread, state.Resource(kind.GroupKind)+" were not read: "+kind.unknown+" ("+missing.Error()+")")
+	}
+	if s.coverage == nil {
+		return unread, nil
+	}
+	nodes := surge.NewSurvey("")
+	for _, node := range state.Objects[*corev1.Node](read, state.Node) {
+		nodes.AddNode(node)
+	}
+	unread = slices.Concat(unread, drain.MissingMachinesNotes(read, nodes), s.coverage.NamespaceNotes(read))
+	return unread, slices.DeleteFunc(s.coverage.Notes(read), func(note string) bool { return slices.Contains(unread, note) })
+}

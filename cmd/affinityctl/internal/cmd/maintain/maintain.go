@@ -1,0 +1,125 @@
+package maintain
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement/maintenance"
+	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+)
+
+// Options select the nodes in exactly one way: by name, by class or by selector.
+type Options struct {
+	drain.PlaceholderOptions
+	Nodes           []string // NAME or node/NAME
+	Class           string
+	Selector        string
+	Parallel        int    // how many nodes to maintain at a time; at least 1
+	Resume          bool   // treat nodes that are not cordoned as done
+	Rolling         bool   // let nodes that are still waiting for maintenance take Pods
+	SchedulerConfig string // file with a KubeSchedulerConfiguration; optional
+}
+
+// Run plans the order in which several nodes are drained, and where their Pods go.
+func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
+	placeholder, err := o.NewPlaceholder(src)
+	if err == nil {
+		err = o.validate()
+	}
+	if err != nil {
+		return nil, err
+	}
+	scheduler, err := src.ReadScheduler(o.SchedulerConfig)
+	if err != nil {
+		return nil, err
+	}
+	line := output.NewProgress(src.Stderr)
+	defer line.End()
+	site, read, err := o.load(ctx, src, line)
+	if err != nil {
+		return nil, err
+	}
+	nodes, err := o.selectNodes(src, read)
+	if err != nil {
+		return nil, err
+	}
+	if err := o.CheckPriorityClass(read); err != nil {
+		return nil, err
+	}
+	q := &maintenance.Question{
+		Parallel: o.Parallel, Rolling: o.Rolling, Scheduler: scheduler, Placeholder: placeholder, ClassOf: drain.ClassSelectors(read),
+		Mode: func(node *corev1.Node) surge.Mode { mode, _, _ := o.ChooseMode(read, node); return mode },
+		Told: func(drains int) { line.Say("%d drains gone through", drains) },
+	}
+	site.fillQuestion(q, read, nodes.names)
+	plan, err := maintenance.Make(q)
+	if err != nil {
+		return nil, err
+	}
+	line.End()
+	unread, notes := site.unreadNotes(read)
+	notes = slices.Concat(notes, site.pendingNotes(), emptiedClassNotes(read, nodes.names))
+	if !o.Rolling && plan.Cost.Unplaced > plan.Given.Unplaced {
+		notes = append(notes, "more would have a place if some of the nodes took Pods until it is their turn, as --rolling lets them")
+	}
+	return newReport(plan, o.Parallel, nodes.done, unread, notes), nil
+}
+
+// validate refuses what cannot be meant.
+func (o *Options) validate() error {
+	ways := min(len(o.Nodes), 1)
+	for _, flag := range []string{o.Class, o.Selector} {
+		ways += min(len(flag), 1)
+	}
+	switch {
+	case ways == 0:
+		return errors.New("name the nodes, or choose them with --class or --selector")
+	case ways > 1:
+		return errors.New("choose the nodes in one way: by name, with --class or with --selector")
+	case o.Parallel < 1:
+		return fmt.Errorf("--parallel %d: at least one node has to be maintained at a time", o.Parallel)
+	case o.Resume && o.Rolling:
+		return errors.New("--resume cannot tell nodes that are done from those that --rolling leaves open until it is their turn: name the nodes that are left")
+	}
+	return nil
+}
+
+// load reads what bears on a plan. Of a cluster, the nodes are read first and then what is on
+// those that are meant, so that a slip is told at once.
+func (o *Options) load(ctx context.Context, src *source.Source, line *output.Progress) (*inventory, *state.State, error) {
+	whole := []schema.GroupKind{state.Node, state.DisruptionBudget, state.AffinityClass, state.PriorityClass, state.Namespace}
+	of, seen := func(string) bool { return true }, source.NewCoverage()
+	if len(src.Files) == 0 {
+		read, err := src.LoadPartial(ctx, state.Options{Extent: state.PoliciesOnly, Whole: whole[:1]}, state.Node, state.AffinityClass)
+		if err == nil {
+			err = source.RequireKinds(read, "", state.Node)
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+		nodes, err := o.selectNodes(src, read)
+		if err != nil {
+			return nil, nil, err
+		}
+		of, seen = func(node string) bool { return slices.Contains(nodes.names, node) }, nil
+	}
+	site := newInventory(of, func(objects int) { line.Say("%d objects read", objects) }, seen)
+	options := state.Options{Whole: whole, Observe: state.Observer{Object: site.observe}}
+	read, err := src.LoadPartial(ctx, options, append(state.Placing(), state.DisruptionBudget, state.AffinityClass)...)
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(src.Files) > 0 && read.Held(state.Pod) == 0 {
+		return nil, nil, drain.ErrNoPods
+	}
+	return site, read, source.RequireKinds(read, "", state.Node, state.Pod)
+}

@@ -1,0 +1,172 @@
+package maintain_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+)
+
+func TestMaintainAnswers(t *testing.T) {
+	for _, tt := range []struct {
+		name string
+		args []string
+		code int
+		file string
+	}{
+		{"people get who goes where, step by step", []string{"-l", "rack=r1", "-f", clitest.RackSnapshot}, 0, "maintain.txt"},
+		{"programs get JSON", []string{"-l", "rack=r1", "-f", clitest.RackSnapshot, "-o", "json"}, 0, "maintain.json"},
+		{"a shell gets commands", []string{"-l", "rack=r1", "-f", clitest.RackSnapshot, "-o", "script", "--parallel", "2", "--image", "example.com/pause:3", "-n", "surge"}, 0, "maintain.sh"},
+		{"a plan that is sure to work ends well", []string{"n1", "n2", "-f", clitest.RackSnapshot, "--require-absorb"}, 0, "maintain-sure.txt"},
+		{"what stops a plan is told first, and ends with one, if asked", []string{"n1", "n3", "-f", clitest.DrainSnapshot, "--require-absorb"}, 1, "maintain-stops.txt"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			code, out, errs := clitest.Invoke(t, "", append([]string{"maintain"}, tt.args...)...)
+			if code != tt.code || errs != "" {
+				t.Errorf("exit code %d, want %d; stderr %q", code, tt.code, errs)
+			}
+			clitest.Golden(t, tt.file, out)
+		})
+	}
+}
+
+func TestMaintainRefusesWhatCannotBeMeant(t *testing.T) {
+	for _, tt := range []struct{ name, args, want string }{
+		{"no node", "", "name the nodes, or choose them with --class or --selector"},
+		{"two ways", "n1 -l rack=r1", "choose the nodes in one way: by name, with --class or with --selector"},
+		{"a slip of the pen", "n1 n44", `node "n44" not found; did you mean "n4"?`},
+		{"a selector that is none", "-l rack=(", "--selector: "},
+		{"nobody chosen", "-l rack=r9", `--selector: no node matches "rack=r9"`},
+		{"classes that were not read", "--class dc1", "affinityclasses: not in the files"},
+		{"nothing at a time", "n1 --parallel 0", "--parallel 0: at least one node has to be maintained at a time"},
+		{"a script without an image", "n1 -o script", "--image: name an image that only waits, such as the pause image of your nodes"},
+		{"nothing to go on with", "n1 n2 --resume", "--resume: none of the nodes is cordoned, so either all are done or the plan was not begun; without --resume it is made anew"},
+		{"what cannot be told apart", "n1 --resume --rolling", "--resume cannot tell nodes that are done from those that --rolling leaves open"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			code, out, errs := clitest.Invoke(t, "", append([]string{"maintain", "-f", clitest.RackSnapshot}, strings.Fields(tt.args)...)...)
+			if code != exit.CodeUsage || out != "" || !strings.Contains(errs, tt.want) {
+				t.Errorf("exit code %d, said %q, stderr %q, want %q", code, out, errs, tt.want)
+			}
+		})
+	}
+}
+
+// All nodes of a class can go only one by one, and some of their Pods move twice.
+func TestMaintainEmptiesAClass(t *testing.T) {
+	text := edited(t, "nodeName: n1\n", "nodeName: n1\n      nodeSelector: {rack: r1}\n", "nodeName: n2\n", "nodeName: n2\n      nodeSelector: {rack: r1}\n", "nodeName: n3\n", "nodeName: n3\n      nodeSelector: {rack: r1}\n") +
+		"---\napiVersion: cozystack.io/v1alpha1\nkind: AffinityClass\nmetadata: {name: first}\nspec: {nodeSelector: {rack: r1}}\n"
+	_, out, errs := clitest.Invoke(t, text, "maintain", "--class", "first", "-f", "-")
+	for _, want := range []string{"cannot be carried out:\n  Pod shop/mq-0 on n3: no place", "note: these are all nodes of AffinityClass first, so its Pods have no others to go to\n", "as --rolling lets them\n"} {
+		if !strings.Contains(out, want) {
+			t.Errorf("no %q in\n%s%s", want, out, errs)
+		}
+	}
+	if _, out, _ := clitest.Invoke(t, text, "maintain", "--class", "first", "--rolling", "-f", "-"); strings.Contains(out, "no place") || !strings.Contains(out, "It takes 5 moves, 1 of them twice;") {
+		t.Errorf("rolling:\n%s", out)
+	}
+	if code, _, errs := clitest.Invoke(t, text, "maintain", "--class", "frst", "-f", "-"); code != exit.CodeUsage || !strings.Contains(errs, `--class "frst": AffinityClass not found; did you mean "first"?`) {
+		t.Errorf("exit code %d: %s", code, errs)
+	}
+}
+
+// edited is the dump of the rack with some of it written otherwise.
+func edited(t *testing.T, pairs ...string) string {
+	t.Helper()
+	text, err := os.ReadFile(clitest.RackSnapshot)
+	if err != nil {
+		t.Fatal(err)
+	}
+	changed := strings.NewReplacer(pairs...).Replace(string(text))
+	if changed == string(text) {
+		t.Fatalf("%s has none of %q", clitest.RackSnapshot, pairs)
+	}
+	return changed
+}
+
+// Nodes that are not cordoned are back, and take the Pods of the others.
+func TestMaintainGoesOn(t *testing.T) {
+	begun := edited(t, "labels: {kubernetes.io/hostname: n2, rack: r1}}", "labels: {kubernetes.io/hostname: n2, rack: r1}}\n    spec: {unschedulable: true}")
+	code, out, errs := clitest.Invoke(t, begun, "maintain", "-l", "rack=r1", "--resume", "-f", "-")
+	if code != 0 || errs != "" || !strings.Contains(out, "Maintenance of 1 node, 1 at a time.\nBack already: n1, n3.\n") || strings.Contains(out, "   cordon") {
+		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
+	}
+}
+
+// What a user may not list is named, with what is not known for it.
+func TestMaintainSaysWhatItMayNotRead(t *testing.T) {
+	cluster := clitest.Serve(t, clitest.RackSnapshot)
+	cluster.Forbid("poddisruptionbudgets")
+	config := cluster.Kubeconfig(t, "")
+	code, out, errs := clitest.Invoke(t, "", "maintain", "n1", "n2", "--kubeconfig", config, "--require-absorb")
+	if code != exit.CodeNegative || errs != "" || !strings.Contains(out, "poddisruptionbudgets were not read: whether one holds up a drain is not known (") {
+		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
+	}
+	if code, out, _ := clitest.Invoke(t, "", "maintain", "n1", "--kubeconfig", config, "-o", "script", "--image", "pause"); code != 0 || !strings.Contains(out, "\nkubectl --kubeconfig="+config+" --context=") {
+		t.Errorf("exit code %d, the script does not say of which cluster:\n%s", code, out)
+	}
+	cluster.Forbid("pods")
+	if code, _, errs := clitest.Invoke(t, "", "maintain", "n1", "--kubeconfig", config); code != exit.CodeUnavailable || !strings.Contains(errs, "pods") {
+		t.Errorf("exit code %d, stderr %q", code, errs)
+	}
+}
+
+func TestMaintainHeedsWhoWaits(t *testing.T) {
+	code, out, errs := clitest.Invoke(t, edited(t, "      nodeName: n5\n", ""), "maintain", "n1", "-f", "-")
+	if code != 0 || errs != "" || !strings.Contains(out, "note: 1 Pod without a node may take room first") {
+		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
+	}
+}
+
+func TestMaintainIsNotSureWithoutBudgets(t *testing.T) {
+	text := edited(t, "PodDisruptionBudget", "LimitRange", "policy/v1", "v1")
+	code, out, _ := clitest.Invoke(t, text, "maintain", "n1", "n2", "-f", "-", "--require-absorb")
+	if code != exit.CodeNegative || !strings.Contains(out, "poddisruptionbudgets were not read: whether one holds up a drain is not known") {
+		t.Errorf("exit code %d:\n%s", code, out)
+	}
+}
+
+// Whatever a dump calls its objects, the script calls kubectl and what maintains a node.
+func TestNoNameBreaksOutOfTheScript(t *testing.T) {
+	for _, name := range []string{"n1; reboot", "$(reboot)", "`reboot`", "n'1; reboot '", `n\"1`, `--all\nreboot`, "a b*"} {
+		text := edited(t, "n1", `"`+name+`"`, "mq-0", `"`+name+`"`)
+		code, script, errs := clitest.Invoke(t, text, "maintain", "-l", "rack=r1", "-f", "-", "-o", "script", "--image", "x'; reboot '")
+		if code != 0 {
+			t.Fatalf("%q: exit code %d: %s", name, code, errs)
+		}
+		if said := carriedOut(t, script); strings.Contains(said, "reboot is called") || strings.Count(said, "uncordon is called") != 3 {
+			t.Errorf("%q makes a shell say\n%s\nof\n%s", name, said, script)
+		}
+	}
+}
+
+// carriedOut is what a shell says of a script where there is nothing but what tells that it
+// is called.
+func carriedOut(t *testing.T, script string) string {
+	t.Helper()
+	bin := t.TempDir()
+	for name, text := range map[string]string{"kubectl": "echo $1 is called", "reboot": "echo reboot is called", "upkeep": ":"} {
+		if err := os.WriteFile(filepath.Join(bin, name), []byte("#!/bin/sh\n"+text+"\n"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	command := exec.CommandContext(t.Context(), "/bin/sh", "-c", script)
+	command.Env = []string{"PATH=" + bin, "MAINTAIN=upkeep"}
+	out, err := command.CombinedOutput()
+	if err != nil {
+		t.Errorf("%v: %s", err, out)
+	}
+	return string(out)
+}
+
+// A shell at the end of a pipe does not wait for the exit code.
+func TestNoScriptIsPrintedOfAPlanThatHasToWorkAndMayNot(t *testing.T) {
+	code, out, errs := clitest.Invoke(t, "", "maintain", "n1", "n3", "-f", clitest.DrainSnapshot, "--require-absorb", "-o", "script", "--image", "pause")
+	if code != 1 || out != "" || !strings.Contains(errs, "-o text says why") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}

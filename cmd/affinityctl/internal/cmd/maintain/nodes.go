@@ -1,0 +1,122 @@
+package maintain
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	apilabels "k8s.io/apimachinery/pkg/labels"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+)
+
+// nodeSelection are the nodes of a plan.
+type nodeSelection struct {
+	names []string
+	done  []string // of a plan that is gone on with, those that are back
+}
+
+// selectNodes finds the nodes that the user means, in the order given or by name.
+func (o *Options) selectNodes(src *source.Source, read *state.State) (*nodeSelection, error) {
+	nodes := state.Objects[*corev1.Node](read, state.Node)
+	var found []*corev1.Node
+	var err error
+	switch {
+	case o.Class != "":
+		found, err = o.nodesInClass(src, read, nodes)
+	case o.Selector != "":
+		found, err = o.nodesMatching(nodes)
+	default:
+		found, err = nodesNamed(nodes, o.Nodes)
+	}
+	if err != nil {
+		return nil, err
+	}
+	c := &nodeSelection{}
+	for _, node := range found {
+		if o.Resume && !node.Spec.Unschedulable {
+			c.done = append(c.done, node.Name)
+		} else {
+			c.names = append(c.names, node.Name)
+		}
+	}
+	if len(c.names) == 0 {
+		return nil, errors.New("--resume: none of the nodes is cordoned, so either all are done or the plan was not begun; without --resume it is made anew")
+	}
+	return c, nil
+}
+
+// nodesNamed are the nodes of these names, each once.
+func nodesNamed(nodes []*corev1.Node, args []string) ([]*corev1.Node, error) {
+	var found []*corev1.Node
+	for _, arg := range args {
+		name := source.TrimKind(arg, "node", "nodes", "no")
+		at := slices.IndexFunc(nodes, func(n *corev1.Node) bool { return n.Name == name })
+		if at < 0 {
+			return nil, fmt.Errorf("node %q not found%s", name, output.Meant(name, nodeNames(nodes)))
+		}
+		if !slices.Contains(found, nodes[at]) {
+			found = append(found, nodes[at])
+		}
+	}
+	return found, nil
+}
+
+func nodeNames(nodes []*corev1.Node) []string {
+	names := make([]string, len(nodes))
+	for i := range nodes {
+		names[i] = nodes[i].Name
+	}
+	return names
+}
+
+func (o *Options) nodesInClass(src *source.Source, read *state.State, nodes []*corev1.Node) ([]*corev1.Node, error) {
+	if missing := source.UnreadError(read, state.AffinityClass); missing != nil {
+		if len(src.Files) == 0 {
+			missing = exit.Unavailable(missing)
+		}
+		return nil, missing
+	}
+	class, err := read.Policy().Class(o.Class)
+	if err != nil {
+		return nil, fmt.Errorf("--class %q: %w%s", o.Class, err, output.Meant(o.Class, read.Policy().Names()))
+	}
+	found := slices.DeleteFunc(nodes, func(n *corev1.Node) bool { return !class.Has(n) })
+	if len(found) == 0 {
+		return nil, fmt.Errorf("--class: AffinityClass %q has no nodes", o.Class)
+	}
+	return found, nil
+}
+
+func (o *Options) nodesMatching(nodes []*corev1.Node) ([]*corev1.Node, error) {
+	selector, err := apilabels.Parse(o.Selector)
+	if err != nil {
+		return nil, fmt.Errorf("--selector: %w", err)
+	}
+	found := slices.DeleteFunc(nodes, func(n *corev1.Node) bool { return !selector.Matches(apilabels.Set(n.Labels)) })
+	if len(found) == 0 {
+		return nil, fmt.Errorf("--selector: no node matches %q", o.Selector)
+	}
+	return found, nil
+}
+
+// emptiedClassNotes notes the classes of which the plan takes every node.
+func emptiedClassNotes(read *state.State, names []string) []string {
+	var notes []string
+	nodes := state.Objects[*corev1.Node](read, state.Node)
+	for _, name := range read.Policy().Names() {
+		class, err := read.Policy().Class(name)
+		if err != nil {
+			continue
+		}
+		of := slices.DeleteFunc(slices.Clone(nodes), func(n *corev1.Node) bool { return !class.Has(n) })
+		if len(of) > 0 && !slices.ContainsFunc(of, func(n *corev1.Node) bool { return !slices.Contains(names, n.Name) }) {
+			notes = append(notes, fmt.Sprintf("these are all nodes of AffinityClass %s, so its Pods have no others to go to", name))
+		}
+	}
+	return notes
+}

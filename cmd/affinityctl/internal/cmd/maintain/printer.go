@@ -1,0 +1,136 @@
+package maintain
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+)
+
+// Text is the plan for people.
+func (m *Report) Text(width int) string {
+	var b strings.Builder
+	line := func(indent int, format string, values ...any) {
+		b.WriteString(output.Wrap(strings.Repeat(" ", indent)+fmt.Sprintf(format, values...), width, indent+2))
+	}
+	line(0, "%s", m.headline())
+	for i := range m.Stops[:min(output.MaxListed, len(m.Stops))] {
+		line(2, "%s", m.Stops[i].String())
+	}
+	if more := len(m.Stops) - output.MaxListed; more > 0 {
+		line(2, "and %d more, all of which -o json lists", more)
+	}
+	if len(m.Done) > 0 {
+		line(0, "Back already: %s.", output.JoinShort(m.Done))
+	}
+	for i := range m.Steps {
+		line(0, "")
+		m.Steps[i].text(i+1, line)
+	}
+	line(0, "")
+	line(0, "It takes %s.", m.Cost.String())
+	line(0, "In the order given, each node cordoned only in its turn, it would be %s.", m.Given.String())
+	if len(m.Notes) > 0 {
+		line(0, "")
+	}
+	return b.String() + output.Notes(m.Notes, width)
+}
+
+func (m *Report) headline() string {
+	nodes := 0
+	for i := range m.Steps {
+		nodes += len(m.Steps[i].Nodes)
+	}
+	text := fmt.Sprintf("Maintenance of %s, %d at a time.", output.Plural(nodes, "node"), m.Parallel)
+	switch {
+	case len(m.Stops) > 0:
+		text += " As things stand it cannot be carried out:"
+	case !m.Works:
+		text += " It may not work out: what is not sure is said below."
+	}
+	return text
+}
+
+// text is a step: what to do, and what becomes of whom.
+func (s *Step) text(number int, line func(int, string, ...any)) {
+	leaving := append(append([]Move{}, s.Pods...), s.Machines...)
+	line(0, "%d. %s: %s", number, strings.Join(s.Nodes, ", "), s.summary())
+	if len(s.Cordon) > 0 {
+		line(3, "cordon %s: no host until it is back", strings.Join(s.Cordon, ", "))
+	}
+	for _, p := range s.Placeholders {
+		line(3, "reserve %s by %s%s", drain.FormatQuantities(p.Requests, "a Pod's place alone"), p.Name, p.landing())
+	}
+	for _, leaver := range leaving[:min(output.MaxListed, len(leaving))] {
+		line(3, "%s %s", leaver.Name, leaver.destination())
+	}
+	if more := len(leaving) - output.MaxListed; more > 0 {
+		line(3, "and %d more", more)
+	}
+	for i := range s.Budgets {
+		budget := &s.Budgets[i]
+		line(3, "PodDisruptionBudget %s%s", budget.Budget, budget.Describe())
+	}
+}
+
+func (s *Step) summary() string {
+	return drain.CountMovers(len(s.Pods), len(s.Machines), "leaves", "leave")
+}
+
+func (p *Reservation) landing() string {
+	switch {
+	case p.Refused != "":
+		return ", which a quota refuses: " + p.Refused
+	case p.Stands != "":
+		return ", which is on " + p.Stands + " already"
+	case len(p.Hosts) == 0:
+		return ", which only a new node could take"
+	}
+	return ", which could land on " + output.JoinShort(p.Hosts)
+}
+
+// destination says where one goes, and how sure that is.
+func (p *Move) destination() string {
+	others := ""
+	if more := p.Hosts - 1; more > 0 {
+		others = fmt.Sprintf(" or %s", output.Plural(more, "other"))
+	}
+	switch p.Verdict {
+	case drain.VerdictPlaced:
+		return "goes to " + p.Node + others
+	case drain.VerdictMayBePlaced:
+		text := "may go to " + p.Node + others
+		if len(p.Unknown) > 0 {
+			text += " (" + strings.Join(p.Unknown, "; ") + ")"
+		}
+		return text
+	default:
+		return "has no place"
+	}
+}
+
+// String is a cost for people.
+func (c *Cost) String() string {
+	parts := []string{output.Plural(c.Moves, "move") + ", " + twice(c.Twice), output.Plural(c.Rounds, "round") + " of evictions"}
+	if c.Unplaced > 0 {
+		parts = append(parts, fmt.Sprintf("%d without a place", c.Unplaced))
+	}
+	return strings.Join(append(parts, "at most "+drain.FormatQuantities(c.Reserved, "nothing")+" reserved"), "; ")
+}
+
+func twice(n int) string {
+	if n == 0 {
+		return "nobody twice"
+	}
+	return fmt.Sprintf("%d of them twice", n)
+}
+
+// String is a reason for people.
+func (s *Stop) String() string {
+	on := ""
+	if s.Node != "" {
+		on = " on " + s.Node
+	}
+	return fmt.Sprintf("%s %s%s: %s", s.Kind, s.Name, on, s.Message)
+}

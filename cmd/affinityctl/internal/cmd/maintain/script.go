@@ -1,0 +1,172 @@
+package maintain
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement/maintenance"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+)
+
+const scriptHeader = `#!/bin/sh
+# %s
+#
+# Each line is a command by itself, to be run one after another; what maintains a node is
+# then done by hand in place of the lines that begin with $MAINTAIN. Or run all of it with
+# the command that maintains a node, whose name it is given:
+#   MAINTAIN=./upgrade-node sh plan.sh
+case $- in *i*) ;; *) set -e ;; esac
+: "${MAINTAIN:?is to be the command that maintains a node}"
+`
+
+// WriteScript writes the plan as commands of kubectl, each with flags that say of which cluster.
+func (m *Report) WriteScript(w io.Writer, kubectlFlags []string) error {
+	s := &script{call: "kubectl"}
+	for _, flag := range kubectlFlags {
+		s.call += " " + quote(flag)
+	}
+	fmt.Fprintf(&s.text, scriptHeader, output.Line(m.headline()))
+	for i := range m.Stops {
+		s.note("STOPS IT: %s", m.Stops[i].String())
+	}
+	for _, note := range m.Notes {
+		s.note("note: %s", note)
+	}
+	for i := range m.Steps {
+		if err := s.step(i+1, &m.Steps[i], &m.plan.Steps[i]); err != nil {
+			return err
+		}
+	}
+	_, err := io.WriteString(w, s.text.String())
+	return err
+}
+
+// script is commands and comments, a line each.
+type script struct {
+	text strings.Builder
+	call string // of kubectl, with its flags
+}
+
+func (s *script) note(format string, values ...any) {
+	fmt.Fprintf(&s.text, "# %s\n", output.Line(fmt.Sprintf(format, values...)))
+}
+
+// run is a line that calls kubectl.
+func (s *script) run(words ...string) {
+	s.text.WriteString(s.call)
+	for _, word := range words {
+		s.text.WriteString(" " + quote(word))
+	}
+	s.text.WriteString("\n")
+}
+
+// step writes one. A placeholder that the Pods do not preempt goes right before they do.
+func (s *script) step(number int, report *Step, plan *maintenance.Step) error {
+	s.text.WriteString("\n")
+	s.note("%d. %s: %s", number, strings.Join(plan.Nodes, ", "), report.summary())
+	if len(plan.Cordon) > 0 {
+		s.run(append([]string{"cordon"}, nodeArgs(plan.Cordon)...)...)
+	}
+	for i := range plan.Placeholders {
+		if err := s.reserve(&plan.Placeholders[i], report.Placeholders[i].landing()); err != nil {
+			return err
+		}
+		s.checkNotCordoned(&plan.Placeholders[i], plan.Cordon)
+	}
+	s.release(plan, false)
+	for _, leaver := range report.Pods {
+		s.note("%s %s", leaver.Name, leaver.destination())
+	}
+	for i := range report.Budgets {
+		budget := &report.Budgets[i]
+		s.note("PodDisruptionBudget %s%s", budget.Budget, budget.Describe())
+	}
+	s.run(append(append([]string{"drain"}, nodeArgs(plan.Nodes)...), drainFlags(plan)...)...)
+	for _, machine := range report.Machines {
+		s.note("Machine %s %s: move it before you go on, as kubectl drain does not", machine.Name, machine.destination())
+	}
+	s.release(plan, true)
+	for _, node := range plan.Nodes {
+		s.text.WriteString("$MAINTAIN " + quote(node) + "\n")
+	}
+	s.run(append(append([]string{"wait"}, nodeArgs(plan.Nodes)...), "--for=condition=Ready", "--timeout=30m")...)
+	s.run(append([]string{"uncordon"}, nodeArgs(plan.Nodes)...)...)
+	return nil
+}
+
+// reserve creates a placeholder, anew where one is there of an earlier run, and waits until
+// it has a node.
+func (s *script) reserve(p *maintenance.Placeholder, landing string) error {
+	content, err := drain.ManifestContent(p.Pod)
+	if err != nil {
+		return err
+	}
+	manifest, err := json.Marshal(content)
+	if err != nil {
+		return err
+	}
+	s.note("reserves room for the Pods of %s%s", p.For, landing)
+	if p.Stands != "" {
+		s.delete(p)
+	}
+	s.text.WriteString("printf %s " + quote(string(manifest)) + " | ")
+	s.run("apply", "-f", "-")
+	s.run("wait", "--namespace="+p.Pod.Namespace, "pod/"+p.Pod.Name, "--for=condition=PodScheduled", "--timeout=30m")
+	return nil
+}
+
+// checkNotCordoned ends the script where a placeholder is on a node that was just cordoned: a busy
+// scheduler may hear of the Pod first. The Pod itself cannot refuse a node by its name, since
+// Karpenter then provisions none for it.
+func (s *script) checkNotCordoned(p *maintenance.Placeholder, cordoned []string) {
+	if len(cordoned) == 0 {
+		return
+	}
+	selector := "--field-selector=metadata.name=" + p.Pod.Name + ",spec.nodeName!=" + strings.Join(cordoned, ",spec.nodeName!=")
+	late := quote("STOP: " + p.Pod.Name + " may be on a cordoned node; plan again with --resume")
+	fmt.Fprintf(&s.text, "test -n \"$(%s get pods %s %s --output=name)\" || { echo %s >&2; false; }\n",
+		s.call, quote("--namespace="+p.Pod.Namespace), quote(selector), late)
+}
+
+// release deletes the placeholders that yield to the Pods, or the others.
+func (s *script) release(plan *maintenance.Step, yielding bool) {
+	for i := range plan.Placeholders {
+		if p := &plan.Placeholders[i]; p.Yields == yielding {
+			s.delete(p)
+		}
+	}
+}
+
+func (s *script) delete(p *maintenance.Placeholder) {
+	s.run("delete", "--namespace="+p.Pod.Namespace, "pod/"+p.Pod.Name, "--ignore-not-found")
+}
+
+// drainFlags are what kubectl drain asks for: the Pods of DaemonSets stay, and data in an
+// emptyDir are lost.
+func drainFlags(plan *maintenance.Step) []string {
+	flags := []string{"--ignore-daemonsets"}
+	if slices.ContainsFunc(plan.Places, func(p maintenance.Place) bool { return p.EmptyDir }) {
+		flags = append(flags, "--delete-emptydir-data")
+	}
+	return flags
+}
+
+// nodeArgs name nodes so that none is taken for a flag.
+func nodeArgs(names []string) []string {
+	return output.MapSlice(names, func(name string) string { return "node/" + name })
+}
+
+var shellSafe = regexp.MustCompile(`^[A-Za-z0-9_./=:,@%+-]+$`)
+
+// quote makes a word of a shell of any text.
+func quote(text string) string {
+	if shellSafe.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}

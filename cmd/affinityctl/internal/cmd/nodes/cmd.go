@@ -1,0 +1,138 @@
+// Package nodes implements "affinityctl nodes", which lists nodes with their AffinityClasses and
+// requested resources.
+package nodes
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+)
+
+// command holds the parsed flags.
+type command struct {
+	cmdutil.Flags
+	Options
+	watch    bool
+	interval time.Duration // how often --watch prints the report
+}
+
+// New returns the nodes command.
+func New() *cobra.Command {
+	return (&command{interval: 5 * time.Second}).build()
+}
+
+func (o *command) build() *cobra.Command {
+	o.Flags = cmdutil.NewFlags()
+	cmd := &cobra.Command{
+		Use:   "nodes [NAME]",
+		Short: "Show nodes with readiness, taints, addresses and AffinityClasses",
+		Long: `Show nodes with readiness, taints, addresses and the AffinityClasses they belong
+to, of a cluster or, with --snapshot, of what
+"kubectl get nodes,affinityclasses -o yaml" printed. Nothing is written.
+
+With --requests also what their Pods request of what they have; that reads the Pods of
+all namespaces.
+
+Exit codes: 0 good, 1 the snapshot lacks part of the answer, 2 the question was bad, or there
+is no node of that name, 4 the cluster could not be read.`,
+		Example: `  # every node of the cluster, again and again
+  affinityctl nodes --watch
+
+  # the fullest of a class first
+  affinityctl nodes --class dc1 --requests --sort-by cpu
+
+  # everything about one, of a dump
+  affinityctl nodes node-a --snapshot dump.yaml`,
+		Args:              cobra.MaximumNArgs(1),
+		ValidArgsFunction: o.CompleteNames(state.Node),
+		RunE:              o.run,
+	}
+	f := cmd.Flags()
+	o.AddFileFlags(cmd, "snapshot", "", "file or directory to read instead of a cluster, - for standard input; may be repeated")
+	f.BoolVarP(&o.watch, "watch", "w", false, "show again every 5 seconds, until interrupted")
+	f.BoolP("all-namespaces", "A", false, "ignored: nodes have no namespace")
+	f.BoolVar(&o.Requests, "requests", false, "read the Pods too, and show what they request")
+	f.StringVar(&o.Filter.Class, "class", "", "only nodes of this AffinityClass")
+	f.StringVar(&o.Filter.Taint, "taint", "", "only nodes with this taint: a key, key=value, or either with :Effect")
+	f.StringVarP(&o.Filter.Selector, "selector", "l", "", "only nodes whose labels match, such as zone=a,!spot")
+	f.StringVar(&o.Filter.SortBy, "sort-by", "name", "name or, with --requests, the fullest first by pods, cpu, memory or another resource")
+	o.AddFlags(cmd, "ignored: nodes have no namespace")
+	return cmd
+}
+
+func (o *command) run(cmd *cobra.Command, args []string) error {
+	if err := feed.Once(o.Files...); err != nil {
+		return err
+	}
+	if o.watch && len(o.Files) > 0 {
+		return errors.New("--watch shows a cluster again and again, and a --snapshot does not change: leave one out")
+	}
+	found, notes, err := o.report(cmd, args)
+	if err == nil {
+		err = o.Print(cmd, found, len(notes) > 0)
+	}
+	if err != nil || !o.watch {
+		return err
+	}
+	ticker := time.NewTicker(o.interval)
+	defer ticker.Stop()
+	for {
+		select {
+		case <-cmd.Context().Done():
+			return nil
+		case <-ticker.C:
+			if err := o.refresh(cmd, args); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// refresh shows once more. A cluster that could be read before is waited for: whoever
+// watches nodes may be restarting one.
+func (o *command) refresh(cmd *cobra.Command, args []string) error {
+	found, _, err := o.report(cmd, args)
+	var end exit.Error
+	switch {
+	case cmd.Context().Err() != nil:
+		return nil
+	case errors.As(err, &end) && end.Code == exit.CodeUnavailable:
+		fmt.Fprintf(cmd.ErrOrStderr(), "error: %s\n", output.Visible(err.Error()))
+		return nil
+	case err != nil:
+		return err
+	}
+	between := "\n"
+	if o.Format.Format == output.YAML {
+		between = "---\n"
+	}
+	if _, err := io.WriteString(cmd.OutOrStdout(), between); err != nil {
+		return err
+	}
+	return o.Format.Write(cmd.OutOrStdout(), found)
+}
+
+// report reports on the named node, or on all nodes, and returns the report's notes.
+func (o *command) report(cmd *cobra.Command, args []string) (output.Report, []string, error) {
+	if len(args) > 0 {
+		detail, err := Describe(cmd.Context(), o.SourceFor(cmd), DescribeOptions{Name: args[0], Requests: o.Requests})
+		if err != nil {
+			return nil, nil, err
+		}
+		return detail, detail.notes, nil
+	}
+	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)
+	if err != nil {
+		return nil, nil, err
+	}
+	return report, report.Notes, nil
+}

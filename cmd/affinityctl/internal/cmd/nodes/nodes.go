@@ -1,0 +1,115 @@
+package nodes
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+)
+
+// Options select the nodes to list.
+type Options struct {
+	Requests bool // also read all Pods, and report what they request of each node
+	Filter   Filter
+}
+
+// Run lists nodes with their readiness, taints, addresses and AffinityClasses.
+func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
+	all, _, err := o.load(ctx, src)
+	if err != nil {
+		return nil, err
+	}
+	return all.Filter(o.Filter)
+}
+
+// DescribeOptions select one node.
+type DescribeOptions struct {
+	Name     string // NAME or node/NAME
+	Requests bool   // as in Options
+}
+
+// Describe reports on one node.
+func Describe(ctx context.Context, src *source.Source, o DescribeOptions) (*Detail, error) {
+	all, read, err := (&Options{Requests: o.Requests}).load(ctx, src)
+	if err != nil {
+		return nil, err
+	}
+	name := source.TrimKind(o.Name, "node", "nodes", "no")
+	at := slices.IndexFunc(all.Nodes, func(n Node) bool { return n.Name == name })
+	if at < 0 {
+		return nil, fmt.Errorf("node %q not found", name)
+	}
+	node := state.Objects[*corev1.Node](read, state.Node)[at].DeepCopy()
+	node.APIVersion, node.Kind = "v1", "Node" // items of a typed list do not have these
+	return &Detail{node, new(all.Nodes[at]), all.Notes}, nil
+}
+
+var missingKindNotes = map[schema.GroupKind]string{
+	state.Node: "Nodes: which there are", state.AffinityClass: "AffinityClasses: to which the nodes belong", state.Pod: "Pods: what they request",
+}
+
+// load describes all nodes, in the same order as the returned State has them.
+func (o *Options) load(ctx context.Context, src *source.Source) (*Report, *state.State, error) {
+	options, kinds := state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{state.Node}}, []schema.GroupKind{state.Node, state.AffinityClass}
+	asked := nodeRequests{}
+	if o.Requests {
+		options.Extent, options.Observe.Object = state.TagsOnly, asked.observe
+		kinds = append(kinds, state.Pod)
+	}
+	read, err := src.Load(ctx, options, kinds...)
+	if err != nil {
+		return nil, nil, err
+	}
+	found := &Report{Nodes: describeNodes(read)}
+	for _, kind := range kinds {
+		if source.UnreadError(read, kind) != nil {
+			found.Notes = append(found.Notes, "the snapshot has no "+missingKindNotes[kind]+" is not known")
+		}
+	}
+	if o.Requests && source.UnreadError(read, state.Pod) == nil {
+		asked.setUsage(read, found.Nodes)
+	}
+	return found, read, nil
+}
+
+// describeNodes answers for every node of a State that keeps nodes whole, sorted by name. A class
+// that cannot be compiled has no nodes.
+func describeNodes(s *state.State) []Node {
+	nodes, classes := state.Objects[*corev1.Node](s, state.Node), s.Policy().Names()
+	found := make([]Node, 0, len(nodes))
+	for _, node := range nodes {
+		n := describeNode(node)
+		for _, name := range classes {
+			if class, err := s.Policy().Class(name); err == nil && class.Has(node) {
+				n.Classes = append(n.Classes, name)
+			}
+		}
+		found = append(found, n)
+	}
+	return found
+}
+
+func describeNode(node *corev1.Node) Node {
+	n := Node{Name: node.Name, Ready: string(corev1.ConditionUnknown), Schedulable: !node.Spec.Unschedulable,
+		Taints: []string{}, Addresses: []string{}, Classes: []string{}, Labels: node.Labels}
+	if n.Labels == nil {
+		n.Labels = map[string]string{}
+	}
+	for _, c := range node.Status.Conditions {
+		if c.Type == corev1.NodeReady {
+			n.Ready = string(c.Status)
+		}
+	}
+	for i := range node.Spec.Taints {
+		n.Taints = append(n.Taints, node.Spec.Taints[i].ToString())
+	}
+	for _, a := range node.Status.Addresses {
+		n.Addresses = append(n.Addresses, a.Address)
+	}
+	return n
+}

@@ -1,0 +1,114 @@
+package nodes_test
+
+import (
+	"bytes"
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/root"
+)
+
+func TestNodesAnswers(t *testing.T) {
+	for _, tt := range []struct {
+		name string
+		args []string
+		file string
+	}{
+		{"all of them", nil, "nodes.txt"},
+		{"all of them for programs", []string{"-o", "json"}, "nodes.json"},
+		{"everything about one", []string{"node-a"}, "node.txt"},
+		{"the whole object of one", []string{"node-a", "-o", "json"}, "node.json"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			code, out, errs := clitest.Invoke(t, "", append([]string{"nodes", "--snapshot", clitest.PreviewSnapshot}, tt.args...)...)
+			if code != 0 || errs != "" {
+				t.Errorf("exit code %d, stderr %q", code, errs)
+			}
+			clitest.Golden(t, tt.file, out)
+		})
+	}
+}
+
+func TestNodesDoesNotKnowEveryName(t *testing.T) {
+	if code, _, errs := clitest.Invoke(t, "", "nodes", "node-z", "--snapshot", clitest.PreviewSnapshot); code != 2 || !strings.Contains(errs, `"node-z" not found`) {
+		t.Errorf("exit code %d, stderr %q", code, errs)
+	}
+}
+
+func TestNodesInYAMLAreThoseInJSON(t *testing.T) {
+	for _, args := range [][]string{{"nodes", "--snapshot", clitest.PreviewSnapshot}, {"nodes", "node-a", "--snapshot", clitest.PreviewSnapshot}, {"preview", "-f", clitest.WebManifest, "--snapshot", clitest.PreviewSnapshot}} {
+		_, asJSON, _ := clitest.Invoke(t, "", append(args, "-o", "json")...)
+		code, asYAML, errs := clitest.Invoke(t, "", append(args, "-o", "yaml")...)
+		want, err := yaml.JSONToYAML([]byte(asJSON))
+		if code != 0 || err != nil || asYAML != string(want) {
+			t.Errorf("%v: exit code %d, %v, %s\n%s", args, code, err, errs, asYAML)
+		}
+	}
+}
+
+// until cancels once a text has come so often.
+type until struct {
+	said   bytes.Buffer
+	text   string
+	times  int
+	cancel context.CancelFunc
+}
+
+func (u *until) Write(text []byte) (int, error) {
+	n, err := u.said.Write(text)
+	if strings.Count(u.String(), u.text) >= u.times {
+		u.cancel()
+	}
+	return n, err
+}
+
+func (u *until) String() string { return u.said.String() }
+
+func TestNodesAreWatchedUntilInterrupted(t *testing.T) {
+	for format, between := range map[output.Format]string{output.Text: "\n\nNAME", output.YAML: "\n---\nnodes:", output.JSON: "}\n\n{"} {
+		t.Run(string(format), func(t *testing.T) {
+			cluster := clitest.Serve(t, clitest.PreviewSnapshot)
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			out := &until{text: between, times: 2, cancel: cancel}
+			var errs bytes.Buffer
+			cmd := nodes.NewWithInterval(time.Millisecond)
+			cmd.SetArgs([]string{"--watch", "-o", string(format), "--kubeconfig", cluster.Kubeconfig(t, "")})
+			cmd.SetOut(out)
+			if code := root.Execute(ctx, cmd, &errs); code != 0 || errs.Len() > 0 {
+				t.Errorf("exit code %d: %s", code, errs.String())
+			}
+			if shown := strings.Count(out.String(), between); shown < 2 {
+				t.Errorf("shown again %d times:\n%s", shown, out.String())
+			}
+		})
+	}
+}
+
+func TestAFileIsNotWatched(t *testing.T) {
+	code, out, errs := clitest.Invoke(t, "", "nodes", "--watch", "--snapshot", clitest.PreviewSnapshot)
+	if code != 2 || out != "" || !strings.Contains(errs, "a --snapshot does not change") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+func TestAWatchOutlivesAClusterThatIsAway(t *testing.T) {
+	cluster := clitest.Serve(t, clitest.PreviewSnapshot)
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	away := &until{text: "error: list nodes", times: 2, cancel: cancel}
+	cmd := nodes.NewWithInterval(time.Millisecond)
+	cmd.SetArgs([]string{"--watch", "--kubeconfig", cluster.Kubeconfig(t, "")})
+	cmd.SetOut(&until{text: "NAME", times: 1, cancel: func() { cluster.Forbid("nodes") }})
+	cmd.SetErr(away)
+	if code := root.Execute(ctx, cmd, away); code != 0 || strings.Count(away.String(), "error: list nodes") < 2 {
+		t.Errorf("exit code %d: %s", code, away.String())
+	}
+}

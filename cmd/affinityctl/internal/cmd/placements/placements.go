@@ -1,0 +1,100 @@
+package placements
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+)
+
+// Options select the records.
+type Options struct {
+	AllNamespaces   bool   // otherwise the namespace of the source
+	Pod             string // optional
+	Release         string // optional
+	ServerNamespace string // where the server stores the records
+}
+
+// Run reads the records of how Pods came to their nodes.
+func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
+	cluster, err := src.Connect()
+	if err != nil {
+		return nil, err
+	}
+	namespace, err := cluster.TargetNamespace(ctx, o.AllNamespaces)
+	if err != nil {
+		return nil, err
+	}
+	found := &Report{Records: []placement.Record{}, Outcomes: map[placement.Outcome]int{}}
+	var others []string // releases
+	wanted := func(r *placement.Record) bool {
+		switch {
+		case namespace != "" && r.Namespace != namespace, o.Pod != "" && r.Pod != o.Pod:
+			return false
+		case o.Release != "" && r.Release != o.Release:
+			others = append(others, cmp.Or(r.Release, "no release"))
+			return false
+		}
+		return true
+	}
+	stored, err := found.readRecords(ctx, cluster, o.ServerNamespace, wanted)
+	if apierrors.IsForbidden(err) && namespace != "" {
+		if told, untold := cluster.PlacementRecords(ctx, namespace); untold == nil && len(told) > 0 {
+			stored, err = len(told), nil
+			found.add(told, wanted)
+		}
+	}
+	switch {
+	case err != nil:
+		return nil, err
+	case stored == 0:
+		return nil, exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("no records in namespace %s: have the platform admin set placementRecords.enabled of the chart, or name the server's namespace by --server-namespace", o.ServerNamespace)}
+	case len(found.Records) == 0 && len(others) > 0:
+		slices.Sort(others)
+		return nil, fmt.Errorf("no Pod of release %q is recorded, only of %s", o.Release, strings.Join(slices.Compact(others), ", "))
+	}
+	return found, nil
+}
+
+// readRecords takes those records that are wanted, and gives how many objects hold any.
+func (p *Report) readRecords(ctx context.Context, cluster *source.Cluster, server string, wanted func(*placement.Record) bool) (objects int, err error) {
+	err = cluster.Each(ctx, &corev1.ConfigMapList{}, func(object client.Object) error {
+		held, ok := object.(*corev1.ConfigMap)
+		if !ok {
+			return fmt.Errorf("%T is not what was asked for", object)
+		}
+		objects++
+		lost, err := strconv.Atoi(held.Annotations[placement.LostAnnotation])
+		p.Lost += lost
+		for line := range strings.Lines(held.Data[placement.RecordsKey]) {
+			var r placement.Record
+			if err = errors.Join(err, json.Unmarshal([]byte(line), &r)); err == nil {
+				p.add([]placement.Record{r}, wanted)
+			}
+		}
+		if err != nil {
+			return fmt.Errorf("read records in ConfigMap %s: %w", client.ObjectKeyFromObject(held), err)
+		}
+		return nil
+	}, client.InNamespace(server), client.MatchingLabels{placement.RecordsLabel: "true"})
+	slices.SortStableFunc(p.Records, func(a, b placement.Record) int { return strings.Compare(a.At, b.At) })
+	switch {
+	case apierrors.IsForbidden(err):
+		return 0, exit.Unavailable(fmt.Errorf("you may not read the records, which name nodes: ask the platform admin (%w)", err))
+	case err != nil:
+		return 0, exit.Unavailable(err)
+	}
+	return objects, nil
+}

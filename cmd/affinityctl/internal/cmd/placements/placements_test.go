@@ -1,0 +1,54 @@
+package placements_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+)
+
+func TestPlacementsAreShownWithWhatBecameOfTheirAffinity(t *testing.T) {
+	code, out, errs := clitest.Invoke(t, "", "placements", "-n", "shop", "--kubeconfig", clitest.Serve(t, clitest.RecordsSnapshot).Kubeconfig(t, ""))
+	want := `BOUND                 POD         NODE    AFFINITY  CANDIDATES  ODDS
+2026-12-01T10:00:00Z  shop/web-1  node-a  Honoured  3 of 3      100%
+  neighbours +1 there, +0 at worst
+2026-12-01T10:00:01Z  shop/plain  node-b  NotAsked  3 of 3      50%
+2026-12-01T10:00:05Z  shop/api-1  node-c  CouldNot  2 of 3      25%
+  node-a would rank above all: affine node not a candidate: dropped by resources; outside class dc1
+3 Pods, 2 with binary affinity; Honoured 50%; CouldNot 50%
+note: 2 Pods of the cluster were bound and not recorded, since there were too many at once
+`
+	if diff := cmp.Diff(want, out); code != 0 || errs != "" || diff != "" {
+		t.Errorf("exit code %d, %s(-want +got):\n%s", code, errs, diff)
+	}
+}
+
+func TestPlacementsAnswerNothingThatWasNotRead(t *testing.T) {
+	for _, tt := range []struct {
+		name, args, says string
+		code             int
+	}{
+		{"one release", "-n shop --release web", "1 Pods, 1 with", 0},
+		{"one Pod", "pod/plain -n shop", "1 Pods, 0 with", 0},
+		{"everybody's", "-A", "4 Pods, 3 with", 0},
+		{"a namespace without", "-n quiet", "No record of such a Pod", 1},
+		{"a release that is misspelt", "-n shop --release wbe", `no Pod of release "wbe" is recorded, only of api, no release, web`, 2},
+		{"a namespace that is not there", "-n shpo", "namespace shpo not found", 2},
+		{"a server elsewhere", "-n shop --server-namespace quiet", "no records in namespace quiet", 1},
+		{"two Pods", "a b -n shop", "accepts at most 1 arg", 2},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			args := append([]string{"placements", "--kubeconfig", clitest.Serve(t, clitest.RecordsSnapshot).Kubeconfig(t, "")}, strings.Fields(tt.args)...)
+			if code, out, errs := clitest.Invoke(t, "", args...); code != tt.code || !strings.Contains(out+errs, tt.says) {
+				t.Errorf("exit code %d: %s%s", code, out, errs)
+			}
+		})
+	}
+	cluster := clitest.Serve(t, clitest.RecordsSnapshot)
+	cluster.Forbid("configmaps")
+	if code, out, errs := clitest.Invoke(t, "", "placements", "-n", "shop", "--kubeconfig", cluster.Kubeconfig(t, "")); code != 4 || out != "" || !strings.Contains(errs, "you may not read the records") {
+		t.Errorf("who may not read them: exit code %d: %s%s", code, out, errs)
+	}
+}

@@ -1,0 +1,46 @@
+package placements
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+)
+
+// Text is a line for each Pod and the share of each outcome, for people.
+func (p *Report) Text(width int) string {
+	rows := make([]output.Row, 0, len(p.Records))
+	for i := range p.Records {
+		r := &p.Records[i]
+		candidates, odds := fmt.Sprintf("%d of %d", r.Candidates, r.Nodes), fmt.Sprintf("%.0f%%", 100*r.Odds)
+		if r.Nodes == 0 { // which is not told to everybody
+			candidates, odds = "-", "-"
+		}
+		row := output.Row{Note: r.Why, Cells: []string{r.At, r.Namespace + "/" + r.Pod, r.Node, string(r.Outcome), candidates, odds}}
+		if r.Outside {
+			row.Note = strings.TrimPrefix(row.Note+"; outside class "+r.Class, "; ")
+		}
+		rows = append(rows, row)
+	}
+	text := "No record of such a Pod.\n"
+	if len(rows) > 0 {
+		text = output.Table(width, []string{"BOUND", "POD", "NODE", "AFFINITY", "CANDIDATES", "ODDS"}, rows) + p.outcomeSummary()
+	}
+	if p.Lost > 0 {
+		text += output.Notes([]string{fmt.Sprintf("%d Pods of the cluster were bound and not recorded, since there were too many at once", p.Lost)}, width)
+	}
+	return text
+}
+
+// outcomeSummary are those of the Pods that asked something.
+func (p *Report) outcomeSummary() string {
+	asked := len(p.Records) - p.Outcomes[placement.NotAsked]
+	texts := []string{fmt.Sprintf("%d Pods, %d with binary affinity", len(p.Records), asked)}
+	for _, outcome := range placement.Outcomes() {
+		if count := p.Outcomes[outcome]; count > 0 && outcome != placement.NotAsked {
+			texts = append(texts, fmt.Sprintf("%s %d%%", outcome, (200*count+asked)/(2*asked)))
+		}
+	}
+	return strings.Join(texts, "; ") + "\n"
+}

@@ -1,0 +1,123 @@
+package preview
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/lineage"
+)
+
+// existingObjects are the Pods and Machines that are asked about where they exist already: one by
+// name, or all that have no node.
+type existingObjects struct {
+	ref       *source.ObjectRef // nil unless one object is named
+	pending   bool
+	elsewhere bool // its own node is no candidate
+
+	namespace string
+	found     []client.Object
+	gated     int // Pods that wait for their scheduling gates
+}
+
+// selected says whether anything is asked about.
+func (r *existingObjects) selected() bool { return r.ref != nil || r.pending }
+
+// validate holds the flags to what can be asked.
+func (r *existingObjects) validate(files int) error {
+	if r.ref != nil {
+		if !r.ref.Matches(&lineage.Object{GroupKind: state.Pod, Name: r.ref.Name}) && !r.ref.Matches(&lineage.Object{GroupKind: state.Machine, Name: r.ref.Name}) {
+			return fmt.Errorf("%s: only pod/NAME and machine/NAME have a place already; give the file of other kinds with -f", r.ref)
+		}
+	}
+	switch {
+	case r.ref != nil && r.pending, r.selected() && files > 0:
+		return errors.New("ask about files with -f, about what is there by KIND/NAME, or about all that waits with --pending: one of them")
+	case r.elsewhere && r.ref == nil:
+		return errors.New("--elsewhere goes with KIND/NAME: what has no node yet has none to leave")
+	}
+	return nil
+}
+
+// observe keeps an object that is asked about.
+func (r *existingObjects) observe(kind schema.GroupKind, object client.Object) {
+	if kind != state.Pod && kind != state.Machine {
+		return
+	}
+	if r.ref != nil {
+		if object.GetNamespace() == r.namespace && r.ref.Matches(&lineage.Object{GroupKind: kind, Name: object.GetName()}) {
+			r.found = append(r.found, object)
+		}
+		return
+	}
+	if !r.pending || source.NodeName(object) != "" || object.GetDeletionTimestamp() != nil {
+		return
+	}
+	if pod, ok := object.(*corev1.Pod); ok && len(pod.Spec.SchedulingGates) > 0 {
+		r.gated++
+		return
+	}
+	r.found = append(r.found, object)
+}
+
+// notes is what is to be said of all that wait.
+func (r *existingObjects) notes() []string {
+	var notes []string
+	if r.pending && len(r.found) == 0 {
+		notes = append(notes, "nothing waits for a node")
+	}
+	if r.gated > 0 {
+		notes = append(notes, fmt.Sprintf("left out, since they wait for their scheduling gates and not for a node: %d Pod(s)", r.gated))
+	}
+	return notes
+}
+
+// requests are theirs, as if they were made anew, in the order in which they were made.
+// What a dump lacks of what they need is noted.
+func (r *existingObjects) requests(seen *source.Coverage) ([]*placement.Request, error) {
+	if r.ref != nil && len(r.found) == 0 {
+		return nil, fmt.Errorf("%s not found in namespace %s", r.ref, r.namespace)
+	}
+	slices.SortFunc(r.found, func(a, b client.Object) int {
+		return cmp.Or(a.GetCreationTimestamp().Compare(b.GetCreationTimestamp().Time),
+			cmp.Compare(a.GetNamespace(), b.GetNamespace()), cmp.Compare(a.GetName(), b.GetName()))
+	})
+	requests := make([]*placement.Request, len(r.found))
+	for i, object := range r.found {
+		request, err := source.PlacementRequest(object)
+		if err != nil {
+			return nil, fmt.Errorf("%s/%s: %w", object.GetNamespace(), object.GetName(), err)
+		}
+		requests[i] = request.Anew()
+		if pod, ok := object.(*corev1.Pod); ok {
+			seen.AddPod(pod)
+		}
+	}
+	return requests, nil
+}
+
+// removeFrom is the snapshot without them: what they take is free.
+func (r *existingObjects) removeFrom(s *placement.Snapshot) *placement.Overlay {
+	var node string
+	var pods, machines []types.NamespacedName
+	for _, object := range r.found {
+		if r.elsewhere {
+			node = source.NodeName(object)
+		}
+		if _, ok := object.(*corev1.Pod); ok {
+			pods = append(pods, client.ObjectKeyFromObject(object))
+		} else {
+			machines = append(machines, client.ObjectKeyFromObject(object))
+		}
+	}
+	return s.Drain(node, pods, machines...)
+}

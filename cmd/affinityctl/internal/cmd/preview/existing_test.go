@@ -1,0 +1,95 @@
+package preview_test
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"sigs.k8s.io/yaml"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+)
+
+// headlines are the lines of a text that are about a Pod as a whole, and the notes.
+func headlines(text string) []string {
+	var lines []string
+	for line := range strings.Lines(text) {
+		if line != "\n" && !strings.HasPrefix(line, " ") && !strings.Contains(line, "the snapshot has no ResourceQuotas") {
+			lines = append(lines, strings.TrimSpace(line))
+		}
+	}
+	return lines
+}
+
+func TestWhereWhatIsThereCouldGo(t *testing.T) {
+	cluster := clitest.Serve(t, clitest.PreviewSnapshot)
+	waiting, err := os.ReadFile("testdata/preview/pending.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for document := range strings.SplitSeq(string(waiting), "\n---\n") {
+		object, err := yaml.YAMLToJSON([]byte(document))
+		if err != nil {
+			t.Fatal(err)
+		}
+		cluster.Add(t, object)
+	}
+	pods, machines := cluster.Kubeconfig(t, "shop"), clitest.Serve(t, clitest.KaironSnapshot).Kubeconfig(t, "shop")
+	for _, tt := range []struct {
+		name    string
+		cluster string
+		args    []string
+		code    int
+		want    []string
+	}{
+		{"a Pod's own room is free", pods, []string{"pod/db"}, 0, []string{"Pod shop/db: Fits, 2 of 4 nodes, KubeScheduler would take node-a (of 2 alike)"}},
+		{"its node is left out", pods, []string{"pods/db", "--elsewhere"}, 0, []string{"Pod shop/db: Fits, 1 of 3 nodes, KubeScheduler would take node-b"}},
+		{"a Machine", machines, []string{"machine/old"}, 0, []string{"Machine shop/old: Fits, 1 of 2 nodes, LeastLoaded would take node-a"}},
+		{"a Machine without its node", machines, []string{"machine/old", "--elsewhere"}, 1, []string{"Machine shop/old: Unsatisfiable, 0 of 1 nodes"}},
+		{"what waits, in the scheduler's order", pods, []string{"--pending"}, 3, []string{
+			"Pod shop/first: Fits, 2 of 4 nodes, KubeScheduler would take node-b",
+			"Pod shop/earlier: Fits, 1 of 4 nodes, KubeScheduler would take node-b",
+			"Pod shop/later: NoCapacity, 0 of 4 nodes, 2 cpu short",
+			"note: left out, since they wait for their scheduling gates and not for a node: 1 Pod(s)",
+		}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			code, out, errs := clitest.Invoke(t, "", append([]string{"preview", "--kubeconfig", tt.cluster}, tt.args...)...)
+			if diff := cmp.Diff(tt.want, headlines(out)); diff != "" || code != tt.code || errs != "" {
+				t.Errorf("exit code %d, %s (-want +got):\n%s", code, errs, diff)
+			}
+		})
+	}
+}
+
+func TestNothingWaits(t *testing.T) {
+	code, out, _ := clitest.Invoke(t, "", "preview", "--pending", "--snapshot", clitest.PreviewSnapshot)
+	if code != 0 || !strings.Contains(out, "nothing waits for a node") {
+		t.Errorf("exit code %d: %s", code, out)
+	}
+	nodesOnly := clitest.WriteFile(t, "apiVersion: v1\nkind: Node\nmetadata: {name: a}\n")
+	if code, out, errs := clitest.Invoke(t, "", "preview", "--pending", "--snapshot", nodesOnly); code != 2 || !strings.Contains(errs, "no Pods") {
+		t.Errorf("a snapshot without Pods: exit code %d: %s%s", code, out, errs)
+	}
+}
+
+func TestWhatCannotBeAskedOfWhatIsThere(t *testing.T) {
+	for _, tt := range []struct {
+		args []string
+		want string
+	}{
+		{[]string{"pod/nope", "-n", "shop"}, "pod/nope not found in namespace shop"},
+		{[]string{"deployment/web"}, "only pod/NAME and machine/NAME"},
+		{[]string{"db"}, "name files with -f"},
+		{[]string{"pod/db", "--pending"}, "one of them"},
+		{[]string{"pod/db", "-f", clitest.WebManifest}, "one of them"},
+		{[]string{"--pending", "--elsewhere"}, "--elsewhere goes with KIND/NAME"},
+		{[]string{"pod/db", "-n", "shop", "--replicas", "2"}, "--replicas goes with -f"},
+	} {
+		code, _, errs := clitest.Invoke(t, "", append([]string{"preview", "--snapshot", clitest.PreviewSnapshot}, tt.args...)...)
+		if code != 2 || !strings.Contains(errs, tt.want) {
+			t.Errorf("%v: exit code %d, %q, want %q", tt.args, code, errs, tt.want)
+		}
+	}
+}

@@ -1,0 +1,111 @@
+package preview
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+)
+
+// Options select what to place, in exactly one way: Manifests, Object or Pending.
+type Options struct {
+	Manifests []string          // files of the Pods, workloads and Machines to place; "-" is standard input
+	Object    *source.ObjectRef // an existing Pod or Machine
+	Pending   bool              // every Pod and Machine that has no node
+	Elsewhere bool              // exclude the current node of Object
+
+	Nodes           []string // consider only these nodes
+	Priorities      []string // overrides, as NAME=N or KIND/NAME=N
+	Replicas        *int     // Pods per object; nil for what the object specifies
+	Explain         bool     // evaluate every node at every stage
+	Strict          bool     // treat unknown and duplicate fields as errors
+	CountPods       bool     // count Pods in the terms, spread and load of Machines
+	Profile         string   // one of placement.Profiles
+	SchedulerConfig string   // file with a KubeSchedulerConfiguration; optional
+	MaxReasons      int      // per Pod in the text output; 0 for all
+	// MaxEvaluations limits Pods times nodes, and with it memory. 0 selects the default.
+	MaxEvaluations int
+}
+
+// Run reports on which nodes Pods could be scheduled, and why not on the others.
+func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
+	existing := &existingObjects{ref: o.Object, pending: o.Pending, elsewhere: o.Elsewhere}
+	if err := existing.validate(len(o.Manifests)); err != nil {
+		return nil, err
+	}
+	if len(o.Manifests) == 0 && !existing.selected() {
+		return nil, errors.New("nothing to place: name a file with -f, or pod/NAME")
+	}
+	if !slices.Contains(placement.Profiles(), placement.Profile(o.Profile)) {
+		return nil, fmt.Errorf("profile %q is not known; there are %s and %s", o.Profile, placement.KubeScheduler, placement.LeastLoaded)
+	}
+	if err := feed.Once(slices.Concat(o.Manifests, src.Files, []string{o.SchedulerConfig})...); err != nil {
+		return nil, err
+	}
+	scheduler, err := src.ReadScheduler(o.SchedulerConfig)
+	if err != nil {
+		return nil, err
+	}
+	asked, err := parsePriorities(o.Priorities)
+	if err != nil {
+		return nil, err
+	}
+	world, err := loadState(ctx, src, existing)
+	if err != nil {
+		return nil, err
+	}
+	if err := o.checkNodes(world.Placement().NodeNames()); err != nil {
+		return nil, err
+	}
+	ranked, err := o.rank(src, world, asked, placement.Options{
+		Profile: placement.Profile(o.Profile), Scheduler: scheduler, Nodes: o.Nodes, Explain: o.Explain, CountPods: o.CountPods,
+	})
+	if err != nil {
+		return nil, err
+	}
+	report := newReport(ranked, o.MaxReasons)
+	report.Notes = append(existing.notes(), world.notes()...)
+	report.Incomplete = len(world.unevaluated) > 0 || world.coverage.Uncertain(world.State, o.CountPods)
+	return report, nil
+}
+
+// rank places what the files ask for, or what is there.
+func (o *Options) rank(src *source.Source, w *previewState, asked *priorityOverrides, options placement.Options) ([]*placement.Preview, error) {
+	if !w.existing.selected() {
+		wanted, err := o.requests(src, w, asked)
+		if err != nil {
+			return nil, err
+		}
+		return placement.Rank(w.Placement(), wanted, options), nil
+	}
+	if o.Replicas != nil {
+		return nil, errors.New("--replicas goes with -f: what is there is one Pod or Machine each")
+	}
+	wanted, err := w.existing.requests(w.coverage)
+	if err != nil {
+		return nil, err
+	}
+	left := w.existing.removeFrom(w.Placement())
+	left.Scheduler = options.Scheduler
+	return left.Rank(asked.applyAll(wanted), options), asked.checkAllUsed()
+}
+
+// checkNodes refuses a --node that there is not: a slip of the pen must not look
+// like "no candidate".
+func (o *Options) checkNodes(known []string) error {
+	var unknown []string
+	for _, name := range o.Nodes {
+		if !slices.Contains(known, name) {
+			unknown = append(unknown, fmt.Sprintf("%q", name))
+		}
+	}
+	if len(unknown) > 0 {
+		return fmt.Errorf("--node: there is no node %s", strings.Join(unknown, " and no node "))
+	}
+	return nil
+}

@@ -1,0 +1,165 @@
+package preview
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+)
+
+// Text is the report for people.
+func (r *Report) Text(width int) string {
+	var items []string
+	for i := range r.Items {
+		items = append(items, r.Items[i].text(width))
+	}
+	return strings.Join(items, "\n") + output.Notes(r.Notes, width)
+}
+
+func (i *Item) text(width int) string {
+	lines := append([]string{}, i.Reasons...)
+	if more := len(lines) - i.maxReasons; i.maxReasons > 0 && more > 0 {
+		lines = append(lines[:i.maxReasons], fmt.Sprintf("%d more left out: --reasons all shows them", more))
+	}
+	lines = append(lines, i.unknown...)
+	if i.UnmodelledPoints > 0 && len(i.Candidates) > 1 {
+		lines = append(lines, fmt.Sprintf("up to %d points are decided by what is not modelled", i.UnmodelledPoints))
+	}
+	lines = append(lines, i.choice()...)
+	lines = append(lines, i.waits()...)
+	var b strings.Builder
+	b.WriteString(output.Wrap(fmt.Sprintf("%s %s: %s", i.Object.Kind, i.name(), i.headline()), width, 4))
+	for _, line := range lines {
+		b.WriteString(output.Wrap("  "+line, width, 4))
+	}
+	return b.String() + i.candidates(width) + i.matrix(width)
+}
+
+func (i *Item) name() string {
+	if i.Object.Namespace == "" {
+		return i.Object.Name
+	}
+	return i.Object.Namespace + "/" + i.Object.Name
+}
+
+func (i *Item) headline() string {
+	text := fmt.Sprintf("%s, %d of %d nodes", verdictText(i.Verdict), i.CandidateCount, i.total)
+	if i.Scheduler != "" {
+		text += fmt.Sprintf("; another scheduler decides, %s: feasible by the standard rules", i.Scheduler)
+	}
+	if i.Winner != "" {
+		text += fmt.Sprintf(", %s would take %s", i.Profile, i.Winner)
+	}
+	if len(i.Tie) > 1 {
+		text += fmt.Sprintf(" (of %d alike)", len(i.Tie))
+	}
+	if i.Shortfall != "" {
+		text += ", " + i.Shortfall + " short"
+	}
+	if i.Full != "" {
+		text += ", " + i.Full
+	}
+	return text
+}
+
+// verdictText is a verdict in words, where it is not one.
+func verdictText(v placement.Verdict) string {
+	if v == placement.MayFit {
+		return "may fit"
+	}
+	return string(v)
+}
+
+// choice says that the preferences of a binary value had none.
+func (i *Item) choice() []string {
+	switch {
+	case i.Informative:
+		return nil
+	case i.AffineNode != "":
+		return []string{fmt.Sprintf("not informative: %s (%s)", i.InformativeReason, i.AffineNode)}
+	}
+	return []string{"not informative: " + i.InformativeReason}
+}
+
+// waits says that the Pod is the first of its group, and the two ways out.
+func (i *Item) waits() []string {
+	if len(i.FirstOfGroup) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("it bears %s itself and no placed Pod of its namespace does: begin the group with a Pod that bears the tag and does not ask for it, or ask by prefer_with_tag",
+		strings.Join(i.FirstOfGroup, ", "))}
+}
+
+// candidates lists the best. The tier is shown where a binary value makes one.
+func (i *Item) candidates(width int) string {
+	if len(i.Candidates) == 0 {
+		return ""
+	}
+	tiers, odds := i.Candidates[0].Affinity.InstanceCount != nil, i.Candidates[0].Odds > 0
+	header := []string{"  NODE"}
+	if tiers {
+		header = append(header, "TIER", "NEIGHBOURS")
+	}
+	if odds {
+		header = append(header, "ODDS")
+	}
+	header = append(header, "SCORE", "TERMS")
+	var rows []output.Row
+	for _, c := range i.Candidates[:min(output.MaxListed, len(i.Candidates))] {
+		cells := []string{"  " + c.Node}
+		if tiers {
+			cells = append(cells, fmt.Sprintf("%+d", c.Tier), strconv.Itoa(*c.Affinity.InstanceCount))
+		}
+		if odds {
+			cells = append(cells, fmt.Sprintf("%.0f%%", 100*c.Odds))
+		}
+		rows = append(rows, output.Row{Cells: append(cells, strconv.FormatInt(c.Score, 10), c.sum())})
+	}
+	if more := len(i.Candidates) - len(rows); more > 0 {
+		rows[len(rows)-1].Note = fmt.Sprintf("and %d more", more)
+	}
+	return output.Table(width, header, rows)
+}
+
+func (c *Candidate) sum() string {
+	var parts []string
+	for _, name := range slices.Sorted(maps.Keys(c.Terms)) {
+		parts = append(parts, fmt.Sprintf("%s %+d", name, c.Terms[name]))
+	}
+	return cmp.Or(strings.Join(parts, ", "), "-")
+}
+
+// matrix lists, for each node, the stages that drop it and the one step that
+// would make it a candidate.
+func (i *Item) matrix(width int) string {
+	if len(i.Matrix) == 0 {
+		return ""
+	}
+	var rows []output.Row
+	for _, n := range i.Matrix {
+		rows = append(rows, n.lines(i.Stages)...)
+	}
+	return output.Table(width, []string{"  NODE", "STAGE", "REASON"}, rows)
+}
+
+// lines follow the order of the stages.
+func (n *Row) lines(stages []Stage) []output.Row {
+	if len(n.Reasons) == 0 {
+		return []output.Row{{Cells: []string{"  " + n.Node, "-", "candidate"}}}
+	}
+	var rows []output.Row
+	for _, stage := range stages {
+		if reason, ok := n.Reasons[stage.Stage]; ok {
+			rows = append(rows, output.Row{Cells: []string{"  " + n.Node, stage.Stage, reason}})
+		}
+	}
+	if n.Fix != "" && len(rows) > 0 {
+		rows[len(rows)-1].Note = "  fix: " + n.Fix
+	}
+	return rows
+}

@@ -1,0 +1,73 @@
+package preview
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+)
+
+// priorityOverrides are the priorities asked for, by NAME or kind/NAME.
+type priorityOverrides struct {
+	priorities map[string]int64
+	used       map[string]bool
+}
+
+func parsePriorities(flags []string) (*priorityOverrides, error) {
+	w := &priorityOverrides{map[string]int64{}, map[string]bool{}}
+	for _, flag := range flags {
+		object, number, ok := strings.Cut(flag, "=")
+		value, err := strconv.ParseInt(number, 10, 64)
+		if !ok || object == "" || err != nil {
+			return nil, fmt.Errorf("--priority %q is not OBJECT=NUMBER", flag)
+		}
+		w.priorities[lowercaseKind(object)] = value
+	}
+	return w, nil
+}
+
+// lowercaseKind makes the kind of KIND/NAME lower case; kubectl does not mind either.
+func lowercaseKind(object string) string {
+	kind, name, ok := strings.Cut(object, "/")
+	if !ok {
+		return object
+	}
+	return strings.ToLower(kind) + "/" + name
+}
+
+func (w *priorityOverrides) apply(kind, name string, requests []*placement.Request) []*placement.Request {
+	for _, key := range []string{strings.ToLower(kind) + "/" + name, name} {
+		value, ok := w.priorities[key]
+		if !ok {
+			continue
+		}
+		w.used[key] = true
+		for i := range requests {
+			requests[i] = requests[i].WithPriority(value)
+		}
+		break
+	}
+	return requests
+}
+
+// applyAll is apply of requests that are of objects of their own.
+func (w *priorityOverrides) applyAll(requests []*placement.Request) []*placement.Request {
+	for i := range requests {
+		w.apply(requests[i].Object.Kind, requests[i].Object.Name, requests[i:i+1])
+	}
+	return requests
+}
+
+// checkAllUsed refuses a priority of what is not in the files: a slip of the pen must
+// not look like an answer.
+func (w *priorityOverrides) checkAllUsed() error {
+	for _, key := range slices.Sorted(maps.Keys(w.priorities)) {
+		if !w.used[key] {
+			return fmt.Errorf("--priority %s: no such object is asked about", key)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,181 @@
+package preview
+
+import (
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+)
+
+// Report is the answer, one item for each Pod.
+type Report struct {
+	Items []Item   `json:"items"`
+	Notes []string `json:"notes,omitempty"` // what the answer had to do without
+
+	// Incomplete reports that something that could change the verdict was not evaluated.
+	Incomplete bool `json:"-"`
+}
+
+// Item is where one Pod could land.
+type Item struct {
+	Object            placement.Ref     `json:"object"`
+	Verdict           placement.Verdict `json:"verdict"`
+	Code              int               `json:"code"` // 0 when it fits
+	Transient         bool              `json:"transient"`
+	Shortfall         string            `json:"shortfall,omitempty"` // what binds: "600m cpu"
+	Full              string            `json:"full,omitempty"`      // where, when a binary value leaves only some nodes
+	Winner            string            `json:"winner"`
+	Tie               []string          `json:"tie"`
+	Profile           placement.Profile `json:"profile"`
+	Scheduler         string            `json:"scheduler,omitempty"` // that decides, where no profile has its name
+	Priority          int64             `json:"priority"`
+	Forced            bool              `json:"forced"`
+	Informative       bool              `json:"informative"`
+	InformativeReason string            `json:"informativeReason"`
+	AffineNode        string            `json:"affineNode,omitempty"` // that was no candidate
+	FirstOfGroup      []string          `json:"firstOfGroup,omitempty"`
+	CandidateCount    int               `json:"candidateCount"`
+	Unmodelled        []string          `json:"unmodelled"`                 // what the Pod uses and no stage judges
+	UnmodelledPoints  int64             `json:"unmodelledPoints,omitempty"` // of a score, that it may decide
+	Unread            []string          `json:"unread"`                     // kinds of objects that it needs and that were not given
+	Candidates        []Candidate       `json:"candidates"`
+	Stages            []Stage           `json:"stages"`
+	Reasons           []string          `json:"reasons"`
+	Matrix            []Row             `json:"matrix,omitempty"` // with --explain
+
+	total      int
+	unknown    []string
+	maxReasons int // reasons that text shows; 0 for all
+}
+
+// Candidate is a node that is left; best first.
+type Candidate struct {
+	Node     string           `json:"node"`
+	Tier     int64            `json:"tier"`
+	Score    int64            `json:"score"`
+	Odds     float64          `json:"odds"` // from 0 to 1; 0 where kube-scheduler does not rank
+	Terms    map[string]int64 `json:"terms"`
+	Affinity Affinity         `json:"affinity"`
+}
+
+// Affinity is what a tier was made of; {} when nothing binary is preferred.
+type Affinity struct {
+	InstanceCount *int     `json:"instanceCount,omitempty"`
+	Considered    []string `json:"considered,omitzero"`
+}
+
+// Stage is one filter: the nodes left after it, and those it dropped.
+type Stage struct {
+	Stage     string            `json:"stage"`
+	Remaining int               `json:"remaining"`
+	Dropped   map[string]string `json:"dropped"`
+}
+
+// Row is one node in the matrix of --explain.
+type Row struct {
+	Node    string            `json:"node"`
+	Reasons map[string]string `json:"reasons"` // by stage; empty for a candidate
+	Fix     string            `json:"fix,omitempty"`
+}
+
+// newReport makes the report of previews, in their order. Text shows so many reasons of each; 0
+// is all.
+func newReport(previews []*placement.Preview, reasons int) *Report {
+	report := &Report{Items: output.MapSlice(previews, newInterner().item)}
+	for i := range report.Items {
+		report.Items[i].maxReasons = reasons
+	}
+	return report
+}
+
+// Worst is the verdict that counts: unsatisfiable over no capacity over may fit over fits.
+func (r *Report) Worst() placement.Verdict {
+	worst := placement.Fits
+	for i := range r.Items {
+		switch r.Items[i].Verdict {
+		case placement.Unsatisfiable:
+			return placement.Unsatisfiable
+		case placement.NoCapacity:
+			worst = placement.NoCapacity
+		case placement.MayFit:
+			if worst == placement.Fits {
+				worst = placement.MayFit
+			}
+		}
+	}
+	return worst
+}
+
+// interner has nodes that fare alike share one map: one for each Pod on each node would be most of a
+// report.
+type interner struct {
+	terms   map[*placement.NodeScore]map[string]int64
+	texts   map[*placement.Reason]string
+	reasons map[string]map[string]string // by all their texts
+}
+
+func (a *interner) item(p *placement.Preview) Item {
+	i := Item{
+		Object: p.Object, Verdict: p.Verdict, Code: p.Verdict.Code(), Transient: p.Transient,
+		Winner: p.Winner, Tie: output.NonNil(p.Tie()), Profile: p.Profile, Scheduler: p.Scheduler, Priority: p.Priority, Forced: p.Forced,
+		Informative: p.Informative, InformativeReason: p.InformativeReason, AffineNode: p.AffineNode, FirstOfGroup: p.FirstOfGroup, Full: p.Full,
+		CandidateCount: len(p.Candidates), Unmodelled: output.NonNil(p.Unmodelled), UnmodelledPoints: p.UnmodelledPoints, Unread: output.NonNil(p.Unread),
+		Candidates: output.MapSlice(p.Candidates, a.candidate), Stages: output.MapSlice(p.Stages, a.stage), Matrix: output.MapSlice(p.Matrix, a.row),
+		Reasons: output.NonNil(p.AllReasons()), total: p.Total, unknown: p.Unknown(),
+	}
+	if p.Shortfall != nil {
+		i.Shortfall = p.Shortfall.Short()
+	}
+	return i
+}
+
+func newInterner() *interner {
+	return &interner{map[*placement.NodeScore]map[string]int64{}, map[*placement.Reason]string{}, map[string]map[string]string{}}
+}
+
+func (a *interner) candidate(c placement.Candidate) Candidate {
+	found := Candidate{Node: c.Node, Tier: c.Tier, Score: c.Score, Odds: c.Odds, Terms: a.terms[c.NodeScore]}
+	if found.Terms == nil {
+		found.Terms = map[string]int64{}
+		for _, t := range c.Terms {
+			found.Terms[t.Name] = t.Value
+		}
+		a.terms[c.NodeScore] = found.Terms
+	}
+	if c.Affinity != nil {
+		found.Affinity = Affinity{&c.Affinity.InstanceCount, output.NonNil(c.Affinity.Considered)}
+	}
+	return found
+}
+
+func (a *interner) row(n placement.NodeReport) Row {
+	texts := make([]byte, 0, 256)
+	for _, r := range n.Reasons {
+		texts = append(append(texts, r.Stage...), 0)
+		texts = append(append(texts, a.text(r)...), 0)
+	}
+	found := Row{Node: n.Node, Reasons: a.reasons[string(texts)], Fix: n.Fix}
+	if found.Reasons == nil {
+		found.Reasons = make(map[string]string, len(n.Reasons))
+		for _, r := range n.Reasons {
+			found.Reasons[r.Stage] = a.text(r)
+		}
+		a.reasons[string(texts)] = found.Reasons
+	}
+	return found
+}
+
+func (a *interner) stage(s placement.Stage) Stage {
+	found := Stage{Stage: s.Name, Remaining: s.Remaining, Dropped: make(map[string]string, len(s.Dropped))}
+	for _, d := range s.Dropped {
+		found.Dropped[d.Node] = a.text(d.Reason)
+	}
+	return found
+}
+
+func (a *interner) text(r *placement.Reason) string {
+	text, known := a.texts[r]
+	if !known {
+		text = r.String()
+		a.texts[r] = text
+	}
+	return text
+}

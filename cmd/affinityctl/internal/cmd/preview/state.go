@@ -1,0 +1,146 @@
+package preview
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// previewState is what is there, of files or of a cluster.
+type previewState struct {
+	*state.State
+	existing          *existingObjects
+	coverage          *source.Coverage // nil of a cluster, which keeps nothing back
+	namespace         string           // of objects that name none
+	skippedDaemonPods int              // Pods that no controller would make
+	unevaluated       []string         // objects of the files whose Pods are not known
+}
+
+func (w *previewState) notes() []string {
+	var notes []string
+	if len(w.unevaluated) > 0 {
+		notes = append(notes, "not looked at, since it is not known what their Pods ask for: "+output.Some(w.unevaluated, audit.Shown))
+	}
+	if w.skippedDaemonPods > 0 {
+		notes = append(notes, fmt.Sprintf("no Pod of a DaemonSet for %d node(s) that its selector, affinity or tolerations leave out", w.skippedDaemonPods))
+	}
+	if w.coverage == nil {
+		return notes
+	}
+	return append(notes, w.coverage.Notes(w.State)...)
+}
+
+// loadState reads it, and settles the namespace of objects that name none.
+func loadState(ctx context.Context, src *source.Source, existing *existingObjects) (w *previewState, err error) {
+	w = &previewState{existing: existing, namespace: cmp.Or(*src.Namespace, metav1.NamespaceDefault)}
+	options := state.Options{Observe: state.Observer{Object: existing.observe}}
+	if len(src.Files) > 0 {
+		w.coverage = source.NewCoverage()
+		options.Whole = source.CoverageKinds()
+		options.Observe.Object = func(kind schema.GroupKind, object client.Object) {
+			w.coverage.Observe(kind, object)
+			existing.observe(kind, object)
+		}
+	} else if cluster, err := src.Connect(); err == nil {
+		w.namespace = cluster.Namespace
+	}
+	existing.namespace = w.namespace
+	if w.State, err = src.Load(ctx, options, state.Placing()...); err != nil {
+		return nil, err
+	}
+	if w.coverage != nil && w.Placement().Nodes() == 0 {
+		return nil, errors.New("the snapshot has no Nodes, so it cannot tell where a Pod could land")
+	}
+	if w.coverage != nil && existing.pending && w.Held(state.Pod) == 0 {
+		return nil, errors.New("the snapshot has no Pods, so it cannot tell which of them wait for a node")
+	}
+	return w, nil
+}
+
+// requests makes the Pods that the files ask for.
+func (o *Options) requests(src *source.Source, w *previewState, asked *priorityOverrides) ([]*placement.Request, error) {
+	copies := placement.Copies{Nodes: w.Placement().NodeNames(), Replicas: o.Replicas}
+	if o.Replicas != nil && *o.Replicas < 0 {
+		return nil, fmt.Errorf("--replicas %d is less than 0", *o.Replicas)
+	}
+	var all []*placement.Request
+	pods := false
+	err := src.FileReader(w.namespace).Each(o.Manifests, func(d *manifest.Document) error {
+		findings, err := feed.Inspect(d, o.Strict)
+		if err == nil {
+			err = source.PrintWarnings(src.Stderr, findings)
+		}
+		if err != nil {
+			return err
+		}
+		if err := w.addStorage(d); err != nil {
+			return err
+		}
+		copies.Most = maxPods(o.MaxEvaluations, len(copies.Nodes), d.JSON)
+		found, ok, err := placementRequests(d, copies)
+		if ok {
+			err = copies.Bound(len(all) + len(found))
+		} else if err == nil && check.MakesPods(d) {
+			w.unevaluated = append(w.unevaluated, d.Object.String())
+		}
+		if err != nil || !ok {
+			return err
+		}
+		pods = true
+		all = append(all, asked.apply(d.Object.Kind, d.Object.Name, found)...)
+		if w.coverage != nil {
+			w.coverage.AddWorkload(d.Object.GroupKind, d.Object.Namespace, d.JSON)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	if !pods {
+		return nil, errors.New("nothing to place: no Pod, workload or Machine in the files")
+	}
+	return w.dropSkippedDaemonPods(all), asked.checkAllUsed()
+}
+
+// addStorage takes an object of storage that is to be made with the Pods for made.
+func (w *previewState) addStorage(d *manifest.Document) error {
+	if !slices.Contains(state.Storage(w.Options()), d.Object.GroupKind) {
+		return nil
+	}
+	object, _, err := state.Lookup(d.Object.GroupKind).Decode(d.JSON, d.Object.Namespace)
+	if err == nil {
+		w.Placement().Expect(object)
+	}
+	return err
+}
+
+// dropSkippedDaemonPods leaves out the Pods that a DaemonSet's controller makes none of, and
+// notes how many, unless that is all of them: then the reasons are the answer.
+func (w *previewState) dropSkippedDaemonPods(all []*placement.Request) []*placement.Request {
+	var kept []*placement.Request
+	for _, r := range all {
+		if w.Placement().Expected(r) {
+			kept = append(kept, r)
+		}
+	}
+	if len(kept) == 0 {
+		return all
+	}
+	w.skippedDaemonPods = len(all) - len(kept)
+	return kept
+}

@@ -1,0 +1,52 @@
+package releases
+
+import (
+	"context"
+	"fmt"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
+	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/webhook/audit"
+)
+
+// Options select the releases to list.
+type Options struct {
+	Name   string // one release, as NAME or helmrelease/NAME; its report includes all its parts
+	Filter Filter // ignored if Name is set
+}
+
+// Run lists HelmReleases with their class and the verdicts on their Pods and Pod templates.
+func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
+	if err := feed.Once(src.Files...); err != nil {
+		return nil, err
+	}
+	name := source.TrimKind(o.Name, "helmrelease", "helmreleases", "hr")
+	if name != "" && *src.Namespace == "" {
+		*src.Namespace = metav1.NamespaceDefault
+	}
+	loaded, decision, err := impact.Load(ctx, src, nil)
+	if err != nil {
+		return nil, err
+	}
+	standings, err := loaded.Standings(ctx, decision)
+	if err != nil {
+		return nil, exit.Unavailable(err)
+	}
+	all := newReport(loaded, standings)
+	all.Namespace, all.incomplete = *src.Namespace, !all.complete()
+	if name == "" {
+		return all.Filter(o.Filter)
+	}
+	found, ok := all.detail(all.Namespace, name, func(s *audit.Standing) *lineagecmd.Report {
+		return lineagecmd.NewReport(loaded.Lineage(ctx, decision, s))
+	})
+	if !ok {
+		return nil, fmt.Errorf("HelmRelease %s not found in namespace %s", name, all.Namespace)
+	}
+	return found, nil
+}

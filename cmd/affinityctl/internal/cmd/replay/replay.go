@@ -1,0 +1,137 @@
+package replay
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// Options select the recordings and the policy to replay them against.
+type Options struct {
+	Recordings []string // files written by the server's --record-reviews
+	With       []string // files of objects that replace those of the recorded policy
+}
+
+// Run evaluates recorded reviews again, and reports those whose outcome differs.
+func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
+	change, err := o.policyOverride(src)
+	if err != nil {
+		return nil, err
+	}
+	report := &Report{Changed: []ChangedReview{}}
+	for _, file := range o.Recordings {
+		if err := report.replayFile(ctx, file, change); err != nil {
+			return nil, fmt.Errorf("%s: %w", file, err)
+		}
+	}
+	if report.Reviews == 0 {
+		return nil, errors.New("no review is recorded in the files")
+	}
+	return report, nil
+}
+
+// policyOverride is what --with makes of a policy.
+func (o *Options) policyOverride(src *source.Source) (func(*policy.Snapshot) *policy.Snapshot, error) {
+	if len(o.With) == 0 {
+		return func(then *policy.Snapshot) *policy.Snapshot { return then }, nil
+	}
+	read := state.New(state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{state.AffinityClass, state.AffinityExemption}})
+	files := feed.NewFiles(read)
+	if err := (feed.Source{Stdin: src.Stdin, Recursive: src.Recursive}).Each(o.With, files.Add); err != nil {
+		return nil, err
+	}
+	if err := source.PrintWarnings(src.Stderr, files.Findings); err != nil {
+		return nil, err
+	}
+	classes, exemptions := state.Objects[*v1alpha1.AffinityClass](read, state.AffinityClass), state.Objects[*v1alpha1.AffinityExemption](read, state.AffinityExemption)
+	tenants := read.Policy().TenantNamespaces()
+	if len(classes)+len(exemptions)+len(tenants) == 0 {
+		return nil, errors.New("nothing to take the place of: no AffinityClass, AffinityExemption or Tenant in the files of --with")
+	}
+	return func(then *policy.Snapshot) *policy.Snapshot {
+		for _, class := range classes {
+			then = then.Without(class.Name).With(class)
+		}
+		for _, exemption := range exemptions {
+			then = then.WithExemption(exemption)
+		}
+		for _, namespace := range tenants {
+			tenant, _ := read.Policy().TenantOf(namespace)
+			then = then.WithTenant(tenant)
+		}
+		return then
+	}, nil
+}
+
+// replayFile answers the reviews of a file.
+func (r *Report) replayFile(ctx context.Context, file string, change func(*policy.Snapshot) *policy.Snapshot) error {
+	opened, err := os.Open(file)
+	if err != nil {
+		return err
+	}
+	defer opened.Close()
+	text, err := feed.Plain(opened)
+	if err != nil {
+		return err
+	}
+	var by *policy.Snapshot
+	var options review.Options
+	lines := json.NewDecoder(text)
+	for at := 1; ; at++ {
+		var line review.Line
+		switch err := lines.Decode(&line); {
+		case errors.Is(err, io.EOF):
+			return nil
+		case errors.Is(err, io.ErrUnexpectedEOF) && by != nil: // the server was killed while it wrote
+			r.Lost++
+			return nil
+		case err != nil && by == nil:
+			return fmt.Errorf("this is no file of recorded reviews, which the server writes with --record-reviews: line %d: %w", at, err)
+		case err != nil:
+			return fmt.Errorf("line %d: %w", at, err)
+		case line.Basis != nil && line.Basis.Policy != nil:
+			by, options = change(line.Basis.Policy.Snapshot()), line.Basis.Options()
+		case line.Review == nil || by == nil:
+			return fmt.Errorf("line %d: no recording of the affinity webhook", at)
+		}
+		r.Lost += line.Lost
+		if line.Review == nil {
+			continue
+		}
+		if err := r.replayReview(ctx, line.Review, by, options); err != nil {
+			return fmt.Errorf("line %d: %w", at, err)
+		}
+	}
+}
+
+func (r *Report) replayReview(ctx context.Context, rec *review.Recording, by *policy.Snapshot, options review.Options) error {
+	verdict := rec.Replay(ctx, by, options)
+	now := verdict.Answer()
+	then, err := json.Marshal(rec.Answer)
+	if err != nil {
+		return err
+	}
+	again, err := json.Marshal(now)
+	if err != nil {
+		return err
+	}
+	r.Reviews++
+	if !bytes.Equal(then, again) {
+		subject := verdict.Facts.Subject
+		r.Changed = append(r.Changed, ChangedReview{At: rec.Now, Namespace: subject.Namespace, Pod: subject.Name, Then: rec.Answer, Now: now})
+	}
+	return nil
+}

@@ -1,0 +1,83 @@
+package tenants
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+)
+
+// Options is empty: all Tenants are listed.
+type Options struct{}
+
+// Run lists the Tenants with the classes that each may use.
+func Run(ctx context.Context, src *source.Source, _ Options) (*Report, error) {
+	if err := feed.Once(src.Files...); err != nil {
+		return nil, err
+	}
+	tenantKind := cmp.Or(src.Rules.Tenants, state.FromTenants).Kind().GroupKind()
+	read, err := src.Load(ctx, state.Options{Extent: state.PoliciesOnly, Tentative: true}, tenantKind, state.AffinityClass)
+	if err != nil {
+		return nil, err
+	}
+	found := &Report{Tenants: describeTenants(read.Policy())}
+	for _, kind := range []schema.GroupKind{tenantKind, state.AffinityClass} {
+		if missing := source.UnreadError(read, kind); errors.Is(missing, state.ErrNotInFiles) {
+			found.Notes = append(found.Notes, "not known: "+missing.Error())
+		}
+	}
+	if differs := source.RulesMismatch(read, ""); differs != nil {
+		found.Notes = append(found.Notes, differs.Error())
+	}
+	return found, nil
+}
+
+// describeTenants answers for every Tenant of a policy.
+func describeTenants(policies *policy.Snapshot) []Tenant {
+	found := []Tenant{}
+	for _, namespace := range policies.TenantNamespaces() {
+		tenancy := policies.Tenancy(namespace)
+		own, _ := policies.TenantOf(namespace)
+		t := Tenant{Namespace: namespace, Name: own.Namespace + "/" + own.Name, Restricted: tenancy.Restricted,
+			Allowed: append([]string{}, tenancy.Allowed...), AllowedFrom: []string{}, Default: tenancy.Default, Missing: tenancy.Missing}
+		path := tenantv1.Path(namespace)
+		t.Depth = max(0, len(path)-1)
+		for _, above := range path {
+			tenant, ok := policies.TenantOf(above)
+			if ok && tenant.Allowed != nil {
+				t.AllowedFrom = append(t.AllowedFrom, above)
+			}
+			if ok && tenant.Default != "" && tenant.Default == tenancy.Default {
+				t.DefaultFrom = above // the nearest one counts, and comes last
+			}
+		}
+		t.Fence = fenceText(tenancy)
+		found = append(found, t)
+	}
+	slices.SortFunc(found, func(a, b Tenant) int {
+		return slices.Compare(tenantv1.Path(a.Namespace), tenantv1.Path(b.Namespace))
+	})
+	return found
+}
+
+// fenceText says where Pods may run that have no class.
+func fenceText(t *policy.Tenancy) string {
+	switch {
+	case t.Missing:
+		return "a Tenant on its path is lost, so no Pod may be created"
+	case !t.Restricted:
+		return "Pods without a class may run on any node"
+	case len(t.Allowed) == 0:
+		return "no class is left, so no Pod may be created"
+	}
+	return "every Pod has to stay on nodes of " + strings.Join(t.Allowed, " or ")
+}

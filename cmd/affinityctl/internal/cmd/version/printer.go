@@ -1,0 +1,28 @@
+package version
+
+import (
+	"fmt"
+	"strings"
+
+	semver "k8s.io/apimachinery/pkg/util/version"
+)
+
+func (r *Report) text(program string) string {
+	text := program + " version " + r.Client + "\n"
+	switch {
+	case r.ServerErr != nil:
+		text += "the server's could not be told: " + r.ServerErr.Error() + "\n"
+	case r.Server != "":
+		text += "affinity-webhook version " + r.Server + "\n" + skewAdvice(r.Client, r.Server)
+	}
+	return text
+}
+
+// skewAdvice is a line of advice where two releases do.
+func skewAdvice(client, server string) string {
+	client, _, _ = strings.Cut(client, ",")
+	if _, err := semver.ParseSemantic(client); err != nil || client == server {
+		return ""
+	}
+	return fmt.Sprintf("the two differ: affinityctl %s says what this server decides\n", server)
+}

@@ -1,0 +1,68 @@
+package version_test
+
+import (
+	"path/filepath"
+	"runtime"
+	"runtime/debug"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/version"
+	"github.com/cozystack/affinityclass/test/harness/apiserver"
+)
+
+func TestTheVersionIsThatOfTheBuild(t *testing.T) {
+	for _, tt := range []struct {
+		reason string
+		info   debug.BuildInfo
+		want   string
+	}{
+		{"a release", debug.BuildInfo{GoVersion: "go1", Main: debug.Module{Version: "v1.2.3"}}, "v1.2.3, go1"},
+		{"nothing is known", debug.BuildInfo{GoVersion: "go1"}, "unknown, go1"},
+		{"a work tree", debug.BuildInfo{GoVersion: "go1", Main: debug.Module{Version: "(devel)"},
+			Settings: []debug.BuildSetting{{Key: "vcs.revision", Value: "abc"}, {Key: "vcs.modified", Value: "true"}}}, "(devel), commit abc with changes, go1"},
+	} {
+		t.Run(tt.reason, func(t *testing.T) {
+			if diff := cmp.Diff(tt.want, version.FormatBuildInfo(&tt.info)); diff != "" {
+				t.Error(diff)
+			}
+		})
+	}
+}
+
+func TestTheVersionOfTheServerIsTold(t *testing.T) {
+	deployed := apiserver.New(t, `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"namespace":"affinity-system","name":"affinity-webhook",`+
+		`"labels":{"app.kubernetes.io/name":"affinity-webhook","app.kubernetes.io/version":"0.2.0"}}}`)
+	for _, tt := range []struct {
+		args, want string
+	}{
+		{"", "\naffinity-webhook version v0.2.0\n"},
+		{"--server-namespace=shop", "could not be told: no affinity-webhook in namespace shop\n"},
+	} {
+		args := append([]string{"version", "--kubeconfig", deployed.Kubeconfig(t, "shop")}, strings.Fields(tt.args)...)
+		if code, out, errs := clitest.Invoke(t, "", args...); code != 0 || !strings.HasSuffix(out, tt.want) || errs != "" {
+			t.Errorf("%s: exit code %d, %q, stderr %q", tt.args, code, out, errs)
+		}
+		if code, out, _ := clitest.Invoke(t, "", append(args, "--client")...); code != 0 || strings.Count(out, "\n") != 1 {
+			t.Errorf("the client alone: exit code %d, %q", code, out)
+		}
+	}
+	for client, want := range map[string]bool{"v0.2.0, go1": false, "v0.1.0, commit a, go1": true, "(devel), go1": false} {
+		if got := version.SkewAdvice(client, "v0.2.0") != ""; got != want {
+			t.Errorf("%s differs: %t", client, got)
+		}
+	}
+}
+
+func TestTheVersionIsAskedInTwoWays(t *testing.T) {
+	t.Setenv("KUBECONFIG", filepath.Join(t.TempDir(), "none"))
+	want := "affinityctl version " + version.Client() + "\n"
+	for _, arg := range []string{"version", "--version"} {
+		if code, out, errs := clitest.Invoke(t, "", arg); code != 0 || out != want || errs != "" {
+			t.Errorf("%s: exit code %d, %q, stderr %q; want %q, made by %s", arg, code, out, errs, want, runtime.Version())
+		}
+	}
+}

@@ -1,0 +1,225 @@
+package why_test
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/test/harness/apiserver"
+)
+
+func TestWhyAnswers(t *testing.T) {
+	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
+	for _, tt := range []struct {
+		name string
+		args []string
+		code int
+		file string
+	}{
+		{"a Pod that breaks its class where it is only warned", []string{"pod/web-7c-1"}, 0, "why-warned.txt"},
+		{"the same as in mode deny", []string{"pod/web-7c-1", "--mode", "deny"}, 1, "why-denied.txt"},
+		{"programs get JSON", []string{"pod/web-7c-1", "--mode", "deny", "-o", "json"}, 1, "why.json"},
+		{"a Pod that waits is told what the scheduler is", []string{"pod/web-7c-3"}, 0, "why-pending.txt"},
+		{"a workload by its template", []string{"deployment/web", "--mode", "deny"}, 1, "why-template.txt"},
+		{"a Pod that nothing deployed, in a tenant's namespace", []string{"pod/stray", "-n", "tenant-acme"}, 1, "why-fence.txt"},
+		{"a namespace in which no webhook is asked", []string{"pod/alone", "-n", "free"}, 0, "why-free.txt"},
+		{"an owner that is gone", []string{"pod/orphan"}, 1, "why-orphan.txt"},
+		{"what is yet to be", []string{"-f", "testdata/world/new.yaml", "--mode", "deny"}, 1, "why-new.txt"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			code, out, errs := clitest.Invoke(t, "", append([]string{"why", "--kubeconfig", cluster}, tt.args...)...)
+			if code != tt.code || errs != "" {
+				t.Errorf("exit code %d, stderr %q", code, errs)
+			}
+			clitest.Golden(t, tt.file, out)
+		})
+	}
+}
+
+// An object without a Pod is answered for by what runs for it.
+func TestWhyAnswersForAnyKind(t *testing.T) {
+	cluster := clitest.Serve(t, "testdata/world/adopted.yaml")
+	for _, object := range []string{
+		`{"apiVersion":"postgresql.cnpg.io/v1","kind":"Cluster","metadata":{"name":"db","namespace":"late","uid":"cluster-db","labels":{"helm.toolkit.fluxcd.io/name":"web"}},"spec":{"instances":2}}`,
+		`{"apiVersion":"v1","kind":"Pod","metadata":{"name":"db-1","namespace":"late","uid":"p-db-1","ownerReferences":[{"apiVersion":"postgresql.cnpg.io/v1","kind":"Cluster","name":"db","uid":"cluster-db","controller":true}]},"spec":{"containers":[{"name":"c"}]}}`,
+		`{"apiVersion":"helm.toolkit.fluxcd.io/v2","kind":"HelmRelease","metadata":{"name":"idle","namespace":"late"}}`,
+	} {
+		cluster.Add(t, []byte(object))
+	}
+	kubeconfig := cluster.Kubeconfig(t, "late")
+	for _, tt := range []struct {
+		object string
+		code   int
+		want   []string
+	}{
+		{"helmrelease/web", 1, []string{"Deployment late/web: Denied", "StatefulSet late/db: Allowed", "Cluster late/db: Denied (ContractBroken",
+			`note: HelmRelease late/web names AffinityClass "dc1" and was not given it: the affinity webhook has not derived it yet`}},
+		{"cluster/db", 1, []string{"Cluster late/db: Denied (ContractBroken"}},
+		{"helmrelease/idle", 1, []string{"no Pod, workload or operator's resource in namespace late leads to HelmRelease late/idle", "names no AffinityClass"}},
+	} {
+		code, out, errs := clitest.Invoke(t, "", "why", tt.object, "--kubeconfig", kubeconfig)
+		said := strings.Join(strings.Fields(out), " ")
+		for _, want := range tt.want {
+			if code != tt.code || errs != "" || !strings.Contains(said, want) {
+				t.Errorf("%s: exit code %d, stderr %q, want %q in\n%s", tt.object, code, errs, want, out)
+			}
+		}
+		if strings.Contains(out, "Pod late/db-1") {
+			t.Errorf("%s: what an operator made is asked about beside its resource:\n%s", tt.object, out)
+		}
+	}
+	cluster.Forbid("pods", "deployments", "statefulsets", "daemonsets", "jobs", "cronjobs", "replicationcontrollers", "clusters")
+	if code, _, errs := clitest.Invoke(t, "", "why", "helmrelease/web", "--kubeconfig", kubeconfig); code != 4 || !strings.Contains(errs, "could not tell what runs for HelmRelease late/web") {
+		t.Errorf("exit code %d: %s", code, errs)
+	}
+}
+
+func TestWhyNeverGuesses(t *testing.T) {
+	for _, resource := range []string{"affinityclasses", "namespaces", "tenants", "replicasets", "deployments", "helmreleases", "pods"} {
+		t.Run(resource, func(t *testing.T) {
+			cluster := clitest.Serve(t, clitest.ShopSnapshot)
+			cluster.Forbid(resource)
+			pod, namespace := "pod/web-7c-2", "shop"
+			if resource == "tenants" {
+				pod, namespace = "pod/stray", "tenant-acme"
+			}
+			code, out, errs := clitest.Invoke(t, "", "why", pod, "-n", namespace, "--kubeconfig", cluster.Kubeconfig(t, ""))
+			said := strings.Join(strings.Fields(out+errs), " ")
+			if code != 4 || !strings.Contains(said, "could not tell") || !strings.Contains(said, `resource "`+resource+`"`) {
+				t.Errorf("exit code %d:\n%s%s", code, out, errs)
+			}
+		})
+	}
+}
+
+func TestWhyRefusesBadQuestions(t *testing.T) {
+	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
+	for _, tt := range []struct {
+		name, stdin string
+		args        []string
+		code        int
+		stderr      string
+	}{
+		{"nothing", "", nil, 2, "name what to judge"},
+		{"what has no Pod leads on", "", []string{"node/node-a"}, 2, "see affinityctl lineage node/node-a, or why of its Pods or workloads"},
+		{"a kind that is none", "", []string{"gadget/a"}, 2, "no such kind: gadget"},
+		{"both", "", []string{"pod/a", "-f", "x"}, 2, "name what to judge"},
+		{"what is not there", "", []string{"pod/none"}, 1, "pod/none not found"},
+		{"what has no Pod", "", []string{"node/node-a"}, 2, "has no Pod template"},
+		{"files without Pods", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}", []string{"-f", "-"}, 2, "nothing to judge"},
+		{"files that cannot be read", "apiVersion: v1\nkind: Pod\nspec: {nodeSelector: [a]}\n", []string{"-f", "-"}, 2, "standard input: document 1, line 1"},
+		{"a mode that is none", "", []string{"pod/a", "--mode", "strict"}, 2, "must be one of"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			code, _, errs := clitest.Invoke(t, tt.stdin, append([]string{"why", "--kubeconfig", cluster}, tt.args...)...)
+			if code != tt.code || !strings.Contains(errs, tt.stderr) {
+				t.Errorf("exit code %d, stderr %q; want %d and %q", code, errs, tt.code, tt.stderr)
+			}
+		})
+	}
+}
+
+func TestWhyDoesNotGuessWhoCreatesAPod(t *testing.T) {
+	cluster := clitest.Serve(t, clitest.ShopSnapshot)
+	cluster.Add(t, []byte(`{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityExemption","metadata":{"name":"a"},"spec":{"usernames":["jane"],"reason":"x"}}`))
+	asked := []string{"why", "pod/web-7c-1", "--mode", "deny", "--kubeconfig", cluster.Kubeconfig(t, "shop")}
+	if code, out, _ := clitest.Invoke(t, "", asked...); code != 4 || !strings.Contains(out, "unless jane creates it") {
+		t.Errorf("exit code %d: %s", code, out)
+	}
+	if code, out, _ := clitest.Invoke(t, "", append(asked, "--creator", "jane")...); code != 0 || !strings.Contains(out, "Allowed (Exempt)") {
+		t.Errorf("exit code %d: %s", code, out)
+	}
+	if code, out, _ := clitest.Invoke(t, "", append(asked, "--creator", "joe")...); code != 1 || !strings.Contains(out, "Denied (ContractBroken, 403)") {
+		t.Errorf("exit code %d: %s", code, out)
+	}
+}
+
+func TestExemptionsThatCannotBeReadAreUnknownWhereOneCouldCount(t *testing.T) {
+	cluster := clitest.Serve(t, clitest.ShopSnapshot)
+	cluster.Forbid("affinityexemptions")
+	kubeconfig := cluster.Kubeconfig(t, "shop")
+	for _, args := range [][]string{{}, {"--creator", "jane"}} {
+		asked := append([]string{"why", "--mode", "deny", "--kubeconfig", kubeconfig}, args...)
+		if code, out, _ := clitest.Invoke(t, "", append(asked, "pod/web-7c-1")...); code != 4 || !strings.Contains(out, "could not be read") {
+			t.Errorf("%v: exit code %d: %s", args, code, out)
+		}
+		const malformed = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a","annotations":{"affinity.cozystack.io/binary":"{"}},"spec":{}}`
+		if code, out, _ := clitest.Invoke(t, malformed, append(asked, "-f", "-")...); code != 1 || !strings.Contains(out, "Denied (BinaryMalformed, 400)") {
+			t.Errorf("%v: exit code %d: %s", args, code, out)
+		}
+	}
+}
+
+func TestWhyNamesTheFieldOfAnOperatorsResource(t *testing.T) {
+	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
+	const rollout = `{"apiVersion":"argoproj.io/v1alpha1","kind":"Rollout","metadata":{"name":"a","namespace":"tenant-acme"},"spec":{"template":{"spec":{}}}}`
+	_, out, errs := clitest.Invoke(t, rollout, "why", "-f", "-", "--kubeconfig", cluster, "-o", "json")
+	if !strings.Contains(out, `"field": "spec.template.spec.nodeSelector"`) {
+		t.Errorf("%s%s", out, errs)
+	}
+}
+
+// A Pod in a file has not met the webhook that adds the terms of its value; the answer
+// is what it would be then.
+func TestWhyAnswersForAPodWithABinaryValue(t *testing.T) {
+	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
+	const pod = "apiVersion: v1\nkind: Pod\nmetadata:\n  name: report\n  namespace: free\n  annotations:\n    affinity.cozystack.io/binary: '%s'\nspec: {containers: [{name: c}]}\n"
+	for _, tt := range []struct {
+		name, value string
+		code        int
+		want        string
+	}{
+		{"one that prefers may pass", `{"prefer_with_tag":["ledger"]}`, 0, "NotGoverned (NoRelease)"},
+		{"one that nobody satisfies is a conflict", `{"require_with_tag":["ledger"]}`, 1, "Denied (RequireUnsatisfied, 409)"},
+		{"one that cannot be read is told where", `{"require_with_tag":"ledger"}`, 1, "Denied (BinaryMalformed, 400)"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			code, out, errs := clitest.Invoke(t, strings.Replace(pod, "%s", tt.value, 1), "why", "-f", "-", "--mode", "deny", "--kubeconfig", cluster)
+			if code != tt.code || errs != "" || !strings.Contains(out, tt.want) {
+				t.Errorf("exit code %d, want %d; stderr %q; want %q in\n%s", code, tt.code, errs, tt.want, out)
+			}
+		})
+	}
+}
+
+func TestWhySaysOfAMachineWhereItIs(t *testing.T) {
+	cluster := apiserver.New(t, clitest.RelabelledNodes).Kubeconfig(t, "shop")
+	for name, want := range map[string]string{"vm": "why-machine.txt", "waits": "why-machine-waits.txt"} {
+		code, out, errs := clitest.Invoke(t, "", "why", "machine/"+name, "--kubeconfig", cluster)
+		if code != 1 || errs != "" { // it is not judged
+			t.Errorf("%s: exit code %d, stderr %q", name, code, errs)
+		}
+		clitest.Golden(t, want, out)
+	}
+}
+
+func TestWhyOfAModeFindsTheClassThatNoWebhookHasGivenYet(t *testing.T) {
+	const unread = "whether each release names a class"
+	for forbidden, want := range map[string]string{"": "dc1", "configmaps": unread, "helmreleases": unread} {
+		cluster := clitest.Serve(t, "testdata/world/running.yaml")
+		cluster.Forbid(forbidden)
+		code, out, errs := clitest.Invoke(t, "", "why", "pod/ledger-1", "--mode", "deny", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
+		if code == 0 || !strings.Contains(out, want) {
+			t.Errorf("without %q: exit code %d, want %q: %s%s", forbidden, code, want, out, errs)
+		}
+	}
+}
+
+func TestWhyOfAModeDoesNotForgetThatTenantsAreUnread(t *testing.T) {
+	cluster := apiserver.New(t, "{apiVersion: v1, kind: Namespace, metadata: {name: tenant-x}}")
+	cluster.Refuse(func(path string) *apierrors.StatusError {
+		if !strings.Contains(path, "tenant-root/helmreleases") {
+			return nil
+		}
+		return apierrors.NewForbidden(schema.GroupResource{Resource: "helmreleases"}, "", errors.New("no"))
+	})
+	code, out, errs := clitest.Invoke(t, clitest.PodInZone("tenant-x", "dc1"), "why", "-f", "-", "--mode", "deny", "--tenant-source", "helmreleases", "--kubeconfig", cluster.Kubeconfig(t, ""))
+	if code != exit.CodeUnavailable || !strings.Contains(out, "Unknown") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}

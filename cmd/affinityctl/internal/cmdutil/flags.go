@@ -1,0 +1,98 @@
+// Package cmdutil holds what the commands share for parsing a command line: flags, argument checks
+// and shell completion.
+package cmdutil
+
+import (
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+)
+
+// NewFlags returns the flags of a command that supports text, JSON, YAML and the extra formats.
+func NewFlags(extra ...output.Format) Flags {
+	return Flags{Source: source.New(), Format: output.Formats(extra...)}
+}
+
+// ConnectionAnnotation marks flags that the help and the reference show apart from a verb's own.
+const ConnectionAnnotation = "connection"
+
+// NamespaceFlag leads from a verb to the flags of its connection.
+type NamespaceFlag struct {
+	pflag.Value
+	Flags *Flags
+}
+
+// Flags are the flags that most commands share: where to read, and the output format.
+type Flags struct {
+	*source.Source
+	Format output.Choice
+}
+
+// SourceFor returns the source, connected to the standard input and standard error of cmd.
+func (f *Flags) SourceFor(cmd *cobra.Command) *source.Source {
+	f.Stdin, f.Stderr, f.Cache = cmd.InOrStdin(), cmd.ErrOrStderr(), HoldingOf(cmd)
+	return f.Source
+}
+
+// AddFlags adds kubectl's connection flags and --output to cmd.
+func (f *Flags) AddFlags(cmd *cobra.Command, namespaceUsage string) {
+	f.AddConnectionFlags(cmd, namespaceUsage)
+	cmd.Flags().VarP(&f.Format, "output", "o", f.Format.Usage())
+}
+
+// AddFileFlags adds --recursive, and the flag that names files to read instead of a cluster.
+func (f *Flags) AddFileFlags(cmd *cobra.Command, name, short, usage string) {
+	cmd.Flags().StringArrayVarP(&f.Files, name, short, nil, usage)
+	cmd.Flags().BoolVarP(&f.Recursive, "recursive", "R", false, "look into the directories of a directory")
+}
+
+// Print prints a report in the chosen format. If the report failed, it then returns an error that
+// makes the program exit with status 1 and print nothing more.
+func (f *Flags) Print(cmd *cobra.Command, report output.Report, failed bool) error {
+	if err := f.Format.Write(cmd.OutOrStdout(), report); err != nil {
+		return err
+	}
+	if failed {
+		return exit.Error{Code: exit.CodeNegative}
+	}
+	return nil
+}
+
+// AddConnectionFlags adds kubectl's connection flags to cmd.
+func (f *Flags) AddConnectionFlags(cmd *cobra.Command, namespaceUsage string) {
+	own := pflag.NewFlagSet("", pflag.ContinueOnError)
+	f.ConfigFlags.AddFlags(own)
+	own.VisitAll(func(flag *pflag.Flag) {
+		if flag.Name == "namespace" {
+			flag.Usage, flag.Value = namespaceUsage, NamespaceFlag{flag.Value, f}
+		} else {
+			flag.Annotations = map[string][]string{ConnectionAnnotation: nil}
+		}
+		if flag.Name == "cache-dir" {
+			flag.DefValue = "$HOME/.kube/cache" // on every machine, in the help and the reference
+		}
+		cmd.Flags().AddFlag(flag)
+	})
+	cmd.SetUsageFunc(printUsage)
+}
+
+// HoldingKey has it in the context of a verb that the page asks.
+type HoldingKey struct{}
+
+func HoldingOf(verb *cobra.Command) (held source.Cache) {
+	if verb != nil && verb.Context() != nil {
+		held, _ = verb.Context().Value(HoldingKey{}).(source.Cache)
+	}
+	return held
+}
+
+// JudgedKey has another number in a context, where the memory is not the asker's own.
+type JudgedKey struct{}
+
+// AddSchedulerFlag is that of every verb that ranks.
+func AddSchedulerFlag(f *pflag.FlagSet, file *string) {
+	f.StringVar(file, "scheduler-config", "", "file with the KubeSchedulerConfiguration of the cluster, - for standard input; by default that of a kube-scheduler without one")
+}

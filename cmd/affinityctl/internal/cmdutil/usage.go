@@ -1,0 +1,38 @@
+package cmdutil
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// SplitFlags separates the flags that are a verb's own from those of the connection.
+func SplitFlags(cmd *cobra.Command) (own, kubectl *pflag.FlagSet) {
+	own, kubectl = pflag.NewFlagSet("", pflag.ContinueOnError), pflag.NewFlagSet("", pflag.ContinueOnError)
+	cmd.NonInheritedFlags().VisitAll(func(flag *pflag.Flag) {
+		if _, is := flag.Annotations[ConnectionAnnotation]; is {
+			kubectl.AddFlag(flag)
+		} else {
+			own.AddFlag(flag)
+		}
+	})
+	return own, kubectl
+}
+
+// printUsage writes the library's text with the two sorts of flags apart.
+func printUsage(cmd *cobra.Command) error {
+	own, kubectl := SplitFlags(cmd)
+	var b strings.Builder
+	fmt.Fprintf(&b, "Usage:\n  %s\n", cmd.UseLine())
+	if cmd.HasExample() {
+		fmt.Fprintf(&b, "\nExamples:\n%s\n", cmd.Example)
+	}
+	fmt.Fprintf(&b, "\nFlags:\n%s", own.FlagUsages())
+	if kubectl.HasFlags() {
+		fmt.Fprintf(&b, "\nFlags of the connection, as kubectl has them:\n%s", kubectl.FlagUsages())
+	}
+	_, err := fmt.Fprint(cmd.OutOrStderr(), b.String())
+	return err
+}

@@ -1,0 +1,124 @@
+package root_test
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+)
+
+func TestWordsThatMeanNothingAreRefused(t *testing.T) {
+	for _, tt := range []struct{ reason, line, want string }{
+		{"a verb that is written wrong", "chekc", `error: unknown command "chekc" for "affinityctl"; did you mean "check"?`},
+		{"its flags are not what is wrong", "chekc -f web.yaml", `error: unknown command "chekc" for "affinityctl"; did you mean "check"?`},
+		{"a verb that nothing is near to", "get nodes", `error: unknown command "get" for "affinityctl"; affinityctl --help lists them`},
+		{"below a verb", "binary conver", `error: unknown command "conver" for "affinityctl binary"; did you mean "convert"?`},
+		{"a shell", "completion foo", `error: unknown command "foo" for "affinityctl completion"`},
+		{"help on a verb that is not there", "help chekc", `error: unknown command "chekc" for "affinityctl"; did you mean "check"?`},
+		{"a flag of none", "--nope", "error: unknown flag: --nope"},
+		{"a flag that is written wrong", "check --chrat .", "error: unknown flag: --chrat; did you mean --chart?"},
+		{"a chart for deliver", "deliver web", `error: unexpected argument "web": name the chart with --chart web`},
+		{"no namespace", "adopt", "error: name the namespace to adopt: affinityctl adopt NAMESPACE"},
+		{"a chart as a file", "check -f ../../charts/examples/web", "error: ../../charts/examples/web is a chart: use --chart ../../charts/examples/web"},
+		{"values as a file", "check -f ../../charts/examples/web/values.yaml", "is it a file of values? use --chart DIR --values ../../charts/examples/web/values.yaml"},
+		{"a class that is written wrong", "check -f testdata/cluster.yaml --class fsat", `error: AffinityClass "fsat": AffinityClass not found among dc1`},
+		{"a file for check", "check web.yaml", `error: unexpected argument "web.yaml": name files with -f`},
+		{"a file for preview", "preview web.yaml", `error: unexpected argument "web.yaml": name files with -f`},
+		{"a file for find", "binary find web.yaml", `error: unexpected argument "web.yaml": name files with -f`},
+		{"a namespace", "audit shop", `error: unexpected argument "shop": for a namespace use -n shop`},
+		{"no object for why", "why", "KIND/NAME, such as pod/web-0"},
+		{"no object for lineage", "lineage", "name an object as KIND/NAME"},
+		{"two objects", "why pod/a pod/b", "name one object, as KIND/NAME or KIND NAME"},
+		{"an object and files", "why pod/a -f web.yaml", "by pod/a or by -f, not both"},
+	} {
+		t.Run(tt.line, func(t *testing.T) {
+			code, out, errs := clitest.Invoke(t, "", strings.Fields(tt.line)...)
+			if code != 2 || out != "" || !strings.Contains(errs, tt.want) {
+				t.Errorf("%s: exit code %d, %q, stderr %q; want 2 and %q", tt.reason, code, out, errs, tt.want)
+			}
+		})
+	}
+}
+
+func TestGroupsWithoutArgumentsShowHelp(t *testing.T) {
+	for _, line := range []string{"", "help", "binary", "help binary", "completion"} {
+		if code, out, errs := clitest.Invoke(t, "", strings.Fields(line)...); code != 0 || !strings.Contains(out, "Available Commands:") || errs != "" {
+			t.Errorf("%q: exit code %d, stderr %q:\n%s", line, code, errs, out)
+		}
+	}
+}
+
+func TestAnObjectMayBeTwoWords(t *testing.T) {
+	kubeconfig := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
+	for _, verb := range []string{"why", "lineage"} {
+		_, want, _ := clitest.Invoke(t, "", verb, "deployment/web", "--kubeconfig", kubeconfig)
+		code, got, errs := clitest.Invoke(t, "", verb, "deployment", "web", "--kubeconfig", kubeconfig)
+		if code != 0 || got != want || got == "" || errs != "" {
+			t.Errorf("%s: exit code %d, stderr %q:\n%s", verb, code, errs, got)
+		}
+	}
+}
+
+func TestANamespaceThatIsNotThereIsNoEmptyOne(t *testing.T) {
+	for _, verb := range []string{"audit", "binary find"} {
+		t.Run(verb, func(t *testing.T) {
+			cluster := clitest.Serve(t, clitest.ShopSnapshot)
+			args := append(strings.Fields(verb), "-n", "nope", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
+			if code, out, errs := clitest.Invoke(t, "", args...); code != 2 || out != "" || errs != "error: namespace nope not found\n" {
+				t.Errorf("exit code %d: %s%s", code, out, errs)
+			}
+		})
+	}
+}
+
+func TestWhoMayNotReadANamespaceGoesOn(t *testing.T) {
+	server := clitest.ServePaged(t)
+	server.Forbid("namespaces")
+	code, out, errs := clitest.Invoke(t, "", "binary", "find", "-n", "closed", "--kubeconfig", server.Kubeconfig(t, "shop"))
+	if code != 0 || !strings.Contains(out, "0 weighted, 0 binary, 0 unreadable in namespace closed; -A asks all") || errs != "" {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+func TestAMissingClusterIsToldFromAMissingContext(t *testing.T) {
+	t.Setenv("KUBECONFIG", filepath.Join(t.TempDir(), "none"))
+	kubeconfig := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
+	for _, verb := range []string{"audit", "binary find", "nodes", "classes", "why pod/a", "lineage pod/a", "preview -f " + clitest.WebManifest, "drain node-a", liveCheck(t)} {
+		code, _, errs := clitest.Invoke(t, "", strings.Fields(verb)...)
+		if code != 4 || errs != "error: no kubeconfig: use --kubeconfig, or set KUBECONFIG\n" {
+			t.Errorf("%s: exit code %d: %s", verb, code, errs)
+		}
+		args := append(strings.Fields(verb), "--kubeconfig", kubeconfig, "--context", "nope")
+		if code, _, errs := clitest.Invoke(t, "", args...); code != 2 || errs != "error: the kubeconfig has no such context: nope\n" {
+			t.Errorf("%s: exit code %d: %s", verb, code, errs)
+		}
+		args = append(strings.Fields(verb), "--kubeconfig", kubeconfig, "--user", "nope")
+		if code, _, errs := clitest.Invoke(t, "", args...); code != 2 || errs != "error: the kubeconfig has no such user: nope\n" {
+			t.Errorf("%s: exit code %d: %s", verb, code, errs)
+		}
+	}
+}
+
+func TestANameMayHaveItsKindBeforeIt(t *testing.T) {
+	for _, args := range [][]string{{"nodes", "node-a", "node/node-a", "--snapshot", clitest.PreviewSnapshot}, {"classes", "dc12", "affinityclass/dc12", "-f", "testdata/cluster.yaml"}} {
+		_, want, _ := clitest.Invoke(t, "", args[0], args[1], args[3], args[4])
+		if code, got, errs := clitest.Invoke(t, "", args[0], args[2], args[3], args[4]); code != 0 || got != want || got == "" {
+			t.Errorf("%v: exit code %d: %s%s", args, code, got, errs)
+		}
+	}
+}
+
+// liveCheck is a check that asks a cluster.
+func liveCheck(t *testing.T) string {
+	t.Helper()
+	return "check --live --class dc1 --classes " + clitest.WriteFile(t, tenantOfReleases) + " --chart ../../charts/examples/forgetful"
+}
+
+func TestAConnectionThatIsNotAskedIsRefused(t *testing.T) {
+	for _, flag := range []string{"--context", "--as", "--server"} {
+		if code, _, errs := clitest.Invoke(t, "", "check", "-f", clitest.WebManifest, flag, "nope"); code != 2 || !strings.Contains(errs, flag+" goes with --live") {
+			t.Errorf("%s: exit code %d: %s", flag, code, errs)
+		}
+	}
+}

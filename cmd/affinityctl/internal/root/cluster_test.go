@@ -1,0 +1,111 @@
+package root_test
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/test/harness/apiserver"
+)
+
+func TestAClusterIsPreviewedAsItsDump(t *testing.T) {
+	cluster := clitest.Serve(t, clitest.KaironSnapshot)
+	_, want, _ := clitest.Invoke(t, "", "preview", "-f", "testdata/preview/machine.yaml", "--replicas", "3", "--snapshot", clitest.KaironSnapshot, "-o", "yaml")
+	code, got, errs := clitest.Invoke(t, "", "preview", "-f", "testdata/preview/machine.yaml", "--replicas", "3", "--kubeconfig", cluster.Kubeconfig(t, "shop"), "-o", "yaml")
+	want, _, _ = strings.Cut(want, "notes:")
+	if code != 3 || got != want || errs != "" {
+		t.Errorf("exit code %d, stderr %q, got\n%s\nwant\n%s", code, errs, got, want)
+	}
+}
+
+func TestAClusterMayDoWithoutKaironAndDynamicResources(t *testing.T) {
+	cluster := clitest.Serve(t, "testdata/preview/daemonset.yaml")
+	cluster.Unserve("machines", "machinequotas", "resourceclaims", "resourceslices", "affinityclasses")
+	code, out, errs := clitest.Invoke(t, "", "preview", "-f", clitest.WebManifest, "--kubeconfig", cluster.Kubeconfig(t, ""))
+	if code != 1 || errs != "" || !strings.Contains(out, "0 of 0 nodes") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+	if code, _, errs := clitest.Invoke(t, "", "nodes", "--kubeconfig", cluster.Kubeconfig(t, "")); code != 0 {
+		t.Errorf("exit code %d: %s", code, errs)
+	}
+}
+
+func TestTheContextGivesTheNamespace(t *testing.T) {
+	cluster := clitest.Serve(t, clitest.KaironSnapshot)
+	for _, tt := range []struct {
+		name string
+		args []string
+		want string
+	}{
+		{"of the kubeconfig", []string{"--kubeconfig", cluster.Kubeconfig(t, "bank")}, "Pod bank/nowhere"},
+		{"the flag before it", []string{"--kubeconfig", cluster.Kubeconfig(t, "bank"), "-n", "shop"}, "Pod shop/nowhere"},
+		{"default where it names none", []string{"--kubeconfig", cluster.Kubeconfig(t, "")}, "Pod default/nowhere"},
+		{"default for a snapshot, whatever the kubeconfig", []string{"--kubeconfig", cluster.Kubeconfig(t, "bank"), "--snapshot", clitest.PreviewSnapshot}, "Pod default/nowhere"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			code, out, errs := clitest.Invoke(t, "", append([]string{"preview", "-f", clitest.UnschedulableManifest}, tt.args...)...)
+			if code != 1 || !strings.Contains(out, tt.want) {
+				t.Errorf("exit code %d, no %q in %s%s", code, tt.want, out, errs)
+			}
+		})
+	}
+}
+
+func TestWhatMayNotBeReadIsNamed(t *testing.T) {
+	for _, resource := range []string{"nodes", "namespaces", "pods", "resourcequotas", "priorityclasses", "machines", "machinequotas"} {
+		t.Run(resource, func(t *testing.T) {
+			cluster := clitest.Serve(t, clitest.KaironSnapshot)
+			cluster.Forbid(resource)
+			code, out, errs := clitest.Invoke(t, "", "preview", "-f", clitest.WebManifest, "--kubeconfig", cluster.Kubeconfig(t, ""))
+			if code != 4 || out != "" || !strings.HasPrefix(errs, "error: list ") || !strings.Contains(errs, `cannot list resource "`+resource+`"`) {
+				t.Errorf("exit code %d: %s%s", code, out, errs)
+			}
+		})
+	}
+}
+
+func TestAServerThatIsNoClusterIsNotEmpty(t *testing.T) {
+	other := httptest.NewServer(http.NotFoundHandler())
+	defer other.Close()
+	kubeconfig := (&apiserver.Server{Server: other}).Kubeconfig(t, "")
+	for _, verb := range [][]string{{"preview", "-f", clitest.WebManifest}, {"nodes"}} {
+		code, out, errs := clitest.Invoke(t, "", append(verb, "--kubeconfig", kubeconfig)...)
+		if code != 4 || out != "" || !strings.Contains(errs, "list nodes: ") {
+			t.Errorf("%v: exit code %d: %s%s", verb, code, out, errs)
+		}
+	}
+}
+
+func TestDevicesThatMayNotBeReadLeaveDoubt(t *testing.T) {
+	const train = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"train"},"spec":{"containers":[{"name":"c","image":"i"}],"resourceClaims":[{"name":"gpu","resourceClaimName":"gpu"}]}}
+---
+{"apiVersion":"resource.k8s.io/v1","kind":"ResourceClaim","metadata":{"name":"gpu"},"spec":{"devices":{"requests":[{"name":"one","exactly":{"deviceClassName":"gpu","allocationMode":"ExactCount","count":1}}]}}}
+---
+{"apiVersion":"resource.k8s.io/v1","kind":"DeviceClass","metadata":{"name":"gpu"}}
+`
+	cluster := clitest.Serve(t, clitest.KaironSnapshot)
+	cluster.Forbid("resourceslices")
+	code, out, errs := clitest.Invoke(t, train, "preview", "-f", "-", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
+	if code != 1 || !strings.Contains(out, "may fit") || !strings.Contains(out, "not read: ResourceSlice\n") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+// A platform may serve Tenants by an API server of its own.
+func TestTenantsWhoseAPIServerIsAwayAreNotNone(t *testing.T) {
+	cluster := clitest.Serve(t, clitest.ShopSnapshot)
+	cluster.Stale("apps.cozystack.io")
+	cluster.Refuse(func(path string) *apierrors.StatusError {
+		if strings.HasPrefix(path, "/apis/apps.cozystack.io/") {
+			return apierrors.NewServiceUnavailable("away")
+		}
+		return nil
+	})
+	if code, out, errs := clitest.Invoke(t, "", "tenants", "--kubeconfig", cluster.Kubeconfig(t, "shop")); code != 4 {
+		t.Errorf("exit code %d, want 4:\n%s%s", code, out, errs)
+	}
+}

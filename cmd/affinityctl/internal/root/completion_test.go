@@ -1,0 +1,63 @@
+package root_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+)
+
+// onlyThese tells a shell to offer no files beside the words.
+const onlyThese = ":4"
+
+func TestAShellIsOfferedWhatAFlagTakes(t *testing.T) {
+	kubeconfig := clitest.Serve(t, clitest.PreviewSnapshot).Kubeconfig(t, "")
+	for _, tt := range []struct {
+		line string
+		want []string
+	}{
+		{"check -o *", []string{"text", "json", "yaml", "junit", "sarif", "github"}},
+		{"why --output *", []string{"text", "json", "yaml"}},
+		{"drain -o *", []string{"text", "json", "yaml", "manifest"}},
+		{"audit --fail-on *", []string{"denied", "missing", "outside", "underived", "unknown", "warned", "none"}},
+		{"audit --mode *", []string{"deny", "warn", "audit"}},
+		{"preview --profile *", []string{"KubeScheduler", "LeastLoaded"}},
+		{"check *", nil},
+		{"binary find *", nil},
+		{"nodes --snapshot " + clitest.PreviewSnapshot + " *", []string{"node-a", "node-b", "node-c", "node-d"}},
+		{"nodes --kubeconfig " + kubeconfig + " *", []string{"node-a", "node-b", "node-c", "node-d"}},
+		{"nodes --kubeconfig testdata/none *", nil},
+		{"nodes node-a *", nil},
+	} {
+		t.Run(tt.line, func(t *testing.T) {
+			words := strings.Fields(strings.TrimSuffix(tt.line, "*"))
+			code, out, _ := clitest.Invoke(t, "", append(append([]string{"__complete"}, words...), "")...)
+			want := strings.Join(append(tt.want, onlyThese, ""), "\n")
+			if diff := cmp.Diff(want, out); diff != "" || code != 0 {
+				t.Errorf("exit code %d: %s", code, diff)
+			}
+		})
+	}
+}
+
+func TestAShellIsOfferedTheVerbsAlone(t *testing.T) {
+	for line, verb := range map[string]string{"": "check", "binary": "convert", "completion": "zsh"} {
+		_, out, _ := clitest.Invoke(t, "", append(append([]string{"__complete"}, strings.Fields(line)...), "")...)
+		if !strings.Contains(out, verb+"\t") || !strings.HasSuffix(out, onlyThese+"\n") {
+			t.Errorf("%q is offered %q", line, out)
+		}
+	}
+}
+
+func TestCompletion(t *testing.T) {
+	for _, shell := range []string{"bash", "zsh", "fish", "powershell"} {
+		if code, out, _ := clitest.Invoke(t, "", "completion", shell); code != 0 || !strings.Contains(out, "affinityctl") {
+			t.Errorf("%s: exit code %d", shell, code)
+		}
+	}
+	if _, out, _ := clitest.Invoke(t, "", "__complete", "ch"); !strings.Contains(out, "check") {
+		t.Errorf("got %q", out)
+	}
+}

@@ -1,0 +1,238 @@
+package root_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+)
+
+const asksForATag = `apiVersion: apps/v1
+kind: Deployment
+metadata: {name: report, namespace: free}
+spec:
+  selector: {matchLabels: {a: b}}
+  template:
+    metadata: {labels: {a: b}, annotations: {affinity.cozystack.io/binary: '{"require_with_tag":["ledger"]}'}}
+    spec: {containers: [{name: c, image: i}]}
+`
+
+func TestWhyOfAWorkloadIsTheSameStoredAndPlanned(t *testing.T) {
+	cluster := clitest.Serve(t, clitest.ShopSnapshot)
+	text := strings.NewReplacer("\n", " ").Replace(`{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"report","namespace":"free"},
+		"spec":{"template":{"metadata":{"annotations":{"affinity.cozystack.io/binary":"{\"require_with_tag\":[\"ledger\"]}"}},"spec":{"containers":[{"name":"c"}]}}}}`)
+	cluster.Add(t, []byte(text))
+	kubeconfig := cluster.Kubeconfig(t, "free")
+	for _, asked := range [][]string{{"deployment/report"}, {"-f", "-"}} {
+		code, out, errs := clitest.Invoke(t, asksForATag, append([]string{"why", "--mode", "deny", "--kubeconfig", kubeconfig}, asked...)...)
+		if code != 1 || errs != "" || !strings.Contains(out, "Denied (RequireUnsatisfied, 409)") {
+			t.Errorf("%v: exit code %d, stderr %q:\n%s", asked, code, errs, out)
+		}
+	}
+}
+
+func TestMisspeltFieldsAreToldOf(t *testing.T) {
+	const pod = "apiVersion: v1\nkind: Pod\nmetadata: {name: a}\nspec: {NodeSelector: {zone: dc1}, containers: [{name: c, image: i}]}\n"
+	kubeconfig := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
+	for _, verb := range [][]string{{"check"}, {"preview", "--snapshot", clitest.PreviewSnapshot}, {"why", "--kubeconfig", kubeconfig}} {
+		args := append(verb, "-f", "-")
+		_, out, errs := clitest.Invoke(t, pod, args...)
+		said := strings.Join(strings.Fields(out+errs), " ")
+		if want := `standard input: document 1, line 1: Pod`; !strings.Contains(said, want) || !strings.Contains(said, `unknown field "spec.NodeSelector": did you mean "nodeSelector"?`) {
+			t.Errorf("%v: %s", verb, said)
+		}
+		code, out, errs := clitest.Invoke(t, pod, append(args, "--strict")...)
+		if code != 2 || out != "" || !strings.Contains(errs, "spec.NodeSelector") {
+			t.Errorf("%v --strict: exit code %d: %s%s", verb, code, out, errs)
+		}
+	}
+}
+
+func TestAFieldThatStandsTwiceIsToldOf(t *testing.T) {
+	kubeconfig := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
+	for form, pod := range map[string]string{
+		"JSON":   `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"nodeSelector":{"zone":"a"},"nodeSelector":{"zone":"b"}}}`,
+		"YAML":   "apiVersion: v1\nkind: Pod\nmetadata:\n  name: a\nspec:\n  nodeSelector:\n    zone: a\n  nodeSelector:\n    zone: b\n",
+		"a flow": "{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {nodeSelector: {zone: a}, nodeSelector: {zone: b}}}\n",
+	} {
+		for _, verb := range [][]string{{"check"}, {"preview", "--snapshot", clitest.PreviewSnapshot}, {"why", "--kubeconfig", kubeconfig}} {
+			args := append(verb, "-f", "-")
+			code, out, errs := clitest.Invoke(t, pod, args...)
+			if said := strings.Join(strings.Fields(out+errs), " "); code == 2 || !strings.Contains(said, `duplicate field "spec.nodeSelector"`) {
+				t.Errorf("%s, %v: exit code %d: %s", form, verb, code, said)
+			}
+			if code, out, errs := clitest.Invoke(t, pod, append(args, "--strict")...); code != 2 || out != "" || !strings.Contains(errs, `spec.nodeSelector`) {
+				t.Errorf("%s, %v --strict: exit code %d: %s%s", form, verb, code, out, errs)
+			}
+		}
+	}
+}
+
+func TestAnApplicationThatNamesItsClassTwiceIsToldOf(t *testing.T) {
+	const application = "{apiVersion: apps.cozystack.io/v1alpha1, kind: Postgres, metadata: {name: a}, spec: {affinityClass: dc1, affinityClass: dc2}}"
+	if _, out, errs := clitest.Invoke(t, application, "check", "-f", "-"); !strings.Contains(out+errs, `duplicate field "spec.affinityClass"`) {
+		t.Errorf("%s%s", out, errs)
+	}
+}
+
+func TestTwoOfOneNameAreAnErrorWithBothPlaces(t *testing.T) {
+	const one = "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}, spec: {nodeSelector: {zone: a}}}\n"
+	other := clitest.WriteFile(t, strings.Replace(one, "zone: a", "zone: b", 1))
+	same := clitest.WriteFile(t, one)
+	for _, args := range [][]string{{"check", "--classes", other}, {"classes", "-f", other}} {
+		code, out, errs := clitest.Invoke(t, one, append(args, "-f", "-")...)
+		if code != 2 || out != "" || !strings.Contains(errs, other) || !strings.Contains(errs, "standard input") {
+			t.Errorf("%v: exit code %d: %s%s", args, code, out, errs)
+		}
+	}
+	if code, _, errs := clitest.Invoke(t, one, "classes", "-f", same, "-f", "-"); code != 1 {
+		t.Errorf("the same object twice, and nothing else: exit code %d: %s", code, errs)
+	}
+}
+
+func TestTwoReleasesOfOneTenantAreAnErrorWithBothPlaces(t *testing.T) {
+	one := tenantOfReleases[strings.Index(tenantOfReleases, "apiVersion: helm"):]
+	other := clitest.WriteFile(t, strings.Replace(one, "[dc1]", "[dc1, dc2]", 1))
+	args := []string{"check", "-f", "-", "--classes", other, "--tenant-source"}
+	if code, out, errs := clitest.Invoke(t, one, append(args, "helmreleases")...); code != 2 || out != "" || !strings.Contains(errs, other) || !strings.Contains(errs, "standard input") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+	if code, _, errs := clitest.Invoke(t, one, append(args, "tenants")...); code == 2 {
+		t.Errorf("releases that stand for no Tenant: exit code %d: %s", code, errs)
+	}
+}
+
+// The tool is told what the server was told, and so says the same.
+func TestTheServersRulesForBinaryValuesAreTaken(t *testing.T) {
+	kubeconfig := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
+	pod := func(value string) string {
+		return "{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: free, annotations: {affinity.cozystack.io/binary: '" + value + "'}}}"
+	}
+	weighted, lonely := pod(`{"ledger": 100}`), pod(`{"require_with_tag":["ledger"]}`)
+	for _, tt := range []struct {
+		pod, flag string
+		verb      []string
+	}{
+		{weighted, "--refuse-weights=false", []string{"check"}},
+		{weighted, "--refuse-weights=false", []string{"why", "--mode", "deny", "--kubeconfig", kubeconfig}},
+		{lonely, "--unsatisfiable-require=Warn", []string{"why", "--mode", "deny", "--kubeconfig", kubeconfig}},
+	} {
+		strict := map[string]string{weighted: "--refuse-weights", lonely: "--unsatisfiable-require=Deny"}[tt.pod]
+		for flag, want := range map[string]int{tt.flag: 0, strict: 1} {
+			if code, out, errs := clitest.Invoke(t, tt.pod, append(tt.verb, "-f", "-", flag)...); code != want {
+				t.Errorf("%s %s: exit code %d, want %d: %s%s", tt.verb[0], flag, code, want, out, errs)
+			}
+		}
+	}
+}
+
+const tenantOfReleases = `
+{apiVersion: v1, kind: Namespace, metadata: {name: tenant-a, labels: {affinity.cozystack.io/enforce: deny, affinity.cozystack.io/tenant: "true"}}}
+---
+{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {zone: dc1}}}
+---
+apiVersion: helm.toolkit.fluxcd.io/v2
+kind: HelmRelease
+metadata: {namespace: tenant-root, name: tenant-a, labels: {apps.cozystack.io/application.kind: Tenant, apps.cozystack.io/application.name: a}}
+spec: {values: {allowedAffinityClasses: [dc1], defaultAffinityClass: dc1}}
+---
+`
+
+func TestCheckKnowsTenantsThatComeFromReleases(t *testing.T) {
+	const outside = "{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: tenant-a}, spec: {nodeSelector: {zone: dc2}}}"
+	for source, want := range map[string]string{"helmreleases": "none of the allowed classes", "tenants": "its tenant may refuse it, and nothing else does: tenants: not in the files"} {
+		_, out, errs := clitest.Invoke(t, outside, "check", "-f", "-", "--classes", clitest.WriteFile(t, tenantOfReleases), "--tenant-source", source, "-o", "json")
+		if !strings.Contains(out, want) {
+			t.Errorf("%s: no %s in %s%s", source, want, out, errs)
+		}
+	}
+	if code, _, errs := clitest.Invoke(t, outside, "check", "-f", "-", "--tenant-source", "helmrelease"); code != 2 || !strings.Contains(errs, "must be tenants or helmreleases") {
+		t.Errorf("exit code %d: %s", code, errs)
+	}
+}
+
+func TestAReleaseOfFilesTakesTheDefaultOfItsNamespace(t *testing.T) {
+	const release = "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: web, namespace: tenant-a}, spec: {chart: {spec: {chart: web}}}}"
+	_, out, errs := clitest.Invoke(t, release, "check", "-f", "-", "--classes", clitest.WriteFile(t, tenantOfReleases), "--tenant-source", "helmreleases", "-o", "json")
+	if !strings.Contains(out, `"class": "dc1"`) {
+		t.Errorf("%s%s", out, errs)
+	}
+}
+
+func TestKubectlsFlagsOfTheConnectionAreTaken(t *testing.T) {
+	kubeconfig := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
+	for _, verb := range []string{"audit", "binary find", "nodes", "classes", "why pod/web-7c-2", "lineage pod/web-7c-2", "preview -f " + clitest.WebManifest, "drain node-a"} {
+		args := append(strings.Fields(verb), "--kubeconfig", kubeconfig, "--request-timeout", "30s", "--as", "joe", "--as-group", "devs", "--cache-dir", t.TempDir())
+		if code, _, errs := clitest.Invoke(t, "", args...); strings.Contains(errs, "unknown flag") || code == 2 {
+			t.Errorf("%s: exit code %d: %s", verb, code, errs)
+		}
+	}
+}
+
+// A dump of Pods says nothing of who owns them.
+func TestOwnersThatNoFileHasAreUnknown(t *testing.T) {
+	const pods = `{apiVersion: v1, kind: Pod, metadata: {name: a, labels: {helm.toolkit.fluxcd.io/name: web}}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: b, ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: web, uid: u, controller: true}]}}
+---
+`
+	if code, out, errs := clitest.Invoke(t, pods, "check", "-f", "-"); code != 1 || !strings.Contains(out, "0 allowed, 0 denied, 0 warned, 0 not governed, 2 unknown") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+	const others = `{apiVersion: apps/v1, kind: ReplicaSet, metadata: {name: other}, spec: {template: {spec: {containers: []}}}}`
+	if code, out, errs := clitest.Invoke(t, pods+others, "check", "-f", "-"); code != 1 || !strings.Contains(out, "Pod default/b: an owner reference leads to no such object") {
+		t.Errorf("with others of the kind: exit code %d: %s%s", code, out, errs)
+	}
+}
+
+// What a Pod requires of its neighbours is not told by half a cluster.
+func TestHalfOfAClusterTellsNothingOfNeighbours(t *testing.T) {
+	const (
+		node   = "{apiVersion: v1, kind: Node, metadata: {name: n1, labels: {kubernetes.io/hostname: n1}}}\n---\n"
+		placed = "{apiVersion: v1, kind: Pod, metadata: {name: db, namespace: default, labels: {tag.affinity.cozystack.io/db: \"\"}}, spec: {nodeName: n1}}\n---\n"
+	)
+	for context, want := range map[string]string{node: "NeighboursUnreadable", placed: "NeighboursUnreadable", node + placed: "NoRelease", "": "NoRelease"} {
+		for _, value := range []string{"require_with_tag", "require_without_tag"} {
+			if value == "require_without_tag" && context == node+placed {
+				want = "RequireUnsatisfied"
+			}
+			pod := `{apiVersion: v1, kind: Pod, metadata: {name: a, annotations: {affinity.cozystack.io/binary: '{"` + value + `":["db"]}'}}}`
+			_, out, errs := clitest.Invoke(t, pod, "check", "-f", "-", "--classes", clitest.WriteFile(t, context+"{apiVersion: v1, kind: Namespace, metadata: {name: default}}"), "-o", "json")
+			if !strings.Contains(out, `"reason": "`+want+`"`) {
+				t.Errorf("%s by\n%s: no %s in %s%s", value, context, want, out, errs)
+			}
+		}
+	}
+}
+
+func TestAClassForAllIsTakenWhateverTenantsAllow(t *testing.T) {
+	const release = "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: web, namespace: tenant-a}, spec: {chart: {spec: {chart: web}}, values: {affinityClass: dc2}}}"
+	const dc2 = "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc2}, spec: {nodeSelector: {zone: dc2}}}"
+	for _, source := range []string{"tenants", "helmreleases"} {
+		args := []string{"check", "-f", "-", "--classes", clitest.WriteFile(t, tenantOfReleases), "--classes", clitest.WriteFile(t, dc2), "--tenant-source", source}
+		if code, out, errs := clitest.Invoke(t, release, args...); code != 1 || !strings.Contains(out, map[string]string{"tenants": "its tenant may refuse it", "helmreleases": "is not allowed by its tenant"}[source]) {
+			t.Errorf("%s: exit code %d: %s%s", source, code, out, errs)
+		}
+		if code, out, errs := clitest.Invoke(t, release, append(args, "--class", "dc2")...); code != 0 {
+			t.Errorf("%s, --class: exit code %d: %s%s", source, code, out, errs)
+		}
+	}
+}
+
+// Tenants that are read from releases are missing only where those are.
+func TestClassesOfFilesKnowTenantsOfReleases(t *testing.T) {
+	const node = "\n---\n{apiVersion: v1, kind: Node, metadata: {name: n1, labels: {zone: dc1}}}\n"
+	code, out, errs := clitest.Invoke(t, tenantOfReleases+node, "classes", "-f", "-", "--tenant-source", "helmreleases")
+	if code != 0 || strings.Contains(out+errs, "no Tenants") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+// Without Tenants a chart is rendered all the same, for what is wrong whatever they say.
+func TestAChartIsJudgedWithoutTheTenantsOfItsNamespace(t *testing.T) {
+	world := tenantOfReleases[:strings.Index(tenantOfReleases, "apiVersion: helm")]
+	code, out, errs := clitest.Invoke(t, "", "check", "--chart", "../../charts/examples/forgetful", "--class", "dc1", "-n", "tenant-a", "--classes", clitest.WriteFile(t, world))
+	if code != 1 || !strings.Contains(out, "Denied") || strings.Contains(out, "try again") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}

@@ -1,0 +1,21 @@
+package root_test
+
+import (
+	"os"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+)
+
+func TestTheReferenceIsCurrent(t *testing.T) {
+	_, out, _ := clitest.Invoke(t, "", "reference")
+	want, err := os.ReadFile("../../docs/affinityctl.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(string(want), out); diff != "" {
+		t.Errorf("run make generate; docs/affinityctl.md (-), the verbs (+):\n%s", diff)
+	}
+}

@@ -1,0 +1,57 @@
+package root_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/test/harness/apiserver"
+	"github.com/cozystack/affinityclass/test/harness/chains"
+)
+
+// The server refuses such a Pod in every mode, whatever its user may read.
+func TestNoPodPassesByAnOwnerThatTheServerMayNotRead(t *testing.T) {
+	const world = `{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: warn}}}
+---
+{apiVersion: acme.cert-manager.io/v1, kind: Challenge, metadata: {name: c, namespace: shop, uid: c}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: shop, ownerReferences: [{apiVersion: acme.cert-manager.io/v1, kind: Challenge, name: c, uid: c}]}}`
+	const role = `{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"ClusterRole","metadata":{"name":"a","labels":{"affinity.cozystack.io/owner-kinds":"true"}},
+"rules":[{"apiGroups":["acme.cert-manager.io"],"resources":[%q],"verbs":["get"]}]}`
+	for _, tt := range []struct {
+		resource, forbidden string
+		passes              bool
+	}{{"challenges", "", true}, {"*", "", true}, {"orders", "", false}, {"orders", "clusterroles", true}} {
+		cluster := apiserver.New(t, world)
+		cluster.Serve(chains.Kind{GroupVersionKind: schema.FromAPIVersionAndKind("rbac.authorization.k8s.io/v1", "ClusterRole"), Resource: "clusterroles", ClusterScoped: true})
+		cluster.Add(t, fmt.Appendf(nil, role, tt.resource))
+		cluster.Forbid(tt.forbidden)
+		for _, verb := range []string{"why pod/a", "audit", "adopt shop"} {
+			code, out, errs := clitest.Invoke(t, "", append(strings.Fields(verb), "--kubeconfig", cluster.Kubeconfig(t, "shop"))...)
+			if (code == 0) != tt.passes || strings.Contains(out, "ownerKinds") == tt.passes {
+				t.Errorf("%s, %+v: exit code %d: %s%s", verb, tt, code, out, errs)
+			}
+		}
+	}
+}
+
+// No Pod is there to show it: each was refused.
+func TestNoResourcePassesOfWhichTheServerMayNotReadTheKind(t *testing.T) {
+	cluster := apiserver.New(t, "{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: warn}}}")
+	cluster.Serve(chains.Kind{GroupVersionKind: schema.FromAPIVersionAndKind("rbac.authorization.k8s.io/v1", "ClusterRole"), Resource: "clusterroles", ClusterScoped: true})
+	cluster.Serve(chains.Kind{GroupVersionKind: schema.FromAPIVersionAndKind("argoproj.io/v1alpha1", "Rollout"), Resource: "rollouts"})
+	cluster.Add(t, []byte(`{"apiVersion":"argoproj.io/v1alpha1","kind":"Rollout","metadata":{"name":"a","namespace":"shop","uid":"a"},"spec":{"template":{"spec":{}}}}`))
+	for group, passes := range map[string]bool{"argoproj.io": true, "example.org": false} {
+		cluster.Add(t, fmt.Appendf(nil, `{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"ClusterRole","metadata":{"name":"a","labels":{"affinity.cozystack.io/owner-kinds":"true"}},
+"rules":[{"apiGroups":[%q],"resources":["*"],"verbs":["get"]}]}`, group))
+		for _, verb := range []string{"why rollout/a", "audit", "adopt shop", "releases"} {
+			code, out, errs := clitest.Invoke(t, "", append(strings.Fields(verb), "--kubeconfig", cluster.Kubeconfig(t, "shop"))...)
+			if (code == 0) != passes || verb != "releases" && strings.Contains(out, "ownerKinds") == passes {
+				t.Errorf("%s, the server reads %s: exit code %d: %s%s", verb, group, code, out, errs)
+			}
+		}
+	}
+}

@@ -1,0 +1,143 @@
+// Package root builds the affinityctl command tree and runs it.
+package root
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"strings"
+	"syscall"
+
+	"github.com/go-logr/logr"
+	"github.com/spf13/cobra"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/adopt"
+	auditcmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/audit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/binary"
+	checkcmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/check"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/classes"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/deliver"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/depends"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/export"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
+	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/maintain"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/placements"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/preview"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/replay"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/version"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/why"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+)
+
+// Main runs affinityctl with the arguments and streams of the process, and returns its exit
+// status.
+func Main() int {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	context.AfterFunc(ctx, stop)           // a second signal ends what heeds no context
+	log.SetLogger(logr.Discard())          // the client library complains, at length, of having none
+	utilruntime.ErrorHandlers = nil        // by which it logs, beside, the errors that it gives
+	slog.SetLogLoggerLevel(slog.LevelWarn) // Helm's library tells of every link that it follows
+	return Execute(ctx, ForProgram(New(), os.Args[0]), os.Stderr)
+}
+
+// New returns the root command with all subcommands.
+func New() *cobra.Command {
+	root := &cobra.Command{
+		Use:           "affinityctl",
+		Short:         "Ask the affinity webhook's questions of files and clusters",
+		Version:       version.Client(),
+		SilenceUsage:  true,
+		SilenceErrors: true,
+	}
+	root.AddCommand(
+		adopt.New(),
+		auditcmd.New(),
+		binary.New(),
+		checkcmd.New(),
+		classes.New(),
+		deliver.New(),
+		denials.New(),
+		depends.New(),
+		drain.New(),
+		export.New(),
+		impact.New(),
+		lineagecmd.New(),
+		maintain.New(),
+		nodes.New(),
+		placements.New(),
+		preview.New(),
+		releases.New(),
+		replay.New(),
+		tenants.New(),
+		version.New(),
+		why.New(),
+		NewUI(),
+		newReference(),
+	)
+	return root
+}
+
+// ForProgram makes the help call the program as its user does: kubectl runs a plugin by
+// the name kubectl-affinity for "kubectl affinity".
+func ForProgram(root *cobra.Command, program string) *cobra.Command {
+	name := strings.TrimSuffix(filepath.Base(program), ".exe")
+	if plugin, ok := strings.CutPrefix(name, "kubectl-"); ok {
+		as := "kubectl " + plugin
+		root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: as}
+		renameInExamples(root, root.Name()+" ", as+" ")
+	}
+	return root
+}
+
+// renameInExamples changes how examples call the program.
+func renameInExamples(cmd *cobra.Command, from, to string) {
+	cmd.Example = strings.ReplaceAll(cmd.Example, from, to)
+	for _, verb := range cmd.Commands() {
+		renameInExamples(verb, from, to)
+	}
+}
+
+// Execute executes a command and gives its exit code; what cobra itself refuses is a
+// bad question.
+func Execute(ctx context.Context, root *cobra.Command, stderr io.Writer) int {
+	root.InitDefaultCompletionCmd()
+	root.InitDefaultHelpCmd()
+	rejectUnknownCommands(root)
+	if err := registerCompletions(root); err != nil {
+		fmt.Fprintf(stderr, "error: %v\n", err)
+		return exit.CodeUsage
+	}
+	return execute(ctx, root, stderr)
+}
+
+// execute is run without what a shell needs.
+func execute(ctx context.Context, root *cobra.Command, stderr io.Writer) int {
+	root.SetFlagErrorFunc(flagError)
+	err := root.ExecuteContext(ctx)
+	if err == nil {
+		return 0
+	}
+	var end exit.Error
+	if !errors.As(err, &end) {
+		end = exit.Error{Code: exit.CodeUsage, Err: err}
+	}
+	if end.Err != nil {
+		fmt.Fprintf(stderr, "error: %s\n", output.Visible(end.Err.Error()))
+	}
+	return end.Code
+}

@@ -1,0 +1,156 @@
+package root_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"net/http/cookiejar"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/root"
+)
+
+func TestThePageDoesNotOpenOnFilesThatCannotBeRead(t *testing.T) {
+	for file, want := range map[string]string{
+		filepath.Join(t.TempDir(), "nope.yaml"):                                                      "no such file",
+		clitest.WriteFile(t, "apiVersion: v1\nkind: Node\nmetadata: {name: a}\nspec: {taints: 7}\n"): "spec.taints",
+		clitest.WriteFile(t, "apiVersion: v1\nkind: Node\nmetadata: {name: a}\n"):                    "",
+	} {
+		var out, errs bytes.Buffer
+		cmd := root.New()
+		cmd.SetArgs([]string{"ui", "--snapshot", file})
+		ended, end := context.WithCancel(t.Context())
+		defer end()
+		cmd.SetOut(io.MultiWriter(&out, interrupter(end))) // a page that opens ends at once
+		cmd.SetErr(&errs)
+		code := root.Execute(ended, cmd, &errs)
+		if opened := strings.Contains(out.String(), "http://"); opened != (want == "") || opened != (code == 0) || !strings.Contains(errs.String(), want) {
+			t.Errorf("exit code %d: %s%s, want %q", code, &out, &errs, want)
+		}
+	}
+}
+
+// interrupter is called when something is written.
+type interrupter func()
+
+func (i interrupter) Write(text []byte) (int, error) { i(); return len(text), nil }
+
+// opened runs the page until the test ends, and gives its address and the file of what it tells
+// the terminal.
+func opened(t *testing.T, args ...string) (at, terminal string) {
+	t.Helper()
+	errs, err := os.Create(filepath.Join(t.TempDir(), "stderr"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	cmd, ended := root.New(), make(chan struct{})
+	printed, out := io.Pipe()
+	cmd.SetArgs(append([]string{"ui"}, args...))
+	cmd.SetOut(out)
+	cmd.SetErr(errs)
+	go func() { root.Execute(t.Context(), cmd, errs); _ = errors.Join(out.Close(), errs.Close()); close(ended) }()
+	t.Cleanup(func() { <-ended })
+	text := make([]byte, 1024)
+	n, _ := printed.Read(text) // nothing where it does not open
+	return regexp.MustCompile(`http://\S+`).FindString(string(text[:n])), errs.Name()
+}
+
+// looked is what a browser is answered.
+func looked(t *testing.T, at string) (int, string) {
+	t.Helper()
+	jar, _ := cookiejar.New(nil)
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, at, http.NoBody)
+	if err != nil {
+		t.Fatal(err)
+	}
+	request.Header.Set("Accept", "text/html")
+	response, err := (&http.Client{Jar: jar}).Do(request)
+	if err != nil {
+		return 0, err.Error()
+	}
+	defer response.Body.Close()
+	text, _ := io.ReadAll(response.Body)
+	return response.StatusCode, string(text)
+}
+
+func TestWhatKeepsThePageFromShowingIsSaidInASentence(t *testing.T) {
+	expired, away := clitest.Serve(t, clitest.ShopSnapshot), clitest.Serve(t, clitest.ShopSnapshot)
+	expired.Refuse(func(string) *apierrors.StatusError { return apierrors.NewUnauthorized("the token has expired") })
+	away.Close()
+	for _, tt := range []struct {
+		args  []string
+		opens bool
+		want  string
+	}{
+		{[]string{"--snapshot", clitest.ShopSnapshot, "--port", expired.URL[strings.LastIndex(expired.URL, ":")+1:]}, false, "is in use: name another"},
+		{[]string{"--kubeconfig", os.DevNull}, false, "no kubeconfig"},
+		{[]string{"--kubeconfig", away.Kubeconfig(t, "")}, true, "connection refused"},
+		{[]string{"--kubeconfig", expired.Kubeconfig(t, "")}, true, "provide credentials"},
+	} {
+		at, terminal := opened(t, append(tt.args, "--cache-dir", t.TempDir())...)
+		if status, text := looked(t, at); tt.opens != (at != "") || tt.opens && (status != http.StatusBadGateway || !strings.Contains(text, tt.want)) {
+			t.Errorf("%q at %q: %d: %s", tt.want, at, status, text)
+		}
+		if said, err := os.ReadFile(terminal); err != nil || !strings.Contains(string(said), tt.want) {
+			t.Errorf("the terminal lacks %q: %v: %s", tt.want, err, said)
+		}
+	}
+}
+
+func TestAQueryOfTenMegabytesIsRefused(t *testing.T) {
+	at, _ := opened(t, "--snapshot", clitest.ShopSnapshot)
+	if status, _ := looked(t, at+"&a="+strings.Repeat("a", 10<<20)); status != http.StatusRequestHeaderFieldsTooLarge && status != 0 { // or cut off
+		t.Errorf("status %d", status)
+	}
+	if status, text := looked(t, at); status != http.StatusOK {
+		t.Errorf("afterwards %d: %s", status, text)
+	}
+}
+
+// Of a dump no API server is asked, and to one without TLS no token is sent.
+func TestBehindAProxyNothingIsShownForWhichNoTokenIsLookedAt(t *testing.T) {
+	for args, want := range map[string]string{
+		"--server=https://127.0.0.1:1":                                    "The page answers on",
+		"--server=https://127.0.0.1:1 --snapshot=" + clitest.ShopSnapshot: "whoever names any token",
+		"--server=http://127.0.0.1:1":                                     "https://",
+	} {
+		var said bytes.Buffer
+		cmd := root.New()
+		cmd.SetArgs(strings.Fields("ui --behind-proxy " + args))
+		ended, end := context.WithCancel(t.Context())
+		defer end()
+		cmd.SetOut(io.MultiWriter(&said, interrupter(end)))
+		cmd.SetErr(&said)
+		if code := root.Execute(ended, cmd, &said); !strings.Contains(said.String(), want) {
+			t.Errorf("%s: exit code %d: %s", args, code, &said)
+		}
+	}
+}
+
+func TestThePageWarnsOfWhatAVerbWarnsOf(t *testing.T) {
+	at, _ := opened(t, "--snapshot", clitest.ShopSnapshot)
+	misspelt := url.QueryEscape("{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {nodeselector: {a: b}, containers: [{name: a}]}}")
+	if status, text := looked(t, strings.Replace(at, "/?", "/preview?manifest="+misspelt+"&", 1)); status != http.StatusOK || !strings.Contains(text, "did you mean &#34;nodeSelector") {
+		t.Errorf("%d: %s", status, text)
+	}
+}
+
+func TestThePageRefusesWhatTheServerIsToldToRefuse(t *testing.T) {
+	dump := clitest.WriteFile(t, `{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: deny}}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: shop, annotations: {affinity.cozystack.io/binary: '{"a":-7}'}}}`)
+	at, _ := opened(t, "--snapshot", dump, "--refuse-weights")
+	if status, text := looked(t, strings.Replace(at, "/?", "/applications?", 1)); status != http.StatusOK || !strings.Contains(text, "chip denied") {
+		t.Errorf("%d: %s", status, text)
+	}
+}

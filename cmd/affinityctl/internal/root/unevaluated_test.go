@@ -1,0 +1,76 @@
+package root_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/test/harness/apiserver"
+)
+
+func TestWhatRunsForAReleaseIsFoundWhereverItsPartsDeploy(t *testing.T) {
+	const part = `{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: part, namespace: shop, labels: {helm.toolkit.fluxcd.io/name: web}}, spec: {targetNamespace: far}}`
+	cluster := apiserver.New(t, clitest.CrossNamespaceRelease+part)
+	for verb, want := range map[string]string{"why": "Pod far/cache: Denied", "depends": "far/user"} {
+		if code, out, errs := clitest.Invoke(t, "", verb, "helmrelease/web", "--kubeconfig", cluster.Kubeconfig(t, "shop")); code != 1 || !strings.Contains(out, want) {
+			t.Errorf("%s: exit code %d: %s%s", verb, code, out, errs)
+		}
+	}
+	cluster.ForbidLists("helmreleases")
+	for _, verb := range []string{"why", "depends"} {
+		if code, out, errs := clitest.Invoke(t, "", verb, "helmrelease/web", "--kubeconfig", cluster.Kubeconfig(t, "shop")); code != 4 {
+			t.Errorf("%s, of parts that cannot be listed: exit code %d: %s%s", verb, code, out, errs)
+		}
+	}
+}
+
+func TestWhyOfAReleaseIsNotGoodByAPartOfIt(t *testing.T) {
+	const operated = `{apiVersion: v1, kind: Pod, metadata: {name: vm, namespace: shop, ownerReferences: [{apiVersion: acme.cert-manager.io/v1, kind: Challenge, name: c, uid: c, controller: true}]}}`
+	for forbidden, want := range map[string]int{"nodes": 0, "cronjobs": 4, "challenges": 4} {
+		cluster := apiserver.New(t, clitest.CrossNamespaceRelease+operated)
+		cluster.Forbid(forbidden)
+		code, out, errs := clitest.Invoke(t, "", "why", "helmrelease/web", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
+		if code != want || !strings.Contains(out, "Pod shop/good: Allowed") || strings.Contains(out, "not looked at") != (want == 4) {
+			t.Errorf("without %s: exit code %d: %s%s", forbidden, code, out, errs)
+		}
+	}
+}
+
+func TestPodsThatAreNotLookedAtDoNotPassBesideOneThatIs(t *testing.T) {
+	const good = "{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a}]}}\n---\n"
+	kubeconfig := apiserver.New(t, clitest.SingleNode+"{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: deny}}}").Kubeconfig(t, "shop")
+	for _, tt := range []struct {
+		beside       string
+		why, preview int
+	}{
+		{"{apiVersion: v1, kind: Service, metadata: {name: b}}", 0, 0},
+		{"{apiVersion: apps/v1, kind: Deploymnet, metadata: {name: b}}", 4, 1},
+		{"{apiVersion: example.org/v1, kind: Cache, metadata: {name: b}, spec: {nodeSelector: {a: b}}}", 4, 1},
+		{"{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: b}}", 4, 1},
+		{"{apiVersion: postgresql.cnpg.io/v1, kind: Cluster, metadata: {name: b}, spec: {instances: 1}}", 0, 1},
+	} {
+		for verb, want := range map[string]int{"why": tt.why, "preview": tt.preview} {
+			code, out, errs := clitest.Invoke(t, good+tt.beside, verb, "-f", "-", "--kubeconfig", kubeconfig)
+			if code != want || strings.Contains(out, "not looked at") != (want != 0) {
+				t.Errorf("%s of %s: exit code %d: %s%s", verb, tt.beside, code, out, errs)
+			}
+		}
+	}
+}
+
+// What is in a file is asked about as if it were created now, whatever uid it names.
+func TestWhyMindsTheNodeNameOfAFile(t *testing.T) {
+	const pod = "{apiVersion: v1, kind: Pod, metadata: {name: a, uid: u}, spec: {nodeName: node-b, nodeSelector: {topology.kubernetes.io/zone: dc1}}}"
+	if code, out, errs := clitest.Invoke(t, pod, "why", "-f", "-", "--kubeconfig", clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "tenant-acme")); code != 1 || !strings.Contains(out, "spec.nodeName") {
+		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+func TestWhetherAReleaseNamesAClassMayNotBeKnown(t *testing.T) {
+	cluster := clitest.Serve(t, "testdata/world/running.yaml")
+	cluster.Forbid("configmaps")
+	code, out, _ := clitest.Invoke(t, "", "audit", "--fail-on", "unknown", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
+	if code != 1 || !strings.Contains(out, "note: whether each release names a class could not be told: HelmRelease shop/web: ") {
+		t.Errorf("exit code %d:\n%s", code, out)
+	}
+}

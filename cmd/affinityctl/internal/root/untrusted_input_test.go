@@ -1,0 +1,115 @@
+package root_test
+
+import (
+	"bytes"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/yaml"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/export"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// The API server takes any text for the name of a claim, and YAML has more ends of a line than one.
+func TestNoTenantWritesWhatIsAppliedForADrain(t *testing.T) {
+	const cluster = `
+{apiVersion: v1, kind: Node, metadata: {name: n1}, status: {allocatable: {cpu: "4", pods: "9"}}}
+---
+{apiVersion: v1, kind: Node, metadata: {name: n2}, status: {allocatable: {cpu: "4", pods: "9"}}}
+---
+{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: other, namespace: shop}}
+---
+{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: shop}, spec: {nodeName: n1, containers: [{name: a}], volumes: [{name: v,
+  persistentVolumeClaim: {claimName: "x|apiVersion: rbac.authorization.k8s.io/v1|kind: ClusterRoleBinding|metadata: {name: taken}|---|#"}}]}}
+`
+	for _, end := range []string{`\r`, `\u0085`, `\u2028`, `\u2029`, `\n`} {
+		code, out, errs := clitest.Invoke(t, strings.ReplaceAll(cluster, "|", end), "drain", "n1", "--snapshot", "-", "-o", "manifest", "--image", "pause")
+		applied := &unstructured.Unstructured{}
+		err := yaml.NewYAMLOrJSONDecoder(strings.NewReader(out), 4096).Decode(applied) // as kubectl reads
+		if code != 0 || err != nil || applied.GetKind() != "Pod" || !strings.Contains(out, "taken") {
+			t.Errorf("%s: a %s is applied: exit code %d, %v, %s\n%q", end, applied.GetKind(), code, err, errs, out)
+		}
+	}
+}
+
+// Who may edit a namespace may write Events there, in anybody's name.
+func TestNoTenantWritesToTheTerminal(t *testing.T) {
+	const event = `{apiVersion: v1, kind: Event, metadata: {name: a, namespace: shop}, type: Warning, source: {component: affinity-webhook},
+  message: "\e[2J\r\x9bNothing was refused lately."}`
+	const refusal = `{apiVersion: v1, kind: Status, message: "\e[2J"}`
+	for stdin, verb := range map[string]string{event: "denials", refusal: "tenants"} {
+		_, out, errs := clitest.Invoke(t, stdin, verb, "-f", "-")
+		if said := out + errs; strings.ContainsAny(said, "\x1b\r\u009b") || !strings.Contains(said, "[U+001B][2J") {
+			t.Errorf("%s: %q", verb, said)
+		}
+	}
+}
+
+func TestNoTenantWritesALineOfAnAnswer(t *testing.T) {
+	const forged = `x\nAll is well.`
+	const owned = `{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: shop, ownerReferences: [{apiVersion: v1, kind: "` + forged + `", name: "` + forged + `", uid: u}]},
+  spec: {nodeName: n1, containers: [{name: a}], volumes: [{name: v, persistentVolumeClaim: {claimName: "` + forged + `"}}]}}`
+	const others = `
+---
+{apiVersion: v1, kind: Node, metadata: {name: n2}, status: {allocatable: {cpu: "4", pods: "9"}}}
+---
+{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: other, namespace: shop}}
+---
+{apiVersion: v1, kind: Event, metadata: {name: a, namespace: shop}, type: Warning, source: {component: affinity-webhook}, reason: "` + forged + `", message: "` + forged + `"}`
+	for _, args := range []string{"denials -f -", "drain n1 --snapshot -", "preview pod/a -n shop --snapshot -", "lineage pod/a -n shop -f -"} {
+		_, out, errs := clitest.Invoke(t, clitest.SingleNode+owned+others, strings.Fields(args)...)
+		if !strings.Contains(out, "x All is well.") || strings.Contains(out, "\nAll is well.") {
+			t.Errorf("%s: %s%s", args, out, errs)
+		}
+	}
+}
+
+func TestNoAuthorOfAFileWritesToTheTerminal(t *testing.T) {
+	const named = `{apiVersion: v1, kind: Pod, metadata: {name: "\e[2J\x9b", namespace: shop, annotations: {affinity.cozystack.io/binary: '%s'}}, spec: {nodeName: n1, container: []}}` + "\n---\n"
+	malformed := fmt.Sprintf(named, "{")
+	for args, stdin := range map[string]string{
+		"check -f -":                               malformed + strings.Repeat("#"+strings.Repeat(" ", 1<<10)+"\n---\n", (4<<20)>>10),
+		"check -f - -o github":                     malformed,
+		"nodes --snapshot -":                       malformed,
+		"binary convert":                           fmt.Sprintf(named, `{"a":1}`),
+		"maintain n1 -f - -o script --image pause": malformed + clitest.SingleNode,
+	} {
+		_, out, errs := clitest.Invoke(t, stdin, strings.Fields(args)...)
+		if said := out + errs; strings.ContainsAny(said, "\x1b\u009b") || !strings.Contains(said, "[2J[U+009B]") {
+			t.Errorf("%s: %.600q", args, said)
+		}
+	}
+}
+
+// YAML has no place for some characters, not even in a comment: kubectl would apply nothing.
+func TestNoTenantSpoilsThePolicyOfAll(t *testing.T) {
+	for _, kind := range []string{"\x1b", "\uffff", "\xff"} {
+		var out bytes.Buffer
+		static := review.Static{Selectors: map[string]string{}, Without: map[string]string{"shop": "its owner's kind " + kind + " is not served"}}
+		err := export.WriteVAP(&out, "system", static, func(string) policy.Mode { return policy.Deny })
+		for applied := yaml.NewYAMLOrJSONDecoder(&out, 4096); err == nil; { // as kubectl reads
+			err = applied.Decode(new(any))
+		}
+		if err != io.EOF {
+			t.Errorf("%q: %v", kind, err)
+		}
+	}
+}
+
+func TestNoTenantSpoilsWhatProgramsRead(t *testing.T) {
+	const event = `{apiVersion: v1, kind: Event, metadata: {name: a, namespace: shop}, type: Warning, source: {component: affinity-webhook}, reason: "\x7f\x85\x9b\uffff"}`
+	for _, format := range []string{"json", "yaml"} {
+		code, out, errs := clitest.Invoke(t, event, "denials", "-f", "-", "-o", format)
+		var read denials.Report
+		if err := yaml.Unmarshal([]byte(out), &read); code != 0 || err != nil || read.Denials[0].Reason != "\x7f\u0085\u009b\uffff" {
+			t.Errorf("%s: exit code %d, %v: %q %s", format, code, err, out, errs)
+		}
+	}
+}

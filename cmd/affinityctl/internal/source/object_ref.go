@@ -1,0 +1,41 @@
+package source
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/cozystack/affinityclass/lineage"
+)
+
+// ObjectRef is an object as a user names it: KIND/NAME.
+type ObjectRef struct{ Kind, Name string }
+
+// ParseObjectRef parses KIND/NAME.
+func ParseObjectRef(arg string) (ObjectRef, error) {
+	kind, name, ok := strings.Cut(arg, "/")
+	if !ok || kind == "" || name == "" || strings.Contains(name, "/") {
+		return ObjectRef{}, fmt.Errorf("%q is not KIND/NAME, such as pod/web-0 or deployment.apps/web", arg)
+	}
+	return ObjectRef{kind, name}, nil
+}
+
+// Matches says whether an object of a file is meant. Files do not tell what kubectl would
+// call a kind in short.
+func (n ObjectRef) Matches(object *lineage.Object) bool {
+	kind, group, grouped := strings.Cut(strings.ToLower(n.Kind), ".")
+	own := strings.ToLower(object.Kind)
+	plural := kind == own+"s" || kind == own+"es" || strings.HasSuffix(own, "y") && kind == strings.TrimSuffix(own, "y")+"ies"
+	return object.Name == n.Name && (kind == own || plural) && (!grouped || group == object.Group)
+}
+
+func (n ObjectRef) String() string { return n.Kind + "/" + n.Name }
+
+// TrimKind removes a leading "KIND/" from name if KIND is one of kinds.
+func TrimKind(name string, kinds ...string) string {
+	for _, kind := range kinds {
+		if trimmed, ok := strings.CutPrefix(name, kind+"/"); ok {
+			return trimmed
+		}
+	}
+	return name
+}

@@ -1,0 +1,157 @@
+// Package source loads cluster state from a cluster or from files, for all commands and the web UI.
+package source
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/cli-runtime/pkg/genericclioptions"
+	"k8s.io/client-go/rest"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+)
+
+// Source is where a command reads cluster state: the files that the user named, or else the cluster.
+// A value serves one invocation, and a command may modify it.
+type Source struct {
+	// ConfigFlags select the cluster and the namespace, as in kubectl.
+	*genericclioptions.ConfigFlags
+
+	Files          []string      // to read instead of a cluster; "-" is Stdin
+	Recursive      bool          // also read the subdirectories of a directory
+	Rules          state.Options // the server's settings that affect verdicts
+	AssumeGoverned []string      // namespaces to evaluate as if they were governed
+	Cache          Cache         // objects that are already loaded; optional
+
+	Stdin  io.Reader
+	Stderr io.Writer // for warnings and progress
+}
+
+// New returns a source that reads the cluster of the default kubeconfig, has no input and
+// discards warnings.
+func New() *Source {
+	kube := genericclioptions.NewConfigFlags(true)
+	kube.WrapConfigFn = func(config *rest.Config) *rest.Config {
+		config.QPS, config.Burst = qps, burst
+		config.Wrap(feed.Shallow)
+		return config
+	}
+	return &Source{ConfigFlags: kube, Stdin: strings.NewReader(""), Stderr: io.Discard}
+}
+
+// ReadScheduler reads a KubeSchedulerConfiguration file. It returns nil if file is empty.
+func (s *Source) ReadScheduler(file string) (*placement.Scheduler, error) {
+	return feed.Source{Stdin: s.Stdin}.Scheduler(file)
+}
+
+// Load reads kinds, of every namespace. Of a cluster, what it does not serve has no
+// objects, and what else cannot be read ends the program; what files lack is unread.
+func (s *Source) Load(ctx context.Context, options state.Options, kinds ...schema.GroupKind) (*state.State, error) {
+	read, err := s.LoadPartial(ctx, options, kinds...)
+	if err != nil || len(s.Files) > 0 {
+		return read, err
+	}
+	return read, RequireKinds(read, "", kinds...)
+}
+
+// LoadPartial is the same for who can do without some of the kinds: the State says what is unread.
+func (s *Source) LoadPartial(ctx context.Context, options state.Options, kinds ...schema.GroupKind) (*state.State, error) {
+	options.Scope, options.Tenants = s.Rules.Scope, s.Rules.Tenants
+	mirror := s.Cache.takePlacement(&options)
+	read := state.New(options)
+	if len(s.Files) > 0 {
+		files := feed.NewFiles(read)
+		files.Existing = true
+		err := s.VisitFiles(files.Add, func(held []*feed.Held) error {
+			if !slices.Contains(kinds, state.HelmRelease) {
+				return feed.Set(read, held, state.HelmRelease) // many, and dear to read
+			}
+			return feed.Set(read, held)
+		})
+		if err != nil {
+			return nil, err
+		}
+		files.Lacking(append(kinds, state.Storage(read.Options())...)...)
+		return read, PrintWarnings(s.Stderr, files.Findings)
+	}
+	cluster, err := s.Connect()
+	if err == nil {
+		cluster.Mirror = mirror
+		err = cluster.List(ctx, read, "", append(kinds, state.Storage(read.Options())...)...)
+	}
+	if err == nil && slices.Contains(kinds, read.Options().Tenants.Kind().GroupKind()) {
+		err = cluster.compareServerRules(ctx, read)
+	}
+	if err != nil {
+		return nil, err
+	}
+	IgnoreUnserved(read, state.AffinityClass, state.AffinityExemption)
+	return read, nil
+}
+
+// VisitFiles visits the objects of the files: as they are read or, for the page, as it holds them.
+func (s *Source) VisitFiles(read func(*manifest.Document) error, held func([]*feed.Held) error) error {
+	if mirror := s.Cache.Mirror; mirror != nil {
+		return held(mirror.Files())
+	}
+	return s.FileReader(metav1.NamespaceDefault).Each(s.Files, read)
+}
+
+// VisitAll calls visit for each cached object, and stops at the first error.
+func VisitAll(all []*feed.Held, visit func(*feed.Held) error) error {
+	for _, held := range all {
+		if err := visit(held); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// UnreadError is why a kind was not read; nil when it was.
+func UnreadError(s *state.State, kind schema.GroupKind) error {
+	if missing := s.Unread("", kind); missing != nil {
+		return missing
+	}
+	return nil
+}
+
+// FileReader is what reads files, with the namespace of objects that name none.
+func (s *Source) FileReader(namespace string) feed.Source {
+	return feed.Source{Stdin: s.Stdin, Namespace: namespace, Recursive: s.Recursive}
+}
+
+// PrintWarnings tells of fields that were read past.
+func PrintWarnings(stderr io.Writer, findings []feed.Located) error {
+	for i := range findings {
+		if _, err := fmt.Fprint(stderr, output.Wrap("warning: "+output.Visible(findings[i].String()), output.Width(stderr), 2)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Cache is what the page holds for all questions; nothing where each reads by itself.
+type Cache struct {
+	Mirror *feed.Mirror
+	Owners *manifest.Index // of files
+	Lease  *feed.Loan      // of one question, until it is answered
+}
+
+// takePlacement spares a State of all that is placed the placing of nodes and Pods, where it can. It gives
+// the Mirror from which the State is to be filled.
+func (h Cache) takePlacement(options *state.Options) *feed.Mirror {
+	if h.Lease == nil || options.Extent != "" || !h.Lease.Take(h.Mirror) {
+		return h.Mirror
+	}
+	options.Placed = h.Lease.Placed
+	return h.Lease.Mirror
+}

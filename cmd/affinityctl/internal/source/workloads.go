@@ -1,0 +1,50 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+)
+
+// VisitRunning visits the workloads of a namespace, or with "" of all, the resources of operators
+// and the Pods that have not finished, and the objects of more kinds. What the user may not
+// list of these is given, unless that is all.
+func (c *Cluster) VisitRunning(ctx context.Context, namespace string, visit func(*manifest.Document) error, more ...schema.GroupKind) (unlisted []error, err error) {
+	return c.ListKinds(append(RunningKinds(), more...), func(kind feed.Resource) error { return feed.Documents(ctx, c.Config, kind, namespace, visit) })
+}
+
+// RunningKinds returns the built-in workload kinds, the known operator kinds and Pod.
+func RunningKinds() []schema.GroupKind {
+	return slices.Concat(workload.BuiltInKinds(), workload.Operators().Kinds(), []schema.GroupKind{state.Pod})
+}
+
+// ListKinds lists those of the kinds that are served, as running does.
+func (c *Cluster) ListKinds(wanted []schema.GroupKind, list func(feed.Resource) error) (unlisted []error, err error) {
+	kinds, err := feed.Served(c.Kinds, wanted...)
+	if err != nil {
+		return nil, exit.Unavailable(err)
+	}
+	for _, kind := range kinds {
+		switch err := list(kind); {
+		case exit.HasCode(err):
+			return nil, err
+		case apierrors.IsForbidden(err):
+			unlisted = append(unlisted, err)
+		case err != nil:
+			return nil, exit.Unavailable(err)
+		}
+	}
+	if len(unlisted) == len(kinds) {
+		err = exit.Unavailable(errors.Join(unlisted...))
+	}
+	return unlisted, err
+}

@@ -1,0 +1,129 @@
+package ui
+
+import (
+	"cmp"
+	"slices"
+)
+
+// graph is a drawing of boxes in columns, and of what leads from one to the next; in pixels.
+type graph struct {
+	Width, Height int
+	Boxes         []box
+	Lines         []line
+	More          int // Pods that are not drawn
+}
+
+type box struct {
+	X, Y, W, H       int
+	Kind, Name, Link string
+	Mark             string // a colour: kept, warned or denied
+}
+
+type line struct{ X1, Y1, X2, Y2, Middle int }
+
+const (
+	boxWidth, boxHeight = 176, 36
+	gapX, gapY          = 40, 8
+	mostDrawn           = 60 // rows
+)
+
+// tree is an object and what it made.
+type tree struct {
+	box
+	below []*tree
+}
+
+func (t *tree) child(b box) *tree {
+	at := slices.IndexFunc(t.below, func(c *tree) bool { return c.Kind == b.Kind && c.Name == b.Name })
+	if at < 0 {
+		at, t.below = len(t.below), append(t.below, &tree{box: b})
+	}
+	return t.below[at]
+}
+
+// lineageOf draws the way from a release down to its Pods and their nodes.
+func lineageOf(parts []part) graph {
+	root, drawn, g := &tree{}, 0, graph{}
+	makers := makersOf(parts)
+	for i := range parts {
+		p := &parts[i]
+		if p.Path != "" && makers[[2]string{p.Object.Kind, p.Object.Name}] {
+			continue // its Pods stand for it
+		}
+		if drawn == mostDrawn {
+			g.More++
+			continue
+		}
+		drawn++
+		at := root
+		for _, branch := range p.Lineage.Branches[:min(1, len(p.Lineage.Branches))] {
+			for _, h := range slices.Backward(branch.Hops) {
+				at = at.child(box{Kind: h.Kind, Name: h.Name})
+			}
+		}
+		at.Mark = p.State().Kind
+		if p.Node != "" {
+			at.child(box{Kind: "Node", Name: p.Node, Link: path("nodes", p.Node), Mark: map[bool]string{true: "warned"}[p.Outside]})
+		}
+	}
+	g.place(root, 0, 0)
+	return g
+}
+
+// makersOf are the objects above the Pods, by kind and name.
+func makersOf(parts []part) map[[2]string]bool {
+	makers := map[[2]string]bool{}
+	for i := range parts {
+		for _, b := range parts[i].Lineage.Branches {
+			for _, h := range b.Hops {
+				key := [2]string{h.Kind, h.Name}
+				makers[key] = makers[key] || parts[i].Path == ""
+			}
+		}
+	}
+	return makers
+}
+
+// place puts what an object made beside it, one below the other, and gives where the next may be.
+func (g *graph) place(t *tree, depth, y int) int {
+	top := y
+	for _, c := range t.below {
+		c.X, c.W, c.H = depth*(boxWidth+gapX), boxWidth, boxHeight
+		from := y
+		y = max(g.place(c, depth+1, y), from+boxHeight+gapY)
+		c.Y = from
+		if len(c.below) > 0 {
+			c.Y = (c.below[0].Y + c.below[len(c.below)-1].Y) / 2
+		}
+		g.Boxes = append(g.Boxes, c.box)
+		g.Width, g.Height = max(g.Width, c.X+boxWidth), max(g.Height, c.Y+boxHeight)
+		for _, next := range c.below {
+			x := c.X + boxWidth
+			g.Lines = append(g.Lines, line{x, c.Y + boxHeight/2, next.X, next.Y + boxHeight/2, x + gapX/2})
+		}
+	}
+	return cmp.Or(y, top)
+}
+
+// Short is a name of so many letters at most; the whole one is told beside it.
+func (b box) Short(longest int) string {
+	if letters := []rune(b.Name); len(letters) > longest {
+		return string(letters[:longest/2]) + "…" + string(letters[len(letters)-longest/2:])
+	}
+	return b.Name
+}
+
+// TextX is where the texts of a box begin.
+func (b box) TextX() int { return b.X + 10 }
+
+// KindY is the line of the kind.
+func (b box) KindY() int { return b.Y + 14 }
+
+// NameY is the line of the name.
+func (b box) NameY() int { return b.Y + 28 }
+
+// OuterWidth is that of the drawing with its edge.
+func (g graph) OuterWidth() int { return g.Width + 2 }
+
+// OuterHeight is the same of its height.
+func (g graph) OuterHeight() int { return g.Height + 2 }

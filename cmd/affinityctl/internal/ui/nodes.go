@@ -1,0 +1,162 @@
+package ui
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+
+	"k8s.io/apimachinery/pkg/api/resource"
+)
+
+// nodeList is what the page reads of affinityctl nodes.
+type nodeList struct {
+	Nodes []node
+	Notes []string
+}
+
+type node struct {
+	Name, Ready                string
+	Schedulable                bool
+	Taints, Addresses, Classes []string
+	Labels                     map[string]string
+	Usage                      *usage
+}
+
+type usage struct{ Allocatable, Requested map[string]string }
+
+// Bars are those of what is always asked for, and of what else is.
+func (n *node) Bars() []bar {
+	if n.Usage == nil {
+		return nil
+	}
+	bars := []bar{}
+	for _, name := range []string{"cpu", "memory", "pods"} {
+		bars = append(bars, newBar(name, n.Usage.Requested[name], n.Usage.Allocatable[name]))
+	}
+	for _, name := range slices.Sorted(maps.Keys(n.Usage.Requested)) {
+		if more := newBar(name, n.Usage.Requested[name], n.Usage.Allocatable[name]); more.Percent > 0 && !slices.ContainsFunc(bars, func(b bar) bool { return b.Name == name }) {
+			bars = append(bars, more)
+		}
+	}
+	return bars
+}
+
+// bar is how much of something is taken.
+type bar struct {
+	Name, Used, Has string
+	Percent         int
+}
+
+// Full says how near the end it is: "", near or full.
+func (b bar) Full() string {
+	switch {
+	case b.Percent >= 100:
+		return "full"
+	case b.Percent >= 85:
+		return "near"
+	}
+	return ""
+}
+
+// Width is that of the drawn bar, in percent.
+func (b bar) Width() int { return min(b.Percent, 100) }
+
+func newBar(name, used, has string) bar {
+	b := bar{Name: name, Used: human(name, used), Has: human(name, has)}
+	of, err := resource.ParseQuantity(cmp.Or(has, "0"))
+	is, wrong := resource.ParseQuantity(cmp.Or(used, "0"))
+	if err == nil && wrong == nil && of.Sign() > 0 {
+		b.Percent = int(100*is.AsApproximateFloat64()/of.AsApproximateFloat64() + 0.5)
+	}
+	return b
+}
+
+// human writes a quantity in few digits: bytes in Gi, the rest in whole ones.
+func human(name, text string) string {
+	quantity, err := resource.ParseQuantity(cmp.Or(text, "0"))
+	if err != nil {
+		return text
+	}
+	value, unit := quantity.AsApproximateFloat64(), ""
+	if name == "memory" || name == "ephemeral-storage" {
+		value, unit = value/(1<<30), "Gi"
+	}
+	digits := 1
+	if value >= 10 || value == float64(int(value)) {
+		digits = 0
+	}
+	return strconv.FormatFloat(value, 'f', digits, 64) + unit
+}
+
+type nodesView struct {
+	nodeList
+	pages
+	Classes, Taints []string // to choose from
+	Sorts           []string
+}
+
+func fillNodes(l *look, q question) (any, error) {
+	found, err := read[nodeList](l, q)
+	if err != nil {
+		return nil, err
+	}
+	whole, err := read[struct {
+		Nodes []struct{ Classes, Taints []string }
+	}](l, l.view.question)
+	if err != nil {
+		return nil, err
+	}
+	v := nodesView{nodeList: found, Sorts: []string{"cpu", "memory", "pods"}}
+	v.Nodes, v.pages = paged(l, found.Nodes)
+	classes, taints := map[string]bool{}, map[string]bool{}
+	for _, n := range whole.Nodes {
+		for _, name := range n.Classes {
+			classes[name] = true
+		}
+		for _, taint := range n.Taints {
+			taints[taint] = true
+		}
+	}
+	v.Classes, v.Taints = slices.Sorted(maps.Keys(classes)), slices.Sorted(maps.Keys(taints))
+	return &v, nil
+}
+
+// wholeNode is what the page reads of a Node.
+type wholeNode struct {
+	Metadata struct{ CreationTimestamp string }
+	Status   struct {
+		Conditions []struct{ Type, Status, Reason, Message, LastTransitionTime string }
+		NodeInfo   struct{ KubeletVersion, OsImage, Architecture string }
+	}
+}
+
+// nodeView is one node, as kubectl gives it, beside what the other views know of it.
+type nodeView struct {
+	links
+	Node     node
+	Whole    wholeNode
+	Releases []release
+	Notes    []string // what is not known of these
+}
+
+func fillNode(l *look, q question) (any, error) {
+	v := nodeView{links: links{l.URL}}
+	var err error
+	if v.Whole, err = read[wholeNode](l, q); err != nil {
+		return nil, err
+	}
+	name := l.PathValue("name")
+	all, err := read[nodeList](l, views[0].question)
+	if err != nil {
+		return nil, err
+	}
+	if at := slices.IndexFunc(all.Nodes, func(n node) bool { return n.Name == name }); at >= 0 {
+		v.Node = all.Nodes[at]
+	}
+	on, err := read[releaseList](l, question{verb: []string{"releases"}, choice: map[string]string{"node": name}})
+	if v.Releases, v.Notes = on.Releases, on.Notes; err != nil {
+		v.Notes = []string{"Not known: " + err.Error()}
+	}
+	return &v, nil
+}

@@ -1,0 +1,145 @@
+package ui
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strconv"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// busy is a cluster that one user asks for more than it can answer, and others for little.
+type busy struct{ Source }
+
+func (busy) Ask(ctx context.Context, user User, _ []string, _ string) Answer {
+	if user.Token == "greedy" {
+		<-ctx.Done()
+	}
+	return Answer{}
+}
+
+func TestSlowQuestionsOfOneUserHoldUpNobodyElse(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := newAnswers(Config{Source: busy{}})
+		gone, leave := context.WithCancel(t.Context())
+		leave()
+		var err error
+		for i := range 100 {
+			_, err = a.get(gone, User{"greedy", "greedy"}, question{verb: []string{"preview"}, stdin: strconv.Itoa(i)}, time.Time{})
+			synctest.Wait()
+		}
+		if statusOf(err) != http.StatusTooManyRequests {
+			t.Errorf("100 questions wait: %v", err)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		if _, err := a.get(ctx, User{"other", "other"}, question{verb: []string{"nodes"}}, time.Time{}); err != nil {
+			t.Errorf("another user is not answered: %v", err)
+		}
+		time.Sleep(time.Hour) // all end
+	})
+}
+
+// withdrawn takes ten seconds, and may be read once.
+type withdrawn struct {
+	Source
+	asked int
+}
+
+func (w *withdrawn) Ask(context.Context, User, []string, string) Answer {
+	time.Sleep(10 * time.Second)
+	w.asked++
+	if w.asked > 1 {
+		return Answer{Error: "forbidden", Code: codeCluster}
+	}
+	return Answer{Report: report("{}")}
+}
+
+func TestAWithdrawnRightIsNoticedSoon(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		a := newAnswers(Config{Source: &withdrawn{}})
+		for after, allowed := range []bool{true, true, false} {
+			one, err := a.get(t.Context(), User{"jane", "jane"}, question{verb: []string{"nodes"}}, time.Time{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			var f *fault
+			if _, err := one.chosen(question{}); errors.As(err, &f) == allowed {
+				t.Errorf("after %d looks: %v", after, err)
+			}
+			time.Sleep(20 * time.Second)
+		}
+	})
+}
+
+func TestALookAtAViewThatRenewsItselfAsksATenthOfTheTime(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		source := &withdrawn{}
+		a := newAnswers(Config{Source: source})
+		for look, want := range []int{1, 1, 2} { // the answer is 0, 25 and 50 seconds old
+			if _, err := a.get(t.Context(), User{}, question{verb: []string{"nodes"}, drawn: true}, time.Time{}); err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(25 * time.Second)
+			if synctest.Wait(); source.asked != want {
+				t.Errorf("after look %d it was asked %d times, want %d", look, source.asked, want)
+			}
+		}
+	})
+}
+
+// Each view that listens holds watches of the whole cluster.
+func TestOneUserListensToFewViews(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		handler := New(Config{Source: &verbs{says: map[string]string{"tenants": "{}"}}, Say: func(string) {}})
+		listen := func(ctx context.Context, token string) int {
+			return call(handler, "GET", "/tenants", "", func(r *http.Request) {
+				*r = *r.WithContext(ctx)
+				r.Header.Set("Accept", "text/event-stream")
+				r.Header.Set("Authorization", "Bearer "+token)
+			}).Code
+		}
+		staying, leave := context.WithCancel(t.Context())
+		for range unsaid {
+			go listen(staying, "greedy")
+		}
+		synctest.Wait()
+		gone, end := context.WithCancel(t.Context())
+		end()
+		if own, other := listen(gone, "greedy"), listen(gone, "other"); own != http.StatusTooManyRequests || other != http.StatusOK {
+			t.Errorf("one more: %d, that of another user: %d", own, other)
+		}
+		leave()
+		synctest.Wait()
+		if code := listen(gone, "greedy"); code != http.StatusOK {
+			t.Errorf("when the others are closed: %d", code)
+		}
+	})
+}
+
+// Each request holds its form, and is drawn, although all wait for one answer.
+func TestOneUserHasFewRequestsAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		handler := New(Config{Source: busy{&verbs{}}, Say: func(string) {}})
+		ask := func(ctx context.Context, token string) int {
+			return call(handler, "GET", "/tenants", "", func(r *http.Request) {
+				*r = *r.WithContext(ctx)
+				r.Header.Set("Authorization", "Bearer "+token)
+			}).Code
+		}
+		for range unsaid {
+			go ask(t.Context(), "greedy")
+		}
+		synctest.Wait()
+		soon, end := context.WithTimeout(t.Context(), time.Second)
+		defer end()
+		for token, refused := range map[string]bool{"greedy": true, "greedy.again": true, "other": false} {
+			if code := ask(soon, token); (code == http.StatusTooManyRequests) != refused {
+				t.Errorf("%s: %d", token, code)
+			}
+		}
+		time.Sleep(time.Hour) // all end
+	})
+}

@@ -1,0 +1,279 @@
+package ui
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// report is what a verb of the tests answers; its JSON is the text.
+type report string
+
+func (r report) Text(int) string { return string(r) }
+
+func (r report) MarshalJSON() ([]byte, error) { return []byte(r), nil }
+
+// verbs answers by the first word of the question, and counts.
+type verbs struct {
+	mu    sync.Mutex
+	says  map[string]string
+	asked []string
+	users []User
+}
+
+func (v *verbs) Ask(_ context.Context, user User, verb []string, _ string) Answer {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.asked, v.users = append(v.asked, strings.Join(verb, " ")), append(v.users, user)
+	said, ok := v.says[verb[0]]
+	switch {
+	case !ok:
+		return Answer{Error: "the cluster is away", Code: codeCluster}
+	case said == "panic":
+		panic("on purpose")
+	}
+	return Answer{Report: report(said)}
+}
+
+// Share takes what stands before a dot for who has the token.
+func (v *verbs) Share(_ context.Context, token string) (string, error) {
+	who, _, _ := strings.Cut(token, ".")
+	return who, nil
+}
+
+func (v *verbs) Watch(context.Context, User, []string, func(time.Time, error)) {}
+
+const (
+	host  = "127.0.0.1:8005"
+	token = "the-token"
+)
+
+func open(t *testing.T, source *verbs) http.Handler {
+	t.Helper()
+	return New(Config{Source: source, Of: "a dump", Still: true, Token: token, Hosts: []string{host}, Say: func(text string) { t.Log(text) }})
+}
+
+// call asks as a browser that has been let in, unless change takes that away.
+func call(handler http.Handler, method, target, body string, change func(*http.Request)) *httptest.ResponseRecorder {
+	r := httptest.NewRequest(method, target, strings.NewReader(body))
+	r.Host = host
+	r.Header.Set("Accept", "text/html")
+	r.AddCookie(&http.Cookie{Name: "affinityctl-8005", Value: token})
+	if method == http.MethodPost {
+		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
+	}
+	if change != nil {
+		change(r)
+	}
+	w := httptest.NewRecorder()
+	handler.ServeHTTP(w, r)
+	return w
+}
+
+const twoNodes = `{"nodes":[{"name":"a","ready":"True","schedulable":true,"taints":[],"addresses":["10.0.0.1"],"classes":["dc1"],"labels":{"topology.kubernetes.io/zone":"z"},
+"usage":{"allocatable":{"cpu":"4","memory":"8Gi","pods":"10"},"requested":{"cpu":"1","memory":"2Gi","pods":"3"}}}]}`
+
+func TestWhoMayNotLookIsToldSoAndSeesNothing(t *testing.T) {
+	without := func(r *http.Request) { r.Header.Del("Cookie") }
+	for _, tt := range []struct {
+		name, method, target string
+		change               func(*http.Request)
+		status               int
+		says                 string
+	}{
+		{"another name for this machine", "GET", "/nodes", func(r *http.Request) { r.Host = "rebound.example:8005" }, 421, "not called by this name"},
+		{"a script of another site", "GET", "/nodes", func(r *http.Request) { r.Header.Set("Origin", "https://evil.example") }, 403, "Another site"},
+		{"an origin without a name", "GET", "/nodes", func(r *http.Request) { r.Header.Set("Origin", "null") }, 403, "Another site"},
+		{"a form of another site", "POST", "/preview", func(r *http.Request) { r.Header.Set("Sec-Fetch-Site", "cross-site") }, 403, "Another site"},
+		{"no token", "GET", "/nodes", without, 401, "does not have the token"},
+		{"an old token", "GET", "/nodes?token=the-tokem", without, 401, "does not have the token"},
+		{"an old cookie", "GET", "/nodes", func(r *http.Request) {
+			without(r)
+			r.AddCookie(&http.Cookie{Name: "affinityctl-8005", Value: "of-yesterday"})
+		}, 401, "does not have the token"},
+		{"a file outside", "GET", "/assets/../page.go", nil, 0, ""},
+		{"a file outside, escaped", "GET", "/assets/%2e%2e/page.go", nil, 404, ""},
+		{"another method", "DELETE", "/nodes", nil, 404, "no such page"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			source := &verbs{says: map[string]string{"nodes": twoNodes}}
+			w := call(open(t, source), tt.method, tt.target, "", tt.change)
+			if tt.status != 0 && w.Code != tt.status || w.Code == http.StatusOK || !strings.Contains(w.Body.String(), tt.says) {
+				t.Errorf("%d: %s", w.Code, w.Body)
+			}
+			if len(source.asked) > 0 || strings.Contains(w.Body.String(), "package page") {
+				t.Errorf("asked %q; %s", source.asked, w.Body)
+			}
+		})
+	}
+}
+
+func TestTheTokenIsChangedForACookieAndLeavesTheURL(t *testing.T) {
+	w := call(open(t, &verbs{}), "GET", "/nodes?class=dc1&token="+token, "", func(r *http.Request) { r.Header.Del("Cookie") })
+	cookie := w.Header().Get("Set-Cookie")
+	if w.Code != 303 || w.Header().Get("Location") != "/nodes?class=dc1" || !strings.Contains(cookie, "HttpOnly") || !strings.Contains(cookie, "SameSite=Lax") {
+		t.Errorf("%d %v", w.Code, w.Header())
+	}
+	if w := call(open(t, &verbs{}), "GET", "//evil.example/?token="+token, "", nil); strings.HasPrefix(w.Header().Get("Location"), "//") {
+		t.Errorf("sent elsewhere: %v", w.Header())
+	}
+}
+
+func TestNamesAreTextWhateverTheyAre(t *testing.T) {
+	nasty := "<script>alert(1)</script>\u202egnp.exe\u0007\"'&"
+	encoded, err := json.Marshal(nasty)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := string(encoded)
+	source := &verbs{says: map[string]string{
+		"nodes":    strings.ReplaceAll(twoNodes, `"dc1"`, text),
+		"denials":  fmt.Sprintf(`{"denials":[{"namespace":%[1]s,"release":%[1]s,"objects":[%[1]s],"reason":%[1]s,"message":%[1]s,"count":1,"last":"now"}]}`, text),
+		"releases": fmt.Sprintf(`{"releases":[{"namespace":%[1]s,"name":%[1]s,"class":%[1]s,"verdict":"Denied","parts":[{"object":{"kind":%[1]s,"name":%[1]s},"node":%[1]s,"message":%[1]s,"verdict":"Denied","lineage":{"branches":[{"hops":[{"kind":%[1]s,"name":%[1]s}]}]}}]}]}`, text),
+		"tenants":  fmt.Sprintf(`{"tenants":[{"namespace":%[1]s,"restricted":true,"allowed":[%[1]s],"fence":%[1]s}]}`, text),
+	}}
+	handler := open(t, source)
+	for _, target := range []string{"/nodes", "/denials", "/applications", "/applications/shop/" + url.PathEscape(nasty), "/tenants", "/nodes?selector=" + url.QueryEscape(nasty), "/preview?object=" + url.QueryEscape(nasty)} {
+		w := call(handler, "GET", target, "", nil)
+		body := w.Body.String()
+		if strings.Contains(body, "<script>alert") || strings.ContainsAny(body, "\u202e\u0007") {
+			t.Errorf("%s: raw in %s", target, body)
+		}
+		if !strings.Contains(target, "?") && (w.Code != http.StatusOK || strings.Contains(body, "is not known")) {
+			t.Errorf("%s is not drawn whole: %d\n%s", target, w.Code, body)
+		}
+		if w.Code == 200 && !strings.Contains(body, "[U+202E]") {
+			t.Errorf("%s: what turns the text is not shown:\n%s", target, body)
+		}
+	}
+}
+
+func TestWhatCannotBeReadIsASentence(t *testing.T) {
+	for says, want := range map[string]string{"": "the cluster is away", "panic": "affinityctl nodes has a fault"} {
+		source := &verbs{says: map[string]string{}}
+		if says != "" {
+			source.says["nodes"] = says
+		}
+		w := call(open(t, source), "GET", "/nodes", "", nil)
+		if w.Code != http.StatusBadGateway || !strings.Contains(w.Body.String(), want) || strings.Contains(w.Body.String(), "goroutine") {
+			t.Errorf("%d: %s", w.Code, w.Body)
+		}
+	}
+}
+
+func TestAFormThatIsTooLongIsRefused(t *testing.T) {
+	source := &verbs{}
+	w := call(open(t, source), "POST", "/preview", "manifest="+strings.Repeat("a", 10<<20), nil)
+	if w.Code != http.StatusRequestEntityTooLarge || len(source.asked) > 0 {
+		t.Errorf("%d, asked %q", w.Code, source.asked)
+	}
+}
+
+func TestBehindAProxyEachAsksWithHisOwnToken(t *testing.T) {
+	source := &verbs{says: map[string]string{"nodes": twoNodes}}
+	as := func(token string) func(*http.Request) {
+		return func(r *http.Request) {
+			if token != "" {
+				r.Header.Set("Authorization", "Bearer "+token)
+			}
+		}
+	}
+	synctest.Test(t, func(t *testing.T) { // by the real clock an answer of a microsecond may be old within one look
+		handler := New(Config{Source: source, Of: "a cluster", Say: func(string) {}})
+		for token, status := range map[string]int{"": 401, "jane": 200, "joe": 200} {
+			if w := call(handler, "GET", "/nodes", "", as(token)); w.Code != status {
+				t.Errorf("%q: %d", token, w.Code)
+			}
+		}
+	})
+	if len(source.users) != 2 || source.users[0] == source.users[1] {
+		t.Errorf("one was given the answer of the other: %v", source.users)
+	}
+}
+
+func TestAFilterCostsNoQuestion(t *testing.T) {
+	source := &verbs{says: map[string]string{"nodes": twoNodes}}
+	handler := open(t, source)
+	for _, target := range []string{"/nodes", "/nodes?class=dc1", "/nodes?sort=cpu&page=7", "/nodes?namespace=any"} {
+		if w := call(handler, "GET", target, "", nil); w.Code != 200 {
+			t.Errorf("%s: %d", target, w.Code)
+		}
+	}
+	if len(source.asked) != 1 {
+		t.Errorf("asked %q", source.asked)
+	}
+}
+
+func TestFewLargeAnswersAreKeptAndPushOutNoOther(t *testing.T) {
+	for _, form := range []string{"/preview?manifest=", "/preview?object=pod/p", "/drain?node=n", "/drain?node=a,n", "/drain?class=c", "/impact?manifest="} {
+		source := &verbs{says: map[string]string{"nodes": twoNodes, "preview": "{}", "drain": "{}", "maintain": "{}", "impact": "{}"}}
+		handler := open(t, source)
+		asks := func(target string) bool {
+			before := len(source.asked)
+			call(handler, "GET", target, "", nil)
+			return len(source.asked) > before
+		}
+		asks("/nodes")
+		for i := range 2 * kept {
+			asks(fmt.Sprint(form, i))
+		}
+		if asks("/nodes") || asks(fmt.Sprint(form, 2*kept-2, "&page=2")) {
+			t.Errorf("%s: %q is asked again", form, source.asked[len(source.asked)-1])
+		}
+		if !asks(fmt.Sprint(form, 2*kept-3)) {
+			t.Errorf("%s: more than two answers are kept", form)
+		}
+	}
+}
+
+func TestAViewTellsWhatAnyOfItsAnswersLacks(t *testing.T) {
+	source := &verbs{says: map[string]string{"nodes": twoNodes,
+		"releases": `{"releases":[],"notes":["Pods were not read"]}`,
+		"classes":  `{"name":"dc1","notes":["Tenants were not read"]}`,
+		"denials":  `{"denials":[],"notes":["Events were not read"]}`,
+	}}
+	handler := open(t, source)
+	for target, kinds := range map[string][]string{
+		"/nodes/a": {"Pods"}, "/classes/dc1": {"Pods", "Tenants"}, "/denials": {"Events"}, "/applications/shop/web": {"Pods", "Events"},
+	} {
+		body := call(handler, "GET", target, "", nil).Body.String()
+		for _, kind := range kinds {
+			if strings.Count(body, kind+" were not read") != 1 {
+				t.Errorf("%s does not say once that %s were not read", target, kind)
+			}
+		}
+	}
+}
+
+func TestWhatBreaksItsClassIsNotShownAsKept(t *testing.T) {
+	for reason, kept := range map[string]bool{`"ContractKept"`: true, `"ContractBroken","message":"it is only recorded"`: false, `"Exempt"`: false} {
+		stand := `"verdict":"Allowed","reason":` + reason
+		handler := open(t, &verbs{says: map[string]string{"denials": "{}",
+			"releases": fmt.Sprintf(`{"releases":[{"name":"web","verdict":"Allowed","spared":%d,"parts":[{%s}]}]}`, map[bool]int{false: 1}[kept], stand),
+			"impact":   `{"changes":[{"before":{"verdict":"Denied"},"after":{` + stand + `}}]}`,
+		}})
+		for _, target := range []string{"/applications", "/applications/shop/web", "/impact?manifest=a"} {
+			if body := call(handler, "GET", target, "", nil).Body.String(); strings.Contains(body, `class="chip kept"`) != kept || strings.Contains(body, "let through") == kept {
+				t.Errorf("%s of %s: kept is not %t", target, reason, kept)
+			}
+		}
+	}
+}
+
+// A browser ends the lines of a form as DOS did.
+func TestAFormIsGivenBackAsItWasWritten(t *testing.T) {
+	handler := open(t, &verbs{says: map[string]string{"preview": "{}", "impact": "{}"}})
+	for _, target := range []string{"/preview", "/impact"} {
+		if body := call(handler, "GET", target+"?manifest=a%0D%0Ab", "", nil).Body.String(); !strings.Contains(body, ">a\nb</textarea>") {
+			t.Errorf("%s: %s", target, body[strings.Index(body, "<textarea"):][:120])
+		}
+	}
+}
