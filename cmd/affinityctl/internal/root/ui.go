@@ -40,6 +40,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
@@ -162,7 +163,7 @@ func (o *UiOptions) subject() (string, error) {
 		for i, file := range o.Files {
 			names[i] = filepath.Base(file)
 		}
-		return strings.Join(names, ", "), feed.Once(o.Files...)
+		return strings.Join(names, ", "), files.CheckStdinOnce(o.Files...)
 	case o.Proxied:
 		return *o.APIServer, nil
 	}
@@ -216,7 +217,7 @@ func (o *UiOptions) Ask(ctx context.Context, user ui.User, verb []string, stdin 
 		return ui.Answer{Error: err.Error(), Code: exit.CodeUsage}
 	}
 	var said bytes.Buffer
-	var loan feed.Loan
+	var loan feed.SnapshotLease
 	root.SetArgs(slices.Concat(verb[:1], o.given(asked.Flags(), user), verb[1:]))
 	root.SetIn(strings.NewReader(stdin))
 	root.SetOut(taken)
@@ -323,7 +324,7 @@ func Together(changed func(time.Time, error)) func(watch string, at time.Time, e
 // held: each user may see another part of it.
 func (o *UiOptions) Hold(cmd *cobra.Command) (err error) {
 	kinds := audit.KnownKinds()
-	mirror := &feed.Mirror{Reduce: func(d *manifest.Document) any {
+	mirror := &feed.ObjectCache{Reduce: func(d *manifest.Document) any {
 		if d.Object.GroupKind == denials.EventKind && bytes.Contains(d.JSON, []byte(denials.EventSource)) {
 			return new(*d)
 		}
@@ -340,23 +341,23 @@ func (o *UiOptions) Hold(cmd *cobra.Command) (err error) {
 		o.Mirror = mirror
 		err = o.holdCluster(cmd.Context())
 	}
-	if first := new(feed.Loan); err == nil && first.Take(o.Mirror) { // so that no question has to place them all
+	if first := new(feed.SnapshotLease); err == nil && first.Take(o.Mirror) { // so that no question has to place them all
 		first.Return()
 	}
 	return err
 }
 
 func (o *UiOptions) holdFiles(cmd *cobra.Command) error {
-	files := feed.NewFiles(state.New(o.Rules))
-	files.Existing = true
+	loader := files.NewLoader(state.New(o.Rules))
+	loader.Existing = true
 	err := o.SourceFor(cmd).FileReader(metav1.NamespaceDefault).Each(o.Files, func(d *manifest.Document) error {
-		return cmp.Or(cmd.Context().Err(), o.Mirror.Add(files, d))
+		return cmp.Or(cmd.Context().Err(), o.Mirror.Add(loader, d))
 	})
 	if err != nil && cmd.Context().Err() == nil {
 		return err
 	}
 	o.Owners = manifest.NewIndex(ownersIn(o.Mirror)...)
-	return source.PrintWarnings(cmd.ErrOrStderr(), files.Findings)
+	return source.PrintWarnings(cmd.ErrOrStderr(), loader.Findings)
 }
 
 // holdCluster follows the kinds that are served now. What is not followed a verb reads by itself,
@@ -383,7 +384,7 @@ func (o *UiOptions) holdCluster(ctx context.Context) error {
 
 // ownersIn are the objects of a Mirror's files that a walk may come to: of Pods and the other
 // kinds of a State those alone of which some object names one as its owner.
-func ownersIn(mirror *feed.Mirror) (known []manifest.Document) {
+func ownersIn(mirror *feed.ObjectCache) (known []manifest.Document) {
 	named := map[string]bool{}
 	for _, held := range mirror.Files() {
 		var owners []metav1.OwnerReference

@@ -102,7 +102,7 @@ func TestQuestionsToThePageShareOnePlacement(t *testing.T) {
 		t.Fatal(err)
 	}
 	changes := func() uint64 {
-		var loan feed.Loan
+		var loan feed.SnapshotLease
 		defer loan.Return()
 		loan.Take(o.Mirror)
 		return loan.Placed.Generation()

@@ -46,11 +46,11 @@ type ServerRules []*NamespaceRules
 
 // Add records d if it is the server's NamespaceAffinity.
 func (r *ServerRules) Add(d *manifest.Document) error {
-	return r.AddCached(&feed.Held{Reduced: NamespaceRulesOf(d)})
+	return r.AddCached(&feed.CachedObject{Reduced: NamespaceRulesOf(d)})
 }
 
 // AddCached is Add for a cached object.
-func (r *ServerRules) AddCached(held *feed.Held) error {
+func (r *ServerRules) AddCached(held *feed.CachedObject) error {
 	if told, _ := held.Reduced.(*NamespaceRules); told != nil {
 		*r = append(*r, told)
 	}

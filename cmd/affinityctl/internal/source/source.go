@@ -17,6 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
@@ -42,7 +43,7 @@ func New() *Source {
 	kube := genericclioptions.NewConfigFlags(true)
 	kube.WrapConfigFn = func(config *rest.Config) *rest.Config {
 		config.QPS, config.Burst = qps, burst
-		config.Wrap(feed.Shallow)
+		config.Wrap(feed.DepthLimitTransport)
 		return config
 	}
 	return &Source{ConfigFlags: kube, Stdin: strings.NewReader(""), Stderr: io.Discard}
@@ -50,7 +51,7 @@ func New() *Source {
 
 // ReadScheduler reads a KubeSchedulerConfiguration file. It returns nil if file is empty.
 func (s *Source) ReadScheduler(file string) (*placement.Scheduler, error) {
-	return feed.Source{Stdin: s.Stdin}.Scheduler(file)
+	return files.Source{Stdin: s.Stdin}.Scheduler(file)
 }
 
 // Load reads kinds, of every namespace. Of a cluster, what it does not serve has no
@@ -69,9 +70,9 @@ func (s *Source) LoadPartial(ctx context.Context, options state.Options, kinds .
 	mirror := s.Cache.takePlacement(&options)
 	read := state.New(options)
 	if len(s.Files) > 0 {
-		files := feed.NewFiles(read)
-		files.Existing = true
-		err := s.VisitFiles(files.Add, func(held []*feed.Held) error {
+		loader := files.NewLoader(read)
+		loader.Existing = true
+		err := s.VisitFiles(loader.Add, func(held []*feed.CachedObject) error {
 			if !slices.Contains(kinds, state.HelmRelease) {
 				return feed.Set(read, held, state.HelmRelease) // many, and dear to read
 			}
@@ -80,8 +81,8 @@ func (s *Source) LoadPartial(ctx context.Context, options state.Options, kinds .
 		if err != nil {
 			return nil, err
 		}
-		files.Lacking(append(kinds, state.Storage(read.Options())...)...)
-		return read, PrintWarnings(s.Stderr, files.Findings)
+		loader.Lacking(append(kinds, state.Storage(read.Options())...)...)
+		return read, PrintWarnings(s.Stderr, loader.Findings)
 	}
 	cluster, err := s.Connect()
 	if err == nil {
@@ -99,7 +100,7 @@ func (s *Source) LoadPartial(ctx context.Context, options state.Options, kinds .
 }
 
 // VisitFiles visits the objects of the files: as they are read or, for the page, as it holds them.
-func (s *Source) VisitFiles(read func(*manifest.Document) error, held func([]*feed.Held) error) error {
+func (s *Source) VisitFiles(read func(*manifest.Document) error, held func([]*feed.CachedObject) error) error {
 	if mirror := s.Cache.Mirror; mirror != nil {
 		return held(mirror.Files())
 	}
@@ -107,7 +108,7 @@ func (s *Source) VisitFiles(read func(*manifest.Document) error, held func([]*fe
 }
 
 // VisitAll calls visit for each cached object, and stops at the first error.
-func VisitAll(all []*feed.Held, visit func(*feed.Held) error) error {
+func VisitAll(all []*feed.CachedObject, visit func(*feed.CachedObject) error) error {
 	for _, held := range all {
 		if err := visit(held); err != nil {
 			return err
@@ -125,12 +126,12 @@ func UnreadError(s *state.State, kind schema.GroupKind) error {
 }
 
 // FileReader is what reads files, with the namespace of objects that name none.
-func (s *Source) FileReader(namespace string) feed.Source {
-	return feed.Source{Stdin: s.Stdin, Namespace: namespace, Recursive: s.Recursive}
+func (s *Source) FileReader(namespace string) files.Source {
+	return files.Source{Stdin: s.Stdin, Namespace: namespace, Recursive: s.Recursive}
 }
 
 // PrintWarnings tells of fields that were read past.
-func PrintWarnings(stderr io.Writer, findings []feed.Located) error {
+func PrintWarnings(stderr io.Writer, findings []files.LocatedFinding) error {
 	for i := range findings {
 		if _, err := fmt.Fprint(stderr, output.Wrap("warning: "+output.Visible(findings[i].String()), output.Width(stderr), 2)); err != nil {
 			return err
@@ -141,14 +142,14 @@ func PrintWarnings(stderr io.Writer, findings []feed.Located) error {
 
 // Cache is what the page holds for all questions; nothing where each reads by itself.
 type Cache struct {
-	Mirror *feed.Mirror
-	Owners *manifest.Index // of files
-	Lease  *feed.Loan      // of one question, until it is answered
+	Mirror *feed.ObjectCache
+	Owners *manifest.Index     // of files
+	Lease  *feed.SnapshotLease // of one question, until it is answered
 }
 
 // takePlacement spares a State of all that is placed the placing of nodes and Pods, where it can. It gives
 // the Mirror from which the State is to be filled.
-func (h Cache) takePlacement(options *state.Options) *feed.Mirror {
+func (h Cache) takePlacement(options *state.Options) *feed.ObjectCache {
 	if h.Lease == nil || options.Extent != "" || !h.Lease.Take(h.Mirror) {
 		return h.Mirror
 	}

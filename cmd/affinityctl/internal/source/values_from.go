@@ -90,7 +90,7 @@ func (t *ValuesFromResolver) Values(ctx context.Context, namespace string, from 
 	if text, ok := t.cache[key]; ok {
 		return text, nil
 	}
-	text, found, err := feed.Text(ctx, t.Cluster.Reader, from.Kind, client.ObjectKey{Namespace: namespace, Name: from.Name}, from.Key())
+	text, found, err := feed.ReadValuesKey(ctx, t.Cluster.Reader, from.Kind, client.ObjectKey{Namespace: namespace, Name: from.Name}, from.Key())
 	if err != nil {
 		return nil, err
 	}

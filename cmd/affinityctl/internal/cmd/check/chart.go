@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
-	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/chart"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/deliver"
@@ -90,7 +90,7 @@ func (o *Options) newPlatform(src *source.Source, in check.Input) (*chart.Platfo
 	if o.Live && len(o.LookupFiles) > 0 {
 		return nil, errors.New("--lookup and --live: objects come from files or from a cluster")
 	}
-	objects, err := feed.Source{Stdin: src.Stdin, Namespace: o.Chart.Namespace}.Read(o.LookupFiles)
+	objects, err := files.Source{Stdin: src.Stdin, Namespace: o.Chart.Namespace}.Read(o.LookupFiles)
 	if err != nil {
 		return nil, err
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/chart"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
@@ -52,13 +52,13 @@ func Run(ctx context.Context, src *source.Source, o Options) (*check.Report, err
 		return nil, err
 	}
 	in := check.Input{Class: o.Class, Kinds: kinds, Rules: src.Rules, Creator: o.Creator, Now: time.Now(), Strict: o.Strict}
-	if in.Deliveries, err = feed.Deliveries(o.ServerConfig); err != nil {
+	if in.Deliveries, err = files.ReadDeliveryConfig(o.ServerConfig); err != nil {
 		return nil, err
 	}
 	if in.Context, err = reader.Read(o.ClassFiles); err != nil {
 		return nil, err
 	}
-	in.Items, err = feed.Parallel(reader, src.Files, feed.Work[check.Item]{Reduce: in.Kinds.Item, Number: (*check.Item).Number})
+	in.Items, err = files.Parallel(reader, src.Files, files.Work[check.Item]{Reduce: in.Kinds.Item, Number: (*check.Item).Number})
 	if err != nil {
 		return nil, suggestChartFlag(err, src.Files)
 	}
@@ -73,8 +73,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*check.Report, err
 
 // suggestChartFlag says of files that cannot be read which flag takes them, where they are a chart or
 // its values.
-func suggestChartFlag(err error, files []string) error {
-	for _, file := range files {
+func suggestChartFlag(err error, paths []string) error {
+	for _, file := range paths {
 		if _, missing := os.Stat(filepath.Join(file, "Chart.yaml")); missing == nil {
 			return fmt.Errorf("%s is a chart: use --chart %s", file, file)
 		}
@@ -103,9 +103,9 @@ func validateInput(in *check.Input) error {
 }
 
 // loadCustomKinds is the table of operators, with what the files add to it.
-func loadCustomKinds(files []string) (*workload.Table, error) {
+func loadCustomKinds(paths []string) (*workload.Table, error) {
 	table := workload.Operators()
-	for _, file := range files {
+	for _, file := range paths {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			return nil, err

@@ -13,6 +13,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
@@ -22,7 +23,7 @@ type Options struct{}
 
 // Run lists recent denials and warnings from the Events that the server recorded.
 func Run(ctx context.Context, src *source.Source, _ Options) (*Report, error) {
-	if err := feed.Once(src.Files...); err != nil {
+	if err := files.CheckStdinOnce(src.Files...); err != nil {
 		return nil, err
 	}
 	found := &Report{Namespace: *src.Namespace, Denials: []Denial{}, at: map[[3]string]int{}, named: map[[4]string]bool{}}
@@ -87,8 +88,8 @@ func readEvents(src *source.Source, found *Report) error {
 		found.add(event)
 		return nil
 	}
-	return src.VisitFiles(func(d *manifest.Document) error { return read(d.Object.GroupKind, d) }, func(all []*feed.Held) error {
-		return source.VisitAll(all, func(held *feed.Held) error {
+	return src.VisitFiles(func(d *manifest.Document) error { return read(d.Object.GroupKind, d) }, func(all []*feed.CachedObject) error {
+		return source.VisitAll(all, func(held *feed.CachedObject) error {
 			document, _ := held.Reduced.(*manifest.Document)
 			return read(held.Kind, document)
 		})

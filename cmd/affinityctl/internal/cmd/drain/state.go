@@ -45,7 +45,7 @@ func (w *drainState) observe(kind schema.GroupKind, object client.Object) {
 		if kind != state.Machine {
 			return
 		}
-		if machine, err := source.PlacementRequest(o); err == nil { // state.Tame leaves none that cannot be read
+		if machine, err := source.PlacementRequest(o); err == nil { // state.ClampQuantities leaves none that cannot be read
 			w.Survey.AddMachine(machine)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
@@ -25,7 +25,7 @@ type Options struct {
 
 // Run evaluates everything before and after a change, and reports the verdicts that differ.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
-	if err := feed.Once(slices.Concat(o.Changes, src.Files)...); err != nil {
+	if err := files.CheckStdinOnce(slices.Concat(o.Changes, src.Files)...); err != nil {
 		return nil, err
 	}
 	change, err := src.FileReader(metav1.NamespaceDefault).Read(o.Changes)

@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
@@ -72,18 +73,18 @@ func loadFiles(src *source.Source, changed []schema.GroupKind) (*audit.Impact, *
 	rules.Extent, rules.Tentative = state.TagsOnly, true
 	rules.Whole = append(rules.Whole, state.Namespace, state.Node)
 	read := state.New(rules)
-	files, kinds := feed.NewFiles(read), audit.KnownKinds()
-	files.Existing = true
+	loader, kinds := files.NewLoader(read), audit.KnownKinds()
+	loader.Existing = true
 	impact := audit.NewImpact(read, kinds)
 	var known []manifest.Document
 	var told source.ServerRules
 	err := src.VisitFiles(func(d *manifest.Document) error {
-		if err := files.Add(d); err != nil {
+		if err := loader.Add(d); err != nil {
 			return err
 		}
 		known = append(known, manifest.Document{Object: d.Object, Defaulted: d.Defaulted})
 		return errors.Join(told.Add(d), impact.Add(d))
-	}, func(held []*feed.Held) error {
+	}, func(held []*feed.CachedObject) error {
 		return errors.Join(feed.Set(read, held), source.VisitAll(held, told.AddCached), source.VisitAll(held, impact.AddHeld))
 	})
 	if _, has := state.Object[*corev1.Namespace](read, state.Namespace, types.NamespacedName{Name: *src.Namespace}); err == nil && *src.Namespace != "" && !has && read.Held(state.Namespace) > 0 {
@@ -103,7 +104,7 @@ func loadFiles(src *source.Source, changed []schema.GroupKind) (*audit.Impact, *
 	if slices.Contains(changed, state.AffinityExemption) { // one of its name may cover more
 		needed = append(needed, state.AffinityExemption)
 	}
-	files.Lacking(needed...)
+	loader.Lacking(needed...)
 	impact.Unread("", needed...)
 	told.Compare(read)
 	if differs := source.RulesMismatch(read, *src.Namespace); differs != nil {
@@ -112,7 +113,7 @@ func loadFiles(src *source.Source, changed []schema.GroupKind) (*audit.Impact, *
 	options := audit.Options{Now: time.Now()}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
 	walk := fileOwners{read, cmp.Or(src.Cache.Owners, manifest.NewIndex(known...))}
-	return impact, audit.NewDecision(read, review.Files(walk), kinds, options), source.PrintWarnings(src.Stderr, files.Findings)
+	return impact, audit.NewDecision(read, review.Files(walk), kinds, options), source.PrintWarnings(src.Stderr, loader.Findings)
 }
 
 // fileOwners reads the hops of a lineage from files, and the releases as a State has them now.

@@ -8,7 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
-	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
@@ -38,7 +38,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 
 // findInFiles finds the object, and what reads the others, in files.
 func findInFiles(src *source.Source, asked source.ObjectRef) (*lineage.Object, lineage.Getter, error) {
-	if err := feed.Once(src.Files...); err != nil {
+	if err := files.CheckStdinOnce(src.Files...); err != nil {
 		return nil, nil, err
 	}
 	namespace := cmp.Or(*src.Namespace, metav1.NamespaceDefault)

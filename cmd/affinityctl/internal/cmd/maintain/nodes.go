@@ -57,7 +57,7 @@ func nodesNamed(nodes []*corev1.Node, args []string) ([]*corev1.Node, error) {
 		name := source.TrimKind(arg, "node", "nodes", "no")
 		at := slices.IndexFunc(nodes, func(n *corev1.Node) bool { return n.Name == name })
 		if at < 0 {
-			return nil, fmt.Errorf("node %q not found%s", name, output.Meant(name, nodeNames(nodes)))
+			return nil, fmt.Errorf("node %q not found%s", name, output.DidYouMean(name, nodeNames(nodes)))
 		}
 		if !slices.Contains(found, nodes[at]) {
 			found = append(found, nodes[at])
@@ -83,7 +83,7 @@ func (o *Options) nodesInClass(src *source.Source, read *state.State, nodes []*c
 	}
 	class, err := read.Policy().Class(o.Class)
 	if err != nil {
-		return nil, fmt.Errorf("--class %q: %w%s", o.Class, err, output.Meant(o.Class, read.Policy().Names()))
+		return nil, fmt.Errorf("--class %q: %w%s", o.Class, err, output.DidYouMean(o.Class, read.Policy().Names()))
 	}
 	found := slices.DeleteFunc(nodes, func(n *corev1.Node) bool { return !class.Has(n) })
 	if len(found) == 0 {

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
@@ -70,7 +70,7 @@ is no node of that name, 4 the cluster could not be read.`,
 }
 
 func (o *command) run(cmd *cobra.Command, args []string) error {
-	if err := feed.Once(o.Files...); err != nil {
+	if err := files.CheckStdinOnce(o.Files...); err != nil {
 		return err
 	}
 	if o.watch && len(o.Files) > 0 {

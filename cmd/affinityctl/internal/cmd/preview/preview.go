@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/placement"
-	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
@@ -44,7 +44,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if !slices.Contains(placement.Profiles(), placement.Profile(o.Profile)) {
 		return nil, fmt.Errorf("profile %q is not known; there are %s and %s", o.Profile, placement.KubeScheduler, placement.LeastLoaded)
 	}
-	if err := feed.Once(slices.Concat(o.Manifests, src.Files, []string{o.SchedulerConfig})...); err != nil {
+	if err := files.CheckStdinOnce(slices.Concat(o.Manifests, src.Files, []string{o.SchedulerConfig})...); err != nil {
 		return nil, err
 	}
 	scheduler, err := src.ReadScheduler(o.SchedulerConfig)

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
@@ -81,7 +81,7 @@ func (o *Options) requests(src *source.Source, w *previewState, asked *priorityO
 	var all []*placement.Request
 	pods := false
 	err := src.FileReader(w.namespace).Each(o.Manifests, func(d *manifest.Document) error {
-		findings, err := feed.Inspect(d, o.Strict)
+		findings, err := files.Inspect(d, o.Strict)
 		if err == nil {
 			err = source.PrintWarnings(src.Stderr, findings)
 		}

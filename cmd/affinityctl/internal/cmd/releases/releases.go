@@ -6,7 +6,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
@@ -22,7 +22,7 @@ type Options struct {
 
 // Run lists HelmReleases with their class and the verdicts on their Pods and Pod templates.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
-	if err := feed.Once(src.Files...); err != nil {
+	if err := files.CheckStdinOnce(src.Files...); err != nil {
 		return nil, err
 	}
 	name := source.TrimKind(o.Name, "helmrelease", "helmreleases", "hr")

@@ -13,7 +13,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -49,11 +49,11 @@ func (o *Options) policyOverride(src *source.Source) (func(*policy.Snapshot) *po
 		return func(then *policy.Snapshot) *policy.Snapshot { return then }, nil
 	}
 	read := state.New(state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{state.AffinityClass, state.AffinityExemption}})
-	files := feed.NewFiles(read)
-	if err := (feed.Source{Stdin: src.Stdin, Recursive: src.Recursive}).Each(o.With, files.Add); err != nil {
+	loader := files.NewLoader(read)
+	if err := (files.Source{Stdin: src.Stdin, Recursive: src.Recursive}).Each(o.With, loader.Add); err != nil {
 		return nil, err
 	}
-	if err := source.PrintWarnings(src.Stderr, files.Findings); err != nil {
+	if err := source.PrintWarnings(src.Stderr, loader.Findings); err != nil {
 		return nil, err
 	}
 	classes, exemptions := state.Objects[*v1alpha1.AffinityClass](read, state.AffinityClass), state.Objects[*v1alpha1.AffinityExemption](read, state.AffinityExemption)
@@ -83,7 +83,7 @@ func (r *Report) replayFile(ctx context.Context, file string, change func(*polic
 		return err
 	}
 	defer opened.Close()
-	text, err := feed.Plain(opened)
+	text, err := files.Decompress(opened)
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
@@ -21,7 +21,7 @@ type Options struct{}
 
 // Run lists the Tenants with the classes that each may use.
 func Run(ctx context.Context, src *source.Source, _ Options) (*Report, error) {
-	if err := feed.Once(src.Files...); err != nil {
+	if err := files.CheckStdinOnce(src.Files...); err != nil {
 		return nil, err
 	}
 	tenantKind := cmp.Or(src.Rules.Tenants, state.FromTenants).Kind().GroupKind()

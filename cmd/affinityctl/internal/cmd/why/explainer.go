@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
@@ -162,7 +162,7 @@ func (a *explainer) explainObject(report *Report, arg string) error {
 
 // explainFiles judges the objects of files.
 func (a *explainer) explainFiles(report *Report, src *source.Source, strict bool) error {
-	if err := feed.Once(src.Files...); err != nil {
+	if err := files.CheckStdinOnce(src.Files...); err != nil {
 		return err
 	}
 	documents, err := src.FileReader(a.cluster.Namespace).Read(src.Files)
@@ -171,7 +171,7 @@ func (a *explainer) explainFiles(report *Report, src *source.Source, strict bool
 	}
 	for i := range documents {
 		d := &documents[i]
-		findings, err := feed.Inspect(d, strict)
+		findings, err := files.Inspect(d, strict)
 		if err != nil {
 			return err
 		}
