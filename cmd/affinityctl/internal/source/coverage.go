@@ -103,14 +103,17 @@ func (s *Coverage) Notes(dump *state.State) []string {
 	return notes
 }
 
-// Uncertain says whether the dump lacks what every cluster has, and what could take a Pod's place.
-// Quotas are not among that: a cluster without any has none in its dump.
-func (s *Coverage) Uncertain(dump *state.State, machinesCountPods bool) bool {
-	return s != nil && (dump.Held(state.Pod) == 0 && (s.placesPods || machinesCountPods) || len(s.NamespaceNotes(dump)) > 0)
+// AssumesEmptyNodes reports whether the snapshot has no Pods although they would affect the result.
+func (s *Coverage) AssumesEmptyNodes(dump *state.State, machinesCountPods bool) bool {
+	return s != nil && dump.Held(state.Pod) == 0 && (s.placesPods || machinesCountPods)
 }
 
-// NamespaceNotes is the part of that by which a term may keep a Pod off a node unseen.
+// NamespaceNotes returns a note if the snapshot lacks Namespaces that a namespaceSelector may match.
+// Such a term could keep a Pod off a node without the preview showing it.
 func (s *Coverage) NamespaceNotes(dump *state.State) []string {
+	if s == nil {
+		return nil
+	}
 	if lost := missingNames(dump, state.Namespace, s.namespaces); s.hasNamespaceSelector && len(lost) > 0 {
 		return []string{fmt.Sprintf("the snapshot lacks %s: a namespaceSelector is taken not to match there, unless it matches all", describeNames("Namespace", lost))}
 	}

@@ -52,8 +52,8 @@ Of a release, an operator's resource or another kind of which Pods seem to come,
 known whether these fit.
 
 Exit codes: 0 every Pod fits, 1 one can never, as things stand, or may fit and it is not
-known, as of a snapshot without Pods, 2 the question was bad, 3 one would fit if resources
-were free, 4 the cluster could not be read.`,
+known, 2 the question was bad, 3 one would fit if resources were free, 4 the cluster could
+not be read. A snapshot without Pods adds a note; with --strict it also turns 0 into 1.`,
 		Example: `  # where the Pods of a Deployment could go
   affinityctl preview -f web.yaml
 
@@ -82,7 +82,7 @@ func (o *command) addFlags(cmd *cobra.Command) {
 	f.IntVar(&o.replicasFlag, "replicas", 0, "Pods of each object, whatever it asks for; not of a DaemonSet")
 	f.StringVar(&o.reasons, "reasons", "8", "how many reasons the text has of each Pod, or all")
 	f.BoolVar(&o.Explain, "explain", false, "judge every node at every stage")
-	f.BoolVar(&o.Strict, "strict", false, "make an error of a field that is misspelt, not known, or stands twice")
+	f.BoolVar(&o.Strict, "strict", false, "fail on unknown or duplicate fields, and exit with status 1 if the snapshot has no Pods")
 	f.StringVar(&o.Profile, "profile", string(placement.KubeScheduler), "how to rank Pods: KubeScheduler, or LeastLoaded, by which Machines are ranked in any case")
 	f.BoolVar(&o.CountPods, "count-pods", false, "have the terms, the spread and the load of Machines count Pods, too; Kairon counts Machines alone")
 	cmdutil.AddSchedulerFlag(f, &o.SchedulerConfig)

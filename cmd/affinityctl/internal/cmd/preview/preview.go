@@ -23,7 +23,7 @@ type Options struct {
 	Priorities      []string // overrides, as NAME=N or KIND/NAME=N
 	Replicas        *int     // Pods per object; nil for what the object specifies
 	Explain         bool     // evaluate every node at every stage
-	Strict          bool     // treat unknown and duplicate fields as errors
+	Strict          bool     // reject unknown and duplicate fields; a snapshot without Pods makes the report incomplete
 	CountPods       bool     // count Pods in the terms, spread and load of Machines
 	Profile         string   // one of placement.Profiles
 	SchedulerConfig string   // file with a KubeSchedulerConfiguration; optional
@@ -70,7 +70,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	}
 	report := newReport(ranked, o.MaxReasons)
 	report.Notes = append(existing.notes(), world.notes()...)
-	report.Incomplete = len(world.unevaluated) > 0 || world.coverage.Uncertain(world.State, o.CountPods)
+	report.Incomplete = len(world.unevaluated) > 0 || len(world.coverage.NamespaceNotes(world.State)) > 0 ||
+		o.Strict && world.coverage.AssumesEmptyNodes(world.State, o.CountPods)
 	return report, nil
 }
 

@@ -209,7 +209,7 @@ func TestPreviewSaysWhatASnapshotLacks(t *testing.T) {
 	}{
 		{"a whole one needs no note", node + running + bank + quota, plain + "spec: {" + selecting + "}", nil, 0},
 		{"nor does one without what nobody asks for", node + running + quota, plain, nil, 0},
-		{"Pods", node + quota, plain, []string{"no Pods: every node is taken for empty"}, 1},
+		{"Pods", node + quota, plain, []string{"no Pods: every node is taken for empty"}, 0},
 		{"quotas", node + running, plain, []string{"no ResourceQuotas: none is considered"}, 0},
 		{"namespaces that a term asks for", node + running + quota, plain + "spec: {" + selecting + "}", []string{"lacks Namespace bank, default"}, 1},
 		{"namespaces that a neighbour asks for", node + wary + quota, plain, []string{"lacks Namespace bank, default"}, 1},
@@ -263,5 +263,27 @@ func TestASnapshotIsOfWhatExists(t *testing.T) {
 	code, _, errs := clitest.Invoke(t, near, "preview", "-f", "-", "--snapshot", clitest.WriteFile(t, node+nameless))
 	if code != 2 || !strings.Contains(errs, "Pod without metadata.name: a snapshot is of what exists") || !strings.Contains(errs, "document 2") {
 		t.Errorf("exit code %d, stderr %q", code, errs)
+	}
+}
+
+func TestPreview_SnapshotWithoutPods(t *testing.T) {
+	const node = `{apiVersion: v1, kind: Node, metadata: {name: n1}, status: {allocatable: {cpu: "4", pods: "9"}, conditions: [{type: Ready, status: "True"}]}}`
+	const running = "\n---\n{apiVersion: v1, kind: Pod, metadata: {name: other}, spec: {nodeName: n1, containers: [{name: c}]}}"
+	const pod = "{apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {containers: [{name: c}]}}"
+	for _, tt := range []struct {
+		name, snapshot, flag string
+		wantCode             int
+		wantNote             bool
+	}{
+		{"by default", node, "--strict=false", 0, true},
+		{"strict", node, "--strict", 1, true},
+		{"strict with Pods", node + running, "--strict", 0, false},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			code, out, errs := clitest.Invoke(t, pod, "preview", "-f", "-", "--snapshot", clitest.WriteFile(t, tt.snapshot), tt.flag)
+			if code != tt.wantCode || !strings.Contains(out, ": Fits") || strings.Contains(out, "has no Pods") != tt.wantNote {
+				t.Errorf("exit status %d, want %d and note %t:\n%s%s", code, tt.wantCode, tt.wantNote, out, errs)
+			}
+		})
 	}
 }
