@@ -26,6 +26,7 @@ the place of those of their names: what last week would have been under them. Ea
 judged as it was sent then; charts that are given the class might have sent another.
 
 Files that are compressed by gzip are read as they are. No cluster is asked.
+Answers are compared by verdict, reason, code and class. The wording of messages is ignored.
 
 Exit codes: 0 all answers are the same, 1 some are not, 2 the question was bad.`,
 		Example: `  # what a change of a class would have refused

@@ -1,7 +1,6 @@
 package replay
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -111,27 +110,22 @@ func (r *Report) replayFile(ctx context.Context, file string, change func(*polic
 		if line.Review == nil {
 			continue
 		}
-		if err := r.replayReview(ctx, line.Review, by, options); err != nil {
-			return fmt.Errorf("line %d: %w", at, err)
-		}
+		r.replayReview(ctx, line.Review, by, options)
 	}
 }
 
-func (r *Report) replayReview(ctx context.Context, rec *review.Recording, by *policy.Snapshot, options review.Options) error {
+func (r *Report) replayReview(ctx context.Context, rec *review.Recording, by *policy.Snapshot, options review.Options) {
 	verdict := rec.Replay(ctx, by, options)
 	now := verdict.Answer()
-	then, err := json.Marshal(rec.Answer)
-	if err != nil {
-		return err
-	}
-	again, err := json.Marshal(now)
-	if err != nil {
-		return err
-	}
 	r.Reviews++
-	if !bytes.Equal(then, again) {
+	if !sameOutcome(&rec.Answer, &now) {
 		subject := verdict.Facts.Subject
 		r.Changed = append(r.Changed, ChangedReview{At: rec.Now, Namespace: subject.Namespace, Pod: subject.Name, Then: rec.Answer, Now: now})
 	}
-	return nil
+}
+
+// sameOutcome compares the verdict, reason, code and class. It ignores messages and warnings, whose
+// wording changes between versions.
+func sameOutcome(a, b *review.Answer) bool {
+	return a.Verdict == b.Verdict && a.Reason == b.Reason && a.Code == b.Code && a.Class == b.Class
 }

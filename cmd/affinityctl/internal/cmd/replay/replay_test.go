@@ -1,11 +1,15 @@
 package replay_test
 
 import (
+	"encoding/json"
 	"os"
 	"strings"
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/replay"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // torn is the file, and the beginning of one more line.
@@ -41,6 +45,46 @@ func TestReplayListsTheAnswersThatAreOthers(t *testing.T) {
 			code, out, errs := clitest.Invoke(t, tt.stdin, append([]string{"replay"}, tt.args...)...)
 			if code != tt.code || !strings.Contains(out+errs, tt.says) {
 				t.Errorf("exit code %d, want %d and %q:\n%s%s", code, tt.code, tt.says, out, errs)
+			}
+		})
+	}
+}
+
+func TestReplay_ComparesOutcomeNotWording(t *testing.T) {
+	recorded, err := os.ReadFile(clitest.WriteRecording(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	basis, entry, _ := strings.Cut(string(recorded), "\n")
+	for _, tt := range []struct {
+		name        string
+		edit        func(*review.Answer)
+		wantChanged int
+	}{
+		{"message", func(a *review.Answer) { a.Message = "worded by an older version" }, 0},
+		{"warnings", func(a *review.Answer) { a.Warnings = []string{"worded by an older version"} }, 0},
+		{"verdict", func(a *review.Answer) { a.Verdict = review.Warned }, 1},
+		{"reason", func(a *review.Answer) { a.Reason = review.Exempt }, 1},
+		{"code", func(a *review.Answer) { a.Code = 403 }, 1},
+		{"class", func(a *review.Answer) { a.Class = "dc2" }, 1},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			var line review.Line
+			if err := json.Unmarshal([]byte(entry), &line); err != nil {
+				t.Fatal(err)
+			}
+			tt.edit(&line.Review.Answer)
+			edited, err := json.Marshal(line)
+			if err != nil {
+				t.Fatal(err)
+			}
+			file := clitest.WriteFile(t, basis+"\n"+string(edited)+"\n")
+			report, err := replay.Run(t.Context(), source.New(), replay.Options{Recordings: []string{file}})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if report.Reviews != 1 || len(report.Changed) != tt.wantChanged {
+				t.Errorf("%d reviews, %d changed; want 1 and %d", report.Reviews, len(report.Changed), tt.wantChanged)
 			}
 		})
 	}
