@@ -8,6 +8,7 @@ import (
 	"errors"
 	"flag"
 	"log"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -24,7 +25,7 @@ import (
 var Update = flag.Bool("update", false, "write the golden files anew")
 
 // Invoke runs the program in process.
-func Invoke(t *testing.T, stdin string, args ...string) (code int, stdout, stderr string) {
+func Invoke(t testing.TB, stdin string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	var out, errs bytes.Buffer
 	cmd := root.New()
@@ -85,7 +86,8 @@ func Main(m *testing.M) {
 		log.Fatal(err)
 	}
 	defer os.RemoveAll(cache)
-	os.Setenv("KUBECACHEDIR", cache) // keep out of the user's discovery cache
+	os.Setenv("KUBECACHEDIR", cache)       // keep out of the user's discovery cache
+	slog.SetLogLoggerLevel(slog.LevelWarn) // Helm logs every symbolic link that it follows
 	m.Run()
 }
 

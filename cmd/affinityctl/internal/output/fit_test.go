@@ -23,6 +23,7 @@ func rows() []output.Row {
 func fit(width int) string { return output.Table(width, []string{"NAME", "READY", "TAINTS"}, rows()) }
 
 func TestATableThatFitsStaysOne(t *testing.T) {
+	t.Parallel()
 	for _, width := range []int{0, 160} {
 		if got := fit(width); !strings.HasPrefix(got, "NAME ") || strings.Count(got, "\n") != 4 {
 			t.Errorf("at %d columns:\n%s", width, got)
@@ -31,6 +32,7 @@ func TestATableThatFitsStaysOne(t *testing.T) {
 }
 
 func TestATableThatDoesNotBecomesBlocks(t *testing.T) {
+	t.Parallel()
 	want := long + `
     READY   True
     TAINTS  a=b:NoSchedule,c=d:NoExecute
@@ -44,6 +46,7 @@ b
 }
 
 func TestNotesOfATableThatFitsAreWrapped(t *testing.T) {
+	t.Parallel()
 	rows := []output.Row{{Cells: []string{"a", "True"}, Note: "a note that is longer than forty columns\n  and its second line, which goes on as well"}}
 	want := `NAME  READY
 a     True
@@ -58,6 +61,7 @@ a     True
 }
 
 func TestLinesBreakBetweenWordsAlone(t *testing.T) {
+	t.Parallel()
 	line := "  note: the node " + long + " is not known, nor are one,two,three,four,five,six,seven,eight,nine,ten,eleven,twelve"
 	for _, width := range []int{20, 40, 80} {
 		got := output.Wrap(line, width, 4)
@@ -78,6 +82,10 @@ func TestLinesBreakBetweenWordsAlone(t *testing.T) {
 
 // The message of an Event may have a MiB.
 func TestALongLineIsNotCopiedForEachWord(t *testing.T) {
+	if testing.Short() {
+		t.Skip("counts allocated bytes, which the race detector changes")
+	}
+	t.Parallel()
 	line := strings.Repeat("word ", 4000)
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)

@@ -10,6 +10,7 @@ import (
 )
 
 func TestNobodyIsToldWhoDoesNotWait(t *testing.T) {
+	t.Parallel()
 	file, err := os.CreateTemp(t.TempDir(), "")
 	if err != nil {
 		t.Fatal(err)
@@ -26,6 +27,7 @@ func TestNobodyIsToldWhoDoesNotWait(t *testing.T) {
 }
 
 func TestWhoWaitsIsToldAndLeftAClearLine(t *testing.T) {
+	t.Parallel()
 	var out bytes.Buffer
 	line := output.ProgressSince(&out, time.Now().Add(-time.Minute))
 	line.Say("%d done", 1)

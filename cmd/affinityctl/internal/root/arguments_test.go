@@ -9,6 +9,7 @@ import (
 )
 
 func TestWordsThatMeanNothingAreRefused(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct{ reason, line, want string }{
 		{"a verb that is written wrong", "chekc", `error: unknown command "chekc" for "affinityctl"; did you mean "check"?`},
 		{"its flags are not what is wrong", "chekc -f web.yaml", `error: unknown command "chekc" for "affinityctl"; did you mean "check"?`},
@@ -42,6 +43,7 @@ func TestWordsThatMeanNothingAreRefused(t *testing.T) {
 }
 
 func TestGroupsWithoutArgumentsShowHelp(t *testing.T) {
+	t.Parallel()
 	for _, line := range []string{"", "help", "binary", "help binary", "completion"} {
 		if code, out, errs := clitest.Invoke(t, "", strings.Fields(line)...); code != 0 || !strings.Contains(out, "Available Commands:") || errs != "" {
 			t.Errorf("%q: exit code %d, stderr %q:\n%s", line, code, errs, out)
@@ -50,6 +52,7 @@ func TestGroupsWithoutArgumentsShowHelp(t *testing.T) {
 }
 
 func TestAnObjectMayBeTwoWords(t *testing.T) {
+	t.Parallel()
 	kubeconfig := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for _, verb := range []string{"why", "lineage"} {
 		_, want, _ := clitest.Invoke(t, "", verb, "deployment/web", "--kubeconfig", kubeconfig)
@@ -61,6 +64,7 @@ func TestAnObjectMayBeTwoWords(t *testing.T) {
 }
 
 func TestANamespaceThatIsNotThereIsNoEmptyOne(t *testing.T) {
+	t.Parallel()
 	for _, verb := range []string{"audit", "binary find"} {
 		t.Run(verb, func(t *testing.T) {
 			cluster := clitest.Serve(t, clitest.ShopSnapshot)
@@ -73,6 +77,7 @@ func TestANamespaceThatIsNotThereIsNoEmptyOne(t *testing.T) {
 }
 
 func TestWhoMayNotReadANamespaceGoesOn(t *testing.T) {
+	t.Parallel()
 	server := clitest.ServePaged(t)
 	server.Forbid("namespaces")
 	code, out, errs := clitest.Invoke(t, "", "binary", "find", "-n", "closed", "--kubeconfig", server.Kubeconfig(t, "shop"))
@@ -101,6 +106,7 @@ func TestAMissingClusterIsToldFromAMissingContext(t *testing.T) {
 }
 
 func TestANameMayHaveItsKindBeforeIt(t *testing.T) {
+	t.Parallel()
 	for _, args := range [][]string{{"nodes", "node-a", "node/node-a", "--snapshot", clitest.PreviewSnapshot}, {"classes", "dc12", "affinityclass/dc12", "-f", "testdata/cluster.yaml"}} {
 		_, want, _ := clitest.Invoke(t, "", args[0], args[1], args[3], args[4])
 		if code, got, errs := clitest.Invoke(t, "", args[0], args[2], args[3], args[4]); code != 0 || got != want || got == "" {
@@ -116,6 +122,7 @@ func liveCheck(t *testing.T) string {
 }
 
 func TestAConnectionThatIsNotAskedIsRefused(t *testing.T) {
+	t.Parallel()
 	for _, flag := range []string{"--context", "--as", "--server"} {
 		if code, _, errs := clitest.Invoke(t, "", "check", "-f", clitest.WebManifest, flag, "nope"); code != 2 || !strings.Contains(errs, flag+" goes with --live") {
 			t.Errorf("%s: exit code %d: %s", flag, code, errs)

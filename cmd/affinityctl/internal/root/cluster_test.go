@@ -13,6 +13,7 @@ import (
 )
 
 func TestAClusterIsPreviewedAsItsDump(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, clitest.KaironSnapshot)
 	_, want, _ := clitest.Invoke(t, "", "preview", "-f", "testdata/preview/machine.yaml", "--replicas", "3", "--snapshot", clitest.KaironSnapshot, "-o", "yaml")
 	code, got, errs := clitest.Invoke(t, "", "preview", "-f", "testdata/preview/machine.yaml", "--replicas", "3", "--kubeconfig", cluster.Kubeconfig(t, "shop"), "-o", "yaml")
@@ -23,6 +24,7 @@ func TestAClusterIsPreviewedAsItsDump(t *testing.T) {
 }
 
 func TestAClusterMayDoWithoutKaironAndDynamicResources(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, "testdata/preview/daemonset.yaml")
 	cluster.Unserve("machines", "machinequotas", "resourceclaims", "resourceslices", "affinityclasses")
 	code, out, errs := clitest.Invoke(t, "", "preview", "-f", clitest.WebManifest, "--kubeconfig", cluster.Kubeconfig(t, ""))
@@ -35,6 +37,7 @@ func TestAClusterMayDoWithoutKaironAndDynamicResources(t *testing.T) {
 }
 
 func TestTheContextGivesTheNamespace(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, clitest.KaironSnapshot)
 	for _, tt := range []struct {
 		name string
@@ -56,6 +59,7 @@ func TestTheContextGivesTheNamespace(t *testing.T) {
 }
 
 func TestWhatMayNotBeReadIsNamed(t *testing.T) {
+	t.Parallel()
 	for _, resource := range []string{"nodes", "namespaces", "pods", "resourcequotas", "priorityclasses", "machines", "machinequotas"} {
 		t.Run(resource, func(t *testing.T) {
 			cluster := clitest.Serve(t, clitest.KaironSnapshot)
@@ -69,6 +73,7 @@ func TestWhatMayNotBeReadIsNamed(t *testing.T) {
 }
 
 func TestAServerThatIsNoClusterIsNotEmpty(t *testing.T) {
+	t.Parallel()
 	other := httptest.NewServer(http.NotFoundHandler())
 	defer other.Close()
 	kubeconfig := (&apiserver.Server{Server: other}).Kubeconfig(t, "")
@@ -81,6 +86,7 @@ func TestAServerThatIsNoClusterIsNotEmpty(t *testing.T) {
 }
 
 func TestDevicesThatMayNotBeReadLeaveDoubt(t *testing.T) {
+	t.Parallel()
 	const train = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"train"},"spec":{"containers":[{"name":"c","image":"i"}],"resourceClaims":[{"name":"gpu","resourceClaimName":"gpu"}]}}
 ---
 {"apiVersion":"resource.k8s.io/v1","kind":"ResourceClaim","metadata":{"name":"gpu"},"spec":{"devices":{"requests":[{"name":"one","exactly":{"deviceClassName":"gpu","allocationMode":"ExactCount","count":1}}]}}}
@@ -97,6 +103,7 @@ func TestDevicesThatMayNotBeReadLeaveDoubt(t *testing.T) {
 
 // A platform may serve Tenants by an API server of its own.
 func TestTenantsWhoseAPIServerIsAwayAreNotNone(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	cluster.Stale("apps.cozystack.io")
 	cluster.Refuse(func(path string) *apierrors.StatusError {

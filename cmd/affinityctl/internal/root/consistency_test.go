@@ -18,6 +18,7 @@ spec:
 `
 
 func TestWhyOfAWorkloadIsTheSameStoredAndPlanned(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	text := strings.NewReplacer("\n", " ").Replace(`{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"report","namespace":"free"},
 		"spec":{"template":{"metadata":{"annotations":{"affinity.cozystack.io/binary":"{\"require_with_tag\":[\"ledger\"]}"}},"spec":{"containers":[{"name":"c"}]}}}}`)
@@ -32,6 +33,7 @@ func TestWhyOfAWorkloadIsTheSameStoredAndPlanned(t *testing.T) {
 }
 
 func TestMisspeltFieldsAreToldOf(t *testing.T) {
+	t.Parallel()
 	const pod = "apiVersion: v1\nkind: Pod\nmetadata: {name: a}\nspec: {NodeSelector: {zone: dc1}, containers: [{name: c, image: i}]}\n"
 	kubeconfig := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for _, verb := range [][]string{{"check"}, {"preview", "--snapshot", clitest.PreviewSnapshot}, {"why", "--kubeconfig", kubeconfig}} {
@@ -49,6 +51,7 @@ func TestMisspeltFieldsAreToldOf(t *testing.T) {
 }
 
 func TestAFieldThatStandsTwiceIsToldOf(t *testing.T) {
+	t.Parallel()
 	kubeconfig := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for form, pod := range map[string]string{
 		"JSON":   `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"nodeSelector":{"zone":"a"},"nodeSelector":{"zone":"b"}}}`,
@@ -69,6 +72,7 @@ func TestAFieldThatStandsTwiceIsToldOf(t *testing.T) {
 }
 
 func TestAnApplicationThatNamesItsClassTwiceIsToldOf(t *testing.T) {
+	t.Parallel()
 	const application = "{apiVersion: apps.cozystack.io/v1alpha1, kind: Postgres, metadata: {name: a}, spec: {affinityClass: dc1, affinityClass: dc2}}"
 	if _, out, errs := clitest.Invoke(t, application, "check", "-f", "-"); !strings.Contains(out+errs, `duplicate field "spec.affinityClass"`) {
 		t.Errorf("%s%s", out, errs)
@@ -76,6 +80,7 @@ func TestAnApplicationThatNamesItsClassTwiceIsToldOf(t *testing.T) {
 }
 
 func TestTwoOfOneNameAreAnErrorWithBothPlaces(t *testing.T) {
+	t.Parallel()
 	const one = "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}, spec: {nodeSelector: {zone: a}}}\n"
 	other := clitest.WriteFile(t, strings.Replace(one, "zone: a", "zone: b", 1))
 	same := clitest.WriteFile(t, one)
@@ -91,6 +96,7 @@ func TestTwoOfOneNameAreAnErrorWithBothPlaces(t *testing.T) {
 }
 
 func TestTwoReleasesOfOneTenantAreAnErrorWithBothPlaces(t *testing.T) {
+	t.Parallel()
 	one := tenantOfReleases[strings.Index(tenantOfReleases, "apiVersion: helm"):]
 	other := clitest.WriteFile(t, strings.Replace(one, "[dc1]", "[dc1, dc2]", 1))
 	args := []string{"check", "-f", "-", "--classes", other, "--tenant-source"}
@@ -104,6 +110,7 @@ func TestTwoReleasesOfOneTenantAreAnErrorWithBothPlaces(t *testing.T) {
 
 // The tool is told what the server was told, and so says the same.
 func TestTheServersRulesForBinaryValuesAreTaken(t *testing.T) {
+	t.Parallel()
 	kubeconfig := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	pod := func(value string) string {
 		return "{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: free, annotations: {affinity.cozystack.io/binary: '" + value + "'}}}"
@@ -139,6 +146,7 @@ spec: {values: {allowedAffinityClasses: [dc1], defaultAffinityClass: dc1}}
 `
 
 func TestCheckKnowsTenantsThatComeFromReleases(t *testing.T) {
+	t.Parallel()
 	const outside = "{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: tenant-a}, spec: {nodeSelector: {zone: dc2}}}"
 	for source, want := range map[string]string{"helmreleases": "none of the allowed classes", "tenants": "its tenant may refuse it, and nothing else does: tenants: not in the files"} {
 		_, out, errs := clitest.Invoke(t, outside, "check", "-f", "-", "--classes", clitest.WriteFile(t, tenantOfReleases), "--tenant-source", source, "-o", "json")
@@ -152,6 +160,7 @@ func TestCheckKnowsTenantsThatComeFromReleases(t *testing.T) {
 }
 
 func TestAReleaseOfFilesTakesTheDefaultOfItsNamespace(t *testing.T) {
+	t.Parallel()
 	const release = "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: web, namespace: tenant-a}, spec: {chart: {spec: {chart: web}}}}"
 	_, out, errs := clitest.Invoke(t, release, "check", "-f", "-", "--classes", clitest.WriteFile(t, tenantOfReleases), "--tenant-source", "helmreleases", "-o", "json")
 	if !strings.Contains(out, `"class": "dc1"`) {
@@ -160,6 +169,7 @@ func TestAReleaseOfFilesTakesTheDefaultOfItsNamespace(t *testing.T) {
 }
 
 func TestKubectlsFlagsOfTheConnectionAreTaken(t *testing.T) {
+	t.Parallel()
 	kubeconfig := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for _, verb := range []string{"audit", "binary find", "nodes", "classes", "why pod/web-7c-2", "lineage pod/web-7c-2", "preview -f " + clitest.WebManifest, "drain node-a"} {
 		args := append(strings.Fields(verb), "--kubeconfig", kubeconfig, "--request-timeout", "30s", "--as", "joe", "--as-group", "devs", "--cache-dir", t.TempDir())
@@ -171,6 +181,7 @@ func TestKubectlsFlagsOfTheConnectionAreTaken(t *testing.T) {
 
 // A dump of Pods says nothing of who owns them.
 func TestOwnersThatNoFileHasAreUnknown(t *testing.T) {
+	t.Parallel()
 	const pods = `{apiVersion: v1, kind: Pod, metadata: {name: a, labels: {helm.toolkit.fluxcd.io/name: web}}}
 ---
 {apiVersion: v1, kind: Pod, metadata: {name: b, ownerReferences: [{apiVersion: apps/v1, kind: ReplicaSet, name: web, uid: u, controller: true}]}}
@@ -187,6 +198,7 @@ func TestOwnersThatNoFileHasAreUnknown(t *testing.T) {
 
 // What a Pod requires of its neighbours is not told by half a cluster.
 func TestHalfOfAClusterTellsNothingOfNeighbours(t *testing.T) {
+	t.Parallel()
 	const (
 		node   = "{apiVersion: v1, kind: Node, metadata: {name: n1, labels: {kubernetes.io/hostname: n1}}}\n---\n"
 		placed = "{apiVersion: v1, kind: Pod, metadata: {name: db, namespace: default, labels: {tag.affinity.cozystack.io/db: \"\"}}, spec: {nodeName: n1}}\n---\n"
@@ -206,6 +218,7 @@ func TestHalfOfAClusterTellsNothingOfNeighbours(t *testing.T) {
 }
 
 func TestAClassForAllIsTakenWhateverTenantsAllow(t *testing.T) {
+	t.Parallel()
 	const release = "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: web, namespace: tenant-a}, spec: {chart: {spec: {chart: web}}, values: {affinityClass: dc2}}}"
 	const dc2 = "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc2}, spec: {nodeSelector: {zone: dc2}}}"
 	for _, source := range []string{"tenants", "helmreleases"} {
@@ -221,6 +234,7 @@ func TestAClassForAllIsTakenWhateverTenantsAllow(t *testing.T) {
 
 // Tenants that are read from releases are missing only where those are.
 func TestClassesOfFilesKnowTenantsOfReleases(t *testing.T) {
+	t.Parallel()
 	const node = "\n---\n{apiVersion: v1, kind: Node, metadata: {name: n1, labels: {zone: dc1}}}\n"
 	code, out, errs := clitest.Invoke(t, tenantOfReleases+node, "classes", "-f", "-", "--tenant-source", "helmreleases")
 	if code != 0 || strings.Contains(out+errs, "no Tenants") {
@@ -230,6 +244,7 @@ func TestClassesOfFilesKnowTenantsOfReleases(t *testing.T) {
 
 // Without Tenants a chart is rendered all the same, for what is wrong whatever they say.
 func TestAChartIsJudgedWithoutTheTenantsOfItsNamespace(t *testing.T) {
+	t.Parallel()
 	world := tenantOfReleases[:strings.Index(tenantOfReleases, "apiVersion: helm")]
 	code, out, errs := clitest.Invoke(t, "", "check", "--chart", "../../charts/examples/forgetful", "--class", "dc1", "-n", "tenant-a", "--classes", clitest.WriteFile(t, world))
 	if code != 1 || !strings.Contains(out, "Denied") || strings.Contains(out, "try again") {

@@ -49,6 +49,7 @@ func with(t *testing.T, field string) map[string]any {
 }
 
 func TestTheDocumentedPathsAreRead(t *testing.T) {
+	t.Parallel()
 	text, err := yaml.Marshal(with(t, "kinds"))
 	if err != nil {
 		t.Fatal(err)
@@ -143,6 +144,7 @@ func decode(t *testing.T, from, into any) {
 }
 
 func TestTheJSONIsAsItsSchemaSays(t *testing.T) {
+	t.Parallel()
 	schema, err := jsonschema.NewCompiler().Compile("../../docs/check.schema.json")
 	if err != nil {
 		t.Fatal(err)
@@ -182,6 +184,7 @@ func TestTheJSONIsAsItsSchemaSays(t *testing.T) {
 
 // The list of the fields by which a kind shows that it makes Pods is the program's.
 func TestTheDocumentedFieldsAreTheOnesLookedFor(t *testing.T) {
+	t.Parallel()
 	text, err := os.ReadFile("../../docs/checking.md")
 	if err != nil {
 		t.Fatal(err)

@@ -46,6 +46,9 @@ func typed(t *testing.T, first string) map[string][]string {
 
 // What needs a cluster finds none; all else of the command was right then.
 func TestCommandsOfTheDocumentsRun(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: starts a process for every documented command")
+	}
 	bin, typed := program(t), typed(t, "affinityctl")
 	if len(typed) < 3 {
 		t.Fatalf("only %d documents have commands", len(typed))

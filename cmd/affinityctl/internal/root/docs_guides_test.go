@@ -15,6 +15,7 @@ import (
 
 // The guide shows what the verbs say of the cluster in testdata/world.
 func TestTheGuideShowsWhatTheVerbsSay(t *testing.T) {
+	t.Parallel()
 	guide, err := os.ReadFile("../../docs/asking.md")
 	if err != nil {
 		t.Fatal(err)
@@ -38,6 +39,7 @@ func TestTheGuideShowsWhatTheVerbsSay(t *testing.T) {
 
 // What the guide shows of a shell is what the program prints.
 func TestTheGuideShowsBinaryAffinityAsItIs(t *testing.T) {
+	t.Parallel()
 	guide, err := os.ReadFile("../../docs/binary-affinity.md")
 	if err != nil {
 		t.Fatal(err)
@@ -59,6 +61,7 @@ func TestTheGuideShowsBinaryAffinityAsItIs(t *testing.T) {
 var asked = regexp.MustCompile("(?s)```\n\\$ affinityctl ([^\n]*)\n(.*?)```")
 
 func TestTheGuideShowsWhatDrainSays(t *testing.T) {
+	t.Parallel()
 	text, err := os.ReadFile("../../docs/surge.md")
 	if err != nil {
 		t.Fatal(err)
@@ -77,6 +80,7 @@ func TestTheGuideShowsWhatDrainSays(t *testing.T) {
 
 // What drain documents as JSON is what it has.
 func TestTheGuideNamesEveryFieldOfDrain(t *testing.T) {
+	t.Parallel()
 	text, err := os.ReadFile("../../docs/surge.md")
 	if err != nil {
 		t.Fatal(err)
@@ -90,6 +94,7 @@ func TestTheGuideNamesEveryFieldOfDrain(t *testing.T) {
 }
 
 func TestTheGuideShowsWhatMaintainSays(t *testing.T) {
+	t.Parallel()
 	text, err := os.ReadFile("../../docs/maintenance.md")
 	if err != nil {
 		t.Fatal(err)
@@ -114,6 +119,7 @@ func TestTheGuideShowsWhatMaintainSays(t *testing.T) {
 
 // The documents show what check answers, and the heading to which SARIF leads.
 func TestWhatTheAPIServerRefusesIsExplained(t *testing.T) {
+	t.Parallel()
 	text, err := os.ReadFile("../../docs/messages.md")
 	if err != nil {
 		t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 )
 
 func TestTheReferenceIsCurrent(t *testing.T) {
+	t.Parallel()
 	_, out, _ := clitest.Invoke(t, "", "reference")
 	want, err := os.ReadFile("../../docs/affinityctl.md")
 	if err != nil {

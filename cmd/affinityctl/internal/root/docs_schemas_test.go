@@ -47,6 +47,7 @@ func answers() map[string]any {
 // The schemas in docs are those of the types: go test ./cmd/affinityctl -run Schema
 // -update writes them anew.
 func TestSchemasAreThoseOfTheTypes(t *testing.T) {
+	t.Parallel()
 	for verb, answer := range answers() {
 		t.Run(verb, func(t *testing.T) {
 			written := &schemaWriter{defs: map[string]any{}, told: comments{}}
@@ -82,6 +83,7 @@ func TestSchemasAreThoseOfTheTypes(t *testing.T) {
 }
 
 func TestNoSchemaIsWithoutItsVerb(t *testing.T) {
+	t.Parallel()
 	files, err := filepath.Glob(filepath.Join(schemas, "*.json"))
 	if err != nil || len(files) != len(answers()) {
 		t.Errorf("%d schemas for %d verbs: %v, %v", len(files), len(answers()), files, err)
@@ -90,6 +92,7 @@ func TestNoSchemaIsWithoutItsVerb(t *testing.T) {
 
 // What the verbs really print is held to the schemas.
 func TestAnswersKeepTheirSchemas(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for _, tt := range []struct {
 		verb string
@@ -134,6 +137,7 @@ func TestAnswersKeepTheirSchemas(t *testing.T) {
 
 // A validator that finds nothing wrong would prove nothing.
 func TestSchemasRefuseOtherAnswers(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct{ name, verb, answer, wrong string }{
 		{"a field that is missing", "lineage", `{"outcome":"Resolved","releases":[],"classes":[],"why":"","branches":[]}`, "object is missing"},
 		{"a field that is not told of", "nodes", `{"nodes":[],"colour":"red"}`, "colour is not in the schema"},

@@ -14,6 +14,7 @@ import (
 
 // The server refuses such a Pod in every mode, whatever its user may read.
 func TestNoPodPassesByAnOwnerThatTheServerMayNotRead(t *testing.T) {
+	t.Parallel()
 	const world = `{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: warn}}}
 ---
 {apiVersion: acme.cert-manager.io/v1, kind: Challenge, metadata: {name: c, namespace: shop, uid: c}}
@@ -40,6 +41,7 @@ func TestNoPodPassesByAnOwnerThatTheServerMayNotRead(t *testing.T) {
 
 // No Pod is there to show it: each was refused.
 func TestNoResourcePassesOfWhichTheServerMayNotReadTheKind(t *testing.T) {
+	t.Parallel()
 	cluster := apiserver.New(t, "{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: warn}}}")
 	cluster.Serve(chains.Kind{GroupVersionKind: schema.FromAPIVersionAndKind("rbac.authorization.k8s.io/v1", "ClusterRole"), Resource: "clusterroles", ClusterScoped: true})
 	cluster.Serve(chains.Kind{GroupVersionKind: schema.FromAPIVersionAndKind("argoproj.io/v1alpha1", "Rollout"), Resource: "rollouts"})

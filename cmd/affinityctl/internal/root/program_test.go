@@ -123,6 +123,9 @@ func verbs(of *cobra.Command) []*cobra.Command {
 var onFiles = regexp.MustCompile(` (-f|--chart|--snapshot) `)
 
 func TestExamplesRun(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: starts a process for every help example")
+	}
 	bin := program(t)
 	for _, cmd := range verbs(root.New()) {
 		lines := examples(cmd)
@@ -144,6 +147,7 @@ func TestExamplesRun(t *testing.T) {
 }
 
 func TestAPluginIsCalledAsItsUserCallsIt(t *testing.T) {
+	t.Parallel()
 	var out bytes.Buffer
 	cmd := root.ForProgram(root.New(), "/usr/local/bin/kubectl-affinity")
 	cmd.SetArgs([]string{"check", "--help"})

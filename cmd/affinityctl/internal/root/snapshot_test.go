@@ -14,6 +14,7 @@ import (
 
 // What cannot be read is told with its place, and nothing is answered from the rest.
 func TestASnapshotInPartIsNoSnapshot(t *testing.T) {
+	t.Parallel()
 	text, err := os.ReadFile(clitest.PreviewSnapshot)
 	if err != nil {
 		t.Fatal(err)
@@ -48,6 +49,7 @@ func TestASnapshotInPartIsNoSnapshot(t *testing.T) {
 }
 
 func TestEveryVerbReadsCompressedFiles(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		file string
 		args []string
@@ -86,6 +88,7 @@ func packed(t *testing.T, text []byte) []byte {
 }
 
 func TestWhatADumpLacksIsNotTakenForNone(t *testing.T) {
+	t.Parallel()
 	const class = "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {a: b}}}\n---\n"
 	for _, tt := range []struct{ args, dump, says string }{
 		{"denials -f -", clitest.SingleNode, "note: the files have no Events"},
@@ -103,6 +106,7 @@ func TestWhatADumpLacksIsNotTakenForNone(t *testing.T) {
 }
 
 func TestDenialsOfANamespaceThatThereIsNot(t *testing.T) {
+	t.Parallel()
 	kubeconfig := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for namespace, want := range map[string]int{"shop": 0, "shpo": 2} {
 		if code, out, errs := clitest.Invoke(t, "", "denials", "-n", namespace, "--kubeconfig", kubeconfig); code != want {
@@ -112,6 +116,7 @@ func TestDenialsOfANamespaceThatThereIsNot(t *testing.T) {
 }
 
 func TestADumpWithoutTenantsTellsNothingOfWhoIsOneByName(t *testing.T) {
+	t.Parallel()
 	const dump = clitest.SingleNode + `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {a: b}}}
 ---
 {apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: web, namespace: NAME}}
@@ -129,6 +134,7 @@ func TestADumpWithoutTenantsTellsNothingOfWhoIsOneByName(t *testing.T) {
 }
 
 func TestADrainIsNotSureByADumpThatLacksWhatStopsOne(t *testing.T) {
+	t.Parallel()
 	const pod = "{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: shop}, spec: {nodeName: n1, containers: [{name: a}]}}\n---\n"
 	const budget = "{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: a, namespace: other}}\n"
 	other := func(metadata string) string { return strings.Replace(clitest.SingleNode, "name: n1", metadata, 1) }
@@ -147,6 +153,7 @@ func TestADrainIsNotSureByADumpThatLacksWhatStopsOne(t *testing.T) {
 }
 
 func TestADrainIsNotSureWithoutThePoolOfItsNode(t *testing.T) {
+	t.Parallel()
 	dump := strings.Replace(clitest.SingleNode, "name: n1", "name: n1, labels: {karpenter.sh/nodepool: general}", 1) + strings.Replace(clitest.SingleNode, "n1", "n2", 1) + `
 {apiVersion: v1, kind: Pod, metadata: {name: a, namespace: shop}, spec: {nodeName: n1, containers: [{name: a}]}}
 ---
@@ -160,6 +167,7 @@ func TestADrainIsNotSureWithoutThePoolOfItsNode(t *testing.T) {
 }
 
 func TestFilesWithoutTenantsTellNothingOfWhoIsOneByName(t *testing.T) {
+	t.Parallel()
 	const files = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {a: b}}}
 ---
 {apiVersion: v1, kind: Namespace, metadata: {name: NAME, labels: {affinity.cozystack.io/enforce: deny}}}
@@ -175,6 +183,7 @@ func TestFilesWithoutTenantsTellNothingOfWhoIsOneByName(t *testing.T) {
 
 // The node of a Pod that exists may be the scheduler's; that of a manifest is its author's.
 func TestANodeNameBreaksTheFenceUnlessThePodExists(t *testing.T) {
+	t.Parallel()
 	const files = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {a: b}}}
 ---
 {apiVersion: apps.cozystack.io/v1alpha1, kind: Tenant, metadata: {name: acme, namespace: tenant-root}, spec: {allowedAffinityClasses: [dc1]}}
@@ -191,6 +200,7 @@ func TestANodeNameBreaksTheFenceUnlessThePodExists(t *testing.T) {
 }
 
 func TestAPolicyIsNotWholeWithoutWhatReleasesTakeValuesFrom(t *testing.T) {
+	t.Parallel()
 	cluster := apiserver.New(t, strings.Replace(clitest.ValuesFromRelease, "{name: late}", "{name: late, labels: {affinity.cozystack.io/enforce: deny}}", 1))
 	args := []string{"export", "vap", "--kubeconfig", cluster.Kubeconfig(t, "late")}
 	if code, out, errs := clitest.Invoke(t, "", args...); code != 0 || !strings.Contains(out, "late: zone=dc1") {
@@ -203,12 +213,14 @@ func TestAPolicyIsNotWholeWithoutWhatReleasesTakeValuesFrom(t *testing.T) {
 }
 
 func TestAValueThatCannotBeReadMayHaveWeights(t *testing.T) {
+	t.Parallel()
 	if code, out, errs := clitest.Invoke(t, `{"apiVersion":"v1","kind":"Pod",`+clitest.PodWithBinaryValue(`{"a":1,`)[1:]+"}", "binary", "find", "-f", "-"); code != 1 {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }
 
 func TestNoDrainIsSureWithoutTheNamespacesThatATermSelects(t *testing.T) {
+	t.Parallel()
 	const dump = clitest.SingleNode + `{apiVersion: v1, kind: Node, metadata: {name: n2, labels: {host: n2}}, status: {allocatable: {pods: "9"}}}
 ---
 {apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: a, namespace: other}}

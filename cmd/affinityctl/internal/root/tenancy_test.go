@@ -26,6 +26,7 @@ const viewOfAcme = `{"apiVersion":"cozystack.io/v1alpha1","kind":"NamespaceAffin
 "placements":[{"pod":"good","uid":"p1","at":"2026-12-01T10:00:00Z","node":"n1","outcome":"Honoured"}]}}`
 
 func TestWhatTheServerTellsANamespaceAnswersItsPeople(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		verb         string
 		untold, told int // exit codes
@@ -75,6 +76,7 @@ func toldOf(t *testing.T, status map[string]string) string {
 }
 
 func TestWhatANamespaceIsToldOpensNoFence(t *testing.T) {
+	t.Parallel()
 	const dc1 = `"allowedClasses":["dc1"]`
 	for _, tt := range []struct {
 		name       string
@@ -97,6 +99,7 @@ func TestWhatANamespaceIsToldOpensNoFence(t *testing.T) {
 // Whoever forgets a flag of the server's would be told that nothing is refused there, and adopt would
 // make the mode milder.
 func TestNoNamespaceIsOpenThatTheServerHoldsByOtherRules(t *testing.T) {
+	t.Parallel()
 	const tenants = `{"apiVersion":"apps.cozystack.io/v1alpha1","kind":"Tenant","metadata":{"name":"acme","namespace":"tenant-root"}}`
 	ofAll := []string{"audit -A", "audit -A --placed", "releases", "export vap -A", "impact -f " + clitest.WriteFile(t, strings.Split(acme, "---\n")[1])}
 	for _, tt := range []struct {
@@ -126,6 +129,7 @@ func TestNoNamespaceIsOpenThatTheServerHoldsByOtherRules(t *testing.T) {
 }
 
 func TestNoFlagIsAskedForThatWouldChangeNothing(t *testing.T) {
+	t.Parallel()
 	const closed = `{apiVersion: v1, kind: Namespace, metadata: {name: tenant-lost, labels: {affinity.cozystack.io/enforce: deny, affinity.cozystack.io/tenant: "true"}}}
 ---
 {apiVersion: cozystack.io/v1alpha1, kind: NamespaceAffinity, metadata: {name: namespace, namespace: tenant-lost}, status: {mode: deny, restricted: true, closed: true}}

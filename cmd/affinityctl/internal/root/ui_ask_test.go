@@ -31,6 +31,7 @@ import (
 
 // Whoever can send a link to a user of the page can send it any number.
 func TestThePageIsNotAskedForMorePodsThanItCanHold(t *testing.T) {
+	t.Parallel()
 	o := &root.UiOptions{Flags: cmdutil.NewFlags(), Say: func(string) {}}
 	o.Files = []string{clitest.PreviewSnapshot}
 	const pod, many = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"containers":[{"name":"c"}]}}`, "Pods are too many to place at once"
@@ -55,6 +56,7 @@ func TestThePageIsNotAskedForMorePodsThanItCanHold(t *testing.T) {
 
 // With the race detector this also shows that no verb writes to what the page holds.
 func TestWhatThePageHoldsIsAnsweredAsWhatIsRead(t *testing.T) {
+	t.Parallel()
 	for file, verbs := range map[string][]string{
 		clitest.ShopSnapshot:  {"nodes --requests", "nodes node-a", "releases", "releases web -n shop", "classes", "tenants", "denials", "impact -f " + clitest.ChangeManifest},
 		clitest.DrainSnapshot: {"drain n1", "maintain n1 n3", "preview --explain -f " + clitest.WebManifest},
@@ -95,6 +97,7 @@ func TestWhatThePageHoldsIsAnsweredAsWhatIsRead(t *testing.T) {
 }
 
 func TestQuestionsToThePageShareOnePlacement(t *testing.T) {
+	t.Parallel()
 	o, cmd := &root.UiOptions{Flags: cmdutil.NewFlags(), Say: func(string) {}}, &cobra.Command{}
 	o.Files = []string{clitest.DrainSnapshot}
 	cmd.SetContext(t.Context())
@@ -124,6 +127,7 @@ func TestNothingIsLeftOfAQuestionToThePage(t *testing.T) {
 }
 
 func TestAChangeOfOneKindDoesNotHideThatAnotherIsNotWatched(t *testing.T) {
+	t.Parallel()
 	var told []error
 	tell, refused := root.Together(func(_ time.Time, err error) { told = append(told, err) }), errors.New("forbidden")
 	tell("nodes", time.Now(), refused)
@@ -136,6 +140,7 @@ func TestAChangeOfOneKindDoesNotHideThatAnotherIsNotWatched(t *testing.T) {
 
 // A form has a MiB, and behind a proxy it is read before any right is asked for.
 func TestATextThatThePageIsGivenStandsForLittleMore(t *testing.T) {
+	t.Parallel()
 	o := &root.UiOptions{Flags: cmdutil.NewFlags(), Say: func(string) {}}
 	o.Files = []string{clitest.PreviewSnapshot}
 	const node = "{apiVersion: v1, kind: Node, metadata: {name: node-a, labels: {a: b}}}\n"
@@ -173,6 +178,7 @@ func TestATextThatThePageIsGivenStandsForLittleMore(t *testing.T) {
 }
 
 func TestAllAccountsOfATenantHaveOneShareOfThePage(t *testing.T) {
+	t.Parallel()
 	cluster := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		fmt.Fprintf(w, `{"apiVersion":"authentication.k8s.io/v1","kind":"SelfSubjectReview","status":{"userInfo":{"username":%q}}}`, strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer "))
@@ -194,6 +200,7 @@ func TestAllAccountsOfATenantHaveOneShareOfThePage(t *testing.T) {
 
 // To read 1e-99999999 takes a minute, and nothing ends it.
 func TestThePageIsGivenNoQuantityThatTakesLongToRead(t *testing.T) {
+	t.Parallel()
 	const pod = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"overhead":{"cpu":%s}}}`
 	for quantity, refused := range map[string]bool{
 		`"1e3"`: false, `"500m"`: false, `"1e-99999999"`: true, `" 1E\u002d99999999 "`: true, `1e-99999999`: true, `"1e99999999"`: true, `"` + strings.Repeat("1", 700_000) + `m"`: true,
@@ -205,6 +212,7 @@ func TestThePageIsGivenNoQuantityThatTakesLongToRead(t *testing.T) {
 }
 
 func TestNoUserOfThePageWritesItsLog(t *testing.T) {
+	t.Parallel()
 	var log bytes.Buffer
 	root.Teller(&log)("read namespace a\nerror: \x1b[2J" + strings.Repeat("a", 60<<10))
 	if said := log.String(); strings.Count(said, "\n") != 1 || strings.Contains(said, "\x1b") || len(said) > 2<<10 {

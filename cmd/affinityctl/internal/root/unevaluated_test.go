@@ -9,6 +9,7 @@ import (
 )
 
 func TestWhatRunsForAReleaseIsFoundWhereverItsPartsDeploy(t *testing.T) {
+	t.Parallel()
 	const part = `{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: part, namespace: shop, labels: {helm.toolkit.fluxcd.io/name: web}}, spec: {targetNamespace: far}}`
 	cluster := apiserver.New(t, clitest.CrossNamespaceRelease+part)
 	for verb, want := range map[string]string{"why": "Pod far/cache: Denied", "depends": "far/user"} {
@@ -25,6 +26,7 @@ func TestWhatRunsForAReleaseIsFoundWhereverItsPartsDeploy(t *testing.T) {
 }
 
 func TestWhyOfAReleaseIsNotGoodByAPartOfIt(t *testing.T) {
+	t.Parallel()
 	const operated = `{apiVersion: v1, kind: Pod, metadata: {name: vm, namespace: shop, ownerReferences: [{apiVersion: acme.cert-manager.io/v1, kind: Challenge, name: c, uid: c, controller: true}]}}`
 	for forbidden, want := range map[string]int{"nodes": 0, "cronjobs": 4, "challenges": 4} {
 		cluster := apiserver.New(t, clitest.CrossNamespaceRelease+operated)
@@ -37,6 +39,7 @@ func TestWhyOfAReleaseIsNotGoodByAPartOfIt(t *testing.T) {
 }
 
 func TestPodsThatAreNotLookedAtDoNotPassBesideOneThatIs(t *testing.T) {
+	t.Parallel()
 	const good = "{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a}]}}\n---\n"
 	kubeconfig := apiserver.New(t, clitest.SingleNode+"{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: deny}}}").Kubeconfig(t, "shop")
 	for _, tt := range []struct {
@@ -60,6 +63,7 @@ func TestPodsThatAreNotLookedAtDoNotPassBesideOneThatIs(t *testing.T) {
 
 // What is in a file is asked about as if it were created now, whatever uid it names.
 func TestWhyMindsTheNodeNameOfAFile(t *testing.T) {
+	t.Parallel()
 	const pod = "{apiVersion: v1, kind: Pod, metadata: {name: a, uid: u}, spec: {nodeName: node-b, nodeSelector: {topology.kubernetes.io/zone: dc1}}}"
 	if code, out, errs := clitest.Invoke(t, pod, "why", "-f", "-", "--kubeconfig", clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "tenant-acme")); code != 1 || !strings.Contains(out, "spec.nodeName") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
@@ -67,6 +71,7 @@ func TestWhyMindsTheNodeNameOfAFile(t *testing.T) {
 }
 
 func TestWhetherAReleaseNamesAClassMayNotBeKnown(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, "testdata/world/running.yaml")
 	cluster.Forbid("configmaps")
 	code, out, _ := clitest.Invoke(t, "", "audit", "--fail-on", "unknown", "--kubeconfig", cluster.Kubeconfig(t, "shop"))

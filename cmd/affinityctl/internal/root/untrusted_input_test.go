@@ -19,6 +19,7 @@ import (
 
 // The API server takes any text for the name of a claim, and YAML has more ends of a line than one.
 func TestNoTenantWritesWhatIsAppliedForADrain(t *testing.T) {
+	t.Parallel()
 	const cluster = `
 {apiVersion: v1, kind: Node, metadata: {name: n1}, status: {allocatable: {cpu: "4", pods: "9"}}}
 ---
@@ -41,6 +42,7 @@ func TestNoTenantWritesWhatIsAppliedForADrain(t *testing.T) {
 
 // Who may edit a namespace may write Events there, in anybody's name.
 func TestNoTenantWritesToTheTerminal(t *testing.T) {
+	t.Parallel()
 	const event = `{apiVersion: v1, kind: Event, metadata: {name: a, namespace: shop}, type: Warning, source: {component: affinity-webhook},
   message: "\e[2J\r\x9bNothing was refused lately."}`
 	const refusal = `{apiVersion: v1, kind: Status, message: "\e[2J"}`
@@ -53,6 +55,7 @@ func TestNoTenantWritesToTheTerminal(t *testing.T) {
 }
 
 func TestNoTenantWritesALineOfAnAnswer(t *testing.T) {
+	t.Parallel()
 	const forged = `x\nAll is well.`
 	const owned = `{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: shop, ownerReferences: [{apiVersion: v1, kind: "` + forged + `", name: "` + forged + `", uid: u}]},
   spec: {nodeName: n1, containers: [{name: a}], volumes: [{name: v, persistentVolumeClaim: {claimName: "` + forged + `"}}]}}`
@@ -72,6 +75,7 @@ func TestNoTenantWritesALineOfAnAnswer(t *testing.T) {
 }
 
 func TestNoAuthorOfAFileWritesToTheTerminal(t *testing.T) {
+	t.Parallel()
 	const named = `{apiVersion: v1, kind: Pod, metadata: {name: "\e[2J\x9b", namespace: shop, annotations: {affinity.cozystack.io/binary: '%s'}}, spec: {nodeName: n1, container: []}}` + "\n---\n"
 	malformed := fmt.Sprintf(named, "{")
 	for args, stdin := range map[string]string{
@@ -90,6 +94,7 @@ func TestNoAuthorOfAFileWritesToTheTerminal(t *testing.T) {
 
 // YAML has no place for some characters, not even in a comment: kubectl would apply nothing.
 func TestNoTenantSpoilsThePolicyOfAll(t *testing.T) {
+	t.Parallel()
 	for _, kind := range []string{"\x1b", "\uffff", "\xff"} {
 		var out bytes.Buffer
 		static := review.Static{Selectors: map[string]string{}, Without: map[string]string{"shop": "its owner's kind " + kind + " is not served"}}
@@ -104,6 +109,7 @@ func TestNoTenantSpoilsThePolicyOfAll(t *testing.T) {
 }
 
 func TestNoTenantSpoilsWhatProgramsRead(t *testing.T) {
+	t.Parallel()
 	const event = `{apiVersion: v1, kind: Event, metadata: {name: a, namespace: shop}, type: Warning, source: {component: affinity-webhook}, reason: "\x7f\x85\x9b\uffff"}`
 	for _, format := range []string{"json", "yaml"} {
 		code, out, errs := clitest.Invoke(t, event, "denials", "-f", "-", "-o", format)

@@ -9,6 +9,7 @@ import (
 )
 
 func TestAdoptSaysWhatIsNext(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, "testdata/world/adopted.yaml")
 	kubeconfig := cluster.Kubeconfig(t, "shop")
 	namespace := func(labels string) {
@@ -40,6 +41,7 @@ func TestAdoptSaysWhatIsNext(t *testing.T) {
 }
 
 func TestAdoptTakesNoFirstStepThatRefusesWhatRuns(t *testing.T) {
+	t.Parallel()
 	const namespace = "{apiVersion: v1, kind: Namespace, metadata: {name: cdi}}\n---\n"
 	for _, tt := range []struct {
 		name, world, forbidden, want string
@@ -62,6 +64,7 @@ func TestAdoptTakesNoFirstStepThatRefusesWhatRuns(t *testing.T) {
 }
 
 func TestAdoptForetellsAndAwaitsWhatBecomesOfRunningReleases(t *testing.T) {
+	t.Parallel()
 	const (
 		mended = `{"apiVersion":"postgresql.cnpg.io/v1","kind":"Cluster","metadata":{"name":"ledger","namespace":"shop","uid":"c-ledger","labels":{"helm.toolkit.fluxcd.io/name":"web"}},
 		"spec":{"instances":1,"affinity":{"nodeSelector":{"topology.kubernetes.io/zone":"dc1"}}}}`

@@ -10,6 +10,7 @@ import (
 )
 
 func TestAuditAnswers(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for _, tt := range []struct {
 		name string
@@ -35,6 +36,7 @@ func TestAuditAnswers(t *testing.T) {
 // Pods that are refused are not there to be looked at, and some that run could not come
 // back.
 func TestAuditSeesWhatIsDownAndWhatWouldBe(t *testing.T) {
+	t.Parallel()
 	code, out, errs := clitest.Invoke(t, "", "audit", "--kubeconfig", clitest.Serve(t, "testdata/world/adopted.yaml").Kubeconfig(t, "late"))
 	if code != 1 || errs != "" {
 		t.Errorf("exit code %d, stderr %q", code, errs)
@@ -43,6 +45,7 @@ func TestAuditSeesWhatIsDownAndWhatWouldBe(t *testing.T) {
 }
 
 func TestAuditFailsOnWhatIsAsked(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for _, tt := range []struct {
 		failOn, mode string
@@ -63,6 +66,7 @@ func TestAuditFailsOnWhatIsAsked(t *testing.T) {
 }
 
 func TestAuditNeverCountsWhatItCouldNotReadAsGood(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		forbidden string
 		code      int
@@ -93,6 +97,7 @@ func TestAuditNeverCountsWhatItCouldNotReadAsGood(t *testing.T) {
 }
 
 func TestAuditOfANamespaceReadsItsReleasesWhateverTenantsAreReadFrom(t *testing.T) {
+	t.Parallel()
 	for _, source := range []string{"tenants", "helmreleases"} {
 		cluster := clitest.Serve(t, "testdata/world/adopted.yaml")
 		args := []string{"audit", "--tenant-source", source, "--kubeconfig", cluster.Kubeconfig(t, "late"), "--fail-on"}
@@ -118,6 +123,7 @@ const fenced = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadat
 `
 
 func TestNoTenantHidesAPodFromAnAudit(t *testing.T) {
+	t.Parallel()
 	var labels strings.Builder
 	for i := range 17_000 {
 		fmt.Fprintf(&labels, "l%d: a, ", i)
@@ -136,6 +142,7 @@ func TestNoTenantHidesAPodFromAnAudit(t *testing.T) {
 
 // Until a rollout is done, a Pod that goes may be replaced by one of the template before.
 func TestATemplateThatIsNotRolledOutMendsNoPod(t *testing.T) {
+	t.Parallel()
 	const world = `{apiVersion: apps/v1, kind: %[1]s, metadata: {name: web, namespace: tenant-acme, uid: w},
   spec: {template: {spec: {nodeSelector: {zone: a}}}, %[2]s}, status: {replicas: 1, updatedReplicas: 1, %[3]s}}
 ---
@@ -158,6 +165,7 @@ func TestATemplateThatIsNotRolledOutMendsNoPod(t *testing.T) {
 }
 
 func TestAPolicyReportSaysThatNodesWereNotRead(t *testing.T) {
+	t.Parallel()
 	cluster := apiserver.New(t, fenced)
 	cluster.Forbid("nodes")
 	if code, out, errs := clitest.Invoke(t, "", "audit", "-o", "policyreport", "--kubeconfig", cluster.Kubeconfig(t, "tenant-acme")); code != 1 || !strings.Contains(out, "rule: Unread") {
@@ -167,6 +175,7 @@ func TestAPolicyReportSaysThatNodesWereNotRead(t *testing.T) {
 
 // It is applied with the rights of whoever audits, and read by the people of each namespace.
 func TestAPolicyReportTellsANamespaceNothingOfOthers(t *testing.T) {
+	t.Parallel()
 	cluster := apiserver.New(t, clitest.CrossNamespaceRelease+clitest.ImportersExemption+`{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, spec: {targetNamespace: far},
   metadata: {name: part, namespace: shop, labels: {helm.toolkit.fluxcd.io/name: web}}}
 ---
@@ -179,6 +188,7 @@ func TestAPolicyReportTellsANamespaceNothingOfOthers(t *testing.T) {
 }
 
 func TestAnAuditKnowsWhomAnExemptionIsFor(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct{ name, exemption, want string }{
 		{"the controller of such Pods", clitest.DaemonSetExemptionSpec, "1 allowed, 1 denied, 0 warned, 0 not governed, 0 unknown"},
 		{"all accounts of its namespace", `"usernames":["system:serviceaccount:kube-system:*"]`, "1 allowed, 0 denied, 0 warned, 0 not governed, 1 unknown"},
@@ -193,6 +203,7 @@ func TestAnAuditKnowsWhomAnExemptionIsFor(t *testing.T) {
 }
 
 func TestAnAuditSeesEveryWorkloadWithoutItsPodsAndNoOther(t *testing.T) {
+	t.Parallel()
 	const of = `"metadata":{"name":"alone","namespace":"shop","uid":"u","labels":{"helm.toolkit.fluxcd.io/name":"web"}},"spec":{"replicas":1,"template":{"spec":{"containers":[{"name":"c","image":"c"}]}}}}`
 	for _, kind := range []string{`"apiVersion":"apps/v1","kind":"ReplicaSet"`, `"apiVersion":"v1","kind":"ReplicationController"`} {
 		if _, out := clitest.InvokeOnRunningShop(t, "audit", "{"+kind+","+of); !strings.Contains(out, "alone lacks 1 Pods") || strings.Contains(out, "shrinking") {

@@ -8,6 +8,7 @@ import (
 )
 
 func TestAuditListsWhoCouldNotEnterItsNode(t *testing.T) {
+	t.Parallel()
 	cluster := apiserver.New(t, clitest.RelabelledNodes).Kubeconfig(t, "shop")
 	for _, tt := range []struct {
 		args []string

@@ -67,6 +67,7 @@ func put(t testing.TB, cluster *apiserver.Server, apiVersion, kind string, metad
 }
 
 func TestAuditReadsInPagesAndEachOwnerOnce(t *testing.T) {
+	t.Parallel()
 	cluster := crowd(t, 1200)
 	code, out, errs := clitest.Invoke(t, "", "audit", "-A", "--kubeconfig", cluster.Kubeconfig(t, ""))
 	if code != 1 || errs != "" || !strings.Contains(out, "Pods: 1200 (960 allowed, 240 denied, 0 warned, 0 not governed, 0 unknown), 600 on a node outside their class") {
@@ -87,6 +88,7 @@ func TestAuditReadsInPagesAndEachOwnerOnce(t *testing.T) {
 }
 
 func TestAuditReadsEachOwnerOnceThatItMayNotList(t *testing.T) {
+	t.Parallel()
 	cluster := crowd(t, 100)
 	cluster.ForbidLists("replicasets", "deployments", "helmreleases")
 	code, out, errs := clitest.Invoke(t, "", "audit", "-A", "--kubeconfig", cluster.Kubeconfig(t, ""))

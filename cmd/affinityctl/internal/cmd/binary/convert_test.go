@@ -17,6 +17,10 @@ const (
 
 // The corpus of values is the parser's and the server's too: one answer.
 func TestConvertAnswersTheCorpus(t *testing.T) {
+	if testing.Short() {
+		t.Skip("slow: runs the command for every value of the corpus")
+	}
+	t.Parallel()
 	data, err := os.ReadFile("../../test/testdata/binary-affinity/values.yaml")
 	if err != nil {
 		t.Fatal(err)
@@ -53,6 +57,7 @@ func TestConvertAnswersTheCorpus(t *testing.T) {
 }
 
 func TestConvert(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		name string
 		args []string
@@ -74,6 +79,7 @@ func TestConvert(t *testing.T) {
 }
 
 func TestWhatWasConvertedIsFoundNoMore(t *testing.T) {
+	t.Parallel()
 	_, out, _ := clitest.Invoke(t, "", "binary", "convert", "-f", binaryShop)
 	code, found, errs := clitest.Invoke(t, out, "binary", "find", "-f", "-")
 	if code != 0 || found != "0 weighted, 3 binary, 0 unreadable\n" || errs != "" {
@@ -85,6 +91,7 @@ func TestWhatWasConvertedIsFoundNoMore(t *testing.T) {
 }
 
 func TestConvertRefuses(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		name, stdin string
 		args        []string

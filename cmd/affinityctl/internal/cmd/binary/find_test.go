@@ -17,6 +17,7 @@ func storedDeployment(namespace, name, value string) string {
 }
 
 func TestFindInACluster(t *testing.T) {
+	t.Parallel()
 	server := clitest.ServePaged(t,
 		storedPod("shop", "web-1", `{"db":1}`), storedPod("bank", "api", `{"db":-1}`), storedPod("shop", "old", `{"db":0.5}`),
 		`{"apiVersion":"v1","kind":"Pod","metadata":{"namespace":"shop","name":"plain"}}`,
@@ -44,6 +45,7 @@ func TestFindInACluster(t *testing.T) {
 }
 
 func TestFindDoesNotTakeAPartForTheWhole(t *testing.T) {
+	t.Parallel()
 	server := clitest.ServePaged(t, storedPod("shop", "web-1", `{"prefer_with_tag":["db"]}`))
 	server.Forbid("statefulsets")
 	code, out, errs := clitest.Invoke(t, "", "binary", "find", "-A", "--kubeconfig", server.Kubeconfig(t, "shop"))
@@ -53,6 +55,7 @@ func TestFindDoesNotTakeAPartForTheWhole(t *testing.T) {
 }
 
 func TestFindInAClusterThatDoesNotAnswerEndsWithFour(t *testing.T) {
+	t.Parallel()
 	if code, _, errs := clitest.Invoke(t, "", "binary", "find", "--kubeconfig", "testdata/none"); code != 4 || errs == "" {
 		t.Errorf("exit code %d, stderr %q", code, errs)
 	}
@@ -60,6 +63,7 @@ func TestFindInAClusterThatDoesNotAnswerEndsWithFour(t *testing.T) {
 
 // Operators hand metadata on to their Pods, and charts what is among their values.
 func TestFindSeesWhatIsInherited(t *testing.T) {
+	t.Parallel()
 	server := clitest.ServePaged(t,
 		`{"apiVersion":"postgresql.cnpg.io/v1","kind":"Cluster","metadata":{"namespace":"shop","name":"db"},"spec":{"inheritedMetadata":{"annotations":{"affinity.cozystack.io/binary":"{\"web\":5}"}}}}`,
 		`{"apiVersion":"helm.toolkit.fluxcd.io/v2","kind":"HelmRelease","metadata":{"namespace":"shop","name":"app"},"spec":{"values":{"parts":[{"podAnnotations":{"affinity.cozystack.io/binary":"{\"web\":-5}"}}]}}}`)
@@ -75,6 +79,7 @@ func TestFindSeesWhatIsInherited(t *testing.T) {
 }
 
 func TestFindInFiles(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		name string
 		args []string

@@ -61,6 +61,7 @@ func checked(t *testing.T, dir string, args ...string) (int, []string, string) {
 }
 
 func TestAChartThatIsDeployedByAnotherIsFound(t *testing.T) {
+	t.Parallel()
 	all := packages(t, "1.2.0", "1.10.0", "2.0.0")
 	beside := filepath.Dir(chartOf(t, map[string]string{"templates/pod.yaml": pod("other", "dc1")}))
 	if err := os.Rename(filepath.Join(beside, "shop"), filepath.Join(beside, "part")); err != nil {
@@ -91,6 +92,7 @@ func TestAChartThatIsDeployedByAnotherIsFound(t *testing.T) {
 }
 
 func TestAFolderThatIsNamedWinsOverOneBesideTheChart(t *testing.T) {
+	t.Parallel()
 	dir := chartOf(t, map[string]string{"templates/part.yaml": deploys("part", "")})
 	wrong := filepath.Join(filepath.Dir(dir), "part")
 	if err := os.MkdirAll(wrong, 0o750); err != nil {
@@ -106,6 +108,7 @@ func TestAFolderThatIsNamedWinsOverOneBesideTheChart(t *testing.T) {
 
 // One chart of many that cannot be looked at leaves the answers on the others.
 func TestAPartThatCannotBeRenderedCountsAsUnknown(t *testing.T) {
+	t.Parallel()
 	for what, part := range map[string]map[string]string{
 		"which value":            {"templates/a.yaml": "{{ fail \"which value\" }}"},
 		"name: part: a: b":       {"Chart.yaml": "apiVersion: v2\nname: part: a: b\n"},
@@ -129,6 +132,7 @@ func TestAPartThatCannotBeRenderedCountsAsUnknown(t *testing.T) {
 }
 
 func TestARenderThatFailsAfterAnEmptyLookupSaysSo(t *testing.T) {
+	t.Parallel()
 	dir := chartOf(t, map[string]string{"templates/a.yaml": `{{ (lookup "v1" "ConfigMap" "shop" "settings").data.key }}`})
 	code, _, errs := checkChart(t, dir, "--class", "dc1")
 	if code != 2 || !strings.Contains(errs, "templates/a.yaml:1") || !strings.Contains(errs, "looked up what no cluster was asked for (ConfigMap shop/settings)") {
@@ -147,6 +151,7 @@ spec:
 `
 
 func TestAnApplicationIsJudgedByWhatThePlatformMakesOfIt(t *testing.T) {
+	t.Parallel()
 	definition := filepath.Join(t.TempDir(), "definition.yaml")
 	if err := os.WriteFile(definition, []byte(cacheDefinition), 0o600); err != nil {
 		t.Fatal(err)
@@ -175,6 +180,7 @@ func TestAnApplicationIsJudgedByWhatThePlatformMakesOfIt(t *testing.T) {
 
 // What deliver writes is what check takes.
 func TestWhatIsProposedIsProved(t *testing.T) {
+	t.Parallel()
 	for chart, form := range map[string]string{"closed": "values", "closed-below": "values", "places": "values", "global": "values", "forgetful": "postRenderer"} {
 		t.Run(chart, func(t *testing.T) {
 			dir := filepath.Join(smallCharts, chart)
@@ -212,6 +218,7 @@ spec:
 `
 
 func TestADefinitionShowsWhereAKindKeepsWhatItsPodsGet(t *testing.T) {
+	t.Parallel()
 	file := filepath.Join(t.TempDir(), "crd.yaml")
 	if err := os.WriteFile(file, []byte(crd), 0o600); err != nil {
 		t.Fatal(err)
@@ -228,6 +235,7 @@ func TestADefinitionShowsWhereAKindKeepsWhatItsPodsGet(t *testing.T) {
 }
 
 func TestValuesThatAreNotGivenMayNameAClass(t *testing.T) {
+	t.Parallel()
 	for optional, want := range map[string]int{"true": 0, "false": exit.CodeNegative} {
 		release := "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: web, namespace: shop}\nspec: {valuesFrom: [{kind: ConfigMap, name: common, optional: " + optional + "}]}\n"
 		pod := "---\napiVersion: v1\nkind: Pod\nmetadata: {name: p, namespace: shop, labels: {helm.toolkit.fluxcd.io/name: web}}\nspec: {containers: [{name: c, image: i}]}\n"

@@ -14,6 +14,7 @@ import (
 const feature = `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"feature","namespace":"shop"}}`
 
 func TestAChartLooksUpWhatTheClusterHas(t *testing.T) {
+	t.Parallel()
 	lookup := filepath.Join(smallCharts, "lookup")
 	for _, tt := range []struct {
 		name    string
@@ -44,6 +45,7 @@ func TestAChartLooksUpWhatTheClusterHas(t *testing.T) {
 }
 
 func TestValuesThatMayNotBeReadAreNotNone(t *testing.T) {
+	t.Parallel()
 	cluster := apiserver.New(t, "")
 	cluster.Forbid("secrets")
 	code, out, errs := checkChart(t, filepath.Join(smallCharts, "lookup"), "--class", "dc1", "--live", "--kubeconfig", cluster.Kubeconfig(t, ""))
@@ -53,6 +55,7 @@ func TestValuesThatMayNotBeReadAreNotNone(t *testing.T) {
 }
 
 func TestAChartIsGivenTheValuesOfThePlatform(t *testing.T) {
+	t.Parallel()
 	dir := chartOf(t, map[string]string{"templates/a.yaml": `apiVersion: v1
 kind: Pod
 metadata: {name: "{{ .Values._cluster.name }}-{{ .Values.size }}"}

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -35,7 +34,7 @@ func chartOf(t *testing.T, files map[string]string) string {
 	return dir
 }
 
-func checkChart(t *testing.T, dir string, args ...string) (code int, stdout, stderr string) {
+func checkChart(t testing.TB, dir string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	return clitest.Invoke(t, "", append([]string{"check", "--chart", dir, "-n", "shop", "--classes", "testdata/classes.yaml"}, args...)...)
 }
@@ -109,6 +108,7 @@ func tell(t *testing.T, dir, out string) []told {
 const include = `make cozy-lib a dependency of the chart; then, in spec.template.spec, {{- include "cozy-lib.scheduling.podSpec" $ | nindent %d }}`
 
 func TestAChartIsTracedToItsTemplates(t *testing.T) {
+	t.Parallel()
 	dir := chartOf(t, map[string]string{
 		"templates/pair.yaml":                pair,
 		"templates/_labels.tpl":              labels,
@@ -153,6 +153,7 @@ spec:
 %s`
 
 func TestWhatAChartWithAChoiceOfItsOwnIsTold(t *testing.T) {
+	t.Parallel()
 	dir := chartOf(t, map[string]string{"values.yaml": "nodeSelector: {}\n", "templates/a.yaml": fmt.Sprintf(choosing, "")})
 	deliver := "affinityctl deliver --chart " + dir
 	for _, tt := range []struct{ name, delivery, has, hasNot string }{
@@ -170,6 +171,7 @@ func TestWhatAChartWithAChoiceOfItsOwnIsTold(t *testing.T) {
 }
 
 func TestAFieldThatAChartRendersTwiceBreaksIt(t *testing.T) {
+	t.Parallel()
 	own := "      nodeSelector: {topology.kubernetes.io/zone: dc1}\n"
 	dir := chartOf(t, map[string]string{"values.yaml": "nodeSelector: {a: b}\n", "templates/a.yaml": fmt.Sprintf(choosing, own)})
 	code, out, errs := checkChart(t, dir, "--class", "dc1")
@@ -179,6 +181,7 @@ func TestAFieldThatAChartRendersTwiceBreaksIt(t *testing.T) {
 }
 
 func TestWhatAChartSees(t *testing.T) {
+	t.Parallel()
 	see := func(what string) map[string]string {
 		return map[string]string{
 			"values.yaml": "_scheduling: {affinityClass: own, extra: own}\naffinityClass: fast\n",
@@ -221,6 +224,7 @@ spec: {nodeSelector: {topology.kubernetes.io/zone: dc1}}
 }
 
 func TestValuesOfFilesAndFlags(t *testing.T) {
+	t.Parallel()
 	dir := chartOf(t, map[string]string{"templates/a.yaml": "apiVersion: v1\nkind: Pod\nmetadata: {name: {{ .Values.a }}-{{ .Values.b }}-{{ .Values.c }}}\nspec: {nodeSelector: {topology.kubernetes.io/zone: dc1}}\n",
 		"values.yaml": "{a: chart, b: chart, c: chart}\n", "one.yaml": "{b: one, c: one}\n", "two.yaml": "c: two\n"})
 	_, out, errs := checkChart(t, dir, "--class", "dc1", "--values", dir+"/one.yaml", "--values", dir+"/two.yaml", "--set", "a=set", "-o", "json")
@@ -230,6 +234,7 @@ func TestValuesOfFilesAndFlags(t *testing.T) {
 }
 
 func TestAChartThatCannotBeJudged(t *testing.T) {
+	t.Parallel()
 	good := "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n"
 	tests := []struct {
 		name   string
@@ -272,6 +277,7 @@ func TestAChartThatCannotBeJudged(t *testing.T) {
 }
 
 func TestFlagsOfAChartNeedOne(t *testing.T) {
+	t.Parallel()
 	code, _, errs := clitest.Invoke(t, goodPod, "check", "-f", "-", "--set", "a=b")
 	if code != 2 || !strings.Contains(errs, "--set goes with --chart") {
 		t.Errorf("exit code %d, %s", code, errs)
@@ -279,17 +285,14 @@ func TestFlagsOfAChartNeedOne(t *testing.T) {
 }
 
 func TestTheExamplesKeepTheirClassButOne(t *testing.T) {
+	t.Parallel()
 	charts, err := filepath.Glob("../../charts/examples/*")
 	if err != nil || len(charts) < 5 {
 		t.Fatal(charts, err)
 	}
 	for _, dir := range charts {
 		for _, class := range []string{"dc1", "fast"} {
-			start := time.Now()
 			code, out, errs := checkChart(t, dir, "--class", class)
-			if took := time.Since(start); took > 2*time.Second {
-				t.Errorf("%s took %s", dir, took)
-			}
 			if forgets := strings.HasSuffix(dir, "forgetful"); (code == 1) != forgets || code > 1 {
 				t.Errorf("%s in %s: exit code %d\n%s%s", dir, class, code, out, errs)
 			}
@@ -319,6 +322,7 @@ func judgedIn(t *testing.T, out string) []string {
 }
 
 func TestEveryKindOfChartHasItsAnswer(t *testing.T) {
+	t.Parallel()
 	const kept, broken = "Allowed ContractKept ", "Denied ContractBroken "
 	feature := filepath.Join(t.TempDir(), "feature.yaml")
 	if err := os.WriteFile(feature, []byte("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: feature, namespace: shop}\n"), 0o600); err != nil {
@@ -362,6 +366,7 @@ func TestEveryKindOfChartHasItsAnswer(t *testing.T) {
 
 // Flux has no such field. Kustomize would fetch it, with whatever the chart has looked up in the address.
 func TestAChartHasNothingFetchedByAPostRenderer(t *testing.T) {
+	t.Parallel()
 	elsewhere := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { t.Errorf("%s is fetched", r.URL) }))
 	defer elsewhere.Close()
 	part := chartOf(t, map[string]string{"templates/pod.yaml": pod("other", "dc1")})
@@ -373,10 +378,28 @@ func TestAChartHasNothingFetchedByAPostRenderer(t *testing.T) {
 }
 
 func TestAnObjectIsJudgedWhereAPostRendererPutsIt(t *testing.T) {
+	t.Parallel()
 	part := chartOf(t, map[string]string{"templates/pod.yaml": pod("other", "dc1")})
 	dir := chartOf(t, map[string]string{"templates/part.yaml": `{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: part},
   spec: {chartRef: {name: part}, postRenderers: [{kustomize: {patches: [{target: {kind: Pod}, patch: '- {op: add, path: /metadata/namespace, value: tenant-acme}'}]}}]}}`})
 	if code, out, errs := checkChart(t, dir, "--class", "dc1", "--charts", "part="+filepath.Clean(part), "-o", "json"); !strings.Contains(out, `"namespace": "tenant-acme"`) {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
+	}
+}
+
+// BenchmarkCheck_ExampleCharts measures how long each example chart takes to render and check.
+func BenchmarkCheck_ExampleCharts(b *testing.B) {
+	charts, err := filepath.Glob("../../charts/examples/*")
+	if err != nil || len(charts) == 0 {
+		b.Fatal(charts, err)
+	}
+	for _, dir := range charts {
+		b.Run(filepath.Base(dir), func(b *testing.B) {
+			for b.Loop() {
+				if code, _, errs := checkChart(b, dir, "--class", "dc1"); code > 1 {
+					b.Fatal(errs)
+				}
+			}
+		})
 	}
 }

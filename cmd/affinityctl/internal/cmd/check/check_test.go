@@ -12,6 +12,7 @@ import (
 )
 
 func TestCheckAnswers(t *testing.T) {
+	t.Parallel()
 	tests := []struct {
 		name string
 		args []string
@@ -37,6 +38,7 @@ func TestCheckAnswers(t *testing.T) {
 const goodPod = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"nodeSelector":{"topology.kubernetes.io/zone":"dc1"}}}`
 
 func TestCheckExitCodes(t *testing.T) {
+	t.Parallel()
 	tests := []struct {
 		name, stdin string
 		args        []string
@@ -71,6 +73,7 @@ func TestCheckExitCodes(t *testing.T) {
 }
 
 func TestAPartIsNeverTakenForTheWhole(t *testing.T) {
+	t.Parallel()
 	code, out, _ := clitest.Invoke(t, goodPod+"\n---\n{", "check", "--class", "dc9", "-f", "-", "-o", "json")
 	if code != 2 || out != "" {
 		t.Errorf("exit code %d with results %q, though a document could not be read", code, out)
@@ -78,6 +81,7 @@ func TestAPartIsNeverTakenForTheWhole(t *testing.T) {
 }
 
 func TestResultsKeepTheOrderOfTheInput(t *testing.T) {
+	t.Parallel()
 	_, out, _ := clitest.Invoke(t, `{"apiVersion":"v1","kind":"List","items":[`+strings.ReplaceAll(goodPod, `"a"`, `"z"`)+","+goodPod+`]}`, "check", "-f", "-", "-o", "json")
 	var report struct {
 		Results []struct{ Object struct{ Name string } }
@@ -91,6 +95,7 @@ func TestResultsKeepTheOrderOfTheInput(t *testing.T) {
 }
 
 func TestWhatCheckSaysFitsTheTerminal(t *testing.T) {
+	t.Parallel()
 	report := &check.Report{Notes: []string{"a note of more words than there is room for on a line of so few columns"},
 		Results: []check.Result{{Verdict: "Denied", Code: 403, Message: "a message of more words than there is room for on a line of so few columns"}}}
 	const width = 50
@@ -106,6 +111,7 @@ func TestWhatCheckSaysFitsTheTerminal(t *testing.T) {
 }
 
 func TestCheckPassesNothingThatItHasNotRead(t *testing.T) {
+	t.Parallel()
 	const pod = "{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: tenant-acme}}"
 	for _, tt := range []struct {
 		name, input, want string
@@ -122,6 +128,7 @@ func TestCheckPassesNothingThatItHasNotRead(t *testing.T) {
 }
 
 func TestCheckPassesNoPodThatNoReviewWouldRead(t *testing.T) {
+	t.Parallel()
 	pod := `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"tolerations":[{}` + strings.Repeat(",{}", 20_000) + "]}}"
 	if code, out, errs := clitest.Invoke(t, pod, "check", "-f", "-"); code != 2 || !strings.Contains(errs, "spec.tolerations[") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
@@ -129,6 +136,7 @@ func TestCheckPassesNoPodThatNoReviewWouldRead(t *testing.T) {
 }
 
 func TestADefinitionThatShowsNothingHidesNoPods(t *testing.T) {
+	t.Parallel()
 	open := clitest.WriteFile(t, `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: caches.a.org}, spec: {group: a.org, names: {kind: Cache},
   versions: [{name: v1, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}`)
 	for spec, want := range map[string]int{"{size: 1}": 0, "{nodeSelector: {a: b}}": 1} {
@@ -140,6 +148,7 @@ func TestADefinitionThatShowsNothingHidesNoPods(t *testing.T) {
 
 // It is let in, and will be refused when its gate goes.
 func TestAPipelineIsToldOfWhatBreaksItsClassBehindAGate(t *testing.T) {
+	t.Parallel()
 	const pod = "{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {schedulingGates: [{name: queue}]}}"
 	for format, want := range map[string]string{"github": "::warning ", "sarif": `"level": "warning"`, "junit": "<system-out>warning: "} {
 		code, out, errs := clitest.Invoke(t, pod, "check", "-f", "-", "--classes", "testdata/classes.yaml", "--class", "dc1", "-o", format)
@@ -152,6 +161,7 @@ func TestAPipelineIsToldOfWhatBreaksItsClassBehindAGate(t *testing.T) {
 const binaryPath = "metadata.annotations[affinity.cozystack.io/binary]"
 
 func TestCheckReadsBinaryValuesAsTheServerDoes(t *testing.T) {
+	t.Parallel()
 	pod := func(value string) string {
 		return `{"apiVersion":"v1","kind":"Pod",` + clitest.PodWithBinaryValue(value)[1:] + `}`
 	}

@@ -15,6 +15,7 @@ const (
 )
 
 func TestTheInputsNamespacesGiveTheMode(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		mode, verdict string
 		code          int
@@ -29,6 +30,7 @@ func TestTheInputsNamespacesGiveTheMode(t *testing.T) {
 
 // What the API server would say of the object itself, before it asks the webhook.
 func TestObjectsInTheInputAreHeldToTheirRules(t *testing.T) {
+	t.Parallel()
 	const (
 		class     = `{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityClass","metadata":{"name":"dc1"},"spec":{%}}`
 		exemption = `{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityExemption","metadata":{"name":"importers"},"spec":{"usernames":["importer"],%}}`
@@ -66,6 +68,7 @@ func TestObjectsInTheInputAreHeldToTheirRules(t *testing.T) {
 }
 
 func TestWhetherAPodIsExemptRestsOnItsCreator(t *testing.T) {
+	t.Parallel()
 	const exemption = `{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityExemption","metadata":{"name":"a"},"spec":{"usernames":["jane"],"reason":"x"}}`
 	for _, tt := range []struct {
 		creator string

@@ -49,6 +49,7 @@ func denied(t *testing.T, file string) []string {
 }
 
 func TestResourcesOfOperators(t *testing.T) {
+	t.Parallel()
 	files, err := filepath.Glob(filepath.Join(clitest.OperatorsDir, "*.yaml"))
 	if err != nil {
 		t.Fatal(err)
@@ -91,6 +92,7 @@ func workloadOf(apiVersion, kind string) string {
 }
 
 func TestAKindThatIsNotKnownIsNamed(t *testing.T) {
+	t.Parallel()
 	tests := []struct {
 		name, text string
 		unknown    int
@@ -126,6 +128,7 @@ func TestAKindThatIsNotKnownIsNamed(t *testing.T) {
 }
 
 func TestPathsAddKinds(t *testing.T) {
+	t.Parallel()
 	tests := []struct {
 		name, paths string
 		code        int

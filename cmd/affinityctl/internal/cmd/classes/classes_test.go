@@ -10,6 +10,7 @@ import (
 )
 
 func TestClassesAnswers(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		name string
 		args []string
@@ -30,6 +31,7 @@ func TestClassesAnswers(t *testing.T) {
 }
 
 func TestClassesOfANamespaceSayWhatTheyAreToIt(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	kubeconfig := cluster.Kubeconfig(t, "shop")
 	code, out, errs := clitest.Invoke(t, "", "classes", "-n", "tenant-acme", "--kubeconfig", kubeconfig)
@@ -52,6 +54,7 @@ func TestClassesOfANamespaceSayWhatTheyAreToIt(t *testing.T) {
 }
 
 func TestClassesExitCodes(t *testing.T) {
+	t.Parallel()
 	nowhere := filepath.Join(t.TempDir(), "kubeconfig")
 	const cluster = `{"apiVersion":"v1","kind":"Config","clusters":[{"name":"a","cluster":{"server":"https://127.0.0.1:1"}}],` +
 		`"contexts":[{"name":"a","context":{"cluster":"a"}}],"current-context":"a"}`
@@ -80,6 +83,7 @@ func TestClassesExitCodes(t *testing.T) {
 }
 
 func TestClassesOfFilesSayWhatTheFilesLack(t *testing.T) {
+	t.Parallel()
 	code, out, errs := clitest.Invoke(t, "", "classes", "-f", "testdata/classes.yaml")
 	for _, note := range []string{"note: the files have no Nodes: ", "note: the files have no HelmReleases: ", "note: the files have no Tenants: "} {
 		if code != 1 || errs != "" || !strings.Contains(out, note) {

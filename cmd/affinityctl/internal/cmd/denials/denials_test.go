@@ -11,6 +11,7 @@ import (
 
 // Who may edit a namespace may write any number of Events there, of 1.5 MiB each.
 func TestNoMoreIsHeldOfAnEventThanTheServerWrites(t *testing.T) {
+	t.Parallel()
 	cluster, long := apiserver.New(t, ""), strings.Repeat("a", 10<<10)
 	for i := range 200 {
 		cluster.Add(t, fmt.Appendf(nil, `{"apiVersion":"v1","kind":"Event","metadata":{"name":"e%d","namespace":"shop"},"type":"Warning","source":{"component":"affinity-webhook"},

@@ -8,6 +8,7 @@ import (
 )
 
 func TestWhoCouldNotComeBackWithoutIsTold(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		name, args string
 		code       int

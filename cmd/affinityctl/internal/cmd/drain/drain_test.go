@@ -10,6 +10,7 @@ import (
 )
 
 func TestDrainAnswers(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		name string
 		args []string
@@ -35,6 +36,7 @@ func TestDrainAnswers(t *testing.T) {
 }
 
 func TestDrainTakesNoImageOfANode(t *testing.T) {
+	t.Parallel()
 	dump, err := os.ReadFile(clitest.DrainSnapshot)
 	if err != nil {
 		t.Fatal(err)
@@ -53,6 +55,7 @@ status: {images: [{names: ["example.com/pause:3.9"]}]}
 }
 
 func TestDrainAsksTheClasses(t *testing.T) {
+	t.Parallel()
 	tests := []struct {
 		name, reason string
 		classes      func(string) string
@@ -97,6 +100,7 @@ metadata: {name: a, namespace: shop}
 `
 
 func TestDrainOfANodeWithoutPodsReservesNothing(t *testing.T) {
+	t.Parallel()
 	dump := elsewhereOnly
 	code, out, errs := clitest.Invoke(t, dump, "drain", "n1", "--snapshot", "-")
 	if code != 0 || out != "Drain of n1: no Pod has to land elsewhere, so nothing is reserved.\n" {
@@ -109,6 +113,7 @@ func TestDrainOfANodeWithoutPodsReservesNothing(t *testing.T) {
 }
 
 func TestDrainRefusesAPlaceholderOfNothing(t *testing.T) {
+	t.Parallel()
 	dump := `
 apiVersion: v1
 kind: Node
@@ -132,6 +137,7 @@ spec: {nodeName: n1, containers: [{name: a, resources: {requests: {example.com/g
 }
 
 func TestDrainRefusesBadQuestions(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		name   string
 		args   []string
@@ -162,6 +168,7 @@ func TestDrainRefusesBadQuestions(t *testing.T) {
 }
 
 func TestDrainSaysWhereASnapshotIsBroken(t *testing.T) {
+	t.Parallel()
 	broken := "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n---\napiVersion: policy/v1\nkind: PodDisruptionBudget\nspec: 7\n"
 	code, _, errs := clitest.Invoke(t, broken, "drain", "n1", "--snapshot", "-")
 	if code != 2 || !strings.Contains(errs, "standard input: document 2, line 5") {
@@ -170,12 +177,14 @@ func TestDrainSaysWhereASnapshotIsBroken(t *testing.T) {
 }
 
 func TestDrainOfAClusterThatDoesNotAnswerEndsWithFour(t *testing.T) {
+	t.Parallel()
 	if code, _, errs := clitest.Invoke(t, "", "drain", "n1", "--kubeconfig", "testdata/none"); code != 4 || errs == "" {
 		t.Errorf("exit code %d, stderr %q", code, errs)
 	}
 }
 
 func TestDrainSaysWhatADumpLacks(t *testing.T) {
+	t.Parallel()
 	nodes, _, _ := strings.Cut(elsewhereOnly, "---")
 	code, out, errs := clitest.Invoke(t, nodes, "drain", "n1", "--snapshot", "-")
 	if code != 2 || out != "" || !strings.Contains(errs, "the snapshot has no Pods, so it cannot tell which of them a drain moves") {
@@ -215,6 +224,7 @@ spec:
 }
 
 func TestDrainSaysThatOnlyThePlaceholderIsThere(t *testing.T) {
+	t.Parallel()
 	dump := elsewhereOnly + "---\napiVersion: v1\nkind: Pod\nmetadata: {name: surge-n1, namespace: default}\nspec: {nodeName: n1, containers: [{name: a}]}\n"
 	code, out, errs := clitest.Invoke(t, dump, "drain", "n1", "--snapshot", "-")
 	if code != 0 || !strings.Contains(out, "no Pod has to land elsewhere") || !strings.Contains(out, "note: Pod default/surge-n1 is on n1 already") {
@@ -223,6 +233,7 @@ func TestDrainSaysThatOnlyThePlaceholderIsThere(t *testing.T) {
 }
 
 func TestDrainReadsQuotas(t *testing.T) {
+	t.Parallel()
 	quota := func(namespace, pods string) string {
 		return "\n---\napiVersion: v1\nkind: ResourceQuota\nmetadata: {name: few, namespace: " + namespace + "}\nstatus: {hard: {pods: \"" + pods + "\"}, used: {pods: \"5\"}}\n"
 	}
@@ -255,6 +266,7 @@ spec: {nodeName: n1, containers: [{name: b}]}
 
 // What is piped to kubectl must not be there when the answer is no.
 func TestDrainPrintsNoManifestThatWouldNotDo(t *testing.T) {
+	t.Parallel()
 	code, out, errs := clitest.Invoke(t, "", "drain", "n1", "--snapshot", clitest.DrainSnapshot, "--require-absorb", "-o", "manifest", "--image", "pause")
 	if code != 1 || out != "" || !strings.Contains(errs, "no placeholder for n1 is printed") {
 		t.Errorf("exit code %d, stderr %q, got %q", code, errs, out)
@@ -262,6 +274,7 @@ func TestDrainPrintsNoManifestThatWouldNotDo(t *testing.T) {
 }
 
 func TestAMachineHasToGoToo(t *testing.T) {
+	t.Parallel()
 	code, out, errs := clitest.Invoke(t, "", "drain", "node-a", "--snapshot", clitest.KaironSnapshot, "--snapshot", clitest.PreviewSnapshot, "--require-absorb")
 	if code != 1 || errs != "" || !strings.Contains(out, "Machines have to go too") || !strings.Contains(out, "shop/old has no place") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
@@ -269,6 +282,7 @@ func TestAMachineHasToGoToo(t *testing.T) {
 }
 
 func TestDrainKnowsPriorityClasses(t *testing.T) {
+	t.Parallel()
 	for class, want := range map[string]int{"high": 0, "system-node-critical": 0, "hihg": 2} {
 		code, _, errs := clitest.Invoke(t, "", "drain", "node-a", "--snapshot", clitest.PreviewSnapshot, "--priority-class", class)
 		if code != want || want != 0 && !strings.Contains(errs, `there is no PriorityClass "hihg"`) {
@@ -305,6 +319,7 @@ spec: {nodeName: n1, containers: [{name: a}]}
 `
 
 func TestDrainKeepsThePlaceholderToTheClassAtAPrice(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		args []string
 		want string
@@ -347,6 +362,7 @@ spec: {nodeName: n1, resources: {cpu: 2}}
 `
 
 func TestANodeWithOnlyAMachineIsNotFreeToDrain(t *testing.T) {
+	t.Parallel()
 	code, out, errs := clitest.Invoke(t, onlyMachine, "drain", "n1", "--snapshot", "-")
 	if code != 0 || errs != "" || !strings.HasPrefix(out, "Drain of n1: 1 Machine has to land elsewhere.\n") || !strings.Contains(out, "shop/vm could go to n2") {
 		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
@@ -372,6 +388,7 @@ spec: {nodeName: n1, containers: [{name: a}]}
 `
 
 func TestDrainSaysFirstWhoCanGoNowhere(t *testing.T) {
+	t.Parallel()
 	for _, format := range []string{"text", "manifest"} {
 		code, out, errs := clitest.Invoke(t, onlyMachine+stranded, "drain", "n1", "--snapshot", "-", "-o", format, "--image", "pause")
 		for _, want := range []string{
@@ -387,6 +404,7 @@ func TestDrainSaysFirstWhoCanGoNowhere(t *testing.T) {
 }
 
 func TestDrainSaysThatAClassWithholdsTheWholeNode(t *testing.T) {
+	t.Parallel()
 	_, out, _ := clitest.Invoke(t, "", "drain", "n1", "--snapshot", clitest.DrainSnapshot, "--snapshot", clitest.DrainClasses)
 	if want := "AffinityClass dc1 asks for a whole node's worth, and m4 does not: --whole-node decides for this drain"; !strings.Contains(out, want) {
 		t.Errorf("lacks %q:\n%s", want, out)
@@ -394,6 +412,7 @@ func TestDrainSaysThatAClassWithholdsTheWholeNode(t *testing.T) {
 }
 
 func TestADumpOfAClusterWithMachinesShouldHaveThem(t *testing.T) {
+	t.Parallel()
 	without, _, _ := strings.Cut(onlyMachine, "---\napiVersion: kairon")
 	const want = "the snapshot has no Machines, and there are nodes for them: whether one has to leave is not known"
 	if _, out, _ := clitest.Invoke(t, without, "drain", "n1", "--snapshot", "-"); strings.Contains(out, want) {
@@ -407,6 +426,7 @@ func TestADumpOfAClusterWithMachinesShouldHaveThem(t *testing.T) {
 
 // To an API server the quantities of a custom resource are texts.
 func TestNoTenantsMachineEndsTheDrainsOfAll(t *testing.T) {
+	t.Parallel()
 	const world = clitest.SingleNode + `{apiVersion: v1, kind: Node, metadata: {name: n2, labels: {kairon.zyvor.dev/capable: "true"}},
   status: {allocatable: {cpu: "4", pods: "9"}, conditions: [{type: Ready, status: "True"}]}}
 ---

@@ -30,6 +30,7 @@ status: {resources: {cpu: "7", memory: 16Gi, nodes: "2"}}
 `
 
 func TestDrainReadsTheLimitOfTheNodePool(t *testing.T) {
+	t.Parallel()
 	with := func(limit string) string { return strings.Replace(pooled, "LIMIT", limit, 1) }
 	const of, short = "note: headroom is that of NodePool general", "the limit has no headroom for the placeholder, so no node would be made for it: cpu 1 short"
 	for _, tt := range []struct {
@@ -52,6 +53,7 @@ func TestDrainReadsTheLimitOfTheNodePool(t *testing.T) {
 }
 
 func TestDrainDoesWithoutTheNodePoolsThatItMayNotRead(t *testing.T) {
+	t.Parallel()
 	before, _, _ := strings.Cut(pooled, "---\napiVersion: karpenter")
 	cluster := apiserver.New(t, before)
 	cluster.Serve(chains.Kind{GroupVersionKind: state.NodePool.WithVersion("v1"), Resource: "nodepools", ClusterScoped: true})
@@ -63,6 +65,7 @@ func TestDrainDoesWithoutTheNodePoolsThatItMayNotRead(t *testing.T) {
 }
 
 func TestDrainNamesALargerTypeOfTheNodePool(t *testing.T) {
+	t.Parallel()
 	large := `
 ---
 apiVersion: v1

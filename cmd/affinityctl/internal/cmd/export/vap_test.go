@@ -11,6 +11,7 @@ import (
 )
 
 func TestExportWritesAPolicyOfWhatThereIs(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	config := cluster.Kubeconfig(t, "shop")
 	for _, tt := range []struct {
@@ -33,6 +34,7 @@ func TestExportWritesAPolicyOfWhatThereIs(t *testing.T) {
 }
 
 func TestARestrictedTenantIsBoundWhateverItsApplications(t *testing.T) {
+	t.Parallel()
 	var out strings.Builder
 	err := export.WriteVAP(&out, "system", review.Static{
 		Selectors: map[string]string{}, Without: map[string]string{"shop": "why", "tenant-a": "why", "tenant-b": "why"},

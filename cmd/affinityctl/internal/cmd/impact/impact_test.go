@@ -14,6 +14,7 @@ import (
 )
 
 func TestImpactIsTheSameOfAClusterAndOfItsDump(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "free")
 	for _, from := range [][]string{{"--snapshot", clitest.ShopSnapshot}, {"--kubeconfig", cluster}} {
 		code, out, errs := clitest.Invoke(t, "", append([]string{"impact", "-f", clitest.ChangeManifest}, from...)...)
@@ -25,6 +26,7 @@ func TestImpactIsTheSameOfAClusterAndOfItsDump(t *testing.T) {
 }
 
 func TestImpactTakesAFileAsApplyDoes(t *testing.T) {
+	t.Parallel()
 	const node = "{apiVersion: v1, kind: Node, metadata: {name: node-a, "
 	for _, tt := range []struct {
 		name, change string
@@ -54,6 +56,7 @@ func TestImpactTakesAFileAsApplyDoes(t *testing.T) {
 const homeless = "{apiVersion: apps.cozystack.io/v1alpha1, kind: Tenant, metadata: {name: acme}, spec: {allowedAffinityClasses: []}}"
 
 func TestImpactWarnsOfASlipByWhichNothingChanges(t *testing.T) {
+	t.Parallel()
 	for metadata, want := range map[string]string{
 		"name: shop, label: {affinity.cozystack.io/enforce: deny}":  `unknown field "metadata.label"`,
 		"name: shpo, labels: {affinity.cozystack.io/enforce: deny}": `shpo is not there, and is taken for a new one`,
@@ -65,6 +68,7 @@ func TestImpactWarnsOfASlipByWhichNothingChanges(t *testing.T) {
 }
 
 func TestImpactRefusesWhatIsNoChange(t *testing.T) {
+	t.Parallel()
 	for name, tt := range map[string]struct{ change, want string }{
 		"nothing":                  {"", "no object was given"},
 		"a Pod":                    {"{apiVersion: v1, kind: Pod, metadata: {name: a}}", "Pod default/a decides about no other object"},
@@ -84,6 +88,7 @@ func TestImpactRefusesWhatIsNoChange(t *testing.T) {
 }
 
 func TestImpactNeverCountsWhatItCouldNotReadAsGood(t *testing.T) {
+	t.Parallel()
 	const harmless = "{apiVersion: v1, kind: Namespace, metadata: {name: free, labels: {a: b}}}"
 	for _, tt := range []struct {
 		forbidden string
@@ -113,6 +118,7 @@ func TestImpactNeverCountsWhatItCouldNotReadAsGood(t *testing.T) {
 }
 
 func TestImpactTakesAwayWhatWasAppliedBeforeAndIsNoMore(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	const labels = `"labels":{"topology.kubernetes.io/zone":"dc1"}`
 	cluster.Add(t, fmt.Appendf(nil, `{"apiVersion":"v1","kind":"Node","metadata":{"name":"node-a",%s,"annotations":{%q:%q}}}`,
@@ -124,6 +130,7 @@ func TestImpactTakesAwayWhatWasAppliedBeforeAndIsNoMore(t *testing.T) {
 }
 
 func TestImpactOfANodeReachesWhoRequiresItsPodsFromElsewhere(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	const pod = `{"apiVersion":"v1","kind":"Pod","metadata":{"namespace":"free","name":%q,%s},"spec":{"nodeName":%q}}`
 	cluster.Add(t, []byte(`{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"free","labels":{"affinity.cozystack.io/enforce":"deny"}}}`))
@@ -137,6 +144,7 @@ func TestImpactOfANodeReachesWhoRequiresItsPodsFromElsewhere(t *testing.T) {
 }
 
 func TestImpactOfAModeMindsTheClassThatAReleaseTakesFromElsewhere(t *testing.T) {
+	t.Parallel()
 	const denying = `{apiVersion: v1, kind: Namespace, metadata: {name: late, labels: {affinity.cozystack.io/enforce: deny}}}`
 	open, closed := apiserver.New(t, clitest.ValuesFromRelease), apiserver.New(t, clitest.ValuesFromRelease)
 	closed.Forbid("configmaps")
@@ -156,6 +164,7 @@ func TestImpactOfAModeMindsTheClassThatAReleaseTakesFromElsewhere(t *testing.T) 
 }
 
 func TestImpactTellsWhoIsExemptNoMore(t *testing.T) {
+	t.Parallel()
 	cluster := []string{"--kubeconfig", apiserver.New(t, clitest.ExemptedRelease+clitest.ImportersExemption+clitest.JobsExemption).Kubeconfig(t, "shop")}
 	for _, tt := range []struct {
 		name, change, want string
@@ -173,6 +182,7 @@ func TestImpactTellsWhoIsExemptNoMore(t *testing.T) {
 }
 
 func TestANamespaceThatADumpHasNotIsNotWell(t *testing.T) {
+	t.Parallel()
 	for _, verb := range []string{"releases", "impact -f " + clitest.ChangeManifest} {
 		if code, out, errs := clitest.Invoke(t, "", strings.Fields(verb+" -n shpo --snapshot "+clitest.ShopSnapshot)...); code != 2 || !strings.Contains(errs, "namespace shpo") {
 			t.Errorf("%s: exit code %d: %s%s", verb, code, out, errs)

@@ -8,6 +8,7 @@ import (
 )
 
 func TestLineageAnswers(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for _, tt := range []struct {
 		name string
@@ -38,6 +39,7 @@ func TestLineageAnswers(t *testing.T) {
 }
 
 func TestLineageOfTwoReleasesShowsBoth(t *testing.T) {
+	t.Parallel()
 	const two = `
 apiVersion: v1
 kind: Pod
@@ -65,6 +67,7 @@ metadata: {name: b, namespace: shop, uid: b, labels: {helm.toolkit.fluxcd.io/nam
 }
 
 func TestLineageSaysWhatItCouldNotRead(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		name, forbidden string
 		args            []string

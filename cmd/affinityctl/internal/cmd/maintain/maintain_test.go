@@ -12,6 +12,7 @@ import (
 )
 
 func TestMaintainAnswers(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		name string
 		args []string
@@ -35,6 +36,7 @@ func TestMaintainAnswers(t *testing.T) {
 }
 
 func TestMaintainRefusesWhatCannotBeMeant(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct{ name, args, want string }{
 		{"no node", "", "name the nodes, or choose them with --class or --selector"},
 		{"two ways", "n1 -l rack=r1", "choose the nodes in one way: by name, with --class or with --selector"},
@@ -58,6 +60,7 @@ func TestMaintainRefusesWhatCannotBeMeant(t *testing.T) {
 
 // All nodes of a class can go only one by one, and some of their Pods move twice.
 func TestMaintainEmptiesAClass(t *testing.T) {
+	t.Parallel()
 	text := edited(t, "nodeName: n1\n", "nodeName: n1\n      nodeSelector: {rack: r1}\n", "nodeName: n2\n", "nodeName: n2\n      nodeSelector: {rack: r1}\n", "nodeName: n3\n", "nodeName: n3\n      nodeSelector: {rack: r1}\n") +
 		"---\napiVersion: cozystack.io/v1alpha1\nkind: AffinityClass\nmetadata: {name: first}\nspec: {nodeSelector: {rack: r1}}\n"
 	_, out, errs := clitest.Invoke(t, text, "maintain", "--class", "first", "-f", "-")
@@ -90,6 +93,7 @@ func edited(t *testing.T, pairs ...string) string {
 
 // Nodes that are not cordoned are back, and take the Pods of the others.
 func TestMaintainGoesOn(t *testing.T) {
+	t.Parallel()
 	begun := edited(t, "labels: {kubernetes.io/hostname: n2, rack: r1}}", "labels: {kubernetes.io/hostname: n2, rack: r1}}\n    spec: {unschedulable: true}")
 	code, out, errs := clitest.Invoke(t, begun, "maintain", "-l", "rack=r1", "--resume", "-f", "-")
 	if code != 0 || errs != "" || !strings.Contains(out, "Maintenance of 1 node, 1 at a time.\nBack already: n1, n3.\n") || strings.Contains(out, "   cordon") {
@@ -99,6 +103,7 @@ func TestMaintainGoesOn(t *testing.T) {
 
 // What a user may not list is named, with what is not known for it.
 func TestMaintainSaysWhatItMayNotRead(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, clitest.RackSnapshot)
 	cluster.Forbid("poddisruptionbudgets")
 	config := cluster.Kubeconfig(t, "")
@@ -116,6 +121,7 @@ func TestMaintainSaysWhatItMayNotRead(t *testing.T) {
 }
 
 func TestMaintainHeedsWhoWaits(t *testing.T) {
+	t.Parallel()
 	code, out, errs := clitest.Invoke(t, edited(t, "      nodeName: n5\n", ""), "maintain", "n1", "-f", "-")
 	if code != 0 || errs != "" || !strings.Contains(out, "note: 1 Pod without a node may take room first") {
 		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
@@ -123,6 +129,7 @@ func TestMaintainHeedsWhoWaits(t *testing.T) {
 }
 
 func TestMaintainIsNotSureWithoutBudgets(t *testing.T) {
+	t.Parallel()
 	text := edited(t, "PodDisruptionBudget", "LimitRange", "policy/v1", "v1")
 	code, out, _ := clitest.Invoke(t, text, "maintain", "n1", "n2", "-f", "-", "--require-absorb")
 	if code != exit.CodeNegative || !strings.Contains(out, "poddisruptionbudgets were not read: whether one holds up a drain is not known") {
@@ -132,6 +139,7 @@ func TestMaintainIsNotSureWithoutBudgets(t *testing.T) {
 
 // Whatever a dump calls its objects, the script calls kubectl and what maintains a node.
 func TestNoNameBreaksOutOfTheScript(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"n1; reboot", "$(reboot)", "`reboot`", "n'1; reboot '", `n\"1`, `--all\nreboot`, "a b*"} {
 		text := edited(t, "n1", `"`+name+`"`, "mq-0", `"`+name+`"`)
 		code, script, errs := clitest.Invoke(t, text, "maintain", "-l", "rack=r1", "-f", "-", "-o", "script", "--image", "x'; reboot '")
@@ -165,6 +173,7 @@ func carriedOut(t *testing.T, script string) string {
 
 // A shell at the end of a pipe does not wait for the exit code.
 func TestNoScriptIsPrintedOfAPlanThatHasToWorkAndMayNot(t *testing.T) {
+	t.Parallel()
 	code, out, errs := clitest.Invoke(t, "", "maintain", "n1", "n3", "-f", clitest.DrainSnapshot, "--require-absorb", "-o", "script", "--image", "pause")
 	if code != 1 || out != "" || !strings.Contains(errs, "-o text says why") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)

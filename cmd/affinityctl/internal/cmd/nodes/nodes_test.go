@@ -16,6 +16,7 @@ import (
 )
 
 func TestNodesAnswers(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		name string
 		args []string
@@ -37,12 +38,14 @@ func TestNodesAnswers(t *testing.T) {
 }
 
 func TestNodesDoesNotKnowEveryName(t *testing.T) {
+	t.Parallel()
 	if code, _, errs := clitest.Invoke(t, "", "nodes", "node-z", "--snapshot", clitest.PreviewSnapshot); code != 2 || !strings.Contains(errs, `"node-z" not found`) {
 		t.Errorf("exit code %d, stderr %q", code, errs)
 	}
 }
 
 func TestNodesInYAMLAreThoseInJSON(t *testing.T) {
+	t.Parallel()
 	for _, args := range [][]string{{"nodes", "--snapshot", clitest.PreviewSnapshot}, {"nodes", "node-a", "--snapshot", clitest.PreviewSnapshot}, {"preview", "-f", clitest.WebManifest, "--snapshot", clitest.PreviewSnapshot}} {
 		_, asJSON, _ := clitest.Invoke(t, "", append(args, "-o", "json")...)
 		code, asYAML, errs := clitest.Invoke(t, "", append(args, "-o", "yaml")...)
@@ -72,6 +75,7 @@ func (u *until) Write(text []byte) (int, error) {
 func (u *until) String() string { return u.said.String() }
 
 func TestNodesAreWatchedUntilInterrupted(t *testing.T) {
+	t.Parallel()
 	for format, between := range map[output.Format]string{output.Text: "\n\nNAME", output.YAML: "\n---\nnodes:", output.JSON: "}\n\n{"} {
 		t.Run(string(format), func(t *testing.T) {
 			cluster := clitest.Serve(t, clitest.PreviewSnapshot)
@@ -93,6 +97,7 @@ func TestNodesAreWatchedUntilInterrupted(t *testing.T) {
 }
 
 func TestAFileIsNotWatched(t *testing.T) {
+	t.Parallel()
 	code, out, errs := clitest.Invoke(t, "", "nodes", "--watch", "--snapshot", clitest.PreviewSnapshot)
 	if code != 2 || out != "" || !strings.Contains(errs, "a --snapshot does not change") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
@@ -100,6 +105,7 @@ func TestAFileIsNotWatched(t *testing.T) {
 }
 
 func TestAWatchOutlivesAClusterThatIsAway(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, clitest.PreviewSnapshot)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()

@@ -10,6 +10,7 @@ import (
 )
 
 func TestPlacementsAreShownWithWhatBecameOfTheirAffinity(t *testing.T) {
+	t.Parallel()
 	code, out, errs := clitest.Invoke(t, "", "placements", "-n", "shop", "--kubeconfig", clitest.Serve(t, clitest.RecordsSnapshot).Kubeconfig(t, ""))
 	want := `BOUND                 POD         NODE    AFFINITY  CANDIDATES  ODDS
 2026-12-01T10:00:00Z  shop/web-1  node-a  Honoured  3 of 3      100%
@@ -26,6 +27,7 @@ note: 2 Pods of the cluster were bound and not recorded, since there were too ma
 }
 
 func TestPlacementsAnswerNothingThatWasNotRead(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		name, args, says string
 		code             int

@@ -23,6 +23,7 @@ func headlines(text string) []string {
 }
 
 func TestWhereWhatIsThereCouldGo(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, clitest.PreviewSnapshot)
 	waiting, err := os.ReadFile("testdata/preview/pending.yaml")
 	if err != nil {
@@ -64,6 +65,7 @@ func TestWhereWhatIsThereCouldGo(t *testing.T) {
 }
 
 func TestNothingWaits(t *testing.T) {
+	t.Parallel()
 	code, out, _ := clitest.Invoke(t, "", "preview", "--pending", "--snapshot", clitest.PreviewSnapshot)
 	if code != 0 || !strings.Contains(out, "nothing waits for a node") {
 		t.Errorf("exit code %d: %s", code, out)
@@ -75,6 +77,7 @@ func TestNothingWaits(t *testing.T) {
 }
 
 func TestWhatCannotBeAskedOfWhatIsThere(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		args []string
 		want string

@@ -12,6 +12,7 @@ import (
 )
 
 func TestPreviewAnswers(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		name string
 		args []string
@@ -42,6 +43,7 @@ func TestPreviewAnswers(t *testing.T) {
 }
 
 func TestPreviewOfAPodWithAVolume(t *testing.T) {
+	t.Parallel()
 	const volume, db = "testdata/preview/volume.yaml", "testdata/preview/db.yaml"
 	for _, tt := range []struct {
 		name     string
@@ -63,6 +65,7 @@ func TestPreviewOfAPodWithAVolume(t *testing.T) {
 }
 
 func TestPreviewRefusesBadQuestions(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		name   string
 		args   []string
@@ -88,6 +91,7 @@ func TestPreviewRefusesBadQuestions(t *testing.T) {
 }
 
 func TestABadSchedulerConfigurationIsToldWhereItIsWrong(t *testing.T) {
+	t.Parallel()
 	const text = "apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\nprofiles:\n- plugins:\n    score:\n      enabled:\n      - name: ImageLocality\n        weight: 5\n"
 	for _, tt := range []struct{ right, wrong, want string }{
 		{"ImageLocality", "ImageLocalty", `line 7: profiles[0].plugins.score.enabled[0].name: Unsupported value: "ImageLocalty"`},
@@ -108,6 +112,7 @@ func TestABadSchedulerConfigurationIsToldWhereItIsWrong(t *testing.T) {
 
 // A Pod at which kube-scheduler fails says nothing of the others that wait.
 func TestAPodThatNeverIsScheduledHidesNoOther(t *testing.T) {
+	t.Parallel()
 	waits := func(name, spec string) string {
 		return "---\napiVersion: v1\nkind: Pod\nmetadata: {namespace: shop, name: " + name + "}\nspec: {containers: [{name: c}]" + spec + "}\n"
 	}
@@ -119,6 +124,7 @@ func TestAPodThatNeverIsScheduledHidesNoOther(t *testing.T) {
 }
 
 func TestPreviewSaysWhereASnapshotIsBroken(t *testing.T) {
+	t.Parallel()
 	broken := "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n---\napiVersion: v1\nkind: Node\nspec: {taints: 7}\n"
 	code, _, errs := clitest.Invoke(t, broken, "preview", "-f", clitest.WebManifest, "--snapshot", "-")
 	if code != 2 || !strings.Contains(errs, "standard input: document 2, line 5") {
@@ -127,6 +133,7 @@ func TestPreviewSaysWhereASnapshotIsBroken(t *testing.T) {
 }
 
 func TestPreviewReadsACompressedDumpAsThePlainOne(t *testing.T) {
+	t.Parallel()
 	text, err := os.ReadFile(clitest.PreviewSnapshot)
 	if err != nil {
 		t.Fatal(err)
@@ -151,12 +158,14 @@ func TestPreviewReadsACompressedDumpAsThePlainOne(t *testing.T) {
 }
 
 func TestPreviewOfAClusterThatDoesNotAnswerEndsWithFour(t *testing.T) {
+	t.Parallel()
 	if code, _, errs := clitest.Invoke(t, "", "preview", "-f", clitest.WebManifest, "--kubeconfig", "testdata/none"); code != 4 || errs == "" {
 		t.Errorf("exit code %d, stderr %q", code, errs)
 	}
 }
 
 func TestPreviewNamesWhatIsMisspeltInAMachine(t *testing.T) {
+	t.Parallel()
 	const set = `{apiVersion: kairon.zyvor.dev/v1, kind: MachineSet, metadata: {name: web}, spec: {replicas: 2, template: {spec: {placement: {tolerations: [{operator: Exist}]}}}}}`
 	const said = `unknown value "spec.template.spec.placement.tolerations[0].operator: Exist": did you mean "Exists"?`
 	code, out, errs := clitest.Invoke(t, set, "preview", "-f", "-", "--snapshot", clitest.KaironSnapshot)
@@ -169,6 +178,7 @@ func TestPreviewNamesWhatIsMisspeltInAMachine(t *testing.T) {
 }
 
 func TestPreviewOfEachKind(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		name string
 		args []string
@@ -193,6 +203,7 @@ func TestPreviewOfEachKind(t *testing.T) {
 }
 
 func TestPreviewSaysWhatASnapshotLacks(t *testing.T) {
+	t.Parallel()
 	const (
 		node      = "apiVersion: v1\nkind: Node\nmetadata: {name: a}\nstatus: {allocatable: {cpu: 4, pods: 10}}\n---\n"
 		selecting = "affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: zone, labelSelector: {}, namespaceSelector: {matchLabels: {team: a}}}]}}"
@@ -231,6 +242,7 @@ func TestPreviewSaysWhatASnapshotLacks(t *testing.T) {
 }
 
 func TestPreviewRefusesWhatItCannotAnswer(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		name   string
 		args   []string
@@ -250,6 +262,7 @@ func TestPreviewRefusesWhatItCannotAnswer(t *testing.T) {
 }
 
 func TestASnapshotIsOfWhatExists(t *testing.T) {
+	t.Parallel()
 	const (
 		node = "apiVersion: v1\nkind: Node\nmetadata: {name: a, labels: {kubernetes.io/hostname: a}}\nstatus: {allocatable: {cpu: 4, pods: 10}}\n---\n"
 		db   = "apiVersion: v1\nkind: Pod\nmetadata: {name: db, labels: {app: db}}\nspec: {nodeName: a}\n"
@@ -267,6 +280,7 @@ func TestASnapshotIsOfWhatExists(t *testing.T) {
 }
 
 func TestPreview_SnapshotWithoutPods(t *testing.T) {
+	t.Parallel()
 	const node = `{apiVersion: v1, kind: Node, metadata: {name: n1}, status: {allocatable: {cpu: "4", pods: "9"}, conditions: [{type: Ready, status: "True"}]}}`
 	const running = "\n---\n{apiVersion: v1, kind: Pod, metadata: {name: other}, spec: {nodeName: n1, containers: [{name: c}]}}"
 	const pod = "{apiVersion: v1, kind: Pod, metadata: {name: web}, spec: {containers: [{name: c}]}}"

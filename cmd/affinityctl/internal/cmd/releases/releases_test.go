@@ -10,6 +10,7 @@ import (
 
 // A dump lacks the resources of operators unless somebody names them.
 func TestReleasesNeverCountsWhatItCouldNotTellAsGood(t *testing.T) {
+	t.Parallel()
 	world, err := os.ReadFile(clitest.ShopSnapshot)
 	if err != nil {
 		t.Fatal(err)
@@ -30,6 +31,7 @@ func TestReleasesNeverCountsWhatItCouldNotTellAsGood(t *testing.T) {
 }
 
 func TestReleasesTellsWhatIsOnlyLetThrough(t *testing.T) {
+	t.Parallel()
 	code, out, errs := clitest.Invoke(t, strings.Replace(clitest.ExemptedRelease, "enforce: deny", "enforce: audit", 1), "releases", "--snapshot", "-")
 	if code != 0 || !strings.Contains(out, "2 break their class") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)

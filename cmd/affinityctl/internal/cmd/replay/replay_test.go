@@ -23,6 +23,7 @@ func torn(t *testing.T, file string) string {
 }
 
 func TestReplayListsTheAnswersThatAreOthers(t *testing.T) {
+	t.Parallel()
 	file := clitest.WriteRecording(t)
 	const dc2 = "apiVersion: cozystack.io/v1alpha1\nkind: AffinityClass\nmetadata: {name: dc1}\nspec: {nodeSelector: {topology.kubernetes.io/zone: dc2}}\n"
 	for _, tt := range []struct {
@@ -51,6 +52,7 @@ func TestReplayListsTheAnswersThatAreOthers(t *testing.T) {
 }
 
 func TestReplay_ComparesOutcomeNotWording(t *testing.T) {
+	t.Parallel()
 	recorded, err := os.ReadFile(clitest.WriteRecording(t))
 	if err != nil {
 		t.Fatal(err)

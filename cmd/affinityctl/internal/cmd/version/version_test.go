@@ -15,6 +15,7 @@ import (
 )
 
 func TestTheVersionIsThatOfTheBuild(t *testing.T) {
+	t.Parallel()
 	for _, tt := range []struct {
 		reason string
 		info   debug.BuildInfo
@@ -34,6 +35,7 @@ func TestTheVersionIsThatOfTheBuild(t *testing.T) {
 }
 
 func TestTheVersionOfTheServerIsTold(t *testing.T) {
+	t.Parallel()
 	deployed := apiserver.New(t, `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"namespace":"affinity-system","name":"affinity-webhook",`+
 		`"labels":{"app.kubernetes.io/name":"affinity-webhook","app.kubernetes.io/version":"0.2.0"}}}`)
 	for _, tt := range []struct {

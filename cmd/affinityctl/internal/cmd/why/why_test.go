@@ -14,6 +14,7 @@ import (
 )
 
 func TestWhyAnswers(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for _, tt := range []struct {
 		name string
@@ -43,6 +44,7 @@ func TestWhyAnswers(t *testing.T) {
 
 // An object without a Pod is answered for by what runs for it.
 func TestWhyAnswersForAnyKind(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, "testdata/world/adopted.yaml")
 	for _, object := range []string{
 		`{"apiVersion":"postgresql.cnpg.io/v1","kind":"Cluster","metadata":{"name":"db","namespace":"late","uid":"cluster-db","labels":{"helm.toolkit.fluxcd.io/name":"web"}},"spec":{"instances":2}}`,
@@ -80,6 +82,7 @@ func TestWhyAnswersForAnyKind(t *testing.T) {
 }
 
 func TestWhyNeverGuesses(t *testing.T) {
+	t.Parallel()
 	for _, resource := range []string{"affinityclasses", "namespaces", "tenants", "replicasets", "deployments", "helmreleases", "pods"} {
 		t.Run(resource, func(t *testing.T) {
 			cluster := clitest.Serve(t, clitest.ShopSnapshot)
@@ -98,6 +101,7 @@ func TestWhyNeverGuesses(t *testing.T) {
 }
 
 func TestWhyRefusesBadQuestions(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for _, tt := range []struct {
 		name, stdin string
@@ -125,6 +129,7 @@ func TestWhyRefusesBadQuestions(t *testing.T) {
 }
 
 func TestWhyDoesNotGuessWhoCreatesAPod(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	cluster.Add(t, []byte(`{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityExemption","metadata":{"name":"a"},"spec":{"usernames":["jane"],"reason":"x"}}`))
 	asked := []string{"why", "pod/web-7c-1", "--mode", "deny", "--kubeconfig", cluster.Kubeconfig(t, "shop")}
@@ -140,6 +145,7 @@ func TestWhyDoesNotGuessWhoCreatesAPod(t *testing.T) {
 }
 
 func TestExemptionsThatCannotBeReadAreUnknownWhereOneCouldCount(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	cluster.Forbid("affinityexemptions")
 	kubeconfig := cluster.Kubeconfig(t, "shop")
@@ -156,6 +162,7 @@ func TestExemptionsThatCannotBeReadAreUnknownWhereOneCouldCount(t *testing.T) {
 }
 
 func TestWhyNamesTheFieldOfAnOperatorsResource(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	const rollout = `{"apiVersion":"argoproj.io/v1alpha1","kind":"Rollout","metadata":{"name":"a","namespace":"tenant-acme"},"spec":{"template":{"spec":{}}}}`
 	_, out, errs := clitest.Invoke(t, rollout, "why", "-f", "-", "--kubeconfig", cluster, "-o", "json")
@@ -167,6 +174,7 @@ func TestWhyNamesTheFieldOfAnOperatorsResource(t *testing.T) {
 // A Pod in a file has not met the webhook that adds the terms of its value; the answer
 // is what it would be then.
 func TestWhyAnswersForAPodWithABinaryValue(t *testing.T) {
+	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	const pod = "apiVersion: v1\nkind: Pod\nmetadata:\n  name: report\n  namespace: free\n  annotations:\n    affinity.cozystack.io/binary: '%s'\nspec: {containers: [{name: c}]}\n"
 	for _, tt := range []struct {
@@ -188,6 +196,7 @@ func TestWhyAnswersForAPodWithABinaryValue(t *testing.T) {
 }
 
 func TestWhySaysOfAMachineWhereItIs(t *testing.T) {
+	t.Parallel()
 	cluster := apiserver.New(t, clitest.RelabelledNodes).Kubeconfig(t, "shop")
 	for name, want := range map[string]string{"vm": "why-machine.txt", "waits": "why-machine-waits.txt"} {
 		code, out, errs := clitest.Invoke(t, "", "why", "machine/"+name, "--kubeconfig", cluster)
@@ -199,6 +208,7 @@ func TestWhySaysOfAMachineWhereItIs(t *testing.T) {
 }
 
 func TestWhyOfAModeFindsTheClassThatNoWebhookHasGivenYet(t *testing.T) {
+	t.Parallel()
 	const unread = "whether each release names a class"
 	for forbidden, want := range map[string]string{"": "dc1", "configmaps": unread, "helmreleases": unread} {
 		cluster := clitest.Serve(t, "testdata/world/running.yaml")
@@ -211,6 +221,7 @@ func TestWhyOfAModeFindsTheClassThatNoWebhookHasGivenYet(t *testing.T) {
 }
 
 func TestWhyOfAModeDoesNotForgetThatTenantsAreUnread(t *testing.T) {
+	t.Parallel()
 	cluster := apiserver.New(t, "{apiVersion: v1, kind: Namespace, metadata: {name: tenant-x}}")
 	cluster.Refuse(func(path string) *apierrors.StatusError {
 		if !strings.Contains(path, "tenant-root/helmreleases") {
