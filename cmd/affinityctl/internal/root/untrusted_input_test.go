@@ -1,20 +1,15 @@
 package root_test
 
 import (
-	"bytes"
 	"fmt"
-	"io"
 	"strings"
 	"testing"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/yaml"
 
-	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/export"
-	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // The API server takes any text for the name of a claim, and YAML has more ends of a line than one.
@@ -88,22 +83,6 @@ func TestNoAuthorOfAFileWritesToTheTerminal(t *testing.T) {
 		_, out, errs := clitest.Invoke(t, stdin, strings.Fields(args)...)
 		if said := out + errs; strings.ContainsAny(said, "\x1b\u009b") || !strings.Contains(said, "[2J[U+009B]") {
 			t.Errorf("%s: %.600q", args, said)
-		}
-	}
-}
-
-// YAML has no place for some characters, not even in a comment: kubectl would apply nothing.
-func TestNoTenantSpoilsThePolicyOfAll(t *testing.T) {
-	t.Parallel()
-	for _, kind := range []string{"\x1b", "\uffff", "\xff"} {
-		var out bytes.Buffer
-		static := review.Static{Selectors: map[string]string{}, Without: map[string]string{"shop": "its owner's kind " + kind + " is not served"}}
-		err := export.WriteVAP(&out, "system", static, func(string) policy.Mode { return policy.Deny })
-		for applied := yaml.NewYAMLOrJSONDecoder(&out, 4096); err == nil; { // as kubectl reads
-			err = applied.Decode(new(any))
-		}
-		if err != io.EOF {
-			t.Errorf("%q: %v", kind, err)
 		}
 	}
 }

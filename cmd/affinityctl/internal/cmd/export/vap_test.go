@@ -1,8 +1,12 @@
 package export_test
 
 import (
+	"bytes"
+	"io"
 	"strings"
 	"testing"
+
+	"k8s.io/apimachinery/pkg/util/yaml"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
@@ -44,6 +48,22 @@ func TestARestrictedTenantIsBoundWhateverItsApplications(t *testing.T) {
 	for _, want := range []string{"Not bound: shop", "alone: tenant-a", "refused: tenant-b", "data: tenant-a: zone=dc1 tenant-b: none", "values: - tenant-a - tenant-b"} {
 		if err != nil || !strings.Contains(got, want) {
 			t.Errorf("%v; want %q in\n%s", err, want, &out)
+		}
+	}
+}
+
+// YAML has no place for some characters, not even in a comment: kubectl would apply nothing.
+func TestNoTenantSpoilsThePolicyOfAll(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []string{"\x1b", "\uffff", "\xff"} {
+		var out bytes.Buffer
+		static := review.Static{Selectors: map[string]string{}, Without: map[string]string{"shop": "its owner's kind " + kind + " is not served"}}
+		err := export.WriteVAP(&out, "system", static, func(string) policy.Mode { return policy.Deny })
+		for applied := yaml.NewYAMLOrJSONDecoder(&out, 4096); err == nil; { // as kubectl reads
+			err = applied.Decode(new(any))
+		}
+		if err != io.EOF {
+			t.Errorf("%q: %v", kind, err)
 		}
 	}
 }
