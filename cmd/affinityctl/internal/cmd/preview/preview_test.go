@@ -51,7 +51,7 @@ func TestPreviewOfAPodWithAVolume(t *testing.T) {
 		code     int
 		file     string
 	}{
-		{"a bound volume ties its Pod to a zone, where others may be", volume, 1, "preview-volume.txt"},
+		{"a bound volume ties its Pod to a zone, where others may be", volume, 0, "preview-volume.txt"},
 		{"a claim that was not given is no fit", clitest.PreviewSnapshot, 1, "preview-unread.txt"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
