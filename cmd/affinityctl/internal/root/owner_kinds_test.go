@@ -12,10 +12,18 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/chains"
 )
 
-// The server refuses such a Pod in every mode, whatever its user may read.
+// namespaceWithClass is in deny mode and has a release with a class. An unreadable owner therefore
+// matters there: it could lead to that release.
+const namespaceWithClass = `{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: deny}}}
+---
+{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {zone: a}}}
+---
+{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: web, namespace: shop, labels: {apps.cozystack.io/affinity-class: dc1}}}`
+
+// The server denies such a Pod, whatever the user of affinityctl may read.
 func TestNoPodPassesByAnOwnerThatTheServerMayNotRead(t *testing.T) {
 	t.Parallel()
-	const world = `{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: warn}}}
+	const world = namespaceWithClass + `
 ---
 {apiVersion: acme.cert-manager.io/v1, kind: Challenge, metadata: {name: c, namespace: shop, uid: c}}
 ---
@@ -32,7 +40,7 @@ func TestNoPodPassesByAnOwnerThatTheServerMayNotRead(t *testing.T) {
 		cluster.Forbid(tt.forbidden)
 		for _, verb := range []string{"why pod/a", "audit", "adopt shop"} {
 			code, out, errs := clitest.Invoke(t, "", append(strings.Fields(verb), "--kubeconfig", cluster.Kubeconfig(t, "shop"))...)
-			if (code == 0) != tt.passes || strings.Contains(out, "ownerKinds") == tt.passes {
+			if (code == 0) != tt.passes || strings.Contains(out, "extraOwnerKinds") == tt.passes {
 				t.Errorf("%s, %+v: exit code %d: %s%s", verb, tt, code, out, errs)
 			}
 		}
@@ -42,7 +50,7 @@ func TestNoPodPassesByAnOwnerThatTheServerMayNotRead(t *testing.T) {
 // No Pod is there to show it: each was refused.
 func TestNoResourcePassesOfWhichTheServerMayNotReadTheKind(t *testing.T) {
 	t.Parallel()
-	cluster := apiserver.New(t, "{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: warn}}}")
+	cluster := apiserver.New(t, namespaceWithClass)
 	cluster.Serve(chains.Kind{GroupVersionKind: schema.FromAPIVersionAndKind("rbac.authorization.k8s.io/v1", "ClusterRole"), Resource: "clusterroles", ClusterScoped: true})
 	cluster.Serve(chains.Kind{GroupVersionKind: schema.FromAPIVersionAndKind("argoproj.io/v1alpha1", "Rollout"), Resource: "rollouts"})
 	cluster.Add(t, []byte(`{"apiVersion":"argoproj.io/v1alpha1","kind":"Rollout","metadata":{"name":"a","namespace":"shop","uid":"a"},"spec":{"template":{"spec":{}}}}`))
@@ -51,7 +59,7 @@ func TestNoResourcePassesOfWhichTheServerMayNotReadTheKind(t *testing.T) {
 "rules":[{"apiGroups":[%q],"resources":["*"],"verbs":["get"]}]}`, group))
 		for _, verb := range []string{"why rollout/a", "audit", "adopt shop", "releases"} {
 			code, out, errs := clitest.Invoke(t, "", append(strings.Fields(verb), "--kubeconfig", cluster.Kubeconfig(t, "shop"))...)
-			if (code == 0) != passes || verb != "releases" && strings.Contains(out, "ownerKinds") == passes {
+			if (code == 0) != passes || verb != "releases" && strings.Contains(out, "extraOwnerKinds") == passes {
 				t.Errorf("%s, the server reads %s: exit code %d: %s%s", verb, group, code, out, errs)
 			}
 		}

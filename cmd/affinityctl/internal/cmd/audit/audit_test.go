@@ -51,7 +51,7 @@ func TestAuditFailsOnWhatIsAsked(t *testing.T) {
 		failOn, mode string
 		code         int
 	}{
-		{"denied", "deny", 1}, {"denied", "audit", 1}, // an owner that is gone is denied in any mode
+		{"denied", "deny", 1}, {"denied", "audit", 0}, // audit mode denies nothing, not even a Pod whose owner is gone
 		{"warned", "deny", 0}, {"warned", "warn", 1}, {"outside", "audit", 1}, {"unknown", "deny", 0}, {"unknown,outside", "deny", 1}, {"none", "deny", 0},
 	} {
 		if code, _, errs := clitest.Invoke(t, "", "audit", "--kubeconfig", cluster, "--fail-on", tt.failOn, "--mode", tt.mode); code != tt.code || errs != "" {

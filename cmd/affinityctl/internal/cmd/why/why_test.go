@@ -29,7 +29,7 @@ func TestWhyAnswers(t *testing.T) {
 		{"a workload by its template", []string{"deployment/web", "--mode", "deny"}, 1, "why-template.txt"},
 		{"a Pod that nothing deployed, in a tenant's namespace", []string{"pod/stray", "-n", "tenant-acme"}, 1, "why-fence.txt"},
 		{"a namespace in which no webhook is asked", []string{"pod/alone", "-n", "free"}, 0, "why-free.txt"},
-		{"an owner that is gone", []string{"pod/orphan"}, 1, "why-orphan.txt"},
+		{"an owner that is gone", []string{"pod/orphan"}, 0, "why-orphan.txt"},
 		{"what is yet to be", []string{"-f", "testdata/world/new.yaml", "--mode", "deny"}, 1, "why-new.txt"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
