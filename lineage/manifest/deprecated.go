@@ -4,6 +4,7 @@
 package manifest
 
 import (
+	"errors"
 	"io"
 
 	"go.yaml.in/yaml/v3"
@@ -36,10 +37,14 @@ var (
 	ErrNoneOfKind   = manifest.ErrNoneOfKind
 	ErrNotAnObject  = manifest.ErrNotAnObject
 	ErrPage         = manifest.ErrPage
-	ErrTooMuchAhead = manifest.ErrTooMuchAhead
 )
 
+// ErrTooMuchAhead is never returned, because Ahead has no size limit.
+var ErrTooMuchAhead = errors.New("too much input to read ahead")
+
 // Ahead calls [manifest.Ahead].
+//
+// Deprecated: Use [manifest.Reader.All] and filter the documents.
 func Ahead(in io.Reader, kinds map[string]bool, options ...Option) ([]Document, error) {
 	return manifest.Ahead(in, kinds, options...)
 }

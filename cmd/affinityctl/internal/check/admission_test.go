@@ -55,3 +55,29 @@ func TestRun_UnresolvedOwners(t *testing.T) {
 		})
 	}
 }
+
+func TestRun_LaterObjectsGovernEarlierOnes(t *testing.T) {
+	const (
+		deployment = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web, labels: {helm.toolkit.fluxcd.io/name: web}}, spec: {template: {}}}\n---\n"
+		release    = "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: web}, spec: {values: {affinityClass: dc1}}}\n---\n"
+		namespace  = "{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: warn}}}"
+		governed   = deployment + release + class + "---\n"
+	)
+	for _, tt := range []struct {
+		name, text string
+		want       review.Kind // for the Deployment
+	}{
+		{"a release and a class", governed, review.Denied},
+		{"a namespace", governed + namespace, review.Warned},
+		{"another namespace", governed + strings.Replace(namespace, "shop", "other", 1), review.Denied},
+		{"a namespace in a List", governed + "{apiVersion: v1, kind: List, items: [" + namespace + "]}", review.Warned},
+		{"an escaped kind", governed + strings.Replace(namespace, "kind: Namespace", `"k\x69nd": "N\x61mespace"`, 1), review.Warned},
+		{"Windows line endings", strings.ReplaceAll(governed+namespace, "\n", "\r\n"), review.Warned},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			if got := checkText(t, tt.text).Results[0]; got.Verdict != tt.want {
+				t.Errorf("got %s (%s), want %s", got.Verdict, got.Message, tt.want)
+			}
+		})
+	}
+}
