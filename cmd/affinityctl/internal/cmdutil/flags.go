@@ -33,7 +33,7 @@ type Flags struct {
 
 // SourceFor returns the source, connected to the standard input and standard error of cmd.
 func (f *Flags) SourceFor(cmd *cobra.Command) *source.Source {
-	f.Stdin, f.Stderr, f.Cache = cmd.InOrStdin(), cmd.ErrOrStderr(), HoldingOf(cmd)
+	f.Stdin, f.Stderr = cmd.InOrStdin(), cmd.ErrOrStderr()
 	return f.Source
 }
 
@@ -78,19 +78,6 @@ func (f *Flags) AddConnectionFlags(cmd *cobra.Command, namespaceUsage string) {
 	})
 	cmd.SetUsageFunc(printUsage)
 }
-
-// HoldingKey has it in the context of a verb that the page asks.
-type HoldingKey struct{}
-
-func HoldingOf(verb *cobra.Command) (held source.Cache) {
-	if verb != nil && verb.Context() != nil {
-		held, _ = verb.Context().Value(HoldingKey{}).(source.Cache)
-	}
-	return held
-}
-
-// JudgedKey has another number in a context, where the memory is not the asker's own.
-type JudgedKey struct{}
 
 // AddSchedulerFlag is that of every verb that ranks.
 func AddSchedulerFlag(f *pflag.FlagSet, file *string) {

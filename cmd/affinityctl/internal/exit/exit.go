@@ -33,3 +33,14 @@ func HasCode(err error) bool {
 	var end Error
 	return errors.As(err, &end)
 }
+
+// CodeOf returns the exit status for err: 0 for nil, and CodeUsage if err carries none.
+func CodeOf(err error) int {
+	if err == nil {
+		return 0
+	}
+	if end, ok := errors.AsType[Error](err); ok {
+		return end.Code
+	}
+	return CodeUsage
+}

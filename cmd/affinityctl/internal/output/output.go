@@ -67,24 +67,8 @@ func (c *Choice) Type() string { return "format" }
 // width if that is not 0.
 type Report interface{ Text(width int) string }
 
-// Chooser is a report of which a part may be asked for, by the values of its verb's flags.
-type Chooser interface {
-	Report
-	Choose(flag func(name string) string) (Report, error)
-}
-
-// Taker is a writer that takes the report itself: of who asks a verb from within the program.
-type Taker interface {
-	io.Writer
-	Take(report Report)
-}
-
 // Write writes a report in the format chosen, if it is one of those of every verb.
 func (c *Choice) Write(w io.Writer, report Report) error {
-	if taker, ok := w.(Taker); ok {
-		taker.Take(report)
-		return nil
-	}
 	if c.Format == Text {
 		unbreak(reflect.ValueOf(report))
 		_, err := io.WriteString(w, Visible(report.Text(Width(w))))

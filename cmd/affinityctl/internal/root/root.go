@@ -37,6 +37,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/replay"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
+	uicmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/ui"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/version"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/why"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
@@ -84,9 +85,9 @@ func New() *cobra.Command {
 		releases.New(),
 		replay.New(),
 		tenants.New(),
+		uicmd.New(),
 		version.New(),
 		why.New(),
-		NewUI(),
 		newReference(),
 	)
 	return root
@@ -122,11 +123,6 @@ func Execute(ctx context.Context, root *cobra.Command, stderr io.Writer) int {
 		fmt.Fprintf(stderr, "error: %v\n", err)
 		return exit.CodeUsage
 	}
-	return execute(ctx, root, stderr)
-}
-
-// execute is run without what a shell needs.
-func execute(ctx context.Context, root *cobra.Command, stderr io.Writer) int {
 	root.SetFlagErrorFunc(flagError)
 	err := root.ExecuteContext(ctx)
 	if err == nil {

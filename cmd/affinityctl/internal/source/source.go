@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strings"
 
@@ -47,6 +48,33 @@ func New() *Source {
 		return config
 	}
 	return &Source{ConfigFlags: kube, Stdin: strings.NewReader(""), Stderr: io.Discard}
+}
+
+// Fork returns a source for one more invocation. It reads the same files or cluster as s, with the
+// same credentials and rules, but selects no namespace and has no input, output or cache.
+func (s *Source) Fork() *Source {
+	fork := s.forkWithoutCredentials()
+	fork.KubeConfig, fork.Context, fork.ClusterName, fork.AuthInfoName = s.KubeConfig, s.Context, s.ClusterName, s.AuthInfoName
+	fork.CertFile, fork.KeyFile, fork.BearerToken, fork.ProxyURL = s.CertFile, s.KeyFile, s.BearerToken, s.ProxyURL
+	fork.Impersonate, fork.ImpersonateUID = s.Impersonate, s.ImpersonateUID
+	fork.ImpersonateGroup, fork.ImpersonateUserExtra = s.ImpersonateGroup, s.ImpersonateUserExtra
+	return fork
+}
+
+// ForkWithToken is like Fork, but token is the only credential and no kubeconfig is read.
+func (s *Source) ForkWithToken(token string) *Source {
+	fork := s.forkWithoutCredentials()
+	fork.KubeConfig, fork.BearerToken = new(os.DevNull), &token
+	return fork
+}
+
+// forkWithoutCredentials copies only the connection flags that cannot identify a user.
+func (s *Source) forkWithoutCredentials() *Source {
+	fork := New()
+	fork.Files, fork.Recursive, fork.Rules = s.Files, s.Recursive, s.Rules
+	fork.APIServer, fork.CAFile, fork.TLSServerName, fork.Insecure = s.APIServer, s.CAFile, s.TLSServerName, s.Insecure
+	fork.Timeout, fork.CacheDir, fork.DisableCompression = s.Timeout, s.CacheDir, s.DisableCompression
+	return fork
 }
 
 // ReadScheduler reads a KubeSchedulerConfiguration file. It returns nil if file is empty.

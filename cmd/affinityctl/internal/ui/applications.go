@@ -2,92 +2,73 @@ package ui
 
 import (
 	"maps"
+	"net/http"
 	"slices"
+	"strings"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// releaseList is what the page reads of affinityctl releases.
-type releaseList struct {
-	Releases []release
-	Notes    []string
-}
+// verdictLabels are what people call the verdicts.
+var verdictLabels = map[string]string{"NotGoverned": "not governed", "Allowed": "kept", "Warned": "warned", "Denied": "denied", "Unknown": "not known"}
 
-type release struct {
-	Namespace, Name, Application, Class, Source, Underived, Verdict string
-	Pods, Denied, Warned, Spared, Unknown, Outside                  int
-	Parts                                                           []part
-}
-
-type part struct {
-	Object                             object
-	Path, Node, Class, Verdict, Reason string
-	Outside                            bool
-	Message                            string
-	Lineage                            struct {
-		Outcome, Why string
-		Branches     []branch
-	}
-}
-
-type branch struct {
-	Release string
-	Hops    []hop
-}
-
-type object struct{ Kind, Namespace, Name string }
-
-type hop struct {
-	object
-	Via   string
-	Found bool
-}
-
-// words are what people call the verdicts.
-var words = map[string]string{"NotGoverned": "not governed", "Allowed": "kept", "Warned": "warned", "Denied": "denied", "Unknown": "not known"}
-
-// State is a verdict as people call it, and a release that lacks its class.
-func (r *release) State() chip {
+// releaseChip is a verdict as people call it, and a release that lacks its class.
+func releaseChip(r *releases.Release) chip {
 	if r.Underived != "" && r.Verdict != "Denied" {
 		return chip{"warned", "not derived"}
 	}
 	if r.Verdict == "" {
 		return chip{"", "no Pod found"}
 	}
-	return verdict(r.Verdict, r.Spared > 0)
+	return verdictChip(string(r.Verdict), r.Spared > 0)
 }
 
-// verdict is green only of what keeps its class: not of what is let in although it does not.
-func verdict(name string, spared bool) chip {
+// verdictChip is green only of what keeps its class: not of what is let in although it does not.
+func verdictChip(name string, spared bool) chip {
 	if name == "Allowed" && spared {
 		return chip{"warned", "let through"}
 	}
 	kinds := map[string]string{"Allowed": "kept", "Warned": "warned", "Denied": "denied", "Unknown": "denied"}
-	return chip{kinds[name], words[name]}
+	return chip{kinds[name], verdictLabels[name]}
 }
 
-// State is the verdict on the part.
-func (p *part) State() chip {
-	return (&stand{Verdict: p.Verdict, Reason: p.Reason, Message: p.Message}).State()
+// partChip shows the verdict on a Pod or Pod template.
+func partChip(p *releases.Part) chip {
+	return standChip(audit.Stand{Verdict: p.Verdict, Reason: p.Reason, Message: p.Message})
 }
 
 type applicationsView struct {
-	releaseList
+	releases.Report
 	pages
 	Classes  []string
 	Verdicts map[string]string
 }
 
-func fillApplications(l *look, q question) (any, error) {
-	found, err := read[releaseList](l, q)
+// releasesQuery lists the releases of a namespace, or with "" of all, that match filter.
+func releasesQuery(namespace string, filter releases.Filter) query {
+	q := query{Request: newRequest("releases", releases.Run, releases.Options{})}
+	q.Namespace = namespace
+	return withFilter(q, (*releases.Report).Filter, filter)
+}
+
+func queryApplications(r *http.Request) (query, error) {
+	filter := releases.Filter{Class: r.FormValue("class"), Verdict: r.FormValue("verdict"), Node: r.FormValue("node")}
+	return releasesQuery(strings.TrimSpace(r.FormValue("namespace")), filter), nil
+}
+
+func fillApplications(l *viewRequest, q query) (any, error) {
+	found, err := read[releases.Report](l, q)
 	if err != nil {
 		return nil, err
 	}
-	whole, err := read[struct{ Releases []struct{ Class string } }](l, question{verb: q.verb})
+	whole, err := read[releases.Report](l, query{Request: q.Request})
 	if err != nil {
 		return nil, err
 	}
-	v := applicationsView{releaseList: found, Verdicts: words}
+	v := applicationsView{Report: found, Verdicts: verdictLabels}
 	v.Releases, v.pages = paged(l, found.Releases)
 	classes := map[string]bool{}
 	for _, r := range whole.Releases {
@@ -100,33 +81,33 @@ func fillApplications(l *look, q question) (any, error) {
 
 type applicationView struct {
 	pages
-	release
+	releases.Release
 	Notes  []string
 	Graph  graph
-	Said   []said
-	Denial *denial // its last
+	Said   []messageGroup
+	Denial *denials.Denial // its last
 }
 
-// said is a message, and the parts that it is about.
-type said struct {
+// messageGroup is a message, and the parts that it is about.
+type messageGroup struct {
 	Message string
 	State   chip
 	Objects []string
 }
 
 // Whom names the first of them.
-func (s *said) Whom() string { return output.Some(s.Objects, mostDrawn) }
+func (s *messageGroup) Whom() string { return output.Some(s.Objects, maxGraphRows) }
 
-func messages(parts []part) []said {
-	var all []said
+func groupMessages(parts []releases.Part) []messageGroup {
+	var all []messageGroup
 	for i := range parts {
 		p := &parts[i]
 		if p.Message == "" {
 			continue
 		}
-		at := slices.IndexFunc(all, func(s said) bool { return s.Message == p.Message })
-		if at < 0 && len(all) < rowsOfPage { // the table has the state of each
-			at, all = len(all), append(all, said{Message: p.Message, State: p.State()})
+		at := slices.IndexFunc(all, func(s messageGroup) bool { return s.Message == p.Message })
+		if at < 0 && len(all) < pageSize { // the table has the state of each
+			at, all = len(all), append(all, messageGroup{Message: p.Message, State: partChip(p)})
 		}
 		if at >= 0 {
 			all[at].Objects = append(all[at].Objects, p.Object.Kind+" "+p.Object.Name)
@@ -135,21 +116,27 @@ func messages(parts []part) []said {
 	return all
 }
 
-func fillApplication(l *look, q question) (any, error) {
-	found, err := read[releaseList](l, q)
+func queryApplication(r *http.Request) (query, error) {
+	q := query{Request: newRequest("releases", releases.Run, releases.Options{Name: r.PathValue("name")})}
+	q.Namespace = r.PathValue("namespace")
+	return q, nil
+}
+
+func fillApplication(l *viewRequest, q query) (any, error) {
+	found, err := read[releases.Report](l, q)
 	if err != nil {
 		return nil, err
 	}
-	v := applicationView{Notes: found.Notes}
+	v := applicationView{Notes: slices.Clone(found.Notes)}
 	if len(found.Releases) > 0 {
-		v.release = found.Releases[0]
+		v.Release = found.Releases[0]
 	}
-	v.Graph, v.Said = lineageOf(v.Parts), messages(v.Parts)
+	v.Graph, v.Said = lineageGraph(v.Parts), groupMessages(v.Parts)
 	v.Parts, v.pages = paged(l, v.Parts)
-	denials, err := read[denialList](l, question{verb: []string{"denials", "--namespace=" + v.Namespace}})
-	v.Notes = append(v.Notes, denials.Notes...)
-	if at := slices.IndexFunc(denials.Denials, func(d denial) bool { return d.Release == v.Name }); at >= 0 {
-		v.Denial = &denials.Denials[at]
+	recent, err := read[denials.Report](l, denialsQuery(v.Namespace))
+	v.Notes = append(v.Notes, recent.Notes...)
+	if at := slices.IndexFunc(recent.Denials, func(d denials.Denial) bool { return d.Release == v.Name }); at >= 0 {
+		v.Denial = &recent.Denials[at]
 	} else if err != nil {
 		v.Notes = append(v.Notes, "What was refused lately is not known: "+err.Error())
 	}

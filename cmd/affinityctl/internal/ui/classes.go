@@ -1,48 +1,37 @@
 package ui
 
 import (
-	"encoding/json"
+	"net/http"
 	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/resource"
 	"sigs.k8s.io/yaml"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/classes"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 )
 
-// classList is what the page reads of affinityctl classes.
-type classList struct {
-	Classes []class
-	Notes   []string
-}
-
+// class is an AffinityClass with the resources of its schedulable nodes.
 type class struct {
-	Name, Description, EnforcementAction, Invalid string
-	NodeSelector                                  map[string]string
-	NodeSelectorTerms                             json.RawMessage
-	Nodes, Releases, Tenants                      []string
-
-	Room []bar // of its nodes that take Pods
+	classes.Class
+	Room []bar
 }
 
 // Words are its selector as a person says it, a line for each of its terms.
 func (c *class) Words() []string {
-	var terms []struct {
-		MatchExpressions, MatchFields []struct {
-			Key, Operator string
-			Values        []string
-		}
-	}
-	if len(c.NodeSelectorTerms) > 0 {
-		_ = json.Unmarshal(c.NodeSelectorTerms, &terms) // which the verb wrote
-	}
 	var all, selector []string
-	for _, key := range sorted(c.NodeSelector) {
-		selector = append(selector, key+" is "+c.NodeSelector[key])
+	for _, key := range sortedKeys(c.Selector) {
+		selector = append(selector, key+" is "+c.Selector[key])
 	}
-	for _, term := range terms {
+	for _, term := range c.Terms {
 		said := slices.Clone(selector)
-		for _, e := range append(term.MatchExpressions, term.MatchFields...) {
-			said = append(said, expression(e.Key, e.Operator, e.Values))
+		for _, e := range term.MatchExpressions {
+			said = append(said, expression(e.Key, string(e.Operator), e.Values))
+		}
+		for _, e := range term.MatchFields {
+			said = append(said, expression(e.Key, string(e.Operator), e.Values))
 		}
 		all = append(all, strings.Join(said, " and "))
 	}
@@ -72,12 +61,12 @@ func expression(key, operator string, values []string) string {
 // Example is what a Pod may have in its spec to keep the class.
 func (c *class) Example() string {
 	spec := map[string]any{}
-	if len(c.NodeSelector) > 0 {
-		spec["nodeSelector"] = c.NodeSelector
+	if len(c.Selector) > 0 {
+		spec["nodeSelector"] = c.Selector
 	}
-	if len(c.NodeSelectorTerms) > 0 {
+	if len(c.Terms) > 0 {
 		spec["affinity"] = map[string]any{"nodeAffinity": map[string]any{
-			"requiredDuringSchedulingIgnoredDuringExecution": map[string]any{"nodeSelectorTerms": c.NodeSelectorTerms}}}
+			"requiredDuringSchedulingIgnoredDuringExecution": map[string]any{"nodeSelectorTerms": c.Terms}}}
 	}
 	text, err := yaml.Marshal(spec)
 	if err != nil {
@@ -86,13 +75,13 @@ func (c *class) Example() string {
 	return string(text)
 }
 
-// room sums what nodes have that take Pods.
-func room(nodes []node, has func(*node) bool) []bar {
+// resourceBars sums what nodes have that take Pods.
+func resourceBars(list []nodes.Node, has func(*nodes.Node) bool) []bar {
 	var bars []bar
 	for _, name := range []string{"cpu", "memory"} {
 		var used, all resource.Quantity
-		for i := range nodes {
-			n := &nodes[i]
+		for i := range list {
+			n := &list[i]
 			if n.Usage == nil || !n.Schedulable || !has(n) {
 				continue
 			}
@@ -115,26 +104,31 @@ func quantity(text string) resource.Quantity {
 }
 
 type classesView struct {
-	classList
+	Classes []class
+	Notes   []string
 	links
 	Map zones
 }
 
-func fillClasses(l *look, q question) (any, error) {
-	found, err := read[classList](l, q)
+func queryClasses(*http.Request) (query, error) {
+	return query{Request: newRequest("classes", classes.Run, classes.Options{})}, nil
+}
+
+func fillClasses(l *viewRequest, q query) (any, error) {
+	found, err := read[classes.Report](l, q)
 	if err != nil {
 		return nil, err
 	}
-	v := &classesView{classList: found, links: links{l.URL}}
-	nodes, err := read[nodeList](l, views[0].question)
+	v := &classesView{Notes: slices.Clone(found.Notes), links: links{l.URL}}
+	all, err := read[nodes.Report](l, nodesQuery())
 	if err != nil {
 		v.Notes = append(v.Notes, "How much room the classes have is not known: "+err.Error())
 	}
-	for i := range v.Classes {
-		c := &v.Classes[i]
-		c.Room = room(nodes.Nodes, func(n *node) bool { return slices.Contains(n.Classes, c.Name) })
+	for _, c := range found.Classes {
+		bars := resourceBars(all.Nodes, func(n *nodes.Node) bool { return slices.Contains(n.Classes, c.Name) })
+		v.Classes = append(v.Classes, class{Class: c, Room: bars})
 	}
-	v.Map = mapOf(nodes.Nodes, func(n *node) bool { return len(n.Classes) > 0 })
+	v.Map = zoneMap(all.Nodes, func(n *nodes.Node) bool { return len(n.Classes) > 0 })
 	return v, nil
 }
 
@@ -142,26 +136,27 @@ type classView struct {
 	class
 	pages
 	Map      zones
-	Running  []release
+	Running  []releases.Release
 	Problems []string
 }
 
-func fillClass(l *look, q question) (any, error) {
-	found, err := read[struct {
-		class
-		Notes []string
-	}](l, q)
+func queryClass(r *http.Request) (query, error) {
+	return query{Request: newRequest("classes", classes.Describe, classes.DescribeOptions{Name: r.PathValue("name")})}, nil
+}
+
+func fillClass(l *viewRequest, q query) (any, error) {
+	found, err := read[classes.Detail](l, q)
 	if err != nil {
 		return nil, err
 	}
-	v := &classView{class: found.class, Problems: found.Notes}
-	nodes, err := read[nodeList](l, views[0].question)
+	v := &classView{class: class{Class: found.Class}, Problems: slices.Clone(found.Notes)}
+	all, err := read[nodes.Report](l, nodesQuery())
 	if err != nil {
 		v.Problems = append(v.Problems, "Its nodes are not known: "+err.Error())
 	}
-	is := func(n *node) bool { return slices.Contains(n.Classes, found.Name) }
-	v.Room, v.Map = room(nodes.Nodes, is), mapOf(nodes.Nodes, is)
-	running, err := read[releaseList](l, question{verb: []string{"releases"}, choice: map[string]string{"class": found.Name}})
+	is := func(n *nodes.Node) bool { return slices.Contains(n.Classes, found.Name) }
+	v.Room, v.Map = resourceBars(all.Nodes, is), zoneMap(all.Nodes, is)
+	running, err := read[releases.Report](l, releasesQuery("", releases.Filter{Class: found.Name}))
 	if err != nil {
 		v.Problems = append(v.Problems, "What runs in it is not known: "+err.Error())
 	}

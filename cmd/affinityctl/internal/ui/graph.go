@@ -3,6 +3,9 @@ package ui
 import (
 	"cmp"
 	"slices"
+
+	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 )
 
 // graph is a drawing of boxes in columns, and of what leads from one to the next; in pixels.
@@ -24,7 +27,7 @@ type line struct{ X1, Y1, X2, Y2, Middle int }
 const (
 	boxWidth, boxHeight = 176, 36
 	gapX, gapY          = 40, 8
-	mostDrawn           = 60 // rows
+	maxGraphRows        = 60 // rows
 )
 
 // tree is an object and what it made.
@@ -41,27 +44,28 @@ func (t *tree) child(b box) *tree {
 	return t.below[at]
 }
 
-// lineageOf draws the way from a release down to its Pods and their nodes.
-func lineageOf(parts []part) graph {
+// lineageGraph draws the way from a release down to its Pods and their nodes.
+func lineageGraph(parts []releases.Part) graph {
 	root, drawn, g := &tree{}, 0, graph{}
-	makers := makersOf(parts)
+	makers := podOwners(parts)
 	for i := range parts {
 		p := &parts[i]
 		if p.Path != "" && makers[[2]string{p.Object.Kind, p.Object.Name}] {
 			continue // its Pods stand for it
 		}
-		if drawn == mostDrawn {
+		if drawn == maxGraphRows {
 			g.More++
 			continue
 		}
 		drawn++
 		at := root
-		for _, branch := range p.Lineage.Branches[:min(1, len(p.Lineage.Branches))] {
+		branches := branchesOf(p)
+		for _, branch := range branches[:min(1, len(branches))] {
 			for _, h := range slices.Backward(branch.Hops) {
 				at = at.child(box{Kind: h.Kind, Name: h.Name})
 			}
 		}
-		at.Mark = p.State().Kind
+		at.Mark = partChip(p).Kind
 		if p.Node != "" {
 			at.child(box{Kind: "Node", Name: p.Node, Link: path("nodes", p.Node), Mark: map[bool]string{true: "warned"}[p.Outside]})
 		}
@@ -70,11 +74,18 @@ func lineageOf(parts []part) graph {
 	return g
 }
 
-// makersOf are the objects above the Pods, by kind and name.
-func makersOf(parts []part) map[[2]string]bool {
+func branchesOf(p *releases.Part) []lineagecmd.Branch {
+	if p.Lineage == nil {
+		return nil
+	}
+	return p.Lineage.Branches
+}
+
+// podOwners are the objects above the Pods, by kind and name.
+func podOwners(parts []releases.Part) map[[2]string]bool {
 	makers := map[[2]string]bool{}
 	for i := range parts {
-		for _, b := range parts[i].Lineage.Branches {
+		for _, b := range branchesOf(&parts[i]) {
 			for _, h := range b.Hops {
 				key := [2]string{h.Kind, h.Name}
 				makers[key] = makers[key] || parts[i].Path == ""

@@ -15,15 +15,15 @@ import (
 // guard lets in who may look, and nobody whom a foreign site has sent.
 type guard struct {
 	Config
-	page   *Page
-	next   http.Handler
-	shares *memory[string]
+	page      *server
+	next      http.Handler
+	quotaKeys *lruCache[string]
 }
 
-const tokensKept = 4096
+const maxCachedTokens = 4096
 
-// longest is how many bytes a form may have.
-const longest = 1 << 20
+// maxFormBytes is how many bytes a form may have.
+const maxFormBytes = 1 << 20
 
 type userKey struct{}
 
@@ -40,24 +40,24 @@ func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer func() {
 		fault := recover()
 		if err, ok := fault.(error); fault != nil && (!ok || !errors.Is(err, http.ErrAbortHandler)) {
-			g.Say(fmt.Sprintf("a fault of the page at %s: %v", r.URL.Path, fault))
-			g.page.refuse(w, r, http.StatusInternalServerError, "This view has a fault; the terminal says more. The other views go on.")
+			g.LogError(fmt.Sprintf("a fault of the page at %s: %v", r.URL.Path, fault))
+			g.page.writeError(w, r, http.StatusInternalServerError, "This view has a fault; the terminal says more. The other views go on.")
 		}
 	}()
-	if status, why := g.foreign(r); why != "" {
-		g.page.refuse(w, r, status, why)
+	if status, why := g.checkOrigin(r); why != "" {
+		g.page.writeError(w, r, status, why)
 		return
 	}
-	r.Body = http.MaxBytesReader(w, r.Body, longest)
+	r.Body = http.MaxBytesReader(w, r.Body, maxFormBytes)
 	user, ok := g.user(w, r)
 	if ok {
 		g.next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), userKey{}, user)))
 	}
 }
 
-// foreign says why a request is none of a browser that shows this page: it was sent to a name
+// checkOrigin says why a request is none of a browser that shows this page: it was sent to a name
 // that another site had point here, or by the script or the form of another site.
-func (g *guard) foreign(r *http.Request) (int, string) {
+func (g *guard) checkOrigin(r *http.Request) (int, string) {
 	if len(g.Hosts) > 0 && !slices.Contains(g.Hosts, r.Host) {
 		return http.StatusMisdirectedRequest, "The page is not called by this name: use the address that the terminal shows."
 	}
@@ -76,21 +76,21 @@ func (g *guard) user(w http.ResponseWriter, r *http.Request) (User, bool) {
 	if g.Token == "" {
 		user, err := g.bearer(r)
 		if err != nil {
-			g.page.refuse(w, r, statusOf(err), err.Error())
+			g.page.writeError(w, r, statusOf(err), err.Error())
 		}
 		return user, err == nil
 	}
 	query, name := r.URL.Query(), "affinityctl-"+r.Host[strings.LastIndex(r.Host, ":")+1:] // a cookie is sent to every port
-	if given := query.Get("token"); given != "" && g.is(given) {
+	if given := query.Get("token"); given != "" && g.matchesToken(given) {
 		http.SetCookie(w, &http.Cookie{Name: name, Value: given, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode})
 		query.Del("token")
 		http.Redirect(w, r, (&url.URL{Path: "/" + strings.TrimLeft(r.URL.Path, "/"), RawQuery: query.Encode()}).String(), http.StatusSeeOther)
 		return User{}, false
 	}
-	if cookie, err := r.Cookie(name); err == nil && g.is(cookie.Value) {
+	if cookie, err := r.Cookie(name); err == nil && g.matchesToken(cookie.Value) {
 		return User{}, true
 	}
-	g.page.refuse(w, r, http.StatusUnauthorized, "This browser does not have the token: open the address that affinityctl ui shows in the terminal. It is another one each time.")
+	g.page.writeError(w, r, http.StatusUnauthorized, "This browser does not have the token: open the address that affinityctl ui shows in the terminal. It is another one each time.")
 	return User{}, false
 }
 
@@ -98,23 +98,23 @@ func (g *guard) user(w http.ResponseWriter, r *http.Request) (User, bool) {
 func (g *guard) bearer(r *http.Request) (User, error) {
 	token, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if !ok || token == "" {
-		return User{}, &fault{http.StatusUnauthorized, "No bearer token came with the request: the proxy before this page has to pass on the user's own."}
+		return User{}, &httpError{http.StatusUnauthorized, "No bearer token came with the request: the proxy before this page has to pass on the user's own."}
 	}
 	sum := sha256.Sum256([]byte(token))
-	if share, known := g.shares.Get(sum); known {
+	if share, known := g.quotaKeys.Get(sum); known {
 		return User{token, share}, nil
 	}
-	switch share, err := g.Source.Share(r.Context(), token); {
+	switch share, err := g.Backend.QuotaKey(r.Context(), token); {
 	case err != nil:
-		return User{}, &fault{http.StatusBadGateway, err.Error()}
+		return User{}, &httpError{http.StatusBadGateway, err.Error()}
 	case share == "":
-		return User{}, &fault{http.StatusUnauthorized, "The API server does not take your token: log in anew."}
+		return User{}, &httpError{http.StatusUnauthorized, "The API server does not take your token: log in anew."}
 	default:
-		g.shares.Add(sum, share)
+		g.quotaKeys.Add(sum, share)
 		return User{token, share}, nil
 	}
 }
 
-func (g *guard) is(token string) bool {
+func (g *guard) matchesToken(token string) bool {
 	return subtle.ConstantTimeCompare([]byte(token), []byte(g.Token)) == 1
 }

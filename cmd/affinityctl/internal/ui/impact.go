@@ -3,43 +3,28 @@ package ui
 import (
 	"encoding/json"
 	"net/http"
-	"slices"
 	"strings"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// impactReport is what the page reads of affinityctl impact.
-type impactReport struct {
-	Summary struct{ Judged, Worse, Other, Unknown int }
-	Changes []change
-	Notes   []string
+// standChip is the verdict as people say it.
+func standChip(s audit.Stand) chip {
+	return verdictChip(string(s.Verdict), s.Message != "" || s.Reason == review.Exempt)
 }
-
-type change struct {
-	Release       string
-	Object        object
-	Path, Creator string
-	Unless        []string
-	Before, After stand
-}
-
-type stand struct {
-	Verdict, Reason, Class, Message string
-	Outside                         bool
-}
-
-// State is the verdict as people say it.
-func (s *stand) State() chip { return verdict(s.Verdict, s.Message != "" || s.Reason == "Exempt") }
 
 type impactView struct {
-	impactReport
+	audit.ImpactReport
 	pages
 	Asked, Gone  bool
 	Manifest, Of string
 	What, To     string
 }
 
-// manifestOf writes down a change that is told by a few words.
-func manifestOf(what, of, to string) (string, error) {
+// changeManifest writes down a change that is told by a few words.
+func changeManifest(what, of, to string) (string, error) {
 	object := map[string]any{"apiVersion": "v1", "kind": "Node", "metadata": map[string]any{"name": of}}
 	pairs := map[string]any{}
 	for pair := range strings.SplitSeq(to, ",") {
@@ -59,40 +44,40 @@ func manifestOf(what, of, to string) (string, error) {
 	case "label":
 		object["metadata"] = map[string]any{"name": of, "labels": pairs}
 	default:
-		return "", &fault{http.StatusBadRequest, "What is to change is one of mode, class and label, or a manifest."}
+		return "", &httpError{http.StatusBadRequest, "What is to change is one of mode, class and label, or a manifest."}
 	}
 	text, err := json.MarshalIndent(object, "", "  ")
 	return string(text), err
 }
 
-func askImpact(r *http.Request, q question) (question, error) {
+func queryImpact(r *http.Request) (query, error) {
 	manifest, of := r.FormValue("manifest"), strings.TrimSpace(r.FormValue("of"))
 	if strings.TrimSpace(manifest) == "" && of != "" {
 		var err error
-		if manifest, err = manifestOf(r.FormValue("what"), of, strings.TrimSpace(r.FormValue("to"))); err != nil {
-			return q, err
+		if manifest, err = changeManifest(r.FormValue("what"), of, strings.TrimSpace(r.FormValue("to"))); err != nil {
+			return query{}, err
 		}
 	}
 	if strings.TrimSpace(manifest) == "" {
-		return question{}, nil
+		return query{}, nil
 	}
-	q.stdin = manifest
-	if r.FormValue("delete") != "" {
-		q.verb = append(slices.Clone(q.verb), "--delete")
-	}
+	options := impact.Options{Changes: []string{"-"}, Delete: r.FormValue("delete") != ""}
+	q := query{Request: newRequest("impact", impact.Run, options), large: true}
+	q.Stdin = manifest
 	return q, nil
 }
 
-func fillImpact(l *look, q question) (any, error) {
-	v := &impactView{Asked: len(q.verb) > 0, Manifest: l.manifest(), Gone: l.FormValue("delete") != "",
+func fillImpact(l *viewRequest, q query) (any, error) {
+	v := &impactView{Asked: !q.empty(), Manifest: l.manifest(), Gone: l.FormValue("delete") != "",
 		What: l.FormValue("what"), Of: l.FormValue("of"), To: l.FormValue("to")}
 	if !v.Asked {
 		return v, nil
 	}
-	var err error
-	if v.impactReport, err = read[impactReport](l, q); err != nil {
+	report, err := read[impact.Report](l, q)
+	if err != nil {
 		return nil, err
 	}
+	v.ImpactReport = *report.ImpactReport
 	v.Changes, v.pages = paged(l, v.Changes)
 	return v, nil
 }

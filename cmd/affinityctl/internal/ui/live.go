@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// news is what a browser is told of a view that has changed, or that cannot be read.
-type news struct {
+// update is what a browser is told of a view that has changed, or that cannot be read.
+type update struct {
 	Sum  string `json:"sum,omitempty"`
 	HTML string `json:"html,omitempty"`
 	At   string `json:"at"`
@@ -19,18 +19,18 @@ type news struct {
 }
 
 const (
-	gather = 100 * time.Millisecond // for changes that come together
-	pulse  = 20 * time.Second       // by which both ends know that the other is there
+	debounceInterval  = 100 * time.Millisecond // for changes that come together
+	heartbeatInterval = 20 * time.Second       // by which both ends know that the other is there
 )
 
-// signal has the last word of a watch. However much that says, it never waits.
-type signal struct {
+// watchSignal has the last word of a watch. However much that says, it never waits.
+type watchSignal struct {
 	pending chan struct{}
 	lost    atomic.Pointer[error]
 	changed atomic.Pointer[time.Time]
 }
 
-func (s *signal) tell(changed time.Time, lost error) {
+func (s *watchSignal) notify(changed time.Time, lost error) {
 	s.changed.Store(&changed)
 	s.lost.Store(&lost)
 	select {
@@ -41,30 +41,30 @@ func (s *signal) tell(changed time.Time, lost error) {
 
 // live sends the view anew each time that it is another one. Where nothing changes a browser is
 // told not to ask again.
-func (l *look) live(w http.ResponseWriter) {
-	if l.Still || len(l.view.watch) == 0 {
+func (l *viewRequest) live(w http.ResponseWriter) {
+	if l.Static || len(l.view.watch) == 0 {
 		w.WriteHeader(http.StatusNoContent)
 		return
 	}
 	w.Header().Set("Content-Type", "text/event-stream")
-	heard := &signal{pending: make(chan struct{}, 1)}
-	heard.tell(time.Time{}, nil) // the browser may have an older view
-	go l.Source.Watch(l.Context(), l.user, l.view.watch, heard.tell)
+	heard := &watchSignal{pending: make(chan struct{}, 1)}
+	heard.notify(time.Time{}, nil) // the browser may have an older view
+	go l.Backend.Watch(l.Context(), l.user, l.view.watch, heard.notify)
 	l.since = time.Unix(0, 0) // any answer will do: the watch tells whether there is a newer one
 	_, _, _ = l.content()     // as it is shown: by it is known how long the next look takes
-	beat, last := time.NewTicker(pulse), news{}
+	beat, last := time.NewTicker(heartbeatInterval), update{}
 	defer beat.Stop()
 	for {
-		var now news
+		var now update
 		select {
 		case <-l.Context().Done():
 			return
 		case <-beat.C:
 			if now = last; last.Lost != "" {
-				now = l.renew(heard, time.Now()) // a look that failed is tried again, though nothing changes
+				now = l.refresh(heard, time.Now()) // a look that failed is tried again, though nothing changes
 			}
 		case <-heard.pending:
-			now = l.renew(heard, time.Time{})
+			now = l.refresh(heard, time.Time{})
 		}
 		if err := send(w, now, now == last); err != nil {
 			return
@@ -73,11 +73,11 @@ func (l *look) live(w http.ResponseWriter) {
 	}
 }
 
-// renew looks again, with answers that were asked for after the last change and after a moment.
+// refresh looks again, with answers that were asked for after the last change and after a moment.
 // Where it cannot, what is shown stays as old as it is.
-func (l *look) renew(heard *signal, since time.Time) news {
+func (l *viewRequest) refresh(heard *watchSignal, since time.Time) update {
 	if err := l.await(heard); err != nil {
-		return news{At: l.at.Format(time.TimeOnly), Lost: err.Error()}
+		return update{At: l.at.Format(time.TimeOnly), Lost: err.Error()}
 	}
 	shown := l.at
 	l.since = slices.MaxFunc([]time.Time{since, *heard.changed.Load()}, time.Time.Compare)
@@ -85,15 +85,15 @@ func (l *look) renew(heard *signal, since time.Time) news {
 	_, content, err := l.content()
 	if err != nil {
 		l.at = shown
-		return news{At: l.at.Format(time.TimeOnly), Lost: err.Error()}
+		return update{At: l.at.Format(time.TimeOnly), Lost: err.Error()}
 	}
-	return news{Sum: sum(content), HTML: string(content), At: l.at.Format(time.TimeOnly)}
+	return update{Sum: contentHash(content), HTML: string(content), At: l.at.Format(time.TimeOnly)}
 }
 
 // await rests for longer the longer the last look took, also one that failed. The error comes at
 // once, and says that a watch is lost or that the browser has left.
-func (l *look) await(heard *signal) error {
-	rested := time.After(max(gather, time.Until(cmp.Or(l.began, l.at).Add(l.took+rest(l.user, l.took)))))
+func (l *viewRequest) await(heard *watchSignal) error {
+	rested := time.After(max(debounceInterval, time.Until(cmp.Or(l.began, l.at).Add(l.took+cooldown(l.user, l.took)))))
 	for {
 		if lost := *heard.lost.Load(); lost != nil {
 			return lost
@@ -108,7 +108,7 @@ func (l *look) await(heard *signal) error {
 	}
 }
 
-func send(w http.ResponseWriter, n news, same bool) error {
+func send(w http.ResponseWriter, n update, same bool) error {
 	text, err := json.Marshal(n)
 	if err == nil && same {
 		_, err = fmt.Fprint(w, ":\n\n")

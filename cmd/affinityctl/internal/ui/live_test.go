@@ -16,7 +16,7 @@ import (
 
 // changing is a cluster of which the test says when it changes.
 type changing struct {
-	*verbs
+	*fakeBackend
 	changes chan error
 }
 
@@ -32,9 +32,9 @@ func (c *changing) Watch(ctx context.Context, _ User, _ []string, changed func(t
 }
 
 // listen opens the stream of the nodes, and gives what reads its next news.
-func listen(t *testing.T, source Source) func() news {
+func listen(t *testing.T, source Backend) func() update {
 	t.Helper()
-	server := httptest.NewServer(New(Config{Source: source, Say: func(string) {}}))
+	server := httptest.NewServer(New(Config{Backend: source, LogError: func(string) {}}))
 	t.Cleanup(server.Close)
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, server.URL+"/nodes", http.NoBody)
 	if err != nil {
@@ -49,7 +49,7 @@ func listen(t *testing.T, source Source) func() news {
 	t.Cleanup(func() { _ = response.Body.Close() })
 	lines := bufio.NewScanner(response.Body)
 	lines.Buffer(nil, 1<<20)
-	return func() (told news) {
+	return func() (told update) {
 		for lines.Scan() {
 			if text, ok := strings.CutPrefix(lines.Text(), "data: "); ok {
 				if err := json.Unmarshal([]byte(text), &told); err != nil {
@@ -69,24 +69,24 @@ type restless struct {
 	once sync.Once
 }
 
-func (r *restless) Ask(ctx context.Context, user User, verb []string, stdin string) Answer {
+func (r *restless) Run(ctx context.Context, user User, request Request) Result {
 	r.once.Do(func() {
 		for range 5 {
 			r.changes <- nil
 		}
 	})
-	return r.changing.Ask(ctx, user, verb, stdin)
+	return r.changing.Run(ctx, user, request)
 }
 
 func TestChangesDuringTheFirstLookDoNotEndTheNews(t *testing.T) {
-	next := listen(t, &restless{changing: &changing{&verbs{says: map[string]string{"nodes": twoNodes}}, make(chan error)}})
+	next := listen(t, &restless{changing: &changing{&fakeBackend{says: map[string]string{"nodes": twoNodes}}, make(chan error)}})
 	if told := next(); !strings.Contains(told.HTML, ">a</a>") {
 		t.Errorf("%+v", told)
 	}
 }
 
 func TestWhoLooksIsToldOfAChangeAndOfALoss(t *testing.T) {
-	source := &changing{&verbs{says: map[string]string{"nodes": twoNodes}}, make(chan error)}
+	source := &changing{&fakeBackend{says: map[string]string{"nodes": twoNodes}}, make(chan error)}
 	next := listen(t, source)
 	if told := next(); !strings.Contains(told.HTML, ">a</a>") {
 		t.Errorf("at first: %+v", told)
@@ -105,19 +105,19 @@ func TestWhoLooksIsToldOfAChangeAndOfALoss(t *testing.T) {
 }
 
 // drawn is a look at the nodes of a cluster that is away, which were shown an hour ago.
-func drawn(ctx context.Context, lost error) (*look, *signal) {
-	page, heard := &Page{answers: newAnswers(Config{Source: &verbs{}})}, &signal{pending: make(chan struct{}, 1)}
-	l := page.look(httptest.NewRequestWithContext(ctx, http.MethodGet, "/nodes", http.NoBody), &views[0])
+func drawn(ctx context.Context, lost error) (*viewRequest, *watchSignal) {
+	page, heard := &server{results: newResultCache(Config{Backend: &fakeBackend{}})}, &watchSignal{pending: make(chan struct{}, 1)}
+	l := page.newViewRequest(httptest.NewRequestWithContext(ctx, http.MethodGet, "/nodes", http.NoBody), &views[0])
 	l.at = l.at.Add(-time.Hour)
-	heard.tell(time.Now(), lost)
+	heard.notify(time.Now(), lost)
 	return l, heard
 }
 
 func TestALookThatFailsDoesNotMakeWhatIsShownNewer(t *testing.T) {
 	l, heard := drawn(t.Context(), nil)
-	want := news{At: l.at.Format(time.TimeOnly), Lost: "the cluster is away"}
+	want := update{At: l.at.Format(time.TimeOnly), Lost: "the cluster is away"}
 	for range 2 {
-		if told := l.renew(heard, time.Time{}); told != want {
+		if told := l.refresh(heard, time.Time{}); told != want {
 			t.Errorf("%+v, want %+v", told, want)
 		}
 	}
@@ -128,7 +128,7 @@ func TestALossDoesNotWaitForTheRestAfterASlowLook(t *testing.T) {
 		l, heard := drawn(t.Context(), errors.New("lost"))
 		l.took = time.Hour
 		began := time.Now()
-		if told := l.renew(heard, time.Time{}); told.Lost != "lost" || time.Since(began) > 0 {
+		if told := l.refresh(heard, time.Time{}); told.Lost != "lost" || time.Since(began) > 0 {
 			t.Errorf("%+v after %s", told, time.Since(began))
 		}
 	})
@@ -137,13 +137,13 @@ func TestALossDoesNotWaitForTheRestAfterASlowLook(t *testing.T) {
 func TestARenewalAsksAgainOnlyWhatIsOlderThanTheLastChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l, heard := drawn(t.Context(), nil)
-		source := &verbs{says: map[string]string{"nodes": twoNodes}}
-		l.answers = newAnswers(Config{Source: source})
+		source := &fakeBackend{says: map[string]string{"nodes": twoNodes}}
+		l.results = newResultCache(Config{Backend: source})
 		for want := 1; want <= 2; want++ {
 			time.Sleep(time.Minute)
-			heard.tell(time.Now(), nil)
+			heard.notify(time.Now(), nil)
 			for range 2 { // as of two tabs
-				if told := l.renew(heard, time.Time{}); told.HTML == "" || len(source.asked) != want {
+				if told := l.refresh(heard, time.Time{}); told.HTML == "" || len(source.asked) != want {
 					t.Errorf("%d questions after %d changes: %+v", len(source.asked), want, told.Lost)
 				}
 			}

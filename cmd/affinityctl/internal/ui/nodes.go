@@ -3,30 +3,18 @@ package ui
 import (
 	"cmp"
 	"maps"
+	"net/http"
 	"slices"
 	"strconv"
 
 	"k8s.io/apimachinery/pkg/api/resource"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 )
 
-// nodeList is what the page reads of affinityctl nodes.
-type nodeList struct {
-	Nodes []node
-	Notes []string
-}
-
-type node struct {
-	Name, Ready                string
-	Schedulable                bool
-	Taints, Addresses, Classes []string
-	Labels                     map[string]string
-	Usage                      *usage
-}
-
-type usage struct{ Allocatable, Requested map[string]string }
-
-// Bars are those of what is always asked for, and of what else is.
-func (n *node) Bars() []bar {
+// nodeBars are those of what is always asked for, and of what else is.
+func nodeBars(n *nodes.Node) []bar {
 	if n.Usage == nil {
 		return nil
 	}
@@ -63,7 +51,7 @@ func (b bar) Full() string {
 func (b bar) Width() int { return min(b.Percent, 100) }
 
 func newBar(name, used, has string) bar {
-	b := bar{Name: name, Used: human(name, used), Has: human(name, has)}
+	b := bar{Name: name, Used: formatQuantity(name, used), Has: formatQuantity(name, has)}
 	of, err := resource.ParseQuantity(cmp.Or(has, "0"))
 	is, wrong := resource.ParseQuantity(cmp.Or(used, "0"))
 	if err == nil && wrong == nil && of.Sign() > 0 {
@@ -72,8 +60,8 @@ func newBar(name, used, has string) bar {
 	return b
 }
 
-// human writes a quantity in few digits: bytes in Gi, the rest in whole ones.
-func human(name, text string) string {
+// formatQuantity writes a quantity in few digits: bytes in Gi, the rest in whole ones.
+func formatQuantity(name, text string) string {
 	quantity, err := resource.ParseQuantity(cmp.Or(text, "0"))
 	if err != nil {
 		return text
@@ -90,24 +78,32 @@ func human(name, text string) string {
 }
 
 type nodesView struct {
-	nodeList
+	nodes.Report
 	pages
 	Classes, Taints []string // to choose from
 	Sorts           []string
 }
 
-func fillNodes(l *look, q question) (any, error) {
-	found, err := read[nodeList](l, q)
+// nodesQuery lists all nodes with their requested resources. Several views share its result.
+func nodesQuery() query {
+	return query{Request: newRequest("nodes", nodes.Run, nodes.Options{Requests: true})}
+}
+
+func queryNodes(r *http.Request) (query, error) {
+	filter := nodes.Filter{Class: r.FormValue("class"), Taint: r.FormValue("taint"), Selector: r.FormValue("selector"), SortBy: r.FormValue("sort")}
+	return withFilter(nodesQuery(), (*nodes.Report).Filter, filter), nil
+}
+
+func fillNodes(l *viewRequest, q query) (any, error) {
+	found, err := read[nodes.Report](l, q)
 	if err != nil {
 		return nil, err
 	}
-	whole, err := read[struct {
-		Nodes []struct{ Classes, Taints []string }
-	}](l, l.view.question)
+	whole, err := read[nodes.Report](l, nodesQuery())
 	if err != nil {
 		return nil, err
 	}
-	v := nodesView{nodeList: found, Sorts: []string{"cpu", "memory", "pods"}}
+	v := nodesView{Report: found, Sorts: []string{"cpu", "memory", "pods"}}
 	v.Nodes, v.pages = paged(l, found.Nodes)
 	classes, taints := map[string]bool{}, map[string]bool{}
 	for _, n := range whole.Nodes {
@@ -122,39 +118,34 @@ func fillNodes(l *look, q question) (any, error) {
 	return &v, nil
 }
 
-// wholeNode is what the page reads of a Node.
-type wholeNode struct {
-	Metadata struct{ CreationTimestamp string }
-	Status   struct {
-		Conditions []struct{ Type, Status, Reason, Message, LastTransitionTime string }
-		NodeInfo   struct{ KubeletVersion, OsImage, Architecture string }
-	}
-}
-
 // nodeView is one node, as kubectl gives it, beside what the other views know of it.
 type nodeView struct {
 	links
-	Node     node
-	Whole    wholeNode
-	Releases []release
+	Node     nodes.Node
+	Whole    nodes.Detail
+	Releases []releases.Release
 	Notes    []string // what is not known of these
 }
 
-func fillNode(l *look, q question) (any, error) {
+func queryNode(r *http.Request) (query, error) {
+	return query{Request: newRequest("nodes", nodes.Describe, nodes.DescribeOptions{Name: r.PathValue("name")})}, nil
+}
+
+func fillNode(l *viewRequest, q query) (any, error) {
 	v := nodeView{links: links{l.URL}}
 	var err error
-	if v.Whole, err = read[wholeNode](l, q); err != nil {
+	if v.Whole, err = read[nodes.Detail](l, q); err != nil {
 		return nil, err
 	}
 	name := l.PathValue("name")
-	all, err := read[nodeList](l, views[0].question)
+	all, err := read[nodes.Report](l, nodesQuery())
 	if err != nil {
 		return nil, err
 	}
-	if at := slices.IndexFunc(all.Nodes, func(n node) bool { return n.Name == name }); at >= 0 {
+	if at := slices.IndexFunc(all.Nodes, func(n nodes.Node) bool { return n.Name == name }); at >= 0 {
 		v.Node = all.Nodes[at]
 	}
-	on, err := read[releaseList](l, question{verb: []string{"releases"}, choice: map[string]string{"node": name}})
+	on, err := read[releases.Report](l, releasesQuery("", releases.Filter{Node: name}))
 	if v.Releases, v.Notes = on.Releases, on.Notes; err != nil {
 		v.Notes = []string{"Not known: " + err.Error()}
 	}

@@ -8,45 +8,27 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/preview"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// previewReport is what the page reads of affinityctl preview --explain.
-type previewReport struct {
-	Items []previewItem
-	Notes []string
-}
-
-type previewItem struct {
-	Object                     object
-	Verdict, Shortfall, Winner string
-	CandidateCount             int
-	Reasons                    []string
-	Candidates                 []struct {
-		Node  string
-		Score int64
-	}
-	Matrix []struct {
-		Node    string
-		Reasons map[string]string
-		Fix     string
-	}
-}
-
-// State is the verdict as people say it.
-func (i *previewItem) State() chip {
+// previewChip is the verdict as people say it.
+func previewChip(i *preview.Item) chip {
 	switch i.Verdict {
-	case "Fits":
+	case placement.Fits:
 		return chip{"kept", "fits"}
-	case "MayFit":
+	case placement.MayFit:
 		return chip{"warned", "may fit"}
-	case "NoCapacity":
+	case placement.NoCapacity:
 		return chip{"warned", "no room now"}
 	}
 	return chip{"denied", "fits nowhere"}
 }
 
-// Fixes are the single changes by which a node would take the Pod, with the nodes of each.
-func (i *previewItem) Fixes() []string {
+// previewFixes are the single changes by which a node would take the Pod, with the nodes of each.
+func previewFixes(i *preview.Item) []string {
 	nodes, order := map[string][]string{}, []string{}
 	for _, row := range i.Matrix {
 		if row.Fix == "" {
@@ -58,7 +40,7 @@ func (i *previewItem) Fixes() []string {
 		nodes[row.Fix] = append(nodes[row.Fix], row.Node)
 	}
 	var said []string
-	for _, fix := range order[:min(len(order), mostFixes)] {
+	for _, fix := range order[:min(len(order), maxFixes)] {
 		few := nodes[fix][:min(len(nodes[fix]), 3)]
 		text := fix + ": " + strings.Join(few, ", ")
 		if more := len(nodes[fix]) - len(few); more > 0 {
@@ -70,8 +52,8 @@ func (i *previewItem) Fixes() []string {
 }
 
 const (
-	mostFixes   = 5
-	mostColumns = 8 // Pods in the matrix
+	maxFixes   = 5
+	maxColumns = 8 // Pods in the matrix
 )
 
 // nodeRow is a row of the matrix: how each Pod fares on a node.
@@ -92,7 +74,7 @@ type cell struct {
 }
 
 type previewView struct {
-	previewReport
+	preview.Report
 	pages
 	Rows             []nodeRow
 	More             int // Pods without a column
@@ -100,47 +82,58 @@ type previewView struct {
 	Asked            bool
 }
 
-// askPreview asks about a manifest, or about what is there.
-func askPreview(r *http.Request, q question) (question, error) {
-	manifest, object := r.FormValue("manifest"), strings.TrimSpace(r.FormValue("object"))
-	verb := slices.Clone(q.verb)
-	if replicas := r.FormValue("replicas"); replicas != "" {
-		verb = append(verb, "--replicas="+replicas)
-	}
-	if namespace := strings.TrimSpace(r.FormValue("namespace")); namespace != "" {
-		verb = append(verb, "--namespace="+namespace)
-	}
-	switch {
+// maxPreviewEvaluations limits Pods times nodes in one preview. It is far below the command's default,
+// because the UI caches results and anyone who can send its user a link can trigger a preview.
+const maxPreviewEvaluations = 100_000
+
+// queryPreview asks where a manifest, or an existing Pod or Machine, could be scheduled.
+func queryPreview(r *http.Request) (query, error) {
+	options := preview.Options{Explain: true, Profile: string(placement.KubeScheduler), MaxEvaluations: maxPreviewEvaluations}
+	var stdin string
+	switch manifest, object := r.FormValue("manifest"), strings.TrimSpace(r.FormValue("object")); {
 	case object != "":
-		q.verb = append(verb, "--", object)
+		ref, err := source.ParseObjectRef(object)
+		if err != nil {
+			return query{}, &httpError{http.StatusBadRequest, err.Error()}
+		}
+		options.Object = &ref
 	case strings.TrimSpace(manifest) != "":
-		q.verb, q.stdin = append(verb, "--filename=-"), manifest
+		options.Manifests, stdin = []string{"-"}, manifest
 	default:
-		q.verb = nil
+		return query{}, nil
 	}
+	if text := r.FormValue("replicas"); text != "" {
+		replicas, err := strconv.Atoi(text)
+		if err != nil {
+			return query{}, &httpError{http.StatusBadRequest, fmt.Sprintf("replicas %q is not an integer", text)}
+		}
+		options.Replicas = &replicas
+	}
+	q := query{Request: newRequest("preview", preview.Run, options), large: true}
+	q.Namespace, q.Stdin = strings.TrimSpace(r.FormValue("namespace")), stdin
 	return q, nil
 }
 
-func fillPreview(l *look, q question) (any, error) {
-	v := &previewView{Manifest: l.manifest(), Object: l.FormValue("object"), Asked: len(q.verb) > 0, pages: pages{links: links{l.URL}}}
+func fillPreview(l *viewRequest, q query) (any, error) {
+	v := &previewView{Manifest: l.manifest(), Object: l.FormValue("object"), Asked: !q.empty(), pages: pages{links: links{l.URL}}}
 	if !v.Asked {
 		return v, nil
 	}
 	var err error
-	if v.previewReport, err = read[previewReport](l, q); err != nil {
+	if v.Report, err = read[preview.Report](l, q); err != nil {
 		return nil, err
 	}
-	columns := v.Items[:min(len(v.Items), mostColumns)]
+	columns := v.Items[:min(len(v.Items), maxColumns)]
 	v.More = len(v.Items) - len(columns)
-	v.Rows, v.pages = paged(l, ranked(columns))
+	v.Rows, v.pages = paged(l, rankedRows(columns))
 	for i := range columns {
-		columns[i].fill(v.Rows, i, len(columns))
+		fillColumn(&columns[i], v.Rows, i, len(columns))
 	}
 	return v, nil
 }
 
-// ranked has an empty row for each node, those that would be taken first.
-func ranked(items []previewItem) (rows []nodeRow) {
+// rankedRows has an empty row for each node, those that would be taken first.
+func rankedRows(items []preview.Item) (rows []nodeRow) {
 	at := map[string]int{}
 	for i := range items {
 		for _, row := range items[i].Matrix {
@@ -161,8 +154,8 @@ func ranked(items []previewItem) (rows []nodeRow) {
 	return rows
 }
 
-// fill gives the rows that are shown their cell of the Pod, which has one of so many columns.
-func (i *previewItem) fill(rows []nodeRow, column, columns int) {
+// fillColumn gives the rows that are shown their cell of the Pod, which has one of so many columns.
+func fillColumn(i *preview.Item, rows []nodeRow, column, columns int) {
 	cells := map[string]*cell{}
 	for n := range rows {
 		if column == 0 {
@@ -173,7 +166,7 @@ func (i *previewItem) fill(rows []nodeRow, column, columns int) {
 	for _, row := range i.Matrix {
 		if c := cells[row.Node]; c != nil {
 			*c = cell{Pod: i.Object.Name, Kind: "no", Fix: row.Fix, Number: column + 1}
-			for _, stage := range sorted(row.Reasons) {
+			for _, stage := range sortedKeys(row.Reasons) {
 				c.Text, c.Why = cmp.Or(c.Text, strings.ReplaceAll(stage, "_", " ")), append(c.Why, row.Reasons[stage])
 			}
 		}

@@ -8,26 +8,28 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 )
 
 // busy is a cluster that one user asks for more than it can answer, and others for little.
-type busy struct{ Source }
+type busy struct{ Backend }
 
-func (busy) Ask(ctx context.Context, user User, _ []string, _ string) Answer {
+func (busy) Run(ctx context.Context, user User, _ Request) Result {
 	if user.Token == "greedy" {
 		<-ctx.Done()
 	}
-	return Answer{}
+	return Result{}
 }
 
 func TestSlowQuestionsOfOneUserHoldUpNobodyElse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := newAnswers(Config{Source: busy{}})
+		a := newResultCache(Config{Backend: busy{}})
 		gone, leave := context.WithCancel(t.Context())
 		leave()
 		var err error
 		for i := range 100 {
-			_, err = a.get(gone, User{"greedy", "greedy"}, question{verb: []string{"preview"}, stdin: strconv.Itoa(i)}, time.Time{})
+			_, err = a.get(gone, User{"greedy", "greedy"}, query{Request: Request{Command: "preview", Stdin: strconv.Itoa(i)}}, time.Time{})
 			synctest.Wait()
 		}
 		if statusOf(err) != http.StatusTooManyRequests {
@@ -35,7 +37,7 @@ func TestSlowQuestionsOfOneUserHoldUpNobodyElse(t *testing.T) {
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if _, err := a.get(ctx, User{"other", "other"}, question{verb: []string{"nodes"}}, time.Time{}); err != nil {
+		if _, err := a.get(ctx, User{"other", "other"}, query{Request: Request{Command: "nodes"}}, time.Time{}); err != nil {
 			t.Errorf("another user is not answered: %v", err)
 		}
 		time.Sleep(time.Hour) // all end
@@ -44,29 +46,29 @@ func TestSlowQuestionsOfOneUserHoldUpNobodyElse(t *testing.T) {
 
 // withdrawn takes ten seconds, and may be read once.
 type withdrawn struct {
-	Source
+	Backend
 	asked int
 }
 
-func (w *withdrawn) Ask(context.Context, User, []string, string) Answer {
+func (w *withdrawn) Run(context.Context, User, Request) Result {
 	time.Sleep(10 * time.Second)
 	w.asked++
 	if w.asked > 1 {
-		return Answer{Error: "forbidden", Code: codeCluster}
+		return Result{Error: "forbidden", Code: exit.CodeUnavailable}
 	}
-	return Answer{Report: report("{}")}
+	return Result{Report: report("{}")}
 }
 
 func TestAWithdrawnRightIsNoticedSoon(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := newAnswers(Config{Source: &withdrawn{}})
+		a := newResultCache(Config{Backend: &withdrawn{}})
 		for after, allowed := range []bool{true, true, false} {
-			one, err := a.get(t.Context(), User{"jane", "jane"}, question{verb: []string{"nodes"}}, time.Time{})
+			one, err := a.get(t.Context(), User{"jane", "jane"}, query{Request: Request{Command: "nodes"}}, time.Time{})
 			if err != nil {
 				t.Fatal(err)
 			}
-			var f *fault
-			if _, err := one.chosen(question{}); errors.As(err, &f) == allowed {
+			var f *httpError
+			if _, err := one.filteredReport(query{}); errors.As(err, &f) == allowed {
 				t.Errorf("after %d looks: %v", after, err)
 			}
 			time.Sleep(20 * time.Second)
@@ -77,9 +79,9 @@ func TestAWithdrawnRightIsNoticedSoon(t *testing.T) {
 func TestALookAtAViewThatRenewsItselfAsksATenthOfTheTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		source := &withdrawn{}
-		a := newAnswers(Config{Source: source})
+		a := newResultCache(Config{Backend: source})
 		for look, want := range []int{1, 1, 2} { // the answer is 0, 25 and 50 seconds old
-			if _, err := a.get(t.Context(), User{}, question{verb: []string{"nodes"}, drawn: true}, time.Time{}); err != nil {
+			if _, err := a.get(t.Context(), User{}, query{Request: Request{Command: "nodes"}, live: true}, time.Time{}); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(25 * time.Second)
@@ -93,7 +95,7 @@ func TestALookAtAViewThatRenewsItselfAsksATenthOfTheTime(t *testing.T) {
 // Each view that listens holds watches of the whole cluster.
 func TestOneUserListensToFewViews(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		handler := New(Config{Source: &verbs{says: map[string]string{"tenants": "{}"}}, Say: func(string) {}})
+		handler := New(Config{Backend: &fakeBackend{says: map[string]string{"tenants": "{}"}}, LogError: func(string) {}})
 		listen := func(ctx context.Context, token string) int {
 			return call(handler, "GET", "/tenants", "", func(r *http.Request) {
 				*r = *r.WithContext(ctx)
@@ -102,7 +104,7 @@ func TestOneUserListensToFewViews(t *testing.T) {
 			}).Code
 		}
 		staying, leave := context.WithCancel(t.Context())
-		for range unsaid {
+		for range maxPendingPerUser {
 			go listen(staying, "greedy")
 		}
 		synctest.Wait()
@@ -122,14 +124,14 @@ func TestOneUserListensToFewViews(t *testing.T) {
 // Each request holds its form, and is drawn, although all wait for one answer.
 func TestOneUserHasFewRequestsAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		handler := New(Config{Source: busy{&verbs{}}, Say: func(string) {}})
+		handler := New(Config{Backend: busy{&fakeBackend{}}, LogError: func(string) {}})
 		ask := func(ctx context.Context, token string) int {
 			return call(handler, "GET", "/tenants", "", func(r *http.Request) {
 				*r = *r.WithContext(ctx)
 				r.Header.Set("Authorization", "Bearer "+token)
 			}).Code
 		}
-		for range unsaid {
+		for range maxPendingPerUser {
 			go ask(t.Context(), "greedy")
 		}
 		synctest.Wait()

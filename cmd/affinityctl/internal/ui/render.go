@@ -10,6 +10,9 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
@@ -21,6 +24,8 @@ var assets embed.FS
 var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
 		"join": strings.Join, "path": path, "chip": func(kind, text string) chip { return chip{kind, text} },
+		"bars": nodeBars, "timestamp": timestamp, "fixes": previewFixes,
+		"releaseChip": releaseChip, "partChip": partChip, "standChip": standChip, "placeChip": placeChip, "previewChip": previewChip,
 	}).ParseFS(assets, "assets/*.html"))
 })
 
@@ -36,8 +41,8 @@ func path(parts ...string) string {
 	return text
 }
 
-// draw makes HTML of a template; none of one that there is not.
-func draw(name string, data any) (template.HTML, error) {
+// render makes HTML of a template; none of one that there is not.
+func render(name string, data any) (template.HTML, error) {
 	if templates().Lookup(name) == nil {
 		return "", nil
 	}
@@ -50,7 +55,7 @@ func draw(name string, data any) (template.HTML, error) {
 
 var seed = maphash.MakeSeed()
 
-func sum(content template.HTML) string {
+func contentHash(content template.HTML) string {
 	return hex.EncodeToString(strconv.AppendUint(nil, maphash.String(seed, string(content)), 36))
 }
 
@@ -78,7 +83,7 @@ type pages struct {
 	Page, Last, Count int
 }
 
-const rowsOfPage = 100
+const pageSize = 100
 
 // Before and After are the pages beside this one; 0 for none.
 func (p pages) Before() int { return p.Page - 1 }
@@ -92,9 +97,17 @@ func (p pages) After() int {
 }
 
 // paged gives the rows of the page that the URL names.
-func paged[T any](l *look, all []T) ([]T, pages) {
-	last := max(1, (len(all)+rowsOfPage-1)/rowsOfPage)
+func paged[T any](l *viewRequest, all []T) ([]T, pages) {
+	last := max(1, (len(all)+pageSize-1)/pageSize)
 	at, _ := strconv.Atoi(l.URL.Query().Get("page"))
 	at = min(max(at, 1), last)
-	return all[(at-1)*rowsOfPage : min(at*rowsOfPage, len(all))], pages{links{l.URL}, at, last, len(all)}
+	return all[(at-1)*pageSize : min(at*pageSize, len(all))], pages{links{l.URL}, at, last, len(all)}
+}
+
+// timestamp formats a time as the API does.
+func timestamp(t metav1.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return t.UTC().Format(time.RFC3339)
 }

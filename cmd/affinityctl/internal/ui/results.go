@@ -13,72 +13,62 @@ import (
 
 	lru "github.com/hashicorp/golang-lru/v2"
 
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// question is what a verb is asked.
-type question struct {
-	verb   []string
-	stdin  string
-	choice map[string]string // by flag: what is chosen of the report
-	// drawn says that the answer is for a view that says as of when it is, and renews itself.
-	drawn bool
-	// large says that a form can ask any number like it, each with an answer as large as the cluster.
-	large bool
-}
-
-// answers keeps what the verbs said last, so that a filter or the next page costs no reading.
+// resultCache keeps what the verbs said last, so that a filter or the next page costs no reading.
 // No user is given what another one asked.
-type answers struct {
-	source Source
-	still  bool
-	turns  *turns
+type resultCache struct {
+	backend Backend
+	static  bool
+	limiter *limiter
 
-	mu    sync.Mutex
-	open  map[digest]*asked // on their way
-	known *memory[*asked]
-	large *memory[*asked]
+	mu       sync.Mutex
+	inFlight map[digest]*cachedResult // on their way
+	small    *lruCache[*cachedResult]
+	large    *lruCache[*cachedResult]
 }
 
 const (
-	kept      = 32               // answers, beside the large ones of forms
-	keptLarge = 2                // of these, for one user: what is shown, and the view before, which listens until it is gone
-	patience  = 5 * time.Minute  // for one
-	share     = 10               // an answer counts for so many times as long as it took
-	ofMany    = 30 * time.Second // and no longer where many ask: a right may have been withdrawn
+	maxResults      = 32               // answers, beside the large ones of forms
+	maxLargeResults = 2                // of these, for one user: what is shown, and the view before, which listens until it is gone
+	runTimeout      = 5 * time.Minute  // for one
+	freshnessFactor = 10               // an answer counts for so many times as long as it took
+	maxResultAge    = 30 * time.Second // and no longer where many ask: a right may have been withdrawn
 )
 
-func newAnswers(config Config) *answers {
-	large := keptLarge
+func newResultCache(config Config) *resultCache {
+	large := maxLargeResults
 	if config.Token == "" {
-		large = together
+		large = maxRunning
 	}
-	return &answers{source: config.Source, still: config.Still, turns: newTurns(),
-		open: map[digest]*asked{}, known: newMemory[*asked](kept), large: newMemory[*asked](large)}
+	return &resultCache{backend: config.Backend, static: config.Static, limiter: newLimiter(),
+		inFlight: map[digest]*cachedResult{}, small: newLRUCache[*cachedResult](maxResults), large: newLRUCache[*cachedResult](large)}
 }
 
 // get gives the answer to a question that was asked after a moment; with the zero time to one
 // that was asked lately. So one of many users has a large cluster read a tenth of the time at most.
 // A view does not wait for a slow answer while it has one of the last half minute.
-func (a *answers) get(ctx context.Context, user User, q question, since time.Time) (*asked, error) {
-	text, err := json.Marshal([]any{user.Token, q.verb, q.stdin})
+func (a *resultCache) get(ctx context.Context, user User, q query, since time.Time) (*cachedResult, error) {
+	text, err := json.Marshal([]any{user.Token, q.Request})
 	if err != nil {
 		return nil, err
 	}
 	key := sha256.Sum256(text)
 	a.mu.Lock()
 	one := a.find(key)
-	if one == nil || !a.still && one.old(user, since, q.drawn) {
-		own, err := a.turns.enter(user)
+	if one == nil || !a.static && one.stale(user, since, q.live) {
+		own, err := a.limiter.enter(user)
 		if err != nil {
 			a.mu.Unlock()
 			return nil, err
 		}
-		one = &asked{began: time.Now(), done: make(chan struct{}), before: one.last()}
-		a.open[key] = one
-		go a.ask(key, one, own, user, q)
+		one = &cachedResult{began: time.Now(), done: make(chan struct{}), previous: one.last()}
+		a.inFlight[key] = one
+		go a.run(key, one, own, user, q)
 	}
-	if last := one.last(); q.drawn && since.IsZero() && last != nil && last.slow() && time.Since(last.began) < ofMany {
+	if last := one.last(); q.live && since.IsZero() && last != nil && last.slow() && time.Since(last.began) < maxResultAge {
 		one = last
 	}
 	a.mu.Unlock()
@@ -90,43 +80,37 @@ func (a *answers) get(ctx context.Context, user User, q question, since time.Tim
 	}
 }
 
-// ask goes on when the one who asked has left: the next one gets the answer.
-func (a *answers) ask(key digest, one *asked, own *queue, user User, q question) {
-	a.turns.wait(own)
-	ctx, stop := context.WithTimeout(context.Background(), patience)
+// run goes on when the one who asked has left: the next one gets the answer.
+func (a *resultCache) run(key digest, one *cachedResult, own *queue, user User, q query) {
+	a.limiter.wait(own)
+	ctx, stop := context.WithTimeout(context.Background(), runTimeout)
 	defer stop()
 	defer func() {
 		if fault := recover(); fault != nil {
-			one.Answer = Answer{Error: fmt.Sprintf("affinityctl %s has a fault: %v", q.verb[0], fault), Code: codeCluster}
+			one.Result = Result{Error: fmt.Sprintf("affinityctl %s has a fault: %v", q.Command, fault), Code: exit.CodeUnavailable}
 		}
 		one.ended = time.Now()
 		a.mu.Lock()
-		one.before = nil
+		one.previous = nil
 		close(one.done)
-		a.keep(key, one, user, q)
+		a.store(key, one, user, q)
 		a.mu.Unlock()
-		a.turns.leave(user, own)
+		a.limiter.leave(user, own)
 	}()
-	one.Answer = a.source.Ask(ctx, user, q.verb, q.stdin)
+	one.Result = a.backend.Run(ctx, user, q.Request)
 }
 
-// fault is why there is no answer, for people.
-type fault struct {
+// httpError is why there is no answer, for people.
+type httpError struct {
 	status int
 	why    string
 }
 
-func (f *fault) Error() string { return f.why }
-
-// The exit codes of affinityctl that have a status of their own.
-const (
-	codeNo      = 1
-	codeCluster = 4
-)
+func (f *httpError) Error() string { return f.why }
 
 // statusOf is what a browser is told of an error.
 func statusOf(err error) int {
-	var f *fault
+	var f *httpError
 	if errors.As(err, &f) {
 		return f.status
 	}
@@ -135,10 +119,10 @@ func statusOf(err error) int {
 
 type digest = [sha256.Size]byte
 
-// memory has what is known of the last questions, or tokens, by their sums.
-type memory[V any] = lru.Cache[digest, V]
+// lruCache has what is known of the last questions, or tokens, by their sums.
+type lruCache[V any] = lru.Cache[digest, V]
 
-func newMemory[V any](size int) *memory[V] {
+func newLRUCache[V any](size int) *lruCache[V] {
 	m, err := lru.New[digest, V](size)
 	if err != nil {
 		panic(err) // the size is positive
@@ -147,78 +131,77 @@ func newMemory[V any](size int) *memory[V] {
 }
 
 // find is the question as it was asked last; nil for none. The lock is held.
-func (a *answers) find(key digest) *asked {
+func (a *resultCache) find(key digest) *cachedResult {
 	large, _ := a.large.Get(key)
-	other, _ := a.known.Get(key)
-	return cmp.Or(a.open[key], large, other)
+	other, _ := a.small.Get(key)
+	return cmp.Or(a.inFlight[key], large, other)
 }
 
-// keep remembers an answer, unless the question was asked again meanwhile. One for a token is
+// store remembers an answer, unless the question was asked again meanwhile. One for a token is
 // forgotten when it counts no more: there are any number of tokens. The lock is held.
-func (a *answers) keep(key digest, one *asked, user User, q question) {
-	if a.open[key] != one {
+func (a *resultCache) store(key digest, one *cachedResult, user User, q query) {
+	if a.inFlight[key] != one {
 		return
 	}
-	delete(a.open, key)
-	a.forget(key)
+	delete(a.inFlight, key)
+	a.remove(key)
 	if q.large && one.Report != nil {
 		a.large.Add(key, one)
 	} else {
-		a.known.Add(key, one)
+		a.small.Add(key, one)
 	}
 	if ended := one.ended; user.Token != "" { // the timer is not to hold the answer
-		time.AfterFunc(ofMany, func() { a.expire(key, ended) })
+		time.AfterFunc(maxResultAge, func() { a.expire(key, ended) })
 	}
 }
 
-func (a *answers) expire(key digest, ended time.Time) {
+func (a *resultCache) expire(key digest, ended time.Time) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	large, _ := a.large.Peek(key)
-	other, _ := a.known.Peek(key)
+	other, _ := a.small.Peek(key)
 	if one := cmp.Or(large, other); one != nil && one.ended.Equal(ended) {
-		a.forget(key)
+		a.remove(key)
 	}
 }
 
-func (a *answers) forget(key digest) {
+func (a *resultCache) remove(key digest) {
 	a.large.Remove(key)
-	a.known.Remove(key)
+	a.small.Remove(key)
 }
 
-// asked is a question that is, or was, on its way.
-type asked struct {
+// cachedResult is a question that is, or was, on its way.
+type cachedResult struct {
 	began, ended time.Time
 	done         chan struct{}
-	before       *asked // the answer before, until this one is there
-	Answer
+	previous     *cachedResult // the answer before, until this one is there
+	Result
 }
 
-// chosen is the part of the report that the question is about.
-func (o *asked) chosen(q question) (output.Report, error) {
+// filteredReport is the part of the report that the question is about.
+func (o *cachedResult) filteredReport(q query) (output.Report, error) {
 	if o.Report == nil {
 		status := http.StatusBadRequest
 		switch o.Code {
-		case codeNo:
+		case exit.CodeNegative:
 			status = http.StatusNotFound
-		case codeCluster:
+		case exit.CodeUnavailable:
 			status = http.StatusBadGateway
 		}
-		return nil, &fault{status, o.Error}
+		return nil, &httpError{status, o.Error}
 	}
-	chooser, ok := o.Report.(output.Chooser)
-	if !ok {
+	if q.filter == nil {
 		return o.Report, nil
 	}
-	report, err := chooser.Choose(func(flag string) string { return q.choice[flag] })
+	report, err := q.filter(o.Report)
 	if err != nil {
-		return nil, &fault{http.StatusBadRequest, err.Error()}
+		return nil, &httpError{http.StatusBadRequest, err.Error()}
 	}
 	return report, nil
 }
 
 // last is the newest answer that there is to the question; nil for none.
-func (o *asked) last() *asked {
+func (o *cachedResult) last() *cachedResult {
 	if o == nil {
 		return nil
 	}
@@ -226,24 +209,24 @@ func (o *asked) last() *asked {
 	case <-o.done:
 		return o
 	default:
-		return o.before
+		return o.previous
 	}
 }
 
 // slow says that an answer is worth showing while the next is on its way.
-func (o *asked) slow() bool { return o.Report != nil && o.took() > 100*time.Millisecond }
+func (o *cachedResult) slow() bool { return o.Report != nil && o.took() > 100*time.Millisecond }
 
-// old says that the question is to be asked again. A view that renews itself does so when something
+// stale says that the question is to be asked again. A view that renews itself does so when something
 // has changed, so a look at it need not take the processor from the browser that draws it.
-func (o *asked) old(user User, since time.Time, drawn bool) bool {
+func (o *cachedResult) stale(user User, since time.Time, drawn bool) bool {
 	if !since.IsZero() {
 		return o.began.Before(since)
 	}
 	select {
 	case <-o.done:
-		counts := rest(user, o.took())
+		counts := cooldown(user, o.took())
 		if user.Token != "" || drawn {
-			counts = min(share*o.took(), ofMany)
+			counts = min(freshnessFactor*o.took(), maxResultAge)
 		}
 		return time.Since(o.ended) > counts
 	default:
@@ -251,13 +234,13 @@ func (o *asked) old(user User, since time.Time, drawn bool) bool {
 	}
 }
 
-// rest is for how long a question is not asked again that took so long. What the one user of a page
+// cooldown is for how long a question is not asked again that took so long. What the one user of a page
 // asks of is held, so no cluster is to be spared.
-func rest(user User, took time.Duration) time.Duration {
+func cooldown(user User, took time.Duration) time.Duration {
 	if user.Token == "" {
-		return max(took, min(share*took, time.Second/2))
+		return max(took, min(freshnessFactor*took, time.Second/2))
 	}
-	return share * took
+	return freshnessFactor * took
 }
 
-func (o *asked) took() time.Duration { return o.ended.Sub(o.began) }
+func (o *cachedResult) took() time.Duration { return o.ended.Sub(o.began) }

@@ -1,57 +1,34 @@
 package ui
 
-type tenantList struct {
-	Tenants []tenant
-	Notes   []string
-}
+import (
+	"net/http"
+	"slices"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
+)
 
 type tenantsView struct {
-	tenantList
+	tenants.Report
 	pages
 }
 
-type tenant struct {
-	Namespace, Name, Default, DefaultFrom, Fence string
-	Depth                                        int
-	Restricted, Missing                          bool
-	Allowed, AllowedFrom                         []string
+func queryTenants(*http.Request) (query, error) {
+	return query{Request: newRequest("tenants", tenants.Run, tenants.Options{})}, nil
 }
 
-func fillTenants(l *look, q question) (any, error) {
-	found, err := read[tenantList](l, q)
-	top := mostDeep
+func fillTenants(l *viewRequest, q query) (any, error) {
+	found, err := read[tenants.Report](l, q)
+	top := maxTenantDepth
 	for _, t := range found.Tenants {
 		top = min(top, t.Depth)
 	}
+	found.Tenants = slices.Clone(found.Tenants) // the cached report keeps its depths
 	for i := range found.Tenants {
-		found.Tenants[i].Depth = min(found.Tenants[i].Depth-top, mostDeep)
+		found.Tenants[i].Depth = min(found.Tenants[i].Depth-top, maxTenantDepth)
 	}
-	v := &tenantsView{tenantList: found}
+	v := &tenantsView{Report: found}
 	v.Tenants, v.pages = paged(l, found.Tenants)
 	return v, err
 }
 
-const mostDeep = 6 // for which the style sheet has room
-
-type denialList struct {
-	Denials []denial
-	Notes   []string
-}
-
-type denialsView struct {
-	denialList
-	pages
-}
-
-type denial struct {
-	Namespace, Release, Reason, Message, First, Last string
-	Objects                                          []string
-	Count                                            int
-}
-
-func fillDenials(l *look, q question) (any, error) {
-	found, err := read[denialList](l, q)
-	v := &denialsView{denialList: found}
-	v.Denials, v.pages = paged(l, found.Denials)
-	return v, err
-}
+const maxTenantDepth = 6 // for which the style sheet has room

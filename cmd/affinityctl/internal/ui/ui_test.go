@@ -12,53 +12,99 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/classes"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/impact"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/maintain"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/preview"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// report is what a verb of the tests answers; its JSON is the text.
+// report stands in for the report of a command that no view renders.
 type report string
 
 func (r report) Text(int) string { return string(r) }
 
-func (r report) MarshalJSON() ([]byte, error) { return []byte(r), nil }
-
-// verbs answers by the first word of the question, and counts.
-type verbs struct {
+// fakeBackend answers by the first word of the question, and counts.
+type fakeBackend struct {
 	mu    sync.Mutex
 	says  map[string]string
 	asked []string
 	users []User
 }
 
-func (v *verbs) Ask(_ context.Context, user User, verb []string, _ string) Answer {
+func (v *fakeBackend) Run(_ context.Context, user User, request Request) Result {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.asked, v.users = append(v.asked, strings.Join(verb, " ")), append(v.users, user)
-	said, ok := v.says[verb[0]]
+	v.asked, v.users = append(v.asked, fmt.Sprint(request.Command, " ", request.Options)), append(v.users, user)
+	said, ok := v.says[request.Command]
 	switch {
 	case !ok:
-		return Answer{Error: "the cluster is away", Code: codeCluster}
+		return Result{Error: "the cluster is away", Code: exit.CodeUnavailable}
 	case said == "panic":
 		panic("on purpose")
 	}
-	return Answer{Report: report(said)}
+	return Result{Report: decodeReport(request.Options, said)}
 }
 
-// Share takes what stands before a dot for who has the token.
-func (v *verbs) Share(_ context.Context, token string) (string, error) {
+// decodeReport decodes JSON into the report type of the command that takes options.
+func decodeReport(options any, text string) output.Report {
+	var into output.Report
+	switch options.(type) {
+	case nodes.Options:
+		into = &nodes.Report{}
+	case nodes.DescribeOptions:
+		into = &nodes.Detail{Node: &corev1.Node{}}
+	case classes.DescribeOptions:
+		into = &classes.Detail{}
+	case releases.Options:
+		into = &releases.Report{}
+	case tenants.Options:
+		into = &tenants.Report{}
+	case denials.Options:
+		into = &denials.Report{}
+	case preview.Options:
+		into = &preview.Report{}
+	case drain.Options:
+		into = &drain.Report{}
+	case maintain.Options:
+		into = &maintain.Report{}
+	case impact.Options:
+		into = &impact.Report{ImpactReport: &audit.ImpactReport{}}
+	default:
+		return report(text)
+	}
+	if err := json.Unmarshal([]byte(text), into); err != nil {
+		panic(err)
+	}
+	return into
+}
+
+// QuotaKey takes what stands before a dot for who has the token.
+func (v *fakeBackend) QuotaKey(_ context.Context, token string) (string, error) {
 	who, _, _ := strings.Cut(token, ".")
 	return who, nil
 }
 
-func (v *verbs) Watch(context.Context, User, []string, func(time.Time, error)) {}
+func (v *fakeBackend) Watch(context.Context, User, []string, func(time.Time, error)) {}
 
 const (
 	host  = "127.0.0.1:8005"
 	token = "the-token"
 )
 
-func open(t *testing.T, source *verbs) http.Handler {
+func open(t *testing.T, source *fakeBackend) http.Handler {
 	t.Helper()
-	return New(Config{Source: source, Of: "a dump", Still: true, Token: token, Hosts: []string{host}, Say: func(text string) { t.Log(text) }})
+	return New(Config{Backend: source, Subject: "a dump", Static: true, Token: token, Hosts: []string{host}, LogError: func(text string) { t.Log(text) }})
 }
 
 // call asks as a browser that has been let in, unless change takes that away.
@@ -104,7 +150,7 @@ func TestWhoMayNotLookIsToldSoAndSeesNothing(t *testing.T) {
 		{"another method", "DELETE", "/nodes", nil, 404, "no such page"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			source := &verbs{says: map[string]string{"nodes": twoNodes}}
+			source := &fakeBackend{says: map[string]string{"nodes": twoNodes}}
 			w := call(open(t, source), tt.method, tt.target, "", tt.change)
 			if tt.status != 0 && w.Code != tt.status || w.Code == http.StatusOK || !strings.Contains(w.Body.String(), tt.says) {
 				t.Errorf("%d: %s", w.Code, w.Body)
@@ -117,12 +163,12 @@ func TestWhoMayNotLookIsToldSoAndSeesNothing(t *testing.T) {
 }
 
 func TestTheTokenIsChangedForACookieAndLeavesTheURL(t *testing.T) {
-	w := call(open(t, &verbs{}), "GET", "/nodes?class=dc1&token="+token, "", func(r *http.Request) { r.Header.Del("Cookie") })
+	w := call(open(t, &fakeBackend{}), "GET", "/nodes?class=dc1&token="+token, "", func(r *http.Request) { r.Header.Del("Cookie") })
 	cookie := w.Header().Get("Set-Cookie")
 	if w.Code != 303 || w.Header().Get("Location") != "/nodes?class=dc1" || !strings.Contains(cookie, "HttpOnly") || !strings.Contains(cookie, "SameSite=Lax") {
 		t.Errorf("%d %v", w.Code, w.Header())
 	}
-	if w := call(open(t, &verbs{}), "GET", "//evil.example/?token="+token, "", nil); strings.HasPrefix(w.Header().Get("Location"), "//") {
+	if w := call(open(t, &fakeBackend{}), "GET", "//evil.example/?token="+token, "", nil); strings.HasPrefix(w.Header().Get("Location"), "//") {
 		t.Errorf("sent elsewhere: %v", w.Header())
 	}
 }
@@ -134,7 +180,7 @@ func TestNamesAreTextWhateverTheyAre(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := string(encoded)
-	source := &verbs{says: map[string]string{
+	source := &fakeBackend{says: map[string]string{
 		"nodes":    strings.ReplaceAll(twoNodes, `"dc1"`, text),
 		"denials":  fmt.Sprintf(`{"denials":[{"namespace":%[1]s,"release":%[1]s,"objects":[%[1]s],"reason":%[1]s,"message":%[1]s,"count":1,"last":"now"}]}`, text),
 		"releases": fmt.Sprintf(`{"releases":[{"namespace":%[1]s,"name":%[1]s,"class":%[1]s,"verdict":"Denied","parts":[{"object":{"kind":%[1]s,"name":%[1]s},"node":%[1]s,"message":%[1]s,"verdict":"Denied","lineage":{"branches":[{"hops":[{"kind":%[1]s,"name":%[1]s}]}]}}]}]}`, text),
@@ -158,7 +204,7 @@ func TestNamesAreTextWhateverTheyAre(t *testing.T) {
 
 func TestWhatCannotBeReadIsASentence(t *testing.T) {
 	for says, want := range map[string]string{"": "the cluster is away", "panic": "affinityctl nodes has a fault"} {
-		source := &verbs{says: map[string]string{}}
+		source := &fakeBackend{says: map[string]string{}}
 		if says != "" {
 			source.says["nodes"] = says
 		}
@@ -170,7 +216,7 @@ func TestWhatCannotBeReadIsASentence(t *testing.T) {
 }
 
 func TestAFormThatIsTooLongIsRefused(t *testing.T) {
-	source := &verbs{}
+	source := &fakeBackend{}
 	w := call(open(t, source), "POST", "/preview", "manifest="+strings.Repeat("a", 10<<20), nil)
 	if w.Code != http.StatusRequestEntityTooLarge || len(source.asked) > 0 {
 		t.Errorf("%d, asked %q", w.Code, source.asked)
@@ -178,7 +224,7 @@ func TestAFormThatIsTooLongIsRefused(t *testing.T) {
 }
 
 func TestBehindAProxyEachAsksWithHisOwnToken(t *testing.T) {
-	source := &verbs{says: map[string]string{"nodes": twoNodes}}
+	source := &fakeBackend{says: map[string]string{"nodes": twoNodes}}
 	as := func(token string) func(*http.Request) {
 		return func(r *http.Request) {
 			if token != "" {
@@ -187,7 +233,7 @@ func TestBehindAProxyEachAsksWithHisOwnToken(t *testing.T) {
 		}
 	}
 	synctest.Test(t, func(t *testing.T) { // by the real clock an answer of a microsecond may be old within one look
-		handler := New(Config{Source: source, Of: "a cluster", Say: func(string) {}})
+		handler := New(Config{Backend: source, Subject: "a cluster", LogError: func(string) {}})
 		for token, status := range map[string]int{"": 401, "jane": 200, "joe": 200} {
 			if w := call(handler, "GET", "/nodes", "", as(token)); w.Code != status {
 				t.Errorf("%q: %d", token, w.Code)
@@ -200,7 +246,7 @@ func TestBehindAProxyEachAsksWithHisOwnToken(t *testing.T) {
 }
 
 func TestAFilterCostsNoQuestion(t *testing.T) {
-	source := &verbs{says: map[string]string{"nodes": twoNodes}}
+	source := &fakeBackend{says: map[string]string{"nodes": twoNodes}}
 	handler := open(t, source)
 	for _, target := range []string{"/nodes", "/nodes?class=dc1", "/nodes?sort=cpu&page=7", "/nodes?namespace=any"} {
 		if w := call(handler, "GET", target, "", nil); w.Code != 200 {
@@ -214,7 +260,7 @@ func TestAFilterCostsNoQuestion(t *testing.T) {
 
 func TestFewLargeAnswersAreKeptAndPushOutNoOther(t *testing.T) {
 	for _, form := range []string{"/preview?manifest=", "/preview?object=pod/p", "/drain?node=n", "/drain?node=a,n", "/drain?class=c", "/impact?manifest="} {
-		source := &verbs{says: map[string]string{"nodes": twoNodes, "preview": "{}", "drain": "{}", "maintain": "{}", "impact": "{}"}}
+		source := &fakeBackend{says: map[string]string{"nodes": twoNodes, "preview": "{}", "drain": "{}", "maintain": "{}", "impact": "{}"}}
 		handler := open(t, source)
 		asks := func(target string) bool {
 			before := len(source.asked)
@@ -222,20 +268,20 @@ func TestFewLargeAnswersAreKeptAndPushOutNoOther(t *testing.T) {
 			return len(source.asked) > before
 		}
 		asks("/nodes")
-		for i := range 2 * kept {
+		for i := range 2 * maxResults {
 			asks(fmt.Sprint(form, i))
 		}
-		if asks("/nodes") || asks(fmt.Sprint(form, 2*kept-2, "&page=2")) {
+		if asks("/nodes") || asks(fmt.Sprint(form, 2*maxResults-2, "&page=2")) {
 			t.Errorf("%s: %q is asked again", form, source.asked[len(source.asked)-1])
 		}
-		if !asks(fmt.Sprint(form, 2*kept-3)) {
+		if !asks(fmt.Sprint(form, 2*maxResults-3)) {
 			t.Errorf("%s: more than two answers are kept", form)
 		}
 	}
 }
 
 func TestAViewTellsWhatAnyOfItsAnswersLacks(t *testing.T) {
-	source := &verbs{says: map[string]string{"nodes": twoNodes,
+	source := &fakeBackend{says: map[string]string{"nodes": twoNodes,
 		"releases": `{"releases":[],"notes":["Pods were not read"]}`,
 		"classes":  `{"name":"dc1","notes":["Tenants were not read"]}`,
 		"denials":  `{"denials":[],"notes":["Events were not read"]}`,
@@ -256,7 +302,7 @@ func TestAViewTellsWhatAnyOfItsAnswersLacks(t *testing.T) {
 func TestWhatBreaksItsClassIsNotShownAsKept(t *testing.T) {
 	for reason, kept := range map[string]bool{`"ContractKept"`: true, `"ContractBroken","message":"it is only recorded"`: false, `"Exempt"`: false} {
 		stand := `"verdict":"Allowed","reason":` + reason
-		handler := open(t, &verbs{says: map[string]string{"denials": "{}",
+		handler := open(t, &fakeBackend{says: map[string]string{"denials": "{}",
 			"releases": fmt.Sprintf(`{"releases":[{"name":"web","verdict":"Allowed","spared":%d,"parts":[{%s}]}]}`, map[bool]int{false: 1}[kept], stand),
 			"impact":   `{"changes":[{"before":{"verdict":"Denied"},"after":{` + stand + `}}]}`,
 		}})
@@ -270,7 +316,7 @@ func TestWhatBreaksItsClassIsNotShownAsKept(t *testing.T) {
 
 // A browser ends the lines of a form as DOS did.
 func TestAFormIsGivenBackAsItWasWritten(t *testing.T) {
-	handler := open(t, &verbs{says: map[string]string{"preview": "{}", "impact": "{}"}})
+	handler := open(t, &fakeBackend{says: map[string]string{"preview": "{}", "impact": "{}"}})
 	for _, target := range []string{"/preview", "/impact"} {
 		if body := call(handler, "GET", target+"?manifest=a%0D%0Ab", "", nil).Body.String(); !strings.Contains(body, ">a\nb</textarea>") {
 			t.Errorf("%s: %s", target, body[strings.Index(body, "<textarea"):][:120])

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
 )
 
 // zones is a map of the cluster: the nodes of each zone as tiles.
@@ -28,30 +30,30 @@ type tile struct {
 func (t tile) NameLine() int { return t.Y + 16 }
 
 const (
-	zoneLabel  = "topology.kubernetes.io/zone"
-	zoneHead   = 22
-	mapWidth   = 960
-	tileGap    = 6
-	fewTiles   = 60  // have their names on them
-	mostTiles  = 600 // more nodes than that are told by their number alone
-	tileHeight = 24
+	zoneLabel        = "topology.kubernetes.io/zone"
+	zoneHead         = 22
+	mapWidth         = 960
+	tileGap          = 6
+	maxLabelledTiles = 60  // have their names on them
+	maxTiles         = 600 // more nodes than that are told by their number alone
+	tileHeight       = 24
 )
 
-func sorted[V any](of map[string]V) []string { return slices.Sorted(maps.Keys(of)) }
+func sortedKeys[V any](of map[string]V) []string { return slices.Sorted(maps.Keys(of)) }
 
-// mapOf draws the nodes by their zones, with those marked that are meant.
-func mapOf(nodes []node, meant func(*node) bool) zones {
-	by := map[string][]*node{}
-	for i := range nodes {
-		name := cmp.Or(nodes[i].Labels[zoneLabel], "no zone")
-		by[name] = append(by[name], &nodes[i])
+// zoneMap draws the nodes by their zones, with those marked that are meant.
+func zoneMap(all []nodes.Node, meant func(*nodes.Node) bool) zones {
+	by := map[string][]*nodes.Node{}
+	for i := range all {
+		name := cmp.Or(all[i].Labels[zoneLabel], "no zone")
+		by[name] = append(by[name], &all[i])
 	}
 	side := tileHeight
-	if len(nodes) <= fewTiles {
+	if len(all) <= maxLabelledTiles {
 		side = (mapWidth+tileGap)/6 - tileGap
 	}
 	found, row := zones{Width: mapWidth}, (mapWidth+tileGap)/(side+tileGap)
-	for _, name := range sorted(by) {
+	for _, name := range sortedKeys(by) {
 		z := zone{Name: name, Y: found.Height + 14, All: len(by[name])}
 		for i, n := range by[name] {
 			t := tile{box: box{X: i % row * (side + tileGap), Y: found.Height + zoneHead + i/row*(tileHeight+tileGap), W: side, H: tileHeight, Name: n.Name, Link: path("nodes", n.Name)}}
@@ -62,7 +64,7 @@ func mapOf(nodes []node, meant func(*node) bool) zones {
 			if side > tileHeight {
 				t.Text = t.Short(side / 8)
 			}
-			if len(nodes) <= mostTiles {
+			if len(all) <= maxTiles {
 				z.Tiles = append(z.Tiles, t)
 			}
 		}

@@ -8,8 +8,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apilabels "k8s.io/apimachinery/pkg/labels"
-
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 // utilization is how much of a resource is requested, 1 for all; 0 of one that the node has not.
@@ -19,11 +17,6 @@ func (u *Usage) utilization(name string) float64 {
 		return 0
 	}
 	return float64(u.asked[resource]) / float64(u.amounts[resource])
-}
-
-// Choose is Filter for the web UI.
-func (l *Report) Choose(flag func(name string) string) (output.Report, error) {
-	return l.Filter(Filter{Class: flag("class"), Taint: flag("taint"), Selector: flag("selector"), SortBy: flag("sort-by")})
 }
 
 // Filter selects and orders nodes. An empty field matches all.

@@ -105,7 +105,6 @@ func (o *command) run(cmd *cobra.Command, args []string) (err error) {
 	if o.MaxReasons, err = o.parseReasons(); err != nil {
 		return err
 	}
-	o.MaxEvaluations, _ = cmd.Context().Value(cmdutil.JudgedKey{}).(int)
 	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)
 	if err != nil {
 		return err

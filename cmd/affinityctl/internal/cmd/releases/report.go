@@ -8,7 +8,6 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
@@ -131,11 +130,6 @@ func (r *Report) complete() bool {
 
 func newPart(s *audit.Standing) Part {
 	return Part{Object: s.Object, Path: s.Path, Node: s.Node, Class: s.Class, Verdict: s.Verdict, Reason: s.Reason, Outside: s.Outside, Message: s.Message}
-}
-
-// Choose is Filter for the web UI.
-func (r *Report) Choose(flag func(name string) string) (output.Report, error) {
-	return r.Filter(Filter{Class: flag("class"), Verdict: flag("verdict"), Node: flag("node")})
 }
 
 // Filter selects releases. An empty field matches all.

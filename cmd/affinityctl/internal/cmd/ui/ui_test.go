@@ -1,4 +1,4 @@
-package root_test
+package ui_test
 
 import (
 	"bytes"

@@ -1,0 +1,121 @@
+package ui
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"log"
+	"net"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/ui"
+)
+
+// Options select where the web UI listens and how it authenticates.
+type Options struct {
+	Address     string
+	Port        int      // 0 for any free port
+	BehindProxy bool     // use the bearer token of each request, and no other credentials
+	Hosts       []string // with BehindProxy, the accepted Host headers; empty for any
+}
+
+// Run serves the web UI until ctx is cancelled. It prints the address to stdout once it is ready.
+func Run(ctx context.Context, src *source.Source, o Options, stdout io.Writer) error {
+	of, err := o.subject(src)
+	if err != nil {
+		return err
+	}
+	listener, err := net.Listen("tcp", net.JoinHostPort(o.Address, strconv.Itoa(o.Port)))
+	if errors.Is(err, syscall.EADDRINUSE) {
+		err = fmt.Errorf("port %d is in use: name another with --port, or none", o.Port)
+	}
+	if err != nil {
+		return err
+	}
+	defer listener.Close()
+	fmt.Fprintf(src.Stderr, "Reading %s.\n", of)
+	logError := newErrorLogger(src.Stderr)
+	backend := ui.NewSourceBackend(src, o.BehindProxy, logError)
+	if err := backend.Load(ctx); err != nil || ctx.Err() != nil {
+		return err
+	}
+	at := listener.Addr().String()
+	config := ui.Config{Backend: backend, Subject: of, Static: len(src.Files) > 0, Hosts: o.Hosts, LogError: logError}
+	opened := fmt.Sprintf("The page answers on %s, with the bearer token of each request.\n", at)
+	if !o.BehindProxy {
+		_, port, _ := net.SplitHostPort(at)
+		config.Token, config.Hosts = rand.Text(), []string{at, "localhost:" + port}
+		opened = fmt.Sprintf("The page is at\n  http://%s/?token=%s\nIt reads with your own rights and writes nothing. Ctrl-C ends it.\n", at, config.Token)
+	}
+	handler := ui.New(config)
+	ui.Prefetch(ctx, handler)
+	fmt.Fprint(stdout, opened)
+	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute, IdleTimeout: 2 * time.Minute,
+		MaxHeaderBytes: 64 << 10, ErrorLog: log.New(io.Discard, "", 0)}
+	context.AfterFunc(ctx, func() { _ = server.Close() })
+	if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+		return err
+	}
+	return nil
+}
+
+// subject says what is shown, and refuses what could not be, or not safely.
+func (o *Options) subject(src *source.Source) (string, error) {
+	host := net.ParseIP(o.Address)
+	switch {
+	case !o.BehindProxy && (host == nil || !host.IsLoopback()):
+		return "", fmt.Errorf("--address %s: the page shows your rights to whoever reaches it, so it answers on a loopback address alone, unless it is --behind-proxy", o.Address)
+	case o.BehindProxy && *src.APIServer == "":
+		return "", errors.New("--behind-proxy needs --server: no kubeconfig is read, whose credentials could be taken for the user's")
+	case o.BehindProxy && !strings.HasPrefix(*src.APIServer, "https://"):
+		return "", errors.New("--behind-proxy needs a --server with https://: to any other the token of a user is not sent")
+	case o.BehindProxy && len(src.Files) > 0:
+		return "", errors.New("--behind-proxy would show a --snapshot to whoever names any token, since no API server is asked: leave one out")
+	case slices.Contains(src.Files, "-"):
+		return "", errors.New("--snapshot -: name a file")
+	case len(src.Files) > 0:
+		names := make([]string, len(src.Files))
+		for i, file := range src.Files {
+			names[i] = filepath.Base(file)
+		}
+		return strings.Join(names, ", "), files.CheckStdinOnce(src.Files...)
+	case o.BehindProxy:
+		return *src.APIServer, nil
+	}
+	cluster, err := src.Connect()
+	if err != nil {
+		return "", err
+	}
+	if raw, err := src.ToRawKubeConfigLoader().RawConfig(); err == nil && *src.Context == "" && raw.CurrentContext != "" {
+		return raw.CurrentContext, nil
+	}
+	if *src.Context != "" {
+		return *src.Context, nil
+	}
+	return cluster.Config.Host, nil
+}
+
+// newErrorLogger writes a fault once, until there is another one.
+func newErrorLogger(w io.Writer) func(string) {
+	said := make(chan string, 1)
+	said <- ""
+	return func(fault string) {
+		last := <-said
+		if fault != last && fault != "" {
+			fmt.Fprintf(w, "error: %s\n", output.Line(bounded.Shorten(fault, 1<<10))) // it may repeat what anybody asked
+		}
+		said <- fault
+	}
+}

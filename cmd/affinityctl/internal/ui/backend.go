@@ -1,0 +1,150 @@
+package ui
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	authenticationv1 "k8s.io/api/authentication/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	authentication "k8s.io/client-go/kubernetes/typed/authentication/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+)
+
+// SourceBackend is the Backend that runs commands on a cluster or on files.
+type SourceBackend struct {
+	base     *source.Source
+	proxied  bool
+	logError func(string)
+	cache    source.Cache // filled by Load
+}
+
+// NewSourceBackend returns a backend that reads what base reads. If proxied is set, each request
+// uses its user's token instead of the credentials of base. logError receives every failure to
+// read the cluster, and "" after a success.
+func NewSourceBackend(base *source.Source, proxied bool, logError func(string)) *SourceBackend {
+	return &SourceBackend{base: base, proxied: proxied, logError: logError}
+}
+
+// sourceFor returns a new source with the permissions of user.
+func (b *SourceBackend) sourceFor(user User) *source.Source {
+	if b.proxied {
+		return b.base.ForkWithToken(user.Token)
+	}
+	return b.base.Fork()
+}
+
+// Run runs a command with the permissions of user.
+func (b *SourceBackend) Run(ctx context.Context, user User, request Request) Result {
+	if err := checkInputLimits(request.Stdin); err != nil {
+		return Result{Error: err.Error(), Code: exit.CodeUsage}
+	}
+	var messages strings.Builder
+	src := b.sourceFor(user)
+	src.Namespace, src.Stdin, src.Stderr = &request.Namespace, strings.NewReader(request.Stdin), &messages
+	src.Cache = b.cache
+	src.Cache.Lease = &feed.SnapshotLease{}
+	report, err := request.run(ctx, src)
+	src.Cache.Lease.Return() // not deferred: a panic may leave the snapshot half modified
+	if err != nil {
+		messages.WriteString(output.Visible(err.Error()))
+	}
+	result := Result{Report: report, Error: strings.TrimSpace(messages.String()), Code: exit.CodeOf(err)}
+	switch result.Code {
+	case exit.CodeUnavailable:
+		b.logError(result.Error)
+	case 0:
+		b.logError("")
+	}
+	return result
+}
+
+// QuotaKey asks the API server whose a token is. Who has one namespace can make any number of accounts
+// and of tokens, and a tenant of namespaces too: all of these have one share.
+func (b *SourceBackend) QuotaKey(ctx context.Context, token string) (string, error) {
+	found, err := b.sourceFor(User{Token: token}).Connect()
+	if err != nil {
+		return "", err
+	}
+	asker, err := authentication.NewForConfig(found.Config)
+	if err != nil {
+		return "", err
+	}
+	self, err := asker.SelfSubjectReviews().Create(ctx, &authenticationv1.SelfSubjectReview{}, metav1.CreateOptions{})
+	switch {
+	case apierrors.IsUnauthorized(err):
+		return "", nil
+	case err != nil:
+		return "", fmt.Errorf("ask the API server who you are: %w", err)
+	}
+	if namespace, _, is := affinityclass.ServiceAccount(self.Status.UserInfo.Username); is {
+		return "accounts of " + tenantv1.Top(namespace), nil
+	}
+	return "user " + self.Status.UserInfo.Username, nil
+}
+
+// Watch tells of changes of resources with the rights of a user.
+func (b *SourceBackend) Watch(ctx context.Context, user User, resources []string, changed func(time.Time, error)) {
+	found, err := b.sourceFor(user).Connect()
+	if err != nil {
+		changed(time.Now(), err)
+		return
+	}
+	shown, tell := map[schema.GroupKind]bool{}, mergeWatches(changed)
+	for _, resource := range resources {
+		of := schema.ParseGroupResource(resource)
+		kind, err := found.Kinds.KindFor(of.WithVersion(""))
+		_, followed := b.cache.Mirror.List(kind.GroupKind(), metav1.NamespaceDefault)
+		switch {
+		case meta.IsNoMatchError(err): // there is none of it
+		case err != nil:
+			tell(resource, time.Now(), err)
+		case followed:
+			shown[kind.GroupKind()] = true
+		default:
+			go feed.Changes(ctx, found.Config, feed.Resource{GroupVersionKind: kind, Resource: of.Resource}, func(err error) { tell(resource, time.Now(), err) })
+		}
+	}
+	if b.cache.Mirror != nil {
+		last := b.cache.Mirror.Listen(ctx, func(kind schema.GroupKind, err error) {
+			if err == nil && len(shown) > 0 || shown[kind] { // a verdict rests on more kinds than are shown
+				tell(kind.String(), time.Now(), err)
+			}
+		})
+		tell("", last, nil) // of what came before somebody listened
+	}
+}
+
+// mergeWatches tells of several watches as of one, which is lost for as long as one of them is.
+func mergeWatches(changed func(time.Time, error)) func(watch string, at time.Time, err error) {
+	var mu sync.Mutex
+	var last time.Time
+	lost := map[string]error{}
+	return func(watch string, at time.Time, err error) {
+		mu.Lock()
+		defer mu.Unlock()
+		if at.After(last) {
+			last = at
+		}
+		if lost[watch] = err; err == nil {
+			delete(lost, watch)
+		}
+		if len(lost) > 0 {
+			err = lost[slices.Min(slices.Collect(maps.Keys(lost)))]
+		}
+		changed(last, err)
+	}
+}

@@ -1,0 +1,31 @@
+package ui
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
+)
+
+type denialsView struct {
+	denials.Report
+	pages
+}
+
+// denialsQuery lists the denials of a namespace, or with "" of all.
+func denialsQuery(namespace string) query {
+	q := query{Request: newRequest("denials", denials.Run, denials.Options{})}
+	q.Namespace = namespace
+	return q
+}
+
+func queryDenials(r *http.Request) (query, error) {
+	return denialsQuery(strings.TrimSpace(r.FormValue("namespace"))), nil
+}
+
+func fillDenials(l *viewRequest, q query) (any, error) {
+	found, err := read[denials.Report](l, q)
+	v := &denialsView{Report: found}
+	v.Denials, v.pages = paged(l, found.Denials)
+	return v, err
+}

@@ -1,0 +1,51 @@
+package ui
+
+import (
+	"bytes"
+	"fmt"
+	"strings"
+
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+)
+
+// What a text may stand for that the page is given. A verb takes its files for its user's own.
+const (
+	maxInputValues = 32_768
+	maxInputBytes  = 4 << 20
+)
+
+// checkInputLimits refuses a text that is compressed, or stands for more than that. It keeps nothing of it.
+func checkInputLimits(text string) error {
+	if bounded.YAMLValues([]byte(text)) > maxInputValues {
+		return fmt.Errorf("the text may have more than %d values: ask affinityctl in a shell", maxInputValues)
+	}
+	size := 0
+	for d, err := range manifest.NewReader("standard input", strings.NewReader(text)).All() {
+		if err != nil {
+			return err
+		}
+		if size += len(d.JSON); size > maxInputBytes {
+			return fmt.Errorf("the text stands for more than %d bytes: ask affinityctl in a shell", maxInputBytes)
+		}
+		if expensive := findExpensiveQuantity(d.JSON); expensive != "" {
+			return fmt.Errorf("%q would take long to be read, if it is a quantity: ask affinityctl in a shell", bounded.Shorten(expensive, 40))
+		}
+	}
+	return nil
+}
+
+// findExpensiveQuantity is the first value of an object that is bounded.IsExpensiveQuantity; empty for none.
+func findExpensiveQuantity(object []byte) string {
+	for values := jsontext.NewDecoder(bytes.NewReader(object), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)); ; {
+		value, err := values.ReadToken()
+		if err != nil {
+			return ""
+		}
+		if text := value.String(); bounded.IsExpensiveQuantity(text) {
+			return text
+		}
+	}
+}

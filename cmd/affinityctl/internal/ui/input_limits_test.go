@@ -1,0 +1,80 @@
+package ui
+
+import (
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+)
+
+// To read 1e-99999999 takes a minute, and nothing ends it.
+func TestThePageIsGivenNoQuantityThatTakesLongToRead(t *testing.T) {
+	const pod = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"overhead":{"cpu":%s}}}`
+	for quantity, refused := range map[string]bool{
+		`"1e3"`: false, `"500m"`: false, `"1e-99999999"`: true, `" 1E\u002d99999999 "`: true, `1e-99999999`: true, `"1e99999999"`: true, `"` + strings.Repeat("1", 700_000) + `m"`: true,
+	} {
+		if err := checkInputLimits(fmt.Sprintf(pod, quantity)); (err != nil) != refused {
+			t.Errorf("%.30s: %.300v", quantity, err)
+		}
+	}
+}
+
+// A form has a MiB, and behind a proxy it is read before any right is asked for.
+func TestATextThatThePageIsGivenStandsForLittleMore(t *testing.T) {
+	b := fileBackend(previewSnapshot)
+	const node = "{apiVersion: v1, kind: Node, metadata: {name: node-a, labels: {a: b}}}\n"
+	var packed bytes.Buffer
+	packer := gzip.NewWriter(&packed)
+	if _, err := io.WriteString(packer, node); errors.Join(err, packer.Close()) != nil {
+		t.Fatal(err)
+	}
+	var repeated string
+	for i := range 8 {
+		repeated += fmt.Sprintf("{apiVersion: v1, kind: Node, metadata: {name: n%d}, spec: {podCIDRs: [&a %s%s]}}\n---\n", i, strings.Repeat("a", 8000), strings.Repeat(", *a", 100))
+	}
+	pod := func(more string) string {
+		return `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"containers":[{"name":"c","args":[` + more + `"a"]}]}}`
+	}
+	const impact, preview = "/impact", "/preview?replicas=100"
+	for _, tt := range []struct {
+		name       string
+		target     string
+		text, want string
+	}{
+		{"a node", impact, node, ""},
+		{"gzip", impact, packed.String(), "standard input"},
+		{"aliases in many documents", impact, repeated, "stands for more than"},
+		{"many values", impact, "{apiVersion: v1, kind: Node, metadata: {name: a}, spec: {podCIDRs: [a" + strings.Repeat(",a", 40_000) + "]}}", "values"},
+		{"copies", preview, pod(""), ""},
+		{"copies of many values", preview, pod(strings.Repeat(`"a",`, 1500)), "too many to place at once"},
+		{"copies of a long one", preview, pod(`"` + strings.Repeat("a", 300<<10) + `",`), "too many to place at once"},
+	} {
+		status, body := fetchJSON(b, tt.target, tt.text)
+		if (status == http.StatusOK) != (tt.want == "") || !strings.Contains(body, tt.want) {
+			t.Errorf("%s: status %d, %.200q", tt.name, status, body)
+		}
+	}
+}
+
+// Whoever can send a link to a user of the page can send it any number.
+func TestThePageIsNotAskedForMorePodsThanItCanHold(t *testing.T) {
+	b := fileBackend(previewSnapshot)
+	const pod, many = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"containers":[{"name":"c"}]}}`, "Pods are too many to place at once"
+	const deployment = `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"%s"},"spec":{"replicas":%d,"template":{"spec":{"containers":[{"name":"c"}]}}}}` + "\n---\n"
+	for _, tt := range []struct{ name, replicas, manifest, want string }{
+		{"few", "3", pod, ""},
+		{"copies of a Pod", "1001", pod, "1001 " + many},
+		{"by the manifest", "", fmt.Sprintf(deployment, "a", 1001), "Deployment a: 1001 " + many},
+		{"Machines", "", `{"apiVersion":"kairon.zyvor.dev/v1alpha1","kind":"MachineSet","metadata":{"name":"m"},"spec":{"replicas":1001}}`, "MachineSet m: 1001 " + many},
+		{"by several", "", fmt.Sprintf(deployment, "a", 600) + fmt.Sprintf(deployment, "b", 600), "1200 " + many},
+	} {
+		status, body := fetchJSON(b, "/preview?replicas="+tt.replicas, tt.manifest)
+		if (status == http.StatusOK) != (tt.want == "") || !strings.Contains(body, tt.want) {
+			t.Errorf("%s: status %d, %.200q", tt.name, status, body)
+		}
+	}
+}
