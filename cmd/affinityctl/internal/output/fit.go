@@ -5,7 +5,6 @@ import (
 	"io"
 	"os"
 	"regexp"
-	"slices"
 	"strings"
 	"text/tabwriter"
 	"unicode/utf8"
@@ -39,48 +38,16 @@ type Row struct {
 // a block for each row, a cell on each line: a terminal would tear names at its edge. The
 // first column names the row. Notes stand indented below their row and do not widen a column.
 func Table(width int, header []string, rows []Row) string {
-	return (&Rolling{Width: width, Header: header}).Part(rows)
-}
-
-// Rolling is a Table whose rows come in parts: the header stands above the first, and columns
-// get no narrower.
-type Rolling struct {
-	Width  int
-	Header []string
-
-	widest []string // of each column so far
-}
-
-// Part is the table of further rows.
-func (t *Rolling) Part(rows []Row) string {
-	above := t.widest
-	if above == nil {
-		above = t.Header
-	}
-	lines, widest := aligned(above, rows)
-	if t.Width > 0 && widest > t.Width {
-		return blocks(t.Width, t.Header, rows)
+	lines, widest := aligned(header, rows)
+	if width > 0 && widest > width {
+		return blocks(width, header, rows)
 	}
 	var b strings.Builder
-	if t.widest == nil {
-		b.WriteString(lines[0] + "\n")
-	}
+	b.WriteString(lines[0] + "\n")
 	for i, row := range rows {
-		b.WriteString(lines[i+1] + "\n" + below(row.Note, t.Width))
+		b.WriteString(lines[i+1] + "\n" + below(row.Note, width))
 	}
-	t.widen(above, rows)
 	return b.String()
-}
-
-func (t *Rolling) widen(above []string, rows []Row) {
-	t.widest = slices.Clone(above)
-	for _, row := range rows {
-		for i, cell := range row.Cells {
-			if utf8.RuneCountInString(cell) > utf8.RuneCountInString(t.widest[i]) {
-				t.widest[i] = cell
-			}
-		}
-	}
 }
 
 // blank takes the place of control characters: they may be in what a file calls an object, and

@@ -74,7 +74,7 @@ func TestNoAuthorOfAFileWritesToTheTerminal(t *testing.T) {
 	const named = `{apiVersion: v1, kind: Pod, metadata: {name: "\e[2J\x9b", namespace: shop, annotations: {affinity.cozystack.io/binary: '%s'}}, spec: {nodeName: n1, container: []}}` + "\n---\n"
 	malformed := fmt.Sprintf(named, "{")
 	for args, stdin := range map[string]string{
-		"check -f -":                               malformed + strings.Repeat("#"+strings.Repeat(" ", 1<<10)+"\n---\n", (4<<20)>>10),
+		"check -f -":                               malformed,
 		"check -f - -o github":                     malformed,
 		"nodes --snapshot -":                       malformed,
 		"binary convert":                           fmt.Sprintf(named, `{"a":1}`),
