@@ -44,7 +44,7 @@ func answers() map[string]any {
 	}
 }
 
-// The schemas in docs are those of the types: go test ./cmd/affinityctl -run Schema
+// The schemas in docs are those of the types: go test ./cmd/affinityctl/internal/root -run Schema
 // -update writes them anew.
 func TestSchemasAreThoseOfTheTypes(t *testing.T) {
 	t.Parallel()
