@@ -37,7 +37,7 @@ func parseValues(text []byte, line int) (found []rawValue, at int, err error) {
 		}
 	}
 	converted, duplicates, err := convertYAML(text)
-	if err == nil {
+	if err == nil && mayHaveTrailingContent(text, converted) {
 		err = checkTrailingContent(text)
 	}
 	if err != nil {
@@ -46,6 +46,40 @@ func parseValues(text []byte, line int) (found []rawValue, at int, err error) {
 	}
 	lines := func() map[int]int { return yamlItemLines(text, line) }
 	return []rawValue{{json: converted, line: line + firstLine(text), end: line + lastLine(text), lines: lines, duplicates: duplicates}}, 0, nil
+}
+
+// mayHaveTrailingContent reports whether checkTrailingContent is needed. That check parses the text
+// a second time, which would nearly double the cost of an ordinary manifest.
+//
+// A block mapping ends only at a line that is indented less than its first key, at a directive, or at
+// a document marker. If the text has none of those, the converter has read all of it.
+func mayHaveTrailingContent(text, converted []byte) bool {
+	if converted[0] != '{' || hasUnusualLineBreak(text) {
+		return true
+	}
+	rootIndent := -1
+	for line := range bytes.Lines(text) {
+		content := bytes.TrimLeft(line, " ")
+		indent := len(line) - len(content)
+		switch {
+		case line[0] == '%' || isMarker(line, "..."):
+			return true
+		case rootIndent >= 0 && (isMarker(line, "---") || indent < rootIndent && len(bytes.TrimRight(content, "\r\n")) > 0):
+			return true
+		case rootIndent < 0 && hasContent(line):
+			if first := content[0]; (first < 'a' || first > 'z') && (first < 'A' || first > 'Z') {
+				return true // not a plain key, so possibly not a block mapping
+			}
+			rootIndent = indent
+		}
+	}
+	return rootIndent < 0
+}
+
+// hasUnusualLineBreak reports whether text has a YAML line break other than \n or \r\n.
+func hasUnusualLineBreak(text []byte) bool {
+	return bytes.Count(text, []byte("\r")) != bytes.Count(text, []byte("\r\n")) ||
+		bytes.Contains(text, []byte("\u0085")) || bytes.Contains(text, []byte("\u2028")) || bytes.Contains(text, []byte("\u2029"))
 }
 
 // checkTrailingContent fails if text continues after its first value, for example with a line that is
