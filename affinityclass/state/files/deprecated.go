@@ -2,12 +2,14 @@ package files
 
 import (
 	"io"
+	"os"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
 
-// Ahead gives the objects of some kinds, wherever they stand in the files, and reads little
-// else: see manifest.Ahead.
+// Ahead returns the objects of the given kinds in paths.
+//
+// Deprecated: Use Each, and filter by kind.
 func (s Source) Ahead(paths []string, kinds map[string]bool) (found []manifest.Document, err error) {
 	err = s.forEachFile(paths, func(_ string, text io.Reader) error {
 		some, err := manifest.Ahead(text, kinds, manifest.DefaultNamespace(s.Namespace))
@@ -15,4 +17,22 @@ func (s Source) Ahead(paths []string, kinds map[string]bool) (found []manifest.D
 		return err
 	})
 	return found, err
+}
+
+// Size returns the total size in bytes of the files in paths. Standard input counts as 0.
+//
+// Deprecated: Nothing needs the size of the input in advance. Use os.Stat.
+func (s Source) Size(paths []string) (size int64, err error) {
+	for _, path := range paths {
+		files, err := s.expandPath(path)
+		if err != nil {
+			return 0, err
+		}
+		for _, file := range files {
+			if info, err := os.Stat(file); file != stdinPath && err == nil {
+				size += info.Size()
+			}
+		}
+	}
+	return size, nil
 }

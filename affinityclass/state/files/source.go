@@ -68,22 +68,6 @@ func (s Source) listManifests(dir string) ([]string, error) {
 	return files, err
 }
 
-// Size returns the total size in bytes of the files in paths. Standard input counts as 0.
-func (s Source) Size(paths []string) (size int64, err error) {
-	for _, path := range paths {
-		files, err := s.expandPath(path)
-		if err != nil {
-			return 0, err
-		}
-		for _, file := range files {
-			if info, err := os.Stat(file); file != stdinPath && err == nil {
-				size += info.Size()
-			}
-		}
-	}
-	return size, nil
-}
-
 // Each calls visit for every object in paths, in order, without retaining them. The path "-" is
 // standard input. For a directory it reads the files that end in .json, .yaml or .yml, in name
 // order. Files may be gzip-compressed. Read errors name the file, and errors from visit are wrapped
@@ -143,7 +127,7 @@ func (s Source) forEachFile(paths []string, visit func(name string, text io.Read
 }
 
 func (s Source) openFile(file string, visit func(name string, text io.Reader) error) error {
-	name, in, size := "standard input", s.Stdin, int64(0)
+	name, in := "standard input", s.Stdin
 	if file != stdinPath {
 		opened, err := os.Open(file)
 		if err != nil {
@@ -151,22 +135,13 @@ func (s Source) openFile(file string, visit func(name string, text io.Reader) er
 		}
 		defer opened.Close()
 		name, in = file, opened
-		if info, err := opened.Stat(); err == nil && info.Mode().IsRegular() {
-			size = info.Size()
-		}
 	}
 	text, err := Decompress(in)
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
-	if _, packed := text.(*gzip.Reader); !packed && size > largeFile {
-		text = io.NewSectionReader(in.(io.ReaderAt), 0, size)
-	}
 	return visit(name, text)
 }
-
-// largeFile is the size above which a file is opened for random access.
-const largeFile = 4 << 20
 
 // Decompress returns a reader of the uncompressed content of in. It detects gzip by the first two
 // bytes, and passes other input through.
