@@ -57,7 +57,7 @@ func generateNames(count, length int) []string {
 
 func TestValidationParity_Exemptions(t *testing.T) {
 	t.Parallel()
-	const star = "'*' has a meaning only in system:serviceaccount:NAMESPACE:*"
+	const star = "'*' is allowed only in system:serviceaccount:NAMESPACE:*"
 	all := "system:serviceaccount:" + strings.Repeat("n", 63) + ":*"
 	named := newExemption("importer")
 	named.Name = "Importers"
@@ -85,8 +85,8 @@ func TestValidationParity_Exemptions(t *testing.T) {
 		{name: "256 namespaces", object: exemptionIn(generateNames(256, 63)...)},
 		{name: "257 namespaces", object: exemptionIn(generateNames(257, 8)...), wantErr: "spec.namespaces: Too many"},
 		{name: "a namespace twice", object: exemptionIn("a", "a"), wantErr: "spec.namespaces[1]: Duplicate"},
-		{name: "a pattern of namespaces", object: exemptionIn("tenant-*"), wantErr: "patterns have no meaning here"},
-		{name: "an empty namespace", object: exemptionIn(""), wantErr: "every namespace must be a name"},
+		{name: "a pattern of namespaces", object: exemptionIn("tenant-*"), wantErr: "patterns are not supported"},
+		{name: "an empty namespace", object: exemptionIn(""), wantErr: "every namespace must be a DNS label"},
 		{name: "a Job", object: exemptionForOwner("batch", "Job")},
 		{name: "a kind of the core group", object: exemptionForOwner("", "ReplicationController")},
 		{name: "a kind of 63 characters in a group of 253", object: exemptionForOwner(subdomain(253), strings.Repeat("K", 63))},

@@ -37,7 +37,7 @@ func TestValidationParity_Terms(t *testing.T) {
 		return classWithTerms(term(newRequirement("k", operator, values...)))
 	}
 	const (
-		integer  = "Gt and Lt need exactly one value: a decimal integer of 64 bits"
+		integer  = "Gt and Lt need exactly one value: a 64-bit decimal integer"
 		noLabel  = "every value must be a label value"
 		largest  = "9223372036854775807"
 		tooLarge = "9223372036854775808"
