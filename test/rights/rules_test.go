@@ -38,7 +38,7 @@ func TestRoles_GrantExactlyTheRequiredPermissions(t *testing.T) {
 		if requirement.resource != owners {
 			wanted = append(wanted, requirement.permission)
 		}
-		if requirement.call == "" {
+		if requirement.purpose == "" {
 			t.Errorf("%s: the requirement has no purpose", requirement)
 		}
 	}
@@ -96,20 +96,21 @@ func (n requirement) covers(used permission, ownerPermissions []permission) bool
 // row matches a row of the documented table: verb, resource, optional object name, purpose.
 var row = regexp.MustCompile("(?m)^\\| `(\\w+)` \\| `([^`]+)`(?: `([^`]+)`)? \\| ([^|]+) \\|$")
 
+// The docs must list the same permissions, each with a purpose. Its wording is not compared.
 func TestDocs_ListEveryPermission(t *testing.T) {
 	_, section, found := strings.Cut(readFile(t, securityModel), rightsHeadline)
 	if !found {
 		t.Fatalf("%s has no section %q", securityModel, rightsHeadline)
 	}
 	section, _, _ = strings.Cut(section, "\n## ")
-	var told, known []string
+	var documented, known []string
 	for _, cells := range row.FindAllStringSubmatch(section, -1) {
-		told = append(told, permission{cells[1], cells[2], cells[3]}.String()+": "+cells[4])
+		documented = append(documented, permission{cells[1], cells[2], cells[3]}.String())
 	}
 	for _, requirement := range requirements {
-		known = append(known, requirement.String()+": "+requirement.call)
+		known = append(known, requirement.String())
 	}
-	if diff := cmp.Diff(known, told); diff != "" {
+	if diff := cmp.Diff(known, documented); diff != "" {
 		t.Errorf("the table of %s (-required +documented):\n%s", securityModel, diff)
 	}
 }

@@ -48,7 +48,7 @@ func TestCertManager_IssuesInjectsAndRenewsUnderLoad(t *testing.T) {
 			}
 		}
 	})
-	t.Run("the CA is renewed, and leaves of before and after verify", func(t *testing.T) {
+	t.Run("the CA is renewed, and old and new serving certificates verify", func(t *testing.T) {
 		w.renewCA(t, reviews)
 	})
 	t.Run("a CA whose key is lost is replaced", func(t *testing.T) {
