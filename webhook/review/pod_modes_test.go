@@ -171,7 +171,7 @@ func TestPod_SatisfiedClassDoesNotSetAction(t *testing.T) {
 	one, other := object(replicaSet, "one"), object(replicaSet, "other")
 	one.Labels = map[string]string{lineage.LabelFluxName: "web"}
 	other.Labels = map[string]string{lineage.LabelFluxName: "db"}
-	req := podOfRelease(one, other)
+	req := podOwnedBy(one, other)
 	no := false
 	req.Pod.Metadata.OwnerReferences[0].Controller = &no
 	w, _ := shop()

@@ -101,10 +101,10 @@ func shop() (*world, *review.Request) {
 	objects := map[string]*lineage.Object{"ReplicaSet/web-7c": owner, "HelmRelease/web": release("web", "dc1")}
 	classes := policy.New(class("dc1", "dc1"), class("dc2", "dc2"))
 	w := &world{cached: objects, live: objects, failing: map[string]error{}, classes: classes, liveClasses: classes}
-	return w, podOfRelease(owner)
+	return w, podOwnedBy(owner)
 }
 
-func podOfRelease(owners ...*lineage.Object) *review.Request {
+func podOwnedBy(owners ...*lineage.Object) *review.Request {
 	pod := object(schema.GroupKind{Kind: "Pod"}, "", owners...)
 	return &review.Request{Namespace: "shop", Pod: review.Pod{
 		Metadata: review.Metadata{Name: "web-7c-x2x4z", GenerateName: "web-7c-", OwnerReferences: pod.Owners},
@@ -250,7 +250,7 @@ func TestPod_SeveralReleases(t *testing.T) {
 	one, other := object(replicaSet, "one"), object(replicaSet, "other")
 	one.Labels = map[string]string{lineage.LabelFluxName: "web"}
 	other.Labels = map[string]string{lineage.LabelFluxName: "db"}
-	req := podOfRelease(one, other)
+	req := podOwnedBy(one, other)
 	no := false
 	req.Pod.Metadata.OwnerReferences[0].Controller = &no
 	tests := []struct {
