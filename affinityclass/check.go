@@ -101,7 +101,7 @@ func (q *classCheck) checkLabel(p *pair) (Violation, bool) {
 	return v, false
 }
 
-const unproven = "which could not be proven of so complex an affinity"
+const unproven = "but the node affinity is too complex to verify"
 
 // checkTerms returns a message if the Pod may run on a node outside the class's terms, and ""
 // otherwise.

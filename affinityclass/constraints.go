@@ -83,7 +83,7 @@ func (c Constraints) preferredNevers() (fatal, idle []string) {
 	for _, never := range nodeset.Nevers(nil, all) {
 		at := fmt.Sprintf("%s[%d].preference: ", preferredField, never.Term)
 		if isUnparsable(terms[never.Term]) {
-			fatal = append(fatal, at+"kube-scheduler fails at it and leaves the Pod pending, unless one node alone is left: "+never.String())
+			fatal = append(fatal, at+"kube-scheduler cannot parse this term and leaves the Pod pending unless only one node is feasible: "+never.String())
 		} else {
 			idle = append(idle, at+never.String())
 		}

@@ -41,7 +41,7 @@ func (a *Asked) Leaves(f *Fence) (Violation, bool) {
 	}
 	v := Violation{Field: f.fieldToSet(), Fence: true}
 	if f.names == "" {
-		v.Message = "no AffinityClass is allowed here, so no node is"
+		v.Message = "this namespace allows no AffinityClass, so no node is allowed"
 		return v, true
 	}
 	switch answer := a.allowance.Subset(a.pod.allowedNodes(), f.nodes()).(type) {

@@ -77,11 +77,11 @@ type Refusal struct {
 func (r Refusal) String() string {
 	switch {
 	case r.Word == RequireWithout:
-		return string(r.Word) + " " + r.Tag + ": a Pod there bears it"
+		return string(r.Word) + " " + r.Tag + ": a Pod on the node has this tag"
 	case r.Tag == "" && r.Word == RequireWith:
-		return string(r.Word) + ": no one Pod there bears all the tags"
+		return string(r.Word) + ": no single Pod on the node has all the tags"
 	case r.Word == RequireWith:
-		return string(r.Word) + " " + r.Tag + ": no Pod there bears it"
+		return string(r.Word) + " " + r.Tag + ": no Pod on the node has this tag"
 	}
 	return ""
 }

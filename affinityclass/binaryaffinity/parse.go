@@ -78,7 +78,7 @@ func findDuplicateKeys(members []member, at *field.Path) (errs field.ErrorList) 
 	seen := map[string]bool{}
 	for _, m := range members {
 		if seen[m.name] {
-			errs = append(errs, field.Invalid(m.path(at), truncate(m.name), "the key stands in the object twice"))
+			errs = append(errs, field.Invalid(m.path(at), truncate(m.name), "duplicate key"))
 		}
 		seen[m.name] = true
 	}
@@ -86,7 +86,7 @@ func findDuplicateKeys(members []member, at *field.Path) (errs field.ErrorList) 
 }
 
 func tooManyTagsError(at *field.Path, count int) *field.Error {
-	return field.Invalid(at, fmt.Sprintf("%d tags", count), fmt.Sprintf("may not name more than %d tags in all", MaxTags))
+	return field.Invalid(at, fmt.Sprintf("%d tags", count), fmt.Sprintf("may not list more than %d tags in total", MaxTags))
 }
 
 // member is one key of the JSON object with its unparsed value.
@@ -127,7 +127,7 @@ func describeKind(raw jsontext.Value) string {
 func readObject(text string, at *field.Path) ([]member, *field.Error) {
 	decoder := jsontext.NewDecoder(bytes.NewBufferString(text), jsontext.AllowDuplicateNames(true))
 	if text == "" {
-		return nil, field.Invalid(at, "", "must be a JSON object, is empty; to ask nothing, leave the annotation out")
+		return nil, field.Invalid(at, "", "must be a JSON object, is empty; remove the annotation if the Pod needs no binary affinity")
 	}
 	if kind := decoder.PeekKind(); kind != '{' {
 		return nil, notObjectError(decoder, at)
@@ -204,9 +204,9 @@ func parseBinary(members []member, at *field.Path) (value Value, errs field.Erro
 
 func unknownKeyError(m member, at *field.Path) *field.Error {
 	if word := suggestWord(m); word != "" {
-		return field.Invalid(m.path(at), truncate(m.name), `is not a word of a binary value; did you mean "`+string(word)+`"?`)
+		return field.Invalid(m.path(at), truncate(m.name), `is not a binary affinity keyword; did you mean "`+string(word)+`"?`)
 	}
-	return field.Invalid(m.path(at), truncate(m.name), "weights and the words of a binary value cannot be mixed")
+	return field.Invalid(m.path(at), truncate(m.name), "weights and binary affinity keywords cannot be mixed")
 }
 
 func parseTags(m member, at *field.Path) (tags []string, errs field.ErrorList) {
@@ -246,7 +246,7 @@ func parseTag(raw jsontext.Value, at *field.Path) (string, *field.Error) {
 func findContradictions(value Value, at *field.Path) (errs field.ErrorList) {
 	for i, tag := range value.RequireWithout {
 		if slices.Contains(value.RequireWith, tag) {
-			errs = append(errs, field.Invalid(at.Child(string(RequireWithout)).Index(i), tag, "the tag is required with and without"))
+			errs = append(errs, field.Invalid(at.Child(string(RequireWithout)).Index(i), tag, "the tag is in both require_with_tag and require_without_tag"))
 		}
 	}
 	return errs

@@ -57,7 +57,7 @@ func parseWeight(m member, at *field.Path) (sign, *field.Error) {
 		return zero, field.Invalid(m.path(at), truncate(string(m.raw)), "a weight written as a string must be digits, with or without a minus")
 	case '[':
 		if word := suggestWord(m); word != "" {
-			return zero, field.Invalid(m.path(at), truncate(m.name), `is not a word of a binary value; did you mean "`+string(word)+`"?`)
+			return zero, field.Invalid(m.path(at), truncate(m.name), `is not a binary affinity keyword; did you mean "`+string(word)+`"?`)
 		}
 	}
 	return zero, field.Invalid(m.path(at), truncate(string(m.raw)), "a weight must be an integer, is "+describeKind(m.raw))

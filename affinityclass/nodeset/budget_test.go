@@ -167,7 +167,7 @@ func anyOf(n int, term func(i int) corev1.NodeSelectorTerm) formula {
 // A witness appears in denial messages, logs and the API server's audit log.
 func TestWitness_StringTruncatesLabels(t *testing.T) {
 	got := Witness{Name: "n1", Labels: pairs(3000)}.String()
-	if strings.Count(got, "=") != 1+maxShownLabels || !strings.HasSuffix(got, "=v and 2968 labels more") {
+	if strings.Count(got, "=") != 1+maxShownLabels || !strings.HasSuffix(got, "=v and 2968 more labels") {
 		t.Errorf("%d bytes: %.100s", len(got), got)
 	}
 }

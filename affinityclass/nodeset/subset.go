@@ -100,7 +100,7 @@ func (w Witness) String() string {
 	}
 	for i, key := range slices.Sorted(maps.Keys(w.Labels)) {
 		if i == maxShownLabels {
-			return fmt.Sprintf("%s and %d labels more", strings.Join(parts, ", "), len(w.Labels)-i)
+			return fmt.Sprintf("%s and %d more labels", strings.Join(parts, ", "), len(w.Labels)-i)
 		}
 		parts = append(parts, key+"="+w.Labels[key])
 	}

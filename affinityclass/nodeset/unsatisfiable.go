@@ -71,7 +71,7 @@ func explainNever(from *corev1.NodeSelectorTerm, pairs term, m *meter) (at, why 
 		}
 	}
 	if len(demands) == 0 {
-		return "", "it has no requirement, and so matches no node"
+		return "", "the term is empty, so it matches no node"
 	}
 	return "", explainConflict(demands, pairs, m)
 }
@@ -111,21 +111,21 @@ func explainInvalidExpression(r *corev1.NodeSelectorRequirement) string {
 	switch {
 	case compares && len(r.Values) == 1:
 		if _, ok := parseInteger(r.Values[0]); !ok {
-			return "the value is no whole number of 0 or more, so it matches no node"
+			return "the value is not a non-negative integer, so it matches no node"
 		}
-		return "no number is such, so it matches no node"
+		return "no label value satisfies this comparison, so it matches no node"
 	case !isLabelKey(r.Key) || !allValuesValid(r.Values):
-		return "no label can be such, so it matches no node"
+		return "the label key or value is invalid, so it matches no node"
 	default:
-		return "it cannot be read, so it matches no node"
+		return "the operator or the number of values is invalid, so it matches no node"
 	}
 }
 
 func explainInvalidField(r *corev1.NodeSelectorRequirement) string {
 	if r.Key != nodeNameField {
-		return "a node has no field for it but " + nodeNameField + ", so it matches no node"
+		return "the only supported field is " + nodeNameField + ", so it matches no node"
 	}
-	return "it wants one valid name by In or NotIn, so it matches no node"
+	return "it needs In or NotIn with exactly one valid node name, so it matches no node"
 }
 
 func formatRequirement(r *corev1.NodeSelectorRequirement) string {

@@ -26,16 +26,16 @@ func TestNevers(t *testing.T) {
 		want string // empty if some node matches
 	}{
 		{"one that a node can match", expressions(is("ver", "Gt", "150")), ""},
-		{"a comparison with a fraction", expressions(is("ver", "Gt", "150.1")), "matchExpressions[0] (ver Gt 150.1): the value is no whole number of 0 or more, so it matches no node"},
-		{"with what no integer is above", expressions(is("ver", "Exists"), is("ver", "Gt", "9223372036854775807")), "matchExpressions[1] (ver Gt 9223372036854775807): no number is such, so it matches no node"},
-		{"a value that no label has", expressions(is("ver", "In", "a b")), "matchExpressions[0] (ver In a b): no label can be such, so it matches no node"},
-		{"an operator without what it wants", expressions(is("ver", "In")), "matchExpressions[0] (ver In): it cannot be read, so it matches no node"},
-		{"no requirement", expressions(), "it has no requirement, and so matches no node"},
+		{"a comparison with a fraction", expressions(is("ver", "Gt", "150.1")), "matchExpressions[0] (ver Gt 150.1): the value is not a non-negative integer, so it matches no node"},
+		{"with what no integer is above", expressions(is("ver", "Exists"), is("ver", "Gt", "9223372036854775807")), "matchExpressions[1] (ver Gt 9223372036854775807): no label value satisfies this comparison, so it matches no node"},
+		{"a value that no label has", expressions(is("ver", "In", "a b")), "matchExpressions[0] (ver In a b): the label key or value is invalid, so it matches no node"},
+		{"an operator without what it wants", expressions(is("ver", "In")), "matchExpressions[0] (ver In): the operator or the number of values is invalid, so it matches no node"},
+		{"no requirement", expressions(), "the term is empty, so it matches no node"},
 		{"values that exclude each other", expressions(is("a", "Exists"), is("ver", "In", "1"), is("ver", "In", "2")), "its requirements on ver contradict each other"},
 		{"a range with nothing inside", expressions(is("ver", "Gt", "5"), is("ver", "Lt", "6")), "its requirements on ver contradict each other"},
 		{"what the nodeSelector excludes", expressions(is("zone", "NotIn", "dc1")), "its requirements on zone contradict the nodeSelector"},
-		{"a field that a node has not", fields(is("metadata.uid", "In", "x")), "matchFields[0] (metadata.uid In x): a node has no field for it but metadata.name, so it matches no node"},
-		{"two names", fields(is("metadata.name", "In", "a", "b")), "matchFields[0] (metadata.name In a,b): it wants one valid name by In or NotIn, so it matches no node"},
+		{"a field that a node has not", fields(is("metadata.uid", "In", "x")), "matchFields[0] (metadata.uid In x): the only supported field is metadata.name, so it matches no node"},
+		{"two names", fields(is("metadata.name", "In", "a", "b")), "matchFields[0] (metadata.name In a,b): it needs In or NotIn with exactly one valid node name, so it matches no node"},
 		{"two fields that exclude each other", fields(is("metadata.name", "In", "a"), is("metadata.name", "In", "b")), "its requirements on metadata.name contradict each other"},
 	}
 	for _, tt := range tests {

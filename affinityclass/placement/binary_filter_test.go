@@ -40,8 +40,8 @@ func withoutHostname(n *v1.Node) { delete(n.Labels, v1.LabelHostname) }
 const (
 	withWeb      = `{"require_with_tag":["web"]}`
 	withoutBatch = `{"require_without_tag":["batch"]}`
-	noWeb        = "require_with_tag web: no Pod there bears it"
-	hasBatch     = "require_without_tag batch: a Pod there bears it"
+	noWeb        = "require_with_tag web: no Pod on the node has this tag"
+	hasBatch     = "require_without_tag batch: a Pod on the node has this tag"
 )
 
 func TestBinaryFilter_Requirements(t *testing.T) {
@@ -58,7 +58,7 @@ func TestBinaryFilter_Requirements(t *testing.T) {
 		{"translated, the native stages leave it to this one", []any{node("a"), node("b"), web}, pod("new", binary(withWeb), translated), "a", "1 node(s): " + noWeb},
 		{"and so they do for what is to be without", []any{node("a"), node("b"), batch}, pod("new", binary(withoutBatch), translated), "b", "1 node(s): " + hasBatch},
 		{"two tags are wanted of one neighbour", []any{node("a"), web, pod("db", on("a"), withTags("db"))}, pod("new", binary(`{"require_with_tag":["db","web"]}`)), "",
-			"1 node(s): require_with_tag: no one Pod there bears all the tags"},
+			"1 node(s): require_with_tag: no single Pod on the node has all the tags"},
 		{"it is evaluated last", []any{node("a", cordoned), node("b")}, pod("new", binary(withWeb)), "", "1 node(s): node unschedulable; 1 node(s): " + noWeb},
 		{"the first of a group is refused, whatever the terms would allow", []any{node("a")}, pod("new", withTags("web"), binary(withWeb), translated), "", "1 node(s): " + noWeb},
 		{"a Pod is no neighbour of its own", []any{node("a"), pod("new", on("a"), withTags("web"))}, pod("new", withTags("web"), binary(withWeb)), "", "1 node(s): " + noWeb},
@@ -75,7 +75,7 @@ func TestBinaryFilter_Requirements(t *testing.T) {
 		{"a term of the Pod's own that no word says stays a term", []any{node("a"), node("b"), web}, pod("new", binary(`{"prefer_with_tag":["web"]}`), near("web", host)), "a",
 			"1 node(s): pod affinity app=web on " + host + " not satisfied"},
 		{"the terms of a Pod that is there repel", []any{node("a"), node("b"), pod("db", on("a"), binary(withoutBatch), translated)}, pod("new", withTags("batch")), "b",
-			"1 node(s): refused by the anti-affinity of a Pod there: " + binaryaffinity.TagPrefix + "batch on " + host},
+			"1 node(s): excluded by the anti-affinity of an existing Pod: " + binaryaffinity.TagPrefix + "batch on " + host},
 	}
 	for _, tt := range tests {
 		t.Run(tt.reason, func(t *testing.T) {

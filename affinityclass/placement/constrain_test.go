@@ -37,7 +37,7 @@ func TestConstrain(t *testing.T) {
 		{"a host port and an affinity of the Pod are not looked at", []any{node("a"), web, pod("db", on("a"), hostPort(80))}, pod("new", binary(withWeb), hostPort(80), near("mq", host)),
 			placement.Constraint{Total: 1, Before: 1, Left: 1, Neighbours: 1}, false, nil},
 		{"the first of its group", []any{node("a"), web}, pod("new", withTags("db", "web"), binary(`{"require_with_tag":["db","mq","web"]}`)),
-			placement.Constraint{Total: 1, Before: 1, FirstOfGroup: []string{"db"}, Neighbours: 1}, true, []string{"1 node(s): require_with_tag db: no Pod there bears it"}},
+			placement.Constraint{Total: 1, Before: 1, FirstOfGroup: []string{"db"}, Neighbours: 1}, true, []string{"1 node(s): require_with_tag db: no Pod on the node has this tag"}},
 		{"the Pod itself does not begin its group", []any{node("a"), pod("new", on("a"), withTags("web"))}, pod("new", withTags("web"), binary(withWeb)),
 			placement.Constraint{Total: 1, Before: 1, FirstOfGroup: []string{"web"}, Neighbours: 1}, true, []string{"1 node(s): " + noWeb}},
 		{"a bearer on a node that is gone does not begin it", []any{node("a"), pod("web", on("gone"), withTags("web"))}, pod("new", withTags("web"), binary(withWeb)),

@@ -166,7 +166,7 @@ func TestPreview_InvalidPreferenceKeepsPodPending(t *testing.T) {
 		t.Errorf("on one node: %s on %v", p.Verdict, names(p))
 	}
 	previews := placement.Rank(cluster(node("a"), node("b")), []*placement.Request{request(t, stuck), request(t, pod("web"))}, placement.Options{})
-	if p := previews[0]; p.Verdict != placement.Unsatisfiable || !strings.Contains(p.Aggregate(), `2 node(s): kube-scheduler fails at the Pod, which stays pending: `) {
+	if p := previews[0]; p.Verdict != placement.Unsatisfiable || !strings.Contains(p.Aggregate(), `2 node(s): kube-scheduler cannot parse the Pod, so it stays pending: `) {
 		t.Errorf("on two nodes: %s: %s", p.Verdict, p.Aggregate())
 	}
 	if previews[1].Winner == "" {
@@ -199,7 +199,7 @@ func TestPreview_DeclaredFeatures(t *testing.T) {
 
 func TestRequest_RejectsInvalidInput(t *testing.T) {
 	_, err := placement.FromPod(pod("web", asks("cpu", "-4")))
-	if want := "read Pod shop/web: requests of cpu: -4 is less than nothing"; fmt.Sprint(err) != want {
+	if want := "read Pod shop/web: requests of cpu: -4 must not be negative"; fmt.Sprint(err) != want {
 		t.Errorf("got %v, want %s", err, want)
 	}
 	_, _, err = placement.FromObject([]byte(wants(`"antiAffinity":[{"labelSelector":{"tier":"web"}}]`)), placement.Copies{})

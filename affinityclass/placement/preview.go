@@ -84,7 +84,7 @@ func (p *Preview) Tie() []string {
 func (p *Preview) Unknown() []string {
 	var texts []string
 	if len(p.Unmodelled) > 0 {
-		texts = append(texts, "not judged: "+strings.Join(p.Unmodelled, ", "))
+		texts = append(texts, "not evaluated: "+strings.Join(p.Unmodelled, ", "))
 	}
 	if len(p.Unread) > 0 {
 		texts = append(texts, "not read: "+strings.Join(p.Unread, ", "))
@@ -142,7 +142,7 @@ func (p *Preview) summarizeReasons(most int) []string {
 		texts = append(texts, fmt.Sprintf("%d node(s): %s", g.nodes, g.text))
 	}
 	if rest > 0 {
-		texts = append(texts, fmt.Sprintf("%d more left out, of %d node(s)", len(groups)-most, rest))
+		texts = append(texts, fmt.Sprintf("%d more reason(s) for %d node(s)", len(groups)-most, rest))
 	}
 	return texts
 }

@@ -211,7 +211,7 @@ func (m *previewBuilder) explainNoChoice() string {
 		return ""
 	}
 	m.AffineNode = node
-	return "affine node not a candidate: " + how
+	return "preferred node not a candidate: " + how
 }
 
 // findPreferredNonCandidate returns the non-candidate with the best binary affinity score, if it
@@ -230,7 +230,7 @@ func (m *previewBuilder) findPreferredNonCandidate() (node, how string) {
 	}
 	for _, n := range m.unconsideredNodes() {
 		if score := m.Cycle.Neighbours().At(n).Score; score > best {
-			best, node, how = score, n.Name, "not among the nodes asked about"
+			best, node, how = score, n.Name, "not among the selected nodes"
 		}
 	}
 	return node, how

@@ -109,7 +109,7 @@ func TestAggregate_LimitedToEightGroups(t *testing.T) {
 		state = append(state, node("n"+strconv.Itoa(i), taint("k", strconv.Itoa(i), v1.TaintEffectNoSchedule)))
 	}
 	got := ask(t, cluster(state...), pod("web")).Reasons()
-	if len(got) != 9 || got[0] != "1 node(s): untolerated NoSchedule taint k=0" || got[8] != "2 more left out, of 2 node(s)" {
+	if len(got) != 9 || got[0] != "1 node(s): untolerated NoSchedule taint k=0" || got[8] != "2 more reason(s) for 2 node(s)" {
 		t.Errorf("got %d lines: %q", len(got), got)
 	}
 }
@@ -121,8 +121,8 @@ func TestReasons_ExplainUnsatisfiableTerms(t *testing.T) {
 	}
 	four := func(c *v1.TopologySpreadConstraint) { c.MinDomains = new(int32(4)) }
 	for want, p := range map[string]*v1.Pod{
-		"1 node(s): node affinity ver Gt 150.1 (the value is no whole number of 0 or more, so it matches no node) not satisfied":                                pod("new", wants),
-		"1 node(s): topology spread app=web on kubernetes.io/hostname, maxSkew 1, not satisfied (minDomains 4, and there are 1, so that the least counts as 0)": pod("new", app("web"), spreads("web", host, 1, four)),
+		"1 node(s): node affinity ver Gt 150.1 (the value is not a non-negative integer, so it matches no node) not satisfied":                                pod("new", wants),
+		"1 node(s): topology spread app=web on kubernetes.io/hostname, maxSkew 1, not satisfied (minDomains is 4 but the domain count is 1, so the minimum counts as 0)": pod("new", app("web"), spreads("web", host, 1, four)),
 	} {
 		if got := ask(t, cluster(node("a"), pod("old", on("a"), app("web"))), p).Aggregate(); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
@@ -135,7 +135,7 @@ func TestReason_NamesBlockingPod(t *testing.T) {
 	p := ask(t, s, pod("web"))
 	last := p.Stages[len(p.Stages)-1]
 	got := fmt.Sprint(last.Name, " ", last.Remaining, " ", last.Dropped[0].Node, ": ", last.Dropped[0].Reason)
-	want := "pod_anti_affinity 0 a: refused by the anti-affinity of a Pod there: app=web on kubernetes.io/hostname: shop/db-0"
+	want := "pod_anti_affinity 0 a: excluded by the anti-affinity of an existing Pod: app=web on kubernetes.io/hostname: shop/db-0"
 	if got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -243,13 +243,13 @@ func TestReason_Fields(t *testing.T) {
 				Rule: "pod anti-affinity app=db on " + host + " not satisfied"}},
 		{[]any{node("a"), pod("db", on("a"), apart("web", host))}, pod("web", app("web")),
 			placement.Reason{Stage: placement.StageAntiAffinity, Term: "app=web on " + host, TopologyKey: host, Existing: true, Blocking: db, Alone: true,
-				Rule: "refused by the anti-affinity of a Pod there: app=web on " + host}},
+				Rule: "excluded by the anti-affinity of an existing Pod: app=web on " + host}},
 		{[]any{node("a")}, pod("web", near("db", "rack")),
 			placement.Reason{Stage: placement.StageAffinity, Term: "rack", Lacks: "rack", Rule: "node has no label rack"}},
 		{[]any{node("a", taint("pool", "db", v1.TaintEffectNoSchedule))}, pod("web"),
 			placement.Reason{Stage: placement.StageTaints, Term: "pool=db:NoSchedule", Rule: "untolerated NoSchedule taint pool=db", Mend: "tolerate pool=db:NoSchedule"}},
 		{[]any{node("a")}, pod("web", binary(withWeb)),
-			placement.Reason{Stage: placement.StageTags, Term: "require_with_tag web", Rule: "require_with_tag web: no Pod there bears it"}},
+			placement.Reason{Stage: placement.StageTags, Term: "require_with_tag web", Rule: "require_with_tag web: no Pod on the node has this tag"}},
 	}
 	for _, tt := range tests {
 		stages := ask(t, cluster(tt.state...), tt.pod).Stages

@@ -84,7 +84,7 @@ func (s *Snapshot) Record(pod *v1.Pod, options Options) (*Record, error) {
 	}
 	p := s.Preview(request, options)
 	if p.Cut {
-		return nil, fmt.Errorf("record Pod %s/%s: too much to look at", pod.Namespace, pod.Name)
+		return nil, fmt.Errorf("record Pod %s/%s: evaluation exceeded the work limit", pod.Namespace, pod.Name)
 	}
 	r := &Record{
 		Namespace: pod.Namespace, Pod: pod.Name, UID: string(pod.UID), Version: pod.ResourceVersion, Node: pod.Spec.NodeName,
@@ -117,9 +117,9 @@ func (p *Preview) binaryOutcome(at int, value *binaryaffinity.Value) (Outcome, s
 	case value.Empty():
 		return NotAsked, ""
 	case at < 0:
-		return Untold, "its node was no candidate by what was known"
+		return Untold, "its node was not a candidate in the cached cluster state"
 	case p.AffineNode != "":
-		return CouldNot, p.AffineNode + " would rank above all: " + p.InformativeReason
+		return CouldNot, p.AffineNode + " has the best binary affinity score: " + p.InformativeReason
 	}
 	best, worst := p.Candidates[0].Tier, p.Candidates[0].Tier
 	for _, c := range p.Candidates {
@@ -128,13 +128,13 @@ func (p *Preview) binaryOutcome(at int, value *binaryaffinity.Value) (Outcome, s
 	taken := p.Candidates[at].Tier
 	switch {
 	case taken < best:
-		return Outweighed, fmt.Sprintf("neighbours %+d there, %+d at best", taken, best)
+		return Outweighed, fmt.Sprintf("binary affinity score %+d, best %+d", taken, best)
 	case worst < best:
-		return Honoured, fmt.Sprintf("neighbours %+d there, %+d at worst", taken, worst)
+		return Honoured, fmt.Sprintf("binary affinity score %+d, worst %+d", taken, worst)
 	case value.Requires() && p.stageDroppedNodes(StageTags):
-		return Honoured, "what it requires left out nodes"
+		return Honoured, "its requirements ruled out some nodes"
 	case len(p.Candidates) == 1:
 		return NoEffect, "it had one candidate"
 	}
-	return NoEffect, "its candidates were alike"
+	return NoEffect, "all candidates had the same binary affinity score"
 }

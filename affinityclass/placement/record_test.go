@@ -46,7 +46,7 @@ func TestRecord_ListsAlternatives(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := &placement.Record{Namespace: "shop", Pod: "new", UID: "uid-new", Node: "b", Outcome: placement.Honoured, Why: "neighbours +1 there, +0 at worst",
+	want := &placement.Record{Namespace: "shop", Pod: "new", UID: "uid-new", Node: "b", Outcome: placement.Honoured, Why: "binary affinity score +1, worst +0",
 		Nodes: 3, Candidates: 2, Best: []string{"b", "a"}, Dropped: map[string]int{placement.StageTaints: 1}, Odds: 1}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

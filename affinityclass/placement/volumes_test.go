@@ -232,7 +232,7 @@ func TestDevices_AllocatedOnce(t *testing.T) {
 	for _, kind := range []placement.ObjectKind{placement.ResourceClaims, placement.DeviceClasses, placement.DeviceTaintRules} {
 		s.SetRead(kind, true)
 	}
-	if p, want := ask(t, s, pod("train", withGPUClaim)), "2 node(s): claim shop/train-gpu cannot have devices: request one: could not retrieve device class gpu: there is none"; p.Aggregate() != want {
+	if p, want := ask(t, s, pod("train", withGPUClaim)), "2 node(s): claim shop/train-gpu cannot be allocated: request one: could not retrieve device class gpu: not found"; p.Aggregate() != want {
 		t.Errorf("%s: got %s, want %s", p.Verdict, p.Aggregate(), want)
 	}
 	s = zones(gpu("b")...)
@@ -243,7 +243,7 @@ func TestDevices_AllocatedOnce(t *testing.T) {
 	if both[0].Verdict != placement.Fits || both[0].Winner != "b" {
 		t.Errorf("the first: %s on %v: %s", both[0].Verdict, names(both[0]), both[0].Aggregate())
 	}
-	if want := "2 node(s): claim shop/second-gpu finds too few free devices"; both[1].Verdict != placement.NoCapacity || both[1].Aggregate() != want {
+	if want := "2 node(s): claim shop/second-gpu needs more devices than are free"; both[1].Verdict != placement.NoCapacity || both[1].Aggregate() != want {
 		t.Errorf("the second: %s: got %s, want %s", both[1].Verdict, both[1].Aggregate(), want)
 	}
 }

@@ -48,15 +48,15 @@ func (r *Report) Remedy(refused *Refused) string {
 	at := slices.IndexFunc(r.Elsewhere, func(p Place) bool { return p.Pod == refused.Pod })
 	switch {
 	case !renewed && r.Elsewhere[at].Nowhere():
-		return "no choice of host helps"
+		return "no other host fits either"
 	case refused.Class == NodeLevel:
-		return describeSuitableHost(reason) + " would do"
+		return describeSuitableHost(reason) + " would fit"
 	case reason.TopologyKey != "":
-		return "no host of that " + reason.TopologyKey + " would do"
+		return "no host in that " + reason.TopologyKey + " would fit"
 	case added:
-		return "a new node like " + r.Candidate + " would do"
+		return "a new node like " + r.Candidate + " would fit"
 	default:
-		return "another host would do"
+		return "another host would fit"
 	}
 }
 
@@ -65,7 +65,7 @@ func describeSuitableHost(reason *placement.Reason) string {
 	switch {
 	case reason.Lacks != "":
 	case reason.Stage == placement.StageAffinity, reason.Stage == placement.StageTags && reason.Blocking.Name == "":
-		return "a host with such a Pod" // the required neighbour is missing
+		return "a host with a matching Pod" // the required neighbour is missing
 	case reason.Stage == placement.StageResources:
 		return "a host with more room"
 	case reason.Stage == placement.StageSpread, reason.Blocking.Name != "":

@@ -16,22 +16,22 @@ func TestClassify(t *testing.T) {
 		class  surge.Class
 		remedy string
 	}{
-		{placement.Reason{Stage: "pod_anti_affinity", TopologyKey: host, Blocking: there}, surge.NodeLevel, "an empty host would do"},
-		{placement.Reason{Stage: "pod_anti_affinity", TopologyKey: zoneKey, Blocking: there}, surge.Coarser, "no host of that " + zoneKey + " would do"},
-		{placement.Reason{Stage: "host_ports", Blocking: there}, surge.NodeLevel, "an empty host would do"},
-		{placement.Reason{Stage: "resources"}, surge.NodeLevel, "a host with more room would do"},
-		{placement.Reason{Stage: "topology_spread", TopologyKey: host}, surge.NodeLevel, "an empty host would do"},
-		{placement.Reason{Stage: "topology_spread", TopologyKey: zoneKey}, surge.Coarser, "no host of that " + zoneKey + " would do"},
-		{placement.Reason{Stage: "topology_spread", Lacks: "rack"}, surge.NodeLevel, "a host that its own constraints allow would do"},
-		{placement.Reason{Stage: "pod_affinity", TopologyKey: host}, surge.NodeLevel, "a host with such a Pod would do"},
-		{placement.Reason{Stage: "pod_affinity", TopologyKey: "rack"}, surge.Coarser, "no host of that rack would do"},
-		{placement.Reason{Stage: "pod_affinity", TopologyKey: "rack", Term: "app=web on call on rack"}, surge.Coarser, "no host of that rack would do"},
-		{placement.Reason{Stage: "taints"}, surge.NodeLevel, "a host that its own constraints allow would do"},
-		{placement.Reason{Stage: "node_selector"}, surge.NodeLevel, "a host that its own constraints allow would do"},
-		{placement.Reason{Stage: "affinity_constraints"}, surge.NodeLevel, "a host with such a Pod would do"},
-		{placement.Reason{Stage: "affinity_constraints", Blocking: there}, surge.NodeLevel, "an empty host would do"},
-		{placement.Reason{Stage: "volume_binding"}, surge.Coarser, "a new node like n1 would do"},
-		{placement.Reason{Stage: "a stage of tomorrow"}, surge.Coarser, "a new node like n1 would do"},
+		{placement.Reason{Stage: "pod_anti_affinity", TopologyKey: host, Blocking: there}, surge.NodeLevel, "an empty host would fit"},
+		{placement.Reason{Stage: "pod_anti_affinity", TopologyKey: zoneKey, Blocking: there}, surge.Coarser, "no host in that " + zoneKey + " would fit"},
+		{placement.Reason{Stage: "host_ports", Blocking: there}, surge.NodeLevel, "an empty host would fit"},
+		{placement.Reason{Stage: "resources"}, surge.NodeLevel, "a host with more room would fit"},
+		{placement.Reason{Stage: "topology_spread", TopologyKey: host}, surge.NodeLevel, "an empty host would fit"},
+		{placement.Reason{Stage: "topology_spread", TopologyKey: zoneKey}, surge.Coarser, "no host in that " + zoneKey + " would fit"},
+		{placement.Reason{Stage: "topology_spread", Lacks: "rack"}, surge.NodeLevel, "a host that its own constraints allow would fit"},
+		{placement.Reason{Stage: "pod_affinity", TopologyKey: host}, surge.NodeLevel, "a host with a matching Pod would fit"},
+		{placement.Reason{Stage: "pod_affinity", TopologyKey: "rack"}, surge.Coarser, "no host in that rack would fit"},
+		{placement.Reason{Stage: "pod_affinity", TopologyKey: "rack", Term: "app=web on call on rack"}, surge.Coarser, "no host in that rack would fit"},
+		{placement.Reason{Stage: "taints"}, surge.NodeLevel, "a host that its own constraints allow would fit"},
+		{placement.Reason{Stage: "node_selector"}, surge.NodeLevel, "a host that its own constraints allow would fit"},
+		{placement.Reason{Stage: "affinity_constraints"}, surge.NodeLevel, "a host with a matching Pod would fit"},
+		{placement.Reason{Stage: "affinity_constraints", Blocking: there}, surge.NodeLevel, "an empty host would fit"},
+		{placement.Reason{Stage: "volume_binding"}, surge.Coarser, "a new node like n1 would fit"},
+		{placement.Reason{Stage: "a stage of tomorrow"}, surge.Coarser, "a new node like n1 would fit"},
 	}
 	pod := types.NamespacedName{Namespace: "shop", Name: "p"}
 	report := func(place surge.Place, new *surge.Twin) *surge.Report {
@@ -44,10 +44,10 @@ func TestClassify(t *testing.T) {
 			t.Errorf("%+v is %s (%s), want %s (%s)", tt.reason, refused.Class, remedy, tt.class, tt.remedy)
 		}
 		bound := &surge.Twin{Refused: []surge.Refused{refused}}
-		if remedy := report(surge.Place{}, bound).Remedy(&refused); remedy != "no choice of host helps" {
+		if remedy := report(surge.Place{}, bound).Remedy(&refused); remedy != "no other host fits either" {
 			t.Errorf("%+v: no node takes the Pod, not a new one either, and it says: %s", tt.reason, remedy)
 		}
-		if remedy := report(surge.Place{Node: "n3"}, bound).Remedy(&refused); remedy == "no choice of host helps" {
+		if remedy := report(surge.Place{Node: "n3"}, bound).Remedy(&refused); remedy == "no other host fits either" {
 			t.Errorf("%+v: n3 takes the Pod, and it says: %s", tt.reason, remedy)
 		}
 	}

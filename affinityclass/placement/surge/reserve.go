@@ -47,8 +47,8 @@ type Refusal struct {
 
 // String describes the refusal for display.
 func (r Refusal) String() string {
-	return fmt.Sprintf("%s: the node's allocatable less its DaemonSets and static Pods is %s, so none can be reserved; "+
-		"this speaks of this node and this resource alone: another node type, or fewer DaemonSets, may have room, "+
+	return fmt.Sprintf("%s: the node's allocatable minus its DaemonSet and static Pods is %s, so none can be reserved; "+
+		"this applies only to this node and resource: another node type or fewer DaemonSets may leave room, "+
 		"and these examples are not exhaustive",
 		r.Resource, formatQuantity(r.Resource, r.Limit))
 }

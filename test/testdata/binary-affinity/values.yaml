@@ -223,15 +223,15 @@
 - {value: '{}0', verdict: malformed, path: '', says: 'nothing may follow'}
 
 # A key twice
-- {value: '{"db": 1, "db": 1}', verdict: malformed, path: '[db]', says: 'twice'}
-- {value: '{"db": 1, "db": -1}', verdict: malformed, path: '[db]', says: 'twice'}
-- {value: '{"db": 1, "a": 0, "db": 0}', verdict: malformed, path: '[db]', says: 'twice'}
-- {value: '{"db": 1, "\u0064b": 1}', verdict: malformed, path: '[db]', says: 'twice'}
-- {value: '{"require_with_tag": ["a"], "require_with_tag": ["b"]}', verdict: malformed, path: '.require_with_tag', says: 'twice'}
-- {value: '{"require_without_tag": ["a"], "require_without_tag": ["b"]}', verdict: malformed, path: '.require_without_tag', says: 'twice'}
-- {value: '{"prefer_with_tag": ["a"], "prefer_with_tag": ["b"]}', verdict: malformed, path: '.prefer_with_tag', says: 'twice'}
-- {value: '{"prefer_without_tag": ["a"], "prefer_without_tag": ["b"]}', verdict: malformed, path: '.prefer_without_tag', says: 'twice'}
-- {value: '{"require_with_tag": [], "require_with_tag": []}', verdict: malformed, path: '.require_with_tag', says: 'twice'}
+- {value: '{"db": 1, "db": 1}', verdict: malformed, path: '[db]', says: 'duplicate key'}
+- {value: '{"db": 1, "db": -1}', verdict: malformed, path: '[db]', says: 'duplicate key'}
+- {value: '{"db": 1, "a": 0, "db": 0}', verdict: malformed, path: '[db]', says: 'duplicate key'}
+- {value: '{"db": 1, "\u0064b": 1}', verdict: malformed, path: '[db]', says: 'duplicate key'}
+- {value: '{"require_with_tag": ["a"], "require_with_tag": ["b"]}', verdict: malformed, path: '.require_with_tag', says: 'duplicate key'}
+- {value: '{"require_without_tag": ["a"], "require_without_tag": ["b"]}', verdict: malformed, path: '.require_without_tag', says: 'duplicate key'}
+- {value: '{"prefer_with_tag": ["a"], "prefer_with_tag": ["b"]}', verdict: malformed, path: '.prefer_with_tag', says: 'duplicate key'}
+- {value: '{"prefer_without_tag": ["a"], "prefer_without_tag": ["b"]}', verdict: malformed, path: '.prefer_without_tag', says: 'duplicate key'}
+- {value: '{"require_with_tag": [], "require_with_tag": []}', verdict: malformed, path: '.require_with_tag', says: 'duplicate key'}
 
 # A weight that is no integer
 - {value: '{"db": 1.0}', verdict: malformed, path: '[db]', says: 'without fraction and exponent'}
@@ -325,8 +325,8 @@
 - {value: '{"require_with_tag": ["a"], "prefer_with_tag": ["b", 1]}', verdict: malformed, path: '.prefer_with_tag[1]', says: 'must be a tag, is a number'}
 
 # Required with and without
-- {value: '{"require_with_tag": ["a"], "require_without_tag": ["a"]}', verdict: malformed, path: '.require_without_tag[0]', says: 'required with and without'}
-- {value: '{"require_without_tag": ["b", "a"], "require_with_tag": ["c", "a"]}', verdict: malformed, path: '.require_without_tag[1]', says: 'required with and without'}
+- {value: '{"require_with_tag": ["a"], "require_without_tag": ["a"]}', verdict: malformed, path: '.require_without_tag[0]', says: 'is in both'}
+- {value: '{"require_without_tag": ["b", "a"], "require_with_tag": ["c", "a"]}', verdict: malformed, path: '.require_without_tag[1]', says: 'is in both'}
 
 # A mix of both forms
 - {value: '{"require_with_tag": ["a"], "db": 100}', verdict: malformed, path: '[db]', says: 'cannot be mixed'}

@@ -183,7 +183,7 @@ func (c deviceClasses) Get(name string) (*resourcev1.DeviceClass, error) {
 	if class := getObject[*resourcev1.DeviceClass](c.StorageView, "", name); class != nil {
 		return class, nil
 	}
-	return nil, errors.New("there is none")
+	return nil, errors.New("not found")
 }
 
 func (c deviceClasses) List() ([]*resourcev1.DeviceClass, error) {

@@ -67,7 +67,7 @@ func (f *dynamicResources) classifyClaim(of podinfo.DeviceClaim) string {
 	case claim == nil && f.Unread(kind):
 		return ""
 	case claim == nil && of.Template != "":
-		return "wants ResourceClaimTemplate " + of.Template + ", which does not exist"
+		return "needs ResourceClaimTemplate " + of.Template + ", which does not exist"
 	case claim == nil:
 		return "does not exist"
 	case claim.DeletionTimestamp != nil:
@@ -98,10 +98,10 @@ func (f *dynamicResources) Filter(n *cluster.NodeInfo) *Reason {
 	}
 	found, err := f.allocate(n.Node, f.waiting)
 	if err != nil {
-		return &Reason{Rule: "claim " + f.last + " cannot have devices: " + strings.TrimPrefix(err.Error(), "claim "+f.last+", ")}
+		return &Reason{Rule: "claim " + f.last + " cannot be allocated: " + strings.TrimPrefix(err.Error(), "claim "+f.last+", ")}
 	}
 	if len(found) < len(f.waiting) {
-		return &Reason{Rule: "claim " + f.last + " finds too few free devices"}
+		return &Reason{Rule: "claim " + f.last + " needs more devices than are free"}
 	}
 	all := make([]*resourcev1.AllocationResult, len(f.DeviceClaims)) // the allocations if the Pod runs on this node
 	for i, claim := range f.DeviceClaims {

@@ -29,7 +29,7 @@ type selectorMismatch struct {
 
 func (f *nodeAffinity) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 	f.Cycle, f.reasonCache, f.keys = c, reasonCache[selectorMismatch]{}, slices.Sorted(maps.Keys(c.Pod.NodeSelector))
-	f.added = &Reason{Term: "that the scheduler adds", Rule: "node affinity that the scheduler adds not satisfied"}
+	f.added = &Reason{Term: "addedAffinity", Rule: "addedAffinity of the scheduler profile not satisfied"}
 	return c.Pod.Selects() || c.Profile.AddedAffinity != nil
 }
 

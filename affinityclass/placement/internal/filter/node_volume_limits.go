@@ -95,7 +95,7 @@ func (f *nodeVolumeLimits) volumesInUse(n *cluster.NodeInfo, node *storagev1.CSI
 			v := &p.Extra.Volumes[i]
 			claim := f.ClaimOf(p, v)
 			if claim != nil && v.Ephemeral && !p.Owns(claim) {
-				reason := claimReason(claim, "was not made for the Pod there that mounts it")
+				reason := claimReason(claim, "is mounted by a Pod on the node that does not own it")
 				reason.Blocking = p.Key()
 				return nil, reason
 			}

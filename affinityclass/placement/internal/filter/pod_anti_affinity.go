@@ -53,7 +53,7 @@ func (f *podAntiAffinity) domainsForExistingTerm(t *podinfo.Term) *cluster.Domai
 		return f.terms[at].by
 	}
 	f.at[t] = len(f.terms)
-	d := f.add(t, "refused by the anti-affinity of a Pod there: "+t.Text)
+	d := f.add(t, "excluded by the anti-affinity of an existing Pod: "+t.Text)
 	f.terms[f.at[t]].reason.Existing = true
 	return d
 }

@@ -126,10 +126,10 @@ func (k *spreadState) filter(n *cluster.NodeInfo) *Reason {
 func (k *spreadState) newReason(how skew) *Reason {
 	reason := &Reason{
 		Term: k.String(), TopologyKey: k.Key, Rule: fmt.Sprintf("topology spread %s, maxSkew %d, not satisfied", k, k.MaxSkew),
-		Detail: fmt.Sprintf(": %s would have %d, the least %d", k.Values[how.domain], how.count, how.least),
+		Detail: fmt.Sprintf(": %s would have %d, the minimum is %d", k.Values[how.domain], how.count, how.least),
 	}
 	if k.belowMinDomains() {
-		reason.Rule += fmt.Sprintf(" (minDomains %d, and there are %d, so that the least counts as 0)", k.MinDomains, k.domains)
+		reason.Rule += fmt.Sprintf(" (minDomains is %d but the domain count is %d, so the minimum counts as 0)", k.MinDomains, k.domains)
 	}
 	return reason
 }

@@ -17,7 +17,7 @@ func (f *validTerms) PreFilter(c *cluster.Cycle, left []*cluster.NodeInfo) bool 
 	if wrong == nil {
 		return false
 	}
-	f.reason = &Reason{Rule: "kube-scheduler fails at the Pod, which stays pending: " + wrong.Error()}
+	f.reason = &Reason{Rule: "kube-scheduler cannot parse the Pod, so it stays pending: " + wrong.Error()}
 	return true
 }
 

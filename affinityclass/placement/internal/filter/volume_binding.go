@@ -72,7 +72,7 @@ func (f *volumeBinding) classifyClaim(v *podinfo.Volume) *Reason {
 		}
 		name := f.Pod.Object.Namespace + "/" + v.Claim(f.Pod.Object.Name)
 		if v.Ephemeral {
-			return &Reason{Rule: "claim " + name + " is yet to be made for the Pod"}
+			return &Reason{Rule: "claim " + name + " has not been created for the Pod yet"}
 		}
 		return &Reason{Rule: "claim " + name + " does not exist", Mend: "create claim " + name}
 	}
@@ -85,7 +85,7 @@ func (f *volumeBinding) classifyClaim(v *podinfo.Volume) *Reason {
 	case claim.DeletionTimestamp != nil:
 		return claimReason(claim, "is being deleted")
 	case v.Ephemeral && !f.Owns(claim):
-		return claimReason(claim, "was not made for this Pod")
+		return claimReason(claim, "is not owned by this Pod")
 	case isBound(claim):
 		return f.addBoundClaim(claim)
 	default:
@@ -141,7 +141,7 @@ func (f *volumeBinding) addUnboundClaim(claim *v1.PersistentVolumeClaim) *Reason
 	}
 	switch {
 	case class == nil && name != "":
-		reason := claimReason(claim, "wants StorageClass "+name+", which does not exist")
+		reason := claimReason(claim, "needs StorageClass "+name+", which does not exist")
 		reason.Mend = "create StorageClass " + name
 		return reason
 	case class != nil && class.VolumeBindingMode != nil && *class.VolumeBindingMode == storagev1.VolumeBindingWaitForFirstConsumer && claim.Spec.VolumeName == "":
@@ -154,7 +154,7 @@ func (f *volumeBinding) addUnboundClaim(claim *v1.PersistentVolumeClaim) *Reason
 	case isNewClaim(claim):
 		f.Unsure(UnmodelledImmediateBinding)
 	default:
-		return claimReason(claim, "is not bound, and does not wait for its Pod")
+		return claimReason(claim, "is not bound and does not use WaitForFirstConsumer")
 	}
 	return nil
 }
@@ -226,7 +226,7 @@ func (f *volumeBinding) findBindings(n *cluster.NodeInfo) ([]cluster.Binding, *R
 		pv, err := volume.FindMatchingVolume(claim, among, n.Node, taken, true, true)
 		switch {
 		case err != nil:
-			return nil, claimReason(claim, "has a selector that cannot be read")
+			return nil, claimReason(claim, "has an invalid selector")
 		case pv == nil:
 			lacking = append(lacking, claim)
 		default:
@@ -252,11 +252,11 @@ func (f *volumeBinding) checkProvisioning(claim *v1.PersistentVolumeClaim, n *cl
 		if !f.Storage.Read(cluster.PersistentVolumes) {
 			return nil, nil
 		}
-		return nil, claimReason(claim, "finds no volume that this node reaches, and StorageClass "+class.Name+" makes none")
+		return nil, claimReason(claim, "has no matching volume on this node, and StorageClass "+class.Name+" does not provision volumes")
 	}
 	if allowed := selectorForTopologies(class.AllowedTopologies); allowed != nil {
 		if ok, err := corev1.MatchNodeSelectorTerms(n.Node, allowed); !ok || err != nil {
-			reason := claimReason(claim, "wants StorageClass "+class.Name+", which is only at "+podinfo.SelectorText(allowed))
+			reason := claimReason(claim, "needs StorageClass "+class.Name+", which is only at "+podinfo.SelectorText(allowed))
 			reason.Term = podinfo.SelectorText(allowed)
 			return nil, reason
 		}
@@ -286,7 +286,7 @@ func (f *volumeBinding) findCapacity(claim *v1.PersistentVolumeClaim, class *sto
 			return c, nil
 		}
 	}
-	return nil, claimReason(claim, "wants "+size.String()+", and StorageClass "+class.Name+" has not as much room there")
+	return nil, claimReason(claim, "requests "+size.String()+", and StorageClass "+class.Name+" has too little capacity for this node")
 }
 
 // reportsCapacity reports whether the driver publishes CSIStorageCapacity objects.

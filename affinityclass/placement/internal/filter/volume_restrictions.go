@@ -57,12 +57,12 @@ func (f *volumeRestrictions) findConflict(n *cluster.NodeInfo, disks []*v1.Volum
 			if v.Disk != nil {
 				for _, disk := range disks {
 					if f.Hears(p) && f.Spend(countMonitors(disk)*countMonitors(v.Disk)/16) && isVolumeConflict(disk, v.Disk) {
-						return &Reason{Rule: "volume " + disk.Name + " is a disk that a Pod there has mounted", Blocking: p.Key()}
+						return &Reason{Rule: "volume " + disk.Name + " is already mounted by a Pod on the node", Blocking: p.Key()}
 					}
 				}
 			} else if name := v.Claim(p.Name); !v.Ephemeral && p.Group.In.Name == f.Pod.Object.Namespace && slices.Contains(f.exclusiveClaims, name) {
 				return &Reason{
-					Rule:     "claim " + f.Pod.Object.Namespace + "/" + name + " is for one Pod alone (ReadWriteOncePod), and in use",
+					Rule:     "claim " + f.Pod.Object.Namespace + "/" + name + " is ReadWriteOncePod and already in use",
 					Blocking: p.Key(), Alone: len(f.exclusiveClaims) == 1,
 				}
 			}

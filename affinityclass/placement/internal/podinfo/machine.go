@@ -70,7 +70,7 @@ func ReadMachine(object []byte) (*MachineObject, error) {
 		return nil, fmt.Errorf("read Machine: %w", err)
 	}
 	if m.Kind != "Machine" || !strings.HasPrefix(m.APIVersion, "kairon.zyvor.dev/") {
-		return nil, fmt.Errorf("read Machine: %s %s is another kind", m.APIVersion, m.Kind)
+		return nil, fmt.Errorf("read Machine: %s %s is not a Kairon Machine", m.APIVersion, m.Kind)
 	}
 	if m.Metadata.Namespace == "" {
 		m.Metadata.Namespace = metav1.NamespaceDefault

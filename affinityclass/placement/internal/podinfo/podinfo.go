@@ -179,7 +179,7 @@ func fromOwnedPod(object *v1.Pod) (*PodInfo, error) {
 	r.Binary, r.Tags = parsed.Value, binaryaffinity.TagsOf(object.Labels)
 	for _, n := range r.Requests {
 		if n.Amount < 0 {
-			return nil, fmt.Errorf("read Pod %s/%s: requests of %s: %s is less than nothing", object.Namespace, r.Object.Name, n.Name, Quantity(n.Name, n.Amount))
+			return nil, fmt.Errorf("read Pod %s/%s: requests of %s: %s must not be negative", object.Namespace, r.Object.Name, n.Name, Quantity(n.Name, n.Amount))
 		}
 	}
 	r.countSteps()

@@ -9,7 +9,7 @@ import (
 )
 
 // ErrTooMuch is returned for a Pod that is too expensive to evaluate.
-var ErrTooMuch = errors.New("of what it asks of nodes there is too much to look at")
+var ErrTooMuch = errors.New("the Pod's scheduling constraints are too large to evaluate")
 
 // CheckAffinitySize returns ErrTooMuch if the Pod's node affinity takes longer to parse than one
 // term with 512 requirements. kube-scheduler's parser is quadratic in the requirements of a term.

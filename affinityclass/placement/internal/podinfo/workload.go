@@ -29,7 +29,7 @@ type Copies struct {
 // Bound returns an error if count exceeds Most.
 func (c *Copies) Bound(count int) error {
 	if c.Most > 0 && count > c.Most {
-		return fmt.Errorf("%d Pods are too many to place at once: on %d nodes no more than %d are", count, len(c.Nodes), c.Most)
+		return fmt.Errorf("%d Pods are too many to place at once: the limit for %d nodes is %d", count, len(c.Nodes), c.Most)
 	}
 	return nil
 }
