@@ -17,9 +17,9 @@ import (
 // The advice in a message must be something that its reader can do.
 func TestAdvice_FitsTheReader(t *testing.T) {
 	for _, tt := range []struct{ name, class, want string }{
-		{"who names no class", "", "have the application name one of them, or "},
-		{"whose chart forgot", "dc1", `its application names AffinityClass "dc1", and the chart does not hand it on: set it in spec.nodeSelector`},
-		{"who names one that is not allowed", "dc3", `have the application name one of them in the place of "dc3"`},
+		{"who names no class", "", "name one of them on the application, or "},
+		{"whose chart forgot", "dc1", `its application names AffinityClass "dc1", but the chart does not apply it: set it in spec.nodeSelector`},
+		{"who names one that is not allowed", "dc3", `name one of them on the application instead of "dc3"`},
 	} {
 		w := tenantWorld()
 		if v := evaluatePod(w, tenantPod(w, "", tt.class)); v.Reason != review.FenceBroken || !strings.Contains(v.Message, tt.want) {
@@ -41,7 +41,7 @@ func TestTenant_DefaultNotInOwnList(t *testing.T) {
 
 func TestEventMessage_StatesOutcome(t *testing.T) {
 	for mode, want := range map[policy.Mode]string{
-		policy.Deny: "Pod shop/", policy.Warn: "let in with a warning: Pod shop/", policy.Audit: "let in, and only recorded: Pod shop/",
+		policy.Deny: "Pod shop/", policy.Warn: "admitted with a warning: Pod shop/", policy.Audit: "admitted and audited: Pod shop/",
 	} {
 		w, req := shop()
 		req.Mode, req.Pod.Spec.NodeSelector = mode, nil
@@ -146,7 +146,7 @@ func TestBinary_RefuseWeights(t *testing.T) {
 		t.Errorf("%s: %q", v.Reason, v.Warnings)
 	}
 	v := review.New(w.begin, w, review.Options{Binary: policy.Binary{RefuseWeights: true}}).Pod(t.Context(), req)
-	if v.Reason != review.BinaryMalformed || v.Code != 400 || !strings.Contains(v.Message, `weights are refused here; write {"prefer_with_tag":["db"]}`) {
+	if v.Reason != review.BinaryMalformed || v.Code != 400 || !strings.Contains(v.Message, `weights are not allowed in this cluster; write {"prefer_with_tag":["db"]}`) {
 		t.Errorf("%s %d: %s", v.Reason, v.Code, v.Message)
 	}
 }

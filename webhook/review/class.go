@@ -57,12 +57,12 @@ func (r *Reviewer) classDeletion(ctx context.Context, req *ClassRequest) Verdict
 	switch {
 	case err != nil:
 		return v.deny(&denial{kind: Unknown, reason: ClassUnreadable, code: http.StatusServiceUnavailable, err: err,
-			problem: "who uses it could not be read now", fix: "try again"})
+			problem: "could not list the objects that use it", fix: "try again"})
 	case total == 0:
 		return v
 	}
 	d := &denial{kind: Denied, reason: ClassInUse, code: http.StatusConflict,
-		problem: "it is in use by " + bounded.JoinTruncated(names, maxNamed, total), fix: "have them name another class first"}
+		problem: "it is in use by " + bounded.JoinTruncated(names, maxNamed, total), fix: "change them to another class first"}
 	for _, name := range names {
 		d.causes = append(d.causes, metav1.StatusCause{Type: CauseReferrer, Message: name})
 	}
@@ -80,6 +80,6 @@ func (r *Reviewer) warnIfNoNodes(object *AffinityClass) []string {
 	if len(nodes) == 0 || slices.ContainsFunc(nodes, class.Has) {
 		return nil
 	}
-	return []string{clip(fmt.Sprintf("AffinityClass %s: none of the %d nodes belongs to it, so its Pods will wait; mind the labels: %s",
+	return []string{clip(fmt.Sprintf("AffinityClass %s: it matches none of the %d nodes, so its Pods will stay Pending; check its selector: %s",
 		object.Name, len(nodes), object.Spec.Text()))}
 }

@@ -79,7 +79,7 @@ func readClassName(field string, value jsontext.Value) classRef {
 	}
 	var name string
 	if err := json.Unmarshal(value, &name); err != nil {
-		return classRef{field: field, why: fmt.Sprintf("it is %s, and has to be a string", describeJSONKind(value))}
+		return classRef{field: field, why: fmt.Sprintf("it is %s, but must be a string", describeJSONKind(value))}
 	}
 	return newClassRef(field, name)
 }
@@ -154,19 +154,19 @@ func malformedRef(r *classRef) *denial {
 
 func valuesNotObject(h *HelmRelease) *denial {
 	return &denial{kind: Denied, reason: ClassMalformed, code: http.StatusBadRequest, cause: CauseClass, field: "spec.values",
-		problem: fmt.Sprintf("spec.values: it is %s, and has to be an object to be given %s", describeJSONKind(h.Spec.Values), delivery.SchedulingKey),
-		fix:     "give the chart an object, or set the annotation " + delivery.FormAnnotation + ": none"}
+		problem: fmt.Sprintf("spec.values: it is %s, but must be an object so that %s can be added", describeJSONKind(h.Spec.Values), delivery.SchedulingKey),
+		fix:     "make it an object, or set the annotation " + delivery.FormAnnotation + ": none"}
 }
 
 // checkAllowed returns a denial if the tenant does not allow the class, whether or not it exists.
 func checkAllowed(r *classRef, tenancy *policy.Tenancy) *denial {
-	return notAllowed(r, tenancy, "is not allowed by its tenant", "name one that is allowed, or have whoever manages the tenant allow it")
+	return notAllowed(r, tenancy, "is not allowed by its tenant", "name an allowed class, or ask the tenant's admin to allow this one")
 }
 
 // checkAllowedByParents returns a denial if a Tenant names a class that its parent tenants do not
 // allow.
 func checkAllowedByParents(r *classRef, left *policy.Tenancy) *denial {
-	return notAllowed(r, left, "is beyond its effective list", "leave it out, or have the parent tenant allow it")
+	return notAllowed(r, left, "is not allowed by the parent tenants", "remove it, or allow it in the parent Tenant")
 }
 
 // defaultNotListed is the denial for a default class that is missing from the Tenant's own
@@ -182,7 +182,7 @@ func notAllowed(r *classRef, tenancy *policy.Tenancy, is, todo string) *denial {
 		return nil
 	}
 	if tenancy.Missing {
-		todo = "have the platform admin restore the Tenant"
+		todo = "ask the platform admin to restore the Tenant"
 	}
 	return &denial{kind: Denied, reason: ClassNotAllowed, code: http.StatusForbidden, cause: CauseClass, field: r.field,
 		problem: fmt.Sprintf("%s %s; %s", r, is, allowedText(tenancy)), fix: todo}
@@ -191,7 +191,7 @@ func notAllowed(r *classRef, tenancy *policy.Tenancy, is, todo string) *denial {
 func allowedText(tenancy *policy.Tenancy) string {
 	switch {
 	case tenancy.Missing:
-		return "the Tenant of the namespace, or one above it, does not exist, so none is allowed"
+		return "the namespace's Tenant or one of its parents does not exist, so no class is allowed"
 	case len(tenancy.Allowed) == 0:
 		return "none is allowed"
 	default:
@@ -204,10 +204,10 @@ func allowedText(tenancy *policy.Tenancy) string {
 func classUnavailable(r *classRef, err error) *denial {
 	if !errors.Is(err, policy.ErrClassNotFound) {
 		return &denial{kind: Denied, reason: ClassInvalid, code: http.StatusForbidden, cause: CauseClass, field: r.field,
-			problem: fmt.Sprintf("%s cannot hold a Pod: %v", r, err), fix: "have the platform admin replace it, or " + r.another()}
+			problem: fmt.Sprintf("%s is invalid: %v", r, err), fix: "ask the platform admin to replace it, or " + r.another()}
 	}
 	d := &denial{kind: Denied, reason: ClassNotFound, code: http.StatusForbidden, cause: CauseNotFound, field: r.field,
-		problem: r.String() + " not found", fix: "have the platform admin create it, or " + r.another()}
+		problem: r.String() + " not found", fix: "ask the platform admin to create it, or " + r.another()}
 	if r.ofPod() {
 		d.code = http.StatusConflict
 	}
@@ -219,7 +219,7 @@ func classUnavailable(r *classRef, err error) *denial {
 // reaches the cache soon.
 func hiddenClass(r *classRef) *denial {
 	return &denial{kind: Unknown, reason: ValuesUnreadable, code: http.StatusServiceUnavailable, cause: CauseClass, field: "spec.valuesFrom",
-		problem: r.field + ": it is not the name of an AffinityClass that is known", fix: useAnnotationAdvice}
+		problem: r.field + ": it is not the name of a known AffinityClass", fix: useAnnotationAdvice}
 }
 
 func classTerminating(r *classRef) *denial {
@@ -229,14 +229,14 @@ func classTerminating(r *classRef) *denial {
 
 func parentDiffers(r *classRef, parent string) *denial {
 	return &denial{kind: Denied, reason: ClassOfParent, code: http.StatusForbidden, cause: CauseClass, field: r.field,
-		problem: fmt.Sprintf("%s is not %q, that of the release which it is a part of", r, parent),
-		fix:     "name none here: it is taken from there"}
+		problem: fmt.Sprintf("%s differs from %q, the class of its parent release", r, parent),
+		fix:     "remove the name: a child release inherits its parent's class"}
 }
 
 func parentsDiffer(classes []string) *denial {
 	return &denial{kind: Denied, reason: ClassOfParent, code: http.StatusForbidden, cause: CauseClass, field: ownersField,
-		problem: fmt.Sprintf("it is a part of releases with different AffinityClasses (%s)", strings.Join(classes, ", ")),
-		fix:     "give the releases one class, or leave it one owner"}
+		problem: fmt.Sprintf("its parent releases have different AffinityClasses (%s)", strings.Join(classes, ", ")),
+		fix:     "give the parents the same class, or keep only one owner reference"}
 }
 
 // parentUnread is the verdict for a release whose owner could not be read.
@@ -245,7 +245,7 @@ func parentUnread(outcome lineage.Unknown) *denial {
 	if outcome.Lasting {
 		d.reason, d.code = OwnerForbidden, http.StatusForbidden
 		d.problem = fmt.Sprintf("its owner's kind %s cannot be read by the affinity webhook", kindText(outcome))
-		d.fix = "remove the owner reference, or have the platform admin extend the webhook's role"
+		d.fix = "remove the owner reference, or add the kind to the chart value extraOwnerKinds"
 	}
 	return d
 }

@@ -28,9 +28,9 @@ const (
 
 // Advice for a failed read.
 const (
-	retryPodAdvice = "this may say nothing about the Pod itself: try again"
-	retryAdvice    = "this may say nothing about the object itself: try again"
-	restoreRole    = "have the platform admin restore the webhook's ClusterRole"
+	retryPodAdvice = "the Pod may be valid, so try again"
+	retryAdvice    = "the object may be valid, so try again"
+	restoreRole    = "ask the platform admin to restore the webhook's ClusterRole"
 )
 
 // denial holds the parts of a verdict that rejects a request. Only a Pod denial may use code 409:

@@ -123,7 +123,7 @@ func (r *Reviewer) evaluateBinaryChange(ctx context.Context, req *Request, old *
 		return found.binaryMalformed()
 	}
 	v := found.addNotices(found.verdict(Allowed, BinaryChanged))
-	v.Warnings = append(v.Warnings, clip(fmt.Sprintf("%s: %s counts from the next Pod on; this one keeps the terms that it was created with", found.title(), binaryField())))
+	v.Warnings = append(v.Warnings, clip(fmt.Sprintf("%s: %s applies only to new Pods; this Pod keeps the affinity terms that it was created with", found.title(), binaryField())))
 	return v
 }
 

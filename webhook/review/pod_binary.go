@@ -22,7 +22,7 @@ func (p *podReview) readBinary() {
 	if p.request.ready == nil {
 		p.binary, p.invalid = binaryaffinity.Of(p.request.Pod.Metadata.Annotations, binaryField())
 		if p.options.RefuseWeights && p.binary.Weighted {
-			p.invalid = field.ErrorList{field.Forbidden(binaryField(), "weights are refused here; write "+p.binary.Value.String())}
+			p.invalid = field.ErrorList{field.Forbidden(binaryField(), "weights are not allowed in this cluster; write "+p.binary.Value.String())}
 		}
 	}
 }
@@ -72,8 +72,8 @@ func (p *podReview) binaryLost(lost binaryaffinity.Value) Verdict {
 		kind: Unknown, reason: BinaryLost, code: http.StatusServiceUnavailable,
 		cause: CauseBinary, field: "spec.affinity",
 		problem: fmt.Sprintf("spec.affinity lacks the terms that would enforce %s of %s", quoted(lost.String()), binaryField()),
-		fix: "the affinity webhook was not asked to add them, or another mutating webhook took them away: " +
-			"try again, and if it stays have the platform admin look at the mutating webhooks",
+		fix: "the mutating affinity webhook was not called, or another webhook removed them: " +
+			"try again, and if the error persists, ask the platform admin to check the mutating webhooks",
 	})
 }
 

@@ -104,8 +104,8 @@ func (p *podReview) classAwaited(policies *policy.Snapshot) Verdict {
 	}
 	p.action = p.request.Mode.Milder(v1alpha1.Deny)
 	v := p.deny(&denial{kind: Unknown, reason: ClassAwaited, code: http.StatusServiceUnavailable,
-		problem: "the AffinityClass of its release is not known yet, since something that the release takes its values from did not exist",
-		fix:     "see that all of its spec.valuesFrom exists, or name the class in its " + valuesField})
+		problem: "the AffinityClass of its release is not known yet, because an object in the release's spec.valuesFrom did not exist",
+		fix:     "create that object, or name the class in the release's " + valuesField})
 	if !enforces(p.request.Mode) {
 		return v // Reviewer.tolerate turns it into a warning
 	}

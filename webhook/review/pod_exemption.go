@@ -11,7 +11,7 @@ import (
 )
 
 // afterGates is appended to a denial of the update that removes the last scheduling gate.
-const afterGates = "; it is judged now that its last scheduling gate goes, and no AffinityExemption counts then"
+const afterGates = "; the Pod is evaluated because its last scheduling gate is being removed, and AffinityExemptions do not apply at that point"
 
 // findExemption returns the exemption that covers the Pod. Exemptions match the Pod's creator. A
 // template has no creator yet, and Kubernetes does not record who created an existing Pod, so
@@ -58,7 +58,7 @@ func (p *podReview) exempt(exemption *affinityclass.Exemption, broken []affinity
 // gatedExemptionWarning explains that the Pod is evaluated again, without the exemption, when its
 // last scheduling gate is removed.
 func (p *podReview) gatedExemptionWarning() string {
-	return fmt.Sprintf("AffinityExemption %q covers no Pod with scheduling gates: when the last one goes it is judged as if there were none", p.unexempt.Name())
+	return fmt.Sprintf("AffinityExemption %q does not cover Pods with scheduling gates: when the last gate is removed, the Pod is evaluated without the exemption", p.unexempt.Name())
 }
 
 // controllerManagerUser creates the Pods of all built-in workloads if kube-controller-manager runs

@@ -27,13 +27,13 @@ func (p *podReview) checkFence(classes, escaped []*affinityclass.Class) []affini
 		return nil
 	}
 	if _, mirror := p.request.Pod.Metadata.Annotations[lineage.AnnotationMirrorPod]; mirror {
-		return []affinityclass.Violation{{Fence: true, Field: mirrorField, Message: "no kubelet holds a mirror Pod to its constraints"}}
+		return []affinityclass.Violation{{Fence: true, Field: mirrorField, Message: "the kubelet does not check a mirror Pod's node constraints"}}
 	}
 	if v, outside := p.leavesFence(classes, escaped); outside {
 		return []affinityclass.Violation{v}
 	}
 	if p.request.Pod.Spec.NodeName != "" && !p.request.Stored {
-		return []affinityclass.Violation{{Fence: true, Field: nodeNameField, Message: nodeNameField + " puts it on a node whatever its constraints say"}}
+		return []affinityclass.Violation{{Fence: true, Field: nodeNameField, Message: nodeNameField + " bypasses the Pod's node constraints"}}
 	}
 	return nil
 }
@@ -54,13 +54,13 @@ func (p *podReview) fenceBroken(outside, broken []affinityclass.Violation) Verdi
 	d := &denial{kind: Denied, reason: FenceBroken, code: http.StatusForbidden}
 	switch {
 	case p.tenancy.Missing:
-		d.problem = "its namespace is a tenant's, and the Tenant, or one above it, does not exist: no AffinityClass is allowed"
-		d.fix = "have the platform admin restore the Tenant"
+		d.problem = "the namespace's Tenant or one of its parents does not exist, so no AffinityClass is allowed"
+		d.fix = "ask the platform admin to restore the Tenant"
 	case len(p.tenancy.Allowed) == 0:
-		d.problem = "its tenant allows no AffinityClass, so no Pod"
-		d.fix = "have whoever manages the tenant allow one"
+		d.problem = "its tenant allows no AffinityClass, so no Pod can run"
+		d.fix = "ask the tenant's admin to allow one"
 	default:
-		d.problem = "it may leave its tenant's AffinityClasses: " + outside[0].Message
+		d.problem = "it could run outside its tenant's AffinityClasses: " + outside[0].Message
 		d.fix = p.fenceAdvice(append(slices.Clone(outside), broken...))
 	}
 	if len(broken) > 0 {
@@ -74,17 +74,17 @@ func (p *podReview) fenceBroken(outside, broken []affinityclass.Violation) Verdi
 func (p *podReview) fenceAdvice(broken []affinityclass.Violation) string {
 	switch broken[0].Field {
 	case mirrorField:
-		return "leave out " + mirrorField + ", which is for nodes to write"
+		return "remove " + mirrorField + ", which only nodes may set"
 	case nodeNameField:
-		return "leave it out, and ask for the node by the label " + corev1.LabelHostname + " in spec.nodeSelector"
+		return "remove it, and select the node with the label " + corev1.LabelHostname + " in spec.nodeSelector"
 	}
 	for _, name := range p.classes {
 		if !p.tenancy.Allows(name) {
-			return fmt.Sprintf("have the application name one of them in the place of %q", name)
+			return fmt.Sprintf("name one of them on the application instead of %q", name)
 		}
 	}
 	if len(p.classes) > 0 {
-		return fmt.Sprintf("its application names AffinityClass %q, and the chart does not hand it on: %s", strings.Join(p.classes, ", "), p.whereToSet(broken))
+		return fmt.Sprintf("its application names AffinityClass %q, but the chart does not apply it: %s", strings.Join(p.classes, ", "), p.whereToSet(broken))
 	}
-	return "have the application name one of them, or " + p.whereToSet(broken)
+	return "name one of them on the application, or " + p.whereToSet(broken)
 }

@@ -41,10 +41,10 @@ func TestFence_Verdicts(t *testing.T) {
 		message           string
 	}{
 		{"a Pod of nobody is held", "", "", nil, review.Denied, review.FenceBroken,
-			`Pod tenant-acme/web-1: it may leave its tenant's AffinityClasses: a node with no labels would be accepted by the Pod but is in none of the allowed classes: "dc1", "dc2", "dc9"; `},
+			`Pod tenant-acme/web-1: it could run outside its tenant's AffinityClasses: a node with no labels would be accepted by the Pod but is in none of the allowed classes: "dc1", "dc2", "dc9"; `},
 		{"and passes inside", "dc2", "", nil, review.Allowed, review.FenceKept, ""},
 		{"unless it names its node", "dc1", "dc1", func(_ *world, r *review.Request) { bound(r) }, review.Denied, review.FenceBroken,
-			"spec.nodeName puts it on a node whatever its constraints say; leave it out"},
+			"spec.nodeName bypasses the Pod's node constraints; leave it out"},
 		{"which one that exists may have of the scheduler", "dc2", "", func(_ *world, r *review.Request) { bound(r); r.Stored = true }, review.Allowed, review.FenceKept, ""},
 		{"a class that keeps the fence is enough", "dc1", "dc1", nil, review.Allowed, review.ContractKept, ""},
 		{"both are told", "dc3", "dc1", nil, review.Denied, review.FenceBroken, `AffinityClass "dc1" requires nodeSelector zone=dc1 (found "dc3")`},
@@ -55,7 +55,7 @@ func TestFence_Verdicts(t *testing.T) {
 		{"the namespace's mode is the fence's", "", "", func(_ *world, r *review.Request) { r.Mode = policy.Warn }, review.Warned, review.FenceBroken, ""},
 		{"audit lets pass", "", "", func(_ *world, r *review.Request) { r.Mode = policy.Audit }, review.Allowed, review.FenceBroken, ""},
 		{"a lost Tenant closes it", "dc1", "", func(w *world, _ *review.Request) { w.classes = w.classes.WithoutTenant("tenant-root", "acme") },
-			review.Denied, review.FenceBroken, "no AffinityClass is allowed; have the platform admin restore the Tenant"},
+			review.Denied, review.FenceBroken, "no AffinityClass is allowed; ask the platform admin to restore the Tenant"},
 		{"an empty list closes it", "dc1", "", func(w *world, _ *review.Request) {
 			w.classes = w.classes.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{}})
 		}, review.Denied, review.FenceBroken, "its tenant allows no AffinityClass"},

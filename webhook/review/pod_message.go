@@ -29,7 +29,7 @@ func (p *podReview) denyViolations(d *denial, broken []affinityclass.Violation) 
 		d.fix += afterGates
 	}
 	if name := p.explicitNodeName(); name != "" {
-		d.problem += fmt.Sprintf("; spec.nodeName %s proves nothing, since a node's labels may change", name)
+		d.problem += fmt.Sprintf("; spec.nodeName %s does not satisfy a class, because a node's labels can change", name)
 	}
 	d.broken, d.causes = broken, violationCauses(broken)
 	return p.deny(d)
@@ -82,7 +82,7 @@ func (p *podReview) classesConflict(classes []*affinityclass.Class, broken []aff
 	return p.denyViolations(&denial{
 		kind: Denied, reason: ClassesConflict, code: http.StatusConflict,
 		problem: "it belongs to releases with contradicting classes: AffinityClass " + strings.Join(names, " and "),
-		fix:     "give the releases one class, or leave the Pod one owner",
+		fix:     "give the releases the same class, or keep only one owner reference",
 	}, broken)
 }
 
@@ -179,7 +179,7 @@ func (p *podReview) ownerUnread(outcome lineage.Unknown) Verdict {
 		d.fix = "remove the owner reference: Secrets are never read"
 	case errors.Is(outcome.Err, lineage.ErrNoKind):
 		d.problem = fmt.Sprintf("its owner's kind %s is not served by this cluster", kindText(outcome))
-		d.fix = "remove the owner reference, or have the platform admin install the kind"
+		d.fix = "remove the owner reference, or ask the platform admin to install its CRD"
 	}
 	return p.deny(d)
 }

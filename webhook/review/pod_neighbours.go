@@ -100,8 +100,8 @@ func (r *Reviewer) firstPodWarning(ctx context.Context, p *podReview) string {
 
 // firstOfGroupAdvice explains how to start a group of Pods that require each other.
 func firstOfGroupAdvice(tags []string) string {
-	return fmt.Sprintf("it bears %s itself and no placed Pod of its namespace does: begin the group with a Pod that "+
-		"bears the tag and does not ask for it, or ask by %s", quoted(strings.Join(tags, ", ")), binaryaffinity.PreferWith)
+	return fmt.Sprintf("it requires its own tag %s, which no scheduled Pod in the namespace has: start the group with a Pod that "+
+		"has the tag but does not require it, or use %s", quoted(strings.Join(tags, ", ")), binaryaffinity.PreferWith)
 }
 
 // checkRequirement returns true if the Pod's requirement leaves it a node, and the denial otherwise.
@@ -196,9 +196,9 @@ func (p *podReview) requireUnsatisfied(now *Neighbours, value binaryaffinity.Val
 	d := &denial{
 		kind: Denied, reason: RequireUnsatisfied, code: http.StatusConflict,
 		cause: CauseBinary, field: binaryField().String(),
-		problem: fmt.Sprintf("%s: %s leaves it none of the %d node(s) that its constraints on nodes allow: %s",
+		problem: fmt.Sprintf("%s: %s rules out all %d node(s) that match its node constraints: %s",
 			binaryaffinity.Stage, quoted(value.String()), now.Nodes, now.Refused),
-		fix: "it may pass when the placed Pods of its namespace are others: " + p.request.retryAdvice(),
+		fix: "it may be admitted when the namespace's scheduled Pods change: " + p.request.retryAdvice(),
 	}
 	if first := now.FirstOfGroup; len(first) > 0 {
 		d.fix = firstOfGroupAdvice(first)
@@ -216,7 +216,7 @@ func (r *Request) retryAdvice() string {
 // neighboursUnread is the verdict when nodes or Pods could not be read to confirm a denial.
 func (p *podReview) neighboursUnread(err error) Verdict {
 	d := &denial{reason: NeighboursUnreadable, cause: CauseBinary, field: binaryField().String(),
-		problem: "whether a node satisfies what it requires of its neighbours"}
+		problem: "the nodes and Pods needed to check its binary affinity"}
 	todo := retryPodAdvice
 	if errors.Is(err, placement.ErrTooMuch) {
 		todo = err.Error() + ": give it fewer terms, requirements and tolerations"
@@ -252,7 +252,7 @@ func neighboursIn(now *placement.Constraint) *Neighbours {
 // recordedState is the State of a replayed review.
 type recordedState struct{ *Neighbours }
 
-var errNotRecorded = errors.New("not recorded, since it was not asked then")
+var errNotRecorded = errors.New("not in the recording, because the original review did not read it")
 
 // Read returns false, because a recording has no snapshot.
 func (recordedState) Read(func(*placement.Snapshot)) bool { return false }

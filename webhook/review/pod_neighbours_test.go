@@ -106,11 +106,11 @@ const (
 	withWeb  = `{"require_with_tag":["web"]}`
 	noBatch  = `{"require_without_tag":["batch"]}`
 	refusing = `Pod shop/web-7c-* (Postgres web): affinity_constraints: {"require_with_tag":["web"]} leaves it none of the 2 node(s) ` +
-		`that its constraints on nodes allow: 2 node(s): require_with_tag web: no Pod there bears it; `
+		`that its constraints on nodes allow: 2 node(s): require_with_tag web: no Pod on the node has this tag; `
 	tripping = `Pod shop/web-7c-* (Postgres web): affinity_constraints: {"require_without_tag":["batch"]} leaves it none of the 1 node(s) ` +
-		`that its constraints on nodes allow: 1 node(s): require_without_tag batch: a Pod there bears it; `
-	later         = "it may pass when the placed Pods of its namespace are others: try again then, or change the annotation"
-	templateError = "Pod shop/web-7c-* (Postgres web): whether a node satisfies what it requires of its neighbours "
+		`that its constraints on nodes allow: 1 node(s): require_without_tag batch: a Pod on the node has this tag; `
+	later         = "it may be admitted when the namespace's scheduled Pods change: try again then, or change the annotation"
+	templateError = "Pod shop/web-7c-* (Postgres web): the nodes and Pods needed to check its binary affinity "
 )
 
 func TestNeighbours_Verdicts(t *testing.T) {
@@ -153,13 +153,13 @@ func TestNeighbours_Verdicts(t *testing.T) {
 				r.Pod.Metadata.Labels = map[string]string{binaryaffinity.TagPrefix + "web": ""}
 			},
 			reason: review.RequireUnsatisfied, lists: 1, message: refusing + "it bears web itself and no placed Pod of its namespace does: " +
-				"begin the group with a Pod that bears the tag and does not ask for it, or ask by prefer_with_tag"},
+				"begin the group with a Pod that has the tag but does not require it, or use prefer_with_tag"},
 		{name: "neither mode nor exemption softens it", value: withWeb, state: placedAt{live: nodes}, change: func(r *review.Request) { r.Mode = "audit" },
 			reason: review.RequireUnsatisfied, message: refusing + later, lists: 1},
 		{name: "a list that fails denies nothing and lets nothing in", value: withWeb, state: placedAt{cached: nodes, err: errors.New("etcd is away")},
-			reason: review.NeighboursUnreadable, message: templateError + "could not be read now; this may say nothing about the Pod itself: try again", lists: 1},
+			reason: review.NeighboursUnreadable, message: templateError + "could not be read now; the Pod may be valid, so try again", lists: 1},
 		{name: "a list that is forbidden names the role", value: withWeb, state: placedAt{cached: nodes, err: forbidden},
-			reason: review.NeighboursForbidden, message: templateError + "may not be read by the affinity webhook; have the platform admin restore the webhook's ClusterRole", lists: 1},
+			reason: review.NeighboursForbidden, message: templateError + "may not be read by the affinity webhook; ask the platform admin to restore the webhook's ClusterRole", lists: 1},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -280,7 +280,7 @@ func TestNeighbours_WarnOption(t *testing.T) {
 // When the last gate is removed, the terms from the Pod's creation count, not its current
 // annotation.
 func TestNeighbours_CheckedOnGateRemoval(t *testing.T) {
-	const kept = "it may pass when the placed Pods of its namespace are others: try again then; the Pod keeps the terms that it was created with"
+	const kept = "it may be admitted when the namespace's scheduled Pods change: try again then; the Pod keeps the terms that it was created with"
 	tests := []struct {
 		name, created, annotation string // "-" removes it
 		want                      review.Reason

@@ -12,7 +12,7 @@ import (
 )
 
 // ErrNoTemplate is returned for a kind that has no Pod template.
-var ErrNoTemplate = errors.New("only objects with a Pod template are looked at here")
+var ErrNoTemplate = errors.New("this endpoint validates only objects with a Pod template")
 
 // NewTemplate returns the Request for the Pod template of a workload, given as JSON. The error is
 // ErrNoTemplate, a *bounded.TooMany, or a decoding error.

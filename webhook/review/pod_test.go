@@ -134,7 +134,7 @@ func TestPod_Verdicts(t *testing.T) {
 			review.NotGoverned, review.NoClass, 0, ""},
 		{"a class that does not exist may still be made", func(w *world, _ *review.Request) { w.classes, w.liveClasses = policy.New(), policy.New() },
 			review.Denied, review.ClassNotFound, 409,
-			`Pod shop/web-7c-* (Postgres web): AffinityClass "dc1" not found; have the platform admin create it, or name another class on the application`},
+			`Pod shop/web-7c-* (Postgres web): AffinityClass "dc1" not found; ask the platform admin to create it, or name another class on the application`},
 		{"a label that is no name of a class is malformed", func(w *world, _ *review.Request) { w.cached["HelmRelease/web"] = release("web", "Dc_1") },
 			review.Denied, review.ClassMalformed, 400, ""},
 		{"a class stored without a selector holds nothing", func(w *world, _ *review.Request) {
@@ -155,13 +155,13 @@ func TestPod_Verdicts(t *testing.T) {
 			"Pod shop/web-7c-*: an owner reference leads to no such object; recreate it under an owner that exists, or without the owner reference"},
 		{"an owner that could not be read is unknown, not unmanaged", func(w *world, _ *review.Request) { w.failing["ReplicaSet"] = errors.New("i/o timeout at 10.0.0.1") },
 			review.Unknown, review.OwnerUnreadable, 503,
-			"Pod shop/web-7c-*: its owner, a ReplicaSet.apps, could not be read now; this may say nothing about the Pod itself: try again"},
+			"Pod shop/web-7c-*: its owner, a ReplicaSet.apps, could not be read now; the Pod may be valid, so try again"},
 		{"a forbidden kind names the role to extend", func(w *world, _ *review.Request) { w.failing["ReplicaSet"] = lineage.ErrForbidden },
 			review.Unknown, review.OwnerForbidden, 403,
 			"Pod shop/web-7c-*: its owner's kind ReplicaSet.apps may not be read by the affinity webhook; add it to the chart value extraOwnerKinds (ClusterRole affinity-webhook-owner-kinds)"},
 		{"a kind nobody serves is lasting too", func(w *world, _ *review.Request) { w.failing["ReplicaSet"] = lineage.ErrNoKind },
 			review.Unknown, review.OwnerForbidden, 403,
-			"Pod shop/web-7c-*: its owner's kind ReplicaSet.apps is not served by this cluster; remove the owner reference, or have the platform admin install the kind"},
+			"Pod shop/web-7c-*: its owner's kind ReplicaSet.apps is not served by this cluster; remove the owner reference, or ask the platform admin to install its CRD"},
 		{"nobody is asked to open Secrets to us", func(w *world, r *review.Request) {
 			r.Pod.Metadata.OwnerReferences[0].APIVersion, r.Pod.Metadata.OwnerReferences[0].Kind = "v1", "Secret"
 			w.failing["Secret"] = lineage.ErrForbidden
@@ -232,7 +232,7 @@ func TestPod_DenialUsesLiveReads(t *testing.T) {
 func TestPod_NamesWhatCouldNotBeRead(t *testing.T) {
 	w, req := shop()
 	w.classes, w.liveClassesErr = policy.New(), &policy.Unread{What: "the AffinityExemptions", Reason: errors.New("timeout")}
-	want := "Pod shop/web-7c-* (Postgres web): the AffinityExemptions could not be read now; this may say nothing about the Pod itself: try again"
+	want := "Pod shop/web-7c-* (Postgres web): the AffinityExemptions could not be read now; the Pod may be valid, so try again"
 	if got := evaluatePod(w, req); got.Kind != review.Unknown || got.Message != want {
 		t.Errorf("got %s: %s", got.Kind, got.Message)
 	}
@@ -341,7 +341,7 @@ func TestPod_WarnsAboutImpossibleTerm(t *testing.T) {
 	}}}
 	v := evaluatePod(w, req)
 	want := []string{"spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms[1]: " +
-		"matchExpressions[0] (ver Gt 150.1): the value is no whole number of 0 or more, so it matches no node"}
+		"matchExpressions[0] (ver Gt 150.1): the value is not a non-negative integer, so it matches no node"}
 	if diff := cmp.Diff(want, v.Warnings); diff != "" || v.Kind != review.Allowed {
 		t.Errorf("%s, warnings (-want +got):\n%s", v.Kind, diff)
 	}
@@ -364,7 +364,7 @@ func TestPod_WarnsAboutInvalidPreference(t *testing.T) {
 		{[]corev1.PreferredSchedulingTerm{prefer(is("Gt", "150"))}, nil},
 		{[]corev1.PreferredSchedulingTerm{prefer(is("In", "1"), is("In", "2"))}, []string{field + "[0].preference: its requirements on ver contradict each other"}},
 		{[]corev1.PreferredSchedulingTerm{prefer(is("In", "1"), is("In", "2")), prefer(is("Gt", "150.1"))}, []string{"2 terms match no node: " + field +
-			"[1].preference: kube-scheduler fails at it and leaves the Pod pending, unless one node alone is left: matchExpressions[0] (ver Gt 150.1): the value is no wh…"}},
+			"[1].preference: kube-scheduler cannot parse this term and leaves the Pod pending unless only one node is feasible: matchExpressions[0] (ver Gt 150.1): the value is no wh…"}},
 	} {
 		req.Pod.Spec.Affinity = &affinityclass.Affinity{NodeAffinity: &affinityclass.NodeAffinity{Preferred: tt.terms}}
 		v := evaluatePod(w, req)
@@ -379,7 +379,7 @@ func TestPod_NodeNameDoesNotSatisfyClass(t *testing.T) {
 	req.Pod = review.Pod{Metadata: review.Metadata{Name: "one"}, Spec: review.Spec{NodeName: "n1"}}
 	v := review.New(w.begin, w, review.Options{Class: "dc1"}).Pod(context.Background(), req)
 	want := `Pod shop/one: AffinityClass "dc1" requires nodeSelector disk=ssd (found none), nodeSelector zone=dc1 (found none); ` +
-		"spec.nodeName n1 proves nothing, since a node's labels may change; set it in spec.nodeSelector"
+		"spec.nodeName n1 does not satisfy a class, because a node's labels can change; set it in spec.nodeSelector"
 	if v.Message != want {
 		t.Errorf("got  %s\nwant %s", v.Message, want)
 	}

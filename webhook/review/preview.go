@@ -60,7 +60,7 @@ func (r *Reviewer) Preview(draft *Draft) []string {
 // previewLines computes a preview unless too many are running. It decodes the draft before it locks
 // the snapshot, because decoding can be slow and cache updates wait for the lock.
 func (r *Reviewer) previewLines(draft *Draft) []string {
-	const busy = "not to be had now: too many are being made; try again"
+	const busy = "skipped: too many previews are running; try again"
 	tenant := tenantv1.Top(draft.Namespace)
 	if _, has := r.previewed.LoadOrStore(tenant, nil); has {
 		return []string{busy}
@@ -74,13 +74,13 @@ func (r *Reviewer) previewLines(draft *Draft) []string {
 	}
 	pods, err := draft.placementRequests()
 	if err != nil {
-		return []string{"not to be had: " + err.Error()}
+		return []string{"skipped: " + err.Error()}
 	}
 	if len(pods.requests) == 0 {
 		return nil // the workload has no Pods
 	}
 	if !draft.All && pods.requests[0].Crosses() {
-		return []string{"not previewed: it asks about Pods of other namespaces, which you may not list"}
+		return []string{"skipped: its affinity refers to Pods in other namespaces, which you may not list"}
 	}
 	var told []string
 	if r.readState(draft.Done, draft.Namespace, func(s *placement.Snapshot) { told = pods.preview(s, draft, r.options.Scheduler) }) {
@@ -90,7 +90,7 @@ func (r *Reviewer) previewLines(draft *Draft) []string {
 	case <-draft.Done: // timed out in the queue
 		return []string{busy}
 	default:
-		return []string{"not to be had yet: nodes and Pods have not been read completely"}
+		return []string{"skipped: the cache of nodes and Pods has not synced yet"}
 	}
 }
 
@@ -102,7 +102,7 @@ func (r *Reviewer) addStaleNotice(told []string) []string {
 		return told
 	}
 	age := state.Age()
-	return slices.Insert(told, min(1, len(told)), fmt.Sprintf("as of %d minutes ago: nothing was heard of nodes, Pods or namespaces since", int(age.Minutes())))
+	return slices.Insert(told, min(1, len(told)), fmt.Sprintf("the data is %d minutes old: no watch event for nodes, Pods or namespaces has arrived since", int(age.Minutes())))
 }
 
 // staleStateAge is the age at which cached data counts as old. A healthy watch gets an event or
@@ -121,7 +121,7 @@ func (d *previewPods) preview(s *placement.Snapshot, draft *Draft, scheduler *pl
 		d.requests = d.requests[:last]
 	}
 	if len(previews) == 0 {
-		return []string{"cut short: of what it asks, on so many nodes and Pods, there is too much to look at"}
+		return []string{"cut short: its constraints are too expensive to evaluate on this many nodes and Pods"}
 	}
 	if !draft.All {
 		return []string{d.summary(previews)}
@@ -212,7 +212,7 @@ func describeFailure(p *placement.Preview) string {
 		text += ", " + p.Full
 	}
 	if len(p.FirstOfGroup) > 0 {
-		text += ", the first of a group that asks for its own tag " + strings.Join(p.FirstOfGroup, ", ")
+		text += ", the first of a group that requires its own tag " + strings.Join(p.FirstOfGroup, ", ")
 	}
 	return text
 }

@@ -73,7 +73,7 @@ func TestPreview_LimitsConcurrency(t *testing.T) {
 	w, _ := shop()
 	state := &reentrant{placedAt: placedAt{cached: stage()}}
 	r := review.New(w.begin, w, review.Options{State: state})
-	const busy, made = "preview: not to be had now: too many are being made; try again", "preview: 2 of 4 nodes"
+	const busy, made = "preview: skipped: too many previews are running; try again", "preview: 2 of 4 nodes"
 	draft := draft(t, "shop", podThat("", "1"), false)
 	for namespaces, want := range map[string][]string{
 		"tenant-a tenant-b tenant-c": {busy, made, made},

@@ -128,7 +128,7 @@ func describeUnmodelled(p *placement.Preview) string {
 		text.WriteString("; " + unknown)
 	}
 	if p.UnmodelledPoints > 0 && len(p.Candidates) > 1 {
-		fmt.Fprintf(&text, "; up to %d points are decided by what is not modelled", p.UnmodelledPoints)
+		fmt.Fprintf(&text, "; up to %d points come from scoring that is not modelled", p.UnmodelledPoints)
 	}
 	return text.String()
 }

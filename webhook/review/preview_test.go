@@ -74,7 +74,7 @@ func TestPreview_Lines(t *testing.T) {
 		}, "preview: 0 of 4 nodes"},
 		{"a Pod whose neighbours' node is full", podThat(`,"annotations":{"affinity.cozystack.io/binary":"{\"require_with_tag\":[\"web\"]}"}`, "3"), []string{
 			"preview: 0 of 4 nodes: NoCapacity, 500m cpu short, full only on the 1 node that satisfies require_with_tag web",
-			"preview: dropped: 1 node(s): cpu requests 3, only 2500m free; 1 node(s): nodeSelector zone=dc1 not satisfied; 1 node(s): require_with_tag web: no Pod there bears it; 1 node(s): untolerated NoSchedule taint dedicated=gpu",
+			"preview: dropped: 1 node(s): cpu requests 3, only 2500m free; 1 node(s): nodeSelector zone=dc1 not satisfied; 1 node(s): require_with_tag web: no Pod on the node has this tag; 1 node(s): untolerated NoSchedule taint dedicated=gpu",
 		}, "preview: 0 of 4 nodes"},
 		{"a Pod that prefers and has no choice", podThat(`,"annotations":{"affinity.cozystack.io/binary":"{\"prefer_with_tag\":[\"web\"]}"}`, "3"), []string{
 			"preview: 1 of 4 nodes; n2 (neighbours +0, score 400); preferences not informative: only 1 candidates", fmt.Sprintf(busy, "3"),
@@ -96,8 +96,8 @@ func TestPreview_Lines(t *testing.T) {
 		}, "preview: 1 of 4 nodes"},
 		{"a workload that waits for its own like", strings.Replace(fmt.Sprintf(deployment, "Deployment", 1), `"metadata":{"labels":{"app":"web"}}`,
 			`"metadata":{"labels":{"tag.affinity.cozystack.io/db":""},"annotations":{"affinity.cozystack.io/binary":"{\"require_with_tag\":[\"db\"]}"}}`, 1), []string{
-			"preview: 0 of 4 nodes: Unsatisfiable, the first of a group that asks for its own tag db",
-			"preview: dropped: 1 node(s): cpu requests 3, only 2500m free; 1 node(s): nodeSelector zone=dc1 not satisfied; 1 node(s): require_with_tag db: no Pod there bears it; 1 node(s): untolerated NoSchedule taint dedicated=gpu",
+			"preview: 0 of 4 nodes: Unsatisfiable, the first of a group that requires its own tag db",
+			"preview: dropped: 1 node(s): cpu requests 3, only 2500m free; 1 node(s): nodeSelector zone=dc1 not satisfied; 1 node(s): require_with_tag db: no Pod on the node has this tag; 1 node(s): untolerated NoSchedule taint dedicated=gpu",
 		}, "preview: 0 of 4 nodes"},
 		{"a workload of none", fmt.Sprintf(deployment, "StatefulSet", 0), nil, ""},
 		{"a DaemonSet is asked of each node", fmt.Sprintf(deployment, "DaemonSet", 0), []string{"preview: 1 of 4 nodes would run its Pod", fmt.Sprintf(busy, "3")}, "preview: 1 of 4 nodes would run its Pod"},
@@ -201,7 +201,7 @@ func TestPreview_BeforeCacheSync(t *testing.T) {
 	}
 	for _, state := range []review.State{&placedAt{}, nil} {
 		told := review.New(w.begin, w, review.Options{State: state}).Preview(draft)
-		if diff := cmp.Diff([]string{"preview: not to be had yet: nodes and Pods have not been read completely"}, told); diff != "" {
+		if diff := cmp.Diff([]string{"preview: skipped: the cache of nodes and Pods has not synced yet"}, told); diff != "" {
 			t.Error(diff)
 		}
 	}
@@ -229,7 +229,7 @@ func TestPreview_UsesRequestNamespace(t *testing.T) {
 
 // A user who may not see another namespace's Pod gets the same preview with and without that Pod.
 func TestPreview_HidesOtherNamespaces(t *testing.T) {
-	const unseen = "preview: not previewed: it asks about Pods of other namespaces, which you may not list"
+	const unseen = "preview: skipped: its affinity refers to Pods in other namespaces, which you may not list"
 	term := func(reach string) string {
 		return `{"topologyKey":"kubernetes.io/hostname"` + reach + `,"labelSelector":{"matchExpressions":[{"key":"tag.affinity.cozystack.io/vault","operator":"Exists"}]}}`
 	}
@@ -296,7 +296,7 @@ type aged struct {
 func (a aged) Age() time.Duration { return a.age }
 
 func TestPreview_ReportsStaleCache(t *testing.T) {
-	const note = "preview: as of 17 minutes ago: nothing was heard of nodes, Pods or namespaces since"
+	const note = "preview: the data is 17 minutes old: no watch event for nodes, Pods or namespaces has arrived since"
 	for age, want := range map[time.Duration][]string{
 		14 * time.Minute: {"preview: 2 of 4 nodes"},
 		17 * time.Minute: {"preview: 2 of 4 nodes", note},

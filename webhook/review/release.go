@@ -203,7 +203,7 @@ func (d *derivation) verdict() Verdict {
 		return v
 	case !d.req.ClassOnly && len(d.patch()) > 0:
 		return v.deny(&denial{kind: Unknown, reason: ClassUnderived, code: http.StatusServiceUnavailable,
-			problem: "it does not bear what is derived of its class", fix: retryAdvice})
+			problem: "it lacks the fields that the mutating webhook derives from its class", fix: retryAdvice})
 	}
 	if !d.stored && d.derived.Class != "" { // a stored class was not checked for existence
 		v.Facts.Classes = []string{d.derived.Class}

@@ -21,7 +21,7 @@ func TestRelease_Denials(t *testing.T) {
 		reason                          review.Reason
 		message                         string
 	}{
-		{"for a class that is no string", atHome, "", named("7"), nil, 400, review.ClassMalformed, "spec.values.affinityClass: it is a number, and has to be a string"},
+		{"for a class that is no string", atHome, "", named("7"), nil, 400, review.ClassMalformed, "spec.values.affinityClass: it is a number, but must be a string"},
 		{"outside tenants as well", elsewhere, "", named("{}"), nil, 400, review.ClassMalformed, "it is an object"},
 		{"for a class that is no name", atHome, "", named(`"Dc1"`), nil, 400, review.ClassMalformed, `"Dc1" is not the name of an AffinityClass`},
 		{"for values that cannot be given any", atHome, "", `{"metadata":{"name":"web","annotations":{"affinity.cozystack.io/class":"dc1"}},"spec":{"values":"x"}}`, nil,

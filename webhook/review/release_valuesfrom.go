@@ -129,7 +129,7 @@ func (r *Reviewer) readReference(ctx context.Context, namespace string, from *Va
 	}
 	class, there, err := findClassInValues(text, from.TargetPath, left)
 	if err != nil && from.Kind == secretKind {
-		err = errors.New("it holds no values in YAML") // the original error may quote the Secret
+		err = errors.New("it does not contain a YAML object") // the original error may quote the Secret
 	}
 	if err != nil || !there {
 		return nil, err
@@ -155,7 +155,7 @@ const secretKind = "Secret"
 func findClassInValues(text []byte, path string, left *int) (class jsontext.Value, there bool, err error) {
 	switch {
 	case len(text) > maxValuesText:
-		return nil, false, fmt.Errorf("it has %d bytes, and no more than %d are looked at", len(text), maxValuesText)
+		return nil, false, fmt.Errorf("it has %d bytes, and the limit is %d", len(text), maxValuesText)
 	case path != "":
 		class, err = json.Marshal(string(text))
 		return class, true, err
@@ -166,7 +166,7 @@ func findClassInValues(text []byte, path string, left *int) (class jsontext.Valu
 	case !bytes.Contains(text, []byte(classKey)):
 		return nil, false, nil
 	default:
-		return nil, false, fmt.Errorf("no more than %d values are looked at of all references together", maxValues)
+		return nil, false, fmt.Errorf("all references together exceed the limit of %d values", maxValues)
 	}
 	converted, err := bounded.YAMLToJSON(text)
 	if err != nil {
@@ -174,7 +174,7 @@ func findClassInValues(text []byte, path string, left *int) (class jsontext.Valu
 	}
 	fields, ok := bounded.Fields(converted)
 	if !ok {
-		return nil, false, errors.New("it is no object")
+		return nil, false, errors.New("it is not a YAML object")
 	}
 	class, there = fields[classKey]
 	return class, there, nil
@@ -195,13 +195,13 @@ func (d *derivation) missingClassWarnings(title string) []string {
 	req, say := d.req, ""
 	switch {
 	case req.taken != nil && req.taken.unread != "" && d.derived.Awaited():
-		say = quoted(req.taken.unread) + ", and may name the AffinityClass: until that is known, no Pod of the release is let in"
+		say = quoted(req.taken.unread) + ", and may name the AffinityClass: until it can be read, deny mode rejects the release's Pods"
 	case req.taken != nil && req.taken.unread != "":
-		say = quoted(req.taken.unread) + ", and may name the AffinityClass: until that is known, the release keeps the one that it has, or none"
+		say = quoted(req.taken.unread) + ", and may name the AffinityClass: until it can be read, the release keeps its current class, if any"
 	case d.derived.Class == "" && req.skipped != "" && (req.Old == nil || !sameJSON(req.Old.Spec.ValuesFrom, req.Object.Spec.ValuesFrom)):
-		say = quoted(req.skipped) + ", is not read: an AffinityClass that is named there does not count; " + useAnnotationAdvice
+		say = quoted(req.skipped) + ", is not read, so an AffinityClass named there is ignored; " + useAnnotationAdvice
 	case d.derived.Class == "" && d.tenancy.Restricted && !req.Object.remote():
-		say = "it names no AffinityClass, so its Pods have to keep to the tenant's by themselves; name one in " + valuesField
+		say = "it names no AffinityClass, so its Pods need their own selector for one of the tenant's classes; name one in " + valuesField
 	default:
 		return nil
 	}

@@ -98,7 +98,7 @@ func (req *TenantRequest) checkName() *denial {
 		return nil
 	}
 	return &denial{kind: Denied, reason: TenantMalformed, code: http.StatusBadRequest, field: "metadata", cause: CauseClass,
-		problem: fmt.Sprintf("no namespace can belong to a Tenant %s in namespace %s", req.Object.Name, req.Namespace),
+		problem: fmt.Sprintf("Tenant %s in namespace %s does not map to a tenant namespace", req.Object.Name, req.Namespace),
 		fix:     "give it a name without dashes, in the namespace of its parent, such as " + tenantv1.Root}
 }
 
@@ -191,13 +191,13 @@ func (r *Reviewer) narrowingWarnings(req *TenantRequest, before *policy.Snapshot
 	slices.Sort(releases)
 	var warnings []string
 	if len(tenants) > 0 {
-		warnings = append(warnings, clip(title+": the lists of these tenants go beyond it, and hold only where both allow: "+bounded.JoinTruncated(tenants, maxNamed, len(tenants))))
+		warnings = append(warnings, clip(title+": these child tenants name classes that it no longer allows, and lose them: "+bounded.JoinTruncated(tenants, maxNamed, len(tenants))))
 	}
 	if _, unread := r.options.Releases.(Unread); unread {
-		warnings = append(warnings, clip(title+": whether the class of a release is no longer allowed could not be told: no release was read"))
+		warnings = append(warnings, clip(title+": could not determine whether releases use a removed class, because HelmReleases were not read"))
 	}
 	if len(releases) > 0 {
-		warnings = append(warnings, clip(title+": the class of these releases is no longer allowed, and their new Pods will be refused: "+bounded.JoinTruncated(releases, maxNamed, len(releases))))
+		warnings = append(warnings, clip(title+": the class of these releases is no longer allowed, and their new Pods will be denied: "+bounded.JoinTruncated(releases, maxNamed, len(releases))))
 	}
 	return warnings
 }
@@ -241,7 +241,7 @@ func (r *Reviewer) tenantDeletion(ctx context.Context, req *TenantRequest) Verdi
 		return v
 	}
 	return v.deny(&denial{kind: Denied, reason: TenantInUse, code: http.StatusForbidden, cause: CauseReferrer,
-		problem: "it has tenants below it: " + bounded.JoinTruncated(names, maxNamed, total), fix: "delete them first"})
+		problem: "it has child tenants: " + bounded.JoinTruncated(names, maxNamed, total), fix: "delete them first"})
 }
 
 // orphanedReleaseWarnings names the releases in the namespace of a deleted Tenant. Without the
@@ -256,6 +256,6 @@ func (r *Reviewer) orphanedReleaseWarnings(req *TenantRequest, governs string) [
 	if len(names) == 0 {
 		return nil
 	}
-	return []string{clip(fmt.Sprintf("%s: it is in use: without it no AffinityClass is allowed in namespace %s, and new Pods of these releases will be refused: %s",
+	return []string{clip(fmt.Sprintf("%s: it is in use: without it no AffinityClass is allowed in namespace %s, and new Pods of these releases will be denied: %s",
 		req.verdict(Allowed, TenantSound).Facts.Subject.title(), governs, bounded.JoinTruncated(names, maxNamed, len(names))))}
 }

@@ -154,11 +154,11 @@ func (v *Verdict) Wrong() bool { return v.Message != "" }
 func (v *Verdict) EventMessage() string {
 	switch {
 	case v.Kind == Warned:
-		return "let in with a warning: " + v.Message
+		return "admitted with a warning: " + v.Message
 	case v.Admits() && v.Reason == Gated:
-		return "let in until its last scheduling gate goes: " + v.Message
+		return "admitted until its last scheduling gate is removed: " + v.Message
 	case v.Admits():
-		return "let in, and only recorded: " + v.Message
+		return "admitted and audited: " + v.Message
 	}
 	return v.Message
 }
