@@ -17,8 +17,8 @@ const (
 
 var (
 	tenantResource    = resource{Group: applicationGroup, Version: "v1alpha1", Resource: "tenants"}
-	errNotApplication = errors.New("only resources of " + applicationGroup + " but tenants are judged here, on CREATE and UPDATE")
-	errNotTenant      = errors.New("only tenants are judged here, on CREATE, UPDATE and DELETE")
+	errNotApplication = errors.New("this path handles only CREATE and UPDATE of " + applicationGroup + " resources other than tenants")
+	errNotTenant      = errors.New("this path handles only CREATE, UPDATE and DELETE of tenants")
 )
 
 // ValidateApplication returns a handler that validates the class of an application. It gives the

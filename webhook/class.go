@@ -10,7 +10,7 @@ import (
 
 var (
 	classResource = resource{Group: "cozystack.io", Version: "v1alpha1", Resource: "affinityclasses"}
-	errNotClass   = errors.New("only affinityclasses are judged here, on CREATE, UPDATE and DELETE")
+	errNotClass   = errors.New("this path handles only CREATE, UPDATE and DELETE of affinityclasses")
 )
 
 // ValidateClass returns a handler that warns about an AffinityClass that matches no node, and

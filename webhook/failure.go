@@ -83,10 +83,10 @@ func readFailure(uid types.UID, err error) *failure {
 	case errors.Is(err, inflight.ErrNoMemory):
 		return overloaded(uid, inflight.ErrNoSlot)
 	case errors.As(err, &tooLarge):
-		return &failure{failTooLarge, http.StatusRequestEntityTooLarge, metav1.StatusReasonRequestEntityTooLarge, "the review is larger than the server's bound", uid}
+		return &failure{failTooLarge, http.StatusRequestEntityTooLarge, metav1.StatusReasonRequestEntityTooLarge, "the request is larger than the affinity webhook's --max-review-bytes", uid}
 	}
 	// The connection failed or timed out. The object is not at fault, so it is not denied.
-	return &failure{why: failMalformed, code: http.StatusBadRequest, message: "the review could not be read"}
+	return &failure{why: failMalformed, code: http.StatusBadRequest, message: "the request body could not be read"}
 }
 
 // respondToFailure counts a failure and applies the path's failurePolicy. body is as much of
@@ -105,7 +105,7 @@ func (h *handler) respondToFailure(f *failure, body []byte) response {
 	}
 	// Overload is not logged, because a line per request would add to it. A panic is already logged.
 	if f.why == failMalformed || f.why == failTooLarge {
-		h.config.Log.Info("review refused", "uid", f.uid, "error", f.message)
+		h.config.Log.Info("rejected a request that could not be evaluated", "uid", f.uid, "error", f.message)
 	}
 	return denialResponse(uid, f.code, f.reason, f.message)
 }

@@ -59,7 +59,7 @@ func newHandler(config *Config, onFailure failurePolicy, endpoint endpoint) *han
 func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if !isJSON(r.Header.Get("Content-Type")) {
 		h.config.Metrics.failed.WithLabelValues(failMalformed).Inc()
-		http.Error(w, "send application/json", http.StatusUnsupportedMediaType)
+		http.Error(w, "Content-Type must be application/json", http.StatusUnsupportedMediaType)
 		return
 	}
 	// Ignore the cancellation of the request's context, so that the reviews in flight at shutdown
@@ -75,7 +75,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if resp.UID == "" { // an AdmissionReview needs the request's UID
 		http.Error(w, resp.Status.Message, int(resp.Status.Code))
 	} else if err := writeResponse(w, resp); err != nil {
-		h.config.Log.Error(err, "answer not written", "uid", resp.UID)
+		h.config.Log.Error(err, "could not write the response", "uid", resp.UID)
 	}
 }
 
@@ -85,7 +85,7 @@ func (h *handler) evaluate(ctx context.Context, in *inflight.Request, w http.Res
 	defer func() {
 		if cause := recover(); cause != nil {
 			h.config.Log.Error(nil, "panic in a review", "cause", cause, "stack", string(debug.Stack()))
-			failed = &failure{why: failPanic, code: http.StatusInternalServerError, message: "the affinity webhook failed on this review"}
+			failed = &failure{why: failPanic, code: http.StatusInternalServerError, message: "internal error in the affinity webhook; see its log"}
 		}
 	}()
 	if err := h.readBody(ctx, in, w, r); err != nil {

@@ -31,7 +31,7 @@ const impactDeadline = 9 * time.Second
 // in total, the API server truncates each to 256.
 const maxImpactBytes = 400
 
-var errNotDryRun = errors.New("only dry runs are answered here")
+var errNotDryRun = errors.New("this path handles only dry runs")
 
 // PreviewImpact returns a handler that admits the dry run of a policy change, with warnings that
 // describe the effect of the change. The effect spans all namespaces, so only users who may list
@@ -57,7 +57,7 @@ func PreviewImpact(config Config, predictor ImpactPredictor) http.Handler {
 		if req.Operation == opDelete {
 			req.Object = req.OldObject
 		}
-		lines, err := []string(nil), errors.New("you may not list the nodes and Pods of the whole cluster")
+		lines, err := []string(nil), errors.New("you need permission to list nodes and Pods in all namespaces")
 		if config.Access != nil && config.Access.MayListCluster(ctx, req.UserInfo) {
 			lines, err = predictor.Foretell(ctx, schema.GroupKind{Group: req.Kind.Group, Kind: req.Kind.Kind}, req.Object, req.Operation == opDelete)
 		}
@@ -67,10 +67,10 @@ func PreviewImpact(config Config, predictor ImpactPredictor) http.Handler {
 
 func impactWarnings(lines []string, err error) []string {
 	if err != nil {
-		lines = []string{"not to be had here, ask affinityctl impact: " + err.Error()}
+		lines = []string{"unavailable (try affinityctl impact): " + err.Error()}
 	}
 	if kept := maxWarnings - 1; len(lines) > maxWarnings {
-		lines = append(lines[:kept], fmt.Sprintf("%d more; affinityctl impact lists all", len(lines)-kept))
+		lines = append(lines[:kept], fmt.Sprintf("%d more; run affinityctl impact to list all", len(lines)-kept))
 	}
 	for i, line := range lines {
 		lines[i] = bounded.Shorten("impact: "+line, maxImpactBytes)

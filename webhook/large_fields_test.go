@@ -116,7 +116,7 @@ func TestPreview_SkipsObjectWithTooManyElements(t *testing.T) {
 	s, _, reads := newPreviewServer()
 	m := largeField{review: asDryRun(podWith("", `,"containers":[%s]`)), element: repeated(`{"name":"c"}`)}
 	got := decodeResponse(t, post(t, webhook.ValidatePod(s.config, policy.Deny), m.body(100_000)))
-	if want := "preview: not to be had: the object has too many fields and elements"; !got.Allowed || len(got.Warnings) != 1 || got.Warnings[0] != want || reads.Load() != 0 {
+	if want := "preview: skipped: the object has too many fields and elements"; !got.Allowed || len(got.Warnings) != 1 || got.Warnings[0] != want || reads.Load() != 0 {
 		t.Errorf("allowed=%v, %d reads, warnings %q", got.Allowed, reads.Load(), got.Warnings)
 	}
 }

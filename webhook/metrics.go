@@ -22,29 +22,29 @@ func NewMetrics(registry prometheus.Registerer) *Metrics {
 	m := &Metrics{
 		reviews: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "affinity_review_total",
-			Help: "Reviews answered, by verdict and reason; class is empty where no existing class was asked.",
+			Help: "Admission reviews evaluated, by verdict and reason. The class label is empty unless an existing class was checked.",
 		}, []string{"resource", "verdict", "reason", "class", "action"}),
 		seconds: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name:    "affinity_review_seconds",
-			Help:    "Time from reading a review to its answer, in seconds.",
+			Help:    "Time taken to evaluate a decoded admission review, in seconds.",
 			Buckets: []float64{.0001, .00025, .0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 3},
 		}),
 		hops: prometheus.NewHistogram(prometheus.HistogramOpts{
 			Name:    "affinity_lineage_hops",
-			Help:    "Hops walked from a Pod to the end of its lineage.",
+			Help:    "Owners followed from a Pod to the end of its lineage.",
 			Buckets: []float64{0, 1, 2, 3, 4, 6, 8, 12, 16},
 		}),
 		failed: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "affinity_review_failed_total",
-			Help: "Requests that were not judged: malformed, too large, overloaded or panicked; and previews that panicked.",
+			Help: "Requests that could not be evaluated, whether denied or admitted (why: malformed, too-large, overload, panic), and previews that panicked (why: preview).",
 		}, []string{"why"}),
 		weights: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "affinity_binary_weighted_total",
-			Help: "Binary affinity values with weights that were accepted where they were submitted.",
+			Help: "Admitted objects whose binary affinity value uses deprecated weights.",
 		}, []string{"resource"}),
 		tolerated: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "affinity_require_tolerated_total",
-			Help: "Pods let in with a warning that would have been refused for what they require of their neighbours, by the reason of that.",
+			Help: "Pods admitted with a warning although their required binary affinity was unsatisfied or could not be checked, by reason.",
 		}, []string{"reason"}),
 	}
 	registry.MustRegister(m.reviews, m.seconds, m.hops, m.failed, m.weights, m.tolerated)

@@ -12,7 +12,7 @@ import (
 
 var (
 	podResource = resource{Version: "v1", Resource: "pods"}
-	errNotPod   = errors.New("only pods are judged here, on CREATE and on an UPDATE of their scheduling gates or their binary value")
+	errNotPod   = errors.New("this path handles only CREATE of pods, and UPDATE of their scheduling gates or binary affinity annotation")
 )
 
 // ValidatePod returns a handler that validates Pods in namespaces of the given mode. Each mode has

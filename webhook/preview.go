@@ -63,11 +63,11 @@ func (c *Config) runPreview(ctx context.Context, preview func() []string) (warni
 		if cause := recover(); cause != nil {
 			c.Log.Error(nil, "panic in a preview", "cause", cause, "stack", string(debug.Stack()))
 			c.Metrics.failed.WithLabelValues(failPreview).Inc()
-			warnings = []string{"preview: not to be had: the affinity webhook failed on it"}
+			warnings = []string{"preview: skipped: internal error in the affinity webhook"}
 		}
 	}()
 	if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) < c.Limits.Deadline/3 {
-		return []string{"preview: not to be had now: the review itself took long"}
+		return []string{"preview: skipped: too little time left before the admission deadline"}
 	}
 	return preview()
 }
@@ -82,15 +82,15 @@ func previewObject[O any](ctx context.Context, c *Config, body []byte, draft fun
 		} `json:"request"`
 	}
 	if bounded.SlowQuantity(body) {
-		return []string{"preview: not to be had: the object has too large a quantity"}
+		return []string{"preview: skipped: the object has too large a quantity"}
 	}
 	err := bounded.Unmarshal(body, &in, objectDepth)
 	var many *bounded.TooMany
 	switch {
 	case errors.As(err, &many):
-		return []string{"preview: not to be had: the object has too many fields and elements"}
+		return []string{"preview: skipped: the object has too many fields and elements"}
 	case err != nil:
-		return []string{"preview: not to be had: the object cannot be read"}
+		return []string{"preview: skipped: the object could not be decoded"}
 	}
 	d := draft(in.Request.Object)
 	d.Namespace, d.All = in.Request.Namespace, c.Access.MayListCluster(ctx, in.Request.UserInfo)

@@ -198,8 +198,8 @@ func TestPreview_FailureDoesNotDeny(t *testing.T) {
 		want   string
 		failed float64
 	}{
-		{"a preview that panics", panickingState{oneNode{&atomic.Int32{}}}, releaseInDC1, "preview: not to be had: the affinity webhook failed on it", 1},
-		{"a review that took most of its time", oneNode{&atomic.Int32{}}, slow, "preview: not to be had now: the review itself took long", 0},
+		{"a preview that panics", panickingState{oneNode{&atomic.Int32{}}}, releaseInDC1, "preview: skipped: internal error in the affinity webhook", 1},
+		{"a review that took most of its time", oneNode{&atomic.Int32{}}, slow, "preview: skipped: too little time left before the admission deadline", 0},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 
 var (
 	releaseResource = resource{Group: "helm.toolkit.fluxcd.io", Version: "v2", Resource: "helmreleases"}
-	errNotRelease   = errors.New("only helmreleases are judged here, on CREATE and UPDATE")
+	errNotRelease   = errors.New("this path handles only CREATE and UPDATE of helmreleases")
 )
 
 // MutateRelease is MutateReleaseInMode for deny mode.
@@ -52,9 +52,9 @@ func ValidateReleaseInMode(config Config, mode review.Mode) http.Handler {
 // other change by the server's service account to this handler.
 func RefuseTouch(config Config) http.Handler {
 	return newHandler(&config, nil, newEndpoint(func(_ context.Context, req *request[struct{}]) (response, error) {
-		config.Log.Info("WARNING: the server's account sent more of a release than a touch", "uid", req.UID, "namespace", req.Namespace)
+		config.Log.Info("WARNING: denied an unexpected change to a HelmRelease by the server's own service account; its token may be compromised", "uid", req.UID, "namespace", req.Namespace)
 		return denialResponse(req.UID, http.StatusForbidden, metav1.StatusReasonForbidden,
-			"the affinity webhook changes of a HelmRelease only the annotation by which it is derived anew"), nil
+			"the affinity webhook's service account may change only the affinity.cozystack.io/resolve annotation of a HelmRelease"), nil
 	}))
 }
 

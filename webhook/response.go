@@ -70,7 +70,7 @@ func patchResponse(config *Config, uid types.UID, ops []review.PatchOp) response
 	}
 	patch, err := jsonv2.Marshal(ops, jsonv2.Deterministic(true))
 	if err != nil {
-		config.Log.Error(err, "patch not made", "uid", uid)
+		config.Log.Error(err, "could not encode the patch; admitting the object unchanged", "uid", uid)
 		return resp
 	}
 	resp.Patch, resp.PatchType = patch, "JSONPatch"

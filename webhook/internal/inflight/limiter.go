@@ -20,9 +20,9 @@ import (
 
 // The errors of a request that exceeds a limit.
 var (
-	ErrNoMemory    = errors.New("other reviews hold the memory")
-	ErrNoSlot      = errors.New("too many reviews at work")
-	ErrTenantQuota = errors.New("too many reviews of this tenant at work")
+	ErrNoMemory    = errors.New("too little memory left for requests")
+	ErrNoSlot      = errors.New("too many requests in progress")
+	ErrTenantQuota = errors.New("too many requests in progress for this tenant")
 )
 
 const (

@@ -56,7 +56,7 @@ func (a *accessChecker) MayListCluster(ctx context.Context, user webhook.User) b
 		return a.mayListNodesAndPods(ctx, user)
 	})
 	if err != nil {
-		a.log.Info("access of a user not told, preview without names", "user", user.Username, "error", err.Error())
+		a.log.Info("SubjectAccessReview failed; omitting names from the preview", "user", user.Username, "error", err.Error())
 		return false
 	}
 	a.cache.Add(key, allowed)

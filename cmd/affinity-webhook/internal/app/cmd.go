@@ -8,12 +8,26 @@ import (
 	"github.com/spf13/cobra"
 )
 
+const longHelp = `affinity-webhook is the admission server for AffinityClasses. It follows each
+new Pod's owners to the HelmRelease that deployed it, and checks that the Pod can
+run only on the nodes of that release's class. It also derives the class of each
+HelmRelease, translates binary affinity annotations, and previews placement for
+dry runs. The Helm chart runs the server and sets most of these flags.
+
+Environment variables:
+  KUBECONFIG    kubeconfig file. If unset, the server uses its in-cluster
+                configuration, or else ~/.kube/config.
+  MEMORY_LIMIT  the container's memory limit in bytes. The server sets the Go
+                runtime's soft limit to 90% of it, and GOGC to 300 unless GOGC is
+                set. Ignored if GOMEMLIMIT is set.`
+
 // NewCommand returns the affinity-webhook command.
 func NewCommand() *cobra.Command {
 	o := &options{}
 	cmd := &cobra.Command{
 		Use:           "affinity-webhook",
-		Short:         "Check that every Pod of an application keeps the application's AffinityClass",
+		Short:         "Admission server that keeps each application's Pods inside its AffinityClass",
+		Long:          longHelp,
 		Version:       version(),
 		Args:          cobra.NoArgs,
 		SilenceUsage:  true,

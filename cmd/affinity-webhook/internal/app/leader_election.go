@@ -35,7 +35,7 @@ func newLeaderElection(config *rest.Config, namespace string, tasks func(context
 		LeaderElection: true, LeaderElectionID: leaseName, LeaderElectionNamespace: namespace, RenewDeadline: renewDeadline,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("make the lease (out of a cluster it needs --leader-election-namespace): %w", err)
+		return nil, fmt.Errorf("create the leader election lock (outside a cluster, set --leader-election-namespace): %w", err)
 	}
 	return &leaderElection{lock: lock, tasks: tasks, log: manager.GetLogger().WithName("election")}, nil
 }
@@ -55,7 +55,7 @@ func (e *leaderElection) Start(ctx context.Context) error {
 			},
 		})
 		if err != nil {
-			return fmt.Errorf("stand for election: %w", err)
+			return fmt.Errorf("start leader election: %w", err)
 		}
 		elector.Run(ctx)
 	}

@@ -61,7 +61,7 @@ func (s *server) runLeaderTasks(ctx context.Context, placements *reconcile.Place
 		Views: &reconcile.Views{Policy: s.state.Policy, Reader: s.live, Placements: placements, Every: viewsInterval},
 	})
 	if err != nil && ctx.Err() == nil {
-		log.Error(err, "status and finalizers are not kept, releases not touched")
+		log.Error(err, "reconcilers stopped; status, finalizers and HelmReleases are not being updated")
 	}
 	<-ctx.Done()
 }

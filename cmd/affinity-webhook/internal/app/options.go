@@ -43,35 +43,70 @@ type options struct {
 
 func (o *options) addFlags(f *pflag.FlagSet) {
 	o.limits = webhook.DefaultLimits()
-	f.StringVar(&o.https.Host, "webhook-host", "", "address the webhook listens on; empty for all")
-	f.IntVar(&o.https.Port, "webhook-port", 9443, "port the webhook listens on")
-	f.StringVar(&o.https.CertDir, "cert-dir", "/certs", "directory of tls.crt and tls.key, read again when they change")
-	f.StringVar(&o.https.ClientAuth.CAFile, "client-ca", "", "file of the CA whose certificates the API server calls with, read at each connection; without one whoever reaches the port is answered")
-	f.StringSliceVar(&o.https.ClientAuth.AllowedNames, "client-allowed-names", nil, "common names of these certificates; empty for any that the CA signed")
-	f.BoolVar(&o.https.ClientAuth.NetworkPolicy, "network-policy", false, "a NetworkPolicy lets nobody but the API server reach the port, so do without the warning that --client-ca is not set")
-	f.StringVar(&o.metricsAddr, "metrics-bind-address", ":8080", `address of the metrics; "0" turns them off`)
-	f.StringVar(&o.probeAddr, "health-probe-bind-address", ":8081", `address of /healthz and /readyz; "0" turns them off`)
-	f.BoolVar(&o.leaderElect, "leader-elect", false, "elect one replica for what only one may do; reviews are answered by every replica")
-	f.StringVar(&o.leaderNamespace, "leader-election-namespace", "", "namespace of the lease; by default the Pod's own")
-	f.BoolVar(&o.lineageLabels, "lineage-labels", true, "set the application labels on Pods; false leaves them to another lineage webhook of the cluster")
-	f.StringVar(&o.ownerKindsRole, "owner-kinds-role", "affinity-webhook-owner-kinds", "ClusterRole that a message asks to extend when an owner's kind is forbidden")
+	f.StringVar(&o.https.Host, "webhook-host", "",
+		"address that the webhook server listens on; empty for all interfaces")
+	f.IntVar(&o.https.Port, "webhook-port", 9443,
+		"port that the webhook server listens on")
+	f.StringVar(&o.https.CertDir, "cert-dir", "/certs",
+		"`directory` with the serving certificate (tls.crt and tls.key), which is reloaded when it changes")
+	f.StringVar(&o.https.ClientAuth.CAFile, "client-ca", "",
+		"`file` with the CA that signs the API server's client certificate, read for each new connection; if empty, requests from any client are accepted")
+	f.StringSliceVar(&o.https.ClientAuth.AllowedNames, "client-allowed-names", nil,
+		"comma-separated common `names` of the accepted client certificates; if empty, any certificate signed by --client-ca is accepted")
+	f.BoolVar(&o.https.ClientAuth.NetworkPolicy, "network-policy", false,
+		"declare that a NetworkPolicy lets only the API server reach the webhook port; this only silences the warning about a missing --client-ca")
+	f.StringVar(&o.metricsAddr, "metrics-bind-address", ":8080",
+		"`address` that serves /metrics; 0 disables it")
+	f.StringVar(&o.probeAddr, "health-probe-bind-address", ":8081",
+		"`address` that serves /healthz and /readyz; 0 disables them")
+	f.BoolVar(&o.leaderElect, "leader-elect", false,
+		"elect a leader, which updates status, finalizers and HelmReleases; without this flag no replica does that work. Every replica serves admission requests")
+	f.StringVar(&o.leaderNamespace, "leader-election-namespace", "",
+		"`namespace` of the leader election Lease; defaults to the Pod's namespace, and is required outside a cluster")
+	f.BoolVar(&o.lineageLabels, "lineage-labels", true,
+		"set the apps.cozystack.io/application.* labels on Pods; set to false if another webhook sets them")
+	f.StringVar(&o.ownerKindsRole, "owner-kinds-role", "affinity-webhook-owner-kinds",
+		"`name` of the ClusterRole that lets the server read Pod owners; used only in messages")
 	o.rules.AddRules(f)
-	f.StringVar(&o.configFile, "config", "", "configuration file, with how classes reach charts that do not read _scheduling")
-	f.BoolVar(&o.previews, "previews", true, "answer dry runs with where the Pods could land, and with what a change of policy would do; false keeps only Pods with tags in memory, and asks nothing about users")
-	f.StringVar(&o.schedulerConfigFile, "scheduler-config", "", "file with the KubeSchedulerConfiguration by which previews rank; by default that of a kube-scheduler without one")
-	f.DurationVar(&o.recordsRetention, "placement-records", 0, "how long it is kept how each Pod of a governed namespace came to its node; 0 records nothing")
-	f.StringVar(&o.recordsNamespace, "placement-records-namespace", "", "namespace of the ConfigMaps that hold these records: one that tenants may neither read nor write")
-	f.StringVar(&o.reviewLogFile, "record-reviews", "", "file to write the reviews of Pods to, for affinityctl replay; it is turned over, and those before are compressed")
-	f.DurationVar(&o.reportsInterval, "policy-reports", 0, "how often the elected replica audits the governed namespaces and writes a PolicyReport into each; 0 never")
-	f.Var(&o.failStatic, "fail-static", "ConfigMap, namespace/name, that the elected replica keeps for the admission policy that judges Pods while no replica answers")
-	f.Float32Var(&o.qps, "kube-api-qps", 200, "requests a second to the API server")
-	f.IntVar(&o.burst, "kube-api-burst", 400, "requests to the API server beyond the rate in one burst")
-	f.IntVar(&o.limits.Concurrent, "max-concurrent-reviews", o.limits.Concurrent, "reviews at work at once; others wait until their deadline")
-	f.DurationVar(&o.limits.Deadline, "review-deadline", o.limits.Deadline, "time in which a review is answered; shorter than the webhook's timeoutSeconds")
-	f.Int64Var(&o.limits.InFlight, "max-bytes-in-flight", o.limits.InFlight, "memory of all reviews that are read or judged at once, in bytes: what was read of them and what is made of it; others wait")
-	f.Int64Var(&o.limits.Body, "max-review-bytes", o.limits.Body, "size of a review that is read, in bytes")
+	f.StringVar(&o.configFile, "config", "",
+		"configuration `file` that says how to deliver a class to charts that do not read the _scheduling value")
+	f.BoolVar(&o.previews, "previews", true,
+		"add placement and impact previews to the responses to dry runs; if false, the server caches only Pods with binary affinity tags and creates no SubjectAccessReviews")
+	f.StringVar(&o.schedulerConfigFile, "scheduler-config", "",
+		"KubeSchedulerConfiguration `file` by which previews filter and rank nodes; defaults to kube-scheduler's default configuration")
+	f.DurationVar(&o.recordsRetention, "placement-records", 0,
+		"how long to keep a record of how each Pod in a governed namespace was placed; 0 disables records. Needs --placement-records-namespace, --leader-elect and --previews")
+	f.StringVar(&o.recordsNamespace, "placement-records-namespace", "",
+		"`namespace` of the ConfigMaps that store placement records; tenants must not be able to read or write it")
+	f.StringVar(&o.reviewLogFile, "record-reviews", "",
+		"`file` to record Pod reviews in, for affinityctl replay; it is rotated at 64 MiB, and 32 compressed files are kept")
+	f.DurationVar(&o.reportsInterval, "policy-reports", 0,
+		"how often the leader audits the governed namespaces and writes a PolicyReport to each; 0 disables reports. Needs --leader-elect")
+	f.Var(&o.failStatic, "fail-static",
+		"`namespace/name` of the ConfigMap that the leader maintains for the fail-static admission policy, which validates Pods while the server is down; empty disables it")
+	f.Float32Var(&o.qps, "kube-api-qps", 200,
+		"maximum sustained requests per second to the API server, for each of the server's clients")
+	f.IntVar(&o.burst, "kube-api-burst", 400,
+		"maximum burst of requests to the API server, for each of the server's clients")
+	f.IntVar(&o.limits.Concurrent, "max-concurrent-reviews", o.limits.Concurrent,
+		"maximum admission requests evaluated at once, of which one tenant may use half; further requests wait until their deadline")
+	f.DurationVar(&o.limits.Deadline, "review-deadline", o.limits.Deadline,
+		"time limit for an admission request, including any wait; must be shorter than the webhook's timeoutSeconds")
+	f.Int64Var(&o.limits.InFlight, "max-bytes-in-flight", o.limits.InFlight,
+		"maximum memory in `bytes` for all admission requests in progress, counting their bodies and decoded objects; further requests wait until their deadline")
+	f.Int64Var(&o.limits.Body, "max-review-bytes", o.limits.Body,
+		"maximum size of one admission request in `bytes`")
 	zapFlags := flag.NewFlagSet("zap", flag.ContinueOnError)
 	o.zap.BindFlags(zapFlags)
+	for name, usage := range map[string]string{
+		"zap-devel":            "use development logging defaults: console encoding, debug level, and stack traces from warnings up",
+		"zap-encoder":          "log `format`: json or console (default json)",
+		"zap-log-level":        "log `level`: debug, info, error, panic, or a positive integer for more verbose debug levels; debug logs every review (default info)",
+		"zap-stacktrace-level": "lowest `level` that logs a stack trace: info, error or panic (default error)",
+		"zap-time-encoding":    "timestamp `format`: epoch, millis, nanos, iso8601, rfc3339 or rfc3339nano (default rfc3339)",
+	} {
+		zapFlags.Lookup(name).Usage = usage
+	}
 	f.AddGoFlagSet(zapFlags)
 }
 
@@ -80,12 +115,12 @@ func (o *options) validate() error {
 	errs := []error{o.https.ClientAuth.Validate()}
 	switch {
 	case o.recordsRetention < 0:
-		errs = append(errs, errors.New("--placement-records is less than 0"))
+		errs = append(errs, errors.New("--placement-records must not be negative"))
 	case o.recordsRetention > 0 && (o.recordsNamespace == "" || !o.previews || !o.leaderElect):
 		errs = append(errs, errors.New("--placement-records needs --placement-records-namespace, --leader-elect and --previews"))
 	}
 	if o.reportsInterval < 0 || o.reportsInterval > 0 && !o.leaderElect {
-		errs = append(errs, errors.New("--policy-reports is 0 or more, and needs --leader-elect"))
+		errs = append(errs, errors.New("--policy-reports must not be negative, and needs --leader-elect"))
 	}
 	return errors.Join(errs...)
 }

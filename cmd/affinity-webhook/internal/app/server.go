@@ -42,11 +42,11 @@ func run(ctx context.Context, o *options) error {
 		return err
 	}
 	if limit > 0 {
-		ctrl.Log.Info("the collector keeps below a limit", "bytes", limit)
+		ctrl.Log.Info("set the Go runtime's soft memory limit", "bytes", limit)
 	}
 	config, err := ctrl.GetConfig()
 	if err != nil {
-		return fmt.Errorf("find the API server: %w", err)
+		return fmt.Errorf("load the kubeconfig or in-cluster configuration: %w", err)
 	}
 	config.QPS, config.Burst = o.qps, o.burst
 	config.Wrap(feed.FieldFilterTransport)
@@ -97,13 +97,13 @@ func newServer(o *options, config *rest.Config) (*server, error) {
 		WebhookServer:           httpserver.New(o.https, metrics.Registry),
 	})
 	if err != nil {
-		return nil, fmt.Errorf("make the manager: %w", err)
+		return nil, fmt.Errorf("create the controller manager: %w", err)
 	}
 	if s.deliveries, err = files.ReadDeliveryConfig(o.configFile); err != nil {
 		return nil, err
 	}
 	if s.events, s.stopEvents, err = telemetry.NewEvents(config, s.manager.GetScheme()); err != nil {
-		return nil, fmt.Errorf("make the event recorder: %w", err)
+		return nil, fmt.Errorf("create the Event recorder: %w", err)
 	}
 	// Each step uses what the earlier ones have set.
 	for _, step := range []func() error{s.setUpState, s.setUpReaders, s.setUpAuditor, s.setUpWebhooks, s.setUpLeaderTasks, s.setUpMonitoring} {
@@ -158,10 +158,10 @@ func (s *server) setUpMonitoring() error {
 		CertDir:      s.options.https.CertDir,
 	})
 	for name, check := range map[string]healthz.Checker{
-		"classes": s.syncedCheck("AffinityClasses, AffinityExemptions, Tenants or namespaces have not been read yet",
+		"classes": s.syncedCheck("the watches of AffinityClasses, AffinityExemptions, Tenants and namespaces have not synced yet",
 			state.AffinityClass, state.AffinityExemption, s.state.Options().Tenants.Kind().GroupKind(), state.Namespace),
-		"inventory": s.syncedCheck("nodes, Pods or what else previews read have not been read yet", feed.Placed()...),
-		"releases":  s.syncedCheck("HelmReleases have not been read yet", state.HelmRelease),
+		"inventory": s.syncedCheck("the watches of nodes, Pods and the other objects that previews use have not synced yet", feed.Placed()...),
+		"releases":  s.syncedCheck("the watch of HelmReleases has not synced yet", state.HelmRelease),
 		"webhook":   s.manager.GetWebhookServer().StartedChecker(),
 	} {
 		if err := s.manager.AddReadyzCheck(name, check); err != nil {

@@ -21,7 +21,7 @@ func (s *server) setUpState() error {
 		Scheme: s.manager.GetScheme(), Mapper: s.manager.GetRESTMapper(), HTTPClient: s.manager.GetHTTPClient(),
 	})
 	if err != nil {
-		return fmt.Errorf("make the client of the watch: %w", err)
+		return fmt.Errorf("create the watch client: %w", err)
 	}
 	options := s.options.rules
 	options.Extent = state.TagsOnly

@@ -37,7 +37,7 @@ func (s *server) setUpWebhooks() error {
 	if o.previews {
 		clients, err := kubernetes.NewForConfigAndClient(s.config, s.manager.GetHTTPClient())
 		if err != nil {
-			return fmt.Errorf("make the client of access reviews: %w", err)
+			return fmt.Errorf("create the SubjectAccessReview client: %w", err)
 		}
 		config.Access = newAccessChecker(clients.AuthorizationV1().SubjectAccessReviews(), s.manager.GetLogger().WithName("access"))
 	}

@@ -42,7 +42,7 @@ type Writer struct {
 func (w *Writer) Run(ctx context.Context, log logr.Logger) {
 	for ctx.Err() == nil {
 		if err := w.sync(ctx); err != nil && ctx.Err() == nil {
-			log.Info("what is let in while no replica answers is not kept now", "error", err.Error())
+			log.Info("could not update the fail-static ConfigMap; will retry", "error", err.Error())
 		}
 		select {
 		case <-ctx.Done():
@@ -94,7 +94,7 @@ func (w *Writer) updateConfigMap(ctx context.Context, selectors map[string]strin
 	fitting, omitted := fitSelectors(selectors)
 	err := w.storeSelectors(ctx, configMap, fitting)
 	if omitted > 0 {
-		err = errors.Join(err, fmt.Errorf("ConfigMap %s has no room for %d of %d namespaces: their Pods wait for the server", w.ConfigMap, omitted, len(selectors)))
+		err = errors.Join(err, fmt.Errorf("ConfigMap %s is full and omits %d of %d namespaces; their Pods are denied while the server is down", w.ConfigMap, omitted, len(selectors)))
 	}
 	return err
 }

@@ -70,7 +70,7 @@ func TestWriter_OmitsTheLongestSelectorsFirst(t *testing.T) {
 		selectors[fmt.Sprint("long-", i)] = strings.Repeat("x", 100<<10)
 	}
 	err := w.updateConfigMap(t.Context(), selectors)
-	if err == nil || !strings.Contains(err.Error(), "no room for 10 of 21 namespaces") {
+	if err == nil || !strings.Contains(err.Error(), "10 of 21 namespaces") {
 		t.Errorf("got error %v", err)
 	}
 	if api.data["narrowed"] != "zone=dc1" || len(api.data) != 11 {

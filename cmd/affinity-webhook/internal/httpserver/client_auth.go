@@ -36,11 +36,11 @@ func (c *ClientAuth) Validate() error {
 func (c *ClientAuth) logMode(log logr.Logger) {
 	switch {
 	case c.CAFile != "":
-		log.Info("only clients with a certificate are answered", "ca", c.CAFile, "names", c.AllowedNames)
+		log.Info("requiring client certificates", "ca", c.CAFile, "names", c.AllowedNames)
 	case c.NetworkPolicy:
-		log.Info("a NetworkPolicy is to keep all but the API server from the port")
+		log.Info("not requiring client certificates; relying on a NetworkPolicy to protect the webhook port")
 	default:
-		log.Info("WARNING: whoever reaches the port is answered and believed: set --client-ca, or a NetworkPolicy")
+		log.Info("WARNING: the webhook port accepts and trusts requests from any client; set --client-ca or use a NetworkPolicy")
 	}
 }
 
@@ -62,11 +62,11 @@ func (c *ClientAuth) configureTLS(config *tls.Config) {
 func (c *ClientAuth) verify(chain []*x509.Certificate) error {
 	text, err := os.ReadFile(c.CAFile)
 	if err != nil {
-		return fmt.Errorf("read the CA of clients: %w", err)
+		return fmt.Errorf("read --client-ca: %w", err)
 	}
 	roots, intermediates := x509.NewCertPool(), x509.NewCertPool()
 	if !roots.AppendCertsFromPEM(text) {
-		return fmt.Errorf("read the CA of clients: %s: the file holds no PEM certificate", c.CAFile)
+		return fmt.Errorf("read --client-ca: %s: the file holds no PEM certificate", c.CAFile)
 	}
 	for _, certificate := range chain[1:] {
 		intermediates.AddCert(certificate)
@@ -76,7 +76,7 @@ func (c *ClientAuth) verify(chain []*x509.Certificate) error {
 		return err
 	}
 	if name := chain[0].Subject.CommonName; len(c.AllowedNames) > 0 && !slices.Contains(c.AllowedNames, name) {
-		return fmt.Errorf("%q is none of --client-allowed-names", name)
+		return fmt.Errorf("the client's common name %q is not in --client-allowed-names", name)
 	}
 	return nil
 }
@@ -90,7 +90,7 @@ func (c *ClientAuth) requireCertificate(next http.Handler, unauthorized promethe
 		if r.TLS == nil || len(r.TLS.PeerCertificates) == 0 {
 			unauthorized.Inc()
 			w.Header().Set("Connection", "close")
-			http.Error(w, "only clients with a certificate are answered: have the API server call with one", http.StatusUnauthorized)
+			http.Error(w, "a client certificate is required; configure the API server to present one to this webhook", http.StatusUnauthorized)
 			return
 		}
 		next.ServeHTTP(w, r)

@@ -53,7 +53,7 @@ const (
 func New(o Options, registry prometheus.Registerer) *Server {
 	unauthorized := prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "affinity_unauthorized_total",
-		Help: "Requests that were refused for want of the certificate that --client-ca asks for.",
+		Help: "Requests rejected because --client-ca is set and the client presented no certificate.",
 	})
 	registry.MustRegister(unauthorized)
 	return &Server{
@@ -77,7 +77,7 @@ func (s *Server) Register(path string, handler http.Handler) {
 func (s *Server) StartedChecker() healthz.Checker {
 	return func(*http.Request) error {
 		if !s.serving.Load() {
-			return errors.New("the port of the webhooks is not served yet")
+			return errors.New("the webhook server is not listening yet")
 		}
 		return nil
 	}
@@ -99,7 +99,7 @@ func (s *Server) Start(ctx context.Context) error {
 	}
 	go func() {
 		if err := certificate.Start(ctx); err != nil {
-			s.log.Error(err, "a renewed certificate will not be seen")
+			s.log.Error(err, "cannot watch the serving certificate; it will not be reloaded when it is renewed")
 		}
 	}()
 	return s.serve(ctx, listener)

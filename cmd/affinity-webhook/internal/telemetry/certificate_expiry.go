@@ -24,7 +24,7 @@ func newCertificateExpiry(dir string) certificateExpiry {
 	return certificateExpiry{
 		file: filepath.Join(dir, "tls.crt"),
 		desc: prometheus.NewDesc("affinity_certificate_expiry_seconds",
-			"Seconds until the serving certificate expires; negative when it has.", nil, nil),
+			"Seconds until the serving certificate expires; negative if it has expired.", nil, nil),
 	}
 }
 

@@ -43,7 +43,7 @@ func NewLineageMetrics(registry prometheus.Registerer) LineageMetrics {
 	}, []string{"kind", "result"})
 	cache := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "affinity_lineage_memo_total",
-		Help: "Reads of owners and releases that memory answered (hit) or not (miss).",
+		Help: "Cache lookups of owners and releases, by result (hit or miss).",
 	}, []string{"result"})
 	registry.MustRegister(live, cache)
 	return LineageMetrics{live, cache.WithLabelValues("hit"), cache.WithLabelValues("miss")}
@@ -71,7 +71,7 @@ type unknownModeCollector struct {
 
 func newUnknownModeCollector(list func() []string) unknownModeCollector {
 	return unknownModeCollector{list, prometheus.NewDesc("affinity_unknown_mode",
-		"1 for each governed namespace whose label affinity.cozystack.io/enforce has a value that means nothing, and counts as deny.", []string{"namespace"}, nil)}
+		"1 for each namespace whose affinity.cozystack.io/enforce label has an unrecognized value, which is treated as deny.", []string{"namespace"}, nil)}
 }
 
 func (u unknownModeCollector) Describe(out chan<- *prometheus.Desc) { out <- u.desc }
@@ -86,7 +86,7 @@ func (u unknownModeCollector) Collect(out chan<- prometheus.Metric) {
 func newInventoryAge(age func() time.Duration) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "affinity_inventory_age_seconds",
-		Help: "Seconds since the API server last told of nodes, placed Pods or namespaces, whichever it has been silent of the longest; 0 before all were read.",
+		Help: "Seconds since the stalest of the node, Pod and namespace watches last heard from the API server; 0 until all have synced.",
 	}, func() float64 { return age().Seconds() })
 }
 
@@ -98,7 +98,7 @@ type watchAgeCollector struct {
 
 func newWatchAgeCollector(ages func() map[string]time.Duration) watchAgeCollector {
 	return watchAgeCollector{ages, prometheus.NewDesc("affinity_watch_age_seconds",
-		"Seconds since the API server last told of classes, exemptions, Tenants, namespaces or releases; absent for those that were never read.", []string{"resource"}, nil)}
+		"Seconds since the watch of classes, exemptions, Tenants, namespaces or releases last heard from the API server; absent until that watch has synced.", []string{"resource"}, nil)}
 }
 
 func (w watchAgeCollector) Describe(out chan<- *prometheus.Desc) { out <- w.desc }
@@ -113,7 +113,7 @@ func (w watchAgeCollector) Collect(out chan<- prometheus.Metric) {
 func newSnapshotAge(changed func() time.Time) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "affinity_snapshot_age_seconds",
-		Help: "Seconds since the policy snapshot last changed; 0 before its first class.",
+		Help: "Seconds since the cached policy last changed; 0 until the first class is loaded.",
 	}, func() float64 {
 		if at := changed(); !at.IsZero() {
 			return time.Since(at).Seconds()

@@ -105,7 +105,7 @@ func (r *ReviewLog) write(next queuedRecording) {
 	}
 	if err != nil {
 		r.lost.Add(int64(next.Lost) + 1)
-		r.log.Info("a review is not recorded", "file", r.out.Filename, "error", err.Error())
+		r.log.Info("could not write a review to the review log", "file", r.out.Filename, "error", err.Error())
 	}
 }
 
