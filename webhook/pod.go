@@ -19,7 +19,7 @@ var (
 // its own path, so the mode is always the one by which the API server selected the webhook and
 // never comes from a stale cache.
 func ValidatePod(config Config, mode review.Mode) http.Handler {
-	return newHandler(&config, unlessDeny(mode, podFailurePolicy), withPreview(&config, withReporting(&config, podResource.Resource, func(ctx context.Context, req *request[review.Pod]) (review.Verdict, error) {
+	decide := func(ctx context.Context, req *request[review.Pod]) (review.Verdict, error) {
 		if !req.isFor(podResource) || req.Object == nil || req.Operation != opCreate && req.OldObject == nil {
 			return review.Verdict{}, errNotPod
 		}
@@ -39,7 +39,9 @@ func ValidatePod(config Config, mode review.Mode) http.Handler {
 			config.Record(recording)
 		}
 		return verdict, nil
-	}), podDraft))
+	}
+	evaluate := withReporting(&config, podResource.Resource, decide)
+	return newHandler(&config, unlessDeny(mode, podFailurePolicy), withPreview(&config, evaluate, podDraft))
 }
 
 // podFailurePolicy applies in warn and audit namespaces. There, only a Pod with the binary

@@ -8,17 +8,17 @@ import (
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// workloadResources returns the resources that the chart's webhook rules send (ReplicaSets only in
-// dry runs). No other resource is evaluated, because the resource is a metric label and any client
-// that reaches the port can choose it.
-func workloadResources() []resource {
-	return []resource{
-		{"apps", "v1", "daemonsets"}, {"apps", "v1", "deployments"}, {"apps", "v1", "replicasets"}, {"apps", "v1", "statefulsets"},
-		{"batch", "v1", "cronjobs"}, {"batch", "v1", "jobs"},
-	}
+// isWorkload reports whether r is a built-in workload resource that the chart's webhook rules send:
+// any but ReplicationController. No other resource is evaluated, because the resource is a metric
+// label and any client that reaches the port can choose it.
+func isWorkload(r resource) bool {
+	return slices.ContainsFunc(workload.BuiltIn(), func(w workload.Resource) bool {
+		return w.Kind != "ReplicationController" && r == resource{w.Group, w.Version, w.Plural}
+	})
 }
 
 // ValidateWorkload returns a handler that warns if a workload's Pod template violates its class or
@@ -26,7 +26,7 @@ func workloadResources() []resource {
 // may still change the Pods, which are validated when they are created.
 func ValidateWorkload(config Config, mode review.Mode) http.Handler {
 	return newHandler(&config, alwaysFailOpen, withPreview(&config, func(ctx context.Context, req *request[jsontext.Value]) (response, error) {
-		if req.Object == nil || req.Subresource != "" || !slices.Contains(workloadResources(), req.Resource) {
+		if req.Object == nil || req.Subresource != "" || !isWorkload(req.Resource) {
 			return response{}, review.ErrNoTemplate
 		}
 		reviewRequest, err := review.NewTemplate(req.Namespace, req.Resource.Group, *req.Object)
