@@ -14,8 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-// asDemo makes the test binary the demo itself: what it starts must live on when
-// its process has ended.
+// When the asDemo variable is set, the test binary runs the demo's main function. The tests need
+// a separate process, because the control plane must outlive it.
 const asDemo = "AFFINITYCLASS_AS_DEMO"
 
 func TestMain(m *testing.M) {
@@ -26,8 +26,8 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// command is the demo as a process of its own.
-func command(t *testing.T, dir, verb string) *exec.Cmd {
+// demoCommand returns a command that runs the demo in a separate process.
+func demoCommand(t *testing.T, dir, verb string) *exec.Cmd {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
@@ -38,61 +38,61 @@ func command(t *testing.T, dir, verb string) *exec.Cmd {
 	return demo
 }
 
-func finished(demo *exec.Cmd) (string, error) {
+func runToEnd(demo *exec.Cmd) (string, error) {
 	out, err := demo.CombinedOutput()
 	return string(out), err
 }
 
-func TestTheDemoHoldsLivesOnAndEnds(t *testing.T) {
+func TestDemo_UpAndDown(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "plane")
-	t.Cleanup(func() { _ = controlplane.Stop(dir) }) // nothing is there unless the test has failed
-	out, err := finished(command(t, dir, "up"))
+	t.Cleanup(func() { _ = controlplane.Stop(dir) }) // Only a failed test leaves something to stop.
+	out, err := runToEnd(demoCommand(t, dir, "up"))
 	if err != nil {
 		t.Fatalf("up: %v\n%s", err, out)
 	}
 	last := fmt.Sprintf("== %d of %[1]d.", len(story()))
-	for _, part := range []string{last, needsZone, noClass, "(Conflict)", refusedDC3, outside, "The story holds", "export KUBECONFIG=" + dir, "-dir " + dir + " down"} {
+	for _, part := range []string{last, needsZone, noClass, "(Conflict)", dc3NotAllowed, outsideFence, "The demo is complete", "export KUBECONFIG=" + dir, "-dir " + dir + " down"} {
 		if !strings.Contains(out, part) {
-			t.Errorf("up does not say %q:\n%s", part, out)
+			t.Errorf("the output of up lacks %q:\n%s", part, out)
 		}
 	}
 	if strings.Contains(out, "\x1b") {
-		t.Error("there is colour where no terminal is")
+		t.Error("the output has colour codes although it is not a terminal")
 	}
-	stillJudges(t, dir)
-	if out, err = finished(command(t, dir, "up")); err != nil || !strings.Contains(out, "A demo runs already") || !strings.Contains(out, "export KUBECONFIG="+dir) {
+	checkStillRunning(t, dir)
+	if out, err = runToEnd(demoCommand(t, dir, "up")); err != nil || !strings.Contains(out, "A demo is already running") || !strings.Contains(out, "export KUBECONFIG="+dir) {
 		t.Errorf("a second up: %v\n%s", err, out)
 	}
-	if out, err = finished(command(t, dir, "down")); err != nil || !strings.Contains(out, "is ended") {
+	if out, err = runToEnd(demoCommand(t, dir, "down")); err != nil || !strings.Contains(out, "Stopped the demo") {
 		t.Errorf("down: %v\n%s", err, out)
 	}
 	if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("down leaves %s: %v", dir, err)
 	}
-	if out, err = finished(command(t, dir, "down")); err != nil || !strings.Contains(out, "No demo runs") {
+	if out, err = runToEnd(demoCommand(t, dir, "down")); err != nil || !strings.Contains(out, "No demo is running") {
 		t.Errorf("a second down: %v\n%s", err, out)
 	}
 }
 
-// stillJudges asks the webhook, whose starter has ended, for a refusal and for
-// what the user is told to try.
-func stillJudges(t *testing.T, dir string) {
+// checkStillRunning checks that the webhook still denies Pods after the demo process has exited,
+// and runs the commands that the demo suggests.
+func checkStillRunning(t *testing.T, dir string) {
 	t.Helper()
 	d, err := newDemo(dir, t.Output())
 	if err != nil {
 		t.Fatal(err)
 	}
-	steps := []step{{"after the demo has ended", []act{
-		do("a Pod of the release without its node selector is refused",
+	steps := []step{{"after the demo has ended", []action{
+		change("a Pod of the release without a node selector is denied",
 			`kubectl run probe -n shop --image=none --dry-run=server -l helm.toolkit.fluxcd.io/name=web`,
 			shows("(Forbidden)", needsZone)).exits(1),
-		do("the forgetful application gets a chart that does not forget",
+		change("the denied application switches to a correct chart",
 			`kubectl patch helmrelease proxy -n shop --type merge -p '{"spec":{"chart":{"spec":{"chart":"web"}}}}'`, shows("patched")),
-		see("and comes up", "kubectl get pods -n shop -l app=proxy -L apps.cozystack.io/affinity-class", rows(3, "Running", " dc1")),
-		do("a class cannot be changed",
+		observe("its Pods start", "kubectl get pods -n shop -l app=proxy -L apps.cozystack.io/affinity-class", rows(3, "Running", " dc1")),
+		change("a class cannot be changed",
 			`kubectl patch affinityclass dc1 --type merge -p '{"spec":{"nodeSelector":{"topology.kubernetes.io/zone":"dc2"}}}'`,
 			shows("nodeSelector is immutable")).exits(1),
-		do("a chart is held to a class without a cluster",
+		change("a chart is checked against a class without a cluster",
 			"helm template web ../../../charts/examples/web -f values/dc1.yaml | affinityctl check -f - --classes class-dc2.yaml --class dc2",
 			shows("Denied", `AffinityClass "dc2" requires`)).exits(1),
 	}}}
@@ -101,20 +101,20 @@ func stillJudges(t *testing.T, dir string) {
 	}
 }
 
-// An interrupt is no failure of what it cuts short, and leaves nothing behind.
-func TestAnInterruptedStartSaysSoAndLeavesNothing(t *testing.T) {
+// An interrupted start reports the interrupt, not the errors that it causes, and cleans up.
+func TestDemo_InterruptedStart(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "plane")
-	t.Cleanup(func() { _ = controlplane.Stop(dir) }) // nothing is there unless the test has failed
+	t.Cleanup(func() { _ = controlplane.Stop(dir) }) // Only a failed test leaves something to stop.
 	for _, moment := range []string{"etcd is ready", "affinity-webhook is ready"} {
 		t.Run("when "+moment, func(t *testing.T) {
-			out := interrupted(t, dir, moment)
+			out := interruptAt(t, dir, moment)
 			for _, failure := range []string{"start the control plane", "install the affinity webhook", "before it was ready", "deadline"} {
 				if strings.Contains(out, failure) {
-					t.Errorf("it tells of a failure, %q:\n%s", failure, out)
+					t.Errorf("the output reports the failure %q:\n%s", failure, out)
 				}
 			}
 			if !strings.Contains(out, "interrupted") {
-				t.Errorf("it does not say that it was interrupted:\n%s", out)
+				t.Errorf("the output does not mention the interrupt:\n%s", out)
 			}
 			if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
 				t.Errorf("%s is left: %v", dir, err)
@@ -123,10 +123,10 @@ func TestAnInterruptedStartSaysSoAndLeavesNothing(t *testing.T) {
 	}
 }
 
-// interrupted is what a demo says that is interrupted when it has said a line.
-func interrupted(t *testing.T, dir, moment string) string {
+// interruptAt starts a demo, sends SIGINT when it prints moment, and returns its output.
+func interruptAt(t *testing.T, dir, moment string) string {
 	t.Helper()
-	demo := command(t, dir, "up")
+	demo := demoCommand(t, dir, "up")
 	pipe, err := demo.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -145,26 +145,26 @@ func interrupted(t *testing.T, dir, moment string) string {
 		}
 	}
 	if err := demo.Wait(); err == nil {
-		t.Errorf("it ends as if all were well:\n%s", said.String())
+		t.Errorf("the interrupted demo exited with status 0:\n%s", said.String())
 	}
 	return said.String()
 }
 
-func TestAStoryThatDoesNotHoldFails(t *testing.T) {
+func TestPlay_FailsOnUnexpectedResult(t *testing.T) {
 	tests := []struct {
 		name string
-		act  act
-		want string // in the error; empty when it holds
+		act  action
+		want string // part of the error; empty if there should be none
 	}{
-		{"what is expected is there", do("", "echo one two-77 three", shows("one"), exactly("one two-* three")), ""},
-		{"another exit code", do("", "exit 3"), "exits with 3, not with 0"},
-		{"the exit code that was expected", do("", "exit 3").exits(3), ""},
-		{"a text is missing", do("", "echo one", shows("two")), `"two" is not there`},
-		{"a row is missing", do("", "printf 'HEAD\na\n'", rows(2, "a")), "1 rows, want 2"},
-		{"a row says something else", do("", "printf 'HEAD\na\nb\n'", rows(2, "a")), `row "b"`},
-		{"nothing at all is no table", do("", "true", rows(1, "a")), "0 rows, want 1"},
-		{"a line has more words", do("", "echo one two", exactly("one")), `want "one"`},
-		{"a drawn word begins in another way", do("", "echo six-77", exactly("two-*")), `want "two-*"`},
+		{"expected output", change("", "echo one two-77 three", shows("one"), exactly("one two-* three")), ""},
+		{"unexpected exit code", change("", "exit 3"), "exited with status 3, want 0"},
+		{"expected exit code", change("", "exit 3").exits(3), ""},
+		{"missing text", change("", "echo one", shows("two")), `"two" is missing`},
+		{"missing row", change("", "printf 'HEAD\na\n'", rows(2, "a")), "1 rows, want 2"},
+		{"wrong row", change("", "printf 'HEAD\na\nb\n'", rows(2, "a")), `row "b"`},
+		{"empty output", change("", "true", rows(1, "a")), "0 rows, want 1"},
+		{"extra word", change("", "echo one two", exactly("one")), `want "one"`},
+		{"wrong prefix before a wildcard", change("", "echo six-77", exactly("two-*")), `want "two-*"`},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -173,7 +173,7 @@ func TestAStoryThatDoesNotHoldFails(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			err = d.play(t.Context(), []step{{"scene", []act{tt.act}}})
+			err = d.play(t.Context(), []step{{"scene", []action{tt.act}}})
 			if (err == nil) != (tt.want == "") || (err != nil && !strings.Contains(err.Error(), tt.want)) {
 				t.Errorf("got %v, want %q", err, tt.want)
 			}
@@ -184,15 +184,15 @@ func TestAStoryThatDoesNotHoldFails(t *testing.T) {
 	}
 }
 
-func TestSentencesFitTheScreen(t *testing.T) {
+func TestStory_FitsEightyColumns(t *testing.T) {
 	for _, step := range story() {
-		for _, act := range step.acts {
+		for _, act := range step.actions {
 			for line := range strings.Lines("$ " + act.command) {
 				if len(strings.TrimRight(line, "\n")) > 80 {
 					t.Errorf("%d columns: %s", len(line), line)
 				}
 			}
-			for _, line := range wrap(act.says, width) {
+			for _, line := range wrap(act.narration, width) {
 				if len(line) > width {
 					t.Errorf("%d columns: %s", len(line), line)
 				}

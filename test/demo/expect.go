@@ -5,23 +5,23 @@ import (
 	"strings"
 )
 
-// expect says what is wrong with the output of a command; nil is nothing.
-type expect func(output string) error
+// outputCheck returns an error if a command's output is not as expected.
+type outputCheck func(output string) error
 
-// shows wants every text somewhere in the output.
-func shows(texts ...string) expect {
+// shows checks that the output contains every text.
+func shows(texts ...string) outputCheck {
 	return func(output string) error {
 		for _, text := range texts {
 			if !strings.Contains(output, text) {
-				return fmt.Errorf("%q is not there", text)
+				return fmt.Errorf("%q is missing", text)
 			}
 		}
 		return nil
 	}
 }
 
-// rows wants so many lines below the header of a table, each with every text.
-func rows(count int, texts ...string) expect {
+// rows checks that a table has count rows below its header, and that each row contains every text.
+func rows(count int, texts ...string) outputCheck {
 	return func(output string) error {
 		lines := strings.Split(strings.TrimSpace(output), "\n")[1:]
 		if len(lines) != count {
@@ -36,18 +36,18 @@ func rows(count int, texts ...string) expect {
 	}
 }
 
-// exactly wants the output to be this line. A "*" stands for what a controller
-// has drawn: the rest of a word.
-func exactly(line string) expect {
+// exactly checks that the output is this line. A "*" matches the rest of a word, such as the
+// random suffix of a Pod name.
+func exactly(line string) outputCheck {
 	return func(output string) error {
-		if !same(strings.Split(strings.TrimSpace(output), " "), strings.Split(line, " ")) {
+		if !wordsMatch(strings.Split(strings.TrimSpace(output), " "), strings.Split(line, " ")) {
 			return fmt.Errorf("%q, want %q", strings.TrimSpace(output), line)
 		}
 		return nil
 	}
 }
 
-func same(got, want []string) bool {
+func wordsMatch(got, want []string) bool {
 	if len(got) != len(want) {
 		return false
 	}

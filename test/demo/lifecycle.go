@@ -14,12 +14,12 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
-// up starts, plays the story and leaves everything running, also when the story
-// does not hold: there is something to look at then.
+// up starts the cluster and plays the story. It leaves the cluster running even if a step fails,
+// so that the user can investigate.
 func (d *demo) up(ctx context.Context) error {
 	switch _, err := os.Stat(d.kubeconfig()); {
 	case err == nil:
-		return d.again(ctx)
+		return d.reportRunning(ctx)
 	case !errors.Is(err, os.ErrNotExist):
 		return fmt.Errorf("look for a running demo: %w", err)
 	}
@@ -27,41 +27,41 @@ func (d *demo) up(ctx context.Context) error {
 		return err
 	}
 	if err := d.play(ctx, story()); err != nil {
-		return fmt.Errorf("%w\n\nEverything is left running to look at.\n%s", err, d.goOn())
+		return fmt.Errorf("%w\n\nThe cluster is still running, so you can investigate.\n%s", err, d.instructions())
 	}
-	d.screen.title("The story holds, and everything is left running.")
-	d.screen.plain(d.goOn() + tries)
+	d.screen.title("The demo is complete. The cluster is still running.")
+	d.screen.plain(d.instructions() + suggestions)
 	return nil
 }
 
-// again answers who starts a second one.
-func (d *demo) again(ctx context.Context) error {
-	ask := see("", "kubectl get --raw /readyz")
-	ask.patience = 5 * time.Second
-	if _, err := d.attempt(ctx, ask); err != nil {
-		return fmt.Errorf("%s holds a demo that does not answer (one that is just starting, or what is left of an earlier one)\nend it with `%s`, then start again", d.dir, d.endCommand())
+// reportRunning handles "up" when the directory already holds a demo.
+func (d *demo) reportRunning(ctx context.Context) error {
+	ask := observe("", "kubectl get --raw /readyz")
+	ask.timeout = 5 * time.Second
+	if _, err := d.runWithRetries(ctx, ask); err != nil {
+		return fmt.Errorf("the demo in %s does not respond; it is still starting or has crashed\nstop it with `%s`, then start again", d.dir, d.stopCommand())
 	}
-	d.screen.title("A demo runs already, in " + d.dir)
-	d.screen.plain(d.goOn() + tries)
+	d.screen.title("A demo is already running in " + d.dir)
+	d.screen.plain(d.instructions() + suggestions)
 	return nil
 }
 
-// errInterrupted ends a start that somebody broke off. The screen has said so.
+// errInterrupted means that a signal interrupted the start. The user has already been notified.
 var errInterrupted = errors.New("interrupted")
 
-// start brings up the control plane with everything that the story needs. What it
-// started is ended when it fails; the logs are kept, unless it was interrupted.
+// start starts the control plane and installs everything that the story needs. On failure it
+// stops what it started, and keeps the logs unless it was interrupted.
 //
-// The control plane hears of an interrupt by itself, and ends itself and then this
-// process. The context is kept from it, lest it report as failures what it ended.
+// The control plane handles signals itself: it stops and then terminates this process. It gets
+// an uncancellable context, so that it does not report the interrupt as a startup failure.
 func (d *demo) start(ctx context.Context) error {
-	d.screen.title("A control plane with six nodes, and the affinity webhook")
-	told := context.AfterFunc(ctx, func() { d.screen.plain("demo: interrupted, ending what was started") })
-	defer told()
+	d.screen.title("Starting a control plane with six nodes and the affinity webhook")
+	stopNotifying := context.AfterFunc(ctx, func() { d.screen.plain("demo: interrupted, stopping the cluster") })
+	defer stopNotifying()
 	options := controlplane.Options{Dir: d.dir, Detach: true, Log: d.screen.out}
 	cp, err := controlplane.Start(context.WithoutCancel(ctx), options)
 	if err == nil {
-		err = d.furnish(ctx, cp)
+		err = d.installOrStop(ctx, cp)
 	}
 	if ctx.Err() != nil {
 		return errInterrupted
@@ -69,8 +69,8 @@ func (d *demo) start(ctx context.Context) error {
 	return err
 }
 
-// furnish ends the control plane where it fails.
-func (d *demo) furnish(ctx context.Context, cp *controlplane.ControlPlane) error {
+// installOrStop runs install, and stops the control plane if that fails or is interrupted.
+func (d *demo) installOrStop(ctx context.Context, cp *controlplane.ControlPlane) error {
 	err := install(ctx, cp)
 	switch {
 	case ctx.Err() != nil:
@@ -87,64 +87,64 @@ func install(ctx context.Context, cp *controlplane.ControlPlane) error {
 		return fmt.Errorf("install the affinity webhook: %w", err)
 	}
 	if err := charts.Run(ctx, cp, charts.Examples); err != nil {
-		return fmt.Errorf("start what installs charts: %w", err)
+		return fmt.Errorf("start the release controller and database operator: %w", err)
 	}
 	return cp.AddNodes(ctx, nodes())
 }
 
-// down ends what runs; that nothing does is no failure.
+// down stops the demo. It succeeds if no demo is running.
 func (d *demo) down() error {
 	switch err := controlplane.Stop(d.dir); {
 	case errors.Is(err, os.ErrNotExist):
-		d.screen.plain("No demo runs in " + d.dir + ".")
+		d.screen.plain("No demo is running in " + d.dir + ".")
 		return nil
 	case err != nil:
 		return err
 	}
-	d.screen.plain("The demo is ended, and " + d.dir + " is removed.")
+	d.screen.plain("Stopped the demo and removed " + d.dir + ".")
 	return nil
 }
 
 func (d *demo) kubeconfig() string { return filepath.Join(d.dir, "admin.kubeconfig") }
 
-// goOn says how to repeat the commands and how to end the demo.
-func (d *demo) goOn() string {
+// instructions explains how to use the running cluster and how to stop it.
+func (d *demo) instructions() string {
 	return fmt.Sprintf(`
-To go on, in this shell:
+To use the cluster from this shell:
 
   export KUBECONFIG=%s
   export PATH=%s:$PATH
   cd %s
 
-To look at it in a browser, there:
+To open the web UI from that shell:
 
   affinityctl ui
 
-To end it:
+To stop the cluster:
 
   %s
-`, d.kubeconfig(), strings.Join(d.programs(), ":"), filepath.Join(d.root, manifests), d.endCommand())
+`, d.kubeconfig(), strings.Join(d.binDirs(), ":"), filepath.Join(d.root, manifests), d.stopCommand())
 }
 
-func (d *demo) endCommand() string {
+func (d *demo) stopCommand() string {
 	if d.dir == filepath.Join(d.root, defaultDir) {
 		return "make -C " + d.root + " demo-down"
 	}
 	return filepath.Join(d.root, "bin", "demo") + " -dir " + d.dir + " down"
 }
 
-const tries = `
+const suggestions = `
 Three things to try:
 
-  # give the application a chart that does not forget: it comes up in dc1
+  # Switch the denied application to a correct chart. Its Pods start in dc1.
   kubectl patch helmrelease proxy -n shop --type merge \
     -p '{"spec":{"chart":{"spec":{"chart":"web"}}}}'
 
-  # try to change what a class means: it cannot be changed
+  # Try to change a class. The API server rejects it: classes are immutable.
   kubectl patch affinityclass dc1 --type merge \
     -p '{"spec":{"nodeSelector":{"topology.kubernetes.io/zone":"dc2"}}}'
 
-  # see the same chart pass in one class and be denied in another
+  # Check a chart rendered for dc1 against class dc2. It is denied.
   helm template web ../../../charts/examples/web -f values/dc1.yaml \
     | affinityctl check -f - --classes class-dc2.yaml --class dc2
 `

@@ -1,13 +1,9 @@
-// Command demo plays the project's story on a real control plane, in front of
-// whoever runs it, and leaves everything running to go on with; or it ends that
-// again.
+// Command demo gives a guided tour of the project on a real local control plane. "demo up" starts
+// the cluster, plays the tour and leaves the cluster running. "demo down" stops it.
 //
-// Its promise: what it prints is what happened. Every command it shows is run
-// through a shell as it stands, its output is shown as it came, and the program
-// fails where the story does not hold. Package controlplane gives it the control
-// plane, package platform the installed webhook and package charts what installs
-// the example charts; what it says about classes it leaves to the manifests and to
-// the commands. It builds nothing: `make demo` does that.
+// Every command in the tour runs in a shell exactly as printed, and its real output is shown.
+// The demo fails if the output is not as expected. Run it with `make demo`, which also builds the
+// binaries that it needs.
 package main
 
 import (
@@ -28,7 +24,7 @@ import (
 )
 
 func main() {
-	log.SetLogger(logr.Discard()) // unset, it breaks into the story with a warning
+	log.SetLogger(logr.Discard()) // controller-runtime prints a warning if no logger is set.
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	err := run(ctx, os.Args[1:], os.Stdout)
 	stop()
@@ -41,14 +37,14 @@ func main() {
 	}
 }
 
-// exitInterrupted is what a shell makes of a program that an interrupt has ended.
+// exitInterrupted is the conventional exit status after SIGINT.
 const exitInterrupted = 130
 
 const usage = "usage: demo [-dir DIR] up|down"
 
 func run(ctx context.Context, args []string, out io.Writer) error {
 	flags := flag.NewFlagSet("demo", flag.ContinueOnError)
-	dir := flags.String("dir", "", "where the control plane lives; .demo of the repository by default")
+	dir := flags.String("dir", "", "directory for the control plane's files (default: .demo in the repository)")
 	if err := flags.Parse(args); err != nil {
 		return fmt.Errorf("%w\n%s", err, usage)
 	}
@@ -62,14 +58,14 @@ func run(ctx context.Context, args []string, out io.Writer) error {
 	case "down":
 		return d.down()
 	default:
-		return fmt.Errorf("say what to do\n%s", usage)
+		return fmt.Errorf("expected the command up or down\n%s", usage)
 	}
 }
 
-// demo is one place where a demo may run.
+// demo manages the demo cluster in one directory.
 type demo struct {
-	root   string // of the repository
-	dir    string // of the control plane
+	root   string // repository root
+	dir    string // control plane directory
 	screen screen
 }
 

@@ -7,8 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-// nodes are three in each of two datacenters: one of them has a GPU, and one is
-// kept free by a taint.
+// nodes returns three nodes in each of two datacenters. One has a GPU and one has a taint.
 func nodes() []controlplane.NodeSpec {
 	var specs []controlplane.NodeSpec
 	for _, name := range []string{"dc1-a", "dc1-b", "dc1-c", "dc2-a", "dc2-b", "dc2-c"} {

@@ -14,37 +14,37 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-// manifests are where the commands of the story run, in the repository.
+// manifests is the working directory of the story's commands, relative to the repository root.
 const manifests = "test/demo/manifests"
 
-// A step is a scene of the story.
+// step is one titled section of the story.
 type step struct {
-	title string
-	acts  []act
+	title   string
+	actions []action
 }
 
-// An act is one command: the sentence about it, and what must come of it.
-type act struct {
-	says     string
-	command  string
-	exit     int
-	expects  []expect
-	patience time.Duration // how long the command is repeated until it holds
+// action is one shell command with its narration and expected result.
+type action struct {
+	narration string
+	command   string
+	exit      int
+	checks    []outputCheck
+	timeout   time.Duration // how long to retry until the result is as expected
 }
 
-// do is a command that changes something, run once.
-func do(says, command string, expects ...expect) act {
-	return act{says: says, command: command, expects: expects}
+// change returns an action that modifies the cluster. It runs once.
+func change(narration, command string, checks ...outputCheck) action {
+	return action{narration: narration, command: command, checks: checks}
 }
 
-// see is a command that looks, repeated until it shows what is expected:
-// controllers need a moment.
-func see(says, command string, expects ...expect) act {
-	return act{says: says, command: command, expects: expects, patience: time.Minute}
+// observe returns a read-only action. It is retried until its result is as expected, because
+// controllers need time to act.
+func observe(narration, command string, checks ...outputCheck) action {
+	return action{narration: narration, command: command, checks: checks, timeout: time.Minute}
 }
 
-// exits is the same act with another exit code than 0.
-func (a act) exits(code int) act {
+// exits sets the expected exit status, which is 0 by default.
+func (a action) exits(code int) action {
 	a.exit = code
 	return a
 }
@@ -53,28 +53,28 @@ func (d *demo) play(ctx context.Context, steps []step) error {
 	for i, step := range steps {
 		title := fmt.Sprintf("%d of %d. %s", i+1, len(steps), step.title)
 		d.screen.title(title)
-		for _, act := range step.acts {
-			d.screen.says(act.says)
+		for _, act := range step.actions {
+			d.screen.narrate(act.narration)
 			d.screen.command(act.command)
-			output, err := d.attempt(ctx, act)
+			output, err := d.runWithRetries(ctx, act)
 			d.screen.plain(output)
 			if ctx.Err() != nil {
 				return fmt.Errorf("interrupted at %q", title)
 			}
 			if err != nil {
-				return fmt.Errorf("the story does not hold at %q: %w", title, err)
+				return fmt.Errorf("step %q failed: %w", title, err)
 			}
 		}
 	}
 	return nil
 }
 
-// attempt returns the output that held, or the last one with what is wrong.
-func (d *demo) attempt(ctx context.Context, a act) (string, error) {
+// runWithRetries runs an action until it succeeds or times out, and returns the last output.
+func (d *demo) runWithRetries(ctx context.Context, a action) (string, error) {
 	const pause = 200 * time.Millisecond
-	deadline := time.Now().Add(a.patience)
+	deadline := time.Now().Add(a.timeout)
 	for {
-		output, err := d.once(ctx, a)
+		output, err := d.runOnce(ctx, a)
 		if err == nil || ctx.Err() != nil || !time.Now().Before(deadline) {
 			return output, errors.Join(err, ctx.Err())
 		}
@@ -82,28 +82,28 @@ func (d *demo) attempt(ctx context.Context, a act) (string, error) {
 	}
 }
 
-func (d *demo) once(ctx context.Context, a act) (string, error) {
+func (d *demo) runOnce(ctx context.Context, a action) (string, error) {
 	output, code, err := d.shell(ctx, a.command)
 	if err != nil {
 		return output, err
 	}
 	if code != a.exit {
-		return output, fmt.Errorf("`%s` exits with %d, not with %d", a.command, code, a.exit)
+		return output, fmt.Errorf("`%s` exited with status %d, want %d", a.command, code, a.exit)
 	}
-	for _, expect := range a.expects {
+	for _, expect := range a.checks {
 		if err := expect(output); err != nil {
-			return output, fmt.Errorf("`%s` shows something else: %w", a.command, err)
+			return output, fmt.Errorf("unexpected output from `%s`: %w", a.command, err)
 		}
 	}
 	return output, nil
 }
 
-// shell runs what the audience would type.
+// shell runs a command line against the demo cluster and returns its combined output.
 func (d *demo) shell(ctx context.Context, text string) (output string, code int, err error) {
 	command := exec.CommandContext(ctx, "sh", "-c", text)
 	command.Dir = filepath.Join(d.root, manifests)
 	command.Env = append(os.Environ(), "KUBECONFIG="+d.kubeconfig(),
-		"PATH="+strings.Join(append(d.programs(), os.Getenv("PATH")), ":"))
+		"PATH="+strings.Join(append(d.binDirs(), os.Getenv("PATH")), ":"))
 	combined, err := command.CombinedOutput()
 	var failed *exec.ExitError
 	if errors.As(err, &failed) {
@@ -115,8 +115,8 @@ func (d *demo) shell(ctx context.Context, text string) (output string, code int,
 	return string(combined), 0, nil
 }
 
-// programs are the directories of kubectl and affinityctl, which may be two.
-func (d *demo) programs() []string {
+// binDirs returns the directories that contain kubectl and affinityctl.
+func (d *demo) binDirs() []string {
 	places := []string{filepath.Join(d.root, "bin")}
 	if path, err := controlplane.Binary("kubectl"); err == nil && !slices.Contains(places, filepath.Dir(path)) {
 		places = append(places, filepath.Dir(path))

@@ -1,18 +1,18 @@
 package main
 
-func theQuestions() step {
-	return step{"And of the cluster itself, with one's own rights and without writing", []act{
-		see("Why is it refused, and what would make it pass?",
+func inspectStep() step {
+	return step{"Inspect the cluster with affinityctl (read-only, with your own permissions)", []action{
+		observe("Why are this Deployment's Pods denied, and how can that be fixed?",
 			"affinityctl why deployment/proxy -n shop",
 			shows("Deployment shop/proxy: Denied (ContractBroken, 403)", "└─ HelmRelease shop/proxy")).exits(1),
-		see("Where could it land, and why not elsewhere?",
+		observe("Which nodes can run this Pod, and why are the others excluded?",
 			"affinityctl preview -f deployment-sessions.yaml --replicas 1",
 			shows("Pod shop/sessions-0: Fits, 5 of 6 nodes", "1 node(s): untolerated NoSchedule taint dedicated=backup")),
-		see("Which classes are there, and who uses them?",
+		observe("Which classes exist, and what uses them?",
 			"affinityctl classes", rows(3, "Deny")),
-		see("What would be denied, were it created now?",
+		observe("Which Pods would be denied if they were created now?",
 			"affinityctl audit -A", shows("Deployment proxy lacks 2 Pods", "0 denied", "0 on a node outside their class")).exits(1),
-		see("What happens to the Pods of a node that is drained?",
+		observe("Where would the Pods go if this node were drained?",
 			"affinityctl drain dc1-a | head -4", shows("Drain of dc1-a: ", "have to land elsewhere")),
 	}}
 }

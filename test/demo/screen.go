@@ -7,16 +7,16 @@ import (
 	"strings"
 )
 
-// width in which sentences are set; the output of commands is left as it is.
+// width is the column at which narration is wrapped. Command output is not wrapped.
 const width = 78
 
-// screen is what the audience looks at.
+// screen prints the demo's titles, narration, commands and output.
 type screen struct {
 	out               io.Writer
-	bold, faint, done string // escape sequences; empty without colour
+	bold, cyan, reset string // escape sequences; empty without colour
 }
 
-// newScreen uses colour only on a terminal that wants it.
+// newScreen enables colour if out is a terminal, unless NO_COLOR is set or TERM is "dumb".
 func newScreen(out io.Writer) screen {
 	s := screen{out: out}
 	file, ok := out.(*os.File)
@@ -24,25 +24,25 @@ func newScreen(out io.Writer) screen {
 		return s
 	}
 	if info, err := file.Stat(); err == nil && info.Mode()&os.ModeCharDevice != 0 {
-		s.bold, s.faint, s.done = "\x1b[1m", "\x1b[36m", "\x1b[0m"
+		s.bold, s.cyan, s.reset = "\x1b[1m", "\x1b[36m", "\x1b[0m"
 	}
 	return s
 }
 
 func (s screen) title(text string) {
-	fmt.Fprintf(s.out, "\n%s== %s%s\n", s.bold, text, s.done)
+	fmt.Fprintf(s.out, "\n%s== %s%s\n", s.bold, text, s.reset)
 }
 
-// says sets a sentence as a comment of a shell.
-func (s screen) says(text string) {
+// narrate prints text as a shell comment.
+func (s screen) narrate(text string) {
 	fmt.Fprintln(s.out)
 	for _, line := range wrap(text, width-len("# ")) {
-		fmt.Fprintf(s.out, "%s# %s%s\n", s.faint, line, s.done)
+		fmt.Fprintf(s.out, "%s# %s%s\n", s.cyan, line, s.reset)
 	}
 }
 
 func (s screen) command(text string) {
-	fmt.Fprintf(s.out, "%s$ %s%s\n", s.bold, text, s.done)
+	fmt.Fprintf(s.out, "%s$ %s%s\n", s.bold, text, s.reset)
 }
 
 func (s screen) plain(text string) { fmt.Fprintln(s.out, strings.TrimRight(text, "\n")) }

@@ -1,4 +1,4 @@
-# What a platform admin writes: the nodes of datacenter 1, by their label.
+# A class, written by the platform admin, that selects the nodes of datacenter 1.
 apiVersion: cozystack.io/v1alpha1
 kind: AffinityClass
 metadata:

@@ -1,4 +1,4 @@
-# Either datacenter: an OR, which no node selector can say.
+# A class for either datacenter. A node selector cannot express OR, so it uses terms.
 apiVersion: cozystack.io/v1alpha1
 kind: AffinityClass
 metadata:

@@ -1,4 +1,4 @@
-# The class that is missing at first.
+# The demo creates this class only after a release has started to use it.
 apiVersion: cozystack.io/v1alpha1
 kind: AffinityClass
 metadata:

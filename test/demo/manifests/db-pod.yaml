@@ -1,4 +1,4 @@
-# A Pod of release db, to ask about without creating it.
+# A Pod of the release db, for a server-side dry run.
 apiVersion: v1
 kind: Pod
 metadata:

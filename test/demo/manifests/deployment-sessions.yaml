@@ -1,5 +1,5 @@
-# Sessions like to be beside the Pods of web, and not beside each other: the older
-# form of a binary value, with weights.
+# These Pods prefer to run near web Pods and away from each other. The annotation
+# uses the deprecated weighted syntax.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

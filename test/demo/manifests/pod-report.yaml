@@ -1,4 +1,4 @@
-# A report is only of use where a Pod of the ledger is, and there is none.
+# This Pod requires a neighbour with the tag ledger, which no Pod has.
 apiVersion: v1
 kind: Pod
 metadata:

@@ -1,4 +1,4 @@
-# A bare Pod of no application, which asks for no nodes.
+# A bare Pod with no application and no scheduling constraints.
 apiVersion: v1
 kind: Pod
 metadata:

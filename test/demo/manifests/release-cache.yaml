@@ -1,4 +1,4 @@
-# An application that names its class among its values.
+# An application that names its class in its values.
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:

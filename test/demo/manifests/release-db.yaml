@@ -1,5 +1,5 @@
-# A database, in a class that is missing at first. A tool from before the webhook for
-# releases has made it: it writes label and _scheduling by itself.
+# A database whose class does not exist yet. It imitates a tool that predates the
+# HelmRelease webhook and sets the class label and _scheduling itself.
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:

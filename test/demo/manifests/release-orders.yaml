@@ -1,4 +1,4 @@
-# A database whose resource has affinity and no node selector.
+# A database whose custom resource supports affinity but not nodeSelector.
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:

@@ -1,5 +1,5 @@
-# An application in the same class, of a chart that forgets the node selector in
-# its Deployment. The short timeout makes the release say so soon.
+# An application in dc1 whose chart omits the node selector from its Deployment.
+# The short timeout makes the release fail quickly.
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:

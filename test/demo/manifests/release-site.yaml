@@ -1,4 +1,4 @@
-# An application that names no class: it takes the default of its tenant.
+# An application that names no class and gets its tenant's default.
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:

@@ -1,5 +1,5 @@
-# An application as the platform makes it: a HelmRelease with three labels that
-# name the application, and an annotation that names its class.
+# An application: a HelmRelease with three labels that identify the application
+# and an annotation that names its class.
 apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata:

@@ -1,4 +1,4 @@
-# A namespace of applications. The label makes the API server ask the webhook.
+# A governed namespace. The label makes the API server call the webhook for its Pods.
 apiVersion: v1
 kind: Namespace
 metadata:

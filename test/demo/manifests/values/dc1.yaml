@@ -1,4 +1,4 @@
-# What the platform would hand to a chart of a release in dc1.
+# The values that the webhook passes to the chart of a release in dc1.
 _scheduling:
   nodeSelector:
     topology.kubernetes.io/zone: dc1
