@@ -135,9 +135,9 @@ func (c *classReconciler) countNodes(class *v1alpha1.AffinityClass) (v1alpha1.No
 			}
 		}
 	}
-	condition.Status, condition.Reason, condition.Message = metav1.ConditionTrue, NodesMatch, "nodes belong to the class"
+	condition.Status, condition.Reason, condition.Message = metav1.ConditionTrue, NodesMatch, "at least one node matches the class"
 	if counts.Matching == 0 {
-		condition.Status, condition.Reason, condition.Message = metav1.ConditionFalse, NoNodes, "no node belongs to the class"
+		condition.Status, condition.Reason, condition.Message = metav1.ConditionFalse, NoNodes, "no node matches the class; check its spec against the node labels"
 	}
 	return counts, condition
 }

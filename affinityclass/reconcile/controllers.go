@@ -95,7 +95,7 @@ func (c *Config) newController(name string, r ctrlreconcile.Reconciler) (control
 	}
 	made, err := controller.NewUnmanaged(name, options)
 	if err != nil {
-		return nil, fmt.Errorf("make the controller %s: %w", name, err)
+		return nil, fmt.Errorf("create controller %s: %w", name, err)
 	}
 	return made, nil
 }

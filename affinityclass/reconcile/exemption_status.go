@@ -46,7 +46,7 @@ func (e *exemptionReconciler) Reconcile(ctx context.Context, req ctrlreconcile.R
 // condition returns the Active condition and the time until it changes, or 0 if it never will.
 func (e *exemptionReconciler) condition(exemption *v1alpha1.AffinityExemption) (metav1.Condition, time.Duration) {
 	c := metav1.Condition{Type: v1alpha1.ExemptionActive, Status: metav1.ConditionTrue, Reason: InForce,
-		Message: "Pods that fit it pass", ObservedGeneration: exemption.Generation}
+		Message: "matching Pods are exempt", ObservedGeneration: exemption.Generation}
 	if exemption.Spec.Expires == nil {
 		return c, 0
 	}
@@ -54,6 +54,6 @@ func (e *exemptionReconciler) condition(exemption *v1alpha1.AffinityExemption) (
 	if left > 0 {
 		return c, left
 	}
-	c.Status, c.Reason, c.Message = metav1.ConditionFalse, Expired, "it has expired and no longer counts"
+	c.Status, c.Reason, c.Message = metav1.ConditionFalse, Expired, "the exemption has expired and no longer applies"
 	return c, 0
 }

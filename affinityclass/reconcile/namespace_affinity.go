@@ -54,7 +54,7 @@ func (v *Views) Run(ctx context.Context, writer client.Client, log logr.Logger) 
 		}
 		if err != nil && err.Error() != lastError { // log a repeated error, such as a missing CRD, once
 			lastError = err.Error()
-			log.Info("who has rights in one namespace alone is not told now what holds there", "error", lastError)
+			log.Info("failed to sync NamespaceAffinity objects; they may be out of date", "error", lastError)
 		}
 		select {
 		case <-ctx.Done():

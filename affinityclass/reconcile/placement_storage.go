@@ -44,7 +44,7 @@ func (p *Placements) Run(ctx context.Context, writer client.Client, log logr.Log
 			err = p.deleteExpired(ctx, writer)
 		}
 		if err != nil && ctx.Err() == nil {
-			log.Info("records of placements are not kept now", "error", err.Error())
+			log.Info("failed to store or expire placement records; will retry", "error", err.Error())
 		}
 	}
 }
@@ -70,7 +70,7 @@ func (p *Placements) flush(ctx context.Context, writer client.Client) error {
 			return nil
 		}
 		if err := writer.Create(ctx, p.newConfigMap(next, lost)); err != nil {
-			return fmt.Errorf("store %d records of placements: %w", len(next), err)
+			return fmt.Errorf("store %d placement records: %w", len(next), err)
 		}
 		p.mu.Lock()
 		p.pending, p.lost = slices.Clone(p.pending[len(next):]), p.lost-lost
@@ -97,7 +97,7 @@ func (p *Placements) deleteExpired(ctx context.Context, writer client.Client) er
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("ConfigMapList"))
 	if err := p.Reader.List(ctx, list, client.InNamespace(p.Namespace), client.MatchingLabels{placement.RecordsLabel: "true"}); err != nil {
-		return fmt.Errorf("list records of placements: %w", err)
+		return fmt.Errorf("list placement records: %w", err)
 	}
 	slices.SortFunc(list.Items, func(a, b metav1.PartialObjectMetadata) int {
 		return b.CreationTimestamp.Compare(a.CreationTimestamp.Time)
@@ -111,7 +111,7 @@ func (p *Placements) deleteExpired(ctx context.Context, writer client.Client) er
 		}
 		gone := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: item.Namespace, Name: item.Name}}
 		if err := writer.Delete(ctx, gone); client.IgnoreNotFound(err) != nil {
-			return fmt.Errorf("delete records of placements: %w", err)
+			return fmt.Errorf("delete placement records: %w", err)
 		}
 	}
 	return nil

@@ -36,7 +36,7 @@ func (r *Reports) Run(ctx context.Context, writer client.Client, log logr.Logger
 	for lastError := ""; ; {
 		pause, err := r.sync(ctx, writer)
 		if ctx.Err() == nil && err != nil && err.Error() != lastError { // log a repeated error, such as a missing CRD, once
-			log.Info("PolicyReports do not tell all now", "error", err.Error())
+			log.Info("failed to sync PolicyReports; they may be incomplete or out of date", "error", err.Error())
 		}
 		lastError = fmt.Sprint(err)
 		select {

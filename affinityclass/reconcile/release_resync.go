@@ -115,7 +115,7 @@ func (r *resyncReconciler) touch(ctx context.Context, release *lineage.Object, o
 	object := &metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Namespace: release.Namespace, Name: release.Name}}
 	object.SetGroupVersionKind(lineage.HelmRelease.WithVersion("v2"))
 	if err := r.writer.Patch(ctx, object, client.RawPatch(types.MergePatchType, patch), options...); client.IgnoreNotFound(err) != nil {
-		return nil, fmt.Errorf("touch HelmRelease %s/%s: %w", release.Namespace, release.Name, err)
+		return nil, fmt.Errorf("patch HelmRelease %s/%s to update its class: %w", release.Namespace, release.Name, err)
 	}
 	return object, nil
 }

@@ -80,7 +80,7 @@ func applyInterPodAffinityArgs(p *placement.SchedulerProfile, args *configv1.Int
 	p.OwnPreferencesOnly = args.IgnorePreferredTermsOfExistingPods
 	if weight := args.HardPodAffinityWeight; weight != nil {
 		if *weight < 0 || *weight > 100 {
-			return field.Invalid(path.Child("hardPodAffinityWeight"), *weight, "is 0 to 100")
+			return field.Invalid(path.Child("hardPodAffinityWeight"), *weight, "must be between 0 and 100")
 		}
 		p.HardPodAffinityWeight = int64(*weight)
 	}
@@ -123,12 +123,12 @@ func applyFitArgs(p *placement.SchedulerProfile, args *configv1.NodeResourcesFit
 	switch s.Type {
 	case configv1.LeastAllocated, configv1.MostAllocated:
 		if s.RequestedToCapacityRatio != nil {
-			return field.Forbidden(path.Child("requestedToCapacityRatio"), "the type is "+string(s.Type))
+			return field.Forbidden(path.Child("requestedToCapacityRatio"), "must not be set when type is "+string(s.Type))
 		}
 		return nil
 	case configv1.RequestedToCapacityRatio:
 		if s.RequestedToCapacityRatio == nil {
-			return field.Required(path.Child("requestedToCapacityRatio"), "the type asks for it")
+			return field.Required(path.Child("requestedToCapacityRatio"), "must be set when type is RequestedToCapacityRatio")
 		}
 		p.Strategy.Shape, err = convertShape(s.RequestedToCapacityRatio.Shape, path.Child("requestedToCapacityRatio", "shape"))
 		return err
@@ -159,7 +159,7 @@ func convertResources(raw []configv1.ResourceSpec, maxWeight int64, path *field.
 			r.Weight = 1
 		}
 		if r.Weight < 1 || r.Weight > maxWeight {
-			return nil, field.Invalid(path.Index(i).Child("weight"), r.Weight, fmt.Sprintf("is 1 to %d", maxWeight))
+			return nil, field.Invalid(path.Index(i).Child("weight"), r.Weight, fmt.Sprintf("must be between 1 and %d", maxWeight))
 		}
 		found = append(found, placement.WeightedResource{Name: r.Name, Weight: r.Weight})
 	}
@@ -168,7 +168,7 @@ func convertResources(raw []configv1.ResourceSpec, maxWeight int64, path *field.
 
 func applyVolumeBindingArgs(p *placement.SchedulerProfile, args *configv1.VolumeBindingArgs, path *field.Path) (err error) {
 	if timeout := args.BindTimeoutSeconds; timeout != nil && *timeout < 0 {
-		return field.Invalid(path.Child("bindTimeoutSeconds"), *timeout, "is at least 0")
+		return field.Invalid(path.Child("bindTimeoutSeconds"), *timeout, "must be at least 0")
 	}
 	if len(args.Shape) > 0 {
 		p.VolumeShape, err = convertShape(args.Shape, path.Child("shape"))
@@ -179,18 +179,18 @@ func applyVolumeBindingArgs(p *placement.SchedulerProfile, args *configv1.Volume
 // convertShape validates and converts the points of a piecewise linear scoring function.
 func convertShape(raw []configv1.UtilizationShapePoint, path *field.Path) ([]placement.ShapePoint, error) {
 	if len(raw) == 0 {
-		return nil, field.Required(path, "at least one point")
+		return nil, field.Required(path, "must have at least one point")
 	}
 	var found []placement.ShapePoint
 	for i, point := range raw {
 		at := path.Index(i)
 		switch {
 		case point.Utilization < 0 || point.Utilization > 100:
-			return nil, field.Invalid(at.Child("utilization"), point.Utilization, "is 0 to 100")
+			return nil, field.Invalid(at.Child("utilization"), point.Utilization, "must be between 0 and 100")
 		case i > 0 && point.Utilization <= raw[i-1].Utilization:
-			return nil, field.Invalid(at.Child("utilization"), point.Utilization, "is more than that of the point before")
+			return nil, field.Invalid(at.Child("utilization"), point.Utilization, "must be greater than the utilization of the previous point")
 		case point.Score < 0 || point.Score > 10:
-			return nil, field.Invalid(at.Child("score"), point.Score, "is 0 to 10")
+			return nil, field.Invalid(at.Child("score"), point.Score, "must be between 0 and 10")
 		}
 		found = append(found, placement.ShapePoint{Utilization: int64(point.Utilization), Score: int64(point.Score)})
 	}
@@ -203,7 +203,7 @@ func applyTopologySpreadArgs(p *placement.SchedulerProfile, args *configv1.PodTo
 	switch args.DefaultingType {
 	case configv1.SystemDefaulting, "":
 		if len(args.DefaultConstraints) > 0 {
-			return field.Invalid(path.Child("defaultingType"), string(configv1.SystemDefaulting), "has no defaultConstraints; those of a list need the type List")
+			return field.Invalid(path.Child("defaultingType"), string(configv1.SystemDefaulting), "must be List when defaultConstraints is set")
 		}
 		return nil
 	case configv1.ListDefaulting:
@@ -233,13 +233,13 @@ func applyTopologySpreadArgs(p *placement.SchedulerProfile, args *configv1.PodTo
 func validateConstraint(c *corev1.TopologySpreadConstraint, path *field.Path) error {
 	switch {
 	case c.MaxSkew < 1:
-		return field.Invalid(path.Child("maxSkew"), c.MaxSkew, "is at least 1")
+		return field.Invalid(path.Child("maxSkew"), c.MaxSkew, "must be at least 1")
 	case len(content.IsLabelKey(c.TopologyKey)) > 0:
 		return field.Invalid(path.Child("topologyKey"), c.TopologyKey, content.IsLabelKey(c.TopologyKey)[0])
 	case c.WhenUnsatisfiable != corev1.DoNotSchedule && c.WhenUnsatisfiable != corev1.ScheduleAnyway:
 		return field.NotSupported(path.Child("whenUnsatisfiable"), c.WhenUnsatisfiable, []corev1.UnsatisfiableConstraintAction{corev1.DoNotSchedule, corev1.ScheduleAnyway})
 	case c.LabelSelector != nil:
-		return field.Forbidden(path.Child("labelSelector"), "each Pod is spread with those of its Services and its controller")
+		return field.Forbidden(path.Child("labelSelector"), "must not be set; the selector is derived from each Pod's Services and controller")
 	default:
 		return nil
 	}

@@ -67,7 +67,7 @@ func choosePlugins(p *placement.SchedulerProfile, raw *configv1.Plugins, path *f
 		return err
 	}
 	if _, names := preparing["NodeAffinity"]; names && p.Disabled["NodeAffinity"] {
-		return field.Invalid(path.Child("filter"), "NodeAffinity", "is disabled here and still drops nodes at preFilter: disable it there too")
+		return field.Invalid(path.Child("filter"), "NodeAffinity", "is disabled at filter but still excludes nodes at preFilter; disable it there too")
 	}
 	return validatePreStage(p.Weights, mergePluginSet(all, &raw.PreScore, scores), path.Child("preScore"))
 }
@@ -99,7 +99,7 @@ func mergePluginSet(before map[string]int64, at *configv1.PluginSet, can func(ca
 func validatePreStage(at, before map[string]int64, path *field.Path) error {
 	for _, name := range slices.Sorted(maps.Keys(at)) {
 		if _, on := before[name]; !on && inTreePlugins()[name].needsPreStage {
-			return field.Invalid(path, name, "is disabled here and enabled where it needs this")
+			return field.Invalid(path, name, "must be enabled here, because the plugin's filter or score stage depends on it")
 		}
 	}
 	return nil
@@ -149,9 +149,9 @@ func validatePlugin(p configv1.Plugin, can func(capabilities) bool, path *field.
 	case !ok:
 		return field.NotSupported(path.Child("name"), p.Name, slices.Sorted(maps.Keys(inTreePlugins())))
 	case can != nil && !can(d):
-		return field.Invalid(path.Child("name"), p.Name, "does nothing at this extension point")
+		return field.Invalid(path.Child("name"), p.Name, "does not implement this extension point")
 	case p.Weight != nil && *p.Weight < 1:
-		return field.Invalid(path.Child("weight"), *p.Weight, "is at least 1; a plugin that is not to count is named under disabled")
+		return field.Invalid(path.Child("weight"), *p.Weight, "must be at least 1; to turn a plugin off, list it under disabled")
 	default:
 		return nil
 	}

@@ -21,7 +21,7 @@ import (
 
 const kind = "KubeSchedulerConfiguration"
 
-var errNotSingleDocument = errors.New("a file has one " + kind + " and nothing beside it")
+var errNotSingleDocument = errors.New("the file must contain exactly one " + kind + " and no other object")
 
 // Read parses a YAML or JSON file that holds one KubeSchedulerConfiguration. Errors include the
 // file, and the line and path of the invalid value.
@@ -82,11 +82,11 @@ func errorPath(err error) string {
 
 func convertDocument(d *manifest.Document) (*placement.Scheduler, error) {
 	if want := configv1.SchemeGroupVersion.String(); d.APIVersion != want || d.Object.Kind != kind {
-		return nil, fmt.Errorf("%s %s is not read; %s %s is", d.APIVersion, d.Object.Kind, want, kind)
+		return nil, fmt.Errorf("%s %s is not supported; use %s %s", d.APIVersion, d.Object.Kind, want, kind)
 	}
 	var config configv1.KubeSchedulerConfiguration
 	if len(d.Twice) > 0 {
-		return nil, fmt.Errorf("%s stands twice", d.Twice[0])
+		return nil, fmt.Errorf("duplicate field %q", d.Twice[0])
 	}
 	if err := decodeStrict(d.JSON, &config, nil); err != nil {
 		return nil, err
@@ -112,7 +112,7 @@ func convertProfiles(config *configv1.KubeSchedulerConfiguration) (*placement.Sc
 	for i := range config.Profiles {
 		raw, path := &config.Profiles[i], field.NewPath("profiles").Index(i)
 		if raw.SchedulerName == nil || *raw.SchedulerName == "" {
-			return nil, field.Required(path.Child("schedulerName"), "of several profiles each has its own")
+			return nil, field.Required(path.Child("schedulerName"), "each profile needs a name when there are several")
 		}
 		if found.Profiles[*raw.SchedulerName] != nil {
 			return nil, field.Duplicate(path.Child("schedulerName"), *raw.SchedulerName)
@@ -146,7 +146,7 @@ func convertProfile(raw *configv1.KubeSchedulerProfile, path *field.Path) (*plac
 
 func validatePercentage(of *int32, path *field.Path) error {
 	if of != nil && (*of < 0 || *of > 100) {
-		return field.Invalid(path, *of, "is a percentage, 0 to 100")
+		return field.Invalid(path, *of, "must be between 0 and 100")
 	}
 	return nil
 }
@@ -158,7 +158,7 @@ func convertExtenders(all []configv1.Extender) (map[string]int64, error) {
 	for i := range all {
 		e := &all[i]
 		if e.PrioritizeVerb != "" && e.Weight <= 0 {
-			return nil, field.Invalid(field.NewPath("extenders").Index(i).Child("weight"), e.Weight, "an extender that prioritizes has a weight of at least 1")
+			return nil, field.Invalid(field.NewPath("extenders").Index(i).Child("weight"), e.Weight, "must be at least 1 when prioritizeVerb is set")
 		}
 		if e.PrioritizeVerb != "" || e.FilterVerb != "" {
 			points := int64(0)

@@ -83,13 +83,13 @@ func TestRead_RejectsInvalidConfiguration(t *testing.T) {
 		return profile("pluginConfig: [{name: " + name + ", args: " + text + "}]")
 	}
 	tests := []struct{ reason, text, want string }{
-		{"another version", strings.Replace(head, "/v1", "/v1beta3", 1), "kubescheduler.config.k8s.io/v1beta3 KubeSchedulerConfiguration is not read"},
-		{"another kind", "apiVersion: v1\nkind: Pod\n", "v1 Pod is not read"},
+		{"another version", strings.Replace(head, "/v1", "/v1beta3", 1), "kubescheduler.config.k8s.io/v1beta3 KubeSchedulerConfiguration is not supported"},
+		{"another kind", "apiVersion: v1\nkind: Pod\n", "v1 Pod is not supported"},
 		{"nothing", "", "one KubeSchedulerConfiguration"},
 		{"two", head + "---\n" + head, "one KubeSchedulerConfiguration"},
 		{"an unknown plugin", profile("plugins: {score: {enabled: [{name: NodeResourceFit}]}}"), `profiles[0].plugins.score.enabled[0].name: Unsupported value: "NodeResourceFit"`},
 		{"an unknown disabled plugin", profile("plugins: {filter: {disabled: [{name: X}]}}"), "profiles[0].plugins.filter.disabled[0].name"},
-		{"one that does not score", profile("plugins: {score: {enabled: [{name: NodeName}]}}"), "does nothing at this extension point"},
+		{"one that does not score", profile("plugins: {score: {enabled: [{name: NodeName}]}}"), "does not implement this extension point"},
 		{"a weight of 0", profile("plugins: {score: {enabled: [{name: NodeResourcesFit, weight: 0}]}}"), "profiles[0].plugins.score.enabled[0].weight: Invalid value: 0"},
 		{"a weight that is no int32", profile("plugins: {score: {enabled: [{name: NodeResourcesFit, weight: 99999999999}]}}"), "weight"},
 		{"a plugin twice", profile("plugins: {score: {enabled: [{name: NodeResourcesFit}, {name: NodeResourcesFit}]}}"), "Duplicate value"},
@@ -142,7 +142,7 @@ func TestRead_ErrorsIncludeLine(t *testing.T) {
 		{"NodeResourcesFit", "NodeResourceFit", "line 9: profiles[1].plugins.score.enabled[0].name: Unsupported value"},
 		{"hardPodAffinityWeight: 5", "hardPodAffinityWeight: 101", "line 14: profiles[1].pluginConfig[0].args.hardPodAffinityWeight: Invalid value: 101"},
 		{"hardPodAffinityWeight: 5", "hardPodAffinityWeight: much", "line 14: profiles[1].pluginConfig[0].args: hardPodAffinityWeight: "},
-		{"/v1\n", "/v1beta3\n", "line 1: kubescheduler.config.k8s.io/v1beta3 KubeSchedulerConfiguration is not read"},
+		{"/v1\n", "/v1beta3\n", "line 1: kubescheduler.config.k8s.io/v1beta3 KubeSchedulerConfiguration is not supported"},
 	} {
 		_, err := convertDocument(strings.Replace(text, tt.right, tt.wrong, 1))
 		if err == nil || !strings.HasPrefix(err.Error(), "scheduler.yaml: document 1, "+tt.want) {

@@ -28,10 +28,13 @@ const (
 	UnknownField   Problem = "unknown field"
 	UnknownValue   Problem = "unknown value" // Path ends with the value
 	DuplicateField Problem = "duplicate field"
-	Illegible      Problem = "taken for the worst, since this cannot be read:"
+	Illegible      Problem = "taken for the worst, since this cannot be read:" // an invalid value; see ClampQuantities
 )
 
 func (f Finding) String() string {
+	if f.Problem == Illegible {
+		return fmt.Sprintf("invalid field %q; assuming the worst case for this object", f.Path)
+	}
 	if f.Near != "" {
 		return fmt.Sprintf("%s %q: did you mean %q?", f.Problem, f.Path, f.Near)
 	}
@@ -89,7 +92,7 @@ func (k *Kind) isUnstructured() bool {
 
 // errStatusInInput reports that the input contains an API server error in place of objects, which
 // means that the snapshot is incomplete.
-var errStatusInInput = errors.New("instead of objects the API server answered")
+var errStatusInInput = errors.New("the input contains an API server error instead of objects")
 
 // Refusal returns an error if the object is a metav1.Status, and nil for any other kind.
 func Refusal(kind schema.GroupKind, text []byte) error {

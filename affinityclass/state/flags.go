@@ -6,7 +6,6 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
@@ -16,8 +15,8 @@ import (
 func (o *Options) AddRules(f *pflag.FlagSet) {
 	o.AddFlags(f)
 	o.Binary.UnsatisfiableRequire = v1alpha1.Deny
-	f.Var((*actionFlag)(&o.Binary.UnsatisfiableRequire), "unsatisfiable-require", "what becomes of a Pod whose require_with_tag or require_without_tag leaves no node now: Deny (409) or Warn")
-	f.BoolVar(&o.Binary.RefuseWeights, "refuse-weights", false, "refuse binary values with weights already, as release "+binaryaffinity.WeightsEnd+" will")
+	f.Var((*actionFlag)(&o.Binary.UnsatisfiableRequire), "unsatisfiable-require", "action for a Pod whose require_with_tag or require_without_tag currently matches no node: Deny (409) or Warn")
+	f.BoolVar(&o.Binary.RefuseWeights, "refuse-weights", false, "reject binary affinity values that use the deprecated weighted form")
 }
 
 // AddFlags registers the flags that select the governed namespaces and the source of Tenants.
@@ -28,9 +27,9 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 	if o.Scope.PlatformMode == "" {
 		o.Scope.PlatformMode = policy.Deny
 	}
-	f.Var(&o.Tenants, "tenant-source", "what Tenants are read from: tenants, or helmreleases where the platform's Tenants lack the two fields")
-	f.Var((*platformLabelFlag)(&o.Scope), "platform-label", "label of the platform's own by which namespaces are governed too: key, or key=value,...")
-	f.Var(&o.Scope.PlatformMode, "platform-mode", "mode of those namespaces: deny, warn or audit")
+	f.Var(&o.Tenants, "tenant-source", "where to read Tenants from: tenants, or helmreleases if the platform's Tenants lack allowedAffinityClasses and defaultAffinityClass")
+	f.Var((*platformLabelFlag)(&o.Scope), "platform-label", "also govern namespaces that have this label: key, or key=value1,value2")
+	f.Var(&o.Scope.PlatformMode, "platform-mode", "mode of the namespaces selected by --platform-label: deny, warn or audit")
 	f.StringSliceVar(&o.Scope.Excluded, "excluded-namespaces", []string{"kube-system"}, "namespaces that the webhook configurations exclude by name")
 }
 

@@ -133,7 +133,7 @@ func newKind[T client.Object](entry Kind, empty func() T, set func(*State, T) er
 	entry.set = func(s *State, object client.Object) error {
 		typed, ok := object.(T)
 		if !ok {
-			return fmt.Errorf("%T is no object of kind %s", object, entry.Kind)
+			return fmt.Errorf("%T is not an object of kind %s", object, entry.Kind)
 		}
 		return set(s, typed)
 	}

@@ -117,7 +117,7 @@ type notServedError struct {
 }
 
 func (u *notServedError) Error() string {
-	return fmt.Sprintf("list %s: the server has no such resource; is it the API server of a cluster?", u.resource)
+	return fmt.Sprintf("list %s: the server has no such resource; check that the kubeconfig points to a Kubernetes API server", u.resource)
 }
 
 func (u *notServedError) Unwrap() error { return u.err }
@@ -149,7 +149,7 @@ func (c Cluster) Each(ctx context.Context, empty client.ObjectList, each func(cl
 	for next, first := "", true; first || next != ""; first = false {
 		list, ok := empty.DeepCopyObject().(client.ObjectList)
 		if !ok {
-			return fmt.Errorf("%T is no list", empty)
+			return fmt.Errorf("%T is not a list", empty)
 		}
 		if err := c.Reader.List(ctx, list, append([]client.ListOption{client.Limit(Page), client.Continue(next)}, options...)...); err != nil {
 			return err
@@ -166,7 +166,7 @@ func visitItems(list client.ObjectList, each func(client.Object) error) error {
 	return meta.EachListItem(list, func(item runtime.Object) error {
 		object, ok := item.(client.Object)
 		if !ok {
-			return fmt.Errorf("%T is no object", item)
+			return fmt.Errorf("%T is not an object", item)
 		}
 		return each(object)
 	})

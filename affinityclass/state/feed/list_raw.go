@@ -32,7 +32,7 @@ func Served(mapper meta.RESTMapper, kinds ...schema.GroupKind) ([]Resource, erro
 		switch {
 		case meta.IsNoMatchError(err):
 		case err != nil:
-			return nil, fmt.Errorf("ask the cluster for its kinds: %w", err)
+			return nil, fmt.Errorf("discover API resources: %w", err)
 		default:
 			found = append(found, Resource{mapping.GroupVersionKind, mapping.Resource.Resource})
 		}

@@ -201,7 +201,7 @@ func (p *Places) ReadSince(ctx context.Context, namespace string, f func(*placem
 func (p *Places) latestResourceVersion(ctx context.Context, kind schema.GroupKind) (string, error) {
 	list := Metadata(state.Lookup(kind).GroupVersionKind)
 	if err := p.reader.List(ctx, list, client.Limit(1)); err != nil {
-		return "", fmt.Errorf("ask for the version of %s: %w", state.Resource(kind), err)
+		return "", fmt.Errorf("read the resourceVersion of %s: %w", state.Resource(kind), err)
 	}
 	return list.GetResourceVersion(), nil
 }

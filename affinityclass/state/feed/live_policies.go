@@ -83,7 +83,7 @@ func (p *Policies) Current(ctx context.Context, namespace string) (*policy.Snaps
 	return fresh, err
 }
 
-var errNotSynced = errors.New("their first list is not complete")
+var errNotSynced = errors.New("the watch has not synced yet")
 
 // cachedPolicy returns the watched policy, or an error until all namespaces are known. Exemptions
 // must not cover service accounts of governed namespaces, so a partial list is unsafe.

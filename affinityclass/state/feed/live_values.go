@@ -33,7 +33,7 @@ func ReadValuesKey(ctx context.Context, reader client.Reader, kind string, at cl
 		err = reader.Get(ctx, at, &object)
 		data = object.Data
 	default:
-		err = fmt.Errorf("kind %s holds no values", kind)
+		err = fmt.Errorf("cannot read values from kind %s; use ConfigMap or Secret", kind)
 	}
 	if apierrors.IsNotFound(err) {
 		return nil, false, nil

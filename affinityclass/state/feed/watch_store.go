@@ -263,7 +263,7 @@ func (s *watchStore) drop(key types.NamespacedName) {
 func (s *watchStore) checkType(object any) (client.Object, error) {
 	typed, ok := object.(client.Object)
 	if !ok || !s.kind.Is(typed) {
-		return nil, fmt.Errorf("a %T among objects of kind %s", object, s.kind.Kind)
+		return nil, fmt.Errorf("unexpected %T in the watch of kind %s", object, s.kind.Kind)
 	}
 	return typed, nil
 }

@@ -151,7 +151,7 @@ func TestWatchStore_DropsUntaggedPods(t *testing.T) {
 func TestWatchStore_RejectsWrongKind(t *testing.T) {
 	f := newFixture(state.TagsOnly)
 	for _, err := range []error{f.pods.Add(node("n1")), f.pods.Delete(node("n1")), f.pods.Replace(anyOf(node("n1")), "1")} {
-		if err == nil || !strings.Contains(err.Error(), "*v1.Node among objects of kind Pod") {
+		if err == nil || !strings.Contains(err.Error(), "*v1.Node in the watch of kind Pod") {
 			t.Errorf("got %v, want an error that names both kinds", err)
 		}
 	}

@@ -84,10 +84,10 @@ func (l *Loader) load(d *manifest.Document) (client.Object, error) {
 		return nil, nil
 	}
 	if entry.Version != versionOf(d) && !entry.Preferred && kind != state.HelmRelease {
-		return nil, fmt.Errorf("%s of %s is not known here; use %s", kind.Kind, d.APIVersion, entry.GroupVersion())
+		return nil, fmt.Errorf("%s in %s is not supported; use %s", kind.Kind, d.APIVersion, entry.GroupVersion())
 	}
 	if l.Existing && d.Object.Name == "" {
-		return nil, fmt.Errorf("%s without metadata.name: a snapshot is of what exists", kind.Kind)
+		return nil, fmt.Errorf("%s has no metadata.name; every object in a snapshot needs a name", kind.Kind)
 	}
 	if err := l.checkDuplicate(d); err != nil {
 		return nil, err
@@ -123,7 +123,7 @@ func (l *Loader) checkDuplicate(d *manifest.Document) error {
 	if bytes.Equal(before.text, d.JSON) {
 		return nil
 	}
-	return fmt.Errorf("%s %w: it stands in %s, document %d, line %d, too, and differs",
+	return fmt.Errorf("%s %w: a different definition is in %s, document %d, line %d",
 		d.Object, ErrDuplicate, before.file, before.index, before.line)
 }
 

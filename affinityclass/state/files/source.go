@@ -47,7 +47,7 @@ func (s Source) expandPath(path string) ([]string, error) {
 	}
 	files, err := s.listManifests(path)
 	if err == nil && len(files) == 0 {
-		err = fmt.Errorf("%s: no file ends in .json, .yaml or .yml", path)
+		err = fmt.Errorf("%s: the directory has no .json, .yaml or .yml files", path)
 	}
 	return files, err
 }
