@@ -62,5 +62,6 @@ func (c *Cluster) NewEvaluator(ctx context.Context, read *state.State, namespace
 	}
 	options := audit.Options{Mode: mode, Now: time.Now(), Running: true, Owners: owners, Refusal: c.OwnerKindChecker(ctx)}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
+	options.Deployers = audit.ListDeployers(c.Cluster)
 	return audit.NewDecision(read, audit.Once(reads, owners), audit.KnownKinds(), options), nil
 }

@@ -112,6 +112,7 @@ func loadFiles(src *source.Source, changed []schema.GroupKind) (*audit.Impact, *
 	}
 	options := audit.Options{Now: time.Now()}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
+	options.Deployers = state.Fixed{State: read}
 	walk := fileOwners{read, cmp.Or(src.Cache.Owners, manifest.NewIndex(known...))}
 	return impact, audit.NewDecision(read, review.Files(walk), kinds, options), source.PrintWarnings(src.Stderr, loader.Findings)
 }

@@ -66,6 +66,7 @@ func (o *Options) newExplainer(ctx context.Context, src *source.Source) (*explai
 	begin := audit.Once(a.lineage, &audit.Owners{})
 	options := audit.Options{Mode: policy.Mode(o.Mode), Creator: o.Creator, Now: time.Now(), Refusal: found.OwnerKindChecker(a.ctx)}
 	options.State = review.NotAsked{}
+	options.Deployers = audit.ListDeployers(found.Cluster)
 	kinds := audit.KnownKinds()
 	a.stored = audit.NewDecision(a.state, begin, kinds, options)
 	options.State = liveNeighbours{found}
