@@ -187,7 +187,7 @@ func (w *walk) visitUnlessCycle(ctx context.Context, hop *Hop) Outcome {
 
 // errIncompleteObject guards against a faulty Getter. A HelmRelease without its Release fields
 // must not be mistaken for one that deploys to this cluster.
-var errIncompleteObject = errors.New("the reader returned neither a whole object nor an error")
+var errIncompleteObject = errors.New("the getter returned neither a complete object nor an error")
 
 // readOnce calls the Getter once for each distinct reference. It returns over, without reading,
 // if the read would exceed maxHops or maxReads.

@@ -12,7 +12,7 @@ import (
 func TestFields_PreservesRawValues(t *testing.T) {
 	for _, tt := range []struct {
 		text string
-		want map[string]jsontext.Value // nil: it is no object
+		want map[string]jsontext.Value // nil: the value is not an object
 	}{
 		{` { "a" : {"b": [1, 2]} , "\u0063":12345678901234567890,"d":"\u003c","e":null} `, map[string]jsontext.Value{
 			"a": jsontext.Value(`{"b": [1, 2]}`), "c": jsontext.Value(`12345678901234567890`), "d": jsontext.Value(`"\u003c"`), "e": jsontext.Value(`null`)}},

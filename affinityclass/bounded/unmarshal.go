@@ -35,9 +35,9 @@ type TooMany struct {
 
 func (e *TooMany) Error() string {
 	if e.Names {
-		return fmt.Sprintf("%s: no more than %d names are read of objects within one another; make them fewer", e.Place, Names)
+		return fmt.Sprintf("%s: nested objects exceed the limit of %d field names; remove some fields", e.Place, Names)
 	}
-	return fmt.Sprintf("%s: of one object no more than %d elements of lists and maps are read; make them fewer", e.Place, Elements)
+	return fmt.Sprintf("%s: the object exceeds the limit of %d list and map elements; remove some", e.Place, Elements)
 }
 
 // Unmarshal is json.Unmarshal with the Elements and Names limits. The Elements limit applies

@@ -41,7 +41,7 @@ func checkAliases(text []byte) error {
 		return err
 	}
 	if written, all := (anchorSizes{}).size(&root); all-written > Repeated {
-		return fmt.Errorf("its aliases (*) repeat more than %d bytes; write less by them", Repeated)
+		return fmt.Errorf("YAML aliases (*) expand to more than %d bytes; use fewer aliases", Repeated)
 	}
 	return nil
 }

@@ -46,7 +46,7 @@ func ReadConfig(text []byte) (Config, error) {
 	for i := range config.Deliveries {
 		each := &config.Deliveries[i]
 		if each.Chart == "" {
-			return Config{}, fmt.Errorf("deliveries[%d].chart: name the chart", i)
+			return Config{}, fmt.Errorf("deliveries[%d].chart: a chart name is required", i)
 		}
 		if err := each.Validate(); err != nil {
 			return Config{}, fmt.Errorf("deliveries[%d].%w", i, err)
@@ -81,14 +81,14 @@ func (c Config) For(chart string, annotations map[string]string) (Delivery, erro
 	if places != "" && (form == "" || d.Form == Values) {
 		d = Delivery{Form: Values}
 		if len(places) > maxRecordBytes {
-			return d, &Error{ValuesAnnotation, fmt.Errorf("it has %d bytes, and no more than %d are read", len(places), maxRecordBytes)}
+			return d, &Error{ValuesAnnotation, fmt.Errorf("the value has %d bytes, but the limit is %d", len(places), maxRecordBytes)}
 		}
 		written, err := bounded.YAMLToJSONStrict([]byte(places))
 		if err == nil {
 			err = json.Unmarshal(written, &d.Values)
 		}
 		if err != nil {
-			return d, &Error{ValuesAnnotation, fmt.Errorf("it is no map from places to parts: %w", err)}
+			return d, &Error{ValuesAnnotation, fmt.Errorf("the value must be a YAML map from values paths to parts: %w", err)}
 		}
 		if err := d.Validate(); err != nil {
 			return d, &Error{ValuesAnnotation, err}

@@ -52,11 +52,11 @@ func (d *Delivery) Deliver(r Release, class jsontext.Value) (Release, []string) 
 // postRendererWarnings lists the limits of a post renderer. Each must fit in one admission warning.
 func postRendererWarnings(class *affinityclass.Scheduling) []string {
 	notes := []string{
-		"the class is set by a post renderer: it reaches no Pods of HelmReleases that the chart deploys, nor of hooks before helm-controller 1.6 or with postRenderStrategy nohooks",
-		"nor does it reach what stands in a list of an operator's resource, such as spec.pools of a MinIO Tenant, or in a part that may be absent",
+		"the class is set by a post renderer, which does not reach Pods of nested HelmReleases, or hooks with helm-controller before 1.6 or with postRenderStrategy nohooks",
+		"the post renderer does not reach Pod templates in lists or optional sections of an operator's resource, such as spec.pools of a MinIO Tenant",
 	}
 	if len(class.Tolerations) > 0 || !isNodeSelectorOnly(class) {
-		notes = append(notes, "and it puts the tolerations and the required node affinity of the class in place of the chart's own")
+		notes = append(notes, "the post renderer replaces the chart's own tolerations and required node affinity with those of the class")
 	}
 	return notes
 }

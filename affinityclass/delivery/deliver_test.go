@@ -84,17 +84,17 @@ func TestDeliver_ValuesForm(t *testing.T) {
 		{"merged with the user's selector", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}, zoneClass(t, "dc1"), `{"nodeSelector":{"disk":"hdd"}}`,
 			`{"nodeSelector":{"disk":"hdd","` + zone + `":"dc1"}}`, nil},
 		{"a conflicting label is overridden with a warning", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}, zoneClass(t, "dc1"), `{"nodeSelector":{"` + zone + `":"dc2"}}`,
-			`{"nodeSelector":{"` + zone + `":"dc1"}}`, []string{`spec.values.nodeSelector: ` + zone + ` is "dc1", and not "dc2", as AffinityClass "dc1" has it`}},
+			`{"nodeSelector":{"` + zone + `":"dc1"}}`, []string{`spec.values.nodeSelector: ` + zone + ` is set to "dc1" instead of "dc2", as required by AffinityClass "dc1"`}},
 		{"combined with the user's terms", map[string]delivery.Part{"affinity": delivery.Affinity, "tolerations": delivery.Tolerations}, fullClass(t),
 			`{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"mine","operator":"Exists"}]}]}},"podAntiAffinity":{}},"tolerations":[{"key":"old"}]}`,
 			`{"affinity":{"nodeAffinity":` + fmt.Sprintf(wanted, `{"key":"mine","operator":"Exists"},`) + `,"podAntiAffinity":{}},"tolerations":[{"key":"old"},{"key":"fast","operator":"Exists"}]}`, nil},
 		{"a redundant affinity is not set", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector, "affinity": delivery.Affinity},
 			zoneClass(t, "dc1"), `{}`, `{"nodeSelector":{"` + zone + `":"dc1"}}`, nil},
 		{"the paths cannot express the class", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}, fullClass(t), `{}`, `{"nodeSelector":{"disk":"ssd"}}`, []string{
-			`no place of the chart takes an affinity, and AffinityClass "fast" has nodeSelectorTerms: its Pods will not keep it`,
-			`no place of the chart takes tolerations, and AffinityClass "fast" has some: its Pods may stay Pending`}},
+			`no values path receives an affinity, but AffinityClass "fast" has nodeSelectorTerms: the Pods will violate the class`,
+			`no values path receives tolerations, but AffinityClass "fast" has some: the Pods may stay Pending`}},
 		{"values of the wrong type", map[string]delivery.Part{"a.nodeSelector": delivery.NodeSelector, "nodeSelector": delivery.NodeSelector}, zoneClass(t, "dc1"), `{"a":"x","nodeSelector":[]}`, `{"a":"x","nodeSelector":[]}`, []string{
-			`spec.values.a.nodeSelector: it is not given the class: something above it is no object`, `spec.values.nodeSelector: it is not given the class: it is no object`}},
+			`spec.values.a.nodeSelector: class not delivered: a parent value is not an object`, `spec.values.nodeSelector: class not delivered: the value is not an object`}},
 		{"_scheduling is removed", map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}, zoneClass(t, "dc1"), `{"_scheduling":{}}`, `{"nodeSelector":{"` + zone + `":"dc1"}}`, nil},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -256,7 +256,7 @@ func TestDeliver_SkipsOversizedValue(t *testing.T) {
 	form := delivery.Delivery{Form: delivery.Values, Values: map[string]delivery.Part{"a": delivery.NodeSelector, "nodeSelector": delivery.NodeSelector}}
 	values := `{"nodeSelector":{"x":"` + strings.Repeat("y", 64<<10) + `"}}`
 	got, notes := form.Deliver(delivery.Release{Values: jsontext.Value(values)}, zoneClass(t, "dc1"))
-	if string(got.Values) != values || len(notes) != 1 || !strings.Contains(notes[0], "too long to be kept") {
+	if string(got.Values) != values || len(notes) != 1 || !strings.Contains(notes[0], "too large to record") {
 		t.Errorf("%q: %.300s", notes, got.Values)
 	}
 }
@@ -312,7 +312,7 @@ func TestDeliver_WarnsWhenValuesFromListIsReplaced(t *testing.T) {
 	}}
 	release := delivery.Release{Values: jsontext.Value(`{"mine":[{"key":"a"}]}`), Elsewhere: true}
 	_, notes := form.Deliver(release, fullClass(t))
-	if len(notes) != 2 || !strings.HasPrefix(notes[0], "spec.values.affinity: it takes the place of any list") || !strings.HasPrefix(notes[1], "spec.values.tolerations: ") {
+	if len(notes) != 2 || !strings.HasPrefix(notes[0], "spec.values.affinity: the delivered list replaces any list") || !strings.HasPrefix(notes[1], "spec.values.tolerations: ") {
 		t.Errorf("notes %q", notes)
 	}
 }

@@ -64,28 +64,28 @@ func (d *Delivery) Validate() error {
 	case Values:
 		return validatePaths(d.Values)
 	}
-	return fmt.Errorf("%q is none of %s, %s, %s and %s", d.Form, Scheduling, Values, PostRenderer, None)
+	return fmt.Errorf("%q must be one of %s, %s, %s or %s", d.Form, Scheduling, Values, PostRenderer, None)
 }
 
 func validatePaths(places map[string]Part) error {
 	if len(places) == 0 || len(places) > maxPaths {
-		return fmt.Errorf("values: name 1 to %d places, such as nodeSelector: nodeSelector", maxPaths)
+		return fmt.Errorf("values: 1 to %d paths are required, such as nodeSelector: nodeSelector", maxPaths)
 	}
 	paths := make(map[string][]string, len(places))
 	for _, place := range slices.Sorted(maps.Keys(places)) {
 		if !slices.Contains([]Part{NodeSelector, Affinity, NodeAffinity, Tolerations}, places[place]) {
-			return fmt.Errorf("values[%s]: %q is none of %s, %s, %s and %s", place, places[place], NodeSelector, Affinity, NodeAffinity, Tolerations)
+			return fmt.Errorf("values[%s]: %q must be one of %s, %s, %s or %s", place, places[place], NodeSelector, Affinity, NodeAffinity, Tolerations)
 		}
 		steps := splitPath(place)
 		if len(steps) > maxPathDepth || slices.Contains(steps, "") || strings.ContainsAny(place, "[]") {
-			return fmt.Errorf("values[%s]: it is no path such as controller.nodeSelector", place)
+			return fmt.Errorf("values[%s]: invalid path (example: controller.nodeSelector)", place)
 		}
 		paths[place] = steps
 	}
 	for place, steps := range paths {
 		for other, above := range paths {
 			if other != place && len(above) <= len(steps) && slices.Equal(above, steps[:len(above)]) {
-				return fmt.Errorf("values[%s]: it is inside of %s", place, other)
+				return fmt.Errorf("values[%s]: the path is nested inside %s", place, other)
 			}
 		}
 	}
@@ -112,8 +112,8 @@ func joinPath(steps []string) string {
 }
 
 // ClosedSchemaAdvice tells the user what to do when a chart's values schema rejects SchedulingKey.
-const ClosedSchemaAdvice = "the schema of its chart refuses " + SchedulingKey + " among the values, so that it cannot be installed in a class; deliver the class in another form, by the annotation " +
-	FormAnnotation + ": " + string(Values) + ", " + string(PostRenderer) + " or " + string(None) + "; affinityctl deliver proposes one"
+const ClosedSchemaAdvice = "the chart's values schema rejects " + SchedulingKey + ", so the release cannot be installed with a class; select another delivery with the annotation " +
+	FormAnnotation + ": " + string(Values) + ", " + string(PostRenderer) + " or " + string(None) + "; run affinityctl deliver for a suggestion"
 
 // Error reports an invalid annotation on a release.
 type Error struct {

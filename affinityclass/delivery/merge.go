@@ -51,7 +51,7 @@ func marshalUnlessEmpty(value any, length int, was jsontext.Value) jsontext.Valu
 func mergeNodeSelector(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error) {
 	pairs, ok := objectFields(was)
 	if !ok {
-		return nil, errors.New("it is no object")
+		return nil, errors.New("the value is not an object")
 	}
 	if len(class.NodeSelector) == 0 {
 		return was, nil
@@ -87,7 +87,7 @@ func selectorConflicts(was jsontext.Value, class *affinityclass.Scheduling) []st
 	var found []string
 	for _, key := range slices.Sorted(maps.Keys(class.NodeSelector)) {
 		if value, ours := before[key], marshal(class.NodeSelector[key]); !isNull(value) && !equalJSON(value, ours) {
-			found = append(found, fmt.Sprintf("%s is %s, and not %s, as AffinityClass %q has it", key, ours, value, class.AffinityClass))
+			found = append(found, fmt.Sprintf("%s is set to %s instead of %s, as required by AffinityClass %q", key, ours, value, class.AffinityClass))
 		}
 	}
 	return found
@@ -131,7 +131,7 @@ func unmergeTolerations(now, was jsontext.Value, class *affinityclass.Scheduling
 func listElements(value jsontext.Value) ([]jsontext.Value, error) {
 	list := []jsontext.Value{}
 	if !isNull(value) && bounded.Unmarshal(value, &list, 0) != nil {
-		return nil, errors.New("it is no list")
+		return nil, errors.New("the value is not a list")
 	}
 	return list, nil
 }

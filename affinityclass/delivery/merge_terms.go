@@ -28,7 +28,7 @@ func mergeTerms(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.V
 		return marshal(ours), nil
 	}
 	if len(list)*len(ours) > maxTerms {
-		return nil, fmt.Errorf("%d terms with %d of the class are more than %d", len(list), len(ours), maxTerms)
+		return nil, fmt.Errorf("combining %d terms with the class's %d exceeds the limit of %d", len(list), len(ours), maxTerms)
 	}
 	joined := []corev1.NodeSelectorTerm{}
 	for _, theirs := range list {
@@ -68,7 +68,7 @@ func unmergeTerms(now, was jsontext.Value, class *affinityclass.Scheduling) json
 func parseTerms(value jsontext.Value) ([]corev1.NodeSelectorTerm, error) {
 	var list []corev1.NodeSelectorTerm
 	if !isNull(value) && json.Unmarshal(value, &list) != nil {
-		return nil, errors.New("it is no list of terms")
+		return nil, errors.New("the value is not a list of node selector terms")
 	}
 	return list, nil
 }

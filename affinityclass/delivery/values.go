@@ -27,14 +27,14 @@ func (r Release) withValues(places map[string]Part, class *affinityclass.Schedul
 			return r, []string{recordTooLongWarning}
 		}
 		if err != nil {
-			notes = append(notes, fmt.Sprintf("spec.values.%s: it is not given the class: %v", path, err))
+			notes = append(notes, fmt.Sprintf("spec.values.%s: class not delivered: %v", path, err))
 			continue
 		}
 		if changed {
 			done.Places = append(done.Places, p)
 		}
 		if changed && r.Elsewhere && isNull(p.Was) && p.Part != NodeSelector {
-			notes = append(notes, fmt.Sprintf("spec.values.%s: it takes the place of any list that spec.valuesFrom has there; repeat yours in spec.values", path))
+			notes = append(notes, fmt.Sprintf("spec.values.%s: the delivered list replaces any list that spec.valuesFrom sets at this path; copy your entries to spec.values", path))
 		}
 		if p.Part == NodeSelector {
 			for _, conflict := range selectorConflicts(p.Was, class) {
@@ -50,11 +50,11 @@ func (r Release) withValues(places map[string]Part, class *affinityclass.Schedul
 	return r, append(notes, undeliveredWarnings(places, class)...)
 }
 
-const recordTooLongWarning = "spec.values: it is not given the class: what stands at the places is too long to be kept"
+const recordTooLongWarning = "spec.values: class not delivered: the existing values at the delivery paths are too large to record"
 
 var (
-	errParentNotObject = errors.New("something above it is no object")
-	errTooLong         = errors.New("it is too long to be kept")
+	errParentNotObject = errors.New("a parent value is not an object")
+	errTooLong         = errors.New("the value is too large to record")
 )
 
 // deliver merges the class into the value at p.Path and saves the original value in p.
@@ -108,10 +108,10 @@ func undeliveredWarnings(places map[string]Part, class *affinityclass.Scheduling
 	affinity := slices.Contains(parts, Affinity) || slices.Contains(parts, NodeAffinity)
 	var notes []string
 	if !affinity && !isNodeSelectorOnly(class) {
-		notes = append(notes, fmt.Sprintf("no place of the chart takes an affinity, and AffinityClass %q has nodeSelectorTerms: its Pods will not keep it", class.AffinityClass))
+		notes = append(notes, fmt.Sprintf("no values path receives an affinity, but AffinityClass %q has nodeSelectorTerms: the Pods will violate the class", class.AffinityClass))
 	}
 	if len(class.Tolerations) > 0 && !slices.Contains(parts, Tolerations) {
-		notes = append(notes, fmt.Sprintf("no place of the chart takes tolerations, and AffinityClass %q has some: its Pods may stay Pending", class.AffinityClass))
+		notes = append(notes, fmt.Sprintf("no values path receives tolerations, but AffinityClass %q has some: the Pods may stay Pending", class.AffinityClass))
 	}
 	return notes
 }

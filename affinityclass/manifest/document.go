@@ -67,8 +67,8 @@ var (
 	ErrNoAPIVersion = errors.New("the object has no apiVersion")
 	ErrNoKind       = errors.New("the object has no kind")
 	ErrNotAnObject  = errors.New("the document is not an object")
-	ErrPage         = errors.New("the list is one page of several (metadata.continue is set), which must not be taken for the whole")
-	ErrNoList       = errors.New("it has items and is no List: kubectl would take them in its place")
+	ErrPage         = errors.New("the list is incomplete (metadata.continue is set); fetch all of its pages")
+	ErrNoList       = errors.New("the object has an items field but its kind is not a List; kubectl would apply the items instead of the object")
 )
 
 // header holds the fields that are decoded from every object. Like the API server, the decoder

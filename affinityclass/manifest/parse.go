@@ -88,7 +88,7 @@ func checkTrailingContent(text []byte) error {
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	err := decoder.Decode(&yaml.Node{})
 	if err == nil {
-		err = cmp.Or(decoder.Decode(&yaml.Node{}), errors.New("another document begins within a line"))
+		err = cmp.Or(decoder.Decode(&yaml.Node{}), errors.New("unexpected second YAML document; put each --- on its own line"))
 	}
 	if errors.Is(err, io.EOF) {
 		return nil

@@ -121,7 +121,7 @@ const (
 // addItems appends the items of a List.
 func (r *textParser) addItems(document Document, s rawValue) error {
 	if s.depth > maxListDepth {
-		return document.errorAt(fmt.Errorf("more than %d lists stand in one another", maxListDepth))
+		return document.errorAt(fmt.Errorf("lists are nested more than %d levels deep", maxListDepth))
 	}
 	if slices.Contains(s.duplicates, "items") {
 		return document.errorAt(errDuplicateItems)
@@ -151,7 +151,7 @@ func (r *textParser) addItems(document Document, s rawValue) error {
 // inheritType writes the List's apiVersion and item kind into the object's JSON.
 func (d *Document) inheritType(s rawValue) error {
 	if len(s.apiVersion)+len(s.kind) > maxTypeLength {
-		return d.errorAt(fmt.Errorf("apiVersion and kind of its list have more than %d bytes", maxTypeLength))
+		return d.errorAt(fmt.Errorf("the apiVersion and kind of the enclosing List exceed %d bytes", maxTypeLength))
 	}
 	var fields map[string]stdjson.RawMessage
 	if err := stdjson.Unmarshal(d.JSON, &fields); err != nil {

@@ -130,7 +130,7 @@ func (s *splitter) nextJSON() (chunk, error) {
 	return s.closeJSON()
 }
 
-var errDuplicateItems = errors.New("the field items is there twice")
+var errDuplicateItems = errors.New("the List has a duplicate items field")
 
 // close reads from the end of the items to the end of the List.
 func (j *jsonItems) close() error {

@@ -148,7 +148,7 @@ func (r *Role) find(object []byte) ([]Fragments, *PathError) {
 			return nil, err
 		}
 		if size += 1<<10 + len(pod.JSON); size > maxRoleBytes {
-			return nil, &PathError{Path: r.At, What: "has more Pod templates, or larger ones, than are judged"}
+			return nil, &PathError{Path: r.At, What: "has too many Pod templates, or templates too large, to evaluate"}
 		}
 		found = append(found, pod)
 	}
@@ -198,7 +198,7 @@ func (r *Role) fragments(root, at location) (Fragments, *PathError) {
 func (e *Entry) Validate() error {
 	switch {
 	case e.Kind == "":
-		return fmt.Errorf("kind: name the kind")
+		return fmt.Errorf("kind: a value is required")
 	case e.Group == "" || !strings.Contains(e.Group, "."):
 		return fmt.Errorf("group: %q is not the group of a custom resource", e.Group)
 	}
@@ -212,10 +212,10 @@ func (e *Entry) Validate() error {
 
 func (r *Role) validate() error {
 	if r.At == "" {
-		return fmt.Errorf("at: name the object whose presence means Pods, such as spec")
+		return fmt.Errorf("at: a path is required; use the object whose presence means that Pods exist, such as spec")
 	}
 	if len(r.NodeSelector)+len(r.NodeAffinity) == 0 && r.Bare == "" {
-		return fmt.Errorf("nodeSelector: give its path, or that of nodeAffinity, or bare")
+		return fmt.Errorf("nodeSelector: one of nodeSelector, nodeAffinity or bare is required")
 	}
 	for _, field := range []struct {
 		name  string
@@ -226,7 +226,7 @@ func (r *Role) validate() error {
 		{"bare", optionalPath(r.Bare)},
 	} {
 		if bad := slices.IndexFunc(field.paths, func(path string) bool { return !isValidPath(path) }); bad >= 0 {
-			return fmt.Errorf("%s: %q is not a path such as spec.pools[].template", field.name, field.paths[bad])
+			return fmt.Errorf("%s: %q is not a valid path (example: spec.pools[].template)", field.name, field.paths[bad])
 		}
 	}
 	return nil

@@ -22,7 +22,7 @@ const (
 	maxCachedMisses = 1024
 )
 
-var errTooManyKinds = errors.New("the namespace asked for too many kinds that the API server did not serve")
+var errTooManyKinds = errors.New("discovery rate limit exceeded: the namespace referred to too many kinds that the API server does not serve")
 
 // resource is the API resource through which a kind is read.
 type resource struct {
@@ -183,7 +183,7 @@ func (k *kindResolver) confirmMissing(ctx context.Context, kind schema.GroupKind
 	absent, err := k.releaseGroupCalls.Do(ctx, struct{}{}, Now(), k.isReleaseGroupAbsent)
 	switch {
 	case err != nil:
-		return fmt.Errorf("ask whether releases are served: %w", err)
+		return fmt.Errorf("check whether the HelmRelease API is served: %w", err)
 	case absent:
 		return lineage.ErrNoKind
 	}

@@ -30,7 +30,7 @@ func validateRef(ref lineage.Ref) error {
 	case ref.Kind == "" || len(ref.Kind) > maxNameLength || len(ref.Group) > maxNameLength:
 		return fmt.Errorf("read owner: %w", lineage.ErrNoKind)
 	case ref.Name == "" || len(ref.Name) > maxNameLength || len(content.IsPathSegmentName(ref.Name)) > 0:
-		return fmt.Errorf("read owner of kind %s: the name is none: %w", ref.Kind, lineage.ErrNotFound)
+		return fmt.Errorf("read owner of kind %s: invalid name: %w", ref.Kind, lineage.ErrNotFound)
 	}
 	return nil
 }

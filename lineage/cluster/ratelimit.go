@@ -94,12 +94,12 @@ func Within[V any](shares *Shares, namespace string, read func(context.Context) 
 // after the deadline of ctx. Calling leave releases the slot.
 func (s *namespaceLimiter) enter(ctx context.Context) (leave func(), err error) {
 	if err := s.reads.Wait(ctx); err != nil {
-		return nil, fmt.Errorf("wait for the namespace's share of reads: %w", err)
+		return nil, fmt.Errorf("wait for the namespace's read rate limit: %w", err)
 	}
 	select {
 	case s.slots <- struct{}{}:
 		return func() { <-s.slots }, nil
 	case <-ctx.Done():
-		return nil, fmt.Errorf("wait for the namespace's reads in flight: %w", context.Cause(ctx))
+		return nil, fmt.Errorf("wait for the namespace's concurrent read limit: %w", context.Cause(ctx))
 	}
 }

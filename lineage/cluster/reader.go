@@ -91,7 +91,7 @@ type Reader struct {
 // New returns a Reader. It makes no API request.
 func New(options Options) (*Reader, error) {
 	if options.Config == nil {
-		return nil, errors.New("make a lineage reader: no client configuration")
+		return nil, errors.New("create a lineage reader: no client configuration")
 	}
 	config := withSharedRateLimiter(options.Config)
 	client, err := rest.HTTPClientFor(config)

@@ -57,7 +57,7 @@ func (p *Platform) releaseForApplication(application *manifest.Document, parent 
 	object := application.Object
 	d, err := p.findDefinition(object.Kind)
 	if err != nil || d == nil {
-		return nil, "the platform makes a HelmRelease of it; give the ApplicationDefinition of its kind with -f, and the folder of its chart with --charts", err
+		return nil, "Cozystack creates a HelmRelease from it; pass the ApplicationDefinition of its kind with -f, and its chart directory with --charts", err
 	}
 	chart := d.Spec.Release.ChartRef.Name
 	if _, found := p.findChart(chart, "", parent); !found {

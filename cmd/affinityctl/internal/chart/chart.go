@@ -74,7 +74,7 @@ func Load(o Options) (*Chart, error) {
 // checkInstallable rejects library charts and charts with missing dependencies.
 func checkInstallable(c *helmchart.Chart) error {
 	if c.Metadata.Type == "library" {
-		return errors.New("it is a library: check a chart that uses it")
+		return errors.New("it is a library chart; check a chart that uses it")
 	}
 	for _, wanted := range c.Metadata.Dependencies {
 		if !slices.ContainsFunc(c.Dependencies(), func(d *helmchart.Chart) bool { return d.Name() == wanted.Name }) {
@@ -105,7 +105,7 @@ func (c *Chart) ClassNamed() (string, error) {
 	case string:
 		return named, nil
 	default:
-		return "", fmt.Errorf("the values name affinityClass %v, which is not a string", named)
+		return "", fmt.Errorf("the affinityClass value %v is not a string", named)
 	}
 }
 
@@ -121,7 +121,7 @@ type Template struct {
 // names the file and line.
 func (c *Chart) Render() ([]Template, error) {
 	if wanted := c.chart.Metadata.KubeVersion; wanted != "" && !chartutil.IsCompatibleRange(wanted, c.capabilities.KubeVersion.String()) {
-		return nil, fmt.Errorf("chart %s wants Kubernetes %s and would get %s; say --kube-version", c.options.Dir, wanted, c.capabilities.KubeVersion.Version)
+		return nil, fmt.Errorf("chart %s requires Kubernetes %s but would be rendered for %s; set --kube-version", c.options.Dir, wanted, c.capabilities.KubeVersion.Version)
 	}
 	rendered, err := c.render(nil)
 	if err != nil && c.schemaRejectsClass() {

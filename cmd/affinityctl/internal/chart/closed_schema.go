@@ -56,8 +56,8 @@ func (c *closedSchemaError) result(release *manifest.Document) check.Result {
 	return check.Result{
 		Object: object, Verdict: review.Denied, Reason: SchemaClosed, Violations: []affinityclass.Violation{},
 		Source: check.Source{File: file, Line: line, End: line},
-		Message: fmt.Sprintf("%s %s/%s: the chart's schema of values, %s, refuses the class (%s), so that it cannot be installed; "+
-			"deliver it by the annotation %s in another form: %s, %s or %s; affinityctl deliver --chart %s proposes one",
+		Message: fmt.Sprintf("%s %s/%s: the chart's values schema %s rejects the class (%s), so the release cannot be installed; "+
+			"set the annotation %s to %s, %s or %s; run affinityctl deliver --chart %s for a suggestion",
 			object.Kind, object.Namespace, object.Name, file, said,
 			delivery.FormAnnotation, delivery.Values, delivery.PostRenderer, delivery.None, c.chart.options.Dir),
 	}

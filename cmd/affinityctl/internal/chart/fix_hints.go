@@ -58,14 +58,14 @@ func enclosingPath(path string) string {
 // also works inside range and with. An include helps only if the class is delivered as _scheduling.
 func (c *Chart) fixHint(t *Template, r *check.Result, found region) string {
 	if c.values[delivery.SchedulingKey] == nil {
-		return fmt.Sprintf("in %s, render a value that the class is delivered to; affinityctl deliver --chart %s proposes how to deliver it", includePath(r), c.options.Dir)
+		return fmt.Sprintf("in %s, render a value that receives the class; run affinityctl deliver --chart %s for a suggestion", includePath(r), c.options.Dir)
 	}
 	if t.Sub {
-		return "a subchart is not given the class: deploy it by a HelmRelease of its own, or hand the class on in its values"
+		return "a subchart does not receive the class: deploy it with its own HelmRelease, or pass the class in its values"
 	}
 	text := c.dependencyHint() + c.includeHint(r, found)
 	if c.dependencyHint() != "" && found.hasSchedulingFields() {
-		text += fmt.Sprintf("; or leave the templates as they are, and have the class delivered to the chart's own values: affinityctl deliver --chart %s", c.options.Dir)
+		text += fmt.Sprintf("; or keep the templates and deliver the class to the chart's own values: affinityctl deliver --chart %s", c.options.Dir)
 	}
 	return text
 }
@@ -79,11 +79,11 @@ func (c *Chart) includeHint(r *check.Result, found region) string {
 	selector, affinity := r.Place.NodeSelector, enclosingPath(r.Place.NodeAffinity)
 	switch {
 	case selector == affinity: // the resource has no scheduling fields
-		return fmt.Sprintf("nothing can be included for these Pods: set %s, see docs/charts.md", selector)
+		return fmt.Sprintf("nothing can be included for these Pods: set %s, see docs/guides/charts.md", selector)
 	case enclosingPath(selector)+".affinity" == affinity:
 		return podSpecHint(enclosingPath(selector), indent, found)
 	case enclosingPath(selector) == affinity && strings.HasSuffix(selector, ".nodeSelector"):
-		return fmt.Sprintf(`in %s, {{- include "cozy-lib.scheduling.nodeSelector" $ | nindent %d }}; a class with terms wants "cozy-lib.scheduling.nodeAffinity" there`, affinity, indent)
+		return fmt.Sprintf(`in %s, {{- include "cozy-lib.scheduling.nodeSelector" $ | nindent %d }}; a class with nodeSelectorTerms also needs "cozy-lib.scheduling.nodeAffinity" there`, affinity, indent)
 	default:
 		return fmt.Sprintf(`in %s, {{- include "cozy-lib.scheduling.nodeAffinity" $ | nindent %d }}`, affinity, indent)
 	}
@@ -91,7 +91,7 @@ func (c *Chart) includeHint(r *check.Result, found region) string {
 
 func podSpecHint(where string, indent int, found region) string {
 	if found.hasSchedulingFields() {
-		return fmt.Sprintf(`in %s, in place of nodeSelector, affinity and tolerations, {{- include "cozy-lib.scheduling.merge" (list $ $.Values.placement) | nindent %d }}, with the chart's own in placement`, where, indent)
+		return fmt.Sprintf(`in %s, in place of nodeSelector, affinity and tolerations, {{- include "cozy-lib.scheduling.merge" (list $ $.Values.placement) | nindent %d }}, and move the chart's own settings to the placement value`, where, indent)
 	}
 	return fmt.Sprintf(`in %s, {{- include "cozy-lib.scheduling.podSpec" $ | nindent %d }}`, where, indent)
 }

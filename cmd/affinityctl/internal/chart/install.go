@@ -97,7 +97,7 @@ func (p *Platform) install(ctx context.Context, c *Chart, release *manifest.Docu
 			return p.withTemplateLine(err)
 		}
 		if twice := documents[i].Twice; len(twice) > 0 {
-			p.items[at].Unchecked(twice[0] + " stands twice, for which Flux's helm-controller refuses the chart (mapping key already defined)")
+			p.items[at].Unchecked(twice[0] + " is duplicated, so Flux's helm-controller rejects the chart (mapping key already defined)")
 		}
 	}
 	return nil
@@ -179,10 +179,10 @@ func (p *Platform) installChild(ctx context.Context, release *manifest.Document,
 	version := spec.Chart.Spec.Version
 	dir, found := p.findChart(spec.chart(), version, ancestors[len(ancestors)-1])
 	if !found {
-		return fmt.Sprintf("it deploys the chart %q%s, which is not at hand; name its folder with --charts %s=DIR", spec.chart(), versionSuffix(version), spec.chart()), nil
+		return fmt.Sprintf("it deploys the chart %q%s, which was not found; pass its directory with --charts %s=DIR", spec.chart(), versionSuffix(version), spec.chart()), nil
 	}
 	if slices.Contains(ancestors, dir) {
-		return "its chart is one that it is a part of: " + strings.Join(append(ancestors, dir), " > "), nil
+		return "its chart deploys itself recursively: " + strings.Join(append(ancestors, dir), " > "), nil
 	}
 	options := p.rendered[0].chart.options
 	c, err := Load(Options{

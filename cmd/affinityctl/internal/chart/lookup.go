@@ -118,7 +118,7 @@ func (l *Lookup) unanswered(dir string) []check.Result {
 			object.Name = "*"
 		}
 		results = append(results, check.Unlooked(object, check.Source{File: dir, Line: 1}, "",
-			"the chart looks it up, and no cluster was asked; --lookup gives objects, of which an empty file has none, and --live asks a cluster"))
+			"the chart reads it with lookup; pass it with --lookup (an empty file means that no objects exist), or query a cluster with --live"))
 	}
 	return results
 }
@@ -132,5 +132,5 @@ func (l *Lookup) explainRenderError(err error, first int) error {
 	for _, object := range l.unknown[first:] {
 		names = append(names, strings.TrimSpace(object.Kind+" "+strings.Trim(object.Namespace+"/"+object.Name, "/")))
 	}
-	return fmt.Errorf("%w; before that it looked up what no cluster was asked for (%s): give it with --lookup, or use --live", err, strings.Join(names, ", "))
+	return fmt.Errorf("%w; the cause may be lookups that had no data source (%s): pass the objects with --lookup, or use --live", err, strings.Join(names, ", "))
 }

@@ -37,7 +37,7 @@ func applyPostRenderers(document *manifest.Document, renderers []kustomization, 
 		}
 		made, err := manifest.Read(document.File, bytes.NewReader(text), manifest.DefaultNamespace(namespace)) // a patch may change the kind or namespace
 		if err != nil || len(made) != 1 {
-			return nil, errors.Join(fmt.Errorf("spec.postRenderers[%d]: %d objects come of one", i, len(made)), err)
+			return nil, errors.Join(fmt.Errorf("spec.postRenderers[%d]: one object was turned into %d objects", i, len(made)), err)
 		}
 		changed := *document
 		changed.JSON, changed.APIVersion, changed.Object, changed.Defaulted = made[0].JSON, made[0].APIVersion, made[0].Object, made[0].Defaulted
@@ -65,7 +65,7 @@ func (k *kustomization) apply(object []byte) ([]byte, error) {
 		return nil, err
 	}
 	if made.Size() != 1 {
-		return nil, fmt.Errorf("%d objects come of one", made.Size())
+		return nil, fmt.Errorf("one object was turned into %d objects", made.Size())
 	}
 	return made.Resources()[0].MarshalJSON()
 }

@@ -35,7 +35,7 @@ func (c *Chart) Propose() (proposal delivery.Delivery, notes []string, err error
 	found := pathCollector{paths: map[string]delivery.Part{}}
 	found.collect(all, nil)
 	if len(found.paths) == 0 {
-		return delivery.Delivery{Form: delivery.PostRenderer}, []string{"its values have no place for a node selector, an affinity or tolerations"}, nil
+		return delivery.Delivery{Form: delivery.PostRenderer}, []string{"the chart's values have no nodeSelector, affinity or tolerations key"}, nil
 	}
 	proposal = delivery.Delivery{Form: delivery.Values, Values: found.paths}
 	return proposal, found.notes, proposal.Validate()
@@ -57,7 +57,7 @@ func (p *pathCollector) collect(values map[string]any, path []string) {
 		case acceptsPart(part, value):
 			p.paths[strings.Join(here, ".")] = part
 			if list, ok := value.([]any); ok && len(list) > 0 {
-				p.notes = append(p.notes, fmt.Sprintf("%s: the chart has some of its own, which a class with tolerations replaces; repeat them in the values of the release", strings.Join(here, ".")))
+				p.notes = append(p.notes, fmt.Sprintf("%s: a class with tolerations replaces the chart's default ones; copy them to the values of the release", strings.Join(here, ".")))
 			}
 		case isMap:
 			p.collect(below, here)

@@ -71,7 +71,7 @@ func (l *Lookup) PlatformValues(files []string, namespace string) (map[string]an
 	}
 	values, err := parseValues(text)
 	if err != nil { // do not wrap err, which may quote the Secret
-		return nil, fmt.Errorf("values from Secret %s/%s: it holds no values", namespace, platformSecret)
+		return nil, fmt.Errorf("values from Secret %s/%s: the content is not valid Helm values", namespace, platformSecret)
 	}
 	return values, nil
 }
@@ -80,7 +80,7 @@ func (l *Lookup) PlatformValues(files []string, namespace string) (map[string]an
 type missingValuesError struct{ valuesReference }
 
 func (m *missingValuesError) Error() string {
-	return fmt.Sprintf("it takes values from %s %s, which is not at hand; give it with --lookup, or its values with --platform-values", m.Kind, m.Name)
+	return fmt.Sprintf("spec.valuesFrom refers to %s %s, which is not available; pass it with --lookup, or its values with --platform-values", m.Kind, m.Name)
 }
 
 // mergeValues sets the chart's values as helm-controller would. In increasing precedence, they are the
@@ -125,7 +125,7 @@ func parseValues(text string) (values map[string]any, err error) {
 // redactSecretError replaces a parse error for a Secret, because the error may quote its content.
 func redactSecretError(from *valuesReference, err error) error {
 	if err != nil && from.Kind == "Secret" {
-		return errors.New("it holds no values")
+		return errors.New("the content is not valid Helm values")
 	}
 	return err
 }

@@ -30,10 +30,10 @@ func Deciding(change []manifest.Document, tenants state.TenantSource) ([]schema.
 	for i := range change {
 		kind := change[i].Object.GroupKind
 		if !slices.Contains(all, kind) {
-			return nil, errorAt(&change[i], fmt.Errorf("%s decides about no other object: a change is of %v", change[i].Object, all))
+			return nil, errorAt(&change[i], fmt.Errorf("%s cannot affect other objects; a change may contain only %v", change[i].Object, all))
 		}
 		if change[i].Defaulted && !state.Lookup(kind).Cluster { // kubectl would use the namespace of its current context
-			return nil, errorAt(&change[i], fmt.Errorf("%s %s names no namespace: write metadata.namespace", kind.Kind, change[i].Object.Name))
+			return nil, errorAt(&change[i], fmt.Errorf("%s %s has no namespace; set metadata.namespace", kind.Kind, change[i].Object.Name))
 		}
 		found = append(found, kind)
 	}
@@ -62,7 +62,7 @@ func Changes(ctx context.Context, s *state.State, documents []manifest.Document,
 				return nil, nil, err
 			}
 			if kind := d.Object.GroupKind; before == nil && kind != state.AffinityExemption { // an exemption takes effect whatever its name
-				warnings = append(warnings, fmt.Sprintf("%s %s is not there, and is taken for a new one", kind.Kind, d.Object.Name))
+				warnings = append(warnings, fmt.Sprintf("%s %s does not exist and is treated as new", kind.Kind, d.Object.Name))
 			}
 		}
 	}

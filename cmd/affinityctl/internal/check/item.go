@@ -64,13 +64,13 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 	switch kind := document.Object.GroupKind; {
 	case item.requests != nil:
 	case k.Custom.Bare(kind):
-		item.Unchecked("its CustomResourceDefinition has places for the constraints of Pods, and it sets none")
+		item.Unchecked("its CustomResourceDefinition has Pod scheduling fields, but the object sets none")
 	case k.Custom.Described(kind) || isBuiltIn(kind):
 	case isBuiltInGroup(kind.Group):
 		item.Unchecked(unknownKindMessage(document))
 	default:
 		if item.podField = findPodField(document.JSON); item.podField == "" && k.Custom.Operates(kind.Group) && !k.Custom.Has(kind) {
-			item.Unchecked("its operator makes Pods, and of kind " + kind.String() + " it is not known whether any come of it; describe the kind in a file for --paths, or give its definition with --crds")
+			item.Unchecked("its operator creates Pods, and it is unknown whether kind " + kind.String() + " does; describe the kind in a --paths file, or pass its CRD with --crds")
 		}
 	}
 	return item, nil

@@ -127,9 +127,9 @@ func (r *sarifRun) ruleIndex(f *finding) int {
 // helpURL returns the documentation link for a result's reason.
 func helpURL(r *Result) string {
 	if r.Reason == NotChecked {
-		return projectURL + "/blob/main/docs/checking.md#kinds-that-are-not-known"
+		return projectURL + "/blob/main/docs/guides/ci.md#unknown-kinds"
 	}
-	return fmt.Sprintf("%s/blob/main/docs/messages.md#%d-%s", projectURL, r.Code, strings.ToLower(string(r.Reason)))
+	return fmt.Sprintf("%s/blob/main/docs/reference/messages.md#%d-%s", projectURL, r.Code, strings.ToLower(string(r.Reason)))
 }
 
 func ruleDescription(reason review.Reason) string {
@@ -139,9 +139,9 @@ func ruleDescription(reason review.Reason) string {
 	case review.FenceBroken:
 		return "A Pod may be placed on a node outside the AffinityClasses of its tenant."
 	case NotChecked:
-		return "A kind seems to make Pods, and it is not known where they get their constraints from."
+		return "A kind appears to create Pods, but the location of their scheduling fields is unknown."
 	default:
-		return "The admission server would refuse it, or could not tell: " + string(reason) + "."
+		return "The admission server would deny the object, or the verdict could not be determined: " + string(reason) + "."
 	}
 }
 

@@ -76,7 +76,7 @@ func isObjectOrList(value any) bool {
 
 // unknownWorkloadMessage explains why an object of an unknown kind is assumed to create Pods.
 func (i *Item) unknownWorkloadMessage() string {
-	return fmt.Sprintf("%s looks like a Pod's, and of kind %s it is not known what Pods come of it; describe the kind in a file for --paths",
+	return fmt.Sprintf("%s looks like a Pod field, but the Pod templates of kind %s are unknown; describe the kind in a --paths file",
 		i.podField, i.document.Object.GroupKind)
 }
 

@@ -47,7 +47,7 @@ func (s valuesSources) Values(_ context.Context, namespace string, from review.V
 
 // errNotInInput is returned for a required source that is not in the input. It is assumed to exist in
 // the cluster.
-var errNotInInput = errors.New("it is not among what was given")
+var errNotInInput = errors.New("it is not in the input")
 
 func readDataKey(object []byte, kind, key string) ([]byte, error) {
 	if kind == "ConfigMap" {
