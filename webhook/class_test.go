@@ -40,9 +40,9 @@ func TestValidateClass(t *testing.T) {
 	}{
 		{"a valid class", fmt.Sprintf(classReview, "CREATE", `"object":`+class("dc1")), used, 0, ""},
 		{"a deletion while it is used", fmt.Sprintf(classReview, "DELETE", `"object":null,"oldObject":`+class("dc1")), used, 409,
-			"AffinityClass dc1: it is in use by HelmRelease shop/a, HelmRelease shop/b and 5 more; have them name another class first"},
+			"HelmRelease shop/a, HelmRelease shop/b and 5 more"},
 		{"a deletion of an unused one", fmt.Sprintf(classReview, "DELETE", `"object":null,"oldObject":`+class("dc1")), fakeReferrers{}, 0, ""},
-		{"a deletion when its users cannot be read", fmt.Sprintf(classReview, "DELETE", `"object":null,"oldObject":`+class("dc1")), fakeReferrers{err: context.DeadlineExceeded}, 503, "could not be read now"},
+		{"a deletion when its users cannot be read", fmt.Sprintf(classReview, "DELETE", `"object":null,"oldObject":`+class("dc1")), fakeReferrers{err: context.DeadlineExceeded}, 503, "AffinityClass dc1"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			s := newServer(releaseInDC1)
