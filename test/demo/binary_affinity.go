@@ -16,6 +16,6 @@ func binaryAffinityStep() step {
 			shows("Deployment shop/sessions ", asBinary, "4 weighted")).exits(1),
 		observe("This Pod requires a neighbour with a tag that no Pod has. It is rejected with 409 Conflict instead of staying Pending.",
 			"kubectl create -f pod-report.yaml",
-			shows("(Conflict)", "affinity_constraints", "require_with_tag ledger: no Pod there bears it")).exits(1),
+			shows("(Conflict)", "affinity_constraints", "require_with_tag ledger: no Pod on the node has this tag")).exits(1),
 	}}
 }

@@ -4,7 +4,7 @@ package main
 // the same ones.
 const (
 	needsZone = `AffinityClass "dc1" requires nodeSelector topology.kubernetes.io/zone=dc1 (found none)`
-	noClass   = `AffinityClass "dc2" not found; have the platform admin create it, or name another class on the application`
+	noClass   = `AffinityClass "dc2" not found; ask the platform admin to create it, or name another class on the application`
 )
 
 func incorrectChartStep() step {
