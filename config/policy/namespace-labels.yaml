@@ -25,7 +25,7 @@ spec:
           - namespaces/finalize
         scope: Cluster
   matchConditions:
-    - name: by-somebody-who-is-not-named
+    - name: user-is-not-exempt
       expression: >-
         !(request.userInfo.username in [])
         && !(has(request.userInfo.groups)
@@ -57,10 +57,10 @@ spec:
         request.operation != 'CREATE'
         || authorizer.group('').resource('namespaces').name(object.metadata.name).check('create').allowed()
       reason: Forbidden
-      message: a namespace is made only by who may create namespaces, not by a right that is left in one of its name
+      message: creating a namespace requires cluster-wide permission to create namespaces; a RoleBinding left from a deleted namespace of the same name is not enough
     - expression: variables.after.size() <= 1024 || variables.after.size() <= variables.before.size()
       reason: Forbidden
-      message: a namespace is given no more than 1,024 labels
+      message: a namespace may not have more than 1,024 labels
 
 ---
 apiVersion: admissionregistration.k8s.io/v1

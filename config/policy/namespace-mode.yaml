@@ -34,7 +34,7 @@ spec:
       reason: Invalid
       message: the value of label affinity.cozystack.io/enforce must be audit, deny or warn
       messageExpression: >-
-        'label affinity.cozystack.io/enforce=' + variables.mode + ' means nothing: it must be audit, deny or warn'
+        'label affinity.cozystack.io/enforce=' + variables.mode + ' is invalid: it must be audit, deny or warn'
 
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -96,8 +96,8 @@ spec:
   validations:
     - expression: "false"
       message: >-
-        the namespace's label affinity.cozystack.io/enforce has a value that means nothing and counts as deny:
-        have the platform admin set audit, deny or warn
+        the namespace's label affinity.cozystack.io/enforce has an invalid value, which counts as deny:
+        ask a cluster administrator to set it to audit, deny or warn
 
 ---
 apiVersion: admissionregistration.k8s.io/v1

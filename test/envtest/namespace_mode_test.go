@@ -51,7 +51,7 @@ func TestNamespaceMode_InvalidValueIsRejected(t *testing.T) {
 		wantErr bool
 	}{{"Deny", true}, {"deni", true}, {"", true}, {"off", true}, {"deny", false}, {"warn", false}, {"audit", false}} {
 		err := root.Create(t.Context(), namespace("mode-new", map[string]string{enforce: tt.mode}), client.DryRunAll)
-		if refused := apierrors.IsInvalid(err) && strings.Contains(err.Error(), "means nothing: it must be audit, deny or warn"); refused != tt.wantErr || !refused && err != nil {
+		if refused := apierrors.IsInvalid(err) && strings.Contains(err.Error(), "is invalid: it must be audit, deny or warn"); refused != tt.wantErr || !refused && err != nil {
 			t.Errorf("%q: got %v", tt.mode, err)
 		}
 	}
@@ -81,7 +81,7 @@ func TestNamespaceMode_ExistingInvalidValueWarns(t *testing.T) {
 		return told.take()
 	}
 	harness.Holds(t, "a write is warned", func() bool {
-		return strings.Contains(write("mode-warned"), "has a value that means nothing and counts as deny")
+		return strings.Contains(write("mode-warned"), "has an invalid value, which counts as deny")
 	})
 	if said := write("default"); said != "" {
 		t.Errorf("elsewhere: %s", said)

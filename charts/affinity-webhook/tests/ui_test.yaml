@@ -43,4 +43,4 @@ tests:
     set:
       ui.enabled: true
     asserts:
-      - failedTemplate: {errorPattern: "ui.from has to say"}
+      - failedTemplate: {errorPattern: "ui.from must"}

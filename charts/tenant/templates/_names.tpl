@@ -4,7 +4,7 @@
 {{- define "tenant.name" -}}
 {{- $name := trimPrefix "tenant-" .Release.Name }}
 {{- if not (regexMatch "^[a-z0-9]{1,63}$" $name) }}
-{{- fail (printf "release %q: a tenant's name has no dashes, so its release is called NAME or tenant-NAME" .Release.Name) }}
+{{- fail (printf "release %q: name the release NAME or tenant-NAME, where NAME has only lowercase letters and digits" .Release.Name) }}
 {{- end }}
 {{- $name }}
 {{- end -}}
@@ -13,10 +13,10 @@
 {{- $name := include "tenant.name" . }}
 {{- $parent := .Release.Namespace }}
 {{- if not (regexMatch "^tenant(-[a-z0-9]+)+$" $parent) }}
-{{- fail (printf "namespace %q is no tenant's: a tenant is installed in the namespace of its parent, tenant-root for the topmost" $parent) }}
+{{- fail (printf "namespace %q is not a tenant namespace: install a tenant in its parent's namespace, or in tenant-root for a top-level tenant" $parent) }}
 {{- end }}
 {{- if hasPrefix "tenant-root-" $parent }}
-{{- fail (printf "namespace %q is no tenant's: those below tenant-root are not named after it" $parent) }}
+{{- fail (printf "namespace %q is not a tenant namespace: children of the root are named tenant-NAME, not tenant-root-NAME" $parent) }}
 {{- end }}
 {{- $namespace := printf "%s-%s" (eq $parent "tenant-root" | ternary "tenant" $parent) $name }}
 {{- if gt (len $namespace) 63 }}

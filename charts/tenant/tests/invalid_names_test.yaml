@@ -4,17 +4,17 @@ tests:
   - it: rejects a name with dashes
     release: {name: tenant-acme-web, namespace: tenant-root}
     asserts:
-      - failedTemplate: {errorMessage: 'release "tenant-acme-web": a tenant''s name has no dashes, so its release is called NAME or tenant-NAME'}
+      - failedTemplate: {errorMessage: 'release "tenant-acme-web": name the release NAME or tenant-NAME, where NAME has only lowercase letters and digits'}
 
   - it: rejects a parent that is not a tenant namespace
     release: {name: acme, namespace: shop}
     asserts:
-      - failedTemplate: {errorPattern: 'namespace "shop" is no tenant''s'}
+      - failedTemplate: {errorPattern: 'namespace "shop" is not a tenant namespace'}
 
   - it: rejects a parent that starts with tenant-root-
     release: {name: web, namespace: tenant-root-acme}
     asserts:
-      - failedTemplate: {errorPattern: "those below tenant-root are not named after it"}
+      - failedTemplate: {errorPattern: "not tenant-root-NAME"}
 
   - it: rejects a namespace name that is too long
     release: {name: abcdefghijklmnopqrstuvwxyz, namespace: tenant-abcdefghijklmnopqrstuvwxyz0123456789}

@@ -48,17 +48,17 @@ tests:
   - it: rejects 65 tags
     set: {binaryAffinity: {prefer_with_tag: *with, prefer_without_tag: *without, require_with_tag: [one-more]}}
     asserts:
-      - failedTemplate: {errorMessage: 'binaryAffinity: may not name more than 64 tags in all, names 65'}
+      - failedTemplate: {errorMessage: 'binaryAffinity: may not name more than 64 tags in total, got 65'}
 
   - it: rejects a string in place of the object
     set: {binaryAffinity: '{"require_with_tag": ["web"]}'}
     asserts:
-      - failedTemplate: {errorMessage: 'binaryAffinity: must be an object of lists of tags, is a string'}
+      - failedTemplate: {errorMessage: 'binaryAffinity: must be an object of lists of tags, got a string'}
 
   - it: rejects a list in place of the object
     set: {binaryAffinity: []}
     asserts:
-      - failedTemplate: {errorMessage: 'binaryAffinity: must be an object of lists of tags, is a list'}
+      - failedTemplate: {errorMessage: 'binaryAffinity: must be an object of lists of tags, got a list'}
 
   - it: rejects a misspelled key
     set: {binaryAffinity: {require_with_tags: [web]}}
@@ -73,34 +73,34 @@ tests:
   - it: rejects a string in place of a list
     set: {binaryAffinity: {require_with_tag: web}}
     asserts:
-      - failedTemplate: {errorMessage: 'binaryAffinity.require_with_tag: must be a list of tags, is a string'}
+      - failedTemplate: {errorMessage: 'binaryAffinity.require_with_tag: must be a list of tags, got a string'}
 
   - it: rejects a number as a tag
     set: {binaryAffinity: {require_with_tag: [web, 1]}}
     asserts:
-      - failedTemplate: {errorMessage: 'binaryAffinity.require_with_tag[1]: must be a tag, is a number; quote it'}
+      - failedTemplate: {errorMessage: 'binaryAffinity.require_with_tag[1]: must be a string, got a number; quote it'}
 
   - it: rejects null as a tag
     set: {binaryAffinity: {require_with_tag: [null]}}
     asserts:
-      - failedTemplate: {errorMessage: 'binaryAffinity.require_with_tag[0]: must be a tag, is null; quote it'}
+      - failedTemplate: {errorMessage: 'binaryAffinity.require_with_tag[0]: must be a string, got null; quote it'}
 
   - it: rejects a tag that is not a valid label name
     set: {binaryAffinity: {prefer_with_tag: [web/1]}}
     asserts:
-      - failedTemplate: {errorMessage: 'binaryAffinity.prefer_with_tag[0]: "web/1" is not a tag: 1 to 63 letters, digits, -, _ or ., the first and the last a letter or a digit'}
+      - failedTemplate: {errorMessage: 'binaryAffinity.prefer_with_tag[0]: "web/1" is not a valid tag: use 1 to 63 letters, digits, -, _ or ., starting and ending with a letter or digit'}
 
   - it: rejects an empty tag
     set: {binaryAffinity: {prefer_with_tag: [""]}}
     asserts:
-      - failedTemplate: {errorMessage: 'binaryAffinity.prefer_with_tag[0]: "" is not a tag: 1 to 63 letters, digits, -, _ or ., the first and the last a letter or a digit'}
+      - failedTemplate: {errorMessage: 'binaryAffinity.prefer_with_tag[0]: "" is not a valid tag: use 1 to 63 letters, digits, -, _ or ., starting and ending with a letter or digit'}
 
   - it: rejects a tag of 64 characters
     set: {affinityTags: [aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa]}
     asserts:
-      - failedTemplate: {errorMessage: 'affinityTags[0]: "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa" is not a tag: 1 to 63 letters, digits, -, _ or ., the first and the last a letter or a digit'}
+      - failedTemplate: {errorMessage: 'affinityTags[0]: "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa" is not a valid tag: use 1 to 63 letters, digits, -, _ or ., starting and ending with a letter or digit'}
 
   - it: rejects a tag in both require lists
     set: {binaryAffinity: {require_with_tag: [a, b], require_without_tag: [c, b]}}
     asserts:
-      - failedTemplate: {errorMessage: 'binaryAffinity.require_without_tag: tag "b" is required with and without'}
+      - failedTemplate: {errorMessage: 'binaryAffinity.require_without_tag: tag "b" is also in require_with_tag'}

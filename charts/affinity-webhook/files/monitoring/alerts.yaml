@@ -9,27 +9,27 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: No replica of the affinity webhook answers
+          summary: No replica of the affinity webhook is running
           description: >-
-            No Pod is created in a governed namespace. See "When it is away" in docs/operations.md.
+            Pods cannot be created in namespaces in deny mode. See docs/operations/outages.md.
       - alert: AffinityWebhookCannotTell
         expr: sum(rate(affinity_review_total{verdict="Unknown"}[5m])) > 0
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: The affinity webhook cannot read what it must judge by
+          summary: The affinity webhook is denying Pods that it cannot evaluate
           description: >-
-            Owners or classes cannot be read, or Pods come without the terms that were added to them (reason BinaryLost),
-            so Pods wait. The server's log names the object and the error.
+            The server cannot read a Pod's owners or class, or something removed the affinity terms that it
+            added to a Pod (reason BinaryLost). The server's log names the object and the error.
       - alert: AffinityOwnerKindForbidden
         expr: sum(rate(affinity_review_total{verdict="Unknown",reason="OwnerForbidden"}[15m])) > 0
         labels:
           severity: warning
         annotations:
-          summary: Pods are owned by a kind that the affinity webhook may not read
+          summary: Pods are denied because the affinity webhook may not read their owner's kind
           description: >-
-            Extend the chart's value extraOwnerKinds; the refusal and the server's log name the kind.
+            Add the kind to the chart value extraOwnerKinds. The denial and the server's log name it.
       - alert: AffinityWebhookPanic
         # "p.*" matches why="panic" and why="preview". The second clause catches the first panic,
         # which creates the series and so is invisible to increase().
@@ -39,10 +39,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: A review ended in a panic
+          summary: The affinity webhook panicked while handling a request
           description: >-
-            A fault of the server; its log holds the stack. The Pod was refused with 500; of why preview, only
-            the preview of a dry run was left out.
+            This is a bug; the server's log has the stack trace. In deny mode the Pod was denied with status 500,
+            and in warn and audit it was admitted with a warning. With why="preview", only a preview was skipped.
       - alert: AffinityCertificateExpiring
         expr: min(affinity_certificate_expiry_seconds) < 259200
         labels:
@@ -50,39 +50,39 @@ groups:
         annotations:
           summary: The affinity webhook's certificate expires in {{ $value | humanizeDuration }}
           description: >-
-            Renewal does not work. After the end no Pod is created in a governed namespace.
+            The certificate was not renewed. Once it expires, Pods cannot be created in namespaces in deny mode.
       - alert: AffinityInventoryOld
         expr: max(affinity_inventory_age_seconds) > 900
         labels:
           severity: warning
         annotations:
-          summary: The affinity webhook has heard nothing of nodes or Pods for {{ $value | humanizeDuration }}
+          summary: The affinity webhook's cache of nodes and Pods has not been updated for {{ $value | humanizeDuration }}
           description: >-
-            A watch or a list of nodes, Pods or namespaces fails; the server's log says which. Previews
-            of dry runs are of that time, and a Pod with require_with_tag is held against live lists.
+            A watch or list of nodes, Pods or namespaces is failing; the server's log names it. Previews use
+            the stale cache. A Pod with require_with_tag is checked against live lists.
       - alert: AffinityWatchStopped
         expr: max by (resource) (affinity_watch_age_seconds) > 900
         labels:
           severity: critical
         annotations:
-          summary: The affinity webhook has heard nothing of {{ $labels.resource }} for {{ $value | humanizeDuration }}
+          summary: The affinity webhook's cache of {{ $labels.resource }} has not been updated for {{ $value | humanizeDuration }}
           description: >-
-            Their watch fails; the server's log says why. What was allowed then is let in still: a class that
-            was withdrawn from a tenant since, or an exemption that was deleted.
+            The watch is failing; the server's log has the error. Until it recovers, the server admits Pods by
+            the stale policy, even if a class was withdrawn from a tenant or an exemption was deleted.
       - alert: AffinityUnknownMode
         expr: max by (namespace) (affinity_unknown_mode) > 0
         labels:
           severity: warning
         annotations:
-          summary: The mode of namespace {{ $labels.namespace }} means nothing
+          summary: Namespace {{ $labels.namespace }} has an invalid enforcement mode
           description: >-
-            Its label affinity.cozystack.io/enforce is none of audit, deny and warn, and counts as deny.
+            Set the label affinity.cozystack.io/enforce to audit, warn or deny. Until then it counts as deny.
       - alert: AffinityReviewsSlow
         expr: histogram_quantile(0.99, sum by (le) (rate(affinity_review_seconds_bucket[5m]))) > 0.5
         for: 10m
         labels:
           severity: warning
         annotations:
-          summary: One review in a hundred takes {{ $value | humanizeDuration }} or longer
+          summary: The affinity webhook's 99th percentile latency is {{ $value | humanizeDuration }}
           description: >-
-            The API server is slow, or the server has too little CPU. The webhooks give up at 5 s.
+            The API server is slow, or the webhook server needs more CPU. The admission timeout is 5 s.

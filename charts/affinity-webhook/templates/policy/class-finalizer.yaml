@@ -49,12 +49,12 @@ spec:
   validations:
     - expression: variables.update
       reason: Forbidden
-      message: the affinity webhook neither creates nor deletes AffinityClasses
+      message: the affinity webhook may not create or delete AffinityClasses
     - expression: "!variables.update || variables.changed.size() == 0"
       reason: Forbidden
-      message: the affinity webhook changes of an AffinityClass only the finalizer by which it holds one in use
+      message: the affinity webhook may change only its own finalizer on an AffinityClass
       messageExpression: >-
-        'the affinity webhook changes of an AffinityClass only the finalizer by which it holds one in use, not ' + variables.changed.join(', ')
+        'the affinity webhook may change only its own finalizer on an AffinityClass, not ' + variables.changed.join(', ')
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

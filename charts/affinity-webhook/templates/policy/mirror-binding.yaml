@@ -41,19 +41,19 @@ spec:
   validations:
     - expression: "!object.metadata.?annotations[?'kubernetes.io/config.mirror'].hasValue()"
       reason: Forbidden
-      message: "a binding makes no mirror Pod: leave out the annotation kubernetes.io/config.mirror, which is for nodes to write"
+      message: "a Binding may not set the annotation kubernetes.io/config.mirror: only a node may create a mirror Pod"
     - expression: >-
         request.operation != 'CREATE' || !variables.tenant
         || authorizer.group('').resource('pods').subresource('binding').check('create').allowed()
         || authorizer.group('').resource('bindings').check('create').allowed()
       reason: Forbidden
-      message: a Pod of a tenant is bound only by who may bind Pods in the whole cluster, as a scheduler may
+      message: binding a tenant's Pod to a node requires cluster-wide permission to create pods/binding, as a scheduler has
     - expression: >-
         request.operation == 'CREATE' || !variables.tenant
         || authorizer.group('').resource('pods').subresource('status').check('patch').allowed()
         || authorizer.group('').resource('pods').subresource('status').check('update').allowed()
       reason: Forbidden
-      message: a node is nominated for a Pod of a tenant only by who may write pods/status in the whole cluster, as a scheduler may
+      message: setting status.nominatedNodeName on a tenant's Pod requires cluster-wide permission to update pods/status, as a scheduler has
 {{- $scopes := dict "" (include "affinity-webhook.inMode" (dict "root" . "mode" "deny")) }}
 {{- if and .Values.platformNamespaces.labelKey (eq .Values.platformNamespaces.mode "deny") }}
 {{- $scopes = set $scopes "-platform" (include "affinity-webhook.platform" .) }}

@@ -57,7 +57,7 @@ spec:
   validations:
     - expression: "(object != null ? object : oldObject).metadata.name.matches('^placements-[a-z0-9]{5}$')"
       reason: Forbidden
-      message: the affinity webhook creates and deletes no ConfigMaps but its records of placements
+      message: the affinity webhook may create and delete only the ConfigMaps that hold its placement records
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

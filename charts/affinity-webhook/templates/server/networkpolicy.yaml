@@ -3,7 +3,7 @@
 {{- fail "networkPolicy.enabled has no effect with hostNetwork, because NetworkPolicies do not apply to Pods on the node's network; set clients.caConfigMap instead" }}
 {{- end }}
 {{- if not .Values.networkPolicy.apiServer }}
-{{- fail "networkPolicy.apiServer has to say where the API server calls from: an empty list lets everybody in" }}
+{{- fail "networkPolicy.apiServer must list the API server's source addresses: an empty list would allow all traffic" }}
 {{- end }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -4,7 +4,7 @@ token and no role binding of its own.
 */}}
 {{- if .Values.ui.enabled }}
 {{- if not .Values.ui.from }}
-{{- fail "ui.from has to say where the proxy calls from: whoever reaches the page could try tokens on it" }}
+{{- fail "ui.from must select the authenticating proxy: otherwise anyone in the cluster could try bearer tokens against the UI" }}
 {{- end }}
 {{- $name := printf "%s-ui" (include "affinity-webhook.fullname" .) }}
 {{- $labels := dict "app.kubernetes.io/name" $name "app.kubernetes.io/instance" .Release.Name }}
