@@ -21,7 +21,7 @@ import (
 // Options select the namespace to adopt.
 type Options struct {
 	Namespace string
-	Apply     bool          // set the mode label; otherwise nothing is written
+	Apply     bool          // make the changes; otherwise nothing is written
 	Timeout   time.Duration // how long to wait while no release makes progress
 }
 
@@ -35,14 +35,14 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		if found.Next != "" {
 			err = setMode(ctx, src, namespace, found.Next)
 		}
-		patient := false
+		progressing := false
 		if err == nil {
-			patient, err = o.waitForReleases(ctx, src, namespace)
+			progressing, err = o.waitForReleases(ctx, src, namespace)
 		}
 		if err == nil {
 			found, err = assess(ctx, src, namespace)
 		}
-		if !patient {
+		if !progressing {
 			break
 		}
 	}
@@ -52,7 +52,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	return found, nil
 }
 
-// assess judges what runs as in mode deny, and says which mode is next.
+// assess evaluates the namespace as if it were in deny mode, and determines the next mode.
 func assess(ctx context.Context, src *source.Source, namespace string) (*Report, error) {
 	report, read, err := auditcmd.Evaluate(ctx, src, auditcmd.Options{Mode: policy.Deny, Adopting: true})
 	if err != nil {
@@ -80,12 +80,12 @@ func assess(ctx context.Context, src *source.Source, namespace string) (*Report,
 	return a, nil
 }
 
-// assessUngoverned makes audit the next mode of a namespace that is not governed, unless that refuses
-// something too, here or elsewhere.
+// assessUngoverned sets audit as the next mode, unless even that would reject something: a Pod with
+// invalid binary affinity, or Pods elsewhere that rely on an exemption for this namespace's accounts.
 func assessUngoverned(ctx context.Context, src *source.Source, a *Report, read *state.State, namespace *corev1.Namespace) error {
 	metav1.SetMetaDataLabel(&namespace.ObjectMeta, policy.EnforceLabel, string(policy.Audit))
 	if _, could := src.Rules.Scope.ModeOf(namespace.Name, namespace.Labels); !could {
-		return fmt.Errorf("namespace %s is never governed: it is excluded by name, or one of the platform's own", namespace.Name)
+		return fmt.Errorf("namespace %s is never governed: it is excluded by name or labelled cozystack.io/system", namespace.Name)
 	}
 	if err := source.RequireKinds(read, "", state.AffinityExemption); err != nil {
 		return err
@@ -94,7 +94,7 @@ func assessUngoverned(ctx context.Context, src *source.Source, a *Report, read *
 	if err != nil {
 		return err
 	}
-	if a.Ends = audit.ExemptionsOf(read.Policy(), namespace.Name); len(a.Ends)+len(a.releasesWithLostClass()) == 0 && !hasDenials(&report.Summary) {
+	if a.Ends = audit.ExemptionsOf(read.Policy(), namespace.Name); len(a.Ends) == 0 && !hasDenials(&report.Summary) {
 		a.Next = policy.Audit
 	}
 	return nil

@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
-func TestAdoptSaysWhatIsNext(t *testing.T) {
+func TestAdopt_NextStep(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, "testdata/world/adopted.yaml")
 	kubeconfig := cluster.Kubeconfig(t, "shop")
@@ -20,8 +20,8 @@ func TestAdoptSaysWhatIsNext(t *testing.T) {
 		code         int
 		want         string
 	}{
-		{"a class that cannot be had comes first", "", 1, "Mend first, since their Pods would be refused in every mode: late/lost"},
-		{"what would be refused keeps the mode", `"affinity.cozystack.io/enforce":"audit"`, 1, "Namespace late is in mode audit. Mend"},
+		{"a missing class does not block audit mode", "", 0, "Next: kubectl label namespace late affinity.cozystack.io/enforce=audit"},
+		{"a missing class blocks the next mode", `"affinity.cozystack.io/enforce":"audit"`, 1, "Namespace late is in mode audit. First fix these releases, whose class is missing or not allowed: late/lost"},
 	} {
 		namespace(tt.labels)
 		code, out, errs := clitest.Invoke(t, "", "adopt", "late", "--kubeconfig", kubeconfig)
@@ -40,7 +40,7 @@ func TestAdoptSaysWhatIsNext(t *testing.T) {
 	}
 }
 
-func TestAdoptTakesNoFirstStepThatRefusesWhatRuns(t *testing.T) {
+func TestAdopt_FirstStepRejectsNothing(t *testing.T) {
 	t.Parallel()
 	const namespace = "{apiVersion: v1, kind: Namespace, metadata: {name: cdi}}\n---\n"
 	for _, tt := range []struct {
@@ -63,10 +63,10 @@ func TestAdoptTakesNoFirstStepThatRefusesWhatRuns(t *testing.T) {
 	}
 }
 
-func TestAdoptForetellsAndAwaitsWhatBecomesOfRunningReleases(t *testing.T) {
+func TestAdopt_RunningReleases(t *testing.T) {
 	t.Parallel()
 	const (
-		mended = `{"apiVersion":"postgresql.cnpg.io/v1","kind":"Cluster","metadata":{"name":"ledger","namespace":"shop","uid":"c-ledger","labels":{"helm.toolkit.fluxcd.io/name":"web"}},
+		fixed = `{"apiVersion":"postgresql.cnpg.io/v1","kind":"Cluster","metadata":{"name":"ledger","namespace":"shop","uid":"c-ledger","labels":{"helm.toolkit.fluxcd.io/name":"web"}},
 		"spec":{"instances":1,"affinity":{"nodeSelector":{"topology.kubernetes.io/zone":"dc1"}}}}`
 		upgraded = `{"apiVersion":"helm.toolkit.fluxcd.io/v2","kind":"HelmRelease","metadata":{"name":"web","namespace":"shop","uid":"hr-web","generation":2,
 		"labels":{"apps.cozystack.io/affinity-class":"dc1"},"annotations":{"affinity.cozystack.io/class-source":"explicit"}},
@@ -82,13 +82,13 @@ func TestAdoptForetellsAndAwaitsWhatBecomesOfRunningReleases(t *testing.T) {
 			"HelmRelease shop/web (class dc1, mode none): 2 of 2 Pods", "Not given its class: its namespace is not governed", "Next: kubectl label namespace shop",
 			"system:serviceaccount:kube-system:daemon-set-controller (DaemonSet.apps): agent-x", "the account of its operator (Cluster.postgresql.cnpg.io): ledger-1",
 		}},
-		{"what its operator would make now", []string{mended}, 0, []string{
+		{"what its operator would make now", []string{fixed}, 0, []string{
 			"shop/web (class dc1, mode none): 1 of 2 Pods", "1 Pods are of before their workload was changed, and what takes their place keeps its class",
 		}},
-		{"it is derived", []string{clitest.GovernedShop}, 1, []string{"is in mode audit. Releases are being given their class, or are upgraded with it; ask again when they are ready: web"}},
-		{"its chart is upgraded", []string{clitest.GovernedShop, upgraded}, 1, []string{"ask again when they are ready: web"}},
+		{"it is derived", []string{clitest.GovernedShop}, 1, []string{"is in mode audit. These releases are getting their class or being upgraded; run this again when they are ready: web"}},
+		{"its chart is upgraded", []string{clitest.GovernedShop, upgraded}, 1, []string{"run this again when they are ready: web"}},
 		{"its upgrade has failed, and its Pods pass as those of before", []string{clitest.GovernedShop, strings.NewReplacer(`"observedGeneration":1`, `"observedGeneration":2`, `"True"`, `"False"`,
-			`"explicit"`, `"explicit","affinity.cozystack.io/previous-class":"-"`).Replace(upgraded)}, 1, []string{"ask again when they are ready: web"}},
+			`"explicit"`, `"explicit","affinity.cozystack.io/previous-class":"-"`).Replace(upgraded)}, 1, []string{"run this again when they are ready: web"}},
 		{"all that breaks its class is exempt", []string{clitest.GovernedShop, strings.Replace(upgraded, `"observedGeneration":1`, `"observedGeneration":2`, 1), clitest.Exemption("agents", clitest.DaemonSetExemptionSpec), clitest.Exemption("databases", clitest.DatabaseExemptionSpec)}, 0, []string{
 			"2 allowed, 0 denied, 0 warned, 0 not governed, 0 unknown", "1 Pods are outside their class or tenant and are let through, if whom it names creates them, by AffinityExemption agents: ours", "enforce=warn",
 		}},

@@ -2,10 +2,12 @@ package adopt
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -16,7 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// setMode sets the mode of the namespace.
+// setMode sets the enforce label of the namespace, and reports that on standard error.
 func setMode(ctx context.Context, src *source.Source, namespace string, mode policy.Mode) error {
 	cluster, err := src.Connect()
 	if err != nil {
@@ -26,18 +28,29 @@ func setMode(ctx context.Context, src *source.Source, namespace string, mode pol
 	if err != nil {
 		return exit.Unavailable(err)
 	}
-	object := &corev1.Namespace{}
-	object.Name = namespace
-	patch := fmt.Appendf(nil, `{"metadata":{"labels":{%q:%q}}}`, policy.EnforceLabel, mode)
-	if err := writer.Patch(ctx, object, client.RawPatch("application/merge-patch+json", patch)); err != nil {
-		return exit.Unavailable(fmt.Errorf("set mode %s of namespace %s: %w", mode, namespace, err))
+	if err := setEnforceLabel(ctx, writer, namespace, new(string(mode))); err != nil {
+		return err
 	}
 	fmt.Fprintf(src.Stderr, "namespace %s is in mode %s\n", namespace, mode)
 	return nil
 }
 
-// waitForReleases waits until every release has its class and was upgraded with it. It is patient as
-// long as they get on; false when they did not for the time of --timeout.
+// setEnforceLabel sets the label to value, or removes it if value is nil.
+func setEnforceLabel(ctx context.Context, c client.Client, namespace string, value *string) error {
+	object := &corev1.Namespace{}
+	object.Name = namespace
+	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"labels": map[string]*string{policy.EnforceLabel: value}}})
+	if err == nil {
+		err = c.Patch(ctx, object, client.RawPatch(types.MergePatchType, patch))
+	}
+	if err != nil {
+		return exit.Unavailable(fmt.Errorf("change label %s of namespace %s: %w", policy.EnforceLabel, namespace, err))
+	}
+	return nil
+}
+
+// waitForReleases waits until every release has its class and has been upgraded with it. It returns
+// false if no release made progress within the timeout.
 func (o *Options) waitForReleases(ctx context.Context, src *source.Source, namespace string) (bool, error) {
 	cluster, err := src.Connect()
 	if err != nil {
@@ -45,7 +58,7 @@ func (o *Options) waitForReleases(ctx context.Context, src *source.Source, names
 	}
 	line := output.NewProgress(src.Stderr)
 	defer line.End()
-	patient, least, since := true, -1, time.Now()
+	progressing, least, since := true, -1, time.Now()
 	err = wait.PollUntilContextCancel(ctx, time.Second, true, func(ctx context.Context) (bool, error) {
 		read, err := src.LoadPolicies(ctx, cluster, namespace)
 		if err != nil {
@@ -60,24 +73,24 @@ func (o *Options) waitForReleases(ctx context.Context, src *source.Source, names
 			least, since = steps, time.Now()
 		}
 		line.Say("waiting for %d releases: %s", len(names), output.Some(names, 3))
-		patient = time.Since(since) < o.Timeout
-		return steps == 0 || !patient, nil
+		progressing = time.Since(since) < o.Timeout
+		return steps == 0 || !progressing, nil
 	})
-	return patient, err
+	return progressing, err
 }
 
-// pendingReleases are the releases of a governed namespace that are being given their class, or are
-// upgraded with it, and how many steps that is for all of them.
+// pendingReleases returns the releases that still have to get their class or be upgraded with it,
+// and the total number of those steps.
 func pendingReleases(read *state.State, namespace string) (names []string, steps int) {
 	for _, release := range read.Releases().Releases([]string{namespace}) {
 		r, marks, left := release.Release, policy.OfRelease(release), 0
-		// After an upgrade that failed Pods still pass by the class of before, and so tell nothing.
+		// After a failed upgrade, Pods are still admitted under the previous class, which proves nothing.
 		upgrading := r.ObservedGeneration < r.Generation || !r.Ready && len(marks.Previous) > 0
 		switch {
 		case read.Policy().Awaits(release):
 			left = 2
 		case marks.Class != "" && 0 < r.ObservedGeneration && upgrading && !r.Remote && !r.Terminating:
-			left = 1 // one that no controller ever looked at is not
+			left = 1 // a release that no controller has reconciled is not upgrading
 		default:
 			continue
 		}

@@ -1,5 +1,5 @@
-// Package adopt implements "affinityctl adopt", which moves a running namespace to mode deny step
-// by step.
+// Package adopt implements "affinityctl adopt", which moves a running namespace to deny mode step by
+// step, or undoes that.
 package adopt
 
 import (
@@ -15,6 +15,7 @@ import (
 type command struct {
 	cmdutil.Flags
 	Options
+	undo bool
 }
 
 // New returns the adopt command.
@@ -22,33 +23,41 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags(), Options: Options{Timeout: 10 * time.Minute}}
 	cmd := &cobra.Command{
 		Use:   "adopt NAMESPACE",
-		Short: "Say what becomes of a running namespace that is switched on, and do it in steps",
-		Long: `Say what becomes of the releases, Pods and workloads of a namespace in which the affinity
-webhook is to be asked: which releases are given the class that they name, or why they
-cannot have it, what mode deny would refuse, and which mode is next. The order is audit,
-warn, deny: in the first the releases are given their classes, which upgrades those whose
-charts hand the class on, and nothing is refused for where it may land.
+		Short: "Turn on enforcement in a running namespace step by step, or undo it",
+		Long: `Report what governing a namespace would change: which HelmReleases get their class, what
+deny mode would reject, and which mode comes next. The order is audit, warn, deny. In audit
+mode the releases get their classes, so Flux upgrades those whose charts apply the class.
+Neither audit nor warn rejects a Pod for its placement.
 
-With --apply the label affinity.cozystack.io/enforce of the namespace is set to one mode
-after the other, each time when every release has been given its class and been upgraded with
-it, and what runs then has been judged anew. It stops where something would be refused: mend
-that, and go on by the same command. Without it nothing is written.
+With --apply, the command sets the label affinity.cozystack.io/enforce to each mode in turn.
+After each step it waits for the releases to be upgraded and evaluates the namespace again.
+It stops if something would be denied; fix that and run it again.
 
-Exit codes: 0 the next mode refuses nothing that runs, or deny is reached, 1 something is
-to be mended, 2 the question was bad, 4 the cluster could not be read or written.`,
-		Example: `  # what would become of a namespace
+Removing the label does not remove the values that the server added to HelmReleases, so
+their Pods stay pinned. --undo lists those values, and --undo --apply removes the label and
+then the values. Flux then upgrades the affected releases, which restarts their Pods.
+
+Without --apply, nothing is written.
+
+Exit status: 0 if the next mode rejects nothing, deny is reached, or --undo succeeded; 1 if
+something must be fixed first; 2 for invalid usage; 4 if the cluster could not be read or written.`,
+		Example: `  # Show what governing the namespace would change
   affinityctl adopt shop
 
-  # as far as it goes
-  affinityctl adopt shop --apply`,
+  # Advance the mode as far as is safe
+  affinityctl adopt shop --apply
+
+  # Stop governing the namespace and remove the derived values
+  affinityctl adopt shop --undo --apply`,
 		Args: cmdutil.RequireArgs("the namespace to adopt", cobra.ExactArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return o.run(cmd, cmdutil.NameArg(args, "ns", "namespace", "namespaces"))
 		},
 	}
 	f := cmd.Flags()
-	f.BoolVar(&o.Apply, "apply", false, "set the mode of the namespace, step by step")
-	f.DurationVar(&o.Timeout, "timeout", o.Timeout, "how long to wait for releases while none of them gets on")
+	f.BoolVar(&o.Apply, "apply", false, "make the changes instead of only reporting them")
+	f.BoolVar(&o.undo, "undo", false, "stop governing the namespace and remove what the server derived on its HelmReleases")
+	f.DurationVar(&o.Timeout, "timeout", o.Timeout, "how long to wait while no release makes progress")
 	o.Rules.AddRules(f)
 	o.AddFlags(cmd, "ignored: the namespace is the argument")
 	return cmd
@@ -56,6 +65,13 @@ to be mended, 2 the question was bad, 4 the cluster could not be read or written
 
 func (o *command) run(cmd *cobra.Command, namespace string) error {
 	o.Namespace = namespace
+	if o.undo {
+		report, err := Undo(cmd.Context(), o.SourceFor(cmd), o.Options)
+		if err != nil {
+			return err
+		}
+		return o.Print(cmd, report, false)
+	}
 	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)
 	if err != nil {
 		return err

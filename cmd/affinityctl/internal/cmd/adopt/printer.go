@@ -11,14 +11,14 @@ import (
 )
 
 func (e *ExemptionCandidate) String() string {
-	by := cmp.Or(e.Creator, "whoever creates them")
+	by := cmp.Or(e.Creator, "unknown creator")
 	if e.Controller != "" {
 		by = cmp.Or(e.Creator, "the account of its operator")
 	}
 	return fmt.Sprintf("%s (%s): %s", by, cmp.Or(e.Controller, "no controller"), output.Some(e.Pods, 5))
 }
 
-// Text is the answer for people.
+// Text formats the report for a terminal.
 func (a *Report) Text(width int) string {
 	var b strings.Builder
 	b.WriteString(auditcmd.Report{Report: a.Audit}.Text(width))
@@ -28,7 +28,7 @@ func (a *Report) Text(width int) string {
 	}
 	b.WriteString(output.Wrap(fmt.Sprintf("Namespace %s is %s. %s", a.Audit.Namespace, now, a.nextStep()), width, 2))
 	if len(a.Awaited) == 0 && len(a.Exempt) > 0 {
-		b.WriteString(output.Wrap("What cannot be mended takes an AffinityExemption, narrowed by ownerKind or podSelector, for who creates it:", width, 2))
+		b.WriteString(output.Wrap("For Pods that cannot be fixed, add an AffinityExemption for their creator, limited by ownerKind or podSelector:", width, 2))
 		for i := range a.Exempt {
 			b.WriteString(output.Wrap("  "+a.Exempt[i].String(), width, 4))
 		}
@@ -36,22 +36,50 @@ func (a *Report) Text(width int) string {
 	return b.String()
 }
 
-// nextStep is what comes next.
+// nextStep tells the user what to do next.
 func (a *Report) nextStep() string {
 	switch lost := a.releasesWithLostClass(); {
 	case a.Next != "":
 		return fmt.Sprintf("Next: kubectl label namespace %s %s=%s --overwrite, or this command with --apply", a.Audit.Namespace, policy.EnforceLabel, a.Next)
-	case len(lost) > 0:
-		return "Mend first, since their Pods would be refused in every mode: " + output.Some(lost, 5)
 	case len(a.Ends) > 0:
-		return "Once it is governed its accounts are exempt nowhere; take them out of AffinityExemption " + output.Some(a.Ends, 5) + " first, and see by affinityctl impact whom that hits"
+		return "Exemptions do not apply to the service accounts of a governed namespace. First remove them from AffinityExemption " + output.Some(a.Ends, 5) + ", and check the effect with affinityctl impact"
 	case a.Mode == "":
-		return "Mend first what is refused in every mode, or could not be told: affinityctl audit --mode audit lists it"
+		return "First fix what is denied in every mode or could not be evaluated; affinityctl audit --mode audit lists it"
+	case len(lost) > 0:
+		return "First fix these releases, whose class is missing or not allowed: " + output.Some(lost, 5)
 	case len(a.Awaited) > 0:
-		return "Releases are being given their class, or are upgraded with it; ask again when they are ready: " + output.Some(a.Awaited, 5)
+		return "These releases are getting their class or being upgraded; run this again when they are ready: " + output.Some(a.Awaited, 5)
 	case a.blocked():
-		return "Mend what is listed first"
+		return "First fix the problems listed above"
 	default:
 		return "Nothing is left to do"
 	}
+}
+
+// Text formats the report for a terminal.
+func (r *UndoReport) Text(width int) string {
+	if !r.RemovesLabel && len(r.Releases) == 0 {
+		return output.Wrap(fmt.Sprintf("Namespace %s has no %s label and no derived fields. Nothing to undo.", r.Namespace, policy.EnforceLabel), width, 2)
+	}
+	var b strings.Builder
+	verb, upgrades := "Would remove", 0
+	if r.Applied {
+		verb = "Removed"
+	}
+	if r.RemovesLabel {
+		b.WriteString(output.Wrap(fmt.Sprintf("%s from Namespace %s: label %s", verb, r.Namespace, policy.EnforceLabel), width, 2))
+	}
+	for _, release := range r.Releases {
+		b.WriteString(output.Wrap(fmt.Sprintf("%s from HelmRelease %s/%s: %s", verb, r.Namespace, release.Name, strings.Join(release.Fields, ", ")), width, 2))
+		if release.Upgrades {
+			upgrades++
+		}
+	}
+	if upgrades > 0 {
+		b.WriteString(output.Wrap(fmt.Sprintf("Flux will upgrade %d release(s), which may restart their Pods.", upgrades), width, 2))
+	}
+	if !r.Applied {
+		b.WriteString(output.Wrap("Nothing was changed. Add --apply to make these changes.", width, 2))
+	}
+	return b.String()
 }

@@ -10,35 +10,50 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Report is what becomes of a namespace that is switched on, with its JSON.
+// Report describes what governing a namespace would change.
 type Report struct {
-	Mode policy.Mode `json:"mode"` // of the namespace now; empty when it does not opt in
-	// Next is the mode to go to: empty when nothing is left to do, or something is to be
-	// mended first.
+	Mode policy.Mode `json:"mode"` // the current mode; empty if the namespace is not governed
+	// Next is the next mode. It is empty if deny is reached or something must be fixed first.
 	Next policy.Mode `json:"next"`
-	// Awaited are the releases that are being given their class, or are upgraded with it:
-	// these take time, and nothing is to be mended for them.
+	// Awaited lists the releases that are getting their class or being upgraded. They need only time.
 	Awaited []string `json:"awaited,omitempty"`
-	// Exempt are the Pods that mode deny would refuse, by who creates them: for who would
-	// rather exempt them than mend them.
+	// Exempt lists the Pods that deny mode would reject, grouped by creator, for writing exemptions.
 	Exempt []ExemptionCandidate `json:"exempt,omitempty"`
 	Audit  *audit.Report        `json:"audit"`
-	// Ends are the AffinityExemptions that name an account of a namespace which is not governed yet:
-	// once it is, that account is exempt nowhere.
+	// Ends lists the AffinityExemptions that name a service account of the namespace. They stop
+	// applying to that account once the namespace is governed.
 	Ends []string `json:"ends,omitempty"`
 }
 
-// hasDenials says whether something is refused, or that could not be told.
+// UndoReport lists what --undo removes from a namespace.
+type UndoReport struct {
+	Namespace string `json:"namespace"`
+	// Applied is true if the changes were made, and false for a plan.
+	Applied bool `json:"applied"`
+	// RemovesLabel is true if the namespace had the enforce label.
+	RemovesLabel bool            `json:"removesLabel"`
+	Releases     []UndoneRelease `json:"releases"`
+}
+
+// UndoneRelease is a HelmRelease that has derived fields.
+type UndoneRelease struct {
+	Name string `json:"name"`
+	// Fields describes each label, annotation and spec field that changes.
+	Fields []string `json:"fields"`
+	// Upgrades is true if the spec changes, which makes Flux upgrade the release.
+	Upgrades bool `json:"upgrades"`
+}
+
+// hasDenials reports whether anything is denied or could not be evaluated.
 func hasDenials(s *audit.Summary) bool { return s.Denied+s.Unknown+s.Missing > 0 || s.Unread() }
 
-// blocked says whether mode deny would refuse something, now or while releases are upgraded, or
-// that could not be told.
+// blocked reports whether deny mode might reject something, now or while releases are upgraded.
 func (a *Report) blocked() bool {
 	s := &a.Audit.Summary
 	return len(a.Awaited) > 0 || hasDenials(s) || a.Mode != "" && s.Underived > 0
 }
 
-// releasesWithLostClass are the releases whose class cannot be had: their Pods are refused in every mode.
+// releasesWithLostClass returns the releases whose class is missing or not allowed.
 func (a *Report) releasesWithLostClass() (names []string) {
 	for i := range a.Audit.Releases {
 		if r := &a.Audit.Releases[i]; r.Lost {
@@ -48,16 +63,16 @@ func (a *Report) releasesWithLostClass() (names []string) {
 	return names
 }
 
-// ExemptionCandidate are Pods that an AffinityExemption could let through.
+// ExemptionCandidate is a group of denied Pods that one AffinityExemption could cover.
 type ExemptionCandidate struct {
-	// Controller is the kind.group of what controls them; empty where nothing does.
+	// Controller is the kind.group of their controller, or empty if they have none.
 	Controller string `json:"controller"`
-	// Creator is the account that creates them; empty where that does not follow from the kind.
+	// Creator is the account that creates them, or empty if the kind does not determine it.
 	Creator string   `json:"creator"`
 	Pods    []string `json:"pods"`
 }
 
-// exemptionCandidates are the Pods that are refused, by what controls them.
+// exemptionCandidates groups the denied Pods by controller kind.
 func exemptionCandidates(report *audit.Report) (found []ExemptionCandidate) {
 	for i := range report.Releases {
 		for _, f := range report.Releases[i].Findings {

@@ -1,0 +1,201 @@
+package adopt
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	utiljson "k8s.io/apimachinery/pkg/util/json"
+	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/util/retry"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+)
+
+// webhookExitTimeout is how long the API server may take to stop calling the webhooks after the
+// enforce label is removed.
+const webhookExitTimeout = 15 * time.Second
+
+// platformAdvice is the way to ungovern a namespace that has no enforce label.
+const platformAdvice = "add it to the chart value excludedNamespaces, or uninstall the chart first"
+
+// Undo reports the fields that the server derived in a namespace. With Apply it removes the
+// namespace's enforce label, and then those fields. It needs no running server.
+func Undo(ctx context.Context, src *source.Source, o Options) (*UndoReport, error) {
+	cluster, err := src.Connect()
+	if err != nil {
+		return nil, err
+	}
+	c, err := client.New(cluster.Config, client.Options{Mapper: cluster.Mapper})
+	if err != nil {
+		return nil, exit.Unavailable(err)
+	}
+	namespace := &corev1.Namespace{}
+	switch err := c.Get(ctx, client.ObjectKey{Name: o.Namespace}, namespace); {
+	case apierrors.IsNotFound(err):
+		return nil, fmt.Errorf("namespace %s not found", o.Namespace)
+	case err != nil:
+		return nil, exit.Unavailable(fmt.Errorf("read namespace %s: %w", o.Namespace, err))
+	}
+	others := maps.Clone(namespace.Labels)
+	delete(others, policy.EnforceLabel)
+	if _, governed := src.Rules.Scope.ModeOf(o.Namespace, others); governed {
+		return nil, fmt.Errorf("namespace %s is governed through the platform label %s; %s", o.Namespace, src.Rules.Scope.PlatformKey, platformAdvice)
+	}
+
+	mode, labelled := namespace.Labels[policy.EnforceLabel]
+	report := &UndoReport{Namespace: o.Namespace, RemovesLabel: labelled, Applied: o.Apply}
+	if report.Releases, err = planUndo(ctx, c, o.Namespace); err != nil {
+		return nil, exit.Unavailable(err)
+	}
+	if !o.Apply {
+		return report, nil
+	}
+	if labelled {
+		if err := setEnforceLabel(ctx, c, o.Namespace, nil); err != nil {
+			return nil, err
+		}
+		// Plan again, since a release may have been derived in the meantime.
+		if report.Releases, err = planUndo(ctx, c, o.Namespace); err != nil {
+			return nil, exit.Unavailable(err)
+		}
+	}
+	for i, release := range report.Releases {
+		err := undoRelease(ctx, c, client.ObjectKey{Namespace: o.Namespace, Name: release.Name})
+		if errors.Is(err, errStillGoverned) && labelled && i == 0 {
+			// Without its label the namespace has the platform's mode, which may be stricter.
+			err = errors.Join(err, setEnforceLabel(ctx, c, o.Namespace, &mode))
+		}
+		if err != nil {
+			return nil, exit.Unavailable(fmt.Errorf("undo HelmRelease %s/%s, after %d of %d releases: %w", o.Namespace, release.Name, i, len(report.Releases), err))
+		}
+	}
+	return report, nil
+}
+
+// planUndo lists the releases of a namespace that have derived fields.
+func planUndo(ctx context.Context, c client.Client, namespace string) ([]UndoneRelease, error) {
+	list := &unstructured.UnstructuredList{}
+	list.SetGroupVersionKind(state.HelmRelease.WithVersion("v2"))
+	if err := c.List(ctx, list, client.InNamespace(namespace)); err != nil && !meta.IsNoMatchError(err) {
+		return nil, fmt.Errorf("list HelmReleases in namespace %s: %w", namespace, err)
+	}
+	releases := []UndoneRelease{}
+	for i := range list.Items {
+		undone, err := removeDerived(&list.Items[i])
+		if err != nil {
+			return nil, fmt.Errorf("HelmRelease %s/%s: %w", namespace, list.Items[i].GetName(), err)
+		}
+		if len(undone.Fields) > 0 {
+			releases = append(releases, undone)
+		}
+	}
+	return releases, nil
+}
+
+var errStillGoverned = errors.New("the webhook still derives its class, so the namespace is governed through platformNamespaces; " + platformAdvice)
+
+// undoRelease removes the derived fields of one release. It first repeats the update as a dry run
+// until the mutating webhook no longer adds them again.
+func undoRelease(ctx context.Context, c client.Client, key client.ObjectKey) error {
+	err := wait.PollUntilContextTimeout(ctx, 500*time.Millisecond, webhookExitTimeout, true, func(context.Context) (bool, error) {
+		release := &unstructured.Unstructured{}
+		release.SetGroupVersionKind(state.HelmRelease.WithVersion("v2"))
+		var updated bool
+		err := retry.RetryOnConflict(retry.DefaultBackoff, func() error {
+			updated = false
+			if err := c.Get(ctx, key, release); err != nil {
+				return err
+			}
+			if _, err := removeDerived(release); err != nil {
+				return err
+			}
+			tried := release.DeepCopy()
+			if err := c.Update(ctx, tried, client.DryRunAll); err != nil {
+				return err
+			}
+			if left, err := removeDerived(tried); err != nil || len(left.Fields) > 0 {
+				return err
+			}
+			updated = true
+			return c.Update(ctx, release)
+		})
+		return updated, err
+	})
+	if wait.Interrupted(err) && ctx.Err() == nil {
+		return errStillGoverned
+	}
+	return client.IgnoreNotFound(err)
+}
+
+// removeDerived removes from a release what the server derived, and restores the user's own values
+// where a delivery had changed them. A release without the class-source annotation was never
+// derived, so its class label and its _scheduling value are the user's.
+func removeDerived(release *unstructured.Unstructured) (UndoneRelease, error) {
+	undone := UndoneRelease{Name: release.GetName()}
+	labels, annotations := release.GetLabels(), release.GetAnnotations()
+	spec, _ := release.Object["spec"].(map[string]any)
+
+	stored := delivery.Release{Record: annotations[delivery.RecordAnnotation]}
+	fields := map[string]*[]byte{"values": (*[]byte)(&stored.Values), "postRenderers": (*[]byte)(&stored.PostRenderers)}
+	for key, text := range fields {
+		if value, ok := spec[key]; ok {
+			var err error
+			if *text, err = json.Marshal(value); err != nil {
+				return undone, fmt.Errorf("spec.%s: %w", key, err)
+			}
+		}
+	}
+	form := delivery.Delivery{Form: delivery.None} // leaves _scheduling alone
+	if annotations[policy.SourceAnnotation] != "" {
+		class, _, _ := unstructured.NestedString(spec, "values", delivery.SchedulingKey, "affinityClass")
+		optedOut := annotations[delivery.FormAnnotation] == string(delivery.None) || annotations[delivery.InjectAnnotation] == "false"
+		if class != "" && class == labels[policy.ClassLabel] && !optedOut {
+			form.Form = delivery.Scheduling
+		}
+		if _, ok := labels[policy.ClassLabel]; ok {
+			delete(labels, policy.ClassLabel)
+			undone.Fields = append(undone.Fields, "label "+policy.ClassLabel)
+		}
+	}
+	for _, key := range []string{policy.SourceAnnotation, policy.PreviousAnnotation, policy.ResolveAnnotation, delivery.RecordAnnotation} {
+		if _, ok := annotations[key]; ok {
+			delete(annotations, key)
+			undone.Fields = append(undone.Fields, "annotation "+key)
+		}
+	}
+	release.SetLabels(labels)
+	release.SetAnnotations(annotations)
+
+	stored, _ = form.Deliver(stored, nil)
+	for _, key := range slices.Sorted(maps.Keys(fields)) {
+		var value any
+		if text := *fields[key]; len(text) > 0 {
+			if err := utiljson.Unmarshal(text, &value); err != nil {
+				return undone, fmt.Errorf("spec.%s: %w", key, err)
+			}
+		}
+		if equality.Semantic.DeepEqual(value, spec[key]) {
+			continue
+		}
+		if spec[key] = value; value == nil {
+			delete(spec, key)
+		}
+		undone.Fields, undone.Upgrades = append(undone.Fields, "the class in spec."+key), true
+	}
+	return undone, nil
+}
