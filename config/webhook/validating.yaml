@@ -48,7 +48,7 @@ webhooks:
           && 'kubernetes.io/config.mirror' in object.metadata.annotations
           && has(request.userInfo.groups)
           && 'system:nodes' in request.userInfo.groups)
-      - name: created-or-ready-to-be-scheduled-or-asking-anew
+      - name: created-or-ungated-or-binary-changed
         expression: >-
           request.operation == 'CREATE'
           || (has(oldObject.spec.schedulingGates) && oldObject.spec.schedulingGates.size() > 0
@@ -100,7 +100,7 @@ webhooks:
           && 'kubernetes.io/config.mirror' in object.metadata.annotations
           && has(request.userInfo.groups)
           && 'system:nodes' in request.userInfo.groups)
-      - name: created-or-ready-to-be-scheduled-or-asking-anew
+      - name: created-or-ungated-or-binary-changed
         expression: >-
           request.operation == 'CREATE'
           || (has(oldObject.spec.schedulingGates) && oldObject.spec.schedulingGates.size() > 0
@@ -154,7 +154,7 @@ webhooks:
           && 'kubernetes.io/config.mirror' in object.metadata.annotations
           && has(request.userInfo.groups)
           && 'system:nodes' in request.userInfo.groups)
-      - name: created-or-ready-to-be-scheduled-or-asking-anew
+      - name: created-or-ungated-or-binary-changed
         expression: >-
           request.operation == 'CREATE'
           || (has(oldObject.spec.schedulingGates) && oldObject.spec.schedulingGates.size() > 0
@@ -208,7 +208,7 @@ webhooks:
           && 'kubernetes.io/config.mirror' in object.metadata.annotations
           && has(request.userInfo.groups)
           && 'system:nodes' in request.userInfo.groups)
-      - name: created-or-ready-to-be-scheduled-or-asking-anew
+      - name: created-or-ungated-or-binary-changed
         expression: >-
           request.operation == 'CREATE'
           || (has(oldObject.spec.schedulingGates) && oldObject.spec.schedulingGates.size() > 0
@@ -262,7 +262,7 @@ webhooks:
           && 'kubernetes.io/config.mirror' in object.metadata.annotations
           && has(request.userInfo.groups)
           && 'system:nodes' in request.userInfo.groups)
-      - name: created-or-ready-to-be-scheduled-or-asking-anew
+      - name: created-or-ungated-or-binary-changed
         expression: >-
           request.operation == 'CREATE'
           || (has(oldObject.spec.schedulingGates) && oldObject.spec.schedulingGates.size() > 0

@@ -122,7 +122,7 @@ binary-affinity annotation.
 - name: asked-when-it-was-created
   expression: request.operation != 'CREATE' || {{ include "affinity-webhook.asked" . }}
 {{- end }}
-- name: created-or-ready-to-be-scheduled-or-asking-anew
+- name: created-or-ungated-or-binary-changed
   expression: >-
     request.operation == 'CREATE'
     || (has(oldObject.spec.schedulingGates) && oldObject.spec.schedulingGates.size() > 0

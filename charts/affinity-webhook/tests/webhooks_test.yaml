@@ -132,7 +132,7 @@ tests:
           path: webhooks[0].rules
           value:
             - {apiGroups: [""], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [pods], scope: Namespaced}
-      - equal: {path: "webhooks[0].matchConditions[1].name", value: created-or-ready-to-be-scheduled-or-asking-anew}
+      - equal: {path: "webhooks[0].matchConditions[1].name", value: created-or-ungated-or-binary-changed}
 
       - matchRegex:
           path: "webhooks[0].matchConditions[1].expression"

@@ -20,7 +20,7 @@ func TestAdopt_NextStep(t *testing.T) {
 		code         int
 		want         string
 	}{
-		{"a missing class does not block audit mode", "", 0, "Next: kubectl label namespace late affinity.cozystack.io/enforce=audit"},
+		{"unsatisfied binary affinity blocks audit mode", "", 1, "First fix what is denied in every mode"},
 		{"a missing class blocks the next mode", `"affinity.cozystack.io/enforce":"audit"`, 1, "Namespace late is in mode audit. First fix these releases, whose class is missing or not allowed: late/lost"},
 	} {
 		namespace(tt.labels)
@@ -48,6 +48,7 @@ func TestAdopt_FirstStepRejectsNothing(t *testing.T) {
 		code                         int
 	}{
 		{"nothing", "", "", "Next: ", 0},
+		{"a release with a missing class", "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: a, namespace: cdi}, spec: {values: {affinityClass: dc9}}}", "", "Next: ", 0},
 		{"a value that cannot be read", "{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: cdi, annotations: {affinity.cozystack.io/binary: '{'}}}", "", "in every mode", 1},
 		{"releases that were not read", "", "helmreleases", "in every mode", 1},
 		{"exemptions that were not read", "", "affinityexemptions", "list affinityexemptions", 4},
