@@ -8,8 +8,7 @@ import (
 	"testing"
 )
 
-// Decisions are numbered in the order in which they were written down, by file and title.
-func TestDecisionsAreNumbered(t *testing.T) {
+func TestADRs_AreNumberedConsecutively(t *testing.T) {
 	files, err := filepath.Glob("../../docs/adr/*.md")
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no decisions: %v", err)

@@ -51,7 +51,7 @@ func TestOutage_ClusterStartsAndBreakGlassWorks(t *testing.T) {
 		})
 	}
 
-	for _, command := range documentedCommands(t, "**Break-glass.**") {
+	for _, command := range documentedCommands(t, "## Disable enforcement") {
 		runKubectl(t, command)
 		waitForOutcome(t, shop, admitted)
 		restoreEnforcement(t)
@@ -104,7 +104,7 @@ func TestOutage_DocumentedRecoveryRestartsDeployment(t *testing.T) {
 		return fmt.Errorf("no ReplicaSet has failed yet")
 	})
 	service.add(platform.Server, installed.URL)
-	for _, command := range documentedCommands(t, "**Afterwards.**") {
+	for _, command := range documentedCommands(t, "## After an outage") {
 		runKubectl(t, command+" --namespace="+namespace)
 	}
 	harness.Eventually(t, func() error {
@@ -220,31 +220,28 @@ func namedRelease(namespace, name string, values any) *unstructured.Unstructured
 	return release
 }
 
-// documentedCommands returns the shell commands in docs/operations.md between the line that
-// starts with after and the next heading or paragraph that starts in bold.
-func documentedCommands(t *testing.T, after string) []string {
+// documentedCommands returns the shell commands under a heading of docs/operations/outages.md.
+func documentedCommands(t *testing.T, heading string) []string {
 	t.Helper()
 	root, err := controlplane.Root()
 	if err != nil {
 		t.Fatal(err)
 	}
-	text, err := os.ReadFile(filepath.Join(root, "docs/operations.md"))
+	text, err := os.ReadFile(filepath.Join(root, "docs/operations/outages.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, found := strings.Cut(string(text), "\n"+after)
+	_, section, found := strings.Cut(string(text), "\n"+heading)
 	if !found {
-		t.Fatalf("docs/operations.md has no paragraph %s", after)
+		t.Fatalf("docs/operations/outages.md has no heading %s", heading)
 	}
-	if end := regexp.MustCompile(`\n(\*\*|#)`).FindStringIndex(section); end != nil {
-		section = section[:end[0]]
-	}
+	section, _, _ = strings.Cut(section, "\n#")
 	var commands []string
 	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)\n```").FindAllStringSubmatch(section, -1) {
 		commands = append(commands, strings.Split(block[1], "\n")...)
 	}
 	if len(commands) == 0 {
-		t.Fatalf("docs/operations.md has no command under %s", after)
+		t.Fatalf("docs/operations/outages.md has no command under %s", heading)
 	}
 	return commands
 }

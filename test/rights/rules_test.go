@@ -18,8 +18,8 @@ import (
 const (
 	ownersRole      = "ClusterRole affinity-webhook-owner-kinds"
 	knownOwnersRole = "ClusterRole affinity-webhook-owner-kinds-known"
-	securityModel   = "docs/security.md"
-	rightsHeadline  = "## What the server may do"
+	permissionsPage = "docs/operations/permissions.md"
+	tableHeading    = "## Default permissions"
 )
 
 func TestRoles_GrantExactlyTheRequiredPermissions(t *testing.T) {
@@ -98,9 +98,9 @@ var row = regexp.MustCompile("(?m)^\\| `(\\w+)` \\| `([^`]+)`(?: `([^`]+)`)? \\|
 
 // The docs must list the same permissions, each with a purpose. Its wording is not compared.
 func TestDocs_ListEveryPermission(t *testing.T) {
-	_, section, found := strings.Cut(readFile(t, securityModel), rightsHeadline)
+	_, section, found := strings.Cut(readFile(t, permissionsPage), tableHeading)
 	if !found {
-		t.Fatalf("%s has no section %q", securityModel, rightsHeadline)
+		t.Fatalf("%s has no section %q", permissionsPage, tableHeading)
 	}
 	section, _, _ = strings.Cut(section, "\n## ")
 	var documented, known []string
@@ -111,7 +111,7 @@ func TestDocs_ListEveryPermission(t *testing.T) {
 		known = append(known, requirement.String())
 	}
 	if diff := cmp.Diff(known, documented); diff != "" {
-		t.Errorf("the table of %s (-required +documented):\n%s", securityModel, diff)
+		t.Errorf("the table of %s (-required +documented):\n%s", permissionsPage, diff)
 	}
 }
 

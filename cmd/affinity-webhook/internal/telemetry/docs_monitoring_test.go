@@ -12,7 +12,7 @@ import (
 var tableRow = regexp.MustCompile(`(?m)^\| ([^|]+) \| ([^|]+) \|`)
 
 func TestDocs_ListEveryMetric(t *testing.T) {
-	guide := string(readRepoFile(t, "docs/operations.md"))
+	guide := string(readRepoFile(t, "docs/operations/monitoring.md"))
 	named := metricCatalog{}
 	for _, cells := range tableRow.FindAllStringSubmatch(guide, -1) {
 		text, ok := strings.CutPrefix(strings.Trim(cells[1], "` "), "affinity_")
@@ -26,12 +26,12 @@ func TestDocs_ListEveryMetric(t *testing.T) {
 		}
 	}
 	if diff := cmp.Diff(servedMetrics(t), named); diff != "" {
-		t.Errorf("metrics of docs/operations.md (-served +named):\n%s", diff)
+		t.Errorf("metrics of docs/operations/monitoring.md (-served +named):\n%s", diff)
 	}
 }
 
 func TestDocs_ListEveryAlert(t *testing.T) {
-	guide := string(readRepoFile(t, "docs/operations.md"))
+	guide := string(readRepoFile(t, "docs/operations/monitoring.md"))
 	var named, shipped []string
 	for _, cells := range tableRow.FindAllStringSubmatch(guide, -1) {
 		if name := strings.Trim(cells[1], "` "); strings.HasPrefix(name, "Affinity") {
@@ -42,6 +42,6 @@ func TestDocs_ListEveryAlert(t *testing.T) {
 		shipped = append(shipped, alert.Alert+": "+strings.Join(strings.Fields(alert.Expr), " "))
 	}
 	if diff := cmp.Diff(shipped, named); diff != "" {
-		t.Errorf("alerts of docs/operations.md (-in the chart +named):\n%s", diff)
+		t.Errorf("alerts of docs/operations/monitoring.md (-in the chart +named):\n%s", diff)
 	}
 }
