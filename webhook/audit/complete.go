@@ -25,7 +25,7 @@ func Completed(pod review.Pod) (review.Pod, error) {
 		err = json.Unmarshal(text, &completed)
 	}
 	if err != nil {
-		return pod, fmt.Errorf("complete Pod: %w", err)
+		return pod, fmt.Errorf("add binary affinity terms to the Pod: %w", err)
 	}
 	return completed, nil
 }

@@ -169,7 +169,7 @@ func (d *Decision) unlessExempt(ctx context.Context, request *review.Request, v 
 	missing := d.state.Unread("", state.AffinityExemption)
 	if missing != nil && !errors.Is(missing, state.ErrNotInFiles) && spares(ctx, d.sparing, request, anybody) {
 		v.Kind, v.Reason = review.Unknown, CreatorUnknown
-		v.Message += "; whether an AffinityExemption covers it could not be read: " + missing.Error()
+		v.Message += "; cannot determine whether an AffinityExemption covers it: " + missing.Error()
 		return v
 	}
 	if d.options.Creator != "" {
@@ -182,7 +182,7 @@ func (d *Decision) unlessExempt(ctx context.Context, request *review.Request, v 
 		for _, username := range exemption.Usernames() {
 			if spares(ctx, d.reviewer, request, someone(username)) {
 				v.Kind, v.Reason = review.Unknown, CreatorUnknown
-				v.Message += fmt.Sprintf("; unless %s creates it, whom AffinityExemption %s lets through", username, exemption.Name())
+				v.Message += fmt.Sprintf("; admitted only if %s creates it (AffinityExemption %s)", username, exemption.Name())
 				return v
 			}
 		}
@@ -212,7 +212,7 @@ func (d *Decision) Labels(ctx context.Context, request *review.Request) []review
 }
 
 // ErrNoPod says that an object's kind has no Pod.
-var ErrNoPod = errors.New("it is no Pod and has no Pod template")
+var ErrNoPod = errors.New("it is not a Pod and has no Pod template")
 
 // Asked are the requests that admission would see for an object, or for the Pods of its
 // templates.

@@ -15,7 +15,7 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
-var errBusy = errors.New("that of another change is being worked out")
+var errBusy = errors.New("another impact preview is in progress; try again")
 
 // Foretell says whose verdict would change if an object in JSON were stored, or gone: a line that
 // counts, then one for each release and what becomes of it, the worse first. It judges releases and
@@ -23,7 +23,7 @@ var errBusy = errors.New("that of another change is being worked out")
 func (r *Replica) Foretell(ctx context.Context, kind schema.GroupKind, text []byte, gone bool) ([]string, error) {
 	row := state.Lookup(kind)
 	if row == nil {
-		return nil, fmt.Errorf("a %s decides about no other object", kind)
+		return nil, fmt.Errorf("changing a %s does not affect the verdicts of other objects", kind)
 	}
 	object, _, err := row.Decode(text, "")
 	switch {
@@ -59,7 +59,7 @@ func (r *Replica) impact(ctx context.Context, change Change) (*ImpactReport, err
 		before, more := of[pod.Namespace], weight(&pod.Pod)
 		if of[pod.Namespace] += more; before+more > mostHeld/2 { // the others are still to be told of
 			if before <= mostHeld/2 {
-				impact.Note(fmt.Sprintf("not all of namespace %s was judged: %v", pod.Namespace, errTooMuch))
+				impact.Note(fmt.Sprintf("namespace %s was only partly evaluated: %v", pod.Namespace, errTooMuch))
 			}
 			return nil
 		}
@@ -103,14 +103,14 @@ func (i *Impact) NoteTaken(namespace string) {
 	}
 	for _, release := range i.state.Releases().Releases([]string{namespace}) {
 		if len(release.Release.TakesFrom) > 0 && policy.OfRelease(release).Class == "" {
-			i.Note(fmt.Sprintf("%s may name a class in what it takes values from, which was not read", release))
+			i.Note(fmt.Sprintf("%s may name a class through valuesFrom, which was not read", release))
 		}
 	}
 }
 
 func (r *ImpactReport) lines() []string {
 	s := r.Summary
-	lines := []string{fmt.Sprintf("of %d releases and Pods that run, %d get worse, %d change otherwise, %d could not be told; workloads without Pods were not looked at",
+	lines := []string{fmt.Sprintf("of %d releases and running Pods, %d get worse, %d change otherwise, %d could not be evaluated; workloads without Pods were not checked",
 		s.Judged, s.Worse, s.Other, s.Unknown+len(r.Notes))}
 	for _, worse := range []bool{true, false} {
 		var said []string

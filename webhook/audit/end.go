@@ -24,16 +24,16 @@ var NamespaceAffinity = schema.GroupKind{Group: state.AffinityClass.Group, Kind:
 // been given it.
 func (a *Audit) end(namespace string) {
 	if missing := a.state.Unread(namespace, state.HelmRelease); missing != nil {
-		a.NoteUnread(namespace, "which releases are not given their class could not be told: "+missing.Error())
+		a.NoteUnread(namespace, "cannot determine which releases have not received their class: "+missing.Error())
 	}
 	if missing := a.state.Unread(namespace, ConfigMap); missing != nil {
-		a.NoteUnread(namespace, "whether each release names a class could not be told: "+missing.Error())
+		a.NoteUnread(namespace, "cannot determine whether every release names a class: "+missing.Error())
 	}
 	if missing := a.state.Unread(namespace, NamespaceAffinity); missing != nil {
 		a.NoteUnread(namespace, missing.Error())
 	}
 	for _, exemption := range slices.Sorted(maps.Keys(a.exempt)) {
-		a.Note(fmt.Sprintf("%d Pods are outside their class or tenant and are let through, if whom it names creates them, by AffinityExemption %s", a.exempt[exemption], exemption))
+		a.Note(fmt.Sprintf("%d Pods violate their class or tenant fence and are admitted only if created by a user named in AffinityExemption %s", a.exempt[exemption], exemption))
 	}
 	for _, release := range releasesIn(a.state, namespace) {
 		governed, _ := a.state.Policy().Namespace(release.Namespace)
@@ -50,7 +50,7 @@ func (a *Audit) end(namespace string) {
 	}
 	for _, name := range a.state.Policy().UnknownModes() {
 		if namespace == "" || namespace == name {
-			a.Note(fmt.Sprintf("the label %s of namespace %s has a value that means nothing and counts as deny: set audit, deny or warn", policy.EnforceLabel, name))
+			a.Note(fmt.Sprintf("the label %s of namespace %s has an unknown value, which is treated as deny: set audit, deny or warn", policy.EnforceLabel, name))
 		}
 	}
 }
@@ -62,9 +62,9 @@ func Underived(s *state.State, release *lineage.Object) (why string, lost bool) 
 		return why, lost
 	}
 	if governed, _ := s.Policy().Namespace(release.Namespace); governed.Mode == "" {
-		return "its namespace is not governed; once it is, the release is given its class", false
+		return "its namespace is not governed; the release receives its class once the namespace is governed", false
 	}
-	return "the affinity webhook has not derived it yet, which takes it a minute for a hundred releases", false
+	return "the affinity webhook has not processed the release yet (it handles about 100 releases per minute)", false
 }
 
 // unusable says why a release cannot have its class. One that is not allowed, or goes away,
@@ -74,13 +74,13 @@ func unusable(s *state.State, release *lineage.Object) (why string, lost bool) {
 	found, err := policies.Class(class)
 	switch {
 	case policy.MalformedName(class) != "":
-		return "what it names is no name of an AffinityClass: " + policy.MalformedName(class), true
+		return "invalid AffinityClass name: " + policy.MalformedName(class), true
 	case errors.Is(err, policy.ErrClassNotFound):
 		return fmt.Sprintf("AffinityClass %q not found", class), true
 	case err != nil:
-		return fmt.Sprintf("AffinityClass %q cannot hold a Pod: %v", class, err), true
+		return fmt.Sprintf("AffinityClass %q is invalid: %v", class, err), true
 	case unreadTenants(s, release.Namespace) != nil:
-		return "whether its tenant allows its class could not be told: " + unreadTenants(s, release.Namespace).Error(), false
+		return "cannot determine whether its tenant allows its class: " + unreadTenants(s, release.Namespace).Error(), false
 	case !policies.Tenancy(release.Namespace).Allows(class):
 		return fmt.Sprintf("AffinityClass %q is not allowed by its tenant", class), false
 	case found.Terminating():

@@ -143,7 +143,7 @@ func (i *Impact) verdict(ctx context.Context, decision *Decision, s *subject) re
 // unasked is the verdict, without a reason, in a namespace where no webhook is known to be asked.
 func (i *Impact) unasked(decision *Decision, namespace string) (review.Verdict, bool) {
 	if _, known := state.Object[*corev1.Namespace](i.state, state.Namespace, types.NamespacedName{Name: namespace}); !known {
-		return review.Verdict{Kind: review.Unknown, Message: "whether its namespace is governed could not be told: Namespace " + namespace + " was not read"}, true
+		return review.Verdict{Kind: review.Unknown, Message: "cannot determine whether its namespace is governed: Namespace " + namespace + " was not read"}, true
 	}
 	_, governed := decision.Mode(namespace)
 	return review.Verdict{Kind: review.NotGoverned}, !governed

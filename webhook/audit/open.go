@@ -102,7 +102,7 @@ func (d *Decision) despite(namespace string, ask func(*Decision) review.Verdict)
 	v := ask(d.open)
 	if v.Admits() {
 		v.Kind, v.Reason = review.Unknown, review.ClassUnreadable
-		v.Message = "its tenant may refuse it, and nothing else does: " + missing.Error()
+		v.Message = "it passes every other check, but its tenant may deny it: " + missing.Error()
 	}
 	return v, true
 }

@@ -40,6 +40,6 @@ func (a *Audit) outdate() {
 	}
 	if count > 0 {
 		a.summary.Denied, a.summary.Allowed = a.summary.Denied-count, a.summary.Allowed+count
-		a.Note(fmt.Sprintf("%d Pods are of before their workload was changed, and what takes their place keeps its class", count))
+		a.Note(fmt.Sprintf("%d Pods were created from an older template; their replacements will satisfy their class", count))
 	}
 }

@@ -32,7 +32,7 @@ type owner struct {
 
 const mostOwners = 200_000 // kept, of some 400 bytes each; others are read as they come
 
-var errEnough = errors.New("enough owners")
+var errEnough = errors.New("owner limit reached")
 
 // ListOwners lists those of a namespace, or of all when it is empty. A kind that the user may
 // not list is left out: its objects are read one by one, where that is allowed.
@@ -78,7 +78,7 @@ func (o *Owners) mirrored(mirror *feed.ObjectCache, of schema.GroupKind, namespa
 func (o *Owners) keep(of schema.GroupKind, object client.Object) error {
 	found, ok := object.(*metav1.PartialObjectMetadata)
 	if !ok {
-		return fmt.Errorf("list %ss: %T is not what was asked for", of.Kind, object)
+		return fmt.Errorf("list %ss: unexpected type %T", of.Kind, object)
 	}
 	if len(o.known) == mostOwners {
 		return errEnough

@@ -31,7 +31,7 @@ func (r *Report) PolicyReports(name, source string, now time.Time) []*policyrepo
 		report.SetGroupVersionKind(policyreport.GroupVersionKind)
 		if slices.Contains(r.Summary.unread, "") || slices.Contains(r.Summary.unread, namespace) {
 			unread := result
-			unread.Rule, unread.Result, unread.Message = Unread, "error", "not all could be read, so more may be wrong than is told here; affinityctl audit, or the log of the server, says what"
+			unread.Rule, unread.Result, unread.Message = Unread, "error", "some objects could not be read, so this report may be incomplete; run affinityctl audit or see the server log for details"
 			addResult(report, &Release{}, unread, "v1", "Namespace", namespace, "")
 		}
 		reports = append(reports, report)
@@ -79,7 +79,7 @@ func addReleaseResults(r *policyreport.Report, release *Release, result policyre
 	if release.Underived == "" {
 		return
 	}
-	result.Rule, result.Result, result.Message = review.ClassUnderived, "warn", "not given its class: "+release.Underived
+	result.Rule, result.Result, result.Message = review.ClassUnderived, "warn", "class not applied: "+release.Underived
 	if release.Lost {
 		result.Result = "fail"
 	}

@@ -10,7 +10,7 @@ import (
 // told names accounts, and has the words of a read that was made with the rights of who audits. A release
 // of another namespace may be one above that which deploys here.
 func (r *Report) redact() {
-	const untold = "affinityctl why says what it rests on"
+	const untold = "run affinityctl why for details"
 	for n := range r.Releases {
 		release := &r.Releases[n]
 		if !strings.HasPrefix(release.Release, release.Namespace+"/") {

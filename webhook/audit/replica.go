@@ -32,7 +32,7 @@ type Replica struct {
 	foretelling atomic.Bool
 }
 
-var errUnsynced = errors.New("the cluster has not been read yet")
+var errUnsynced = errors.New("the server's cache has not synced yet")
 
 // What one namespace may cost an audit, and a dry run in all: tenants write what is judged.
 const (

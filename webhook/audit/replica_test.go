@@ -121,7 +121,7 @@ const joined = `{"metadata":{"name":"out","labels":{"pool":"c"}}}`
 
 func TestADryRunTellsOfOthersBesideANamespaceThatIsTooLarge(t *testing.T) {
 	lines, err := replica(t, "deny", "pods", many(40, tolerant(16_000)), func() {}).Foretell(t.Context(), state.Node, []byte(joined), false)
-	for _, want := range []string{"1 could not be told", "namespace tenant-b: Denied", "not all of namespace tenant-a was judged"} {
+	for _, want := range []string{"1 could not be evaluated", "namespace tenant-b: Denied", "namespace tenant-a was only partly evaluated"} {
 		if !strings.Contains(strings.Join(lines, "\n"), want) {
 			t.Errorf("%q lack %q: %v", lines, want, err)
 		}

@@ -43,7 +43,7 @@ func (a *Audit) Run(ctx context.Context, config *rest.Config, operated []feed.Re
 	return a.report(namespace), nil
 }
 
-var errTooMuch = errors.New("there are more Pods, or larger ones, than a replica holds at once")
+var errTooMuch = errors.New("the Pods exceed the server's memory limit for one audit or preview")
 
 // hold counts a Pod, of which something may be kept until the audit ends.
 func (a *Audit) hold(pod *review.Pod) error {

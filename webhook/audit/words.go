@@ -44,23 +44,23 @@ func (s *Stand) text() string {
 // Lacks says how many Pods are missing.
 func (w *Workload) Lacks() string {
 	if w.Missing == 0 {
-		return "could have no Pod now"
+		return "cannot create Pods"
 	}
-	return fmt.Sprintf("lacks %d Pods", w.Missing)
+	return fmt.Sprintf("is missing %d Pods", w.Missing)
 }
 
 // Sentence says what is wrong.
 func (f *Finding) Sentence() string {
 	switch {
 	case f.Reason == review.Exempt:
-		return "it is outside its class or tenant by an AffinityExemption"
+		return "an AffinityExemption allows it outside its class or tenant fence"
 	case f.Verdict == review.Unknown && f.Outside:
-		return "its node is in no class of its tenant; could not tell more: " + f.Message
+		return "its node is outside every class that its tenant allows; verdict unknown: " + f.Message
 	case f.Verdict == review.Unknown:
-		return "could not tell: " + f.Message
+		return "verdict unknown: " + f.Message
 	case f.Message != "":
 		return f.Message
 	default:
-		return "its constraints are kept, and the node is none of the class: move it, or label the node"
+		return "its constraints satisfy the class, but its node is outside the class: move the Pod or label the node"
 	}
 }

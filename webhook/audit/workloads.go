@@ -138,7 +138,7 @@ func (a *Audit) objects(ctx context.Context, config *rest.Config, of feed.Resour
 		return visit(d, &w)
 	})
 	if apierrors.IsForbidden(err) {
-		a.NoteUnread(namespace, fmt.Sprintf("which %s lack Pods because they are refused could not be told: %v", of.Resource, err))
+		a.NoteUnread(namespace, fmt.Sprintf("cannot determine which %s are missing Pods because of denials: %v", of.Resource, err))
 		return nil
 	}
 	return err
@@ -152,7 +152,7 @@ func (a *Audit) lacking(ctx context.Context, d *manifest.Document, missing int) 
 	}
 	requests, err := a.decision.Requests(d)
 	if err != nil {
-		a.NoteUnread(d.Object.Namespace, fmt.Sprintf("whether the Pods of %s are refused could not be told: %v", d.Object, err))
+		a.NoteUnread(d.Object.Namespace, fmt.Sprintf("cannot determine whether the Pods of %s would be denied: %v", d.Object, err))
 		return nil
 	}
 	for _, request := range requests {
