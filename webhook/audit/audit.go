@@ -14,7 +14,7 @@ import (
 // Audit judges page after page, and at the end what rests on all of them. It is used by
 // one goroutine.
 type Audit struct {
-	decision *Decision
+	decision *Evaluator
 	state    *state.State
 	summary  Summary
 	groups   map[key]*Release
@@ -33,7 +33,7 @@ type key struct{ namespace, release, class string }
 
 // New makes an Audit of a State that keeps nodes whole, and what is placed as far as it
 // bears tags.
-func New(decision *Decision, s *state.State) *Audit {
+func New(decision *Evaluator, s *state.State) *Audit {
 	return &Audit{decision: decision, state: s, groups: map[key]*Release{}, said: map[string]Finding{}, down: map[owner]bool{}, mended: map[owner]bool{}, exempt: map[string]int{}}
 }
 

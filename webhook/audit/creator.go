@@ -43,7 +43,7 @@ func controller(kind *schema.GroupKind) string {
 // spared finds the exemption that lets the Pods of a running workload through. Who creates them
 // follows from a built-in kind. Of others it is taken to be whom the exemption names, if that
 // says by ownerKind or podSelector which Pods it is for.
-func (d *Decision) spared(request *review.Request, labels map[string]string) (found *affinityclass.Exemption, follows bool) {
+func (d *Evaluator) spared(request *review.Request, labels map[string]string) (found *affinityclass.Exemption, follows bool) {
 	creation := affinityclass.Creation{Namespace: request.Namespace, Controller: controls(request), Labels: labels}
 	var accounts []string
 	if creation.Controller != nil {
@@ -69,7 +69,7 @@ func (d *Decision) spared(request *review.Request, labels map[string]string) (fo
 
 // running is the verdict on what runs, or is to replace it, where it would be refused but for an
 // exemption; false where that depends on who creates it, which is not known.
-func (d *Decision) running(request *review.Request, v review.Verdict) (review.Verdict, bool) {
+func (d *Evaluator) running(request *review.Request, v review.Verdict) (review.Verdict, bool) {
 	breaks := []review.Reason{review.ContractBroken, review.FenceBroken, review.ClassesConflict}
 	if !d.options.Running || !slices.Contains(breaks, v.Reason) {
 		return v, false

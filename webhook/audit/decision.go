@@ -25,19 +25,19 @@ import (
 // tell, and an exemption that could not be read may name anybody.
 const CreatorUnknown review.Reason = "CreatorUnknown"
 
-// Decision takes the production decision, package webhook/review, on objects that nobody
+// Evaluator takes the production decision, package webhook/review, on objects that nobody
 // sent just now. It is safe for concurrent use.
-type Decision struct {
+type Evaluator struct {
 	*Kinds
 	reviewer *review.Reviewer
 	sparing  *review.Reviewer // where an exemption covers anybody
-	open     *Decision        // in which Tenants have no say
+	open     *Evaluator       // in which Tenants have no say
 	state    *state.State
 	options  Options
 	begin    review.Begin
 }
 
-// Options of a Decision.
+// Options of an Evaluator.
 type Options struct {
 	review.Options
 	Mode    policy.Mode // in place of that of every namespace; empty: theirs
@@ -54,20 +54,20 @@ type Options struct {
 	serverCredentials bool // owners are read with the server's own RBAC permissions
 }
 
-// NewDecision asks a State that changes no more, by the rules that it was made with, and begin
+// NewEvaluator asks a State that changes no more, by the rules that it was made with, and begin
 // for lineage.
-func NewDecision(s *state.State, begin review.Begin, kinds *Kinds, options Options) *Decision {
+func NewEvaluator(s *state.State, begin review.Begin, kinds *Kinds, options Options) *Evaluator {
 	known := state.Fixed{State: s}
 	options.Binary, begin = s.Options().Binary, asServer(begin, options.Refusal)
-	by := func(policies review.Policies, without *Decision) *Decision {
-		return &Decision{kinds, review.New(begin, policies, options.Options), review.New(begin, sparing{policies}, options.Options), without, s, options, begin}
+	by := func(policies review.Policies, without *Evaluator) *Evaluator {
+		return &Evaluator{kinds, review.New(begin, policies, options.Options), review.New(begin, sparing{policies}, options.Options), without, s, options, begin}
 	}
 	return by(known, by(open{known}, nil))
 }
 
 // Mode is the mode by which a namespace is judged, and whether a webhook is asked there.
 // Where none is, deny shows what it would say.
-func (d *Decision) Mode(namespace string) (mode policy.Mode, governed bool) {
+func (d *Evaluator) Mode(namespace string) (mode policy.Mode, governed bool) {
 	known, governed := d.state.Policy().Namespace(namespace)
 	switch {
 	case d.options.Mode != "":
@@ -81,7 +81,7 @@ func (d *Decision) Mode(namespace string) (mode policy.Mode, governed bool) {
 
 // Never says that no webhook can be asked in a namespace, whatever label opts it in: it
 // is one of the platform's own.
-func (d *Decision) Never(namespace string) bool {
+func (d *Evaluator) Never(namespace string) bool {
 	object, ok := state.Object[*corev1.Namespace](d.state, state.Namespace, types.NamespacedName{Name: namespace})
 	if !ok {
 		return false
@@ -95,8 +95,8 @@ func (d *Decision) Never(namespace string) bool {
 
 // Verdict is what admission would say, in the mode of the namespace. An Unknown for want of
 // a read is about the rights of whoever asks here, so it carries the cluster's own words.
-func (d *Decision) Verdict(ctx context.Context, request *review.Request) review.Verdict {
-	if v, ok := d.despite(request.Namespace, func(open *Decision) review.Verdict { return open.Verdict(ctx, request) }); ok {
+func (d *Evaluator) Verdict(ctx context.Context, request *review.Request) review.Verdict {
+	if v, ok := d.despite(request.Namespace, func(open *Evaluator) review.Verdict { return open.Verdict(ctx, request) }); ok {
 		return v
 	}
 	request.Mode, _ = d.Mode(request.Namespace)
@@ -122,7 +122,7 @@ func (d *Decision) Verdict(ctx context.Context, request *review.Request) review.
 
 // failedLocally reports whether a verdict admits a Pod despite a read that failed here but may
 // succeed on the server. The Pod was not evaluated, so the verdict must not be reported as the server's.
-func (d *Decision) failedLocally(v *review.Verdict) bool {
+func (d *Evaluator) failedLocally(v *review.Verdict) bool {
 	if v.Kind != review.Warned || v.Facts.Err == nil {
 		return false
 	}
@@ -136,8 +136,8 @@ func (d *Decision) failedLocally(v *review.Verdict) bool {
 	return false
 }
 
-// by is the same Decision of Pods that an account creates.
-func (d *Decision) by(account string) *Decision {
+// by is the same Evaluator of Pods that an account creates.
+func (d *Evaluator) by(account string) *Evaluator {
 	asked := *d
 	asked.options.Creator = account
 	if d.open != nil {
@@ -148,8 +148,8 @@ func (d *Decision) by(account string) *Decision {
 
 // Anew is what admission would say of a release that were written now, in the class that it
 // stands for.
-func (d *Decision) Anew(ctx context.Context, release *lineage.Object) review.Verdict {
-	if v, ok := d.despite(release.Namespace, func(open *Decision) review.Verdict { return open.Anew(ctx, release) }); ok {
+func (d *Evaluator) Anew(ctx context.Context, release *lineage.Object) review.Verdict {
+	if v, ok := d.despite(release.Namespace, func(open *Evaluator) review.Verdict { return open.Anew(ctx, release) }); ok {
 		return v
 	}
 	written := &review.HelmRelease{}
@@ -165,7 +165,7 @@ func (d *Decision) Anew(ctx context.Context, release *lineage.Object) review.Ver
 
 // unlessExempt is the verdict where it rests on who creates the Pod. Whom it would spare
 // is found by asking the decision itself.
-func (d *Decision) unlessExempt(ctx context.Context, request *review.Request, v review.Verdict) review.Verdict {
+func (d *Evaluator) unlessExempt(ctx context.Context, request *review.Request, v review.Verdict) review.Verdict {
 	missing := d.state.Unread("", state.AffinityExemption)
 	if missing != nil && !errors.Is(missing, state.ErrNotInFiles) && spares(ctx, d.sparing, request, anybody) {
 		v.Kind, v.Reason = review.Unknown, CreatorUnknown
@@ -207,7 +207,7 @@ func someone(username string) string {
 }
 
 // Labels is what admission would change of the Pod's derived labels.
-func (d *Decision) Labels(ctx context.Context, request *review.Request) []review.PatchOp {
+func (d *Evaluator) Labels(ctx context.Context, request *review.Request) []review.PatchOp {
 	return d.reviewer.Labels(ctx, request, slices.Concat(review.ApplicationLabels(), review.ClassLabels()))
 }
 
@@ -216,7 +216,7 @@ var ErrNoPod = errors.New("it is not a Pod and has no Pod template")
 
 // Asked are the requests that admission would see for an object, or for the Pods of its
 // templates.
-func (d *Decision) Asked(document *manifest.Document) ([]*review.Request, error) {
+func (d *Evaluator) Asked(document *manifest.Document) ([]*review.Request, error) {
 	requests, err := d.Requests(document)
 	if err == nil && len(requests) == 0 {
 		err = ErrNoPod

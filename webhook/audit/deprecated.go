@@ -1,6 +1,22 @@
 package audit
 
-import "github.com/cozystack/affinityclass/affinityclass/policyreport"
+import (
+	"github.com/cozystack/affinityclass/affinityclass/policyreport"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// Decision is the former name of Evaluator.
+//
+// Deprecated: Use Evaluator.
+type Decision = Evaluator
+
+// NewDecision calls NewEvaluator.
+//
+// Deprecated: Use NewEvaluator.
+func NewDecision(s *state.State, begin review.Begin, kinds *Kinds, options Options) *Evaluator {
+	return NewEvaluator(s, begin, kinds, options)
+}
 
 // PolicyReport is the PolicyReport of one namespace.
 //

@@ -46,7 +46,7 @@ func (i *Impact) Unread(namespace string, kinds ...schema.GroupKind) {
 
 // Foretell makes the changes in the State, and says whose verdict is another one then. An error
 // is that of ctx, or says what of a change cannot be understood.
-func (i *Impact) Foretell(ctx context.Context, decision *Decision, changes ...Change) (*ImpactReport, error) {
+func (i *Impact) Foretell(ctx context.Context, decision *Evaluator, changes ...Change) (*ImpactReport, error) {
 	for _, release := range i.Releases() {
 		if !release.Release.Remote && !release.Release.Terminating && policy.OfRelease(release).Class != "" {
 			object := Object{APIVersion: state.Lookup(state.HelmRelease).GroupVersion().String(), Kind: state.HelmRelease.Kind, Namespace: release.Namespace, Name: release.Name}
@@ -54,7 +54,7 @@ func (i *Impact) Foretell(ctx context.Context, decision *Decision, changes ...Ch
 		}
 	}
 	accounts, reached := i.accounts(changes), reachedBy(i.state, changes)
-	deciders := make([]*Decision, len(accounts))
+	deciders := make([]*Evaluator, len(accounts))
 	for n, account := range accounts {
 		deciders[n] = decision.by(someone(account))
 	}
@@ -100,7 +100,7 @@ func (i *Impact) accounts(changes []Change) []string {
 // judge finds how subjects stand that share a request, by who creates them, and says whether they are
 // reached. Whom exemptions name counts only where something is wrong, and the node of a Pod only where
 // something may be told of it.
-func (i *Impact) judge(ctx context.Context, deciders []*Decision, alike []*subject, found [][]Stand, reached reached) bool {
+func (i *Impact) judge(ctx context.Context, deciders []*Evaluator, alike []*subject, found [][]Stand, reached reached) bool {
 	standOn := i.stands(alike[0], i.verdict(ctx, deciders[0], alike[0]))
 	anywhere := standOn("")
 	again, clean := reached(alike, &anywhere), anywhere.rank() == review.Clean
@@ -127,7 +127,7 @@ func (i *Impact) judge(ctx context.Context, deciders []*Decision, alike []*subje
 	return again
 }
 
-func (i *Impact) verdict(ctx context.Context, decision *Decision, s *subject) review.Verdict {
+func (i *Impact) verdict(ctx context.Context, decision *Evaluator, s *subject) review.Verdict {
 	if v, unasked := i.unasked(decision, s.object.Namespace); unasked {
 		return v
 	}
@@ -141,7 +141,7 @@ func (i *Impact) verdict(ctx context.Context, decision *Decision, s *subject) re
 }
 
 // unasked is the verdict, without a reason, in a namespace where no webhook is known to be asked.
-func (i *Impact) unasked(decision *Decision, namespace string) (review.Verdict, bool) {
+func (i *Impact) unasked(decision *Evaluator, namespace string) (review.Verdict, bool) {
 	if _, known := state.Object[*corev1.Namespace](i.state, state.Namespace, types.NamespacedName{Name: namespace}); !known {
 		return review.Verdict{Kind: review.Unknown, Message: "cannot determine whether its namespace is governed: Namespace " + namespace + " was not read"}, true
 	}

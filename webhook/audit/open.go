@@ -69,15 +69,15 @@ func unreadTenants(s *state.State, namespace string) *state.Unread {
 	return s.Unread(namespace, s.Options().Tenants.Kind().GroupKind())
 }
 
-// WithoutTenants is the Decision in which they have no say.
-func (d *Decision) WithoutTenants() *Decision { return d.open }
+// WithoutTenants is the Evaluator in which they have no say.
+func (d *Evaluator) WithoutTenants() *Evaluator { return d.open }
 
-// Reviewer is whom the Decision asks.
-func (d *Decision) Reviewer() *review.Reviewer { return d.reviewer }
+// Reviewer is whom the Evaluator asks.
+func (d *Evaluator) Reviewer() *review.Reviewer { return d.reviewer }
 
 // Able is who can judge in a namespace: where Tenants could not be read, one with whom they have
 // no say.
-func (d *Decision) Able(namespace string) *review.Reviewer {
+func (d *Evaluator) Able(namespace string) *review.Reviewer {
 	if d.open != nil && unreadTenants(d.state, namespace) != nil {
 		return d.open.reviewer
 	}
@@ -85,8 +85,8 @@ func (d *Decision) Able(namespace string) *review.Reviewer {
 }
 
 // Told is the verdict, also where Tenants could not be read.
-func (d *Decision) Told(namespace string, ask func(*review.Reviewer) review.Verdict) review.Verdict {
-	if v, unread := d.despite(namespace, func(open *Decision) review.Verdict { return ask(open.reviewer) }); unread {
+func (d *Evaluator) Told(namespace string, ask func(*review.Reviewer) review.Verdict) review.Verdict {
+	if v, unread := d.despite(namespace, func(open *Evaluator) review.Verdict { return ask(open.reviewer) }); unread {
 		return v
 	}
 	return ask(d.reviewer)
@@ -94,7 +94,7 @@ func (d *Decision) Told(namespace string, ask func(*review.Reviewer) review.Verd
 
 // despite is the verdict where Tenants could not be read: what is refused without them, else
 // that it could not be told. False where they were read.
-func (d *Decision) despite(namespace string, ask func(*Decision) review.Verdict) (review.Verdict, bool) {
+func (d *Evaluator) despite(namespace string, ask func(*Evaluator) review.Verdict) (review.Verdict, bool) {
 	missing := unreadTenants(d.state, namespace)
 	if d.open == nil || missing == nil || d.state.Unread(namespace, state.AffinityClass, state.Namespace) != nil {
 		return review.Verdict{}, false

@@ -45,7 +45,7 @@ func (e serverRefusal) Unwrap() error { return e.error }
 
 // asSent is the request, unless it is about a template of such a kind: that walk would begin above
 // the read that fails. Then it is about a Pod of it.
-func (d *Decision) asSent(request *review.Request) *review.Request {
+func (d *Evaluator) asSent(request *review.Request) *review.Request {
 	if request.Template == nil || d.options.Refusal == nil || d.options.Refusal(request.Template.Owner.GroupKind) == nil {
 		return request
 	}

@@ -79,7 +79,7 @@ func addReleaseResults(r *policyreport.Report, release *Release, result policyre
 	if release.Underived == "" {
 		return
 	}
-	result.Rule, result.Result, result.Message = review.ClassUnderived, "warn", "class not applied: "+release.Underived
+	result.Rule, result.Result, result.Message = review.ClassUnderived, "warn", "class not received: "+release.Underived
 	if release.Lost {
 		result.Result = "fail"
 	}

@@ -41,11 +41,11 @@ const (
 )
 
 // decision asks a fork of the State.
-func (r *Replica) decision(known *state.State) *Decision {
+func (r *Replica) decision(known *state.State) *Evaluator {
 	options := Options{Now: time.Now(), Running: true, serverCredentials: true}
 	options.Deployers = state.Fixed{State: known}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: known}}
-	return NewDecision(known, Once(r.Lineage, &Owners{}), KnownKinds(), options)
+	return NewEvaluator(known, Once(r.Lineage, &Owners{}), KnownKinds(), options)
 }
 
 // PolicyReports audits each governed namespace by itself and in its own mode, so that nothing in one

@@ -49,7 +49,7 @@ type Release struct {
 	Workloads []Workload `json:"workloads,omitempty"`
 	// Underived is why the release was not given the class that it names.
 	Underived string `json:"underived,omitempty"`
-	// Lost says that it cannot have it: its Pods are refused in every mode.
+	// Lost is true if the class is missing or invalid. Deny mode then rejects the Pods of the release.
 	Lost bool `json:"lost,omitempty"`
 }
 

@@ -19,7 +19,7 @@ type Standing struct {
 
 // Standings judges what was taken up as if it were created now, in the mode of its namespace.
 // Where no webhook is asked the release is known all the same.
-func (i *Impact) Standings(ctx context.Context, decision *Decision) ([]Standing, error) {
+func (i *Impact) Standings(ctx context.Context, decision *Evaluator) ([]Standing, error) {
 	found := make([]Standing, len(i.subjects))
 	i.each(ctx, func(from, to int) {
 		standOn := i.stands(i.subjects[from], decision.Verdict(ctx, i.subjects[from].request))
@@ -45,7 +45,7 @@ func (i *Impact) State() *state.State { return i.state }
 func (i *Impact) Notes() []string { return i.notes }
 
 // Lineage walks up from what stands so.
-func (i *Impact) Lineage(ctx context.Context, d *Decision, s *Standing) (*lineage.Object, lineage.Outcome) {
+func (i *Impact) Lineage(ctx context.Context, d *Evaluator, s *Standing) (*lineage.Object, lineage.Outcome) {
 	of := i.subjects[s.subject]
 	start := of.request.Subject()
 	if of.request.Template == nil {

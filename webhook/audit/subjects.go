@@ -77,7 +77,7 @@ func (i *Impact) AddHeld(held *feed.CachedObject) error {
 		i.subjects = append(i.subjects, &sibling)
 		return nil
 	}
-	i.kin = nil // those who share a request stand together: a Decision writes to it
+	i.kin = nil // those who share a request stand together: an Evaluator writes to it
 	err := i.addPod(podOf(pod))
 	if err == nil && i.last.anonymous() && len(binaryaffinity.TagsOf(pod.Labels)) == 0 { // else each is met
 		i.kin = held.Kin
@@ -87,7 +87,7 @@ func (i *Impact) AddHeld(held *feed.CachedObject) error {
 
 func (i *Impact) addTemplates(t *Templates) {
 	for _, request := range t.requests {
-		i.subjects = append(i.subjects, &subject{object: ObjectOf(&t.Owner), request: new(*request)}) // a Decision writes to it
+		i.subjects = append(i.subjects, &subject{object: ObjectOf(&t.Owner), request: new(*request)}) // an Evaluator writes to it
 	}
 	if t.err != nil { // of one object, which must not keep all others from being judged
 		i.Note(fmt.Sprintf("%s: %v", t.Owner.Object, t.err))

@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 )
 
-// A watch may put any Pod between two of a kin. A Decision writes to its request who creates the
+// A watch may put any Pod between two of a kin. An Evaluator writes to its request who creates the
 // Pod, and subjects that do not stand together are judged at the same time.
 func TestOnlyPodsThatStandTogetherShareARequest(t *testing.T) {
 	impact, kin := NewImpact(state.New(state.Options{}), KnownKinds()), new(feed.Kin)
