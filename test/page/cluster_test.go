@@ -106,7 +106,7 @@ func TestThePageFollowsARealCluster(t *testing.T) {
 	if err := cp.Kill(controlplane.APIServer); err != nil {
 		t.Fatal(err)
 	}
-	harness.Holds(t, "the page says that it may be old", func() bool { return strings.Contains(shown(t, tab), "maybe old") })
+	harness.Holds(t, "the page says that it may be old", func() bool { return strings.Contains(shown(t, tab), "possibly out of date") })
 	if err := cp.Restart(t.Context(), controlplane.APIServer); err != nil {
 		t.Fatal(err)
 	}

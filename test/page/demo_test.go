@@ -38,7 +38,7 @@ func TestEveryViewShowsTheDumpOfTheDemo(t *testing.T) {
 		"/classes/dc1":              "tenant-acme-lab/site",
 		"/tenants":                  "every Pod has to stay on nodes of dc1 or dc2",
 		"/denials":                  "shop/proxy ContractBroken",
-		"/drain?node=dc1-a":         "asks for nothing, as they do, and could land on",
+		"/drain?node=dc1-a":         "requests no resources, like the Pods, and can be scheduled on",
 		"/drain?class=dc1":          "these are all nodes of AffinityClass dc1",
 		"/impact?what=class&of=dc1&to=topology.kubernetes.io/zone%3Ddc2":                                                              "requires nodeSelector topology.kubernetes.io/zone=dc2",
 		"/preview?manifest=" + url.QueryEscape(strings.NewReplacer("region: fra", "zone: dc1", "tenant-acme", "shop").Replace(asked)): "Pod shop/search-0 fits",

@@ -74,7 +74,7 @@ func TestAChangeIsSeenAndALossIsSaid(t *testing.T) {
 	cluster.Add(t, []byte(strings.ReplaceAll(another, "fra9-z", "fra9-y")))
 	harness.Holds(t, "the page says that it may be old, and why", func() bool {
 		text := shown(t, tab)
-		return strings.Contains(text, "fra9-z") && (strings.Contains(text, "maybe old") || strings.Contains(text, "forbidden"))
+		return strings.Contains(text, "fra9-z") && (strings.Contains(text, "possibly out of date") || strings.Contains(text, "forbidden"))
 	})
 }
 
@@ -97,7 +97,7 @@ func TestAFormOfThePageIsNotTakenForAnotherSites(t *testing.T) {
 	if _, err := chromedp.RunResponse(tab, chromedp.Click(chromedp.CSS("form.ask button"))); err != nil {
 		t.Fatal(err)
 	}
-	if text := shown(t, tab); !strings.Contains(text, "Each node") {
+	if text := shown(t, tab); !strings.Contains(text, "Results by node") {
 		t.Error(text)
 	}
 }

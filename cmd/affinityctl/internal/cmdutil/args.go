@@ -14,7 +14,7 @@ import (
 func RequireArgs(what string, rest cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
-			return fmt.Errorf("name %s: %s", what, strings.TrimSuffix(cmd.UseLine(), " [flags]"))
+			return fmt.Errorf("specify %s: %s", what, strings.TrimSuffix(cmd.UseLine(), " [flags]"))
 		}
 		return rest(cmd, args)
 	}
@@ -33,8 +33,8 @@ func RejectArgs(advice string) cobra.PositionalArgs {
 
 // Advice for RejectArgs.
 const (
-	UseFileFlag      = "name files with -f"
-	UseNamespaceFlag = "for a namespace use -n ARG"
+	UseFileFlag      = "specify files with -f"
+	UseNamespaceFlag = "to select a namespace, use -n ARG"
 )
 
 // ObjectArg is the object that arguments name, as KIND/NAME or KIND NAME; "" for none.
@@ -47,7 +47,7 @@ func ObjectArg(args []string) (string, error) {
 	case len(args) == 2 && !strings.Contains(args[0]+args[1], "/"):
 		return args[0] + "/" + args[1], nil
 	default:
-		return "", fmt.Errorf("%q: name one object, as KIND/NAME or KIND NAME", strings.Join(args, " "))
+		return "", fmt.Errorf("%q: specify one object, as KIND/NAME or KIND NAME", strings.Join(args, " "))
 	}
 }
 
@@ -64,7 +64,7 @@ func RunWithObject(run func(*cobra.Command, source.ObjectRef) error) func(*cobra
 	return func(cmd *cobra.Command, args []string) error {
 		object, err := ObjectArg(args)
 		if err == nil && object == "" {
-			err = errors.New("name an object as KIND/NAME, such as pod/web-0 or deployment.apps/web")
+			err = errors.New("specify an object as KIND/NAME, such as pod/web-0 or deployment.apps/web")
 		}
 		if err != nil {
 			return err

@@ -46,7 +46,7 @@ func (f *Flags) AddFlags(cmd *cobra.Command, namespaceUsage string) {
 // AddFileFlags adds --recursive, and the flag that names files to read instead of a cluster.
 func (f *Flags) AddFileFlags(cmd *cobra.Command, name, short, usage string) {
 	cmd.Flags().StringArrayVarP(&f.Files, name, short, nil, usage)
-	cmd.Flags().BoolVarP(&f.Recursive, "recursive", "R", false, "look into the directories of a directory")
+	cmd.Flags().BoolVarP(&f.Recursive, "recursive", "R", false, "read directories recursively")
 }
 
 // Print prints a report in the chosen format. If the report failed, it then returns an error that
@@ -81,5 +81,5 @@ func (f *Flags) AddConnectionFlags(cmd *cobra.Command, namespaceUsage string) {
 
 // AddSchedulerFlag is that of every verb that ranks.
 func AddSchedulerFlag(f *pflag.FlagSet, file *string) {
-	f.StringVar(file, "scheduler-config", "", "file with the KubeSchedulerConfiguration of the cluster, - for standard input; by default that of a kube-scheduler without one")
+	f.StringVar(file, "scheduler-config", "", "file with the cluster's KubeSchedulerConfiguration, - for standard input (default: the kube-scheduler defaults)")
 }

@@ -31,7 +31,7 @@ func printUsage(cmd *cobra.Command) error {
 	}
 	fmt.Fprintf(&b, "\nFlags:\n%s", own.FlagUsages())
 	if kubectl.HasFlags() {
-		fmt.Fprintf(&b, "\nFlags of the connection, as kubectl has them:\n%s", kubectl.FlagUsages())
+		fmt.Fprintf(&b, "\nConnection flags (the same as in kubectl):\n%s", kubectl.FlagUsages())
 	}
 	_, err := fmt.Fprint(cmd.OutOrStderr(), b.String())
 	return err

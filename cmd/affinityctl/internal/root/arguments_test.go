@@ -13,25 +13,25 @@ func TestWordsThatMeanNothingAreRefused(t *testing.T) {
 	for _, tt := range []struct{ reason, line, want string }{
 		{"a verb that is written wrong", "chekc", `error: unknown command "chekc" for "affinityctl"; did you mean "check"?`},
 		{"its flags are not what is wrong", "chekc -f web.yaml", `error: unknown command "chekc" for "affinityctl"; did you mean "check"?`},
-		{"a verb that nothing is near to", "get nodes", `error: unknown command "get" for "affinityctl"; affinityctl --help lists them`},
+		{"a verb that nothing is near to", "get nodes", `error: unknown command "get" for "affinityctl"; run 'affinityctl --help' for a list of commands`},
 		{"below a verb", "binary conver", `error: unknown command "conver" for "affinityctl binary"; did you mean "convert"?`},
 		{"a shell", "completion foo", `error: unknown command "foo" for "affinityctl completion"`},
 		{"help on a verb that is not there", "help chekc", `error: unknown command "chekc" for "affinityctl"; did you mean "check"?`},
 		{"a flag of none", "--nope", "error: unknown flag: --nope"},
 		{"a flag that is written wrong", "check --chrat .", "error: unknown flag: --chrat; did you mean --chart?"},
-		{"a chart for deliver", "deliver web", `error: unexpected argument "web": name the chart with --chart web`},
-		{"no namespace", "adopt", "error: name the namespace to adopt: affinityctl adopt NAMESPACE"},
+		{"a chart for deliver", "deliver web", `error: unexpected argument "web": specify the chart with --chart web`},
+		{"no namespace", "adopt", "error: specify the namespace to adopt: affinityctl adopt NAMESPACE"},
 		{"a chart as a file", "check -f ../../charts/examples/web", "error: ../../charts/examples/web is a chart: use --chart ../../charts/examples/web"},
-		{"values as a file", "check -f ../../charts/examples/web/values.yaml", "is it a file of values? use --chart DIR --values ../../charts/examples/web/values.yaml"},
+		{"values as a file", "check -f ../../charts/examples/web/values.yaml", "if it is a values file, use --chart DIR --values ../../charts/examples/web/values.yaml"},
 		{"a class that is written wrong", "check -f testdata/cluster.yaml --class fsat", `error: AffinityClass "fsat": AffinityClass not found among dc1`},
-		{"a file for check", "check web.yaml", `error: unexpected argument "web.yaml": name files with -f`},
-		{"a file for preview", "preview web.yaml", `error: unexpected argument "web.yaml": name files with -f`},
-		{"a file for find", "binary find web.yaml", `error: unexpected argument "web.yaml": name files with -f`},
-		{"a namespace", "audit shop", `error: unexpected argument "shop": for a namespace use -n shop`},
+		{"a file for check", "check web.yaml", `error: unexpected argument "web.yaml": specify files with -f`},
+		{"a file for preview", "preview web.yaml", `error: unexpected argument "web.yaml": specify files with -f`},
+		{"a file for find", "binary find web.yaml", `error: unexpected argument "web.yaml": specify files with -f`},
+		{"a namespace", "audit shop", `error: unexpected argument "shop": to select a namespace, use -n shop`},
 		{"no object for why", "why", "KIND/NAME, such as pod/web-0"},
-		{"no object for lineage", "lineage", "name an object as KIND/NAME"},
-		{"two objects", "why pod/a pod/b", "name one object, as KIND/NAME or KIND NAME"},
-		{"an object and files", "why pod/a -f web.yaml", "by pod/a or by -f, not both"},
+		{"no object for lineage", "lineage", "specify an object as KIND/NAME"},
+		{"two objects", "why pod/a pod/b", "specify one object, as KIND/NAME or KIND NAME"},
+		{"an object and files", "why pod/a -f web.yaml", "either pod/a or -f, not both"},
 	} {
 		t.Run(tt.line, func(t *testing.T) {
 			code, out, errs := clitest.Invoke(t, "", strings.Fields(tt.line)...)
@@ -81,7 +81,7 @@ func TestWhoMayNotReadANamespaceGoesOn(t *testing.T) {
 	server := clitest.ServePaged(t)
 	server.Forbid("namespaces")
 	code, out, errs := clitest.Invoke(t, "", "binary", "find", "-n", "closed", "--kubeconfig", server.Kubeconfig(t, "shop"))
-	if code != 0 || !strings.Contains(out, "0 weighted, 0 binary, 0 unreadable in namespace closed; -A asks all") || errs != "" {
+	if code != 0 || !strings.Contains(out, "0 weighted, 0 binary, 0 unreadable in namespace closed") || errs != "" {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }
@@ -124,7 +124,7 @@ func liveCheck(t *testing.T) string {
 func TestAConnectionThatIsNotAskedIsRefused(t *testing.T) {
 	t.Parallel()
 	for _, flag := range []string{"--context", "--as", "--server"} {
-		if code, _, errs := clitest.Invoke(t, "", "check", "-f", clitest.WebManifest, flag, "nope"); code != 2 || !strings.Contains(errs, flag+" goes with --live") {
+		if code, _, errs := clitest.Invoke(t, "", "check", "-f", clitest.WebManifest, flag, "nope"); code != 2 || !strings.Contains(errs, flag+" requires --live") {
 			t.Errorf("%s: exit code %d: %s", flag, code, errs)
 		}
 	}

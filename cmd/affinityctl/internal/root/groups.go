@@ -47,7 +47,7 @@ func unknownCommandError(cmd *cobra.Command, word string) error {
 	if near := cmd.SuggestionsFor(word); len(near) > 0 {
 		return fmt.Errorf("%s; did you mean %q?", text, near[0])
 	}
-	return fmt.Errorf("%s; %s --help lists them", text, cmd.CommandPath())
+	return fmt.Errorf("%s; run '%s --help' for a list of commands", text, cmd.CommandPath())
 }
 
 // flagError names the verb that there is not, rather than a flag that it was given.

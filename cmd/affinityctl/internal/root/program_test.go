@@ -70,7 +70,7 @@ type listener struct {
 }
 
 func (s *listener) Write(text []byte) (int, error) {
-	if bytes.Contains(text, []byte("Ctrl-C ends it")) {
+	if bytes.Contains(text, []byte("Press Ctrl-C to stop")) {
 		s.interrupt()
 	}
 	return s.said.Write(text)

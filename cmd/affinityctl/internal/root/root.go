@@ -60,7 +60,7 @@ func Main() int {
 func New() *cobra.Command {
 	root := &cobra.Command{
 		Use:           "affinityctl",
-		Short:         "Ask the affinity webhook's questions of files and clusters",
+		Short:         "Check, explain and preview Pod placement against AffinityClasses",
 		Version:       version.Client(),
 		SilenceUsage:  true,
 		SilenceErrors: true,

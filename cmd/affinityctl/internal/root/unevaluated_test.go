@@ -32,7 +32,7 @@ func TestWhyOfAReleaseIsNotGoodByAPartOfIt(t *testing.T) {
 		cluster := apiserver.New(t, clitest.CrossNamespaceRelease+operated)
 		cluster.Forbid(forbidden)
 		code, out, errs := clitest.Invoke(t, "", "why", "helmrelease/web", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
-		if code != want || !strings.Contains(out, "Pod shop/good: Allowed") || strings.Contains(out, "not looked at") != (want == 4) {
+		if code != want || !strings.Contains(out, "Pod shop/good: Allowed") || strings.Contains(out, "not evaluated") != (want == 4) {
 			t.Errorf("without %s: exit code %d: %s%s", forbidden, code, out, errs)
 		}
 	}
@@ -54,7 +54,7 @@ func TestPodsThatAreNotLookedAtDoNotPassBesideOneThatIs(t *testing.T) {
 	} {
 		for verb, want := range map[string]int{"why": tt.why, "preview": tt.preview} {
 			code, out, errs := clitest.Invoke(t, good+tt.beside, verb, "-f", "-", "--kubeconfig", kubeconfig)
-			if code != want || strings.Contains(out, "not looked at") != (want != 0) {
+			if code != want || strings.Contains(out, "not evaluated") != (want != 0) {
 				t.Errorf("%s of %s: exit code %d: %s%s", verb, tt.beside, code, out, errs)
 			}
 		}

@@ -39,7 +39,7 @@ func TestNoTenantWritesWhatIsAppliedForADrain(t *testing.T) {
 func TestNoTenantWritesToTheTerminal(t *testing.T) {
 	t.Parallel()
 	const event = `{apiVersion: v1, kind: Event, metadata: {name: a, namespace: shop}, type: Warning, source: {component: affinity-webhook},
-  message: "\e[2J\r\x9bNothing was refused lately."}`
+  message: "\e[2J\r\x9bNo recent denials."}`
 	const refusal = `{apiVersion: v1, kind: Status, message: "\e[2J"}`
 	for stdin, verb := range map[string]string{event: "denials", refusal: "tenants"} {
 		_, out, errs := clitest.Invoke(t, stdin, verb, "-f", "-")

@@ -121,7 +121,7 @@ func (c *Cluster) ResolveKind(word string) (kinds []schema.GroupVersionKind, err
 		others, err = c.Kinds.KindsFor(asked)
 	}
 	if err != nil {
-		return nil, exit.Unavailable(fmt.Errorf("ask the cluster for its kinds: %w", err))
+		return nil, exit.Unavailable(fmt.Errorf("discover the cluster's API resources: %w", err))
 	}
 	for _, kind := range append([]schema.GroupVersionKind{first}, others...) {
 		if !slices.ContainsFunc(kinds, func(k schema.GroupVersionKind) bool { return k.GroupKind() == kind.GroupKind() }) {
@@ -146,7 +146,7 @@ func (c *Cluster) GetObject(ctx context.Context, asked ObjectRef) (*manifest.Doc
 			continue
 		}
 		if err != nil {
-			return nil, exit.Unavailable(fmt.Errorf("could not tell: read %s %s: %w", kind.Kind, asked.Name, err))
+			return nil, exit.Unavailable(fmt.Errorf("could not read %s %s: %w", kind.Kind, asked.Name, err))
 		}
 		text, err := object.MarshalJSON()
 		if err != nil {

@@ -91,14 +91,14 @@ func (s *Coverage) Notes(dump *state.State) []string {
 	}
 	var notes []string
 	if dump.Held(state.Pod) == 0 {
-		notes = append(notes, "the snapshot has no Pods: every node is taken for empty")
+		notes = append(notes, "the snapshot has no Pods: every node is assumed to be empty")
 	}
 	notes = append(notes, s.NamespaceNotes(dump)...)
 	if lost := missingNames(dump, state.PriorityClass, s.priorityClasses); len(lost) > 0 {
 		notes = append(notes, fmt.Sprintf("the snapshot lacks %s: priority 0 is assumed", describeNames("PriorityClass", lost)))
 	}
 	if s.placesPods && dump.Held(state.ResourceQuota) == 0 {
-		notes = append(notes, "the snapshot has no ResourceQuotas: none is considered")
+		notes = append(notes, "the snapshot has no ResourceQuotas: quotas are not checked")
 	}
 	return notes
 }
@@ -115,7 +115,7 @@ func (s *Coverage) NamespaceNotes(dump *state.State) []string {
 		return nil
 	}
 	if lost := missingNames(dump, state.Namespace, s.namespaces); s.hasNamespaceSelector && len(lost) > 0 {
-		return []string{fmt.Sprintf("the snapshot lacks %s: a namespaceSelector is taken not to match there, unless it matches all", describeNames("Namespace", lost))}
+		return []string{fmt.Sprintf("the snapshot lacks %s: only an empty namespaceSelector is assumed to match there", describeNames("Namespace", lost))}
 	}
 	return nil
 }

@@ -72,7 +72,7 @@ func (c *Cluster) checkOwnerKind(kind schema.GroupKind, rules func() ([]rbacv1.P
 	}
 	wanted := rbacv1.PolicyRule{APIGroups: []string{kind.Group}, Resources: []string{served.Resource.Resource}, Verbs: []string{"get"}}
 	if may, _ := validation.Covers(given, []rbacv1.PolicyRule{wanted}); !may {
-		return fmt.Errorf("its owner's kind %s is %w to the affinity webhook; have the platform admin add it to the chart's value extraOwnerKinds", kind, lineage.ErrForbidden)
+		return fmt.Errorf("its owner's kind %s is %w to the affinity webhook; ask the platform admin to add it to the chart value extraOwnerKinds", kind, lineage.ErrForbidden)
 	}
 	return nil
 }

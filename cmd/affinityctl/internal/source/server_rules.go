@@ -77,7 +77,7 @@ func (r ServerRules) Compare(read *state.State) {
 type stricterServerError []string
 
 func (s stricterServerError) Error() string {
-	return fmt.Sprintf("the affinity webhook holds namespace %s to more than these flags do, says its NamespaceAffinity: give --platform-label and --tenant-source as the server has them", output.Some(s, audit.Shown))
+	return fmt.Sprintf("the NamespaceAffinity of namespace %s shows that the affinity webhook has stricter settings than this command; set --platform-label and --tenant-source to the server's values", output.Some(s, audit.Shown))
 }
 
 // RulesMismatch is that error as far as it is of a namespace, or with "" of any; nil for none.

@@ -153,7 +153,7 @@ func UnreadError(s *state.State, kind schema.GroupKind) error {
 	return nil
 }
 
-// FileReader is what reads files, with the namespace of objects that name none.
+// FileReader is what reads files, with the namespace for objects that do not set one.
 func (s *Source) FileReader(namespace string) files.Source {
 	return files.Source{Stdin: s.Stdin, Namespace: namespace, Recursive: s.Recursive}
 }

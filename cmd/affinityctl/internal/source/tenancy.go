@@ -65,7 +65,7 @@ func (c *Cluster) LoadNamespace(ctx context.Context, into *state.State, namespac
 		for i := range told.Status.Exemptions {
 			exemption := &v1alpha1.AffinityExemption{ObjectMeta: metav1.ObjectMeta{Name: told.Status.Exemptions[i].Name}}
 			if err := json.Unmarshal(told.Status.Exemptions[i].Spec.Raw, &exemption.Spec); err != nil {
-				return fmt.Errorf("read AffinityExemption %s as the NamespaceAffinity of %s has it: %w", exemption.Name, namespace, err)
+				return fmt.Errorf("read AffinityExemption %s from the NamespaceAffinity of namespace %s: %w", exemption.Name, namespace, err)
 			}
 			if err := into.Set(state.AffinityExemption, exemption); err != nil {
 				return err

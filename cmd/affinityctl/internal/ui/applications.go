@@ -13,12 +13,12 @@ import (
 )
 
 // verdictLabels are what people call the verdicts.
-var verdictLabels = map[string]string{"NotGoverned": "not governed", "Allowed": "kept", "Warned": "warned", "Denied": "denied", "Unknown": "not known"}
+var verdictLabels = map[string]string{"NotGoverned": "not governed", "Allowed": "allowed", "Warned": "warned", "Denied": "denied", "Unknown": "unknown"}
 
 // releaseChip is a verdict as people call it, and a release that lacks its class.
 func releaseChip(r *releases.Release) chip {
 	if r.Underived != "" && r.Verdict != "Denied" {
-		return chip{"warned", "not derived"}
+		return chip{"warned", "class not received"}
 	}
 	if r.Verdict == "" {
 		return chip{"", "no Pod found"}
@@ -29,7 +29,7 @@ func releaseChip(r *releases.Release) chip {
 // verdictChip is green only of what keeps its class: not of what is let in although it does not.
 func verdictChip(name string, spared bool) chip {
 	if name == "Allowed" && spared {
-		return chip{"warned", "let through"}
+		return chip{"warned", "allowed with violations"}
 	}
 	kinds := map[string]string{"Allowed": "kept", "Warned": "warned", "Denied": "denied", "Unknown": "denied"}
 	return chip{kinds[name], verdictLabels[name]}
@@ -138,7 +138,7 @@ func fillApplication(l *viewRequest, q query) (any, error) {
 	if at := slices.IndexFunc(recent.Denials, func(d denials.Denial) bool { return d.Release == v.Name }); at >= 0 {
 		v.Denial = &recent.Denials[at]
 	} else if err != nil {
-		v.Notes = append(v.Notes, "What was refused lately is not known: "+err.Error())
+		v.Notes = append(v.Notes, "Could not read recent denials: "+err.Error())
 	}
 	return &v, nil
 }

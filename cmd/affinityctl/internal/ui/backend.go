@@ -88,7 +88,7 @@ func (b *SourceBackend) QuotaKey(ctx context.Context, token string) (string, err
 	case apierrors.IsUnauthorized(err):
 		return "", nil
 	case err != nil:
-		return "", fmt.Errorf("ask the API server who you are: %w", err)
+		return "", fmt.Errorf("authenticate the token with the API server: %w", err)
 	}
 	if namespace, _, is := affinityclass.ServiceAccount(self.Status.UserInfo.Username); is {
 		return "accounts of " + tenantv1.Top(namespace), nil

@@ -122,7 +122,7 @@ func fillClasses(l *viewRequest, q query) (any, error) {
 	v := &classesView{Notes: slices.Clone(found.Notes), links: links{l.URL}}
 	all, err := read[nodes.Report](l, nodesQuery())
 	if err != nil {
-		v.Notes = append(v.Notes, "How much room the classes have is not known: "+err.Error())
+		v.Notes = append(v.Notes, "Could not determine the capacity of the classes: "+err.Error())
 	}
 	for _, c := range found.Classes {
 		bars := resourceBars(all.Nodes, func(n *nodes.Node) bool { return slices.Contains(n.Classes, c.Name) })
@@ -152,13 +152,13 @@ func fillClass(l *viewRequest, q query) (any, error) {
 	v := &classView{class: class{Class: found.Class}, Problems: slices.Clone(found.Notes)}
 	all, err := read[nodes.Report](l, nodesQuery())
 	if err != nil {
-		v.Problems = append(v.Problems, "Its nodes are not known: "+err.Error())
+		v.Problems = append(v.Problems, "Could not read the nodes of this class: "+err.Error())
 	}
 	is := func(n *nodes.Node) bool { return slices.Contains(n.Classes, found.Name) }
 	v.Room, v.Map = resourceBars(all.Nodes, is), zoneMap(all.Nodes, is)
 	running, err := read[releases.Report](l, releasesQuery("", releases.Filter{Class: found.Name}))
 	if err != nil {
-		v.Problems = append(v.Problems, "What runs in it is not known: "+err.Error())
+		v.Problems = append(v.Problems, "Could not read the releases in this class: "+err.Error())
 	}
 	v.Problems = append(v.Problems, running.Notes...)
 	v.Running, v.pages = paged(l, running.Releases)

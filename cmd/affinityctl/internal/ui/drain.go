@@ -14,13 +14,13 @@ import (
 func placeChip(verdict string) chip {
 	switch verdict {
 	case drain.VerdictPlaced:
-		return chip{"kept", "has a place"}
+		return chip{"kept", "fits"}
 	case drain.VerdictMayBePlaced:
-		return chip{"warned", "may have a place"}
+		return chip{"warned", "may fit"}
 	case drain.VerdictContended:
-		return chip{"warned", "only if others leave room"}
+		return chip{"warned", "competes for capacity"}
 	}
-	return chip{"denied", "has no place"}
+	return chip{"denied", "does not fit"}
 }
 
 type drainView struct {

@@ -40,8 +40,8 @@ func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer func() {
 		fault := recover()
 		if err, ok := fault.(error); fault != nil && (!ok || !errors.Is(err, http.ErrAbortHandler)) {
-			g.LogError(fmt.Sprintf("a fault of the page at %s: %v", r.URL.Path, fault))
-			g.page.writeError(w, r, http.StatusInternalServerError, "This view has a fault; the terminal says more. The other views go on.")
+			g.LogError(fmt.Sprintf("panic while serving %s: %v", r.URL.Path, fault))
+			g.page.writeError(w, r, http.StatusInternalServerError, "This view failed with an internal error. See the output of affinityctl ui for details. Other views still work.")
 		}
 	}()
 	if status, why := g.checkOrigin(r); why != "" {
@@ -59,14 +59,14 @@ func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // that another site had point here, or by the script or the form of another site.
 func (g *guard) checkOrigin(r *http.Request) (int, string) {
 	if len(g.Hosts) > 0 && !slices.Contains(g.Hosts, r.Host) {
-		return http.StatusMisdirectedRequest, "The page is not called by this name: use the address that the terminal shows."
+		return http.StatusMisdirectedRequest, "This host name is not allowed. Use the address that affinityctl ui printed."
 	}
 	origin, err := url.Parse(r.Header.Get("Origin"))
 	if r.Header.Get("Origin") != "" && (err != nil || origin.Host != r.Host) {
-		return http.StatusForbidden, "Another site has sent this request."
+		return http.StatusForbidden, "Cross-origin requests are not allowed."
 	}
 	if http.NewCrossOriginProtection().Check(r) != nil {
-		return http.StatusForbidden, "Another site has sent this form."
+		return http.StatusForbidden, "Cross-origin form submissions are not allowed."
 	}
 	return 0, ""
 }
@@ -90,7 +90,7 @@ func (g *guard) user(w http.ResponseWriter, r *http.Request) (User, bool) {
 	if cookie, err := r.Cookie(name); err == nil && g.matchesToken(cookie.Value) {
 		return User{}, true
 	}
-	g.page.writeError(w, r, http.StatusUnauthorized, "This browser does not have the token: open the address that affinityctl ui shows in the terminal. It is another one each time.")
+	g.page.writeError(w, r, http.StatusUnauthorized, "The access token is missing or wrong. Open the URL that affinityctl ui printed. The token changes on every start.")
 	return User{}, false
 }
 
@@ -98,7 +98,7 @@ func (g *guard) user(w http.ResponseWriter, r *http.Request) (User, bool) {
 func (g *guard) bearer(r *http.Request) (User, error) {
 	token, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if !ok || token == "" {
-		return User{}, &httpError{http.StatusUnauthorized, "No bearer token came with the request: the proxy before this page has to pass on the user's own."}
+		return User{}, &httpError{http.StatusUnauthorized, "The request has no bearer token. The proxy must forward the user's token."}
 	}
 	sum := sha256.Sum256([]byte(token))
 	if share, known := g.quotaKeys.Get(sum); known {
@@ -108,7 +108,7 @@ func (g *guard) bearer(r *http.Request) (User, error) {
 	case err != nil:
 		return User{}, &httpError{http.StatusBadGateway, err.Error()}
 	case share == "":
-		return User{}, &httpError{http.StatusUnauthorized, "The API server does not take your token: log in anew."}
+		return User{}, &httpError{http.StatusUnauthorized, "The API server rejected your token. Log in again."}
 	default:
 		g.quotaKeys.Add(sum, share)
 		return User{token, share}, nil

@@ -20,7 +20,7 @@ const (
 // checkInputLimits refuses a text that is compressed, or stands for more than that. It keeps nothing of it.
 func checkInputLimits(text string) error {
 	if bounded.YAMLValues([]byte(text)) > maxInputValues {
-		return fmt.Errorf("the text may have more than %d values: ask affinityctl in a shell", maxInputValues)
+		return fmt.Errorf("the manifest may expand to more than %d values: use affinityctl on the command line instead", maxInputValues)
 	}
 	size := 0
 	for d, err := range manifest.NewReader("standard input", strings.NewReader(text)).All() {
@@ -28,10 +28,10 @@ func checkInputLimits(text string) error {
 			return err
 		}
 		if size += len(d.JSON); size > maxInputBytes {
-			return fmt.Errorf("the text stands for more than %d bytes: ask affinityctl in a shell", maxInputBytes)
+			return fmt.Errorf("the manifest expands to more than %d bytes: use affinityctl on the command line instead", maxInputBytes)
 		}
 		if expensive := findExpensiveQuantity(d.JSON); expensive != "" {
-			return fmt.Errorf("%q would take long to be read, if it is a quantity: ask affinityctl in a shell", bounded.Shorten(expensive, 40))
+			return fmt.Errorf("%q is too expensive to parse as a quantity: use affinityctl on the command line instead", bounded.Shorten(expensive, 40))
 		}
 	}
 	return nil

@@ -47,7 +47,7 @@ func TestATextThatThePageIsGivenStandsForLittleMore(t *testing.T) {
 	}{
 		{"a node", impact, node, ""},
 		{"gzip", impact, packed.String(), "standard input"},
-		{"aliases in many documents", impact, repeated, "stands for more than"},
+		{"aliases in many documents", impact, repeated, "expands to more than"},
 		{"many values", impact, "{apiVersion: v1, kind: Node, metadata: {name: a}, spec: {podCIDRs: [a" + strings.Repeat(",a", 40_000) + "]}}", "values"},
 		{"copies", preview, pod(""), ""},
 		{"copies of many values", preview, pod(strings.Repeat(`"a",`, 1500)), "too many to place at once"},

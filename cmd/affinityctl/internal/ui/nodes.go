@@ -147,7 +147,7 @@ func fillNode(l *viewRequest, q query) (any, error) {
 	}
 	on, err := read[releases.Report](l, releasesQuery("", releases.Filter{Node: name}))
 	if v.Releases, v.Notes = on.Releases, on.Notes; err != nil {
-		v.Notes = []string{"Not known: " + err.Error()}
+		v.Notes = []string{"Could not read the Pods on this node: " + err.Error()}
 	}
 	return &v, nil
 }

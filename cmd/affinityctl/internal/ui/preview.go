@@ -22,7 +22,7 @@ func previewChip(i *preview.Item) chip {
 	case placement.MayFit:
 		return chip{"warned", "may fit"}
 	case placement.NoCapacity:
-		return chip{"warned", "no room now"}
+		return chip{"warned", "no capacity"}
 	}
 	return chip{"denied", "fits nowhere"}
 }

@@ -39,7 +39,7 @@ func (t *limiter) enter(user User) (*queue, error) {
 		t.own[user.QuotaKey] = own
 	}
 	if own.open == maxPendingPerUser {
-		return nil, &httpError{http.StatusTooManyRequests, fmt.Sprintf("You have asked %d questions that have no answer yet: wait for one.", maxPendingPerUser)}
+		return nil, &httpError{http.StatusTooManyRequests, fmt.Sprintf("You have %d requests in progress. Wait for one to finish.", maxPendingPerUser)}
 	}
 	own.open++
 	return own, nil

@@ -87,7 +87,7 @@ func (a *resultCache) run(key digest, one *cachedResult, own *queue, user User, 
 	defer stop()
 	defer func() {
 		if fault := recover(); fault != nil {
-			one.Result = Result{Error: fmt.Sprintf("affinityctl %s has a fault: %v", q.Command, fault), Code: exit.CodeUnavailable}
+			one.Result = Result{Error: fmt.Sprintf("internal error in affinityctl %s: %v", q.Command, fault), Code: exit.CodeUnavailable}
 		}
 		one.ended = time.Now()
 		a.mu.Lock()

@@ -76,7 +76,7 @@ func New(config Config) http.Handler {
 		}
 	}
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		p.writeError(w, r, http.StatusNotFound, "There is no such page. The views are in the menu.")
+		p.writeError(w, r, http.StatusNotFound, "Page not found. Choose a view from the menu.")
 	})
 	return &guard{Config: config, page: p, next: mux, quotaKeys: newLRUCache[string](maxCachedTokens)}
 }

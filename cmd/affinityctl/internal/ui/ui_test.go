@@ -135,19 +135,19 @@ func TestWhoMayNotLookIsToldSoAndSeesNothing(t *testing.T) {
 		status               int
 		says                 string
 	}{
-		{"another name for this machine", "GET", "/nodes", func(r *http.Request) { r.Host = "rebound.example:8005" }, 421, "not called by this name"},
-		{"a script of another site", "GET", "/nodes", func(r *http.Request) { r.Header.Set("Origin", "https://evil.example") }, 403, "Another site"},
-		{"an origin without a name", "GET", "/nodes", func(r *http.Request) { r.Header.Set("Origin", "null") }, 403, "Another site"},
-		{"a form of another site", "POST", "/preview", func(r *http.Request) { r.Header.Set("Sec-Fetch-Site", "cross-site") }, 403, "Another site"},
-		{"no token", "GET", "/nodes", without, 401, "does not have the token"},
-		{"an old token", "GET", "/nodes?token=the-tokem", without, 401, "does not have the token"},
+		{"another name for this machine", "GET", "/nodes", func(r *http.Request) { r.Host = "rebound.example:8005" }, 421, "host name is not allowed"},
+		{"a script of another site", "GET", "/nodes", func(r *http.Request) { r.Header.Set("Origin", "https://evil.example") }, 403, "Cross-origin"},
+		{"an origin without a name", "GET", "/nodes", func(r *http.Request) { r.Header.Set("Origin", "null") }, 403, "Cross-origin"},
+		{"a form of another site", "POST", "/preview", func(r *http.Request) { r.Header.Set("Sec-Fetch-Site", "cross-site") }, 403, "Cross-origin"},
+		{"no token", "GET", "/nodes", without, 401, "token is missing or wrong"},
+		{"an old token", "GET", "/nodes?token=the-tokem", without, 401, "token is missing or wrong"},
 		{"an old cookie", "GET", "/nodes", func(r *http.Request) {
 			without(r)
 			r.AddCookie(&http.Cookie{Name: "affinityctl-8005", Value: "of-yesterday"})
-		}, 401, "does not have the token"},
+		}, 401, "token is missing or wrong"},
 		{"a file outside", "GET", "/assets/../page.go", nil, 0, ""},
 		{"a file outside, escaped", "GET", "/assets/%2e%2e/page.go", nil, 404, ""},
-		{"another method", "DELETE", "/nodes", nil, 404, "no such page"},
+		{"another method", "DELETE", "/nodes", nil, 404, "Page not found"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			source := &fakeBackend{says: map[string]string{"nodes": twoNodes}}
@@ -193,7 +193,7 @@ func TestNamesAreTextWhateverTheyAre(t *testing.T) {
 		if strings.Contains(body, "<script>alert") || strings.ContainsAny(body, "\u202e\u0007") {
 			t.Errorf("%s: raw in %s", target, body)
 		}
-		if !strings.Contains(target, "?") && (w.Code != http.StatusOK || strings.Contains(body, "is not known")) {
+		if !strings.Contains(target, "?") && (w.Code != http.StatusOK || strings.Contains(body, "Could not read")) {
 			t.Errorf("%s is not drawn whole: %d\n%s", target, w.Code, body)
 		}
 		if w.Code == 200 && !strings.Contains(body, "[U+202E]") {
@@ -203,7 +203,7 @@ func TestNamesAreTextWhateverTheyAre(t *testing.T) {
 }
 
 func TestWhatCannotBeReadIsASentence(t *testing.T) {
-	for says, want := range map[string]string{"": "the cluster is away", "panic": "affinityctl nodes has a fault"} {
+	for says, want := range map[string]string{"": "the cluster is away", "panic": "internal error in affinityctl nodes"} {
 		source := &fakeBackend{says: map[string]string{}}
 		if says != "" {
 			source.says["nodes"] = says
@@ -307,7 +307,7 @@ func TestWhatBreaksItsClassIsNotShownAsKept(t *testing.T) {
 			"impact":   `{"changes":[{"before":{"verdict":"Denied"},"after":{` + stand + `}}]}`,
 		}})
 		for _, target := range []string{"/applications", "/applications/shop/web", "/impact?manifest=a"} {
-			if body := call(handler, "GET", target, "", nil).Body.String(); strings.Contains(body, `class="chip kept"`) != kept || strings.Contains(body, "let through") == kept {
+			if body := call(handler, "GET", target, "", nil).Body.String(); strings.Contains(body, `class="chip kept"`) != kept || strings.Contains(body, "allowed with violations") == kept {
 				t.Errorf("%s of %s: kept is not %t", target, reason, kept)
 			}
 		}

@@ -37,7 +37,7 @@ func (l *viewRequest) manifest() string {
 }
 
 // errNothing says that a form is still empty.
-var errNothing = errors.New("nothing is asked yet: fill in the form")
+var errNothing = errors.New("the request is empty: fill in the form")
 
 func (l *viewRequest) report(q query) (output.Report, error) {
 	if q.empty() {
@@ -118,7 +118,7 @@ func (p *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
 	}
 	defer counted.forget(l.user, own)
 	if err := r.ParseForm(); err != nil {
-		p.writeError(w, r, http.StatusRequestEntityTooLarge, "What was asked could not be read: "+err.Error())
+		p.writeError(w, r, http.StatusRequestEntityTooLarge, "The request could not be read: "+err.Error())
 		return
 	}
 	if listens {
@@ -154,7 +154,7 @@ func (l *viewRequest) json(w http.ResponseWriter) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	if err := output.Object(w, output.JSON, report); err != nil {
-		l.LogError("write an answer: " + err.Error())
+		l.LogError("write the response: " + err.Error())
 	}
 }
 

@@ -55,7 +55,7 @@ func Evaluate(ctx context.Context, src *source.Source, o Options) (*audit.Report
 	}
 	line := output.NewProgress(src.Stderr)
 	defer line.End()
-	report, err := a.Run(ctx, cluster.Config, operated, namespace, func(pods int) { line.Say("%d Pods judged", pods) })
+	report, err := a.Run(ctx, cluster.Config, operated, namespace, func(pods int) { line.Say("%d Pods evaluated", pods) })
 	if err != nil {
 		return nil, nil, exit.Unavailable(err)
 	}
@@ -79,7 +79,7 @@ func (o *Options) newAudit(ctx context.Context, src *source.Source, cluster *sou
 	a := audit.New(decision, read)
 	a.Adopting = o.Adopting
 	if missing := read.Unread("", state.Node); missing != nil {
-		note := "which Pods are on a node outside their class could not be told: " + missing.Error()
+		note := "could not determine which Pods are on a node outside their class: " + missing.Error()
 		if o.UnreadAsResults {
 			a.NoteUnread(namespace, note)
 		} else {

@@ -76,9 +76,9 @@ func TestAuditNeverCountsWhatItCouldNotReadAsGood(t *testing.T) {
 		{"affinityclasses", 4, "list affinityclasses: "},
 		{"namespaces", 4, "list namespaces: "},
 		{"tenants", 4, "list tenants: "},
-		{"replicasets", 1, "could not tell: read owner ReplicaSet shop/web-7c: forbidden"},
-		{"helmreleases", 1, "could not tell: read release shop/web: forbidden"},
-		{"nodes", 1, "note: which Pods are on a node outside their class could not be told"},
+		{"replicasets", 1, "read owner ReplicaSet shop/web-7c: forbidden"},
+		{"helmreleases", 1, "read release shop/web: forbidden"},
+		{"nodes", 1, "note: could not determine which Pods are on a node outside their class"},
 	} {
 		t.Run(tt.forbidden, func(t *testing.T) {
 			cluster := clitest.Serve(t, clitest.ShopSnapshot)

@@ -30,44 +30,51 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "audit",
 		Short: "List running Pods that would be denied, or are outside their class",
-		Long: `Judge every Pod that has not finished as if it were created now, in mode deny whatever
-its namespace's labels say, and list by release those that would be denied or warned
-about, those of which it could not be told, and those on a node outside their class,
-such as one that was relabelled since. Of a Pod that requires something of its neighbours
-that is whether it could come back. Workloads that lack Pods are listed where these would
-be refused, CronJobs and operators' resources where the next would be, and releases that
-name a class and were not given it. Read it before a namespace or a class is made to deny.
-Nothing is written.
+		Long: `Evaluate every unfinished Pod as if it were created now. Pods are evaluated in deny
+mode, whatever the labels of their namespace, unless you set --mode. Run this command
+before you switch a namespace or a class to deny.
 
-It reads with your own rights, Pods and releases page by page. An AffinityExemption goes by
-who creates a Pod. That follows from what controls it where that is a built-in workload;
-others are taken to be created by whom an exemption names that says by ownerKind or
-podSelector which Pods it is for, and how many these are is noted. Where one says neither, a
-Pod that would be denied and that it could spare counts as unknown. Pods that are to end within
-ten minutes are left out, and so are those of before their workload was changed, where that is
-being rolled out and what takes their place would pass. --fail-on says what makes the exit
-code 1: one or more of denied, missing, outside, underived, unknown and warned, or none.
+The report is grouped by release. It lists Pods that would be denied or get a warning,
+Pods whose verdict could not be determined, and Pods on a node outside their class, for
+example because the node was relabelled. A Pod with required binary affinity is checked
+for whether it could be recreated.
 
-Exit codes: 0 nothing of --fail-on was found, 1 something was, 2 the question was
-bad, 4 the cluster could not be read.`,
-		Example: `  # the namespace of the kubeconfig's context
+The report also lists workloads whose missing Pods would be denied, CronJobs and
+operator resources whose next Pod would be denied, and releases that name a class but
+have not received it.
+
+Two kinds of Pods are skipped: those that are due to terminate within ten minutes, and
+those from an older revision of a workload that is rolling out a valid template.
+
+AffinityExemptions depend on the user who creates a Pod. For a Pod of a built-in
+workload, that user is the workload's controller. For other Pods, if an exemption
+selects the Pod by ownerKind or podSelector, the exemption's user is assumed, and a note
+counts these Pods. If an exemption sets neither field, a violating Pod that it might
+cover is reported as unknown.
+
+The command reads with your credentials, lists Pods and releases in pages, and changes
+nothing.
+
+Exit codes: 0 if nothing in --fail-on was found; 1 if something was; 2 if the usage is
+invalid; 4 if the cluster could not be read.`,
+		Example: `  # Audit the namespace of the current context
   affinityctl audit
 
-  # the whole cluster, in a pipeline that also fails on Pods outside their class
+  # Audit all namespaces, and also fail on Pods outside their class
   affinityctl audit -A --fail-on denied,outside,unknown -o json
 
-  # for tools that show PolicyReports
+  # Publish the findings as PolicyReports
   affinityctl audit -A -o policyreport | kubectl apply --server-side -f -`,
 		Args: cmdutil.RejectArgs(cmdutil.UseNamespaceFlag),
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}
 	f := cmd.Flags()
-	f.BoolVarP(&o.AllNamespaces, "all-namespaces", "A", false, "Pods of all namespaces")
-	f.BoolVar(&o.misplaced, "placed", false, "list instead the Pods and Machines on nodes that they could not enter now: of changed labels, with a NoExecute taint, or outside their class")
-	f.Var(&o.failOn, "fail-on", "what makes the exit code 1: denied, missing, outside, underived, unknown, warned, by commas, or none")
-	f.Var(&o.Mode, "mode", "judge as in a namespace of this mode: deny, warn or audit")
+	f.BoolVarP(&o.AllNamespaces, "all-namespaces", "A", false, "audit all namespaces")
+	f.BoolVar(&o.misplaced, "placed", false, "instead, list Pods and Machines that no longer fit their node because of changed labels, a NoExecute taint or their class")
+	f.Var(&o.failOn, "fail-on", "comma-separated findings that cause exit code 1: denied, missing (Pods), outside (their class), underived (class not received), unknown, warned; or none")
+	f.Var(&o.Mode, "mode", "evaluate as if the namespace had this mode: deny, warn or audit")
 	o.Rules.AddRules(f)
-	o.AddFlags(cmd, "namespace of the Pods; the context's when left out")
+	o.AddFlags(cmd, "namespace of the Pods (default: the namespace of the current context)")
 	return cmd
 }
 

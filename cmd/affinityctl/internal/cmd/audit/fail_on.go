@@ -22,11 +22,11 @@ func (f *failOn) Set(value string) error {
 	all := strings.Split(value, ",")
 	for _, one := range all {
 		if !slices.Contains(f.Values(), one) {
-			return fmt.Errorf("%q is none of %s", one, strings.Join(f.Values(), ", "))
+			return fmt.Errorf("%q is not one of %s", one, strings.Join(f.Values(), ", "))
 		}
 	}
 	if slices.Contains(all, "none") && len(all) > 1 {
-		return errors.New("none stands alone")
+		return errors.New("none cannot be combined with other values")
 	}
 	*f = all
 	return nil

@@ -78,7 +78,7 @@ func selectMisplaced(read *state.State, all []scheduledObject, report *audit.Rep
 	}
 	found := &MisplacedReport{Placed: []Misplaced{}}
 	if untold := report.Summary.Unknown; untold > 0 {
-		found.Notes = []string{fmt.Sprintf("%d Pods may be outside their class, of which not all could be told: affinityctl audit says why", untold)}
+		found.Notes = []string{fmt.Sprintf("could not determine whether %d Pods are outside their class; run affinityctl audit for details", untold)}
 	}
 	for _, s := range all {
 		var why []string

@@ -22,18 +22,18 @@ func (r Report) Text(width int) string {
 	b.WriteString(output.Wrap(fmt.Sprintf("Pods: %d (%d allowed, %d denied, %d warned, %d not governed, %d unknown), %d on a node outside their class",
 		s.Pods, s.Allowed, s.Denied, s.Warned, s.NotGoverned, s.Unknown, s.Outside), width, 2))
 	if s.Missing+s.Underived > 0 {
-		b.WriteString(output.Wrap(fmt.Sprintf("Missing: %d Pods that are refused. Not given the class that they name: %d releases", s.Missing, s.Underived), width, 2))
+		b.WriteString(output.Wrap(fmt.Sprintf("Missing Pods that would be denied: %d. Releases that have not received their class: %d", s.Missing, s.Underived), width, 2))
 	}
 	b.WriteString(output.Wrap(r.scope(), width, 2))
 	return b.String()
 }
 
-// scope says what was not looked at: an empty list must not look like more than it is.
+// scope says what was not evaluated: an empty list must not look like more than it is.
 func (r Report) scope() string {
 	if r.Namespace == "" {
 		return "All namespaces were read"
 	}
-	return fmt.Sprintf("Namespace %s alone was read; -A asks all", r.Namespace)
+	return fmt.Sprintf("Only namespace %s was read; use -A for all namespaces", r.Namespace)
 }
 
 func printRelease(b *strings.Builder, r *audit.Release, width int) {
@@ -52,7 +52,7 @@ func printRelease(b *strings.Builder, r *audit.Release, width int) {
 		b.WriteString(output.Wrap("    "+podNames(group), width, 4))
 	}
 	if r.Underived != "" {
-		b.WriteString(output.Wrap("  Not given its class: "+r.Underived, width, 4))
+		b.WriteString(output.Wrap("  Class not received: "+r.Underived, width, 4))
 	}
 	for _, w := range r.Workloads {
 		b.WriteString(output.Wrap(fmt.Sprintf("  %s %s %s: %s", w.Kind, w.Name, w.Lacks(), w.Message), width, 4))
@@ -108,7 +108,7 @@ func (r Report) writePolicyReports(w io.Writer) error {
 // Text is a line for each, for people.
 func (s *MisplacedReport) Text(width int) string {
 	if len(s.Placed) == 0 {
-		return cmp.Or(output.Notes(s.Notes, width), "Everything that has a node could enter it now.\n")
+		return cmp.Or(output.Notes(s.Notes, width), "Every Pod and Machine could still be scheduled on its current node.\n")
 	}
 	rows := make([]output.Row, 0, len(s.Placed))
 	for _, p := range s.Placed {

@@ -35,7 +35,7 @@ func (o *Options) checkChart(ctx context.Context, src *source.Source, in check.I
 		return nil, err
 	}
 	if _, err := in.Compiled(class); err != nil {
-		return nil, fmt.Errorf("%w; give its file with --classes", err)
+		return nil, fmt.Errorf("%w; pass its file with --classes", err)
 	}
 	annotations, err := deliveryAnnotations(loaded, o.Delivery)
 	if err != nil {
@@ -73,11 +73,11 @@ func chooseClass(c *chart.Chart, asked, preset string) (string, error) {
 	case err != nil:
 		return "", err
 	case asked != "" && named != "" && asked != named:
-		return "", fmt.Errorf("--class %s, but the values name affinityClass %s: the platform would take that", asked, named)
+		return "", fmt.Errorf("--class %s conflicts with affinityClass %s in the chart's values, which the platform would use", asked, named)
 	case asked == "" && named == "" && preset != "":
 		return preset, nil
 	case asked == "" && named == "":
-		return "", errors.New("name the class of the release with --class, or as affinityClass among its values")
+		return "", errors.New("specify the class of the release with --class, or set affinityClass in its values")
 	case asked == "":
 		return named, nil
 	default:
@@ -88,7 +88,7 @@ func chooseClass(c *chart.Chart, asked, preset string) (string, error) {
 // newPlatform makes the platform that a chart is installed on.
 func (o *Options) newPlatform(src *source.Source, in check.Input) (*chart.Platform, error) {
 	if o.Live && len(o.LookupFiles) > 0 {
-		return nil, errors.New("--lookup and --live: objects come from files or from a cluster")
+		return nil, errors.New("--lookup and --live cannot be used together")
 	}
 	objects, err := files.Source{Stdin: src.Stdin, Namespace: o.Chart.Namespace}.Read(o.LookupFiles)
 	if err != nil {
@@ -124,7 +124,7 @@ func deliveryAnnotations(c *chart.Chart, asked string) (map[string]string, error
 	case delivery.Values:
 		proposal, _, err := c.Propose()
 		if err == nil && proposal.Form != delivery.Values {
-			err = fmt.Errorf("--delivery values: the chart has no places of its own: %s is proposed", proposal.Form)
+			err = fmt.Errorf("--delivery values: the chart has no scheduling values to set; use --delivery %s", proposal.Form)
 		}
 		if err != nil {
 			return nil, err
@@ -133,14 +133,14 @@ func deliveryAnnotations(c *chart.Chart, asked string) (map[string]string, error
 	}
 	text, err := os.ReadFile(asked)
 	if err != nil {
-		return nil, fmt.Errorf("--delivery: neither a form nor a file: %w", err)
+		return nil, fmt.Errorf("--delivery must be scheduling, values, postRenderer, none or a readable file: %w", err)
 	}
 	var release deliver.ReleaseMetadata
 	if err := yaml.Unmarshal(text, &release); err != nil {
 		return nil, fmt.Errorf("--delivery %s: %w", asked, err)
 	}
 	if !hasDeliveryAnnotation(release.Metadata.Annotations) {
-		return nil, fmt.Errorf("--delivery %s: it has none of the annotations that affinityctl deliver writes; a file of values goes with --values", asked)
+		return nil, fmt.Errorf("--delivery %s: the file has none of the annotations that affinityctl deliver writes; to pass a values file, use --values", asked)
 	}
 	if _, err := (delivery.Config{}).For("", release.Metadata.Annotations); err != nil {
 		return nil, fmt.Errorf("--delivery %s: %w", asked, err)

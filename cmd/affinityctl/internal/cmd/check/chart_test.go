@@ -124,11 +124,11 @@ func TestAChartIsTracedToItsTemplates(t *testing.T) {
 		t.Fatalf("exit code %d, %s", code, errs)
 	}
 	want := []told{
-		{"sub", "charts/cache/templates/deploy.yaml", "Denied", 6, 6, "a subchart is not given the class: deploy it by a HelmRelease of its own, or hand the class on in its values"},
+		{"sub", "charts/cache/templates/deploy.yaml", "Denied", 6, 6, "a subchart does not receive the class: deploy it with its own HelmRelease, or pass the class in its values"},
 		{"migrate", "templates/hook.yaml", "Denied", 8, 8, fmt.Sprintf(include, 24)},
 		{"good", "templates/pair.yaml", "Allowed", 4, 18, ""},
 		{"bad", "templates/pair.yaml", "Denied", 16, 18, `make cozy-lib a dependency of the chart; then, in spec.template.spec, in place of nodeSelector, affinity and tolerations, ` +
-			`{{- include "cozy-lib.scheduling.merge" (list $ $.Values.placement) | nindent 6 }}, with the chart's own in placement; ` +
+			`{{- include "cozy-lib.scheduling.merge" (list $ $.Values.placement) | nindent 6 }}, and move the chart's own settings to the placement value; ` +
 			"or leave the templates as they are, and have the class delivered to the chart's own values: affinityctl deliver --chart " + dir},
 		{"random", "templates/random.yaml", "Denied", 7, 7, fmt.Sprintf(include, 24)},
 	}
@@ -175,7 +175,7 @@ func TestAFieldThatAChartRendersTwiceBreaksIt(t *testing.T) {
 	own := "      nodeSelector: {topology.kubernetes.io/zone: dc1}\n"
 	dir := chartOf(t, map[string]string{"values.yaml": "nodeSelector: {a: b}\n", "templates/a.yaml": fmt.Sprintf(choosing, own)})
 	code, out, errs := checkChart(t, dir, "--class", "dc1")
-	if code != 1 || !strings.Contains(out, "spec.template.spec.nodeSelector stands twice") || !strings.Contains(out, "1 unknown") {
+	if code != 1 || !strings.Contains(out, "duplicate field spec.template.spec.nodeSelector") || !strings.Contains(out, "1 unknown") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }
@@ -242,9 +242,9 @@ func TestAChartThatCannotBeJudged(t *testing.T) {
 		args   []string
 		stderr string // a part of it, DIR for the chart
 	}{
-		{"no class", map[string]string{"templates/a.yaml": good}, nil, "name the class of the release with --class"},
+		{"no class", map[string]string{"templates/a.yaml": good}, nil, "specify the class of the release with --class"},
 		{"a class that is not there", map[string]string{"templates/a.yaml": good}, []string{"--class", "dc9"}, `AffinityClass "dc9": `},
-		{"two classes", map[string]string{"templates/a.yaml": good}, []string{"--class", "dc1", "--set", "affinityClass=fast"}, "--class dc1, but the values name affinityClass fast"},
+		{"two classes", map[string]string{"templates/a.yaml": good}, []string{"--class", "dc1", "--set", "affinityClass=fast"}, "--class dc1 conflicts with affinityClass fast"},
 		{"a class that is no string", map[string]string{"templates/a.yaml": good}, []string{"--set", "affinityClass=1"}, "affinityClass 1, which is not a string"},
 		{"a template that does not parse", map[string]string{"templates/a.yaml": good + "\n{{ if }}\n"}, []string{"--class", "dc1"}, "DIR/templates/a.yaml:5"},
 		{"a template that fails", map[string]string{"templates/a.yaml": good + "a: {{ required \"say b\" .Values.b }}\n"}, []string{"--class", "dc1"}, "DIR/templates/a.yaml:4"},
@@ -256,7 +256,7 @@ func TestAChartThatCannotBeJudged(t *testing.T) {
 		{"a missing dependency", map[string]string{"Chart.yaml": "apiVersion: v2\nname: shop\nversion: 0.1.0\ndependencies: [{name: x, version: 0.1.0}]\n"}, []string{"--class", "dc1"}, "dependency x is not in charts/"},
 		{"no chart", map[string]string{"Chart.yaml": "a: [\n"}, []string{"--class", "dc1"}, "load chart DIR"},
 		{"values that do not parse", map[string]string{"templates/a.yaml": good, "v.yaml": "a: [\n"}, []string{"--class", "dc1", "--values", "DIR/v.yaml"}, "DIR/v.yaml: "},
-		{"a delivery that is a file of values", map[string]string{"templates/a.yaml": good, "values.yaml": "nodeSelector: {}\n"}, []string{"--class", "dc1", "--delivery", "DIR/values.yaml"}, "--delivery DIR/values.yaml: it has none of the annotations"},
+		{"a delivery that is a file of values", map[string]string{"templates/a.yaml": good, "values.yaml": "nodeSelector: {}\n"}, []string{"--class", "dc1", "--delivery", "DIR/values.yaml"}, "--delivery DIR/values.yaml: the file has none of the annotations"},
 		{"another Kubernetes", map[string]string{"Chart.yaml": "apiVersion: v2\nname: shop\nversion: 0.1.0\nkubeVersion: \">=1.30\"\n"}, []string{"--class", "dc1", "--kube-version", "1.29.0"}, "wants Kubernetes >=1.30"},
 	}
 	for _, tt := range tests {
@@ -279,7 +279,7 @@ func TestAChartThatCannotBeJudged(t *testing.T) {
 func TestFlagsOfAChartNeedOne(t *testing.T) {
 	t.Parallel()
 	code, _, errs := clitest.Invoke(t, goodPod, "check", "-f", "-", "--set", "a=b")
-	if code != 2 || !strings.Contains(errs, "--set goes with --chart") {
+	if code != 2 || !strings.Contains(errs, "--set requires --chart") {
 		t.Errorf("exit code %d, %s", code, errs)
 	}
 }

@@ -81,7 +81,7 @@ func suggestChartFlag(err error, paths []string) error {
 	}
 	var where *manifest.Error
 	if errors.Is(err, manifest.ErrNoAPIVersion) && errors.As(err, &where) && strings.Contains(filepath.Base(where.File), "values") {
-		return fmt.Errorf("%w; is it a file of values? use --chart DIR --values %s", err, where.File)
+		return fmt.Errorf("%w; if it is a values file, use --chart DIR --values %s", err, where.File)
 	}
 	return err
 }
@@ -91,13 +91,13 @@ func suggestChartFlag(err error, paths []string) error {
 // anything.
 func validateInput(in *check.Input) error {
 	if len(in.Items) == 0 {
-		return errors.New("nothing to check: no object in the files")
+		return errors.New("nothing to check: the files contain no objects")
 	}
 	if in.Class == "" {
 		return nil
 	}
 	if _, err := in.Compiled(in.Class); errors.Is(err, policy.ErrClassNotFound) {
-		return fmt.Errorf("%w; give its file with --classes", err)
+		return fmt.Errorf("%w; pass its file with --classes", err)
 	}
 	return nil
 }

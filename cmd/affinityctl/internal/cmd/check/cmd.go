@@ -36,47 +36,46 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags(junitFormat, sarifFormat, githubFormat)}
 	cmd := &cobra.Command{
 		Use:   "check (-f FILE | --chart DIR)...",
-		Short: "Judge every Pod and Pod template of manifests or a chart as the server would",
-		Long: `Judge every Pod and Pod template of manifests, or of what a chart renders, as
-the admission server would.
+		Short: "Check manifests or a Helm chart against AffinityClasses",
+		Long: `Evaluate every Pod and Pod template in manifests or in a rendered Helm chart, as the
+admission server would.
 
-AffinityClasses, Tenants, HelmReleases and Namespaces found in the input count,
-wherever they stand in it, and the first three are judged by the rules of their
-admission. AffinityClasses, AffinityExemptions and Tenants are held to the rules
-of their CRDs, in the API server's words.
+The AffinityClasses, Tenants, HelmReleases and Namespaces in the input apply to all
+other objects, in any order. AffinityClasses, Tenants and HelmReleases are also
+evaluated as their webhooks would evaluate them. AffinityClasses, AffinityExemptions and
+Tenants are validated against their CRDs, with the API server's error messages.
 
-A HelmRelease is given its class as the server would give it; a tenant's Pods are
-held to what it may use. Without --class, a Pod belongs to the class of the
-HelmRelease that its owners or Flux labels lead to. A namespace is judged in mode
-deny, unless the input has it with another.
+A HelmRelease receives its class as it would from the server, and a tenant's Pods must
+stay within the tenant's allowed classes. Without --class, a Pod has the class of the
+HelmRelease that its owner references or Flux labels lead to. A namespace is evaluated
+in deny mode unless the input sets another mode for it.
 
-Of the custom resources of operators, what becomes the constraints of their Pods
-is judged; --paths adds kinds. A kind that seems to make Pods and is not known is
-named as not checked, and counts as unknown.
+For the custom resources of known operators, the fields that become the Pods' scheduling
+constraints are evaluated. Use --paths to add kinds. An unknown kind that appears to
+create Pods is reported as not checked, and counts as unknown.
 
-A chart is rendered as the platform would install it in the class, hooks and
-subcharts included: its HelmRelease is given the class in the form of --delivery, and
-the charts that it deploys by HelmReleases of its own are looked at too, where they
-lie beside it or in --charts. What templates look up and nobody could tell, and charts
-that are not at hand, are named as not checked. Results name the lines of the
-templates.
+A chart is rendered as the platform would install it in the class, including hooks and
+subcharts. --delivery selects how the class is passed to the chart. If the chart
+contains HelmReleases, their charts are checked too when they are next to it or in
+--charts. Missing charts, and template lookups that have no data source, are reported as
+not checked. Results point to lines in the templates.
 
-Exit codes: 0 all may pass, 1 something is denied or could not be told, 2 the
-question was bad: nothing more is judged when a part cannot be read, and nothing when
-there is no object in the input, or no file has the class of --class.`,
-		Example: `  # hold a Deployment to class dc1
+Exit codes: 0 if everything is admitted; 1 if something is denied or could not be
+determined; 2 if the usage or input is invalid. The input is invalid if a part of it
+cannot be read, if it has no objects, or if no file defines the class named by --class.`,
+		Example: `  # Check a Deployment against class dc1
   affinityctl check -f deployment.yaml --classes classes/ --class dc1
 
-  # judge what a pipeline renders
+  # Check the output of kustomize in a pipeline
   kustomize build . | affinityctl check -f - --classes classes.yaml -o json
 
-  # judge a chart as a release in class dc1 would have it
+  # Check a chart as a release in class dc1
   affinityctl check --chart . --values values-ci.yaml --classes classes/ --class dc1
 
-  # the same, as remarks beside the lines of its templates
+  # Write the results as SARIF, to annotate the lines of the templates
   affinityctl check --chart . --classes classes/ --class dc1 -o sarif > affinity.sarif
 
-  # with a custom resource of an operator that is not known here
+  # Check a custom resource of an operator that is not built in
   affinityctl check -f cache.yaml --paths paths.yaml --classes classes/ --class dc1`,
 		Args: cmdutil.RejectArgs(cmdutil.UseFileFlag),
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
@@ -87,34 +86,34 @@ there is no object in the input, or no file has the class of --class.`,
 
 func (o *command) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	o.AddFileFlags(cmd, "filename", "f", "file or directory to judge, - for standard input; may be repeated")
-	f.StringArrayVar(&o.ClassFiles, "classes", nil, "file or directory of AffinityClasses and other context, which is not judged; may be repeated")
-	f.StringVar(&o.Class, "class", "", "hold every Pod to this AffinityClass, whatever release it has")
-	f.StringArrayVar(&o.PathFiles, "paths", nil, "file that says where kinds of custom resources keep what their Pods get; may be repeated")
-	f.StringArrayVar(&o.CRDFiles, "crds", nil, "file or directory of CustomResourceDefinitions, whose schemas show where kinds keep what their Pods get; may be repeated")
-	f.StringVar(&o.ServerConfig, "server-config", "", "configuration file of the server, with how classes reach charts")
-	f.BoolVar(&o.Strict, "strict", false, "make an error of a field that is misspelt, not known, or stands twice")
-	f.StringVar(&o.Creator, "creator", "", "who creates the Pods, for AffinityExemptions: a user, such as system:serviceaccount:kube-system:job-controller")
+	o.AddFileFlags(cmd, "filename", "f", "file or directory to check, - for standard input; may be repeated")
+	f.StringArrayVar(&o.ClassFiles, "classes", nil, "file or directory of AffinityClasses and other objects that are used but not checked; may be repeated")
+	f.StringVar(&o.Class, "class", "", "check every Pod against this AffinityClass, instead of the class of its release")
+	f.StringArrayVar(&o.PathFiles, "paths", nil, "file that locates the Pod scheduling fields of custom resources; may be repeated")
+	f.StringArrayVar(&o.CRDFiles, "crds", nil, "file or directory of CustomResourceDefinitions, whose schemas are searched for Pod scheduling fields; may be repeated")
+	f.StringVar(&o.ServerConfig, "server-config", "", "the server's configuration file, which sets how classes are delivered to charts")
+	f.BoolVar(&o.Strict, "strict", false, "treat misspelled, unknown and duplicate fields as errors")
+	f.StringVar(&o.Creator, "creator", "", "user who creates the Pods, for matching AffinityExemptions, such as system:serviceaccount:kube-system:job-controller")
 	o.Rules.AddRules(f)
 	o.addChartFlags(cmd)
 	*o.Namespace = metav1.NamespaceDefault
-	o.AddFlags(cmd, "namespace of objects that name none")
+	o.AddFlags(cmd, "namespace for objects that do not set one")
 }
 
 // addChartFlags are those that have a meaning with --chart alone.
 func (o *command) addChartFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&o.Chart.Dir, "chart", "", "chart to render and judge, as the platform would install it in the class")
-	f.StringArrayVar(&o.Chart.Values, "values", nil, "file of values for the chart; may be repeated, a later one over an earlier one")
-	f.StringArrayVar(&o.Chart.Set, "set", nil, "single value for the chart, key=value; may be repeated")
-	f.StringVar(&o.Chart.Release, "release-name", "", "name of the release; without it the chart's")
-	f.StringVar(&o.Chart.KubeVersion, "kube-version", "", "Kubernetes version that the chart sees")
-	f.StringArrayVar(&o.Chart.APIVersions, "api-versions", nil, "further API version that the chart sees, such as monitoring.coreos.com/v1; may be repeated")
-	f.StringVar(&o.Delivery, "delivery", "", "how the class reaches the chart: scheduling, values, postRenderer, none, or a file that deliver has written")
-	f.StringArrayVar(&o.ChartDirs, "charts", nil, "folder of the charts that are deployed by HelmReleases of the chart, by name, or NAME=DIR for one of another name; may be repeated")
-	f.StringArrayVar(&o.PlatformValues, "platform-values", nil, "file of values that the platform gives every chart, such as _cluster and _namespace; may be repeated")
-	f.StringArrayVar(&o.Options.LookupFiles, "lookup", nil, "file or directory of all objects that templates can look up; may be repeated")
-	f.BoolVar(&o.Live, "live", false, "have templates look objects up in the cluster, with your rights")
+	f.StringVar(&o.Chart.Dir, "chart", "", "chart to render and check, as the platform would install it in the class")
+	f.StringArrayVar(&o.Chart.Values, "values", nil, "values file for the chart; may be repeated, and later files take precedence")
+	f.StringArrayVar(&o.Chart.Set, "set", nil, "chart value as key=value; may be repeated")
+	f.StringVar(&o.Chart.Release, "release-name", "", "name of the release (default: the name of the chart)")
+	f.StringVar(&o.Chart.KubeVersion, "kube-version", "", "Kubernetes version for Capabilities.KubeVersion")
+	f.StringArrayVar(&o.Chart.APIVersions, "api-versions", nil, "additional API version for Capabilities.APIVersions, such as monitoring.coreos.com/v1; may be repeated")
+	f.StringVar(&o.Delivery, "delivery", "", "how the class is passed to the chart: scheduling, values, postRenderer, none, or a file written by the deliver command")
+	f.StringArrayVar(&o.ChartDirs, "charts", nil, "directory of the charts that the chart's HelmReleases deploy, or NAME=DIR for a single chart; may be repeated")
+	f.StringArrayVar(&o.PlatformValues, "platform-values", nil, "file of values that the platform passes to every chart, such as _cluster and _namespace; may be repeated")
+	f.StringArrayVar(&o.Options.LookupFiles, "lookup", nil, "file or directory of all objects that the lookup template function can find; may be repeated")
+	f.BoolVar(&o.Live, "live", false, "let the lookup template function read the cluster with your credentials")
 }
 
 // validateFlags refuses flags of a chart where there is none, and those of a connection where no
@@ -123,10 +122,10 @@ func (o *command) validateFlags(cmd *cobra.Command) (err error) {
 	ofChart := []string{"values", "set", "release-name", "kube-version", "api-versions", "delivery", "charts", "platform-values", "lookup", "live"}
 	cmd.Flags().Visit(func(flag *pflag.Flag) {
 		if _, connects := flag.Annotations[cmdutil.ConnectionAnnotation]; connects && !o.Live {
-			err = fmt.Errorf("--%s goes with --live", flag.Name)
+			err = fmt.Errorf("--%s requires --live", flag.Name)
 		}
 		if slices.Contains(ofChart, flag.Name) && o.Chart.Dir == "" {
-			err = fmt.Errorf("--%s goes with --chart", flag.Name)
+			err = fmt.Errorf("--%s requires --chart", flag.Name)
 		}
 	})
 	return err
@@ -134,7 +133,7 @@ func (o *command) validateFlags(cmd *cobra.Command) (err error) {
 
 func (o *command) run(cmd *cobra.Command) error {
 	if len(o.Files) == 0 && o.Chart.Dir == "" {
-		return fmt.Errorf("name what to judge with -f FILE, -f DIR, -f - or --chart DIR")
+		return fmt.Errorf("specify what to check with -f FILE, -f DIR, -f - or --chart DIR")
 	}
 	if err := o.validateFlags(cmd); err != nil {
 		return err

@@ -16,26 +16,27 @@ func New() *cobra.Command {
 	var options chart.Options
 	cmd := &cobra.Command{
 		Use:   "deliver --chart DIR",
-		Short: "Propose how a class reaches a chart, as annotations of its HelmRelease",
-		Long: `Propose how a class reaches a chart, as annotations of its HelmRelease.
+		Short: "Suggest the HelmRelease annotations that pass a class to a chart",
+		Long: `Suggest how to pass an AffinityClass to a chart, and print the suggestion as annotations
+for the chart's HelmRelease.
 
-A chart with cozy-lib needs none. For any other chart the places of its values are
-listed that are called nodeSelector, affinity, nodeAffinity or tolerations, those of
-subcharts too. Where there is none, a post renderer sets the class.
+A chart that uses cozy-lib needs no annotations. For any other chart, the command lists
+the values named nodeSelector, affinity, nodeAffinity or tolerations, including those of
+subcharts. If there are none, it suggests a post renderer.
 
-affinityctl check --chart DIR --delivery FILE proves what is proposed here.
+To verify a suggestion, run "affinityctl check --chart DIR --delivery FILE".
 
-Exit codes: 0 proposed, 2 the chart cannot be read.`,
-		Example: `  # the annotations, ready to paste
+Exit codes: 0 on success; 2 if the chart cannot be read.`,
+		Example: `  # Print the annotations
   affinityctl deliver --chart .
 
-  # do they keep every Pod of the chart in its class?
+  # Verify that they keep every Pod of the chart in its class
   affinityctl deliver --chart . > delivery.yaml
   affinityctl check --chart . --delivery delivery.yaml --classes classes/ --class dc1`,
-		Args: cmdutil.RejectArgs("name the chart with --chart ARG"),
+		Args: cmdutil.RejectArgs("specify the chart with --chart ARG"),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if options.Dir == "" {
-				return errors.New("name the chart with --chart DIR")
+				return errors.New("specify the chart with --chart DIR")
 			}
 			report, err := Run(options)
 			if err != nil {
@@ -45,8 +46,8 @@ Exit codes: 0 proposed, 2 the chart cannot be read.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&options.Dir, "chart", "", "chart to look at")
-	f.StringArrayVar(&options.Values, "values", nil, "file of values for the chart, which may switch subcharts on; may be repeated")
-	f.StringArrayVar(&options.Set, "set", nil, "single value for the chart, key=value; may be repeated")
+	f.StringVar(&options.Dir, "chart", "", "chart to inspect")
+	f.StringArrayVar(&options.Values, "values", nil, "values file for the chart, which can enable subcharts; may be repeated")
+	f.StringArrayVar(&options.Set, "set", nil, "chart value as key=value; may be repeated")
 	return cmd
 }

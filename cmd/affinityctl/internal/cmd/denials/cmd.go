@@ -19,23 +19,26 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags()}
 	cmd := &cobra.Command{
 		Use:   "denials",
-		Short: "Show what the admission server refused or warned about lately, and what to do",
-		Long: `Show what the admission server refused or warned about, the newest first, by the Events
-that it left: each message once for all objects that it was told of, with how often. Events
-are kept for an hour, unless the API server is told otherwise. Nothing is written. Whoever may
-write Events in a namespace can write such ones too: "affinityctl why" is the evidence.
+		Short: "List recent denials and warnings from the admission server",
+		Long: `List recent denials and warnings, newest first, from the Events that the admission
+server recorded. Each message appears once, with the objects that it applies to and a
+count. By default the API server keeps Events for one hour.
 
-It reads every namespace with your own rights, or that of -n alone.
+Anyone who can create Events in a namespace can forge these entries. Use "affinityctl
+why" to confirm one.
 
-Exit codes: 0 good, 1 the files have no Events, 2 the question was bad, 4 the cluster could not
-be read.`,
-		Example: `  # of a namespace
+The command reads all namespaces with your credentials, or one namespace with -n. It
+changes nothing.
+
+Exit codes: 0 on success; 1 if the files contain no Events; 2 if the usage or input is
+invalid; 4 if the cluster could not be read.`,
+		Example: `  # List the denials in a namespace
   affinityctl denials -n shop`,
 		Args: cmdutil.RejectArgs(cmdutil.UseNamespaceFlag),
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}
 	o.AddFileFlags(cmd, "filename", "f", "file or directory to read instead of a cluster, - for standard input; may be repeated")
-	o.AddFlags(cmd, "namespace to look at; all when left out")
+	o.AddFlags(cmd, "namespace to read (default: all namespaces)")
 	return cmd
 }
 

@@ -73,7 +73,7 @@ func listEvents(ctx context.Context, src *source.Source, found *Report) error {
 var EventKind = schema.GroupKind{Kind: "Event"}
 
 func readEvents(src *source.Source, found *Report) error {
-	found.Notes = []string{"the files have no Events: what was refused is not known"}
+	found.Notes = []string{"the files contain no Events, so recent denials are unknown"}
 	read := func(kind schema.GroupKind, d *manifest.Document) error {
 		if kind != EventKind {
 			return nil

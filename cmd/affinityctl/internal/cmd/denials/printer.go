@@ -11,7 +11,7 @@ import (
 // Text is the list for people.
 func (l *Report) Text(width int) string {
 	if len(l.Denials) == 0 {
-		return cmp.Or(output.Notes(l.Notes, width), "Nothing was refused lately.\n")
+		return cmp.Or(output.Notes(l.Notes, width), "No recent denials.\n")
 	}
 	rows := make([]output.Row, 0, len(l.Denials))
 	for _, d := range l.Denials {

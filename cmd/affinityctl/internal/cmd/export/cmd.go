@@ -13,9 +13,9 @@ import (
 func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "export",
-		Short: "Write policies by which others can hold Pods to their classes",
-		Long: `Write the part of what the admission server decides that something simpler can hold,
-for where the server does not run or is away.`,
+		Short: "Export policies that enforce AffinityClasses without the webhook",
+		Long: `Export the subset of the admission server's rules that a simpler policy engine can
+enforce. Use it where the server is not installed, or while it is unavailable.`,
 	}
 	cmd.AddCommand(newVAP())
 	return cmd
@@ -31,42 +31,45 @@ func newVAP() *cobra.Command {
 	o := &vapCommand{Flags: cmdutil.NewFlags()}
 	cmd := &cobra.Command{
 		Use:   "vap",
-		Short: "Write a ValidatingAdmissionPolicy that lets in only what keeps every class in use",
-		Long: `Write a ValidatingAdmissionPolicy, with its parameter and bindings, that holds Pods to
-their AffinityClasses without a webhook. It cannot tell which application a Pod is of. So it
-lets in a Pod whose nodeSelector keeps the classes of all releases that deploy into its
-namespace, and what a tenant may use; the admission server would let that Pod in, too, as far
-as its owners can be read. Other Pods are refused, as the mode of the namespace says,
-although the server might let them in.
+		Short: "Print a ValidatingAdmissionPolicy that enforces the classes in use",
+		Long: `Print a ValidatingAdmissionPolicy, with its parameter ConfigMap and bindings, that
+enforces AffinityClasses without a webhook.
 
-A namespace whose applications have no such nodeSelector in common, as one with releases in
-two datacenters, is named in a comment and not bound. That of a restricted tenant is bound all the
-same, to any of the tenant's classes; where no nodeSelector keeps one, every Pod is refused.
+The policy cannot determine which application a Pod belongs to. It therefore admits a
+Pod only if its nodeSelector satisfies the classes of all releases that deploy into the
+namespace, and the tenant's allowed classes. The admission server would admit such a Pod
+too, provided that it can read the Pod's owners. Any other Pod is denied, warned about
+or audited according to the namespace's mode, even if the server would admit it.
 
-It is written of what there is now, and holds as long as releases, Tenants and modes stay. The
-chart's value failStatic installs the same policy, kept current, for the time in which no
-server answers.
+If no single nodeSelector satisfies all applications in a namespace, for example because
+they run in two datacenters, the namespace is listed in a comment and is not bound. The
+namespace of a restricted tenant is always bound, and its Pods must satisfy one of the
+tenant's classes. If no nodeSelector can satisfy one, every Pod is denied.
 
-It reads with your own rights, and needs those to list HelmReleases of all namespaces.
-Nothing is written to the cluster. Once applied it takes the place of the one before, also
-for the namespaces that it does not name.
+The output reflects the current releases, Tenants and modes. Export it again when they
+change. Applying it replaces the previous export, also for namespaces that it does not
+name. The chart value failStatic installs the same policy and keeps it up to date, for
+use while the server is unavailable.
 
-Exit codes: 0 the policy was written, 1 it was, and a release may name a class in what could
-not be read, or the server holds a namespace to more, 2 the question was bad, 4 the cluster
-could not be read.`,
-		Example: `  # the namespace of the kubeconfig's context
+The command reads with your credentials, and needs permission to list HelmReleases in
+all namespaces. It changes nothing.
+
+Exit codes: 0 on success; 1 if the policy was printed but may be too weak, because a
+release's values could not be read or the server has stricter settings; 2 if the usage
+is invalid; 4 if the cluster could not be read.`,
+		Example: `  # Export the policy for the namespace of the current context
   affinityctl export vap
 
-  # every governed namespace
+  # Apply the policy to every governed namespace
   affinityctl export vap -A | kubectl apply --server-side -f -`,
 		Args: cmdutil.RejectArgs(cmdutil.UseNamespaceFlag),
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}
 	f := cmd.Flags()
-	f.BoolVarP(&o.AllNamespaces, "all-namespaces", "A", false, "all governed namespaces")
-	f.StringVar(&o.ServerNamespace, "server-namespace", "affinity-system", "namespace of the parameter: one that tenants cannot write in")
+	f.BoolVarP(&o.AllNamespaces, "all-namespaces", "A", false, "export the policy for all governed namespaces")
+	f.StringVar(&o.ServerNamespace, "server-namespace", "affinity-system", "namespace for the parameter ConfigMap; tenants must not have write access to it")
 	o.Rules.AddFlags(f)
-	o.AddConnectionFlags(cmd, "namespace of the Pods; the context's when left out")
+	o.AddConnectionFlags(cmd, "namespace of the Pods (default: the namespace of the current context)")
 	return cmd
 }
 

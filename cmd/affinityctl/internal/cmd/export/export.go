@@ -48,7 +48,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	reviewer := review.New(func(namespace string) review.Reads { return reads.Begin(namespace) }, state.Fixed{State: read}, review.Options{})
 	report := &Report{paramNamespace: o.ServerNamespace, static: reviewer.Static(ctx, governed, read.Releases().All()), mode: mode}
 	if missing := read.Unread("", audit.ConfigMap); missing != nil { // one release must not keep all from having a policy
-		report.Incomplete = fmt.Errorf("the policy lacks the class that a release may name in what could not be read: %w", missing)
+		report.Incomplete = fmt.Errorf("the policy may be missing a class, because a release's values could not be read: %w", missing)
 	} else {
 		report.Incomplete = source.RulesMismatch(read, only)
 	}

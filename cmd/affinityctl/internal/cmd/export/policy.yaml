@@ -1,6 +1,6 @@
-# The spec of a ValidatingAdmissionPolicy that lets in what no class can have against it. Its
-# parameter says, by namespace, which pairs a Pod's nodeSelector must have for that:
-# key=value by commas, and | between those of which one is enough.
+# The spec of a ValidatingAdmissionPolicy that admits only Pods that satisfy every class in their
+# namespace. The parameter ConfigMap maps each namespace to the nodeSelector that its Pods need:
+# comma-separated key=value pairs, with | between alternatives.
 failurePolicy: Fail
 paramKind:
   apiVersion: v1
@@ -14,7 +14,7 @@ matchConstraints:
       resources: [pods]
       scope: Namespaced
 matchConditions:
-  # Of a Pod that runs already, made by the node that runs it.
+  # A mirror Pod created by a node represents a static Pod that is already running.
   - name: not-a-mirror-pod-made-by-a-node
     expression: >-
       !(has(object.metadata.annotations) && 'kubernetes.io/config.mirror' in object.metadata.annotations
@@ -29,26 +29,26 @@ validations:
   - expression: variables.selectors != 'none'
     reason: Forbidden
     message: >-
-      only the affinity webhook can tell whether this Pod keeps its AffinityClass: no nodeSelector
-      keeps those of all applications of its namespace
+      only the affinity webhook can validate this Pod: no single nodeSelector
+      satisfies the AffinityClasses of all applications in its namespace
   - expression: "!(has(object.metadata.annotations) && 'affinity.cozystack.io/binary' in object.metadata.annotations)"
     reason: Forbidden
-    message: only the affinity webhook can judge the annotation affinity.cozystack.io/binary
+    message: only the affinity webhook can validate the annotation affinity.cozystack.io/binary
   - expression: "!(has(object.metadata.annotations) && 'kubernetes.io/config.mirror' in object.metadata.annotations)"
     reason: Forbidden
-    message: only the affinity webhook can judge a mirror Pod that no node has made
-  # Its class may be one that no application of this namespace has.
+    message: only the affinity webhook can validate a mirror Pod that was not created by a node
+  # Such a release may have a class that no application in this namespace has.
   - expression: object.metadata.?labels[?'helm.toolkit.fluxcd.io/namespace'].orValue(request.namespace) == request.namespace
     reason: Forbidden
-    message: only the affinity webhook can judge a Pod whose labels name a HelmRelease of another namespace
+    message: only the affinity webhook can validate a Pod whose labels name a HelmRelease in another namespace
   - expression: variables.selectors == '' || !has(object.spec.nodeName)
     reason: Forbidden
-    message: only the affinity webhook can judge a Pod with spec.nodeName
+    message: only the affinity webhook can validate a Pod with spec.nodeName
   - expression: >-
       variables.selectors == 'none'
       || variables.selectors.split('|').exists(one, one == '' || one.split(',').all(pair, pair in variables.pairs))
     reason: Forbidden
-    message: spec.nodeSelector lacks what keeps the AffinityClasses of its namespace
+    message: spec.nodeSelector does not satisfy the AffinityClasses used in its namespace
     messageExpression: >-
-      'without the affinity webhook a Pod of this namespace must have in spec.nodeSelector: '
+      'without the affinity webhook, spec.nodeSelector of a Pod in this namespace must contain: '
       + variables.selectors.replace('|', ' or ').replace(',', ', ')

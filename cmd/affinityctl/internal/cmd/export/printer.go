@@ -23,11 +23,11 @@ var staticPolicy []byte
 // staticName is that of all objects that are written.
 const staticName = "affinity-static"
 
-const vapHeader = `# Lets a Pod in where its nodeSelector keeps the classes of all applications of its namespace.
-# Written of what there is now: write it anew after a change of releases, Tenants or modes.
-# Refused although the webhook might let it in: a Pod that keeps its class by affinity, that an
-# AffinityExemption covers, that has a binary affinity value or a nodeName, or whose labels name a
-# HelmRelease of another namespace. Not looked at: its owners.
+const vapHeader = `# Admits a Pod if its nodeSelector satisfies the classes of all applications in its namespace.
+# Export it again whenever releases, Tenants or namespace modes change.
+# It denies some Pods that the webhook might admit: those that satisfy their class through node
+# affinity, are covered by an AffinityExemption, have a binary affinity value or a nodeName, or
+# have labels that name a HelmRelease in another namespace. It does not check a Pod's owners.
 `
 
 type object = map[string]any
@@ -75,9 +75,9 @@ func describeFallback(fence string) string {
 	case "":
 		return "Not bound"
 	case review.NoSelector:
-		return "Every Pod is refused"
+		return "Every Pod is denied"
 	default:
-		return "Held to its tenant's classes alone"
+		return "Limited only to its tenant's classes"
 	}
 }
 

@@ -45,7 +45,7 @@ func TestARestrictedTenantIsBoundWhateverItsApplications(t *testing.T) {
 		Fences: map[string]string{"tenant-a": "zone=dc1", "tenant-b": review.NoSelector},
 	}, func(string) policy.Mode { return policy.Deny })
 	got := strings.Join(strings.Fields(out.String()), " ")
-	for _, want := range []string{"Not bound: shop", "alone: tenant-a", "refused: tenant-b", "data: tenant-a: zone=dc1 tenant-b: none", "values: - tenant-a - tenant-b"} {
+	for _, want := range []string{"Not bound: shop", "classes: tenant-a", "denied: tenant-b", "data: tenant-a: zone=dc1 tenant-b: none", "values: - tenant-a - tenant-b"} {
 		if err != nil || !strings.Contains(got, want) {
 			t.Errorf("%v; want %q in\n%s", err, want, &out)
 		}

@@ -19,39 +19,44 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags()}
 	cmd := &cobra.Command{
 		Use:   "impact -f FILE...",
-		Short: "Say whose verdict another class, Tenant, exemption, mode or node label would change",
-		Long: `Say which Pods, workloads and releases would get another verdict if AffinityClasses,
-AffinityExemptions, Tenants, Namespaces or Nodes were as in the files: each is judged as if
-it were created now, once by what there is and once with the change, in the mode of its
-namespace. Nothing is written. Whether the change itself is accepted is not asked:
-"kubectl apply --dry-run=server" says it.
+		Short: "Show the verdicts that a change to policies or node labels would alter",
+		Long: `Show the Pods, workloads and releases whose verdict would change if you applied the
+given AffinityClasses, AffinityExemptions, Tenants, Namespaces or Nodes. Each object is
+evaluated twice as if it were created now, with and without the change, in the mode of
+its namespace.
 
-A file is taken as "kubectl apply" would: labels are added, null takes one away, and a spec
-of ours replaces the one before. An object with a uid, as "kubectl get -o yaml" prints it,
-stands for itself. It reads every namespace with your own rights, or that of -n alone; or,
-with --snapshot, files such as what "kubectl get -A -o yaml" prints of affinityclasses,
-affinityexemptions, tenants, namespaces, nodes, helmreleases, pods and workloads. What was
-not read is listed.
+The command changes nothing, and does not check whether the API server would accept the
+change itself. Use "kubectl apply --dry-run=server" for that.
 
-Exit codes: 0 nothing gets worse, 1 something does, or it could not be told, 2 the question
-was bad, 4 the cluster could not be read.`,
-		Example: `  # a class with another selector
+Files are merged as by "kubectl apply": labels are added, a null value removes a label,
+and the spec of an AffinityClass, AffinityExemption or Tenant replaces the current spec.
+An object that has a uid, as printed by "kubectl get -o yaml", replaces the current
+object completely.
+
+The command reads all namespaces with your credentials, or one namespace with -n. With
+--snapshot it reads files instead, such as the output of "kubectl get -A -o yaml" for
+affinityclasses, affinityexemptions, tenants, namespaces, nodes, helmreleases, pods and
+workloads. Notes list anything that was not read.
+
+Exit codes: 0 if no verdict gets worse; 1 if one does or could not be determined; 2 if
+the usage or input is invalid; 4 if the cluster could not be read.`,
+		Example: `  # Change the selector of a class
   affinityctl impact -f classes.yaml
 
-  # a namespace that is to deny
+  # Switch a namespace to deny mode
   kubectl label ns shop affinity.cozystack.io/enforce=deny --overwrite --dry-run=client -o yaml | affinityctl impact -f -
 
-  # a class that goes, in a dump of the cluster
+  # Delete a class, using a snapshot of the cluster
   affinityctl impact --delete -f gone.yaml --snapshot dump.yaml`,
 		Args: cmdutil.RejectArgs(cmdutil.UseFileFlag),
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}
 	f := cmd.Flags()
-	f.StringArrayVarP(&o.Changes, "filename", "f", nil, "file or directory of what is to change, - for standard input; may be repeated")
-	f.BoolVar(&o.Delete, "delete", false, "the objects of the files are deleted")
+	f.StringArrayVarP(&o.Changes, "filename", "f", nil, "file or directory of the changed objects, - for standard input; may be repeated")
+	f.BoolVar(&o.Delete, "delete", false, "evaluate deleting the objects instead of applying them")
 	o.AddFileFlags(cmd, "snapshot", "", "file or directory to read instead of a cluster, - for standard input; may be repeated")
 	o.Rules.AddRules(f)
-	o.AddFlags(cmd, "namespace to look at; all when left out")
+	o.AddFlags(cmd, "namespace to read (default: all namespaces)")
 	return cmd
 }
 

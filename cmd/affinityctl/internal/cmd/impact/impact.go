@@ -30,7 +30,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	}
 	change, err := src.FileReader(metav1.NamespaceDefault).Read(o.Changes)
 	if err == nil && len(change) == 0 {
-		err = errors.New("name what is to change with -f: no object was given")
+		err = errors.New("no objects to change: specify them with -f")
 	}
 	var kinds []schema.GroupKind
 	if err == nil {

@@ -34,13 +34,13 @@ func TestImpactTakesAFileAsApplyDoes(t *testing.T) {
 		code         int
 		want         string
 	}{
-		{"a label more leaves the others", node + "labels: {disk: fast}}}", nil, 0, "0 get worse, 0 change otherwise"},
+		{"a label more leaves the others", node + "labels: {disk: fast}}}", nil, 0, "0 get worse, 0 change in other ways"},
 		{"null takes one away", node + "labels: {topology.kubernetes.io/zone: null}}}", nil, 1, "outside its class"},
 		{"what has a uid stands for itself", node + "uid: u, labels: {disk: fast}}}", nil, 1, "outside its class"},
 		{"what is deleted is gone", "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}}", []string{"--delete"}, 1, "(ClassNotFound)"},
 		{"an exemption counts for whom it names", "{apiVersion: cozystack.io/v1alpha1, kind: AffinityExemption, metadata: {name: e}, spec: {usernames: [jane], reason: r}}", nil, 0,
 			"Warned (ContractBroken) -> Allowed (Exempt) if jane creates it"},
-		{"one namespace is asked", "{apiVersion: v1, kind: Namespace, metadata: {name: free, labels: {affinity.cozystack.io/enforce: deny}}}", []string{"-n", "free"}, 0, "Namespace free alone was read"},
+		{"one namespace is asked", "{apiVersion: v1, kind: Namespace, metadata: {name: free, labels: {affinity.cozystack.io/enforce: deny}}}", []string{"-n", "free"}, 0, "Only namespace free was read"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			args := append([]string{"impact", "-f", "-", "--kubeconfig", clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")}, tt.flags...)
@@ -59,7 +59,7 @@ func TestImpactWarnsOfASlipByWhichNothingChanges(t *testing.T) {
 	t.Parallel()
 	for metadata, want := range map[string]string{
 		"name: shop, label: {affinity.cozystack.io/enforce: deny}":  `unknown field "metadata.label"`,
-		"name: shpo, labels: {affinity.cozystack.io/enforce: deny}": `shpo is not there, and is taken for a new one`,
+		"name: shpo, labels: {affinity.cozystack.io/enforce: deny}": `shpo does not exist and is treated as new`,
 	} {
 		if _, out, errs := clitest.Invoke(t, "{apiVersion: v1, kind: Namespace, metadata: {"+metadata+"}}", "impact", "-f", "-", "--snapshot", clitest.ShopSnapshot); !strings.Contains(errs, want) {
 			t.Errorf("no warning of %s: %s%s", want, out, errs)
@@ -70,7 +70,7 @@ func TestImpactWarnsOfASlipByWhichNothingChanges(t *testing.T) {
 func TestImpactRefusesWhatIsNoChange(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct{ change, want string }{
-		"nothing":                  {"", "no object was given"},
+		"nothing":                  {"", "no objects to change"},
 		"a Pod":                    {"{apiVersion: v1, kind: Pod, metadata: {name: a}}", "Pod default/a decides about no other object"},
 		"a class that is refused":  {"{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}, spec: {}}", "document 1, line 1: AffinityClass a: spec"},
 		"a field that is misspelt": {"{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}, spec: {nodeSelector: {a: b}, describe: x}}", "describe"},

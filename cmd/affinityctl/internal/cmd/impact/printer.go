@@ -37,9 +37,9 @@ func (r Report) Text(width int) string {
 	end()
 	b.WriteString(output.Notes(r.Notes, width))
 	s := r.Summary
-	text := fmt.Sprintf("Judged: %d Pods, templates and releases; %d get worse, %d change otherwise, %d could not be told", s.Judged, s.Worse, s.Other, s.Unknown)
+	text := fmt.Sprintf("Evaluated %d Pods, templates and releases: %d get worse, %d change in other ways, %d could not be determined", s.Judged, s.Worse, s.Other, s.Unknown)
 	if r.Namespace != "" {
-		text += ". Namespace " + r.Namespace + " alone was read"
+		text += ". Only namespace " + r.Namespace + " was read"
 	}
 	b.WriteString(output.Wrap(text, width, 2))
 	return b.String()

@@ -23,20 +23,25 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags()}
 	cmd := &cobra.Command{
 		Use:   "lineage KIND/NAME | KIND NAME",
-		Short: "Show the chain from an object up to its HelmRelease",
-		Long: `Show the chain from an object up to the HelmRelease that deployed it, each hop
-with how it was found, and the release or the reason why there is none; in a
-cluster or, with -f, in files such as what
-"kubectl get pods,replicasets,deployments,statefulsets,daemonsets,jobs,cronjobs,helmreleases -A -o yaml"
-prints, with the kinds of other owners, such as custom resources of operators, beside
-them. Nothing is written.
+		Short: "Show the chain of owners from an object to its HelmRelease",
+		Long: `Show the chain of owners from an object to the HelmRelease that deployed it. Each step
+shows how the owner was found. The last line names the release, or explains why there is
+none.
 
-Exit codes: 0 one release was reached, 1 none or several, or no such object,
-2 the question was bad, 4 a hop or the cluster could not be read.`,
-		Example: `  # the chain of a Pod
+The command reads the cluster and changes nothing. With -f it reads files instead, such
+as the output of
+
+  kubectl get pods,replicasets,deployments,statefulsets,daemonsets,jobs,cronjobs,helmreleases -A -o yaml
+
+Include any other kinds of owners, such as the custom resources of operators.
+
+Exit codes: 0 if the chain leads to one release; 1 if it leads to none or several, or
+the object does not exist; 2 if the usage or input is invalid; 4 if an owner or the
+cluster could not be read.`,
+		Example: `  # Show the owners of a Pod
   affinityctl lineage pod/web-0 -n shop
 
-  # the same in a dump
+  # Show the owners of a Pod in a snapshot
   affinityctl lineage pod/web-0 -n shop -f dump.yaml`,
 		ValidArgsFunction: o.CompleteObjects(),
 		RunE:              cmdutil.RunWithObject(o.run),
@@ -57,7 +62,7 @@ func (o *command) run(cmd *cobra.Command, object source.ObjectRef) error {
 	}
 	switch {
 	case report.Outcome == "Unknown":
-		return exit.Unavailable(errors.New("could not tell: " + report.Why))
+		return exit.Unavailable(errors.New("could not determine the lineage: " + report.Why))
 	case report.Outcome != "Resolved":
 		return exit.Error{Code: exit.CodeNegative}
 	}

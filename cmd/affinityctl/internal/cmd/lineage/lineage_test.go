@@ -74,7 +74,7 @@ func TestLineageSaysWhatItCouldNotRead(t *testing.T) {
 		code            int
 		stderr          string
 	}{
-		{"a hop", "replicasets", []string{"pod/web-7c-1"}, 4, `could not tell: read owner ReplicaSet shop/web-7c: forbidden: replicasets.apps "web-7c" is forbidden`},
+		{"a hop", "replicasets", []string{"pod/web-7c-1"}, 4, `could not determine the lineage: read owner ReplicaSet shop/web-7c: forbidden: replicasets.apps "web-7c" is forbidden`},
 		{"the release", "helmreleases", []string{"pod/web-7c-1"}, 4, "helmreleases"},
 		{"the object itself", "pods", []string{"pod/web-7c-1"}, 4, `cannot get resource "pods"`},
 		{"an object that is not there", "", []string{"pod/none"}, 1, "pod/none not found in namespace shop"},

@@ -107,7 +107,7 @@ func describeVia(via string) string {
 	case "controller":
 		return "controller reference"
 	case "owner":
-		return "owner reference that does not control"
+		return "non-controller owner reference"
 	case "flux-label":
 		return "Flux label"
 	default:

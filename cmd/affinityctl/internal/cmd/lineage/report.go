@@ -46,7 +46,7 @@ func NewReport(object *lineage.Object, outcome lineage.Outcome) *Report {
 		r.Outcome = "Resolved"
 		r.addResolved(o)
 	case lineage.Ambiguous:
-		r.Outcome, r.Why = "Ambiguous", "different releases were reached: each of their classes has to be kept"
+		r.Outcome, r.Why = "Ambiguous", "the owners lead to different releases, and the classes of all of them apply"
 		for _, branch := range o.Branches {
 			r.addResolved(branch)
 		}

@@ -18,25 +18,29 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags()}
 	cmd := &cobra.Command{
 		Use:   "replay FILE...",
-		Short: "Answer recorded reviews again, by the same policy or by another",
-		Long: `Answer again the reviews of Pods that the server wrote to files (--record-reviews), and list
-those whose answer is another. By the same policy there are none, unless the program is
-another version. With --with the AffinityClasses, AffinityExemptions and Tenants of files take
-the place of those of their names: what last week would have been under them. Each Pod is
-judged as it was sent then; charts that are given the class might have sent another.
+		Short: "Evaluate recorded admission reviews again, optionally with another policy",
+		Long: `Evaluate the Pod reviews that the server recorded with --record-reviews again, and list
+those whose outcome differs. Outcomes are compared by verdict, reason, code and class.
+The wording of messages is ignored.
 
-Files that are compressed by gzip are read as they are. No cluster is asked.
-Answers are compared by verdict, reason, code and class. The wording of messages is ignored.
+With the recorded policy, outcomes differ only between versions of the program. Use
+--with to test another policy on past requests: the AffinityClasses, AffinityExemptions
+and Tenants in those files replace the recorded ones of the same name. Each Pod is
+evaluated as it was recorded, although a chart that receives the changed class might
+have rendered a different Pod.
 
-Exit codes: 0 all answers are the same, 1 some are not, 2 the question was bad.`,
-		Example: `  # what a change of a class would have refused
+Recordings may be compressed with gzip. The command does not contact a cluster.
+
+Exit codes: 0 if all outcomes are the same; 1 if some differ; 2 if the usage or input is
+invalid.`,
+		Example: `  # Show which recorded Pods a changed class would have denied
   affinityctl replay reviews.jsonl --with class-v2.yaml`,
 		Args: cmdutil.RequireArgs("files of recorded reviews", cobra.ArbitraryArgs),
 		RunE: o.run,
 	}
 	f := cmd.Flags()
-	f.StringArrayVar(&o.With, "with", nil, "file or directory of what takes the place of the recorded policy, - for standard input; may be repeated")
-	f.BoolVarP(&o.Recursive, "recursive", "R", false, "look into the directories of a directory")
+	f.StringArrayVar(&o.With, "with", nil, "file or directory of objects that replace those of the recorded policy, - for standard input; may be repeated")
+	f.BoolVarP(&o.Recursive, "recursive", "R", false, "read directories recursively")
 	f.VarP(&o.Format, "output", "o", o.Format.Usage())
 	return cmd
 }

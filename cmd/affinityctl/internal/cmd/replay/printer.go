@@ -17,7 +17,7 @@ func (r *Report) Text(width int) string {
 	for i := range r.Changed {
 		c := &r.Changed[i]
 		line := fmt.Sprintf("Pod %s/%s: %s, now %s: %s", c.Namespace, c.Pod, formatVerdict(&c.Then), formatVerdict(&c.Now),
-			cmp.Or(c.Now.Message, strings.Join(c.Now.Warnings, "; "), "nothing is wrong with it"))
+			cmp.Or(c.Now.Message, strings.Join(c.Now.Warnings, "; "), "no violations"))
 		if times[line]++; times[line] == 1 {
 			lines = append(lines, line)
 		}
@@ -25,9 +25,9 @@ func (r *Report) Text(width int) string {
 	for _, line := range lines {
 		b.WriteString(output.Wrap(fmt.Sprintf("%d× %s", times[line], line), width, 2))
 	}
-	fmt.Fprintf(&b, "%d reviews answered again, %d otherwise\n", r.Reviews, len(r.Changed))
+	fmt.Fprintf(&b, "%d reviews replayed, %d changed\n", r.Reviews, len(r.Changed))
 	if r.Lost > 0 {
-		b.WriteString(output.Notes([]string{fmt.Sprintf("%d reviews between them were not recorded, since there were too many at once", r.Lost)}, width))
+		b.WriteString(output.Notes([]string{fmt.Sprintf("%d other reviews were not recorded because too many arrived at once", r.Lost)}, width))
 	}
 	return b.String()
 }

@@ -37,7 +37,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		}
 	}
 	if report.Reviews == 0 {
-		return nil, errors.New("no review is recorded in the files")
+		return nil, errors.New("the files contain no recorded reviews")
 	}
 	return report, nil
 }
@@ -58,7 +58,7 @@ func (o *Options) policyOverride(src *source.Source) (func(*policy.Snapshot) *po
 	classes, exemptions := state.Objects[*v1alpha1.AffinityClass](read, state.AffinityClass), state.Objects[*v1alpha1.AffinityExemption](read, state.AffinityExemption)
 	tenants := read.Policy().TenantNamespaces()
 	if len(classes)+len(exemptions)+len(tenants) == 0 {
-		return nil, errors.New("nothing to take the place of: no AffinityClass, AffinityExemption or Tenant in the files of --with")
+		return nil, errors.New("the --with files contain no AffinityClass, AffinityExemption or Tenant")
 	}
 	return func(then *policy.Snapshot) *policy.Snapshot {
 		for _, class := range classes {
@@ -98,13 +98,13 @@ func (r *Report) replayFile(ctx context.Context, file string, change func(*polic
 			r.Lost++
 			return nil
 		case err != nil && by == nil:
-			return fmt.Errorf("this is no file of recorded reviews, which the server writes with --record-reviews: line %d: %w", at, err)
+			return fmt.Errorf("not a file written by the server's --record-reviews: line %d: %w", at, err)
 		case err != nil:
 			return fmt.Errorf("line %d: %w", at, err)
 		case line.Basis != nil && line.Basis.Policy != nil:
 			by, options = change(line.Basis.Policy.Snapshot()), line.Basis.Options()
 		case line.Review == nil || by == nil:
-			return fmt.Errorf("line %d: no recording of the affinity webhook", at)
+			return fmt.Errorf("line %d: not a review recorded by the affinity webhook", at)
 		}
 		r.Lost += line.Lost
 		if line.Review == nil {

@@ -32,15 +32,15 @@ func TestReplayListsTheAnswersThatAreOthers(t *testing.T) {
 		code        int
 		says        string
 	}{
-		{"by the same policy", "", []string{file}, 0, "1 reviews answered again, 0 otherwise\nnote: 3 reviews between them were not recorded"},
+		{"by the same policy", "", []string{file}, 0, "1 reviews replayed, 0 changed\nnote: 3 other reviews were not recorded"},
 		{"by another", dc2, []string{file, "--with", "-"}, 1, "1× Pod shop/web-0: Allowed ContractKept, now Denied 403 ContractBroken"},
 		{"by nothing", "apiVersion: v1\nkind: Namespace\nmetadata: {name: a}\n", []string{file, "--with", "-"}, 2, "no AffinityClass, AffinityExemption or Tenant"},
-		{"a file that ends within a line", "", []string{torn(t, file)}, 0, "1 reviews answered again, 0 otherwise\nnote: 4 reviews between them were not recorded"},
-		{"another file", "", []string{clitest.ShopSnapshot}, 2, "shop.yaml: this is no file of recorded reviews"},
-		{"JSON of something else", "", []string{clitest.WriteFile(t, "{}")}, 2, "line 1: no recording of the affinity webhook"},
-		{"an empty file", "", []string{clitest.WriteFile(t, "")}, 2, "no review is recorded"},
+		{"a file that ends within a line", "", []string{torn(t, file)}, 0, "1 reviews replayed, 0 changed\nnote: 4 other reviews were not recorded"},
+		{"another file", "", []string{clitest.ShopSnapshot}, 2, "shop.yaml: not a file written by the server"},
+		{"JSON of something else", "", []string{clitest.WriteFile(t, "{}")}, 2, "line 1: not a review recorded by the affinity webhook"},
+		{"an empty file", "", []string{clitest.WriteFile(t, "")}, 2, "no recorded reviews"},
 		{"a file that is not there", "", []string{"nope.jsonl"}, 2, "nope.jsonl"},
-		{"no file", "", nil, 2, "name files of recorded reviews: affinityctl replay FILE..."},
+		{"no file", "", nil, 2, "specify files of recorded reviews: affinityctl replay FILE..."},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := clitest.Invoke(t, tt.stdin, append([]string{"replay"}, tt.args...)...)

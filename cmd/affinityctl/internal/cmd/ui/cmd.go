@@ -18,23 +18,24 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags()}
 	cmd := &cobra.Command{
 		Use:   "ui",
-		Short: "Show nodes, classes, applications and previews in a browser",
-		Long: `Show in a browser what the other verbs answer: nodes, AffinityClasses, Tenants, releases
-with their lineage, denials, previews, drains, and what a change would do. It reads with
-your own rights, or with --snapshot files such as what "kubectl get -A -o yaml" prints, and
-writes nothing. The page answers on this machine alone, to a browser that has opened the
-address that is printed; the token in it is another one each time.
+		Short: "Serve a web UI for nodes, classes, applications and previews",
+		Long: `Serve a read-only web UI that shows nodes, AffinityClasses, Tenants, releases and their
+lineage, denials, placement previews, drains and the impact of a change.
 
-With --behind-proxy it serves many: each request brings its user's own bearer token for the
-API server, as an authenticating proxy passes it on, and is answered with the rights of that
-user. No other credentials are used then.
+The UI reads the cluster with your credentials. With --snapshot it reads files instead,
+such as the output of "kubectl get -A -o yaml". It listens on a loopback address and
+prints a URL with an access token, which is different on every start.
 
-Exit codes: 0 it was interrupted, 2 the question was bad, a file cannot be read, or the port
-is in use, 4 there is no cluster to read.`,
-		Example: `  # the cluster of the kubeconfig
+With --behind-proxy the UI serves many users behind an authenticating proxy. Each
+request must carry its user's bearer token for the API server, and is served with that
+user's RBAC permissions. No other credentials are used.
+
+Exit codes: 0 if it was interrupted; 2 if the usage is invalid, a file cannot be read or
+the port is in use; 4 if no cluster is configured.`,
+		Example: `  # Show the cluster of the current kubeconfig context
   affinityctl ui
 
-  # a dump
+  # Show a snapshot of a cluster
   affinityctl ui --snapshot dump.yaml`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -42,12 +43,12 @@ is in use, 4 there is no cluster to read.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.Address, "address", "127.0.0.1", "address to answer on; another than this machine's own needs --behind-proxy")
-	f.IntVar(&o.Port, "port", 0, "port to answer on; any that is free when left out")
-	f.BoolVar(&o.BehindProxy, "behind-proxy", false, "answer each request with the bearer token that comes with it, and with nothing else")
-	f.StringArrayVar(&o.Hosts, "host", nil, "name, with its port if it has one, by which a proxy calls the page; may be repeated; any when left out")
+	f.StringVar(&o.Address, "address", "127.0.0.1", "address to listen on; must be a loopback address unless --behind-proxy is set")
+	f.IntVar(&o.Port, "port", 0, "port to listen on (default: a free port)")
+	f.BoolVar(&o.BehindProxy, "behind-proxy", false, "use only the bearer token of each request to read the cluster")
+	f.StringArrayVar(&o.Hosts, "host", nil, "accepted Host header, as HOST or HOST:PORT, with --behind-proxy; may be repeated (default: any)")
 	o.AddFileFlags(cmd, "snapshot", "", "file or directory to read instead of a cluster; may be repeated")
 	o.Rules.AddRules(f)
-	o.AddConnectionFlags(cmd, "ignored: all namespaces are shown that you may read")
+	o.AddConnectionFlags(cmd, "ignored: the UI shows all namespaces that you may read")
 	return cmd
 }

@@ -39,7 +39,7 @@ func Run(ctx context.Context, src *source.Source, o Options, stdout io.Writer) e
 	}
 	listener, err := net.Listen("tcp", net.JoinHostPort(o.Address, strconv.Itoa(o.Port)))
 	if errors.Is(err, syscall.EADDRINUSE) {
-		err = fmt.Errorf("port %d is in use: name another with --port, or none", o.Port)
+		err = fmt.Errorf("port %d is in use: choose another with --port, or omit the flag to use a free port", o.Port)
 	}
 	if err != nil {
 		return err
@@ -53,11 +53,11 @@ func Run(ctx context.Context, src *source.Source, o Options, stdout io.Writer) e
 	}
 	at := listener.Addr().String()
 	config := ui.Config{Backend: backend, Subject: of, Static: len(src.Files) > 0, Hosts: o.Hosts, LogError: logError}
-	opened := fmt.Sprintf("The page answers on %s, with the bearer token of each request.\n", at)
+	opened := fmt.Sprintf("The web UI is listening on %s and uses the bearer token of each request.\n", at)
 	if !o.BehindProxy {
 		_, port, _ := net.SplitHostPort(at)
 		config.Token, config.Hosts = rand.Text(), []string{at, "localhost:" + port}
-		opened = fmt.Sprintf("The page is at\n  http://%s/?token=%s\nIt reads with your own rights and writes nothing. Ctrl-C ends it.\n", at, config.Token)
+		opened = fmt.Sprintf("Open the web UI at\n  http://%s/?token=%s\nIt uses your credentials and is read-only. Press Ctrl-C to stop.\n", at, config.Token)
 	}
 	handler := ui.New(config)
 	ui.Prefetch(ctx, handler)
@@ -76,15 +76,15 @@ func (o *Options) subject(src *source.Source) (string, error) {
 	host := net.ParseIP(o.Address)
 	switch {
 	case !o.BehindProxy && (host == nil || !host.IsLoopback()):
-		return "", fmt.Errorf("--address %s: the page shows your rights to whoever reaches it, so it answers on a loopback address alone, unless it is --behind-proxy", o.Address)
+		return "", fmt.Errorf("--address %s: the web UI uses your credentials, so it must listen on a loopback address unless --behind-proxy is set", o.Address)
 	case o.BehindProxy && *src.APIServer == "":
-		return "", errors.New("--behind-proxy needs --server: no kubeconfig is read, whose credentials could be taken for the user's")
+		return "", errors.New("--behind-proxy needs --server: the kubeconfig is not read, so that its credentials are never used for a request")
 	case o.BehindProxy && !strings.HasPrefix(*src.APIServer, "https://"):
-		return "", errors.New("--behind-proxy needs a --server with https://: to any other the token of a user is not sent")
+		return "", errors.New("--behind-proxy needs a --server with https://: bearer tokens are sent only over TLS")
 	case o.BehindProxy && len(src.Files) > 0:
-		return "", errors.New("--behind-proxy would show a --snapshot to whoever names any token, since no API server is asked: leave one out")
+		return "", errors.New("--behind-proxy cannot be used with --snapshot: without an API server to verify tokens, anyone could read the snapshot")
 	case slices.Contains(src.Files, "-"):
-		return "", errors.New("--snapshot -: name a file")
+		return "", errors.New("--snapshot cannot read standard input; specify a file")
 	case len(src.Files) > 0:
 		names := make([]string, len(src.Files))
 		for i, file := range src.Files {

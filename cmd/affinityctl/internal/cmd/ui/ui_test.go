@@ -92,7 +92,7 @@ func TestWhatKeepsThePageFromShowingIsSaidInASentence(t *testing.T) {
 		opens bool
 		want  string
 	}{
-		{[]string{"--snapshot", clitest.ShopSnapshot, "--port", expired.URL[strings.LastIndex(expired.URL, ":")+1:]}, false, "is in use: name another"},
+		{[]string{"--snapshot", clitest.ShopSnapshot, "--port", expired.URL[strings.LastIndex(expired.URL, ":")+1:]}, false, "is in use: choose another"},
 		{[]string{"--kubeconfig", os.DevNull}, false, "no kubeconfig"},
 		{[]string{"--kubeconfig", away.Kubeconfig(t, "")}, true, "connection refused"},
 		{[]string{"--kubeconfig", expired.Kubeconfig(t, "")}, true, "provide credentials"},
@@ -120,8 +120,8 @@ func TestAQueryOfTenMegabytesIsRefused(t *testing.T) {
 // Of a dump no API server is asked, and to one without TLS no token is sent.
 func TestBehindAProxyNothingIsShownForWhichNoTokenIsLookedAt(t *testing.T) {
 	for args, want := range map[string]string{
-		"--server=https://127.0.0.1:1":                                    "The page answers on",
-		"--server=https://127.0.0.1:1 --snapshot=" + clitest.ShopSnapshot: "whoever names any token",
+		"--server=https://127.0.0.1:1":                                    "The web UI is listening on",
+		"--server=https://127.0.0.1:1 --snapshot=" + clitest.ShopSnapshot: "cannot be used with --snapshot",
 		"--server=http://127.0.0.1:1":                                     "https://",
 	} {
 		var said bytes.Buffer

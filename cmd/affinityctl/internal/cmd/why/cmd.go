@@ -24,42 +24,44 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags()}
 	cmd := &cobra.Command{
 		Use:   "why KIND/NAME | KIND NAME | -f FILE...",
-		Short: "Say why a Pod is let in, warned about or refused, and what to do",
-		Long: `Say what the admission server decides about a Pod of the cluster, or about a Pod of
-a workload's template: its lineage, class and contract, every violation with what
-mends it, the labels that admission would set, and, of a Pod that waits for a node,
-where it could land. Of an object that has no Pod itself, such as a HelmRelease or an
-application, the same of all that runs for it. With -f the same of Pods and workloads
-that may not exist yet, as if they were created in the cluster now. Nothing is written.
+		Short: "Explain why a Pod is admitted or denied, and how to fix it",
+		Long: `Explain the admission server's verdict on a Pod, or on the Pod template of a workload.
+The output shows the lineage, the class and its requirements, each violation with its
+fix, and the labels that admission would set. For a pending Pod it also shows where the
+Pod can be scheduled.
 
-It reads with your own rights. What you may not read is "could not tell", never a
-verdict. An AffinityExemption goes by who creates a Pod, which a cluster does not keep:
-where one could spare a Pod that would be refused, it could not be told, unless
---creator says who that is.
+For an object without a Pod template, such as a HelmRelease or an application, the
+command explains every workload and Pod that belongs to it. With -f it evaluates the
+Pods and workloads in files as if they were created in the cluster now.
 
-Exit codes: 0 it may pass, 1 it is refused, or there is no such object, 2 the
-question was bad, 4 it could not be told.`,
-		Example: `  # a Pod that runs, or waits
+The command reads with your credentials and changes nothing. If you may not read
+something that the verdict depends on, the verdict is Unknown. AffinityExemptions depend
+on the user who creates a Pod, and the cluster does not record that user. If an
+exemption might cover a violating Pod, the verdict is Unknown unless you set --creator.
+
+Exit codes: 0 if the Pod is admitted; 1 if it is denied or the object does not exist; 2
+if the usage or input is invalid; 4 if the verdict could not be determined.`,
+		Example: `  # Explain a running or pending Pod
   affinityctl why pod/web-0 -n shop
 
-  # what the Pods of a Deployment are told, in the form of kubectl
+  # Explain the Pod template of a Deployment
   affinityctl why deployment web -n shop
 
-  # all that runs for a release
+  # Explain every workload of a HelmRelease
   affinityctl why hr/web -n shop
 
-  # a Pod that is yet to be
+  # Explain a Pod before creating it
   affinityctl why -f pod.yaml -n shop`,
 		ValidArgsFunction: o.CompleteObjects(),
 		RunE:              func(cmd *cobra.Command, args []string) error { return o.run(cmd, args) },
 	}
 	f := cmd.Flags()
-	o.AddFileFlags(cmd, "filename", "f", "file or directory of what is to be created, - for standard input; may be repeated")
-	f.BoolVar(&o.Strict, "strict", false, "make an error of a field that is misspelt, not known, or stands twice")
-	f.StringVar(&o.Creator, "creator", "", "who creates the Pods, for AffinityExemptions: a user, such as system:serviceaccount:kube-system:job-controller")
-	f.Var(&o.Mode, "mode", "judge as in a namespace of this mode: deny, warn or audit")
+	o.AddFileFlags(cmd, "filename", "f", "file or directory of objects to evaluate as if they were created now, - for standard input; may be repeated")
+	f.BoolVar(&o.Strict, "strict", false, "treat misspelled, unknown and duplicate fields as errors")
+	f.StringVar(&o.Creator, "creator", "", "user who creates the Pods, for matching AffinityExemptions, such as system:serviceaccount:kube-system:job-controller")
+	f.Var(&o.Mode, "mode", "evaluate as if the namespace had this mode: deny, warn or audit")
 	o.Rules.AddRules(f)
-	o.AddFlags(cmd, "namespace of the object, and of those that name none")
+	o.AddFlags(cmd, "namespace of the object, and of objects in files that do not set one")
 	return cmd
 }
 
@@ -69,9 +71,9 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 	case err != nil:
 		return err
 	case object == "" && len(o.Files) == 0:
-		return errors.New("name what to judge: KIND/NAME, such as pod/web-0, or files with -f")
+		return errors.New("specify an object as KIND/NAME, such as pod/web-0, or files with -f")
 	case object != "" && len(o.Files) > 0:
-		return fmt.Errorf("name what to judge by %s or by -f, not both", object)
+		return fmt.Errorf("specify either %s or -f, not both", object)
 	}
 	o.Object = object
 	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)

@@ -41,9 +41,9 @@ func (a *explainer) explainDescendants(report *Report, of *lineage.Object) error
 	case len(report.Items) > 0:
 		return nil
 	case report.partial:
-		return exit.Unavailable(fmt.Errorf("could not tell what runs for %s: %s", of, output.Some(report.Notes, audit.Shown)))
+		return exit.Unavailable(fmt.Errorf("could not determine which workloads belong to %s: %s", of, output.Some(report.Notes, audit.Shown)))
 	}
-	report.Notes = append(report.Notes, fmt.Sprintf("no Pod, workload or operator's resource in namespace %s leads to %s", strings.Join(spaces, ", "), of))
+	report.Notes = append(report.Notes, fmt.Sprintf("no Pod, workload or operator resource in namespace %s belongs to %s", strings.Join(spaces, ", "), of))
 	return nil
 }
 
@@ -59,7 +59,7 @@ func (a *explainer) evaluateIfDescendant(report *Report, of *lineage.Object, d *
 	}
 	if way := lineagecmd.Trace(a.ctx, a.lineage, d.Object); !lineagecmd.PassesThrough(way, of) {
 		if way.Outcome == "Unknown" {
-			report.noteUnevaluated(fmt.Sprintf("%s, which may be a part of it: %s", d.Object, way.Why))
+			report.noteUnevaluated(fmt.Sprintf("%s, which may belong to it: %s", d.Object, way.Why))
 		}
 		return nil
 	}
@@ -78,6 +78,6 @@ func (a *explainer) noteReleaseClass(report *Report, release *lineage.Object) {
 		report.Notes = append(report.Notes, release.String()+" names no AffinityClass")
 	case policy.Underived(release) && a.loadNamespace(release.Namespace) == nil:
 		reason, _ := audit.Underived(a.state, release)
-		report.Notes = append(report.Notes, fmt.Sprintf("%s names AffinityClass %q and was not given it: %s; its Pods are judged by it all the same", release, class, reason))
+		report.Notes = append(report.Notes, fmt.Sprintf("%s names AffinityClass %q but has not received it: %s; its Pods must still satisfy the class", release, class, reason))
 	}
 }

@@ -108,7 +108,7 @@ func (a *explainer) loadNamespace(namespace string) error {
 			err = a.resolveValuesFrom(namespace)
 		}
 		if err != nil {
-			err = exit.Unavailable(fmt.Errorf("could not tell: %w", err))
+			err = exit.Unavailable(fmt.Errorf("could not determine the verdict: %w", err))
 		}
 		a.loaded[namespace] = err
 	}
@@ -126,7 +126,7 @@ func (a *explainer) resolveValuesFrom(namespace string) error {
 	a.valuesFrom.AssumeGoverned = []string{namespace}
 	err := cmp.Or(a.cluster.List(a.ctx, a.state, namespace, state.HelmRelease), a.valuesFrom.Resolve(a.ctx, a.state, namespace))
 	if missing := a.state.Unread(namespace, state.HelmRelease, audit.ConfigMap); missing != nil {
-		a.unread = append(a.unread, "whether each release names a class: "+missing.Error())
+		a.unread = append(a.unread, "the classes named by releases: "+missing.Error())
 	}
 	a.state.SetUnread(state.HelmRelease, namespace, nil)
 	return err
@@ -182,9 +182,9 @@ func (a *explainer) explainFiles(report *Report, src *source.Source, strict bool
 		err = a.evaluate(report, d, false)
 		switch {
 		case errors.Is(err, audit.ErrNoPod) && check.MakesPods(d):
-			report.noteUnevaluated(fmt.Sprintf("%s, of which Pods may come: ask affinityctl check", d.Object))
+			report.noteUnevaluated(fmt.Sprintf("%s, which may create Pods; use affinityctl check", d.Object))
 		case errors.Is(err, audit.ErrNoPod):
-			report.Notes = append(report.Notes, fmt.Sprintf("not judged: %s, %s", d.Object, audit.ErrNoPod))
+			report.Notes = append(report.Notes, fmt.Sprintf("skipped %s: %s", d.Object, audit.ErrNoPod))
 		case exit.HasCode(err):
 			return err
 		case err != nil:
@@ -192,7 +192,7 @@ func (a *explainer) explainFiles(report *Report, src *source.Source, strict bool
 		}
 	}
 	if len(report.Items) == 0 {
-		return errors.New("nothing to judge: no Pod and no workload in the files")
+		return errors.New("nothing to evaluate: the files contain no Pods or workloads")
 	}
 	return nil
 }
@@ -263,7 +263,7 @@ func wrapObjectError(err error, asked string) error {
 		return err
 	}
 	if errors.Is(err, audit.ErrNoPod) {
-		err = fmt.Errorf("%w; see affinityctl lineage %s, or why of its Pods or workloads", err, asked)
+		err = fmt.Errorf("%w; run affinityctl lineage %s, or run affinityctl why on its Pods or workloads", err, asked)
 	}
 	return fmt.Errorf("%s: %w", asked, err)
 }

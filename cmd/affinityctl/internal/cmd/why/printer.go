@@ -32,7 +32,7 @@ func (i *Item) text(b *strings.Builder, width int) {
 	if i.Governed {
 		line("  "+i.sentence(), 4)
 	} else {
-		line(fmt.Sprintf("  no webhook is asked in namespace %s, whose labels do not opt in; in mode %s this would be its answer:", o.Namespace, i.Mode), 4)
+		line(fmt.Sprintf("  namespace %s is not governed, so the webhook is not called; in %s mode the result would be:", o.Namespace, i.Mode), 4)
 		line("  "+i.sentence(), 4)
 	}
 	for _, violation := range i.Violations {
@@ -59,13 +59,13 @@ func (i *Item) text(b *strings.Builder, width int) {
 func (i *Item) sentence() string {
 	switch {
 	case i.Verdict == review.Unknown:
-		return "could not tell: " + i.Message
+		return "could not determine the verdict: " + i.Message
 	case i.Message != "":
 		return i.Message
 	case i.Verdict == review.NotGoverned:
-		return "nothing is asked of it: no release of its lineage names an AffinityClass, and no tenant restricts its namespace"
+		return "no requirements apply: no release in its lineage names an AffinityClass, and no tenant restricts its namespace"
 	default:
-		return "it keeps what is asked of it"
+		return "it satisfies all requirements"
 	}
 }
 

@@ -20,7 +20,7 @@ type Report struct {
 
 // noteUnevaluated notes what was not looked at, and may be refused.
 func (r *Report) noteUnevaluated(what string) {
-	r.Notes, r.partial = append(r.Notes, "not looked at: "+what), true
+	r.Notes, r.partial = append(r.Notes, "not evaluated: "+what), true
 }
 
 // Item is the verdict on one Pod or Pod template.

@@ -22,11 +22,11 @@ func (a *explainer) describeScheduling(object []byte) (said, next string) {
 		return "", ""
 	}
 	if gates := len(pod.Spec.SchedulingGates); gates > 0 {
-		return fmt.Sprintf("it waits behind %d scheduling gate(s)", gates), ""
+		return fmt.Sprintf("blocked by %d scheduling gate(s)", gates), ""
 	}
 	request, err := placement.FromPod(&pod)
 	if err != nil {
-		return "where it could land could not be told: " + err.Error(), ""
+		return "could not determine where it can be scheduled: " + err.Error(), ""
 	}
 	return a.describePending(request), fmt.Sprintf("kubectl get pod %s -n %s -o yaml | affinityctl preview -f - --explain", pod.Name, pod.Namespace)
 }
@@ -35,9 +35,9 @@ func (a *explainer) describeScheduling(object []byte) (said, next string) {
 func (a *explainer) describePending(request *placement.Request) string {
 	p, err := a.preview(request)
 	if err != nil {
-		return "where it could land could not be told: " + err.Error()
+		return "could not determine where it can be scheduled: " + err.Error()
 	}
-	text := fmt.Sprintf("it waits for a node: %s, %d of %d nodes", p.Verdict, len(p.Candidates), p.Total)
+	text := fmt.Sprintf("waiting for a node: %s, %d of %d nodes", p.Verdict, len(p.Candidates), p.Total)
 	if p.Shortfall != nil {
 		text += ", " + p.Shortfall.Short() + " short"
 	}
@@ -73,7 +73,7 @@ func (a *explainer) explainMachine(report *Report, of source.ObjectRef, object [
 	if node := requests[0].NodeName; node != "" {
 		said, next = "it is on node "+node, "affinityctl preview "+of.String()+" --elsewhere"
 	}
-	report.Notes = append(report.Notes, fmt.Sprintf("%s is no Pod, and classes govern only Pods; %s; see %s", of, said, next))
+	report.Notes = append(report.Notes, fmt.Sprintf("%s is not a Pod, and classes apply only to Pods; %s; see %s", of, said, next))
 	return nil
 }
 

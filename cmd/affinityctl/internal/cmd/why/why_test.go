@@ -60,9 +60,9 @@ func TestWhyAnswersForAnyKind(t *testing.T) {
 		want   []string
 	}{
 		{"helmrelease/web", 1, []string{"Deployment late/web: Denied", "StatefulSet late/db: Allowed", "Cluster late/db: Denied (ContractBroken",
-			`note: HelmRelease late/web names AffinityClass "dc1" and was not given it: the affinity webhook has not derived it yet`}},
+			`note: HelmRelease late/web names AffinityClass "dc1" but has not received it: the affinity webhook has not derived it yet`}},
 		{"cluster/db", 1, []string{"Cluster late/db: Denied (ContractBroken"}},
-		{"helmrelease/idle", 1, []string{"no Pod, workload or operator's resource in namespace late leads to HelmRelease late/idle", "names no AffinityClass"}},
+		{"helmrelease/idle", 1, []string{"no Pod, workload or operator resource in namespace late belongs to HelmRelease late/idle", "names no AffinityClass"}},
 	} {
 		code, out, errs := clitest.Invoke(t, "", "why", tt.object, "--kubeconfig", kubeconfig)
 		said := strings.Join(strings.Fields(out), " ")
@@ -76,7 +76,7 @@ func TestWhyAnswersForAnyKind(t *testing.T) {
 		}
 	}
 	cluster.Forbid("pods", "deployments", "statefulsets", "daemonsets", "jobs", "cronjobs", "replicationcontrollers", "clusters")
-	if code, _, errs := clitest.Invoke(t, "", "why", "helmrelease/web", "--kubeconfig", kubeconfig); code != 4 || !strings.Contains(errs, "could not tell what runs for HelmRelease late/web") {
+	if code, _, errs := clitest.Invoke(t, "", "why", "helmrelease/web", "--kubeconfig", kubeconfig); code != 4 || !strings.Contains(errs, "could not determine which workloads belong to HelmRelease late/web") {
 		t.Errorf("exit code %d: %s", code, errs)
 	}
 }
@@ -93,7 +93,7 @@ func TestWhyNeverGuesses(t *testing.T) {
 			}
 			code, out, errs := clitest.Invoke(t, "", "why", pod, "-n", namespace, "--kubeconfig", cluster.Kubeconfig(t, ""))
 			said := strings.Join(strings.Fields(out+errs), " ")
-			if code != 4 || !strings.Contains(said, "could not tell") || !strings.Contains(said, `resource "`+resource+`"`) {
+			if code != 4 || !strings.Contains(said, "could not ") || !strings.Contains(said, `resource "`+resource+`"`) {
 				t.Errorf("exit code %d:\n%s%s", code, out, errs)
 			}
 		})
@@ -109,13 +109,13 @@ func TestWhyRefusesBadQuestions(t *testing.T) {
 		code        int
 		stderr      string
 	}{
-		{"nothing", "", nil, 2, "name what to judge"},
-		{"what has no Pod leads on", "", []string{"node/node-a"}, 2, "see affinityctl lineage node/node-a, or why of its Pods or workloads"},
+		{"nothing", "", nil, 2, "specify an object"},
+		{"what has no Pod leads on", "", []string{"node/node-a"}, 2, "run affinityctl lineage node/node-a, or run affinityctl why on its Pods or workloads"},
 		{"a kind that is none", "", []string{"gadget/a"}, 2, "no such kind: gadget"},
-		{"both", "", []string{"pod/a", "-f", "x"}, 2, "name what to judge"},
+		{"both", "", []string{"pod/a", "-f", "x"}, 2, "not both"},
 		{"what is not there", "", []string{"pod/none"}, 1, "pod/none not found"},
 		{"what has no Pod", "", []string{"node/node-a"}, 2, "has no Pod template"},
-		{"files without Pods", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}", []string{"-f", "-"}, 2, "nothing to judge"},
+		{"files without Pods", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}", []string{"-f", "-"}, 2, "nothing to evaluate"},
 		{"files that cannot be read", "apiVersion: v1\nkind: Pod\nspec: {nodeSelector: [a]}\n", []string{"-f", "-"}, 2, "standard input: document 1, line 1"},
 		{"a mode that is none", "", []string{"pod/a", "--mode", "strict"}, 2, "must be one of"},
 	} {
@@ -209,7 +209,7 @@ func TestWhySaysOfAMachineWhereItIs(t *testing.T) {
 
 func TestWhyOfAModeFindsTheClassThatNoWebhookHasGivenYet(t *testing.T) {
 	t.Parallel()
-	const unread = "whether each release names a class"
+	const unread = "the classes named by releases"
 	for forbidden, want := range map[string]string{"": "dc1", "configmaps": unread, "helmreleases": unread} {
 		cluster := clitest.Serve(t, "testdata/world/running.yaml")
 		cluster.Forbid(forbidden)

@@ -26,11 +26,11 @@ const listen = () => {
   events.onmessage = ({data}) => {
     const news = JSON.parse(data);
     if (news.html) renew(news);
-    state.textContent = news.lost ? `As of ${news.at}, and maybe old: ${news.lost}` : `As of ${news.at} · live`;
+    state.textContent = news.lost ? `As of ${news.at}, possibly out of date: ${news.lost}` : `As of ${news.at} · live`;
     state.classList.toggle("lost", Boolean(news.lost));
   };
   events.onerror = () => {
-    state.textContent = "Not live: affinityctl does not answer. What you see may be old.";
+    state.textContent = "Not live: affinityctl is not responding. This page may be out of date.";
     state.classList.add("lost");
   };
 };
