@@ -1,10 +1,10 @@
-# Reserves room for the drain of n1, drain-sized. Cordon the node before this is
-# created, so that it does not land there, and delete it when the Pods leave.
-# As things stand it cannot be finished, for PodDisruptionBudgets:
-#   shop/db allows no eviction now: shop/db-1
+# Reserves capacity for the drain of n1 (drain-sized). Cordon the node first, so that this
+# Pod is scheduled elsewhere. Delete it when you evict the node's Pods.
+# The drain is blocked by PodDisruptionBudgets:
+#   shop/db currently allows no evictions: shop/db-1
 # note: the snapshot lacks PriorityClass low: priority 0 is assumed
 # note: the snapshot has no ResourceQuotas: none is considered
-# note: these cannot preempt the placeholder, so delete it when they leave, or give it a --priority-class of a lower value: shop/db-1, shop/log-1
+# note: delete the placeholder before you evict these Pods, or give it a lower priority with --priority-class, because they cannot preempt it: shop/db-1, shop/log-1
 apiVersion: v1
 kind: Pod
 metadata:

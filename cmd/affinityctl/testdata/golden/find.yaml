@@ -13,8 +13,8 @@ summary:
   weighted: 1
 unreadable:
 - message: 'metadata.annotations[affinity.cozystack.io/binary][require_with_tags]:
-    Invalid value: "require_with_tags": is not a word of a binary value; did you mean
-    "require_with_tag"?'
+    Invalid value: "require_with_tags": is not a binary affinity keyword; did you
+    mean "require_with_tag"?'
   object:
     apiVersion: v1
     kind: Pod

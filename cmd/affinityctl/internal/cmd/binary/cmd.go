@@ -12,10 +12,10 @@ import (
 func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "binary",
-		Short: "Convert and find binary affinity values",
-		Long: `Convert binary affinity values that are written with weights, and find those that
-are stored. A Pod asks by the annotation affinity.cozystack.io/binary; its form
-with weights is accepted until release 0.3.0.`,
+		Short: "Find and convert binary affinity values that use weights",
+		Long: `Find binary affinity values that use weights, and convert them to the keyword form.
+A Pod sets its binary affinity in the annotation affinity.cozystack.io/binary. Weights
+are deprecated but still accepted, unless the server runs with --refuse-weights.`,
 	}
 	cmd.AddCommand(newConvert(), newFind())
 	return cmd
@@ -31,27 +31,28 @@ func newConvert() *cobra.Command {
 	o := &convertCommand{Flags: cmdutil.NewFlags()}
 	cmd := &cobra.Command{
 		Use:   "convert [VALUE | -f FILE]",
-		Short: "Write values without weights",
-		Long: `Write a value without weights: those above zero become prefer_with_tag, those
-below become prefer_without_tag, and how large they were is dropped. A value that
-has none is printed in its canonical form.
+		Short: "Convert weighted values to the keyword form",
+		Long: `Convert a weighted binary affinity value to the keyword form. Tags with a positive
+weight go into prefer_with_tag, and tags with a negative weight into prefer_without_tag.
+The size of a weight is dropped. A value without weights is printed in canonical form.
 
-A file with the word apiVersion in it is read as manifests. They are all printed,
-in order and ready for "kubectl apply -f -": as YAML, or with -o json as one object
-or a List. Nothing in them changes but the values of Pods and of Pod templates;
-comments are lost. What changed is said on standard error.
+A file that contains the word apiVersion is read as manifests. All its objects are
+printed in order, ready for "kubectl apply -f -": as YAML or, with -o json, as one
+object or a List. Only the values on Pods and Pod templates change, but comments are
+lost. Each change is reported on standard error.
 
-Exit codes: 0 good, 2 the question was bad, a value that cannot be read included.`,
-		Example: `  # a value
+Exit codes: 0 on success; 2 if the usage or input is invalid, including a malformed
+value.`,
+		Example: `  # Convert one value
   affinityctl binary convert '{"cache": 100, "noisy": -50}'
 
-  # manifests, and what would change in the cluster
+  # Convert manifests and compare them with the cluster
   affinityctl binary convert -f web.yaml | kubectl diff -f -`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: o.run,
 	}
 	f := cmd.Flags()
-	f.StringVarP(&o.File, "filename", "f", "", "file with a value or with manifests, - for standard input; that is read when neither it nor VALUE is given")
+	f.StringVarP(&o.File, "filename", "f", "", "file that contains a value or manifests, - for standard input (default: standard input, unless VALUE is given)")
 	f.VarP(&o.Format, "output", "o", o.Format.Usage())
 	return cmd
 }
@@ -77,26 +78,26 @@ func newFind() *cobra.Command {
 	o := &findCommand{Flags: cmdutil.NewFlags()}
 	cmd := &cobra.Command{
 		Use:   "find [-f FILE...]",
-		Short: "List every stored value that is written with weights",
-		Long: `List every value that is written with weights, of the Pods and the workloads of a
-cluster, of releases and of the resources of operators, which hand it on to their Pods,
-or, with -f, of files. What cannot be read, and what you may not list, is named and
-passed over. Pods that have finished are left out. Nothing is written.
+		Short: "List the binary affinity values that use weights",
+		Long: `List the binary affinity values that use weights, in a cluster or, with -f, in files.
+The command searches Pods and workloads, and also HelmReleases and operator resources,
+which pass the annotation on to their Pods. Finished Pods are ignored. Malformed values
+and kinds that you may not list are reported and skipped. Nothing is changed.
 
-Exit codes: 0 there is none, 1 there are some, or not all could be looked at, 2 the
-question was bad, 4 the cluster could not be read.`,
-		Example: `  # all that is to be converted before the form with weights is removed
+Exit codes: 0 if no value uses weights; 1 if some do, or if something was skipped; 2 if
+the usage or input is invalid; 4 if the cluster could not be read.`,
+		Example: `  # Search all namespaces, for example before you enable --refuse-weights
   affinityctl binary find -A
 
-  # in what a pipeline renders
+  # Search rendered manifests
   kustomize build . | affinityctl binary find -f -`,
 		Args: cmdutil.RejectArgs(cmdutil.UseFileFlag),
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}
 	f := cmd.Flags()
 	o.AddFileFlags(cmd, "filename", "f", "file or directory to read instead of a cluster, - for standard input; may be repeated")
-	f.BoolVarP(&o.AllNamespaces, "all-namespaces", "A", false, "read every namespace")
-	o.AddFlags(cmd, "namespace to read; the context's when left out")
+	f.BoolVarP(&o.AllNamespaces, "all-namespaces", "A", false, "search all namespaces")
+	o.AddFlags(cmd, "namespace to search (default: the namespace of the current context)")
 	return cmd
 }
 

@@ -24,7 +24,7 @@ type ConvertOptions struct {
 func Convert(src *source.Source, o ConvertOptions) (*ConvertReport, error) {
 	if o.Value != nil {
 		if o.File != "" {
-			return nil, errors.New("give a VALUE or -f FILE, not both")
+			return nil, errors.New("specify a VALUE or -f FILE, not both")
 		}
 		return convertValue(*o.Value)
 	}

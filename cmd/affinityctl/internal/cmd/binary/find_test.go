@@ -49,7 +49,7 @@ func TestFindDoesNotTakeAPartForTheWhole(t *testing.T) {
 	server := clitest.ServePaged(t, storedPod("shop", "web-1", `{"prefer_with_tag":["db"]}`))
 	server.Forbid("statefulsets")
 	code, out, errs := clitest.Invoke(t, "", "binary", "find", "-A", "--kubeconfig", server.Kubeconfig(t, "shop"))
-	if !strings.Contains(out, "not looked at: list statefulsets: ") || !strings.Contains(out, "cannot list") || code != 1 || errs != "" {
+	if !strings.Contains(out, "not searched: list statefulsets: ") || !strings.Contains(out, "cannot list") || code != 1 || errs != "" {
 		t.Errorf("exit code %d, %q %s", code, out, errs)
 	}
 }

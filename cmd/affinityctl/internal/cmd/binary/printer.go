@@ -54,11 +54,11 @@ func (r *FindReport) Text(width int) string {
 		fmt.Fprintf(&b, "cannot be read: %s: %s\n", displayName(failure.Object), failure.Message)
 	}
 	for _, kind := range r.Unlisted {
-		b.WriteString(output.Wrap("not looked at: "+kind, width, 2))
+		b.WriteString(output.Wrap("not searched: "+kind, width, 2))
 	}
 	fmt.Fprintf(&b, "%d weighted, %d binary, %d unreadable", r.Summary.Weighted, r.Summary.Binary, r.Summary.Unreadable)
 	if r.Namespace != "" {
-		fmt.Fprintf(&b, " in namespace %s; -A asks all", r.Namespace)
+		fmt.Fprintf(&b, " in namespace %s; use -A for all namespaces", r.Namespace)
 	}
 	return b.String() + "\n"
 }

@@ -74,10 +74,10 @@ func (s *coverage) load(ctx context.Context, src *source.Source, o Options) (*st
 		from, kind schema.GroupKind
 		note       string
 	}{
-		{state.AffinityClass, state.AffinityClass, "the files have no AffinityClasses: which there are is not known"},
-		{state.Node, state.Node, "the files have no Nodes: which belong to a class is not known"},
-		{state.HelmRelease, state.HelmRelease, "the files have no HelmReleases: which name a class is not known"},
-		{tenants, state.Tenant, "the files have no Tenants: which refer to a class is not known"},
+		{state.AffinityClass, state.AffinityClass, "the files have no AffinityClasses: classes cannot be listed"},
+		{state.Node, state.Node, "the files have no Nodes: the nodes of each class are unknown"},
+		{state.HelmRelease, state.HelmRelease, "the files have no HelmReleases: the releases of each class are unknown"},
+		{tenants, state.Tenant, "the files have no Tenants: the Tenants of each class are unknown"},
 	} {
 		if errors.Is(source.UnreadError(read, each.from), state.ErrNotInFiles) {
 			s.markUnread(each.kind, each.note)
@@ -119,7 +119,7 @@ func (s *coverage) loadCluster(ctx context.Context, src *source.Source, forNames
 		case kind == state.AffinityClass || !apierrors.IsForbidden(missing):
 			return nil, exit.Unavailable(missing)
 		}
-		s.markUnread(missing.Kind, "not known, since you may not read it: "+missing.Error())
+		s.markUnread(missing.Kind, "some columns are unknown, because you lack permission: "+missing.Error())
 	}
 	if differs := source.RulesMismatch(read, ""); differs != nil {
 		s.markUnread(state.Tenant, differs.Error())

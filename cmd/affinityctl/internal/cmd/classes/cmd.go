@@ -21,23 +21,25 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "classes [NAME]",
 		Short: "Show AffinityClasses with their nodes and releases",
-		Long: `Show AffinityClasses with the nodes that belong to them, the releases that name
-them and the Tenants that refer to them, from a cluster or, with -f, from files such as what
-"kubectl get affinityclasses,nodes,helmreleases,tenants -A -o yaml" prints; what they
-lack, and what you may not read, is said in a note.
+		Long: `Show each AffinityClass with its nodes, the releases that use it and the Tenants that
+refer to it. The command reads the cluster or, with -f, files such as the output of:
 
-With -n, what the classes are to that namespace: which it may use, which is the default,
-which its releases use, and what is free on the nodes of each.
+  kubectl get affinityclasses,nodes,helmreleases,tenants -A -o yaml
 
-Exit codes: 0 good, 1 part of the answer could not be read, 2 the question was bad, or
-there is no class of that name, 4 the cluster could not be read.`,
-		Example: `  # every class of the cluster
+Kinds that are missing from the files, or that you may not read, are reported in notes.
+
+With -n, show the classes as that namespace sees them: which it may use, which is its
+default, which its releases use, and the free capacity on the nodes of each.
+
+Exit codes: 0 on success; 1 if some data could not be read; 2 if the usage or input is
+invalid or the class does not exist; 4 if the cluster could not be read.`,
+		Example: `  # List all classes
   affinityctl classes
 
-  # which may be used in a namespace
+  # Show which classes a namespace may use
   affinityctl classes -n shop
 
-  # everything about one
+  # Describe one class, using a file
   affinityctl classes dc1 -f cluster.yaml`,
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: o.CompleteNames(state.AffinityClass),
@@ -45,7 +47,7 @@ there is no class of that name, 4 the cluster could not be read.`,
 	}
 	o.AddFileFlags(cmd, "filename", "f", "file or directory to read instead of a cluster, - for standard input; may be repeated")
 	o.Rules.AddFlags(cmd.Flags())
-	o.AddFlags(cmd, "namespace whose view of the classes is asked for")
+	o.AddFlags(cmd, "show the classes as this namespace sees them")
 	return cmd
 }
 

@@ -23,20 +23,25 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags()}
 	cmd := &cobra.Command{
 		Use:   "depends KIND/NAME | KIND NAME",
-		Short: "Show whose Pods require to be with those of an object, and could not come back without",
-		Long: `Show the Pods that require to be with a Pod, with one of a workload, a release or whatever
-else has Pods, or with one on a node: by require_with_tag or by required Pod affinity. Of
-each it is said whether it would find a node if it had to start anew while these Pods, and
-the node, were gone. What becomes of the Pods of the node itself, affinityctl drain says.
+		Short: "Show the Pods whose required affinity depends on the Pods of an object",
+		Long: `Show the Pods that must run next to the Pods of an object, because of require_with_tag or
+required Pod affinity. The object can be a Pod, a node, or anything that owns Pods, such
+as a workload or a HelmRelease.
 
-It reads nodes, and Pods of all namespaces, with your own rights. Nothing is written.
+For each dependent Pod, the report shows whether it could be scheduled again if the
+object's Pods (and the node, if the object is one) were gone. To see what happens to the
+Pods on a node itself, use "affinityctl drain".
 
-Exit codes: 0 each would find a node, or there is none, 1 one would not, or it could not be
-told, or there is no such object, 2 the question was bad, 4 the cluster could not be read.`,
-		Example: `  # who cannot do without the cache
+The command reads nodes and the Pods of all namespaces with your credentials. Nothing is
+changed.
+
+Exit codes: 0 if there are no dependent Pods or all could be scheduled again; 1 if one
+could not, if that could not be determined, or if the object does not exist; 2 if the
+usage or input is invalid; 4 if the cluster could not be read.`,
+		Example: `  # Show the Pods that depend on a Deployment
   affinityctl depends deployment/cache -n shop
 
-  # who cannot do without what runs on a node
+  # Show the Pods that depend on the Pods of a node
   affinityctl depends node/node-a`,
 		ValidArgsFunction: o.CompleteObjects(),
 		RunE:              cmdutil.RunWithObject(o.run),

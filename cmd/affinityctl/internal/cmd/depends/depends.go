@@ -84,7 +84,7 @@ func podsOf(ctx context.Context, cluster *source.Cluster, of *lineage.Object, al
 			if lineagecmd.PassesThrough(way, of) {
 				found = append(found, pod)
 			} else if way.Outcome == "Unknown" {
-				return nil, exit.Unavailable(errors.New("could not tell whose Pod " + client.ObjectKeyFromObject(pod).String() + " is: " + way.Why))
+				return nil, exit.Unavailable(errors.New("could not determine the lineage of Pod " + client.ObjectKeyFromObject(pod).String() + ": " + way.Why))
 			}
 		}
 	}
@@ -109,7 +109,7 @@ func (d *Report) findDependents(s *placement.Snapshot, all, theirs []*corev1.Pod
 		anew.Spec.NodeName = ""
 		request, err := placement.FromPod(anew)
 		if err != nil { // which kube-scheduler places as little, whoever is there
-			d.Notes = append(d.Notes, "not looked at: "+err.Error())
+			d.Notes = append(d.Notes, "not evaluated: "+err.Error())
 			continue
 		}
 		var requires []string

@@ -14,10 +14,10 @@ func TestWhoCouldNotComeBackWithoutIsTold(t *testing.T) {
 		code       int
 		says       []string
 	}{
-		{"a workload", "deployment/cache", 1, []string{"1 placed Pod(s) of Deployment cache", "shop/web-0  node-a  require_with_tag cache  Unsatisfiable", "2 node(s): require_with_tag cache"}},
+		{"a workload", "deployment/cache", 1, []string{"1 scheduled Pod(s) of Deployment cache", "shop/web-0  node-a  require_with_tag cache  Unsatisfiable", "2 node(s): require_with_tag cache"}},
 		{"one of two neighbours", "pod/db-0", 0, []string{"shop/report-0  node-b  app=db on kubernetes.io/hostname  Fits"}},
 		{"a node with one of them", "node node-a", 0, []string{"shop/report-0", "Fits"}},
-		{"whom nobody needs", "pod/web-0", 0, []string{"No Pod requires to be with the 1 placed Pod(s) of Pod web-0."}},
+		{"whom nobody needs", "pod/web-0", 0, []string{"No Pod depends on the 1 scheduled Pod(s) of Pod web-0."}},
 		{"nothing of the name", "pod/nope", 1, []string{"pod/nope not found in namespace shop"}},
 		{"no object", "", 2, []string{"name an object as KIND/NAME"}},
 		{"no kind", "cache", 2, []string{`"cache" is not KIND/NAME`}},

@@ -10,9 +10,9 @@ import (
 
 // Text names each, for people, with the reasons of those that might not come back.
 func (d *Report) Text(width int) string {
-	of := fmt.Sprintf("the %d placed Pod(s) of %s %s", d.Pods, d.Object.Kind, d.Object.Name)
+	of := fmt.Sprintf("the %d scheduled Pod(s) of %s %s", d.Pods, d.Object.Kind, d.Object.Name)
 	if len(d.Dependents) == 0 {
-		return output.Wrap("No Pod requires to be with "+of+".", width, 2) + output.Notes(d.Notes, width)
+		return output.Wrap("No Pod depends on "+of+".", width, 2) + output.Notes(d.Notes, width)
 	}
 	rows := make([]output.Row, 0, len(d.Dependents))
 	for i := range d.Dependents {

@@ -31,33 +31,39 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags(manifestFormat)}
 	cmd := &cobra.Command{
 		Use:   "drain NODE",
-		Short: "Size the reservation that a drain needs, and say what it is worth",
-		Long: `Size the placeholder Pod that reserves room before a node is drained, and say
-which nodes could take it and whether the Pods that leave could really run there,
-or anywhere else; of a cluster or, with --snapshot, of what "kubectl get -A -o yaml
-nodes,pods,namespaces,resourcequotas,priorityclasses,poddisruptionbudgets,affinityclasses"
-printed, and where the cluster has Machines, also machines.kairon.zyvor.dev; what
-such a dump lacks is noted, and one without any Pods is refused.
-Nothing is written and nothing is evicted: -o manifest prints the
-placeholder, to be applied once the node is cordoned. Its image is the one of
---image; what the nodes tell of their images is not taken for it, as anyone who
-may run a Pod has a say in that. Admission is not asked: "affinityctl audit -A" says
-which Pods it would not let come back.
+		Short: "Show where the Pods of a drained node can go, and size a placeholder for them",
+		Long: `Simulate the drain of a node. The report shows whether the evicted Pods fit on other
+nodes, and describes a placeholder: an idle Pod that you create before the drain to
+reserve capacity for them. It lists the nodes that fit the placeholder, and whether
+the evicted Pods could really run on each.
 
-The placeholder asks for what the Pods request. With --whole-node it asks for all
-that the node has beside its DaemonSets, which narrows the set of occupied hosts
-that take it and then refuse a Pod; the report names those that are left. Without
-the flag, it does so when every AffinityClass that contains the node sets
-spec.surge.wholeNodeReservation.
+Nothing is changed or evicted. -o manifest prints the placeholder; apply it after you
+cordon the node. You must choose its image with --image. The images in node status
+are never used, because anyone who can run a Pod can add to them.
 
-Exit codes: 0 whatever was found, 1 with --require-absorb when some Pod has no
-place, nothing can be reserved, or PodDisruptionBudgets, Machines, Namespaces that a term
-selects or the node's NodePool were not read (-o manifest prints nothing then), and
-with -o manifest when the reservation is refused, 2 the question was bad, 4 the cluster could not be read.`,
-		Example: `  # what would happen to the Pods of n1
+By default the placeholder requests the sum of the evicted Pods' requests. With
+--whole-node it requests the node's whole capacity, minus its DaemonSets. Fewer
+occupied nodes then fit the placeholder but reject an evicted Pod; the report lists
+any that remain. --whole-node is the default if every AffinityClass that contains the
+node sets spec.surge.wholeNodeReservation.
+
+The command reads the cluster or, with --snapshot, the output of:
+
+  kubectl get -A -o yaml nodes,pods,namespaces,resourcequotas,priorityclasses,poddisruptionbudgets,affinityclasses
+
+Add machines.kairon.zyvor.dev if the cluster has Machines. Missing kinds are reported
+in notes, and a snapshot without Pods is an error. Admission is not evaluated: run
+"affinityctl audit -A" to find Pods that would be denied when they are recreated.
+
+Exit codes: 0 if the drain was simulated, whatever the result; 2 if the usage or input
+is invalid; 4 if the cluster could not be read. With -o manifest, 1 if no placeholder
+can be made. With --require-absorb, 1 if a Pod may not fit, if nothing can be reserved,
+or if PodDisruptionBudgets, Machines, Namespaces that an affinity term selects or the
+node's NodePool were not read; -o manifest then prints nothing.`,
+		Example: `  # Show what would happen to the Pods of node n1
   affinityctl drain n1
 
-  # reserve room for them
+  # Reserve capacity for them
   kubectl cordon n1
   affinityctl drain n1 --whole-node -o manifest --image example.com/pause:3 | kubectl apply -f -`,
 		Args:              cmdutil.RequireArgs("the node to drain", cobra.ExactArgs(1)),
@@ -66,9 +72,9 @@ with -o manifest when the reservation is refused, 2 the question was bad, 4 the 
 	}
 	f := cmd.Flags()
 	o.PlaceholderOptions.AddPlaceholderFlags(f)
-	f.StringVar(&o.Limit, "limit", "", "limit to hold the reservation to, such as cpu=64,memory=256Gi; by default that of the node's NodePool; a check beforehand, not an invariant")
-	f.StringVar(&o.InUse, "in-use", "", "what is in use of the limit; nothing by default")
-	f.BoolVar(&o.requireAbsorb, "require-absorb", false, "exit with 1 when a node that could take the reservation refuses a Pod or, if none could, the rest of the cluster does")
+	f.StringVar(&o.Limit, "limit", "", "resource limit to check the placeholder against, such as cpu=64,memory=256Gi; checked once, not enforced (default: the limit of the node's NodePool)")
+	f.StringVar(&o.InUse, "in-use", "", "amount of --limit that is already in use, in the same format (default: none)")
+	f.BoolVar(&o.requireAbsorb, "require-absorb", false, "exit with status 1 unless every Pod fits on each node that fits the placeholder or, if there is no such node, somewhere in the cluster")
 	cmdutil.AddSchedulerFlag(f, &o.SchedulerConfig)
 	o.AddFileFlags(cmd, "snapshot", "", "file or directory to read instead of a cluster, - for standard input; may be repeated")
 	o.AddFlags(cmd, "namespace of the placeholder")
@@ -91,7 +97,7 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 func (o *command) printAndExit(cmd *cobra.Command, report *Report) error {
 	short := o.requireAbsorb && !report.Certain
 	if short && o.Format.Format == manifestFormat && report.HasManifest() {
-		return exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("no placeholder for %s is printed: it is not sure to give every Pod a place, as --require-absorb asks; -o text says why", report.Candidate)}
+		return exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("no placeholder for %s is printed: --require-absorb is set and not every Pod is certain to fit; use -o text for details", report.Candidate)}
 	}
 	if err := o.print(cmd, report); err != nil {
 		return err
@@ -112,20 +118,20 @@ func (o *command) print(cmd *cobra.Command, report *Report) error {
 		return exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("no placeholder for %s: %s", report.Candidate, report.Refused[0].Reason)}
 	}
 	if report.OnlyMachines() {
-		return exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("no placeholder for %s: only Machines have to leave it, and a Pod reserves nothing for them; -o text says where they could go", report.Candidate)}
+		return exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("no placeholder for %s: it has only Machines to move, and a placeholder Pod cannot reserve capacity for them; use -o text to see where they fit", report.Candidate)}
 	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "no Pod of %s has to land elsewhere: there is nothing to reserve\n", report.Candidate)
+	fmt.Fprintf(cmd.ErrOrStderr(), "no Pod on %s needs to move: there is nothing to reserve\n", report.Candidate)
 	return nil
 }
 
 // AddPlaceholderFlags adds the placeholder flags. Call CompleteFromFlags after parsing.
 func (r *PlaceholderOptions) AddPlaceholderFlags(f *pflag.FlagSet) {
-	f.Bool("whole-node", false, "ask for all that a node has beside its DaemonSets; wins over the classes of the node")
-	f.StringArrayVar(&r.RequireSame, "require-same", nil, "label whose value a host must share with the node; may be repeated")
-	f.BoolVar(&r.NoRequireSame, "no-require-same", false, "let the placeholder go where the Pods may not: do not require the labels, such as the zone, by which they or their volumes are bound")
-	f.StringArrayVar(&r.MaintenanceTaints, "maintenance-taint", nil, "key of a taint by which you mark nodes under maintenance, which the placeholder is not to tolerate; may be repeated")
-	f.StringVar(&r.Image, "image", "", "image of the placeholder, one that only waits, such as the pause image of your nodes; -o manifest and -o script need it")
-	f.StringVar(&r.PriorityClass, "priority-class", "", "PriorityClass of the placeholder; one of low value lets the Pods that leave preempt it")
+	f.Bool("whole-node", false, "request the node's whole capacity, minus its DaemonSets; overrides the setting of the node's AffinityClasses")
+	f.StringArrayVar(&r.RequireSame, "require-same", nil, "label that must have the same value on the placeholder's node as on the drained node; may be repeated")
+	f.BoolVar(&r.NoRequireSame, "no-require-same", false, "do not restrict the placeholder by the labels that restrict the evicted Pods or their volumes, such as the zone")
+	f.StringArrayVar(&r.MaintenanceTaints, "maintenance-taint", nil, "key of a taint that marks nodes under maintenance, which the placeholder must not tolerate; may be repeated")
+	f.StringVar(&r.Image, "image", "", "idle image for the placeholder, such as the pause image of your nodes; required with -o manifest and -o script")
+	f.StringVar(&r.PriorityClass, "priority-class", "", "PriorityClass of the placeholder; a low priority lets the evicted Pods preempt it")
 }
 
 // CompleteFromFlags applies the flags whose presence matters, and validates --image. needsImage is set if the
@@ -133,10 +139,10 @@ func (r *PlaceholderOptions) AddPlaceholderFlags(f *pflag.FlagSet) {
 // Pod on a node can add images to it.
 func (r *PlaceholderOptions) CompleteFromFlags(f *pflag.FlagSet, needsImage bool) error {
 	if needsImage && !f.Changed("image") {
-		return errors.New("--image: name an image that only waits, such as the pause image of your nodes")
+		return errors.New("--image is required: specify an idle image for the placeholder, such as the pause image of your nodes")
 	}
 	if r.Image != strings.TrimSpace(r.Image) || r.Image == "" && f.Changed("image") {
-		return fmt.Errorf("--image %q names no image", r.Image)
+		return fmt.Errorf("--image %q is not a valid image name", r.Image)
 	}
 	if !f.Changed("whole-node") {
 		return nil

@@ -23,7 +23,7 @@ func TestDrainAnswers(t *testing.T) {
 		{"a limit is held to", []string{"--limit", "cpu=16,memory=1Ti", "--in-use", "cpu=13"}, 0, "drain-limit.txt"},
 		{"programs get JSON", []string{"-o", "json"}, 0, "drain.json"},
 		{"kubectl gets the placeholder", []string{"-o", "manifest", "--priority-class", "low", "-n", "surge", "--image", "example.com/pause:3"}, 0, "drain-manifest.yaml"},
-		{"a Pod without a place ends with one, if asked", []string{"--require-absorb"}, 1, "drain.txt"},
+		{"a Pod without a node ends with one, if asked", []string{"--require-absorb"}, 1, "drain.txt"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := clitest.Invoke(t, "", append([]string{"drain", "n1", "--snapshot", clitest.DrainSnapshot}, tt.args...)...)
@@ -49,7 +49,7 @@ metadata: {name: n9}
 status: {images: [{names: ["example.com/pause:3.9"]}]}
 `
 	code, out, errs := clitest.Invoke(t, string(dump)+node, "drain", "n1", "--snapshot", "-", "-o", "manifest")
-	if code != 2 || out != "" || !strings.Contains(errs, "--image: name an image that only waits, such as the pause image of your nodes") {
+	if code != 2 || out != "" || !strings.Contains(errs, "--image is required: specify an idle image for the placeholder, such as the pause image of your nodes") {
 		t.Errorf("exit code %d, stderr %q, got %q", code, errs, out)
 	}
 }
@@ -62,12 +62,12 @@ func TestDrainAsksTheClasses(t *testing.T) {
 		args         []string
 		want         string
 	}{
-		{"one class that does not ask is enough", "every class that contains the node must", func(s string) string { return s }, nil, "Reservation, drain-sized"},
+		{"one class that does not ask is enough", "every class that contains the node must", func(s string) string { return s }, nil, "Placeholder, drain-sized"},
 		{"all that contain the node ask", "the other is of other nodes", func(s string) string { return strings.Replace(s, "type: m4", "type: m8", 1) }, nil,
-			"Reservation, whole-node (as every class of the node asks: dc1)"},
-		{"the flag wins over them", "it is this drain's", func(s string) string { return strings.Replace(s, "type: m4", "type: m8", 1) }, []string{"--whole-node=false"}, "Reservation, drain-sized:"},
-		{"and where none asks", "it is this drain's", func(s string) string { return s }, []string{"--whole-node"}, "Reservation, whole-node:"},
-		{"no class, no whole node", "the default is off", func(string) string { return "" }, nil, "Reservation, drain-sized:"},
+			"Placeholder, whole-node (set by every class of the node: dc1)"},
+		{"the flag wins over them", "it is this drain's", func(s string) string { return strings.Replace(s, "type: m4", "type: m8", 1) }, []string{"--whole-node=false"}, "Placeholder, drain-sized:"},
+		{"and where none asks", "it is this drain's", func(s string) string { return s }, []string{"--whole-node"}, "Placeholder, whole-node:"},
+		{"no class, no whole node", "the default is off", func(string) string { return "" }, nil, "Placeholder, drain-sized:"},
 	}
 	text, err := os.ReadFile(clitest.DrainClasses)
 	if err != nil {
@@ -103,7 +103,7 @@ func TestDrainOfANodeWithoutPodsReservesNothing(t *testing.T) {
 	t.Parallel()
 	dump := elsewhereOnly
 	code, out, errs := clitest.Invoke(t, dump, "drain", "n1", "--snapshot", "-")
-	if code != 0 || out != "Drain of n1: no Pod has to land elsewhere, so nothing is reserved.\n" {
+	if code != 0 || out != "Drain of n1: no Pod needs to move, so nothing is reserved.\n" {
 		t.Errorf("exit code %d, stderr %q, got %q", code, errs, out)
 	}
 	code, out, errs = clitest.Invoke(t, dump, "drain", "n1", "--snapshot", "-", "-o", "manifest", "--image", "pause")
@@ -130,7 +130,7 @@ spec: {nodeName: n1, containers: [{name: a, resources: {requests: {example.com/g
 		code int
 	}{{nil, 0}, {[]string{"--require-absorb"}, 1}, {[]string{"-o", "manifest", "--image", "pause"}, 1}} {
 		code, out, errs := clitest.Invoke(t, dump, append([]string{"drain", "n1", "--snapshot", "-"}, tt.args...)...)
-		if code != tt.code || !strings.Contains(out+errs, "example.com/gpu: the node's allocatable less its DaemonSets and static Pods is 0, so none can be reserved") {
+		if code != tt.code || !strings.Contains(out+errs, "example.com/gpu: the node's allocatable minus its DaemonSet and static Pods is 0, so none can be reserved") {
 			t.Errorf("%v: exit code %d, stderr %q, got %q", tt.args, code, errs, out)
 		}
 	}
@@ -147,14 +147,14 @@ func TestDrainRefusesBadQuestions(t *testing.T) {
 		{"a node that is not there", []string{"n9", "--snapshot", clitest.DrainSnapshot}, `node "n9" not found`},
 		{"a label that the node lacks", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--require-same", "rack"}, "node n1 has no label rack"},
 		{"a limit without a quantity", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--limit", "cpu"}, `--limit "cpu" is not RESOURCE=QUANTITY`},
-		{"a limit given twice", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--limit", "cpu=1,cpu=2"}, "--limit names cpu twice"},
+		{"a limit given twice", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--limit", "cpu=1,cpu=2"}, "--limit lists cpu twice"},
 		{"a limit with an empty part", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--limit", "cpu=1,"}, `--limit "" is not RESOURCE=QUANTITY`},
-		{"a label that no two nodes share", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--require-same", "kubernetes.io/hostname"}, "no other node shares a node's hostname"},
-		{"a limit of Pods", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--limit", "pods=5"}, "pods is no resource that a placeholder requests"},
-		{"what is in use of no limit", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--in-use", "cpu=1"}, "there is none"},
-		{"a blank image", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--image", " "}, `--image " " names no image`},
-		{"no image at all", []string{"n1", "--snapshot", clitest.DrainSnapshot, "-o", "manifest", "--image", ""}, `--image "" names no image`},
-		{"a namespace that is no name", []string{"n1", "--snapshot", clitest.DrainSnapshot, "-n", "a.b"}, `-n "a.b" is no namespace`},
+		{"a label that no two nodes share", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--require-same", "kubernetes.io/hostname"}, "no other node has the same hostname"},
+		{"a limit of Pods", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--limit", "pods=5"}, "pods is not a resource that a placeholder can request"},
+		{"what is in use of no limit", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--in-use", "cpu=1"}, "--in-use requires --limit"},
+		{"a blank image", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--image", " "}, `--image " " is not a valid image name`},
+		{"no image at all", []string{"n1", "--snapshot", clitest.DrainSnapshot, "-o", "manifest", "--image", ""}, `--image "" is not a valid image name`},
+		{"a namespace that is no name", []string{"n1", "--snapshot", clitest.DrainSnapshot, "-n", "a.b"}, `-n "a.b" is not a valid namespace name`},
 		{"a format that is not known", []string{"n1", "-o", "xml"}, "must be one of text, json, yaml, manifest"},
 		{"a snapshot that is not there", []string{"n1", "--snapshot", "testdata/none"}, "testdata/none"},
 	} {
@@ -187,7 +187,7 @@ func TestDrainSaysWhatADumpLacks(t *testing.T) {
 	t.Parallel()
 	nodes, _, _ := strings.Cut(elsewhereOnly, "---")
 	code, out, errs := clitest.Invoke(t, nodes, "drain", "n1", "--snapshot", "-")
-	if code != 2 || out != "" || !strings.Contains(errs, "the snapshot has no Pods, so it cannot tell which of them a drain moves") {
+	if code != 2 || out != "" || !strings.Contains(errs, "the snapshot has no Pods, so a drain cannot be simulated") {
 		t.Errorf("no Pods: exit code %d, stderr %q, got %q", code, errs, out)
 	}
 	dump := nodes + `
@@ -213,8 +213,8 @@ spec:
 			"the snapshot lacks Namespace default, shop: a namespaceSelector is taken not to match there",
 			"the snapshot lacks PriorityClass high: priority 0 is assumed",
 			"the snapshot has no ResourceQuotas: none is considered",
-			"the snapshot has no PodDisruptionBudgets: whether one holds up the drain is not known",
-			"Pod default/surge-n1 is on n2 already: it is taken for this placeholder",
+			"the snapshot has no PodDisruptionBudgets: one could still block the drain",
+			"Pod default/surge-n1 is already on n2: it is assumed to be this placeholder",
 		} {
 			if code != 0 || errs != "" || !strings.Contains(out, want) {
 				t.Errorf("-o %s: exit code %d, stderr %q, lacks %q:\n%s", format, code, errs, want, out)
@@ -227,7 +227,7 @@ func TestDrainSaysThatOnlyThePlaceholderIsThere(t *testing.T) {
 	t.Parallel()
 	dump := elsewhereOnly + "---\napiVersion: v1\nkind: Pod\nmetadata: {name: surge-n1, namespace: default}\nspec: {nodeName: n1, containers: [{name: a}]}\n"
 	code, out, errs := clitest.Invoke(t, dump, "drain", "n1", "--snapshot", "-")
-	if code != 0 || !strings.Contains(out, "no Pod has to land elsewhere") || !strings.Contains(out, "note: Pod default/surge-n1 is on n1 already") {
+	if code != 0 || !strings.Contains(out, "no Pod needs to move") || !strings.Contains(out, "note: Pod default/surge-n1 is already on n1") {
 		t.Errorf("exit code %d, stderr %q, got %q", code, errs, out)
 	}
 }
@@ -253,9 +253,9 @@ spec: {nodeName: n1, containers: [{name: b}]}
 		code        int
 		want        string
 	}{
-		{"room for all", quota("shop", "5"), 0, "It could land on 1 of 1 other nodes: n2."},
-		{"a Pod has none", quota("shop", "3"), 1, "shop/b has none wherever the others land: "},
-		{"the placeholder has none", quota("default", "5"), 1, "No node could take it, not a new one either: quota few: pods"},
+		{"room for all", quota("shop", "5"), 0, "The placeholder fits on 1 of 1 other nodes: n2."},
+		{"a Pod has none", quota("shop", "3"), 1, "shop/b fits on no node, wherever the other Pods go: "},
+		{"the placeholder has none", quota("default", "5"), 1, "The placeholder exceeds a quota, so even a new node would not help: quota few: pods"},
 	} {
 		code, out, errs := clitest.Invoke(t, dump+tt.quota, "drain", "n1", "--snapshot", "-", "--require-absorb")
 		if code != tt.code || errs != "" || !strings.Contains(out, tt.want) {
@@ -276,7 +276,7 @@ func TestDrainPrintsNoManifestThatWouldNotDo(t *testing.T) {
 func TestAMachineHasToGoToo(t *testing.T) {
 	t.Parallel()
 	code, out, errs := clitest.Invoke(t, "", "drain", "node-a", "--snapshot", clitest.KaironSnapshot, "--snapshot", clitest.PreviewSnapshot, "--require-absorb")
-	if code != 1 || errs != "" || !strings.Contains(out, "Machines have to go too") || !strings.Contains(out, "shop/old has no place") {
+	if code != 1 || errs != "" || !strings.Contains(out, "Machines must move too") || !strings.Contains(out, "shop/old fits on no node") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }
@@ -285,7 +285,7 @@ func TestDrainKnowsPriorityClasses(t *testing.T) {
 	t.Parallel()
 	for class, want := range map[string]int{"high": 0, "system-node-critical": 0, "hihg": 2} {
 		code, _, errs := clitest.Invoke(t, "", "drain", "node-a", "--snapshot", clitest.PreviewSnapshot, "--priority-class", class)
-		if code != want || want != 0 && !strings.Contains(errs, `there is no PriorityClass "hihg"`) {
+		if code != want || want != 0 && !strings.Contains(errs, `PriorityClass "hihg" not found`) {
 			t.Errorf("%s: exit code %d, %s", class, code, errs)
 		}
 	}
@@ -324,8 +324,8 @@ func TestDrainKeepsThePlaceholderToTheClassAtAPrice(t *testing.T) {
 		args []string
 		want string
 	}{
-		{nil, "The placeholder keeps to zone a, by which shop/a is bound: 1 host instead of 2, without n3. --no-require-same lets it go there."},
-		{[]string{"--no-require-same"}, "It could land on 2 of 2 other nodes: n2, n3."},
+		{nil, "The placeholder requires zone=a because shop/a does: it fits on 1 node instead of 2, excluding n3. Use --no-require-same to lift this restriction."},
+		{[]string{"--no-require-same"}, "The placeholder fits on 2 of 2 other nodes: n2, n3."},
 	} {
 		code, out, errs := clitest.Invoke(t, zones, append([]string{"drain", "n1", "--snapshot", "-"}, tt.args...)...)
 		if code != 0 || errs != "" || !strings.Contains(out, tt.want) {
@@ -364,11 +364,11 @@ spec: {nodeName: n1, resources: {cpu: 2}}
 func TestANodeWithOnlyAMachineIsNotFreeToDrain(t *testing.T) {
 	t.Parallel()
 	code, out, errs := clitest.Invoke(t, onlyMachine, "drain", "n1", "--snapshot", "-")
-	if code != 0 || errs != "" || !strings.HasPrefix(out, "Drain of n1: 1 Machine has to land elsewhere.\n") || !strings.Contains(out, "shop/vm could go to n2") {
+	if code != 0 || errs != "" || !strings.HasPrefix(out, "Drain of n1: 1 Machine needs to move.\n") || !strings.Contains(out, "shop/vm could go to n2") {
 		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
 	}
 	code, out, errs = clitest.Invoke(t, onlyMachine, "drain", "n1", "--snapshot", "-", "-o", "manifest", "--image", "pause")
-	if code != 1 || out != "" || !strings.Contains(errs, "only Machines have to leave it, and a Pod reserves nothing for them") {
+	if code != 1 || out != "" || !strings.Contains(errs, "it has only Machines to move") {
 		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
 	}
 }
@@ -392,9 +392,9 @@ func TestDrainSaysFirstWhoCanGoNowhere(t *testing.T) {
 	for _, format := range []string{"text", "manifest"} {
 		code, out, errs := clitest.Invoke(t, onlyMachine+stranded, "drain", "n1", "--snapshot", "-", "-o", format, "--image", "pause")
 		for _, want := range []string{
-			"These can go nowhere, and a new node like n1 would not take them either:", "  shop/pinned: nodeSelector kubernetes.io/hostname=n1 not satisfied",
-			"Machines have to go too, and a placeholder Pod reserves nothing for them:",
-			"note: these cannot preempt the placeholder, so delete it when they leave, or give it a --priority-class of a lower value: shop/free, shop/pinned",
+			"These fit on no existing node, and not on a new node like n1 either:", "  shop/pinned: nodeSelector kubernetes.io/hostname=n1 not satisfied",
+			"Machines must move too, and a placeholder Pod reserves no capacity for them:",
+			"note: delete the placeholder before you evict these Pods, or give it a lower priority with --priority-class, because they cannot preempt it: shop/free, shop/pinned",
 		} {
 			if code != 0 || errs != "" || !strings.Contains(out, want) {
 				t.Errorf("-o %s: exit code %d, stderr %q, lacks %q:\n%s", format, code, errs, want, out)
@@ -406,7 +406,7 @@ func TestDrainSaysFirstWhoCanGoNowhere(t *testing.T) {
 func TestDrainSaysThatAClassWithholdsTheWholeNode(t *testing.T) {
 	t.Parallel()
 	_, out, _ := clitest.Invoke(t, "", "drain", "n1", "--snapshot", clitest.DrainSnapshot, "--snapshot", clitest.DrainClasses)
-	if want := "AffinityClass dc1 asks for a whole node's worth, and m4 does not: --whole-node decides for this drain"; !strings.Contains(out, want) {
+	if want := "AffinityClass dc1 sets wholeNodeReservation but m4 does not; use --whole-node to reserve a whole node for this drain"; !strings.Contains(out, want) {
 		t.Errorf("lacks %q:\n%s", want, out)
 	}
 }
@@ -414,7 +414,7 @@ func TestDrainSaysThatAClassWithholdsTheWholeNode(t *testing.T) {
 func TestADumpOfAClusterWithMachinesShouldHaveThem(t *testing.T) {
 	t.Parallel()
 	without, _, _ := strings.Cut(onlyMachine, "---\napiVersion: kairon")
-	const want = "the snapshot has no Machines, and there are nodes for them: whether one has to leave is not known"
+	const want = "the snapshot has no Machines, although some nodes can run them: Machines that need to move are not shown"
 	if _, out, _ := clitest.Invoke(t, without, "drain", "n1", "--snapshot", "-"); strings.Contains(out, want) {
 		t.Errorf("a cluster without Kairon lacks Machines:\n%s", out)
 	}
@@ -444,7 +444,7 @@ func TestNoTenantsMachineEndsTheDrainsOfAll(t *testing.T) {
 		{`priority: high`, `none`, "spec.priority"},
 		{`placement: {affinity: [{}]}`, `{}`, "topologyKey: required"},
 	} {
-		text, want := strings.NewReplacer("MACHINE", tt.machine, "QUOTA", tt.quota).Replace(world), "other/m has no place"
+		text, want := strings.NewReplacer("MACHINE", tt.machine, "QUOTA", tt.quota).Replace(world), "other/m fits on no node"
 		if tt.warns == "" {
 			want = "other/m could go to n2"
 		}

@@ -19,7 +19,7 @@ import (
 func (o *Options) budget() (*surge.Budget, error) {
 	if o.Limit == "" {
 		if o.InUse != "" {
-			return nil, errors.New("--in-use says how much of --limit is in use, and there is none")
+			return nil, errors.New("--in-use requires --limit")
 		}
 		return nil, nil
 	}
@@ -47,14 +47,14 @@ func parseAmounts(flag, text string) (placement.Amounts, error) {
 			return nil, fmt.Errorf("%s %q is not RESOURCE=QUANTITY", flag, part)
 		}
 		if _, twice := list[corev1.ResourceName(name)]; twice {
-			return nil, fmt.Errorf("%s names %s twice", flag, name)
+			return nil, fmt.Errorf("%s lists %s twice", flag, name)
 		}
 		list[corev1.ResourceName(name)] = quantity
 	}
 	counted := placement.Counted(list)
 	for name := range list {
 		if _, ok := counted[name]; !ok {
-			return nil, fmt.Errorf("%s: %s is no resource that a placeholder requests", flag, name)
+			return nil, fmt.Errorf("%s: %s is not a resource that a placeholder can request", flag, name)
 		}
 	}
 	return counted, nil
@@ -68,18 +68,18 @@ func poolLimit(read *state.State, node *corev1.Node) (*surge.Budget, []string, e
 		return nil, nil, nil
 	}
 	if missing := read.Unread("", state.NodePool); missing != nil {
-		return nil, []string{fmt.Sprintf("NodePool %s was not read: whether its limit has headroom for the placeholder is not known (%s)", name, missing)}, nil
+		return nil, []string{fmt.Sprintf("NodePool %s was not read: the placeholder is not checked against its limit (%s)", name, missing)}, nil
 	}
 	pool, ok := state.Object[*unstructured.Unstructured](read, state.NodePool, types.NamespacedName{Name: name})
 	if !ok {
-		return nil, []string{fmt.Sprintf("there is no NodePool %s, which made the node: no new node would be like it", name)}, nil
+		return nil, []string{fmt.Sprintf("the node's NodePool %s does not exist, so no new node like it would be provisioned", name)}, nil
 	}
 	limit, err := readAmounts(pool, "spec", "limits")
 	if err != nil || len(limit) == 0 {
 		return nil, nil, err
 	}
 	inUse, err := readAmounts(pool, "status", "resources")
-	return &surge.Budget{Limit: limit, InUse: inUse}, []string{"headroom is that of NodePool " + name + ", by its limits and its status"}, err
+	return &surge.Budget{Limit: limit, InUse: inUse}, []string{"headroom is calculated from NodePool " + name + " (spec.limits and status.resources)"}, err
 }
 
 // readAmounts reads a list of resources.

@@ -32,14 +32,14 @@ status: {resources: {cpu: "7", memory: 16Gi, nodes: "2"}}
 func TestDrainReadsTheLimitOfTheNodePool(t *testing.T) {
 	t.Parallel()
 	with := func(limit string) string { return strings.Replace(pooled, "LIMIT", limit, 1) }
-	const of, short = "note: headroom is that of NodePool general", "the limit has no headroom for the placeholder, so no node would be made for it: cpu 1 short"
+	const of, short = "note: headroom is calculated from NodePool general", "the placeholder exceeds the limit, so no node would be provisioned for it: cpu 1 short"
 	for _, tt := range []struct {
 		name, dump string
 		args       []string
 		code       int
 		want, not  string
 	}{
-		{"there is room", with("10"), nil, 0, of, "no headroom"},
+		{"there is room", with("10"), nil, 0, of, "exceeds the limit"},
 		{"there is none", with(`"8"`), []string{"--require-absorb"}, 1, short, ""},
 		{"the flag wins", with("8"), []string{"--limit", "cpu=16"}, 0, "Sufficient", of},
 		{"a pool without limits", strings.Replace(with("1"), "{limits: {cpu: 1, memory: 100Gi}}", "{}", 1), nil, 0, "Drain of n1", "eadroom is"},
@@ -59,7 +59,7 @@ func TestDrainDoesWithoutTheNodePoolsThatItMayNotRead(t *testing.T) {
 	cluster.Serve(chains.Kind{GroupVersionKind: state.NodePool.WithVersion("v1"), Resource: "nodepools", ClusterScoped: true})
 	cluster.Forbid("nodepools")
 	code, out, errs := clitest.Invoke(t, "", "drain", "n1", "--kubeconfig", cluster.Kubeconfig(t, ""))
-	if code != 0 || errs != "" || !strings.Contains(out, "NodePool general was not read: whether its limit has headroom for the placeholder is not known") {
+	if code != 0 || errs != "" || !strings.Contains(out, "NodePool general was not read: the placeholder is not checked against its limit") {
 		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
 	}
 }
@@ -80,7 +80,7 @@ spec: {nodeName: n2, containers: [{name: a}]}
 `
 	dump := strings.Replace(strings.Replace(pooled, "LIMIT", "100", 1), `cpu: "2"`, `cpu: "6"`, 1) + large
 	code, out, errs := clitest.Invoke(t, dump, "drain", "n1", "--snapshot", "-")
-	if want := "One of type m16, like n2, would take 1.\n"; code != 0 || errs != "" || !strings.Contains(out, want) || strings.Contains(out, "can go nowhere") {
+	if want := "A new node of type m16, like n2, would fit 1.\n"; code != 0 || errs != "" || !strings.Contains(out, want) || strings.Contains(out, "fit on no existing node") {
 		t.Errorf("exit code %d, stderr %q, want %q in\n%s", code, errs, want, out)
 	}
 }

@@ -25,8 +25,8 @@ func (r *Report) WriteManifest(w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(w, "# Reserves room for the drain of %s, %s. Cordon the node before this is\n"+
-		"# created, so that it does not land there, and delete it when the Pods leave.\n%s%s",
+	_, err = fmt.Fprintf(w, "# Reserves capacity for the drain of %s (%s). Cordon the node first, so that this\n"+
+		"# Pod is scheduled elsewhere. Delete it when you evict the node's Pods.\n%s%s",
 		r.Candidate, r.audit.Mode, r.manifestComments(), text)
 	return err
 }

@@ -38,10 +38,10 @@ func (r *PlaceholderOptions) NewPlaceholder(src *source.Source) (surge.Placehold
 		Same: r.RequireSame, Free: r.NoRequireSame, Maintenance: r.MaintenanceTaints,
 	}
 	if problems := validation.IsDNS1123Label(p.Namespace); len(problems) > 0 {
-		return p, fmt.Errorf("-n %q is no namespace: %s", p.Namespace, strings.Join(problems, "; "))
+		return p, fmt.Errorf("-n %q is not a valid namespace name: %s", p.Namespace, strings.Join(problems, "; "))
 	}
 	if slices.Contains(r.RequireSame, corev1.LabelHostname) {
-		return p, errors.New("--require-same " + corev1.LabelHostname + ": no other node shares a node's hostname, so none could take the placeholder")
+		return p, errors.New("--require-same " + corev1.LabelHostname + ": no other node has the same hostname, so the placeholder would fit nowhere")
 	}
 	return p, nil
 }
@@ -69,7 +69,7 @@ func (r *PlaceholderOptions) CheckPriorityClass(read *state.State) error {
 		slices.ContainsFunc(classes, func(c *schedulingv1.PriorityClass) bool { return c.Name == r.PriorityClass }) {
 		return nil
 	}
-	return fmt.Errorf("--priority-class: there is no PriorityClass %q", r.PriorityClass)
+	return fmt.Errorf("--priority-class: PriorityClass %q not found", r.PriorityClass)
 }
 
 // classesRequireWholeNode says whether the classes of a node ask for a whole node's worth: every class
@@ -87,7 +87,7 @@ func classesRequireWholeNode(read *state.State, node *corev1.Node) (whole bool, 
 		}
 	}
 	if len(asking) > 0 && len(others) > 0 {
-		notes = []string{fmt.Sprintf("AffinityClass %s asks for a whole node's worth, and %s does not: --whole-node decides for this drain",
+		notes = []string{fmt.Sprintf("AffinityClass %s sets wholeNodeReservation but %s does not; use --whole-node to reserve a whole node for this drain",
 			strings.Join(asking, ", "), strings.Join(others, ", "))}
 	}
 	return len(asking) > 0 && len(others) == 0, asking, notes

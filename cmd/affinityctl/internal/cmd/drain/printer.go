@@ -34,29 +34,29 @@ func (r *Report) Text(int) string {
 
 func (r *Report) printSummary(b *strings.Builder) {
 	if r.nothingToMove() {
-		fmt.Fprintf(b, "Drain of %s: no Pod has to land elsewhere, so nothing is reserved.\n", r.Candidate)
+		fmt.Fprintf(b, "Drain of %s: no Pod needs to move, so nothing is reserved.\n", r.Candidate)
 		return
 	}
-	fmt.Fprintf(b, "Drain of %s: %s to land elsewhere.\n", r.Candidate, CountMovers(len(r.Reschedulable), len(r.Machines), "has", "have"))
+	fmt.Fprintf(b, "Drain of %s: %s to move.\n", r.Candidate, CountMovers(len(r.Reschedulable), len(r.Machines), "needs", "need"))
 	r.printBlockers(b)
 	if len(r.Reschedulable) == 0 {
 		return
 	}
 	size := r.audit.Size()
-	fmt.Fprintf(b, "Reservation, %s%s: ", size.Mode, r.modeReason())
+	fmt.Fprintf(b, "Placeholder, %s%s: ", size.Mode, r.modeReason())
 	if len(size.Refused) > 0 {
-		fmt.Fprintln(b, "refused.")
+		fmt.Fprintln(b, "cannot be created.")
 		for _, refusal := range size.Refused {
 			fmt.Fprintf(b, "  %s.\n", refusal)
 		}
 		return
 	}
-	fmt.Fprintf(b, "%s.\n", FormatQuantities(Quantities(size.Requests), "a Pod's place alone, as the Pods request nothing"))
+	fmt.Fprintf(b, "%s.\n", FormatQuantities(Quantities(size.Requests), "one Pod slot (the evicted Pods have no resource requests)"))
 	if r.Placeholder != nil && len(r.Placeholder.Tolerates) > 0 {
-		fmt.Fprintf(b, "  It tolerates what the node was given: %s.\n", strings.Join(r.Placeholder.Tolerates, ", "))
+		fmt.Fprintf(b, "  It tolerates the node's taints: %s.\n", strings.Join(r.Placeholder.Tolerates, ", "))
 	}
 	if len(size.Clamped) > 0 {
-		fmt.Fprintf(b, "  The Pods request more than the node has beside its DaemonSets and static Pods: %s is not reserved.\n", FormatQuantities(r.Clamped, ""))
+		fmt.Fprintf(b, "  The Pods request more than the node's capacity minus its DaemonSets and static Pods; the excess is not reserved: %s.\n", FormatQuantities(r.Clamped, ""))
 	}
 }
 
@@ -64,7 +64,7 @@ func (r *Report) modeReason() string {
 	if len(r.known.Classes) == 0 {
 		return ""
 	}
-	return " (as every class of the node asks: " + strings.Join(r.known.Classes, ", ") + ")"
+	return " (set by every class of the node: " + strings.Join(r.known.Classes, ", ") + ")"
 }
 
 // printHosts says where the placeholder could land, and how the Pods fare there.
@@ -74,15 +74,15 @@ func (r *Report) printHosts(b *strings.Builder) {
 		return
 	}
 	if size.OverQuota != nil {
-		fmt.Fprintf(b, "No node could take it, not a new one either: %s.\n", size.OverQuota)
+		fmt.Fprintf(b, "The placeholder exceeds a quota, so even a new node would not help: %s.\n", size.OverQuota)
 		return
 	}
 	if len(size.Absorb) == 0 {
-		fmt.Fprintf(b, "No existing node could take it, of %d: only a new one.\n", len(size.Excluded))
+		fmt.Fprintf(b, "The placeholder fits on 0 of %d other nodes: it needs a new node.\n", len(size.Excluded))
 		printExcluded(b, size)
 		return
 	}
-	fmt.Fprintf(b, "It could land on %d of %d other nodes: %s.\n", len(size.Absorb), len(size.Absorb)+len(size.Excluded), output.JoinShort(size.Absorb))
+	fmt.Fprintf(b, "The placeholder fits on %d of %d other nodes: %s.\n", len(size.Absorb), len(size.Absorb)+len(size.Excluded), output.JoinShort(size.Absorb))
 	printExcluded(b, size)
 	var whole []string
 	var partly []surge.Host
@@ -94,13 +94,13 @@ func (r *Report) printHosts(b *strings.Builder) {
 		}
 	}
 	if len(whole) > 0 {
-		fmt.Fprintf(b, "%s a place on %s.\n", podsHave(len(r.Reschedulable), len(r.Reschedulable)), output.JoinShort(whole))
+		fmt.Fprintf(b, "%s on %s.\n", podsHave(len(r.Reschedulable), len(r.Reschedulable)), output.JoinShort(whole))
 	}
 	for _, host := range partly[:min(output.MaxListed, len(partly))] {
 		r.printHost(b, &host)
 	}
 	if more := len(partly) - output.MaxListed; more > 0 {
-		fmt.Fprintf(b, "%d more nodes refuse some of them.\n", more)
+		fmt.Fprintf(b, "Some of the Pods do not fit on %d more nodes.\n", more)
 	}
 }
 
@@ -113,9 +113,9 @@ func printExcluded(b *strings.Builder, size *surge.Size) {
 
 func (r *Report) printHost(b *strings.Builder, host *surge.Host) {
 	all := len(r.Reschedulable)
-	fmt.Fprintf(b, "%s a place on %s;", podsHave(all-len(host.Refused), all), host.Node)
+	fmt.Fprintf(b, "%s on %s;", podsHave(all-len(host.Refused), all), host.Node)
 	none := func(refused surge.Refused) string {
-		return fmt.Sprintf("%s has none: %s (%s)", refused.Pod, describeReason(refused.Reason), r.audit.Remedy(&refused))
+		return fmt.Sprintf("%s does not: %s (%s)", refused.Pod, describeReason(refused.Reason), r.audit.Remedy(&refused))
 	}
 	if len(host.Refused) == 1 {
 		fmt.Fprintln(b, " "+none(host.Refused[0]))
@@ -140,11 +140,11 @@ func describeReason(reason *placement.Reason) string {
 	if reason.Stage != placement.StageAntiAffinity || reason.Blocking.Name == "" {
 		return output.Line(reason.String())
 	}
-	by := "by " + shortTopologyKey(reason.TopologyKey) + " anti-affinity"
+	term := shortTopologyKey(reason.TopologyKey) + " anti-affinity"
 	if reason.Existing {
-		return fmt.Sprintf("%s refuses it %s", reason.Blocking, by)
+		return fmt.Sprintf("the %s of %s excludes it", term, reason.Blocking)
 	}
-	return fmt.Sprintf("it refuses %s %s", reason.Blocking, by)
+	return fmt.Sprintf("its %s conflicts with %s", term, reason.Blocking)
 }
 
 func shortTopologyKey(key string) string {
@@ -170,12 +170,12 @@ func (r *Report) printElsewhere(b *strings.Builder) {
 	}
 	all := len(r.Elsewhere)
 	if len(without) == 0 {
-		fmt.Fprintf(b, "One after another, %s a place in the rest of the cluster as it is.\n", podsHave(all, all))
+		fmt.Fprintf(b, "Scheduled one at a time, %s on the existing nodes.\n", podsHave(all, all))
 		return
 	}
-	fmt.Fprintf(b, "One after another, %s a place in the rest of the cluster as it is;\n", podsHave(all-len(without), all))
+	fmt.Fprintf(b, "Scheduled one at a time, %s on the existing nodes;\n", podsHave(all-len(without), all))
 	printFirst(b, without, func(e Elsewhere) string {
-		return fmt.Sprintf("%s has none%s: %s", e.Pod, DescribeAlternatives(e.Possible), strings.Join(e.Reasons, "; "))
+		return fmt.Sprintf("%s fits on no node%s: %s", e.Pod, DescribeAlternatives(e.Possible), strings.Join(e.Reasons, "; "))
 	})
 	r.printNewNode(b)
 }
@@ -188,14 +188,14 @@ func (r *Report) printNewNode(b *strings.Builder) {
 		if all == 1 {
 			whole = "it"
 		}
-		fmt.Fprintf(b, "A new node like %s would take %s.\n", r.Candidate, whole)
+		fmt.Fprintf(b, "A new node like %s would fit %s.\n", r.Candidate, whole)
 		return
 	}
-	fmt.Fprintf(b, "A new node like %s would take %d of %d;\n", r.Candidate, r.NewNode.Takes, all)
+	fmt.Fprintf(b, "A new node like %s would fit %d of %d Pods;\n", r.Candidate, r.NewNode.Takes, all)
 	printFirst(b, r.NewNode.Refused, func(p Pod) string { return "not " + p.Pod + ": " + p.Reason })
 	for _, of := range r.NewNode.Types {
 		if of.Takes > r.NewNode.Takes {
-			fmt.Fprintf(b, "One of type %s, like %s, would take %d.\n", of.Type, of.Node, of.Takes)
+			fmt.Fprintf(b, "A new node of type %s, like %s, would fit %d.\n", of.Type, of.Node, of.Takes)
 		}
 	}
 }
@@ -203,9 +203,9 @@ func (r *Report) printNewNode(b *strings.Builder) {
 // DescribeAlternatives says whether who has no place may have one if the others land otherwise.
 func DescribeAlternatives(possible []string) string {
 	if len(possible) > 0 {
-		return ", unless the others land otherwise (" + output.JoinShort(possible) + ")"
+		return ", unless the other Pods are placed differently (" + output.JoinShort(possible) + ")"
 	}
-	return " wherever the others land"
+	return ", wherever the other Pods go"
 }
 
 // FormatQuantities lists quantities by name.
@@ -222,9 +222,9 @@ func FormatQuantities(quantities map[string]string, none string) string {
 
 func podsHave(pods, all int) string {
 	if pods == 1 {
-		return fmt.Sprintf("1 of %d Pods has", all)
+		return fmt.Sprintf("1 of %d Pods fits", all)
 	}
-	return fmt.Sprintf("%d of %d Pods have", pods, all)
+	return fmt.Sprintf("%d of %d Pods fit", pods, all)
 }
 
 // printComparison shows both sizes side by side.
@@ -247,7 +247,7 @@ func (r *Report) printComparison(b *strings.Builder) {
 	}
 	fmt.Fprintln(b)
 	if r.Compare.DrainSized.Headroom != nil || r.Compare.WholeNode.Headroom != nil {
-		fmt.Fprintln(b, "Headroom is a check beforehand, not an invariant: what is in use may change before the placeholder is there.")
+		fmt.Fprintln(b, "HEADROOM is based on current usage, which may change before the placeholder is created.")
 	}
 	b.WriteString(output.Table(0, []string{"  SIZE", "REQUESTS", "NODES", "EXCLUDED", "UNPLACED", "EXTRA", "HEADROOM"}, rows))
 }
@@ -257,16 +257,16 @@ func (r *Report) printMachines(b *strings.Builder) {
 	if len(r.Machines) == 0 {
 		return
 	}
-	title := "Machines have to go too, and a placeholder Pod reserves nothing for them:"
+	title := "Machines must move too, and a placeholder Pod reserves no capacity for them:"
 	if r.OnlyMachines() {
-		title = "A placeholder Pod would reserve nothing for Machines:"
+		title = "A placeholder Pod reserves no capacity for Machines:"
 	}
 	fmt.Fprintln(b, "\n"+title)
 	printFirst(b, r.Machines, func(e Elsewhere) string {
 		if e.Node != "" {
 			return e.Pod + " could go to " + e.Node
 		}
-		return fmt.Sprintf("%s has no place%s: %s%s", e.Pod, DescribeAlternatives(e.Possible), strings.Join(e.Reasons, "; "), r.newNodeHint(&e))
+		return fmt.Sprintf("%s fits on no node%s: %s%s", e.Pod, DescribeAlternatives(e.Possible), strings.Join(e.Reasons, "; "), r.newNodeHint(&e))
 	})
 }
 
@@ -275,7 +275,7 @@ func (r *Report) newNodeHint(e *Elsewhere) string {
 	if slices.ContainsFunc(r.audit.New.Machines, func(m surge.Refused) bool { return m.Pod.String() == e.Pod }) {
 		return ""
 	}
-	return "; a new node like " + r.Candidate + " would take it"
+	return "; a new node like " + r.Candidate + " would fit it"
 }
 
 // CountMovers says how many have to go, with the verb for one and for several.
@@ -291,18 +291,18 @@ func CountMovers(pods, machines int, one, several string) string {
 // exclude, what would narrow it, and what the audit does not know.
 func (r *Report) printCaveats(b *strings.Builder) {
 	if len(r.Residuals) > 0 {
-		fmt.Fprintln(b, "\nOccupied hosts take a whole node's worth all the same:")
+		fmt.Fprintln(b, "\nThese nodes already run Pods but still fit a whole-node placeholder:")
 	}
 	for _, residual := range r.Residuals {
 		fmt.Fprintf(b, "  %s: %s (%s)\n", residual.Host, residual.Name, residual.Detail)
 	}
 	r.printNarrowing(b)
-	r.printBudgets(b, "\nPodDisruptionBudgets make the drain slower:", false)
+	r.printBudgets(b, "\nPodDisruptionBudgets slow down the drain:", false)
 	if len(r.Unmanaged) > 0 {
-		fmt.Fprintf(b, "\nNothing creates these Pods again: %s\n", output.JoinShort(r.Unmanaged))
+		fmt.Fprintf(b, "\nThese Pods have no controller and will not be recreated: %s\n", output.JoinShort(r.Unmanaged))
 	}
 	if len(r.Unmodelled) > 0 {
-		fmt.Fprintln(b, "\nNot known, so that there may be no place:")
+		fmt.Fprintln(b, "\nThese Pods may not fit, because some of their constraints were not checked:")
 	}
 	for _, u := range r.Unmodelled {
 		p := placement.Preview{Unmodelled: u.What, Unread: u.Unread}
@@ -331,7 +331,11 @@ func (b *Budget) Describe() string {
 	case !b.Stops:
 		return fmt.Sprintf(" allows %d of %d evictions at once, so it takes %d rounds: %s", b.Allowed, len(b.Pods), b.Rounds, pods)
 	case b.Why == surge.TooFew:
-		return " allows no eviction now: " + pods
+		return " currently allows no evictions: " + pods
+	case b.Why == surge.Stale:
+		return " allows no evictions until its status catches up with its spec: " + pods
+	case b.Why == surge.Shared:
+		return " selects the same Pods as another budget, so their eviction always fails: " + pods
 	default:
 		return ": " + b.Why + ": " + pods
 	}
@@ -343,33 +347,33 @@ func (r *Report) printNarrowing(b *strings.Builder) {
 		if n.BoundBy != "" {
 			continue
 		}
-		verb := "would take away"
+		verb := "would exclude"
 		if n.Required {
-			verb = "takes away"
+			verb = "excludes"
 		}
 		what := "no node"
 		if len(n.Excluded) > 0 {
 			what = output.JoinShort(n.Excluded)
 		}
-		fmt.Fprintf(b, "\n--require-same %s (%s) %s %s; its price: %s.\n", n.Label, n.Value, verb, what, n.Price)
+		fmt.Fprintf(b, "\n--require-same %s (%s) %s %s; trade-off: %s.\n", n.Label, n.Value, verb, what, n.Price)
 	}
 }
 
 // printBlockers says what keeps the drain from being finished.
 func (r *Report) printBlockers(b *strings.Builder) {
 	if len(r.Stranded) > 0 {
-		fmt.Fprintf(b, "These can go nowhere, and a new node like %s would not take them either:\n", r.Candidate)
+		fmt.Fprintf(b, "These fit on no existing node, and not on a new node like %s either:\n", r.Candidate)
 	}
 	printFirst(b, r.Stranded, func(p Pod) string { return p.Pod + ": " + p.Reason })
-	r.printBudgets(b, "As things stand it cannot be finished, for PodDisruptionBudgets:", true)
+	r.printBudgets(b, "The drain is blocked by PodDisruptionBudgets:", true)
 }
 
 // printBoundLabels says what it costs that the placeholder keeps to where the Pods may go.
 func (r *Report) printBoundLabels(b *strings.Builder) {
 	for _, n := range r.Narrowing {
 		if n.BoundBy != "" && len(n.Excluded) > 0 {
-			fmt.Fprintf(b, "\nThe placeholder keeps to %s %s, by which %s is bound: %s instead of %d, without %s. --no-require-same lets it go there.\n",
-				n.Label, n.Value, n.BoundBy, output.Plural(n.Hosts, "host"), n.Hosts+len(n.Excluded), output.JoinShort(n.Excluded))
+			fmt.Fprintf(b, "\nThe placeholder requires %s=%s because %s does: it fits on %s instead of %d, excluding %s. Use --no-require-same to lift this restriction.\n",
+				n.Label, n.Value, n.BoundBy, output.Plural(n.Hosts, "node"), n.Hosts+len(n.Excluded), output.JoinShort(n.Excluded))
 		}
 	}
 }

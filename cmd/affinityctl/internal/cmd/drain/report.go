@@ -388,25 +388,25 @@ func (r *Report) OnlyMachines() bool { return len(r.Reschedulable) == 0 && len(r
 // assumptions is what the audit takes for granted, a sentence each.
 func assumptions(a *surge.Report) (notes []string) {
 	if a.Standing != "" {
-		notes = append(notes, fmt.Sprintf("Pod %s is on %s already: it is taken for this placeholder, so it neither leaves nor is a neighbour", a.Earlier, a.Standing))
+		notes = append(notes, fmt.Sprintf("Pod %s is already on %s: it is assumed to be this placeholder from an earlier run, and is ignored", a.Earlier, a.Standing))
 	}
 	if over := a.Size().OverQuota; over != nil {
-		notes = append(notes, fmt.Sprintf("a quota of its namespace refuses the placeholder wherever it would land: %s", over))
+		notes = append(notes, fmt.Sprintf("the placeholder exceeds a ResourceQuota of its namespace: %s", over))
 	}
 	if size := a.Size(); size.Headroom == surge.InsufficientHeadroom {
-		notes = append(notes, "the limit has no headroom for the placeholder, so no node would be made for it: "+FormatQuantities(Quantities(size.Short), "")+" short")
+		notes = append(notes, "the placeholder exceeds the limit, so no node would be provisioned for it: "+FormatQuantities(Quantities(size.Short), "")+" short")
 	}
 	if len(a.Marks) > 0 {
-		notes = append(notes, "no other node has these taints, and no Pod that leaves tolerates them by name, so they are taken to say that the node is being maintained, and the placeholder does not tolerate them: "+output.JoinShort(a.Marks))
+		notes = append(notes, "the placeholder does not tolerate these taints, which are assumed to mark maintenance because no other node has them and no evicted Pod tolerates them by key: "+output.JoinShort(a.Marks))
 	}
 	if equals := a.Equals(); len(equals) > 0 {
-		notes = append(notes, "these cannot preempt the placeholder, so delete it when they leave, or give it a --priority-class of a lower value: "+output.JoinShort(keyStrings(equals)))
+		notes = append(notes, "delete the placeholder before you evict these Pods, or give it a lower priority with --priority-class, because they cannot preempt it: "+output.JoinShort(keyStrings(equals)))
 	}
 	for _, resource := range a.Size().Unlimited() {
-		notes = append(notes, fmt.Sprintf("the node has no %s beside its DaemonSets and static Pods, or does not say how much, so none is reserved", resource))
+		notes = append(notes, fmt.Sprintf("no %s is reserved: the node does not report it, or has none left after its DaemonSets and static Pods", resource))
 	}
 	if len(a.Terminating) > 0 {
-		notes = append(notes, "Pods that are being deleted are counted all the same, since something may create them again: "+output.JoinShort(keyStrings(a.Terminating)))
+		notes = append(notes, "terminating Pods are included, because they may be recreated: "+output.JoinShort(keyStrings(a.Terminating)))
 	}
 	return notes
 }

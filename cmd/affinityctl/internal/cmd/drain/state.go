@@ -53,7 +53,7 @@ func (w *drainState) observe(kind schema.GroupKind, object client.Object) {
 
 // ErrNoPods says that a dump has none, of any node: of whom would have to land
 // elsewhere it tells nothing.
-var ErrNoPods = errors.New("the snapshot has no Pods, so it cannot tell which of them a drain moves")
+var ErrNoPods = errors.New("the snapshot has no Pods, so a drain cannot be simulated")
 
 // coverageNotes says, a sentence each, what a dump lacks that bears on the answer; nil of
 // a cluster.
@@ -74,7 +74,7 @@ func (w *drainState) complete() bool {
 
 func (w *drainState) missingKindNotes() (notes []string) {
 	if w.Held(state.DisruptionBudget) == 0 {
-		notes = append(notes, "the snapshot has no PodDisruptionBudgets: whether one holds up the drain is not known")
+		notes = append(notes, "the snapshot has no PodDisruptionBudgets: one could still block the drain")
 	}
 	return append(notes, MissingMachinesNotes(w.State, w.Survey)...)
 }
@@ -84,5 +84,5 @@ func MissingMachinesNotes(dump *state.State, nodes *surge.Survey) []string {
 	if dump.Held(state.Machine) > 0 || !nodes.Hosts(state.Machine.Group) {
 		return nil
 	}
-	return []string{"the snapshot has no Machines, and there are nodes for them: whether one has to leave is not known"}
+	return []string{"the snapshot has no Machines, although some nodes can run them: Machines that need to move are not shown"}
 }

@@ -29,26 +29,34 @@ func New() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "maintain NODE... | --class NAME | -l SELECTOR",
 		Short: "Plan the maintenance of several nodes, one after another",
-		Long: `Plan how several nodes are cordoned, drained, maintained and put back: in which
-order, what is reserved before each, where its Pods and Machines go, which
-PodDisruptionBudgets hold them up and for how many rounds, and above all what stops
-it. The nodes are hosts for nobody until they are back, so nothing moves twice; what
-the order given would cost is told beside. Of a cluster, read with your own rights,
-or with --snapshot of what "kubectl get -A -o yaml
-nodes,pods,namespaces,resourcequotas,priorityclasses,poddisruptionbudgets,affinityclasses"
-printed; what could not be read is named, and then the plan is not known to work.
-Nothing is written: -o script prints the commands of kubectl, for you to run. Admission is
-not asked: "affinityctl audit -A" says which Pods it would not let come back.
+		Long: `Plan how to cordon, drain, maintain and uncordon several nodes. The plan starts with
+anything that blocks it. It then shows the order of the nodes, the placeholder Pods
+that reserve capacity before each drain, where Pods and Machines go, and how many
+rounds of evictions the PodDisruptionBudgets need.
 
-Exit codes: 0 whatever was found, 1 with --require-absorb when the plan is not sure
-to work (-o script prints nothing then), 2 the question was bad, 4 the cluster could not be read.`,
-		Example: `  # two nodes, and what would become of their Pods
+All selected nodes are cordoned at the start, so that no Pod moves twice. For
+comparison, the plan also shows the cost of draining the nodes in the order given and
+cordoning each only just before its drain.
+
+Nothing is changed: -o script prints the kubectl commands for you to run. The command
+reads the cluster with your credentials or, with --snapshot, the output of:
+
+  kubectl get -A -o yaml nodes,pods,namespaces,resourcequotas,priorityclasses,poddisruptionbudgets,affinityclasses
+
+Kinds that could not be read are reported in notes, and make the plan uncertain.
+Admission is not evaluated: run "affinityctl audit -A" to find Pods that would be
+denied when they are recreated.
+
+Exit codes: 0 if a plan was made, even a blocked one; 1 with --require-absorb if the plan
+is blocked or uncertain (-o script then prints nothing); 2 if the usage or input is
+invalid; 4 if the cluster could not be read.`,
+		Example: `  # Plan the maintenance of two nodes
   affinityctl maintain n1 n2
 
-  # a rack, two nodes at a time, as commands to run
+  # Write a script that maintains a rack, two nodes at a time
   affinityctl maintain -l rack=r7 --parallel 2 -o script --image example.com/pause:3 > plan.sh
 
-  # what is left of it, after a pause
+  # Plan the remaining steps after an interruption
   affinityctl maintain -l rack=r7 --resume`,
 		ValidArgsFunction: func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
 			return o.CompleteNames(state.Node)(cmd, nil, begun) // each argument is one
@@ -56,12 +64,12 @@ to work (-o script prints nothing then), 2 the question was bad, 4 the cluster c
 		RunE: o.run,
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.Class, "class", "", "AffinityClass whose nodes are to be maintained")
-	f.StringVarP(&o.Selector, "selector", "l", "", "labels of the nodes that are to be maintained, as for kubectl")
-	f.IntVar(&o.Parallel, "parallel", 1, "nodes to maintain at a time")
-	f.BoolVar(&o.Resume, "resume", false, "go on with a plan that was begun: nodes that are not cordoned are done")
-	f.BoolVar(&o.Rolling, "rolling", false, "where the other nodes have no room, let as few nodes as need be take Pods until it is their turn; these Pods move twice")
-	f.BoolVar(&o.requireAbsorb, "require-absorb", false, "exit with 1 unless every Pod and Machine is sure to have a place, and nothing stops the plan")
+	f.StringVar(&o.Class, "class", "", "maintain the nodes of this AffinityClass")
+	f.StringVarP(&o.Selector, "selector", "l", "", "maintain the nodes that match this label selector")
+	f.IntVar(&o.Parallel, "parallel", 1, "number of nodes to maintain at a time")
+	f.BoolVar(&o.Resume, "resume", false, "continue an interrupted plan, treating nodes that are not cordoned as done")
+	f.BoolVar(&o.Rolling, "rolling", false, "if the other nodes lack capacity, let as few of the waiting nodes as possible accept Pods; those Pods move twice")
+	f.BoolVar(&o.requireAbsorb, "require-absorb", false, "exit with status 1 unless every Pod and Machine is certain to fit and nothing blocks the plan")
 	o.PlaceholderOptions.AddPlaceholderFlags(f)
 	cmdutil.AddSchedulerFlag(f, &o.SchedulerConfig)
 	o.AddFileFlags(cmd, "snapshot", "f", "file or directory to read instead of a cluster, - for standard input; may be repeated")
@@ -88,7 +96,7 @@ func (o *command) printAndExit(cmd *cobra.Command, plan *Report) error {
 	case o.Format.Format != scriptFormat:
 		err = o.Format.Write(cmd.OutOrStdout(), plan)
 	case o.requireAbsorb && !plan.Works:
-		return exit.Error{Code: exit.CodeNegative, Err: errors.New("no script is printed: the plan is not sure to work, as --require-absorb asks; -o text says why")}
+		return exit.Error{Code: exit.CodeNegative, Err: errors.New("no script is printed: --require-absorb is set and the plan is blocked or uncertain; use -o text for details")}
 	default:
 		err = plan.WriteScript(cmd.OutOrStdout(), kubectlFlags(o.Source))
 	}

@@ -125,7 +125,7 @@ func (s *inventory) pendingNotes() []string {
 	if len(s.waiting) == 0 {
 		return nil
 	}
-	return []string{output.Plural(len(s.waiting), "Pod") + " without a node may take room first: a place is sure only where there is enough for them too"}
+	return []string{output.Plural(len(s.waiting), "Pod") + " without a node may use free capacity first: a placement counts as certain only if there is enough for both"}
 }
 
 // unreadNotes says, a sentence each, what could not be read and what is not known for it; then
@@ -135,12 +135,12 @@ func (s *inventory) unreadNotes(read *state.State) (unread, notes []string) {
 		schema.GroupKind
 		unknown string
 	}{
-		{state.DisruptionBudget, "whether one holds up a drain is not known"},
-		{state.AffinityClass, "which nodes a class has is not known, so a placeholder may land where the Pods may not"},
-		{state.ResourceQuota, "whether one refuses a Pod is not known"},
-		{state.PriorityClass, "priorities that only a class tells are taken for 0"},
-		{state.Namespace, "a namespaceSelector is taken not to match, unless it matches all"},
-		{state.Machine, "where virtual machines are is not known"},
+		{state.DisruptionBudget, "one could still block a drain"},
+		{state.AffinityClass, "a placeholder may be scheduled outside the class of the evicted Pods"},
+		{state.ResourceQuota, "quotas are not checked"},
+		{state.PriorityClass, "Pods without spec.priority are assumed to have priority 0"},
+		{state.Namespace, "only an empty namespaceSelector is assumed to match"},
+		{state.Machine, "Machines are not included in the plan"},
 	} {
 		missing := read.Unread("", kind.GroupKind)
 		if missing == nil || s.coverage != nil && kind.GroupKind != state.DisruptionBudget {

@@ -58,7 +58,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	q := &maintenance.Question{
 		Parallel: o.Parallel, Rolling: o.Rolling, Scheduler: scheduler, Placeholder: placeholder, ClassOf: drain.ClassSelectors(read),
 		Mode: func(node *corev1.Node) surge.Mode { mode, _, _ := o.ChooseMode(read, node); return mode },
-		Told: func(drains int) { line.Say("%d drains gone through", drains) },
+		Told: func(drains int) { line.Say("%d drains simulated", drains) },
 	}
 	site.fillQuestion(q, read, nodes.names)
 	plan, err := maintenance.Make(q)
@@ -69,7 +69,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	unread, notes := site.unreadNotes(read)
 	notes = slices.Concat(notes, site.pendingNotes(), emptiedClassNotes(read, nodes.names))
 	if !o.Rolling && plan.Cost.Unplaced > plan.Given.Unplaced {
-		notes = append(notes, "more would have a place if some of the nodes took Pods until it is their turn, as --rolling lets them")
+		notes = append(notes, "more Pods would fit with --rolling, which lets nodes accept Pods while they wait for maintenance")
 	}
 	return newReport(plan, o.Parallel, nodes.done, unread, notes), nil
 }
@@ -82,13 +82,13 @@ func (o *Options) validate() error {
 	}
 	switch {
 	case ways == 0:
-		return errors.New("name the nodes, or choose them with --class or --selector")
+		return errors.New("specify the nodes by name, with --class or with --selector")
 	case ways > 1:
-		return errors.New("choose the nodes in one way: by name, with --class or with --selector")
+		return errors.New("specify the nodes in only one way: by name, with --class or with --selector")
 	case o.Parallel < 1:
-		return fmt.Errorf("--parallel %d: at least one node has to be maintained at a time", o.Parallel)
+		return fmt.Errorf("--parallel %d: must be at least 1", o.Parallel)
 	case o.Resume && o.Rolling:
-		return errors.New("--resume cannot tell nodes that are done from those that --rolling leaves open until it is their turn: name the nodes that are left")
+		return errors.New("--resume cannot be used with --rolling, where an uncordoned node may still need maintenance; specify the remaining nodes by name")
 	}
 	return nil
 }

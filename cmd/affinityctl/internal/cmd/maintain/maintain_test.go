@@ -38,16 +38,16 @@ func TestMaintainAnswers(t *testing.T) {
 func TestMaintainRefusesWhatCannotBeMeant(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ name, args, want string }{
-		{"no node", "", "name the nodes, or choose them with --class or --selector"},
-		{"two ways", "n1 -l rack=r1", "choose the nodes in one way: by name, with --class or with --selector"},
+		{"no node", "", "specify the nodes by name, with --class or with --selector"},
+		{"two ways", "n1 -l rack=r1", "specify the nodes in only one way: by name, with --class or with --selector"},
 		{"a slip of the pen", "n1 n44", `node "n44" not found; did you mean "n4"?`},
 		{"a selector that is none", "-l rack=(", "--selector: "},
 		{"nobody chosen", "-l rack=r9", `--selector: no node matches "rack=r9"`},
 		{"classes that were not read", "--class dc1", "affinityclasses: not in the files"},
-		{"nothing at a time", "n1 --parallel 0", "--parallel 0: at least one node has to be maintained at a time"},
-		{"a script without an image", "n1 -o script", "--image: name an image that only waits, such as the pause image of your nodes"},
-		{"nothing to go on with", "n1 n2 --resume", "--resume: none of the nodes is cordoned, so either all are done or the plan was not begun; without --resume it is made anew"},
-		{"what cannot be told apart", "n1 --resume --rolling", "--resume cannot tell nodes that are done from those that --rolling leaves open"},
+		{"nothing at a time", "n1 --parallel 0", "--parallel 0: must be at least 1"},
+		{"a script without an image", "n1 -o script", "--image is required: specify an idle image for the placeholder, such as the pause image of your nodes"},
+		{"nothing to go on with", "n1 n2 --resume", "--resume: none of the nodes is cordoned, so the plan is either finished or not started; omit --resume to start it"},
+		{"what cannot be told apart", "n1 --resume --rolling", "--resume cannot be used with --rolling"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := clitest.Invoke(t, "", append([]string{"maintain", "-f", clitest.RackSnapshot}, strings.Fields(tt.args)...)...)
@@ -64,12 +64,12 @@ func TestMaintainEmptiesAClass(t *testing.T) {
 	text := edited(t, "nodeName: n1\n", "nodeName: n1\n      nodeSelector: {rack: r1}\n", "nodeName: n2\n", "nodeName: n2\n      nodeSelector: {rack: r1}\n", "nodeName: n3\n", "nodeName: n3\n      nodeSelector: {rack: r1}\n") +
 		"---\napiVersion: cozystack.io/v1alpha1\nkind: AffinityClass\nmetadata: {name: first}\nspec: {nodeSelector: {rack: r1}}\n"
 	_, out, errs := clitest.Invoke(t, text, "maintain", "--class", "first", "-f", "-")
-	for _, want := range []string{"cannot be carried out:\n  Pod shop/mq-0 on n3: no place", "note: these are all nodes of AffinityClass first, so its Pods have no others to go to\n", "as --rolling lets them\n"} {
+	for _, want := range []string{"The plan is blocked:\n  Pod shop/mq-0 on n3: fits on no node", "note: the plan includes every node of AffinityClass first, so its Pods have no other node to go to\n", "note: more Pods would fit with --rolling"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("no %q in\n%s%s", want, out, errs)
 		}
 	}
-	if _, out, _ := clitest.Invoke(t, text, "maintain", "--class", "first", "--rolling", "-f", "-"); strings.Contains(out, "no place") || !strings.Contains(out, "It takes 5 moves, 1 of them twice;") {
+	if _, out, _ := clitest.Invoke(t, text, "maintain", "--class", "first", "--rolling", "-f", "-"); strings.Contains(out, "fits on no node") || !strings.Contains(out, "Total: 5 moves, 1 object moved more than once;") {
 		t.Errorf("rolling:\n%s", out)
 	}
 	if code, _, errs := clitest.Invoke(t, text, "maintain", "--class", "frst", "-f", "-"); code != exit.CodeUsage || !strings.Contains(errs, `--class "frst": AffinityClass not found; did you mean "first"?`) {
@@ -96,7 +96,7 @@ func TestMaintainGoesOn(t *testing.T) {
 	t.Parallel()
 	begun := edited(t, "labels: {kubernetes.io/hostname: n2, rack: r1}}", "labels: {kubernetes.io/hostname: n2, rack: r1}}\n    spec: {unschedulable: true}")
 	code, out, errs := clitest.Invoke(t, begun, "maintain", "-l", "rack=r1", "--resume", "-f", "-")
-	if code != 0 || errs != "" || !strings.Contains(out, "Maintenance of 1 node, 1 at a time.\nBack already: n1, n3.\n") || strings.Contains(out, "   cordon") {
+	if code != 0 || errs != "" || !strings.Contains(out, "Maintenance of 1 node, 1 at a time.\nAlready done: n1, n3.\n") || strings.Contains(out, "   cordon") {
 		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
 	}
 }
@@ -108,7 +108,7 @@ func TestMaintainSaysWhatItMayNotRead(t *testing.T) {
 	cluster.Forbid("poddisruptionbudgets")
 	config := cluster.Kubeconfig(t, "")
 	code, out, errs := clitest.Invoke(t, "", "maintain", "n1", "n2", "--kubeconfig", config, "--require-absorb")
-	if code != exit.CodeNegative || errs != "" || !strings.Contains(out, "poddisruptionbudgets were not read: whether one holds up a drain is not known (") {
+	if code != exit.CodeNegative || errs != "" || !strings.Contains(out, "poddisruptionbudgets were not read: one could still block a drain (") {
 		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
 	}
 	if code, out, _ := clitest.Invoke(t, "", "maintain", "n1", "--kubeconfig", config, "-o", "script", "--image", "pause"); code != 0 || !strings.Contains(out, "\nkubectl --kubeconfig="+config+" --context=") {
@@ -123,7 +123,7 @@ func TestMaintainSaysWhatItMayNotRead(t *testing.T) {
 func TestMaintainHeedsWhoWaits(t *testing.T) {
 	t.Parallel()
 	code, out, errs := clitest.Invoke(t, edited(t, "      nodeName: n5\n", ""), "maintain", "n1", "-f", "-")
-	if code != 0 || errs != "" || !strings.Contains(out, "note: 1 Pod without a node may take room first") {
+	if code != 0 || errs != "" || !strings.Contains(out, "note: 1 Pod without a node may use free capacity first") {
 		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
 	}
 }
@@ -132,7 +132,7 @@ func TestMaintainIsNotSureWithoutBudgets(t *testing.T) {
 	t.Parallel()
 	text := edited(t, "PodDisruptionBudget", "LimitRange", "policy/v1", "v1")
 	code, out, _ := clitest.Invoke(t, text, "maintain", "n1", "n2", "-f", "-", "--require-absorb")
-	if code != exit.CodeNegative || !strings.Contains(out, "poddisruptionbudgets were not read: whether one holds up a drain is not known") {
+	if code != exit.CodeNegative || !strings.Contains(out, "poddisruptionbudgets were not read: one could still block a drain") {
 		t.Errorf("exit code %d:\n%s", code, out)
 	}
 }
@@ -175,7 +175,7 @@ func carriedOut(t *testing.T, script string) string {
 func TestNoScriptIsPrintedOfAPlanThatHasToWorkAndMayNot(t *testing.T) {
 	t.Parallel()
 	code, out, errs := clitest.Invoke(t, "", "maintain", "n1", "n3", "-f", clitest.DrainSnapshot, "--require-absorb", "-o", "script", "--image", "pause")
-	if code != 1 || out != "" || !strings.Contains(errs, "-o text says why") {
+	if code != 1 || out != "" || !strings.Contains(errs, "use -o text for details") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }

@@ -45,7 +45,7 @@ func (o *Options) selectNodes(src *source.Source, read *state.State) (*nodeSelec
 		}
 	}
 	if len(c.names) == 0 {
-		return nil, errors.New("--resume: none of the nodes is cordoned, so either all are done or the plan was not begun; without --resume it is made anew")
+		return nil, errors.New("--resume: none of the nodes is cordoned, so the plan is either finished or not started; omit --resume to start it")
 	}
 	return c, nil
 }
@@ -115,7 +115,7 @@ func emptiedClassNotes(read *state.State, names []string) []string {
 		}
 		of := slices.DeleteFunc(slices.Clone(nodes), func(n *corev1.Node) bool { return !class.Has(n) })
 		if len(of) > 0 && !slices.ContainsFunc(of, func(n *corev1.Node) bool { return !slices.Contains(names, n.Name) }) {
-			notes = append(notes, fmt.Sprintf("these are all nodes of AffinityClass %s, so its Pods have no others to go to", name))
+			notes = append(notes, fmt.Sprintf("the plan includes every node of AffinityClass %s, so its Pods have no other node to go to", name))
 		}
 	}
 	return notes

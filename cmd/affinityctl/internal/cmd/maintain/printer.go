@@ -19,18 +19,18 @@ func (m *Report) Text(width int) string {
 		line(2, "%s", m.Stops[i].String())
 	}
 	if more := len(m.Stops) - output.MaxListed; more > 0 {
-		line(2, "and %d more, all of which -o json lists", more)
+		line(2, "and %d more; use -o json to list all", more)
 	}
 	if len(m.Done) > 0 {
-		line(0, "Back already: %s.", output.JoinShort(m.Done))
+		line(0, "Already done: %s.", output.JoinShort(m.Done))
 	}
 	for i := range m.Steps {
 		line(0, "")
 		m.Steps[i].text(i+1, line)
 	}
 	line(0, "")
-	line(0, "It takes %s.", m.Cost.String())
-	line(0, "In the order given, each node cordoned only in its turn, it would be %s.", m.Given.String())
+	line(0, "Total: %s.", m.Cost.String())
+	line(0, "For comparison, in the order given and cordoning each node just before its drain: %s.", m.Given.String())
 	if len(m.Notes) > 0 {
 		line(0, "")
 	}
@@ -45,9 +45,9 @@ func (m *Report) headline() string {
 	text := fmt.Sprintf("Maintenance of %s, %d at a time.", output.Plural(nodes, "node"), m.Parallel)
 	switch {
 	case len(m.Stops) > 0:
-		text += " As things stand it cannot be carried out:"
+		text += " The plan is blocked:"
 	case !m.Works:
-		text += " It may not work out: what is not sure is said below."
+		text += " The plan is uncertain; see the details below."
 	}
 	return text
 }
@@ -57,10 +57,10 @@ func (s *Step) text(number int, line func(int, string, ...any)) {
 	leaving := append(append([]Move{}, s.Pods...), s.Machines...)
 	line(0, "%d. %s: %s", number, strings.Join(s.Nodes, ", "), s.summary())
 	if len(s.Cordon) > 0 {
-		line(3, "cordon %s: no host until it is back", strings.Join(s.Cordon, ", "))
+		line(3, "cordon %s until maintenance is done", strings.Join(s.Cordon, ", "))
 	}
 	for _, p := range s.Placeholders {
-		line(3, "reserve %s by %s%s", drain.FormatQuantities(p.Requests, "a Pod's place alone"), p.Name, p.landing())
+		line(3, "reserve %s with placeholder %s%s", drain.FormatQuantities(p.Requests, "one Pod slot"), p.Name, p.landing())
 	}
 	for _, leaver := range leaving[:min(output.MaxListed, len(leaving))] {
 		line(3, "%s %s", leaver.Name, leaver.destination())
@@ -75,26 +75,26 @@ func (s *Step) text(number int, line func(int, string, ...any)) {
 }
 
 func (s *Step) summary() string {
-	return drain.CountMovers(len(s.Pods), len(s.Machines), "leaves", "leave")
+	return drain.CountMovers(len(s.Pods), len(s.Machines), "needs to move", "need to move")
 }
 
 func (p *Reservation) landing() string {
 	switch {
 	case p.Refused != "":
-		return ", which a quota refuses: " + p.Refused
+		return ", which exceeds a quota: " + p.Refused
 	case p.Stands != "":
-		return ", which is on " + p.Stands + " already"
+		return ", which already exists on " + p.Stands
 	case len(p.Hosts) == 0:
-		return ", which only a new node could take"
+		return ", which needs a new node"
 	}
-	return ", which could land on " + output.JoinShort(p.Hosts)
+	return ", which fits on " + output.JoinShort(p.Hosts)
 }
 
 // destination says where one goes, and how sure that is.
 func (p *Move) destination() string {
 	others := ""
 	if more := p.Hosts - 1; more > 0 {
-		others = fmt.Sprintf(" or %s", output.Plural(more, "other"))
+		others = fmt.Sprintf(" or %s", output.Plural(more, "other node"))
 	}
 	switch p.Verdict {
 	case drain.VerdictPlaced:
@@ -106,7 +106,7 @@ func (p *Move) destination() string {
 		}
 		return text
 	default:
-		return "has no place"
+		return "fits on no node"
 	}
 }
 
@@ -114,16 +114,16 @@ func (p *Move) destination() string {
 func (c *Cost) String() string {
 	parts := []string{output.Plural(c.Moves, "move") + ", " + twice(c.Twice), output.Plural(c.Rounds, "round") + " of evictions"}
 	if c.Unplaced > 0 {
-		parts = append(parts, fmt.Sprintf("%d without a place", c.Unplaced))
+		parts = append(parts, fmt.Sprintf("%d without a node", c.Unplaced))
 	}
-	return strings.Join(append(parts, "at most "+drain.FormatQuantities(c.Reserved, "nothing")+" reserved"), "; ")
+	return strings.Join(append(parts, "peak reservation: "+drain.FormatQuantities(c.Reserved, "none")), "; ")
 }
 
 func twice(n int) string {
 	if n == 0 {
-		return "nobody twice"
+		return "nothing moved twice"
 	}
-	return fmt.Sprintf("%d of them twice", n)
+	return output.Plural(n, "object") + " moved more than once"
 }
 
 // String is a reason for people.

@@ -140,7 +140,7 @@ func verdictOf(p *maintenance.Place) string {
 func preemptionNotes(plan *maintenance.Plan) []string {
 	for i := range plan.Steps {
 		if slices.ContainsFunc(plan.Steps[i].Placeholders, func(p maintenance.Placeholder) bool { return !p.Yields }) {
-			return []string{"each placeholder goes right before the Pods do, since Pods preempt none of their own priority; with a --priority-class of a lower value it holds the room until they come"}
+			return []string{"each placeholder is deleted just before its drain, because the evicted Pods cannot preempt it; give it a lower priority with --priority-class to hold the capacity until they arrive"}
 		}
 	}
 	return nil
@@ -176,13 +176,13 @@ func placeStops(p *maintenance.Place) (found []Stop) {
 		found = append(found, Stop{kindOf(p), p.Object.String(), p.From, reason, message})
 	}
 	if p.Node == "" {
-		add("NoPlace", "no place"+drain.DescribeAlternatives(p.Hosts)+": "+cmp.Or(p.Preview.Aggregate(), "every node is to be maintained"))
+		add("NoPlace", "fits on no node"+drain.DescribeAlternatives(p.Hosts)+": "+cmp.Or(p.Preview.Aggregate(), "every node is selected for maintenance"))
 	}
 	if p.Unmanaged {
-		add("Unmanaged", "nothing creates it again, so kubectl drain refuses to evict it")
+		add("Unmanaged", "it has no controller to recreate it, so kubectl drain refuses to evict it")
 	}
 	if p.Returns {
-		add("Returns", "it tolerates the cordon, so it may be put back on a node of the plan")
+		add("Returns", "it tolerates the cordon taint, so it may be scheduled again on a node under maintenance")
 	}
 	return found
 }

@@ -16,12 +16,12 @@ import (
 const scriptHeader = `#!/bin/sh
 # %s
 #
-# Each line is a command by itself, to be run one after another; what maintains a node is
-# then done by hand in place of the lines that begin with $MAINTAIN. Or run all of it with
-# the command that maintains a node, whose name it is given:
+# Set MAINTAIN to a command that maintains one node. It gets the node name as its argument:
 #   MAINTAIN=./upgrade-node sh plan.sh
+# Or run the commands one at a time, and maintain the node by hand at each line that begins
+# with $MAINTAIN.
 case $- in *i*) ;; *) set -e ;; esac
-: "${MAINTAIN:?is to be the command that maintains a node}"
+: "${MAINTAIN:?must be set to the command that maintains a node}"
 `
 
 // WriteScript writes the plan as commands of kubectl, each with flags that say of which cluster.
@@ -32,7 +32,7 @@ func (m *Report) WriteScript(w io.Writer, kubectlFlags []string) error {
 	}
 	fmt.Fprintf(&s.text, scriptHeader, output.Line(m.headline()))
 	for i := range m.Stops {
-		s.note("STOPS IT: %s", m.Stops[i].String())
+		s.note("BLOCKED: %s", m.Stops[i].String())
 	}
 	for _, note := range m.Notes {
 		s.note("note: %s", note)
@@ -88,7 +88,7 @@ func (s *script) step(number int, report *Step, plan *maintenance.Step) error {
 	}
 	s.run(append(append([]string{"drain"}, nodeArgs(plan.Nodes)...), drainFlags(plan)...)...)
 	for _, machine := range report.Machines {
-		s.note("Machine %s %s: move it before you go on, as kubectl drain does not", machine.Name, machine.destination())
+		s.note("Machine %s %s: move it yourself before you continue, because kubectl drain does not move Machines", machine.Name, machine.destination())
 	}
 	s.release(plan, true)
 	for _, node := range plan.Nodes {
@@ -110,7 +110,7 @@ func (s *script) reserve(p *maintenance.Placeholder, landing string) error {
 	if err != nil {
 		return err
 	}
-	s.note("reserves room for the Pods of %s%s", p.For, landing)
+	s.note("placeholder for the Pods of %s%s", p.For, landing)
 	if p.Stands != "" {
 		s.delete(p)
 	}

@@ -35,22 +35,23 @@ func (o *command) build() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "nodes [NAME]",
 		Short: "Show nodes with readiness, taints, addresses and AffinityClasses",
-		Long: `Show nodes with readiness, taints, addresses and the AffinityClasses they belong
-to, of a cluster or, with --snapshot, of what
-"kubectl get nodes,affinityclasses -o yaml" printed. Nothing is written.
+		Long: `Show nodes with their readiness, taints, addresses and AffinityClasses. The command reads
+the cluster or, with --snapshot, the output of:
 
-With --requests also what their Pods request of what they have; that reads the Pods of
-all namespaces.
+  kubectl get nodes,affinityclasses -o yaml
 
-Exit codes: 0 good, 1 the snapshot lacks part of the answer, 2 the question was bad, or there
-is no node of that name, 4 the cluster could not be read.`,
-		Example: `  # every node of the cluster, again and again
+With --requests, it also reads the Pods of all namespaces and shows the requested and
+allocatable resources of each node. Nothing is changed.
+
+Exit codes: 0 on success; 1 if the snapshot lacks a kind that is needed; 2 if the usage
+or input is invalid or the node does not exist; 4 if the cluster could not be read.`,
+		Example: `  # Watch all nodes
   affinityctl nodes --watch
 
-  # the fullest of a class first
+  # List the nodes of a class, highest CPU requests first
   affinityctl nodes --class dc1 --requests --sort-by cpu
 
-  # everything about one, of a dump
+  # Describe one node, using a snapshot
   affinityctl nodes node-a --snapshot dump.yaml`,
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: o.CompleteNames(state.Node),
@@ -58,13 +59,13 @@ is no node of that name, 4 the cluster could not be read.`,
 	}
 	f := cmd.Flags()
 	o.AddFileFlags(cmd, "snapshot", "", "file or directory to read instead of a cluster, - for standard input; may be repeated")
-	f.BoolVarP(&o.watch, "watch", "w", false, "show again every 5 seconds, until interrupted")
+	f.BoolVarP(&o.watch, "watch", "w", false, "print the report every 5 seconds until interrupted")
 	f.BoolP("all-namespaces", "A", false, "ignored: nodes have no namespace")
-	f.BoolVar(&o.Requests, "requests", false, "read the Pods too, and show what they request")
+	f.BoolVar(&o.Requests, "requests", false, "also read Pods, and show the resources requested on each node")
 	f.StringVar(&o.Filter.Class, "class", "", "only nodes of this AffinityClass")
-	f.StringVar(&o.Filter.Taint, "taint", "", "only nodes with this taint: a key, key=value, or either with :Effect")
+	f.StringVar(&o.Filter.Taint, "taint", "", "only nodes with this taint, as KEY[=VALUE][:EFFECT]")
 	f.StringVarP(&o.Filter.Selector, "selector", "l", "", "only nodes whose labels match, such as zone=a,!spot")
-	f.StringVar(&o.Filter.SortBy, "sort-by", "name", "name or, with --requests, the fullest first by pods, cpu, memory or another resource")
+	f.StringVar(&o.Filter.SortBy, "sort-by", "name", "sort by name or, with --requests, by the requested share of pods, cpu, memory or another resource, highest first")
 	o.AddFlags(cmd, "ignored: nodes have no namespace")
 	return cmd
 }
@@ -74,7 +75,7 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	if o.watch && len(o.Files) > 0 {
-		return errors.New("--watch shows a cluster again and again, and a --snapshot does not change: leave one out")
+		return errors.New("--watch cannot be used with --snapshot")
 	}
 	found, notes, err := o.report(cmd, args)
 	if err == nil {

@@ -61,10 +61,10 @@ func (l *Report) sort(by string) error {
 		return nil // as they were read
 	}
 	if l.Nodes[0].Usage == nil {
-		return fmt.Errorf("--sort-by %s goes with --requests, and with Pods that can be read", by)
+		return fmt.Errorf("--sort-by %s requires --requests and Pods to read", by)
 	}
 	if !slices.ContainsFunc(l.Nodes, func(n Node) bool { return n.Usage.Allocatable[by] != "" }) {
-		return fmt.Errorf("--sort-by %s: no node has such a resource", by)
+		return fmt.Errorf("--sort-by %s: no node has this resource", by)
 	}
 	slices.SortStableFunc(l.Nodes, func(a, b Node) int { return cmp.Compare(b.Usage.utilization(by), a.Usage.utilization(by)) })
 	return nil

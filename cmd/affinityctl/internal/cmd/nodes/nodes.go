@@ -50,7 +50,7 @@ func Describe(ctx context.Context, src *source.Source, o DescribeOptions) (*Deta
 }
 
 var missingKindNotes = map[schema.GroupKind]string{
-	state.Node: "Nodes: which there are", state.AffinityClass: "AffinityClasses: to which the nodes belong", state.Pod: "Pods: what they request",
+	state.Node: "Nodes: nodes cannot be listed", state.AffinityClass: "AffinityClasses: the classes of each node are unknown", state.Pod: "Pods: requested resources are unknown",
 }
 
 // load describes all nodes, in the same order as the returned State has them.
@@ -68,7 +68,7 @@ func (o *Options) load(ctx context.Context, src *source.Source) (*Report, *state
 	found := &Report{Nodes: describeNodes(read)}
 	for _, kind := range kinds {
 		if source.UnreadError(read, kind) != nil {
-			found.Notes = append(found.Notes, "the snapshot has no "+missingKindNotes[kind]+" is not known")
+			found.Notes = append(found.Notes, "the snapshot has no "+missingKindNotes[kind])
 		}
 	}
 	if o.Requests && source.UnreadError(read, state.Pod) == nil {

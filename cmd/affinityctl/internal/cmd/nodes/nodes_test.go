@@ -99,7 +99,7 @@ func TestNodesAreWatchedUntilInterrupted(t *testing.T) {
 func TestAFileIsNotWatched(t *testing.T) {
 	t.Parallel()
 	code, out, errs := clitest.Invoke(t, "", "nodes", "--watch", "--snapshot", clitest.PreviewSnapshot)
-	if code != 2 || out != "" || !strings.Contains(errs, "a --snapshot does not change") {
+	if code != 2 || out != "" || !strings.Contains(errs, "--watch cannot be used with --snapshot") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }

@@ -19,25 +19,30 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags()}
 	cmd := &cobra.Command{
 		Use:   "placements [POD]",
-		Short: "Show how Pods came to their nodes, by what was so when they were bound",
-		Long: `Show of each Pod of a namespace, or of one, what it had to choose from when it was bound,
-and what became of its binary affinity: Honoured, NoEffect where all candidates were
-alike, CouldNot where a better node was no candidate, Outweighed where other scores weighed
-more, Untold where it went to no candidate that was known, NotAsked without such a value.
-Pods that are gone are among them.
+		Short: "Show where Pods were scheduled, and whether their binary affinity was honoured",
+		Long: `Show the placement records of one Pod or of a namespace, including Pods that no longer
+exist. A record shows how many candidate nodes the Pod had when it was bound, and the
+outcome of its binary affinity:
 
-The server records this where the chart's value placementRecords.enabled says so, in
-ConfigMaps of its own namespace, as long as placementRecords.keep. They name nodes, so
-whoever may read ConfigMaps there may read them. Who may not is shown what the server tells
-the people of a namespace: of its latest Pods the node and what became of their binary
-affinity. Nothing is written.
+  Honoured    binary affinity influenced the choice of node
+  NoEffect    there was one candidate, or all had the same binary affinity score
+  CouldNot    a node with a better score was not a candidate
+  Outweighed  a candidate with a better score lost on other scores
+  Untold      the Pod's node was not among the candidates known to the server
+  NotAsked    the Pod has no binary affinity
 
-Exit codes: 0 there are records, 1 there are none, 2 the question was bad, 4 the records
-could not be read.`,
-		Example: `  # of a namespace, with the share of each outcome
+The server writes records if the chart value placementRecords.enabled is set. It stores
+them in ConfigMaps in its own namespace, for the time set by placementRecords.keep.
+Because the records name nodes, you need permission to read those ConfigMaps. Without
+it, you see only the node and outcome of the latest Pods in your namespace. Nothing is
+changed.
+
+Exit codes: 0 if there are records; 1 if there are none; 2 if the usage or input is
+invalid; 4 if the records could not be read.`,
+		Example: `  # Show the records of a namespace, with the percentage of each outcome
   affinityctl placements -n shop
 
-  # of one release
+  # Show the records of one release
   affinityctl placements -n shop --release web`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -45,10 +50,10 @@ could not be read.`,
 		},
 	}
 	f := cmd.Flags()
-	f.BoolVarP(&o.AllNamespaces, "all-namespaces", "A", false, "Pods of all namespaces")
+	f.BoolVarP(&o.AllNamespaces, "all-namespaces", "A", false, "show the Pods of all namespaces")
 	f.StringVar(&o.Release, "release", "", "only Pods of this HelmRelease")
-	f.StringVar(&o.ServerNamespace, "server-namespace", "affinity-system", "namespace of the server, where the records are")
-	o.AddFlags(cmd, "namespace of the Pods; the context's when left out")
+	f.StringVar(&o.ServerNamespace, "server-namespace", "affinity-system", "namespace of the server, which holds the records")
+	o.AddFlags(cmd, "namespace of the Pods (default: the namespace of the current context)")
 	return cmd
 }
 

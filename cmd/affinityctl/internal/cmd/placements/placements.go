@@ -60,10 +60,10 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	case err != nil:
 		return nil, err
 	case stored == 0:
-		return nil, exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("no records in namespace %s: have the platform admin set placementRecords.enabled of the chart, or name the server's namespace by --server-namespace", o.ServerNamespace)}
+		return nil, exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("no records in namespace %s: ask the platform admin to set the chart value placementRecords.enabled, or specify the server's namespace with --server-namespace", o.ServerNamespace)}
 	case len(found.Records) == 0 && len(others) > 0:
 		slices.Sort(others)
-		return nil, fmt.Errorf("no Pod of release %q is recorded, only of %s", o.Release, strings.Join(slices.Compact(others), ", "))
+		return nil, fmt.Errorf("no records for release %q; there are records for: %s", o.Release, strings.Join(slices.Compact(others), ", "))
 	}
 	return found, nil
 }
@@ -73,7 +73,7 @@ func (p *Report) readRecords(ctx context.Context, cluster *source.Cluster, serve
 	err = cluster.Each(ctx, &corev1.ConfigMapList{}, func(object client.Object) error {
 		held, ok := object.(*corev1.ConfigMap)
 		if !ok {
-			return fmt.Errorf("%T is not what was asked for", object)
+			return fmt.Errorf("expected a ConfigMap, got %T", object)
 		}
 		objects++
 		lost, err := strconv.Atoi(held.Annotations[placement.LostAnnotation])
@@ -92,7 +92,7 @@ func (p *Report) readRecords(ctx context.Context, cluster *source.Cluster, serve
 	slices.SortStableFunc(p.Records, func(a, b placement.Record) int { return strings.Compare(a.At, b.At) })
 	switch {
 	case apierrors.IsForbidden(err):
-		return 0, exit.Unavailable(fmt.Errorf("you may not read the records, which name nodes: ask the platform admin (%w)", err))
+		return 0, exit.Unavailable(fmt.Errorf("you may not read the records, because they name nodes; ask the platform admin for access (%w)", err))
 	case err != nil:
 		return 0, exit.Unavailable(err)
 	}

@@ -19,7 +19,7 @@ func TestPlacementsAreShownWithWhatBecameOfTheirAffinity(t *testing.T) {
 2026-12-01T10:00:05Z  shop/api-1  node-c  CouldNot  2 of 3      25%
   node-a would rank above all: affine node not a candidate: dropped by resources; outside class dc1
 3 Pods, 2 with binary affinity; Honoured 50%; CouldNot 50%
-note: 2 Pods of the cluster were bound and not recorded, since there were too many at once
+note: 2 Pods in the cluster were not recorded, because too many were bound at once
 `
 	if diff := cmp.Diff(want, out); code != 0 || errs != "" || diff != "" {
 		t.Errorf("exit code %d, %s(-want +got):\n%s", code, errs, diff)
@@ -35,8 +35,8 @@ func TestPlacementsAnswerNothingThatWasNotRead(t *testing.T) {
 		{"one release", "-n shop --release web", "1 Pods, 1 with", 0},
 		{"one Pod", "pod/plain -n shop", "1 Pods, 0 with", 0},
 		{"everybody's", "-A", "4 Pods, 3 with", 0},
-		{"a namespace without", "-n quiet", "No record of such a Pod", 1},
-		{"a release that is misspelt", "-n shop --release wbe", `no Pod of release "wbe" is recorded, only of api, no release, web`, 2},
+		{"a namespace without", "-n quiet", "No matching records found", 1},
+		{"a release that is misspelt", "-n shop --release wbe", `no records for release "wbe"; there are records for: api, no release, web`, 2},
 		{"a namespace that is not there", "-n shpo", "namespace shpo not found", 2},
 		{"a server elsewhere", "-n shop --server-namespace quiet", "no records in namespace quiet", 1},
 		{"two Pods", "a b -n shop", "accepts at most 1 arg", 2},

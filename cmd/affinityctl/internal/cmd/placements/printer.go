@@ -23,12 +23,12 @@ func (p *Report) Text(width int) string {
 		}
 		rows = append(rows, row)
 	}
-	text := "No record of such a Pod.\n"
+	text := "No matching records found.\n"
 	if len(rows) > 0 {
 		text = output.Table(width, []string{"BOUND", "POD", "NODE", "AFFINITY", "CANDIDATES", "ODDS"}, rows) + p.outcomeSummary()
 	}
 	if p.Lost > 0 {
-		text += output.Notes([]string{fmt.Sprintf("%d Pods of the cluster were bound and not recorded, since there were too many at once", p.Lost)}, width)
+		text += output.Notes([]string{fmt.Sprintf("%d Pods in the cluster were not recorded, because too many were bound at once", p.Lost)}, width)
 	}
 	return text
 }

@@ -27,43 +27,45 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags()}
 	cmd := &cobra.Command{
 		Use:   "preview (-f FILE... | KIND/NAME | --pending)",
-		Short: "Say where Pods could land, and why not elsewhere",
-		Long: `Say on which nodes the Pods of manifests could land, which they would take, and
-why not the others; of a cluster or, with --snapshot, of what
-"kubectl get nodes,pods,namespaces,resourcequotas,priorityclasses,pv,pvc,
-storageclasses,csinodes,csidrivers,csistoragecapacities,volumeattachments -A -o yaml"
-printed. What a snapshot lacks and the answer needs is said in a note. Nothing is
-written. Admission is not asked: "affinityctl why -f FILE" says whether it would let
-them in.
+		Short: "Show which nodes Pods can be scheduled on, and why not on the others",
+		Long: `Show which nodes the Pods of manifests can be scheduled on, which node the scheduler
+would choose, and why the other nodes are ruled out. Nothing is changed. Admission is not
+evaluated: run "affinityctl why -f FILE" to see whether the Pods would be admitted.
 
-A workload gives the Pods it asks for, a DaemonSet one for each node, a Pod or a
-Machine itself. With --replicas N each gives N instead, a Pod or a Machine as NAME-0,
-NAME-1 and so on; a DaemonSet stays with one for each node.
+The command reads the cluster or, with --snapshot, the output of:
 
-pod/NAME and machine/NAME ask where one could go that exists already: its own room is
-free, and with --elsewhere its node is no candidate. --pending asks of everything that
-has no node yet, in the scheduler's order, each seeing those before it.
+  kubectl get -A -o yaml nodes,pods,namespaces,resourcequotas,priorityclasses,pv,pvc,storageclasses,csinodes,csidrivers,csistoragecapacities,volumeattachments
 
-An object without a namespace gets that of -n, else that of the kubeconfig's
-context, or "default" where a snapshot is asked.
+Objects that are needed but missing from the snapshot are reported in notes.
 
-Claims, volumes and StorageClasses among the manifests count as made with the Pods.
-Of a release, an operator's resource or another kind of which Pods seem to come, it is not
-known whether these fit.
+A workload is previewed with its number of replicas, a DaemonSet with one Pod per node,
+and a Pod or Machine once. --replicas N sets that number for everything but DaemonSets;
+copies of a Pod or Machine are named NAME-0, NAME-1 and so on. PersistentVolumeClaims,
+PersistentVolumes and StorageClasses in the manifests are assumed to be created with the
+Pods. The Pods of a HelmRelease, an operator resource or another custom kind cannot be
+previewed, and are reported as not evaluated.
 
-Exit codes: 0 every Pod fits, 1 one can never, as things stand, or may fit and it is not
-known, 2 the question was bad, 3 one would fit if resources were free, 4 the cluster could
-not be read. A snapshot without Pods adds a note; with --strict it also turns 0 into 1.`,
-		Example: `  # where the Pods of a Deployment could go
+pod/NAME and machine/NAME preview an existing object as if it were scheduled again, with
+its current resources freed. --elsewhere excludes its current node. --pending previews
+every Pod and Machine that has no node, one after another in the scheduler's order.
+
+An object without a namespace gets the one from -n. The default is the namespace of the
+current context, or "default" with --snapshot.
+
+Exit codes: 0 if every Pod fits; 1 if one is unsatisfiable or its fit could not be
+determined; 2 if the usage or input is invalid; 3 if one lacks only free resources; 4 if
+the cluster could not be read. A snapshot without Pods adds a note; with --strict it also
+turns 0 into 1.`,
+		Example: `  # Preview the Pods of a Deployment
   affinityctl preview -f web.yaml
 
-  # the same of a dump, with every reason of every node
+  # Use a snapshot, and show every reason for every node
   affinityctl preview -f web.yaml --snapshot dump.yaml.gz --explain
 
-  # how many more of a Pod there is room for
+  # Find out how many copies of a Pod fit
   affinityctl preview -f pod.yaml --replicas 20
 
-  # where a running Pod could go if it had to leave its node
+  # Show which other nodes a running Pod could move to
   affinityctl preview pod/web-0 --elsewhere`,
 		Args:              cobra.MaximumNArgs(1),
 		ValidArgsFunction: o.CompleteObjects("machine/", "pod/"),
@@ -75,20 +77,20 @@ not be read. A snapshot without Pods adds a note; with --strict it also turns 0 
 
 func (o *command) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringArrayVarP(&o.Manifests, "filename", "f", nil, "file or directory with what is to be placed, - for standard input; may be repeated")
+	f.StringArrayVarP(&o.Manifests, "filename", "f", nil, "file or directory of the objects to preview, - for standard input; may be repeated")
 	o.AddFileFlags(cmd, "snapshot", "", "file or directory to read instead of a cluster; may be repeated")
-	f.StringArrayVar(&o.Nodes, "node", nil, "consider this node alone; may be repeated")
-	f.StringArrayVar(&o.Priorities, "priority", nil, "what if: NAME=N or KIND/NAME=N; may be repeated")
-	f.IntVar(&o.replicasFlag, "replicas", 0, "Pods of each object, whatever it asks for; not of a DaemonSet")
-	f.StringVar(&o.reasons, "reasons", "8", "how many reasons the text has of each Pod, or all")
-	f.BoolVar(&o.Explain, "explain", false, "judge every node at every stage")
+	f.StringArrayVar(&o.Nodes, "node", nil, "consider only this node; may be repeated")
+	f.StringArrayVar(&o.Priorities, "priority", nil, "override the priority of an object, as NAME=N or KIND/NAME=N; may be repeated")
+	f.IntVar(&o.replicasFlag, "replicas", 0, "override the number of Pods of each object, except DaemonSets")
+	f.StringVar(&o.reasons, "reasons", "8", "number of reasons to show per Pod in text output, or all")
+	f.BoolVar(&o.Explain, "explain", false, "evaluate every filter on every node, instead of stopping at the first that fails")
 	f.BoolVar(&o.Strict, "strict", false, "fail on unknown or duplicate fields, and exit with status 1 if the snapshot has no Pods")
-	f.StringVar(&o.Profile, "profile", string(placement.KubeScheduler), "how to rank Pods: KubeScheduler, or LeastLoaded, by which Machines are ranked in any case")
-	f.BoolVar(&o.CountPods, "count-pods", false, "have the terms, the spread and the load of Machines count Pods, too; Kairon counts Machines alone")
+	f.StringVar(&o.Profile, "profile", string(placement.KubeScheduler), "scoring profile for Pods: KubeScheduler or LeastLoaded; Machines always use LeastLoaded")
+	f.BoolVar(&o.CountPods, "count-pods", false, "also count Pods in the affinity, spread and load of Machines; Kairon counts only Machines")
 	cmdutil.AddSchedulerFlag(f, &o.SchedulerConfig)
-	f.BoolVar(&o.Pending, "pending", false, "place every Pod and Machine that has no node, in the scheduler's order")
-	f.BoolVar(&o.Elsewhere, "elsewhere", false, "leave out the node of the Pod or Machine that is named")
-	o.AddFlags(cmd, "namespace of objects that name none")
+	f.BoolVar(&o.Pending, "pending", false, "preview every Pod and Machine that has no node, in the scheduler's order")
+	f.BoolVar(&o.Elsewhere, "elsewhere", false, "exclude the current node of the named Pod or Machine")
+	o.AddFlags(cmd, "namespace for objects that do not set one")
 }
 
 func (o *command) run(cmd *cobra.Command, args []string) (err error) {
@@ -131,7 +133,7 @@ func (o *command) parseReasons() (int, error) {
 	}
 	most, err := strconv.Atoi(o.reasons)
 	if err != nil || most < 1 {
-		return 0, fmt.Errorf("--reasons %q is neither a number above 0 nor all", o.reasons)
+		return 0, fmt.Errorf("--reasons %q must be a positive number or all", o.reasons)
 	}
 	return most, nil
 }

@@ -36,14 +36,14 @@ func (r *existingObjects) selected() bool { return r.ref != nil || r.pending }
 func (r *existingObjects) validate(files int) error {
 	if r.ref != nil {
 		if !r.ref.Matches(&lineage.Object{GroupKind: state.Pod, Name: r.ref.Name}) && !r.ref.Matches(&lineage.Object{GroupKind: state.Machine, Name: r.ref.Name}) {
-			return fmt.Errorf("%s: only pod/NAME and machine/NAME have a place already; give the file of other kinds with -f", r.ref)
+			return fmt.Errorf("%s: only pod/NAME and machine/NAME can be previewed by name; for other kinds, specify a file with -f", r.ref)
 		}
 	}
 	switch {
 	case r.ref != nil && r.pending, r.selected() && files > 0:
-		return errors.New("ask about files with -f, about what is there by KIND/NAME, or about all that waits with --pending: one of them")
+		return errors.New("specify only one of -f, KIND/NAME and --pending")
 	case r.elsewhere && r.ref == nil:
-		return errors.New("--elsewhere goes with KIND/NAME: what has no node yet has none to leave")
+		return errors.New("--elsewhere requires pod/NAME or machine/NAME")
 	}
 	return nil
 }
@@ -73,10 +73,10 @@ func (r *existingObjects) observe(kind schema.GroupKind, object client.Object) {
 func (r *existingObjects) notes() []string {
 	var notes []string
 	if r.pending && len(r.found) == 0 {
-		notes = append(notes, "nothing waits for a node")
+		notes = append(notes, "no Pod or Machine is waiting for a node")
 	}
 	if r.gated > 0 {
-		notes = append(notes, fmt.Sprintf("left out, since they wait for their scheduling gates and not for a node: %d Pod(s)", r.gated))
+		notes = append(notes, fmt.Sprintf("skipped %d Pod(s) that are blocked by scheduling gates", r.gated))
 	}
 	return notes
 }

@@ -44,15 +44,15 @@ func TestWhereWhatIsThereCouldGo(t *testing.T) {
 		code    int
 		want    []string
 	}{
-		{"a Pod's own room is free", pods, []string{"pod/db"}, 0, []string{"Pod shop/db: Fits, 2 of 4 nodes, KubeScheduler would take node-a (of 2 alike)"}},
-		{"its node is left out", pods, []string{"pods/db", "--elsewhere"}, 0, []string{"Pod shop/db: Fits, 1 of 3 nodes, KubeScheduler would take node-b"}},
-		{"a Machine", machines, []string{"machine/old"}, 0, []string{"Machine shop/old: Fits, 1 of 2 nodes, LeastLoaded would take node-a"}},
+		{"a Pod's own room is free", pods, []string{"pod/db"}, 0, []string{"Pod shop/db: Fits, 2 of 4 nodes, KubeScheduler would choose node-a (2 nodes tied)"}},
+		{"its node is left out", pods, []string{"pods/db", "--elsewhere"}, 0, []string{"Pod shop/db: Fits, 1 of 3 nodes, KubeScheduler would choose node-b"}},
+		{"a Machine", machines, []string{"machine/old"}, 0, []string{"Machine shop/old: Fits, 1 of 2 nodes, LeastLoaded would choose node-a"}},
 		{"a Machine without its node", machines, []string{"machine/old", "--elsewhere"}, 1, []string{"Machine shop/old: Unsatisfiable, 0 of 1 nodes"}},
 		{"what waits, in the scheduler's order", pods, []string{"--pending"}, 3, []string{
-			"Pod shop/first: Fits, 2 of 4 nodes, KubeScheduler would take node-b",
-			"Pod shop/earlier: Fits, 1 of 4 nodes, KubeScheduler would take node-b",
+			"Pod shop/first: Fits, 2 of 4 nodes, KubeScheduler would choose node-b",
+			"Pod shop/earlier: Fits, 1 of 4 nodes, KubeScheduler would choose node-b",
 			"Pod shop/later: NoCapacity, 0 of 4 nodes, 2 cpu short",
-			"note: left out, since they wait for their scheduling gates and not for a node: 1 Pod(s)",
+			"note: skipped 1 Pod(s) that are blocked by scheduling gates",
 		}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -67,7 +67,7 @@ func TestWhereWhatIsThereCouldGo(t *testing.T) {
 func TestNothingWaits(t *testing.T) {
 	t.Parallel()
 	code, out, _ := clitest.Invoke(t, "", "preview", "--pending", "--snapshot", clitest.PreviewSnapshot)
-	if code != 0 || !strings.Contains(out, "nothing waits for a node") {
+	if code != 0 || !strings.Contains(out, "no Pod or Machine is waiting for a node") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
 	nodesOnly := clitest.WriteFile(t, "apiVersion: v1\nkind: Node\nmetadata: {name: a}\n")
@@ -85,10 +85,10 @@ func TestWhatCannotBeAskedOfWhatIsThere(t *testing.T) {
 		{[]string{"pod/nope", "-n", "shop"}, "pod/nope not found in namespace shop"},
 		{[]string{"deployment/web"}, "only pod/NAME and machine/NAME"},
 		{[]string{"db"}, "name files with -f"},
-		{[]string{"pod/db", "--pending"}, "one of them"},
-		{[]string{"pod/db", "-f", clitest.WebManifest}, "one of them"},
-		{[]string{"--pending", "--elsewhere"}, "--elsewhere goes with KIND/NAME"},
-		{[]string{"pod/db", "-n", "shop", "--replicas", "2"}, "--replicas goes with -f"},
+		{[]string{"pod/db", "--pending"}, "specify only one of"},
+		{[]string{"pod/db", "-f", clitest.WebManifest}, "specify only one of"},
+		{[]string{"--pending", "--elsewhere"}, "--elsewhere requires pod/NAME"},
+		{[]string{"pod/db", "-n", "shop", "--replicas", "2"}, "--replicas requires -f"},
 	} {
 		code, _, errs := clitest.Invoke(t, "", append([]string{"preview", "--snapshot", clitest.PreviewSnapshot}, tt.args...)...)
 		if code != 2 || !strings.Contains(errs, tt.want) {

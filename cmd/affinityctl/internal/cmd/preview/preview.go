@@ -39,10 +39,10 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 	if len(o.Manifests) == 0 && !existing.selected() {
-		return nil, errors.New("nothing to place: name a file with -f, or pod/NAME")
+		return nil, errors.New("nothing to preview: specify files with -f, or pod/NAME")
 	}
 	if !slices.Contains(placement.Profiles(), placement.Profile(o.Profile)) {
-		return nil, fmt.Errorf("profile %q is not known; there are %s and %s", o.Profile, placement.KubeScheduler, placement.LeastLoaded)
+		return nil, fmt.Errorf("unknown profile %q; use %s or %s", o.Profile, placement.KubeScheduler, placement.LeastLoaded)
 	}
 	if err := files.CheckStdinOnce(slices.Concat(o.Manifests, src.Files, []string{o.SchedulerConfig})...); err != nil {
 		return nil, err
@@ -85,7 +85,7 @@ func (o *Options) rank(src *source.Source, w *previewState, asked *priorityOverr
 		return placement.Rank(w.Placement(), wanted, options), nil
 	}
 	if o.Replicas != nil {
-		return nil, errors.New("--replicas goes with -f: what is there is one Pod or Machine each")
+		return nil, errors.New("--replicas requires -f: it does not apply to existing Pods or Machines")
 	}
 	wanted, err := w.existing.requests(w.coverage)
 	if err != nil {
@@ -106,7 +106,7 @@ func (o *Options) checkNodes(known []string) error {
 		}
 	}
 	if len(unknown) > 0 {
-		return fmt.Errorf("--node: there is no node %s", strings.Join(unknown, " and no node "))
+		return fmt.Errorf("--node: node %s not found", strings.Join(unknown, ", "))
 	}
 	return nil
 }

@@ -72,13 +72,13 @@ func TestPreviewRefusesBadQuestions(t *testing.T) {
 		code   int
 		stderr string
 	}{
-		{"nothing to place", nil, 2, "nothing to place"},
+		{"nothing to place", nil, 2, "nothing to preview"},
 		{"files without a Pod", []string{"-f", clitest.PreviewSnapshot + ".none"}, 2, "dump.yaml.none"},
 		{"a profile that is not known", []string{"-f", clitest.WebManifest, "--profile", "Fast"}, 2, `profile "Fast"`},
 		{"a priority without a number", []string{"-f", clitest.WebManifest, "--priority", "web=high"}, 2, "OBJECT=NUMBER"},
 		{"a priority of what is not there", []string{"-f", clitest.WebManifest, "--priority", "api=1"}, 2, "api: no such object"},
-		{"no number of reasons", []string{"-f", clitest.WebManifest, "--reasons", "few"}, 2, "neither a number above 0 nor all"},
-		{"fewer than no replicas", []string{"-f", clitest.WebManifest, "--replicas", "-1"}, 2, "less than 0"},
+		{"no number of reasons", []string{"-f", clitest.WebManifest, "--reasons", "few"}, 2, "must be a positive number or all"},
+		{"fewer than no replicas", []string{"-f", clitest.WebManifest, "--replicas", "-1"}, 2, "must not be negative"},
 		{"more Pods than can be told of", []string{"-f", clitest.WebManifest, "--replicas", "2000000000"}, 2, "Deployment web: 2000000000 Pods are too many to place at once"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -97,7 +97,7 @@ func TestABadSchedulerConfigurationIsToldWhereItIsWrong(t *testing.T) {
 		{"ImageLocality", "ImageLocalty", `line 7: profiles[0].plugins.score.enabled[0].name: Unsupported value: "ImageLocalty"`},
 		{"weight: 5", "weight: 0", "line 8: profiles[0].plugins.score.enabled[0].weight: Invalid value: 0"},
 		{"weight: 5", "weight: 5000000000", "line 8: profiles[0].plugins.score.enabled[0].weight: "},
-		{"/v1\n", "/v1beta3\n", "line 1: kubescheduler.config.k8s.io/v1beta3 KubeSchedulerConfiguration is not read"},
+		{"/v1\n", "/v1beta3\n", "line 1: kubescheduler.config.k8s.io/v1beta3 KubeSchedulerConfiguration is not supported"},
 	} {
 		file := filepath.Join(t.TempDir(), "scheduler.yaml")
 		if err := os.WriteFile(file, []byte(strings.Replace(text, tt.right, tt.wrong, 1)), 0o600); err != nil {
@@ -118,7 +118,7 @@ func TestAPodThatNeverIsScheduledHidesNoOther(t *testing.T) {
 	}
 	more := waits("fine", "") + waits("stuck", `, affinity: {nodeAffinity: {preferredDuringSchedulingIgnoredDuringExecution: [{weight: 1, preference: {matchExpressions: [{key: ver, operator: Gt, values: ["150.1"]}]}}]}}`)
 	code, out, errs := clitest.Invoke(t, more, "preview", "--pending", "--snapshot", clitest.PreviewSnapshot, "--snapshot", "-")
-	if code != 1 || !strings.Contains(out, "Pod shop/fine: Fits") || !strings.Contains(out, "kube-scheduler fails at the Pod, which stays pending") {
+	if code != 1 || !strings.Contains(out, "Pod shop/fine: Fits") || !strings.Contains(out, "kube-scheduler cannot parse the Pod, so it stays pending") {
 		t.Errorf("exit code %d, stderr %q, got\n%s", code, errs, out)
 	}
 }
@@ -248,7 +248,7 @@ func TestPreviewRefusesWhatItCannotAnswer(t *testing.T) {
 		args   []string
 		stderr string
 	}{
-		{"a node that there is not", []string{"-f", clitest.WebManifest, "--snapshot", clitest.PreviewSnapshot, "--node", "node-a", "--node", "node-z"}, `there is no node "node-z"`},
+		{"a node that there is not", []string{"-f", clitest.WebManifest, "--snapshot", clitest.PreviewSnapshot, "--node", "node-a", "--node", "node-z"}, `node "node-z" not found`},
 		{"a snapshot without nodes", []string{"-f", clitest.WebManifest, "--snapshot", clitest.WebManifest}, "the snapshot has no Nodes"},
 		{"standard input for both", []string{"-f", "-", "--snapshot", "-"}, "can be read only once"},
 	} {
@@ -274,7 +274,7 @@ func TestASnapshotIsOfWhatExists(t *testing.T) {
 	}
 	nameless := strings.Replace(db, "name: db", "generateName: db-", 1)
 	code, _, errs := clitest.Invoke(t, near, "preview", "-f", "-", "--snapshot", clitest.WriteFile(t, node+nameless))
-	if code != 2 || !strings.Contains(errs, "Pod without metadata.name: a snapshot is of what exists") || !strings.Contains(errs, "document 2") {
+	if code != 2 || !strings.Contains(errs, "Pod has no metadata.name; every object in a snapshot needs a name") || !strings.Contains(errs, "document 2") {
 		t.Errorf("exit code %d, stderr %q", code, errs)
 	}
 }

@@ -24,11 +24,11 @@ func (r *Report) Text(width int) string {
 func (i *Item) text(width int) string {
 	lines := append([]string{}, i.Reasons...)
 	if more := len(lines) - i.maxReasons; i.maxReasons > 0 && more > 0 {
-		lines = append(lines[:i.maxReasons], fmt.Sprintf("%d more left out: --reasons all shows them", more))
+		lines = append(lines[:i.maxReasons], fmt.Sprintf("and %d more; use --reasons all to show them", more))
 	}
 	lines = append(lines, i.unknown...)
 	if i.UnmodelledPoints > 0 && len(i.Candidates) > 1 {
-		lines = append(lines, fmt.Sprintf("up to %d points are decided by what is not modelled", i.UnmodelledPoints))
+		lines = append(lines, fmt.Sprintf("scoring plugins that are not modelled can change a score by up to %d points", i.UnmodelledPoints))
 	}
 	lines = append(lines, i.choice()...)
 	lines = append(lines, i.waits()...)
@@ -50,13 +50,13 @@ func (i *Item) name() string {
 func (i *Item) headline() string {
 	text := fmt.Sprintf("%s, %d of %d nodes", verdictText(i.Verdict), i.CandidateCount, i.total)
 	if i.Scheduler != "" {
-		text += fmt.Sprintf("; another scheduler decides, %s: feasible by the standard rules", i.Scheduler)
+		text += fmt.Sprintf("; uses scheduler %s, so only the standard filters were checked", i.Scheduler)
 	}
 	if i.Winner != "" {
-		text += fmt.Sprintf(", %s would take %s", i.Profile, i.Winner)
+		text += fmt.Sprintf(", %s would choose %s", i.Profile, i.Winner)
 	}
 	if len(i.Tie) > 1 {
-		text += fmt.Sprintf(" (of %d alike)", len(i.Tie))
+		text += fmt.Sprintf(" (%d nodes tied)", len(i.Tie))
 	}
 	if i.Shortfall != "" {
 		text += ", " + i.Shortfall + " short"
@@ -81,9 +81,9 @@ func (i *Item) choice() []string {
 	case i.Informative:
 		return nil
 	case i.AffineNode != "":
-		return []string{fmt.Sprintf("not informative: %s (%s)", i.InformativeReason, i.AffineNode)}
+		return []string{fmt.Sprintf("binary affinity has no effect: %s (%s)", i.InformativeReason, i.AffineNode)}
 	}
-	return []string{"not informative: " + i.InformativeReason}
+	return []string{"binary affinity has no effect: " + i.InformativeReason}
 }
 
 // waits says that the Pod is the first of its group, and the two ways out.
@@ -91,7 +91,7 @@ func (i *Item) waits() []string {
 	if len(i.FirstOfGroup) == 0 {
 		return nil
 	}
-	return []string{fmt.Sprintf("it bears %s itself and no placed Pod of its namespace does: begin the group with a Pod that bears the tag and does not ask for it, or ask by prefer_with_tag",
+	return []string{fmt.Sprintf("the Pod requires its own tag %s, which no scheduled Pod in its namespace has yet; start the group with a Pod that has the tag but does not require it, or use prefer_with_tag",
 		strings.Join(i.FirstOfGroup, ", "))}
 }
 

@@ -66,7 +66,7 @@ func (w *priorityOverrides) applyAll(requests []*placement.Request) []*placement
 func (w *priorityOverrides) checkAllUsed() error {
 	for _, key := range slices.Sorted(maps.Keys(w.priorities)) {
 		if !w.used[key] {
-			return fmt.Errorf("--priority %s: no such object is asked about", key)
+			return fmt.Errorf("--priority %s: no such object in this preview", key)
 		}
 	}
 	return nil

@@ -34,10 +34,10 @@ type previewState struct {
 func (w *previewState) notes() []string {
 	var notes []string
 	if len(w.unevaluated) > 0 {
-		notes = append(notes, "not looked at, since it is not known what their Pods ask for: "+output.Some(w.unevaluated, audit.Shown))
+		notes = append(notes, "not evaluated, because their Pod specs are unknown: "+output.Some(w.unevaluated, audit.Shown))
 	}
 	if w.skippedDaemonPods > 0 {
-		notes = append(notes, fmt.Sprintf("no Pod of a DaemonSet for %d node(s) that its selector, affinity or tolerations leave out", w.skippedDaemonPods))
+		notes = append(notes, fmt.Sprintf("skipped DaemonSet Pods for %d node(s) that their selector, affinity or tolerations exclude", w.skippedDaemonPods))
 	}
 	if w.coverage == nil {
 		return notes
@@ -64,10 +64,10 @@ func loadState(ctx context.Context, src *source.Source, existing *existingObject
 		return nil, err
 	}
 	if w.coverage != nil && w.Placement().Nodes() == 0 {
-		return nil, errors.New("the snapshot has no Nodes, so it cannot tell where a Pod could land")
+		return nil, errors.New("the snapshot has no Nodes, so there is nowhere to schedule Pods")
 	}
 	if w.coverage != nil && existing.pending && w.Held(state.Pod) == 0 {
-		return nil, errors.New("the snapshot has no Pods, so it cannot tell which of them wait for a node")
+		return nil, errors.New("the snapshot has no Pods, which --pending needs")
 	}
 	return w, nil
 }
@@ -76,7 +76,7 @@ func loadState(ctx context.Context, src *source.Source, existing *existingObject
 func (o *Options) requests(src *source.Source, w *previewState, asked *priorityOverrides) ([]*placement.Request, error) {
 	copies := placement.Copies{Nodes: w.Placement().NodeNames(), Replicas: o.Replicas}
 	if o.Replicas != nil && *o.Replicas < 0 {
-		return nil, fmt.Errorf("--replicas %d is less than 0", *o.Replicas)
+		return nil, fmt.Errorf("--replicas %d must not be negative", *o.Replicas)
 	}
 	var all []*placement.Request
 	pods := false
@@ -112,7 +112,7 @@ func (o *Options) requests(src *source.Source, w *previewState, asked *priorityO
 		return nil, err
 	}
 	if !pods {
-		return nil, errors.New("nothing to place: no Pod, workload or Machine in the files")
+		return nil, errors.New("nothing to preview: the files contain no Pod, workload or Machine")
 	}
 	return w.dropSkippedDaemonPods(all), asked.checkAllUsed()
 }

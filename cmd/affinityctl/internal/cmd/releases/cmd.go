@@ -19,36 +19,38 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags()}
 	cmd := &cobra.Command{
 		Use:   "releases [NAME]",
-		Short: "Show HelmReleases with their class, where it comes from, and what becomes of their Pods",
-		Long: `Show HelmReleases with the AffinityClass that each has, where it comes from, and the
-verdict on what runs for it: Pods and Pod templates are judged as if they were created now, in
-the mode of their namespace. Without a release stand those that lead to none. With a name also
-each Pod and template, with its lineage. Nothing is written.
+		Short: "Show HelmReleases with their class and the verdict on their Pods",
+		Long: `Show each HelmRelease with its AffinityClass, the source of that class, and the worst
+verdict on its Pods and Pod templates. These are evaluated as if they were created now,
+in the mode of their namespace. Those that belong to no release are listed under "-".
+With a NAME, also list each Pod and template with its lineage. Nothing is changed.
 
-It reads every namespace with your own rights, or that of -n alone; or, with --snapshot, files
-such as what "kubectl get -A -o yaml" prints of affinityclasses, affinityexemptions, tenants,
-namespaces, nodes, helmreleases, pods and workloads. What was not read is said in a note.
+The command reads all namespaces with your credentials, or only the one from -n. With
+--snapshot, it reads files such as the output of "kubectl get -A -o yaml" for
+affinityclasses, affinityexemptions, tenants, namespaces, nodes, helmreleases, pods and
+workloads. Kinds that were not read are reported in notes.
 
-Exit codes: 0 good, 1 part of the answer could not be read, or a verdict could not be told,
-2 the question was bad, or there is no release of that name, 4 the cluster could not be read.`,
-		Example: `  # every release
+Exit codes: 0 on success; 1 if some data could not be read or a verdict could not be
+determined; 2 if the usage or input is invalid or the release does not exist; 4 if the
+cluster could not be read.`,
+		Example: `  # List all releases
   affinityctl releases
 
-  # those of which something would be refused
+  # List the releases with a Pod or template that would be denied
   affinityctl releases --verdict Denied
 
-  # everything about one
+  # Describe one release
   affinityctl releases web -n shop`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: o.run,
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.Filter.Class, "class", "", "only releases of this AffinityClass")
-	f.StringVar(&o.Filter.Verdict, "verdict", "", "only releases of this verdict: NotGoverned, Allowed, Warned, Denied or Unknown")
-	f.StringVar(&o.Filter.Node, "node", "", "only releases with Pods on this node, and these Pods")
+	f.StringVar(&o.Filter.Verdict, "verdict", "", "only releases with this verdict: NotGoverned, Allowed, Warned, Denied or Unknown")
+	f.StringVar(&o.Filter.Node, "node", "", "only releases with Pods on this node; also lists those Pods")
 	o.AddFileFlags(cmd, "snapshot", "", "file or directory to read instead of a cluster, - for standard input; may be repeated")
 	o.Rules.AddRules(f)
-	o.AddFlags(cmd, "namespace to look at; all when left out, and default for a NAME")
+	o.AddFlags(cmd, "namespace to read (default: all namespaces, or \"default\" with a NAME)")
 	return cmd
 }
 

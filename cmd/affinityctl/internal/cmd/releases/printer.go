@@ -27,7 +27,7 @@ func (r *Report) Text(width int) string {
 func (r *Release) note() string {
 	var lines []string
 	if r.Underived != "" {
-		lines = append(lines, "was not given its class: "+r.Underived)
+		lines = append(lines, "class not received: "+r.Underived)
 	}
 	for i := range r.Parts {
 		lines = append(lines, r.Parts[i].line())
@@ -36,7 +36,7 @@ func (r *Release) note() string {
 		lines = append(lines, fmt.Sprintf("%d denied, %d warned, %d unknown; %d on a node outside its class", r.Denied, r.Warned, r.Unknown, r.Outside))
 	}
 	if r.Spared > 0 {
-		lines = append(lines, fmt.Sprintf("%d break their class or tenant, and are let through", r.Spared))
+		lines = append(lines, fmt.Sprintf("%d violate their class or tenant but are admitted", r.Spared))
 	}
 	return strings.Join(lines, "\n  ")
 }

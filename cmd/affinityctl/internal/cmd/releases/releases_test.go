@@ -33,7 +33,7 @@ func TestReleasesNeverCountsWhatItCouldNotTellAsGood(t *testing.T) {
 func TestReleasesTellsWhatIsOnlyLetThrough(t *testing.T) {
 	t.Parallel()
 	code, out, errs := clitest.Invoke(t, strings.Replace(clitest.ExemptedRelease, "enforce: deny", "enforce: audit", 1), "releases", "--snapshot", "-")
-	if code != 0 || !strings.Contains(out, "2 break their class") {
+	if code != 0 || !strings.Contains(out, "2 violate their class") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }

@@ -143,7 +143,7 @@ type Filter struct {
 func (r *Report) Filter(f Filter) (*Report, error) {
 	class, verdict, node := f.Class, review.Kind(f.Verdict), f.Node
 	if verdict != "" && !slices.Contains(verdictOrder, verdict) {
-		return nil, fmt.Errorf("--verdict %q is none of %v", verdict, verdictOrder)
+		return nil, fmt.Errorf("--verdict %q is not one of %v", verdict, verdictOrder)
 	}
 	chosen := *r
 	chosen.Releases = make([]Release, 0, len(r.Releases))

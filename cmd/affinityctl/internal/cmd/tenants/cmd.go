@@ -19,17 +19,17 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags()}
 	cmd := &cobra.Command{
 		Use:   "tenants",
-		Short: "Show Tenants with the AffinityClasses that each may use, and who decided so",
-		Long: `Show the namespace of each Tenant with the AffinityClasses that are left to it by its own
-list and those above it, the class that its applications get by default, and whose Tenants
-these come from. Nothing is written.
+		Short: "Show Tenants with their allowed and default AffinityClasses",
+		Long: `Show the namespace of each Tenant with the AffinityClasses that it may use and its
+default class. A class is allowed only if the Tenant and all its ancestors allow it. The
+report names the Tenants that each setting comes from. Nothing is changed.
 
-Exit codes: 0 good, 1 the files lack part of the answer, 2 the question was bad, 4 the cluster
-could not be read.`,
-		Example: `  # the tree of a cluster
+Exit codes: 0 on success; 1 if the files lack a kind that is needed; 2 if the usage or
+input is invalid; 4 if the cluster could not be read.`,
+		Example: `  # Show the Tenant tree of the cluster
   affinityctl tenants
 
-  # of a dump
+  # Show the Tenant tree of a snapshot
   affinityctl tenants -f dump.yaml`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },

@@ -21,7 +21,7 @@ func (l *Report) Text(width int) string {
 		}
 		byDefault := cmp.Or(t.Default, "-")
 		if t.DefaultFrom != "" && t.DefaultFrom != t.Namespace {
-			byDefault += fmt.Sprintf(" (of %s)", t.DefaultFrom)
+			byDefault += fmt.Sprintf(" (from %s)", t.DefaultFrom)
 		}
 		rows = append(rows, output.Row{Cells: []string{strings.Repeat("  ", t.Depth) + t.Namespace, allowed, cmp.Or(strings.Join(t.AllowedFrom, ","), "-"), byDefault}})
 	}

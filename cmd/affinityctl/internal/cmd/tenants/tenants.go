@@ -32,7 +32,7 @@ func Run(ctx context.Context, src *source.Source, _ Options) (*Report, error) {
 	found := &Report{Tenants: describeTenants(read.Policy())}
 	for _, kind := range []schema.GroupKind{tenantKind, state.AffinityClass} {
 		if missing := source.UnreadError(read, kind); errors.Is(missing, state.ErrNotInFiles) {
-			found.Notes = append(found.Notes, "not known: "+missing.Error())
+			found.Notes = append(found.Notes, "not read: "+missing.Error())
 		}
 	}
 	if differs := source.RulesMismatch(read, ""); differs != nil {
@@ -73,11 +73,11 @@ func describeTenants(policies *policy.Snapshot) []Tenant {
 func fenceText(t *policy.Tenancy) string {
 	switch {
 	case t.Missing:
-		return "a Tenant on its path is lost, so no Pod may be created"
+		return "a Tenant in its hierarchy is missing, so no Pod may be created"
 	case !t.Restricted:
 		return "Pods without a class may run on any node"
 	case len(t.Allowed) == 0:
-		return "no class is left, so no Pod may be created"
+		return "no class is allowed, so no Pod may be created"
 	}
-	return "every Pod has to stay on nodes of " + strings.Join(t.Allowed, " or ")
+	return "every Pod must run on nodes of " + strings.Join(t.Allowed, " or ")
 }

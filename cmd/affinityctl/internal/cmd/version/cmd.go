@@ -21,19 +21,20 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags()}
 	cmd := &cobra.Command{
 		Use:   "version",
-		Short: "Say which build this is, and which the server's",
-		Long: `Say which build this is: its version, the commit it was made of and the Go that made it.
-Where there is a kubeconfig, say which version the admission server of its cluster has, too,
-and whether the two differ: then the server may decide otherwise than this program says.`,
-		Example: `  affinityctl version
+		Short: "Print the client and server versions",
+		Long: `Print the version of this program, with the commit and the Go version it was built from.
+If there is a kubeconfig, also print the version of the cluster's admission server. If
+the two versions differ, the server's verdicts may differ from those shown here.`,
+		Example: `  # Print the client and server versions
+  affinityctl version
 
-  # without asking a cluster
+  # Print the client version only
   affinityctl version --client`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}
 	f := cmd.Flags()
-	f.BoolVar(&o.ClientOnly, "client", false, "ask no cluster")
+	f.BoolVar(&o.ClientOnly, "client", false, "print the client version only, without contacting a cluster")
 	f.StringVar(&o.ServerNamespace, "server-namespace", "affinity-system", "namespace of the server")
 	o.AddConnectionFlags(cmd, "")
 	f.Lookup("namespace").Hidden = true // of the kubeconfig flags, which all come together

@@ -11,7 +11,7 @@ func (r *Report) text(program string) string {
 	text := program + " version " + r.Client + "\n"
 	switch {
 	case r.ServerErr != nil:
-		text += "the server's could not be told: " + r.ServerErr.Error() + "\n"
+		text += "could not determine the server version: " + r.ServerErr.Error() + "\n"
 	case r.Server != "":
 		text += "affinity-webhook version " + r.Server + "\n" + skewAdvice(r.Client, r.Server)
 	}
@@ -24,5 +24,5 @@ func skewAdvice(client, server string) string {
 	if _, err := semver.ParseSemantic(client); err != nil || client == server {
 		return ""
 	}
-	return fmt.Sprintf("the two differ: affinityctl %s says what this server decides\n", server)
+	return fmt.Sprintf("the versions differ: use affinityctl %s to get the same verdicts as this server\n", server)
 }

@@ -53,7 +53,7 @@ func (o *Options) serverVersion(ctx context.Context, src *source.Source) (string
 	}
 	served := found.Items[0].Labels["app.kubernetes.io/version"]
 	if served == "" {
-		return "", errors.New("its Deployment does not say it")
+		return "", errors.New("the Deployment has no app.kubernetes.io/version label")
 	}
 	return "v" + strings.TrimPrefix(served, "v"), nil
 }

@@ -42,7 +42,7 @@ func TestTheVersionOfTheServerIsTold(t *testing.T) {
 		args, want string
 	}{
 		{"", "\naffinity-webhook version v0.2.0\n"},
-		{"--server-namespace=shop", "could not be told: no affinity-webhook in namespace shop\n"},
+		{"--server-namespace=shop", "could not determine the server version: no affinity-webhook in namespace shop\n"},
 	} {
 		args := append([]string{"version", "--kubeconfig", deployed.Kubeconfig(t, "shop")}, strings.Fields(tt.args)...)
 		if code, out, errs := clitest.Invoke(t, "", args...); code != 0 || !strings.HasSuffix(out, tt.want) || errs != "" {
