@@ -18,8 +18,8 @@ import (
 
 var fencedBlock = regexp.MustCompile("(?s)```(\\w*)\n(.*?)```")
 
-// Follows the quickstart, the README's example and the last step of the uninstall page on a real
-// control plane. fluxlike stands in for Flux, and testdata/charts/podinfo for the public chart.
+// Follows the quickstart, the README's example and the uninstall page on a real control
+// plane. fluxlike stands in for Flux, and testdata/charts/podinfo for the public chart.
 func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 	cp := controlplane.ForTest(t, controlplane.Options{})
 	if _, err := platform.Install(t.Context(), cp, platform.Options{}); err != nil {
@@ -43,11 +43,14 @@ func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 	shell.expect("kubectl get pods -n shop -o 'jsonpath={.items[*].spec.nodeName}'", node.Name)
 	shell.succeed(`test -n "$(kubectl get affinityclass dc1 -o 'jsonpath={.metadata.finalizers}')"`)
 
-	// This stands in for helm uninstall.
+	// This stands in for helm uninstall. The other steps must work without the server.
 	shell.succeed("kubectl delete validatingwebhookconfiguration,mutatingwebhookconfiguration --all")
 	if err := cp.Kill(platform.Server); err != nil {
 		t.Fatal(err)
 	}
+	undo, _, _ := strings.Cut(textFrom(t, "docs/install/uninstall.md", "## 1. "), "\n## ")
+	shell.follow(undo)
+	shell.expect("kubectl get deployment podinfo -n shop -o 'jsonpath={.spec.template.spec.nodeSelector}'", "")
 	shell.follow(textFrom(t, "docs/install/uninstall.md", "## 3. "))
 	shell.expect("kubectl get crd -o name | grep cozystack.io", "")
 }
