@@ -11,72 +11,72 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Audit judges page after page, and at the end what rests on all of them. It is used by
-// one goroutine.
+// Audit evaluates existing Pods and workloads and collects the problems into a Report. It reads Pods
+// one page at a time. It is not safe for concurrent use.
 type Audit struct {
-	decision *Evaluator
-	state    *state.State
-	summary  Summary
-	groups   map[key]*Release
-	said     map[string]Finding // one of each message: Pods of one template are told the same
-	// Adopting lists the releases of a namespace that is not governed yet, too.
-	Adopting   bool
-	later      []Pod          // that require something of their neighbours
-	down       map[owner]bool // whose Pods are listed as refused
-	mended     map[owner]bool // those of them that would make others by now
-	notes      []string
-	most, held int            // the weight of what may be judged, 0 for any, and of what was
-	exempt     map[string]int // Pods, by the exemption that lets them through
+	evaluator         *Evaluator
+	state             *state.State
+	summary           Summary
+	groups            map[groupKey]*Release
+	findingsByMessage map[string]Finding // shares one Finding among the Pods that get the same message
+	// Adopting also reports releases in namespaces that are not governed yet.
+	Adopting            bool
+	deferred            []Pod             // Pods with required binary affinity, evaluated after all pages
+	deniedOwners        map[ownerKey]bool // top-level owners of Pods that were not admitted
+	fixedOwners         map[ownerKey]bool // denied owners whose current template would be admitted
+	notes               []string
+	maxBytes, usedBytes int            // memory limit (0 for none) and use, as estimated by estimateSize
+	exempt              map[string]int // number of admitted Pods per exemption
 }
 
-type key struct{ namespace, release, class string }
+type groupKey struct{ namespace, release, class string }
 
-// New makes an Audit of a State that keeps nodes whole, and what is placed as far as it
-// bears tags.
-func New(decision *Evaluator, s *state.State) *Audit {
-	return &Audit{decision: decision, state: s, groups: map[key]*Release{}, said: map[string]Finding{}, down: map[owner]bool{}, mended: map[owner]bool{}, exempt: map[string]int{}}
+// New returns an Audit. The State must keep complete Node objects and the Pods that have binary
+// affinity tags.
+func New(evaluator *Evaluator, s *state.State) *Audit {
+	return &Audit{evaluator: evaluator, state: s, groups: map[groupKey]*Release{}, findingsByMessage: map[string]Finding{}, deniedOwners: map[ownerKey]bool{}, fixedOwners: map[ownerKey]bool{}, exempt: map[string]int{}}
 }
 
-// Note adds what the reader should know.
+// Note adds a note to the report.
 func (a *Audit) Note(note string) { a.notes = append(a.notes, note) }
 
-const workers = 16 // Pods judged at once; most of the time is spent waiting for owners
+const workers = 16 // concurrent evaluations; most of the time is spent waiting for owner reads
 
-// page judges a page of Pods of any namespaces, and puts off those whose neighbours may be
-// on a page to come.
-func (a *Audit) page(ctx context.Context, page []Pod) error {
+// evaluatePage evaluates one page of Pods. It defers Pods with required binary affinity, because
+// their neighbours may be on a later page.
+func (a *Audit) evaluatePage(ctx context.Context, page []Pod) error {
 	now := make([]Pod, 0, len(page))
 	for i := range page {
-		if err := meet(a.state, &page[i]); err != nil {
+		if err := recordTaggedPod(a.state, &page[i]); err != nil {
 			return err
 		}
-		if page[i].ending(a.decision.options.Now) {
-			continue // what takes its place is judged by itself
+		if page[i].endsSoon(a.evaluator.options.Now) {
+			continue // its replacement is evaluated separately
 		}
-		if page[i].requires() {
-			a.later = append(a.later, page[i])
+		if page[i].requiresNeighbours() {
+			a.deferred = append(a.deferred, page[i])
 			continue
 		}
 		now = append(now, page[i])
 	}
-	return a.judge(ctx, now)
+	return a.evaluatePods(ctx, now)
 }
 
-func (a *Audit) judge(ctx context.Context, page []Pod) error {
+func (a *Audit) evaluatePods(ctx context.Context, page []Pod) error {
 	verdicts := make([]review.Verdict, len(page))
-	workqueue.ParallelizeUntil(ctx, workers, len(page), func(i int) { verdicts[i] = a.verdict(ctx, &page[i]) })
+	workqueue.ParallelizeUntil(ctx, workers, len(page), func(i int) { verdicts[i] = a.evaluatePod(ctx, &page[i]) })
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	for i := range page {
-		a.fold(&page[i], &verdicts[i])
+		a.recordVerdict(&page[i], &verdicts[i])
 	}
 	return nil
 }
 
-// verdict is that on one Pod. A namespace of the platform's own has no webhook.
-func (a *Audit) verdict(ctx context.Context, pod *Pod) review.Verdict {
-	if a.decision.Never(pod.Namespace) {
+// evaluatePod returns the verdict for one Pod. Namespaces that cannot be governed are skipped.
+func (a *Audit) evaluatePod(ctx context.Context, pod *Pod) review.Verdict {
+	if a.evaluator.Never(pod.Namespace) {
 		return review.Verdict{Kind: review.NotGoverned, Reason: review.NoRelease}
 	}
 	if pod.unread != nil {
@@ -86,11 +86,12 @@ func (a *Audit) verdict(ctx context.Context, pod *Pod) review.Verdict {
 	if err != nil {
 		return review.Verdict{Kind: review.Unknown, Reason: review.BinaryLost, Message: err.Error()}
 	}
-	return a.decision.Verdict(ctx, &review.Request{Namespace: pod.Namespace, Pod: completed, Creator: pod.creator()})
+	return a.evaluator.Verdict(ctx, &review.Request{Namespace: pod.Namespace, Pod: completed, Creator: pod.creator()})
 }
 
-func (a *Audit) fold(pod *Pod, v *review.Verdict) {
-	outside := outside(a.state, pod.Namespace, v)(pod.Node)
+// recordVerdict counts a verdict in the summary and adds a Finding if the Pod has a problem.
+func (a *Audit) recordVerdict(pod *Pod, v *review.Verdict) {
+	outside := outsideChecker(a.state, pod.Namespace, v)(pod.Node)
 	a.summary.Pods++
 	a.summary.Count(v.Kind)
 	if outside {
@@ -99,29 +100,30 @@ func (a *Audit) fold(pod *Pod, v *review.Verdict) {
 	if v.Reason == review.Exempt {
 		a.exempt[v.Facts.Exempt]++
 	}
-	group := a.group(pod.Namespace, v)
+	group := a.groupFor(pod.Namespace, v)
 	group.Pods++
-	if !wrong(v) && !outside {
+	if !hasProblem(v) && !outside {
 		return
 	}
-	var of owner
+	var of ownerKey
 	if top := v.Facts.Top; top != nil && !v.Admits() {
-		of = owner{top.Object.GroupKind, top.Object.Namespace, top.Object.Name}
-		a.down[of] = true
+		of = ownerKey{top.Object.GroupKind, top.Object.Namespace, top.Object.Name}
+		a.deniedOwners[of] = true
 	}
-	f, known := a.said[v.Message]
+	f, known := a.findingsByMessage[v.Message]
 	if !known {
 		f = Finding{Message: v.Message, Violations: ViolationsOf(nil, v)}
-		a.said[v.Message] = f
+		a.findingsByMessage[v.Message] = f
 	}
 	f.Pod, f.Node, f.Outside = pod.Metadata.Name, pod.Node, outside
-	f.of, f.Controller = of, controller(controls(&review.Request{Pod: pod.Pod}))
+	f.owner, f.Controller = of, formatKind(controllerKind(&review.Request{Pod: pod.Pod}))
 	f.Verdict, f.Reason, f.Code = v.Kind, v.Reason, v.Code
 	group.Findings = append(group.Findings, f)
 }
 
-func (a *Audit) group(namespace string, v *review.Verdict) *Release {
-	k := key{namespace, ReleaseOf(v), v.Facts.Class()}
+// groupFor returns the report entry for the verdict's release and class, creating it if needed.
+func (a *Audit) groupFor(namespace string, v *review.Verdict) *Release {
+	k := groupKey{namespace, ReleaseOf(v), v.Facts.Class()}
 	if a.groups[k] == nil {
 		labels, _ := a.state.Policy().Namespace(namespace)
 		a.groups[k] = &Release{Namespace: namespace, Release: k.release, Class: k.class, Mode: labels.Mode}
@@ -129,11 +131,11 @@ func (a *Audit) group(namespace string, v *review.Verdict) *Release {
 	return a.groups[k]
 }
 
-// outside says whether a Pod of the verdict stands on a node outside its class, or, without
-// one, outside every class that its tenant allows.
-func outside(s *state.State, namespace string, v *review.Verdict) func(node string) bool {
+// outsideChecker returns a function that reports whether a node is outside the verdict's class. For
+// a Pod without a class, it reports whether the node is outside every class that the tenant allows.
+func outsideChecker(s *state.State, namespace string, v *review.Verdict) func(node string) bool {
 	if (v.Reason == Unread || v.Reason == review.BinaryLost || v.Reason == CreatorUnknown) && unreadTenants(s, namespace) == nil {
-		v = &review.Verdict{Facts: v.Facts} // where it may be is known all the same
+		v = &review.Verdict{Facts: v.Facts} // the allowed nodes are known even though the verdict is not
 	}
 	beyond := v.Outside(s.Policy(), namespace)
 	return func(on string) bool {

@@ -12,46 +12,49 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Change is an object as it is to be, or that is to go.
+// Change is a proposed write: the new version of an object, or its deletion if Gone is true.
 type Change struct {
 	Kind   schema.GroupKind
 	Object client.Object
 	Gone   bool
 }
 
-// reached says whether some of the subjects that share a request, and stand so, may stand otherwise.
-type reached func(alike []*subject, before *Stand) bool
+// affectedFunc reports whether a change may alter the result for any of the subjects, which share
+// one request and had the result before.
+type affectedFunc func(group []*subject, before *Stand) bool
 
-func everybody([]*subject, *Stand) bool { return true }
+func alwaysAffected([]*subject, *Stand) bool { return true }
 
-// reachedBy tells whom changes may reach that are to be made in a State. It errs on the side of yes.
-func reachedBy(now *state.State, changes []Change) reached {
-	each := make([]reached, len(changes))
+// affectedBy returns a filter for the subjects that need a second evaluation after the changes. The
+// filter may have false positives, but no false negatives.
+func affectedBy(now *state.State, changes []Change) affectedFunc {
+	each := make([]affectedFunc, len(changes))
 	for n := range changes {
-		each[n] = changes[n].reaches(now)
+		each[n] = changes[n].affects(now)
 	}
-	return func(alike []*subject, before *Stand) bool {
-		request := alike[0].request
-		ofNeighbours := request != nil && (&Pod{Pod: request.Pod}).requires() // which may be anywhere
-		return ofNeighbours || slices.ContainsFunc(each, func(reaches reached) bool { return reaches(alike, before) })
+	return func(group []*subject, before *Stand) bool {
+		request := group[0].request
+		needsNeighbours := request != nil && (&Pod{Pod: request.Pod}).requiresNeighbours() // neighbours may be in any namespace
+		return needsNeighbours || slices.ContainsFunc(each, func(affects affectedFunc) bool { return affects(group, before) })
 	}
 }
 
-func (c *Change) reaches(now *state.State) reached {
+// affects returns the filter for one change.
+func (c *Change) affects(now *state.State) affectedFunc {
 	switch name := c.Object.GetName(); {
 	case c.Kind == state.Node:
-		return func(alike []*subject, _ *Stand) bool {
-			return slices.ContainsFunc(alike, func(s *subject) bool { return s.node == name })
+		return func(group []*subject, _ *Stand) bool {
+			return slices.ContainsFunc(group, func(s *subject) bool { return s.node == name })
 		}
 	case c.Kind == state.Namespace && len(ExemptionsOf(now.Policy(), name)) == 0 && !slices.ContainsFunc(releasesIn(now, name), deploysElsewhere):
-		return func(alike []*subject, _ *Stand) bool { return alike[0].object.Namespace == name }
+		return func(group []*subject, _ *Stand) bool { return group[0].object.Namespace == name }
 	case c.Kind == state.AffinityClass:
-		return func(alike []*subject, before *Stand) bool {
+		return func(group []*subject, before *Stand) bool {
 			return before.rank() != review.Clean || before.Reason == review.ClassChanging ||
-				now.Policy().Tenancy(alike[0].object.Namespace).Restricted || slices.Contains(strings.Split(before.Class, ","), name)
+				now.Policy().Tenancy(group[0].object.Namespace).Restricted || slices.Contains(strings.Split(before.Class, ","), name)
 		}
 	}
-	return everybody
+	return alwaysAffected
 }
 
 func deploysElsewhere(release *lineage.Object) bool {

@@ -9,8 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Completed is a Pod with the terms of its binary value, which the server adds to one
-// that is created.
+// Completed returns the Pod with the affinity terms that the server derives from its binary affinity
+// annotation on creation.
 func Completed(pod review.Pod) (review.Pod, error) {
 	ops := review.Terms(&review.Request{Pod: pod})
 	if len(ops) == 0 {
@@ -30,7 +30,7 @@ func Completed(pod review.Pod) (review.Pod, error) {
 	return completed, nil
 }
 
-// Patched is an object in JSON as the server would have changed it.
+// Patched applies the server's JSON patch operations to an object in JSON.
 func Patched(object []byte, ops []review.PatchOp) ([]byte, error) {
 	text, err := json.Marshal(ops)
 	if err != nil {
@@ -41,6 +41,6 @@ func Patched(object []byte, ops []review.PatchOp) ([]byte, error) {
 		return nil, err
 	}
 	options := jsonpatch.NewApplyOptions()
-	options.EscapeHTML = false // what does not change stays as it was written
+	options.EscapeHTML = false // keep unchanged strings as they were written
 	return patch.ApplyWithOptions(object, options)
 }

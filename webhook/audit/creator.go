@@ -11,9 +11,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// controls gives the kind that controls the Pods of a request: of a Deployment or a CronJob
-// that is what it makes. Nil where none does.
-func controls(request *review.Request) *schema.GroupKind {
+// controllerKind returns the kind of the direct controller of the request's Pods, or nil if they
+// have none. It is ReplicaSet for a Deployment's template and Job for a CronJob's.
+func controllerKind(request *review.Request) *schema.GroupKind {
 	if t := request.Template; t != nil {
 		kind := t.Owner.GroupKind
 		switch kind {
@@ -32,59 +32,62 @@ func controls(request *review.Request) *schema.GroupKind {
 	return nil
 }
 
-// controller is a kind in a report: a Pod that nothing controls has none.
-func controller(kind *schema.GroupKind) string {
+// formatKind formats a kind for a report. It returns "" for nil.
+func formatKind(kind *schema.GroupKind) string {
 	if kind == nil {
 		return ""
 	}
 	return kind.String()
 }
 
-// spared finds the exemption that lets the Pods of a running workload through. Who creates them
-// follows from a built-in kind. Of others it is taken to be whom the exemption names, if that
-// says by ownerKind or podSelector which Pods it is for.
-func (d *Evaluator) spared(request *review.Request, labels map[string]string) (found *affinityclass.Exemption, follows bool) {
-	creation := affinityclass.Creation{Namespace: request.Namespace, Controller: controls(request), Labels: labels}
+// findExemption returns the exemption that covers the Pods of a running workload, or nil.
+//
+// For a built-in controller the creator is known, and creatorKnown is true. For other Pods, the
+// creator is assumed to be one of the exemption's users, provided that the exemption selects its
+// Pods by ownerKind or podSelector.
+func (e *Evaluator) findExemption(request *review.Request, labels map[string]string) (found *affinityclass.Exemption, creatorKnown bool) {
+	creation := affinityclass.Creation{Namespace: request.Namespace, Controller: controllerKind(request), Labels: labels}
 	var accounts []string
 	if creation.Controller != nil {
 		accounts = review.Creators(*creation.Controller)
 	}
-	follows = accounts != nil
-	for _, exemption := range d.state.Policy().Exemptions() {
+	creatorKnown = accounts != nil
+	for _, exemption := range e.state.Policy().Exemptions() {
 		spec, possible := exemption.Spec(), accounts
-		if !follows && (spec.OwnerKind != nil || spec.PodSelector != nil) {
+		if !creatorKnown && (spec.OwnerKind != nil || spec.PodSelector != nil) {
 			possible = exemption.Usernames()
 		}
 		covers := func(account string) bool {
-			creation.Username = someone(account)
-			_, counts := d.state.Policy().Exempt(creation, d.options.Now)
-			return counts && exemption.Covers(creation, d.options.Now)
+			creation.Username = exampleUsername(account)
+			_, counts := e.state.Policy().Exempt(creation, e.options.Now)
+			return counts && exemption.Covers(creation, e.options.Now)
 		}
 		if len(request.Pod.Spec.SchedulingGates) == 0 && slices.ContainsFunc(possible, covers) {
-			return exemption, follows
+			return exemption, creatorKnown
 		}
 	}
-	return nil, follows
+	return nil, creatorKnown
 }
 
-// running is the verdict on what runs, or is to replace it, where it would be refused but for an
-// exemption; false where that depends on who creates it, which is not known.
-func (d *Evaluator) running(request *review.Request, v review.Verdict) (review.Verdict, bool) {
-	breaks := []review.Reason{review.ContractBroken, review.FenceBroken, review.ClassesConflict}
-	if !d.options.Running || !slices.Contains(breaks, v.Reason) {
+// applyRunningExemption turns a violation by a running workload into Allowed if an exemption covers
+// the workload. The second result reports whether the question of exemptions is settled. It is false
+// if the answer depends on an unknown creator, or if the verdict is not such a violation.
+func (e *Evaluator) applyRunningExemption(request *review.Request, v review.Verdict) (review.Verdict, bool) {
+	violationReasons := []review.Reason{review.ContractBroken, review.FenceBroken, review.ClassesConflict}
+	if !e.options.Running || !slices.Contains(violationReasons, v.Reason) {
 		return v, false
 	}
-	exemption, follows := d.spared(request, v.Facts.Labels)
+	exemption, creatorKnown := e.findExemption(request, v.Facts.Labels)
 	if exemption == nil {
-		return v, follows
+		return v, creatorKnown
 	}
 	v.Kind, v.Reason, v.Code, v.Message, v.Violations, v.Causes = review.Allowed, review.Exempt, 0, "", nil, nil
 	v.Facts.Exempt = exemption.Name() + ": " + exemption.Reason()
 	return v, true
 }
 
-// ExemptionsOf are those that name an account of a namespace: once that is governed, it is exempt
-// nowhere.
+// ExemptionsOf returns the names of the exemptions that list a ServiceAccount of the namespace. Once
+// the namespace is governed, its ServiceAccounts are no longer exempt anywhere.
 func ExemptionsOf(known *policy.Snapshot, namespace string) (names []string) {
 	for _, exemption := range known.Exemptions() {
 		if slices.ContainsFunc(exemption.Usernames(), func(account string) bool { return strings.HasPrefix(account, "system:serviceaccount:"+namespace+":") }) {

@@ -20,33 +20,33 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// CreatorUnknown is the reason of a verdict that would be a denial unless somebody creates
-// the Pod whom an AffinityExemption names: who creates it, neither files nor a cluster
-// tell, and an exemption that could not be read may name anybody.
+// CreatorUnknown is the reason for a verdict that would be a denial unless the Pod's creator is
+// named in an AffinityExemption. Neither files nor a cluster record who creates a Pod, and an
+// exemption that could not be read might name any user.
 const CreatorUnknown review.Reason = "CreatorUnknown"
 
-// Evaluator takes the production decision, package webhook/review, on objects that nobody
-// sent just now. It is safe for concurrent use.
+// Evaluator runs the admission logic of package review on objects from files or from a cluster,
+// outside an admission request. It is safe for concurrent use.
 type Evaluator struct {
 	*Kinds
-	reviewer *review.Reviewer
-	sparing  *review.Reviewer // where an exemption covers anybody
-	open     *Evaluator       // in which Tenants have no say
-	state    *state.State
-	options  Options
-	begin    review.Begin
+	reviewer          *review.Reviewer
+	exemptAllReviewer *review.Reviewer // behaves as if an exemption covered every Pod of anyUser
+	tenantless        *Evaluator       // ignores Tenants; nil if this Evaluator already does
+	state             *state.State
+	options           Options
+	begin             review.Begin
 }
 
-// Options of an Evaluator.
+// Options configures an Evaluator.
 type Options struct {
 	review.Options
-	Mode    policy.Mode // in place of that of every namespace; empty: theirs
-	Creator string      // who creates the Pods; empty: not known
-	Now     time.Time   // for exemptions that expire
-	// Running says that what is judged runs in a cluster: who creates such Pods follows from
-	// what controls them, as far as that is known.
+	Mode    policy.Mode // overrides the mode of every namespace, unless empty
+	Creator string      // username that creates the Pods; empty if unknown
+	Now     time.Time   // the time against which exemptions expire
+	// Running is true if the objects come from a running cluster. The creator of a Pod is then
+	// inferred from its controller where possible.
 	Running bool
-	Owners  *Owners // that were listed; nil: none
+	Owners  *Owners // owners listed in advance; may be nil
 	// Refusal returns why the server may not read owners of a kind, or nil if it may. Such owners
 	// count as unreadable even if the caller can read them. A nil Refusal refuses nothing.
 	Refusal func(schema.GroupKind) error
@@ -54,24 +54,24 @@ type Options struct {
 	serverCredentials bool // owners are read with the server's own RBAC permissions
 }
 
-// NewEvaluator asks a State that changes no more, by the rules that it was made with, and begin
-// for lineage.
+// NewEvaluator returns an Evaluator that reads policy from s and owners through begin. It uses the
+// binary affinity rules that s was created with. The State must not change during an evaluation.
 func NewEvaluator(s *state.State, begin review.Begin, kinds *Kinds, options Options) *Evaluator {
 	known := state.Fixed{State: s}
-	options.Binary, begin = s.Options().Binary, asServer(begin, options.Refusal)
-	by := func(policies review.Policies, without *Evaluator) *Evaluator {
-		return &Evaluator{kinds, review.New(begin, policies, options.Options), review.New(begin, sparing{policies}, options.Options), without, s, options, begin}
+	options.Binary, begin = s.Options().Binary, withServerPermissions(begin, options.Refusal)
+	build := func(policies review.Policies, without *Evaluator) *Evaluator {
+		return &Evaluator{kinds, review.New(begin, policies, options.Options), review.New(begin, exemptAllPolicies{policies}, options.Options), without, s, options, begin}
 	}
-	return by(known, by(open{known}, nil))
+	return build(known, build(tenantlessPolicies{known}, nil))
 }
 
-// Mode is the mode by which a namespace is judged, and whether a webhook is asked there.
-// Where none is, deny shows what it would say.
-func (d *Evaluator) Mode(namespace string) (mode policy.Mode, governed bool) {
-	known, governed := d.state.Policy().Namespace(namespace)
+// Mode returns the mode in which a namespace is evaluated, and whether the namespace is governed. An
+// ungoverned namespace is evaluated in deny mode, to show what governing it would do.
+func (e *Evaluator) Mode(namespace string) (mode policy.Mode, governed bool) {
+	known, governed := e.state.Policy().Namespace(namespace)
 	switch {
-	case d.options.Mode != "":
-		return d.options.Mode, !d.Never(namespace)
+	case e.options.Mode != "":
+		return e.options.Mode, !e.Never(namespace)
 	case governed && known.Mode != "":
 		return known.Mode, true
 	default:
@@ -79,77 +79,78 @@ func (d *Evaluator) Mode(namespace string) (mode policy.Mode, governed bool) {
 	}
 }
 
-// Never says that no webhook can be asked in a namespace, whatever label opts it in: it
-// is one of the platform's own.
-func (d *Evaluator) Never(namespace string) bool {
-	object, ok := state.Object[*corev1.Namespace](d.state, state.Namespace, types.NamespacedName{Name: namespace})
+// Never reports whether a namespace is excluded from the webhook's scope, so that no label can make
+// it governed.
+func (e *Evaluator) Never(namespace string) bool {
+	object, ok := state.Object[*corev1.Namespace](e.state, state.Namespace, types.NamespacedName{Name: namespace})
 	if !ok {
 		return false
 	}
 	labels := map[string]string{}
 	maps.Copy(labels, object.Labels)
 	labels[policy.EnforceLabel] = string(policy.Deny)
-	_, could := d.state.Options().Scope.ModeOf(namespace, labels)
+	_, could := e.state.Options().Scope.ModeOf(namespace, labels)
 	return !could
 }
 
-// Verdict is what admission would say, in the mode of the namespace. An Unknown for want of
-// a read is about the rights of whoever asks here, so it carries the cluster's own words.
-func (d *Evaluator) Verdict(ctx context.Context, request *review.Request) review.Verdict {
-	if v, ok := d.despite(request.Namespace, func(open *Evaluator) review.Verdict { return open.Verdict(ctx, request) }); ok {
+// Verdict returns the verdict that admission would give in the namespace's mode. If a read fails,
+// the verdict is Unknown and its message is the API server's error, because the cause is usually the
+// caller's own RBAC permissions.
+func (e *Evaluator) Verdict(ctx context.Context, request *review.Request) review.Verdict {
+	if v, ok := e.verdictWithoutTenants(request.Namespace, func(tenantless *Evaluator) review.Verdict { return tenantless.Verdict(ctx, request) }); ok {
 		return v
 	}
-	request.Mode, _ = d.Mode(request.Namespace)
-	request.Now, request.Creator.Username = d.options.Now, d.options.Creator
-	if request.Creator.Groups != nil && d.state.Policy().Tenancy(request.Namespace).Restricted {
-		request.Creator.Groups = nil // a tenant can write all that a mirror Pod is known by
+	request.Mode, _ = e.Mode(request.Namespace)
+	request.Now, request.Creator.Username = e.options.Now, e.options.Creator
+	if request.Creator.Groups != nil && e.state.Policy().Tenancy(request.Namespace).Restricted {
+		request.Creator.Groups = nil // a tenant can forge everything that identifies a mirror Pod
 	}
-	v := d.reviewer.Pod(ctx, d.asSent(request))
-	if d.failedLocally(&v) {
+	v := e.reviewer.Pod(ctx, e.requestSeenByServer(request))
+	if e.failedLocally(&v) {
 		v.Kind, v.Warnings, v.Repeated = review.Unknown, v.Warnings[:len(v.Warnings)-v.Repeated], 0
 	}
 	if v.Kind == review.Unknown && v.Facts.Err != nil {
 		v.Message = v.Facts.Err.Error()
 	}
 	if v.Kind == review.Denied {
-		return d.unlessExempt(ctx, request, v)
+		return e.checkExemptions(ctx, request, v)
 	}
-	if d.options.Creator == "" {
-		v, _ = d.running(request, v) // of who is exempt nothing is said in a milder mode either
+	if e.options.Creator == "" {
+		v, _ = e.applyRunningExemption(request, v) // exempt Pods get no warning in warn or audit mode either
 	}
 	return v
 }
 
 // failedLocally reports whether a verdict admits a Pod despite a read that failed here but may
 // succeed on the server. The Pod was not evaluated, so the verdict must not be reported as the server's.
-func (d *Evaluator) failedLocally(v *review.Verdict) bool {
+func (e *Evaluator) failedLocally(v *review.Verdict) bool {
 	if v.Kind != review.Warned || v.Facts.Err == nil {
 		return false
 	}
 	switch v.Reason {
 	case review.OwnerForbidden:
 		_, refused := errors.AsType[serverRefusal](v.Facts.Err)
-		return !refused && !d.options.serverCredentials && !errors.Is(v.Facts.Err, lineage.ErrNoKind)
+		return !refused && !e.options.serverCredentials && !errors.Is(v.Facts.Err, lineage.ErrNoKind)
 	case review.OwnerUnreadable, review.ClassForbidden, review.ClassUnreadable:
 		return true
 	}
 	return false
 }
 
-// by is the same Evaluator of Pods that an account creates.
-func (d *Evaluator) by(account string) *Evaluator {
-	asked := *d
-	asked.options.Creator = account
-	if d.open != nil {
-		asked.open = d.open.by(account)
+// withCreator returns a copy of the Evaluator that assumes that account creates the Pods.
+func (e *Evaluator) withCreator(account string) *Evaluator {
+	copied := *e
+	copied.options.Creator = account
+	if e.tenantless != nil {
+		copied.tenantless = e.tenantless.withCreator(account)
 	}
-	return &asked
+	return &copied
 }
 
-// Anew is what admission would say of a release that were written now, in the class that it
-// stands for.
-func (d *Evaluator) Anew(ctx context.Context, release *lineage.Object) review.Verdict {
-	if v, ok := d.despite(release.Namespace, func(open *Evaluator) review.Verdict { return open.Anew(ctx, release) }); ok {
+// Anew returns the verdict that admission would give if the release were created now with its
+// current class.
+func (e *Evaluator) Anew(ctx context.Context, release *lineage.Object) review.Verdict {
+	if v, ok := e.verdictWithoutTenants(release.Namespace, func(tenantless *Evaluator) review.Verdict { return tenantless.Anew(ctx, release) }); ok {
 		return v
 	}
 	written := &review.HelmRelease{}
@@ -158,29 +159,30 @@ func (d *Evaluator) Anew(ctx context.Context, release *lineage.Object) review.Ve
 	if class := policy.OfRelease(release); class.Source != policy.Parent {
 		written.Spec.Values = fmt.Appendf(nil, `{"affinityClass":%q}`, class.Class)
 	}
-	v := d.reviewer.Release(ctx, &review.ReleaseRequest{Namespace: release.Namespace, Object: written, ClassOnly: true})
+	v := e.reviewer.Release(ctx, &review.ReleaseRequest{Namespace: release.Namespace, Object: written, ClassOnly: true})
 	v.Facts.Release = release
 	return v
 }
 
-// unlessExempt is the verdict where it rests on who creates the Pod. Whom it would spare
-// is found by asking the decision itself.
-func (d *Evaluator) unlessExempt(ctx context.Context, request *review.Request, v review.Verdict) review.Verdict {
-	missing := d.state.Unread("", state.AffinityExemption)
-	if missing != nil && !errors.Is(missing, state.ErrNotInFiles) && spares(ctx, d.sparing, request, anybody) {
+// checkExemptions revises a denial that an exemption might lift. The verdict becomes Unknown if it
+// depends on an unknown creator or on exemptions that could not be read. To find out,
+// checkExemptions repeats the review with each candidate creator.
+func (e *Evaluator) checkExemptions(ctx context.Context, request *review.Request, v review.Verdict) review.Verdict {
+	missing := e.state.Unread("", state.AffinityExemption)
+	if missing != nil && !errors.Is(missing, state.ErrNotInFiles) && exemptsCreator(ctx, e.exemptAllReviewer, request, anyUser) {
 		v.Kind, v.Reason = review.Unknown, CreatorUnknown
 		v.Message += "; cannot determine whether an AffinityExemption covers it: " + missing.Error()
 		return v
 	}
-	if d.options.Creator != "" {
+	if e.options.Creator != "" {
 		return v
 	}
-	if settled, ok := d.running(request, v); ok {
+	if settled, ok := e.applyRunningExemption(request, v); ok {
 		return settled
 	}
-	for _, exemption := range d.state.Policy().Exemptions() {
+	for _, exemption := range e.state.Policy().Exemptions() {
 		for _, username := range exemption.Usernames() {
-			if spares(ctx, d.reviewer, request, someone(username)) {
+			if exemptsCreator(ctx, e.reviewer, request, exampleUsername(username)) {
 				v.Kind, v.Reason = review.Unknown, CreatorUnknown
 				v.Message += fmt.Sprintf("; admitted only if %s creates it (AffinityExemption %s)", username, exemption.Name())
 				return v
@@ -190,34 +192,34 @@ func (d *Evaluator) unlessExempt(ctx context.Context, request *review.Request, v
 	return v
 }
 
-// spares says whether the Pod would pass by an exemption if the account created it.
-func spares(ctx context.Context, reviewer *review.Reviewer, request *review.Request, account string) bool {
-	asked := *request
-	asked.Creator.Username = account
-	verdict := reviewer.Pod(ctx, &asked)
+// exemptsCreator reports whether an exemption would admit the Pod if account created it.
+func exemptsCreator(ctx context.Context, reviewer *review.Reviewer, request *review.Request, account string) bool {
+	copied := *request
+	copied.Creator.Username = account
+	verdict := reviewer.Pod(ctx, &copied)
 	return verdict.Reason == review.Exempt || verdict.Reason == review.OwnerBroken && verdict.Admits()
 }
 
-// someone is an account that an exemption's username stands for.
-func someone(username string) string {
+// exampleUsername returns a concrete username that matches an exemption's username, which may end in
+// a wildcard.
+func exampleUsername(username string) string {
 	if namespace, all := strings.CutSuffix(username, ":*"); all {
 		return namespace + ":any"
 	}
 	return username
 }
 
-// Labels is what admission would change of the Pod's derived labels.
-func (d *Evaluator) Labels(ctx context.Context, request *review.Request) []review.PatchOp {
-	return d.reviewer.Labels(ctx, request, slices.Concat(review.ApplicationLabels(), review.ClassLabels()))
+// Labels returns the patch that admission would apply to the Pod's derived labels.
+func (e *Evaluator) Labels(ctx context.Context, request *review.Request) []review.PatchOp {
+	return e.reviewer.Labels(ctx, request, slices.Concat(review.ApplicationLabels(), review.ClassLabels()))
 }
 
-// ErrNoPod says that an object's kind has no Pod.
+// ErrNoPod is returned for an object that is not a Pod and has no Pod template.
 var ErrNoPod = errors.New("it is not a Pod and has no Pod template")
 
-// Asked are the requests that admission would see for an object, or for the Pods of its
-// templates.
-func (d *Evaluator) Asked(document *manifest.Document) ([]*review.Request, error) {
-	requests, err := d.Requests(document)
+// Asked is like Requests, but returns ErrNoPod if the object produces no Pods.
+func (e *Evaluator) Asked(document *manifest.Document) ([]*review.Request, error) {
+	requests, err := e.Requests(document)
 	if err == nil && len(requests) == 0 {
 		err = ErrNoPod
 	}

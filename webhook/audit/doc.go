@@ -1,7 +1,9 @@
-// Package audit takes the decision of package review on what nobody sent just now: Pods that
-// run, and templates of which the next will be made, each as if it were created at this moment.
-// An Audit lists what is wrong with them, an Impact whose verdict a change of policy would change.
+// Package audit evaluates existing Pods and workload templates as if they were being created now.
 //
-// It decides nothing by itself, and writes nothing. affinityctl and the server both ask it, so a
-// PolicyReport of the one is that of the other.
+// An [Evaluator] runs the admission logic of package review on one object. An [Audit] uses it to
+// list the problems in a namespace or cluster. An [Impact] uses it to predict which verdicts a
+// policy change would alter. A [Replica] runs both inside the server.
+//
+// The package has no admission rules of its own and never writes to the cluster. affinityctl and the
+// server both use it, so they produce the same PolicyReports.
 package audit

@@ -17,9 +17,12 @@ import (
 
 var errBusy = errors.New("another impact preview is in progress; try again")
 
-// Foretell says whose verdict would change if an object in JSON were stored, or gone: a line that
-// counts, then one for each release and what becomes of it, the worse first. It judges releases and
-// the Pods that run. The lines name objects of any namespace.
+// Foretell predicts which verdicts would change if the object, given in JSON, were stored, or
+// deleted if gone is true. It evaluates releases and running Pods. Only one prediction runs at a
+// time; a concurrent call fails.
+//
+// The first line of the result is a summary. The following lines each describe one outcome for one
+// release, regressions first. They may name objects in any namespace.
 func (r *Replica) Foretell(ctx context.Context, kind schema.GroupKind, text []byte, gone bool) ([]string, error) {
 	row := state.Lookup(kind)
 	if row == nil {
@@ -31,53 +34,55 @@ func (r *Replica) Foretell(ctx context.Context, kind schema.GroupKind, text []by
 		return nil, err
 	case !r.Synced():
 		return nil, errUnsynced
-	case !r.foretelling.CompareAndSwap(false, true):
+	case !r.previewRunning.CompareAndSwap(false, true):
 		return nil, errBusy
 	}
-	defer r.foretelling.Store(false)
-	report, err := r.impact(ctx, Change{kind, object, gone})
+	defer r.previewRunning.Store(false)
+	report, err := r.predictImpact(ctx, Change{kind, object, gone})
 	if err != nil {
 		return nil, err
 	}
 	return report.lines(), nil
 }
 
-func (r *Replica) impact(ctx context.Context, change Change) (*ImpactReport, error) {
+// predictImpact lists the Pods that the change may affect and evaluates them against a fork of the
+// State.
+func (r *Replica) predictImpact(ctx context.Context, change Change) (*ImpactReport, error) {
 	known := r.State.Fork()
-	decision := r.decision(known)
-	impact := NewImpact(known, decision.Kinds)
+	evaluator := r.newEvaluator(known)
+	impact := NewImpact(known, evaluator.Kinds)
 	labelled := ""
 	if change.Kind == state.Namespace {
 		labelled = change.Object.GetName()
 		impact.NoteTaken(labelled)
 	}
-	held, of := 0, map[string]int{}
+	totalBytes, bytesByNamespace := 0, map[string]int{}
 	add := func(pod Pod) error {
-		if _, governed := decision.Mode(pod.Namespace); !governed && pod.Namespace != labelled {
+		if _, governed := evaluator.Mode(pod.Namespace); !governed && pod.Namespace != labelled {
 			return nil
 		}
-		before, more := of[pod.Namespace], weight(&pod.Pod)
-		if of[pod.Namespace] += more; before+more > mostHeld/2 { // the others are still to be told of
-			if before <= mostHeld/2 {
-				impact.Note(fmt.Sprintf("namespace %s was only partly evaluated: %v", pod.Namespace, errTooMuch))
+		before, size := bytesByNamespace[pod.Namespace], estimateSize(&pod.Pod)
+		if bytesByNamespace[pod.Namespace] += size; before+size > maxPodBytes/2 { // leave memory for the other namespaces
+			if before <= maxPodBytes/2 {
+				impact.Note(fmt.Sprintf("namespace %s was only partly evaluated: %v", pod.Namespace, errMemoryLimit))
 			}
 			return nil
 		}
-		if held += more; held > mostHeld {
-			return errTooMuch
+		if totalBytes += size; totalBytes > maxPodBytes {
+			return errMemoryLimit
 		}
 		return impact.addPod(pod)
 	}
-	for _, namespace := range change.reach(known.Policy()) {
+	for _, namespace := range change.affectedNamespaces(known.Policy()) {
 		if err := Pods(ctx, r.Config, namespace, add); err != nil {
 			return nil, err
 		}
 	}
-	return impact.Foretell(ctx, decision, change)
+	return impact.Foretell(ctx, evaluator, change)
 }
 
-// reach are the namespaces in which a verdict may change; "" stands for all.
-func (c *Change) reach(known *policy.Snapshot) []string {
+// affectedNamespaces returns the namespaces in which a verdict may change. "" means all of them.
+func (c *Change) affectedNamespaces(known *policy.Snapshot) []string {
 	name := c.Object.GetName()
 	if c.Kind == state.Namespace && len(ExemptionsOf(known, name)) == 0 {
 		return []string{name}
@@ -95,8 +100,8 @@ func (c *Change) reach(known *policy.Snapshot) []string {
 	return below
 }
 
-// NoteTaken notes the releases of a namespace that is not governed whose class may stand in what
-// they take values from: nobody has looked there yet.
+// NoteTaken adds a note for each release in an ungoverned namespace that may name its class through
+// valuesFrom. Those references are resolved only once the namespace is governed.
 func (i *Impact) NoteTaken(namespace string) {
 	if known, _ := i.state.Policy().Namespace(namespace); known.Mode != "" {
 		return
@@ -108,22 +113,23 @@ func (i *Impact) NoteTaken(namespace string) {
 	}
 }
 
+// lines formats the report as admission warnings.
 func (r *ImpactReport) lines() []string {
 	s := r.Summary
 	lines := []string{fmt.Sprintf("of %d releases and running Pods, %d get worse, %d change otherwise, %d could not be evaluated; workloads without Pods were not checked",
 		s.Judged, s.Worse, s.Other, s.Unknown+len(r.Notes))}
 	for _, worse := range []bool{true, false} {
-		var said []string
+		var headlines []string
 		names := map[string][]string{}
 		for i := range r.Changes {
-			if c := &r.Changes[i]; c.worse() == worse {
+			if c := &r.Changes[i]; c.isWorse() == worse {
 				text := cmp.Or(c.Release, "no release, namespace "+c.Object.Namespace) + ": " + c.headline()
 				if names[text] = append(names[text], c.Object.Kind+" "+c.Object.Name); len(names[text]) == 1 {
-					said = append(said, text)
+					headlines = append(headlines, text)
 				}
 			}
 		}
-		for _, text := range said {
+		for _, text := range headlines {
 			lines = append(lines, text+": "+bounded.JoinTruncated(names[text], 3, len(names[text])))
 		}
 	}

@@ -14,15 +14,16 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// ConfigMap is the kind in which releases may name their class.
+// ConfigMap is the kind through which a release can name its class with valuesFrom.
 var ConfigMap = schema.GroupKind{Kind: "ConfigMap"}
 
-// NamespaceAffinity is unread in a State that was read by milder rules than the server's.
+// NamespaceAffinity is the kind that a State records as unread if it was loaded with more lenient
+// binary affinity rules than the server uses.
 var NamespaceAffinity = schema.GroupKind{Group: state.AffinityClass.Group, Kind: "NamespaceAffinity"}
 
-// end says what rests on all that was read, such as which releases name a class and have not
-// been given it.
-func (a *Audit) end(namespace string) {
+// finish adds the results that need the complete input: notes about unread kinds, exemptions and
+// unknown modes, and the releases that name a class but have not received it.
+func (a *Audit) finish(namespace string) {
 	if missing := a.state.Unread(namespace, state.HelmRelease); missing != nil {
 		a.NoteUnread(namespace, "cannot determine which releases have not received their class: "+missing.Error())
 	}
@@ -37,11 +38,11 @@ func (a *Audit) end(namespace string) {
 	}
 	for _, release := range releasesIn(a.state, namespace) {
 		governed, _ := a.state.Policy().Namespace(release.Namespace)
-		if governed.Mode == "" && !a.Adopting || !policy.Underived(release) || a.decision.Never(release.Namespace) {
+		if governed.Mode == "" && !a.Adopting || !policy.Underived(release) || a.evaluator.Never(release.Namespace) {
 			continue
 		}
 		class := policy.OfRelease(release).Class
-		k := key{namespace: release.Namespace, release: release.Namespace + "/" + release.Name, class: class}
+		k := groupKey{namespace: release.Namespace, release: release.Namespace + "/" + release.Name, class: class}
 		if a.groups[k] == nil {
 			a.groups[k] = &Release{Namespace: k.namespace, Release: k.release, Class: class, Mode: governed.Mode}
 		}
@@ -55,10 +56,10 @@ func (a *Audit) end(namespace string) {
 	}
 }
 
-// Underived says why a release bears nothing of the class that it names, by a State; lost, that
-// it cannot have it.
+// Underived explains why a release has not received the class that it names. lost is true if the
+// class is missing or invalid.
 func Underived(s *state.State, release *lineage.Object) (why string, lost bool) {
-	if why, lost = unusable(s, release); why != "" {
+	if why, lost = classProblem(s, release); why != "" {
 		return why, lost
 	}
 	if governed, _ := s.Policy().Namespace(release.Namespace); governed.Mode == "" {
@@ -67,9 +68,10 @@ func Underived(s *state.State, release *lineage.Object) (why string, lost bool) 
 	return "the affinity webhook has not processed the release yet (it handles about 100 releases per minute)", false
 }
 
-// unusable says why a release cannot have its class. One that is not allowed, or goes away,
-// can still be kept; without one there is nothing to judge a Pod by.
-func unusable(s *state.State, release *lineage.Object) (why string, lost bool) {
+// classProblem explains why a release cannot use its class, or returns "". lost is true if the class
+// is missing or invalid, so that Pods cannot be checked against it. Pods can still satisfy a class
+// that is disallowed or being deleted.
+func classProblem(s *state.State, release *lineage.Object) (why string, lost bool) {
 	policies, class := s.Policy(), policy.OfRelease(release).Class
 	found, err := policies.Class(class)
 	switch {
@@ -89,11 +91,12 @@ func unusable(s *state.State, release *lineage.Object) (why string, lost bool) {
 	return "", false
 }
 
-// NoteUnread notes what is no answer because it could not be read, in a namespace or with "" in all.
+// NoteUnread adds a note about something that could not be read, and marks the namespace's results
+// as incomplete. "" means all namespaces.
 func (a *Audit) NoteUnread(namespace, note string) {
 	a.summary.unread = append(a.summary.unread, namespace)
 	a.Note(note)
 }
 
-// wrong says whether a verdict is to be listed.
-func wrong(v *review.Verdict) bool { return !v.Admits() || len(v.Violations) > 0 }
+// hasProblem reports whether a verdict belongs in the report.
+func hasProblem(v *review.Verdict) bool { return !v.Admits() || len(v.Violations) > 0 }

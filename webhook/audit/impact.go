@@ -16,26 +16,27 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Impact judges what there is twice, by a State as it is and with a change, each time as if
-// it were created at that moment. It is used by one goroutine.
+// Impact predicts the effect of a policy change. It evaluates Pods, templates and releases before
+// and after the change, each time as if they were being created. It is not safe for concurrent use.
 type Impact struct {
 	state    *state.State
 	kinds    *Kinds
 	subjects []*subject
-	last     Pod       // that was taken up: here, since comparing would put each on the heap
-	kin      *feed.Kin // of the last subject, where its kin may share its request
+	last     Pod       // the Pod added last; a field so that comparing Pods does not allocate
+	kin      *feed.Kin // group of the last subject, if similar Pods may share its request
 	notes    []string
-	only     string // the namespace that is asked about; empty: all
+	only     string // the namespace to report on; empty for all
 }
 
-// NewImpact is for what a State knows, which keeps namespaces, nodes and whatever is to be
-// changed whole.
+// NewImpact returns an Impact. The State must keep complete objects for namespaces, nodes and every
+// kind that will be changed.
 func NewImpact(s *state.State, kinds *Kinds) *Impact { return &Impact{state: s, kinds: kinds} }
 
-// Note adds what was not read: where there is such a thing, not all that changes is known.
+// Note records something that could not be read, which makes the report incomplete.
 func (i *Impact) Note(unread string) { i.notes = append(i.notes, unread) }
 
-// Unread notes the kinds that could not be read for a namespace, or with "" for all.
+// Unread adds a note for each of the kinds that could not be read in the namespace. "" means all
+// namespaces.
 func (i *Impact) Unread(namespace string, kinds ...schema.GroupKind) {
 	for _, kind := range kinds {
 		if missing := i.state.Unread(namespace, kind); missing != nil {
@@ -44,23 +45,23 @@ func (i *Impact) Unread(namespace string, kinds ...schema.GroupKind) {
 	}
 }
 
-// Foretell makes the changes in the State, and says whose verdict is another one then. An error
-// is that of ctx, or says what of a change cannot be understood.
-func (i *Impact) Foretell(ctx context.Context, decision *Evaluator, changes ...Change) (*ImpactReport, error) {
+// Foretell applies the changes to the State and reports the verdicts that differ afterwards. It
+// fails if ctx ends or a change is invalid.
+func (i *Impact) Foretell(ctx context.Context, evaluator *Evaluator, changes ...Change) (*ImpactReport, error) {
 	for _, release := range i.Releases() {
 		if !release.Release.Remote && !release.Release.Terminating && policy.OfRelease(release).Class != "" {
 			object := Object{APIVersion: state.Lookup(state.HelmRelease).GroupVersion().String(), Kind: state.HelmRelease.Kind, Namespace: release.Namespace, Name: release.Name}
 			i.subjects = append(i.subjects, &subject{object: object, release: release})
 		}
 	}
-	accounts, reached := i.accounts(changes), reachedBy(i.state, changes)
-	deciders := make([]*Evaluator, len(accounts))
+	accounts, affected := i.candidateCreators(changes), affectedBy(i.state, changes)
+	evaluators := make([]*Evaluator, len(accounts))
 	for n, account := range accounts {
-		deciders[n] = decision.by(someone(account))
+		evaluators[n] = evaluator.withCreator(exampleUsername(account))
 	}
 	before, again := make([][]Stand, len(i.subjects)), make([]bool, len(i.subjects))
-	i.each(ctx, func(from, to int) {
-		again[from] = i.judge(ctx, deciders, i.subjects[from:to], before[from:to], reached)
+	i.forEachGroup(ctx, func(from, to int) {
+		again[from] = i.evaluateGroup(ctx, evaluators, i.subjects[from:to], before[from:to], affected)
 	})
 	for _, change := range changes {
 		if change.Gone {
@@ -70,21 +71,21 @@ func (i *Impact) Foretell(ctx context.Context, decision *Evaluator, changes ...C
 		}
 	}
 	after := slices.Clone(before)
-	i.each(ctx, func(from, to int) {
+	i.forEachGroup(ctx, func(from, to int) {
 		if again[from] {
-			i.judge(ctx, deciders, i.subjects[from:to], after[from:to], everybody)
+			i.evaluateGroup(ctx, evaluators, i.subjects[from:to], after[from:to], alwaysAffected)
 		}
 	})
 	if ctx.Err() != nil {
-		return nil, ctx.Err() // not all were judged
+		return nil, ctx.Err() // the evaluation is incomplete
 	}
-	return i.report(accounts, before, after), nil
+	return i.buildReport(accounts, before, after), nil
 }
 
-// accounts are who may create a Pod, as far as it matters: anybody, and everybody whom an
-// exemption names, or will name.
-func (i *Impact) accounts(changes []Change) []string {
-	found := []string{anybody}
+// candidateCreators returns the creators that can lead to different verdicts: anyUser, followed by
+// every user that an exemption names before or after the changes.
+func (i *Impact) candidateCreators(changes []Change) []string {
+	found := []string{anyUser}
 	for _, exemption := range i.state.Policy().Exemptions() {
 		found = append(found, exemption.Usernames()...)
 	}
@@ -97,64 +98,68 @@ func (i *Impact) accounts(changes []Change) []string {
 	return slices.Compact(found)
 }
 
-// judge finds how subjects stand that share a request, by who creates them, and says whether they are
-// reached. Whom exemptions name counts only where something is wrong, and the node of a Pod only where
-// something may be told of it.
-func (i *Impact) judge(ctx context.Context, deciders []*Evaluator, alike []*subject, found [][]Stand, reached reached) bool {
-	standOn := i.stands(alike[0], i.verdict(ctx, deciders[0], alike[0]))
+// evaluateGroup evaluates subjects that share one request, and stores in found one result per
+// subject and creator. It reports whether the change may affect the group.
+//
+// To save work, it tries the exempt creators only if the first verdict has a problem, and checks
+// nodes only for a group that can appear in the report.
+func (i *Impact) evaluateGroup(ctx context.Context, evaluators []*Evaluator, group []*subject, found [][]Stand, affected affectedFunc) bool {
+	standOn := i.standsByNode(group[0], i.evaluateSubject(ctx, evaluators[0], group[0]))
 	anywhere := standOn("")
-	again, clean := reached(alike, &anywhere), anywhere.rank() == review.Clean
-	for at, s := range alike {
+	again, clean := affected(group, &anywhere), anywhere.rank() == review.Clean
+	for at, s := range group {
 		stand := anywhere
 		if again || !clean {
 			stand = standOn(s.node)
 		}
 		if at > 0 && stand == found[at-1][0] {
-			found[at] = found[at-1] // as most of one template stand
+			found[at] = found[at-1] // most Pods of one template have the same result
 		} else {
 			found[at] = []Stand{stand}
 		}
 	}
-	if clean || alike[0].release != nil {
+	if clean || group[0].release != nil {
 		return again
 	}
-	for _, decision := range deciders[1:] {
-		standOn := i.stands(alike[0], i.verdict(ctx, decision, alike[0]))
-		for at, s := range alike {
+	for _, evaluator := range evaluators[1:] {
+		standOn := i.standsByNode(group[0], i.evaluateSubject(ctx, evaluator, group[0]))
+		for at, s := range group {
 			found[at] = append(slices.Clip(found[at]), standOn(s.node))
 		}
 	}
 	return again
 }
 
-func (i *Impact) verdict(ctx context.Context, decision *Evaluator, s *subject) review.Verdict {
-	if v, unasked := i.unasked(decision, s.object.Namespace); unasked {
+func (i *Impact) evaluateSubject(ctx context.Context, evaluator *Evaluator, s *subject) review.Verdict {
+	if v, ungoverned := i.ungovernedVerdict(evaluator, s.object.Namespace); ungoverned {
 		return v
 	}
 	if s.release != nil {
-		return decision.Anew(ctx, s.release)
+		return evaluator.Anew(ctx, s.release)
 	}
-	if s.request.Template != nil && len(s.request.Pod.Spec.SchedulingGates) == 0 { // no exemption covers gates
-		s.request.Maker = controls(s.request)
+	if s.request.Template != nil && len(s.request.Pod.Spec.SchedulingGates) == 0 { // exemptions do not cover Pods with scheduling gates
+		s.request.Maker = controllerKind(s.request)
 	}
-	return decision.Verdict(ctx, s.request)
+	return evaluator.Verdict(ctx, s.request)
 }
 
-// unasked is the verdict, without a reason, in a namespace where no webhook is known to be asked.
-func (i *Impact) unasked(decision *Evaluator, namespace string) (review.Verdict, bool) {
+// ungovernedVerdict returns a verdict without a reason, and true, if the namespace is not governed
+// or could not be read.
+func (i *Impact) ungovernedVerdict(evaluator *Evaluator, namespace string) (review.Verdict, bool) {
 	if _, known := state.Object[*corev1.Namespace](i.state, state.Namespace, types.NamespacedName{Name: namespace}); !known {
 		return review.Verdict{Kind: review.Unknown, Message: "cannot determine whether its namespace is governed: Namespace " + namespace + " was not read"}, true
 	}
-	_, governed := decision.Mode(namespace)
+	_, governed := evaluator.Mode(namespace)
 	return review.Verdict{Kind: review.NotGoverned}, !governed
 }
 
-// stands gives the Stand, on their nodes, of the subjects that share the request of one.
-func (i *Impact) stands(s *subject, v review.Verdict) func(node string) Stand {
+// standsByNode converts a verdict into a function that returns the Stand of a subject on a given
+// node. The function serves all subjects that share the request of s.
+func (i *Impact) standsByNode(s *subject, v review.Verdict) func(node string) Stand {
 	stand := Stand{Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Class: v.Facts.Class(), Message: v.Message, Release: v.Facts.Release}
 	beyond := func(string) bool { return false }
 	if v.Reason != "" && s.request != nil && s.request.Template == nil {
-		beyond = outside(i.state, s.object.Namespace, &v)
+		beyond = outsideChecker(i.state, s.object.Namespace, &v)
 	}
 	return func(node string) Stand {
 		stand.Outside = node != "" && beyond(node)

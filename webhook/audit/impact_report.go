@@ -8,73 +8,74 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// ImpactReport is what a change would do, with its JSON.
+// ImpactReport describes the effect of a policy change. It is the JSON output of affinityctl impact.
 type ImpactReport struct {
 	Summary   ImpactSummary  `json:"summary"`
-	Namespace string         `json:"namespace,omitempty"` // the one that was read; empty for all
+	Namespace string         `json:"namespace,omitempty"` // the namespace that was read; empty for all
 	Changes   []ImpactChange `json:"changes"`             // sorted by release and object
-	Notes     []string       `json:"notes,omitempty"`     // what was not read
+	Notes     []string       `json:"notes,omitempty"`     // what could not be read
 }
 
 // ImpactSummary counts Pods, Pod templates and releases.
 type ImpactSummary struct {
 	Judged  int `json:"judged"`
-	Worse   int `json:"worse"`   // refused, warned about or outside their class by the change
-	Other   int `json:"other"`   // changed in another way, mostly for the better
-	Unknown int `json:"unknown"` // of which it could not be told
+	Worse   int `json:"worse"`   // denied, warned about or outside their class because of the change
+	Other   int `json:"other"`   // changed in another way, usually for the better
+	Unknown int `json:"unknown"` // could not be evaluated
 }
 
-// ImpactChange is another verdict on an object, or one that could not be told.
+// ImpactChange describes an object whose verdict changes or could not be determined.
 type ImpactChange struct {
 	Release string `json:"release"` // namespace/name; empty for none
 	Object  Object `json:"object"`
-	Path    string `json:"path,omitempty"` // of the Pod template
-	// Creator is set where it is so only if this account creates the Pod.
+	Path    string `json:"path,omitempty"` // path of the Pod template in the object
+	// Creator is set if the change applies only when this account creates the Pod.
 	Creator string `json:"creator,omitempty"`
-	// Unless are accounts whom an exemption names, and for whom it is not so.
+	// Unless lists the exempt accounts to which the change does not apply.
 	Unless []string `json:"unless,omitempty"`
 	Before Stand    `json:"before"`
 	After  Stand    `json:"after"`
 }
 
-// Stand is how an object stands to the policy.
+// Stand is the result of evaluating one object against the policy.
 type Stand struct {
 	Verdict review.Kind   `json:"verdict"`
-	Reason  review.Reason `json:"reason,omitempty"` // empty where no webhook is asked
+	Reason  review.Reason `json:"reason,omitempty"` // empty if the namespace is not governed
 	Code    int32         `json:"code"`
 	Class   string        `json:"class"`
-	Outside bool          `json:"outside"` // it runs on a node outside its class
+	Outside bool          `json:"outside"` // the Pod runs on a node outside its class
 	Message string        `json:"message,omitempty"`
 
-	Release *lineage.Object `json:"-"` // accepted as its own; nil for none
+	Release *lineage.Object `json:"-"` // the release that the object belongs to, or nil
 }
 
 func (s *Stand) rank() review.Rank { return review.RankOf(s.Verdict, s.Message) }
 
-// same says whether a verdict is no other one: of what passes without a word nobody asks why.
-func (s *Stand) same(after *Stand) bool {
+// equivalent reports whether two results have the same effect. Reasons are ignored for objects that
+// are admitted without a message.
+func (s *Stand) equivalent(after *Stand) bool {
 	return s.rank() == after.rank() && s.Outside == after.Outside && (s.rank() == review.Clean || s.Reason == after.Reason)
 }
 
-// worse says whether an object is worse off afterwards.
-func (c *ImpactChange) worse() bool {
+// isWorse reports whether the change makes the object's result worse.
+func (c *ImpactChange) isWorse() bool {
 	return c.After.rank() > c.Before.rank() || c.After.Outside && !c.Before.Outside
 }
 
-func (c *ImpactChange) unknown() bool {
+func (c *ImpactChange) isUnknown() bool {
 	return c.Before.rank() == review.Untold || c.After.rank() == review.Untold
 }
 
-func (i *Impact) report(accounts []string, before, after [][]Stand) *ImpactReport {
+func (i *Impact) buildReport(accounts []string, before, after [][]Stand) *ImpactReport {
 	r := &ImpactReport{Changes: []ImpactChange{}, Notes: i.notes}
 	r.Summary.Judged = len(i.subjects)
-	var changes []*ImpactChange // which are large, and dear to move
+	var changes []*ImpactChange // pointers, because the structs are expensive to move while sorting
 	for at, s := range i.subjects {
 		if was := before[at]; &was[0] == &after[at][0] && len(was) == 1 && was[0].rank() != review.Untold {
-			continue // as most: it was not judged again
+			continue // the common case: not evaluated a second time
 		}
-		for _, change := range byCreator(accounts, before[at], after[at]) {
-			change.Object, change.Release = s.object, nameOf(cmp.Or(change.After.Release, change.Before.Release))
+		for _, change := range changesByCreator(accounts, before[at], after[at]) {
+			change.Object, change.Release = s.object, releaseName(cmp.Or(change.After.Release, change.Before.Release))
 			if s.request != nil && s.request.Template != nil {
 				change.Path = s.request.Template.Path
 			}
@@ -92,9 +93,10 @@ func (i *Impact) report(accounts []string, before, after [][]Stand) *ImpactRepor
 	return r
 }
 
-// byCreator are the changes of one object: the first for anybody who may create it, then those
-// that are others for an account which exemptions name. Of a Stand that is alone all are alike.
-func byCreator(accounts []string, before, after []Stand) (found []ImpactChange) {
+// changesByCreator returns the changes for one object: first the change for an arbitrary creator,
+// then one for each exempt account whose outcome differs. A list with a single Stand applies to all
+// accounts.
+func changesByCreator(accounts []string, before, after []Stand) (found []ImpactChange) {
 	of := func(n int) ImpactChange {
 		return ImpactChange{Before: before[min(n, len(before)-1)], After: after[min(n, len(after)-1)]}
 	}
@@ -102,28 +104,28 @@ func byCreator(accounts []string, before, after []Stand) (found []ImpactChange) 
 	for n := 1; n < max(len(before), len(after)); n++ {
 		c := of(n)
 		switch {
-		case !c.changes():
+		case !c.mayDiffer():
 			anyone.Unless = append(anyone.Unless, accounts[n])
-		case !c.Before.same(&anyone.Before) || !c.After.same(&anyone.After):
+		case !c.Before.equivalent(&anyone.Before) || !c.After.equivalent(&anyone.After):
 			c.Creator = accounts[n]
 			found = append(found, c)
 			anyone.Unless = append(anyone.Unless, accounts[n])
 		}
 	}
-	if anyone.changes() {
+	if anyone.mayDiffer() {
 		found = slices.Insert(found, 0, anyone)
 	}
 	return found
 }
 
-// changes says whether the verdict is another one, or may be.
-func (c *ImpactChange) changes() bool { return !c.Before.same(&c.After) || c.unknown() }
+// mayDiffer reports whether the verdict changes or could not be determined.
+func (c *ImpactChange) mayDiffer() bool { return !c.Before.equivalent(&c.After) || c.isUnknown() }
 
 func (r *ImpactReport) add(change ImpactChange) {
 	switch {
-	case change.unknown():
+	case change.isUnknown():
 		r.Summary.Unknown++
-	case change.worse():
+	case change.isWorse():
 		r.Summary.Worse++
 	default:
 		r.Summary.Other++
@@ -131,5 +133,5 @@ func (r *ImpactReport) add(change ImpactChange) {
 	r.Changes = append(r.Changes, change)
 }
 
-// OK says whether nothing gets worse, and all of it could be told.
+// OK reports whether everything was evaluated and nothing gets worse.
 func (r *ImpactReport) OK() bool { return r.Summary.Worse+r.Summary.Unknown+len(r.Notes) == 0 }

@@ -16,15 +16,15 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Kinds finds the Pods that come of objects: of the built-in workloads, and of the custom
-// resources of a table. It is safe for concurrent use.
+// Kinds extracts Pod templates from built-in workloads and from the custom resources in a table. It
+// is safe for concurrent use.
 type Kinds struct{ Custom *workload.Table }
 
-// KnownKinds has the table of operators that comes with the programs.
+// KnownKinds returns Kinds with the built-in table of operators.
 func KnownKinds() *Kinds { return &Kinds{workload.Operators()} }
 
-// Requests are those that admission would see for the Pod, or for Pods of the
-// template or of each role; none for an object that makes none.
+// Requests returns the admission requests for an object: one for a Pod or a built-in workload, one
+// per role for a custom resource, and none for an object that produces no Pods.
 func (k *Kinds) Requests(document *manifest.Document) ([]*review.Request, error) {
 	object := document.Object
 	if object.GroupKind == state.Pod {
@@ -34,7 +34,7 @@ func (k *Kinds) Requests(document *manifest.Document) ([]*review.Request, error)
 	if workload.Path(object.GroupKind) != "" {
 		request, err := review.NewTemplate(object.Namespace, object.Group, document.JSON)
 		if err == nil {
-			request.Template.Owner = object // the same, held once
+			request.Template.Owner = object // share the object instead of keeping an equal copy
 		}
 		return []*review.Request{request}, err
 	}
@@ -53,7 +53,7 @@ func (k *Kinds) Requests(document *manifest.Document) ([]*review.Request, error)
 	return requests, nil
 }
 
-// podRequest is about a Pod in JSON, completed.
+// podRequest returns the request for a Pod in JSON, with its binary affinity terms added.
 func podRequest(namespace string, object []byte) (*review.Request, error) {
 	request := &review.Request{Namespace: namespace}
 	if err := bounded.Unmarshal(object, &request.Pod, 0); err != nil {
@@ -65,10 +65,10 @@ func podRequest(namespace string, object []byte) (*review.Request, error) {
 	return request, err
 }
 
-// roleRequest is the request about a Pod that an operator makes of the fragments.
+// roleRequest returns the request for the Pod that an operator would build for one role.
 func roleRequest(object *lineage.Object, role *workload.Fragments) (*review.Request, error) {
 	request := &review.Request{Namespace: object.Namespace, Template: &review.Template{
-		Owner: object, Path: role.Path, Fields: fields(role),
+		Owner: object, Path: role.Path, Fields: roleFieldPaths(role),
 	}}
 	if err := bounded.Unmarshal(role.JSON, &request.Pod, 0); err != nil {
 		return nil, fmt.Errorf("%s: read the constraints of %s: %w", object, role.Path, err)
@@ -76,19 +76,20 @@ func roleRequest(object *lineage.Object, role *workload.Fragments) (*review.Requ
 	return request, nil
 }
 
-// required is what of a node affinity binds a Pod.
-const required = ".requiredDuringSchedulingIgnoredDuringExecution"
+// requiredAffinityPath is the path of the required terms within a node affinity.
+const requiredAffinityPath = ".requiredDuringSchedulingIgnoredDuringExecution"
 
-// fields are where the fields of the Pod stand. A resource that has only one of the
-// two is mended by that one.
-func fields(role *workload.Fragments) map[string]string {
+// roleFieldPaths maps the Pod's nodeSelector and node affinity to their paths in the custom
+// resource. If the resource has only one of the two, both map to it, so that a denial names a field
+// that the user can set.
+func roleFieldPaths(role *workload.Fragments) map[string]string {
 	selector, affinity := role.NodeSelector, role.NodeAffinity
 	switch {
-	case selector == affinity: // it has neither
+	case selector == affinity: // the resource has neither
 	case affinity == "":
 		affinity = selector
 	default:
-		affinity += required
+		affinity += requiredAffinityPath
 	}
 	if selector == "" {
 		selector = affinity
@@ -96,14 +97,15 @@ func fields(role *workload.Fragments) map[string]string {
 	return map[string]string{affinityclass.NodeSelectorField: selector, affinityclass.NodeAffinityField: affinity}
 }
 
-// makes says whether a kind is known to make Pods, or what makes them.
-func (k *Kinds) makes(kind schema.GroupKind) bool {
+// producesPods reports whether a kind is known to create Pods, directly or through other workloads.
+func (k *Kinds) producesPods(kind schema.GroupKind) bool {
 	return kind.Group == "apps" || kind.Group == "batch" || k.Custom.Has(kind)
 }
 
-// made says whether what controls the object is known to make Pods: then these are judged there.
-func (k *Kinds) made(object *lineage.Object) bool {
+// hasWorkloadController reports whether the object's controller is known to produce Pods. Such an
+// object is evaluated through its controller.
+func (k *Kinds) hasWorkloadController(object *lineage.Object) bool {
 	return slices.ContainsFunc(object.Owners, func(owner metav1.OwnerReference) bool {
-		return owner.Controller != nil && *owner.Controller && k.makes(schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind())
+		return owner.Controller != nil && *owner.Controller && k.producesPods(schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind())
 	})
 }

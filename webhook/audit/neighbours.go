@@ -12,8 +12,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// meet notes a Pod that bears tags: others may require to be with it, or without.
-func meet(s *state.State, pod *Pod) error {
+// recordTaggedPod adds a Pod to the State if it has binary affinity tags, because other Pods may
+// require or forbid it as a neighbour.
+func recordTaggedPod(s *state.State, pod *Pod) error {
 	var tags map[string]string
 	for key, value := range pod.Metadata.Labels {
 		if !strings.HasPrefix(key, binaryaffinity.TagPrefix) {
@@ -33,15 +34,15 @@ func meet(s *state.State, pod *Pod) error {
 	return s.Set(state.Pod, placed)
 }
 
-// requires says whether the Pod could come back only beside, or away from, others. A value
-// that cannot be read is told of at once.
-func (p *Pod) requires() bool {
+// requiresNeighbours reports whether the Pod has a required binary affinity. It returns false for an
+// invalid value, which can be reported without knowing any other Pod.
+func (p *Pod) requiresNeighbours() bool {
 	parsed, errs := binaryaffinity.Of(p.Metadata.Annotations, nil)
 	return len(errs) == 0 && parsed.Value.Requires()
 }
 
-// creator is who made the Pod, as far as it shows. The mirror of a static Pod is owned by its
-// node.
+// creator returns what the Pod itself reveals about its creator. A mirror Pod is owned by its Node
+// and was created by a kubelet.
 func (p *Pod) creator() review.Creator {
 	_, mirror := p.Metadata.Annotations[lineage.AnnotationMirrorPod]
 	for _, owner := range p.Metadata.OwnerReferences {

@@ -11,47 +11,47 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Once begins reviews that read each object at most once in the life of the program:
-// an audit is of one time, and its denials rest on what was read since it began, so a
-// second read would only be slower. The server, which remembers from before, reads
-// again instead.
+// Once returns a review.Begin that caches owner reads for its lifetime, including the reads that a
+// review wants live. An audit describes one point in time, and everything in its cache was read
+// after it began, so a second read would only be slower. Admission differs: its cache can be older
+// than the request, so it reads again before it denies.
 func Once(reader *cluster.Reader, listed *Owners) review.Begin {
-	known, err := lru.New[lineage.Ref, answer](mostAnswers)
+	cache, err := lru.New[lineage.Ref, readResult](maxCachedReads)
 	if err != nil {
 		panic(err) // the size is positive: cannot happen
 	}
-	return func(namespace string) review.Reads { return once{reader.Begin(namespace), listed, known} }
+	return func(namespace string) review.Reads { return cachedReads{reader.Begin(namespace), listed, cache} }
 }
 
-type once struct {
+type cachedReads struct {
 	reads  *cluster.Reads
 	listed *Owners
-	known  *lru.Cache[lineage.Ref, answer]
+	cache  *lru.Cache[lineage.Ref, readResult]
 }
 
-func (o once) Live() lineage.Getter { return o }
+func (c cachedReads) Live() lineage.Getter { return c }
 
-// Get remembers what memory does not: releases that were not listed, and what is not
-// there. What is there is remembered by the reader itself, within its bounds.
-func (o once) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
-	if found, ok := o.listed.Owner(ref); ok {
+// Get returns a listed or cached owner, or reads it. It caches only what the underlying reader does
+// not: objects referenced without a UID, such as releases, and errors that will not go away.
+func (c cachedReads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
+	if found, ok := c.listed.Owner(ref); ok {
 		return found, nil
 	}
-	if found, ok := o.known.Get(ref); ok {
+	if found, ok := c.cache.Get(ref); ok {
 		return found.object, found.err
 	}
-	object, err := o.reads.Get(ctx, ref)
-	lasting := errors.Is(err, lineage.ErrNotFound) || errors.Is(err, lineage.ErrForbidden) || errors.Is(err, lineage.ErrNoKind)
-	if lasting || err == nil && ref.UID == "" {
-		o.known.Add(ref, answer{object, err})
+	object, err := c.reads.Get(ctx, ref)
+	permanent := errors.Is(err, lineage.ErrNotFound) || errors.Is(err, lineage.ErrForbidden) || errors.Is(err, lineage.ErrNoKind)
+	if permanent || err == nil && ref.UID == "" {
+		c.cache.Add(ref, readResult{object, err})
 	}
 	return object, err
 }
 
-type answer struct {
+type readResult struct {
 	object *lineage.Object
 	err    error
 }
 
-// mostAnswers are kept: who writes labels could have them grow.
-const mostAnswers = 16384
+// maxCachedReads bounds the cache, because a tenant can cause any number of lookups through labels.
+const maxCachedReads = 16384

@@ -12,13 +12,13 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// open are the policies of a State in which no Tenant has a say. A Tenant only takes away: what
-// is refused here is refused whatever it says, and who has rights in its namespace alone may
-// not read it.
-type open struct{ state.Fixed }
+// tenantlessPolicies serves the policies of a State without its Tenants. It is used when the caller
+// may not read Tenants, as is usual with RBAC permissions in a single namespace. A Tenant only adds
+// restrictions, so whatever these policies deny is also denied with Tenants.
+type tenantlessPolicies struct{ state.Fixed }
 
-// Current is that of the State, without the Tenants on the path to the namespace.
-func (o open) Current(_ context.Context, namespace string) (*policy.Snapshot, error) {
+// Current returns the State's policy without the Tenants that apply to the namespace.
+func (o tenantlessPolicies) Current(_ context.Context, namespace string) (*policy.Snapshot, error) {
 	if missing := o.Unread(namespace, state.AffinityClass, state.Namespace); missing != nil {
 		return nil, missing
 	}
@@ -35,13 +35,14 @@ func (o open) Current(_ context.Context, namespace string) (*policy.Snapshot, er
 	return known, nil
 }
 
-// Live is Current.
-func (o open) Live(ctx context.Context, namespace string, _ []string) (*policy.Snapshot, error) {
+// Live is the same as Current.
+func (o tenantlessPolicies) Live(ctx context.Context, namespace string, _ []string) (*policy.Snapshot, error) {
 	return o.Current(ctx, namespace)
 }
 
-// LackTenants records as unread the Tenants of the namespaces that are tenants', where there is
-// no object of theirs at all. What it gives does the same for one of which the name alone is known.
+// LackTenants handles input files that contain no Tenant at all: it marks Tenants as unread for each
+// tenant namespace in the State. The returned function does the same for a namespace that is known
+// only by name.
 func LackTenants(s *state.State) (named func(namespace string)) {
 	kind := s.Options().Tenants.Kind()
 	if s.Held(kind.GroupKind()) > 0 {
@@ -60,7 +61,7 @@ func LackTenants(s *state.State) (named func(namespace string)) {
 	}
 }
 
-// OfTenant says whether a namespace is a tenant's, or by its name may be.
+// OfTenant reports whether a namespace is labelled or named like a tenant's namespace.
 func OfTenant(namespace *corev1.Namespace) bool {
 	return namespace.Labels[policy.TenantLabel] == "true" || tenantv1.Path(namespace.Name) != nil
 }
@@ -69,37 +70,39 @@ func unreadTenants(s *state.State, namespace string) *state.Unread {
 	return s.Unread(namespace, s.Options().Tenants.Kind().GroupKind())
 }
 
-// WithoutTenants is the Evaluator in which they have no say.
-func (d *Evaluator) WithoutTenants() *Evaluator { return d.open }
+// WithoutTenants returns an Evaluator that ignores Tenants.
+func (e *Evaluator) WithoutTenants() *Evaluator { return e.tenantless }
 
-// Reviewer is whom the Evaluator asks.
-func (d *Evaluator) Reviewer() *review.Reviewer { return d.reviewer }
+// Reviewer returns the underlying Reviewer.
+func (e *Evaluator) Reviewer() *review.Reviewer { return e.reviewer }
 
-// Able is who can judge in a namespace: where Tenants could not be read, one with whom they have
-// no say.
-func (d *Evaluator) Able(namespace string) *review.Reviewer {
-	if d.open != nil && unreadTenants(d.state, namespace) != nil {
-		return d.open.reviewer
+// Able returns a Reviewer that can evaluate objects in the namespace. If the namespace's Tenants
+// could not be read, the Reviewer ignores Tenants.
+func (e *Evaluator) Able(namespace string) *review.Reviewer {
+	if e.tenantless != nil && unreadTenants(e.state, namespace) != nil {
+		return e.tenantless.reviewer
 	}
-	return d.reviewer
+	return e.reviewer
 }
 
-// Told is the verdict, also where Tenants could not be read.
-func (d *Evaluator) Told(namespace string, ask func(*review.Reviewer) review.Verdict) review.Verdict {
-	if v, unread := d.despite(namespace, func(open *Evaluator) review.Verdict { return ask(open.reviewer) }); unread {
+// Told calls ask with a suitable Reviewer and returns its verdict. If the namespace's Tenants could
+// not be read, a verdict that admits the object becomes Unknown.
+func (e *Evaluator) Told(namespace string, ask func(*review.Reviewer) review.Verdict) review.Verdict {
+	if v, unread := e.verdictWithoutTenants(namespace, func(tenantless *Evaluator) review.Verdict { return ask(tenantless.reviewer) }); unread {
 		return v
 	}
-	return ask(d.reviewer)
+	return ask(e.reviewer)
 }
 
-// despite is the verdict where Tenants could not be read: what is refused without them, else
-// that it could not be told. False where they were read.
-func (d *Evaluator) despite(namespace string, ask func(*Evaluator) review.Verdict) (review.Verdict, bool) {
-	missing := unreadTenants(d.state, namespace)
-	if d.open == nil || missing == nil || d.state.Unread(namespace, state.AffinityClass, state.Namespace) != nil {
+// verdictWithoutTenants handles a namespace whose Tenants could not be read. It evaluates without
+// them, keeps a denial, and turns an admission into Unknown. It returns false if the Tenants were
+// read, or if classes or namespaces are unread too.
+func (e *Evaluator) verdictWithoutTenants(namespace string, ask func(*Evaluator) review.Verdict) (review.Verdict, bool) {
+	missing := unreadTenants(e.state, namespace)
+	if e.tenantless == nil || missing == nil || e.state.Unread(namespace, state.AffinityClass, state.Namespace) != nil {
 		return review.Verdict{}, false
 	}
-	v := ask(d.open)
+	v := ask(e.tenantless)
 	if v.Admits() {
 		v.Kind, v.Reason = review.Unknown, review.ClassUnreadable
 		v.Message = "it passes every other check, but its tenant may deny it: " + missing.Error()

@@ -9,34 +9,35 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// mend finds out whether what made refused Pods would make others by now: then these are still
-// to be replaced, and nothing keeps their successors away.
-func (a *Audit) mend(ctx context.Context, d *manifest.Document) {
-	of := owner{d.Object.GroupKind, d.Object.Namespace, d.Object.Name}
-	if !a.down[of] {
+// checkTemplateFixed records whether a workload with denied Pods now has a template that would be
+// admitted. If so, those Pods are merely outdated and nothing blocks their replacements.
+func (a *Audit) checkTemplateFixed(ctx context.Context, d *manifest.Document) {
+	of := ownerKey{d.Object.GroupKind, d.Object.Namespace, d.Object.Name}
+	if !a.deniedOwners[of] {
 		return
 	}
-	requests, err := a.decision.Requests(d)
-	a.mended[of] = err == nil && len(requests) > 0 && !slices.ContainsFunc(requests, func(r *review.Request) bool {
-		v := a.decision.Verdict(ctx, r)
+	requests, err := a.evaluator.Requests(d)
+	a.fixedOwners[of] = err == nil && len(requests) > 0 && !slices.ContainsFunc(requests, func(r *review.Request) bool {
+		v := a.evaluator.Verdict(ctx, r)
 		return !v.Admits()
 	})
 }
 
-// outdate takes such Pods from what is listed, unless they stand outside their class, or have no
-// node and may still go there.
-func (a *Audit) outdate() {
+// dropOutdatedFindings counts the outdated Pods as allowed and removes their findings. It keeps the
+// finding for a Pod that runs outside its class. It leaves an unscheduled Pod denied, because that
+// Pod can still be scheduled outside its class.
+func (a *Audit) dropOutdatedFindings() {
 	count := 0
 	for _, group := range a.groups {
 		for i := range group.Findings {
 			f := &group.Findings[i]
-			if !a.mended[f.of] || f.Node == "" || f.Verdict != review.Denied || f.Reason != review.ContractBroken && f.Reason != review.FenceBroken {
+			if !a.fixedOwners[f.owner] || f.Node == "" || f.Verdict != review.Denied || f.Reason != review.ContractBroken && f.Reason != review.FenceBroken {
 				continue
 			}
 			f.Verdict, f.Reason, f.Code, f.Message, f.Violations = review.Allowed, review.ContractKept, 0, "", f.Violations[:0]
 			count++
 		}
-		group.Findings = slices.DeleteFunc(group.Findings, func(f Finding) bool { return a.mended[f.of] && f.Message == "" && !f.Outside })
+		group.Findings = slices.DeleteFunc(group.Findings, func(f Finding) bool { return a.fixedOwners[f.owner] && f.Message == "" && !f.Outside })
 	}
 	if count > 0 {
 		a.summary.Denied, a.summary.Allowed = a.summary.Denied-count, a.summary.Allowed+count

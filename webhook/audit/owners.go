@@ -17,46 +17,45 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Owners are the built-in workloads that were listed at once: nearly every Pod has one,
-// and a list of many costs as much as a read of one. Of each only what a walk reads is
-// kept.
+// Owners holds workloads that were listed in advance. Nearly every Pod is owned by one, and one list
+// request costs about as much as one get. Only the fields that the owner walk needs are kept.
 type Owners struct {
-	known map[owner]*lineage.Object
-	part  bool // not all were listed
+	known   map[ownerKey]*lineage.Object
+	partial bool // some owners were not listed
 }
 
-type owner struct {
+type ownerKey struct {
 	schema.GroupKind
 	namespace, name string
 }
 
-const mostOwners = 200_000 // kept, of some 400 bytes each; others are read as they come
+const maxOwners = 200_000 // about 400 bytes each; further owners are read on demand
 
-var errEnough = errors.New("owner limit reached")
+var errOwnerLimit = errors.New("owner limit affected")
 
-// ListOwners lists those of a namespace, or of all when it is empty. A kind that the user may
-// not list is left out: its objects are read one by one, where that is allowed.
+// ListOwners lists the workloads in a namespace, or in all namespaces if it is empty. It skips kinds
+// that the user may not list; those owners are read one at a time later, if that is allowed.
 func ListOwners(ctx context.Context, c feed.Cluster, namespace string) (*Owners, error) {
-	o := &Owners{known: map[owner]*lineage.Object{}}
+	o := &Owners{known: map[ownerKey]*lineage.Object{}}
 	for _, of := range workload.Operators().Kinds() {
-		o.mirrored(c.Mirror, of, namespace)
+		o.addFromCache(c.Mirror, of, namespace)
 	}
 	for _, each := range workload.BuiltIn() {
 		of := each.GroupKind()
 		if of.Kind == "ReplicationController" {
 			continue // too rare to be worth a list
 		}
-		if o.mirrored(c.Mirror, of, namespace) {
+		if o.addFromCache(c.Mirror, of, namespace) {
 			continue
 		}
-		err := c.Each(ctx, feed.Metadata(of.WithVersion("v1")), func(object client.Object) error { return o.keep(of, object) }, client.InNamespace(namespace))
+		err := c.Each(ctx, feed.Metadata(of.WithVersion("v1")), func(object client.Object) error { return o.addListed(of, object) }, client.InNamespace(namespace))
 		switch {
 		case meta.IsNoMatchError(err):
-		case errors.Is(err, errEnough):
-			o.part = true
+		case errors.Is(err, errOwnerLimit):
+			o.partial = true
 			return o, nil
 		case apierrors.IsForbidden(err):
-			o.part = true
+			o.partial = true
 		case err != nil:
 			return nil, fmt.Errorf("list %s: %w", each.Plural, err)
 		}
@@ -64,34 +63,35 @@ func ListOwners(ctx context.Context, c feed.Cluster, namespace string) (*Owners,
 	return o, nil
 }
 
-// mirrored takes those of a kind from a Mirror that reduces to Templates; false where it has none.
-func (o *Owners) mirrored(mirror *feed.ObjectCache, of schema.GroupKind, namespace string) bool {
-	all, followed := mirror.List(of, namespace)
+// addFromCache adds the owners of one kind from an ObjectCache that stores them as Templates. It
+// returns false if the cache does not watch the kind.
+func (o *Owners) addFromCache(mirror *feed.ObjectCache, of schema.GroupKind, namespace string) bool {
+	all, watched := mirror.List(of, namespace)
 	for _, held := range all {
 		if t, ok := held.Reduced.(*Templates); ok {
-			o.known[owner{of, t.Owner.Object.Namespace, t.Owner.Object.Name}] = t.Owner.Object
+			o.known[ownerKey{of, t.Owner.Object.Namespace, t.Owner.Object.Name}] = t.Owner.Object
 		}
 	}
-	return followed
+	return watched
 }
 
-func (o *Owners) keep(of schema.GroupKind, object client.Object) error {
+func (o *Owners) addListed(of schema.GroupKind, object client.Object) error {
 	found, ok := object.(*metav1.PartialObjectMetadata)
 	if !ok {
 		return fmt.Errorf("list %ss: unexpected type %T", of.Kind, object)
 	}
-	if len(o.known) == mostOwners {
-		return errEnough
+	if len(o.known) == maxOwners {
+		return errOwnerLimit
 	}
 	kept := lineage.FromMeta(of, found)
 	kept.Annotations, kept.Labels = nil, lineage.FluxLabels(found.Labels)
-	o.known[owner{of, kept.Namespace, kept.Name}] = kept
+	o.known[ownerKey{of, kept.Namespace, kept.Name}] = kept
 	return nil
 }
 
-// alone says whether there may be one of the kind that nothing controls.
-func (o *Owners) alone(kind schema.GroupKind) bool {
-	if o == nil || o.part {
+// mayHaveStandalone reports whether an object of the kind without a controller may exist.
+func (o *Owners) mayHaveStandalone(kind schema.GroupKind) bool {
+	if o == nil || o.partial {
 		return true
 	}
 	for of, object := range o.known {
@@ -102,9 +102,9 @@ func (o *Owners) alone(kind schema.GroupKind) bool {
 	return false
 }
 
-// Owner gives the very object that a reference names; false for one that was not listed,
-// or is another by its uid.
+// Owner returns the object that ref names. It returns false if the object was not listed or has a
+// different UID.
 func (o *Owners) Owner(ref lineage.Ref) (*lineage.Object, bool) {
-	found, ok := o.known[owner{ref.GroupKind, ref.Namespace, ref.Name}]
+	found, ok := o.known[ownerKey{ref.GroupKind, ref.Namespace, ref.Name}]
 	return found, ok && ref.UID != "" && found.UID == ref.UID
 }

@@ -17,12 +17,12 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Pod is what is judged of a Pod, and where it is.
+// Pod holds the fields of a Pod that a review needs, and its namespace and node.
 type Pod struct {
 	review.Pod
 	Namespace, Node string
-	Ends            time.Time // when it is to be gone; zero unless it is being deleted
-	unread          error     // why no more is known of it than who and where it is
+	Ends            time.Time // the deletionTimestamp; zero unless the Pod is being deleted
+	unread          error     // set if only the name, namespace and node could be decoded
 }
 
 type podItem struct {
@@ -40,9 +40,9 @@ type podItem struct {
 	} `json:"status"`
 }
 
-// ending says that a Pod is gone any moment now. Whoever deletes it says when, may say a year, and
-// may keep it beyond that by a finalizer.
-func (p *Pod) ending(now time.Time) bool {
+// endsSoon reports whether the Pod's deletion time is within ten minutes of now. Being deleted is
+// not enough, because a user can choose a grace period of a year or keep the Pod with a finalizer.
+func (p *Pod) endsSoon(now time.Time) bool {
 	return !p.Ends.IsZero() && p.Ends.Sub(now).Abs() <= 10*time.Minute
 }
 
@@ -50,7 +50,8 @@ func (i *podItem) pod() Pod {
 	return Pod{Pod: review.Pod{Metadata: i.Metadata.Metadata, Spec: i.Spec.Spec}, Namespace: i.Metadata.Namespace, Node: i.Spec.NodeName, Ends: i.Metadata.DeletionTimestamp}
 }
 
-// readPod reads one in JSON, and whether it has finished. One that no review would read is unread.
+// readPod decodes a Pod from JSON and reports whether it has finished. A Pod that admission could
+// not decode either is returned with its unread field set.
 func readPod(text []byte) (Pod, bool, error) {
 	var item podItem
 	unread := bounded.Unmarshal(text, &item, 0)
@@ -68,10 +69,11 @@ func readPod(text []byte) (Pod, bool, error) {
 	return pod, false, err
 }
 
-// weight is about what a Pod takes in memory with its verdict, in bytes: 4 KiB for a common one.
-func weight(pod *review.Pod) int {
+// estimateSize returns the approximate memory use of a Pod and its verdict in bytes. A typical Pod
+// takes 4 KiB.
+func estimateSize(pod *review.Pod) int {
 	const each, value = 1 << 10, 96
-	text, _ := json.Marshal(pod) // it was read of JSON
+	text, _ := json.Marshal(pod) // cannot fail: the Pod was decoded from JSON
 	return each + len(text) + value*bounded.Values(text)
 }
 
@@ -79,8 +81,8 @@ func finished(phase corev1.PodPhase) bool {
 	return phase == corev1.PodSucceeded || phase == corev1.PodFailed
 }
 
-// podOf is what an Impact judges of a Pod that is decoded, with which it shares what it can.
-func podOf(whole *corev1.Pod) Pod {
+// podFromObject converts a decoded Pod for an Impact. The result shares maps and slices with it.
+func podFromObject(whole *corev1.Pod) Pod {
 	pod := Pod{Namespace: whole.Namespace, Node: whole.Spec.NodeName}
 	pod.Metadata = review.Metadata{Name: whole.Name, GenerateName: whole.GenerateName, UID: whole.UID,
 		Labels: whole.Labels, Annotations: review.RelevantAnnotations(whole.Annotations), OwnerReferences: whole.OwnerReferences}
@@ -95,8 +97,8 @@ func podOf(whole *corev1.Pod) Pod {
 	return pod
 }
 
-// Pods visits those of a namespace that have not finished, or of all namespaces when it is empty.
-// Nothing is decoded that is not judged.
+// Pods calls visit for each unfinished Pod in a namespace, or in all namespaces if it is empty. It
+// decodes only the fields that a review needs.
 func Pods(ctx context.Context, config *rest.Config, namespace string, visit func(Pod) error) error {
 	pods := feed.Resource{GroupVersionKind: state.Pod.WithVersion("v1"), Resource: "pods"}
 	_, err := feed.Items(ctx, config, pods, namespace, func(text []byte) error {

@@ -15,16 +15,19 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// mostResults are told in one report, which has to fit into etcd; its summary counts all.
-const mostResults = 500
+// maxResults limits the results in one PolicyReport so that it fits in etcd. The summary still
+// counts all of them.
+const maxResults = 500
 
-// PolicyReports is what was found, as objects of a name that are from a source: one for each
-// namespace that was read, so that one of before does not outlive what it tells of. What passed
-// is not in them, so how much did is not said; that something was not read is an error in it.
-// They are for the people of these namespaces: the Report is redacted.
+// PolicyReports converts the Report into PolicyReports with the given name and source. It returns
+// one for every namespace that was read, even without findings, so that stale results are
+// overwritten. Passing Pods are neither listed nor counted. Incomplete input appears as an error
+// result.
+//
+// The users of a namespace can read its PolicyReport, so this method first redacts r in place.
 func (r *Report) PolicyReports(name, source string, now time.Time) []*policyreport.Report {
 	r.redact()
-	reports, read := []*policyreport.Report{}, r.read()
+	reports, read := []*policyreport.Report{}, r.coveredNamespaces()
 	result := policyreport.Result{Source: source, Policy: "affinity", Scored: true, Timestamp: policyreport.Timestamp{Seconds: now.Unix()}}
 	for _, namespace := range read {
 		report := &policyreport.Report{Metadata: policyreport.Metadata{Name: name, Namespace: namespace}, Summary: map[string]int{"fail": 0, "warn": 0, "error": 0}, Results: []policyreport.Result{}}
@@ -43,8 +46,8 @@ func (r *Report) PolicyReports(name, source string, now time.Time) []*policyrepo
 	return reports
 }
 
-// read are the namespaces that were read, sorted, and those of what was found.
-func (r *Report) read() []string {
+// coveredNamespaces returns the sorted namespaces that were read or have findings.
+func (r *Report) coveredNamespaces() []string {
 	names := slices.Clone(r.Namespaces)
 	if r.Namespace != "" {
 		names = []string{r.Namespace}
@@ -56,7 +59,7 @@ func (r *Report) read() []string {
 	return slices.Compact(names)
 }
 
-// tell adds what is wrong with a release: its Pods, those that it lacks, and itself.
+// addReleaseResults adds the results for a release's Pods, its missing Pods and the release itself.
 func addReleaseResults(r *policyreport.Report, release *Release, result policyreport.Result) {
 	result.Policy = cmp.Or(release.Class, result.Policy)
 	for i := range release.Findings {
@@ -97,7 +100,7 @@ func resultOf(verdict review.Kind) string {
 	return "fail"
 }
 
-// add is told of an object of the release's namespace; version and node may be empty.
+// addResult adds a result for an object in the release's namespace. version and node may be empty.
 func addResult(r *policyreport.Report, release *Release, result policyreport.Result, version, kind, name, node string) {
 	result.Resources = []policyreport.Resource{{
 		TypeMeta: metav1.TypeMeta{APIVersion: version, Kind: kind},
@@ -106,7 +109,7 @@ func addResult(r *policyreport.Report, release *Release, result policyreport.Res
 	result.Properties = map[string]string{"release": release.Release, "node": node}
 	maps.DeleteFunc(result.Properties, func(_, value string) bool { return value == "" })
 	r.Summary[result.Result]++
-	if len(r.Results) < mostResults {
+	if len(r.Results) < maxResults {
 		result.Message = bounded.Shorten(result.Message, 1024)
 		r.Results = append(r.Results, result)
 	}

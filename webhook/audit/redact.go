@@ -6,11 +6,11 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// redact leaves what the people of a namespace may be told. Why something could not be
-// told names accounts, and has the words of a read that was made with the rights of who audits. A release
-// of another namespace may be one above that which deploys here.
+// redact removes what the users of a namespace must not see. The message of an Unknown verdict can
+// name accounts or quote an error from a read made with the auditor's permissions. A release in
+// another namespace can be a parent of the release that deploys here, so its name is removed too.
 func (r *Report) redact() {
-	const untold = "run affinityctl why for details"
+	const redactedMessage = "run affinityctl why for details"
 	for n := range r.Releases {
 		release := &r.Releases[n]
 		if !strings.HasPrefix(release.Release, release.Namespace+"/") {
@@ -18,12 +18,12 @@ func (r *Report) redact() {
 		}
 		for i := range release.Findings {
 			if f := &release.Findings[i]; f.Verdict == review.Unknown {
-				f.Message = untold
+				f.Message = redactedMessage
 			}
 		}
 		for i := range release.Workloads {
 			if w := &release.Workloads[i]; w.Verdict == review.Unknown {
-				w.Message = untold
+				w.Message = redactedMessage
 			}
 		}
 	}

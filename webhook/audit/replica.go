@@ -19,43 +19,45 @@ import (
 	"github.com/cozystack/affinityclass/lineage/cluster"
 )
 
-// Replica audits for a replica of the server: by the State that it keeps, with namespaces and
-// nodes whole, and by lists of what runs. It is safe for concurrent use.
+// Replica runs audits and impact previews inside the server. It takes policy from the server's
+// State, which must keep complete namespaces and nodes, and lists Pods and workloads from the API
+// server. It is safe for concurrent use.
 type Replica struct {
 	State  *state.State
-	Synced func() bool // whether the State has all that it follows
+	Synced func() bool // reports whether the State's watches have synced
 	Mapper meta.RESTMapper
 	Config *rest.Config
-	// Lineage is not the reader of reviews: their turns are not to be taken.
+	// Lineage must not be the Reader that admission uses, or audits would consume its rate limits.
 	Lineage *cluster.Reader
 
-	foretelling atomic.Bool
+	previewRunning atomic.Bool
 }
 
 var errUnsynced = errors.New("the server's cache has not synced yet")
 
-// What one namespace may cost an audit, and a dry run in all: tenants write what is judged.
+// Tenants control how many Pods there are and how large they are, so the work is bounded.
 const (
-	mostHeld = 48 << 20 // bytes of Pods, by their weight: more than 10,000 common ones
-	patience = 30 * time.Second
+	maxPodBytes      = 48 << 20 // per audited namespace and per preview; over 10,000 typical Pods
+	namespaceTimeout = 30 * time.Second
 )
 
-// decision asks a fork of the State.
-func (r *Replica) decision(known *state.State) *Evaluator {
+// newEvaluator returns an Evaluator for a fork of the State.
+func (r *Replica) newEvaluator(known *state.State) *Evaluator {
 	options := Options{Now: time.Now(), Running: true, serverCredentials: true}
 	options.Deployers = state.Fixed{State: known}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: known}}
 	return NewEvaluator(known, Once(r.Lineage, &Owners{}), KnownKinds(), options)
 }
 
-// PolicyReports audits each governed namespace by itself and in its own mode, so that nothing in one
-// can spoil the report of another. take is given each report, and what could not be read for it; the
-// report then says that there is such a thing. The error says that not all namespaces had their turn.
+// PolicyReports audits each governed namespace separately and in its own mode, so that one namespace
+// cannot spoil the report of another. It calls take with each report and with the error, if any,
+// that made the report incomplete. An incomplete report also contains an error result. PolicyReports
+// itself returns an error if some namespaces may not have been audited.
 func (r *Replica) PolicyReports(ctx context.Context, take func(*policyreport.Report, error)) error {
 	if !r.Synced() {
 		return errUnsynced
 	}
-	operated, undiscovered := feed.Served(r.Mapper, workload.Operators().Kinds()...)
+	operatorResources, discoveryErr := feed.Served(r.Mapper, workload.Operators().Kinds()...)
 	known, forked := r.State.Fork(), time.Now()
 	for namespace := range known.Policy().Governed() {
 		if ctx.Err() != nil {
@@ -64,8 +66,8 @@ func (r *Replica) PolicyReports(ctx context.Context, take func(*policyreport.Rep
 		if time.Since(forked) > time.Second {
 			known, forked = r.State.Fork(), time.Now()
 		}
-		report, err := r.audit(ctx, known, operated, namespace)
-		if err = cmp.Or(err, undiscovered); err != nil {
+		report, err := r.auditNamespace(ctx, known, operatorResources, namespace)
+		if err = cmp.Or(err, discoveryErr); err != nil {
 			report.Summary.unread, err = []string{namespace}, fmt.Errorf("namespace %s: %w", namespace, err)
 		}
 		take(report.PolicyReports(policyreport.Name, policyreport.Name, time.Now())[0], err)
@@ -73,15 +75,15 @@ func (r *Replica) PolicyReports(ctx context.Context, take func(*policyreport.Rep
 	return ctx.Err()
 }
 
-// audit gives what was found, also where not all could be read.
-func (r *Replica) audit(ctx context.Context, known *state.State, operated []feed.Resource, namespace string) (*Report, error) {
-	ctx, stop := context.WithTimeout(ctx, patience)
+// auditNamespace audits one namespace. On error it also returns the partial report.
+func (r *Replica) auditNamespace(ctx context.Context, known *state.State, operatorResources []feed.Resource, namespace string) (*Report, error) {
+	ctx, stop := context.WithTimeout(ctx, namespaceTimeout)
 	defer stop()
-	a := New(r.decision(known), known)
-	a.most = mostHeld
-	report, err := a.Run(ctx, r.Config, operated, namespace, func(int) {})
+	a := New(r.newEvaluator(known), known)
+	a.maxBytes = maxPodBytes
+	report, err := a.Run(ctx, r.Config, operatorResources, namespace, func(int) {})
 	if err != nil {
-		return a.report(namespace), err
+		return a.buildReport(namespace), err
 	}
 	if report.Summary.Unread() {
 		err = errors.New(bounded.JoinTruncated(report.Notes, Shown, len(report.Notes)))

@@ -22,11 +22,11 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// world has two tenants who may use node in, and not node out.
-const world = `
+// twoTenants defines two tenants that may use the node "in" but not the node "out".
+const twoTenants = `
 {apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: c}, spec: {nodeSelector: {pool: c}}}
 ---
-{apiVersion: cozystack.io/v1alpha1, kind: AffinityExemption, metadata: {name: e}, spec: {usernames: [jane], reason: r, podSelector: {matchLabels: {spared: "yes"}}}}
+{apiVersion: cozystack.io/v1alpha1, kind: AffinityExemption, metadata: {name: e}, spec: {usernames: [jane], reason: r, podSelector: {matchLabels: {exempt: "yes"}}}}
 ---
 {apiVersion: v1, kind: Node, metadata: {name: in, labels: {pool: c}}}
 ---
@@ -45,19 +45,20 @@ func pod(namespace, node, metadata string) string {
 	return fmt.Sprintf(`{"metadata":{"name":"p","namespace":%q%s},"spec":{"nodeName":%q}}`, namespace, metadata, node)
 }
 
-// replica has an API server that lists objects of a resource in tenant-a to the letter, as the played
-// one would not, and a Pod of tenant-b that is outside. Whatever else it is asked calls other.
-func replica(t *testing.T, mode, resource, objects string, other func()) *audit.Replica {
+// newReplica returns a Replica backed by a stand-in API server. The stand-in lists objects verbatim
+// as the given resource in tenant-a, so they may be malformed. It also lists one tenant-b Pod that
+// runs outside its fence. Any request other than a list calls other and fails.
+func newReplica(t *testing.T, mode, resource, objects string, other func()) *audit.Replica {
 	t.Helper()
 	s := state.New(state.Options{Whole: []schema.GroupKind{state.Node, state.Namespace}})
-	if err := (files.Source{Stdin: strings.NewReader(fmt.Sprintf(world, mode))}).Each([]string{"-"}, files.NewLoader(s).Add); err != nil {
+	if err := (files.Source{Stdin: strings.NewReader(fmt.Sprintf(twoTenants, mode))}).Each([]string{"-"}, files.NewLoader(s).Add); err != nil {
 		t.Fatal(err)
 	}
 	lists := map[string]string{"tenant-a/" + resource: objects, "tenant-b/pods": pod("tenant-b", "out", ""), "v1/pods": objects + "," + pod("tenant-b", "out", "")}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !r.URL.Query().Has("limit") {
 			other()
-			http.Error(w, "away", http.StatusServiceUnavailable)
+			http.Error(w, "unavailable", http.StatusServiceUnavailable)
 			return
 		}
 		fmt.Fprintf(w, `{"items":[%s]}`, lists[path.Base(path.Dir(r.URL.Path))+"/"+path.Base(r.URL.Path)])
@@ -74,71 +75,71 @@ func replica(t *testing.T, mode, resource, objects string, other func()) *audit.
 	return &audit.Replica{State: s, Synced: func() bool { return true }, Mapper: mapper, Config: config, Lineage: reader}
 }
 
-func many(count int, text string) string { return strings.Repeat(text+",", count-1) + text }
+func repeatJSON(count int, text string) string { return strings.Repeat(text+",", count-1) + text }
 
-func tolerant(tolerations int) string {
-	return `{"metadata":{"name":"p","namespace":"tenant-a"},"spec":{"nodeSelector":{"pool":"c"},"tolerations":[` + many(tolerations, "{}") + `]}}`
+func podWithTolerations(tolerations int) string {
+	return `{"metadata":{"name":"p","namespace":"tenant-a"},"spec":{"nodeSelector":{"pool":"c"},"tolerations":[` + repeatJSON(tolerations, "{}") + `]}}`
 }
 
-func ending(in time.Duration) string {
+func deletedIn(in time.Duration) string {
 	return `,"deletionGracePeriodSeconds":30,"deletionTimestamp":"` + time.Now().Add(in).Format(time.RFC3339) + `"`
 }
 
 const owned = `,"ownerReferences":[{"apiVersion":"apps/v1","kind":"ReplicaSet","name":"s","uid":"u"}]`
 
-func TestWhatATenantWritesShowsInItsOwnReportAlone(t *testing.T) {
-	const spared, named = `,"labels":{"spared":"yes"}`, `{"metadata":{"name":"x","namespace":"tenant-a"},`
+func TestPolicyReports_TenantInputAffectsOnlyItsOwnReport(t *testing.T) {
+	const exemptLabel, named = `,"labels":{"exempt":"yes"}`, `{"metadata":{"name":"x","namespace":"tenant-a"},`
 	for _, tt := range []struct{ name, mode, resource, objects, want string }{
-		{"a Pod that ends soon", "deny", "pods", pod("tenant-a", "out", ending(time.Minute)), ""},
-		{"a Pod that is kept long after its end", "deny", "pods", pod("tenant-a", "out", ending(-time.Hour)), "fail FenceBroken"},
-		{"a Pod that has a year to end", "deny", "pods", pod("tenant-a", "out", ending(365*24*time.Hour)), "fail FenceBroken"},
+		{"a Pod that ends soon", "deny", "pods", pod("tenant-a", "out", deletedIn(time.Minute)), ""},
+		{"a Pod long past its deletion time", "deny", "pods", pod("tenant-a", "out", deletedIn(-time.Hour)), "fail FenceBroken"},
+		{"a Pod with a year of grace period", "deny", "pods", pod("tenant-a", "out", deletedIn(365*24*time.Hour)), "fail FenceBroken"},
 		{"an owner that cannot be read, inside", "deny", "pods", pod("tenant-a", "in", owned), "error OwnerUnreadable"},
 		{"an owner that cannot be read, outside", "deny", "pods", pod("tenant-a", "out", owned), "fail OwnerUnreadable"},
-		{"exempt in warn", "warn", "pods", pod("tenant-a", "in", spared), ""},
-		{"exempt in audit", "audit", "pods", pod("tenant-a", "in", spared), ""},
-		{"exempt and outside", "deny", "pods", pod("tenant-a", "out", spared), "skip Exempt"},
-		{"a key twice in a Pod", "deny", "pods", pod("tenant-a", "in", `,"x":{"\ufffd":"","\ufffd":""}`), "error Unread"},
-		{"a key twice in a workload", "deny", "deployments", named + `"spec":{"template":{"x":{"\ufffd":"","\ufffd":""}}}}`, "error Unread"},
-		{"a Pod of too many elements", "deny", "pods", tolerant(20_000), "error Unread"},
-		{"too many large Pods", "deny", "pods", many(40, tolerant(16_000)), "error Unread"},
-		{"too many templates", "deny", "clickhouseinstallations", named + `"spec":{"templates":{"podTemplates":[` + many(40_000, "{}") + `]}}}`, "error Unread"},
+		{"exempt in warn", "warn", "pods", pod("tenant-a", "in", exemptLabel), ""},
+		{"exempt in audit", "audit", "pods", pod("tenant-a", "in", exemptLabel), ""},
+		{"exempt and outside", "deny", "pods", pod("tenant-a", "out", exemptLabel), "skip Exempt"},
+		{"a duplicate key in a Pod", "deny", "pods", pod("tenant-a", "in", `,"x":{"\ufffd":"","\ufffd":""}`), "error Unread"},
+		{"a duplicate key in a workload", "deny", "deployments", named + `"spec":{"template":{"x":{"\ufffd":"","\ufffd":""}}}}`, "error Unread"},
+		{"a Pod with too many elements", "deny", "pods", podWithTolerations(20_000), "error Unread"},
+		{"too many large Pods", "deny", "pods", repeatJSON(40, podWithTolerations(16_000)), "error Unread"},
+		{"too many templates", "deny", "clickhouseinstallations", named + `"spec":{"templates":{"podTemplates":[` + repeatJSON(40_000, "{}") + `]}}}`, "error Unread"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			got := map[string]string{}
-			err := replica(t, tt.mode, tt.resource, tt.objects, func() {}).PolicyReports(t.Context(), func(report *policyreport.Report, _ error) {
+			err := newReplica(t, tt.mode, tt.resource, tt.objects, func() {}).PolicyReports(t.Context(), func(report *policyreport.Report, _ error) {
 				for _, result := range report.Results {
 					got[report.Metadata.Namespace] += fmt.Sprint(result.Result, " ", result.Rule)
 				}
 			})
 			if err != nil || got["tenant-a"] != tt.want || got["tenant-b"] != "fail FenceBroken" {
-				t.Errorf("got %.200q, want %q of tenant-a: %v", got, tt.want, err)
+				t.Errorf("got %.200q, want %q for tenant-a: %v", got, tt.want, err)
 			}
 		})
 	}
 }
 
-const joined = `{"metadata":{"name":"out","labels":{"pool":"c"}}}`
+const nodeJoinsClass = `{"metadata":{"name":"out","labels":{"pool":"c"}}}`
 
-func TestADryRunTellsOfOthersBesideANamespaceThatIsTooLarge(t *testing.T) {
-	lines, err := replica(t, "deny", "pods", many(40, tolerant(16_000)), func() {}).Foretell(t.Context(), state.Node, []byte(joined), false)
+func TestForetell_OversizedNamespaceDoesNotHideOthers(t *testing.T) {
+	lines, err := newReplica(t, "deny", "pods", repeatJSON(40, podWithTolerations(16_000)), func() {}).Foretell(t.Context(), state.Node, []byte(nodeJoinsClass), false)
 	for _, want := range []string{"1 could not be evaluated", "namespace tenant-b: Denied", "namespace tenant-a was only partly evaluated"} {
 		if !strings.Contains(strings.Join(lines, "\n"), want) {
-			t.Errorf("%q lack %q: %v", lines, want, err)
+			t.Errorf("%q does not contain %q: %v", lines, want, err)
 		}
 	}
 }
 
-func TestADryRunThatRunsOutOfTimeSaysSo(t *testing.T) {
+func TestForetell_ReturnsContextError(t *testing.T) {
 	ctx, end := context.WithCancel(t.Context())
 	defer end()
-	if lines, err := replica(t, "deny", "pods", pod("tenant-a", "in", owned), end).Foretell(ctx, state.Node, []byte(joined), false); !errors.Is(err, context.Canceled) {
+	if lines, err := newReplica(t, "deny", "pods", pod("tenant-a", "in", owned), end).Foretell(ctx, state.Node, []byte(nodeJoinsClass), false); !errors.Is(err, context.Canceled) {
 		t.Errorf("%q: %v", lines, err)
 	}
 }
 
-// A release of another namespace deploys into tenant-a, and is a part of one that its people
-// know nothing of.
-func TestAReportNamesNoReleaseOfAnotherNamespace(t *testing.T) {
+// A release in tenant-b deploys into tenant-a. Its parent release must not be revealed to the users
+// of tenant-a.
+func TestPolicyReports_OmitReleasesOfOtherNamespaces(t *testing.T) {
 	const releases = `
 {apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: treasure, namespace: tenant-b}}
 ---
@@ -149,17 +150,17 @@ func TestAReportNamesNoReleaseOfAnotherNamespace(t *testing.T) {
 	of := func(namespace, name string) string {
 		return pod("tenant-a", "out", fmt.Sprintf(`,"labels":{"helm.toolkit.fluxcd.io/namespace":%q,"helm.toolkit.fluxcd.io/name":%q}`, namespace, name))
 	}
-	r := replica(t, "deny", "pods", of("tenant-b", "part")+","+of("tenant-a", "own"), func() {})
+	r := newReplica(t, "deny", "pods", of("tenant-b", "part")+","+of("tenant-a", "own"), func() {})
 	if err := (files.Source{Stdin: strings.NewReader(releases)}).Each([]string{"-"}, files.NewLoader(r.State).Add); err != nil {
 		t.Fatal(err)
 	}
-	var told string
+	var results string
 	err := r.PolicyReports(t.Context(), func(report *policyreport.Report, _ error) {
 		if report.Metadata.Namespace == "tenant-a" {
-			told = fmt.Sprint(report.Results)
+			results = fmt.Sprint(report.Results)
 		}
 	})
-	if err != nil || strings.Count(told, "FenceBroken") != 2 || !strings.Contains(told, "release:tenant-a/own") || strings.Contains(told, "treasure") {
-		t.Errorf("tenant-a is told %s: %v", told, err)
+	if err != nil || strings.Count(results, "FenceBroken") != 2 || !strings.Contains(results, "release:tenant-a/own") || strings.Contains(results, "treasure") {
+		t.Errorf("tenant-a results: %s: %v", results, err)
 	}
 }

@@ -12,13 +12,13 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Report is the answer, with its JSON.
+// Report is the result of an Audit. It is the JSON output of affinityctl audit.
 type Report struct {
 	Summary   Summary   `json:"summary"`
-	Namespace string    `json:"namespace,omitempty"` // the one that was read; empty for all
-	Releases  []Release `json:"releases"`            // with something wrong; sorted by namespace and name
+	Namespace string    `json:"namespace,omitempty"` // the namespace that was read; empty for all
+	Releases  []Release `json:"releases"`            // releases with problems, sorted by namespace and name
 	Notes     []string  `json:"notes,omitempty"`
-	// Namespaces are all that there are, sorted, where all were read.
+	// Namespaces lists all namespaces, sorted, if the audit covered the whole cluster.
 	Namespaces []string `json:"-"`
 }
 
@@ -26,38 +26,38 @@ type Report struct {
 type Summary struct {
 	Pods int `json:"pods"`
 	Verdicts
-	Outside   int `json:"outside"`   // on a node outside their class, whatever the verdict
-	Missing   int `json:"missing"`   // that a workload lacks and that would be refused; one for those to come
-	Underived int `json:"underived"` // releases, not Pods: they name a class and were not given it
+	Outside   int `json:"outside"`   // Pods on a node outside their class, whatever the verdict
+	Missing   int `json:"missing"`   // missing Pods that would be denied; future Pods count as one per template
+	Underived int `json:"underived"` // releases (not Pods) that name a class but have not received it
 
-	unread []string // namespaces of which not all could be read; "" stands for all
+	unread []string // namespaces that could not be read completely; "" means all
 }
 
-// Unread says that something could not be read, so that what was not found may be there.
+// Unread reports whether something could not be read, so that the report may be incomplete.
 func (s *Summary) Unread() bool { return len(s.unread) > 0 }
 
-// Release is a release and what is wrong with its Pods; without a name, the Pods of a
-// namespace that lead to none.
+// Release lists the problems of one release's Pods. An entry with an empty release name covers the
+// Pods of a namespace that belong to no release.
 type Release struct {
-	Namespace string      `json:"namespace"` // of the Pods
+	Namespace string      `json:"namespace"` // namespace of the Pods
 	Release   string      `json:"release"`   // namespace/name
 	Class     string      `json:"class"`
-	Mode      policy.Mode `json:"mode"` // of the namespace now; empty when it does not opt in
+	Mode      policy.Mode `json:"mode"` // current mode of the namespace; empty if it is not governed
 	Pods      int         `json:"pods"`
 	Findings  []Finding   `json:"findings"`
-	// Workloads lack Pods that would be refused.
+	// Workloads lists the workloads whose missing or future Pods would be denied.
 	Workloads []Workload `json:"workloads,omitempty"`
-	// Underived is why the release was not given the class that it names.
+	// Underived explains why the release has not received the class that it names.
 	Underived string `json:"underived,omitempty"`
 	// Lost is true if the class is missing or invalid. Deny mode then rejects the Pods of the release.
 	Lost bool `json:"lost,omitempty"`
 }
 
-// Workload is a workload that lacks Pods, and why they are refused.
+// Workload describes a workload whose missing or future Pods would be denied.
 type Workload struct {
 	Kind       string                    `json:"kind"`
 	Name       string                    `json:"name"`
-	Missing    int                       `json:"missing"` // Pods; 0 where none is now, and the next would be refused
+	Missing    int                       `json:"missing"` // number of missing Pods; 0 if only future Pods would be denied
 	Verdict    review.Kind               `json:"verdict"`
 	Reason     review.Reason             `json:"reason"`
 	Code       int32                     `json:"code"`
@@ -65,11 +65,11 @@ type Workload struct {
 	Violations []affinityclass.Violation `json:"violations"`
 }
 
-// Finding is one Pod, and what is wrong with it.
+// Finding describes the problem with one Pod.
 type Finding struct {
 	Pod        string                    `json:"pod"`
-	Controller string                    `json:"controller,omitempty"` // kind.group of what controls it
-	Node       string                    `json:"node"`                 // empty for one without
+	Controller string                    `json:"controller,omitempty"` // Kind.group of the Pod's controller
+	Node       string                    `json:"node"`                 // empty if the Pod is not scheduled
 	Verdict    review.Kind               `json:"verdict"`
 	Reason     review.Reason             `json:"reason"`
 	Code       int32                     `json:"code"`
@@ -77,12 +77,12 @@ type Finding struct {
 	Message    string                    `json:"message"`
 	Violations []affinityclass.Violation `json:"violations"`
 
-	of owner // the workload, or what else it comes from
+	owner ownerKey // the top-level owner, usually the workload
 }
 
-// report gives what was found, in order.
-func (a *Audit) report(namespace string) *Report {
-	a.outdate()
+// buildReport returns the sorted findings.
+func (a *Audit) buildReport(namespace string) *Report {
+	a.dropOutdatedFindings()
 	r := &Report{Summary: a.summary, Namespace: namespace, Releases: []Release{}, Notes: a.notes}
 	if namespace == "" {
 		for _, namespace := range state.Objects[*corev1.Namespace](a.state, state.Namespace) {

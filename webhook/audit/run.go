@@ -10,19 +10,20 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Unread is the reason of a verdict, and the rule of a result, about what could not be read.
+// Unread is the verdict reason, and the PolicyReport rule, for something that could not be read.
 const Unread review.Reason = "Unread"
 
-// Run reads and judges what is in a namespace, or with "" in all: Pods, workloads, and the
-// resources of operators. judged hears how many Pods were so far.
-func (a *Audit) Run(ctx context.Context, config *rest.Config, operated []feed.Resource, namespace string, judged func(pods int)) (*Report, error) {
+// Run audits the Pods, built-in workloads and operator resources in a namespace, or in all
+// namespaces if it is empty. After each page it calls judged with the number of Pods evaluated so
+// far.
+func (a *Audit) Run(ctx context.Context, config *rest.Config, operatorResources []feed.Resource, namespace string, judged func(pods int)) (*Report, error) {
 	var page []Pod
 	flush := func() error {
 		defer func() { page = page[:0]; judged(a.summary.Pods) }()
-		return a.page(ctx, page)
+		return a.evaluatePage(ctx, page)
 	}
 	err := Pods(ctx, config, namespace, func(pod Pod) error {
-		if err := a.hold(&pod.Pod); err != nil {
+		if err := a.reserveMemory(&pod.Pod); err != nil {
 			return err
 		}
 		if page = append(page, pod); len(page) < feed.Page {
@@ -34,24 +35,25 @@ func (a *Audit) Run(ctx context.Context, config *rest.Config, operated []feed.Re
 		err = flush()
 	}
 	if err == nil {
-		err = a.workloads(ctx, config, operated, namespace)
+		err = a.evaluateWorkloads(ctx, config, operatorResources, namespace)
 	}
 	if err != nil {
 		return nil, err
 	}
-	a.end(namespace)
-	return a.report(namespace), nil
+	a.finish(namespace)
+	return a.buildReport(namespace), nil
 }
 
-var errTooMuch = errors.New("the Pods exceed the server's memory limit for one audit or preview")
+var errMemoryLimit = errors.New("the Pods exceed the server's memory limit for one audit or preview")
 
-// hold counts a Pod, of which something may be kept until the audit ends.
-func (a *Audit) hold(pod *review.Pod) error {
-	if a.most == 0 {
+// reserveMemory counts a Pod against the memory limit, because parts of it may be kept until the
+// audit ends.
+func (a *Audit) reserveMemory(pod *review.Pod) error {
+	if a.maxBytes == 0 {
 		return nil
 	}
-	if a.held += weight(pod); a.held > a.most {
-		return errTooMuch
+	if a.usedBytes += estimateSize(pod); a.usedBytes > a.maxBytes {
+		return errMemoryLimit
 	}
 	return nil
 }

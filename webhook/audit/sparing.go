@@ -8,27 +8,26 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// anybody is the account that the exemption of sparing policies names. It is no
-// ServiceAccount, of which those of some namespaces do not count.
-const anybody = "anybody"
+// anyUser stands for an arbitrary creator. It is not a ServiceAccount name, because the
+// ServiceAccounts of governed namespaces cannot be exempt.
+const anyUser = "anybody"
 
-// sparing are policies with an exemption that covers every Pod of anybody:
-// by them the decision itself tells whether an exemption, whatever it says, could let a
-// Pod pass.
-type sparing struct{ review.Policies }
+// exemptAllPolicies adds an exemption that covers every Pod created by anyUser. A review with these
+// policies shows whether any exemption could admit a Pod.
+type exemptAllPolicies struct{ review.Policies }
 
-// Current is theirs, and the exemption.
-func (s sparing) Current(ctx context.Context, namespace string) (*policy.Snapshot, error) {
+// Current returns the wrapped policy with the exemption added.
+func (s exemptAllPolicies) Current(ctx context.Context, namespace string) (*policy.Snapshot, error) {
 	known, err := s.Policies.Current(ctx, namespace)
 	if err != nil {
 		return nil, err
 	}
-	exemption := &v1alpha1.AffinityExemption{Spec: v1alpha1.AffinityExemptionSpec{Usernames: []string{anybody}}}
-	exemption.Name = anybody
+	exemption := &v1alpha1.AffinityExemption{Spec: v1alpha1.AffinityExemptionSpec{Usernames: []string{anyUser}}}
+	exemption.Name = anyUser
 	return known.WithExemption(exemption), nil
 }
 
-// Live is Current.
-func (s sparing) Live(ctx context.Context, namespace string, _ []string) (*policy.Snapshot, error) {
+// Live is the same as Current.
+func (s exemptAllPolicies) Live(ctx context.Context, namespace string, _ []string) (*policy.Snapshot, error) {
 	return s.Current(ctx, namespace)
 }

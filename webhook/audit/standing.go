@@ -7,30 +7,30 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Standing is how a Pod or a Pod template stands to the policy now.
+// Standing is the result for a Pod or Pod template under the current policy.
 type Standing struct {
 	Object Object
-	Path   string // of the template; empty for a Pod
+	Path   string // path of the template; empty for a Pod
 	Node   string
 	Stand
 
 	subject int
 }
 
-// Standings judges what was taken up as if it were created now, in the mode of its namespace.
-// Where no webhook is asked the release is known all the same.
-func (i *Impact) Standings(ctx context.Context, decision *Evaluator) ([]Standing, error) {
+// Standings evaluates every added object as if it were being created now, in the mode of its
+// namespace. It finds the release even for objects in ungoverned namespaces.
+func (i *Impact) Standings(ctx context.Context, evaluator *Evaluator) ([]Standing, error) {
 	found := make([]Standing, len(i.subjects))
-	i.each(ctx, func(from, to int) {
-		standOn := i.stands(i.subjects[from], decision.Verdict(ctx, i.subjects[from].request))
-		instead, unasked := i.unasked(decision, i.subjects[from].object.Namespace)
+	i.forEachGroup(ctx, func(from, to int) {
+		standOn := i.standsByNode(i.subjects[from], evaluator.Verdict(ctx, i.subjects[from].request))
+		instead, ungoverned := i.ungovernedVerdict(evaluator, i.subjects[from].object.Namespace)
 		for at := from; at < to; at++ {
 			s, f := i.subjects[at], &found[at]
 			*f = Standing{Object: s.object, Node: s.node, Stand: standOn(s.node), subject: at}
 			if s.request.Template != nil {
 				f.Path = s.request.Template.Path
 			}
-			if unasked {
+			if ungoverned {
 				f.Verdict, f.Reason, f.Code, f.Message = instead.Kind, "", 0, instead.Message
 			}
 		}
@@ -38,18 +38,18 @@ func (i *Impact) Standings(ctx context.Context, decision *Evaluator) ([]Standing
 	return found, ctx.Err()
 }
 
-// State is what the verdicts rest on.
+// State returns the State that the verdicts are based on.
 func (i *Impact) State() *state.State { return i.state }
 
-// Notes are what was not read.
+// Notes returns the notes about what could not be read.
 func (i *Impact) Notes() []string { return i.notes }
 
-// Lineage walks up from what stands so.
+// Lineage walks the owners of the object of s. It returns that object and the outcome of the walk.
 func (i *Impact) Lineage(ctx context.Context, d *Evaluator, s *Standing) (*lineage.Object, lineage.Outcome) {
 	of := i.subjects[s.subject]
 	start := of.request.Subject()
 	if of.request.Template == nil {
-		start.Name, start.UID = s.Object.Name, of.uid // and not those of a sibling
+		start.Name, start.UID = s.Object.Name, of.uid // the request may be shared with a sibling Pod
 	}
 	return start, lineage.Trace(ctx, start, d.begin(s.Object.Namespace))
 }

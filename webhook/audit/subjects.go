@@ -19,35 +19,36 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// subject is a Pod, a Pod template or a release.
+// subject is a Pod, Pod template or release that an Impact evaluates.
 type subject struct {
 	object  Object
 	request *review.Request
 	node    string
-	uid     types.UID // of a Pod
+	uid     types.UID // set for a Pod
 	release *lineage.Object
 }
 
-// Templates are what is judged of an object that is no Pod, and what a walk reads of it: for who
-// keeps it for many questions.
+// Templates is the compact form of a workload: its Pod templates and the fields that the owner walk
+// needs. A cache can store it to serve many evaluations.
 type Templates struct {
-	Owner    manifest.Document // without its text
+	Owner    manifest.Document // without its JSON
 	requests []*review.Request
 	err      error
 }
 
-// Templates reduces a document. What another known kind made is judged there.
+// Templates reduces a document to its compact form. It omits the templates of an object that another
+// known workload controls, because they are evaluated through that workload.
 func (k *Kinds) Templates(d *manifest.Document) *Templates {
 	t := &Templates{Owner: *d}
-	if !k.made(d.Object) {
+	if !k.hasWorkloadController(d.Object) {
 		t.requests, t.err = k.Requests(d)
 	}
 	t.Owner.JSON, t.Owner.Object.Annotations = nil, review.RelevantAnnotations(d.Object.Annotations)
 	return t
 }
 
-// Add takes up a Pod that has not finished, or whatever has Pod templates. The releases are the
-// State's.
+// Add adds an unfinished Pod, or the Pod templates of a workload, to the objects to evaluate.
+// Releases need not be added; they come from the State.
 func (i *Impact) Add(d *manifest.Document) error {
 	if d.Object.GroupKind != state.Pod {
 		i.addTemplates(i.kinds.Templates(d))
@@ -61,7 +62,7 @@ func (i *Impact) Add(d *manifest.Document) error {
 	return i.addPod(pod)
 }
 
-// AddHeld is Add of an object of a Mirror that reduces to Templates.
+// AddHeld is like Add for an object from an ObjectCache that stores workloads as Templates.
 func (i *Impact) AddHeld(held *feed.CachedObject) error {
 	if templates, ok := held.Reduced.(*Templates); ok {
 		i.kin = nil
@@ -77,9 +78,9 @@ func (i *Impact) AddHeld(held *feed.CachedObject) error {
 		i.subjects = append(i.subjects, &sibling)
 		return nil
 	}
-	i.kin = nil // those who share a request stand together: an Evaluator writes to it
-	err := i.addPod(podOf(pod))
-	if err == nil && i.last.anonymous() && len(binaryaffinity.TagsOf(pod.Labels)) == 0 { // else each is met
+	i.kin = nil // only adjacent subjects may share a request, because the Evaluator writes to it
+	err := i.addPod(podFromObject(pod))
+	if err == nil && i.last.isInterchangeable() && len(binaryaffinity.TagsOf(pod.Labels)) == 0 { // each tagged Pod must be recorded
 		i.kin = held.Kin
 	}
 	return err
@@ -87,26 +88,26 @@ func (i *Impact) AddHeld(held *feed.CachedObject) error {
 
 func (i *Impact) addTemplates(t *Templates) {
 	for _, request := range t.requests {
-		i.subjects = append(i.subjects, &subject{object: ObjectOf(&t.Owner), request: new(*request)}) // an Evaluator writes to it
+		i.subjects = append(i.subjects, &subject{object: ObjectOf(&t.Owner), request: new(*request)}) // copied, because the Evaluator writes to it
 	}
-	if t.err != nil { // of one object, which must not keep all others from being judged
+	if t.err != nil { // one bad object must not stop the evaluation of the others
 		i.Note(fmt.Sprintf("%s: %v", t.Owner.Object, t.err))
 	}
 }
 
-// addPod has a Pod share the request of the one before it where it asks the same, as the Pods of
-// one template do: they are judged once.
+// addPod adds a Pod. If it is equivalent to the previous Pod, as the Pods of one template are, the
+// two share a request and are evaluated once.
 func (i *Impact) addPod(pod Pod) (err error) {
 	if pod.unread != nil {
 		i.Note(pod.unread.Error())
 		return nil
 	}
-	if err := meet(i.state, &pod); err != nil {
+	if err := recordTaggedPod(i.state, &pod); err != nil {
 		return err
 	}
 	s := &subject{object: Object{"v1", state.Pod.Kind, pod.Namespace, pod.Metadata.Name}, node: pod.Node, uid: pod.Metadata.UID}
 	i.last = pod
-	if last := len(i.subjects) - 1; last >= 0 && i.last.asksAs(i.subjects[last].request) {
+	if last := len(i.subjects) - 1; last >= 0 && i.last.canShareRequest(i.subjects[last].request) {
 		s.request = i.subjects[last].request
 	} else {
 		s.request = &review.Request{Namespace: pod.Namespace, Creator: pod.creator()}
@@ -116,21 +117,23 @@ func (i *Impact) addPod(pod Pod) (err error) {
 	return err
 }
 
-// anonymous says that no verdict rests on who the Pod is, or names it: messages call it by its
-// generateName, and who it is counts among its neighbours alone.
-func (p *Pod) anonymous() bool { return p.Metadata.GenerateName != "" && !p.requires() }
+// isInterchangeable reports whether the Pod's verdict is independent of its identity. Messages name
+// such a Pod by its generateName, and identity otherwise matters only for binary affinity.
+func (p *Pod) isInterchangeable() bool {
+	return p.Metadata.GenerateName != "" && !p.requiresNeighbours()
+}
 
-// asksAs says whether the Pod differs from that of a request in nothing that a verdict rests on or
-// names.
-func (p *Pod) asksAs(other *review.Request) bool {
+// canShareRequest reports whether the Pod would get the same verdict and message as the other
+// request.
+func (p *Pod) canShareRequest(other *review.Request) bool {
 	own, theirs := &p.Metadata, &other.Pod.Metadata
 	return other.Template == nil && own.GenerateName == theirs.GenerateName && p.Namespace == other.Namespace &&
-		maps.Equal(own.Labels, theirs.Labels) && maps.Equal(own.Annotations, theirs.Annotations) && p.anonymous() &&
+		maps.Equal(own.Labels, theirs.Labels) && maps.Equal(own.Annotations, theirs.Annotations) && p.isInterchangeable() &&
 		reflect.DeepEqual(&own.OwnerReferences, &theirs.OwnerReferences) && reflect.DeepEqual(&p.Spec, &other.Pod.Spec)
 }
 
-// each visits the subjects from one up to another that share a request, on all processors.
-func (i *Impact) each(ctx context.Context, visit func(from, to int)) {
+// forEachGroup calls visit, in parallel, for each range [from, to) of subjects that share a request.
+func (i *Impact) forEachGroup(ctx context.Context, visit func(from, to int)) {
 	var starts []int
 	for at, s := range i.subjects {
 		if at == 0 || s.request == nil || s.request != i.subjects[at-1].request {
@@ -141,7 +144,8 @@ func (i *Impact) each(ctx context.Context, visit func(from, to int)) {
 	workqueue.ParallelizeUntil(ctx, workers, len(starts)-1, func(n int) { visit(starts[n], starts[n+1]) })
 }
 
-// Only leaves the releases of a namespace, and what runs there or where these deploy; "" leaves all.
+// Only restricts the Impact to the releases in a namespace, and to the objects in that namespace or
+// in the target namespaces of those releases. "" means no restriction.
 func (i *Impact) Only(namespace string) {
 	if i.only = namespace; namespace == "" {
 		return
@@ -153,10 +157,10 @@ func (i *Impact) Only(namespace string) {
 	i.subjects = slices.DeleteFunc(i.subjects, func(s *subject) bool { return !wanted[s.object.Namespace] })
 }
 
-// Releases are those that are judged, by namespace and name.
+// Releases returns the releases to evaluate, sorted by namespace and name.
 func (i *Impact) Releases() []*lineage.Object { return releasesIn(i.state, i.only) }
 
-// releasesIn are those of a namespace, or with "" of all.
+// releasesIn returns the releases in a namespace, or in all namespaces if it is empty.
 func releasesIn(s *state.State, namespace string) []*lineage.Object {
 	if namespace == "" {
 		return s.Releases().All()

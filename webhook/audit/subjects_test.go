@@ -10,9 +10,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 )
 
-// A watch may put any Pod between two of a kin. An Evaluator writes to its request who creates the
-// Pod, and subjects that do not stand together are judged at the same time.
-func TestOnlyPodsThatStandTogetherShareARequest(t *testing.T) {
+// A watch can deliver an unrelated Pod between two similar ones. The Evaluator writes the creator
+// into the request, and separate groups are evaluated concurrently, so sharing a request across
+// groups would be a data race.
+func TestAddHeld_OnlyAdjacentPodsShareARequest(t *testing.T) {
 	impact, kin := NewImpact(state.New(state.Options{}), KnownKinds()), new(feed.Kin)
 	held := func(name, generated string, kin *feed.Kin) *feed.CachedObject {
 		return &feed.CachedObject{Kind: state.Pod, Kin: kin, Object: &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "shop", Name: name, GenerateName: generated}}}

@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Object names what was judged.
+// Object identifies an evaluated object.
 type Object struct {
 	APIVersion string `json:"apiVersion"`
 	Kind       string `json:"kind"`
@@ -15,13 +15,13 @@ type Object struct {
 	Name       string `json:"name"`
 }
 
-// ObjectOf names the object of a document.
+// ObjectOf returns the identity of a document's object.
 func ObjectOf(document *manifest.Document) Object {
 	object := document.Object
 	return Object{document.APIVersion, object.Kind, object.Namespace, object.Name}
 }
 
-// Verdicts counts the verdicts.
+// Verdicts counts verdicts by kind.
 type Verdicts struct {
 	Allowed     int `json:"allowed"`
 	Denied      int `json:"denied"`
@@ -30,7 +30,7 @@ type Verdicts struct {
 	Unknown     int `json:"unknown"`
 }
 
-// Count adds one.
+// Count counts one verdict.
 func (s *Verdicts) Count(kind review.Kind) {
 	switch kind {
 	case review.Allowed:
@@ -46,18 +46,18 @@ func (s *Verdicts) Count(kind review.Kind) {
 	}
 }
 
-// ReleaseOf is namespace and name of the release that a verdict rests on; empty for none.
-func ReleaseOf(v *review.Verdict) string { return nameOf(v.Facts.Release) }
+// ReleaseOf returns the verdict's release as namespace/name, or "" if it has none.
+func ReleaseOf(v *review.Verdict) string { return releaseName(v.Facts.Release) }
 
-func nameOf(release *lineage.Object) string {
+func releaseName(release *lineage.Object) string {
 	if release != nil {
 		return release.Namespace + "/" + release.Name
 	}
 	return ""
 }
 
-// ViolationsOf are those of a verdict, each at its place in the object that has the template,
-// if it is on one.
+// ViolationsOf returns a copy of the verdict's violations. If template is not nil, their field paths
+// are relative to the object that contains the template.
 func ViolationsOf(template *review.Template, v *review.Verdict) []affinityclass.Violation {
 	found := append([]affinityclass.Violation{}, v.Violations...)
 	for i := range found {

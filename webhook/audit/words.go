@@ -8,10 +8,11 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Shown is how many are named of those of which the same is said.
+// Shown is the maximum number of names that a message lists before it is truncated.
 const Shown = 8
 
-// Sentence is the change with the words of the worse of the two verdicts.
+// Sentence describes the change. It ends with the message of the new verdict, or of the old one if
+// the new verdict has none.
 func (c *ImpactChange) Sentence() string {
 	if why := cmp.Or(c.After.Message, c.Before.Message); why != "" {
 		return c.headline() + ": " + why
@@ -41,7 +42,7 @@ func (s *Stand) text() string {
 	return text
 }
 
-// Lacks says how many Pods are missing.
+// Lacks describes how many Pods the workload is missing.
 func (w *Workload) Lacks() string {
 	if w.Missing == 0 {
 		return "cannot create Pods"
@@ -49,7 +50,7 @@ func (w *Workload) Lacks() string {
 	return fmt.Sprintf("is missing %d Pods", w.Missing)
 }
 
-// Sentence says what is wrong.
+// Sentence describes the Pod's problem.
 func (f *Finding) Sentence() string {
 	switch {
 	case f.Reason == review.Exempt:

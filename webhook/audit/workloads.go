@@ -16,8 +16,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 )
 
-// counted is what is read of a workload to tell how many of its Pods are missing.
-type counted struct {
+// workloadCounts holds the fields of a workload that determine how many Pods it is missing.
+type workloadCounts struct {
 	Spec struct {
 		Replicas    *int `json:"replicas"`
 		Parallelism *int `json:"parallelism"`
@@ -36,39 +36,42 @@ type counted struct {
 	} `json:"status"`
 }
 
-// counts are the workloads that say how many Pods they want and have.
-var counts = []struct {
+// countedWorkloads lists the kinds that report their desired and current number of Pods.
+var countedWorkloads = []struct {
 	group, kind, resource string
-	missing               func(*counted) int
+	missing               func(*workloadCounts) int
 }{
-	{"apps", "Deployment", "deployments", func(w *counted) int {
-		return or1(w.Spec.Replicas) - min(w.Status.Replicas, w.Status.UpdatedReplicas)
+	{"apps", "Deployment", "deployments", func(w *workloadCounts) int {
+		return valueOrOne(w.Spec.Replicas) - min(w.Status.Replicas, w.Status.UpdatedReplicas)
 	}},
-	{"apps", "StatefulSet", "statefulsets", (*counted).ofReplicas},
-	{"apps", "DaemonSet", "daemonsets", func(w *counted) int { return w.Status.DesiredNumberScheduled - w.Status.CurrentNumberScheduled }},
-	{"apps", "ReplicaSet", "replicasets", (*counted).ofReplicas},
-	{"", "ReplicationController", "replicationcontrollers", (*counted).ofReplicas},
-	{"batch", "Job", "jobs", (*counted).ofJob},
+	{"apps", "StatefulSet", "statefulsets", (*workloadCounts).missingReplicas},
+	{"apps", "DaemonSet", "daemonsets", func(w *workloadCounts) int { return w.Status.DesiredNumberScheduled - w.Status.CurrentNumberScheduled }},
+	{"apps", "ReplicaSet", "replicasets", (*workloadCounts).missingReplicas},
+	{"", "ReplicationController", "replicationcontrollers", (*workloadCounts).missingReplicas},
+	{"batch", "Job", "jobs", (*workloadCounts).missingJobPods},
 }
 
-func (w *counted) ofReplicas() int { return or1(w.Spec.Replicas) - w.Status.Replicas }
+func (w *workloadCounts) missingReplicas() int {
+	return valueOrOne(w.Spec.Replicas) - w.Status.Replicas
+}
 
-// halted says that its template is not being rolled out: a Pod that goes may be made of one before.
-func (w *counted) halted() bool {
+// rolloutHalted reports whether the current template is not being rolled out, so that a deleted Pod
+// may be recreated from an older template.
+func (w *workloadCounts) rolloutHalted() bool {
 	return w.Spec.Paused || w.Spec.UpdateStrategy.RollingUpdate.Partition > 0 || slices.Contains(w.Status.Conditions, condition{"Progressing", "False"})
 }
 
 type condition struct{ Type, Status string }
 
-func or1(number *int) int {
+func valueOrOne(number *int) int {
 	if number == nil {
 		return 1
 	}
 	return *number
 }
 
-// ofJob is how many Pods a Job lacks that is neither over nor suspended.
-func (w *counted) ofJob() int {
+// missingJobPods returns how many Pods a Job is missing. A finished or suspended Job misses none.
+func (w *workloadCounts) missingJobPods() int {
 	for _, c := range w.Status.Conditions {
 		if (c.Type == "Complete" || c.Type == "Failed") && c.Status == "True" {
 			return 0
@@ -77,44 +80,44 @@ func (w *counted) ofJob() int {
 	if w.Spec.Suspend {
 		return 0
 	}
-	wanted := or1(w.Spec.Parallelism)
+	wanted := valueOrOne(w.Spec.Parallelism)
 	if w.Spec.Completions != nil {
 		wanted = min(wanted, *w.Spec.Completions-w.Status.Succeeded)
 	}
 	return wanted - w.Status.Active
 }
 
-// workloads judges the templates of workloads that lack Pods, in a namespace or in all: what
-// is refused never becomes a Pod that could be looked at. Of a CronJob and of operators'
-// resources it judges the next Pods.
-func (a *Audit) workloads(ctx context.Context, config *rest.Config, operated []feed.Resource, namespace string) error {
-	if err := a.judge(ctx, a.later); err != nil { // every Pod is known by now
+// evaluateWorkloads evaluates the deferred Pods, then the templates of workloads that are missing
+// Pods. A denied Pod is never stored, so only its template shows the problem. For CronJobs and
+// operator resources, it evaluates the Pods that they would create next.
+func (a *Audit) evaluateWorkloads(ctx context.Context, config *rest.Config, operatorResources []feed.Resource, namespace string) error {
+	if err := a.evaluatePods(ctx, a.deferred); err != nil { // all neighbours are known by now
 		return err
 	}
-	a.later = nil
-	for _, each := range counts {
+	a.deferred = nil
+	for _, each := range countedWorkloads {
 		of := feed.Resource{GroupVersionKind: schema.GroupVersionKind{Group: each.group, Version: "v1", Kind: each.kind}, Resource: each.resource}
-		if each.kind == "ReplicaSet" && !a.decision.options.Owners.alone(of.GroupKind()) {
-			continue // each is a Deployment's, and there are many
+		if each.kind == "ReplicaSet" && !a.evaluator.options.Owners.mayHaveStandalone(of.GroupKind()) {
+			continue // all belong to Deployments, and listing them is expensive
 		}
-		err := a.objects(ctx, config, of, namespace, func(d *manifest.Document, w *counted) error {
+		err := a.forEachWorkload(ctx, config, of, namespace, func(d *manifest.Document, w *workloadCounts) error {
 			missing := each.missing(w)
-			if missing <= 0 || each.kind == "ReplicaSet" && a.decision.made(d.Object) { // by a Deployment, as good as always
+			if missing <= 0 || each.kind == "ReplicaSet" && a.evaluator.hasWorkloadController(d.Object) { // evaluated through its controller, usually a Deployment
 				return nil
 			}
-			return a.lacking(ctx, d, missing)
+			return a.evaluateMissingPods(ctx, d, missing)
 		})
 		if err != nil {
 			return err
 		}
 	}
 	cronJobs := feed.Resource{GroupVersionKind: schema.GroupVersionKind{Group: "batch", Version: "v1", Kind: "CronJob"}, Resource: "cronjobs"}
-	for _, of := range append(slices.Clip(operated), cronJobs) {
-		err := a.objects(ctx, config, of, namespace, func(d *manifest.Document, w *counted) error {
-			if w.Spec.Suspend || a.down[owner{d.Object.GroupKind, d.Object.Namespace, d.Object.Name}] {
+	for _, of := range append(slices.Clip(operatorResources), cronJobs) {
+		err := a.forEachWorkload(ctx, config, of, namespace, func(d *manifest.Document, w *workloadCounts) error {
+			if w.Spec.Suspend || a.deniedOwners[ownerKey{d.Object.GroupKind, d.Object.Namespace, d.Object.Name}] {
 				return nil
 			}
-			return a.lacking(ctx, d, 0)
+			return a.evaluateMissingPods(ctx, d, 0)
 		})
 		if err != nil {
 			return err
@@ -123,17 +126,18 @@ func (a *Audit) workloads(ctx context.Context, config *rest.Config, operated []f
 	return nil
 }
 
-// objects visits those of a kind. What may not be listed is noted.
-func (a *Audit) objects(ctx context.Context, config *rest.Config, of feed.Resource, namespace string, visit func(*manifest.Document, *counted) error) error {
+// forEachWorkload calls visit for each object of a kind. If listing is forbidden, it adds a note
+// instead of failing.
+func (a *Audit) forEachWorkload(ctx context.Context, config *rest.Config, of feed.Resource, namespace string, visit func(*manifest.Document, *workloadCounts) error) error {
 	err := feed.Documents(ctx, config, of, namespace, func(d *manifest.Document) error {
-		var w counted
+		var w workloadCounts
 		if err := json.Unmarshal(d.JSON, &w, json.MatchCaseInsensitiveNames(true), jsontext.AllowDuplicateNames(true)); err != nil && of.Group != "batch" && of.Group != "apps" {
-			w = counted{} // an operator has fields of its own by these names
+			w = workloadCounts{} // an operator may use these field names with other types
 		} else if err != nil {
 			return err
 		}
-		if !w.halted() {
-			a.mend(ctx, d)
+		if !w.rolloutHalted() {
+			a.checkTemplateFixed(ctx, d)
 		}
 		return visit(d, &w)
 	})
@@ -144,27 +148,27 @@ func (a *Audit) objects(ctx context.Context, config *rest.Config, of feed.Resour
 	return err
 }
 
-// lacking judges a workload without some of its Pods, or with 0 the next that it will make,
-// and lists it where they would be refused: what else keeps them away is not ours to tell.
-func (a *Audit) lacking(ctx context.Context, d *manifest.Document, missing int) error {
-	if a.decision.Never(d.Object.Namespace) {
+// evaluateMissingPods evaluates a workload's templates and reports those that would not be admitted.
+// missing is 0 for future Pods. Pods that are missing for other reasons are not reported.
+func (a *Audit) evaluateMissingPods(ctx context.Context, d *manifest.Document, missing int) error {
+	if a.evaluator.Never(d.Object.Namespace) {
 		return nil
 	}
-	requests, err := a.decision.Requests(d)
+	requests, err := a.evaluator.Requests(d)
 	if err != nil {
 		a.NoteUnread(d.Object.Namespace, fmt.Sprintf("cannot determine whether the Pods of %s would be denied: %v", d.Object, err))
 		return nil
 	}
 	for _, request := range requests {
-		if err := a.hold(&request.Pod); err != nil {
+		if err := a.reserveMemory(&request.Pod); err != nil {
 			return err
 		}
-		v := a.decision.Verdict(ctx, request)
+		v := a.evaluator.Verdict(ctx, request)
 		if v.Admits() {
 			continue
 		}
 		a.summary.Missing += max(1, missing)
-		group := a.group(d.Object.Namespace, &v)
+		group := a.groupFor(d.Object.Namespace, &v)
 		group.Workloads = append(group.Workloads, Workload{
 			Kind: d.Object.Kind, Name: d.Object.Name, Missing: missing, Verdict: v.Kind, Reason: v.Reason, Code: v.Code,
 			Message: v.Message, Violations: append([]affinityclass.Violation{}, v.Violations...),
