@@ -2,6 +2,7 @@ package audit
 
 import (
 	"context"
+	"fmt"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -164,5 +165,18 @@ func (i *Impact) standsByNode(s *subject, v review.Verdict) func(node string) St
 	return func(node string) Stand {
 		stand.Outside = node != "" && beyond(node)
 		return stand
+	}
+}
+
+// NoteTaken adds a note for each release in an ungoverned namespace that may name its class through
+// valuesFrom. Those references are resolved only once the namespace is governed.
+func (i *Impact) NoteTaken(namespace string) {
+	if known, _ := i.state.Policy().Namespace(namespace); known.Mode != "" {
+		return
+	}
+	for _, release := range i.state.Releases().Releases([]string{namespace}) {
+		if len(release.Release.TakesFrom) > 0 && policy.OfRelease(release).Class == "" {
+			i.Note(fmt.Sprintf("%s may name a class through valuesFrom, which was not read", release))
+		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -135,3 +136,37 @@ func (r *ImpactReport) add(change ImpactChange) {
 
 // OK reports whether everything was evaluated and nothing gets worse.
 func (r *ImpactReport) OK() bool { return r.Summary.Worse+r.Summary.Unknown+len(r.Notes) == 0 }
+
+// Shown is the maximum number of names that a message lists before it is truncated.
+const Shown = 8
+
+// Sentence describes the change. It ends with the message of the new verdict, or of the old one if
+// the new verdict has none.
+func (c *ImpactChange) Sentence() string {
+	if why := cmp.Or(c.After.Message, c.Before.Message); why != "" {
+		return c.headline() + ": " + why
+	}
+	return c.headline()
+}
+
+func (c *ImpactChange) headline() string {
+	text := c.Before.text() + " -> " + c.After.text()
+	if c.Creator != "" {
+		text += " if " + c.Creator + " creates it"
+	}
+	if len(c.Unless) > 0 {
+		text += " unless " + bounded.JoinTruncated(c.Unless, Shown, len(c.Unless)) + " creates it"
+	}
+	return text
+}
+
+func (s *Stand) text() string {
+	text := string(s.Verdict)
+	if s.Reason != "" {
+		text += " (" + string(s.Reason) + ")"
+	}
+	if s.Outside {
+		text += ", outside its class"
+	}
+	return text
+}

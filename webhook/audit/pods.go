@@ -3,17 +3,21 @@ package audit
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -109,4 +113,45 @@ func Pods(ctx context.Context, config *rest.Config, namespace string, visit func
 		return visit(pod)
 	})
 	return err
+}
+
+// recordTaggedPod adds a Pod to the State if it has binary affinity tags, because other Pods may
+// require or forbid it as a neighbour.
+func recordTaggedPod(s *state.State, pod *Pod) error {
+	var tags map[string]string
+	for key, value := range pod.Metadata.Labels {
+		if !strings.HasPrefix(key, binaryaffinity.TagPrefix) {
+			continue
+		}
+		if tags == nil {
+			tags = map[string]string{}
+		}
+		tags[key] = value
+	}
+	if tags == nil {
+		return nil
+	}
+	placed := &corev1.Pod{}
+	placed.Labels = tags
+	placed.Namespace, placed.Name, placed.UID, placed.Spec.NodeName = pod.Namespace, pod.Metadata.Name, pod.Metadata.UID, pod.Node
+	return s.Set(state.Pod, placed)
+}
+
+// requiresNeighbours reports whether the Pod has a required binary affinity. It returns false for an
+// invalid value, which can be reported without knowing any other Pod.
+func (p *Pod) requiresNeighbours() bool {
+	parsed, errs := binaryaffinity.Of(p.Metadata.Annotations, nil)
+	return len(errs) == 0 && parsed.Value.Requires()
+}
+
+// creator returns what the Pod itself reveals about its creator. A mirror Pod is owned by its Node
+// and was created by a kubelet.
+func (p *Pod) creator() review.Creator {
+	_, mirror := p.Metadata.Annotations[lineage.AnnotationMirrorPod]
+	for _, owner := range p.Metadata.OwnerReferences {
+		if mirror && schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind) == corev1.SchemeGroupVersion.WithKind("Node") {
+			return review.Creator{Groups: []string{"system:nodes"}}
+		}
+	}
+	return review.Creator{}
 }

@@ -5,14 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
-	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
-	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
 var errBusy = errors.New("another impact preview is in progress; try again")
@@ -79,38 +76,6 @@ func (r *Replica) predictImpact(ctx context.Context, change Change) (*ImpactRepo
 		}
 	}
 	return impact.Foretell(ctx, evaluator, change)
-}
-
-// affectedNamespaces returns the namespaces in which a verdict may change. "" means all of them.
-func (c *Change) affectedNamespaces(known *policy.Snapshot) []string {
-	name := c.Object.GetName()
-	if c.Kind == state.Namespace && len(ExemptionsOf(known, name)) == 0 {
-		return []string{name}
-	}
-	governs, ok := (&policy.Tenant{Namespace: c.Object.GetNamespace(), Name: name}).Governs()
-	if c.Kind != state.Tenant || !ok || governs == tenantv1.Root {
-		return []string{""}
-	}
-	var below []string
-	for namespace := range known.Governed() {
-		if slices.Contains(tenantv1.Path(namespace), governs) {
-			below = append(below, namespace)
-		}
-	}
-	return below
-}
-
-// NoteTaken adds a note for each release in an ungoverned namespace that may name its class through
-// valuesFrom. Those references are resolved only once the namespace is governed.
-func (i *Impact) NoteTaken(namespace string) {
-	if known, _ := i.state.Policy().Namespace(namespace); known.Mode != "" {
-		return
-	}
-	for _, release := range i.state.Releases().Releases([]string{namespace}) {
-		if len(release.Release.TakesFrom) > 0 && policy.OfRelease(release).Class == "" {
-			i.Note(fmt.Sprintf("%s may name a class through valuesFrom, which was not read", release))
-		}
-	}
 }
 
 // lines formats the report as admission warnings.

@@ -2,6 +2,7 @@ package audit
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -103,4 +104,28 @@ func (a *Audit) buildReport(namespace string) *Report {
 		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Release, b.Release), cmp.Compare(a.Class, b.Class))
 	})
 	return r
+}
+
+// Lacks describes how many Pods the workload is missing.
+func (w *Workload) Lacks() string {
+	if w.Missing == 0 {
+		return "cannot create Pods"
+	}
+	return fmt.Sprintf("is missing %d Pods", w.Missing)
+}
+
+// Sentence describes the Pod's problem.
+func (f *Finding) Sentence() string {
+	switch {
+	case f.Reason == review.Exempt:
+		return "an AffinityExemption allows it outside its class or tenant fence"
+	case f.Verdict == review.Unknown && f.Outside:
+		return "its node is outside every class that its tenant allows; verdict unknown: " + f.Message
+	case f.Verdict == review.Unknown:
+		return "verdict unknown: " + f.Message
+	case f.Message != "":
+		return f.Message
+	default:
+		return "its constraints satisfy the class, but its node is outside the class: move the Pod or label the node"
+	}
 }

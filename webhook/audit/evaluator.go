@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -162,51 +161,6 @@ func (e *Evaluator) Anew(ctx context.Context, release *lineage.Object) review.Ve
 	v := e.reviewer.Release(ctx, &review.ReleaseRequest{Namespace: release.Namespace, Object: written, ClassOnly: true})
 	v.Facts.Release = release
 	return v
-}
-
-// checkExemptions revises a denial that an exemption might lift. The verdict becomes Unknown if it
-// depends on an unknown creator or on exemptions that could not be read. To find out,
-// checkExemptions repeats the review with each candidate creator.
-func (e *Evaluator) checkExemptions(ctx context.Context, request *review.Request, v review.Verdict) review.Verdict {
-	missing := e.state.Unread("", state.AffinityExemption)
-	if missing != nil && !errors.Is(missing, state.ErrNotInFiles) && exemptsCreator(ctx, e.exemptAllReviewer, request, anyUser) {
-		v.Kind, v.Reason = review.Unknown, CreatorUnknown
-		v.Message += "; cannot determine whether an AffinityExemption covers it: " + missing.Error()
-		return v
-	}
-	if e.options.Creator != "" {
-		return v
-	}
-	if settled, ok := e.applyRunningExemption(request, v); ok {
-		return settled
-	}
-	for _, exemption := range e.state.Policy().Exemptions() {
-		for _, username := range exemption.Usernames() {
-			if exemptsCreator(ctx, e.reviewer, request, exampleUsername(username)) {
-				v.Kind, v.Reason = review.Unknown, CreatorUnknown
-				v.Message += fmt.Sprintf("; admitted only if %s creates it (AffinityExemption %s)", username, exemption.Name())
-				return v
-			}
-		}
-	}
-	return v
-}
-
-// exemptsCreator reports whether an exemption would admit the Pod if account created it.
-func exemptsCreator(ctx context.Context, reviewer *review.Reviewer, request *review.Request, account string) bool {
-	copied := *request
-	copied.Creator.Username = account
-	verdict := reviewer.Pod(ctx, &copied)
-	return verdict.Reason == review.Exempt || verdict.Reason == review.OwnerBroken && verdict.Admits()
-}
-
-// exampleUsername returns a concrete username that matches an exemption's username, which may end in
-// a wildcard.
-func exampleUsername(username string) string {
-	if namespace, all := strings.CutSuffix(username, ":*"); all {
-		return namespace + ":any"
-	}
-	return username
 }
 
 // Labels returns the patch that admission would apply to the Pod's derived labels.

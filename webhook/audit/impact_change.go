@@ -7,7 +7,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -59,4 +61,23 @@ func (c *Change) affects(now *state.State) affectedFunc {
 
 func deploysElsewhere(release *lineage.Object) bool {
 	return release.Release.TargetNamespace != "" && release.Release.TargetNamespace != release.Namespace
+}
+
+// affectedNamespaces returns the namespaces in which a verdict may change. "" means all of them.
+func (c *Change) affectedNamespaces(known *policy.Snapshot) []string {
+	name := c.Object.GetName()
+	if c.Kind == state.Namespace && len(ExemptionsOf(known, name)) == 0 {
+		return []string{name}
+	}
+	governs, ok := (&policy.Tenant{Namespace: c.Object.GetNamespace(), Name: name}).Governs()
+	if c.Kind != state.Tenant || !ok || governs == tenantv1.Root {
+		return []string{""}
+	}
+	var below []string
+	for namespace := range known.Governed() {
+		if slices.Contains(tenantv1.Path(namespace), governs) {
+			below = append(below, namespace)
+		}
+	}
+	return below
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 
+	jsonpatch "github.com/evanphx/json-patch/v5"
+	"github.com/go-json-experiment/json"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -108,4 +110,69 @@ func (k *Kinds) hasWorkloadController(object *lineage.Object) bool {
 	return slices.ContainsFunc(object.Owners, func(owner metav1.OwnerReference) bool {
 		return owner.Controller != nil && *owner.Controller && k.producesPods(schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind())
 	})
+}
+
+// Completed returns the Pod with the affinity terms that the server derives from its binary affinity
+// annotation on creation.
+func Completed(pod review.Pod) (review.Pod, error) {
+	ops := review.Terms(&review.Request{Pod: pod})
+	if len(ops) == 0 {
+		return pod, nil
+	}
+	text, err := json.Marshal(pod)
+	if err == nil {
+		text, err = Patched(text, ops)
+	}
+	var completed review.Pod
+	if err == nil {
+		err = json.Unmarshal(text, &completed)
+	}
+	if err != nil {
+		return pod, fmt.Errorf("add binary affinity terms to the Pod: %w", err)
+	}
+	return completed, nil
+}
+
+// Patched applies the server's JSON patch operations to an object in JSON.
+func Patched(object []byte, ops []review.PatchOp) ([]byte, error) {
+	text, err := json.Marshal(ops)
+	if err != nil {
+		return nil, err
+	}
+	patch, err := jsonpatch.DecodePatch(text)
+	if err != nil {
+		return nil, err
+	}
+	options := jsonpatch.NewApplyOptions()
+	options.EscapeHTML = false // keep unchanged strings as they were written
+	return patch.ApplyWithOptions(object, options)
+}
+
+// controllerKind returns the kind of the direct controller of the request's Pods, or nil if they
+// have none. It is ReplicaSet for a Deployment's template and Job for a CronJob's.
+func controllerKind(request *review.Request) *schema.GroupKind {
+	if t := request.Template; t != nil {
+		kind := t.Owner.GroupKind
+		switch kind {
+		case schema.GroupKind{Group: "apps", Kind: "Deployment"}:
+			kind.Kind = "ReplicaSet"
+		case schema.GroupKind{Group: "batch", Kind: "CronJob"}:
+			kind.Kind = "Job"
+		}
+		return &kind
+	}
+	for _, owner := range request.Pod.Metadata.OwnerReferences {
+		if owner.Controller != nil && *owner.Controller {
+			return new(schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind())
+		}
+	}
+	return nil
+}
+
+// formatKind formats a kind for a report. It returns "" for nil.
+func formatKind(kind *schema.GroupKind) string {
+	if kind == nil {
+		return ""
+	}
+	return kind.String()
 }

@@ -1,0 +1,141 @@
+package audit
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// checkExemptions revises a denial that an exemption might lift. The verdict becomes Unknown if it
+// depends on an unknown creator or on exemptions that could not be read. To find out,
+// checkExemptions repeats the review with each candidate creator.
+func (e *Evaluator) checkExemptions(ctx context.Context, request *review.Request, v review.Verdict) review.Verdict {
+	missing := e.state.Unread("", state.AffinityExemption)
+	if missing != nil && !errors.Is(missing, state.ErrNotInFiles) && exemptsCreator(ctx, e.exemptAllReviewer, request, anyUser) {
+		v.Kind, v.Reason = review.Unknown, CreatorUnknown
+		v.Message += "; cannot determine whether an AffinityExemption covers it: " + missing.Error()
+		return v
+	}
+	if e.options.Creator != "" {
+		return v
+	}
+	if settled, ok := e.applyRunningExemption(request, v); ok {
+		return settled
+	}
+	for _, exemption := range e.state.Policy().Exemptions() {
+		for _, username := range exemption.Usernames() {
+			if exemptsCreator(ctx, e.reviewer, request, exampleUsername(username)) {
+				v.Kind, v.Reason = review.Unknown, CreatorUnknown
+				v.Message += fmt.Sprintf("; admitted only if %s creates it (AffinityExemption %s)", username, exemption.Name())
+				return v
+			}
+		}
+	}
+	return v
+}
+
+// exemptsCreator reports whether an exemption would admit the Pod if account created it.
+func exemptsCreator(ctx context.Context, reviewer *review.Reviewer, request *review.Request, account string) bool {
+	copied := *request
+	copied.Creator.Username = account
+	verdict := reviewer.Pod(ctx, &copied)
+	return verdict.Reason == review.Exempt || verdict.Reason == review.OwnerBroken && verdict.Admits()
+}
+
+// exampleUsername returns a concrete username that matches an exemption's username, which may end in
+// a wildcard.
+func exampleUsername(username string) string {
+	if namespace, all := strings.CutSuffix(username, ":*"); all {
+		return namespace + ":any"
+	}
+	return username
+}
+
+// findExemption returns the exemption that covers the Pods of a running workload, or nil.
+//
+// For a built-in controller the creator is known, and creatorKnown is true. For other Pods, the
+// creator is assumed to be one of the exemption's users, provided that the exemption selects its
+// Pods by ownerKind or podSelector.
+func (e *Evaluator) findExemption(request *review.Request, labels map[string]string) (found *affinityclass.Exemption, creatorKnown bool) {
+	creation := affinityclass.Creation{Namespace: request.Namespace, Controller: controllerKind(request), Labels: labels}
+	var accounts []string
+	if creation.Controller != nil {
+		accounts = review.Creators(*creation.Controller)
+	}
+	creatorKnown = accounts != nil
+	for _, exemption := range e.state.Policy().Exemptions() {
+		spec, possible := exemption.Spec(), accounts
+		if !creatorKnown && (spec.OwnerKind != nil || spec.PodSelector != nil) {
+			possible = exemption.Usernames()
+		}
+		covers := func(account string) bool {
+			creation.Username = exampleUsername(account)
+			_, counts := e.state.Policy().Exempt(creation, e.options.Now)
+			return counts && exemption.Covers(creation, e.options.Now)
+		}
+		if len(request.Pod.Spec.SchedulingGates) == 0 && slices.ContainsFunc(possible, covers) {
+			return exemption, creatorKnown
+		}
+	}
+	return nil, creatorKnown
+}
+
+// applyRunningExemption turns a violation by a running workload into Allowed if an exemption covers
+// the workload. The second result reports whether the question of exemptions is settled. It is false
+// if the answer depends on an unknown creator, or if the verdict is not such a violation.
+func (e *Evaluator) applyRunningExemption(request *review.Request, v review.Verdict) (review.Verdict, bool) {
+	violationReasons := []review.Reason{review.ContractBroken, review.FenceBroken, review.ClassesConflict}
+	if !e.options.Running || !slices.Contains(violationReasons, v.Reason) {
+		return v, false
+	}
+	exemption, creatorKnown := e.findExemption(request, v.Facts.Labels)
+	if exemption == nil {
+		return v, creatorKnown
+	}
+	v.Kind, v.Reason, v.Code, v.Message, v.Violations, v.Causes = review.Allowed, review.Exempt, 0, "", nil, nil
+	v.Facts.Exempt = exemption.Name() + ": " + exemption.Reason()
+	return v, true
+}
+
+// ExemptionsOf returns the names of the exemptions that list a ServiceAccount of the namespace. Once
+// the namespace is governed, its ServiceAccounts are no longer exempt anywhere.
+func ExemptionsOf(known *policy.Snapshot, namespace string) (names []string) {
+	for _, exemption := range known.Exemptions() {
+		if slices.ContainsFunc(exemption.Usernames(), func(account string) bool { return strings.HasPrefix(account, "system:serviceaccount:"+namespace+":") }) {
+			names = append(names, exemption.Name())
+		}
+	}
+	return names
+}
+
+// anyUser stands for an arbitrary creator. It is not a ServiceAccount name, because the
+// ServiceAccounts of governed namespaces cannot be exempt.
+const anyUser = "anybody"
+
+// exemptAllPolicies adds an exemption that covers every Pod created by anyUser. A review with these
+// policies shows whether any exemption could admit a Pod.
+type exemptAllPolicies struct{ review.Policies }
+
+// Current returns the wrapped policy with the exemption added.
+func (s exemptAllPolicies) Current(ctx context.Context, namespace string) (*policy.Snapshot, error) {
+	known, err := s.Policies.Current(ctx, namespace)
+	if err != nil {
+		return nil, err
+	}
+	exemption := &v1alpha1.AffinityExemption{Spec: v1alpha1.AffinityExemptionSpec{Usernames: []string{anyUser}}}
+	exemption.Name = anyUser
+	return known.WithExemption(exemption), nil
+}
+
+// Live is the same as Current.
+func (s exemptAllPolicies) Live(ctx context.Context, namespace string, _ []string) (*policy.Snapshot, error) {
+	return s.Current(ctx, namespace)
+}
