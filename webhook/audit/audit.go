@@ -151,12 +151,12 @@ func outsideChecker(s *state.State, namespace string, v *review.Verdict) func(no
 const Unread review.Reason = "Unread"
 
 // Run audits the Pods, built-in workloads and operator resources in a namespace, or in all
-// namespaces if it is empty. After each page it calls judged with the number of Pods evaluated so
+// namespaces if it is empty. After each page it calls progress with the number of Pods evaluated so
 // far.
-func (a *Audit) Run(ctx context.Context, config *rest.Config, operatorResources []feed.Resource, namespace string, judged func(pods int)) (*Report, error) {
+func (a *Audit) Run(ctx context.Context, config *rest.Config, operatorResources []feed.Resource, namespace string, progress func(pods int)) (*Report, error) {
 	var page []Pod
 	flush := func() error {
-		defer func() { page = page[:0]; judged(a.summary.Pods) }()
+		defer func() { page = page[:0]; progress(a.summary.Pods) }()
 		return a.evaluatePage(ctx, page)
 	}
 	err := Pods(ctx, config, namespace, func(pod Pod) error {
