@@ -96,6 +96,12 @@ func ofReads() []*difference {
 			"a stored Pod had its answer about neighbours when it was created"},
 		{"unread neighbours", []string{ofAll}, []string{"Unknown NeighboursUnreadable", "Denied BinaryMalformed"}, []string{unread},
 			"an audit also tells who is outside the class, so an API server that fails to list nodes ends it"},
+		{"mode", []string{ofAll}, []string{"Warned ClassMalformed", "Warned ClassNotFound"}, []string{"Denied ClassMalformed", "Denied ClassNotFound"},
+			"audit evaluates in deny mode by default"},
+		{"unresolved owner", []string{ofAll}, []string{"Warned OwnerBroken", "Warned OwnerForbidden"}, []string{"Denied OwnerBroken", "Unknown OwnerForbidden"},
+			"audit evaluates in deny mode by default"},
+		{"unresolved owner", []string{byFiles}, []string{"Warned OwnerBroken", "Denied OwnerBroken", "Warned OwnerForbidden", "Unknown OwnerForbidden"}, []string{"Unknown OwnerUnreadable"},
+			"an owner that is not in the files may still exist in the cluster, so check cannot evaluate the Pod"},
 		{"unread owner", []string{byFiles}, []string{"Unknown OwnerForbidden", "Unknown OwnerUnreadable"}, []string{"Denied ContractBroken", "Denied OwnerBroken"}, files},
 		{"unread owner", []string{ofFile, ofStored, ofAll}, []string{"Allowed ContractKept"}, []string{"Unknown OwnerForbidden"}, "a verb remembers no owner from before, by which the server lets in"},
 	}

@@ -132,7 +132,7 @@ func TestPreview_OtherScheduler(t *testing.T) {
 	w, _ := shop()
 	r := review.New(w.begin, w, review.Options{State: &placedAt{cached: stage()}})
 	want := []string{
-		"preview: may fit, 2 of 4 nodes for the first Pod; 0 of 3 Pods would find a node, 2 may; not judged: scheduler batch; another scheduler decides, batch: feasible by the standard rules",
+		"preview: may fit, 2 of 4 nodes for the first Pod; 0 of 3 Pods would find a node, 2 may; not evaluated: scheduler batch; another scheduler decides, batch: feasible by the standard rules",
 		"preview: Pod 3 of 3 Pods: 0 of 4 nodes: NoCapacity, 2 cpu short",
 	}
 	got := r.Preview(draft(t, "shop", object, true))

@@ -39,7 +39,7 @@ func TestDelivery_EveryForm(t *testing.T) {
 	if diff := cmp.Diff(`{"values":{"affinityClass":"dc1","controller":{"nodeSelector":{"disk":"ssd","zone":"dc1"}}}}`, specOf(t, created)); diff != "" || !v.Admits() {
 		t.Fatalf("created with %s (-want +got):\n%s", v.Message, diff)
 	}
-	if len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0], `spec.values.controller.nodeSelector: zone is "dc1", and not "dc7"`) {
+	if len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0], `spec.values.controller.nodeSelector: zone is set to "dc1" instead of "dc7"`) {
 		t.Errorf("warnings %q", v.Warnings)
 	}
 	// Changing the form and the class together removes what the first form delivered.

@@ -25,7 +25,7 @@ func TestRelease_Denials(t *testing.T) {
 		{"outside tenants as well", elsewhere, "", named("{}"), nil, 400, review.ClassMalformed, "it is an object"},
 		{"for a class that is no name", atHome, "", named(`"Dc1"`), nil, 400, review.ClassMalformed, `"Dc1" is not the name of an AffinityClass`},
 		{"for values that cannot be given any", atHome, "", `{"metadata":{"name":"web","annotations":{"affinity.cozystack.io/class":"dc1"}},"spec":{"values":"x"}}`, nil,
-			400, review.ClassMalformed, "spec.values: it is a string, and has to be an object"},
+			400, review.ClassMalformed, "spec.values: it is a string, but must be an object"},
 		{"for a class that its tenant may not use", atHome, "", named(`"dc3"`), nil, 403, review.ClassNotAllowed,
 			`AffinityClass "dc3" (spec.values.affinityClass) is not allowed by its tenant; allowed: dc1, dc2, dc9`},
 		{"whether it exists or not", atHome, "", named(`"dc7"`), nil, 403, review.ClassNotAllowed, "allowed: dc1, dc2, dc9"},
@@ -36,10 +36,10 @@ func TestRelease_Denials(t *testing.T) {
 			w.classes = w.classes.With(going)
 		}, 403, review.ClassNotFound, `AffinityClass "dc2" (spec.values.affinityClass) is being deleted`},
 		{"in a tenant whose Tenant is lost", atHome, "", named(`"dc1"`), func(w *world) { w.classes = w.classes.WithoutTenant("tenant-root", "acme") },
-			403, review.ClassNotAllowed, "does not exist, so none is allowed"},
+			403, review.ClassNotAllowed, "does not exist, so no class is allowed"},
 		{"for another class than before", atHome, namesDC1, named(`"dc3"`), nil, 403, review.ClassNotAllowed, "dc3"},
 		{"for another class than its parent's", atHome, "", `{"metadata":{"name":"web","labels":{"helm.toolkit.fluxcd.io/name":"app"}},"spec":{"values":{"affinityClass":"dc2"}}}`,
-			withParent("dc1"), 403, review.ClassOfParent, `is not "dc1", that of the release which it is a part of`},
+			withParent("dc1"), 403, review.ClassOfParent, `differs from "dc1", the class of its parent release`},
 		{"while its parent cannot be read", atHome, "", `{"metadata":{"name":"web","labels":{"helm.toolkit.fluxcd.io/name":"app"}},"spec":{}}`,
 			func(w *world) { w.failing = map[string]error{"HelmRelease": errors.New("away")} }, 503, review.OwnerUnreadable, "could not be read now"},
 	} {

@@ -61,7 +61,7 @@ func TestRelease_ClassFromValuesFrom(t *testing.T) {
 		{name: "nor what its aliases make too long", object: take("", from("repeating")), code: 503, message: "ConfigMap shop/repeating", reads: true},
 		{name: "an alias", object: take("", from("anchored")), class: "dc2", reads: true},
 		{name: "a name that is none", object: take("", from("seven")), code: 400, message: "spec.valuesFrom[0], ConfigMap shop/seven: affinityClass: it is a number", reads: true},
-		{name: "Secrets are left alone", object: take("", `{"kind":"Secret","name":"hidden"}`), warning: "spec.valuesFrom[0], Secret shop/hidden, is not read: an AffinityClass that is named there does not count"},
+		{name: "Secrets are left alone", object: take("", `{"kind":"Secret","name":"hidden"}`), warning: "spec.valuesFrom[0], Secret shop/hidden, is not read, so an AffinityClass named there is ignored"},
 		{name: "and nothing is said of the platform's own", object: take("", `{"kind":"Secret","name":"cozystack-values"}`)},
 		{name: "unless the platform says so", object: take("", `{"kind":"Secret","name":"hidden"}`), config: delivery.Config{ValuesFrom: []string{"Secret"}}, class: "dc2", reads: true},
 	} {

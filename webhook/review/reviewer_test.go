@@ -36,7 +36,7 @@ func TestTenant_NarrowingWithoutReleases(t *testing.T) {
 	tenant := &review.Tenant{}
 	tenant.Name, tenant.Namespace, tenant.Spec.AllowedAffinityClasses = "acme", "tenant-root", []string{"dc1"}
 	got := review.New(w.begin, w, review.Options{}).Tenant(t.Context(), &review.TenantRequest{Namespace: "tenant-root", Object: tenant})
-	if got.Kind != review.Allowed || len(got.Warnings) != 1 || !strings.Contains(got.Warnings[0], "could not be told: no release was read") {
+	if got.Kind != review.Allowed || len(got.Warnings) != 1 || !strings.Contains(got.Warnings[0], "HelmReleases were not read") {
 		t.Errorf("got %s %s, warned %q: %s", got.Kind, got.Reason, got.Warnings, got.Message)
 	}
 }
