@@ -36,7 +36,7 @@ func TestEveryViewShowsTheDumpOfTheDemo(t *testing.T) {
 		"/applications/shop/web":    "Deployment web",
 		"/classes":                  "Nodes of datacenter 1 or 2",
 		"/classes/dc1":              "tenant-acme-lab/site",
-		"/tenants":                  "every Pod has to stay on nodes of dc1 or dc2",
+		"/tenants":                  "every Pod must run on nodes of dc1 or dc2",
 		"/denials":                  "shop/proxy ContractBroken",
 		"/drain?node=dc1-a":         "requests no resources, like the Pods, and can be scheduled on",
 		"/drain?class=dc1":          "these are all nodes of AffinityClass dc1",

@@ -22,7 +22,7 @@ var seen = []struct {
 	{"/applications/tenant-acme/reports", "application", []string{"reports-5d8f-0", "outside its class", "set it in spec.nodeSelector", "14 times"}},
 	{"/classes", "", []string{"Either datacenter in Frankfurt", "topology.kubernetes.io/region is fra", "disk is nvme and topology.kubernetes.io/zone is not ams1", "warned about"}},
 	{"/classes/frankfurt", "", []string{"7 nodes", "nodeSelector: topology.kubernetes.io/region: fra", "tenant-acme-shop/cart"}},
-	{"/tenants", "", []string{"tenant-acme-shop frankfurt", "frankfurt from tenant-acme", "every Pod has to stay on nodes of fast-disk or frankfurt"}},
+	{"/tenants", "", []string{"tenant-acme-shop frankfurt", "frankfurt from tenant-acme", "every Pod must run on nodes of fast-disk or frankfurt"}},
 	{"/denials", "", []string{"tenant-acme/reports ContractBroken", "14 times", "Deployment/reports"}},
 	{"/preview?manifest=" + url.QueryEscape(asked), "preview", []string{"Pod tenant-acme/search-0", "fits", "chosen", "fra1-d"}},
 	{"/drain?node=fra1-b", "", []string{"3 Pods must be rescheduled", "cart-5d8f-0", "fits"}},

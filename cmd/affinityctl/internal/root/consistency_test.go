@@ -148,7 +148,7 @@ spec: {values: {allowedAffinityClasses: [dc1], defaultAffinityClass: dc1}}
 func TestCheckKnowsTenantsThatComeFromReleases(t *testing.T) {
 	t.Parallel()
 	const outside = "{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: tenant-a}, spec: {nodeSelector: {zone: dc2}}}"
-	for source, want := range map[string]string{"helmreleases": "none of the allowed classes", "tenants": "its tenant may refuse it, and nothing else does: tenants: not in the files"} {
+	for source, want := range map[string]string{"helmreleases": "none of the allowed classes", "tenants": "it passes every other check, but its tenant may deny it: tenants: not in the files"} {
 		_, out, errs := clitest.Invoke(t, outside, "check", "-f", "-", "--classes", clitest.WriteFile(t, tenantOfReleases), "--tenant-source", source, "-o", "json")
 		if !strings.Contains(out, want) {
 			t.Errorf("%s: no %s in %s%s", source, want, out, errs)
@@ -223,7 +223,7 @@ func TestAClassForAllIsTakenWhateverTenantsAllow(t *testing.T) {
 	const dc2 = "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc2}, spec: {nodeSelector: {zone: dc2}}}"
 	for _, source := range []string{"tenants", "helmreleases"} {
 		args := []string{"check", "-f", "-", "--classes", clitest.WriteFile(t, tenantOfReleases), "--classes", clitest.WriteFile(t, dc2), "--tenant-source", source}
-		if code, out, errs := clitest.Invoke(t, release, args...); code != 1 || !strings.Contains(out, map[string]string{"tenants": "its tenant may refuse it", "helmreleases": "is not allowed by its tenant"}[source]) {
+		if code, out, errs := clitest.Invoke(t, release, args...); code != 1 || !strings.Contains(out, map[string]string{"tenants": "its tenant may deny it", "helmreleases": "is not allowed by its tenant"}[source]) {
 			t.Errorf("%s: exit code %d: %s%s", source, code, out, errs)
 		}
 		if code, out, errs := clitest.Invoke(t, release, append(args, "--class", "dc2")...); code != 0 {

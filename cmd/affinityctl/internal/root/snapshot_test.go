@@ -175,7 +175,7 @@ func TestFilesWithoutTenantsTellNothingOfWhoIsOneByName(t *testing.T) {
 {apiVersion: v1, kind: Pod, metadata: {name: a, namespace: NAME}, spec: {containers: [{name: a}]}}
 `
 	for namespace, unknown := range map[string]bool{"shop": false, "tenant-acme": true} {
-		if code, out, errs := clitest.Invoke(t, strings.ReplaceAll(files, "NAME", namespace), "check", "-f", "-"); strings.Contains(out, "its tenant may refuse it") != unknown || unknown && code != 1 {
+		if code, out, errs := clitest.Invoke(t, strings.ReplaceAll(files, "NAME", namespace), "check", "-f", "-"); strings.Contains(out, "its tenant may deny it") != unknown || unknown && code != 1 {
 			t.Errorf("%s: exit code %d: %s%s", namespace, code, out, errs)
 		}
 	}

@@ -35,7 +35,7 @@ func TestWhatTheServerTellsANamespaceAnswersItsPeople(t *testing.T) {
 		{"classes -n tenant-acme", 1, 1, "dc1 yes, default"}, // the nodes are not known
 		{"classes -n tenant-acme", 1, 1, "dc2 no -"},
 		{"why pod/good", 4, 0, "placed on n1 at 2026-12-01T10:00:00Z, binary affinity Honoured"},
-		{"why pod/disk", 4, 4, "unless system:serviceaccount:cdi:cdi-sa creates it, whom AffinityExemption importer lets through"},
+		{"why pod/disk", 4, 4, "admitted only if system:serviceaccount:cdi:cdi-sa creates it (AffinityExemption importer)"},
 		{"audit --fail-on denied,unknown", 1, 0, "2 allowed, 0 denied, 0 warned, 0 not governed, 0 unknown"},
 		{"placements good", 4, 0, "tenant-acme/good n1 Honoured - -"},
 	} {

@@ -76,8 +76,8 @@ func TestAuditNeverCountsWhatItCouldNotReadAsGood(t *testing.T) {
 		{"affinityclasses", 4, "list affinityclasses: "},
 		{"namespaces", 4, "list namespaces: "},
 		{"tenants", 4, "list tenants: "},
-		{"replicasets", 1, "read owner ReplicaSet shop/web-7c: forbidden"},
-		{"helmreleases", 1, "read release shop/web: forbidden"},
+		{"replicasets", 1, "verdict unknown: read owner ReplicaSet shop/web-7c: forbidden"},
+		{"helmreleases", 1, "verdict unknown: read release shop/web: forbidden"},
 		{"nodes", 1, "note: could not determine which Pods are on a node outside their class"},
 	} {
 		t.Run(tt.forbidden, func(t *testing.T) {
@@ -206,7 +206,7 @@ func TestAnAuditSeesEveryWorkloadWithoutItsPodsAndNoOther(t *testing.T) {
 	t.Parallel()
 	const of = `"metadata":{"name":"alone","namespace":"shop","uid":"u","labels":{"helm.toolkit.fluxcd.io/name":"web"}},"spec":{"replicas":1,"template":{"spec":{"containers":[{"name":"c","image":"c"}]}}}}`
 	for _, kind := range []string{`"apiVersion":"apps/v1","kind":"ReplicaSet"`, `"apiVersion":"v1","kind":"ReplicationController"`} {
-		if _, out := clitest.InvokeOnRunningShop(t, "audit", "{"+kind+","+of); !strings.Contains(out, "alone lacks 1 Pods") || strings.Contains(out, "shrinking") {
+		if _, out := clitest.InvokeOnRunningShop(t, "audit", "{"+kind+","+of); !strings.Contains(out, "alone is missing 1 Pods") || strings.Contains(out, "shrinking") {
 			t.Errorf("%s:\n%s", kind, out)
 		}
 	}

@@ -119,7 +119,7 @@ func TestCheckPassesNothingThatItHasNotRead(t *testing.T) {
 	}{
 		{"the refusal of an API server", "{apiVersion: v1, kind: Status, message: forbidden}", "the API server answered", 2},
 		{"items, which kubectl applies in the place of any object", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, items: [" + pod + "]}", "has items and is no List", 2},
-		{"a tenant's namespace that is only named", pod, "its tenant may refuse it", 1},
+		{"a tenant's namespace that is only named", pod, "its tenant may deny it", 1},
 	} {
 		if code, out, errs := clitest.Invoke(t, tt.input, "check", "-f", "-"); code != tt.code || !strings.Contains(out+errs, tt.want) {
 			t.Errorf("%s: exit code %d: %s%s", tt.name, code, out, errs)

@@ -75,7 +75,7 @@ func TestWhetherAPodIsExemptRestsOnItsCreator(t *testing.T) {
 		code    int
 		want    string
 	}{
-		{"", 1, "unless jane creates it, whom AffinityExemption a lets through"},
+		{"", 1, "admitted only if jane creates it (AffinityExemption a)"},
 		{"jane", 0, "1 allowed, 0 denied"},
 		{"joe", 1, "0 allowed, 1 denied"},
 	} {

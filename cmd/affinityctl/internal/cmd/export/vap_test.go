@@ -52,7 +52,7 @@ func TestARestrictedTenantIsBoundWhateverItsApplications(t *testing.T) {
 	}
 }
 
-// YAML has no place for some characters, not even in a comment: kubectl would apply nothing.
+// YAML fits on no node for some characters, not even in a comment: kubectl would apply nothing.
 func TestNoTenantSpoilsThePolicyOfAll(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []string{"\x1b", "\uffff", "\xff"} {

@@ -60,7 +60,7 @@ func TestWhyAnswersForAnyKind(t *testing.T) {
 		want   []string
 	}{
 		{"helmrelease/web", 1, []string{"Deployment late/web: Denied", "StatefulSet late/db: Allowed", "Cluster late/db: Denied (ContractBroken",
-			`note: HelmRelease late/web names AffinityClass "dc1" but has not received it: the affinity webhook has not derived it yet`}},
+			`note: HelmRelease late/web names AffinityClass "dc1" but has not received it: the affinity webhook has not processed the release yet`}},
 		{"cluster/db", 1, []string{"Cluster late/db: Denied (ContractBroken"}},
 		{"helmrelease/idle", 1, []string{"no Pod, workload or operator resource in namespace late belongs to HelmRelease late/idle", "names no AffinityClass"}},
 	} {
@@ -133,7 +133,7 @@ func TestWhyDoesNotGuessWhoCreatesAPod(t *testing.T) {
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	cluster.Add(t, []byte(`{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityExemption","metadata":{"name":"a"},"spec":{"usernames":["jane"],"reason":"x"}}`))
 	asked := []string{"why", "pod/web-7c-1", "--mode", "deny", "--kubeconfig", cluster.Kubeconfig(t, "shop")}
-	if code, out, _ := clitest.Invoke(t, "", asked...); code != 4 || !strings.Contains(out, "unless jane creates it") {
+	if code, out, _ := clitest.Invoke(t, "", asked...); code != 4 || !strings.Contains(out, "only if jane creates it") {
 		t.Errorf("exit code %d: %s", code, out)
 	}
 	if code, out, _ := clitest.Invoke(t, "", append(asked, "--creator", "jane")...); code != 0 || !strings.Contains(out, "Allowed (Exempt)") {
