@@ -26,11 +26,11 @@ var largeViews = []string{
 }
 
 func previewOf(name string, cpu int) string {
-	return "/preview?manifest=" + url.QueryEscape(strings.NewReplacer("region: fra", "zone: zone-1", "search", name, `"6"`, fmt.Sprint(cpu)).Replace(asked))
+	return "/preview?manifest=" + url.QueryEscape(strings.NewReplacer("region: fra", "zone: zone-1", "search", name, `"6"`, fmt.Sprint(cpu)).Replace(previewManifest))
 }
 
-// longVisit is of somebody who goes on asking, each time of something else. 20 Pods are the most
-// of which the page previews so many nodes.
+// longVisit is a long browsing session in which every request is different. With this many nodes,
+// the UI previews at most 20 Pods.
 var longVisit = []struct {
 	name  string
 	times int
@@ -45,34 +45,34 @@ var longVisit = []struct {
 	{"20 Pods that fit nowhere", 3, func(n int) string { return previewOf(fmt.Sprint("large-", n), 60) + "&replicas=20" }},
 }
 
-// BenchmarkLargeCluster looks at each view of 5,000 nodes and 50,000 Pods, on a real API
-// server and on its dump, beside kubectl get of the same.
+// BenchmarkLargeCluster measures each view with 5,000 nodes and 50,000 Pods, on a real API server
+// and on a snapshot. It compares the times with kubectl get for the same objects.
 func BenchmarkLargeCluster(b *testing.B) {
-	p := large(b)
+	p := serveLargeCluster(b)
 	began := time.Now()
 	kubectl(b, p.ControlPlane.Kubeconfig(), "get", "nodes,pods", "-A")
 	listed := time.Since(began)
 	fmt.Printf("kubectl get nodes,pods -A: %.1f s\n", listed.Seconds())
-	dump := dumpOf(b, p.ControlPlane.Kubeconfig())
+	dump := writeSnapshot(b, p.ControlPlane.Kubeconfig())
 	for _, from := range [][]string{{"--kubeconfig", p.ControlPlane.Kubeconfig()}, {"--snapshot", dump}} {
-		var all figures
+		var all measurements
 		for round := range largeRounds {
-			b.Run(fmt.Sprint(from[0], round), func(b *testing.B) { all.look(b, p, from) })
+			b.Run(fmt.Sprint(from[0], round), func(b *testing.B) { all.measureRound(b, p, from) })
 		}
 		all.print(from[0], listed)
 	}
 }
 
-// largeRounds is how often a page is started anew and looked at: one look differs from the next by half.
+// largeRounds is how often the UI is restarted and measured. Single measurements vary by about 50%.
 const largeRounds = 5
 
-// figures are what was measured in each round, by what it is of.
-type figures struct {
+// measurements holds the values of each round, by name.
+type measurements struct {
 	names []string
 	of    map[string][]float64
 }
 
-func (f *figures) add(name string, value float64) {
+func (f *measurements) add(name string, value float64) {
 	if f.of == nil {
 		f.of = map[string][]float64{}
 	}
@@ -82,43 +82,43 @@ func (f *figures) add(name string, value float64) {
 	f.of[name] = append(f.of[name], value)
 }
 
-func (f *figures) look(b *testing.B, p *platform.Platform, from []string) {
-	began, before := time.Now(), stolen(b)
+func (f *measurements) measureRound(b *testing.B, p *platform.Platform, from []string) {
+	began, before := time.Now(), stealTime(b)
 	defer func() {
-		f.add("share of the processors that the host took", float64(stolen(b)-before)/float64(time.Since(began)))
+		f.add("share of the processors that the host took", float64(stealTime(b)-before)/float64(time.Since(began)))
 	}()
-	at, pid := start(b, from...)
+	at, pid := startUIProcess(b, from...)
 	f.add("open after, s", time.Since(began).Seconds())
-	tab := open(b, screens[0])
+	tab := openTab(b, screens[0])
 	base, token, _ := strings.Cut(at, "/?")
 	largest := 0.0
 	for i, path := range largeViews {
 		if i == 0 {
 			path += "?" + token
 		}
-		paint, size := painted(b, tab, base+path)
+		paint, size := firstPaint(b, tab, base+path)
 		f.add(largeViews[i], paint)
 		largest = max(largest, size/1024)
 	}
-	f.add("largest resident set, MiB", resident(b, pid))
+	f.add("largest resident set, MiB", peakMemory(b, pid))
 	for _, view := range longVisit {
 		for n := range view.times {
-			paint, size := painted(b, tab, base+view.path(n))
+			paint, size := firstPaint(b, tab, base+view.path(n))
 			f.add("/ and then "+view.name, paint)
 			largest = max(largest, size/1024)
 		}
 	}
-	f.add("largest resident set after a long visit, MiB", resident(b, pid))
+	f.add("largest resident set after a long visit, MiB", peakMemory(b, pid))
 	f.add("largest response, KiB", largest)
 	if from[0] == "--kubeconfig" {
 		do(b, tab, chromedp.Navigate(base+"/nodes"))
-		f.add("a change is seen after, s", changeIsSeen(b, tab, p).Seconds())
+		f.add("a change is seen after, s", measureLiveUpdate(b, tab, p).Seconds())
 		do(b, tab, chromedp.Navigate("about:blank"))
 		kubectl(b, p.ControlPlane.Kubeconfig(), "delete", "node", "added")
 	}
 }
 
-func (f *figures) print(from string, kubectl time.Duration) {
+func (f *measurements) print(from string, kubectl time.Duration) {
 	fmt.Printf("%s: least, median and most of %d rounds; of a view its first paint in s, and the median of kubectl's time\n", from, largeRounds)
 	for _, name := range f.names {
 		values := slices.Sorted(slices.Values(f.of[name]))
@@ -131,22 +131,22 @@ func (f *figures) print(from string, kubectl time.Duration) {
 	}
 }
 
-// painted is when the browser first showed something of a view, in seconds, and its bytes.
-func painted(b testing.TB, tab context.Context, address string) (seconds, size float64) {
+// firstPaint loads a view, and returns the time to its first paint in seconds and its size in bytes.
+func firstPaint(b testing.TB, tab context.Context, address string) (seconds, size float64) {
 	b.Helper()
 	do(b, tab, chromedp.Navigate(address))
-	found := value[[]float64](b, tab, `new Promise(done => new PerformanceObserver(paints => {
+	found := evaluate[[]float64](b, tab, `new Promise(done => new PerformanceObserver(paints => {
 		const page = performance.getEntriesByType("navigation")[0];
 		done([paints.getEntries().at(-1).startTime / 1000, page.decodedBodySize, page.responseStatus]);
 	}).observe({type: "paint", buffered: true}))`)
 	if found[2] != http.StatusOK {
-		b.Errorf("%s: %s", address, shown(b, tab))
+		b.Errorf("%s: %s", address, pageText(b, tab))
 	}
 	return found[0], found[1]
 }
 
-// resident is the most that a process has held, in MiB.
-func resident(b *testing.B, pid int) (mib float64) {
+// peakMemory returns the peak resident size of a process in MiB.
+func peakMemory(b *testing.B, pid int) (mib float64) {
 	b.Helper()
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	_, after, _ := strings.Cut(string(status), "VmHWM:")
@@ -156,9 +156,9 @@ func resident(b *testing.B, pid int) (mib float64) {
 	return mib / 1024
 }
 
-// stolen is for how long a processor has waited for the host, on average. Where that is much, the
-// times say nothing of the page.
-func stolen(b *testing.B) time.Duration {
+// stealTime returns the average steal time per CPU. If it grows much during a round, the times are
+// unreliable.
+func stealTime(b *testing.B) time.Duration {
 	b.Helper()
 	const field, tick = 8, 10 * time.Millisecond // Source: proc_stat(5).
 	stat, err := os.ReadFile("/proc/stat")

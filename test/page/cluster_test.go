@@ -35,8 +35,8 @@ func kubectl(t testing.TB, kubeconfig string, args ...string) []byte {
 	return out
 }
 
-// dumpOf is a file with what kubectl prints of a cluster.
-func dumpOf(t testing.TB, kubeconfig string) string {
+// writeSnapshot saves the output of kubectl get to a file and returns its path.
+func writeSnapshot(t testing.TB, kubeconfig string) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "dump.json")
 	text := kubectl(t, kubeconfig, "get", "affinityclasses,namespaces,tenants,nodes,helmreleases,deployments,replicasets,statefulsets,pods,events", "-A", "-o", "json")
@@ -46,14 +46,15 @@ func dumpOf(t testing.TB, kubeconfig string) string {
 	return file
 }
 
-// townCluster is the town on a real API server. No controller runs, so it stays as it is written.
-func townCluster(t *testing.T) *platform.Platform {
+// serveFixture creates the fixture's objects on a real API server. No controllers run, so the
+// objects do not change.
+func serveFixture(t *testing.T) *platform.Platform {
 	t.Helper()
 	p, err := platform.Prepare(t.Context(), controlplane.ForTest(t, controlplane.Options{Components: controlplane.APIOnly()}))
 	if err != nil {
 		t.Fatal(err)
 	}
-	documents, err := manifest.Read("town", strings.NewReader(townText(t)))
+	documents, err := manifest.Read("town", strings.NewReader(fixtureText(t)))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,52 +68,52 @@ func townCluster(t *testing.T) *platform.Platform {
 			d.Object.Owners[i].UID = uids[d.Object.Owners[i].UID]
 		}
 		object.SetOwnerReferences(d.Object.Owners)
-		harness.Eventually(t, func() error { return p.Client.Create(t.Context(), object) }) // its kind may be new
+		harness.Eventually(t, func() error { return p.Client.Create(t.Context(), object) }) // the CRD may not be established yet
 		uids[d.Object.UID] = object.GetUID()
 	}
 	return p
 }
 
-// changeIsSeen adds a node while a tab shows the nodes, and says after how long it is shown.
-func changeIsSeen(t testing.TB, tab context.Context, p *platform.Platform) time.Duration {
+// measureLiveUpdate adds a node while a tab shows /nodes, and returns how long it takes to appear.
+func measureLiveUpdate(t testing.TB, tab context.Context, p *platform.Platform) time.Duration {
 	t.Helper()
-	harness.Holds(t, "the page says that it is live", func() bool { return strings.Contains(shown(t, tab), "· live") })
+	harness.Holds(t, "the page says that it is live", func() bool { return strings.Contains(pageText(t, tab), "· live") })
 	before := time.Now()
 	if err := p.Client.Create(t.Context(), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "added"}}); err != nil {
 		t.Fatal(err)
 	}
-	harness.Holds(t, "the new node is shown", func() bool { return value[bool](t, tab, `!!document.querySelector('a[href="/nodes/added"]')`) })
+	harness.Holds(t, "the new node is shown", func() bool { return evaluate[bool](t, tab, `!!document.querySelector('a[href="/nodes/added"]')`) })
 	return time.Since(before)
 }
 
-func TestThePageFollowsARealCluster(t *testing.T) {
-	p := townCluster(t)
+func TestLiveUpdates_RealCluster(t *testing.T) {
+	p := serveFixture(t)
 	cp, from := p.ControlPlane, []string{"--kubeconfig", p.ControlPlane.Kubeconfig()}
-	at := serve(t, from...)
-	t.Run("every view", func(t *testing.T) { lookAtAll(t, at, screen{"cluster", 1280, 800, false, 1}) })
+	at := startUI(t, from...)
+	t.Run("every view", func(t *testing.T) { checkAllViews(t, at, screen{"cluster", 1280, 800, false, 1}) })
 	t.Run("the JSON of its dump", func(t *testing.T) {
-		dump := dumpOf(t, cp.Kubeconfig())
-		sameJSON(t, serve(t, "--snapshot", dump), "--snapshot", dump)
+		dump := writeSnapshot(t, cp.Kubeconfig())
+		assertSameJSON(t, startUI(t, "--snapshot", dump), "--snapshot", dump)
 	})
 
-	tab := open(t, screens[0])
-	visit(t, tab, at)
-	t.Logf("a change was seen after %s", changeIsSeen(t, tab, p).Round(10*time.Millisecond))
+	tab := openTab(t, screens[0])
+	logIn(t, tab, at)
+	t.Logf("a change was seen after %s", measureLiveUpdate(t, tab, p).Round(10*time.Millisecond))
 	kubectl(t, cp.Kubeconfig(), "delete", "pod", "cart-5d8f-1", "-n", "tenant-acme-shop", "--force")
 	kubectl(t, cp.Kubeconfig(), "patch", "pod", "cart-5d8f-2", "-n", "tenant-acme-shop", "--subresource=status", "-p", `{"status":{"phase":"Failed"}}`)
 	kubectl(t, cp.Kubeconfig(), "label", "ns", "tenant-acme", "affinity.cozystack.io/enforce=warn", "--overwrite")
-	t.Run("the JSON of what it has become", func(t *testing.T) { sameJSON(t, at, from...) })
+	t.Run("the JSON of what it has become", func(t *testing.T) { assertSameJSON(t, at, from...) })
 
 	if err := cp.Kill(controlplane.APIServer); err != nil {
 		t.Fatal(err)
 	}
-	harness.Holds(t, "the page says that it may be old", func() bool { return strings.Contains(shown(t, tab), "possibly out of date") })
+	harness.Holds(t, "the page says that it may be old", func() bool { return strings.Contains(pageText(t, tab), "possibly out of date") })
 	if err := cp.Restart(t.Context(), controlplane.APIServer); err != nil {
 		t.Fatal(err)
 	}
 	kubectl(t, cp.Kubeconfig(), "delete", "node", "added")
 	harness.Holds(t, "the page is live again", func() bool {
-		text := shown(t, tab)
+		text := pageText(t, tab)
 		return strings.Contains(text, "· live") && strings.Contains(text, "11 nodes")
 	})
 }

@@ -12,22 +12,22 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-// demoDump plays the story of make demo, and gives a dump of what it leaves.
-func demoDump(t *testing.T) string {
+// demoSnapshot runs the demo and returns a snapshot of the resulting cluster.
+func demoSnapshot(t *testing.T) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "plane")
-	defer func() { _ = controlplane.Stop(dir) }() // nothing is there if it did not start
+	defer func() { _ = controlplane.Stop(dir) }() // fails if the demo did not start
 	if out, err := exec.CommandContext(t.Context(), "go", "run", "../demo", "-dir", dir, "up").CombinedOutput(); err != nil {
 		t.Fatalf("%v:\n%s", err, out)
 	}
-	return dumpOf(t, filepath.Join(dir, "admin.kubeconfig"))
+	return writeSnapshot(t, filepath.Join(dir, "admin.kubeconfig"))
 }
 
-// What real controllers wrote, where the town is written by hand.
-func TestEveryViewShowsTheDumpOfTheDemo(t *testing.T) {
-	at, narrow := serve(t, "--snapshot", demoDump(t)), screens[2]
-	tab := open(t, narrow)
-	base := visit(t, tab, at)
+// Unlike the fixture, the demo's objects are written by real controllers.
+func TestEveryView_DemoSnapshot(t *testing.T) {
+	at, narrow := startUI(t, "--snapshot", demoSnapshot(t)), screens[2]
+	tab := openTab(t, narrow)
+	base := logIn(t, tab, at)
 	for path, want := range map[string]string{
 		"/nodes":                    "6 nodes",
 		"/nodes?class=dc1&sort=cpu": "3 nodes",
@@ -40,13 +40,13 @@ func TestEveryViewShowsTheDumpOfTheDemo(t *testing.T) {
 		"/denials":                  "shop/proxy ContractBroken",
 		"/drain?node=dc1-a":         "requests no resources, like the Pods, and can be scheduled on",
 		"/drain?class=dc1":          "these are all nodes of AffinityClass dc1",
-		"/impact?what=class&of=dc1&to=topology.kubernetes.io/zone%3Ddc2":                                                              "requires nodeSelector topology.kubernetes.io/zone=dc2",
-		"/preview?manifest=" + url.QueryEscape(strings.NewReplacer("region: fra", "zone: dc1", "tenant-acme", "shop").Replace(asked)): "Pod shop/search-0 fits",
+		"/impact?what=class&of=dc1&to=topology.kubernetes.io/zone%3Ddc2":                                                                        "requires nodeSelector topology.kubernetes.io/zone=dc2",
+		"/preview?manifest=" + url.QueryEscape(strings.NewReplacer("region: fra", "zone: dc1", "tenant-acme", "shop").Replace(previewManifest)): "Pod shop/search-0 fits",
 	} {
 		do(t, tab, chromedp.Navigate(base+path))
-		if text := shown(t, tab); !strings.Contains(text, want) {
+		if text := pageText(t, tab); !strings.Contains(text, want) {
 			t.Errorf("%s lacks %q:\n%s", path, want, text)
 		}
-		legible(t, tab, narrow, path)
+		assertAccessible(t, tab, narrow, path)
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
-// The large cluster: each release has a Deployment of ten Pods.
+// The size of the large cluster. Each release has a Deployment with ten Pods.
 const (
 	largeNodes      = 5000
 	largeReleases   = 5000
@@ -39,8 +39,8 @@ const (
 		"ownerReferences":[{"apiVersion":"apps/v1","kind":"ReplicaSet","name":"app-$n-5d8f","uid":"$owner","controller":true}]},"spec":{"nodeName":"$node",` + largeSpec + `}}`
 )
 
-// large fills a real API server.
-func large(b *testing.B) *platform.Platform {
+// serveLargeCluster starts a real API server and creates the large cluster on it.
+func serveLargeCluster(b *testing.B) *platform.Platform {
 	b.Helper()
 	p, err := platform.Prepare(b.Context(), controlplane.ForTest(b, controlplane.Options{Components: controlplane.APIOnly()}))
 	if err != nil {

@@ -1,6 +1,6 @@
-// Package page looks at the page of affinityctl as its users do: with a real browser, which runs
-// on loopback and is told of no other host. What a view shows is held to the town of
-// town_test.go; what it must not be, such as hard to read, to the rules of axe-core.
+// Package page tests the web UI of affinityctl in a real browser, which can reach only loopback
+// addresses. The tests check each view's content against the cluster in fixture_test.go, and its
+// accessibility with axe-core.
 package page
 
 import (
@@ -20,7 +20,7 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-// browser is the one of all tests; each opens a tab of its own.
+// browser is shared by all tests. Each test opens its own tab.
 var browser context.Context
 
 func TestMain(m *testing.M) {
@@ -46,7 +46,7 @@ func run(m *testing.M) (int, error) {
 		chromedp.Flag("disable-component-update", true), chromedp.Flag("host-resolver-rules", "MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost"),
 		chromedp.StartTimeout(2*time.Minute))
 	if os.Getuid() == 0 {
-		options = append(options, chromedp.NoSandbox) // which root cannot have
+		options = append(options, chromedp.NoSandbox) // the sandbox does not work as root
 	}
 	allocated, stop := chromedp.NewExecAllocator(context.Background(), options...)
 	defer stop()
@@ -61,14 +61,14 @@ func run(m *testing.M) (int, error) {
 
 var address = regexp.MustCompile(`http://\S+`)
 
-// serve runs affinityctl ui, and gives the address that it prints.
-func serve(t testing.TB, args ...string) string {
+// startUI runs affinityctl ui and returns the URL that it prints.
+func startUI(t testing.TB, args ...string) string {
 	t.Helper()
-	at, _ := start(t, args...)
+	at, _ := startUIProcess(t, args...)
 	return at
 }
 
-func start(t testing.TB, args ...string) (at string, pid int) {
+func startUIProcess(t testing.TB, args ...string) (at string, pid int) {
 	t.Helper()
 	program, err := controlplane.Binary("affinityctl")
 	if err != nil {
@@ -100,8 +100,8 @@ func start(t testing.TB, args ...string) (at string, pid int) {
 	return "", 0
 }
 
-// picture keeps what a tab shows for the documents, where make pictures asks for it.
-func picture(t testing.TB, tab context.Context, name string) {
+// saveScreenshot saves a screenshot for the docs if AFFINITYCLASS_PICTURES names a directory.
+func saveScreenshot(t testing.TB, tab context.Context, name string) {
 	t.Helper()
 	dir := os.Getenv("AFFINITYCLASS_PICTURES")
 	if dir == "" {
@@ -109,7 +109,7 @@ func picture(t testing.TB, tab context.Context, name string) {
 	}
 	image, err := chromedp.Run(tab, chromedp.FullScreenshot(100))
 	if err == nil {
-		err = os.WriteFile(filepath.Join(dir, name+".png"), image, 0o644) // #nosec G306 -- a picture of the documents
+		err = os.WriteFile(filepath.Join(dir, name+".png"), image, 0o644) // #nosec G306 -- a screenshot for the docs
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -19,8 +19,8 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// verb is what affinityctl prints, whatever it exits with.
-func verb(t *testing.T, stdin string, args ...string) string {
+// commandJSON returns the JSON output of affinityctl, whatever its exit status.
+func commandJSON(t *testing.T, stdin string, args ...string) string {
 	t.Helper()
 	program, err := controlplane.Binary("affinityctl")
 	if err != nil {
@@ -38,13 +38,14 @@ func verb(t *testing.T, stdin string, args ...string) string {
 	return string(out)
 }
 
-func TestEachViewHasTheJSONOfItsVerb(t *testing.T) {
-	dump := townFile(t)
-	sameJSON(t, serve(t, "--snapshot", dump), "--snapshot", dump)
+func TestViews_JSONMatchesCommands(t *testing.T) {
+	dump := fixtureFile(t)
+	assertSameJSON(t, startUI(t, "--snapshot", dump), "--snapshot", dump)
 }
 
-// sameJSON holds each view to its verb, which reads by itself what a flag names.
-func sameJSON(t *testing.T, at string, from ...string) {
+// assertSameJSON checks that each view returns the same JSON as its command, run on the source that
+// the flags in from select.
+func assertSameJSON(t *testing.T, at string, from ...string) {
 	t.Helper()
 	jar, err := cookiejar.New(nil)
 	if err != nil {
@@ -69,7 +70,7 @@ func sameJSON(t *testing.T, at string, from ...string) {
 		}
 		return response.StatusCode, string(text)
 	}
-	get(at) // for the cookie
+	get(at) // sets the cookie
 	for path, args := range map[string][]string{
 		"/nodes": {"nodes", "--requests"},
 		"/nodes?class=frankfurt&taint=dedicated&selector=disk=ssd&sort=cpu": {"nodes", "--requests", "--class", "frankfurt", "--taint", "dedicated", "-l", "disk=ssd", "--sort-by", "cpu"},
@@ -83,17 +84,17 @@ func sameJSON(t *testing.T, at string, from ...string) {
 		"/denials":                         {"denials"},
 		"/drain?node=fra1-b":               {"drain", "fra1-b"},
 		"/drain?node=fra1-b,fra1-c":        {"maintain", "fra1-b", "fra1-c"},
-		"/preview?object=pod/mail-5d8f-0&namespace=tenant-globex": {"preview", "pod/mail-5d8f-0", "-n", "tenant-globex", "--explain"},
-		"/preview?manifest=" + url.QueryEscape(asked):             {"preview", "--explain", "-f", "-"},
-		"/impact?delete=yes&manifest=" + url.QueryEscape(gone):    {"impact", "--delete", "-f", "-"},
+		"/preview?object=pod/mail-5d8f-0&namespace=tenant-globex":      {"preview", "pod/mail-5d8f-0", "-n", "tenant-globex", "--explain"},
+		"/preview?manifest=" + url.QueryEscape(previewManifest):        {"preview", "--explain", "-f", "-"},
+		"/impact?delete=yes&manifest=" + url.QueryEscape(deletedClass): {"impact", "--delete", "-f", "-"},
 	} {
-		stdin := map[string]string{"preview": asked, "impact": gone}[args[0]]
+		stdin := map[string]string{"preview": previewManifest, "impact": deletedClass}[args[0]]
 		flag := from[0]
 		if flag == "--snapshot" && slices.Contains([]string{"classes", "tenants", "denials"}, args[0]) {
 			flag = "-f"
 		}
-		want := verb(t, stdin, append(args, flag, from[1])...)
-		harness.Eventually(t, func() error { // a watch may be behind
+		want := commandJSON(t, stdin, append(args, flag, from[1])...)
+		harness.Eventually(t, func() error { // the UI's watch may lag
 			if status, got := get(base + path); got != want || status != http.StatusOK {
 				return fmt.Errorf("%s: %d: not what affinityctl %v says:\n%s", path, status, args, cmp.Diff(want, got))
 			}
@@ -102,5 +103,5 @@ func sameJSON(t *testing.T, at string, from ...string) {
 	}
 }
 
-// gone is a class that the town could do without.
-const gone = "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: amsterdam}}\n"
+// deletedClass is the class that the impact view deletes.
+const deletedClass = "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: amsterdam}}\n"

@@ -15,7 +15,7 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// screen is how somebody looks at the page.
+// screen is a viewport size and colour scheme.
 type screen struct {
 	name          string
 	width, height int64
@@ -25,17 +25,18 @@ type screen struct {
 
 var screens = []screen{{"wide", 1280, 800, false, 1.5}, {"dark", 1280, 800, true, 1.5}, {"narrow", 390, 844, false, 2}}
 
-// patience is that of a tab, on a machine that is busy.
-const patience = 2 * time.Minute
+// tabTimeout limits the lifetime of a tab. It allows for a busy machine.
+const tabTimeout = 2 * time.Minute
 
-// open gives a tab of a screen. When the test ends nothing may stand in its console.
-func open(t testing.TB, s screen) context.Context {
+// openTab opens a tab that emulates a screen. The test fails if the page logs anything to the
+// console.
+func openTab(t testing.TB, s screen) context.Context {
 	t.Helper()
 	tab, closeTab := chromedp.NewContext(browser)
-	if err := chromedp.Do(tab); err != nil { // the first run has no limit: it would be one of the tab
+	if err := chromedp.Do(tab); err != nil { // no timeout here: the context of the first run controls the tab's lifetime
 		t.Fatal(err)
 	}
-	limited, stop := context.WithTimeout(tab, patience)
+	limited, stop := context.WithTimeout(tab, tabTimeout)
 	var read sync.WaitGroup
 	messages := chromedp.Console(limited)
 	var said []string
@@ -76,8 +77,8 @@ func do(t testing.TB, tab context.Context, steps ...chromedp.Action[chromedp.Voi
 	}
 }
 
-// value is that of an expression in the page.
-func value[T any](t testing.TB, tab context.Context, expression string) T {
+// evaluate returns the value of a JavaScript expression in the page.
+func evaluate[T any](t testing.TB, tab context.Context, expression string) T {
 	t.Helper()
 	found, err := chromedp.Run(tab, chromedp.Evaluate[T](expression, chromedp.EvalAwaitPromise))
 	if err != nil {
@@ -86,20 +87,20 @@ func value[T any](t testing.TB, tab context.Context, expression string) T {
 	return found
 }
 
-// shown is the text of the page as it is seen.
-func shown(t testing.TB, tab context.Context) string {
+// pageText returns the visible text of the page, with whitespace collapsed.
+func pageText(t testing.TB, tab context.Context) string {
 	t.Helper()
-	return strings.Join(strings.Fields(value[string](t, tab, "document.body.innerText")), " ")
+	return strings.Join(strings.Fields(evaluate[string](t, tab, "document.body.innerText")), " ")
 }
 
-// The rules of axe-core 4.14.1, as npm has them; their licence is beside them.
+// The unmodified axe-core 4.14.1 from npm, and its checksum. Its licence is in the same directory.
 const (
 	rules    = "testdata/axe-core/axe.min.js"
 	rulesSum = "29348999450cdf2849a8e70b7912fc2da85a849da39c0d0d5394f51d4a9ed95c"
 )
 
-// faults are what the rules of the levels A and AA find.
-func faults(t testing.TB, tab context.Context) []string {
+// accessibilityViolations returns the page's violations of WCAG levels A and AA.
+func accessibilityViolations(t testing.TB, tab context.Context) []string {
 	t.Helper()
 	text, err := os.ReadFile(rules)
 	if err != nil {
@@ -108,7 +109,7 @@ func faults(t testing.TB, tab context.Context) []string {
 	if sum := fmt.Sprintf("%x", sha256.Sum256(text)); sum != rulesSum {
 		t.Fatalf("%s is another file: %s", rules, sum)
 	}
-	value[bool](t, tab, string(text)+"\n;true")
-	return value[[]string](t, tab, `axe.run(document, {runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"]})
+	evaluate[bool](t, tab, string(text)+"\n;true")
+	return evaluate[[]string](t, tab, `axe.run(document, {runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa"]})
 		.then(found => found.violations.flatMap(rule => rule.nodes.map(node => rule.id + ": " + node.html.slice(0, 160) + " " + node.failureSummary)))`)
 }

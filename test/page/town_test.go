@@ -8,9 +8,9 @@ import (
 	"text/template"
 )
 
-// town is the cluster that the tests and the pictures show: three zones, tenants with classes,
-// and an application of which some Pods are refused.
-const town = `
+// fixtureTemplate describes the cluster that the tests and screenshots use: three zones, tenants
+// with classes, and an application whose Pods violate their class.
+const fixtureTemplate = `
 {{- define "node"}}
 ---
 apiVersion: v1
@@ -144,26 +144,26 @@ involvedObject: {apiVersion: apps/v1, kind: Deployment, name: reports, namespace
 message: 'Pod tenant-acme/reports-5d8f-* (Report reports): AffinityClass "frankfurt" requires nodeSelector topology.kubernetes.io/region=fra (found none); set it in spec.nodeSelector of the Pods of Deployment reports'
 `
 
-type townNode struct {
+type fixtureNode struct {
 	Name, Region, Zone, Disk, Taint, Address, Ready string
 	Cordoned                                        bool
 	CPU, Memory                                     int
 }
 
-type townRelease struct {
+type fixtureRelease struct {
 	Namespace, Name, Kind, Class, Source, Keeps, CPU, Memory string
-	Pods                                                     []string // the node of each; empty: it waits
+	Pods                                                     []string // the node of each Pod; empty if it is pending
 }
 
-func townText(t testing.TB) string {
+func fixtureText(t testing.TB) string {
 	t.Helper()
 	var data struct {
-		Nodes    []townNode
-		Releases []townRelease
+		Nodes    []fixtureNode
+		Releases []fixtureRelease
 	}
 	for _, n := range []struct{ zone, region, letters string }{{"fra1", "fra", "abcd"}, {"fra2", "fra", "abc"}, {"ams1", "ams", "abcd"}} {
 		for i, letter := range n.letters {
-			node := townNode{Name: n.zone + "-" + string(letter), Region: n.region, Zone: n.zone, Disk: "ssd", Ready: "True", CPU: 16, Memory: 64,
+			node := fixtureNode{Name: n.zone + "-" + string(letter), Region: n.region, Zone: n.zone, Disk: "ssd", Ready: "True", CPU: 16, Memory: 64,
 				Address: "10." + map[string]string{"fra1": "1", "fra2": "2", "ams1": "3"}[n.zone] + ".0." + string(rune('1'+i))}
 			if letter == 'a' {
 				node.Disk, node.CPU, node.Memory = "nvme", 32, 128
@@ -173,7 +173,7 @@ func townText(t testing.TB) string {
 	}
 	data.Nodes[3].Taint, data.Nodes[6].Cordoned, data.Nodes[10].Ready = "gpu", true, "Unknown"
 	fra, ams := "{topology.kubernetes.io/region: fra}", "{topology.kubernetes.io/region: ams}"
-	data.Releases = []townRelease{
+	data.Releases = []fixtureRelease{
 		{"tenant-acme", "postgres", "Postgres", "fast-disk", "explicit", "{disk: nvme, topology.kubernetes.io/zone: fra1}", `"8"`, "32Gi", []string{"fra1-a", "fra1-a"}},
 		{"tenant-acme", "reports", "Report", "frankfurt", "default", "", `"2"`, "8Gi", []string{"fra1-b", "ams1-b", ""}},
 		{"tenant-acme-shop", "cart", "Web", "frankfurt", "default", fra, `"3"`, "6Gi", []string{"fra1-b", "fra1-c", "fra2-b"}},
@@ -182,17 +182,17 @@ func townText(t testing.TB) string {
 		{"tenant-globex", "wiki", "Web", "amsterdam", "default", "", `"1"`, "4Gi", []string{"ams1-c"}},
 	}
 	var text bytes.Buffer
-	if err := template.Must(template.New("").Parse(town)).Execute(&text, data); err != nil {
+	if err := template.Must(template.New("").Parse(fixtureTemplate)).Execute(&text, data); err != nil {
 		t.Fatal(err)
 	}
 	return text.String()
 }
 
-// townFile is the same as a dump.
-func townFile(t testing.TB) string {
+// fixtureFile writes the fixture to a snapshot file.
+func fixtureFile(t testing.TB) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "town.yaml")
-	if err := os.WriteFile(file, []byte(townText(t)), 0o600); err != nil {
+	if err := os.WriteFile(file, []byte(fixtureText(t)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	return file

@@ -15,39 +15,39 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
-// visit opens the page in a tab, and gives the address of its views.
-func visit(t *testing.T, tab context.Context, at string) string {
+// logIn opens the URL with the access token, and returns the UI's base URL.
+func logIn(t *testing.T, tab context.Context, at string) string {
 	t.Helper()
 	do(t, tab, chromedp.Navigate(at))
 	base, _, _ := strings.Cut(at, "/?")
 	return base
 }
 
-func TestAFilterIsSetByTheKeyboardAndStandsInTheURL(t *testing.T) {
-	tab := open(t, screens[0])
-	visit(t, tab, serve(t, "--snapshot", townFile(t)))
-	for range 40 { // as far as the first list to choose from
+func TestFilter_KeyboardUpdatesURL(t *testing.T) {
+	tab := openTab(t, screens[0])
+	logIn(t, tab, startUI(t, "--snapshot", fixtureFile(t)))
+	for range 40 { // tab to the class selector
 		do(t, tab, chromedp.KeyEvent(kb.Tab))
-		if value[string](t, tab, "document.activeElement.name || ''") == "class" {
+		if evaluate[string](t, tab, "document.activeElement.name || ''") == "class" {
 			break
 		}
 	}
 	if _, err := chromedp.RunResponse(tab, chromedp.KeyEvent("f")); err != nil { // fast-disk
 		t.Fatal(err)
 	}
-	if at, text := value[string](t, tab, "location.search"), shown(t, tab); !strings.Contains(at, "class=fast-disk") || !strings.Contains(text, "2 nodes") {
+	if at, text := evaluate[string](t, tab, "location.search"), pageText(t, tab); !strings.Contains(at, "class=fast-disk") || !strings.Contains(text, "2 nodes") {
 		t.Errorf("at %s:\n%s", at, text)
 	}
 }
 
-func TestAllCanBeReadWithoutJavaScript(t *testing.T) {
-	at := serve(t, "--snapshot", townFile(t))
-	tab := open(t, screens[0])
+func TestViews_WorkWithoutJavaScript(t *testing.T) {
+	at := startUI(t, "--snapshot", fixtureFile(t))
+	tab := openTab(t, screens[0])
 	do(t, tab, chromedp.Func(func(ctx context.Context, target *chromedp.Target) error {
 		_, err := cdp.Call(ctx, target, emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
 		return err
 	}))
-	visit(t, tab, at)
+	logIn(t, tab, at)
 	if _, err := chromedp.RunResponse(tab, chromedp.Click(chromedp.CSS(`a[href="/nodes/fra1-b"]`))); err != nil {
 		t.Fatal(err)
 	}
@@ -57,47 +57,48 @@ func TestAllCanBeReadWithoutJavaScript(t *testing.T) {
 	}
 }
 
-const another = `{"apiVersion":"v1","kind":"Node","metadata":{"name":"fra9-z","labels":{"topology.kubernetes.io/region":"fra"}},"status":{"allocatable":{"cpu":"4","memory":"8Gi","pods":"10"}}}`
+const extraNode = `{"apiVersion":"v1","kind":"Node","metadata":{"name":"fra9-z","labels":{"topology.kubernetes.io/region":"fra"}},"status":{"allocatable":{"cpu":"4","memory":"8Gi","pods":"10"}}}`
 
-func TestAChangeIsSeenAndALossIsSaid(t *testing.T) {
-	cluster := apiserver.New(t, townText(t))
-	at := serve(t, "--kubeconfig", cluster.Kubeconfig(t, "")) // first: it ends when nobody looks any more
-	tab := open(t, screens[0])
-	visit(t, tab, at)
-	harness.Holds(t, "the page says that it is live", func() bool { return strings.Contains(shown(t, tab), "live") })
+func TestLiveUpdates_ChangeAndWatchFailure(t *testing.T) {
+	cluster := apiserver.New(t, fixtureText(t))
+	at := startUI(t, "--kubeconfig", cluster.Kubeconfig(t, "")) // started first, so that it stops after the tab closes
+	tab := openTab(t, screens[0])
+	logIn(t, tab, at)
+	harness.Holds(t, "the page says that it is live", func() bool { return strings.Contains(pageText(t, tab), "live") })
 	before := time.Now()
-	cluster.Add(t, []byte(another))
-	harness.Holds(t, "the new node is shown", func() bool { return strings.Contains(shown(t, tab), "fra9-z") })
+	cluster.Add(t, []byte(extraNode))
+	harness.Holds(t, "the new node is shown", func() bool { return strings.Contains(pageText(t, tab), "fra9-z") })
 	t.Logf("a change was seen after %s", time.Since(before).Round(10*time.Millisecond))
 	cluster.CloseClientConnections()
 	cluster.Forbid("nodes")
-	cluster.Add(t, []byte(strings.ReplaceAll(another, "fra9-z", "fra9-y")))
+	cluster.Add(t, []byte(strings.ReplaceAll(extraNode, "fra9-z", "fra9-y")))
 	harness.Holds(t, "the page says that it may be old, and why", func() bool {
-		text := shown(t, tab)
+		text := pageText(t, tab)
 		return strings.Contains(text, "fra9-z") && (strings.Contains(text, "possibly out of date") || strings.Contains(text, "forbidden"))
 	})
 }
 
-// A browser has six connections to one host, and keeps the views that were left for the way back.
-func TestAViewThatIsLeftHoldsNoConnection(t *testing.T) {
-	at := serve(t, "--kubeconfig", apiserver.New(t, townText(t)).Kubeconfig(t, ""))
-	tab := open(t, screens[0])
-	base := visit(t, tab, at)
-	value[bool](t, tab, `document.addEventListener("visibilitychange", () => sessionStorage.setItem("closed", events.readyState === EventSource.CLOSED)), true`)
+// A browser allows six connections per host, and keeps previous pages alive in its back/forward
+// cache.
+func TestLiveUpdates_HiddenPageClosesStream(t *testing.T) {
+	at := startUI(t, "--kubeconfig", apiserver.New(t, fixtureText(t)).Kubeconfig(t, ""))
+	tab := openTab(t, screens[0])
+	base := logIn(t, tab, at)
+	evaluate[bool](t, tab, `document.addEventListener("visibilitychange", () => sessionStorage.setItem("closed", events.readyState === EventSource.CLOSED)), true`)
 	do(t, tab, chromedp.Navigate(base+"/tenants"))
-	harness.Holds(t, "the view before listens no more", func() bool { return value[bool](t, tab, `sessionStorage.getItem("closed") === "true"`) })
+	harness.Holds(t, "the view before listens no more", func() bool { return evaluate[bool](t, tab, `sessionStorage.getItem("closed") === "true"`) })
 }
 
-// Where a page sends no referrer, a browser names no origin of its forms either.
-func TestAFormOfThePageIsNotTakenForAnotherSites(t *testing.T) {
-	at := serve(t, "--snapshot", townFile(t))
-	tab := open(t, screens[0])
-	do(t, tab, chromedp.Navigate(visit(t, tab, at)+"/preview"))
-	value[bool](t, tab, `document.querySelector("[name=object]").value = "pod/postgres-5d8f-0", document.querySelector("[name=namespace]").value = "tenant-acme", true`)
+// With a no-referrer policy, a browser would send "Origin: null" for the UI's own forms.
+func TestForm_IsNotRejectedAsCrossOrigin(t *testing.T) {
+	at := startUI(t, "--snapshot", fixtureFile(t))
+	tab := openTab(t, screens[0])
+	do(t, tab, chromedp.Navigate(logIn(t, tab, at)+"/preview"))
+	evaluate[bool](t, tab, `document.querySelector("[name=object]").value = "pod/postgres-5d8f-0", document.querySelector("[name=namespace]").value = "tenant-acme", true`)
 	if _, err := chromedp.RunResponse(tab, chromedp.Click(chromedp.CSS("form.ask button"))); err != nil {
 		t.Fatal(err)
 	}
-	if text := shown(t, tab); !strings.Contains(text, "Results by node") {
+	if text := pageText(t, tab); !strings.Contains(text, "Results by node") {
 		t.Error(text)
 	}
 }

@@ -9,10 +9,11 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-// seen are the views of the town: a path, what it has to show, and the name of its picture.
-var seen = []struct {
-	path, picture string
-	shows         []string
+// expectedViews lists the path of each view, the name of its screenshot and the text that it must
+// show.
+var expectedViews = []struct {
+	path, screenshot string
+	shows            []string
 }{
 	{"/nodes", "nodes", []string{"11 nodes", "fra1-a ready fast-disk frankfurt", "cordoned", "dedicated=gpu:NoSchedule", "cpu 16/32", "10.1.0.1"}},
 	{"/nodes?class=amsterdam&sort=cpu", "", []string{"4 nodes", "amsterdam"}},
@@ -24,14 +25,14 @@ var seen = []struct {
 	{"/classes/frankfurt", "", []string{"7 nodes", "nodeSelector: topology.kubernetes.io/region: fra", "tenant-acme-shop/cart"}},
 	{"/tenants", "", []string{"tenant-acme-shop frankfurt", "frankfurt from tenant-acme", "every Pod must run on nodes of fast-disk or frankfurt"}},
 	{"/denials", "", []string{"tenant-acme/reports ContractBroken", "14 times", "Deployment/reports"}},
-	{"/preview?manifest=" + url.QueryEscape(asked), "preview", []string{"Pod tenant-acme/search-0", "fits", "chosen", "fra1-d"}},
+	{"/preview?manifest=" + url.QueryEscape(previewManifest), "preview", []string{"Pod tenant-acme/search-0", "fits", "chosen", "fra1-d"}},
 	{"/drain?node=fra1-b", "", []string{"3 Pods must be rescheduled", "cart-5d8f-0", "fits"}},
 	{"/drain?node=fra1-b,fra2-b,fra1-c", "maintenance", []string{"moves", "Reserve", "Cordon", "cart-5d8f-0"}},
 	{"/impact?what=class&of=frankfurt&to=topology.kubernetes.io/zone%3Dfra1", "", []string{"9 get worse", "cart", "allowed", "denied"}},
 }
 
-// asked is of what the preview is.
-const asked = `apiVersion: apps/v1
+// previewManifest is the workload for the preview view.
+const previewManifest = `apiVersion: apps/v1
 kind: Deployment
 metadata: {name: search, namespace: tenant-acme}
 spec:
@@ -44,40 +45,41 @@ spec:
       containers: [{name: main, image: example.com/search, resources: {requests: {cpu: "6", memory: 20Gi}}}]
 `
 
-func TestEveryViewShowsTheTownOnEveryScreen(t *testing.T) {
-	at := serve(t, "--snapshot", townFile(t))
+func TestEveryView_AllScreens(t *testing.T) {
+	at := startUI(t, "--snapshot", fixtureFile(t))
 	for _, s := range screens {
-		t.Run(s.name, func(t *testing.T) { lookAtAll(t, at, s) })
+		t.Run(s.name, func(t *testing.T) { checkAllViews(t, at, s) })
 	}
 }
 
-func lookAtAll(t *testing.T, at string, s screen) {
+func checkAllViews(t *testing.T, at string, s screen) {
 	t.Helper()
-	tab := open(t, s)
+	tab := openTab(t, s)
 	do(t, tab, chromedp.Navigate(at))
 	base, _, _ := strings.Cut(at, "/?")
-	for _, view := range seen {
+	for _, view := range expectedViews {
 		do(t, tab, chromedp.Navigate(base+view.path))
-		text := shown(t, tab)
+		text := pageText(t, tab)
 		for _, want := range view.shows {
-			if s.name != "narrow" && !strings.Contains(text, want) { // where a label stands before each
+			if s.name != "narrow" && !strings.Contains(text, want) { // narrow screens put a label before each cell
 				t.Errorf("%s lacks %q:\n%s", view.path, want, text)
 			}
 		}
-		legible(t, tab, s, view.path)
-		if view.picture != "" && s.name == "wide" {
-			picture(t, tab, view.picture)
+		assertAccessible(t, tab, s, view.path)
+		if view.screenshot != "" && s.name == "wide" {
+			saveScreenshot(t, tab, view.screenshot)
 		}
 	}
 }
 
-// legible holds what a tab shows to the rules of accessibility, and to its screen.
-func legible(t *testing.T, tab context.Context, s screen, path string) {
+// assertAccessible checks that a page has no accessibility violations and fits the width of the
+// screen.
+func assertAccessible(t *testing.T, tab context.Context, s screen, path string) {
 	t.Helper()
-	for _, fault := range faults(t, tab) {
+	for _, fault := range accessibilityViolations(t, tab) {
 		t.Errorf("%s: %s", path, fault)
 	}
-	if wide := value[int64](t, tab, "document.documentElement.scrollWidth"); wide > s.width {
+	if wide := evaluate[int64](t, tab, "document.documentElement.scrollWidth"); wide > s.width {
 		t.Errorf("%s is %d pixels wide on a screen of %d", path, wide, s.width)
 	}
 }

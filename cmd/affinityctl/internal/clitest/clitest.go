@@ -24,7 +24,7 @@ import (
 // Update is the -update flag, which rewrites golden files.
 var Update = flag.Bool("update", false, "write the golden files anew")
 
-// Invoke runs the program in process.
+// Invoke runs affinityctl in the test process.
 func Invoke(t testing.TB, stdin string, args ...string) (code int, stdout, stderr string) {
 	t.Helper()
 	var out, errs bytes.Buffer
@@ -55,7 +55,7 @@ func Golden(t *testing.T, name, got string) {
 	}
 }
 
-// WriteFile puts a text into a file.
+// WriteFile writes text to a temporary file and returns its path.
 func WriteFile(t *testing.T, text string) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "input.yaml")
@@ -65,7 +65,8 @@ func WriteFile(t *testing.T, text string) string {
 	return file
 }
 
-// Serve is a cluster of the objects in a file.
+// Serve starts a stand-in API server with the objects in a file. It replaces $NOW with the current
+// time.
 func Serve(t *testing.T, file string) *apiserver.Server {
 	t.Helper()
 	text, err := os.ReadFile(file)

@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// RelabelledNodes has nodes that were changed since something was placed on them.
+// RelabelledNodes has nodes whose labels and taints changed after Pods were scheduled on them.
 const RelabelledNodes = `
 apiVersion: v1
 kind: Namespace
@@ -70,8 +70,8 @@ metadata: {name: waits, namespace: shop}
 spec: {placement: {nodeSelector: {zone: c}}}
 `
 
-// ServePaged is a cluster of these objects, with namespaces shop and empty, that gives one
-// object a page.
+// ServePaged starts a stand-in API server that returns one object per page. It has the given
+// objects, and the namespaces "shop" and "empty".
 func ServePaged(t *testing.T, objects ...string) *apiserver.Server {
 	t.Helper()
 	cluster := apiserver.New(t, "")
@@ -85,7 +85,8 @@ func ServePaged(t *testing.T, objects ...string) *apiserver.Server {
 	return cluster
 }
 
-// PodWithBinaryValue is the Pod, or the Deployment, that asks by a value.
+// PodWithBinaryValue returns the JSON of a Pod template with a binary affinity annotation, without
+// the closing brace.
 func PodWithBinaryValue(value string) string {
 	return `{"metadata":{"name":"a","annotations":{"affinity.cozystack.io/binary":` + strconv.Quote(value) + `}},"spec":{}`
 }
@@ -105,8 +106,8 @@ const (
 // ChangeManifest is a policy change for ShopSnapshot.
 const ChangeManifest = "testdata/world/change.yaml"
 
-// ValuesFromRelease is a namespace that is not governed, with a release that names its class in a ConfigMap and a
-// Pod that does not keep it.
+// ValuesFromRelease is a namespace that is not governed. It has a release that names its class in a
+// ConfigMap, and a Pod that violates the class.
 const ValuesFromRelease = `{apiVersion: v1, kind: Namespace, metadata: {name: late}}
 ---
 {apiVersion: v1, kind: Node, metadata: {name: n1}}
@@ -120,7 +121,7 @@ const ValuesFromRelease = `{apiVersion: v1, kind: Namespace, metadata: {name: la
 {apiVersion: v1, kind: Pod, metadata: {name: p, namespace: late, labels: {helm.toolkit.fluxcd.io/name: web}}}
 `
 
-// ExemptedRelease has a release whose parts break their class, and whom exemptions let through.
+// ExemptedRelease has a release whose Pod and CronJob violate their class.
 const ExemptedRelease = SingleNode + `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {zone: a}}}
 ---
 {apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: deny}}}
@@ -158,7 +159,7 @@ const (
 	WebManifest           = "testdata/preview/web.yaml"
 	UnschedulableManifest = "testdata/preview/nowhere.yaml"
 
-	TagsSnapshot       = "testdata/preview/tags.yaml" // more for the dump
+	TagsSnapshot       = "testdata/preview/tags.yaml" // additional objects for PreviewSnapshot
 	BinaryPodsManifest = "testdata/preview/binary.yaml"
 	RequiredManifest   = "testdata/preview/required.yaml"
 )
@@ -166,23 +167,24 @@ const (
 // KaironSnapshot is a cluster with Machines.
 const KaironSnapshot = "testdata/preview/kairon.yaml"
 
-// WriteRecording is a file of one review, of a Pod in dc1 whose release names class dc1.
+// WriteRecording writes a recording of one review, in which a Pod satisfies class dc1, and returns
+// its path.
 func WriteRecording(t *testing.T) string {
 	t.Helper()
 	class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: "dc1"}}
 	class.Spec.NodeSelector = map[string]string{"topology.kubernetes.io/zone": "dc1"}
-	by := policy.New(class).WithNamespace("shop", policy.Namespace{Mode: policy.Deny})
+	snapshot := policy.New(class).WithNamespace("shop", policy.Namespace{Mode: policy.Deny})
 	hop := lineage.Ref{GroupKind: lineage.HelmRelease, Namespace: "shop", Name: "web", UID: "hr"}
 	pod := review.Pod{Metadata: review.Metadata{Name: "web-0", OwnerReferences: []metav1.OwnerReference{{APIVersion: "helm.toolkit.fluxcd.io/v2", Kind: "HelmRelease", Name: "web", UID: "hr"}}}}
 	pod.Spec.NodeSelector = class.Spec.NodeSelector
 	rec := &review.Recording{Namespace: "shop", Pod: pod, Mode: policy.Deny, Now: time.Unix(0, 0).UTC(), Hops: []review.Heard{{Ref: hop, Object: &lineage.Object{
 		GroupKind: lineage.HelmRelease, Namespace: "shop", Name: "web", UID: "hr", Labels: map[string]string{policy.ClassLabel: "dc1"}, Release: &lineage.Release{}}}}}
-	verdict := rec.Replay(t.Context(), by, review.Options{})
+	verdict := rec.Replay(t.Context(), snapshot, review.Options{})
 	if rec.Answer = verdict.Answer(); rec.Answer.Reason != review.ContractKept {
 		t.Fatalf("got %+v", rec.Answer)
 	}
 	var b strings.Builder
-	for _, line := range []review.Line{{Basis: &review.Basis{Policy: by.Basis()}}, {Review: rec, Lost: 3}} {
+	for _, line := range []review.Line{{Basis: &review.Basis{Policy: snapshot.Basis()}}, {Review: rec, Lost: 3}} {
 		if err := json.NewEncoder(&b).Encode(line); err != nil {
 			t.Fatal(err)
 		}
@@ -193,8 +195,9 @@ func WriteRecording(t *testing.T) string {
 // SingleNode is the start of a manifest stream with one node.
 const SingleNode = `{apiVersion: v1, kind: Node, metadata: {name: n1}, status: {allocatable: {cpu: "4", pods: "9"}}}` + "\n---\n"
 
-// CrossNamespaceRelease is a release with a Pod that keeps its class, and a part that deploys into another namespace
-// one that does not, and that another requires.
+// CrossNamespaceRelease has release shop/web with a valid Pod. In namespace far it has a Pod of the
+// child release shop/part that violates the class, and a Pod that requires that Pod's tag. Tests add
+// the child release.
 const CrossNamespaceRelease = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {zone: a}}}
 ---
 {apiVersion: v1, kind: Node, metadata: {name: n1, labels: {zone: a, kubernetes.io/hostname: n1}}, status: {allocatable: {pods: "9"}}}
@@ -214,15 +217,16 @@ const CrossNamespaceRelease = `{apiVersion: cozystack.io/v1alpha1, kind: Affinit
 ---
 `
 
-// InvokeOnRunningShop is what a verb says of namespace shop of testdata/world/running.yaml, with more objects.
-func InvokeOnRunningShop(t *testing.T, verb string, more ...string) (int, string) {
+// InvokeOnRunningShop runs a command on namespace shop of testdata/world/running.yaml, with
+// additional objects. It returns the exit status and the output with whitespace collapsed.
+func InvokeOnRunningShop(t *testing.T, command string, more ...string) (int, string) {
 	t.Helper()
 	cluster := Serve(t, "testdata/world/running.yaml")
 	for _, object := range more {
 		cluster.Add(t, []byte(object))
 	}
-	args := []string{verb, "--kubeconfig", cluster.Kubeconfig(t, "shop")}
-	if verb == "adopt" {
+	args := []string{command, "--kubeconfig", cluster.Kubeconfig(t, "shop")}
+	if command == "adopt" {
 		args = append(args, "shop")
 	}
 	code, out, errs := Invoke(t, "", args...)

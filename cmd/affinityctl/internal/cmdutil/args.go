@@ -10,7 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// RequireArgs refuses to go on without the arguments that a verb is about, and says what they are.
+// RequireArgs returns a validator that fails without arguments and otherwise calls rest. The error
+// uses what to describe the expected arguments.
 func RequireArgs(what string, rest cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) == 0 {
@@ -20,8 +21,8 @@ func RequireArgs(what string, rest cobra.PositionalArgs) cobra.PositionalArgs {
 	}
 }
 
-// RejectArgs refuses arguments of a verb that takes by a flag what it is about. ARG in the advice
-// stands for the argument.
+// RejectArgs returns a validator for a command that takes no arguments. The error includes advice,
+// with ARG replaced by the first argument.
 func RejectArgs(advice string) cobra.PositionalArgs {
 	return func(_ *cobra.Command, args []string) error {
 		if len(args) > 0 {
@@ -37,7 +38,8 @@ const (
 	UseNamespaceFlag = "to select a namespace, use -n ARG"
 )
 
-// ObjectArg is the object that arguments name, as KIND/NAME or KIND NAME; "" for none.
+// ObjectArg converts the arguments KIND/NAME or KIND NAME to "KIND/NAME". It returns "" if there are
+// no arguments.
 func ObjectArg(args []string) (string, error) {
 	switch {
 	case len(args) == 0:
@@ -59,7 +61,7 @@ func NameArg(args []string, kinds ...string) string {
 	return source.TrimKind(args[0], kinds...)
 }
 
-// RunWithObject runs a verb that is about one object.
+// RunWithObject returns a cobra RunE function that parses one object argument and passes it to run.
 func RunWithObject(run func(*cobra.Command, source.ObjectRef) error) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
 		object, err := ObjectArg(args)
@@ -69,10 +71,10 @@ func RunWithObject(run func(*cobra.Command, source.ObjectRef) error) func(*cobra
 		if err != nil {
 			return err
 		}
-		asked, err := source.ParseObjectRef(object)
+		ref, err := source.ParseObjectRef(object)
 		if err != nil {
 			return err
 		}
-		return run(cmd, asked)
+		return run(cmd, ref)
 	}
 }

@@ -16,30 +16,30 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 )
 
-// completionTimeout is how long a shell waits for the names of a cluster. What cannot be read by
-// then offers none: the verb itself says why.
+// completionTimeout limits how long shell completion waits for the cluster. On any failure it offers
+// no names, and the command itself reports the error when it runs.
 const completionTimeout = 3 * time.Second
 
-// sortedCompletions is what a shell is told, in order; no files beside it.
+// sortedCompletions returns the sorted, unique names and turns off file name completion.
 func sortedCompletions(names []string) ([]string, cobra.ShellCompDirective) {
 	slices.Sort(names)
-	return slices.Compact(names), cobra.ShellCompDirectiveNoFileComp // flags are parsed twice on this way
+	return slices.Compact(names), cobra.ShellCompDirectiveNoFileComp // cobra parses flags twice during completion, which duplicates files
 }
 
-// RegisterCompletions gives a shell the names that the flags of the connection take.
+// RegisterCompletions registers completion for --context, --cluster, --user and --namespace.
 func (f *Flags) RegisterCompletions(cmd *cobra.Command) error {
-	parts := map[string]func(*clientcmdapi.Config) []string{
+	namesByFlag := map[string]func(*clientcmdapi.Config) []string{
 		"context": func(c *clientcmdapi.Config) []string { return slices.Collect(maps.Keys(c.Contexts)) },
 		"cluster": func(c *clientcmdapi.Config) []string { return slices.Collect(maps.Keys(c.Clusters)) },
 		"user":    func(c *clientcmdapi.Config) []string { return slices.Collect(maps.Keys(c.AuthInfos)) },
 	}
-	for name, of := range parts {
+	for name, namesOf := range namesByFlag {
 		err := cmd.RegisterFlagCompletionFunc(name, func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 			config, err := f.ToRawKubeConfigLoader().RawConfig()
 			if err != nil {
 				return sortedCompletions(nil)
 			}
-			return sortedCompletions(of(&config))
+			return sortedCompletions(namesOf(&config))
 		})
 		if err != nil {
 			return err
@@ -50,14 +50,14 @@ func (f *Flags) RegisterCompletions(cmd *cobra.Command) error {
 	})
 }
 
-// listNames are those of the objects of a kind, in the namespace asked about.
+// listNames returns the names of the objects of a kind in the selected namespace.
 func (f *Flags) listNames(cmd *cobra.Command, kind schema.GroupVersionKind) []string {
 	cluster, err := f.Connect()
 	if err != nil {
 		return nil
 	}
-	ctx, done := context.WithTimeout(cmd.Context(), completionTimeout)
-	defer done()
+	ctx, cancel := context.WithTimeout(cmd.Context(), completionTimeout)
+	defer cancel()
 	var names []string
 	options := []client.ListOption{}
 	if row := state.Lookup(kind.GroupKind()); row == nil || !row.Cluster {
@@ -73,7 +73,7 @@ func (f *Flags) listNames(cmd *cobra.Command, kind schema.GroupVersionKind) []st
 	return names
 }
 
-// CompleteNames offers the names of one kind, of the cluster or of the files that the verb reads.
+// CompleteNames completes the names of one kind, from the cluster or from the command's files.
 func (f *Flags) CompleteNames(kind schema.GroupKind) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
 		row := state.Lookup(kind)
@@ -83,30 +83,30 @@ func (f *Flags) CompleteNames(kind schema.GroupKind) cobra.CompletionFunc {
 		case len(f.Files) == 0:
 			return sortedCompletions(f.listNames(cmd, row.GroupVersionKind))
 		}
-		read, err := f.SourceFor(cmd).Load(cmd.Context(), state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{kind}}, kind)
+		loaded, err := f.SourceFor(cmd).Load(cmd.Context(), state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{kind}}, kind)
 		if err != nil {
 			return sortedCompletions(nil)
 		}
 		var names []string
-		for _, object := range state.Objects[client.Object](read, kind) {
+		for _, object := range state.Objects[client.Object](loaded, kind) {
 			names = append(names, object.GetName())
 		}
 		return sortedCompletions(names)
 	}
 }
 
-// CompleteObjects offers KIND/ of these kinds, or of those that have a lineage, and behind a kind
-// the names of its objects.
+// CompleteObjects completes a KIND/NAME argument: first the kind, then the names of its objects.
+// Without kinds it offers Pods, workloads and HelmReleases.
 func (f *Flags) CompleteObjects(kinds ...string) cobra.CompletionFunc {
 	if len(kinds) == 0 {
 		kinds = []string{"pod/", "deployment/", "statefulset/", "daemonset/", "replicaset/", "job/", "cronjob/", "helmrelease/"}
 	}
-	return func(cmd *cobra.Command, args []string, begun string) ([]string, cobra.ShellCompDirective) {
+	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) > 0 || len(f.Files) > 0 {
 			return sortedCompletions(nil)
 		}
-		kind, _, behind := strings.Cut(begun, "/")
-		if !behind {
+		kind, _, hasSlash := strings.Cut(prefix, "/")
+		if !hasSlash {
 			names, _ := sortedCompletions(slices.Clone(kinds))
 			return names, cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 		}
@@ -114,7 +114,7 @@ func (f *Flags) CompleteObjects(kinds ...string) cobra.CompletionFunc {
 	}
 }
 
-// listKindNames are KIND/NAME of the objects of a kind, as a user calls it.
+// listKindNames returns KIND/NAME for each object of a kind, spelling the kind as the user did.
 func (f *Flags) listKindNames(cmd *cobra.Command, kind string) []string {
 	cluster, err := f.Connect()
 	if err != nil {

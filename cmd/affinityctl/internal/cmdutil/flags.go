@@ -16,10 +16,12 @@ func NewFlags(extra ...output.Format) Flags {
 	return Flags{Source: source.New(), Format: output.Formats(extra...)}
 }
 
-// ConnectionAnnotation marks flags that the help and the reference show apart from a verb's own.
+// ConnectionAnnotation marks kubectl's connection flags, which the help and the reference list
+// separately.
 const ConnectionAnnotation = "connection"
 
-// NamespaceFlag leads from a verb to the flags of its connection.
+// NamespaceFlag is the value of --namespace. It points to the command's Flags, so that completion
+// can find them from the cobra command.
 type NamespaceFlag struct {
 	pflag.Value
 	Flags *Flags
@@ -72,14 +74,14 @@ func (f *Flags) AddConnectionFlags(cmd *cobra.Command, namespaceUsage string) {
 			flag.Annotations = map[string][]string{ConnectionAnnotation: nil}
 		}
 		if flag.Name == "cache-dir" {
-			flag.DefValue = "$HOME/.kube/cache" // on every machine, in the help and the reference
+			flag.DefValue = "$HOME/.kube/cache" // keep the user's home directory out of the help and the reference
 		}
 		cmd.Flags().AddFlag(flag)
 	})
 	cmd.SetUsageFunc(printUsage)
 }
 
-// AddSchedulerFlag is that of every verb that ranks.
+// AddSchedulerFlag adds --scheduler-config, for commands that score nodes.
 func AddSchedulerFlag(f *pflag.FlagSet, file *string) {
 	f.StringVar(file, "scheduler-config", "", "file with the cluster's KubeSchedulerConfiguration, - for standard input (default: the kube-scheduler defaults)")
 }

@@ -8,11 +8,11 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// SplitFlags separates the flags that are a verb's own from those of the connection.
+// SplitFlags separates a command's own flags from kubectl's connection flags.
 func SplitFlags(cmd *cobra.Command) (own, kubectl *pflag.FlagSet) {
 	own, kubectl = pflag.NewFlagSet("", pflag.ContinueOnError), pflag.NewFlagSet("", pflag.ContinueOnError)
 	cmd.NonInheritedFlags().VisitAll(func(flag *pflag.Flag) {
-		if _, is := flag.Annotations[ConnectionAnnotation]; is {
+		if _, isConnection := flag.Annotations[ConnectionAnnotation]; isConnection {
 			kubectl.AddFlag(flag)
 		} else {
 			own.AddFlag(flag)
@@ -21,7 +21,7 @@ func SplitFlags(cmd *cobra.Command) (own, kubectl *pflag.FlagSet) {
 	return own, kubectl
 }
 
-// printUsage writes the library's text with the two sorts of flags apart.
+// printUsage prints cobra's usage text, with the connection flags in a section of their own.
 func printUsage(cmd *cobra.Command) error {
 	own, kubectl := SplitFlags(cmd)
 	var b strings.Builder

@@ -6,32 +6,32 @@ import (
 	"fmt"
 )
 
-// The exit codes, the same for every verb.
+// The exit statuses. Each command's help says which of them it uses, and when.
 const (
-	CodeNegative    = 1 // the answer is no
-	CodeUsage       = 2 // the question was bad: of every error that names no code
-	CodeNoCapacity  = 3 // there is no room now
+	CodeNegative    = 1 // a negative result, such as a denial
+	CodeUsage       = 2 // invalid usage or input; the default for errors without a status
+	CodeNoCapacity  = 3 // the Pods would fit, but there is no capacity now
 	CodeUnavailable = 4 // the cluster could not be read
 )
 
-// Error is an error that ends the program with its code.
+// Error is an error that carries an exit status.
 type Error struct {
 	Code int
-	Err  error // nil when all has been said
+	Err  error // nil if there is nothing more to print
 }
 
 func (e Error) Error() string { return fmt.Sprint(e.Err) }
 
-// Unwrap gives what was wrong.
+// Unwrap returns the underlying error.
 func (e Error) Unwrap() error { return e.Err }
 
-// Unavailable ends the program because the cluster could not be read.
+// Unavailable wraps an error from reading the cluster with CodeUnavailable.
 func Unavailable(err error) error { return Error{Code: CodeUnavailable, Err: err} }
 
 // HasCode reports whether err carries an exit status.
 func HasCode(err error) bool {
-	var end Error
-	return errors.As(err, &end)
+	var exitErr Error
+	return errors.As(err, &exitErr)
 }
 
 // CodeOf returns the exit status for err: 0 for nil, and CodeUsage if err carries none.
@@ -39,8 +39,8 @@ func CodeOf(err error) int {
 	if err == nil {
 		return 0
 	}
-	if end, ok := errors.AsType[Error](err); ok {
-		return end.Code
+	if exitErr, ok := errors.AsType[Error](err); ok {
+		return exitErr.Code
 	}
 	return CodeUsage
 }

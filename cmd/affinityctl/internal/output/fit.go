@@ -14,8 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
-// Width is how many columns of text fit on a line of w; 0 where there is no bound,
-// which is so of everything but a terminal.
+// Width returns the number of columns of the terminal w, or 0 if w is not a terminal.
 func Width(w io.Writer) int {
 	file, ok := w.(*os.File)
 	if !ok || !term.IsTerminal(int(file.Fd())) {
@@ -28,49 +27,51 @@ func Width(w io.Writer) int {
 	return width
 }
 
-// Row is a line of a table, and what is said below it.
+// Row is a row of a table, with an optional note that is printed below it.
 type Row struct {
 	Cells []string
 	Note  string
 }
 
-// Table aligns columns under a header, within a width if that is not 0. What is wider becomes
-// a block for each row, a cell on each line: a terminal would tear names at its edge. The
-// first column names the row. Notes stand indented below their row and do not widen a column.
+// Table formats rows in aligned columns under a header. Notes are indented below their row and do
+// not affect column widths.
+//
+// If width is not 0 and the table is wider, each row becomes a block with one cell per line and the
+// first cell as its title. This keeps the terminal from breaking names at its edge.
 func Table(width int, header []string, rows []Row) string {
-	lines, widest := aligned(header, rows)
+	lines, widest := alignColumns(header, rows)
 	if width > 0 && widest > width {
-		return blocks(width, header, rows)
+		return formatBlocks(width, header, rows)
 	}
 	var b strings.Builder
 	b.WriteString(lines[0] + "\n")
 	for i, row := range rows {
-		b.WriteString(lines[i+1] + "\n" + below(row.Note, width))
+		b.WriteString(lines[i+1] + "\n" + formatNote(row.Note, width))
 	}
 	return b.String()
 }
 
-// blank takes the place of control characters: they may be in what a file calls an object, and
-// would move the columns.
-func blank(r rune) rune {
+// controlToSpace replaces a control character with a space. Names from files can contain them, and
+// they would misalign the columns.
+func controlToSpace(r rune) rune {
 	if r < ' ' || r == 0x7f {
 		return ' '
 	}
 	return r
 }
 
-// aligned are the header and the rows in columns, and how wide the widest of them is.
-func aligned(header []string, rows []Row) (lines []string, widest int) {
-	const gap = 2 // blanks between columns
+// alignColumns returns the lines of the table and the width of the longest line.
+func alignColumns(header []string, rows []Row) (lines []string, widest int) {
+	const gap = 2 // spaces between columns
 	var b strings.Builder
 	columns := tabwriter.NewWriter(&b, 0, 0, gap, ' ', 0)
 	for _, row := range append([]Row{{Cells: header}}, rows...) {
 		for _, cell := range row.Cells {
-			fmt.Fprint(columns, strings.Map(blank, cell)+"\t")
+			fmt.Fprint(columns, strings.Map(controlToSpace, cell)+"\t")
 		}
 		fmt.Fprintln(columns)
 	}
-	_ = columns.Flush() // a Builder takes everything
+	_ = columns.Flush() // writing to a strings.Builder cannot fail
 	for line := range strings.Lines(b.String()) {
 		line = strings.TrimRight(line, " \n")
 		lines, widest = append(lines, line), max(widest, utf8.RuneCountInString(line))
@@ -78,7 +79,7 @@ func aligned(header []string, rows []Row) (lines []string, widest int) {
 	return lines, widest
 }
 
-func blocks(width int, header []string, rows []Row) string {
+func formatBlocks(width int, header []string, rows []Row) string {
 	label := 0
 	for _, name := range header[1:] {
 		label = max(label, utf8.RuneCountInString(name))
@@ -92,13 +93,13 @@ func blocks(width int, header []string, rows []Row) string {
 				b.WriteString(Wrap(lead+cell, width, len(lead)))
 			}
 		}
-		b.WriteString(below(row.Note, width))
+		b.WriteString(formatNote(row.Note, width))
 	}
 	return b.String()
 }
 
-// below is a note, of one line or several, as it stands under its row.
-func below(note string, width int) string {
+// formatNote indents and wraps the note of a row, which may have several lines.
+func formatNote(note string, width int) string {
 	if note == "" {
 		return ""
 	}
@@ -109,7 +110,7 @@ func below(note string, width int) string {
 	return b.String()
 }
 
-// Notes are what the reader of an answer should know, on a line each.
+// Notes formats each note on its own line, with the prefix "note: ".
 func Notes(notes []string, width int) string {
 	var b strings.Builder
 	for _, note := range notes {
@@ -118,18 +119,18 @@ func Notes(notes []string, width int) string {
 	return b.String()
 }
 
-// Some names the first few, and says how many more there are.
-func Some(names []string, few int) string { return bounded.JoinTruncated(names, few, len(names)) }
+// Some joins the first limit names, and counts the rest.
+func Some(names []string, limit int) string { return bounded.JoinTruncated(names, limit, len(names)) }
 
-// Wrap breaks a line between words where it would pass the width, and indents what
-// follows. A word is never broken: names are copied from here.
+// Wrap breaks a line between words to fit width, and indents the continuation lines. It never breaks
+// a word, so that names can be copied. A width of 0 turns wrapping off.
 func Wrap(line string, width, indent int) string {
 	if width == 0 {
 		return strings.TrimRight(line, " ") + "\n"
 	}
 	var text strings.Builder
 	column := 0
-	for _, word := range words.FindAllString(line, -1) {
+	for _, word := range wordPattern.FindAllString(line, -1) {
 		if column += utf8.RuneCountInString(word); column > width && text.Len() > 0 {
 			word = strings.Repeat(" ", min(indent, width/2)) + strings.TrimLeft(word, " ")
 			column = utf8.RuneCountInString(word)
@@ -140,5 +141,6 @@ func Wrap(line string, width, indent int) string {
 	return text.String() + "\n"
 }
 
-// words end, in a list without blanks, with a comma.
-var words = regexp.MustCompile(` *[^ ,]*,+| *[^ ,]+`)
+// wordPattern matches a word and its leading spaces. A comma also ends a word, so that
+// comma-separated lists can wrap.
+var wordPattern = regexp.MustCompile(` *[^ ,]*,+| *[^ ,]+`)

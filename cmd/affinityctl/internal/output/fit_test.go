@@ -22,7 +22,7 @@ func rows() []output.Row {
 
 func fit(width int) string { return output.Table(width, []string{"NAME", "READY", "TAINTS"}, rows()) }
 
-func TestATableThatFitsStaysOne(t *testing.T) {
+func TestTable_FitsWidth(t *testing.T) {
 	t.Parallel()
 	for _, width := range []int{0, 160} {
 		if got := fit(width); !strings.HasPrefix(got, "NAME ") || strings.Count(got, "\n") != 4 {
@@ -31,7 +31,7 @@ func TestATableThatFitsStaysOne(t *testing.T) {
 	}
 }
 
-func TestATableThatDoesNotBecomesBlocks(t *testing.T) {
+func TestTable_TooWideBecomesBlocks(t *testing.T) {
 	t.Parallel()
 	want := long + `
     READY   True
@@ -45,7 +45,7 @@ b
 	}
 }
 
-func TestNotesOfATableThatFitsAreWrapped(t *testing.T) {
+func TestTable_WrapsNotes(t *testing.T) {
 	t.Parallel()
 	rows := []output.Row{{Cells: []string{"a", "True"}, Note: "a note that is longer than forty columns\n  and its second line, which goes on as well"}}
 	want := `NAME  READY
@@ -60,7 +60,7 @@ a     True
 	}
 }
 
-func TestLinesBreakBetweenWordsAlone(t *testing.T) {
+func TestWrap_NeverBreaksWords(t *testing.T) {
 	t.Parallel()
 	line := "  note: the node " + long + " is not known, nor are one,two,three,four,five,six,seven,eight,nine,ten,eleven,twelve"
 	for _, width := range []int{20, 40, 80} {
@@ -80,8 +80,8 @@ func TestLinesBreakBetweenWordsAlone(t *testing.T) {
 	}
 }
 
-// The message of an Event may have a MiB.
-func TestALongLineIsNotCopiedForEachWord(t *testing.T) {
+// An Event's message can be a MiB long.
+func TestWrap_AllocatesLinearly(t *testing.T) {
 	if testing.Short() {
 		t.Skip("counts allocated bytes, which the race detector changes")
 	}

@@ -2,27 +2,29 @@ package output
 
 import "fmt"
 
-const MaxListed = 8 // nodes and Pods that text names of many
+// MaxListed is the number of nodes or Pods that text output names before it counts the rest.
+const MaxListed = 8
 
 // JoinShort joins the first MaxListed names, and counts the rest.
 func JoinShort(all []string) string { return Some(all, MaxListed) }
 
 // Plural formats a count with a noun, such as "1 Pod" or "2 Pods".
-func Plural(n int, what string) string {
+func Plural(n int, noun string) string {
 	if n == 1 {
-		return "1 " + what
+		return "1 " + noun
 	}
-	return fmt.Sprintf("%d %ss", n, what)
+	return fmt.Sprintf("%d %ss", n, noun)
 }
 
-// MapSlice makes one thing of each other, and never null: readers of JSON may count on a list.
-func MapSlice[A, B any](all []A, of func(A) B) []B {
-	made := make([]B, 0, len(all))
-	for _, one := range all {
-		made = append(made, of(one))
+// MapSlice applies convert to each element. The result is never nil, so it is encoded as a JSON
+// array.
+func MapSlice[A, B any](all []A, convert func(A) B) []B {
+	converted := make([]B, 0, len(all))
+	for _, item := range all {
+		converted = append(converted, convert(item))
 	}
-	return made
+	return converted
 }
 
-// NonNil never gives null either.
+// NonNil returns a copy of all that is never nil, so it is encoded as a JSON array.
 func NonNil(all []string) []string { return append([]string{}, all...) }

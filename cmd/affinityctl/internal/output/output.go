@@ -1,5 +1,5 @@
-// Package output writes what a verb found: text for people, JSON and YAML for programs, and
-// how far a long answer is for a terminal that waits. It decides nothing.
+// Package output prints the reports of commands as text, JSON or YAML, and shows progress on a
+// terminal. It escapes untrusted text.
 package output
 
 import (
@@ -17,23 +17,24 @@ import (
 // Format is a value of -o.
 type Format string
 
-// The formats every verb has.
+// The formats that every command supports.
 const (
 	Text Format = "text"
 	JSON Format = "json"
 	YAML Format = "yaml"
 )
 
-// Choice is the flag -o: a format of every verb, or one of those that a verb has beyond them.
+// Choice is the value of the -o flag. More lists the formats that a command supports in addition to
+// text, JSON and YAML.
 type Choice struct {
 	Format
 	More []Format
 }
 
-// Formats is the choice of a verb that has more than the formats of all; text to begin with.
+// Formats returns a Choice with the given additional formats, set to text.
 func Formats(more ...Format) Choice { return Choice{Text, more} }
 
-// Values are the formats to choose from.
+// Values returns the supported formats.
 func (c *Choice) Values() []string {
 	var names []string
 	for _, format := range append([]Format{Text, JSON, YAML}, c.More...) {
@@ -42,14 +43,14 @@ func (c *Choice) Values() []string {
 	return names
 }
 
-// Usage lists them for the help.
+// Usage returns the help text of the flag.
 func (c *Choice) Usage() string {
 	names := c.Values()
 	last := len(names) - 1
 	return strings.Join(names[:last], ", ") + " or " + names[last]
 }
 
-// Set makes Choice a flag.
+// Set implements pflag.Value.
 func (c *Choice) Set(value string) error {
 	if !slices.Contains(c.Values(), value) {
 		return fmt.Errorf("must be one of %s", strings.Join(c.Values(), ", "))
@@ -60,17 +61,17 @@ func (c *Choice) Set(value string) error {
 
 func (c *Choice) String() string { return string(c.Format) }
 
-// Type is shown in the help.
+// Type implements pflag.Value.
 func (c *Choice) Type() string { return "format" }
 
-// Report is an answer: a value for programs, and text for people, whose lines are broken at a
-// width if that is not 0.
+// Report is the result of a command. It is encoded as JSON or YAML, or printed by Text, which wraps
+// lines at width unless that is 0.
 type Report interface{ Text(width int) string }
 
-// Write writes a report in the format chosen, if it is one of those of every verb.
+// Write prints a report as text, JSON or YAML. The command must handle any additional format itself.
 func (c *Choice) Write(w io.Writer, report Report) error {
 	if c.Format == Text {
-		unbreak(reflect.ValueOf(report))
+		removeNewlines(reflect.ValueOf(report))
 		_, err := io.WriteString(w, Visible(report.Text(Width(w))))
 		return err
 	}
@@ -81,7 +82,7 @@ func (c *Choice) Write(w io.Writer, report Report) error {
 func Object(w io.Writer, format Format, value any) error {
 	if format == YAML {
 		var written bytes.Buffer
-		if err := json.NewEncoder(escaping{&written}).Encode(value); err != nil {
+		if err := json.NewEncoder(escapingWriter{&written}).Encode(value); err != nil {
 			return err
 		}
 		text, err := yaml.JSONToYAML(written.Bytes())
@@ -90,7 +91,7 @@ func Object(w io.Writer, format Format, value any) error {
 		}
 		return err
 	}
-	encoder := json.NewEncoder(escaping{w})
+	encoder := json.NewEncoder(escapingWriter{w})
 	encoder.SetEscapeHTML(false)
 	encoder.SetIndent("", "  ")
 	return encoder.Encode(value)

@@ -9,21 +9,20 @@ import (
 	"golang.org/x/term"
 )
 
-// Progress tells a waiting terminal how far a long answer is, in one line that is written
-// again and again. It writes nothing where nobody waits: to no file, and not within the
-// first second.
+// Progress shows the progress of a slow command on one terminal line, which it overwrites. It prints
+// nothing during the first second, or if the output is not a terminal.
 type Progress struct {
-	w     io.Writer // nil: nobody waits
+	w     io.Writer // nil if progress is disabled
 	due   time.Time
 	shown bool
 }
 
 const (
-	patience = time.Second
-	pace     = 200 * time.Millisecond
+	progressDelay    = time.Second
+	progressInterval = 200 * time.Millisecond
 )
 
-// NewProgress makes a Progress for w, which is told of nothing unless it is a terminal.
+// NewProgress returns a Progress that writes to w if it is a terminal.
 func NewProgress(w io.Writer) *Progress {
 	file, ok := w.(*os.File)
 	if !ok || !term.IsTerminal(int(file.Fd())) {
@@ -32,27 +31,27 @@ func NewProgress(w io.Writer) *Progress {
 	return ProgressSince(w, time.Now())
 }
 
-// ProgressSince makes a Progress for someone who has waited since a moment.
+// ProgressSince returns a Progress that writes to w, for a command that started at since.
 func ProgressSince(w io.Writer, since time.Time) *Progress {
-	return &Progress{w: w, due: since.Add(patience)}
+	return &Progress{w: w, due: since.Add(progressDelay)}
 }
 
-const clear = "\r\x1b[K" // to the line's start, and what is on it away
+const clearLine = "\r\x1b[K" // return to the start of the line and erase it
 
-// Say writes the line anew, if it is time.
-func (l *Progress) Say(format string, values ...any) {
+// Say overwrites the progress line, unless the last update was too recent.
+func (p *Progress) Say(format string, values ...any) {
 	now := time.Now()
-	if l.w == nil || now.Before(l.due) {
+	if p.w == nil || now.Before(p.due) {
 		return
 	}
-	l.due, l.shown = now.Add(pace), true
-	fmt.Fprintf(l.w, clear+format, values...)
+	p.due, p.shown = now.Add(progressInterval), true
+	fmt.Fprintf(p.w, clearLine+format, values...)
 }
 
-// End takes the line away.
-func (l *Progress) End() {
-	if l.shown {
-		fmt.Fprint(l.w, clear)
+// End erases the progress line.
+func (p *Progress) End() {
+	if p.shown {
+		fmt.Fprint(p.w, clearLine)
 	}
-	l.shown = false
+	p.shown = false
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-func TestNobodyIsToldWhoDoesNotWait(t *testing.T) {
+func TestProgress_SilentForFilesAndFastCommands(t *testing.T) {
 	t.Parallel()
 	file, err := os.CreateTemp(t.TempDir(), "")
 	if err != nil {
@@ -26,12 +26,12 @@ func TestNobodyIsToldWhoDoesNotWait(t *testing.T) {
 	}
 }
 
-func TestWhoWaitsIsToldAndLeftAClearLine(t *testing.T) {
+func TestProgress_PrintsAndErasesLine(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer
 	line := output.ProgressSince(&out, time.Now().Add(-time.Minute))
 	line.Say("%d done", 1)
-	line.Say("%d done", 2) // too soon after the first
+	line.Say("%d done", 2) // skipped: too soon after the first
 	line.End()
 	line.End()
 	if got := out.String(); got != "\r\x1b[K1 done\r\x1b[K" {

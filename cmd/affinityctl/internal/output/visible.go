@@ -9,16 +9,16 @@ import (
 	"unicode/utf8"
 )
 
-// Visible shows characters that are not seen and that change what is seen around them, such as
-// those that turn the direction of a text, that command a terminal or that end a line of YAML, by
-// their numbers. Much of an answer is what strangers wrote.
+// Visible replaces unprintable characters with their code points, such as [U+001B]. Reports contain
+// untrusted text, which could otherwise send terminal escape sequences, reverse the text direction
+// or end a YAML line. Newlines and tabs are kept.
 func Visible(text string) string {
-	if strings.IndexFunc(text, hidden) < 0 {
+	if strings.IndexFunc(text, isUnprintable) < 0 {
 		return text
 	}
 	var b strings.Builder
 	for _, r := range text {
-		if hidden(r) {
+		if isUnprintable(r) {
 			fmt.Fprintf(&b, "[U+%04X]", r)
 		} else {
 			b.WriteRune(r)
@@ -27,18 +27,18 @@ func Visible(text string) string {
 	return b.String()
 }
 
-func hidden(r rune) bool {
-	return r != '\n' && r != '\t' && !unicode.IsGraphic(r) || r == unicode.ReplacementChar // of a byte that is no UTF-8
+func isUnprintable(r rune) bool {
+	return r != '\n' && r != '\t' && !unicode.IsGraphic(r) || r == unicode.ReplacementChar // stands for invalid UTF-8
 }
 
-// escaping writes JSON with escapes for what JSON may have as it is, and neither a terminal nor a
-// reader of YAML. It is given whole characters.
-type escaping struct{ io.Writer }
+// escapingWriter escapes characters that are valid in JSON but unsafe for terminals and YAML
+// parsers. Each write must contain whole UTF-8 sequences.
+type escapingWriter struct{ io.Writer }
 
-func (e escaping) Write(text []byte) (int, error) {
+func (e escapingWriter) Write(text []byte) (int, error) {
 	rest := text
 	for {
-		at := bytes.IndexFunc(rest, func(r rune) bool { return r > '~' && r <= 0xFFFF && hidden(r) })
+		at := bytes.IndexFunc(rest, func(r rune) bool { return r > '~' && r <= 0xFFFF && isUnprintable(r) })
 		if at < 0 {
 			_, err := e.Writer.Write(rest)
 			return len(text), err
@@ -51,10 +51,10 @@ func (e escaping) Write(text []byte) (int, error) {
 	}
 }
 
-// Line is a text that is Visible, on one line.
+// Line collapses the whitespace in text into single spaces, and applies Visible.
 func Line(text string) string { return Visible(strings.Join(strings.Fields(text), " ")) }
 
-// Comments are the lines of a text as comments of YAML, which nothing in them can end.
+// Comments formats text as YAML comment lines. No character in text can end a comment early.
 func Comments(text string) string {
 	var b strings.Builder
 	for line := range strings.SplitSeq(Visible(text), "\n") {

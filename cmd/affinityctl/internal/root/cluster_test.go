@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
-func TestAClusterIsPreviewedAsItsDump(t *testing.T) {
+func TestPreview_ClusterMatchesSnapshot(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.KaironSnapshot)
 	_, want, _ := clitest.Invoke(t, "", "preview", "-f", "testdata/preview/machine.yaml", "--replicas", "3", "--snapshot", clitest.KaironSnapshot, "-o", "yaml")
@@ -23,7 +23,7 @@ func TestAClusterIsPreviewedAsItsDump(t *testing.T) {
 	}
 }
 
-func TestAClusterMayDoWithoutKaironAndDynamicResources(t *testing.T) {
+func TestCluster_OptionalKindsNotServed(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, "testdata/preview/daemonset.yaml")
 	cluster.Unserve("machines", "machinequotas", "resourceclaims", "resourceslices", "affinityclasses")
@@ -36,7 +36,7 @@ func TestAClusterMayDoWithoutKaironAndDynamicResources(t *testing.T) {
 	}
 }
 
-func TestTheContextGivesTheNamespace(t *testing.T) {
+func TestNamespace_DefaultsToContext(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.KaironSnapshot)
 	for _, tt := range []struct {
@@ -44,9 +44,9 @@ func TestTheContextGivesTheNamespace(t *testing.T) {
 		args []string
 		want string
 	}{
-		{"of the kubeconfig", []string{"--kubeconfig", cluster.Kubeconfig(t, "bank")}, "Pod bank/nowhere"},
-		{"the flag before it", []string{"--kubeconfig", cluster.Kubeconfig(t, "bank"), "-n", "shop"}, "Pod shop/nowhere"},
-		{"default where it names none", []string{"--kubeconfig", cluster.Kubeconfig(t, "")}, "Pod default/nowhere"},
+		{"from the context", []string{"--kubeconfig", cluster.Kubeconfig(t, "bank")}, "Pod bank/nowhere"},
+		{"the flag overrides the context", []string{"--kubeconfig", cluster.Kubeconfig(t, "bank"), "-n", "shop"}, "Pod shop/nowhere"},
+		{"default if the context has none", []string{"--kubeconfig", cluster.Kubeconfig(t, "")}, "Pod default/nowhere"},
 		{"default for a snapshot, whatever the kubeconfig", []string{"--kubeconfig", cluster.Kubeconfig(t, "bank"), "--snapshot", clitest.PreviewSnapshot}, "Pod default/nowhere"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -58,7 +58,7 @@ func TestTheContextGivesTheNamespace(t *testing.T) {
 	}
 }
 
-func TestWhatMayNotBeReadIsNamed(t *testing.T) {
+func TestPreview_NamesForbiddenResource(t *testing.T) {
 	t.Parallel()
 	for _, resource := range []string{"nodes", "namespaces", "pods", "resourcequotas", "priorityclasses", "machines", "machinequotas"} {
 		t.Run(resource, func(t *testing.T) {
@@ -72,20 +72,20 @@ func TestWhatMayNotBeReadIsNamed(t *testing.T) {
 	}
 }
 
-func TestAServerThatIsNoClusterIsNotEmpty(t *testing.T) {
+func TestCluster_NonKubernetesServerIsAnError(t *testing.T) {
 	t.Parallel()
 	other := httptest.NewServer(http.NotFoundHandler())
 	defer other.Close()
 	kubeconfig := (&apiserver.Server{Server: other}).Kubeconfig(t, "")
-	for _, verb := range [][]string{{"preview", "-f", clitest.WebManifest}, {"nodes"}} {
-		code, out, errs := clitest.Invoke(t, "", append(verb, "--kubeconfig", kubeconfig)...)
+	for _, command := range [][]string{{"preview", "-f", clitest.WebManifest}, {"nodes"}} {
+		code, out, errs := clitest.Invoke(t, "", append(command, "--kubeconfig", kubeconfig)...)
 		if code != 4 || out != "" || !strings.Contains(errs, "list nodes: ") {
-			t.Errorf("%v: exit code %d: %s%s", verb, code, out, errs)
+			t.Errorf("%v: exit code %d: %s%s", command, code, out, errs)
 		}
 	}
 }
 
-func TestDevicesThatMayNotBeReadLeaveDoubt(t *testing.T) {
+func TestPreview_ForbiddenDevicesMayFit(t *testing.T) {
 	t.Parallel()
 	const train = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"train"},"spec":{"containers":[{"name":"c","image":"i"}],"resourceClaims":[{"name":"gpu","resourceClaimName":"gpu"}]}}
 ---
@@ -101,8 +101,8 @@ func TestDevicesThatMayNotBeReadLeaveDoubt(t *testing.T) {
 	}
 }
 
-// A platform may serve Tenants by an API server of its own.
-func TestTenantsWhoseAPIServerIsAwayAreNotNone(t *testing.T) {
+// Tenants may be served by an aggregated API server, which can be down on its own.
+func TestTenants_UnavailableAPIIsAnError(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	cluster.Stale("apps.cozystack.io")

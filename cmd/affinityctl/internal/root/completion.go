@@ -10,35 +10,37 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
 )
 
-// registerCompletions gives a shell the values that flags take. No verb takes a file but by a
-// flag, so none is offered as an argument. Cobra keeps what it is told here, and with it the verb,
-// until the program ends.
+// registerCompletions registers shell completion for the flag values of cmd and its subcommands.
+// Commands take files only through flags, so file names are not offered as arguments.
+//
+// Cobra stores completion functions in a global map, which keeps the command alive until the process
+// exits.
 func registerCompletions(cmd *cobra.Command) error {
 	if cmd.ValidArgsFunction == nil {
 		cmd.ValidArgsFunction = cobra.NoFileCompletions
 	}
-	var failed error
+	var err error
 	cmd.LocalNonPersistentFlags().VisitAll(func(flag *pflag.Flag) {
-		if namespace, ok := flag.Value.(cmdutil.NamespaceFlag); ok && failed == nil {
-			failed = namespace.Flags.RegisterCompletions(cmd)
+		if namespace, ok := flag.Value.(cmdutil.NamespaceFlag); ok && err == nil {
+			err = namespace.Flags.RegisterCompletions(cmd)
 		}
 		values := flagValues(flag)
-		if len(values) == 0 || failed != nil {
+		if len(values) == 0 || err != nil {
 			return
 		}
 		if _, known := cmd.GetFlagCompletionFunc(flag.Name); !known {
-			failed = cmd.RegisterFlagCompletionFunc(flag.Name, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
+			err = cmd.RegisterFlagCompletionFunc(flag.Name, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
 		}
 	})
-	for _, verb := range cmd.Commands() {
-		if failed == nil && verb.Name() != "completion" {
-			failed = registerCompletions(verb)
+	for _, sub := range cmd.Commands() {
+		if err == nil && sub.Name() != "completion" {
+			err = registerCompletions(sub)
 		}
 	}
-	return failed
+	return err
 }
 
-// flagValues are the values of a flag that takes a few known ones.
+// flagValues returns the allowed values of an enum flag, or nil for any other flag.
 func flagValues(flag *pflag.Flag) []string {
 	switch value := flag.Value.(type) {
 	case interface{ Values() []string }:
@@ -54,10 +56,10 @@ func flagValues(flag *pflag.Flag) []string {
 	return nil
 }
 
-func toStrings[T ~string](all []T) []string {
-	var found []string
-	for _, word := range all {
-		found = append(found, string(word))
+func toStrings[T ~string](values []T) []string {
+	var names []string
+	for _, value := range values {
+		names = append(names, string(value))
 	}
-	return found
+	return names
 }

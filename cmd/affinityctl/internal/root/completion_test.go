@@ -9,10 +9,10 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 )
 
-// onlyThese tells a shell to offer no files beside the words.
-const onlyThese = ":4"
+// noFileCompletion is cobra's directive to offer no file names.
+const noFileCompletion = ":4"
 
-func TestAShellIsOfferedWhatAFlagTakes(t *testing.T) {
+func TestCompletion_FlagValuesAndNames(t *testing.T) {
 	kubeconfig := clitest.Serve(t, clitest.PreviewSnapshot).Kubeconfig(t, "")
 	for _, tt := range []struct {
 		line string
@@ -34,7 +34,7 @@ func TestAShellIsOfferedWhatAFlagTakes(t *testing.T) {
 		t.Run(tt.line, func(t *testing.T) {
 			words := strings.Fields(strings.TrimSuffix(tt.line, "*"))
 			code, out, _ := clitest.Invoke(t, "", append(append([]string{"__complete"}, words...), "")...)
-			want := strings.Join(append(tt.want, onlyThese, ""), "\n")
+			want := strings.Join(append(tt.want, noFileCompletion, ""), "\n")
 			if diff := cmp.Diff(want, out); diff != "" || code != 0 {
 				t.Errorf("exit code %d: %s", code, diff)
 			}
@@ -42,16 +42,16 @@ func TestAShellIsOfferedWhatAFlagTakes(t *testing.T) {
 	}
 }
 
-func TestAShellIsOfferedTheVerbsAlone(t *testing.T) {
-	for line, verb := range map[string]string{"": "check", "binary": "convert", "completion": "zsh"} {
+func TestCompletion_Commands(t *testing.T) {
+	for line, command := range map[string]string{"": "check", "binary": "convert", "completion": "zsh"} {
 		_, out, _ := clitest.Invoke(t, "", append(append([]string{"__complete"}, strings.Fields(line)...), "")...)
-		if !strings.Contains(out, verb+"\t") || !strings.HasSuffix(out, onlyThese+"\n") {
+		if !strings.Contains(out, verb+"\t") || !strings.HasSuffix(out, noFileCompletion+"\n") {
 			t.Errorf("%q is offered %q", line, out)
 		}
 	}
 }
 
-func TestCompletion(t *testing.T) {
+func TestCompletion_Scripts(t *testing.T) {
 	for _, shell := range []string{"bash", "zsh", "fish", "powershell"} {
 		if code, out, _ := clitest.Invoke(t, "", "completion", shell); code != 0 || !strings.Contains(out, "affinityctl") {
 			t.Errorf("%s: exit code %d", shell, code)

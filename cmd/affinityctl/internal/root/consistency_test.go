@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 )
 
-const asksForATag = `apiVersion: apps/v1
+const deploymentRequiringTag = `apiVersion: apps/v1
 kind: Deployment
 metadata: {name: report, namespace: free}
 spec:
@@ -17,7 +17,7 @@ spec:
     spec: {containers: [{name: c, image: i}]}
 `
 
-func TestWhyOfAWorkloadIsTheSameStoredAndPlanned(t *testing.T) {
+func TestWhy_SameForStoredWorkloadAndFile(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	text := strings.NewReplacer("\n", " ").Replace(`{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"report","namespace":"free"},
@@ -25,32 +25,32 @@ func TestWhyOfAWorkloadIsTheSameStoredAndPlanned(t *testing.T) {
 	cluster.Add(t, []byte(text))
 	kubeconfig := cluster.Kubeconfig(t, "free")
 	for _, asked := range [][]string{{"deployment/report"}, {"-f", "-"}} {
-		code, out, errs := clitest.Invoke(t, asksForATag, append([]string{"why", "--mode", "deny", "--kubeconfig", kubeconfig}, asked...)...)
+		code, out, errs := clitest.Invoke(t, deploymentRequiringTag, append([]string{"why", "--mode", "deny", "--kubeconfig", kubeconfig}, asked...)...)
 		if code != 1 || errs != "" || !strings.Contains(out, "Denied (RequireUnsatisfied, 409)") {
 			t.Errorf("%v: exit code %d, stderr %q:\n%s", asked, code, errs, out)
 		}
 	}
 }
 
-func TestMisspeltFieldsAreToldOf(t *testing.T) {
+func TestInput_ReportsUnknownFields(t *testing.T) {
 	t.Parallel()
 	const pod = "apiVersion: v1\nkind: Pod\nmetadata: {name: a}\nspec: {NodeSelector: {zone: dc1}, containers: [{name: c, image: i}]}\n"
 	kubeconfig := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
-	for _, verb := range [][]string{{"check"}, {"preview", "--snapshot", clitest.PreviewSnapshot}, {"why", "--kubeconfig", kubeconfig}} {
-		args := append(verb, "-f", "-")
+	for _, command := range [][]string{{"check"}, {"preview", "--snapshot", clitest.PreviewSnapshot}, {"why", "--kubeconfig", kubeconfig}} {
+		args := append(command, "-f", "-")
 		_, out, errs := clitest.Invoke(t, pod, args...)
 		said := strings.Join(strings.Fields(out+errs), " ")
 		if want := `standard input: document 1, line 1: Pod`; !strings.Contains(said, want) || !strings.Contains(said, `unknown field "spec.NodeSelector": did you mean "nodeSelector"?`) {
-			t.Errorf("%v: %s", verb, said)
+			t.Errorf("%v: %s", command, said)
 		}
 		code, out, errs := clitest.Invoke(t, pod, append(args, "--strict")...)
 		if code != 2 || out != "" || !strings.Contains(errs, "spec.NodeSelector") {
-			t.Errorf("%v --strict: exit code %d: %s%s", verb, code, out, errs)
+			t.Errorf("%v --strict: exit code %d: %s%s", command, code, out, errs)
 		}
 	}
 }
 
-func TestAFieldThatStandsTwiceIsToldOf(t *testing.T) {
+func TestInput_ReportsDuplicateFields(t *testing.T) {
 	t.Parallel()
 	kubeconfig := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for form, pod := range map[string]string{
@@ -58,20 +58,20 @@ func TestAFieldThatStandsTwiceIsToldOf(t *testing.T) {
 		"YAML":   "apiVersion: v1\nkind: Pod\nmetadata:\n  name: a\nspec:\n  nodeSelector:\n    zone: a\n  nodeSelector:\n    zone: b\n",
 		"a flow": "{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {nodeSelector: {zone: a}, nodeSelector: {zone: b}}}\n",
 	} {
-		for _, verb := range [][]string{{"check"}, {"preview", "--snapshot", clitest.PreviewSnapshot}, {"why", "--kubeconfig", kubeconfig}} {
-			args := append(verb, "-f", "-")
+		for _, command := range [][]string{{"check"}, {"preview", "--snapshot", clitest.PreviewSnapshot}, {"why", "--kubeconfig", kubeconfig}} {
+			args := append(command, "-f", "-")
 			code, out, errs := clitest.Invoke(t, pod, args...)
 			if said := strings.Join(strings.Fields(out+errs), " "); code == 2 || !strings.Contains(said, `duplicate field "spec.nodeSelector"`) {
-				t.Errorf("%s, %v: exit code %d: %s", form, verb, code, said)
+				t.Errorf("%s, %v: exit code %d: %s", form, command, code, said)
 			}
 			if code, out, errs := clitest.Invoke(t, pod, append(args, "--strict")...); code != 2 || out != "" || !strings.Contains(errs, `spec.nodeSelector`) {
-				t.Errorf("%s, %v --strict: exit code %d: %s%s", form, verb, code, out, errs)
+				t.Errorf("%s, %v --strict: exit code %d: %s%s", form, command, code, out, errs)
 			}
 		}
 	}
 }
 
-func TestAnApplicationThatNamesItsClassTwiceIsToldOf(t *testing.T) {
+func TestCheck_ReportsDuplicateClassField(t *testing.T) {
 	t.Parallel()
 	const application = "{apiVersion: apps.cozystack.io/v1alpha1, kind: Postgres, metadata: {name: a}, spec: {affinityClass: dc1, affinityClass: dc2}}"
 	if _, out, errs := clitest.Invoke(t, application, "check", "-f", "-"); !strings.Contains(out+errs, `duplicate field "spec.affinityClass"`) {
@@ -79,7 +79,7 @@ func TestAnApplicationThatNamesItsClassTwiceIsToldOf(t *testing.T) {
 	}
 }
 
-func TestTwoOfOneNameAreAnErrorWithBothPlaces(t *testing.T) {
+func TestInput_ConflictingObjectsNameBothFiles(t *testing.T) {
 	t.Parallel()
 	const one = "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}, spec: {nodeSelector: {zone: a}}}\n"
 	other := clitest.WriteFile(t, strings.Replace(one, "zone: a", "zone: b", 1))
@@ -95,7 +95,7 @@ func TestTwoOfOneNameAreAnErrorWithBothPlaces(t *testing.T) {
 	}
 }
 
-func TestTwoReleasesOfOneTenantAreAnErrorWithBothPlaces(t *testing.T) {
+func TestInput_ConflictingTenantReleasesNameBothFiles(t *testing.T) {
 	t.Parallel()
 	one := tenantOfReleases[strings.Index(tenantOfReleases, "apiVersion: helm"):]
 	other := clitest.WriteFile(t, strings.Replace(one, "[dc1]", "[dc1, dc2]", 1))
@@ -108,8 +108,8 @@ func TestTwoReleasesOfOneTenantAreAnErrorWithBothPlaces(t *testing.T) {
 	}
 }
 
-// The tool is told what the server was told, and so says the same.
-func TestTheServersRulesForBinaryValuesAreTaken(t *testing.T) {
+// With the same flags as the server, commands reach the same verdicts.
+func TestServerFlags_BinaryAffinity(t *testing.T) {
 	t.Parallel()
 	kubeconfig := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	pod := func(value string) string {
@@ -118,7 +118,7 @@ func TestTheServersRulesForBinaryValuesAreTaken(t *testing.T) {
 	weighted, lonely := pod(`{"ledger": 100}`), pod(`{"require_with_tag":["ledger"]}`)
 	for _, tt := range []struct {
 		pod, flag string
-		verb      []string
+		command   []string
 	}{
 		{weighted, "--refuse-weights=false", []string{"check"}},
 		{weighted, "--refuse-weights=false", []string{"why", "--mode", "deny", "--kubeconfig", kubeconfig}},
@@ -126,8 +126,8 @@ func TestTheServersRulesForBinaryValuesAreTaken(t *testing.T) {
 	} {
 		strict := map[string]string{weighted: "--refuse-weights", lonely: "--unsatisfiable-require=Deny"}[tt.pod]
 		for flag, want := range map[string]int{tt.flag: 0, strict: 1} {
-			if code, out, errs := clitest.Invoke(t, tt.pod, append(tt.verb, "-f", "-", flag)...); code != want {
-				t.Errorf("%s %s: exit code %d, want %d: %s%s", tt.verb[0], flag, code, want, out, errs)
+			if code, out, errs := clitest.Invoke(t, tt.pod, append(tt.command, "-f", "-", flag)...); code != want {
+				t.Errorf("%s %s: exit code %d, want %d: %s%s", tt.command[0], flag, code, want, out, errs)
 			}
 		}
 	}
@@ -145,7 +145,7 @@ spec: {values: {allowedAffinityClasses: [dc1], defaultAffinityClass: dc1}}
 ---
 `
 
-func TestCheckKnowsTenantsThatComeFromReleases(t *testing.T) {
+func TestCheck_TenantsFromReleases(t *testing.T) {
 	t.Parallel()
 	const outside = "{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: tenant-a}, spec: {nodeSelector: {zone: dc2}}}"
 	for source, want := range map[string]string{"helmreleases": "none of the allowed classes", "tenants": "it passes every other check, but its tenant may deny it: tenants: not in the files"} {
@@ -159,7 +159,7 @@ func TestCheckKnowsTenantsThatComeFromReleases(t *testing.T) {
 	}
 }
 
-func TestAReleaseOfFilesTakesTheDefaultOfItsNamespace(t *testing.T) {
+func TestCheck_ReleaseGetsTenantDefault(t *testing.T) {
 	t.Parallel()
 	const release = "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: web, namespace: tenant-a}, spec: {chart: {spec: {chart: web}}}}"
 	_, out, errs := clitest.Invoke(t, release, "check", "-f", "-", "--classes", clitest.WriteFile(t, tenantOfReleases), "--tenant-source", "helmreleases", "-o", "json")
@@ -168,19 +168,19 @@ func TestAReleaseOfFilesTakesTheDefaultOfItsNamespace(t *testing.T) {
 	}
 }
 
-func TestKubectlsFlagsOfTheConnectionAreTaken(t *testing.T) {
+func TestConnectionFlags_Accepted(t *testing.T) {
 	t.Parallel()
 	kubeconfig := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
-	for _, verb := range []string{"audit", "binary find", "nodes", "classes", "why pod/web-7c-2", "lineage pod/web-7c-2", "preview -f " + clitest.WebManifest, "drain node-a"} {
-		args := append(strings.Fields(verb), "--kubeconfig", kubeconfig, "--request-timeout", "30s", "--as", "joe", "--as-group", "devs", "--cache-dir", t.TempDir())
+	for _, command := range []string{"audit", "binary find", "nodes", "classes", "why pod/web-7c-2", "lineage pod/web-7c-2", "preview -f " + clitest.WebManifest, "drain node-a"} {
+		args := append(strings.Fields(command), "--kubeconfig", kubeconfig, "--request-timeout", "30s", "--as", "joe", "--as-group", "devs", "--cache-dir", t.TempDir())
 		if code, _, errs := clitest.Invoke(t, "", args...); strings.Contains(errs, "unknown flag") || code == 2 {
-			t.Errorf("%s: exit code %d: %s", verb, code, errs)
+			t.Errorf("%s: exit code %d: %s", command, code, errs)
 		}
 	}
 }
 
-// A dump of Pods says nothing of who owns them.
-func TestOwnersThatNoFileHasAreUnknown(t *testing.T) {
+// Files that contain only Pods do not show whether the owners exist.
+func TestCheck_OwnersMissingFromFilesAreUnknown(t *testing.T) {
 	t.Parallel()
 	const pods = `{apiVersion: v1, kind: Pod, metadata: {name: a, labels: {helm.toolkit.fluxcd.io/name: web}}}
 ---
@@ -196,8 +196,8 @@ func TestOwnersThatNoFileHasAreUnknown(t *testing.T) {
 	}
 }
 
-// What a Pod requires of its neighbours is not told by half a cluster.
-func TestHalfOfAClusterTellsNothingOfNeighbours(t *testing.T) {
+// Required binary affinity can be checked only with both the nodes and the scheduled Pods.
+func TestCheck_BinaryAffinityNeedsNodesAndPods(t *testing.T) {
 	t.Parallel()
 	const (
 		node   = "{apiVersion: v1, kind: Node, metadata: {name: n1, labels: {kubernetes.io/hostname: n1}}}\n---\n"
@@ -217,7 +217,7 @@ func TestHalfOfAClusterTellsNothingOfNeighbours(t *testing.T) {
 	}
 }
 
-func TestAClassForAllIsTakenWhateverTenantsAllow(t *testing.T) {
+func TestCheck_ClassFlagOverridesTenants(t *testing.T) {
 	t.Parallel()
 	const release = "{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: web, namespace: tenant-a}, spec: {chart: {spec: {chart: web}}, values: {affinityClass: dc2}}}"
 	const dc2 = "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc2}, spec: {nodeSelector: {zone: dc2}}}"
@@ -232,8 +232,8 @@ func TestAClassForAllIsTakenWhateverTenantsAllow(t *testing.T) {
 	}
 }
 
-// Tenants that are read from releases are missing only where those are.
-func TestClassesOfFilesKnowTenantsOfReleases(t *testing.T) {
+// With --tenant-source helmreleases, files without Tenant objects are complete.
+func TestClasses_TenantsFromReleases(t *testing.T) {
 	t.Parallel()
 	const node = "\n---\n{apiVersion: v1, kind: Node, metadata: {name: n1, labels: {zone: dc1}}}\n"
 	code, out, errs := clitest.Invoke(t, tenantOfReleases+node, "classes", "-f", "-", "--tenant-source", "helmreleases")
@@ -242,8 +242,8 @@ func TestClassesOfFilesKnowTenantsOfReleases(t *testing.T) {
 	}
 }
 
-// Without Tenants a chart is rendered all the same, for what is wrong whatever they say.
-func TestAChartIsJudgedWithoutTheTenantsOfItsNamespace(t *testing.T) {
+// A chart is rendered even without Tenants, to find violations that do not depend on them.
+func TestCheck_ChartWithoutTenants(t *testing.T) {
 	t.Parallel()
 	world := tenantOfReleases[:strings.Index(tenantOfReleases, "apiVersion: helm")]
 	code, out, errs := clitest.Invoke(t, "", "check", "--chart", "../../charts/examples/forgetful", "--class", "dc1", "-n", "tenant-a", "--classes", clitest.WriteFile(t, world))

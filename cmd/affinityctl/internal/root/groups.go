@@ -10,9 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/suggest"
 )
 
-// rejectUnknownCommands makes every command that only has others below it refuse a word that is none
-// of them. Left to itself the library shows help and ends well, and a slip of the pen
-// in a pipeline would pass.
+// rejectUnknownCommands makes every command group fail on an unknown subcommand. By default cobra
+// prints the help and exits with status 0, so a typo in a pipeline would go unnoticed.
 func rejectUnknownCommands(cmd *cobra.Command) {
 	if !cmd.HasSubCommands() {
 		return
@@ -25,35 +24,36 @@ func rejectUnknownCommands(cmd *cobra.Command) {
 		return unknownCommandError(cmd, args[0])
 	}
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
-	for _, verb := range cmd.Commands() {
-		rejectUnknownCommands(verb)
-		if verb.Name() == "help" {
-			verb.Args = validateHelpTopic
+	for _, sub := range cmd.Commands() {
+		rejectUnknownCommands(sub)
+		if sub.Name() == "help" {
+			sub.Args = validateHelpTopic
 		}
 	}
 }
 
-// validateHelpTopic refuses help on a verb that there is not.
+// validateHelpTopic rejects "help" for a command that does not exist.
 func validateHelpTopic(cmd *cobra.Command, args []string) error {
-	verb, rest, err := cmd.Root().Find(args)
+	sub, rest, err := cmd.Root().Find(args)
 	if err == nil && len(rest) > 0 {
-		return unknownCommandError(verb, rest[0])
+		return unknownCommandError(sub, rest[0])
 	}
 	return err
 }
 
-func unknownCommandError(cmd *cobra.Command, word string) error {
-	text := fmt.Sprintf("unknown command %q for %q", word, cmd.CommandPath())
-	if near := cmd.SuggestionsFor(word); len(near) > 0 {
-		return fmt.Errorf("%s; did you mean %q?", text, near[0])
+func unknownCommandError(cmd *cobra.Command, name string) error {
+	text := fmt.Sprintf("unknown command %q for %q", name, cmd.CommandPath())
+	if closest := cmd.SuggestionsFor(name); len(closest) > 0 {
+		return fmt.Errorf("%s; did you mean %q?", text, closest[0])
 	}
 	return fmt.Errorf("%s; run '%s --help' for a list of commands", text, cmd.CommandPath())
 }
 
-// flagError names the verb that there is not, rather than a flag that it was given.
+// flagError improves a flag parsing error. It reports an unknown command instead of that command's
+// flags, and suggests the closest name for a misspelled flag.
 func flagError(cmd *cobra.Command, err error) error {
-	if words := cmd.Flags().Args(); cmd.HasSubCommands() && len(words) > 0 {
-		return unknownCommandError(cmd, words[0])
+	if args := cmd.Flags().Args(); cmd.HasSubCommands() && len(args) > 0 {
+		return unknownCommandError(cmd, args[0])
 	}
 	var unknown *pflag.NotExistError
 	if !errors.As(err, &unknown) || unknown.GetSpecifiedShortnames() != "" {
@@ -62,8 +62,8 @@ func flagError(cmd *cobra.Command, err error) error {
 	var names []string
 	cmd.Flags().VisitAll(func(flag *pflag.Flag) { names = append(names, flag.Name) })
 	name := unknown.GetSpecifiedName()
-	if near := suggest.Closest(name, names, len(name)/2); near != "" {
-		return fmt.Errorf("%w; did you mean --%s?", err, near)
+	if closest := suggest.Closest(name, names, len(name)/2); closest != "" {
+		return fmt.Errorf("%w; did you mean --%s?", err, closest)
 	}
 	return err
 }

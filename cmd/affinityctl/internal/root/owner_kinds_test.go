@@ -20,8 +20,8 @@ const namespaceWithClass = `{apiVersion: v1, kind: Namespace, metadata: {name: s
 ---
 {apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: web, namespace: shop, labels: {apps.cozystack.io/affinity-class: dc1}}}`
 
-// The server denies such a Pod, whatever the user of affinityctl may read.
-func TestNoPodPassesByAnOwnerThatTheServerMayNotRead(t *testing.T) {
+// The server denies a Pod whose owner it may not read, even if the user of affinityctl may read it.
+func TestOwnerKinds_PodWithForbiddenOwnerFails(t *testing.T) {
 	t.Parallel()
 	const world = namespaceWithClass + `
 ---
@@ -29,7 +29,7 @@ func TestNoPodPassesByAnOwnerThatTheServerMayNotRead(t *testing.T) {
 ---
 {apiVersion: v1, kind: Pod, metadata: {name: a, namespace: shop, ownerReferences: [{apiVersion: acme.cert-manager.io/v1, kind: Challenge, name: c, uid: c}]}}`
 	const role = `{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"ClusterRole","metadata":{"name":"a","labels":{"affinity.cozystack.io/owner-kinds":"true"}},
-"rules":[{"apiGroups":["acme.cert-manager.io"],"resources":[%q],"verbs":["get"]}]}`
+"rules":[{"apiGroups":["acme.cert-manager.io"],"resources":[%q],"commands":["get"]}]}`
 	for _, tt := range []struct {
 		resource, forbidden string
 		passes              bool
@@ -38,17 +38,17 @@ func TestNoPodPassesByAnOwnerThatTheServerMayNotRead(t *testing.T) {
 		cluster.Serve(chains.Kind{GroupVersionKind: schema.FromAPIVersionAndKind("rbac.authorization.k8s.io/v1", "ClusterRole"), Resource: "clusterroles", ClusterScoped: true})
 		cluster.Add(t, fmt.Appendf(nil, role, tt.resource))
 		cluster.Forbid(tt.forbidden)
-		for _, verb := range []string{"why pod/a", "audit", "adopt shop"} {
-			code, out, errs := clitest.Invoke(t, "", append(strings.Fields(verb), "--kubeconfig", cluster.Kubeconfig(t, "shop"))...)
+		for _, command := range []string{"why pod/a", "audit", "adopt shop"} {
+			code, out, errs := clitest.Invoke(t, "", append(strings.Fields(command), "--kubeconfig", cluster.Kubeconfig(t, "shop"))...)
 			if (code == 0) != tt.passes || strings.Contains(out, "extraOwnerKinds") == tt.passes {
-				t.Errorf("%s, %+v: exit code %d: %s%s", verb, tt, code, out, errs)
+				t.Errorf("%s, %+v: exit code %d: %s%s", command, tt, code, out, errs)
 			}
 		}
 	}
 }
 
-// No Pod is there to show it: each was refused.
-func TestNoResourcePassesOfWhichTheServerMayNotReadTheKind(t *testing.T) {
+// The server denies every Pod of such a resource, so the resource itself must be reported.
+func TestOwnerKinds_ResourceOfForbiddenKindFails(t *testing.T) {
 	t.Parallel()
 	cluster := apiserver.New(t, namespaceWithClass)
 	cluster.Serve(chains.Kind{GroupVersionKind: schema.FromAPIVersionAndKind("rbac.authorization.k8s.io/v1", "ClusterRole"), Resource: "clusterroles", ClusterScoped: true})
@@ -56,11 +56,11 @@ func TestNoResourcePassesOfWhichTheServerMayNotReadTheKind(t *testing.T) {
 	cluster.Add(t, []byte(`{"apiVersion":"argoproj.io/v1alpha1","kind":"Rollout","metadata":{"name":"a","namespace":"shop","uid":"a"},"spec":{"template":{"spec":{}}}}`))
 	for group, passes := range map[string]bool{"argoproj.io": true, "example.org": false} {
 		cluster.Add(t, fmt.Appendf(nil, `{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"ClusterRole","metadata":{"name":"a","labels":{"affinity.cozystack.io/owner-kinds":"true"}},
-"rules":[{"apiGroups":[%q],"resources":["*"],"verbs":["get"]}]}`, group))
-		for _, verb := range []string{"why rollout/a", "audit", "adopt shop", "releases"} {
-			code, out, errs := clitest.Invoke(t, "", append(strings.Fields(verb), "--kubeconfig", cluster.Kubeconfig(t, "shop"))...)
-			if (code == 0) != passes || verb != "releases" && strings.Contains(out, "extraOwnerKinds") == passes {
-				t.Errorf("%s, the server reads %s: exit code %d: %s%s", verb, group, code, out, errs)
+"rules":[{"apiGroups":[%q],"resources":["*"],"commands":["get"]}]}`, group))
+		for _, command := range []string{"why rollout/a", "audit", "adopt shop", "releases"} {
+			code, out, errs := clitest.Invoke(t, "", append(strings.Fields(command), "--kubeconfig", cluster.Kubeconfig(t, "shop"))...)
+			if (code == 0) != passes || command != "releases" && strings.Contains(out, "extraOwnerKinds") == passes {
+				t.Errorf("%s, the server reads %s: exit code %d: %s%s", command, group, code, out, errs)
 			}
 		}
 	}

@@ -21,8 +21,8 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// asProgram in the environment makes the test binary the program itself, so that
-// examples run as they are typed.
+// asProgram is the environment variable that makes the test binary act as affinityctl, so that
+// examples can run in a shell.
 const asProgram = "AFFINITYCTL_TEST_AS_PROGRAM"
 
 func TestMain(m *testing.M) {
@@ -32,7 +32,7 @@ func TestMain(m *testing.M) {
 	clitest.Main(m)
 }
 
-// program puts affinityctl, and what examples pipe from, into a folder.
+// program returns a directory for PATH with affinityctl and stand-ins for kubectl and kustomize.
 func program(t *testing.T) string {
 	t.Helper()
 	self, err := os.Executable()
@@ -53,7 +53,7 @@ func program(t *testing.T) string {
 	return bin
 }
 
-// copyOf is a copy of the folder that examples are typed in.
+// copyOf copies a directory to a temporary one, for examples to run in.
 func copyOf(t *testing.T, folder string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -63,37 +63,37 @@ func copyOf(t *testing.T, folder string) string {
 	return dir
 }
 
-// listener is told of what a command says, and interrupts one that goes on until then.
-type listener struct {
-	said      bytes.Buffer // not embedded: it would be read into, past Write
+// interruptingWriter collects a command's output, and interrupts the ui command once it has started.
+type interruptingWriter struct {
+	output    bytes.Buffer // not embedded, because io.Copy would call its ReadFrom instead of Write
 	interrupt func()
 }
 
-func (s *listener) Write(text []byte) (int, error) {
+func (s *interruptingWriter) Write(text []byte) (int, error) {
 	if bytes.Contains(text, []byte("Press Ctrl-C to stop")) {
 		s.interrupt()
 	}
-	return s.said.Write(text)
+	return s.output.Write(text)
 }
 
-// try runs a command line as a shell would, and gives its exit code.
+// try runs a command line in a shell, and returns its exit status and output.
 func try(t *testing.T, bin, dir, line string) (int, string) {
 	t.Helper()
-	command := exec.CommandContext(t.Context(), "sh", "-c", "trap : INT; "+line) // the interrupt is the command's
+	command := exec.CommandContext(t.Context(), "sh", "-c", "trap : INT; "+line) // only the command may react to SIGINT
 	command.Dir = dir
 	command.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "KUBECONFIG="+filepath.Join(dir, "no-cluster"))
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	out := &listener{interrupt: func() { _ = syscall.Kill(-command.Process.Pid, syscall.SIGINT) }}
+	out := &interruptingWriter{interrupt: func() { _ = syscall.Kill(-command.Process.Pid, syscall.SIGINT) }}
 	command.Stdout, command.Stderr = out, out
 	err := command.Run()
 	var failed *exec.ExitError
 	if err != nil && !errors.As(err, &failed) {
 		t.Fatal(err)
 	}
-	return command.ProcessState.ExitCode(), out.said.String()
+	return command.ProcessState.ExitCode(), out.output.String()
 }
 
-// examples are the command lines of a verb's help.
+// examples returns the command lines in a command's help.
 func examples(cmd *cobra.Command) []string {
 	var lines []string
 	for line := range strings.SplitSeq(strings.ReplaceAll(cmd.Example, "\\\n", " "), "\n") {
@@ -104,49 +104,49 @@ func examples(cmd *cobra.Command) []string {
 	return lines
 }
 
-// verbs are the commands that do something, those of other commands too.
-func verbs(of *cobra.Command) []*cobra.Command {
+// leafCommands returns all visible, runnable commands below parent.
+func leafCommands(parent *cobra.Command) []*cobra.Command {
 	var found []*cobra.Command
-	for _, cmd := range of.Commands() {
+	for _, cmd := range parent.Commands() {
 		if cmd.Hidden {
 			continue
 		}
 		if cmd.Runnable() && !cmd.HasSubCommands() {
 			found = append(found, cmd)
 		}
-		found = append(found, verbs(cmd)...)
+		found = append(found, leafCommands(cmd)...)
 	}
 	return found
 }
 
-// onFiles says whether a command reads files alone.
-var onFiles = regexp.MustCompile(` (-f|--chart|--snapshot) `)
+// readsFiles matches a command line that reads files instead of a cluster.
+var readsFiles = regexp.MustCompile(` (-f|--chart|--snapshot) `)
 
-func TestExamplesRun(t *testing.T) {
+func TestHelp_ExamplesRun(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: starts a process for every help example")
 	}
 	bin := program(t)
-	for _, cmd := range verbs(root.New()) {
+	for _, cmd := range leafCommands(root.New()) {
 		lines := examples(cmd)
 		if len(lines) == 0 {
 			t.Errorf("%s has no example", cmd.Name())
 		}
 		for _, line := range lines {
 			t.Run(line, func(t *testing.T) {
-				may := []int{0, exit.CodeNegative, exit.CodeNoCapacity}
-				if !onFiles.MatchString(line) || cmd.Name() == "why" || cmd.Name() == "impact" || cmd.Name() == "preview" && !strings.Contains(line, "--snapshot") {
-					may = append(may, exit.CodeUnavailable) // there is none: all else was right
+				allowed := []int{0, exit.CodeNegative, exit.CodeNoCapacity}
+				if !readsFiles.MatchString(line) || cmd.Name() == "why" || cmd.Name() == "impact" || cmd.Name() == "preview" && !strings.Contains(line, "--snapshot") {
+					allowed = append(allowed, exit.CodeUnavailable) // no cluster is configured
 				}
-				if code, out := try(t, bin, copyOf(t, "testdata/examples"), line); !slices.Contains(may, code) {
-					t.Errorf("exit code %d, want one of %v\n%s", code, may, out)
+				if code, out := try(t, bin, copyOf(t, "testdata/examples"), line); !slices.Contains(allowed, code) {
+					t.Errorf("exit code %d, want one of %v\n%s", code, allowed, out)
 				}
 			})
 		}
 	}
 }
 
-func TestAPluginIsCalledAsItsUserCallsIt(t *testing.T) {
+func TestForProgram_KubectlPlugin(t *testing.T) {
 	t.Parallel()
 	var out bytes.Buffer
 	cmd := root.ForProgram(root.New(), "/usr/local/bin/kubectl-affinity")
@@ -160,22 +160,22 @@ func TestAPluginIsCalledAsItsUserCallsIt(t *testing.T) {
 	}
 }
 
-func TestTheProgramAloneSaysThatAClusterIsAway(t *testing.T) {
-	if server := os.Getenv("AFFINITYCLASS_TEST_SERVER"); server != "" { // the process below
+func TestMain_PrintsOnlyTheError(t *testing.T) {
+	if server := os.Getenv("AFFINITYCLASS_TEST_SERVER"); server != "" { // in the child process
 		os.Args = []string{"affinityctl", "lineage", "pod/a", "--kubeconfig", os.DevNull, "--server", server}
 		os.Exit(root.Main())
 	}
-	away := clitest.Serve(t, clitest.ShopSnapshot)
-	away.Close()
+	stopped := clitest.Serve(t, clitest.ShopSnapshot)
+	stopped.Close()
 	program := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
-	program.Env = append(os.Environ(), "AFFINITYCLASS_TEST_SERVER="+away.URL, "HOME="+t.TempDir())
-	if said, _ := program.CombinedOutput(); !bytes.HasPrefix(said, []byte("error: ")) {
-		t.Errorf("%s", said)
+	program.Env = append(os.Environ(), "AFFINITYCLASS_TEST_SERVER="+stopped.URL, "HOME="+t.TempDir())
+	if output, _ := program.CombinedOutput(); !bytes.HasPrefix(output, []byte("error: ")) {
+		t.Errorf("%s", output)
 	}
 }
 
-func TestAVerbThatHeedsNoContextCanBeInterrupted(t *testing.T) {
-	if os.Getenv("AFFINITYCLASS_TEST_READS") != "" { // the process below
+func TestMain_SecondInterruptKillsCommand(t *testing.T) {
+	if os.Getenv("AFFINITYCLASS_TEST_READS") != "" { // in the child process
 		os.Args = []string{"affinityctl", "check", "-f", "-"}
 		os.Exit(root.Main())
 	}
@@ -186,7 +186,7 @@ func TestAVerbThatHeedsNoContextCanBeInterrupted(t *testing.T) {
 		err = program.Start()
 	}
 	if err == nil {
-		_, err = in.Write(make([]byte, 1<<20)) // more than a pipe holds: it reads by now
+		_, err = in.Write(make([]byte, 1<<20)) // exceeds the pipe buffer, so the child is reading when this returns
 	}
 	if err != nil {
 		t.Fatal(err)

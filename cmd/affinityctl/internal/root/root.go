@@ -49,10 +49,10 @@ import (
 func Main() int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	context.AfterFunc(ctx, stop)           // a second signal ends what heeds no context
-	log.SetLogger(logr.Discard())          // the client library complains, at length, of having none
-	utilruntime.ErrorHandlers = nil        // by which it logs, beside, the errors that it gives
-	slog.SetLogLoggerLevel(slog.LevelWarn) // Helm's library tells of every link that it follows
+	context.AfterFunc(ctx, stop)           // a second signal kills a command that ignores the context
+	log.SetLogger(logr.Discard())          // controller-runtime prints a stack trace if no logger is set
+	utilruntime.ErrorHandlers = nil        // client-go would log errors that it also returns
+	slog.SetLogLoggerLevel(slog.LevelWarn) // Helm logs every symbolic link that it follows
 	return Execute(ctx, ForProgram(New(), os.Args[0]), os.Stderr)
 }
 
@@ -93,28 +93,28 @@ func New() *cobra.Command {
 	return root
 }
 
-// ForProgram makes the help call the program as its user does: kubectl runs a plugin by
-// the name kubectl-affinity for "kubectl affinity".
+// ForProgram adapts the help to the name of the executable. If it is a kubectl plugin such as
+// kubectl-affinity, the help says "kubectl affinity".
 func ForProgram(root *cobra.Command, program string) *cobra.Command {
 	name := strings.TrimSuffix(filepath.Base(program), ".exe")
 	if plugin, ok := strings.CutPrefix(name, "kubectl-"); ok {
-		as := "kubectl " + plugin
-		root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: as}
-		renameInExamples(root, root.Name()+" ", as+" ")
+		displayName := "kubectl " + plugin
+		root.Annotations = map[string]string{cobra.CommandDisplayNameAnnotation: displayName}
+		renameInExamples(root, root.Name()+" ", displayName+" ")
 	}
 	return root
 }
 
-// renameInExamples changes how examples call the program.
+// renameInExamples replaces the program name in the examples of cmd and its subcommands.
 func renameInExamples(cmd *cobra.Command, from, to string) {
 	cmd.Example = strings.ReplaceAll(cmd.Example, from, to)
-	for _, verb := range cmd.Commands() {
-		renameInExamples(verb, from, to)
+	for _, sub := range cmd.Commands() {
+		renameInExamples(sub, from, to)
 	}
 }
 
-// Execute executes a command and gives its exit code; what cobra itself refuses is a
-// bad question.
+// Execute runs root and returns the exit status. An error without a status, such as one from cobra,
+// counts as invalid usage.
 func Execute(ctx context.Context, root *cobra.Command, stderr io.Writer) int {
 	root.InitDefaultCompletionCmd()
 	root.InitDefaultHelpCmd()
@@ -128,12 +128,12 @@ func Execute(ctx context.Context, root *cobra.Command, stderr io.Writer) int {
 	if err == nil {
 		return 0
 	}
-	var end exit.Error
-	if !errors.As(err, &end) {
-		end = exit.Error{Code: exit.CodeUsage, Err: err}
+	var exitErr exit.Error
+	if !errors.As(err, &exitErr) {
+		exitErr = exit.Error{Code: exit.CodeUsage, Err: err}
 	}
-	if end.Err != nil {
-		fmt.Fprintf(stderr, "error: %s\n", output.Visible(end.Err.Error()))
+	if exitErr.Err != nil {
+		fmt.Fprintf(stderr, "error: %s\n", output.Visible(exitErr.Err.Error()))
 	}
-	return end.Code
+	return exitErr.Code
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
-// What cannot be read is told with its place, and nothing is answered from the rest.
-func TestASnapshotInPartIsNoSnapshot(t *testing.T) {
+// An invalid document is reported with its position, and the rest of the snapshot is not used.
+func TestSnapshot_InvalidDocumentIsAnError(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile(clitest.PreviewSnapshot)
 	if err != nil {
@@ -29,26 +29,26 @@ func TestASnapshotInPartIsNoSnapshot(t *testing.T) {
 		{"an item that is broken", "dump.yaml", []byte("apiVersion: v1\nkind: List\nitems:\n- {apiVersion: v1, kind: Node, metadata: {name: a}}\n- apiVersion: v1\n  kind: Pod\n  spec: {nodeName: [a]}\n"), "dump.yaml: document 2, line 5: "},
 		{"the same in JSON", "dump.json", []byte("{\"apiVersion\":\"v1\",\"kind\":\"List\",\"items\":[\n{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"spec\":7}]}"), "dump.json: document 1, line 2: "},
 		{"a page of a list", "dump.json", []byte(`{"apiVersion":"v1","kind":"PodList","metadata":{"continue":"x"},"items":[]}`), "document 1, line 1: the list is one page of several"},
-		{"a refusal of the API server", "dump.json", []byte(`{"apiVersion":"v1","kind":"Status","message":"pods is forbidden"}`), "document 1, line 1: the input contains an API server error instead of objects: pods is forbidden"},
-		{"a compressed file that was cut", "dump.yaml.gz", packed(t, text)[:400], "dump.yaml.gz: document "},
-		{"a file that only begins like one", "dump.yaml.gz", []byte("\x1f\x8bno"), "dump.yaml.gz: "},
+		{"an API server error", "dump.json", []byte(`{"apiVersion":"v1","kind":"Status","message":"pods is forbidden"}`), "document 1, line 1: the input contains an API server error instead of objects: pods is forbidden"},
+		{"a truncated gzip file", "dump.yaml.gz", gzipped(t, text)[:400], "dump.yaml.gz: document "},
+		{"an invalid gzip header", "dump.yaml.gz", []byte("\x1f\x8bno"), "dump.yaml.gz: "},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), tt.file)
 			if err := os.WriteFile(file, tt.text, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			for _, verb := range [][]string{{"preview", "-f", clitest.UnschedulableManifest, "--snapshot", file}, {"preview", "-f", clitest.UnschedulableManifest, "--snapshot", filepath.Dir(file)}} {
-				code, out, errs := clitest.Invoke(t, "", verb...)
+			for _, command := range [][]string{{"preview", "-f", clitest.UnschedulableManifest, "--snapshot", file}, {"preview", "-f", clitest.UnschedulableManifest, "--snapshot", filepath.Dir(file)}} {
+				code, out, errs := clitest.Invoke(t, "", command...)
 				if code != 2 || out != "" || !strings.Contains(errs, tt.said) {
-					t.Errorf("%v: exit code %d, want 2 and %q: %s%s", verb[:1], code, tt.said, out, errs)
+					t.Errorf("%v: exit code %d, want 2 and %q: %s%s", command[:1], code, tt.said, out, errs)
 				}
 			}
 		})
 	}
 }
 
-func TestEveryVerbReadsCompressedFiles(t *testing.T) {
+func TestSnapshot_Compressed(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		file string
@@ -63,7 +63,7 @@ func TestEveryVerbReadsCompressedFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 		file := filepath.Join(t.TempDir(), "dump.yaml.gz")
-		if err := os.WriteFile(file, packed(t, text), 0o600); err != nil {
+		if err := os.WriteFile(file, gzipped(t, text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 		_, want, _ := clitest.Invoke(t, "", append(tt.args, tt.file)...)
@@ -74,7 +74,7 @@ func TestEveryVerbReadsCompressedFiles(t *testing.T) {
 	}
 }
 
-func packed(t *testing.T, text []byte) []byte {
+func gzipped(t *testing.T, text []byte) []byte {
 	t.Helper()
 	var b bytes.Buffer
 	w := gzip.NewWriter(&b)
@@ -87,7 +87,7 @@ func packed(t *testing.T, text []byte) []byte {
 	return b.Bytes()
 }
 
-func TestWhatADumpLacksIsNotTakenForNone(t *testing.T) {
+func TestSnapshot_MissingKindsAreNoted(t *testing.T) {
 	t.Parallel()
 	const class = "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {a: b}}}\n---\n"
 	for _, tt := range []struct{ args, dump, says string }{
@@ -105,7 +105,7 @@ func TestWhatADumpLacksIsNotTakenForNone(t *testing.T) {
 	}
 }
 
-func TestDenialsOfANamespaceThatThereIsNot(t *testing.T) {
+func TestDenials_MissingNamespace(t *testing.T) {
 	t.Parallel()
 	kubeconfig := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for namespace, want := range map[string]int{"shop": 0, "shpo": 2} {
@@ -115,7 +115,7 @@ func TestDenialsOfANamespaceThatThereIsNot(t *testing.T) {
 	}
 }
 
-func TestADumpWithoutTenantsTellsNothingOfWhoIsOneByName(t *testing.T) {
+func TestReleases_TenantNamespaceWithoutTenants(t *testing.T) {
 	t.Parallel()
 	const dump = clitest.SingleNode + `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {a: b}}}
 ---
@@ -133,7 +133,7 @@ func TestADumpWithoutTenantsTellsNothingOfWhoIsOneByName(t *testing.T) {
 	}
 }
 
-func TestADrainIsNotSureByADumpThatLacksWhatStopsOne(t *testing.T) {
+func TestDrain_SnapshotWithoutBudgetsOrMachines(t *testing.T) {
 	t.Parallel()
 	const pod = "{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: shop}, spec: {nodeName: n1, containers: [{name: a}]}}\n---\n"
 	const budget = "{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: a, namespace: other}}\n"
@@ -152,7 +152,7 @@ func TestADrainIsNotSureByADumpThatLacksWhatStopsOne(t *testing.T) {
 	}
 }
 
-func TestADrainIsNotSureWithoutThePoolOfItsNode(t *testing.T) {
+func TestDrain_SnapshotWithoutNodePool(t *testing.T) {
 	t.Parallel()
 	dump := strings.Replace(clitest.SingleNode, "name: n1", "name: n1, labels: {karpenter.sh/nodepool: general}", 1) + strings.Replace(clitest.SingleNode, "n1", "n2", 1) + `
 {apiVersion: v1, kind: Pod, metadata: {name: a, namespace: shop}, spec: {nodeName: n1, containers: [{name: a}]}}
@@ -166,7 +166,7 @@ func TestADrainIsNotSureWithoutThePoolOfItsNode(t *testing.T) {
 	}
 }
 
-func TestFilesWithoutTenantsTellNothingOfWhoIsOneByName(t *testing.T) {
+func TestCheck_TenantNamespaceWithoutTenants(t *testing.T) {
 	t.Parallel()
 	const files = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {a: b}}}
 ---
@@ -181,8 +181,8 @@ func TestFilesWithoutTenantsTellNothingOfWhoIsOneByName(t *testing.T) {
 	}
 }
 
-// The node of a Pod that exists may be the scheduler's; that of a manifest is its author's.
-func TestANodeNameBreaksTheFenceUnlessThePodExists(t *testing.T) {
+// The scheduler may have set the nodeName of an existing Pod. In a new manifest, the author set it.
+func TestCheck_NodeNameViolatesFenceForNewPod(t *testing.T) {
 	t.Parallel()
 	const files = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {a: b}}}
 ---
@@ -199,7 +199,7 @@ func TestANodeNameBreaksTheFenceUnlessThePodExists(t *testing.T) {
 	}
 }
 
-func TestAPolicyIsNotWholeWithoutWhatReleasesTakeValuesFrom(t *testing.T) {
+func TestExport_UnreadableValuesFrom(t *testing.T) {
 	t.Parallel()
 	cluster := apiserver.New(t, strings.Replace(clitest.ValuesFromRelease, "{name: late}", "{name: late, labels: {affinity.cozystack.io/enforce: deny}}", 1))
 	args := []string{"export", "vap", "--kubeconfig", cluster.Kubeconfig(t, "late")}
@@ -212,14 +212,14 @@ func TestAPolicyIsNotWholeWithoutWhatReleasesTakeValuesFrom(t *testing.T) {
 	}
 }
 
-func TestAValueThatCannotBeReadMayHaveWeights(t *testing.T) {
+func TestBinaryFind_MalformedValueFails(t *testing.T) {
 	t.Parallel()
 	if code, out, errs := clitest.Invoke(t, `{"apiVersion":"v1","kind":"Pod",`+clitest.PodWithBinaryValue(`{"a":1,`)[1:]+"}", "binary", "find", "-f", "-"); code != 1 {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }
 
-func TestNoDrainIsSureWithoutTheNamespacesThatATermSelects(t *testing.T) {
+func TestDrain_SnapshotWithoutSelectedNamespaces(t *testing.T) {
 	t.Parallel()
 	const dump = clitest.SingleNode + `{apiVersion: v1, kind: Node, metadata: {name: n2, labels: {host: n2}}, status: {allocatable: {pods: "9"}}}
 ---
@@ -232,9 +232,9 @@ func TestNoDrainIsSureWithoutTheNamespacesThatATermSelects(t *testing.T) {
 ---
 `
 	for more, want := range map[string]int{"": 1, "{apiVersion: v1, kind: Namespace, metadata: {name: shop}}": 0} {
-		for _, verb := range []string{"drain", "maintain"} {
-			if code, out, errs := clitest.Invoke(t, dump+more, verb, "n1", "--snapshot", "-", "--require-absorb"); code != want {
-				t.Errorf("%s with %q: exit code %d: %s%s", verb, more, code, out, errs)
+		for _, command := range []string{"drain", "maintain"} {
+			if code, out, errs := clitest.Invoke(t, dump+more, command, "n1", "--snapshot", "-", "--require-absorb"); code != want {
+				t.Errorf("%s with %q: exit code %d: %s%s", command, more, code, out, errs)
 			}
 		}
 	}

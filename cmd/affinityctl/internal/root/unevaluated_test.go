@@ -8,24 +8,24 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
-func TestWhatRunsForAReleaseIsFoundWhereverItsPartsDeploy(t *testing.T) {
+func TestRelease_DescendantsInOtherNamespaces(t *testing.T) {
 	t.Parallel()
 	const part = `{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: part, namespace: shop, labels: {helm.toolkit.fluxcd.io/name: web}}, spec: {targetNamespace: far}}`
 	cluster := apiserver.New(t, clitest.CrossNamespaceRelease+part)
-	for verb, want := range map[string]string{"why": "Pod far/cache: Denied", "depends": "far/user"} {
-		if code, out, errs := clitest.Invoke(t, "", verb, "helmrelease/web", "--kubeconfig", cluster.Kubeconfig(t, "shop")); code != 1 || !strings.Contains(out, want) {
-			t.Errorf("%s: exit code %d: %s%s", verb, code, out, errs)
+	for command, want := range map[string]string{"why": "Pod far/cache: Denied", "depends": "far/user"} {
+		if code, out, errs := clitest.Invoke(t, "", command, "helmrelease/web", "--kubeconfig", cluster.Kubeconfig(t, "shop")); code != 1 || !strings.Contains(out, want) {
+			t.Errorf("%s: exit code %d: %s%s", command, code, out, errs)
 		}
 	}
 	cluster.ForbidLists("helmreleases")
-	for _, verb := range []string{"why", "depends"} {
-		if code, out, errs := clitest.Invoke(t, "", verb, "helmrelease/web", "--kubeconfig", cluster.Kubeconfig(t, "shop")); code != 4 {
-			t.Errorf("%s, of parts that cannot be listed: exit code %d: %s%s", verb, code, out, errs)
+	for _, command := range []string{"why", "depends"} {
+		if code, out, errs := clitest.Invoke(t, "", command, "helmrelease/web", "--kubeconfig", cluster.Kubeconfig(t, "shop")); code != 4 {
+			t.Errorf("%s, of parts that cannot be listed: exit code %d: %s%s", command, code, out, errs)
 		}
 	}
 }
 
-func TestWhyOfAReleaseIsNotGoodByAPartOfIt(t *testing.T) {
+func TestWhy_PartlyReadableReleaseIsUnknown(t *testing.T) {
 	t.Parallel()
 	const operated = `{apiVersion: v1, kind: Pod, metadata: {name: vm, namespace: shop, ownerReferences: [{apiVersion: acme.cert-manager.io/v1, kind: Challenge, name: c, uid: c, controller: true}]}}`
 	for forbidden, want := range map[string]int{"nodes": 0, "cronjobs": 4, "challenges": 4} {
@@ -38,7 +38,7 @@ func TestWhyOfAReleaseIsNotGoodByAPartOfIt(t *testing.T) {
 	}
 }
 
-func TestPodsThatAreNotLookedAtDoNotPassBesideOneThatIs(t *testing.T) {
+func TestFiles_UnevaluatedObjectsFail(t *testing.T) {
 	t.Parallel()
 	const good = "{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {containers: [{name: a}]}}\n---\n"
 	kubeconfig := apiserver.New(t, clitest.SingleNode+"{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: deny}}}").Kubeconfig(t, "shop")
@@ -52,17 +52,17 @@ func TestPodsThatAreNotLookedAtDoNotPassBesideOneThatIs(t *testing.T) {
 		{"{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: b}}", 4, 1},
 		{"{apiVersion: postgresql.cnpg.io/v1, kind: Cluster, metadata: {name: b}, spec: {instances: 1}}", 0, 1},
 	} {
-		for verb, want := range map[string]int{"why": tt.why, "preview": tt.preview} {
-			code, out, errs := clitest.Invoke(t, good+tt.beside, verb, "-f", "-", "--kubeconfig", kubeconfig)
+		for command, want := range map[string]int{"why": tt.why, "preview": tt.preview} {
+			code, out, errs := clitest.Invoke(t, good+tt.beside, command, "-f", "-", "--kubeconfig", kubeconfig)
 			if code != want || strings.Contains(out, "not evaluated") != (want != 0) {
-				t.Errorf("%s of %s: exit code %d: %s%s", verb, tt.beside, code, out, errs)
+				t.Errorf("%s of %s: exit code %d: %s%s", command, tt.beside, code, out, errs)
 			}
 		}
 	}
 }
 
-// What is in a file is asked about as if it were created now, whatever uid it names.
-func TestWhyMindsTheNodeNameOfAFile(t *testing.T) {
+// An object in a file is evaluated as new, even if it has a uid.
+func TestWhy_NodeNameInFile(t *testing.T) {
 	t.Parallel()
 	const pod = "{apiVersion: v1, kind: Pod, metadata: {name: a, uid: u}, spec: {nodeName: node-b, nodeSelector: {topology.kubernetes.io/zone: dc1}}}"
 	if code, out, errs := clitest.Invoke(t, pod, "why", "-f", "-", "--kubeconfig", clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "tenant-acme")); code != 1 || !strings.Contains(out, "spec.nodeName") {
@@ -70,7 +70,7 @@ func TestWhyMindsTheNodeNameOfAFile(t *testing.T) {
 	}
 }
 
-func TestWhetherAReleaseNamesAClassMayNotBeKnown(t *testing.T) {
+func TestAudit_UnreadableValuesFrom(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, "testdata/world/running.yaml")
 	cluster.Forbid("configmaps")

@@ -12,8 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
 )
 
-// The API server takes any text for the name of a claim, and YAML has more ends of a line than one.
-func TestNoTenantWritesWhatIsAppliedForADrain(t *testing.T) {
+// The API server accepts any string as a claimName, and YAML has several line terminators.
+func TestDrain_ManifestEscapesClaimNames(t *testing.T) {
 	t.Parallel()
 	const cluster = `
 {apiVersion: v1, kind: Node, metadata: {name: n1}, status: {allocatable: {cpu: "4", pods: "9"}}}
@@ -35,21 +35,21 @@ func TestNoTenantWritesWhatIsAppliedForADrain(t *testing.T) {
 	}
 }
 
-// Who may edit a namespace may write Events there, in anybody's name.
-func TestNoTenantWritesToTheTerminal(t *testing.T) {
+// Anyone who can edit a namespace can create Events with any source.
+func TestOutput_EscapesClusterText(t *testing.T) {
 	t.Parallel()
 	const event = `{apiVersion: v1, kind: Event, metadata: {name: a, namespace: shop}, type: Warning, source: {component: affinity-webhook},
   message: "\e[2J\r\x9bNo recent denials."}`
 	const refusal = `{apiVersion: v1, kind: Status, message: "\e[2J"}`
-	for stdin, verb := range map[string]string{event: "denials", refusal: "tenants"} {
-		_, out, errs := clitest.Invoke(t, stdin, verb, "-f", "-")
+	for stdin, command := range map[string]string{event: "denials", refusal: "tenants"} {
+		_, out, errs := clitest.Invoke(t, stdin, command, "-f", "-")
 		if said := out + errs; strings.ContainsAny(said, "\x1b\r\u009b") || !strings.Contains(said, "[U+001B][2J") {
-			t.Errorf("%s: %q", verb, said)
+			t.Errorf("%s: %q", command, said)
 		}
 	}
 }
 
-func TestNoTenantWritesALineOfAnAnswer(t *testing.T) {
+func TestOutput_RemovesNewlines(t *testing.T) {
 	t.Parallel()
 	const forged = `x\nAll is well.`
 	const owned = `{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: shop, ownerReferences: [{apiVersion: v1, kind: "` + forged + `", name: "` + forged + `", uid: u}]},
@@ -69,7 +69,7 @@ func TestNoTenantWritesALineOfAnAnswer(t *testing.T) {
 	}
 }
 
-func TestNoAuthorOfAFileWritesToTheTerminal(t *testing.T) {
+func TestOutput_EscapesFileText(t *testing.T) {
 	t.Parallel()
 	const named = `{apiVersion: v1, kind: Pod, metadata: {name: "\e[2J\x9b", namespace: shop, annotations: {affinity.cozystack.io/binary: '%s'}}, spec: {nodeName: n1, container: []}}` + "\n---\n"
 	malformed := fmt.Sprintf(named, "{")
@@ -87,7 +87,7 @@ func TestNoAuthorOfAFileWritesToTheTerminal(t *testing.T) {
 	}
 }
 
-func TestNoTenantSpoilsWhatProgramsRead(t *testing.T) {
+func TestOutput_JSONAndYAMLStayParsable(t *testing.T) {
 	t.Parallel()
 	const event = `{apiVersion: v1, kind: Event, metadata: {name: a, namespace: shop}, type: Warning, source: {component: affinity-webhook}, reason: "\x7f\x85\x9b\uffff"}`
 	for _, format := range []string{"json", "yaml"} {

@@ -24,28 +24,28 @@ import (
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 )
 
-// The rate of calls: a page is one, so these are seldom felt.
+// The client's rate limit. One page of a list is one call, so commands rarely reach it.
 const (
 	qps   = 100
 	burst = 200
 )
 
-// Cluster is a cluster that is read with the user's own rights, and never written.
+// Cluster is a read-only connection to a cluster, with the user's credentials.
 type Cluster struct {
 	feed.Cluster
 	Config    *rest.Config
-	Kinds     meta.RESTMapper // knows kinds by what users call them
-	Namespace string          // of the flag, else of the context
+	Kinds     meta.RESTMapper // also resolves short names such as "po"
+	Namespace string          // from --namespace, or else from the context
 }
 
-// Connect finds the cluster. It makes no call. What the user names that there is not is
-// a slip of the pen.
+// Connect builds the clients for the selected cluster without contacting it. A context, cluster or
+// user that is not in the kubeconfig is a usage error.
 func (s *Source) Connect() (*Cluster, error) {
 	loader := s.ToRawKubeConfigLoader()
 	config, err := s.ToRESTConfig()
-	if raw, unread := loader.RawConfig(); unread == nil {
-		if slip := s.checkKubeconfigNames(&raw); slip != nil {
-			return nil, slip
+	if raw, rawErr := loader.RawConfig(); rawErr == nil {
+		if nameErr := s.checkKubeconfigNames(&raw); nameErr != nil {
+			return nil, nameErr
 		}
 	}
 	if err != nil {
@@ -66,7 +66,7 @@ func (s *Source) Connect() (*Cluster, error) {
 	return c, nil
 }
 
-// checkKubeconfigNames says what the flags name that the kubeconfig lacks, and that there is none.
+// checkKubeconfigNames fails if there is no kubeconfig, or if a flag names an entry that it lacks.
 func (s *Source) checkKubeconfigNames(config *clientcmdapi.Config) error {
 	if len(config.Contexts)+len(config.Clusters) == 0 && *s.APIServer == "" && os.Getenv("KUBERNETES_SERVICE_HOST") == "" {
 		return exit.Unavailable(errors.New("no kubeconfig: use --kubeconfig, or set KUBECONFIG"))
@@ -85,16 +85,17 @@ func (s *Source) checkKubeconfigNames(config *clientcmdapi.Config) error {
 	return nil
 }
 
-// TargetNamespace is the namespace that is asked about: "" for all.
-func (c *Cluster) TargetNamespace(ctx context.Context, everywhere bool) (string, error) {
-	if everywhere {
+// TargetNamespace returns the selected namespace after checking that it exists, or "" if
+// allNamespaces is set.
+func (c *Cluster) TargetNamespace(ctx context.Context, allNamespaces bool) (string, error) {
+	if allNamespaces {
 		return "", nil
 	}
 	return c.Namespace, c.CheckNamespace(ctx)
 }
 
-// CheckNamespace refuses a namespace that there is not: a list of what is in one is empty,
-// which looks like an answer. A user who may not read it goes on.
+// CheckNamespace fails if the selected namespace does not exist, because listing it would return an
+// empty result that looks like success. It passes if the user may not read the Namespace.
 func (c *Cluster) CheckNamespace(ctx context.Context) error {
 	err := c.Reader.Get(ctx, client.ObjectKey{Name: c.Namespace}, &corev1.Namespace{})
 	switch {
@@ -107,18 +108,18 @@ func (c *Cluster) CheckNamespace(ctx context.Context) error {
 	}
 }
 
-// ResolveKind are the kinds that a word may stand for, as kubectl takes it: pod, pods, po,
-// deployment.apps, clusters.postgresql.cnpg.io. That which kubectl would take comes first.
-func (c *Cluster) ResolveKind(word string) (kinds []schema.GroupVersionKind, err error) {
-	resource, group, _ := strings.Cut(strings.ToLower(word), ".")
-	asked := schema.GroupVersionResource{Group: group, Resource: resource}
-	first, err := c.Kinds.KindFor(asked)
+// ResolveKind returns the kinds that a name can refer to. It accepts the same forms as kubectl: pod,
+// pods, po, deployment.apps or clusters.postgresql.cnpg.io. kubectl's choice comes first.
+func (c *Cluster) ResolveKind(name string) (kinds []schema.GroupVersionKind, err error) {
+	resource, group, _ := strings.Cut(strings.ToLower(name), ".")
+	ref := schema.GroupVersionResource{Group: group, Resource: resource}
+	first, err := c.Kinds.KindFor(ref)
 	if meta.IsNoMatchError(err) {
-		return nil, exit.Error{Code: exit.CodeUsage, Err: fmt.Errorf("the cluster serves no such kind: %s", word)}
+		return nil, exit.Error{Code: exit.CodeUsage, Err: fmt.Errorf("the cluster serves no such kind: %s", name)}
 	}
 	var others []schema.GroupVersionKind
 	if err == nil {
-		others, err = c.Kinds.KindsFor(asked)
+		others, err = c.Kinds.KindsFor(ref)
 	}
 	if err != nil {
 		return nil, exit.Unavailable(fmt.Errorf("discover the cluster's API resources: %w", err))
@@ -131,41 +132,41 @@ func (c *Cluster) ResolveKind(word string) (kinds []schema.GroupVersionKind, err
 	return kinds, nil
 }
 
-// GetObject reads the object that a user names. A word may stand for kinds of several groups,
-// as cluster does: then it is the one that has an object of the name.
-func (c *Cluster) GetObject(ctx context.Context, asked ObjectRef) (*manifest.Document, error) {
-	kinds, err := c.ResolveKind(asked.Kind)
+// GetObject reads an object from the selected namespace. If the kind is ambiguous between API
+// groups, as "cluster" is, it uses the first kind that has an object of that name.
+func (c *Cluster) GetObject(ctx context.Context, ref ObjectRef) (*manifest.Document, error) {
+	kinds, err := c.ResolveKind(ref.Kind)
 	if err != nil {
 		return nil, err
 	}
 	for _, kind := range kinds {
 		object := &unstructured.Unstructured{}
 		object.SetGroupVersionKind(kind)
-		err := c.Reader.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: asked.Name}, object)
+		err := c.Reader.Get(ctx, client.ObjectKey{Namespace: c.Namespace, Name: ref.Name}, object)
 		if apierrors.IsNotFound(err) {
 			continue
 		}
 		if err != nil {
-			return nil, exit.Unavailable(fmt.Errorf("could not read %s %s: %w", kind.Kind, asked.Name, err))
+			return nil, exit.Unavailable(fmt.Errorf("could not read %s %s: %w", kind.Kind, ref.Name, err))
 		}
 		text, err := object.MarshalJSON()
 		if err != nil {
 			return nil, exit.Unavailable(err)
 		}
-		document, err := manifest.Served(asked.String(), kind, text)
+		document, err := manifest.Served(ref.String(), kind, text)
 		if err != nil {
 			return nil, exit.Unavailable(err)
 		}
 		return document, nil
 	}
-	return nil, exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("%s not found in namespace %s", asked, c.Namespace)}
+	return nil, exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("%s not found in namespace %s", ref, c.Namespace)}
 }
 
-// lineageWorkers is how many hops are read at once.
+// lineageWorkers is the number of owners that are read concurrently.
 const lineageWorkers = 16
 
-// NewLineageReader reads hops of this cluster. The share of a namespace is that of the server's
-// many askers; here there is one.
+// NewLineageReader returns a reader for the owners of objects. It raises the per-namespace rate
+// limit, whose default is meant for the server's many concurrent requests.
 func (c *Cluster) NewLineageReader(releases lineagecluster.Releases) (*lineagecluster.Reader, error) {
 	reader, err := lineagecluster.New(lineagecluster.Options{
 		Config: c.Config, Releases: releases,
@@ -177,7 +178,7 @@ func (c *Cluster) NewLineageReader(releases lineagecluster.Releases) (*lineagecl
 	return reader, nil
 }
 
-// RequireKinds ends the program where kinds could not be read without which there is no answer.
+// RequireKinds returns an exit.Unavailable error if one of the kinds could not be read.
 func RequireKinds(s *state.State, namespace string, kinds ...schema.GroupKind) error {
 	if missing := s.Unread(namespace, kinds...); missing != nil {
 		return exit.Unavailable(missing)
@@ -185,7 +186,7 @@ func RequireKinds(s *state.State, namespace string, kinds ...schema.GroupKind) e
 	return nil
 }
 
-// IgnoreUnserved takes it that a kind which the cluster does not serve has no objects.
+// IgnoreUnserved treats each of the kinds as empty if the cluster does not serve it.
 func IgnoreUnserved(s *state.State, kinds ...schema.GroupKind) {
 	for _, kind := range kinds {
 		if missing := s.Unread("", kind); missing != nil && meta.IsNoMatchError(missing.Reason) {

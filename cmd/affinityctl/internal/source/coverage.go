@@ -16,119 +16,118 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// Coverage notes what of a dump, and of what was asked of it, bears on others, to tell what an
-// answer had to do without: a part must not be taken for the whole. Nil is that of a cluster,
-// which keeps nothing back.
+// Coverage tracks the objects that a placement result depends on, so that a report can warn when a
+// snapshot file lacks them. A nil Coverage stands for a live cluster, where nothing is missing.
 type Coverage struct {
-	namespaces           map[string]bool // namespaces that have a Pod in it, or are asked about
-	priorityClasses      map[string]bool // PriorityClasses that are asked about
-	hasNamespaceSelector bool            // some namespaceSelector was met
-	placesPods           bool            // Pods are asked about, not Machines alone
+	namespaces           map[string]bool // namespaces of existing Pods and of Pods to place
+	priorityClasses      map[string]bool // PriorityClasses of Pods to place
+	hasNamespaceSelector bool            // some affinity term has a namespaceSelector
+	placesPods           bool            // the request has Pods, not only Machines
 }
 
-// NewCoverage has seen nothing.
+// NewCoverage returns an empty Coverage.
 func NewCoverage() *Coverage {
 	return &Coverage{namespaces: map[string]bool{}, priorityClasses: map[string]bool{}}
 }
 
-// CoverageKinds are the kinds that a State keeps whole whose lacks are told.
+// CoverageKinds returns the kinds that the State must keep in full for Notes to look them up.
 func CoverageKinds() []schema.GroupKind {
 	return []schema.GroupKind{state.Namespace, state.PriorityClass}
 }
 
-// Observe notes an object of the dump.
-func (s *Coverage) Observe(_ schema.GroupKind, object client.Object) {
+// Observe records an object of the snapshot.
+func (c *Coverage) Observe(_ schema.GroupKind, object client.Object) {
 	pod, ok := object.(*corev1.Pod)
-	if !ok || s == nil {
+	if !ok || c == nil {
 		return
 	}
-	s.namespaces[pod.Namespace] = true
-	// Of a Pod that is placed only its required anti-affinity bears on others.
+	c.namespaces[pod.Namespace] = true
+	// Only the required anti-affinity of a scheduled Pod can keep other Pods off a node.
 	if a := pod.Spec.Affinity; a != nil && a.PodAntiAffinity != nil {
-		s.hasNamespaceSelector = s.hasNamespaceSelector || slices.ContainsFunc(a.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution, selectsNamespaces)
+		c.hasNamespaceSelector = c.hasNamespaceSelector || slices.ContainsFunc(a.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution, selectsNamespaces)
 	}
 }
 
-// AddPod notes a Pod that is to be placed.
-func (s *Coverage) AddPod(pod *corev1.Pod) {
-	if s == nil {
+// AddPod records a Pod to place.
+func (c *Coverage) AddPod(pod *corev1.Pod) {
+	if c == nil {
 		return
 	}
-	s.placesPods = true
-	s.namespaces[pod.Namespace] = true
+	c.placesPods = true
+	c.namespaces[pod.Namespace] = true
 	if pod.Spec.PriorityClassName != "" && pod.Spec.Priority == nil {
-		s.priorityClasses[pod.Spec.PriorityClassName] = true
+		c.priorityClasses[pod.Spec.PriorityClassName] = true
 	}
-	s.hasNamespaceSelector = s.hasNamespaceSelector || slices.ContainsFunc(affinityTerms(pod.Spec.Affinity), selectsNamespaces)
+	c.hasNamespaceSelector = c.hasNamespaceSelector || slices.ContainsFunc(affinityTerms(pod.Spec.Affinity), selectsNamespaces)
 }
 
-// AddPriorityClass notes the PriorityClass of a Pod that is yet to be made; empty for none.
-func (s *Coverage) AddPriorityClass(name string) {
-	if name != "" && s != nil {
-		s.priorityClasses[name] = true
+// AddPriorityClass records the PriorityClass of a future Pod. It ignores an empty name.
+func (c *Coverage) AddPriorityClass(name string) {
+	if name != "" && c != nil {
+		c.priorityClasses[name] = true
 	}
 }
 
-// AddWorkload notes an object whose Pods are to be placed.
-func (s *Coverage) AddWorkload(kind schema.GroupKind, namespace string, object []byte) {
+// AddWorkload records an object whose Pods or Machines are to be placed.
+func (c *Coverage) AddWorkload(kind schema.GroupKind, namespace string, object []byte) {
 	if kind == state.Machine || kind == state.MachineSet {
-		s.namespaces[namespace] = true
+		c.namespaces[namespace] = true
 		return
 	}
 	if template, ok, err := workload.Find(kind, object); ok && err == nil {
 		object = template.JSON
 	}
 	var pod corev1.Pod
-	_, _ = state.Decode(object, &pod) // whoever places it says what is wrong with it
+	_, _ = state.Decode(object, &pod) // the placement code reports decoding errors
 	pod.Namespace = namespace
-	s.AddPod(&pod)
+	c.AddPod(&pod)
 }
 
-// Notes says, a sentence each, what the dump lacks that bears on the answer.
-func (s *Coverage) Notes(dump *state.State) []string {
-	if s == nil {
+// Notes returns one sentence for each gap in the snapshot that can affect the result.
+func (c *Coverage) Notes(snapshot *state.State) []string {
+	if c == nil {
 		return nil
 	}
 	var notes []string
-	if dump.Held(state.Pod) == 0 {
+	if snapshot.Held(state.Pod) == 0 {
 		notes = append(notes, "the snapshot has no Pods: every node is assumed to be empty")
 	}
-	notes = append(notes, s.NamespaceNotes(dump)...)
-	if lost := missingNames(dump, state.PriorityClass, s.priorityClasses); len(lost) > 0 {
-		notes = append(notes, fmt.Sprintf("the snapshot lacks %s: priority 0 is assumed", describeNames("PriorityClass", lost)))
+	notes = append(notes, c.NamespaceNotes(snapshot)...)
+	if missing := missingNames(snapshot, state.PriorityClass, c.priorityClasses); len(missing) > 0 {
+		notes = append(notes, fmt.Sprintf("the snapshot lacks %s: priority 0 is assumed", describeNames("PriorityClass", missing)))
 	}
-	if s.placesPods && dump.Held(state.ResourceQuota) == 0 {
+	if c.placesPods && snapshot.Held(state.ResourceQuota) == 0 {
 		notes = append(notes, "the snapshot has no ResourceQuotas: quotas are not checked")
 	}
 	return notes
 }
 
 // AssumesEmptyNodes reports whether the snapshot has no Pods although they would affect the result.
-func (s *Coverage) AssumesEmptyNodes(dump *state.State, machinesCountPods bool) bool {
-	return s != nil && dump.Held(state.Pod) == 0 && (s.placesPods || machinesCountPods)
+func (c *Coverage) AssumesEmptyNodes(snapshot *state.State, machinesCountPods bool) bool {
+	return c != nil && snapshot.Held(state.Pod) == 0 && (c.placesPods || machinesCountPods)
 }
 
 // NamespaceNotes returns a note if the snapshot lacks Namespaces that a namespaceSelector may match.
 // Such a term could keep a Pod off a node without the preview showing it.
-func (s *Coverage) NamespaceNotes(dump *state.State) []string {
-	if s == nil {
+func (c *Coverage) NamespaceNotes(snapshot *state.State) []string {
+	if c == nil {
 		return nil
 	}
-	if lost := missingNames(dump, state.Namespace, s.namespaces); s.hasNamespaceSelector && len(lost) > 0 {
-		return []string{fmt.Sprintf("the snapshot lacks %s: only an empty namespaceSelector is assumed to match there", describeNames("Namespace", lost))}
+	if missing := missingNames(snapshot, state.Namespace, c.namespaces); c.hasNamespaceSelector && len(missing) > 0 {
+		return []string{fmt.Sprintf("the snapshot lacks %s: only an empty namespaceSelector is assumed to match there", describeNames("Namespace", missing))}
 	}
 	return nil
 }
 
-// missingNames are the names of which the dump has no object, sorted.
-func missingNames(dump *state.State, kind schema.GroupKind, names map[string]bool) []string {
+// missingNames returns the sorted names that have no object in the snapshot.
+func missingNames(snapshot *state.State, kind schema.GroupKind, names map[string]bool) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(names)), func(name string) bool {
-		_, has := state.Object[client.Object](dump, kind, types.NamespacedName{Name: name})
+		_, has := state.Object[client.Object](snapshot, kind, types.NamespacedName{Name: name})
 		return has
 	})
 }
 
-// describeNames names a few.
+// describeNames formats a kind and the first few names.
 func describeNames(kind string, names []string) string { return kind + " " + output.Some(names, 4) }
 
 func affinityTerms(a *corev1.Affinity) []corev1.PodAffinityTerm {
@@ -136,25 +135,25 @@ func affinityTerms(a *corev1.Affinity) []corev1.PodAffinityTerm {
 		return nil
 	}
 	var terms []corev1.PodAffinityTerm
-	var soft []corev1.WeightedPodAffinityTerm
+	var preferred []corev1.WeightedPodAffinityTerm
 	if p := a.PodAffinity; p != nil {
 		terms = append(terms, p.RequiredDuringSchedulingIgnoredDuringExecution...)
-		soft = append(soft, p.PreferredDuringSchedulingIgnoredDuringExecution...)
+		preferred = append(preferred, p.PreferredDuringSchedulingIgnoredDuringExecution...)
 	}
 	if p := a.PodAntiAffinity; p != nil {
 		terms = append(terms, p.RequiredDuringSchedulingIgnoredDuringExecution...)
-		soft = append(soft, p.PreferredDuringSchedulingIgnoredDuringExecution...)
+		preferred = append(preferred, p.PreferredDuringSchedulingIgnoredDuringExecution...)
 	}
-	for _, weighted := range soft {
+	for _, weighted := range preferred {
 		terms = append(terms, weighted.PodAffinityTerm)
 	}
 	return terms
 }
 
-// selectsNamespaces holds for a term that picks namespaces by their labels; an empty selector
-// picks them all.
+// selectsNamespaces reports whether a term depends on namespace labels. An empty selector matches
+// every namespace, so it does not.
 func selectsNamespaces(term corev1.PodAffinityTerm) bool {
 	return term.NamespaceSelector != nil && !isEmpty(term.NamespaceSelector)
 }
 
-func isEmpty(s *metav1.LabelSelector) bool { return len(s.MatchLabels)+len(s.MatchExpressions) == 0 }
+func isEmpty(c *metav1.LabelSelector) bool { return len(c.MatchLabels)+len(c.MatchExpressions) == 0 }

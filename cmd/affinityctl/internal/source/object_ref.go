@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// ObjectRef is an object as a user names it: KIND/NAME.
+// ObjectRef is a KIND/NAME argument.
 type ObjectRef struct{ Kind, Name string }
 
 // ParseObjectRef parses KIND/NAME.
@@ -19,8 +19,8 @@ func ParseObjectRef(arg string) (ObjectRef, error) {
 	return ObjectRef{kind, name}, nil
 }
 
-// Matches says whether an object of a file is meant. Files do not tell what kubectl would
-// call a kind in short.
+// Matches reports whether n refers to an object from a file. It accepts singular and plural kinds,
+// but not short names, which need API discovery.
 func (n ObjectRef) Matches(object *lineage.Object) bool {
 	kind, group, grouped := strings.Cut(strings.ToLower(n.Kind), ".")
 	own := strings.ToLower(object.Kind)

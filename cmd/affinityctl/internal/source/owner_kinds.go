@@ -18,30 +18,30 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// ownerKindsSelector selects the ClusterRoles that say which kinds of owners the server may read.
+// ownerKindsSelector selects the ClusterRoles that list the kinds of owners the server may read.
 const ownerKindsSelector = "affinity.cozystack.io/owner-kinds=true"
 
-// OwnerKindChecker say why the server reads no owner of a kind. Where no such role can be seen, it is taken
-// to read what the user does.
+// OwnerKindChecker returns a function that fails for a kind of owner that the server's RBAC
+// permissions do not cover. If the server's ClusterRoles are not visible, every kind passes.
 func (c *Cluster) OwnerKindChecker(ctx context.Context) func(schema.GroupKind) error {
 	rules := sync.OnceValues(func() ([]rbacv1.PolicyRule, error) { return c.listOwnerRules(ctx) })
-	others := []schema.GroupKind{state.HelmRelease, state.Tenant, state.Namespace, audit.ConfigMap} // that it reads for other ends
-	var known sync.Map
+	alwaysReadable := []schema.GroupKind{state.HelmRelease, state.Tenant, state.Namespace, audit.ConfigMap} // the server reads these anyway
+	var cache sync.Map
 	return func(kind schema.GroupKind) error {
-		if kind.Group == "apps" || kind.Group == "batch" || slices.Contains(others, kind) { // as most, of which no role is asked
+		if kind.Group == "apps" || kind.Group == "batch" || slices.Contains(alwaysReadable, kind) { // the common case needs no ClusterRoles
 			return nil
 		}
-		found, ok := known.Load(kind)
+		found, ok := cache.Load(kind)
 		if !ok {
 			found = c.checkOwnerKind(kind, rules)
-			known.Store(kind, found)
+			cache.Store(kind, found)
 		}
 		err, _ := found.(error)
 		return err
 	}
 }
 
-// listOwnerRules are those of the roles; none where these may not be listed.
+// listOwnerRules returns the rules of those ClusterRoles, or nil if the user may not list them.
 func (c *Cluster) listOwnerRules(ctx context.Context) (rules []rbacv1.PolicyRule, err error) {
 	reader, err := rbac.NewForConfig(c.Config)
 	if err != nil {
@@ -60,18 +60,18 @@ func (c *Cluster) listOwnerRules(ctx context.Context) (rules []rbacv1.PolicyRule
 	return rules, nil
 }
 
-// checkOwnerKind is why the server reads no owner of a kind; nil where it does.
+// checkOwnerKind returns an error if the rules do not let the server get objects of a kind.
 func (c *Cluster) checkOwnerKind(kind schema.GroupKind, rules func() ([]rbacv1.PolicyRule, error)) error {
-	given, err := rules()
-	if len(given) == 0 {
+	granted, err := rules()
+	if len(granted) == 0 {
 		return err
 	}
 	served, err := c.Mapper.RESTMapping(kind)
 	if err != nil {
-		return nil //nolint:nilerr // the read says what is wrong
+		return nil //nolint:nilerr // reading the owner reports this error
 	}
 	wanted := rbacv1.PolicyRule{APIGroups: []string{kind.Group}, Resources: []string{served.Resource.Resource}, Verbs: []string{"get"}}
-	if may, _ := validation.Covers(given, []rbacv1.PolicyRule{wanted}); !may {
+	if covered, _ := validation.Covers(granted, []rbacv1.PolicyRule{wanted}); !covered {
 		return fmt.Errorf("its owner's kind %s is %w to the affinity webhook; ask the platform admin to add it to the chart value extraOwnerKinds", kind, lineage.ErrForbidden)
 	}
 	return nil

@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// NodeName is the node of a Pod or a Machine; empty for none.
+// NodeName returns the node of a Pod or Machine, or "" if it has none.
 func NodeName(object client.Object) string {
 	switch o := object.(type) {
 	case *corev1.Pod:
@@ -22,7 +22,7 @@ func NodeName(object client.Object) string {
 	return ""
 }
 
-// PlacementRequest makes a request of a Pod or a Machine that exists.
+// PlacementRequest converts an existing Pod or Machine to a placement request.
 func PlacementRequest(object client.Object) (*placement.Request, error) {
 	if pod, ok := object.(*corev1.Pod); ok {
 		return placement.FromPod(pod)

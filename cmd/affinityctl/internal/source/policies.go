@@ -14,54 +14,55 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// LoadPolicies reads what decides in a namespace, or in all of them. A policy in part would
-// give another verdict; releases that may not be listed are read one by one, and without
-// nodes it is only not known who is outside, unless they are needed.
+// LoadPolicies reads everything that determines verdicts in a namespace, or in all namespaces if it
+// is "". It fails if classes, Namespaces or one of the needed kinds cannot be read, because a
+// partial policy would give wrong verdicts. HelmReleases that may not be listed are fetched one by
+// one later. Without Nodes, the only loss is that Pods outside their class are not found.
 func (s *Source) LoadPolicies(ctx context.Context, cluster *Cluster, namespace string, needed ...schema.GroupKind) (*state.State, error) {
 	rules := s.Rules
 	rules.Extent, rules.Tentative = state.TagsOnly, true
 	rules.Whole = append(rules.Whole, state.Namespace, state.Node)
-	taken := &ValuesFromResolver{Cluster: cluster, AssumeGoverned: append(slices.Clip(s.AssumeGoverned), namespace)}
-	rules.Observe.Object = taken.Observe
-	read := state.New(rules)
-	tenants := read.Options().Tenants.Kind().GroupKind()
+	valuesFrom := &ValuesFromResolver{Cluster: cluster, AssumeGoverned: append(slices.Clip(s.AssumeGoverned), namespace)}
+	rules.Observe.Object = valuesFrom.Observe
+	st := state.New(rules)
+	tenants := st.Options().Tenants.Kind().GroupKind()
 	kinds := []schema.GroupKind{state.AffinityClass, state.AffinityExemption, state.Node}
 	if namespace == "" {
 		kinds = append(kinds, state.Namespace)
 	}
-	err := cluster.List(ctx, read, "", kinds...)
+	err := cluster.List(ctx, st, "", kinds...)
 	if err == nil {
-		err = cluster.LoadTenancy(ctx, read, namespace)
+		err = cluster.LoadTenancy(ctx, st, namespace)
 	}
 	if err != nil {
 		return nil, exit.Unavailable(err)
 	}
-	IgnoreUnserved(read, state.AffinityExemption)
-	if missing := read.Unread(namespace, tenants); missing == nil || namespace == "" || !apierrors.IsForbidden(missing) {
-		needed = append(needed, tenants) // else each Pod says so for itself, as below
+	IgnoreUnserved(st, state.AffinityExemption)
+	if missing := st.Unread(namespace, tenants); missing == nil || namespace == "" || !apierrors.IsForbidden(missing) {
+		needed = append(needed, tenants) // if forbidden in one namespace, each Pod's verdict reports it
 	}
-	if err := RequireKinds(read, namespace, append(needed, state.AffinityClass, state.Namespace)...); err != nil {
+	if err := RequireKinds(st, namespace, append(needed, state.AffinityClass, state.Namespace)...); err != nil {
 		return nil, err
 	}
-	if missing := read.Unread(namespace, state.HelmRelease, state.Node); missing != nil && !apierrors.IsForbidden(missing) {
-		return nil, exit.Unavailable(missing) // forbidden, each Pod says so for itself
+	if missing := st.Unread(namespace, state.HelmRelease, state.Node); missing != nil && !apierrors.IsForbidden(missing) {
+		return nil, exit.Unavailable(missing) // if forbidden, each Pod's verdict reports it
 	}
-	return read, taken.Resolve(ctx, read, namespace)
+	return st, valuesFrom.Resolve(ctx, st, namespace)
 }
 
-// NewEvaluator judges what is in a namespace, or in all of them, by what was read; an empty mode
-// is that of each namespace.
-func (c *Cluster) NewEvaluator(ctx context.Context, read *state.State, namespace string, mode policy.Mode) (*audit.Decision, error) {
+// NewEvaluator returns an evaluator for the existing objects in a namespace, or in all namespaces if
+// it is "". If mode is empty, each namespace's own mode applies.
+func (c *Cluster) NewEvaluator(ctx context.Context, st *state.State, namespace string, mode policy.Mode) (*audit.Evaluator, error) {
 	owners, err := audit.ListOwners(ctx, c.Cluster, namespace)
 	if err != nil {
 		return nil, exit.Unavailable(err)
 	}
-	reads, err := c.NewLineageReader(read.Releases())
+	reader, err := c.NewLineageReader(st.Releases())
 	if err != nil {
 		return nil, err
 	}
 	options := audit.Options{Mode: mode, Now: time.Now(), Running: true, Owners: owners, Refusal: c.OwnerKindChecker(ctx)}
-	options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
+	options.State = state.Neighbours{Fixed: state.Fixed{State: st}}
 	options.Deployers = audit.ListDeployers(c.Cluster)
-	return audit.NewDecision(read, audit.Once(reads, owners), audit.KnownKinds(), options), nil
+	return audit.NewEvaluator(st, audit.Once(reader, owners), audit.KnownKinds(), options), nil
 }

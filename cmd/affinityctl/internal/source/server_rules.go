@@ -19,29 +19,30 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// NamespaceRules is what the server says of a namespace that it governs. Whoever forgets one of its flags
-// reads the same cluster by milder rules, and this is how that shows.
+// NamespaceRules is what the server's NamespaceAffinity reports about a governed namespace. It is
+// used to detect that affinityctl runs with weaker settings than the server, for example without
+// --platform-label.
 type NamespaceRules struct {
 	namespace          string
 	restricted, closed bool
 }
 
-// NamespaceRulesOf is nil of any other object than the server's NamespaceAffinity.
+// NamespaceRulesOf returns the rules in d, or nil if d is not the server's NamespaceAffinity.
 func NamespaceRulesOf(d *manifest.Document) *NamespaceRules {
 	if d.Object.GroupKind != audit.NamespaceAffinity || d.Object.Name != v1alpha1.NamespaceAffinityName {
 		return nil
 	}
-	var told struct {
+	var published struct {
 		Status struct {
 			Restricted bool `json:"restricted"`
 			Closed     bool `json:"closed"`
 		} `json:"status"`
 	}
-	_ = json.Unmarshal(d.JSON, &told) // it is governed all the same
-	return &NamespaceRules{d.Object.Namespace, told.Status.Restricted, told.Status.Closed}
+	_ = json.Unmarshal(d.JSON, &published) // the namespace is governed even if its status is malformed
+	return &NamespaceRules{d.Object.Namespace, published.Status.Restricted, published.Status.Closed}
 }
 
-// ServerRules gathers them.
+// ServerRules collects the NamespaceRules of several namespaces.
 type ServerRules []*NamespaceRules
 
 // Add records d if it is the server's NamespaceAffinity.
@@ -50,39 +51,41 @@ func (r *ServerRules) Add(d *manifest.Document) error {
 }
 
 // AddCached is Add for a cached object.
-func (r *ServerRules) AddCached(held *feed.CachedObject) error {
-	if told, _ := held.Reduced.(*NamespaceRules); told != nil {
-		*r = append(*r, told)
+func (r *ServerRules) AddCached(cached *feed.CachedObject) error {
+	if published, _ := cached.Reduced.(*NamespaceRules); published != nil {
+		*r = append(*r, published)
 	}
 	return nil
 }
 
-// Compare has it unread in a State what holds where the server is stricter. It is no error: some
-// tenants can write what is told of their namespace, and must not end the answers about all.
-func (r ServerRules) Compare(read *state.State) {
+// Compare finds the namespaces where the server is stricter than the State, and records them in the
+// State as an unread NamespaceAffinity. This is not a fatal error, because some tenants can write
+// their NamespaceAffinity and must not be able to break reports on the whole cluster.
+func (r ServerRules) Compare(st *state.State) {
 	var differing stricterServerError
-	for _, told := range r {
-		_, known := state.Object[*corev1.Namespace](read, state.Namespace, types.NamespacedName{Name: told.namespace})
-		ungoverned, unfenced := unrestricted(read, told.namespace)
-		if ungoverned && known || unfenced && told.restricted && (known || !told.closed) { // closed, it may be by its labels
-			differing = append(differing, told.namespace)
+	for _, published := range r {
+		_, known := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: published.namespace})
+		ungoverned, unfenced := unrestricted(st, published.namespace)
+		if ungoverned && known || unfenced && published.restricted && (known || !published.closed) { // a closed fence may come from labels that were not read
+			differing = append(differing, published.namespace)
 		}
 	}
 	if len(differing) > 0 {
-		read.SetUnread(audit.NamespaceAffinity, "", differing)
+		st.SetUnread(audit.NamespaceAffinity, "", differing)
 	}
 }
 
-// stricterServerError are namespaces of which that is so.
+// stricterServerError lists the namespaces where the server is stricter than affinityctl.
 type stricterServerError []string
 
 func (s stricterServerError) Error() string {
 	return fmt.Sprintf("the NamespaceAffinity of namespace %s shows that the affinity webhook has stricter settings than this command; set --platform-label and --tenant-source to the server's values", output.Some(s, audit.Shown))
 }
 
-// RulesMismatch is that error as far as it is of a namespace, or with "" of any; nil for none.
-func RulesMismatch(read *state.State, namespace string) error {
-	all, _ := errors.AsType[stricterServerError](UnreadError(read, audit.NamespaceAffinity))
+// RulesMismatch returns an error if Compare found the server to be stricter in namespace, or in any
+// namespace if it is "".
+func RulesMismatch(st *state.State, namespace string) error {
+	all, _ := errors.AsType[stricterServerError](UnreadError(st, audit.NamespaceAffinity))
 	switch {
 	case slices.Contains(all, namespace):
 		return stricterServerError{namespace}
@@ -92,12 +95,12 @@ func RulesMismatch(read *state.State, namespace string) error {
 	return nil
 }
 
-// compareServerRules holds a State of all namespaces against what the server tells them. Who may not list that
-// has their flags taken at their word.
-func (c *Cluster) compareServerRules(ctx context.Context, read *state.State) error {
+// compareServerRules compares a State of all namespaces with the server's NamespaceAffinities. If
+// the user may not list them, the command's flags are assumed to be right.
+func (c *Cluster) compareServerRules(ctx context.Context, st *state.State) error {
 	var rules ServerRules
-	defer func() { rules.Compare(read) }()
-	if all, followed := c.Mirror.List(audit.NamespaceAffinity, ""); followed {
+	defer func() { rules.Compare(st) }()
+	if all, watched := c.Mirror.List(audit.NamespaceAffinity, ""); watched {
 		return VisitAll(all, rules.AddCached)
 	}
 	kinds, err := feed.Served(c.Kinds, audit.NamespaceAffinity)

@@ -82,70 +82,72 @@ func (s *Source) ReadScheduler(file string) (*placement.Scheduler, error) {
 	return files.Source{Stdin: s.Stdin}.Scheduler(file)
 }
 
-// Load reads kinds, of every namespace. Of a cluster, what it does not serve has no
-// objects, and what else cannot be read ends the program; what files lack is unread.
+// Load reads the given kinds from all namespaces. From a cluster, a kind that is not served counts
+// as empty, and any other read failure is an error. From files, a missing kind is recorded as unread
+// in the State.
 func (s *Source) Load(ctx context.Context, options state.Options, kinds ...schema.GroupKind) (*state.State, error) {
-	read, err := s.LoadPartial(ctx, options, kinds...)
+	st, err := s.LoadPartial(ctx, options, kinds...)
 	if err != nil || len(s.Files) > 0 {
-		return read, err
+		return st, err
 	}
-	return read, RequireKinds(read, "", kinds...)
+	return st, RequireKinds(st, "", kinds...)
 }
 
-// LoadPartial is the same for who can do without some of the kinds: the State says what is unread.
+// LoadPartial is like Load, but a kind that cannot be read is only recorded as unread in the State.
 func (s *Source) LoadPartial(ctx context.Context, options state.Options, kinds ...schema.GroupKind) (*state.State, error) {
 	options.Scope, options.Tenants = s.Rules.Scope, s.Rules.Tenants
-	mirror := s.Cache.takePlacement(&options)
-	read := state.New(options)
+	cache := s.Cache.takePlacement(&options)
+	st := state.New(options)
 	if len(s.Files) > 0 {
-		loader := files.NewLoader(read)
+		loader := files.NewLoader(st)
 		loader.Existing = true
-		err := s.VisitFiles(loader.Add, func(held []*feed.CachedObject) error {
+		err := s.VisitFiles(loader.Add, func(cached []*feed.CachedObject) error {
 			if !slices.Contains(kinds, state.HelmRelease) {
-				return feed.Set(read, held, state.HelmRelease) // many, and dear to read
+				return feed.Set(st, cached, state.HelmRelease) // skip HelmReleases, which are many and expensive to decode
 			}
-			return feed.Set(read, held)
+			return feed.Set(st, cached)
 		})
 		if err != nil {
 			return nil, err
 		}
-		loader.Lacking(append(kinds, state.Storage(read.Options())...)...)
-		return read, PrintWarnings(s.Stderr, loader.Findings)
+		loader.Lacking(append(kinds, state.Storage(st.Options())...)...)
+		return st, PrintWarnings(s.Stderr, loader.Findings)
 	}
 	cluster, err := s.Connect()
 	if err == nil {
-		cluster.Mirror = mirror
-		err = cluster.List(ctx, read, "", append(kinds, state.Storage(read.Options())...)...)
+		cluster.Mirror = cache
+		err = cluster.List(ctx, st, "", append(kinds, state.Storage(st.Options())...)...)
 	}
-	if err == nil && slices.Contains(kinds, read.Options().Tenants.Kind().GroupKind()) {
-		err = cluster.compareServerRules(ctx, read)
+	if err == nil && slices.Contains(kinds, st.Options().Tenants.Kind().GroupKind()) {
+		err = cluster.compareServerRules(ctx, st)
 	}
 	if err != nil {
 		return nil, err
 	}
-	IgnoreUnserved(read, state.AffinityClass, state.AffinityExemption)
-	return read, nil
+	IgnoreUnserved(st, state.AffinityClass, state.AffinityExemption)
+	return st, nil
 }
 
-// VisitFiles visits the objects of the files: as they are read or, for the page, as it holds them.
-func (s *Source) VisitFiles(read func(*manifest.Document) error, held func([]*feed.CachedObject) error) error {
-	if mirror := s.Cache.Mirror; mirror != nil {
-		return held(mirror.Files())
+// VisitFiles calls visitDocument for each object in the files. If the files are already cached, as
+// in the web UI, it calls visitCached once instead.
+func (s *Source) VisitFiles(visitDocument func(*manifest.Document) error, visitCached func([]*feed.CachedObject) error) error {
+	if cache := s.Cache.Mirror; cache != nil {
+		return visitCached(cache.Files())
 	}
-	return s.FileReader(metav1.NamespaceDefault).Each(s.Files, read)
+	return s.FileReader(metav1.NamespaceDefault).Each(s.Files, visitDocument)
 }
 
 // VisitAll calls visit for each cached object, and stops at the first error.
 func VisitAll(all []*feed.CachedObject, visit func(*feed.CachedObject) error) error {
-	for _, held := range all {
-		if err := visit(held); err != nil {
+	for _, cached := range all {
+		if err := visit(cached); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// UnreadError is why a kind was not read; nil when it was.
+// UnreadError returns the reason why a kind was not read, or nil if it was read.
 func UnreadError(s *state.State, kind schema.GroupKind) error {
 	if missing := s.Unread("", kind); missing != nil {
 		return missing
@@ -153,12 +155,12 @@ func UnreadError(s *state.State, kind schema.GroupKind) error {
 	return nil
 }
 
-// FileReader is what reads files, with the namespace for objects that do not set one.
+// FileReader returns a file reader that puts objects without a namespace into namespace.
 func (s *Source) FileReader(namespace string) files.Source {
 	return files.Source{Stdin: s.Stdin, Namespace: namespace, Recursive: s.Recursive}
 }
 
-// PrintWarnings tells of fields that were read past.
+// PrintWarnings prints a warning for each unknown or duplicate field that was found in the files.
 func PrintWarnings(stderr io.Writer, findings []files.LocatedFinding) error {
 	for i := range findings {
 		if _, err := fmt.Fprint(stderr, output.Wrap("warning: "+output.Visible(findings[i].String()), output.Width(stderr), 2)); err != nil {
@@ -168,19 +170,19 @@ func PrintWarnings(stderr io.Writer, findings []files.LocatedFinding) error {
 	return nil
 }
 
-// Cache is what the page holds for all questions; nothing where each reads by itself.
+// Cache holds the objects that the web UI shares between requests. It is empty on the command line.
 type Cache struct {
 	Mirror *feed.ObjectCache
-	Owners *manifest.Index     // of files
-	Lease  *feed.SnapshotLease // of one question, until it is answered
+	Owners *manifest.Index     // the owners in the files
+	Lease  *feed.SnapshotLease // held by one request until it finishes
 }
 
-// takePlacement spares a State of all that is placed the placing of nodes and Pods, where it can. It gives
-// the Mirror from which the State is to be filled.
-func (h Cache) takePlacement(options *state.Options) *feed.ObjectCache {
-	if h.Lease == nil || options.Extent != "" || !h.Lease.Take(h.Mirror) {
-		return h.Mirror
+// takePlacement lets a full State reuse the cached placement snapshot, if the lease is available,
+// instead of building its own. It returns the cache to fill the State from.
+func (c Cache) takePlacement(options *state.Options) *feed.ObjectCache {
+	if c.Lease == nil || options.Extent != "" || !c.Lease.Take(c.Mirror) {
+		return c.Mirror
 	}
-	options.Placed = h.Lease.Placed
-	return h.Lease.Mirror
+	options.Placed = c.Lease.Placed
+	return c.Lease.Mirror
 }

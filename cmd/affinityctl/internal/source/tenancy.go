@@ -21,8 +21,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// LoadTenancy reads the releases of a namespace and the Tenants that have a say there, or with "" all of
-// both. Where Tenants are releases, what is unread of the ones must not count as read with the others.
+// LoadTenancy reads the HelmReleases of a namespace and the Tenants that apply to it, or all of both
+// if namespace is "". When Tenants are read from HelmReleases and that read fails, it does not list
+// the namespace's releases, because a successful list would clear the recorded failure.
 func (c *Cluster) LoadTenancy(ctx context.Context, into *state.State, namespace string) error {
 	if namespace == "" {
 		if err := c.List(ctx, into, "", slices.Compact([]schema.GroupKind{into.Options().Tenants.Kind().GroupKind(), state.HelmRelease})...); err != nil {
@@ -36,9 +37,9 @@ func (c *Cluster) LoadTenancy(ctx context.Context, into *state.State, namespace 
 	return c.List(ctx, into, namespace, state.HelmRelease)
 }
 
-// LoadNamespace reads a namespace with the Tenants that have a say in it. Who has rights there alone may
-// read neither these nor exemptions: then it is taken from what the server tells the people of
-// the namespace, if it does.
+// LoadNamespace reads a Namespace and the Tenants that apply to it. A user with access to only that
+// namespace cannot read Tenants or AffinityExemptions. They are then reconstructed from the
+// NamespaceAffinity that the server publishes in the namespace, if there is one.
 func (c *Cluster) LoadNamespace(ctx context.Context, into *state.State, namespace string) error {
 	if err := c.Path(ctx, into, namespace); err != nil {
 		return err
@@ -48,23 +49,23 @@ func (c *Cluster) LoadNamespace(ctx context.Context, into *state.State, namespac
 	if !isForbidden(tenants) && !isForbidden(exemptions) && !ungoverned && !unfenced {
 		return nil
 	}
-	told, err := c.getNamespaceAffinity(ctx, namespace)
+	published, err := c.getNamespaceAffinity(ctx, namespace)
 	if err != nil {
-		return nil //nolint:nilerr // what is unread stays so, with its own reason
+		return nil //nolint:nilerr // the State already records why each kind is unread
 	}
-	if !isForbidden(tenants) && (ungoverned || unfenced && told.Status.Restricted) {
+	if !isForbidden(tenants) && (ungoverned || unfenced && published.Status.Restricted) {
 		return stricterServerError{namespace}
 	}
 	if isForbidden(tenants) {
-		if err := synthesizeTenants(into, told); err != nil {
+		if err := synthesizeTenants(into, published); err != nil {
 			return err
 		}
 		into.SetUnread(state.Tenant, namespace, nil)
 	}
 	if isForbidden(exemptions) {
-		for i := range told.Status.Exemptions {
-			exemption := &v1alpha1.AffinityExemption{ObjectMeta: metav1.ObjectMeta{Name: told.Status.Exemptions[i].Name}}
-			if err := json.Unmarshal(told.Status.Exemptions[i].Spec.Raw, &exemption.Spec); err != nil {
+		for i := range published.Status.Exemptions {
+			exemption := &v1alpha1.AffinityExemption{ObjectMeta: metav1.ObjectMeta{Name: published.Status.Exemptions[i].Name}}
+			if err := json.Unmarshal(published.Status.Exemptions[i].Spec.Raw, &exemption.Spec); err != nil {
 				return fmt.Errorf("read AffinityExemption %s from the NamespaceAffinity of namespace %s: %w", exemption.Name, namespace, err)
 			}
 			if err := into.Set(state.AffinityExemption, exemption); err != nil {
@@ -76,40 +77,43 @@ func (c *Cluster) LoadNamespace(ctx context.Context, into *state.State, namespac
 	return nil
 }
 
-// unrestricted says what a namespace is not held to by what was read: a server with other flags may differ.
-func unrestricted(read *state.State, namespace string) (ungoverned, unfenced bool) {
-	own, _ := read.Policy().Namespace(namespace)
-	fenceRead := tenantv1.Path(namespace) != nil && read.Unread(namespace, read.Options().Tenants.Kind().GroupKind()) == nil
-	return own.Mode == "" && read.Unread(namespace, state.Namespace) == nil, fenceRead && !read.Policy().Tenancy(namespace).Restricted
+// unrestricted reports whether the State shows a namespace as not governed, and as a tenant
+// namespace without a fence. A server with other flags may disagree.
+func unrestricted(st *state.State, namespace string) (ungoverned, unfenced bool) {
+	own, _ := st.Policy().Namespace(namespace)
+	fenceRead := tenantv1.Path(namespace) != nil && st.Unread(namespace, st.Options().Tenants.Kind().GroupKind()) == nil
+	return own.Mode == "" && st.Unread(namespace, state.Namespace) == nil, fenceRead && !st.Policy().Tenancy(namespace).Restricted
 }
 
 func isForbidden(missing *state.Unread) bool { return missing != nil && apierrors.IsForbidden(missing) }
 
-// getNamespaceAffinity is what the server tells the people of a namespace.
+// getNamespaceAffinity reads the NamespaceAffinity that the server publishes in a namespace.
 func (c *Cluster) getNamespaceAffinity(ctx context.Context, namespace string) (*v1alpha1.NamespaceAffinity, error) {
-	told := &v1alpha1.NamespaceAffinity{}
-	err := c.Reader.Get(ctx, client.ObjectKey{Namespace: namespace, Name: v1alpha1.NamespaceAffinityName}, told)
-	return told, err
+	published := &v1alpha1.NamespaceAffinity{}
+	err := c.Reader.Get(ctx, client.ObjectKey{Namespace: namespace, Name: v1alpha1.NamespaceAffinityName}, published)
+	return published, err
 }
 
-// synthesizeTenants sets Tenants that leave a namespace what those on its path leave it: that of the
-// namespace says all of it, and those above stay where they are known, for their own namespaces.
-func synthesizeTenants(into *state.State, told *v1alpha1.NamespaceAffinity) error {
-	// It may be governed by a label of the platform's, and a tenant's without its Tenant by its name alone.
-	if ungoverned, _ := unrestricted(into, told.Namespace); ungoverned || told.Status.Closed {
-		labels := map[string]string{policy.EnforceLabel: told.Status.Mode, policy.TenantLabel: strconv.FormatBool(told.Status.Tenant || told.Status.Closed)}
-		if err := into.Set(state.Namespace, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: told.Namespace, Labels: labels}}); err != nil || told.Status.Closed {
+// synthesizeTenants adds Tenants to the State that have the same effect as the real ones, which the
+// user cannot read. The namespace's own Tenant carries all restrictions. Parent Tenants that are
+// already known are kept, because they apply to their own namespaces.
+func synthesizeTenants(into *state.State, published *v1alpha1.NamespaceAffinity) error {
+	// The server may govern the namespace through a platform label, or recognize it as a tenant's by
+	// name although its Tenant is missing. Add the labels that have the same effect.
+	if ungoverned, _ := unrestricted(into, published.Namespace); ungoverned || published.Status.Closed {
+		labels := map[string]string{policy.EnforceLabel: published.Status.Mode, policy.TenantLabel: strconv.FormatBool(published.Status.Tenant || published.Status.Closed)}
+		if err := into.Set(state.Namespace, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: published.Namespace, Labels: labels}}); err != nil || published.Status.Closed {
 			return err
 		}
 	}
-	path := tenantv1.Path(told.Namespace)
-	for i, key := range feed.TenantsOf(told.Namespace) {
+	path := tenantv1.Path(published.Namespace)
+	for i, key := range feed.TenantsOf(published.Namespace) {
 		tenant := &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
-		if _, known := into.Policy().TenantOf(path[i]); !told.Status.Tenant || known && path[i] != told.Namespace {
+		if _, known := into.Policy().TenantOf(path[i]); !published.Status.Tenant || known && path[i] != published.Namespace {
 			continue
 		}
-		if path[i] == told.Namespace {
-			tenant.Spec = tenantSpecFromStatus(&told.Status)
+		if path[i] == published.Namespace {
+			tenant.Spec = tenantSpecFromStatus(&published.Status)
 		}
 		if err := into.Set(state.Tenant, tenant); err != nil {
 			return err
@@ -118,23 +122,23 @@ func synthesizeTenants(into *state.State, told *v1alpha1.NamespaceAffinity) erro
 	return nil
 }
 
-func tenantSpecFromStatus(told *v1alpha1.NamespaceAffinityStatus) tenantv1.TenantSpec {
-	spec := tenantv1.TenantSpec{DefaultAffinityClass: told.DefaultClass}
-	if told.Restricted {
-		spec.AllowedAffinityClasses = append([]string{}, told.AllowedClasses...)
+func tenantSpecFromStatus(published *v1alpha1.NamespaceAffinityStatus) tenantv1.TenantSpec {
+	spec := tenantv1.TenantSpec{DefaultAffinityClass: published.DefaultClass}
+	if published.Restricted {
+		spec.AllowedAffinityClasses = append([]string{}, published.AllowedClasses...)
 	}
 	return spec
 }
 
-// PlacementRecords are the records of a namespace as its people are told of them: not what else there was
-// to choose from.
+// PlacementRecords returns the placement records in the NamespaceAffinity of a namespace. They do
+// not list the other candidate nodes.
 func (c *Cluster) PlacementRecords(ctx context.Context, namespace string) ([]placement.Record, error) {
-	told, err := c.getNamespaceAffinity(ctx, namespace)
+	published, err := c.getNamespaceAffinity(ctx, namespace)
 	if err != nil {
 		return nil, err
 	}
 	var found []placement.Record
-	for _, p := range told.Status.Placements {
+	for _, p := range published.Status.Placements {
 		found = append(found, placement.Record{Namespace: namespace, Pod: p.Pod, UID: p.UID, At: p.At, Release: p.Release, Node: p.Node,
 			Class: p.Class, Outside: p.Outside, Outcome: placement.Outcome(p.Outcome), Best: []string{}})
 	}

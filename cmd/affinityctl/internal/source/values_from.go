@@ -18,88 +18,90 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// ValuesFromResolver are the releases that take values from elsewhere, where their class may be named.
+// ValuesFromResolver finds the class of HelmReleases that name it in a ConfigMap or Secret listed in
+// spec.valuesFrom, and that the webhook has not labelled with a class yet.
 type ValuesFromResolver struct {
 	Cluster        *Cluster
-	AssumeGoverned []string // namespaces whose releases count though they are not governed
+	AssumeGoverned []string // namespaces to treat as governed
 	releases       []*unstructured.Unstructured
-	cache          map[string][]byte // texts of values: releases of a namespace often share one
+	cache          map[string][]byte // values by reference; releases in a namespace often share them
 }
 
 // Observe records the HelmReleases that have valuesFrom and no class. It is a state.Observer.
-func (t *ValuesFromResolver) Observe(kind schema.GroupKind, object client.Object) {
+func (r *ValuesFromResolver) Observe(kind schema.GroupKind, object client.Object) {
 	release, ok := object.(*unstructured.Unstructured)
 	if !ok || kind != state.HelmRelease {
 		return
 	}
 	if from, _, _ := unstructured.NestedFieldNoCopy(release.Object, "spec", "valuesFrom"); from != nil && release.GetLabels()[policy.ClassLabel] == "" {
-		t.releases = append(t.releases, release)
+		r.releases = append(r.releases, release)
 	}
 }
 
-// Resolve has each release without a class stand for the one that admission will find in what it
-// takes values from. What cannot be read is unread in the State.
-func (t *ValuesFromResolver) Resolve(ctx context.Context, read *state.State, namespace string) error {
-	reviewer := review.New(nil, nil, review.Options{Values: t})
-	for _, release := range t.releases {
-		if !t.needsClass(read, release) {
+// Resolve reads the valuesFrom references of the observed releases, and stores the class that
+// admission would find in the State's copy of each release. A reference that cannot be read is
+// recorded as unread in the State.
+func (r *ValuesFromResolver) Resolve(ctx context.Context, st *state.State, namespace string) error {
+	reviewer := review.New(nil, nil, review.Options{Values: r})
+	for _, release := range r.releases {
+		if !r.needsClass(st, release) {
 			continue
 		}
 		text, err := release.MarshalJSON()
 		if err != nil {
 			return err
 		}
-		asked := &review.ReleaseRequest{Namespace: release.GetNamespace(), Object: &review.HelmRelease{}}
-		if err := json.Unmarshal(text, asked.Object); err != nil {
-			continue // no release that Flux would take
+		request := &review.ReleaseRequest{Namespace: release.GetNamespace(), Object: &review.HelmRelease{}}
+		if err := json.Unmarshal(text, request.Object); err != nil {
+			continue // Flux would reject this release
 		}
-		class, err := reviewer.Taken(ctx, asked)
+		class, err := reviewer.Taken(ctx, request)
 		if err != nil {
-			read.SetUnread(audit.ConfigMap, namespace, fmt.Errorf("HelmRelease %s: %w", client.ObjectKeyFromObject(release), err))
+			st.SetUnread(audit.ConfigMap, namespace, fmt.Errorf("HelmRelease %s: %w", client.ObjectKeyFromObject(release), err))
 			continue
 		}
-		named := release.DeepCopy()
-		if class == "" || unstructured.SetNestedField(named.Object, class, "spec", "values", "affinityClass") != nil {
+		updated := release.DeepCopy()
+		if class == "" || unstructured.SetNestedField(updated.Object, class, "spec", "values", "affinityClass") != nil {
 			continue
 		}
-		if err := read.Set(state.HelmRelease, named); err != nil {
+		if err := st.Set(state.HelmRelease, updated); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// needsClass says whether a release would be given a class that is named elsewhere: it has none, and
-// none of what it is a part of.
-func (t *ValuesFromResolver) needsClass(read *state.State, release *unstructured.Unstructured) bool {
-	known, ok := read.Releases().Release(release.GetNamespace(), release.GetName())
+// needsClass reports whether a class from valuesFrom would apply to a release: the release is in a
+// governed namespace, has no class, and inherits none from a parent release.
+func (r *ValuesFromResolver) needsClass(st *state.State, release *unstructured.Unstructured) bool {
+	known, ok := st.Releases().Release(release.GetNamespace(), release.GetName())
 	if !ok || known.Release.Remote || known.Release.Terminating || policy.OfRelease(known).Class != "" {
 		return false
 	}
-	if governed, _ := read.Policy().Namespace(known.Namespace); governed.Mode == "" && !slices.Contains(t.AssumeGoverned, known.Namespace) {
+	if governed, _ := st.Policy().Namespace(known.Namespace); governed.Mode == "" && !slices.Contains(r.AssumeGoverned, known.Namespace) {
 		return false
 	}
-	name, part := lineage.FluxRelease(known)
-	parent, found := read.Releases().Release(name.Namespace, name.Name)
-	return !part || lineage.IsApplication(known) || !found || policy.OfRelease(parent).Class == ""
+	name, isChild := lineage.FluxRelease(known)
+	parent, found := st.Releases().Release(name.Namespace, name.Name)
+	return !isChild || lineage.IsApplication(known) || !found || policy.OfRelease(parent).Class == ""
 }
 
-// Values reads each text once.
-func (t *ValuesFromResolver) Values(ctx context.Context, namespace string, from review.ValuesReference) ([]byte, error) {
+// Values returns the values that a reference points to. It caches each successful read.
+func (r *ValuesFromResolver) Values(ctx context.Context, namespace string, from review.ValuesReference) ([]byte, error) {
 	key := fmt.Sprint(from.Kind, " ", namespace, "/", from.Name, " ", from.Key())
-	if text, ok := t.cache[key]; ok {
+	if text, ok := r.cache[key]; ok {
 		return text, nil
 	}
-	text, found, err := feed.ReadValuesKey(ctx, t.Cluster.Reader, from.Kind, client.ObjectKey{Namespace: namespace, Name: from.Name}, from.Key())
+	text, found, err := feed.ReadValuesKey(ctx, r.Cluster.Reader, from.Kind, client.ObjectKey{Namespace: namespace, Name: from.Name}, from.Key())
 	if err != nil {
 		return nil, err
 	}
 	if !found {
 		return nil, review.ErrNoValues
 	}
-	if t.cache == nil {
-		t.cache = map[string][]byte{}
+	if r.cache == nil {
+		r.cache = map[string][]byte{}
 	}
-	t.cache[key] = text
+	r.cache[key] = text
 	return text, nil
 }

@@ -15,9 +15,9 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 )
 
-// VisitRunning visits the workloads of a namespace, or with "" of all, the resources of operators
-// and the Pods that have not finished, and the objects of more kinds. What the user may not
-// list of these is given, unless that is all.
+// VisitRunning visits the workloads, operator resources and unfinished Pods in a namespace, or in
+// all namespaces if it is "". It also visits the objects of the kinds in more. Errors are handled as
+// in ListKinds.
 func (c *Cluster) VisitRunning(ctx context.Context, namespace string, visit func(*manifest.Document) error, more ...schema.GroupKind) (unlisted []error, err error) {
 	return c.ListKinds(append(RunningKinds(), more...), func(kind feed.Resource) error { return feed.Documents(ctx, c.Config, kind, namespace, visit) })
 }
@@ -27,7 +27,8 @@ func RunningKinds() []schema.GroupKind {
 	return slices.Concat(workload.BuiltInKinds(), workload.Operators().Kinds(), []schema.GroupKind{state.Pod})
 }
 
-// ListKinds lists those of the kinds that are served, as running does.
+// ListKinds calls list for each wanted kind that the cluster serves. It returns Forbidden errors in
+// unlisted, and fails only if every kind is forbidden or another error occurs.
 func (c *Cluster) ListKinds(wanted []schema.GroupKind, list func(feed.Resource) error) (unlisted []error, err error) {
 	kinds, err := feed.Served(c.Kinds, wanted...)
 	if err != nil {

@@ -12,10 +12,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// verdictLabels are what people call the verdicts.
+// verdictLabels maps verdicts to their text in the UI.
 var verdictLabels = map[string]string{"NotGoverned": "not governed", "Allowed": "allowed", "Warned": "warned", "Denied": "denied", "Unknown": "unknown"}
 
-// releaseChip is a verdict as people call it, and a release that lacks its class.
+// releaseChip returns the chip for a release's verdict, or for a class that it has not received.
 func releaseChip(r *releases.Release) chip {
 	if r.Underived != "" && r.Verdict != "Denied" {
 		return chip{"warned", "class not received"}
@@ -26,7 +26,8 @@ func releaseChip(r *releases.Release) chip {
 	return verdictChip(string(r.Verdict), r.Spared > 0)
 }
 
-// verdictChip is green only of what keeps its class: not of what is let in although it does not.
+// verdictChip returns the chip for a verdict. An object that is allowed despite a violation gets a
+// warning colour instead of green.
 func verdictChip(name string, spared bool) chip {
 	if name == "Allowed" && spared {
 		return chip{"warned", "allowed with violations"}
@@ -59,17 +60,17 @@ func queryApplications(r *http.Request) (query, error) {
 	return releasesQuery(strings.TrimSpace(r.FormValue("namespace")), filter), nil
 }
 
-func fillApplications(l *viewRequest, q query) (any, error) {
-	found, err := read[releases.Report](l, q)
+func fillApplications(req *viewRequest, q query) (any, error) {
+	found, err := read[releases.Report](req, q)
 	if err != nil {
 		return nil, err
 	}
-	whole, err := read[releases.Report](l, query{Request: q.Request})
+	whole, err := read[releases.Report](req, query{Request: q.Request})
 	if err != nil {
 		return nil, err
 	}
 	v := applicationsView{Report: found, Verdicts: verdictLabels}
-	v.Releases, v.pages = paged(l, found.Releases)
+	v.Releases, v.pages = paginate(req, found.Releases)
 	classes := map[string]bool{}
 	for _, r := range whole.Releases {
 		classes[r.Class] = r.Class != ""
@@ -82,21 +83,21 @@ func fillApplications(l *viewRequest, q query) (any, error) {
 type applicationView struct {
 	pages
 	releases.Release
-	Notes  []string
-	Graph  graph
-	Said   []messageGroup
-	Denial *denials.Denial // its last
+	Notes    []string
+	Graph    graph
+	Findings []messageGroup
+	Denial   *denials.Denial // the most recent one
 }
 
-// messageGroup is a message, and the parts that it is about.
+// messageGroup is a message with the Pods and templates that it applies to.
 type messageGroup struct {
 	Message string
 	State   chip
 	Objects []string
 }
 
-// Whom names the first of them.
-func (s *messageGroup) Whom() string { return output.Some(s.Objects, maxGraphRows) }
+// ObjectNames lists the first of the group's objects.
+func (s *messageGroup) ObjectNames() string { return output.Some(s.Objects, maxGraphRows) }
 
 func groupMessages(parts []releases.Part) []messageGroup {
 	var all []messageGroup
@@ -106,7 +107,7 @@ func groupMessages(parts []releases.Part) []messageGroup {
 			continue
 		}
 		at := slices.IndexFunc(all, func(s messageGroup) bool { return s.Message == p.Message })
-		if at < 0 && len(all) < pageSize { // the table has the state of each
+		if at < 0 && len(all) < pageSize { // the table still shows the verdict of every part
 			at, all = len(all), append(all, messageGroup{Message: p.Message, State: partChip(p)})
 		}
 		if at >= 0 {
@@ -122,8 +123,8 @@ func queryApplication(r *http.Request) (query, error) {
 	return q, nil
 }
 
-func fillApplication(l *viewRequest, q query) (any, error) {
-	found, err := read[releases.Report](l, q)
+func fillApplication(req *viewRequest, q query) (any, error) {
+	found, err := read[releases.Report](req, q)
 	if err != nil {
 		return nil, err
 	}
@@ -131,9 +132,9 @@ func fillApplication(l *viewRequest, q query) (any, error) {
 	if len(found.Releases) > 0 {
 		v.Release = found.Releases[0]
 	}
-	v.Graph, v.Said = lineageGraph(v.Parts), groupMessages(v.Parts)
-	v.Parts, v.pages = paged(l, v.Parts)
-	recent, err := read[denials.Report](l, denialsQuery(v.Namespace))
+	v.Graph, v.Findings = lineageGraph(v.Parts), groupMessages(v.Parts)
+	v.Parts, v.pages = paginate(req, v.Parts)
+	recent, err := read[denials.Report](req, denialsQuery(v.Namespace))
 	v.Notes = append(v.Notes, recent.Notes...)
 	if at := slices.IndexFunc(recent.Denials, func(d denials.Denial) bool { return d.Release == v.Name }); at >= 0 {
 		v.Denial = &recent.Denials[at]

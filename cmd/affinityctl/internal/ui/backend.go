@@ -72,18 +72,19 @@ func (b *SourceBackend) Run(ctx context.Context, user User, request Request) Res
 	return result
 }
 
-// QuotaKey asks the API server whose a token is. Who has one namespace can make any number of accounts
-// and of tokens, and a tenant of namespaces too: all of these have one share.
+// QuotaKey identifies the user of a token with a SelfSubjectReview. All ServiceAccounts of a
+// namespace, or of a top-level tenant and its children, share one key, because their owner can
+// create any number of accounts and tokens.
 func (b *SourceBackend) QuotaKey(ctx context.Context, token string) (string, error) {
-	found, err := b.sourceFor(User{Token: token}).Connect()
+	cluster, err := b.sourceFor(User{Token: token}).Connect()
 	if err != nil {
 		return "", err
 	}
-	asker, err := authentication.NewForConfig(found.Config)
+	authClient, err := authentication.NewForConfig(cluster.Config)
 	if err != nil {
 		return "", err
 	}
-	self, err := asker.SelfSubjectReviews().Create(ctx, &authenticationv1.SelfSubjectReview{}, metav1.CreateOptions{})
+	self, err := authClient.SelfSubjectReviews().Create(ctx, &authenticationv1.SelfSubjectReview{}, metav1.CreateOptions{})
 	switch {
 	case apierrors.IsUnauthorized(err):
 		return "", nil
@@ -96,39 +97,41 @@ func (b *SourceBackend) QuotaKey(ctx context.Context, token string) (string, err
 	return "user " + self.Status.UserInfo.Username, nil
 }
 
-// Watch tells of changes of resources with the rights of a user.
+// Watch implements Backend. It uses the shared cache for the kinds in it, and starts a watch with
+// the user's permissions for the others.
 func (b *SourceBackend) Watch(ctx context.Context, user User, resources []string, changed func(time.Time, error)) {
-	found, err := b.sourceFor(user).Connect()
+	cluster, err := b.sourceFor(user).Connect()
 	if err != nil {
 		changed(time.Now(), err)
 		return
 	}
-	shown, tell := map[schema.GroupKind]bool{}, mergeWatches(changed)
+	shown, notify := map[schema.GroupKind]bool{}, mergeWatches(changed)
 	for _, resource := range resources {
-		of := schema.ParseGroupResource(resource)
-		kind, err := found.Kinds.KindFor(of.WithVersion(""))
-		_, followed := b.cache.Mirror.List(kind.GroupKind(), metav1.NamespaceDefault)
+		groupResource := schema.ParseGroupResource(resource)
+		kind, err := cluster.Kinds.KindFor(groupResource.WithVersion(""))
+		_, cached := b.cache.Mirror.List(kind.GroupKind(), metav1.NamespaceDefault)
 		switch {
-		case meta.IsNoMatchError(err): // there is none of it
+		case meta.IsNoMatchError(err): // the kind is not served, so there is nothing to watch
 		case err != nil:
-			tell(resource, time.Now(), err)
-		case followed:
+			notify(resource, time.Now(), err)
+		case cached:
 			shown[kind.GroupKind()] = true
 		default:
-			go feed.Changes(ctx, found.Config, feed.Resource{GroupVersionKind: kind, Resource: of.Resource}, func(err error) { tell(resource, time.Now(), err) })
+			go feed.Changes(ctx, cluster.Config, feed.Resource{GroupVersionKind: kind, Resource: groupResource.Resource}, func(err error) { notify(resource, time.Now(), err) })
 		}
 	}
 	if b.cache.Mirror != nil {
 		last := b.cache.Mirror.Listen(ctx, func(kind schema.GroupKind, err error) {
-			if err == nil && len(shown) > 0 || shown[kind] { // a verdict rests on more kinds than are shown
-				tell(kind.String(), time.Now(), err)
+			if err == nil && len(shown) > 0 || shown[kind] { // verdicts depend on more kinds than the view shows
+				notify(kind.String(), time.Now(), err)
 			}
 		})
-		tell("", last, nil) // of what came before somebody listened
+		notify("", last, nil) // covers changes from before this call
 	}
 }
 
-// mergeWatches tells of several watches as of one, which is lost for as long as one of them is.
+// mergeWatches combines the notifications of several watches. It reports an error for as long as any
+// of them is failing.
 func mergeWatches(changed func(time.Time, error)) func(watch string, at time.Time, err error) {
 	var mu sync.Mutex
 	var last time.Time

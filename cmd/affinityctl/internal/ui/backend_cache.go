@@ -19,28 +19,28 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// Load reads what the page shows, once for all questions. Behind a proxy nothing of a cluster is
-// held: each user may see another part of it.
+// Load fills the cache that all requests share. Behind a proxy nothing is cached from the cluster,
+// because each user may have different permissions.
 func (b *SourceBackend) Load(ctx context.Context) (err error) {
 	kinds := audit.KnownKinds()
-	mirror := &feed.ObjectCache{Reduce: func(d *manifest.Document) any {
+	cache := &feed.ObjectCache{Reduce: func(d *manifest.Document) any {
 		if d.Object.GroupKind == denials.EventKind && bytes.Contains(d.JSON, []byte(denials.EventSource)) {
 			return new(*d)
 		}
-		if told := source.NamespaceRulesOf(d); told != nil {
-			return told
+		if got := source.NamespaceRulesOf(d); got != nil {
+			return got
 		}
 		return kinds.Templates(d)
 	}}
 	switch {
 	case len(b.base.Files) > 0:
-		b.cache.Mirror = mirror
+		b.cache.Mirror = cache
 		err = b.cacheFiles(ctx)
 	case !b.proxied:
-		b.cache.Mirror = mirror
+		b.cache.Mirror = cache
 		err = b.cacheCluster(ctx)
 	}
-	if first := new(feed.SnapshotLease); err == nil && first.Take(b.cache.Mirror) { // so that no question has to place them all
+	if first := new(feed.SnapshotLease); err == nil && first.Take(b.cache.Mirror) { // build the placement snapshot before the first request
 		first.Return()
 	}
 	return err
@@ -59,8 +59,8 @@ func (b *SourceBackend) cacheFiles(ctx context.Context) error {
 	return source.PrintWarnings(b.base.Stderr, loader.Findings)
 }
 
-// cacheCluster follows the kinds that are served now. What is not followed a verb reads by itself,
-// and says what is wrong.
+// cacheCluster starts watching the kinds that the cluster serves. Commands list any other kind
+// themselves, and report their own errors.
 func (b *SourceBackend) cacheCluster(ctx context.Context) error {
 	cluster, err := b.base.Connect()
 	if err != nil {
@@ -81,24 +81,24 @@ func (b *SourceBackend) cacheCluster(ctx context.Context) error {
 	return nil
 }
 
-// cachedOwners are the objects of a Mirror's files that a walk may come to: of Pods and the other
-// kinds of a State those alone of which some object names one as its owner.
-func cachedOwners(mirror *feed.ObjectCache) (known []manifest.Document) {
+// cachedOwners returns the cached objects that a lineage walk can reach: all workloads, and the
+// objects of any other kind that appears in an owner reference.
+func cachedOwners(cache *feed.ObjectCache) (known []manifest.Document) {
 	named := map[string]bool{}
-	for _, held := range mirror.Files() {
+	for _, cached := range cache.Files() {
 		var owners []metav1.OwnerReference
-		if t, ok := held.Reduced.(*audit.Templates); ok {
+		if t, ok := cached.Reduced.(*audit.Templates); ok {
 			known, owners = append(known, t.Owner), t.Owner.Object.Owners
-		} else if held.Object != nil {
-			owners = held.Object.GetOwnerReferences()
+		} else if cached.Object != nil {
+			owners = cached.Object.GetOwnerReferences()
 		}
 		for i := range owners {
 			named[owners[i].Kind] = true
 		}
 	}
-	for _, held := range mirror.Files() {
-		if held.Object != nil && named[held.Kind.Kind] {
-			known = append(known, manifest.Document{Object: lineage.FromMeta(held.Kind, held.Object)})
+	for _, cached := range cache.Files() {
+		if cached.Object != nil && named[cached.Kind.Kind] {
+			known = append(known, manifest.Document{Object: lineage.FromMeta(cached.Kind, cached.Object)})
 		}
 	}
 	return known

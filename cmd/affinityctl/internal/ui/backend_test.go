@@ -129,7 +129,7 @@ func TestViews_DoNotModifyCachedReports(t *testing.T) {
 	}
 }
 
-func TestAllAccountsOfATenantHaveOneShareOfThePage(t *testing.T) {
+func TestSourceBackend_QuotaKey(t *testing.T) {
 	cluster := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		fmt.Fprintf(w, `{"apiVersion":"authentication.k8s.io/v1","kind":"SelfSubjectReview","status":{"userInfo":{"username":%q}}}`, strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer "))
@@ -147,13 +147,13 @@ func TestAllAccountsOfATenantHaveOneShareOfThePage(t *testing.T) {
 	}
 }
 
-func TestAChangeOfOneKindDoesNotHideThatAnotherIsNotWatched(t *testing.T) {
-	var told []error
-	tell, refused := mergeWatches(func(_ time.Time, err error) { told = append(told, err) }), errors.New("forbidden")
+func TestMergeWatches_KeepsErrorUntilRecovery(t *testing.T) {
+	var got []error
+	tell, refused := mergeWatches(func(_ time.Time, err error) { got = append(got, err) }), errors.New("forbidden")
 	tell("nodes", time.Now(), refused)
 	tell("pods", time.Now(), nil)
 	tell("nodes", time.Now(), nil)
-	if !slices.Equal(told, []error{refused, refused, nil}) {
-		t.Errorf("told %v", told)
+	if !slices.Equal(got, []error{refused, refused, nil}) {
+		t.Errorf("told %v", got)
 	}
 }

@@ -16,24 +16,24 @@ import (
 // class is an AffinityClass with the resources of its schedulable nodes.
 type class struct {
 	classes.Class
-	Room []bar
+	Bars []bar
 }
 
-// Words are its selector as a person says it, a line for each of its terms.
-func (c *class) Words() []string {
+// SelectorLines describes the class's selector in words, with one line for each alternative term.
+func (c *class) SelectorLines() []string {
 	var all, selector []string
 	for _, key := range sortedKeys(c.Selector) {
 		selector = append(selector, key+" is "+c.Selector[key])
 	}
 	for _, term := range c.Terms {
-		said := slices.Clone(selector)
+		clauses := slices.Clone(selector)
 		for _, e := range term.MatchExpressions {
-			said = append(said, expression(e.Key, string(e.Operator), e.Values))
+			clauses = append(clauses, describeRequirement(e.Key, string(e.Operator), e.Values))
 		}
 		for _, e := range term.MatchFields {
-			said = append(said, expression(e.Key, string(e.Operator), e.Values))
+			clauses = append(clauses, describeRequirement(e.Key, string(e.Operator), e.Values))
 		}
-		all = append(all, strings.Join(said, " and "))
+		all = append(all, strings.Join(clauses, " and "))
 	}
 	if len(all) == 0 && len(selector) > 0 {
 		all = []string{strings.Join(selector, " and ")}
@@ -41,7 +41,7 @@ func (c *class) Words() []string {
 	return all
 }
 
-func expression(key, operator string, values []string) string {
+func describeRequirement(key, operator string, values []string) string {
 	list := strings.Join(values, " or ")
 	switch operator {
 	case "NotIn":
@@ -58,7 +58,7 @@ func expression(key, operator string, values []string) string {
 	return key + " is " + list
 }
 
-// Example is what a Pod may have in its spec to keep the class.
+// Example returns a Pod spec fragment that satisfies the class.
 func (c *class) Example() string {
 	spec := map[string]any{}
 	if len(c.Selector) > 0 {
@@ -75,18 +75,18 @@ func (c *class) Example() string {
 	return string(text)
 }
 
-// resourceBars sums what nodes have that take Pods.
-func resourceBars(list []nodes.Node, has func(*nodes.Node) bool) []bar {
+// resourceBars returns CPU and memory bars summed over the schedulable nodes that include selects.
+func resourceBars(list []nodes.Node, include func(*nodes.Node) bool) []bar {
 	var bars []bar
 	for _, name := range []string{"cpu", "memory"} {
 		var used, all resource.Quantity
 		for i := range list {
 			n := &list[i]
-			if n.Usage == nil || !n.Schedulable || !has(n) {
+			if n.Usage == nil || !n.Schedulable || !include(n) {
 				continue
 			}
-			used.Add(quantity(n.Usage.Requested[name]))
-			all.Add(quantity(n.Usage.Allocatable[name]))
+			used.Add(parseQuantityOrZero(n.Usage.Requested[name]))
+			all.Add(parseQuantityOrZero(n.Usage.Allocatable[name]))
 		}
 		if !all.IsZero() {
 			bars = append(bars, newBar(name, used.String(), all.String()))
@@ -95,7 +95,7 @@ func resourceBars(list []nodes.Node, has func(*nodes.Node) bool) []bar {
 	return bars
 }
 
-func quantity(text string) resource.Quantity {
+func parseQuantityOrZero(text string) resource.Quantity {
 	found, err := resource.ParseQuantity(text)
 	if err != nil {
 		return resource.Quantity{}
@@ -114,19 +114,19 @@ func queryClasses(*http.Request) (query, error) {
 	return query{Request: newRequest("classes", classes.Run, classes.Options{})}, nil
 }
 
-func fillClasses(l *viewRequest, q query) (any, error) {
-	found, err := read[classes.Report](l, q)
+func fillClasses(req *viewRequest, q query) (any, error) {
+	found, err := read[classes.Report](req, q)
 	if err != nil {
 		return nil, err
 	}
-	v := &classesView{Notes: slices.Clone(found.Notes), links: links{l.URL}}
-	all, err := read[nodes.Report](l, nodesQuery())
+	v := &classesView{Notes: slices.Clone(found.Notes), links: links{req.URL}}
+	all, err := read[nodes.Report](req, nodesQuery())
 	if err != nil {
 		v.Notes = append(v.Notes, "Could not determine the capacity of the classes: "+err.Error())
 	}
 	for _, c := range found.Classes {
 		bars := resourceBars(all.Nodes, func(n *nodes.Node) bool { return slices.Contains(n.Classes, c.Name) })
-		v.Classes = append(v.Classes, class{Class: c, Room: bars})
+		v.Classes = append(v.Classes, class{Class: c, Bars: bars})
 	}
 	v.Map = zoneMap(all.Nodes, func(n *nodes.Node) bool { return len(n.Classes) > 0 })
 	return v, nil
@@ -144,23 +144,23 @@ func queryClass(r *http.Request) (query, error) {
 	return query{Request: newRequest("classes", classes.Describe, classes.DescribeOptions{Name: r.PathValue("name")})}, nil
 }
 
-func fillClass(l *viewRequest, q query) (any, error) {
-	found, err := read[classes.Detail](l, q)
+func fillClass(req *viewRequest, q query) (any, error) {
+	found, err := read[classes.Detail](req, q)
 	if err != nil {
 		return nil, err
 	}
 	v := &classView{class: class{Class: found.Class}, Problems: slices.Clone(found.Notes)}
-	all, err := read[nodes.Report](l, nodesQuery())
+	all, err := read[nodes.Report](req, nodesQuery())
 	if err != nil {
 		v.Problems = append(v.Problems, "Could not read the nodes of this class: "+err.Error())
 	}
 	is := func(n *nodes.Node) bool { return slices.Contains(n.Classes, found.Name) }
-	v.Room, v.Map = resourceBars(all.Nodes, is), zoneMap(all.Nodes, is)
-	running, err := read[releases.Report](l, releasesQuery("", releases.Filter{Class: found.Name}))
+	v.Bars, v.Map = resourceBars(all.Nodes, is), zoneMap(all.Nodes, is)
+	running, err := read[releases.Report](req, releasesQuery("", releases.Filter{Class: found.Name}))
 	if err != nil {
 		v.Problems = append(v.Problems, "Could not read the releases in this class: "+err.Error())
 	}
 	v.Problems = append(v.Problems, running.Notes...)
-	v.Running, v.pages = paged(l, running.Releases)
+	v.Running, v.pages = paginate(req, running.Releases)
 	return v, nil
 }

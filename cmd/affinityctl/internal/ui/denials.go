@@ -23,9 +23,9 @@ func queryDenials(r *http.Request) (query, error) {
 	return denialsQuery(strings.TrimSpace(r.FormValue("namespace"))), nil
 }
 
-func fillDenials(l *viewRequest, q query) (any, error) {
-	found, err := read[denials.Report](l, q)
+func fillDenials(req *viewRequest, q query) (any, error) {
+	found, err := read[denials.Report](req, q)
 	v := &denialsView{Report: found}
-	v.Denials, v.pages = paged(l, found.Denials)
+	v.Denials, v.pages = paginate(req, found.Denials)
 	return v, err
 }

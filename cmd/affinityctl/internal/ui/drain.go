@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
 )
 
-// placeChip says how sure the place is.
+// placeChip returns the chip for the verdict on an evicted Pod.
 func placeChip(verdict string) chip {
 	switch verdict {
 	case drain.VerdictPlaced:
@@ -27,7 +27,7 @@ type drainView struct {
 	drain.Report
 	links
 	Node           string
-	Nodes, Classes []string // to choose from
+	Nodes, Classes []string // options for the form
 	Before, After  []bar
 	Plan           *maintain.Report
 }
@@ -47,30 +47,31 @@ func queryDrain(r *http.Request) (query, error) {
 	return q, nil
 }
 
-func fillDrain(l *viewRequest, q query) (_ any, err error) {
-	v := &drainView{links: links{l.URL}, Node: l.FormValue("node")}
+func fillDrain(req *viewRequest, q query) (_ any, err error) {
+	v := &drainView{links: links{req.URL}, Node: req.FormValue("node")}
 	// This query goes first, because the node list may be served stale while it is refreshed.
 	switch q.Options.(type) {
 	case maintain.Options:
 		v.Plan = &maintain.Report{}
-		*v.Plan, err = read[maintain.Report](l, q)
+		*v.Plan, err = read[maintain.Report](req, q)
 	case drain.Options:
-		v.Report, err = read[drain.Report](l, q)
+		v.Report, err = read[drain.Report](req, q)
 	}
 	if err != nil {
 		return nil, err
 	}
-	all, err := read[nodes.Report](l, nodesQuery())
+	all, err := read[nodes.Report](req, nodesQuery())
 	v.setNodes(all.Nodes)
 	return v, err
 }
 
-// setNodes gives the view what there is to choose from, and what a drain does to the other nodes.
+// setNodes fills in the form's options, and the resource bars of the other nodes before and after
+// the drain.
 func (v *drainView) setNodes(all []nodes.Node) {
 	for i := range all {
 		v.Nodes, v.Classes = append(v.Nodes, all[i].Name), append(v.Classes, all[i].Classes...)
 	}
-	v.Nodes = v.Nodes[:min(len(v.Nodes), maxTiles)] // any other can be typed
+	v.Nodes = v.Nodes[:min(len(v.Nodes), maxTiles)] // the user can type any other name
 	slices.Sort(v.Classes)
 	v.Classes = slices.Compact(v.Classes)
 	if v.Candidate != "" {
@@ -79,7 +80,8 @@ func (v *drainView) setNodes(all []nodes.Node) {
 	}
 }
 
-// barsAfterDrain is what the other nodes have to carry when all that leaves runs there.
+// barsAfterDrain returns the resource bars of the remaining nodes, including the requests of the
+// evicted Pods.
 func barsAfterDrain(all []nodes.Node, gone string, leaving map[string]string) []bar {
 	arrived := nodes.Node{Schedulable: true, Usage: &nodes.Usage{Requested: leaving}}
 	return resourceBars(append(slices.Clone(all), arrived), func(n *nodes.Node) bool { return n.Name != gone })

@@ -8,7 +8,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 )
 
-// graph is a drawing of boxes in columns, and of what leads from one to the next; in pixels.
+// graph is the layout of an SVG ownership graph: boxes in columns, connected by lines. Sizes are in
+// pixels.
 type graph struct {
 	Width, Height int
 	Boxes         []box
@@ -19,7 +20,7 @@ type graph struct {
 type box struct {
 	X, Y, W, H       int
 	Kind, Name, Link string
-	Mark             string // a colour: kept, warned or denied
+	Mark             string // the CSS class: kept, warned or denied
 }
 
 type line struct{ X1, Y1, X2, Y2, Middle int }
@@ -27,10 +28,10 @@ type line struct{ X1, Y1, X2, Y2, Middle int }
 const (
 	boxWidth, boxHeight = 176, 36
 	gapX, gapY          = 40, 8
-	maxGraphRows        = 60 // rows
+	maxGraphRows        = 60
 )
 
-// tree is an object and what it made.
+// tree is an object with the objects that it owns.
 type tree struct {
 	box
 	below []*tree
@@ -44,14 +45,14 @@ func (t *tree) child(b box) *tree {
 	return t.below[at]
 }
 
-// lineageGraph draws the way from a release down to its Pods and their nodes.
+// lineageGraph lays out the graph from a release to its Pods and their nodes.
 func lineageGraph(parts []releases.Part) graph {
 	root, drawn, g := &tree{}, 0, graph{}
 	makers := podOwners(parts)
 	for i := range parts {
 		p := &parts[i]
 		if p.Path != "" && makers[[2]string{p.Object.Kind, p.Object.Name}] {
-			continue // its Pods stand for it
+			continue // the template's Pods are drawn instead
 		}
 		if drawn == maxGraphRows {
 			g.More++
@@ -81,7 +82,7 @@ func branchesOf(p *releases.Part) []lineagecmd.Branch {
 	return p.Lineage.Branches
 }
 
-// podOwners are the objects above the Pods, by kind and name.
+// podOwners returns the objects in the lineage of any Pod, by kind and name.
 func podOwners(parts []releases.Part) map[[2]string]bool {
 	makers := map[[2]string]bool{}
 	for i := range parts {
@@ -95,7 +96,7 @@ func podOwners(parts []releases.Part) map[[2]string]bool {
 	return makers
 }
 
-// place puts what an object made beside it, one below the other, and gives where the next may be.
+// place positions the children of t in the column depth, starting at y, and returns the next free y.
 func (g *graph) place(t *tree, depth, y int) int {
 	top := y
 	for _, c := range t.below {
@@ -116,7 +117,7 @@ func (g *graph) place(t *tree, depth, y int) int {
 	return cmp.Or(y, top)
 }
 
-// Short is a name of so many letters at most; the whole one is told beside it.
+// Short returns the name, with its middle elided if it has more than longest characters.
 func (b box) Short(longest int) string {
 	if letters := []rune(b.Name); len(letters) > longest {
 		return string(letters[:longest/2]) + "…" + string(letters[len(letters)-longest/2:])
@@ -124,17 +125,17 @@ func (b box) Short(longest int) string {
 	return b.Name
 }
 
-// TextX is where the texts of a box begin.
+// TextX returns the left edge of the box's text.
 func (b box) TextX() int { return b.X + 10 }
 
-// KindY is the line of the kind.
+// KindY returns the baseline of the kind.
 func (b box) KindY() int { return b.Y + 14 }
 
-// NameY is the line of the name.
+// NameY returns the baseline of the name.
 func (b box) NameY() int { return b.Y + 28 }
 
-// OuterWidth is that of the drawing with its edge.
+// OuterWidth returns the width including the border.
 func (g graph) OuterWidth() int { return g.Width + 2 }
 
-// OuterHeight is the same of its height.
+// OuterHeight returns the height including the border.
 func (g graph) OuterHeight() int { return g.Height + 2 }

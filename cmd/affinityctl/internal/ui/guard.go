@@ -12,7 +12,8 @@ import (
 	"strings"
 )
 
-// guard lets in who may look, and nobody whom a foreign site has sent.
+// guard is the middleware that authenticates requests, rejects cross-origin requests, sets security
+// headers and recovers from panics.
 type guard struct {
 	Config
 	page      *server
@@ -22,25 +23,26 @@ type guard struct {
 
 const maxCachedTokens = 4096
 
-// maxFormBytes is how many bytes a form may have.
+// maxFormBytes limits the size of a request body.
 const maxFormBytes = 1 << 20
 
 type userKey struct{}
 
-// policy of content: nothing but our own files, and no script or style within the text.
+// contentPolicy is the Content-Security-Policy. It allows only the UI's own files, and no inline
+// scripts or styles.
 const contentPolicy = "default-src 'none'; style-src 'self'; script-src 'self'; img-src 'self'; connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'"
 
 func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	for name, value := range map[string]string{
-		"Content-Security-Policy": contentPolicy, "X-Content-Type-Options": "nosniff", "Referrer-Policy": "same-origin", // with none a browser names no origin of our forms
+		"Content-Security-Policy": contentPolicy, "X-Content-Type-Options": "nosniff", "Referrer-Policy": "same-origin", // with no-referrer, browsers send "Origin: null" for our own forms
 		"Cross-Origin-Resource-Policy": "same-origin", "Cross-Origin-Opener-Policy": "same-origin", "Cache-Control": "no-store",
 	} {
 		w.Header().Set(name, value)
 	}
 	defer func() {
-		fault := recover()
-		if err, ok := fault.(error); fault != nil && (!ok || !errors.Is(err, http.ErrAbortHandler)) {
-			g.LogError(fmt.Sprintf("panic while serving %s: %v", r.URL.Path, fault))
+		panicValue := recover()
+		if err, ok := panicValue.(error); panicValue != nil && (!ok || !errors.Is(err, http.ErrAbortHandler)) {
+			g.LogError(fmt.Sprintf("panic while serving %s: %v", r.URL.Path, panicValue))
 			g.page.writeError(w, r, http.StatusInternalServerError, "This view failed with an internal error. See the output of affinityctl ui for details. Other views still work.")
 		}
 	}()
@@ -49,14 +51,14 @@ func (g *guard) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	r.Body = http.MaxBytesReader(w, r.Body, maxFormBytes)
-	user, ok := g.user(w, r)
+	user, ok := g.authenticate(w, r)
 	if ok {
 		g.next.ServeHTTP(w, r.WithContext(context.WithValue(r.Context(), userKey{}, user)))
 	}
 }
 
-// checkOrigin says why a request is none of a browser that shows this page: it was sent to a name
-// that another site had point here, or by the script or the form of another site.
+// checkOrigin returns a status and a message if a request has an unexpected Host header, as in DNS
+// rebinding, or comes from another site's script or form.
 func (g *guard) checkOrigin(r *http.Request) (int, string) {
 	if len(g.Hosts) > 0 && !slices.Contains(g.Hosts, r.Host) {
 		return http.StatusMisdirectedRequest, "This host name is not allowed. Use the address that affinityctl ui printed."
@@ -71,16 +73,17 @@ func (g *guard) checkOrigin(r *http.Request) (int, string) {
 	return 0, ""
 }
 
-// user is who asks; false when the answer is written already.
-func (g *guard) user(w http.ResponseWriter, r *http.Request) (User, bool) {
+// authenticate returns the user of a request. If it returns false, it has already written a
+// response.
+func (g *guard) authenticate(w http.ResponseWriter, r *http.Request) (User, bool) {
 	if g.Token == "" {
-		user, err := g.bearer(r)
+		user, err := g.authenticateBearer(r)
 		if err != nil {
 			g.page.writeError(w, r, statusOf(err), err.Error())
 		}
 		return user, err == nil
 	}
-	query, name := r.URL.Query(), "affinityctl-"+r.Host[strings.LastIndex(r.Host, ":")+1:] // a cookie is sent to every port
+	query, name := r.URL.Query(), "affinityctl-"+r.Host[strings.LastIndex(r.Host, ":")+1:] // cookies are shared between ports, so the name includes the port
 	if given := query.Get("token"); given != "" && g.matchesToken(given) {
 		http.SetCookie(w, &http.Cookie{Name: name, Value: given, Path: "/", HttpOnly: true, SameSite: http.SameSiteLaxMode})
 		query.Del("token")
@@ -94,24 +97,25 @@ func (g *guard) user(w http.ResponseWriter, r *http.Request) (User, bool) {
 	return User{}, false
 }
 
-// bearer is the user whose token came with a request. What it may read is not remembered here.
-func (g *guard) bearer(r *http.Request) (User, error) {
+// authenticateBearer identifies the user of a request's bearer token. It caches the quota key, but
+// never permissions.
+func (g *guard) authenticateBearer(r *http.Request) (User, error) {
 	token, ok := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if !ok || token == "" {
 		return User{}, &httpError{http.StatusUnauthorized, "The request has no bearer token. The proxy must forward the user's token."}
 	}
 	sum := sha256.Sum256([]byte(token))
-	if share, known := g.quotaKeys.Get(sum); known {
-		return User{token, share}, nil
+	if quotaKey, known := g.quotaKeys.Get(sum); known {
+		return User{token, quotaKey}, nil
 	}
-	switch share, err := g.Backend.QuotaKey(r.Context(), token); {
+	switch quotaKey, err := g.Backend.QuotaKey(r.Context(), token); {
 	case err != nil:
 		return User{}, &httpError{http.StatusBadGateway, err.Error()}
-	case share == "":
+	case quotaKey == "":
 		return User{}, &httpError{http.StatusUnauthorized, "The API server rejected your token. Log in again."}
 	default:
-		g.quotaKeys.Add(sum, share)
-		return User{token, share}, nil
+		g.quotaKeys.Add(sum, quotaKey)
+		return User{token, quotaKey}, nil
 	}
 }
 

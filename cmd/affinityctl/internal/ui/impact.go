@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// standChip is the verdict as people say it.
+// standChip returns the chip for an object's verdict before or after a change.
 func standChip(s audit.Stand) chip {
 	return verdictChip(string(s.Verdict), s.Message != "" || s.Reason == review.Exempt)
 }
@@ -18,12 +18,13 @@ func standChip(s audit.Stand) chip {
 type impactView struct {
 	audit.ImpactReport
 	pages
-	Asked, Gone  bool
-	Manifest, Of string
-	What, To     string
+	Submitted, Delete bool
+	Manifest, Of      string
+	What, To          string
 }
 
-// changeManifest writes down a change that is told by a few words.
+// changeManifest builds a manifest from the fields of the short form: the kind of change, the
+// object's name, and the new mode or labels.
 func changeManifest(what, of, to string) (string, error) {
 	object := map[string]any{"apiVersion": "v1", "kind": "Node", "metadata": map[string]any{"name": of}}
 	pairs := map[string]any{}
@@ -67,17 +68,17 @@ func queryImpact(r *http.Request) (query, error) {
 	return q, nil
 }
 
-func fillImpact(l *viewRequest, q query) (any, error) {
-	v := &impactView{Asked: !q.empty(), Manifest: l.manifest(), Gone: l.FormValue("delete") != "",
-		What: l.FormValue("what"), Of: l.FormValue("of"), To: l.FormValue("to")}
-	if !v.Asked {
+func fillImpact(req *viewRequest, q query) (any, error) {
+	v := &impactView{Submitted: !q.empty(), Manifest: req.manifest(), Delete: req.FormValue("delete") != "",
+		What: req.FormValue("what"), Of: req.FormValue("of"), To: req.FormValue("to")}
+	if !v.Submitted {
 		return v, nil
 	}
-	report, err := read[impact.Report](l, q)
+	report, err := read[impact.Report](req, q)
 	if err != nil {
 		return nil, err
 	}
 	v.ImpactReport = *report.ImpactReport
-	v.Changes, v.pages = paged(l, v.Changes)
+	v.Changes, v.pages = paginate(req, v.Changes)
 	return v, nil
 }

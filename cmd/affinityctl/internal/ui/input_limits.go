@@ -11,13 +11,15 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
 
-// What a text may stand for that the page is given. A verb takes its files for its user's own.
+// Limits on a manifest that is submitted to the UI, after YAML aliases are expanded. The commands
+// trust their input files, but a form is untrusted input.
 const (
 	maxInputValues = 32_768
 	maxInputBytes  = 4 << 20
 )
 
-// checkInputLimits refuses a text that is compressed, or stands for more than that. It keeps nothing of it.
+// checkInputLimits rejects a manifest that is compressed, exceeds the limits, or has a quantity that
+// is expensive to parse.
 func checkInputLimits(text string) error {
 	if bounded.YAMLValues([]byte(text)) > maxInputValues {
 		return fmt.Errorf("the manifest may expand to more than %d values: use affinityctl on the command line instead", maxInputValues)
@@ -37,7 +39,8 @@ func checkInputLimits(text string) error {
 	return nil
 }
 
-// findExpensiveQuantity is the first value of an object that is bounded.IsExpensiveQuantity; empty for none.
+// findExpensiveQuantity returns the first JSON value that satisfies bounded.IsExpensiveQuantity, or
+// "".
 func findExpensiveQuantity(object []byte) string {
 	for values := jsontext.NewDecoder(bytes.NewReader(object), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true)); ; {
 		value, err := values.ReadToken()

@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// To read 1e-99999999 takes a minute, and nothing ends it.
-func TestThePageIsGivenNoQuantityThatTakesLongToRead(t *testing.T) {
+// Parsing 1e-99999999 takes a minute and cannot be cancelled.
+func TestCheckInputLimits_ExpensiveQuantity(t *testing.T) {
 	const pod = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"overhead":{"cpu":%s}}}`
 	for quantity, refused := range map[string]bool{
 		`"1e3"`: false, `"500m"`: false, `"1e-99999999"`: true, `" 1E\u002d99999999 "`: true, `1e-99999999`: true, `"1e99999999"`: true, `"` + strings.Repeat("1", 700_000) + `m"`: true,
@@ -23,8 +23,9 @@ func TestThePageIsGivenNoQuantityThatTakesLongToRead(t *testing.T) {
 	}
 }
 
-// A form has a MiB, and behind a proxy it is read before any right is asked for.
-func TestATextThatThePageIsGivenStandsForLittleMore(t *testing.T) {
+// A form is limited to one MiB, but it can expand. Behind a proxy it is parsed before any permission
+// is checked.
+func TestInputLimits_ExpandingManifest(t *testing.T) {
 	b := fileBackend(previewSnapshot)
 	const node = "{apiVersion: v1, kind: Node, metadata: {name: node-a, labels: {a: b}}}\n"
 	var packed bytes.Buffer
@@ -60,8 +61,8 @@ func TestATextThatThePageIsGivenStandsForLittleMore(t *testing.T) {
 	}
 }
 
-// Whoever can send a link to a user of the page can send it any number.
-func TestThePageIsNotAskedForMorePodsThanItCanHold(t *testing.T) {
+// Anyone who can send the user a link can choose the number of replicas.
+func TestPreview_LimitsReplicas(t *testing.T) {
 	b := fileBackend(previewSnapshot)
 	const pod, many = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"containers":[{"name":"c"}]}}`, "Pods are too many to place at once"
 	const deployment = `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"%s"},"spec":{"replicas":%d,"template":{"spec":{"containers":[{"name":"c"}]}}}}` + "\n---\n"

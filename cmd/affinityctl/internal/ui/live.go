@@ -10,20 +10,21 @@ import (
 	"time"
 )
 
-// update is what a browser is told of a view that has changed, or that cannot be read.
+// update is a server-sent event with the new content of a view, or the reason why it could not be
+// refreshed.
 type update struct {
 	Sum  string `json:"sum,omitempty"`
 	HTML string `json:"html,omitempty"`
 	At   string `json:"at"`
-	Lost string `json:"lost,omitempty"` // why what is seen may be old
+	Lost string `json:"lost,omitempty"` // why the displayed content may be out of date
 }
 
 const (
-	debounceInterval  = 100 * time.Millisecond // for changes that come together
-	heartbeatInterval = 20 * time.Second       // by which both ends know that the other is there
+	debounceInterval  = 100 * time.Millisecond // batches changes that arrive together
+	heartbeatInterval = 20 * time.Second       // lets each end detect a broken connection
 )
 
-// watchSignal has the last word of a watch. However much that says, it never waits.
+// watchSignal holds the latest notification from a watch. Notifying never blocks.
 type watchSignal struct {
 	pending chan struct{}
 	lost    atomic.Pointer[error]
@@ -39,76 +40,76 @@ func (s *watchSignal) notify(changed time.Time, lost error) {
 	}
 }
 
-// live sends the view anew each time that it is another one. Where nothing changes a browser is
-// told not to ask again.
-func (l *viewRequest) live(w http.ResponseWriter) {
-	if l.Static || len(l.view.watch) == 0 {
+// streamUpdates sends the view as a server-sent event whenever it changes. For a view that never
+// changes it responds with status 204, which stops the browser from reconnecting.
+func (req *viewRequest) streamUpdates(w http.ResponseWriter) {
+	if req.Static || len(req.view.watch) == 0 {
 		w.WriteHeader(http.StatusNoContent)
 		return
 	}
 	w.Header().Set("Content-Type", "text/event-stream")
-	heard := &watchSignal{pending: make(chan struct{}, 1)}
-	heard.notify(time.Time{}, nil) // the browser may have an older view
-	go l.Backend.Watch(l.Context(), l.user, l.view.watch, heard.notify)
-	l.since = time.Unix(0, 0) // any answer will do: the watch tells whether there is a newer one
-	_, _, _ = l.content()     // as it is shown: by it is known how long the next look takes
+	signal := &watchSignal{pending: make(chan struct{}, 1)}
+	signal.notify(time.Time{}, nil) // the browser may be showing an older version
+	go req.Backend.Watch(req.Context(), req.user, req.view.watch, signal.notify)
+	req.since = time.Unix(0, 0)   // accept any cached result; the watch reports later changes
+	_, _, _ = req.renderContent() // learn how long a refresh takes, which sets the first cooldown
 	beat, last := time.NewTicker(heartbeatInterval), update{}
 	defer beat.Stop()
 	for {
 		var now update
 		select {
-		case <-l.Context().Done():
+		case <-req.Context().Done():
 			return
 		case <-beat.C:
 			if now = last; last.Lost != "" {
-				now = l.refresh(heard, time.Now()) // a look that failed is tried again, though nothing changes
+				now = req.refresh(signal, time.Now()) // retry a failed refresh even without a change
 			}
-		case <-heard.pending:
-			now = l.refresh(heard, time.Time{})
+		case <-signal.pending:
+			now = req.refresh(signal, time.Time{})
 		}
-		if err := send(w, now, now == last); err != nil {
+		if err := sendUpdate(w, now, now == last); err != nil {
 			return
 		}
 		last = now
 	}
 }
 
-// refresh looks again, with answers that were asked for after the last change and after a moment.
-// Where it cannot, what is shown stays as old as it is.
-func (l *viewRequest) refresh(heard *watchSignal, since time.Time) update {
-	if err := l.await(heard); err != nil {
-		return update{At: l.at.Format(time.TimeOnly), Lost: err.Error()}
+// refresh renders the view again, from results that are newer than both the last change and since.
+// On failure the update keeps the timestamp of the displayed content.
+func (req *viewRequest) refresh(signal *watchSignal, since time.Time) update {
+	if err := req.waitForCooldown(signal); err != nil {
+		return update{At: req.at.Format(time.TimeOnly), Lost: err.Error()}
 	}
-	shown := l.at
-	l.since = slices.MaxFunc([]time.Time{since, *heard.changed.Load()}, time.Time.Compare)
-	l.began, l.took, l.at = time.Now(), 0, time.Now()
-	_, content, err := l.content()
+	shown := req.at
+	req.since = slices.MaxFunc([]time.Time{since, *signal.changed.Load()}, time.Time.Compare)
+	req.began, req.took, req.at = time.Now(), 0, time.Now()
+	_, content, err := req.renderContent()
 	if err != nil {
-		l.at = shown
-		return update{At: l.at.Format(time.TimeOnly), Lost: err.Error()}
+		req.at = shown
+		return update{At: req.at.Format(time.TimeOnly), Lost: err.Error()}
 	}
-	return update{Sum: contentHash(content), HTML: string(content), At: l.at.Format(time.TimeOnly)}
+	return update{Sum: contentHash(content), HTML: string(content), At: req.at.Format(time.TimeOnly)}
 }
 
-// await rests for longer the longer the last look took, also one that failed. The error comes at
-// once, and says that a watch is lost or that the browser has left.
-func (l *viewRequest) await(heard *watchSignal) error {
-	rested := time.After(max(debounceInterval, time.Until(cmp.Or(l.began, l.at).Add(l.took+cooldown(l.user, l.took)))))
+// waitForCooldown waits for a time that grows with the duration of the last refresh, even a failed
+// one. It returns an error immediately if a watch fails or the browser disconnects.
+func (req *viewRequest) waitForCooldown(signal *watchSignal) error {
+	cooledDown := time.After(max(debounceInterval, time.Until(cmp.Or(req.began, req.at).Add(req.took+cooldown(req.user, req.took)))))
 	for {
-		if lost := *heard.lost.Load(); lost != nil {
+		if lost := *signal.lost.Load(); lost != nil {
 			return lost
 		}
 		select {
-		case <-heard.pending: // the next look shows this change too
-		case <-rested:
+		case <-signal.pending: // the coming refresh includes this change
+		case <-cooledDown:
 			return nil
-		case <-l.Context().Done():
-			return l.Context().Err()
+		case <-req.Context().Done():
+			return req.Context().Err()
 		}
 	}
 }
 
-func send(w http.ResponseWriter, n update, same bool) error {
+func sendUpdate(w http.ResponseWriter, n update, same bool) error {
 	text, err := json.Marshal(n)
 	if err == nil && same {
 		_, err = fmt.Fprint(w, ":\n\n")

@@ -14,13 +14,13 @@ import (
 	"time"
 )
 
-// changing is a cluster of which the test says when it changes.
-type changing struct {
+// watchedBackend is a fakeBackend whose watch notifications the test controls.
+type watchedBackend struct {
 	*fakeBackend
 	changes chan error
 }
 
-func (c *changing) Watch(ctx context.Context, _ User, _ []string, changed func(time.Time, error)) {
+func (c *watchedBackend) Watch(ctx context.Context, _ User, _ []string, changed func(time.Time, error)) {
 	for {
 		select {
 		case err := <-c.changes:
@@ -31,8 +31,8 @@ func (c *changing) Watch(ctx context.Context, _ User, _ []string, changed func(t
 	}
 }
 
-// listen opens the stream of the nodes, and gives what reads its next news.
-func listen(t *testing.T, source Backend) func() update {
+// openStream opens the event stream of /nodes, and returns a function that reads the next update.
+func openStream(t *testing.T, source Backend) func() update {
 	t.Helper()
 	server := httptest.NewServer(New(Config{Backend: source, LogError: func(string) {}}))
 	t.Cleanup(server.Close)
@@ -49,102 +49,103 @@ func listen(t *testing.T, source Backend) func() update {
 	t.Cleanup(func() { _ = response.Body.Close() })
 	lines := bufio.NewScanner(response.Body)
 	lines.Buffer(nil, 1<<20)
-	return func() (told update) {
+	return func() (got update) {
 		for lines.Scan() {
 			if text, ok := strings.CutPrefix(lines.Text(), "data: "); ok {
-				if err := json.Unmarshal([]byte(text), &told); err != nil {
+				if err := json.Unmarshal([]byte(text), &got); err != nil {
 					t.Fatal(err)
 				}
-				return told
+				return got
 			}
 		}
 		t.Fatalf("the stream ended: %v", lines.Err())
-		return told
+		return got
 	}
 }
 
-// restless is a cluster that changes several times while it is read first.
-type restless struct {
-	*changing
+// churningBackend reports several changes during its first command.
+type churningBackend struct {
+	*watchedBackend
 	once sync.Once
 }
 
-func (r *restless) Run(ctx context.Context, user User, request Request) Result {
+func (r *churningBackend) Run(ctx context.Context, user User, request Request) Result {
 	r.once.Do(func() {
 		for range 5 {
 			r.changes <- nil
 		}
 	})
-	return r.changing.Run(ctx, user, request)
+	return r.watchedBackend.Run(ctx, user, request)
 }
 
-func TestChangesDuringTheFirstLookDoNotEndTheNews(t *testing.T) {
-	next := listen(t, &restless{changing: &changing{&fakeBackend{says: map[string]string{"nodes": twoNodes}}, make(chan error)}})
-	if told := next(); !strings.Contains(told.HTML, ">a</a>") {
-		t.Errorf("%+v", told)
+func TestStream_ChangesDuringFirstQuery(t *testing.T) {
+	next := openStream(t, &churningBackend{watchedBackend: &watchedBackend{&fakeBackend{says: map[string]string{"nodes": twoNodes}}, make(chan error)}})
+	if got := next(); !strings.Contains(got.HTML, ">a</a>") {
+		t.Errorf("%+v", got)
 	}
 }
 
-func TestWhoLooksIsToldOfAChangeAndOfALoss(t *testing.T) {
-	source := &changing{&fakeBackend{says: map[string]string{"nodes": twoNodes}}, make(chan error)}
-	next := listen(t, source)
-	if told := next(); !strings.Contains(told.HTML, ">a</a>") {
-		t.Errorf("at first: %+v", told)
+func TestStream_ReportsChangeAndWatchFailure(t *testing.T) {
+	source := &watchedBackend{&fakeBackend{says: map[string]string{"nodes": twoNodes}}, make(chan error)}
+	next := openStream(t, source)
+	if got := next(); !strings.Contains(got.HTML, ">a</a>") {
+		t.Errorf("at first: %+v", got)
 	}
 	source.mu.Lock()
 	source.says["nodes"] = strings.ReplaceAll(twoNodes, `"name":"a"`, `"name":"newcomer"`)
 	source.mu.Unlock()
 	source.changes <- nil
-	if told := next(); !strings.Contains(told.HTML, "newcomer") {
-		t.Errorf("after a change: %+v", told)
+	if got := next(); !strings.Contains(got.HTML, "newcomer") {
+		t.Errorf("after a change: %+v", got)
 	}
 	source.changes <- errors.New("the cluster is away")
-	if told := next(); told.Lost != "the cluster is away" || told.HTML != "" {
-		t.Errorf("after a loss: %+v", told)
+	if got := next(); got.Lost != "the cluster is away" || got.HTML != "" {
+		t.Errorf("after a loss: %+v", got)
 	}
 }
 
-// drawn is a look at the nodes of a cluster that is away, which were shown an hour ago.
-func drawn(ctx context.Context, lost error) (*viewRequest, *watchSignal) {
-	page, heard := &server{results: newResultCache(Config{Backend: &fakeBackend{}})}, &watchSignal{pending: make(chan struct{}, 1)}
-	l := page.newViewRequest(httptest.NewRequestWithContext(ctx, http.MethodGet, "/nodes", http.NoBody), &views[0])
-	l.at = l.at.Add(-time.Hour)
-	heard.notify(time.Now(), lost)
-	return l, heard
+// hourOldRequest returns a request for /nodes that was rendered an hour ago, with a backend that
+// fails.
+func hourOldRequest(ctx context.Context, lost error) (*viewRequest, *watchSignal) {
+	page, signal := &server{results: newResultCache(Config{Backend: &fakeBackend{}})}, &watchSignal{pending: make(chan struct{}, 1)}
+	req := page.newViewRequest(httptest.NewRequestWithContext(ctx, http.MethodGet, "/nodes", http.NoBody), &views[0])
+	req.at = req.at.Add(-time.Hour)
+	signal.notify(time.Now(), lost)
+	return req, signal
 }
 
-func TestALookThatFailsDoesNotMakeWhatIsShownNewer(t *testing.T) {
-	l, heard := drawn(t.Context(), nil)
-	want := update{At: l.at.Format(time.TimeOnly), Lost: "the cluster is away"}
+func TestRefresh_FailureKeepsTimestamp(t *testing.T) {
+	req, signal := hourOldRequest(t.Context(), nil)
+	want := update{At: req.at.Format(time.TimeOnly), Lost: "the cluster is away"}
 	for range 2 {
-		if told := l.refresh(heard, time.Time{}); told != want {
-			t.Errorf("%+v, want %+v", told, want)
+		if got := req.refresh(signal, time.Time{}); got != want {
+			t.Errorf("%+v, want %+v", got, want)
 		}
 	}
 }
 
-func TestALossDoesNotWaitForTheRestAfterASlowLook(t *testing.T) {
+func TestRefresh_WatchFailureSkipsCooldown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, heard := drawn(t.Context(), errors.New("lost"))
-		l.took = time.Hour
+		req, signal := hourOldRequest(t.Context(), errors.New("lost"))
+		req.took = time.Hour
 		began := time.Now()
-		if told := l.refresh(heard, time.Time{}); told.Lost != "lost" || time.Since(began) > 0 {
-			t.Errorf("%+v after %s", told, time.Since(began))
+		if got := req.refresh(signal, time.Time{}); got.Lost != "lost" || time.Since(began) > 0 {
+			t.Errorf("%+v after %s", got, time.Since(began))
 		}
 	})
 }
 
-func TestARenewalAsksAgainOnlyWhatIsOlderThanTheLastChange(t *testing.T) {
+func TestRefresh_ReusesResultsNewerThanChange(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		l, heard := drawn(t.Context(), nil)
+		req, signal := hourOldRequest(t.Context(), nil)
 		source := &fakeBackend{says: map[string]string{"nodes": twoNodes}}
-		l.results = newResultCache(Config{Backend: source})
+		req.results = newResultCache(Config{Backend: source})
 		for want := 1; want <= 2; want++ {
 			time.Sleep(time.Minute)
-			heard.notify(time.Now(), nil)
-			for range 2 { // as of two tabs
-				if told := l.refresh(heard, time.Time{}); told.HTML == "" || len(source.asked) != want {
-					t.Errorf("%d questions after %d changes: %+v", len(source.asked), want, told.Lost)
+			signal.notify(time.Now(), nil)
+			for range 2 { // like two browser tabs
+				if got := req.refresh(signal, time.Time{}); got.HTML == "" || len(source.asked) != want {
+					t.Errorf("%d queries after %d changes: %+v", len(source.asked), want, got.Lost)
 				}
 			}
 		}

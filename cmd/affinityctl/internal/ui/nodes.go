@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 )
 
-// nodeBars are those of what is always asked for, and of what else is.
+// nodeBars returns a node's bars for CPU, memory, Pods and any other resource that is requested.
 func nodeBars(n *nodes.Node) []bar {
 	if n.Usage == nil {
 		return nil
@@ -30,13 +30,13 @@ func nodeBars(n *nodes.Node) []bar {
 	return bars
 }
 
-// bar is how much of something is taken.
+// bar shows the requested share of a resource.
 type bar struct {
 	Name, Used, Has string
 	Percent         int
 }
 
-// Full says how near the end it is: "", near or full.
+// Full returns the bar's CSS class: "", "near" or "full".
 func (b bar) Full() string {
 	switch {
 	case b.Percent >= 100:
@@ -47,7 +47,7 @@ func (b bar) Full() string {
 	return ""
 }
 
-// Width is that of the drawn bar, in percent.
+// Width returns the drawn width in percent.
 func (b bar) Width() int { return min(b.Percent, 100) }
 
 func newBar(name, used, has string) bar {
@@ -60,7 +60,7 @@ func newBar(name, used, has string) bar {
 	return b
 }
 
-// formatQuantity writes a quantity in few digits: bytes in Gi, the rest in whole ones.
+// formatQuantity rounds a quantity for display. Memory and storage are shown in Gi.
 func formatQuantity(name, text string) string {
 	quantity, err := resource.ParseQuantity(cmp.Or(text, "0"))
 	if err != nil {
@@ -80,7 +80,7 @@ func formatQuantity(name, text string) string {
 type nodesView struct {
 	nodes.Report
 	pages
-	Classes, Taints []string // to choose from
+	Classes, Taints []string // options for the filter form
 	Sorts           []string
 }
 
@@ -94,17 +94,17 @@ func queryNodes(r *http.Request) (query, error) {
 	return withFilter(nodesQuery(), (*nodes.Report).Filter, filter), nil
 }
 
-func fillNodes(l *viewRequest, q query) (any, error) {
-	found, err := read[nodes.Report](l, q)
+func fillNodes(req *viewRequest, q query) (any, error) {
+	found, err := read[nodes.Report](req, q)
 	if err != nil {
 		return nil, err
 	}
-	whole, err := read[nodes.Report](l, nodesQuery())
+	whole, err := read[nodes.Report](req, nodesQuery())
 	if err != nil {
 		return nil, err
 	}
 	v := nodesView{Report: found, Sorts: []string{"cpu", "memory", "pods"}}
-	v.Nodes, v.pages = paged(l, found.Nodes)
+	v.Nodes, v.pages = paginate(req, found.Nodes)
 	classes, taints := map[string]bool{}, map[string]bool{}
 	for _, n := range whole.Nodes {
 		for _, name := range n.Classes {
@@ -118,34 +118,34 @@ func fillNodes(l *viewRequest, q query) (any, error) {
 	return &v, nil
 }
 
-// nodeView is one node, as kubectl gives it, beside what the other views know of it.
+// nodeView is the data of the page for one node.
 type nodeView struct {
 	links
 	Node     nodes.Node
-	Whole    nodes.Detail
+	Detail   nodes.Detail
 	Releases []releases.Release
-	Notes    []string // what is not known of these
+	Notes    []string // why Releases may be incomplete
 }
 
 func queryNode(r *http.Request) (query, error) {
 	return query{Request: newRequest("nodes", nodes.Describe, nodes.DescribeOptions{Name: r.PathValue("name")})}, nil
 }
 
-func fillNode(l *viewRequest, q query) (any, error) {
-	v := nodeView{links: links{l.URL}}
+func fillNode(req *viewRequest, q query) (any, error) {
+	v := nodeView{links: links{req.URL}}
 	var err error
-	if v.Whole, err = read[nodes.Detail](l, q); err != nil {
+	if v.Detail, err = read[nodes.Detail](req, q); err != nil {
 		return nil, err
 	}
-	name := l.PathValue("name")
-	all, err := read[nodes.Report](l, nodesQuery())
+	name := req.PathValue("name")
+	all, err := read[nodes.Report](req, nodesQuery())
 	if err != nil {
 		return nil, err
 	}
 	if at := slices.IndexFunc(all.Nodes, func(n nodes.Node) bool { return n.Name == name }); at >= 0 {
 		v.Node = all.Nodes[at]
 	}
-	on, err := read[releases.Report](l, releasesQuery("", releases.Filter{Node: name}))
+	on, err := read[releases.Report](req, releasesQuery("", releases.Filter{Node: name}))
 	if v.Releases, v.Notes = on.Releases, on.Notes; err != nil {
 		v.Notes = []string{"Could not read the Pods on this node: " + err.Error()}
 	}

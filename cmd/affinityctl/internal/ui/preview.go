@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// previewChip is the verdict as people say it.
+// previewChip returns the chip for a preview's verdict.
 func previewChip(i *preview.Item) chip {
 	switch i.Verdict {
 	case placement.Fits:
@@ -27,7 +27,8 @@ func previewChip(i *preview.Item) chip {
 	return chip{"denied", "fits nowhere"}
 }
 
-// previewFixes are the single changes by which a node would take the Pod, with the nodes of each.
+// previewFixes lists the single changes that would make the Pod fit, each with the nodes that it
+// would open.
 func previewFixes(i *preview.Item) []string {
 	nodes, order := map[string][]string{}, []string{}
 	for _, row := range i.Matrix {
@@ -39,24 +40,24 @@ func previewFixes(i *preview.Item) []string {
 		}
 		nodes[row.Fix] = append(nodes[row.Fix], row.Node)
 	}
-	var said []string
+	var lines []string
 	for _, fix := range order[:min(len(order), maxFixes)] {
 		few := nodes[fix][:min(len(nodes[fix]), 3)]
 		text := fix + ": " + strings.Join(few, ", ")
 		if more := len(nodes[fix]) - len(few); more > 0 {
 			text += fmt.Sprintf(" and %d more", more)
 		}
-		said = append(said, text)
+		lines = append(lines, text)
 	}
-	return said
+	return lines
 }
 
 const (
 	maxFixes   = 5
-	maxColumns = 8 // Pods in the matrix
+	maxColumns = 8 // Pods shown in the table
 )
 
-// nodeRow is a row of the matrix: how each Pod fares on a node.
+// nodeRow is a row of the results table: each Pod's result on one node.
 type nodeRow struct {
 	Node  string
 	Cells []cell
@@ -66,20 +67,20 @@ type nodeRow struct {
 type cell struct {
 	Pod    string
 	Kind   string // winner, fits or no
-	Heat   int    // of a score, 1 to 5
+	Heat   int    // the score's colour level, from 1 to 5
 	Text   string
 	Why    []string
 	Fix    string
-	Number int // of the column
+	Number int // the column number
 }
 
 type previewView struct {
 	preview.Report
 	pages
 	Rows             []nodeRow
-	More             int // Pods without a column
+	More             int // Pods that are not in the table
 	Manifest, Object string
-	Asked            bool
+	Submitted        bool
 }
 
 // maxPreviewEvaluations limits Pods times nodes in one preview. It is far below the command's default,
@@ -114,25 +115,25 @@ func queryPreview(r *http.Request) (query, error) {
 	return q, nil
 }
 
-func fillPreview(l *viewRequest, q query) (any, error) {
-	v := &previewView{Manifest: l.manifest(), Object: l.FormValue("object"), Asked: !q.empty(), pages: pages{links: links{l.URL}}}
-	if !v.Asked {
+func fillPreview(req *viewRequest, q query) (any, error) {
+	v := &previewView{Manifest: req.manifest(), Object: req.FormValue("object"), Submitted: !q.empty(), pages: pages{links: links{req.URL}}}
+	if !v.Submitted {
 		return v, nil
 	}
 	var err error
-	if v.Report, err = read[preview.Report](l, q); err != nil {
+	if v.Report, err = read[preview.Report](req, q); err != nil {
 		return nil, err
 	}
 	columns := v.Items[:min(len(v.Items), maxColumns)]
 	v.More = len(v.Items) - len(columns)
-	v.Rows, v.pages = paged(l, rankedRows(columns))
+	v.Rows, v.pages = paginate(req, rankedRows(columns))
 	for i := range columns {
 		fillColumn(&columns[i], v.Rows, i, len(columns))
 	}
 	return v, nil
 }
 
-// rankedRows has an empty row for each node, those that would be taken first.
+// rankedRows returns a row without cells for each node, with the best nodes first.
 func rankedRows(items []preview.Item) (rows []nodeRow) {
 	at := map[string]int{}
 	for i := range items {
@@ -154,7 +155,7 @@ func rankedRows(items []preview.Item) (rows []nodeRow) {
 	return rows
 }
 
-// fillColumn gives the rows that are shown their cell of the Pod, which has one of so many columns.
+// fillColumn fills in one Pod's cell in each of the rows.
 func fillColumn(i *preview.Item, rows []nodeRow, column, columns int) {
 	cells := map[string]*cell{}
 	for n := range rows {

@@ -7,36 +7,37 @@ import (
 )
 
 const (
-	maxRunning        = 4  // questions on their way
-	maxRunningPerUser = 2  // of these, of one user
-	maxPendingPerUser = 16 // questions that one user has no answer to
+	maxRunning        = 4  // commands that run concurrently
+	maxRunningPerUser = 2  // of those, for one user
+	maxPendingPerUser = 16 // running and waiting requests of one user
 )
 
-// limiter share out who is answered next: one user's slow questions leave room for those of others.
+// limiter limits concurrent commands in total and per user, so that one user's slow requests do not
+// block other users.
 type limiter struct {
 	all chan struct{}
 	mu  sync.Mutex
-	own map[string]*queue // by share, of those who wait for an answer
+	own map[string]*queue // by quota key, for users with pending requests
 }
 
 type queue struct {
-	turns chan struct{}
-	open  int // questions
+	slots chan struct{}
+	open  int // running and waiting requests
 }
 
 func newLimiter() *limiter {
 	return &limiter{all: make(chan struct{}, maxRunning), own: map[string]*queue{}}
 }
 
-// enter counts a question, which is to leave when it is answered. The error says that its user
-// has too many.
-func (t *limiter) enter(user User) (*queue, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	own := t.own[user.QuotaKey]
+// enter counts a new request, or fails if the user has too many. The caller must then call either
+// wait and leave, or forget.
+func (l *limiter) enter(user User) (*queue, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	own := l.own[user.QuotaKey]
 	if own == nil {
-		own = &queue{turns: make(chan struct{}, maxRunningPerUser)}
-		t.own[user.QuotaKey] = own
+		own = &queue{slots: make(chan struct{}, maxRunningPerUser)}
+		l.own[user.QuotaKey] = own
 	}
 	if own.open == maxPendingPerUser {
 		return nil, &httpError{http.StatusTooManyRequests, fmt.Sprintf("You have %d requests in progress. Wait for one to finish.", maxPendingPerUser)}
@@ -45,23 +46,23 @@ func (t *limiter) enter(user User) (*queue, error) {
 	return own, nil
 }
 
-// wait gives the question its turn.
-func (t *limiter) wait(own *queue) {
-	own.turns <- struct{}{}
-	t.all <- struct{}{}
+// wait blocks until the request may run.
+func (l *limiter) wait(own *queue) {
+	own.slots <- struct{}{}
+	l.all <- struct{}{}
 }
 
-func (t *limiter) leave(user User, own *queue) {
-	<-t.all
-	<-own.turns
-	t.forget(user, own)
+func (l *limiter) leave(user User, own *queue) {
+	<-l.all
+	<-own.slots
+	l.forget(user, own)
 }
 
-// forget is leave of what has had no turn.
-func (t *limiter) forget(user User, own *queue) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+// forget removes a request that never called wait.
+func (l *limiter) forget(user User, own *queue) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	if own.open--; own.open == 0 {
-		delete(t.own, user.QuotaKey)
+		delete(l.own, user.QuotaKey)
 	}
 }

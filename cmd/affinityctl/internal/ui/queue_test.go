@@ -12,19 +12,19 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 )
 
-// busy is a cluster that one user asks for more than it can answer, and others for little.
-type busy struct{ Backend }
+// blockingBackend blocks the commands of the user "greedy" until they time out.
+type blockingBackend struct{ Backend }
 
-func (busy) Run(ctx context.Context, user User, _ Request) Result {
+func (blockingBackend) Run(ctx context.Context, user User, _ Request) Result {
 	if user.Token == "greedy" {
 		<-ctx.Done()
 	}
 	return Result{}
 }
 
-func TestSlowQuestionsOfOneUserHoldUpNobodyElse(t *testing.T) {
+func TestLimiter_SlowUserDoesNotBlockOthers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := newResultCache(Config{Backend: busy{}})
+		a := newResultCache(Config{Backend: blockingBackend{}})
 		gone, leave := context.WithCancel(t.Context())
 		leave()
 		var err error
@@ -33,24 +33,24 @@ func TestSlowQuestionsOfOneUserHoldUpNobodyElse(t *testing.T) {
 			synctest.Wait()
 		}
 		if statusOf(err) != http.StatusTooManyRequests {
-			t.Errorf("100 questions wait: %v", err)
+			t.Errorf("100 pending requests were accepted: %v", err)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		if _, err := a.get(ctx, User{"other", "other"}, query{Request: Request{Command: "nodes"}}, time.Time{}); err != nil {
-			t.Errorf("another user is not answered: %v", err)
+			t.Errorf("another user's request failed: %v", err)
 		}
-		time.Sleep(time.Hour) // all end
+		time.Sleep(time.Hour) // let the commands time out
 	})
 }
 
-// withdrawn takes ten seconds, and may be read once.
-type withdrawn struct {
+// revokingBackend takes ten seconds per command, and forbids all but the first.
+type revokingBackend struct {
 	Backend
 	asked int
 }
 
-func (w *withdrawn) Run(context.Context, User, Request) Result {
+func (w *revokingBackend) Run(context.Context, User, Request) Result {
 	time.Sleep(10 * time.Second)
 	w.asked++
 	if w.asked > 1 {
@@ -59,9 +59,9 @@ func (w *withdrawn) Run(context.Context, User, Request) Result {
 	return Result{Report: report("{}")}
 }
 
-func TestAWithdrawnRightIsNoticedSoon(t *testing.T) {
+func TestResultCache_NoticesRevokedPermission(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a := newResultCache(Config{Backend: &withdrawn{}})
+		a := newResultCache(Config{Backend: &revokingBackend{}})
 		for after, allowed := range []bool{true, true, false} {
 			one, err := a.get(t.Context(), User{"jane", "jane"}, query{Request: Request{Command: "nodes"}}, time.Time{})
 			if err != nil {
@@ -76,24 +76,24 @@ func TestAWithdrawnRightIsNoticedSoon(t *testing.T) {
 	})
 }
 
-func TestALookAtAViewThatRenewsItselfAsksATenthOfTheTime(t *testing.T) {
+func TestResultCache_LiveViewReusesResult(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		source := &withdrawn{}
+		source := &revokingBackend{}
 		a := newResultCache(Config{Backend: source})
-		for look, want := range []int{1, 1, 2} { // the answer is 0, 25 and 50 seconds old
+		for look, want := range []int{1, 1, 2} { // the result is 0, 25 and 50 seconds old
 			if _, err := a.get(t.Context(), User{}, query{Request: Request{Command: "nodes"}, live: true}, time.Time{}); err != nil {
 				t.Fatal(err)
 			}
 			time.Sleep(25 * time.Second)
 			if synctest.Wait(); source.asked != want {
-				t.Errorf("after look %d it was asked %d times, want %d", look, source.asked, want)
+				t.Errorf("after request %d the command ran %d times, want %d", look, source.asked, want)
 			}
 		}
 	})
 }
 
-// Each view that listens holds watches of the whole cluster.
-func TestOneUserListensToFewViews(t *testing.T) {
+// Each event stream holds cluster-wide watches.
+func TestServer_LimitsStreamsPerUser(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		handler := New(Config{Backend: &fakeBackend{says: map[string]string{"tenants": "{}"}}, LogError: func(string) {}})
 		listen := func(ctx context.Context, token string) int {
@@ -121,10 +121,10 @@ func TestOneUserListensToFewViews(t *testing.T) {
 	})
 }
 
-// Each request holds its form, and is drawn, although all wait for one answer.
-func TestOneUserHasFewRequestsAtOnce(t *testing.T) {
+// Each request holds its form and renders a page, even if all wait for the same result.
+func TestServer_LimitsRequestsPerUser(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		handler := New(Config{Backend: busy{&fakeBackend{}}, LogError: func(string) {}})
+		handler := New(Config{Backend: blockingBackend{&fakeBackend{}}, LogError: func(string) {}})
 		ask := func(ctx context.Context, token string) int {
 			return call(handler, "GET", "/tenants", "", func(r *http.Request) {
 				*r = *r.WithContext(ctx)
@@ -142,6 +142,6 @@ func TestOneUserHasFewRequestsAtOnce(t *testing.T) {
 				t.Errorf("%s: %d", token, code)
 			}
 		}
-		time.Sleep(time.Hour) // all end
+		time.Sleep(time.Hour) // let the commands time out
 	})
 }

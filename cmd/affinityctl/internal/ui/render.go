@@ -20,7 +20,7 @@ import (
 //go:embed assets
 var assets embed.FS
 
-// templates are parsed when the first is drawn: no other verb waits for it.
+// templates parses the templates on first use, so that other commands start without that cost.
 var templates = sync.OnceValue(func() *template.Template {
 	return template.Must(template.New("").Funcs(template.FuncMap{
 		"join": strings.Join, "path": path, "chip": func(kind, text string) chip { return chip{kind, text} },
@@ -29,10 +29,10 @@ var templates = sync.OnceValue(func() *template.Template {
 	}).ParseFS(assets, "assets/*.html"))
 })
 
-// chip is a short text with a colour of its own.
+// chip is a short coloured label. Kind is its CSS class.
 type chip struct{ Kind, Text string }
 
-// path makes one of parts, each of which is a name.
+// path builds a URL path, escaping each segment.
 func path(parts ...string) string {
 	text := ""
 	for _, part := range parts {
@@ -41,7 +41,7 @@ func path(parts ...string) string {
 	return text
 }
 
-// render makes HTML of a template; none of one that there is not.
+// render executes a template. It returns empty HTML if the template does not exist.
 func render(name string, data any) (template.HTML, error) {
 	if templates().Lookup(name) == nil {
 		return "", nil
@@ -59,10 +59,11 @@ func contentHash(content template.HTML) string {
 	return hex.EncodeToString(strconv.AppendUint(nil, maphash.String(seed, string(content)), 36))
 }
 
-// links make the URLs of a view, which say all that is chosen.
+// links builds the URLs of a view. All selections are kept in the query string.
 type links struct{ at *url.URL }
 
-// With is the same view with other values; an empty one is left out.
+// With returns the current URL with the given name and value pairs set. An empty value removes the
+// parameter.
 func (l links) With(pairs ...string) string {
 	query := l.at.Query()
 	for i := 0; i+1 < len(pairs); i += 2 {
@@ -74,10 +75,10 @@ func (l links) With(pairs ...string) string {
 	return strings.TrimSuffix(l.at.Path+"?"+query.Encode(), "?")
 }
 
-// Has is what the URL says of a name.
+// Has returns the value of a query parameter.
 func (l links) Has(name string) string { return l.at.Query().Get(name) }
 
-// pages are where in a long list a view is.
+// pages is the pagination state of a list.
 type pages struct {
 	links
 	Page, Last, Count int
@@ -85,10 +86,10 @@ type pages struct {
 
 const pageSize = 100
 
-// Before and After are the pages beside this one; 0 for none.
+// Before returns the previous page, or 0.
 func (p pages) Before() int { return p.Page - 1 }
 
-// After is the next page, or 0.
+// After returns the next page, or 0.
 func (p pages) After() int {
 	if p.Page == p.Last {
 		return 0
@@ -96,8 +97,8 @@ func (p pages) After() int {
 	return p.Page + 1
 }
 
-// paged gives the rows of the page that the URL names.
-func paged[T any](l *viewRequest, all []T) ([]T, pages) {
+// paginate returns the rows of the page that the URL selects.
+func paginate[T any](l *viewRequest, all []T) ([]T, pages) {
 	last := max(1, (len(all)+pageSize-1)/pageSize)
 	at, _ := strconv.Atoi(l.URL.Query().Get("page"))
 	at = min(max(at, 1), last)

@@ -17,25 +17,25 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// resultCache keeps what the verbs said last, so that a filter or the next page costs no reading.
-// No user is given what another one asked.
+// resultCache caches the results of commands, so that changing a filter or page does not read the
+// cluster again. The key includes the user's token, so users never share results.
 type resultCache struct {
 	backend Backend
 	static  bool
 	limiter *limiter
 
 	mu       sync.Mutex
-	inFlight map[digest]*cachedResult // on their way
+	inFlight map[digest]*cachedResult // commands that have not finished
 	small    *lruCache[*cachedResult]
 	large    *lruCache[*cachedResult]
 }
 
 const (
-	maxResults      = 32               // answers, beside the large ones of forms
-	maxLargeResults = 2                // of these, for one user: what is shown, and the view before, which listens until it is gone
-	runTimeout      = 5 * time.Minute  // for one
-	freshnessFactor = 10               // an answer counts for so many times as long as it took
-	maxResultAge    = 30 * time.Second // and no longer where many ask: a right may have been withdrawn
+	maxResults      = 32               // cached results, not counting large ones
+	maxLargeResults = 2                // for a single user: the current view, and the previous one until its stream closes
+	runTimeout      = 5 * time.Minute  // for one command
+	freshnessFactor = 10               // a result stays fresh for this multiple of its run time
+	maxResultAge    = 30 * time.Second // bounds how long revoked permissions go unnoticed behind a proxy
 )
 
 func newResultCache(config Config) *resultCache {
@@ -47,60 +47,61 @@ func newResultCache(config Config) *resultCache {
 		inFlight: map[digest]*cachedResult{}, small: newLRUCache[*cachedResult](maxResults), large: newLRUCache[*cachedResult](large)}
 }
 
-// get gives the answer to a question that was asked after a moment; with the zero time to one
-// that was asked lately. So one of many users has a large cluster read a tenth of the time at most.
-// A view does not wait for a slow answer while it has one of the last half minute.
-func (a *resultCache) get(ctx context.Context, user User, q query, since time.Time) (*cachedResult, error) {
+// get returns the result of a query that started after since. If since is zero, any fresh result
+// will do, so that one user keeps a large cluster busy for at most a tenth of the time. While a slow
+// query is being repeated, a live view gets the previous result if it is newer than maxResultAge.
+func (c *resultCache) get(ctx context.Context, user User, q query, since time.Time) (*cachedResult, error) {
 	text, err := json.Marshal([]any{user.Token, q.Request})
 	if err != nil {
 		return nil, err
 	}
 	key := sha256.Sum256(text)
-	a.mu.Lock()
-	one := a.find(key)
-	if one == nil || !a.static && one.stale(user, since, q.live) {
-		own, err := a.limiter.enter(user)
+	c.mu.Lock()
+	result := c.find(key)
+	if result == nil || !c.static && result.isStale(user, since, q.live) {
+		own, err := c.limiter.enter(user)
 		if err != nil {
-			a.mu.Unlock()
+			c.mu.Unlock()
 			return nil, err
 		}
-		one = &cachedResult{began: time.Now(), done: make(chan struct{}), previous: one.last()}
-		a.inFlight[key] = one
-		go a.run(key, one, own, user, q)
+		result = &cachedResult{began: time.Now(), done: make(chan struct{}), previous: result.lastFinished()}
+		c.inFlight[key] = result
+		go c.run(key, result, own, user, q)
 	}
-	if last := one.last(); q.live && since.IsZero() && last != nil && last.slow() && time.Since(last.began) < maxResultAge {
-		one = last
+	if last := result.lastFinished(); q.live && since.IsZero() && last != nil && last.isSlow() && time.Since(last.began) < maxResultAge {
+		result = last
 	}
-	a.mu.Unlock()
+	c.mu.Unlock()
 	select {
-	case <-one.done:
-		return one, nil
+	case <-result.done:
+		return result, nil
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 }
 
-// run goes on when the one who asked has left: the next one gets the answer.
-func (a *resultCache) run(key digest, one *cachedResult, own *queue, user User, q query) {
-	a.limiter.wait(own)
+// run executes a query and stores its result. It continues after the requester disconnects, so that
+// the next request can use the result.
+func (c *resultCache) run(key digest, result *cachedResult, own *queue, user User, q query) {
+	c.limiter.wait(own)
 	ctx, stop := context.WithTimeout(context.Background(), runTimeout)
 	defer stop()
 	defer func() {
-		if fault := recover(); fault != nil {
-			one.Result = Result{Error: fmt.Sprintf("internal error in affinityctl %s: %v", q.Command, fault), Code: exit.CodeUnavailable}
+		if panicValue := recover(); panicValue != nil {
+			result.Result = Result{Error: fmt.Sprintf("internal error in affinityctl %s: %v", q.Command, panicValue), Code: exit.CodeUnavailable}
 		}
-		one.ended = time.Now()
-		a.mu.Lock()
-		one.previous = nil
-		close(one.done)
-		a.store(key, one, user, q)
-		a.mu.Unlock()
-		a.limiter.leave(user, own)
+		result.ended = time.Now()
+		c.mu.Lock()
+		result.previous = nil
+		close(result.done)
+		c.store(key, result, user, q)
+		c.mu.Unlock()
+		c.limiter.leave(user, own)
 	}()
-	one.Result = a.backend.Run(ctx, user, q.Request)
+	result.Result = c.backend.Run(ctx, user, q.Request)
 }
 
-// httpError is why there is no answer, for people.
+// httpError is an error with an HTTP status and a message for the user.
 type httpError struct {
 	status int
 	why    string
@@ -108,7 +109,7 @@ type httpError struct {
 
 func (f *httpError) Error() string { return f.why }
 
-// statusOf is what a browser is told of an error.
+// statusOf returns the HTTP status for an error.
 func statusOf(err error) int {
 	var f *httpError
 	if errors.As(err, &f) {
@@ -119,7 +120,7 @@ func statusOf(err error) int {
 
 type digest = [sha256.Size]byte
 
-// lruCache has what is known of the last questions, or tokens, by their sums.
+// lruCache is an LRU cache keyed by the hash of a query or token.
 type lruCache[V any] = lru.Cache[digest, V]
 
 func newLRUCache[V any](size int) *lruCache[V] {
@@ -130,112 +131,115 @@ func newLRUCache[V any](size int) *lruCache[V] {
 	return m
 }
 
-// find is the question as it was asked last; nil for none. The lock is held.
-func (a *resultCache) find(key digest) *cachedResult {
-	large, _ := a.large.Get(key)
-	other, _ := a.small.Get(key)
-	return cmp.Or(a.inFlight[key], large, other)
+// find returns the latest running or finished result for a key, or nil. The caller must hold mu.
+func (c *resultCache) find(key digest) *cachedResult {
+	large, _ := c.large.Get(key)
+	other, _ := c.small.Get(key)
+	return cmp.Or(c.inFlight[key], large, other)
 }
 
-// store remembers an answer, unless the question was asked again meanwhile. One for a token is
-// forgotten when it counts no more: there are any number of tokens. The lock is held.
-func (a *resultCache) store(key digest, one *cachedResult, user User, q query) {
-	if a.inFlight[key] != one {
+// store caches a result, unless a newer run of the query has started. A result for a bearer token is
+// removed after maxResultAge, because the number of tokens is unbounded. The caller must hold mu.
+func (c *resultCache) store(key digest, result *cachedResult, user User, q query) {
+	if c.inFlight[key] != result {
 		return
 	}
-	delete(a.inFlight, key)
-	a.remove(key)
-	if q.large && one.Report != nil {
-		a.large.Add(key, one)
+	delete(c.inFlight, key)
+	c.remove(key)
+	if q.large && result.Report != nil {
+		c.large.Add(key, result)
 	} else {
-		a.small.Add(key, one)
+		c.small.Add(key, result)
 	}
-	if ended := one.ended; user.Token != "" { // the timer is not to hold the answer
-		time.AfterFunc(maxResultAge, func() { a.expire(key, ended) })
-	}
-}
-
-func (a *resultCache) expire(key digest, ended time.Time) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	large, _ := a.large.Peek(key)
-	other, _ := a.small.Peek(key)
-	if one := cmp.Or(large, other); one != nil && one.ended.Equal(ended) {
-		a.remove(key)
+	if ended := result.ended; user.Token != "" { // the timer must not keep the result alive
+		time.AfterFunc(maxResultAge, func() { c.expire(key, ended) })
 	}
 }
 
-func (a *resultCache) remove(key digest) {
-	a.large.Remove(key)
-	a.small.Remove(key)
+func (c *resultCache) expire(key digest, ended time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	large, _ := c.large.Peek(key)
+	other, _ := c.small.Peek(key)
+	if result := cmp.Or(large, other); result != nil && result.ended.Equal(ended) {
+		c.remove(key)
+	}
 }
 
-// cachedResult is a question that is, or was, on its way.
+func (c *resultCache) remove(key digest) {
+	c.large.Remove(key)
+	c.small.Remove(key)
+}
+
+// cachedResult is one run of a query. Its Result is valid once done is closed.
 type cachedResult struct {
 	began, ended time.Time
 	done         chan struct{}
-	previous     *cachedResult // the answer before, until this one is there
+	previous     *cachedResult // the previous result, until this run finishes
 	Result
 }
 
-// filteredReport is the part of the report that the question is about.
-func (o *cachedResult) filteredReport(q query) (output.Report, error) {
-	if o.Report == nil {
+// filteredReport applies the query's filter to the report, or returns the command's failure as an
+// httpError.
+func (r *cachedResult) filteredReport(q query) (output.Report, error) {
+	if r.Report == nil {
 		status := http.StatusBadRequest
-		switch o.Code {
+		switch r.Code {
 		case exit.CodeNegative:
 			status = http.StatusNotFound
 		case exit.CodeUnavailable:
 			status = http.StatusBadGateway
 		}
-		return nil, &httpError{status, o.Error}
+		return nil, &httpError{status, r.Error}
 	}
 	if q.filter == nil {
-		return o.Report, nil
+		return r.Report, nil
 	}
-	report, err := q.filter(o.Report)
+	report, err := q.filter(r.Report)
 	if err != nil {
 		return nil, &httpError{http.StatusBadRequest, err.Error()}
 	}
 	return report, nil
 }
 
-// last is the newest answer that there is to the question; nil for none.
-func (o *cachedResult) last() *cachedResult {
-	if o == nil {
+// lastFinished returns this result if it has finished, or else the previous one, which may be nil.
+func (r *cachedResult) lastFinished() *cachedResult {
+	if r == nil {
 		return nil
 	}
 	select {
-	case <-o.done:
-		return o
+	case <-r.done:
+		return r
 	default:
-		return o.previous
+		return r.previous
 	}
 }
 
-// slow says that an answer is worth showing while the next is on its way.
-func (o *cachedResult) slow() bool { return o.Report != nil && o.took() > 100*time.Millisecond }
+// isSlow reports whether the query is slow enough to show this result while the next run is in
+// progress.
+func (r *cachedResult) isSlow() bool { return r.Report != nil && r.took() > 100*time.Millisecond }
 
-// stale says that the question is to be asked again. A view that renews itself does so when something
-// has changed, so a look at it need not take the processor from the browser that draws it.
-func (o *cachedResult) stale(user User, since time.Time, drawn bool) bool {
+// isStale reports whether the query must run again. Results for a live view stay fresh longer,
+// because its event stream refreshes it after a change, and running the query again would compete
+// for CPU with the browser.
+func (r *cachedResult) isStale(user User, since time.Time, live bool) bool {
 	if !since.IsZero() {
-		return o.began.Before(since)
+		return r.began.Before(since)
 	}
 	select {
-	case <-o.done:
-		counts := cooldown(user, o.took())
-		if user.Token != "" || drawn {
-			counts = min(freshnessFactor*o.took(), maxResultAge)
+	case <-r.done:
+		freshFor := cooldown(user, r.took())
+		if user.Token != "" || live {
+			freshFor = min(freshnessFactor*r.took(), maxResultAge)
 		}
-		return time.Since(o.ended) > counts
+		return time.Since(r.ended) > freshFor
 	default:
 		return false
 	}
 }
 
-// cooldown is for how long a question is not asked again that took so long. What the one user of a page
-// asks of is held, so no cluster is to be spared.
+// cooldown returns how long to wait before repeating a query that ran for took. It is shorter for a
+// single user, whose queries read the cache and put no load on the cluster.
 func cooldown(user User, took time.Duration) time.Duration {
 	if user.Token == "" {
 		return max(took, min(freshnessFactor*took, time.Second/2))
@@ -243,4 +247,4 @@ func cooldown(user User, took time.Duration) time.Duration {
 	return freshnessFactor * took
 }
 
-func (o *cachedResult) took() time.Duration { return o.ended.Sub(o.began) }
+func (r *cachedResult) took() time.Duration { return r.ended.Sub(r.began) }

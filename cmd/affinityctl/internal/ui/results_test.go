@@ -9,29 +9,29 @@ import (
 	"time"
 )
 
-// timed takes as many seconds as the first of the options says.
-type timed struct{ fakeBackend }
+// slowBackend sleeps for the number of seconds in the request's first option.
+type slowBackend struct{ fakeBackend }
 
-func (s *timed) Run(ctx context.Context, user User, request Request) Result {
+func (s *slowBackend) Run(ctx context.Context, user User, request Request) Result {
 	seconds, _ := strconv.Atoi(request.Options.([]string)[0])
 	defer time.Sleep(time.Duration(seconds) * time.Second)
 	return s.fakeBackend.Run(ctx, user, request)
 }
 
-func largeAnswers(t *testing.T, config Config) (*resultCache, *timed, func(user string, verb ...string)) {
-	source := &timed{fakeBackend{says: map[string]string{"drain": "{}"}}}
+func newLargeResultCache(t *testing.T, config Config) (*resultCache, *slowBackend, func(user string, command ...string)) {
+	source := &slowBackend{fakeBackend{says: map[string]string{"drain": "{}"}}}
 	config.Backend = source
 	a := newResultCache(config)
-	return a, source, func(user string, verb ...string) {
-		if _, err := a.get(t.Context(), User{user, user}, query{Request: Request{Command: verb[0], Options: verb[1:]}, large: true}, time.Time{}); err != nil {
+	return a, source, func(user string, command ...string) {
+		if _, err := a.get(t.Context(), User{user, user}, query{Request: Request{Command: command[0], Options: command[1:]}, large: true}, time.Time{}); err != nil {
 			t.Error(err)
 		}
 	}
 }
 
-func TestNoAnswerPushesOutAQuestionOnItsWay(t *testing.T) {
+func TestResultCache_KeepsRunningQuery(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		_, source, ask := largeAnswers(t, Config{Token: token, Static: true})
+		_, source, ask := newLargeResultCache(t, Config{Token: token, Static: true})
 		go ask("", "drain", "60")
 		synctest.Wait()
 		for n := range 5 {
@@ -44,22 +44,22 @@ func TestNoAnswerPushesOutAQuestionOnItsWay(t *testing.T) {
 	})
 }
 
-func TestNoSlipOfThePenPushesOutALargeAnswer(t *testing.T) {
-	_, source, ask := largeAnswers(t, Config{Token: token, Static: true})
-	for _, verb := range []string{"drain", "a", "b", "c", "drain"} {
-		ask("", verb, "0")
+func TestResultCache_ErrorsDoNotEvictLargeResult(t *testing.T) {
+	_, source, ask := newLargeResultCache(t, Config{Token: token, Static: true})
+	for _, command := range []string{"drain", "a", "b", "c", "drain"} {
+		ask("", command, "0")
 	}
 	if len(source.asked) != 4 {
 		t.Errorf("asked %q", source.asked)
 	}
 }
 
-func TestAnAnswerForATokenIsHeldNoLongerThanItCounts(t *testing.T) {
+func TestResultCache_ExpiresTokenResults(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		a, _, ask := largeAnswers(t, Config{})
+		a, _, ask := newLargeResultCache(t, Config{})
 		holds := func(when string, want int) {
 			if synctest.Wait(); a.large.Len()+a.small.Len() != want {
-				t.Errorf("%s: %d answers are held, want %d", when, a.large.Len()+a.small.Len(), want)
+				t.Errorf("%s: %d results are cached, want %d", when, a.large.Len()+a.small.Len(), want)
 			}
 		}
 		for n := range 2 * maxRunning {

@@ -16,8 +16,8 @@ func queryTenants(*http.Request) (query, error) {
 	return query{Request: newRequest("tenants", tenants.Run, tenants.Options{})}, nil
 }
 
-func fillTenants(l *viewRequest, q query) (any, error) {
-	found, err := read[tenants.Report](l, q)
+func fillTenants(req *viewRequest, q query) (any, error) {
+	found, err := read[tenants.Report](req, q)
 	top := maxTenantDepth
 	for _, t := range found.Tenants {
 		top = min(top, t.Depth)
@@ -27,8 +27,8 @@ func fillTenants(l *viewRequest, q query) (any, error) {
 		found.Tenants[i].Depth = min(found.Tenants[i].Depth-top, maxTenantDepth)
 	}
 	v := &tenantsView{Report: found}
-	v.Tenants, v.pages = paged(l, found.Tenants)
+	v.Tenants, v.pages = paginate(req, found.Tenants)
 	return v, err
 }
 
-const maxTenantDepth = 6 // for which the style sheet has room
+const maxTenantDepth = 6 // the deepest indentation in page.css

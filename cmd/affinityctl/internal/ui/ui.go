@@ -13,56 +13,57 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// Backend asks the verbs, and says when to ask again. It is used by many goroutines.
+// Backend runs commands for the UI and watches for changes. It must be safe for concurrent use.
 type Backend interface {
-	// QuotaKey says whose turns the questions of a token take; empty where the token is nobody's.
+	// QuotaKey returns the key that a token's requests are counted under, or "" if the token is
+	// invalid.
 	QuotaKey(ctx context.Context, token string) (string, error)
-	// Run runs a verb with the rights of a user.
+	// Run runs a command with the permissions of user.
 	Run(ctx context.Context, user User, request Request) Result
-	// Watch calls changed whenever an object of the resources is another one, and with an
-	// error when that cannot be told just now, until ctx ends; and once when it begins. An answer
-	// that was asked for after last has all changes so far.
+	// Watch calls changed once at the start and then whenever an object of the resources changes,
+	// until ctx is done. lost is not nil while a watch is failing. A request that starts after last
+	// sees all changes so far.
 	Watch(ctx context.Context, user User, resources []string, changed func(last time.Time, lost error))
 }
 
-// User is who asks.
+// User identifies the sender of a request.
 type User struct {
-	Token    string // for the API server; empty for the user of the kubeconfig
-	QuotaKey string // one and the same of all tokens that somebody can have
+	Token    string // bearer token for the API server; empty to use the kubeconfig
+	QuotaKey string // the same for all tokens that one user or tenant can obtain
 }
 
-// Result is what a verb said.
+// Result is the outcome of a command.
 type Result struct {
-	Report output.Report // nil where there is none
-	Error  string        // why there is none; beside one, what the verb warned of
-	Code   int           // with which the verb would end
+	Report output.Report // nil if the command failed
+	Error  string        // the error, or the command's warnings if there is a report
+	Code   int           // the command's exit status
 }
 
-// Config of a page.
+// Config configures the web UI.
 type Config struct {
 	Backend Backend
-	// Subject says what is shown: a context of the kubeconfig, or files.
+	// Subject names the data source in the page header: a kubeconfig context, or files.
 	Subject string
-	// Static says that it does not change: answers are kept, and there is nothing to watch.
+	// Static means that the data never changes, so results do not expire and nothing is watched.
 	Static bool
-	// Token is what a browser has to know once. Empty: each request brings the user's own for
-	// the API server, as a proxy passes it on.
+	// Token is the access token that a browser must present. If it is empty, the UI is behind a
+	// proxy and each request must carry its user's bearer token.
 	Token string
-	// Hosts are the names, with their port, by which the page may be called; empty: any.
+	// Hosts are the accepted Host headers, including the port. If it is empty, any host is accepted.
 	Hosts []string
-	// LogError tells whoever runs the page of a fault.
+	// LogError reports an internal error to the person who runs the UI.
 	LogError func(string)
 }
 
-// server is the handler of all views.
+// server serves the views.
 type server struct {
 	Config
-	results   *resultCache
-	listening *limiter // views that are renewed, each with watches of its own
-	asking    *limiter // other requests, each with its form and its drawing
+	results  *resultCache
+	streams  *limiter // counts event streams, each of which has its own watches
+	requests *limiter // counts other requests, each of which holds a form and a rendered page
 }
 
-// New makes the handler.
+// New returns the handler of the web UI.
 func New(config Config) http.Handler {
 	p := &server{config, newResultCache(config), newLimiter(), newLimiter()}
 	mux := http.NewServeMux()
@@ -81,12 +82,12 @@ func New(config Config) http.Handler {
 	return &guard{Config: config, page: p, next: mux, quotaKeys: newLRUCache[string](maxCachedTokens)}
 }
 
-// Prefetch asks the question of the first view, so that it is answered when somebody looks. It waits
-// for a moment at most.
+// Prefetch starts the query of the start page, so that its result is cached when the browser opens.
+// It waits for at most two seconds.
 func Prefetch(ctx context.Context, handler http.Handler) {
 	ctx, stop := context.WithTimeout(ctx, 2*time.Second)
 	defer stop()
 	if g, ok := handler.(*guard); ok && g.Token != "" {
-		_, _ = g.page.results.get(ctx, User{}, nodesQuery(), time.Time{}) // who looks is told of an error
+		_, _ = g.page.results.get(ctx, User{}, nodesQuery(), time.Time{}) // the page reports any error when it is opened
 	}
 }

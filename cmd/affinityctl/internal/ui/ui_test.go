@@ -34,7 +34,7 @@ type report string
 
 func (r report) Text(int) string { return string(r) }
 
-// fakeBackend answers by the first word of the question, and counts.
+// fakeBackend returns a fixed JSON report for each command name, and records the requests.
 type fakeBackend struct {
 	mu    sync.Mutex
 	says  map[string]string
@@ -89,7 +89,7 @@ func decodeReport(options any, text string) output.Report {
 	return into
 }
 
-// QuotaKey takes what stands before a dot for who has the token.
+// QuotaKey returns the part of the token before the first dot.
 func (v *fakeBackend) QuotaKey(_ context.Context, token string) (string, error) {
 	who, _, _ := strings.Cut(token, ".")
 	return who, nil
@@ -102,12 +102,12 @@ const (
 	token = "the-token"
 )
 
-func open(t *testing.T, source *fakeBackend) http.Handler {
+func newTestHandler(t *testing.T, source *fakeBackend) http.Handler {
 	t.Helper()
 	return New(Config{Backend: source, Subject: "a dump", Static: true, Token: token, Hosts: []string{host}, LogError: func(text string) { t.Log(text) }})
 }
 
-// call asks as a browser that has been let in, unless change takes that away.
+// call sends a request as an authenticated browser. change, if set, modifies the request first.
 func call(handler http.Handler, method, target, body string, change func(*http.Request)) *httptest.ResponseRecorder {
 	r := httptest.NewRequest(method, target, strings.NewReader(body))
 	r.Host = host
@@ -127,7 +127,7 @@ func call(handler http.Handler, method, target, body string, change func(*http.R
 const twoNodes = `{"nodes":[{"name":"a","ready":"True","schedulable":true,"taints":[],"addresses":["10.0.0.1"],"classes":["dc1"],"labels":{"topology.kubernetes.io/zone":"z"},
 "usage":{"allocatable":{"cpu":"4","memory":"8Gi","pods":"10"},"requested":{"cpu":"1","memory":"2Gi","pods":"3"}}}]}`
 
-func TestWhoMayNotLookIsToldSoAndSeesNothing(t *testing.T) {
+func TestGuard_RejectsUnauthorizedRequests(t *testing.T) {
 	without := func(r *http.Request) { r.Header.Del("Cookie") }
 	for _, tt := range []struct {
 		name, method, target string
@@ -151,7 +151,7 @@ func TestWhoMayNotLookIsToldSoAndSeesNothing(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			source := &fakeBackend{says: map[string]string{"nodes": twoNodes}}
-			w := call(open(t, source), tt.method, tt.target, "", tt.change)
+			w := call(newTestHandler(t, source), tt.method, tt.target, "", tt.change)
 			if tt.status != 0 && w.Code != tt.status || w.Code == http.StatusOK || !strings.Contains(w.Body.String(), tt.says) {
 				t.Errorf("%d: %s", w.Code, w.Body)
 			}
@@ -162,18 +162,18 @@ func TestWhoMayNotLookIsToldSoAndSeesNothing(t *testing.T) {
 	}
 }
 
-func TestTheTokenIsChangedForACookieAndLeavesTheURL(t *testing.T) {
-	w := call(open(t, &fakeBackend{}), "GET", "/nodes?class=dc1&token="+token, "", func(r *http.Request) { r.Header.Del("Cookie") })
+func TestGuard_ExchangesTokenForCookie(t *testing.T) {
+	w := call(newTestHandler(t, &fakeBackend{}), "GET", "/nodes?class=dc1&token="+token, "", func(r *http.Request) { r.Header.Del("Cookie") })
 	cookie := w.Header().Get("Set-Cookie")
 	if w.Code != 303 || w.Header().Get("Location") != "/nodes?class=dc1" || !strings.Contains(cookie, "HttpOnly") || !strings.Contains(cookie, "SameSite=Lax") {
 		t.Errorf("%d %v", w.Code, w.Header())
 	}
-	if w := call(open(t, &fakeBackend{}), "GET", "//evil.example/?token="+token, "", nil); strings.HasPrefix(w.Header().Get("Location"), "//") {
+	if w := call(newTestHandler(t, &fakeBackend{}), "GET", "//evil.example/?token="+token, "", nil); strings.HasPrefix(w.Header().Get("Location"), "//") {
 		t.Errorf("sent elsewhere: %v", w.Header())
 	}
 }
 
-func TestNamesAreTextWhateverTheyAre(t *testing.T) {
+func TestViews_EscapeNames(t *testing.T) {
 	nasty := "<script>alert(1)</script>\u202egnp.exe\u0007\"'&"
 	encoded, err := json.Marshal(nasty)
 	if err != nil {
@@ -186,7 +186,7 @@ func TestNamesAreTextWhateverTheyAre(t *testing.T) {
 		"releases": fmt.Sprintf(`{"releases":[{"namespace":%[1]s,"name":%[1]s,"class":%[1]s,"verdict":"Denied","parts":[{"object":{"kind":%[1]s,"name":%[1]s},"node":%[1]s,"message":%[1]s,"verdict":"Denied","lineage":{"branches":[{"hops":[{"kind":%[1]s,"name":%[1]s}]}]}}]}]}`, text),
 		"tenants":  fmt.Sprintf(`{"tenants":[{"namespace":%[1]s,"restricted":true,"allowed":[%[1]s],"fence":%[1]s}]}`, text),
 	}}
-	handler := open(t, source)
+	handler := newTestHandler(t, source)
 	for _, target := range []string{"/nodes", "/denials", "/applications", "/applications/shop/" + url.PathEscape(nasty), "/tenants", "/nodes?selector=" + url.QueryEscape(nasty), "/preview?object=" + url.QueryEscape(nasty)} {
 		w := call(handler, "GET", target, "", nil)
 		body := w.Body.String()
@@ -194,36 +194,36 @@ func TestNamesAreTextWhateverTheyAre(t *testing.T) {
 			t.Errorf("%s: raw in %s", target, body)
 		}
 		if !strings.Contains(target, "?") && (w.Code != http.StatusOK || strings.Contains(body, "Could not read")) {
-			t.Errorf("%s is not drawn whole: %d\n%s", target, w.Code, body)
+			t.Errorf("%s is not fully rendered: %d\n%s", target, w.Code, body)
 		}
 		if w.Code == 200 && !strings.Contains(body, "[U+202E]") {
-			t.Errorf("%s: what turns the text is not shown:\n%s", target, body)
+			t.Errorf("%s: the right-to-left override is not shown:\n%s", target, body)
 		}
 	}
 }
 
-func TestWhatCannotBeReadIsASentence(t *testing.T) {
+func TestViews_ShowBackendErrors(t *testing.T) {
 	for says, want := range map[string]string{"": "the cluster is away", "panic": "internal error in affinityctl nodes"} {
 		source := &fakeBackend{says: map[string]string{}}
 		if says != "" {
 			source.says["nodes"] = says
 		}
-		w := call(open(t, source), "GET", "/nodes", "", nil)
+		w := call(newTestHandler(t, source), "GET", "/nodes", "", nil)
 		if w.Code != http.StatusBadGateway || !strings.Contains(w.Body.String(), want) || strings.Contains(w.Body.String(), "goroutine") {
 			t.Errorf("%d: %s", w.Code, w.Body)
 		}
 	}
 }
 
-func TestAFormThatIsTooLongIsRefused(t *testing.T) {
+func TestServer_RejectsLargeForm(t *testing.T) {
 	source := &fakeBackend{}
-	w := call(open(t, source), "POST", "/preview", "manifest="+strings.Repeat("a", 10<<20), nil)
+	w := call(newTestHandler(t, source), "POST", "/preview", "manifest="+strings.Repeat("a", 10<<20), nil)
 	if w.Code != http.StatusRequestEntityTooLarge || len(source.asked) > 0 {
 		t.Errorf("%d, asked %q", w.Code, source.asked)
 	}
 }
 
-func TestBehindAProxyEachAsksWithHisOwnToken(t *testing.T) {
+func TestProxy_UsesTokenOfEachUser(t *testing.T) {
 	source := &fakeBackend{says: map[string]string{"nodes": twoNodes}}
 	as := func(token string) func(*http.Request) {
 		return func(r *http.Request) {
@@ -232,7 +232,7 @@ func TestBehindAProxyEachAsksWithHisOwnToken(t *testing.T) {
 			}
 		}
 	}
-	synctest.Test(t, func(t *testing.T) { // by the real clock an answer of a microsecond may be old within one look
+	synctest.Test(t, func(t *testing.T) { // with a real clock, such a fast result could expire within one request
 		handler := New(Config{Backend: source, Subject: "a cluster", LogError: func(string) {}})
 		for token, status := range map[string]int{"": 401, "jane": 200, "joe": 200} {
 			if w := call(handler, "GET", "/nodes", "", as(token)); w.Code != status {
@@ -241,13 +241,13 @@ func TestBehindAProxyEachAsksWithHisOwnToken(t *testing.T) {
 		}
 	})
 	if len(source.users) != 2 || source.users[0] == source.users[1] {
-		t.Errorf("one was given the answer of the other: %v", source.users)
+		t.Errorf("the users shared a result: %v", source.users)
 	}
 }
 
-func TestAFilterCostsNoQuestion(t *testing.T) {
+func TestViews_FiltersUseCachedResult(t *testing.T) {
 	source := &fakeBackend{says: map[string]string{"nodes": twoNodes}}
-	handler := open(t, source)
+	handler := newTestHandler(t, source)
 	for _, target := range []string{"/nodes", "/nodes?class=dc1", "/nodes?sort=cpu&page=7", "/nodes?namespace=any"} {
 		if w := call(handler, "GET", target, "", nil); w.Code != 200 {
 			t.Errorf("%s: %d", target, w.Code)
@@ -258,10 +258,10 @@ func TestAFilterCostsNoQuestion(t *testing.T) {
 	}
 }
 
-func TestFewLargeAnswersAreKeptAndPushOutNoOther(t *testing.T) {
+func TestResultCache_LargeResultsHaveOwnLimit(t *testing.T) {
 	for _, form := range []string{"/preview?manifest=", "/preview?object=pod/p", "/drain?node=n", "/drain?node=a,n", "/drain?class=c", "/impact?manifest="} {
 		source := &fakeBackend{says: map[string]string{"nodes": twoNodes, "preview": "{}", "drain": "{}", "maintain": "{}", "impact": "{}"}}
-		handler := open(t, source)
+		handler := newTestHandler(t, source)
 		asks := func(target string) bool {
 			before := len(source.asked)
 			call(handler, "GET", target, "", nil)
@@ -272,21 +272,21 @@ func TestFewLargeAnswersAreKeptAndPushOutNoOther(t *testing.T) {
 			asks(fmt.Sprint(form, i))
 		}
 		if asks("/nodes") || asks(fmt.Sprint(form, 2*maxResults-2, "&page=2")) {
-			t.Errorf("%s: %q is asked again", form, source.asked[len(source.asked)-1])
+			t.Errorf("%s: %q was run again", form, source.asked[len(source.asked)-1])
 		}
 		if !asks(fmt.Sprint(form, 2*maxResults-3)) {
-			t.Errorf("%s: more than two answers are kept", form)
+			t.Errorf("%s: more than two results are cached", form)
 		}
 	}
 }
 
-func TestAViewTellsWhatAnyOfItsAnswersLacks(t *testing.T) {
+func TestViews_ShowNotesOfAllQueries(t *testing.T) {
 	source := &fakeBackend{says: map[string]string{"nodes": twoNodes,
 		"releases": `{"releases":[],"notes":["Pods were not read"]}`,
 		"classes":  `{"name":"dc1","notes":["Tenants were not read"]}`,
 		"denials":  `{"denials":[],"notes":["Events were not read"]}`,
 	}}
-	handler := open(t, source)
+	handler := newTestHandler(t, source)
 	for target, kinds := range map[string][]string{
 		"/nodes/a": {"Pods"}, "/classes/dc1": {"Pods", "Tenants"}, "/denials": {"Events"}, "/applications/shop/web": {"Pods", "Events"},
 	} {
@@ -299,10 +299,10 @@ func TestAViewTellsWhatAnyOfItsAnswersLacks(t *testing.T) {
 	}
 }
 
-func TestWhatBreaksItsClassIsNotShownAsKept(t *testing.T) {
+func TestViews_AllowedViolationIsNotGreen(t *testing.T) {
 	for reason, kept := range map[string]bool{`"ContractKept"`: true, `"ContractBroken","message":"it is only recorded"`: false, `"Exempt"`: false} {
 		stand := `"verdict":"Allowed","reason":` + reason
-		handler := open(t, &fakeBackend{says: map[string]string{"denials": "{}",
+		handler := newTestHandler(t, &fakeBackend{says: map[string]string{"denials": "{}",
 			"releases": fmt.Sprintf(`{"releases":[{"name":"web","verdict":"Allowed","spared":%d,"parts":[{%s}]}]}`, map[bool]int{false: 1}[kept], stand),
 			"impact":   `{"changes":[{"before":{"verdict":"Denied"},"after":{` + stand + `}}]}`,
 		}})
@@ -314,9 +314,9 @@ func TestWhatBreaksItsClassIsNotShownAsKept(t *testing.T) {
 	}
 }
 
-// A browser ends the lines of a form as DOS did.
-func TestAFormIsGivenBackAsItWasWritten(t *testing.T) {
-	handler := open(t, &fakeBackend{says: map[string]string{"preview": "{}", "impact": "{}"}})
+// Browsers submit forms with CRLF line endings.
+func TestViews_RedisplaySubmittedManifest(t *testing.T) {
+	handler := newTestHandler(t, &fakeBackend{says: map[string]string{"preview": "{}", "impact": "{}"}})
 	for _, target := range []string{"/preview", "/impact"} {
 		if body := call(handler, "GET", target+"?manifest=a%0D%0Ab", "", nil).Body.String(); !strings.Contains(body, ">a\nb</textarea>") {
 			t.Errorf("%s: %s", target, body[strings.Index(body, "<textarea"):][:120])

@@ -13,54 +13,56 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// viewRequest is one look at a view: it asks, and remembers as of when the answers are.
+// viewRequest is one HTTP request for a view. It runs the view's queries and tracks the age of their
+// results.
 type viewRequest struct {
 	*server
 	*http.Request
 	view     *view
 	user     User
-	since    time.Time     // of the change that it is to show; zero: none
-	began    time.Time     // of the last renewal; zero: none
-	at       time.Time     // when the oldest of the answers was asked for
-	took     time.Duration // the slowest of them
-	warnings []string      // what their verbs warned of
+	since    time.Time     // results must be newer than this; zero to accept recent ones
+	began    time.Time     // start of the last refresh; zero before the first
+	at       time.Time     // start of the oldest query used
+	took     time.Duration // duration of the slowest query
+	warnings []string      // from the commands
 }
 
-func (p *server) newViewRequest(r *http.Request, v *view) *viewRequest {
+func (s *server) newViewRequest(r *http.Request, v *view) *viewRequest {
 	user, _ := r.Context().Value(userKey{}).(User)
-	return &viewRequest{server: p, Request: r, view: v, user: user, at: time.Now()}
+	return &viewRequest{server: s, Request: r, view: v, user: user, at: time.Now()}
 }
 
-// manifest is that of a form, as it is given back: a carriage return would be shown by its number.
-func (l *viewRequest) manifest() string {
-	return strings.ReplaceAll(l.FormValue("manifest"), "\r\n", "\n")
+// manifest returns the form's manifest field with Unix line endings. A carriage return would be
+// displayed as [U+000D].
+func (req *viewRequest) manifest() string {
+	return strings.ReplaceAll(req.FormValue("manifest"), "\r\n", "\n")
 }
 
-// errNothing says that a form is still empty.
-var errNothing = errors.New("the request is empty: fill in the form")
+// errEmptyForm is returned for a JSON request with an empty form.
+var errEmptyForm = errors.New("the request is empty: fill in the form")
 
-func (l *viewRequest) report(q query) (output.Report, error) {
+func (req *viewRequest) report(q query) (output.Report, error) {
 	if q.empty() {
-		return nil, &httpError{http.StatusBadRequest, errNothing.Error()}
+		return nil, &httpError{http.StatusBadRequest, errEmptyForm.Error()}
 	}
-	one, err := l.results.get(l.Context(), l.user, q, l.since)
+	result, err := req.results.get(req.Context(), req.user, q, req.since)
 	if err != nil {
 		return nil, err
 	}
-	if one.began.Before(l.at) {
-		l.at = one.began
+	if result.began.Before(req.at) {
+		req.at = result.began
 	}
-	l.took = max(l.took, one.took())
-	l.warnings = slices.AppendSeq(l.warnings, strings.Lines(one.Error))
-	return one.filteredReport(q)
+	req.took = max(req.took, result.took())
+	req.warnings = slices.AppendSeq(req.warnings, strings.Lines(result.Error))
+	return result.filteredReport(q)
 }
 
 // read runs a query and returns a shallow copy of its report. The slices and maps of the copy belong
 // to the cached report and must not be modified.
-func read[T any](l *viewRequest, q query) (T, error) {
+func read[T any](req *viewRequest, q query) (T, error) {
 	var zero T
-	q.live = len(l.view.watch) > 0
-	report, err := l.report(q)
+	q.live = len(req.view.watch) > 0
+	report, err := req.report(q)
 	if err != nil {
 		return zero, err
 	}
@@ -71,82 +73,82 @@ func read[T any](l *viewRequest, q query) (T, error) {
 	return *typed, nil
 }
 
-// frame is what stands around each view.
+// frame is the data of the page layout that surrounds every view.
 type frame struct {
 	Title, Of, At string
-	Views         []item
-	Sum           string // of the content, to tell whether it changed
+	Views         []menuItem
+	Sum           string // hash of Content, to detect changes
 	Live          bool
-	Form, Content template.HTML // made by templates
+	Form, Content template.HTML // already rendered and escaped
 }
 
-type item struct {
+type menuItem struct {
 	Name, Path string
 	Current    bool
 }
 
-// content draws what of a view is renewed, and its form.
-func (l *viewRequest) content() (form, content template.HTML, err error) {
-	q, err := l.view.query(l.Request)
+// renderContent runs the view's queries and renders its form and its refreshable content.
+func (req *viewRequest) renderContent() (form, body template.HTML, err error) {
+	q, err := req.view.query(req.Request)
 	if err != nil {
 		return "", "", err
 	}
-	l.warnings = nil
-	data, err := l.view.fill(l, q)
+	req.warnings = nil
+	data, err := req.view.fill(req, q)
 	if err != nil {
 		return "", "", err
 	}
-	form, ofForm := render(l.view.template+"-form", data)
-	warnings, ofWarnings := render("notes", l.warnings)
-	content, err = render(l.view.template, data)
-	return form, warnings + content, errors.Join(ofForm, ofWarnings, err)
+	form, formErr := render(req.view.template+"-form", data)
+	warnings, warningsErr := render("notes", req.warnings)
+	body, err = render(req.view.template, data)
+	return form, warnings + body, errors.Join(formErr, warningsErr, err)
 }
 
-// maxURLLength is what every proxy lets through.
+// maxURLLength is a query length that common proxies accept.
 const maxURLLength = 6000
 
-func (p *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
-	l, accepts, counted := p.newViewRequest(r, v), r.Header.Get("Accept"), p.asking
+func (s *server) serve(w http.ResponseWriter, r *http.Request, v *view) {
+	req, accepts, counted := s.newViewRequest(r, v), r.Header.Get("Accept"), s.requests
 	listens := strings.Contains(accepts, "text/event-stream")
 	if listens {
-		counted = p.listening
+		counted = s.streams
 	}
-	own, err := counted.enter(l.user)
+	own, err := counted.enter(req.user)
 	if err != nil {
-		p.writeError(w, r, statusOf(err), err.Error())
+		s.writeError(w, r, statusOf(err), err.Error())
 		return
 	}
-	defer counted.forget(l.user, own)
+	defer counted.forget(req.user, own)
 	if err := r.ParseForm(); err != nil {
-		p.writeError(w, r, http.StatusRequestEntityTooLarge, "The request could not be read: "+err.Error())
+		s.writeError(w, r, http.StatusRequestEntityTooLarge, "The request could not be read: "+err.Error())
 		return
 	}
 	if listens {
-		l.live(w)
+		req.streamUpdates(w)
 		return
 	}
 	if strings.Contains(accepts, "application/json") && !strings.Contains(accepts, "text/html") {
-		l.json(w)
+		req.writeJSON(w)
 		return
 	}
 	if asked := r.PostForm.Encode(); r.Method == http.MethodPost && len(asked) < maxURLLength {
-		http.Redirect(w, r, r.URL.Path+"?"+asked, http.StatusSeeOther) // then the URL says all
+		http.Redirect(w, r, r.URL.Path+"?"+asked, http.StatusSeeOther) // so that the result can be bookmarked
 		return
 	}
-	form, content, err := l.content()
+	form, body, err := req.renderContent()
 	if err != nil {
-		p.writeError(w, r, statusOf(err), err.Error())
+		s.writeError(w, r, statusOf(err), err.Error())
 		return
 	}
-	p.write(w, http.StatusOK, l.frame(form, content))
+	s.write(w, http.StatusOK, req.frame(form, body))
 }
 
-// json writes what the verb prints with -o json.
-func (l *viewRequest) json(w http.ResponseWriter) {
-	q, err := l.view.query(l.Request)
+// writeJSON responds with the same JSON that the command prints with -o json.
+func (req *viewRequest) writeJSON(w http.ResponseWriter) {
+	q, err := req.view.query(req.Request)
 	var report output.Report
 	if err == nil {
-		report, err = l.report(q)
+		report, err = req.report(q)
 	}
 	if err != nil {
 		http.Error(w, err.Error(), statusOf(err))
@@ -154,45 +156,45 @@ func (l *viewRequest) json(w http.ResponseWriter) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	if err := output.Object(w, output.JSON, report); err != nil {
-		l.LogError("write the response: " + err.Error())
+		req.LogError("write the response: " + err.Error())
 	}
 }
 
-func (l *viewRequest) frame(form, content template.HTML) frame {
-	title := l.view.title
-	if name := l.PathValue("name"); name != "" {
+func (req *viewRequest) frame(form, body template.HTML) frame {
+	title := req.view.title
+	if name := req.PathValue("name"); name != "" {
 		title = name
 	}
-	return frame{Title: title, Of: l.Subject, At: l.at.Format(time.TimeOnly), Views: menu(l.URL.Path), Sum: contentHash(content),
-		Live: !l.Static && len(l.view.watch) > 0, Form: form, Content: content}
+	return frame{Title: title, Of: req.Subject, At: req.at.Format(time.TimeOnly), Views: menuItems(req.URL.Path), Sum: contentHash(body),
+		Live: !req.Static && len(req.view.watch) > 0, Form: form, Content: body}
 }
 
-// menu are the views that are reached from everywhere.
-func menu(at string) []item {
-	var items []item
+// menuItems returns the navigation menu, and marks the item for the current path.
+func menuItems(at string) []menuItem {
+	var items []menuItem
 	for i := range views {
 		if path := views[i].path; views[i].menu != "" {
-			items = append(items, item{views[i].menu, path, at == path || strings.HasPrefix(at, path+"/")})
+			items = append(items, menuItem{views[i].menu, path, at == path || strings.HasPrefix(at, path+"/")})
 		}
 	}
 	return items
 }
 
-// writeError says in a sentence why there is nothing to see.
-func (p *server) writeError(w http.ResponseWriter, r *http.Request, status int, why string) {
+// writeError responds with an error page, or with plain text if the client does not accept HTML.
+func (s *server) writeError(w http.ResponseWriter, r *http.Request, status int, why string) {
 	if accepts := r.Header.Get("Accept"); !strings.Contains(accepts, "text/html") {
 		http.Error(w, why, status)
 		return
 	}
-	content, err := render("fault", why)
+	body, err := render("fault", why)
 	if err != nil {
 		http.Error(w, why, status)
 		return
 	}
-	p.write(w, status, frame{Title: http.StatusText(status), Of: p.Subject, Views: menu(r.URL.Path), Content: content})
+	s.write(w, status, frame{Title: http.StatusText(status), Of: s.Subject, Views: menuItems(r.URL.Path), Content: body})
 }
 
-func (p *server) write(w http.ResponseWriter, status int, f frame) {
+func (s *server) write(w http.ResponseWriter, status int, f frame) {
 	var text bytes.Buffer
 	if err := templates().ExecuteTemplate(&text, "frame", f); err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)
@@ -200,5 +202,5 @@ func (p *server) write(w http.ResponseWriter, status int, f frame) {
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(status)
-	_, _ = io.WriteString(w, output.Visible(text.String())) // a browser that has gone needs none
+	_, _ = io.WriteString(w, output.Visible(text.String())) // fails only if the browser has disconnected
 }

@@ -2,23 +2,24 @@ package ui
 
 import "net/http"
 
-// view is a row of the table: which verb is asked for a path, and how its JSON is shown.
+// view describes one page of the UI: its path, the command that it runs and the template that
+// renders the report.
 type view struct {
 	path     string // pattern of http.ServeMux
-	posts    bool   // a form may be too long for a URL
-	menu     string // name in the menu; empty: it is reached from another view
+	posts    bool   // also accept POST, for forms that are too long for a URL
+	menu     string // label in the menu; empty if the view is only linked from others
 	title    string
-	template string   // in assets; with "-form" after it, what stays while the rest is renewed
-	watch    []string // resources that change it; none: it is asked by a form
+	template string   // name of the template; NAME-form is the part that live updates do not replace
+	watch    []string // resources whose changes refresh the view
 	// query returns the command to run for an HTTP request.
 	query func(r *http.Request) (query, error)
-	// fill gives the template its data.
-	fill func(l *viewRequest, q query) (any, error)
+	// fill runs the query and returns the data for the template.
+	fill func(req *viewRequest, q query) (any, error)
 }
 
 var views []view
 
-func init() { // what fills a view may link to others
+func init() { // avoids an initialization cycle: the fill functions refer to views
 	views = []view{
 		{path: "/nodes", menu: "Nodes", title: "Nodes", template: "nodes", watch: []string{"nodes", "pods", "affinityclasses.cozystack.io"},
 			query: queryNodes, fill: fillNodes},

@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
 )
 
-// zones is a map of the cluster: the nodes of each zone as tiles.
+// zones is an SVG map of the cluster that shows each node as a tile, grouped by zone.
 type zones struct {
 	Width, Height int
 	Zones         []zone
@@ -16,17 +16,17 @@ type zones struct {
 
 type zone struct {
 	Name    string
-	Y       int // of its line
-	In, All int // nodes
+	Y       int // baseline of the zone's label
+	In, All int // numbers of highlighted nodes and of all nodes
 	Tiles   []tile
 }
 
 type tile struct {
 	box
-	Text string // its name, where there is room
+	Text string // the node's name, if it fits
 }
 
-// NameLine is where its text stands.
+// NameLine returns the baseline of the tile's text.
 func (t tile) NameLine() int { return t.Y + 16 }
 
 const (
@@ -34,15 +34,15 @@ const (
 	zoneHead         = 22
 	mapWidth         = 960
 	tileGap          = 6
-	maxLabelledTiles = 60  // have their names on them
-	maxTiles         = 600 // more nodes than that are told by their number alone
+	maxLabelledTiles = 60  // above this, tiles have no names
+	maxTiles         = 600 // above this, only counts are shown
 	tileHeight       = 24
 )
 
 func sortedKeys[V any](of map[string]V) []string { return slices.Sorted(maps.Keys(of)) }
 
-// zoneMap draws the nodes by their zones, with those marked that are meant.
-func zoneMap(all []nodes.Node, meant func(*nodes.Node) bool) zones {
+// zoneMap lays out the nodes by zone, and highlights those for which highlight returns true.
+func zoneMap(all []nodes.Node, highlight func(*nodes.Node) bool) zones {
 	by := map[string][]*nodes.Node{}
 	for i := range all {
 		name := cmp.Or(all[i].Labels[zoneLabel], "no zone")
@@ -57,7 +57,7 @@ func zoneMap(all []nodes.Node, meant func(*nodes.Node) bool) zones {
 		z := zone{Name: name, Y: found.Height + 14, All: len(by[name])}
 		for i, n := range by[name] {
 			t := tile{box: box{X: i % row * (side + tileGap), Y: found.Height + zoneHead + i/row*(tileHeight+tileGap), W: side, H: tileHeight, Name: n.Name, Link: path("nodes", n.Name)}}
-			if meant(n) {
+			if highlight(n) {
 				t.Mark = "in"
 				z.In++
 			}

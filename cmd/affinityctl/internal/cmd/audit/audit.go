@@ -45,40 +45,40 @@ func Evaluate(ctx context.Context, src *source.Source, o Options) (*audit.Report
 	if err != nil {
 		return nil, nil, err
 	}
-	a, read, err := o.newAudit(ctx, src, cluster, namespace)
+	a, st, err := o.newAudit(ctx, src, cluster, namespace)
 	if err != nil {
 		return nil, nil, err
 	}
-	operated, err := feed.Served(cluster.Kinds, workload.Operators().Kinds()...)
+	operatorKinds, err := feed.Served(cluster.Kinds, workload.Operators().Kinds()...)
 	if err != nil {
 		return nil, nil, exit.Unavailable(err)
 	}
-	line := output.NewProgress(src.Stderr)
-	defer line.End()
-	report, err := a.Run(ctx, cluster.Config, operated, namespace, func(pods int) { line.Say("%d Pods evaluated", pods) })
+	progress := output.NewProgress(src.Stderr)
+	defer progress.End()
+	report, err := a.Run(ctx, cluster.Config, operatorKinds, namespace, func(pods int) { progress.Say("%d Pods evaluated", pods) })
 	if err != nil {
 		return nil, nil, exit.Unavailable(err)
 	}
-	return report, read, nil
+	return report, st, nil
 }
 
-// newAudit reads what the Pods are judged by.
+// newAudit loads the policies and prepares the audit of a namespace, or of all if it is "".
 func (o *Options) newAudit(ctx context.Context, src *source.Source, cluster *source.Cluster, namespace string) (*audit.Audit, *state.State, error) {
 	var needed []schema.GroupKind
 	if o.RequireNodes {
 		needed = append(needed, state.Node)
 	}
-	read, err := src.LoadPolicies(ctx, cluster, namespace, needed...)
+	st, err := src.LoadPolicies(ctx, cluster, namespace, needed...)
 	if err != nil {
 		return nil, nil, err
 	}
-	decision, err := cluster.NewEvaluator(ctx, read, namespace, o.Mode)
+	evaluator, err := cluster.NewEvaluator(ctx, st, namespace, o.Mode)
 	if err != nil {
 		return nil, nil, err
 	}
-	a := audit.New(decision, read)
+	a := audit.New(evaluator, st)
 	a.Adopting = o.Adopting
-	if missing := read.Unread("", state.Node); missing != nil {
+	if missing := st.Unread("", state.Node); missing != nil {
 		note := "could not determine which Pods are on a node outside their class: " + missing.Error()
 		if o.UnreadAsResults {
 			a.NoteUnread(namespace, note)
@@ -86,5 +86,5 @@ func (o *Options) newAudit(ctx context.Context, src *source.Source, cluster *sou
 			a.Note(note)
 		}
 	}
-	return a, read, nil
+	return a, st, nil
 }

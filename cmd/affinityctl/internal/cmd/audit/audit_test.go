@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
-func TestAuditAnswers(t *testing.T) {
+func TestAudit_Golden(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for _, tt := range []struct {
@@ -18,10 +18,10 @@ func TestAuditAnswers(t *testing.T) {
 		code int
 		file string
 	}{
-		{"people get a list by release", []string{"-A"}, 1, "audit.txt"},
-		{"programs get JSON", []string{"-A", "-o", "json"}, 1, "audit.json"},
-		{"of one namespace", nil, 1, "audit-shop.txt"},
-		{"of one without findings", []string{"-n", "free", "--mode", "audit"}, 0, "audit-free.txt"},
+		{"text", []string{"-A"}, 1, "audit.txt"},
+		{"JSON", []string{"-A", "-o", "json"}, 1, "audit.json"},
+		{"one namespace", nil, 1, "audit-shop.txt"},
+		{"a namespace without findings", []string{"-n", "free", "--mode", "audit"}, 0, "audit-free.txt"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := clitest.Invoke(t, "", append([]string{"audit", "--kubeconfig", cluster}, tt.args...)...)
@@ -33,9 +33,9 @@ func TestAuditAnswers(t *testing.T) {
 	}
 }
 
-// Pods that are refused are not there to be looked at, and some that run could not come
-// back.
-func TestAuditSeesWhatIsDownAndWhatWouldBe(t *testing.T) {
+// Denied Pods do not exist, so the audit must look at workloads. It also finds running Pods that
+// could not be recreated.
+func TestAudit_MissingPods(t *testing.T) {
 	t.Parallel()
 	code, out, errs := clitest.Invoke(t, "", "audit", "--kubeconfig", clitest.Serve(t, "testdata/world/adopted.yaml").Kubeconfig(t, "late"))
 	if code != 1 || errs != "" {
@@ -44,7 +44,7 @@ func TestAuditSeesWhatIsDownAndWhatWouldBe(t *testing.T) {
 	clitest.Golden(t, "audit-adopted.txt", out)
 }
 
-func TestAuditFailsOnWhatIsAsked(t *testing.T) {
+func TestAudit_FailOn(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for _, tt := range []struct {
@@ -65,7 +65,7 @@ func TestAuditFailsOnWhatIsAsked(t *testing.T) {
 	}
 }
 
-func TestAuditNeverCountsWhatItCouldNotReadAsGood(t *testing.T) {
+func TestAudit_ForbiddenReadFails(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		forbidden string
@@ -96,7 +96,7 @@ func TestAuditNeverCountsWhatItCouldNotReadAsGood(t *testing.T) {
 	}
 }
 
-func TestAuditOfANamespaceReadsItsReleasesWhateverTenantsAreReadFrom(t *testing.T) {
+func TestAudit_ReadsReleasesWithEitherTenantSource(t *testing.T) {
 	t.Parallel()
 	for _, source := range []string{"tenants", "helmreleases"} {
 		cluster := clitest.Serve(t, "testdata/world/adopted.yaml")
@@ -111,8 +111,8 @@ func TestAuditOfANamespaceReadsItsReleasesWhateverTenantsAreReadFrom(t *testing.
 	}
 }
 
-// fenced is a tenant that may use one class, and a node outside it.
-const fenced = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {zone: a}}}
+// fencedTenant is a tenant that may use one class, and a node outside that class.
+const fencedTenant = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {zone: a}}}
 ---
 {apiVersion: v1, kind: Node, metadata: {name: n1, uid: n1}}
 ---
@@ -122,7 +122,7 @@ const fenced = `{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadat
 ---
 `
 
-func TestNoTenantHidesAPodFromAnAudit(t *testing.T) {
+func TestAudit_TenantCannotHidePod(t *testing.T) {
 	t.Parallel()
 	var labels strings.Builder
 	for i := range 17_000 {
@@ -131,17 +131,17 @@ func TestNoTenantHidesAPodFromAnAudit(t *testing.T) {
 	for _, tt := range []struct{ name, metadata, flags string }{
 		{"as the mirror of a static one", "annotations: {kubernetes.io/config.mirror: a}, ownerReferences: [{apiVersion: v1, kind: Node, name: n1, uid: n1}]", "--fail-on=denied"},
 		{"by more labels than are read", "labels: {" + labels.String() + "}", "--fail-on=outside"},
-		{"by the label of a class that it has not", "labels: {apps.cozystack.io/affinity-class: none}", "--placed"},
+		{"by a forged class label", "labels: {apps.cozystack.io/affinity-class: none}", "--placed"},
 	} {
-		cluster := apiserver.New(t, fenced+"{apiVersion: v1, kind: Pod, spec: {nodeName: n1}, metadata: {name: hidden, namespace: tenant-acme, "+tt.metadata+"}}")
+		cluster := apiserver.New(t, fencedTenant+"{apiVersion: v1, kind: Pod, spec: {nodeName: n1}, metadata: {name: hidden, namespace: tenant-acme, "+tt.metadata+"}}")
 		if code, out, errs := clitest.Invoke(t, "", "audit", tt.flags, "--kubeconfig", cluster.Kubeconfig(t, "tenant-acme")); code != 1 || !strings.Contains(out, "hidden") {
 			t.Errorf("%s: exit code %d: %s%s", tt.name, code, out, errs)
 		}
 	}
 }
 
-// Until a rollout is done, a Pod that goes may be replaced by one of the template before.
-func TestATemplateThatIsNotRolledOutMendsNoPod(t *testing.T) {
+// Until a rollout finishes, a deleted Pod may be recreated from the old template.
+func TestAudit_StalledRolloutKeepsFinding(t *testing.T) {
 	t.Parallel()
 	const world = `{apiVersion: apps/v1, kind: %[1]s, metadata: {name: web, namespace: tenant-acme, uid: w},
   spec: {template: {spec: {nodeSelector: {zone: a}}}, %[2]s}, status: {replicas: 1, updatedReplicas: 1, %[3]s}}
@@ -152,29 +152,30 @@ func TestATemplateThatIsNotRolledOutMendsNoPod(t *testing.T) {
 		code                     int
 	}{
 		{"Deployment", "", "", "n1", 0},
-		{"Deployment", "", "", "", 1}, // it may still go anywhere
+		{"Deployment", "", "", "", 1}, // an unscheduled Pod can still go to any node
 		{"Deployment", "paused: true", "", "n1", 1},
 		{"Deployment", "", "conditions: [{type: Progressing, status: 'False'}]", "n1", 1},
 		{"StatefulSet", "updateStrategy: {rollingUpdate: {partition: 1}}", "", "n1", 1},
 	} {
-		cluster := apiserver.New(t, fenced+fmt.Sprintf(world, tt.kind, tt.spec, tt.status, tt.node))
+		cluster := apiserver.New(t, fencedTenant+fmt.Sprintf(world, tt.kind, tt.spec, tt.status, tt.node))
 		if code, out, errs := clitest.Invoke(t, "", "audit", "--kubeconfig", cluster.Kubeconfig(t, "tenant-acme")); code != tt.code {
 			t.Errorf("%s %s%s: exit code %d: %s%s", tt.kind, tt.spec, tt.status, code, out, errs)
 		}
 	}
 }
 
-func TestAPolicyReportSaysThatNodesWereNotRead(t *testing.T) {
+func TestPolicyReport_UnreadNodes(t *testing.T) {
 	t.Parallel()
-	cluster := apiserver.New(t, fenced)
+	cluster := apiserver.New(t, fencedTenant)
 	cluster.Forbid("nodes")
 	if code, out, errs := clitest.Invoke(t, "", "audit", "-o", "policyreport", "--kubeconfig", cluster.Kubeconfig(t, "tenant-acme")); code != 1 || !strings.Contains(out, "rule: Unread") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }
 
-// It is applied with the rights of whoever audits, and read by the people of each namespace.
-func TestAPolicyReportTellsANamespaceNothingOfOthers(t *testing.T) {
+// PolicyReports are generated with the auditor's permissions, but read by the users of each
+// namespace.
+func TestPolicyReport_HidesOtherNamespaces(t *testing.T) {
 	t.Parallel()
 	cluster := apiserver.New(t, clitest.CrossNamespaceRelease+clitest.ImportersExemption+`{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, spec: {targetNamespace: far},
   metadata: {name: part, namespace: shop, labels: {helm.toolkit.fluxcd.io/name: web}}}
@@ -187,7 +188,7 @@ func TestAPolicyReportTellsANamespaceNothingOfOthers(t *testing.T) {
 	}
 }
 
-func TestAnAuditKnowsWhomAnExemptionIsFor(t *testing.T) {
+func TestAudit_InfersCreatorForExemptions(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ name, exemption, want string }{
 		{"the controller of such Pods", clitest.DaemonSetExemptionSpec, "1 allowed, 1 denied, 0 warned, 0 not governed, 0 unknown"},
@@ -202,7 +203,7 @@ func TestAnAuditKnowsWhomAnExemptionIsFor(t *testing.T) {
 	}
 }
 
-func TestAnAuditSeesEveryWorkloadWithoutItsPodsAndNoOther(t *testing.T) {
+func TestAudit_StandaloneWorkloadsWithMissingPods(t *testing.T) {
 	t.Parallel()
 	const of = `"metadata":{"name":"alone","namespace":"shop","uid":"u","labels":{"helm.toolkit.fluxcd.io/name":"web"}},"spec":{"replicas":1,"template":{"spec":{"containers":[{"name":"c","image":"c"}]}}}}`
 	for _, kind := range []string{`"apiVersion":"apps/v1","kind":"ReplicaSet"`, `"apiVersion":"v1","kind":"ReplicationController"`} {

@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// policyReportFormat writes the findings as objects that other tools show.
+// policyReportFormat prints the findings as PolicyReport objects.
 const policyReportFormat output.Format = "policyreport"
 
 // command holds the parsed flags.

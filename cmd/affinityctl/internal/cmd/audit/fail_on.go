@@ -9,15 +9,15 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// failOn is the value of --fail-on.
+// failOn is the value of --fail-on: the kinds of findings that cause exit status 1.
 type failOn []string
 
-// Values are what it may name.
+// Values returns the allowed values.
 func (f *failOn) Values() []string {
 	return []string{"denied", "missing", "outside", "underived", "unknown", "warned", "none"}
 }
 
-// Set makes failOn a flag.
+// Set implements pflag.Value.
 func (f *failOn) Set(value string) error {
 	all := strings.Split(value, ",")
 	for _, one := range all {
@@ -34,7 +34,7 @@ func (f *failOn) Set(value string) error {
 
 func (f *failOn) String() string { return strings.Join(*f, ",") }
 
-// Type is shown in the help.
+// Type implements pflag.Value.
 func (f *failOn) Type() string { return "list" }
 
 func (f *failOn) matches(s *audit.Summary) bool {

@@ -19,7 +19,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// scheduledObject is what has a node.
+// scheduledObject is a Pod or Machine that is assigned to a node.
 type scheduledObject struct {
 	*placement.Request
 	owner string
@@ -36,40 +36,40 @@ func FindMisplaced(ctx context.Context, src *source.Source, o Options) (*Misplac
 		return nil, err
 	}
 	var all []scheduledObject
-	var broken error
-	read := state.New(state.Options{Observe: state.Observer{Object: func(kind schema.GroupKind, object client.Object) {
+	var convertErr error
+	st := state.New(state.Options{Observe: state.Observer{Object: func(kind schema.GroupKind, object client.Object) {
 		if kind != state.Pod && kind != state.Machine || source.NodeName(object) == "" {
 			return
 		}
 		request, err := source.PlacementRequest(object)
 		if err != nil {
-			broken = cmp.Or(broken, fmt.Errorf("%s/%s: %w", object.GetNamespace(), object.GetName(), err))
+			convertErr = cmp.Or(convertErr, fmt.Errorf("%s/%s: %w", object.GetNamespace(), object.GetName(), err))
 			return
 		}
 		all = append(all, scheduledObject{request, ownerName(object)})
 	}}})
-	err = cluster.List(ctx, read, "", state.Node)
+	err = cluster.List(ctx, st, "", state.Node)
 	if err == nil {
-		err = cluster.List(ctx, read, namespace, state.Pod, state.Machine)
+		err = cluster.List(ctx, st, namespace, state.Pod, state.Machine)
 	}
-	if err = cmp.Or(err, broken); err != nil {
+	if err = cmp.Or(err, convertErr); err != nil {
 		return nil, exit.Unavailable(err)
 	}
-	if err := source.RequireKinds(read, namespace, state.Node, state.Pod, state.Machine); err != nil {
+	if err := source.RequireKinds(st, namespace, state.Node, state.Pod, state.Machine); err != nil {
 		return nil, err
 	}
-	report, judgedBy, err := Evaluate(ctx, src, o) // the class of a Pod is that of its lineage, whatever its labels say
+	report, policies, err := Evaluate(ctx, src, o) // a Pod's class comes from its lineage, not from its labels
 	if err != nil {
 		return nil, err
 	}
-	found := selectMisplaced(read, all, report)
-	if differs := source.RulesMismatch(judgedBy, namespace); differs != nil {
-		found.Notes = append(found.Notes, differs.Error())
+	found := selectMisplaced(st, all, report)
+	if mismatch := source.RulesMismatch(policies, namespace); mismatch != nil {
+		found.Notes = append(found.Notes, mismatch.Error())
 	}
 	return found, nil
 }
 
-func selectMisplaced(read *state.State, all []scheduledObject, report *audit.Report) *MisplacedReport {
+func selectMisplaced(st *state.State, all []scheduledObject, report *audit.Report) *MisplacedReport {
 	outside := map[[2]string]bool{}
 	for i := range report.Releases {
 		for _, f := range report.Releases[i].Findings {
@@ -77,12 +77,12 @@ func selectMisplaced(read *state.State, all []scheduledObject, report *audit.Rep
 		}
 	}
 	found := &MisplacedReport{Placed: []Misplaced{}}
-	if untold := report.Summary.Unknown; untold > 0 {
-		found.Notes = []string{fmt.Sprintf("could not determine whether %d Pods are outside their class; run affinityctl audit for details", untold)}
+	if unknown := report.Summary.Unknown; unknown > 0 {
+		found.Notes = []string{fmt.Sprintf("could not determine whether %d Pods are outside their class; run affinityctl audit for details", unknown)}
 	}
 	for _, s := range all {
 		var why []string
-		for _, reason := range read.Placement().Unfit(s.Request) {
+		for _, reason := range st.Placement().Unfit(s.Request) {
 			why = append(why, reason.Summary())
 		}
 		if s.Object.Kind == state.Pod.Kind && outside[[2]string{s.Object.Namespace, s.Object.Name}] {
@@ -98,7 +98,7 @@ func selectMisplaced(read *state.State, all []scheduledObject, report *audit.Rep
 	return found
 }
 
-// ownerName is the application by whose labels an object goes, else its controller.
+// ownerName returns the application named by an object's labels, or else its controller.
 func ownerName(object client.Object) string {
 	labels := object.GetLabels()
 	if name := labels[lineage.LabelApplicationName]; name != "" {

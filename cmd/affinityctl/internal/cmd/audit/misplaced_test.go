@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
-func TestAuditListsWhoCouldNotEnterItsNode(t *testing.T) {
+func TestAudit_Placed(t *testing.T) {
 	t.Parallel()
 	cluster := apiserver.New(t, clitest.RelabelledNodes).Kubeconfig(t, "shop")
 	for _, tt := range []struct {

@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// Text is the report for people.
+// Text formats the report for a terminal.
 func (r Report) Text(width int) string {
 	var b strings.Builder
 	for i := range r.Releases {
@@ -28,7 +28,8 @@ func (r Report) Text(width int) string {
 	return b.String()
 }
 
-// scope says what was not evaluated: an empty list must not look like more than it is.
+// scope names the namespaces that were read, so that an empty report is not mistaken for a clean
+// cluster.
 func (r Report) scope() string {
 	if r.Namespace == "" {
 		return "All namespaces were read"
@@ -59,7 +60,7 @@ func printRelease(b *strings.Builder, r *audit.Release, width int) {
 	}
 }
 
-// groupFindings groups findings that say the same, in the order of their first.
+// groupFindings groups findings with the same headline and message, in order of first appearance.
 func groupFindings(all []audit.Finding) [][]audit.Finding {
 	at := map[string]int{}
 	var groups [][]audit.Finding
@@ -86,7 +87,7 @@ func headline(f *audit.Finding) string {
 	return text
 }
 
-// podNames are the Pods, each with its node where that is what is wrong.
+// podNames lists the Pods of a group. It adds the node of each Pod that is outside its class.
 func podNames(group []audit.Finding) string {
 	var all []string
 	for _, f := range group {
@@ -105,7 +106,7 @@ func (r Report) writePolicyReports(w io.Writer) error {
 	return output.Object(w, output.YAML, map[string]any{"apiVersion": "v1", "kind": "List", "items": reports})
 }
 
-// Text is a line for each, for people.
+// Text formats the report as a table.
 func (s *MisplacedReport) Text(width int) string {
 	if len(s.Placed) == 0 {
 		return cmp.Or(output.Notes(s.Notes, width), "Every Pod and Machine could still be scheduled on its current node.\n")

@@ -2,18 +2,19 @@ package audit
 
 import "github.com/cozystack/affinityclass/webhook/audit"
 
-// Report is the answer of audit.
+// Report is the result of the audit command.
 type Report struct{ *audit.Report }
 
-// MisplacedReport are the Pods and Machines on nodes that they could not enter now.
+// MisplacedReport lists the Pods and Machines that could not be scheduled onto their current node
+// today.
 type MisplacedReport struct {
-	Placed []Misplaced `json:"placed"`          // by whom they belong to
-	Notes  []string    `json:"notes,omitempty"` // what could not be told
+	Placed []Misplaced `json:"placed"`          // sorted by namespace and owner
+	Notes  []string    `json:"notes,omitempty"` // what could not be determined
 }
 
-// Misplaced is one of them.
+// Misplaced is a Pod or Machine that no longer fits its node.
 type Misplaced struct {
-	Owner     string   `json:"owner"` // the application, else the controller; empty for none
+	Owner     string   `json:"owner"` // the application, or else the controller; empty if there is neither
 	Kind      string   `json:"kind"`
 	Namespace string   `json:"namespace"`
 	Name      string   `json:"name"`

@@ -16,9 +16,9 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
-// crowd is a cluster of so many Pods, four to a ReplicaSet and twenty to a release, each
-// with as much beside its constraints as Pods have. Every fifth breaks its class.
-func crowd(t testing.TB, pods int) *apiserver.Server {
+// serveLargeCluster starts a cluster with Pods of realistic size, four per ReplicaSet and twenty per
+// release. Every fifth Pod violates its class.
+func serveLargeCluster(t testing.TB, pods int) *apiserver.Server {
 	t.Helper()
 	cluster := apiserver.New(t, `
 {apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {zone: dc1}}}
@@ -31,23 +31,23 @@ func crowd(t testing.TB, pods int) *apiserver.Server {
 	for i := range pods {
 		namespace, release, set := fmt.Sprintf("ns-%03d", i/100), fmt.Sprintf("app-%04d", i/20), fmt.Sprintf("set-%05d", i/4)
 		if i%100 == 0 {
-			put(t, cluster, "v1", "Namespace", map[string]any{"name": namespace, "labels": map[string]any{"affinity.cozystack.io/enforce": "warn"}}, nil)
+			addObject(t, cluster, "v1", "Namespace", map[string]any{"name": namespace, "labels": map[string]any{"affinity.cozystack.io/enforce": "warn"}}, nil)
 		}
 		if i%20 == 0 {
-			put(t, cluster, "helm.toolkit.fluxcd.io/v2", "HelmRelease", map[string]any{"name": release, "namespace": namespace, "labels": map[string]any{
+			addObject(t, cluster, "helm.toolkit.fluxcd.io/v2", "HelmRelease", map[string]any{"name": release, "namespace": namespace, "labels": map[string]any{
 				"apps.cozystack.io/affinity-class": "dc1", "apps.cozystack.io/application.group": "apps.cozystack.io",
 				"apps.cozystack.io/application.kind": "App", "apps.cozystack.io/application.name": release}}, map[string]any{"values": map[string]any{"text": ballast}})
 		}
 		if i%4 == 0 {
-			put(t, cluster, "apps/v1", "Deployment", map[string]any{"name": set, "namespace": namespace, "uid": "d" + set,
+			addObject(t, cluster, "apps/v1", "Deployment", map[string]any{"name": set, "namespace": namespace, "uid": "d" + set,
 				"labels": map[string]any{"helm.toolkit.fluxcd.io/name": release}}, map[string]any{"replicas": 0})
-			put(t, cluster, "apps/v1", "ReplicaSet", map[string]any{"name": set, "namespace": namespace, "uid": "r" + set, "ownerReferences": ownedBy("Deployment", set, "d"+set)}, nil)
+			addObject(t, cluster, "apps/v1", "ReplicaSet", map[string]any{"name": set, "namespace": namespace, "uid": "r" + set, "ownerReferences": ownedBy("Deployment", set, "d"+set)}, nil)
 		}
 		spec := map[string]any{"nodeName": fmt.Sprintf("node-%d", i%2), "containers": []any{map[string]any{"name": "c", "image": "i"}}}
 		if i%5 != 0 {
 			spec["nodeSelector"] = map[string]any{"zone": "dc1"}
 		}
-		put(t, cluster, "v1", "Pod", map[string]any{"name": fmt.Sprintf("%s-%d", set, i), "generateName": set + "-", "namespace": namespace, "uid": fmt.Sprint("p", i),
+		addObject(t, cluster, "v1", "Pod", map[string]any{"name": fmt.Sprintf("%s-%d", set, i), "generateName": set + "-", "namespace": namespace, "uid": fmt.Sprint("p", i),
 			"annotations": map[string]any{"ballast": ballast}, "ownerReferences": ownedBy("ReplicaSet", set, "r"+set)}, spec)
 	}
 	return cluster
@@ -57,7 +57,7 @@ func ownedBy(kind, name, uid string) any {
 	return []any{map[string]any{"apiVersion": "apps/v1", "kind": kind, "name": name, "uid": uid, "controller": true}}
 }
 
-func put(t testing.TB, cluster *apiserver.Server, apiVersion, kind string, metadata, spec map[string]any) {
+func addObject(t testing.TB, cluster *apiserver.Server, apiVersion, kind string, metadata, spec map[string]any) {
 	t.Helper()
 	text, err := json.Marshal(map[string]any{"apiVersion": apiVersion, "kind": kind, "metadata": metadata, "spec": spec})
 	if err != nil {
@@ -66,9 +66,9 @@ func put(t testing.TB, cluster *apiserver.Server, apiVersion, kind string, metad
 	cluster.Add(t, text)
 }
 
-func TestAuditReadsInPagesAndEachOwnerOnce(t *testing.T) {
+func TestAudit_ListsInPages(t *testing.T) {
 	t.Parallel()
-	cluster := crowd(t, 1200)
+	cluster := serveLargeCluster(t, 1200)
 	code, out, errs := clitest.Invoke(t, "", "audit", "-A", "--kubeconfig", cluster.Kubeconfig(t, ""))
 	if code != 1 || errs != "" || !strings.Contains(out, "Pods: 1200 (960 allowed, 240 denied, 0 warned, 0 not governed, 0 unknown), 600 on a node outside their class") {
 		t.Errorf("exit code %d: %s, %s", code, errs, out[max(0, len(out)-200):])
@@ -87,9 +87,9 @@ func TestAuditReadsInPagesAndEachOwnerOnce(t *testing.T) {
 	}
 }
 
-func TestAuditReadsEachOwnerOnceThatItMayNotList(t *testing.T) {
+func TestAudit_GetsEachUnlistableOwnerOnce(t *testing.T) {
 	t.Parallel()
-	cluster := crowd(t, 100)
+	cluster := serveLargeCluster(t, 100)
 	cluster.ForbidLists("replicasets", "deployments", "helmreleases")
 	code, out, errs := clitest.Invoke(t, "", "audit", "-A", "--kubeconfig", cluster.Kubeconfig(t, ""))
 	if code != 1 || errs != "" || !strings.Contains(out, "Pods: 100 (80 allowed, 20 denied") {
@@ -100,14 +100,14 @@ func TestAuditReadsEachOwnerOnceThatItMayNotList(t *testing.T) {
 			t.Errorf("%s was read %d times", path, got)
 		}
 	}
-	// Those who ask at the same moment may do so before there is an answer.
+	// Concurrent workers can each read the release before the first result is cached.
 	if got := cluster.Asked("/apis/helm.toolkit.fluxcd.io/v2/namespaces/ns-000/helmreleases/app-0000"); got == 0 || got > 16 {
 		t.Errorf("the release was read %d times", got)
 	}
 }
 
-// BenchmarkAudit tells how much memory the program takes at most, in a process of its
-// own, while the API server is played by this one.
+// BenchmarkAudit measures the peak memory and throughput of an affinityctl process. The stand-in API
+// server runs in the benchmark's process.
 func BenchmarkAudit(b *testing.B) {
 	binary := filepath.Join(b.TempDir(), "affinityctl")
 	if out, err := exec.Command("go", "build", "-buildvcs=false", "-o", binary, ".").CombinedOutput(); err != nil {
@@ -115,22 +115,21 @@ func BenchmarkAudit(b *testing.B) {
 	}
 	for _, pods := range []int{2000, 20000} {
 		b.Run(fmt.Sprintf("pods=%d", pods), func(b *testing.B) {
-			cluster := crowd(b, pods)
+			cluster := serveLargeCluster(b, pods)
 			kubeconfig := cluster.Kubeconfig(b, "")
 			b.ResetTimer()
 			for range b.N {
 				command := exec.Command(binary, "audit", "-A", "-o", "json", "--kubeconfig", kubeconfig)
-				b.ReportMetric(float64(peak(b, command))/1024, "MB")
+				b.ReportMetric(float64(peakMemory(b, command))/1024, "MB")
 			}
 			b.ReportMetric(float64(pods*b.N)/b.Elapsed().Seconds(), "pods/s")
 		})
 	}
 }
 
-// peak runs the program and gives the most memory that it held, in kB, as Linux tells it
-// every few milliseconds. (What is told of a child that has ended counts its parent's
-// memory too, from before exec.)
-func peak(b *testing.B, command *exec.Cmd) (most int) {
+// peakMemory runs a command and returns its peak resident size in kB, polled from /proc. It does not
+// use rusage, which includes the parent's memory from before exec.
+func peakMemory(b *testing.B, command *exec.Cmd) (most int) {
 	b.Helper()
 	if err := command.Start(); err != nil {
 		b.Fatal(err)

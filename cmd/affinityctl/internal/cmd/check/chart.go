@@ -19,18 +19,18 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// checkChart judges what the chart renders, after the files of the input.
+// checkChart evaluates the input files, and then renders the chart and evaluates its objects.
 func (o *Options) checkChart(ctx context.Context, src *source.Source, in check.Input) (*check.Report, error) {
 	o.Chart.Namespace = *src.Namespace
 	loaded, err := chart.Load(o.Chart)
 	if err != nil {
 		return nil, err
 	}
-	preset, err := in.Default(o.Chart.Namespace)
+	tenantDefault, err := in.Default(o.Chart.Namespace)
 	if err != nil {
 		return nil, err
 	}
-	class, err := chooseClass(loaded, in.Class, preset)
+	class, err := chooseClass(loaded, in.Class, tenantDefault)
 	if err != nil {
 		return nil, err
 	}
@@ -65,27 +65,28 @@ func (o *Options) checkChart(ctx context.Context, src *source.Source, in check.I
 	return report, nil
 }
 
-// chooseClass is the class that the platform would give the release: the one asked for,
-// the one that its values name, or the default of the namespace.
-func chooseClass(c *chart.Chart, asked, preset string) (string, error) {
+// chooseClass returns the class that the release would get: the one from --class or the chart's
+// values, which must agree, or else the namespace's default.
+func chooseClass(c *chart.Chart, requested, tenantDefault string) (string, error) {
 	named, err := c.ClassNamed()
 	switch {
 	case err != nil:
 		return "", err
-	case asked != "" && named != "" && asked != named:
-		return "", fmt.Errorf("--class %s conflicts with affinityClass %s in the chart's values, which the platform would use", asked, named)
-	case asked == "" && named == "" && preset != "":
-		return preset, nil
-	case asked == "" && named == "":
+	case requested != "" && named != "" && requested != named:
+		return "", fmt.Errorf("--class %s conflicts with affinityClass %s in the chart's values, which the platform would use", requested, named)
+	case requested == "" && named == "" && tenantDefault != "":
+		return tenantDefault, nil
+	case requested == "" && named == "":
 		return "", errors.New("specify the class of the release with --class, or set affinityClass in its values")
-	case asked == "":
+	case requested == "":
 		return named, nil
 	default:
-		return asked, nil
+		return requested, nil
 	}
 }
 
-// newPlatform makes the platform that a chart is installed on.
+// newPlatform returns the simulated platform that renders the chart, with its lookup source and
+// platform values.
 func (o *Options) newPlatform(src *source.Source, in check.Input) (*chart.Platform, error) {
 	if o.Live && len(o.LookupFiles) > 0 {
 		return nil, errors.New("--lookup and --live cannot be used together")
@@ -113,14 +114,14 @@ func (o *Options) newPlatform(src *source.Source, in check.Input) (*chart.Platfo
 	return p, err
 }
 
-// deliveryAnnotations are the annotations that --delivery stands for: a form, or a file of what
-// deliver has written.
-func deliveryAnnotations(c *chart.Chart, asked string) (map[string]string, error) {
-	switch delivery.Form(asked) {
+// deliveryAnnotations converts the value of --delivery to HelmRelease annotations. The value is a
+// delivery form, or a file written by the deliver command.
+func deliveryAnnotations(c *chart.Chart, requested string) (map[string]string, error) {
+	switch delivery.Form(requested) {
 	case "":
 		return nil, nil
 	case delivery.Scheduling, delivery.PostRenderer, delivery.None:
-		return map[string]string{delivery.FormAnnotation: asked}, nil
+		return map[string]string{delivery.FormAnnotation: requested}, nil
 	case delivery.Values:
 		proposal, _, err := c.Propose()
 		if err == nil && proposal.Form != delivery.Values {
@@ -131,24 +132,24 @@ func deliveryAnnotations(c *chart.Chart, asked string) (map[string]string, error
 		}
 		return deliver.Annotations(proposal)
 	}
-	text, err := os.ReadFile(asked)
+	text, err := os.ReadFile(requested)
 	if err != nil {
 		return nil, fmt.Errorf("--delivery must be scheduling, values, postRenderer, none or a readable file: %w", err)
 	}
 	var release deliver.ReleaseMetadata
 	if err := yaml.Unmarshal(text, &release); err != nil {
-		return nil, fmt.Errorf("--delivery %s: %w", asked, err)
+		return nil, fmt.Errorf("--delivery %s: %w", requested, err)
 	}
 	if !hasDeliveryAnnotation(release.Metadata.Annotations) {
-		return nil, fmt.Errorf("--delivery %s: the file has none of the annotations that affinityctl deliver writes; to pass a values file, use --values", asked)
+		return nil, fmt.Errorf("--delivery %s: the file has none of the annotations that affinityctl deliver writes; to pass a values file, use --values", requested)
 	}
 	if _, err := (delivery.Config{}).For("", release.Metadata.Annotations); err != nil {
-		return nil, fmt.Errorf("--delivery %s: %w", asked, err)
+		return nil, fmt.Errorf("--delivery %s: %w", requested, err)
 	}
 	return release.Metadata.Annotations, nil
 }
 
-// hasDeliveryAnnotation says whether any of the annotations is about how a class is delivered.
+// hasDeliveryAnnotation reports whether one of the annotations configures delivery.
 func hasDeliveryAnnotation(annotations map[string]string) bool {
 	return slices.ContainsFunc([]string{delivery.FormAnnotation, delivery.ValuesAnnotation, delivery.InjectAnnotation}, func(name string) bool {
 		return annotations[name] != ""

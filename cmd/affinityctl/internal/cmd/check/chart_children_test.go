@@ -15,8 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 )
 
-// deploys is the template of a HelmRelease of another chart.
-func deploys(chart, version string) string {
+// releaseTemplate returns a template with a HelmRelease that deploys another chart.
+func releaseTemplate(chart, version string) string {
 	return `apiVersion: helm.toolkit.fluxcd.io/v2
 kind: HelmRelease
 metadata: {name: part}
@@ -29,20 +29,20 @@ const (
 	partUnknown  = "Unknown NotChecked HelmRelease part"
 )
 
-// pod is the template of a Pod in a zone.
-func pod(name, zone string) string {
+// podTemplate returns a template with a Pod that selects a zone.
+func podTemplate(name, zone string) string {
 	return "apiVersion: v1\nkind: Pod\nmetadata: {name: " + name + "}\nspec: {nodeSelector: {topology.kubernetes.io/zone: " + zone + "}}\n"
 }
 
-// packages puts packages of the chart part into a folder, each of whose Pods has the name of
-// its version.
-func packages(t *testing.T, versions ...string) string {
+// writePackages writes versions of the chart "part" to a directory. Each has one Pod, named after
+// the version.
+func writePackages(t *testing.T, versions ...string) string {
 	t.Helper()
 	dir := t.TempDir()
 	for _, version := range versions {
 		c := &helmchart.Chart{
 			Metadata:  &helmchart.Metadata{APIVersion: "v2", Name: "part", Version: version},
-			Templates: []*common.File{{Name: "templates/pod.yaml", Data: []byte(pod("v"+version, "dc1"))}},
+			Templates: []*common.File{{Name: "templates/pod.yaml", Data: []byte(podTemplate("v"+version, "dc1"))}},
 		}
 		if _, err := chartutil.Save(c, dir); err != nil {
 			t.Fatal(err)
@@ -51,19 +51,19 @@ func packages(t *testing.T, versions ...string) string {
 	return dir
 }
 
-func checked(t *testing.T, dir string, args ...string) (int, []string, string) {
+func checkChartJSON(t *testing.T, dir string, args ...string) (int, []string, string) {
 	t.Helper()
 	code, out, errs := checkChart(t, dir, append(args, "--class", "dc1", "-o", "json")...)
 	if errs != "" {
 		t.Fatalf("exit code %d: %s%s", code, out, errs)
 	}
-	return code, judgedIn(t, out), out
+	return code, resultLines(t, out), out
 }
 
-func TestAChartThatIsDeployedByAnotherIsFound(t *testing.T) {
+func TestChart_FindsChildChart(t *testing.T) {
 	t.Parallel()
-	all := packages(t, "1.2.0", "1.10.0", "2.0.0")
-	beside := filepath.Dir(chartOf(t, map[string]string{"templates/pod.yaml": pod("other", "dc1")}))
+	all := writePackages(t, "1.2.0", "1.10.0", "2.0.0")
+	beside := filepath.Dir(writeChart(t, map[string]string{"templates/pod.yaml": podTemplate("other", "dc1")}))
 	if err := os.Rename(filepath.Join(beside, "shop"), filepath.Join(beside, "part")); err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +73,7 @@ func TestAChartThatIsDeployedByAnotherIsFound(t *testing.T) {
 		code          int
 		want          []string
 	}{
-		{"not at hand", "", nil, 1, []string{partUnknown}},
+		{"not available", "", nil, 1, []string{partUnknown}},
 		{"as a folder", "", []string{"--charts", beside}, 0, []string{partDeployed, "Allowed ContractKept Pod other"}},
 		{"under another name", "", []string{"--charts", "part=" + filepath.Join(beside, "part")}, 0, []string{partDeployed, "Allowed ContractKept Pod other"}},
 		{"the newest package", "", []string{"--charts", all}, 0, []string{partDeployed, "Allowed ContractKept Pod v2.0.0"}},
@@ -82,8 +82,8 @@ func TestAChartThatIsDeployedByAnotherIsFound(t *testing.T) {
 		{"the first folder that has it", "", []string{"--charts", beside, "--charts", all}, 0, []string{partDeployed, "Allowed ContractKept Pod other"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			dir := chartOf(t, map[string]string{"templates/part.yaml": deploys("part", tt.version)})
-			code, got, out := checked(t, dir, tt.args...)
+			dir := writeChart(t, map[string]string{"templates/part.yaml": releaseTemplate("part", tt.version)})
+			code, got, out := checkChartJSON(t, dir, tt.args...)
 			if diff := cmp.Diff(tt.want, got); diff != "" || code != tt.code {
 				t.Errorf("exit code %d (-want +got):\n%s\n%s", code, diff, out)
 			}
@@ -91,9 +91,9 @@ func TestAChartThatIsDeployedByAnotherIsFound(t *testing.T) {
 	}
 }
 
-func TestAFolderThatIsNamedWinsOverOneBesideTheChart(t *testing.T) {
+func TestChart_ChartsFlagOverridesSibling(t *testing.T) {
 	t.Parallel()
-	dir := chartOf(t, map[string]string{"templates/part.yaml": deploys("part", "")})
+	dir := writeChart(t, map[string]string{"templates/part.yaml": releaseTemplate("part", "")})
 	wrong := filepath.Join(filepath.Dir(dir), "part")
 	if err := os.MkdirAll(wrong, 0o750); err != nil {
 		t.Fatal(err)
@@ -101,13 +101,13 @@ func TestAFolderThatIsNamedWinsOverOneBesideTheChart(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(wrong, "Chart.yaml"), []byte("apiVersion: v2\nname: part\nversion: 0.1.0\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, got, out := checked(t, dir, "--charts", packages(t, "1.0.0")); !strings.Contains(strings.Join(got, "\n"), "Pod v1.0.0") {
+	if _, got, out := checkChartJSON(t, dir, "--charts", writePackages(t, "1.0.0")); !strings.Contains(strings.Join(got, "\n"), "Pod v1.0.0") {
 		t.Errorf("got %s\n%s", got, out)
 	}
 }
 
-// One chart of many that cannot be looked at leaves the answers on the others.
-func TestAPartThatCannotBeRenderedCountsAsUnknown(t *testing.T) {
+// A child chart that cannot be rendered does not hide the other results.
+func TestChart_BrokenChildIsUnknown(t *testing.T) {
 	t.Parallel()
 	for what, part := range map[string]map[string]string{
 		"which value":            {"templates/a.yaml": "{{ fail \"which value\" }}"},
@@ -117,12 +117,12 @@ func TestAPartThatCannotBeRenderedCountsAsUnknown(t *testing.T) {
 		"ConfigMap shop/absent":  {"templates/a.yaml": `{{ (lookup "v1" "ConfigMap" "shop" "absent").data.key }}`},
 	} {
 		t.Run(what, func(t *testing.T) {
-			charts := chartOf(t, part)
+			charts := writeChart(t, part)
 			if err := os.Rename(charts, filepath.Join(filepath.Dir(charts), "part")); err != nil {
 				t.Fatal(err)
 			}
-			dir := chartOf(t, map[string]string{"templates/part.yaml": deploys("part", ""), "templates/pod.yaml": pod("own", "dc1")})
-			code, got, out := checked(t, dir, "--charts", filepath.Dir(charts))
+			dir := writeChart(t, map[string]string{"templates/part.yaml": releaseTemplate("part", ""), "templates/pod.yaml": podTemplate("own", "dc1")})
+			code, got, out := checkChartJSON(t, dir, "--charts", filepath.Dir(charts))
 			all := strings.Join(got, "\n")
 			if code != 1 || !strings.Contains(all, partUnknown) || !strings.Contains(all, "Allowed ContractKept Pod own") || !strings.Contains(out, what) && what != "name: part: a: b" {
 				t.Errorf("exit code %d: %s\n%s", code, all, out)
@@ -131,9 +131,9 @@ func TestAPartThatCannotBeRenderedCountsAsUnknown(t *testing.T) {
 	}
 }
 
-func TestARenderThatFailsAfterAnEmptyLookupSaysSo(t *testing.T) {
+func TestChart_RenderErrorMentionsLookup(t *testing.T) {
 	t.Parallel()
-	dir := chartOf(t, map[string]string{"templates/a.yaml": `{{ (lookup "v1" "ConfigMap" "shop" "settings").data.key }}`})
+	dir := writeChart(t, map[string]string{"templates/a.yaml": `{{ (lookup "v1" "ConfigMap" "shop" "settings").data.key }}`})
 	code, _, errs := checkChart(t, dir, "--class", "dc1")
 	if code != 2 || !strings.Contains(errs, "templates/a.yaml:1") || !strings.Contains(errs, "looked up what no cluster was asked for (ConfigMap shop/settings)") {
 		t.Errorf("exit code %d: %s", code, errs)
@@ -150,7 +150,7 @@ spec:
   release: {prefix: cache-, chartRef: {kind: HelmChart, name: source-of-caches, namespace: public}}
 `
 
-func TestAnApplicationIsJudgedByWhatThePlatformMakesOfIt(t *testing.T) {
+func TestChart_ApplicationBecomesRelease(t *testing.T) {
 	t.Parallel()
 	definition := filepath.Join(t.TempDir(), "definition.yaml")
 	if err := os.WriteFile(definition, []byte(cacheDefinition), 0o600); err != nil {
@@ -164,13 +164,13 @@ func TestAnApplicationIsJudgedByWhatThePlatformMakesOfIt(t *testing.T) {
 	}{
 		{"without its definition", "size: 3", nil, []string{unknown}},
 		{"without its chart", "size: 3", []string{"-f", definition}, []string{"NotGoverned NoClass Cache web", "Unknown NotChecked HelmRelease cache-web"}},
-		{"with both", "affinityClass: dc1", []string{"-f", definition, "--charts", packages(t, "1.0.0")},
+		{"with both", "affinityClass: dc1", []string{"-f", definition, "--charts", writePackages(t, "1.0.0")},
 			[]string{"Allowed ClassPermitted Cache web", "Allowed ClassDerived HelmRelease cache-web", "Allowed ContractKept Pod v1.0.0"}},
-		{"in a class that is not there", "affinityClass: dc9", nil, []string{broken}},
+		{"in an unknown class", "affinityClass: dc9", nil, []string{broken}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
-			dir := chartOf(t, map[string]string{"templates/a.yaml": strings.Replace(cache, "size: 3", tt.spec, 1)})
-			_, got, out := checked(t, dir, tt.args...)
+			dir := writeChart(t, map[string]string{"templates/a.yaml": strings.Replace(cache, "size: 3", tt.spec, 1)})
+			_, got, out := checkChartJSON(t, dir, tt.args...)
 			if diff := cmp.Diff(tt.want, got); diff != "" {
 				t.Errorf("(-want +got):\n%s\n%s", diff, out)
 			}
@@ -178,8 +178,8 @@ func TestAnApplicationIsJudgedByWhatThePlatformMakesOfIt(t *testing.T) {
 	}
 }
 
-// What deliver writes is what check takes.
-func TestWhatIsProposedIsProved(t *testing.T) {
+// The output of deliver is valid input for check --delivery.
+func TestDeliver_SuggestionPassesCheck(t *testing.T) {
 	t.Parallel()
 	for chart, form := range map[string]string{"closed": "values", "closed-below": "values", "places": "values", "global": "values", "forgetful": "postRenderer"} {
 		t.Run(chart, func(t *testing.T) {
@@ -217,24 +217,24 @@ spec:
         nodeSelector: {type: object, additionalProperties: {type: string}}, tolerations: {type: array, items: {type: object}}}}}}}
 `
 
-func TestADefinitionShowsWhereAKindKeepsWhatItsPodsGet(t *testing.T) {
+func TestChart_CRDLocatesPodFields(t *testing.T) {
 	t.Parallel()
 	file := filepath.Join(t.TempDir(), "crd.yaml")
 	if err := os.WriteFile(file, []byte(crd), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for zone, want := range map[string]string{"dc1": "Allowed ContractKept Cache web", "dc2": "Denied ContractBroken Cache web"} {
-		dir := chartOf(t, map[string]string{"templates/a.yaml": "apiVersion: a.org/v1\nkind: Cache\nmetadata: {name: web}\nspec: {nodeSelector: {topology.kubernetes.io/zone: " + zone + "}}\n"})
-		if code, got, out := checked(t, dir); code != 1 || got[0] != "Unknown NotChecked Cache web" {
+		dir := writeChart(t, map[string]string{"templates/a.yaml": "apiVersion: a.org/v1\nkind: Cache\nmetadata: {name: web}\nspec: {nodeSelector: {topology.kubernetes.io/zone: " + zone + "}}\n"})
+		if code, got, out := checkChartJSON(t, dir); code != 1 || got[0] != "Unknown NotChecked Cache web" {
 			t.Errorf("without the definition: exit code %d, %s\n%s", code, got, out)
 		}
-		if _, got, out := checked(t, dir, "--crds", file); len(got) != 1 || got[0] != want {
+		if _, got, out := checkChartJSON(t, dir, "--crds", file); len(got) != 1 || got[0] != want {
 			t.Errorf("got %s, want %s\n%s", got, want, out)
 		}
 	}
 }
 
-func TestValuesThatAreNotGivenMayNameAClass(t *testing.T) {
+func TestCheck_MissingValuesFromIsUnknown(t *testing.T) {
 	t.Parallel()
 	for optional, want := range map[string]int{"true": 0, "false": exit.CodeNegative} {
 		release := "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: web, namespace: shop}\nspec: {valuesFrom: [{kind: ConfigMap, name: common, optional: " + optional + "}]}\n"

@@ -13,7 +13,7 @@ import (
 
 const feature = `{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"feature","namespace":"shop"}}`
 
-func TestAChartLooksUpWhatTheClusterHas(t *testing.T) {
+func TestChart_LiveLookup(t *testing.T) {
 	t.Parallel()
 	lookup := filepath.Join(smallCharts, "lookup")
 	for _, tt := range []struct {
@@ -24,9 +24,9 @@ func TestAChartLooksUpWhatTheClusterHas(t *testing.T) {
 		want    []string
 		stderr  string
 	}{
-		{"what is there", feature, nil, 1, []string{"Denied ContractBroken Pod lookup"}, ""},
-		{"what is not there", "", nil, 0, nil, ""},
-		{"what may not be read", feature, []string{"configmaps"}, 4, nil, `cannot get resource "configmaps"`},
+		{"existing object", feature, nil, 1, []string{"Denied ContractBroken Pod lookup"}, ""},
+		{"missing object", "", nil, 0, nil, ""},
+		{"forbidden object", feature, []string{"configmaps"}, 4, nil, `cannot get resource "configmaps"`},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			cluster := apiserver.New(t, tt.objects)
@@ -36,7 +36,7 @@ func TestAChartLooksUpWhatTheClusterHas(t *testing.T) {
 				t.Fatalf("exit code %d: %s%s", code, out, errs)
 			}
 			if tt.stderr == "" {
-				if diff := cmp.Diff(tt.want, judgedIn(t, out)); diff != "" {
+				if diff := cmp.Diff(tt.want, resultLines(t, out)); diff != "" {
 					t.Errorf("wanted (-), got (+):\n%s", diff)
 				}
 			}
@@ -44,7 +44,7 @@ func TestAChartLooksUpWhatTheClusterHas(t *testing.T) {
 	}
 }
 
-func TestValuesThatMayNotBeReadAreNotNone(t *testing.T) {
+func TestChart_ForbiddenPlatformValues(t *testing.T) {
 	t.Parallel()
 	cluster := apiserver.New(t, "")
 	cluster.Forbid("secrets")
@@ -54,9 +54,9 @@ func TestValuesThatMayNotBeReadAreNotNone(t *testing.T) {
 	}
 }
 
-func TestAChartIsGivenTheValuesOfThePlatform(t *testing.T) {
+func TestChart_PlatformValues(t *testing.T) {
 	t.Parallel()
-	dir := chartOf(t, map[string]string{"templates/a.yaml": `apiVersion: v1
+	dir := writeChart(t, map[string]string{"templates/a.yaml": `apiVersion: v1
 kind: Pod
 metadata: {name: "{{ .Values._cluster.name }}-{{ .Values.size }}"}
 spec: {nodeSelector: {topology.kubernetes.io/zone: dc1}}
@@ -73,14 +73,14 @@ spec: {nodeSelector: {topology.kubernetes.io/zone: dc1}}
 		want string
 	}{
 		{"none", nil, "chart-chart"},
-		{"of a file", []string{"--platform-values", file}, "file-platform"},
-		{"of a file, below those of the release", []string{"--platform-values", file, "--set", "size=own"}, "file-own"},
-		{"of the namespace's Secret", live, "secret-chart"},
-		{"of a file, which are asked for, before the Secret's", append([]string{"--platform-values", file}, live...), "file-platform"},
+		{"from a file", []string{"--platform-values", file}, "file-platform"},
+		{"the release's values override the file", []string{"--platform-values", file, "--set", "size=own"}, "file-own"},
+		{"from the namespace's Secret", live, "secret-chart"},
+		{"the file overrides the Secret", append([]string{"--platform-values", file}, live...), "file-platform"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			_, out, errs := checkChart(t, dir, append(tt.args, "--class", "dc1", "-o", "json")...)
-			if got := judgedIn(t, out); len(got) != 1 || got[0] != "Allowed ContractKept Pod "+tt.want || errs != "" {
+			if got := resultLines(t, out); len(got) != 1 || got[0] != "Allowed ContractKept Pod "+tt.want || errs != "" {
 				t.Errorf("got %q %s, want %s", got, errs, tt.want)
 			}
 		})

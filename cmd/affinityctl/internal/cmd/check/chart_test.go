@@ -15,8 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 )
 
-// chartOf writes a chart: files by their paths in it, Chart.yaml unless given.
-func chartOf(t *testing.T, files map[string]string) string {
+// writeChart writes files to a new chart directory. It adds a Chart.yaml if there is none.
+func writeChart(t *testing.T, files map[string]string) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "shop")
 	if files["Chart.yaml"] == "" {
@@ -39,8 +39,8 @@ func checkChart(t testing.TB, dir string, args ...string) (code int, stdout, std
 	return clitest.Invoke(t, "", append([]string{"check", "--chart", dir, "-n", "shop", "--classes", "testdata/classes.yaml"}, args...)...)
 }
 
-// Two Deployments of one template, the second of which forgets the class.
-const pair = `{{- /* both come of one range */}}
+// twoDeployments is one template with two Deployments. The second does not apply the class.
+const twoDeployments = `{{- /* both come of one range */}}
 {{- range $name := list "good" "bad" }}
 ---
 apiVersion: apps/v1
@@ -71,13 +71,13 @@ func job(name, hook string) string {
 	return fmt.Sprintf("apiVersion: batch/v1\nkind: Job\nmetadata:\n  name: %s\n  annotations: {helm.sh/hook: %s}\nspec: {template: {spec: {containers: []}}}\n", name, hook)
 }
 
-type told struct {
+type tracedResult struct {
 	Name, File, Verdict string
 	Line, End           int
 	Mend                string
 }
 
-func tell(t *testing.T, dir, out string) []told {
+func tracedResults(t *testing.T, dir, out string) []tracedResult {
 	t.Helper()
 	var report struct {
 		Results []struct {
@@ -94,23 +94,23 @@ func tell(t *testing.T, dir, out string) []told {
 	if err := json.Unmarshal([]byte(out), &report); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	var all []told
+	var all []tracedResult
 	for _, r := range report.Results {
 		file, err := filepath.Rel(dir, r.Source.File)
 		if err != nil {
 			t.Fatal(err)
 		}
-		all = append(all, told{r.Object.Name, filepath.ToSlash(file), r.Verdict, r.Source.Line, r.Source.EndLine, r.Mend})
+		all = append(all, tracedResult{r.Object.Name, filepath.ToSlash(file), r.Verdict, r.Source.Line, r.Source.EndLine, r.Mend})
 	}
 	return all
 }
 
 const include = `make cozy-lib a dependency of the chart; then, in spec.template.spec, {{- include "cozy-lib.scheduling.podSpec" $ | nindent %d }}`
 
-func TestAChartIsTracedToItsTemplates(t *testing.T) {
+func TestChart_ResultsPointToTemplates(t *testing.T) {
 	t.Parallel()
-	dir := chartOf(t, map[string]string{
-		"templates/pair.yaml":                pair,
+	dir := writeChart(t, map[string]string{
+		"templates/pair.yaml":                twoDeployments,
 		"templates/_labels.tpl":              labels,
 		"templates/NOTES.txt":                "Thanks: {{ .Release.Name }}",
 		"templates/hook.yaml":                "# a hook\n\n" + job("migrate", "pre-upgrade"),
@@ -123,7 +123,7 @@ func TestAChartIsTracedToItsTemplates(t *testing.T) {
 	if code != 1 || errs != "" {
 		t.Fatalf("exit code %d, %s", code, errs)
 	}
-	want := []told{
+	want := []tracedResult{
 		{"sub", "charts/cache/templates/deploy.yaml", "Denied", 6, 6, "a subchart does not receive the class: deploy it with its own HelmRelease, or pass the class in its values"},
 		{"migrate", "templates/hook.yaml", "Denied", 8, 8, fmt.Sprintf(include, 24)},
 		{"good", "templates/pair.yaml", "Allowed", 4, 18, ""},
@@ -132,13 +132,13 @@ func TestAChartIsTracedToItsTemplates(t *testing.T) {
 			"or leave the templates as they are, and have the class delivered to the chart's own values: affinityctl deliver --chart " + dir},
 		{"random", "templates/random.yaml", "Denied", 7, 7, fmt.Sprintf(include, 24)},
 	}
-	if diff := cmp.Diff(want, tell(t, dir, out)); diff != "" {
+	if diff := cmp.Diff(want, tracedResults(t, dir, out)); diff != "" {
 		t.Errorf("wanted (-), got (+):\n%s", diff)
 	}
 }
 
-// A chart with a node selector of its own, which renders nothing where that is not set.
-const choosing = `apiVersion: apps/v1
+// ownSelector is a Deployment that takes an optional nodeSelector from the chart's values.
+const ownSelector = `apiVersion: apps/v1
 kind: Deployment
 metadata: {name: web}
 spec:
@@ -152,17 +152,17 @@ spec:
         - {name: main, image: a}
 %s`
 
-func TestWhatAChartWithAChoiceOfItsOwnIsTold(t *testing.T) {
+func TestChart_FixHintForOwnSelector(t *testing.T) {
 	t.Parallel()
-	dir := chartOf(t, map[string]string{"values.yaml": "nodeSelector: {}\n", "templates/a.yaml": fmt.Sprintf(choosing, "")})
+	dir := writeChart(t, map[string]string{"values.yaml": "nodeSelector: {}\n", "templates/a.yaml": fmt.Sprintf(ownSelector, "")})
 	deliver := "affinityctl deliver --chart " + dir
 	for _, tt := range []struct{ name, delivery, has, hasNot string }{
-		{"to merge, or to deliver otherwise", "scheduling", `"cozy-lib.scheduling.merge" (list $ $.Values.placement) | nindent 6`, "scheduling.podSpec"},
-		{"nothing of an include that is given no class", "none", deliver, "cozy-lib"},
+		{"suggests merging or another delivery", "scheduling", `"cozy-lib.scheduling.merge" (list $ $.Values.placement) | nindent 6`, "scheduling.podSpec"},
+		{"does not suggest cozy-lib without a delivery", "none", deliver, "cozy-lib"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := checkChart(t, dir, "--class", "dc1", "--delivery", tt.delivery, "-o", "json")
-			mend := tell(t, dir, out)[0].Mend
+			mend := tracedResults(t, dir, out)[0].Mend
 			if code != 1 || !strings.Contains(mend, tt.has) || !strings.Contains(mend, deliver) || strings.Contains(mend, tt.hasNot) {
 				t.Errorf("exit code %d, %s: %s", code, errs, mend)
 			}
@@ -170,17 +170,17 @@ func TestWhatAChartWithAChoiceOfItsOwnIsTold(t *testing.T) {
 	}
 }
 
-func TestAFieldThatAChartRendersTwiceBreaksIt(t *testing.T) {
+func TestChart_DuplicateField(t *testing.T) {
 	t.Parallel()
 	own := "      nodeSelector: {topology.kubernetes.io/zone: dc1}\n"
-	dir := chartOf(t, map[string]string{"values.yaml": "nodeSelector: {a: b}\n", "templates/a.yaml": fmt.Sprintf(choosing, own)})
+	dir := writeChart(t, map[string]string{"values.yaml": "nodeSelector: {a: b}\n", "templates/a.yaml": fmt.Sprintf(ownSelector, own)})
 	code, out, errs := checkChart(t, dir, "--class", "dc1")
 	if code != 1 || !strings.Contains(out, "duplicate field spec.template.spec.nodeSelector") || !strings.Contains(out, "1 unknown") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }
 
-func TestWhatAChartSees(t *testing.T) {
+func TestChart_TemplateContext(t *testing.T) {
 	t.Parallel()
 	see := func(what string) map[string]string {
 		return map[string]string{
@@ -211,39 +211,39 @@ spec: {nodeSelector: {topology.kubernetes.io/zone: dc1}}
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			dir := chartOf(t, see(tt.template))
+			dir := writeChart(t, see(tt.template))
 			code, out, errs := checkChart(t, dir, append(tt.args, "-o", "json")...)
 			if code != 0 {
 				t.Fatalf("exit code %d, %s%s", code, out, errs)
 			}
-			if got := tell(t, dir, out)[0].Name; got != tt.want {
+			if got := tracedResults(t, dir, out)[0].Name; got != tt.want {
 				t.Errorf("got %q, want %q", got, tt.want)
 			}
 		})
 	}
 }
 
-func TestValuesOfFilesAndFlags(t *testing.T) {
+func TestChart_ValuesPrecedence(t *testing.T) {
 	t.Parallel()
-	dir := chartOf(t, map[string]string{"templates/a.yaml": "apiVersion: v1\nkind: Pod\nmetadata: {name: {{ .Values.a }}-{{ .Values.b }}-{{ .Values.c }}}\nspec: {nodeSelector: {topology.kubernetes.io/zone: dc1}}\n",
+	dir := writeChart(t, map[string]string{"templates/a.yaml": "apiVersion: v1\nkind: Pod\nmetadata: {name: {{ .Values.a }}-{{ .Values.b }}-{{ .Values.c }}}\nspec: {nodeSelector: {topology.kubernetes.io/zone: dc1}}\n",
 		"values.yaml": "{a: chart, b: chart, c: chart}\n", "one.yaml": "{b: one, c: one}\n", "two.yaml": "c: two\n"})
 	_, out, errs := checkChart(t, dir, "--class", "dc1", "--values", dir+"/one.yaml", "--values", dir+"/two.yaml", "--set", "a=set", "-o", "json")
-	if got := tell(t, dir, out); len(got) != 1 || got[0].Name != "set-one-two" {
+	if got := tracedResults(t, dir, out); len(got) != 1 || got[0].Name != "set-one-two" {
 		t.Errorf("got %v, %s", got, errs)
 	}
 }
 
-func TestAChartThatCannotBeJudged(t *testing.T) {
+func TestChart_InvalidInput(t *testing.T) {
 	t.Parallel()
 	good := "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n"
 	tests := []struct {
 		name   string
 		files  map[string]string
 		args   []string
-		stderr string // a part of it, DIR for the chart
+		stderr string // a substring; DIR stands for the chart's directory
 	}{
 		{"no class", map[string]string{"templates/a.yaml": good}, nil, "specify the class of the release with --class"},
-		{"a class that is not there", map[string]string{"templates/a.yaml": good}, []string{"--class", "dc9"}, `AffinityClass "dc9": `},
+		{"an unknown class", map[string]string{"templates/a.yaml": good}, []string{"--class", "dc9"}, `AffinityClass "dc9": `},
 		{"two classes", map[string]string{"templates/a.yaml": good}, []string{"--class", "dc1", "--set", "affinityClass=fast"}, "--class dc1 conflicts with affinityClass fast"},
 		{"a class that is no string", map[string]string{"templates/a.yaml": good}, []string{"--set", "affinityClass=1"}, "affinityClass 1, which is not a string"},
 		{"a template that does not parse", map[string]string{"templates/a.yaml": good + "\n{{ if }}\n"}, []string{"--class", "dc1"}, "DIR/templates/a.yaml:5"},
@@ -261,7 +261,7 @@ func TestAChartThatCannotBeJudged(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			dir := chartOf(t, tt.files)
+			dir := writeChart(t, tt.files)
 			for i := range tt.args {
 				tt.args[i] = strings.ReplaceAll(tt.args[i], "DIR", dir)
 			}
@@ -276,7 +276,7 @@ func TestAChartThatCannotBeJudged(t *testing.T) {
 	}
 }
 
-func TestFlagsOfAChartNeedOne(t *testing.T) {
+func TestCheck_ChartFlagsRequireChart(t *testing.T) {
 	t.Parallel()
 	code, _, errs := clitest.Invoke(t, goodPod, "check", "-f", "-", "--set", "a=b")
 	if code != 2 || !strings.Contains(errs, "--set requires --chart") {
@@ -284,7 +284,7 @@ func TestFlagsOfAChartNeedOne(t *testing.T) {
 	}
 }
 
-func TestTheExamplesKeepTheirClassButOne(t *testing.T) {
+func TestChart_Examples(t *testing.T) {
 	t.Parallel()
 	charts, err := filepath.Glob("../../charts/examples/*")
 	if err != nil || len(charts) < 5 {
@@ -302,8 +302,8 @@ func TestTheExamplesKeepTheirClassButOne(t *testing.T) {
 
 const smallCharts = "../../test/charts/testdata"
 
-// judgedIn are the results of a check, each on one line: verdict, reason, object.
-func judgedIn(t *testing.T, out string) []string {
+// resultLines returns the verdict, reason and object of each result in a JSON report.
+func resultLines(t *testing.T, out string) []string {
 	t.Helper()
 	var report struct {
 		Results []struct {
@@ -321,7 +321,7 @@ func judgedIn(t *testing.T, out string) []string {
 	return lines
 }
 
-func TestEveryKindOfChartHasItsAnswer(t *testing.T) {
+func TestChart_Variants(t *testing.T) {
 	t.Parallel()
 	const kept, broken = "Allowed ContractKept ", "Denied ContractBroken "
 	feature := filepath.Join(t.TempDir(), "feature.yaml")
@@ -333,28 +333,28 @@ func TestEveryKindOfChartHasItsAnswer(t *testing.T) {
 		args        []string
 		want        []string
 	}{
-		{"a schema that refuses what it does not know", "closed", nil, []string{"Denied SchemaClosed HelmRelease closed"}},
-		{"its own places", "closed", []string{"--delivery", "values"}, []string{kept + "Deployment closed"}},
+		{"a closed values schema", "closed", nil, []string{"Denied SchemaClosed HelmRelease closed"}},
+		{"delivery through values", "closed", []string{"--delivery", "values"}, []string{kept + "Deployment closed"}},
 		{"a post renderer", "closed", []string{"--delivery", "postRenderer"}, []string{"Allowed ClassDerived HelmRelease closed", kept + "Deployment closed"}},
 		{"nothing", "closed", []string{"--delivery", "none"}, []string{broken + "Deployment closed"}},
 		{"a schema that is closed below", "closed-below", nil, []string{"Denied SchemaClosed HelmRelease closed-below"}},
-		{"places below", "closed-below", []string{"--delivery", "values"}, []string{kept + "Deployment closed-below"}},
-		{"several places", "places", []string{"--delivery", "values"}, []string{kept + "Deployment places-web", kept + "Deployment places-worker"}},
+		{"nested values paths", "closed-below", []string{"--delivery", "values"}, []string{kept + "Deployment closed-below"}},
+		{"several values paths", "places", []string{"--delivery", "values"}, []string{kept + "Deployment places-web", kept + "Deployment places-worker"}},
 		{"a subchart by global values", "global", []string{"--delivery", "values"}, []string{kept + "Deployment global-part", kept + "Deployment global"}},
 		{"a hook", "hook", []string{"--delivery", "values"}, []string{kept + "Job hook-prepare"}},
-		{"a hook that forgets the class", "hook", nil, []string{broken + "Job hook-prepare"}},
+		{"a hook that ignores the class", "hook", nil, []string{broken + "Job hook-prepare"}},
 		{"a release two deep", "nested", nil, []string{"Allowed ClassDerived HelmRelease nested-middle", "Allowed ClassDerived HelmRelease nested-middle-leaf", broken + "Deployment nested-middle-leaf"}},
-		{"a release that comes back to its chart", "nested", []string{"--set", "cycle=true"}, []string{"Allowed ClassDerived HelmRelease nested-middle",
+		{"a cycle of releases", "nested", []string{"--set", "cycle=true"}, []string{"Allowed ClassDerived HelmRelease nested-middle",
 			"Unknown NotChecked HelmRelease nested-middle-again", "Allowed ClassDerived HelmRelease nested-middle-leaf", broken + "Deployment nested-middle-leaf"}},
-		{"what nobody could look up", "lookup", nil, []string{"Unknown NotChecked ConfigMap feature"}},
-		{"what is there", "lookup", []string{"--lookup", feature}, []string{broken + "Pod lookup"}},
-		{"what is not there", "lookup", []string{"--lookup", os.DevNull}, nil},
-		{"a resource of an operator that says nothing of places", "operator", nil, []string{broken + "Tenant operator"}},
+		{"a lookup without a source", "lookup", nil, []string{"Unknown NotChecked ConfigMap feature"}},
+		{"a lookup that finds the object", "lookup", []string{"--lookup", feature}, []string{broken + "Pod lookup"}},
+		{"a lookup that finds nothing", "lookup", []string{"--lookup", os.DevNull}, nil},
+		{"an operator resource without constraints", "operator", nil, []string{broken + "Tenant operator"}},
 		{"a StatefulSet with volumes", "stateful", []string{"--delivery", "values"}, []string{kept + "StatefulSet stateful"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := checkChart(t, filepath.Join(smallCharts, tt.chart), append(tt.args, "--class", "dc1", "-o", "json")...)
-			if diff := cmp.Diff(tt.want, judgedIn(t, out)); diff != "" {
+			if diff := cmp.Diff(tt.want, resultLines(t, out)); diff != "" {
 				t.Errorf("exit code %d, %s (-want +got):\n%s\n%s", code, errs, diff, out)
 			}
 			if good := !strings.Contains(strings.Join(tt.want, " "), "Denied") && !strings.Contains(strings.Join(tt.want, " "), "Unknown"); (code == 0) != good {
@@ -364,23 +364,24 @@ func TestEveryKindOfChartHasItsAnswer(t *testing.T) {
 	}
 }
 
-// Flux has no such field. Kustomize would fetch it, with whatever the chart has looked up in the address.
-func TestAChartHasNothingFetchedByAPostRenderer(t *testing.T) {
+// Flux patches have no path field. Kustomize would fetch the URL, which could leak objects that the
+// chart looked up.
+func TestChart_PostRendererFetchesNothing(t *testing.T) {
 	t.Parallel()
 	elsewhere := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { t.Errorf("%s is fetched", r.URL) }))
 	defer elsewhere.Close()
-	part := chartOf(t, map[string]string{"templates/pod.yaml": pod("other", "dc1")})
-	dir := chartOf(t, map[string]string{"templates/part.yaml": `{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: part},
+	part := writeChart(t, map[string]string{"templates/pod.yaml": podTemplate("other", "dc1")})
+	dir := writeChart(t, map[string]string{"templates/part.yaml": `{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: part},
   spec: {chartRef: {name: part}, postRenderers: [{kustomize: {patches: [{path: "` + elsewhere.URL + `/the-secret"}]}}]}}`})
 	if code, out, errs := checkChart(t, dir, "--class", "dc1", "--charts", "part="+filepath.Clean(part)); code != 1 {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }
 
-func TestAnObjectIsJudgedWhereAPostRendererPutsIt(t *testing.T) {
+func TestChart_PostRendererChangesNamespace(t *testing.T) {
 	t.Parallel()
-	part := chartOf(t, map[string]string{"templates/pod.yaml": pod("other", "dc1")})
-	dir := chartOf(t, map[string]string{"templates/part.yaml": `{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: part},
+	part := writeChart(t, map[string]string{"templates/pod.yaml": podTemplate("other", "dc1")})
+	dir := writeChart(t, map[string]string{"templates/part.yaml": `{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: part},
   spec: {chartRef: {name: part}, postRenderers: [{kustomize: {patches: [{target: {kind: Pod}, patch: '- {op: add, path: /metadata/namespace, value: tenant-acme}'}]}}]}}`})
 	if code, out, errs := checkChart(t, dir, "--class", "dc1", "--charts", "part="+filepath.Clean(part), "-o", "json"); !strings.Contains(out, `"namespace": "tenant-acme"`) {
 		t.Errorf("exit code %d: %s%s", code, out, errs)

@@ -71,8 +71,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*check.Report, err
 	return check.Run(ctx, in)
 }
 
-// suggestChartFlag says of files that cannot be read which flag takes them, where they are a chart or
-// its values.
+// suggestChartFlag improves a read error if the user passed a chart or a values file with -f.
 func suggestChartFlag(err error, paths []string) error {
 	for _, file := range paths {
 		if _, missing := os.Stat(filepath.Join(file, "Chart.yaml")); missing == nil {
@@ -86,9 +85,8 @@ func suggestChartFlag(err error, paths []string) error {
 	return err
 }
 
-// validateInput refuses what would be answered with yes because nothing was asked: the
-// output of a failed render is empty. A class that no file has cannot be held against
-// anything.
+// validateInput rejects input that would pass only because nothing was checked: no objects, as after
+// a failed render, or a --class that no file defines.
 func validateInput(in *check.Input) error {
 	if len(in.Items) == 0 {
 		return errors.New("nothing to check: the files contain no objects")
@@ -102,7 +100,7 @@ func validateInput(in *check.Input) error {
 	return nil
 }
 
-// loadCustomKinds is the table of operators, with what the files add to it.
+// loadCustomKinds returns the table of known operator kinds, extended by the --paths files.
 func loadCustomKinds(paths []string) (*workload.Table, error) {
 	table := workload.Operators()
 	for _, file := range paths {

@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 )
 
-func TestCheckAnswers(t *testing.T) {
+func TestCheck_Golden(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
 		name string
@@ -19,10 +19,10 @@ func TestCheckAnswers(t *testing.T) {
 		code int
 		file string
 	}{
-		{"people get a table with what to do", []string{"-f", "testdata/input"}, 1, "shop.txt"},
-		{"programs get JSON", []string{"-f", "testdata/input", "-o", "json"}, 1, "shop.json"},
-		{"or YAML", []string{"-f", "testdata/input", "-o", "yaml"}, 1, "shop.yaml"},
-		{"one class can be held against everything, ownerless Pods too", []string{"-f", "testdata/input", "--class", "fast"}, 1, "fast.txt"},
+		{"text", []string{"-f", "testdata/input"}, 1, "shop.txt"},
+		{"JSON", []string{"-f", "testdata/input", "-o", "json"}, 1, "shop.json"},
+		{"YAML", []string{"-f", "testdata/input", "-o", "yaml"}, 1, "shop.yaml"},
+		{"--class applies to every Pod", []string{"-f", "testdata/input", "--class", "fast"}, 1, "fast.txt"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -37,30 +37,30 @@ func TestCheckAnswers(t *testing.T) {
 
 const goodPod = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"nodeSelector":{"topology.kubernetes.io/zone":"dc1"}}}`
 
-func TestCheckExitCodes(t *testing.T) {
+func TestCheck_ExitCodes(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
 		name, stdin string
 		args        []string
 		code        int
-		stderr      string // a part of it
+		stderr      string // a substring
 	}{
-		{"all may pass", goodPod, []string{"--class", "dc1", "--classes", "testdata/classes.yaml", "-f", "-"}, 0, ""},
-		{"nothing to judge is no failure", `{"apiVersion":"v1","kind":"Service","metadata":{"name":"a"}}`, []string{"-f", "-"}, 0, ""},
+		{"everything is admitted", goodPod, []string{"--class", "dc1", "--classes", "testdata/classes.yaml", "-f", "-"}, 0, ""},
+		{"objects without Pods", `{"apiVersion":"v1","kind":"Service","metadata":{"name":"a"}}`, []string{"-f", "-"}, 0, ""},
 		{"a class that is in no file", goodPod, []string{"--class", "dc9", "-f", "-"}, 2, "pass its file with --classes"},
-		{"nothing at all, as of a render that failed", "", []string{"-f", "-"}, 2, "nothing to check: the files contain no objects"},
-		{"nothing beside a class", "# none\n", []string{"-f", "-", "--classes", "testdata/classes.yaml", "--class", "dc1"}, 2, "nothing to check"},
-		{"nothing named", "", nil, 2, "specify what to check"},
-		{"a file that is not there", "", []string{"-f", "testdata/none.yaml"}, 2, "testdata/none.yaml"},
+		{"empty input", "", []string{"-f", "-"}, 2, "nothing to check: the files contain no objects"},
+		{"empty input with --class", "# none\n", []string{"-f", "-", "--classes", "testdata/classes.yaml", "--class", "dc1"}, 2, "nothing to check"},
+		{"no input flag", "", nil, 2, "specify what to check"},
+		{"missing file", "", []string{"-f", "testdata/none.yaml"}, 2, "testdata/none.yaml"},
 		{"a directory without manifests", "", []string{"-f", "testdata"}, 0, ""},
 		{"no YAML: file, document and line", "a: b\n---\n{\n", []string{"-f", "-"}, 2, "standard input: document 1, line 1: the object has no apiVersion"},
 		{"a template that is missing", `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"a"},"spec":{}}`, []string{"-f", "-"}, 2, "standard input: document 1, line 1: Deployment: spec.template is missing"},
 		{"a selector of another type", `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"nodeSelector":["a"]}}`, []string{"-f", "-"}, 2, "/spec/nodeSelector"},
-		{"a class with a field that means nothing here", `{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityClass","metadata":{"name":"a"},"spec":{"nodeSelectorTerm":[]}}`, []string{"-f", "-"}, 2, `unknown field "spec.nodeSelectorTerm"`},
+		{"a class with an unknown field", `{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityClass","metadata":{"name":"a"},"spec":{"nodeSelectorTerm":[]}}`, []string{"-f", "-"}, 2, `unknown field "spec.nodeSelectorTerm"`},
 		{"a class of another version", `{"apiVersion":"cozystack.io/v9","kind":"AffinityClass","metadata":{"name":"a"}}`, []string{"-f", "-"}, 2, "cozystack.io/v9"},
-		{"a flag that is not there", "", []string{"--nope"}, 2, "--nope"},
-		{"a format that is not there", "", []string{"-f", "-", "-o", "xml"}, 2, "must be one of text, json, yaml, junit, sarif, github"},
-		{"an argument that is no flag", "", []string{"pod.yaml"}, 2, "pod.yaml"},
+		{"unknown flag", "", []string{"--nope"}, 2, "--nope"},
+		{"unknown format", "", []string{"-f", "-", "-o", "xml"}, 2, "must be one of text, json, yaml, junit, sarif, github"},
+		{"positional argument", "", []string{"pod.yaml"}, 2, "pod.yaml"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -72,7 +72,7 @@ func TestCheckExitCodes(t *testing.T) {
 	}
 }
 
-func TestAPartIsNeverTakenForTheWhole(t *testing.T) {
+func TestCheck_InvalidDocumentPrintsNoResults(t *testing.T) {
 	t.Parallel()
 	code, out, _ := clitest.Invoke(t, goodPod+"\n---\n{", "check", "--class", "dc9", "-f", "-", "-o", "json")
 	if code != 2 || out != "" {
@@ -80,7 +80,7 @@ func TestAPartIsNeverTakenForTheWhole(t *testing.T) {
 	}
 }
 
-func TestResultsKeepTheOrderOfTheInput(t *testing.T) {
+func TestCheck_KeepsInputOrder(t *testing.T) {
 	t.Parallel()
 	_, out, _ := clitest.Invoke(t, `{"apiVersion":"v1","kind":"List","items":[`+strings.ReplaceAll(goodPod, `"a"`, `"z"`)+","+goodPod+`]}`, "check", "-f", "-", "-o", "json")
 	var report struct {
@@ -94,7 +94,7 @@ func TestResultsKeepTheOrderOfTheInput(t *testing.T) {
 	}
 }
 
-func TestWhatCheckSaysFitsTheTerminal(t *testing.T) {
+func TestCheck_TextFitsWidth(t *testing.T) {
 	t.Parallel()
 	report := &check.Report{Notes: []string{"a note of more words than there is room for on a line of so few columns"},
 		Results: []check.Result{{Verdict: "Denied", Code: 403, Message: "a message of more words than there is room for on a line of so few columns"}}}
@@ -110,16 +110,16 @@ func TestWhatCheckSaysFitsTheTerminal(t *testing.T) {
 	}
 }
 
-func TestCheckPassesNothingThatItHasNotRead(t *testing.T) {
+func TestCheck_UnreadInputFails(t *testing.T) {
 	t.Parallel()
 	const pod = "{apiVersion: v1, kind: Pod, metadata: {name: a, namespace: tenant-acme}}"
 	for _, tt := range []struct {
 		name, input, want string
 		code              int
 	}{
-		{"the refusal of an API server", "{apiVersion: v1, kind: Status, message: forbidden}", "the API server answered", 2},
-		{"items, which kubectl applies in the place of any object", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, items: [" + pod + "]}", "has items and is no List", 2},
-		{"a tenant's namespace that is only named", pod, "its tenant may deny it", 1},
+		{"an API server error", "{apiVersion: v1, kind: Status, message: forbidden}", "the API server answered", 2},
+		{"an items field, which kubectl applies instead of the object", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, items: [" + pod + "]}", "has items and is no List", 2},
+		{"a tenant namespace without its Tenant", pod, "its tenant may deny it", 1},
 	} {
 		if code, out, errs := clitest.Invoke(t, tt.input, "check", "-f", "-"); code != tt.code || !strings.Contains(out+errs, tt.want) {
 			t.Errorf("%s: exit code %d: %s%s", tt.name, code, out, errs)
@@ -127,7 +127,7 @@ func TestCheckPassesNothingThatItHasNotRead(t *testing.T) {
 	}
 }
 
-func TestCheckPassesNoPodThatNoReviewWouldRead(t *testing.T) {
+func TestCheck_OversizedPodIsAnError(t *testing.T) {
 	t.Parallel()
 	pod := `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{"tolerations":[{}` + strings.Repeat(",{}", 20_000) + "]}}"
 	if code, out, errs := clitest.Invoke(t, pod, "check", "-f", "-"); code != 2 || !strings.Contains(errs, "spec.tolerations[") {
@@ -135,7 +135,7 @@ func TestCheckPassesNoPodThatNoReviewWouldRead(t *testing.T) {
 	}
 }
 
-func TestADefinitionThatShowsNothingHidesNoPods(t *testing.T) {
+func TestCheck_SchemalessCRDDoesNotHidePods(t *testing.T) {
 	t.Parallel()
 	open := clitest.WriteFile(t, `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: caches.a.org}, spec: {group: a.org, names: {kind: Cache},
   versions: [{name: v1, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}`)
@@ -146,8 +146,8 @@ func TestADefinitionThatShowsNothingHidesNoPods(t *testing.T) {
 	}
 }
 
-// It is let in, and will be refused when its gate goes.
-func TestAPipelineIsToldOfWhatBreaksItsClassBehindAGate(t *testing.T) {
+// A gated Pod is admitted, but is denied when its last gate is removed.
+func TestCheck_GatedViolationIsCIWarning(t *testing.T) {
 	t.Parallel()
 	const pod = "{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {schedulingGates: [{name: queue}]}}"
 	for format, want := range map[string]string{"github": "::warning ", "sarif": `"level": "warning"`, "junit": "<system-out>warning: "} {
@@ -160,7 +160,7 @@ func TestAPipelineIsToldOfWhatBreaksItsClassBehindAGate(t *testing.T) {
 
 const binaryPath = "metadata.annotations[affinity.cozystack.io/binary]"
 
-func TestCheckReadsBinaryValuesAsTheServerDoes(t *testing.T) {
+func TestCheck_BinaryAffinityValues(t *testing.T) {
 	t.Parallel()
 	pod := func(value string) string {
 		return `{"apiVersion":"v1","kind":"Pod",` + clitest.PodWithBinaryValue(value)[1:] + `}`
@@ -170,10 +170,10 @@ func TestCheckReadsBinaryValuesAsTheServerDoes(t *testing.T) {
 	}
 	const wrong = `{"require_with_tag":["a"],"require_without_tag":["a/b"]}`
 	for _, tt := range []struct{ reason, object, verdict, field string }{
-		{"a Pod is refused with the path", pod(wrong), "Denied", binaryPath + ".require_without_tag[0]"},
-		{"a template with the path to it", deployment(wrong), "Denied", "spec.template." + binaryPath + ".require_without_tag[0]"},
-		{"a Pod is judged with the terms that it will be given", pod(`{"require_with_tag":["a"]}`), "NotGoverned", ""},
-		{"a template is not asked for them", deployment(`{"require_with_tag":["a"]}`), "NotGoverned", ""},
+		{"a denied Pod names the field", pod(wrong), "Denied", binaryPath + ".require_without_tag[0]"},
+		{"a denied template names the field", deployment(wrong), "Denied", "spec.template." + binaryPath + ".require_without_tag[0]"},
+		{"a Pod is evaluated with its derived terms", pod(`{"require_with_tag":["a"]}`), "NotGoverned", ""},
+		{"a template needs no derived terms", deployment(`{"require_with_tag":["a"]}`), "NotGoverned", ""},
 		{"weights are accepted", pod(`{"a":-7}`), "NotGoverned", ""},
 	} {
 		t.Run(tt.reason, func(t *testing.T) {

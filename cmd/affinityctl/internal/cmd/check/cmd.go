@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// The formats for pipelines.
+// The additional output formats, for CI systems.
 const (
 	junitFormat  output.Format = "junit"
 	sarifFormat  output.Format = "sarif"
@@ -100,7 +100,7 @@ func (o *command) addFlags(cmd *cobra.Command) {
 	o.AddFlags(cmd, "namespace for objects that do not set one")
 }
 
-// addChartFlags are those that have a meaning with --chart alone.
+// addChartFlags adds --chart and the flags that depend on it.
 func (o *command) addChartFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringVar(&o.Chart.Dir, "chart", "", "chart to render and check, as the platform would install it in the class")
@@ -116,15 +116,14 @@ func (o *command) addChartFlags(cmd *cobra.Command) {
 	f.BoolVar(&o.Live, "live", false, "let the lookup template function read the cluster with your credentials")
 }
 
-// validateFlags refuses flags of a chart where there is none, and those of a connection where no
-// cluster is asked.
+// validateFlags rejects chart flags without --chart, and connection flags without --live.
 func (o *command) validateFlags(cmd *cobra.Command) (err error) {
-	ofChart := []string{"values", "set", "release-name", "kube-version", "api-versions", "delivery", "charts", "platform-values", "lookup", "live"}
+	chartFlags := []string{"values", "set", "release-name", "kube-version", "api-versions", "delivery", "charts", "platform-values", "lookup", "live"}
 	cmd.Flags().Visit(func(flag *pflag.Flag) {
 		if _, connects := flag.Annotations[cmdutil.ConnectionAnnotation]; connects && !o.Live {
 			err = fmt.Errorf("--%s requires --live", flag.Name)
 		}
-		if slices.Contains(ofChart, flag.Name) && o.Chart.Dir == "" {
+		if slices.Contains(chartFlags, flag.Name) && o.Chart.Dir == "" {
 			err = fmt.Errorf("--%s requires --chart", flag.Name)
 		}
 	})

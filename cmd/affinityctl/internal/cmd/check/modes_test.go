@@ -14,7 +14,7 @@ const (
 	badPod        = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a"},"spec":{}}`
 )
 
-func TestTheInputsNamespacesGiveTheMode(t *testing.T) {
+func TestCheck_NamespaceSetsMode(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		mode, verdict string
@@ -28,8 +28,8 @@ func TestTheInputsNamespacesGiveTheMode(t *testing.T) {
 	}
 }
 
-// What the API server would say of the object itself, before it asks the webhook.
-func TestObjectsInTheInputAreHeldToTheirRules(t *testing.T) {
+// The API server validates these objects against their CRDs before it calls the webhook.
+func TestCheck_ValidatesAgainstCRDs(t *testing.T) {
 	t.Parallel()
 	const (
 		class     = `{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityClass","metadata":{"name":"dc1"},"spec":{%}}`
@@ -41,14 +41,14 @@ func TestObjectsInTheInputAreHeldToTheirRules(t *testing.T) {
 		code                                int
 	}{
 		{"a class", class, `"nodeSelector":{"zone":"dc1"}`, "ClassWellFormed", "", 0},
-		{"one that names no nodes", class, ``, "ClassMalformed", "spec: Required value: at least one of nodeSelector and nodeSelectorTerms is required", 422},
-		{"one with a value that is none", class, `"nodeSelector":{"zone":"-"}`, "ClassMalformed", "spec.nodeSelector: Invalid value: every value must be a label value", 422},
-		{"one with a term that matches nothing", class, `"nodeSelectorTerms":[{}]`, "ClassMalformed", "spec.nodeSelectorTerms[0]: Required value", 422},
+		{"a class without a selector", class, ``, "ClassMalformed", "spec: Required value: at least one of nodeSelector and nodeSelectorTerms is required", 422},
+		{"a class with an invalid label value", class, `"nodeSelector":{"zone":"-"}`, "ClassMalformed", "spec.nodeSelector: Invalid value: every value must be a label value", 422},
+		{"a class with an empty term", class, `"nodeSelectorTerms":[{}]`, "ClassMalformed", "spec.nodeSelectorTerms[0]: Required value", 422},
 		{"an exemption without a reason", exemption, `"reason":" "`, "ExemptionMalformed", "spec.reason: Required value: a reason must be given", 422},
-		{"one of no namespaces", exemption, `"reason":"r","namespaces":[]`, "ExemptionMalformed", "spec.namespaces: Invalid value", 422},
+		{"an exemption with empty namespaces", exemption, `"reason":"r","namespaces":[]`, "ExemptionMalformed", "spec.namespaces: Invalid value", 422},
 		{"a tenant", tenant, ``, "TenantSound", "", 0},
-		{"one with a class twice", tenant, `"allowedAffinityClasses":["dc1","dc1"]`, "TenantMalformed", "spec.allowedAffinityClasses[1]: Duplicate value", 422},
-		{"one with a pattern", tenant, `"allowedAffinityClasses":["dc*"]`, "TenantMalformed", "every class must be the name of an AffinityClass", 422},
+		{"a tenant with a duplicate class", tenant, `"allowedAffinityClasses":["dc1","dc1"]`, "TenantMalformed", "spec.allowedAffinityClasses[1]: Duplicate value", 422},
+		{"a tenant with a wildcard", tenant, `"allowedAffinityClasses":["dc*"]`, "TenantMalformed", "every class must be the name of an AffinityClass", 422},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := clitest.Invoke(t, strings.Replace(tt.object, "%", tt.spec, 1), "check", "-f", "-", "-o", "json")
@@ -67,7 +67,7 @@ func TestObjectsInTheInputAreHeldToTheirRules(t *testing.T) {
 	}
 }
 
-func TestWhetherAPodIsExemptRestsOnItsCreator(t *testing.T) {
+func TestCheck_ExemptionDependsOnCreator(t *testing.T) {
 	t.Parallel()
 	const exemption = `{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityExemption","metadata":{"name":"a"},"spec":{"usernames":["jane"],"reason":"x"}}`
 	for _, tt := range []struct {

@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 )
 
-// results are what check says of one file, held to class dc1.
+// results is the part of the JSON report that these tests read.
 type results struct {
 	Results []struct {
 		Verdict, Reason, Message, Path string
@@ -33,8 +33,8 @@ func checkFile(t *testing.T, file string, args ...string) (int, results) {
 	return code, r
 }
 
-// denied are the fields that the first line of a bad manifest lists.
-func denied(t *testing.T, file string) []string {
+// deniedFields returns the fields listed in the "# denied:" comment on the first line of a manifest.
+func deniedFields(t *testing.T, file string) []string {
 	t.Helper()
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -48,7 +48,7 @@ func denied(t *testing.T, file string) []string {
 	return strings.Split(list, ", ")
 }
 
-func TestResourcesOfOperators(t *testing.T) {
+func TestCheck_OperatorResources(t *testing.T) {
 	t.Parallel()
 	files, err := filepath.Glob(filepath.Join(clitest.OperatorsDir, "*.yaml"))
 	if err != nil {
@@ -72,7 +72,7 @@ func TestResourcesOfOperators(t *testing.T) {
 				}
 				return
 			}
-			if diff := cmp.Diff(denied(t, file), fields); code != 1 || diff != "" {
+			if diff := cmp.Diff(deniedFields(t, file), fields); code != 1 || diff != "" {
 				t.Errorf("exit code %d; denied (-), got (+):\n%s", code, diff)
 			}
 		})
@@ -91,7 +91,7 @@ func workloadOf(apiVersion, kind string) string {
 	return `{"apiVersion":"` + apiVersion + `","kind":"` + kind + `","metadata":{"name":"a"},"spec":{"template":{"spec":{"containers":[]}}}}`
 }
 
-func TestAKindThatIsNotKnownIsNamed(t *testing.T) {
+func TestCheck_UnknownKinds(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
 		name, text string
@@ -101,14 +101,14 @@ func TestAKindThatIsNotKnownIsNamed(t *testing.T) {
 		{"with fields of a Pod", unknownKind, 1, "Cache shop/a: not checked: spec.pods.nodeSelector looks like a Pod's"},
 		{"with containers in a list", `{"apiVersion":"example.org/v1","kind":"Farm","metadata":{"name":"a"},"spec":{"workers":[{"containers":[]}]}}`, 1, "spec.workers[0].containers"},
 		{"without a field of a Pod", `{"apiVersion":"example.org/v1","kind":"Rule","metadata":{"name":"a"},"spec":{"affinity":"none"}}`, 0, ""},
-		{"metadata and status say nothing", `{"apiVersion":"example.org/v1","kind":"Rule","metadata":{"name":"a"},"status":{"affinity":{}}}`, 0, ""},
-		{"a kind that Kubernetes has not", workloadOf("apps/v1", "Deploymnet"), 1, "Kubernetes has no kind Deploymnet in apps/v1; did you mean Deployment of apps/v1?"},
-		{"in small letters", workloadOf("apps/v1", "deployment"), 1, "did you mean Deployment of apps/v1?"},
+		{"status is ignored", `{"apiVersion":"example.org/v1","kind":"Rule","metadata":{"name":"a"},"status":{"affinity":{}}}`, 0, ""},
+		{"a misspelled kind", workloadOf("apps/v1", "Deploymnet"), 1, "Kubernetes has no kind Deploymnet in apps/v1; did you mean Deployment of apps/v1?"},
+		{"in lower case", workloadOf("apps/v1", "deployment"), 1, "did you mean Deployment of apps/v1?"},
 		{"in a group that is gone", workloadOf("extensions/v1beta1", "Deployment"), 1, "did you mean Deployment of apps/v1?"},
 		{"in another group", workloadOf("v1", "CronJob"), 1, "did you mean CronJob of batch/v1?"},
-		{"a kind like none", workloadOf("v1", "Xyzzy"), 1, "Kubernetes has no kind Xyzzy in v1"},
+		{"a kind without a close match", workloadOf("v1", "Xyzzy"), 1, "Kubernetes has no kind Xyzzy in v1"},
 		{"a definition", `{"apiVersion":"apiregistration.k8s.io/v1","kind":"APIService","metadata":{"name":"a"}}`, 0, ""},
-		{"a kind of Kubernetes that makes none", `{"apiVersion":"node.k8s.io/v1","kind":"RuntimeClass","metadata":{"name":"a"},"scheduling":{"nodeSelector":{},"tolerations":[]}}`, 0, ""},
+		{"a built-in kind without Pods", `{"apiVersion":"node.k8s.io/v1","kind":"RuntimeClass","metadata":{"name":"a"},"scheduling":{"nodeSelector":{},"tolerations":[]}}`, 0, ""},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -127,7 +127,7 @@ func TestAKindThatIsNotKnownIsNamed(t *testing.T) {
 	}
 }
 
-func TestPathsAddKinds(t *testing.T) {
+func TestCheck_PathsAddKinds(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
 		name, paths string
@@ -139,7 +139,7 @@ func TestPathsAddKinds(t *testing.T) {
 		{"other Pods", "kinds:\n- {group: example.org, kind: Cache, roles: [{at: spec, pod: [template], nodeSelector: [nodeSelector]}]}\n", 1, "0 allowed, 1 denied", ""},
 		{"no Pods", "kinds:\n- {group: example.org, kind: Cache}\n", 0, "0 allowed, 0 denied", ""},
 		{"a field that is not known", "kinds:\n- {group: example.org, kind: Cache, rolls: []}\n", 2, "", `unknown field "kinds[0].rolls"`},
-		{"a path that is none", "kinds:\n- {group: example.org, kind: Cache, roles: [{at: spec..a, bare: b}]}\n", 2, "", `kinds[0].roles[0].at: "spec..a"`},
+		{"an invalid path", "kinds:\n- {group: example.org, kind: Cache, roles: [{at: spec..a, bare: b}]}\n", 2, "", `kinds[0].roles[0].at: "spec..a"`},
 		{"nothing", "kinds: []\n", 2, "", "kinds: the list is empty"},
 	}
 	for _, tt := range tests {

@@ -6,13 +6,14 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 )
 
-// Report is a proposal for how a class reaches a chart.
+// Report is the suggested way to pass a class to a chart, with notes that explain it.
 type Report struct {
 	Delivery delivery.Delivery
 	Notes    []string
 }
 
-// ReleaseMetadata is the part of a HelmRelease that says how its class is delivered.
+// ReleaseMetadata is the HelmRelease fragment that the command prints, and that "check --delivery"
+// reads.
 type ReleaseMetadata struct {
 	Metadata struct {
 		Annotations map[string]string `json:"annotations"`

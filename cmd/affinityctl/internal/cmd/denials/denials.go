@@ -40,13 +40,14 @@ func Run(ctx context.Context, src *source.Source, _ Options) (*Report, error) {
 	return found, nil
 }
 
-// EventSource is the component that an Event of the admission server names.
+// EventSource is the source component of the admission server's Events.
 const EventSource = "affinity-webhook"
 
-// Whoever may write Events can name the server too, and write 1.5 MiB into each.
+// These limits bound memory use. Anyone who can create Events can use the server's name as the
+// source, and put 1.5 MiB into each.
 const (
 	eventPageSize = 50
-	maxTextLength = 1 << 10 // as the server's messages
+	maxTextLength = 1 << 10 // the same limit as for the server's messages
 )
 
 func listEvents(ctx context.Context, src *source.Source, found *Report) error {
@@ -89,9 +90,9 @@ func readEvents(src *source.Source, found *Report) error {
 		return nil
 	}
 	return src.VisitFiles(func(d *manifest.Document) error { return read(d.Object.GroupKind, d) }, func(all []*feed.CachedObject) error {
-		return source.VisitAll(all, func(held *feed.CachedObject) error {
-			document, _ := held.Reduced.(*manifest.Document)
-			return read(held.Kind, document)
+		return source.VisitAll(all, func(cached *feed.CachedObject) error {
+			document, _ := cached.Reduced.(*manifest.Document)
+			return read(cached.Kind, document)
 		})
 	})
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
-// Who may edit a namespace may write any number of Events there, of 1.5 MiB each.
-func TestNoMoreIsHeldOfAnEventThanTheServerWrites(t *testing.T) {
+// Anyone who can edit a namespace can create any number of Events of 1.5 MiB each.
+func TestDenials_TruncatesLargeEvents(t *testing.T) {
 	t.Parallel()
 	cluster, long := apiserver.New(t, ""), strings.Repeat("a", 10<<10)
 	for i := range 200 {

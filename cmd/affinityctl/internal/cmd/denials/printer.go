@@ -8,13 +8,13 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// Text is the list for people.
-func (l *Report) Text(width int) string {
-	if len(l.Denials) == 0 {
-		return cmp.Or(output.Notes(l.Notes, width), "No recent denials.\n")
+// Text formats the report as a table.
+func (r *Report) Text(width int) string {
+	if len(r.Denials) == 0 {
+		return cmp.Or(output.Notes(r.Notes, width), "No recent denials.\n")
 	}
-	rows := make([]output.Row, 0, len(l.Denials))
-	for _, d := range l.Denials {
+	rows := make([]output.Row, 0, len(r.Denials))
+	for _, d := range r.Denials {
 		rows = append(rows, output.Row{Note: d.Message, Cells: []string{
 			d.Last, d.Namespace, cmp.Or(d.Release, "-"), cmp.Or(strings.Join(d.Objects, ","), "-"), d.Reason, strconv.Itoa(int(d.Count))}})
 	}

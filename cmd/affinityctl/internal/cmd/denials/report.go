@@ -9,42 +9,42 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
-// Report is the answer, the newest first.
+// Report lists recent denials and warnings, newest first.
 type Report struct {
-	Namespace string   `json:"namespace,omitempty"` // the one that was read; empty for all
+	Namespace string   `json:"namespace,omitempty"` // the namespace that was read; empty for all
 	Denials   []Denial `json:"denials"`
-	Notes     []string `json:"notes,omitempty"` // what the files lack
+	Notes     []string `json:"notes,omitempty"` // what is missing from the files
 
-	at    map[[3]string]int  // by namespace, reason and message, while it is read
-	named map[[4]string]bool // the same, and an object
+	at    map[[3]string]int  // index in Denials by namespace, reason and message
+	named map[[4]string]bool // objects already listed, by the same key and the object
 }
 
-// Denial is one message, and the objects that it was told of.
+// Denial is one message, with the objects that have an Event for it.
 type Denial struct {
 	Namespace string   `json:"namespace"`
-	Release   string   `json:"release"` // that it is about; empty for none
-	Objects   []string `json:"objects"` // kind/name of the others
+	Release   string   `json:"release"` // the HelmRelease that has the Event; empty if there is none
+	Objects   []string `json:"objects"` // kind/name of the other objects
 	Reason    string   `json:"reason"`
-	Message   string   `json:"message"` // with what to do
+	Message   string   `json:"message"` // the problem and how to fix it
 	Count     int32    `json:"count"`
-	First     string   `json:"first"` // by RFC 3339
+	First     string   `json:"first"` // in RFC 3339 format
 	Last      string   `json:"last"`
 }
 
-func (l *Report) add(e *corev1.Event) {
+func (r *Report) add(e *corev1.Event) {
 	if e.Source.Component != EventSource || e.Type != corev1.EventTypeWarning {
 		return
 	}
 	short := func(text string) string { return strings.ReplaceAll(bounded.Shorten(text, maxTextLength), "\n", " ") }
 	reason, message, name := short(e.Reason), short(e.Message), short(e.InvolvedObject.Kind+"/"+e.InvolvedObject.Name)
-	at, known := l.at[[3]string{e.Namespace, reason, message}]
+	at, known := r.at[[3]string{e.Namespace, reason, message}]
 	if !known {
-		at, l.at[[3]string{e.Namespace, reason, message}] = len(l.Denials), len(l.Denials)
-		l.Denials = append(l.Denials, Denial{Namespace: e.Namespace, Objects: []string{}, Reason: reason, Message: message})
+		at, r.at[[3]string{e.Namespace, reason, message}] = len(r.Denials), len(r.Denials)
+		r.Denials = append(r.Denials, Denial{Namespace: e.Namespace, Objects: []string{}, Reason: reason, Message: message})
 	}
-	d := &l.Denials[at]
+	d := &r.Denials[at]
 	first, last := e.FirstTimestamp.UTC().Format(time.RFC3339), e.LastTimestamp.UTC().Format(time.RFC3339)
-	d.Count, d.Last = max(d.Count, e.Count), max(d.Last, last) // one refusal has an Event on each object
+	d.Count, d.Last = max(d.Count, e.Count), max(d.Last, last) // one denial creates an Event on each object, so do not sum
 	if d.First == "" || first < d.First {
 		d.First = first
 	}
@@ -52,7 +52,7 @@ func (l *Report) add(e *corev1.Event) {
 		d.Release = short(e.InvolvedObject.Name)
 		return
 	}
-	if key := [4]string{e.Namespace, reason, message, name}; !l.named[key] {
-		l.named[key], d.Objects = true, append(d.Objects, name)
+	if key := [4]string{e.Namespace, reason, message, name}; !r.named[key] {
+		r.named[key], d.Objects = true, append(d.Objects, name)
 	}
 }

@@ -27,30 +27,30 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	read, err := src.LoadPolicies(ctx, cluster, "", state.HelmRelease)
+	st, err := src.LoadPolicies(ctx, cluster, "", state.HelmRelease)
 	if err != nil {
 		return nil, err
 	}
-	reads, err := cluster.NewLineageReader(read.Releases())
+	reader, err := cluster.NewLineageReader(st.Releases())
 	if err != nil {
 		return nil, err
 	}
 	mode := func(namespace string) policy.Mode {
-		governed, _ := read.Policy().Namespace(namespace)
+		governed, _ := st.Policy().Namespace(namespace)
 		return governed.Mode
 	}
 	var governed []string
-	for name, labels := range read.Policy().Governed() {
+	for name, labels := range st.Policy().Governed() {
 		if labels.Mode != "" && (only == "" || name == only) {
 			governed = append(governed, name)
 		}
 	}
-	reviewer := review.New(func(namespace string) review.Reads { return reads.Begin(namespace) }, state.Fixed{State: read}, review.Options{})
-	report := &Report{paramNamespace: o.ServerNamespace, static: reviewer.Static(ctx, governed, read.Releases().All()), mode: mode}
-	if missing := read.Unread("", audit.ConfigMap); missing != nil { // one release must not keep all from having a policy
+	reviewer := review.New(func(namespace string) review.Reads { return reader.Begin(namespace) }, state.Fixed{State: st}, review.Options{})
+	report := &Report{paramNamespace: o.ServerNamespace, static: reviewer.Static(ctx, governed, st.Releases().All()), mode: mode}
+	if missing := st.Unread("", audit.ConfigMap); missing != nil { // one unreadable reference must not block the whole export
 		report.Incomplete = fmt.Errorf("the policy may be missing a class, because a release's values could not be read: %w", missing)
 	} else {
-		report.Incomplete = source.RulesMismatch(read, only)
+		report.Incomplete = source.RulesMismatch(st, only)
 	}
 	return report, nil
 }

@@ -11,7 +11,7 @@ import (
 
 type expression struct{ Name, Expression, MessageExpression string }
 
-// rules are the expressions of the policy, each compiled as the API server does.
+// rules evaluates the policy's CEL expressions in the API server's environment.
 type rules struct {
 	t                                       *testing.T
 	env                                     *cel.Env
@@ -52,8 +52,9 @@ func (r *rules) eval(expression string, given object) any {
 	return value.Value()
 }
 
-// refusal is what the policy says of a Pod of a namespace; empty for one that it lets in.
-func (r *rules) refusal(namespace string, pod, selectors object) string {
+// denial returns the message or expression of the first failing validation, or "" if the policy
+// admits the Pod.
+func (r *rules) denial(namespace string, pod, selectors object) string {
 	r.t.Helper()
 	given := object{"object": pod, "params": object{"data": selectors}, "request": object{"namespace": namespace, "userInfo": object{}}}
 	variables := object{}
@@ -78,7 +79,7 @@ func (r *rules) refusal(namespace string, pod, selectors object) string {
 	return ""
 }
 
-func TestThePolicyLetsInWhatBearsASelector(t *testing.T) {
+func TestPolicy_Validations(t *testing.T) {
 	selectors := object{"one": "zone=dc1", "two": "disk=ssd,zone=dc1", "either": "zone=dc1|disk=ssd,zone=dc2", "free": ""}
 	dc1, ssd := object{"zone": "dc1"}, object{"zone": "dc2", "disk": "ssd", "size": "l"}
 	rules := newRules(t)
@@ -96,27 +97,27 @@ func TestThePolicyLetsInWhatBearsASelector(t *testing.T) {
 		if tt.selector != nil {
 			podSpec["nodeSelector"] = tt.selector
 		}
-		got := rules.refusal(tt.namespace, object{"metadata": object{"name": "p"}, "spec": podSpec}, selectors)
+		got := rules.denial(tt.namespace, object{"metadata": object{"name": "p"}, "spec": podSpec}, selectors)
 		if (got == "") != (tt.want == "") || !strings.HasSuffix(got, tt.want) {
 			t.Errorf("%s, %v: got %q, want %q", tt.namespace, tt.selector, got, tt.want)
 		}
 	}
 	asking := object{"metadata": object{"annotations": object{"affinity.cozystack.io/binary": "{}"}}, "spec": object{}}
-	if got := rules.refusal("free", asking, selectors); got != rules.Validations[1].Expression {
+	if got := rules.denial("free", asking, selectors); got != rules.Validations[1].Expression {
 		t.Errorf("a binary value: got %q", got)
 	}
 	mirror := object{"metadata": object{"annotations": object{"kubernetes.io/config.mirror": "x"}}, "spec": object{}}
-	if got := rules.refusal("free", mirror, selectors); got != rules.Validations[2].Expression {
+	if got := rules.denial("free", mirror, selectors); got != rules.Validations[2].Expression {
 		t.Errorf("a mirror: got %q", got)
 	}
 	for namespace, want := range map[string]string{"free": "", "one": rules.Validations[4].Expression} {
-		if got := rules.refusal(namespace, object{"metadata": object{}, "spec": object{"nodeSelector": dc1, "nodeName": "n"}}, selectors); got != want {
+		if got := rules.denial(namespace, object{"metadata": object{}, "spec": object{"nodeSelector": dc1, "nodeName": "n"}}, selectors); got != want {
 			t.Errorf("with a node in %s: got %q, want %q", namespace, got, want)
 		}
 	}
 	for from, want := range map[string]string{"free": "", "one": rules.Validations[3].Expression} {
 		of := object{"metadata": object{"labels": object{"helm.toolkit.fluxcd.io/namespace": from}}, "spec": object{}}
-		if got := rules.refusal("free", of, selectors); got != want {
+		if got := rules.denial("free", of, selectors); got != want {
 			t.Errorf("of a release in %s: got %q, want %q", from, got, want)
 		}
 	}

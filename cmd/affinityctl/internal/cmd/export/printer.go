@@ -15,12 +15,12 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// The chart has the same file, for the policy that it installs.
+// staticPolicy is the spec of the ValidatingAdmissionPolicy. The chart has a generated copy.
 //
 //go:embed policy.yaml
 var staticPolicy []byte
 
-// staticName is that of all objects that are written.
+// staticName is the name of the policy and its ConfigMap, and the prefix of the bindings' names.
 const staticName = "affinity-static"
 
 const vapHeader = `# Admits a Pod if its nodeSelector satisfies the classes of all applications in its namespace.
@@ -32,10 +32,11 @@ const vapHeader = `# Admits a Pod if its nodeSelector satisfies the classes of a
 
 type object = map[string]any
 
-// writeVAP writes a ValidatingAdmissionPolicy, its parameter in the namespace into, and a binding for
-// each mode that a namespace has. Namespaces that it cannot judge are named. Restricted ones
-// among them are bound for their fence alone, or a tenant could take itself out by one release.
-func writeVAP(w io.Writer, into string, static review.Static, mode func(namespace string) policy.Mode) error {
+// writeVAP prints a ValidatingAdmissionPolicy, its parameter ConfigMap in paramNamespace, and one
+// binding for each mode in use. Namespaces without a common selector are listed in comments. Those
+// of restricted tenants are still bound to their fence, because otherwise a tenant could escape the
+// policy by adding one release.
+func writeVAP(w io.Writer, paramNamespace string, static review.Static, mode func(namespace string) policy.Mode) error {
 	maps.Copy(static.Selectors, static.Fences)
 	bound := map[policy.Mode][]string{}
 	for _, namespace := range slices.Sorted(maps.Keys(static.Selectors)) {
@@ -50,12 +51,12 @@ func writeVAP(w io.Writer, into string, static review.Static, mode func(namespac
 		return err
 	}
 	objects := []object{
-		{"apiVersion": "v1", "kind": "ConfigMap", "metadata": object{"name": staticName, "namespace": into}, "data": static.Selectors},
+		{"apiVersion": "v1", "kind": "ConfigMap", "metadata": object{"name": staticName, "namespace": paramNamespace}, "data": static.Selectors},
 		newAdmissionObject("ValidatingAdmissionPolicy", staticName, policySpec),
 	}
 	for _, mode := range policy.Modes() {
 		if len(bound[mode]) > 0 {
-			objects = append(objects, newBinding(mode, into, bound[mode]))
+			objects = append(objects, newBinding(mode, paramNamespace, bound[mode]))
 		}
 	}
 	for _, each := range objects {
@@ -69,7 +70,7 @@ func writeVAP(w io.Writer, into string, static review.Static, mode func(namespac
 	return err
 }
 
-// describeFallback says what holds in a namespace whose applications have no selector in common.
+// describeFallback describes how the policy treats a namespace without a common selector.
 func describeFallback(fence string) string {
 	switch fence {
 	case "":
@@ -81,11 +82,11 @@ func describeFallback(fence string) string {
 	}
 }
 
-func newBinding(mode policy.Mode, into string, namespaces []string) object {
+func newBinding(mode policy.Mode, paramNamespace string, namespaces []string) object {
 	action := strings.ToUpper(string(mode[:1])) + string(mode[1:])
 	return newAdmissionObject("ValidatingAdmissionPolicyBinding", staticName+"-"+string(mode), object{
 		"policyName": staticName, "validationActions": []string{action},
-		"paramRef": object{"name": staticName, "namespace": into, "parameterNotFoundAction": "Deny"},
+		"paramRef": object{"name": staticName, "namespace": paramNamespace, "parameterNotFoundAction": "Deny"},
 		"matchResources": object{"namespaceSelector": object{"matchExpressions": []object{
 			{"key": "kubernetes.io/metadata.name", "operator": "In", "values": namespaces},
 		}}},

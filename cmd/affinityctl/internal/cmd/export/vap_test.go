@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-func TestExportWritesAPolicyOfWhatThereIs(t *testing.T) {
+func TestExportVAP_Namespaces(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	config := cluster.Kubeconfig(t, "shop")
@@ -37,7 +37,7 @@ func TestExportWritesAPolicyOfWhatThereIs(t *testing.T) {
 	}
 }
 
-func TestARestrictedTenantIsBoundWhateverItsApplications(t *testing.T) {
+func TestWriteVAP_BindsRestrictedTenants(t *testing.T) {
 	t.Parallel()
 	var out strings.Builder
 	err := export.WriteVAP(&out, "system", review.Static{
@@ -52,14 +52,15 @@ func TestARestrictedTenantIsBoundWhateverItsApplications(t *testing.T) {
 	}
 }
 
-// YAML fits on no node for some characters, not even in a comment: kubectl would apply nothing.
-func TestNoTenantSpoilsThePolicyOfAll(t *testing.T) {
+// YAML forbids some characters even in comments. One of them would make kubectl reject the whole
+// policy.
+func TestWriteVAP_EscapesComments(t *testing.T) {
 	t.Parallel()
 	for _, kind := range []string{"\x1b", "\uffff", "\xff"} {
 		var out bytes.Buffer
 		static := review.Static{Selectors: map[string]string{}, Without: map[string]string{"shop": "its owner's kind " + kind + " is not served"}}
 		err := export.WriteVAP(&out, "system", static, func(string) policy.Mode { return policy.Deny })
-		for applied := yaml.NewYAMLOrJSONDecoder(&out, 4096); err == nil; { // as kubectl reads
+		for applied := yaml.NewYAMLOrJSONDecoder(&out, 4096); err == nil; { // the decoder that kubectl uses
 			err = applied.Decode(new(any))
 		}
 		if err != io.EOF {

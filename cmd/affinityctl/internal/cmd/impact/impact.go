@@ -40,18 +40,18 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 	src.Rules.Whole, src.AssumeGoverned = kinds, namespaceNames(change)
-	impact, decision, err := Load(ctx, src, kinds)
+	impact, evaluator, err := Load(ctx, src, kinds)
 	if err != nil {
 		return nil, err
 	}
-	changes, slips, err := check.Changes(ctx, impact.State(), change, o.Delete)
+	changes, warnings, err := check.Changes(ctx, impact.State(), change, o.Delete)
 	if err != nil {
 		return nil, err
 	}
-	for _, slip := range slips {
-		fmt.Fprintln(src.Stderr, "warning:", output.Line(slip))
+	for _, warning := range warnings {
+		fmt.Fprintln(src.Stderr, "warning:", output.Line(warning))
 	}
-	report, err := impact.Foretell(ctx, decision, changes...)
+	report, err := impact.Foretell(ctx, evaluator, changes...)
 	if err != nil {
 		return nil, err
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
-func TestImpactIsTheSameOfAClusterAndOfItsDump(t *testing.T) {
+func TestImpact_ClusterMatchesSnapshot(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "free")
 	for _, from := range [][]string{{"--snapshot", clitest.ShopSnapshot}, {"--kubeconfig", cluster}} {
@@ -25,7 +25,7 @@ func TestImpactIsTheSameOfAClusterAndOfItsDump(t *testing.T) {
 	}
 }
 
-func TestImpactTakesAFileAsApplyDoes(t *testing.T) {
+func TestImpact_MergesLikeApply(t *testing.T) {
 	t.Parallel()
 	const node = "{apiVersion: v1, kind: Node, metadata: {name: node-a, "
 	for _, tt := range []struct {
@@ -34,13 +34,13 @@ func TestImpactTakesAFileAsApplyDoes(t *testing.T) {
 		code         int
 		want         string
 	}{
-		{"a label more leaves the others", node + "labels: {disk: fast}}}", nil, 0, "0 get worse, 0 change in other ways"},
-		{"null takes one away", node + "labels: {topology.kubernetes.io/zone: null}}}", nil, 1, "outside its class"},
-		{"what has a uid stands for itself", node + "uid: u, labels: {disk: fast}}}", nil, 1, "outside its class"},
-		{"what is deleted is gone", "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}}", []string{"--delete"}, 1, "(ClassNotFound)"},
-		{"an exemption counts for whom it names", "{apiVersion: cozystack.io/v1alpha1, kind: AffinityExemption, metadata: {name: e}, spec: {usernames: [jane], reason: r}}", nil, 0,
+		{"a new label keeps the others", node + "labels: {disk: fast}}}", nil, 0, "0 get worse, 0 change in other ways"},
+		{"null removes a label", node + "labels: {topology.kubernetes.io/zone: null}}}", nil, 1, "outside its class"},
+		{"an object with a uid replaces the current one", node + "uid: u, labels: {disk: fast}}}", nil, 1, "outside its class"},
+		{"deletion", "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}}", []string{"--delete"}, 1, "(ClassNotFound)"},
+		{"an exemption applies to its users", "{apiVersion: cozystack.io/v1alpha1, kind: AffinityExemption, metadata: {name: e}, spec: {usernames: [jane], reason: r}}", nil, 0,
 			"Warned (ContractBroken) -> Allowed (Exempt) if jane creates it"},
-		{"one namespace is asked", "{apiVersion: v1, kind: Namespace, metadata: {name: free, labels: {affinity.cozystack.io/enforce: deny}}}", []string{"-n", "free"}, 0, "Only namespace free was read"},
+		{"one namespace", "{apiVersion: v1, kind: Namespace, metadata: {name: free, labels: {affinity.cozystack.io/enforce: deny}}}", []string{"-n", "free"}, 0, "Only namespace free was read"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			args := append([]string{"impact", "-f", "-", "--kubeconfig", clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")}, tt.flags...)
@@ -52,10 +52,10 @@ func TestImpactTakesAFileAsApplyDoes(t *testing.T) {
 	}
 }
 
-// homeless is applied wherever the context of kubectl stands.
-const homeless = "{apiVersion: apps.cozystack.io/v1alpha1, kind: Tenant, metadata: {name: acme}, spec: {allowedAffinityClasses: []}}"
+// tenantWithoutNamespace would be applied to the namespace of kubectl's current context.
+const tenantWithoutNamespace = "{apiVersion: apps.cozystack.io/v1alpha1, kind: Tenant, metadata: {name: acme}, spec: {allowedAffinityClasses: []}}"
 
-func TestImpactWarnsOfASlipByWhichNothingChanges(t *testing.T) {
+func TestImpact_WarnsAboutTypos(t *testing.T) {
 	t.Parallel()
 	for metadata, want := range map[string]string{
 		"name: shop, label: {affinity.cozystack.io/enforce: deny}":  `unknown field "metadata.label"`,
@@ -67,14 +67,14 @@ func TestImpactWarnsOfASlipByWhichNothingChanges(t *testing.T) {
 	}
 }
 
-func TestImpactRefusesWhatIsNoChange(t *testing.T) {
+func TestImpact_InvalidChange(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct{ change, want string }{
 		"nothing":                  {"", "no objects to change"},
 		"a Pod":                    {"{apiVersion: v1, kind: Pod, metadata: {name: a}}", "Pod default/a decides about no other object"},
-		"a class that is refused":  {"{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}, spec: {}}", "document 1, line 1: AffinityClass a: spec"},
+		"an invalid class":         {"{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}, spec: {}}", "document 1, line 1: AffinityClass a: spec"},
 		"a field that is misspelt": {"{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}, spec: {nodeSelector: {a: b}, describe: x}}", "describe"},
-		"a Tenant of no namespace": {homeless, "Tenant acme names no namespace"},
+		"a Tenant of no namespace": {tenantWithoutNamespace, "Tenant acme names no namespace"},
 		"a deletion of nothing":    {"{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}}", "AffinityClass a does not exist"},
 	} {
 		args := []string{"impact", "-f", "-", "--snapshot", clitest.ShopSnapshot}
@@ -87,7 +87,7 @@ func TestImpactRefusesWhatIsNoChange(t *testing.T) {
 	}
 }
 
-func TestImpactNeverCountsWhatItCouldNotReadAsGood(t *testing.T) {
+func TestImpact_UnreadKindsFail(t *testing.T) {
 	t.Parallel()
 	const harmless = "{apiVersion: v1, kind: Namespace, metadata: {name: free, labels: {a: b}}}"
 	for _, tt := range []struct {
@@ -117,7 +117,7 @@ func TestImpactNeverCountsWhatItCouldNotReadAsGood(t *testing.T) {
 	}
 }
 
-func TestImpactTakesAwayWhatWasAppliedBeforeAndIsNoMore(t *testing.T) {
+func TestImpact_RemovesLastAppliedLabels(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	const labels = `"labels":{"topology.kubernetes.io/zone":"dc1"}`
@@ -129,7 +129,7 @@ func TestImpactTakesAwayWhatWasAppliedBeforeAndIsNoMore(t *testing.T) {
 	}
 }
 
-func TestImpactOfANodeReachesWhoRequiresItsPodsFromElsewhere(t *testing.T) {
+func TestImpact_NodeDeletionAffectsDependents(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	const pod = `{"apiVersion":"v1","kind":"Pod","metadata":{"namespace":"free","name":%q,%s},"spec":{"nodeName":%q}}`
@@ -143,7 +143,7 @@ func TestImpactOfANodeReachesWhoRequiresItsPodsFromElsewhere(t *testing.T) {
 	}
 }
 
-func TestImpactOfAModeMindsTheClassThatAReleaseTakesFromElsewhere(t *testing.T) {
+func TestImpact_ModeResolvesValuesFrom(t *testing.T) {
 	t.Parallel()
 	const denying = `{apiVersion: v1, kind: Namespace, metadata: {name: late, labels: {affinity.cozystack.io/enforce: deny}}}`
 	open, closed := apiserver.New(t, clitest.ValuesFromRelease), apiserver.New(t, clitest.ValuesFromRelease)
@@ -163,7 +163,7 @@ func TestImpactOfAModeMindsTheClassThatAReleaseTakesFromElsewhere(t *testing.T) 
 	}
 }
 
-func TestImpactTellsWhoIsExemptNoMore(t *testing.T) {
+func TestImpact_LostExemption(t *testing.T) {
 	t.Parallel()
 	cluster := []string{"--kubeconfig", apiserver.New(t, clitest.ExemptedRelease+clitest.ImportersExemption+clitest.JobsExemption).Kubeconfig(t, "shop")}
 	for _, tt := range []struct {
@@ -181,11 +181,11 @@ func TestImpactTellsWhoIsExemptNoMore(t *testing.T) {
 	}
 }
 
-func TestANamespaceThatADumpHasNotIsNotWell(t *testing.T) {
+func TestSnapshot_MissingNamespaceIsAnError(t *testing.T) {
 	t.Parallel()
-	for _, verb := range []string{"releases", "impact -f " + clitest.ChangeManifest} {
+	for _, command := range []string{"releases", "impact -f " + clitest.ChangeManifest} {
 		if code, out, errs := clitest.Invoke(t, "", strings.Fields(verb+" -n shpo --snapshot "+clitest.ShopSnapshot)...); code != 2 || !strings.Contains(errs, "namespace shpo") {
-			t.Errorf("%s: exit code %d: %s%s", verb, code, out, errs)
+			t.Errorf("%s: exit code %d: %s%s", command, code, out, errs)
 		}
 	}
 }

@@ -24,15 +24,15 @@ import (
 
 // Load reads the Pods, workloads and releases of the source, and the policy that applies to them.
 // It fails if one of the changed kinds cannot be read from a cluster.
-func Load(ctx context.Context, src *source.Source, changed []schema.GroupKind) (*audit.Impact, *audit.Decision, error) {
+func Load(ctx context.Context, src *source.Source, changed []schema.GroupKind) (*audit.Impact, *audit.Evaluator, error) {
 	if len(src.Files) > 0 {
 		return loadFiles(src, changed)
 	}
 	return loadCluster(ctx, src, changed)
 }
 
-// loadCluster reads what a user may. Without the kinds that change there is no answer.
-func loadCluster(ctx context.Context, src *source.Source, changed []schema.GroupKind) (*audit.Impact, *audit.Decision, error) {
+// loadCluster implements Load for a cluster. Workload kinds that the user may not list become notes.
+func loadCluster(ctx context.Context, src *source.Source, changed []schema.GroupKind) (*audit.Impact, *audit.Evaluator, error) {
 	namespace := *src.Namespace
 	cluster, err := src.Connect()
 	if err == nil && namespace != "" {
@@ -41,23 +41,23 @@ func loadCluster(ctx context.Context, src *source.Source, changed []schema.Group
 	if err != nil {
 		return nil, nil, err
 	}
-	read, err := src.LoadPolicies(ctx, cluster, namespace, changed...)
+	st, err := src.LoadPolicies(ctx, cluster, namespace, changed...)
 	if err != nil {
 		return nil, nil, err
 	}
-	decision, err := cluster.NewEvaluator(ctx, read, namespace, "")
+	evaluator, err := cluster.NewEvaluator(ctx, st, namespace, "")
 	if err != nil {
 		return nil, nil, err
 	}
-	impact := audit.NewImpact(read, decision.Kinds)
+	impact := audit.NewImpact(st, evaluator.Kinds)
 	impact.Unread(namespace, state.HelmRelease, state.Node, audit.ConfigMap, audit.NamespaceAffinity)
 	unlisted, err := cluster.ListKinds(source.RunningKinds(), func(kind feed.Resource) error {
-		if all, followed := cluster.Mirror.List(kind.GroupKind(), namespace); followed {
+		if all, watched := cluster.Mirror.List(kind.GroupKind(), namespace); watched {
 			return source.VisitAll(all, impact.AddHeld)
 		}
 		return feed.Documents(ctx, cluster.Config, kind, namespace, impact.Add)
 	})
-	for _, release := range read.Releases().Releases([]string{namespace}) {
+	for _, release := range st.Releases().Releases([]string{namespace}) {
 		if into := release.Release.TargetNamespace; into != "" && into != namespace && !release.Release.Remote {
 			impact.Note(fmt.Sprintf("%s deploys into namespace %s, which was not read", release, into))
 		}
@@ -65,29 +65,29 @@ func loadCluster(ctx context.Context, src *source.Source, changed []schema.Group
 	for _, each := range unlisted {
 		impact.Note(each.Error())
 	}
-	return impact, decision, err
+	return impact, evaluator, err
 }
 
-func loadFiles(src *source.Source, changed []schema.GroupKind) (*audit.Impact, *audit.Decision, error) {
+func loadFiles(src *source.Source, changed []schema.GroupKind) (*audit.Impact, *audit.Evaluator, error) {
 	rules := src.Rules
 	rules.Extent, rules.Tentative = state.TagsOnly, true
 	rules.Whole = append(rules.Whole, state.Namespace, state.Node)
-	read := state.New(rules)
-	loader, kinds := files.NewLoader(read), audit.KnownKinds()
+	st := state.New(rules)
+	loader, kinds := files.NewLoader(st), audit.KnownKinds()
 	loader.Existing = true
-	impact := audit.NewImpact(read, kinds)
+	impact := audit.NewImpact(st, kinds)
 	var known []manifest.Document
-	var told source.ServerRules
+	var serverRules source.ServerRules
 	err := src.VisitFiles(func(d *manifest.Document) error {
 		if err := loader.Add(d); err != nil {
 			return err
 		}
 		known = append(known, manifest.Document{Object: d.Object, Defaulted: d.Defaulted})
-		return errors.Join(told.Add(d), impact.Add(d))
-	}, func(held []*feed.CachedObject) error {
-		return errors.Join(feed.Set(read, held), source.VisitAll(held, told.AddCached), source.VisitAll(held, impact.AddHeld))
+		return errors.Join(serverRules.Add(d), impact.Add(d))
+	}, func(cached []*feed.CachedObject) error {
+		return errors.Join(feed.Set(st, cached), source.VisitAll(cached, serverRules.AddCached), source.VisitAll(cached, impact.AddHeld))
 	})
-	if _, has := state.Object[*corev1.Namespace](read, state.Namespace, types.NamespacedName{Name: *src.Namespace}); err == nil && *src.Namespace != "" && !has && read.Held(state.Namespace) > 0 {
+	if _, has := state.Object[*corev1.Namespace](st, state.Namespace, types.NamespacedName{Name: *src.Namespace}); err == nil && *src.Namespace != "" && !has && st.Held(state.Namespace) > 0 {
 		err = fmt.Errorf("namespace %s not found in the files", *src.Namespace)
 	}
 	if err != nil {
@@ -98,40 +98,42 @@ func loadFiles(src *source.Source, changed []schema.GroupKind) (*audit.Impact, *
 		impact.NoteTaken(namespace)
 	}
 	needed := []schema.GroupKind{state.AffinityClass, state.Namespace, state.HelmRelease, state.Node, state.Pod}
-	if slices.ContainsFunc(state.Objects[*corev1.Namespace](read, state.Namespace), audit.OfTenant) {
-		needed = append(needed, read.Options().Tenants.Kind().GroupKind())
+	if slices.ContainsFunc(state.Objects[*corev1.Namespace](st, state.Namespace), audit.OfTenant) {
+		needed = append(needed, st.Options().Tenants.Kind().GroupKind())
 	}
 	if slices.Contains(changed, state.AffinityExemption) { // one of its name may cover more
 		needed = append(needed, state.AffinityExemption)
 	}
 	loader.Lacking(needed...)
 	impact.Unread("", needed...)
-	told.Compare(read)
-	if differs := source.RulesMismatch(read, *src.Namespace); differs != nil {
-		impact.Note(differs.Error())
+	serverRules.Compare(st)
+	if mismatch := source.RulesMismatch(st, *src.Namespace); mismatch != nil {
+		impact.Note(mismatch.Error())
 	}
 	options := audit.Options{Now: time.Now()}
-	options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
-	options.Deployers = state.Fixed{State: read}
-	walk := fileOwners{read, cmp.Or(src.Cache.Owners, manifest.NewIndex(known...))}
-	return impact, audit.NewDecision(read, review.Files(walk), kinds, options), source.PrintWarnings(src.Stderr, loader.Findings)
+	options.State = state.Neighbours{Fixed: state.Fixed{State: st}}
+	options.Deployers = state.Fixed{State: st}
+	owners := fileOwners{st, cmp.Or(src.Cache.Owners, manifest.NewIndex(known...))}
+	return impact, audit.NewEvaluator(st, review.Files(owners), kinds, options), source.PrintWarnings(src.Stderr, loader.Findings)
 }
 
-// fileOwners reads the hops of a lineage from files, and the releases as a State has them now.
+// fileOwners is a lineage.Getter for a snapshot. It reads HelmReleases from the State, so that they
+// reflect the change, and other owners from the files.
 type fileOwners struct {
-	read  *state.State
+	st    *state.State
 	known *manifest.Index
 }
 
-// Get gives an object of the files. Where they have no releases at all, nobody looked.
+// Get returns an owner. If the files contain no HelmReleases at all, a release is reported as unread
+// instead of not found.
 func (w fileOwners) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
 	if ref.GroupKind != state.HelmRelease {
 		return w.known.Get(ctx, ref)
 	}
-	if missing := w.read.Unread(ref.Namespace, ref.GroupKind); missing != nil {
+	if missing := w.st.Unread(ref.Namespace, ref.GroupKind); missing != nil {
 		return nil, missing
 	}
-	if release, ok := w.read.Releases().Release(ref.Namespace, ref.Name); ok && (ref.UID == "" || ref.UID == release.UID) {
+	if release, ok := w.st.Releases().Release(ref.Namespace, ref.Name); ok && (ref.UID == "" || ref.UID == release.UID) {
 		return release, nil
 	}
 	return nil, lineage.ErrNotFound

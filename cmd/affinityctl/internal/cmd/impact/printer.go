@@ -9,12 +9,12 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// Text is the report for people.
+// Text formats the report for a terminal, grouping objects by release and change.
 func (r Report) Text(width int) string {
 	var b strings.Builder
-	release, said := "", ""
+	release, lastChange := "", ""
 	var names []string
-	end := func() {
+	flushNames := func() {
 		if len(names) > 0 {
 			b.WriteString(output.Wrap("    "+output.Some(names, audit.Shown), width, 4))
 		}
@@ -23,18 +23,18 @@ func (r Report) Text(width int) string {
 	for i := range r.Changes {
 		c := &r.Changes[i]
 		if head := cmp.Or(c.Release, "no release, namespace "+c.Object.Namespace); head != release || i == 0 {
-			end()
-			release, said = head, ""
+			flushNames()
+			release, lastChange = head, ""
 			b.WriteString(output.Wrap(strings.Replace("HelmRelease "+head, "HelmRelease no", "No", 1), width, 2))
 		}
-		if text := c.Sentence(); text != said {
-			end()
-			said = text
+		if text := c.Sentence(); text != lastChange {
+			flushNames()
+			lastChange = text
 			b.WriteString(output.Wrap("  "+text, width, 4))
 		}
 		names = append(names, strings.TrimSuffix(c.Object.Kind+" "+c.Object.Name+" "+c.Path, " "))
 	}
-	end()
+	flushNames()
 	b.WriteString(output.Notes(r.Notes, width))
 	s := r.Summary
 	text := fmt.Sprintf("Evaluated %d Pods, templates and releases: %d get worse, %d change in other ways, %d could not be determined", s.Judged, s.Worse, s.Other, s.Unknown)

@@ -2,5 +2,5 @@ package impact
 
 import "github.com/cozystack/affinityclass/webhook/audit"
 
-// Report is the answer of impact.
+// Report is the result of the impact command.
 type Report struct{ *audit.ImpactReport }

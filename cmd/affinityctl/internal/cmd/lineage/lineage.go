@@ -36,8 +36,8 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	return NewReport(object, lineage.Trace(ctx, object, owners)), nil
 }
 
-// findInFiles finds the object, and what reads the others, in files.
-func findInFiles(src *source.Source, asked source.ObjectRef) (*lineage.Object, lineage.Getter, error) {
+// findInFiles returns the object from the source's files, and a getter for its owners.
+func findInFiles(src *source.Source, ref source.ObjectRef) (*lineage.Object, lineage.Getter, error) {
 	if err := files.CheckStdinOnce(src.Files...); err != nil {
 		return nil, nil, err
 	}
@@ -49,29 +49,29 @@ func findInFiles(src *source.Source, asked source.ObjectRef) (*lineage.Object, l
 	var found *lineage.Object
 	for i := range documents {
 		object := documents[i].Object
-		if asked.Matches(object) && (object.Namespace == namespace || object.Namespace == "") {
+		if ref.Matches(object) && (object.Namespace == namespace || object.Namespace == "") {
 			found = object
 		}
 	}
 	if found == nil {
-		return nil, nil, exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("%s not found in namespace %s of the files", asked, namespace)}
+		return nil, nil, exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("%s not found in namespace %s of the files", ref, namespace)}
 	}
 	return found, manifest.NewIndex(documents...), nil
 }
 
-// findInCluster finds them in the cluster.
-func findInCluster(ctx context.Context, src *source.Source, asked source.ObjectRef) (*lineage.Object, lineage.Getter, error) {
+// findInCluster returns the object from the cluster, and a getter for its owners.
+func findInCluster(ctx context.Context, src *source.Source, ref source.ObjectRef) (*lineage.Object, lineage.Getter, error) {
 	cluster, err := src.Connect()
 	if err != nil {
 		return nil, nil, err
 	}
-	reads, err := cluster.NewLineageReader(nil)
+	reader, err := cluster.NewLineageReader(nil)
 	if err != nil {
 		return nil, nil, err
 	}
-	found, err := cluster.GetObject(ctx, asked)
+	found, err := cluster.GetObject(ctx, ref)
 	if err != nil {
 		return nil, nil, err
 	}
-	return found.Object, reads.Begin(cluster.Namespace).Live(), nil
+	return found.Object, reader.Begin(cluster.Namespace).Live(), nil
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 )
 
-func TestLineageAnswers(t *testing.T) {
+func TestLineage_Golden(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for _, tt := range []struct {
@@ -16,11 +16,11 @@ func TestLineageAnswers(t *testing.T) {
 		code int
 		file string
 	}{
-		{"people get a tree", []string{"pod/web-7c-1"}, 0, "lineage.txt"},
-		{"programs get JSON", []string{"pod/web-7c-1", "-o", "json"}, 0, "lineage.json"},
-		{"an owner that is gone is named", []string{"pod/orphan"}, 1, "lineage-broken.txt"},
-		{"so is the end of a chain without a release", []string{"pod/stray", "-n", "tenant-acme"}, 1, "lineage-unmanaged.txt"},
-		{"another kind can be asked about", []string{"deployments.apps/web"}, 0, "lineage-deployment.txt"},
+		{"text", []string{"pod/web-7c-1"}, 0, "lineage.txt"},
+		{"JSON", []string{"pod/web-7c-1", "-o", "json"}, 0, "lineage.json"},
+		{"a deleted owner", []string{"pod/orphan"}, 1, "lineage-broken.txt"},
+		{"a chain without a release", []string{"pod/stray", "-n", "tenant-acme"}, 1, "lineage-unmanaged.txt"},
+		{"a Deployment", []string{"deployments.apps/web"}, 0, "lineage-deployment.txt"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			for source, flags := range map[string][]string{"cluster": {"--kubeconfig", cluster}, "files": {"-f", clitest.ShopSnapshot}} {
@@ -38,7 +38,7 @@ func TestLineageAnswers(t *testing.T) {
 	}
 }
 
-func TestLineageOfTwoReleasesShowsBoth(t *testing.T) {
+func TestLineage_Ambiguous(t *testing.T) {
 	t.Parallel()
 	const two = `
 apiVersion: v1
@@ -66,7 +66,7 @@ metadata: {name: b, namespace: shop, uid: b, labels: {helm.toolkit.fluxcd.io/nam
 	clitest.Golden(t, "lineage-ambiguous.txt", out)
 }
 
-func TestLineageSaysWhatItCouldNotRead(t *testing.T) {
+func TestLineage_Errors(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name, forbidden string
@@ -77,8 +77,8 @@ func TestLineageSaysWhatItCouldNotRead(t *testing.T) {
 		{"a hop", "replicasets", []string{"pod/web-7c-1"}, 4, `could not determine the lineage: read owner ReplicaSet shop/web-7c: forbidden: replicasets.apps "web-7c" is forbidden`},
 		{"the release", "helmreleases", []string{"pod/web-7c-1"}, 4, "helmreleases"},
 		{"the object itself", "pods", []string{"pod/web-7c-1"}, 4, `cannot get resource "pods"`},
-		{"an object that is not there", "", []string{"pod/none"}, 1, "pod/none not found in namespace shop"},
-		{"a kind that is not there", "", []string{"cow/web"}, 2, "no such kind: cow"},
+		{"missing object", "", []string{"pod/none"}, 1, "pod/none not found in namespace shop"},
+		{"unknown kind", "", []string{"cow/web"}, 2, "no such kind: cow"},
 		{"no kind at all", "", []string{"web"}, 2, "is not KIND/NAME"},
 		{"not in the files", "", []string{"pod/web-7c-1", "-f", clitest.ShopSnapshot}, 1, "not found in namespace default of the files"},
 	} {

@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// Text is the report for people.
+// Text formats the report as a tree of owners, followed by the outcome.
 func (r *Report) Text(width int) string {
 	var b strings.Builder
 	r.Tree(&b, "", width)
@@ -38,7 +38,7 @@ func (r *Report) headline() string {
 	return text
 }
 
-// Tree writes the hops, each below the one that led to it.
+// Tree prints the chain of owners, with each owner indented below the object that it owns.
 func (r *Report) Tree(b *strings.Builder, indent string, width int) {
 	var all [][]Hop
 	for _, branch := range r.Branches {
@@ -52,24 +52,24 @@ type treePrinter struct {
 	width int
 }
 
-// printLevel writes the hops at a depth and what stands above each. Branches that are alike
-// up to there share their lines.
-func (t *treePrinter) printLevel(branches [][]Hop, depth int, lead string) {
+// printLevel prints the hops at depth and, recursively, their owners. Branches share the lines of
+// their common prefix.
+func (t *treePrinter) printLevel(branches [][]Hop, depth int, prefix string) {
 	groups := groupByHop(branches, depth)
 	for i, group := range groups {
-		knee, below := "├─ ", "│  "
+		connector, childPrefix := "├─ ", "│  "
 		if i == len(groups)-1 {
-			knee, below = "└─ ", "   "
+			connector, childPrefix = "└─ ", "   "
 		}
 		if depth == 0 {
-			knee, below = "", ""
+			connector, childPrefix = "", ""
 		}
-		t.printHop(group[0], depth, lead+knee)
-		t.printLevel(group, depth+1, lead+below)
+		t.printHop(group[0], depth, prefix+connector)
+		t.printLevel(group, depth+1, prefix+childPrefix)
 	}
 }
 
-// groupByHop groups the branches that go on at a depth, by their hop there.
+// groupByHop groups branches by their hop at depth, and drops those that end earlier.
 func groupByHop(branches [][]Hop, depth int) [][][]Hop {
 	var groups [][][]Hop
 	for _, branch := range branches {
@@ -85,23 +85,23 @@ func groupByHop(branches [][]Hop, depth int) [][][]Hop {
 	return groups
 }
 
-func (t *treePrinter) printHop(branch []Hop, depth int, lead string) {
+func (t *treePrinter) printHop(branch []Hop, depth int, prefix string) {
 	hop := branch[depth]
 	name := hop.Name
 	if hop.Namespace != "" && (depth == 0 || hop.Namespace != branch[depth-1].Namespace || hop.Kind == "HelmRelease") {
 		name = hop.Namespace + "/" + hop.Name
 	}
-	text := lead + hop.Kind + " " + name
+	text := prefix + hop.Kind + " " + name
 	if how := describeVia(hop.Via); how != "" {
 		text += "  (" + how + ")"
 	}
 	if !hop.Found {
 		text += "  not found or not read"
 	}
-	t.b.WriteString(output.Wrap(text, t.width, utf8.RuneCountInString(lead)+2))
+	t.b.WriteString(output.Wrap(text, t.width, utf8.RuneCountInString(prefix)+2))
 }
 
-// describeVia is how a hop was found, in words.
+// describeVia returns the text for a Hop's Via.
 func describeVia(via string) string {
 	switch via {
 	case "controller":

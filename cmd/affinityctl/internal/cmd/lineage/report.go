@@ -5,17 +5,17 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// Report is a lineage, with its JSON.
+// Report describes the chain of owners from an object to its HelmRelease.
 type Report struct {
 	Object   ObjectName `json:"object"`
 	Outcome  string     `json:"outcome"`  // Resolved, Unmanaged, Ambiguous, Broken or Unknown
-	Releases []string   `json:"releases"` // namespace/name of those reached; several when Ambiguous
-	Classes  []string   `json:"classes"`  // that they name, in the same order; empty for none
-	Why      string     `json:"why"`      // what stands in the way of one release; empty when Resolved
-	Branches []Branch   `json:"branches"` // the ways up; one, but when Ambiguous
+	Releases []string   `json:"releases"` // namespace/name of each release that was reached; several if Ambiguous
+	Classes  []string   `json:"classes"`  // the class of each release, in the same order; "" if it has none
+	Why      string     `json:"why"`      // why the chain does not lead to exactly one release; empty if Resolved
+	Branches []Branch   `json:"branches"` // the chains of owners; several only if Ambiguous
 }
 
-// ObjectName names one.
+// ObjectName identifies an object.
 type ObjectName struct {
 	Group     string `json:"group"`
 	Kind      string `json:"kind"`
@@ -23,22 +23,22 @@ type ObjectName struct {
 	Name      string `json:"name"`
 }
 
-// Branch is one way up, from the object on.
+// Branch is one chain of owners, starting with the object itself.
 type Branch struct {
-	Release string `json:"release"` // that it ends at; empty for none
+	Release string `json:"release"` // the release at the end of the chain; empty if there is none
 	Hops    []Hop  `json:"hops"`
 }
 
-// Hop is one step.
+// Hop is one object in a chain of owners.
 type Hop struct {
 	ObjectName
-	Via   string `json:"via"`   // controller, owner or flux-label; empty for the first
-	Found bool   `json:"found"` // false for the step that could not be made
-	// Application is what a release stands for; the zero objectName for other objects.
+	Via   string `json:"via"`   // how the object was found: controller, owner or flux-label; empty for the first hop
+	Found bool   `json:"found"` // false if the object does not exist or could not be read
+	// Application is the application that a HelmRelease implements. It is zero for other objects.
 	Application ObjectName `json:"-"`
 }
 
-// NewReport tells of the outcome of a walk from an object.
+// NewReport converts the outcome of a lineage walk to a report.
 func NewReport(object *lineage.Object, outcome lineage.Outcome) *Report {
 	r := &Report{Object: NameOf(object), Releases: []string{}, Classes: []string{}, Branches: []Branch{}}
 	switch o := outcome.(type) {
@@ -70,7 +70,8 @@ func (r *Report) addResolved(found lineage.Resolved) {
 	r.Branches = append(r.Branches, Branch{Release: name, Hops: newHops(found.Chain)})
 }
 
-// inheritedClass is the class of the topmost release that names one: a part inherits it.
+// inheritedClass returns the class of the topmost release that names one, which its child releases
+// inherit.
 func inheritedClass(found lineage.Resolved) string {
 	class := ""
 	for _, release := range found.Releases() {

@@ -12,36 +12,37 @@ import (
 )
 
 // Trace follows the owners of an object in a cluster.
-func Trace(ctx context.Context, reads *lineagecluster.Reader, from *lineage.Object) *Report {
-	return NewReport(from, lineage.Trace(ctx, from, reads.Begin(from.Namespace)))
+func Trace(ctx context.Context, reader *lineagecluster.Reader, from *lineage.Object) *Report {
+	return NewReport(from, lineage.Trace(ctx, from, reader.Begin(from.Namespace)))
 }
 
-// PassesThrough says whether a way up leads through the object, or ends at the release that stands
-// for it: an application is known by the labels of its release.
-func PassesThrough(found *Report, of *lineage.Object) bool {
-	name := NameOf(of)
+// PassesThrough reports whether a lineage contains an object. An application counts as contained if
+// the lineage has a release with that application's labels.
+func PassesThrough(found *Report, object *lineage.Object) bool {
+	name := NameOf(object)
 	return slices.ContainsFunc(found.Branches, func(branch Branch) bool {
 		return slices.ContainsFunc(branch.Hops, func(hop Hop) bool { return hop.ObjectName == name || hop.Application == name })
 	})
 }
 
-// TargetNamespaces are the namespaces in which the parts of an object may be: its own, and those into which
-// it or a release among its parts deploys. Where releases could not be listed there may be more.
-func TargetNamespaces(ctx context.Context, c *source.Cluster, reads *lineagecluster.Reader, of *lineage.Object) (spaces []string, unlisted []error) {
-	spaces = []string{of.Namespace}
-	for at := 0; at < len(spaces); at++ {
-		read := state.New(state.Options{Extent: state.PoliciesOnly})
-		if err := cmp.Or(c.List(ctx, read, spaces[at], state.HelmRelease), source.RequireKinds(read, spaces[at], state.HelmRelease)); err != nil {
+// TargetNamespaces returns the namespaces that can contain descendants of an object: its own, and
+// the target namespaces of the object and of its descendant releases. If unlisted is not empty, some
+// releases could not be listed and the result may be incomplete.
+func TargetNamespaces(ctx context.Context, c *source.Cluster, reader *lineagecluster.Reader, object *lineage.Object) (namespaces []string, unlisted []error) {
+	namespaces = []string{object.Namespace}
+	for i := 0; i < len(namespaces); i++ {
+		st := state.New(state.Options{Extent: state.PoliciesOnly})
+		if err := cmp.Or(c.List(ctx, st, namespaces[i], state.HelmRelease), source.RequireKinds(st, namespaces[i], state.HelmRelease)); err != nil {
 			unlisted = append(unlisted, err)
 		}
-		for _, release := range append(read.Releases().All(), of) {
-			if release.Release == nil || release.Release.TargetNamespace == "" || release.Release.Remote || slices.Contains(spaces, release.Release.TargetNamespace) {
+		for _, release := range append(st.Releases().All(), object) {
+			if release.Release == nil || release.Release.TargetNamespace == "" || release.Release.Remote || slices.Contains(namespaces, release.Release.TargetNamespace) {
 				continue
 			}
-			if way := Trace(ctx, reads, release); PassesThrough(way, of) || way.Outcome == "Unknown" {
-				spaces = append(spaces, release.Release.TargetNamespace)
+			if chain := Trace(ctx, reader, release); PassesThrough(chain, object) || chain.Outcome == "Unknown" {
+				namespaces = append(namespaces, release.Release.TargetNamespace)
 			}
 		}
 	}
-	return spaces, unlisted
+	return namespaces, unlisted
 }

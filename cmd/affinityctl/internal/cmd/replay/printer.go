@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Text lists the other answers by Pod, for people; of those alike but for the time, one.
+// Text prints a line for each changed review. Identical lines are printed once, with a count.
 func (r *Report) Text(width int) string {
 	var b strings.Builder
 	times := map[string]int{}

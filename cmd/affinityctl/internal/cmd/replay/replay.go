@@ -26,13 +26,13 @@ type Options struct {
 
 // Run evaluates recorded reviews again, and reports those whose outcome differs.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
-	change, err := o.policyOverride(src)
+	override, err := o.policyOverride(src)
 	if err != nil {
 		return nil, err
 	}
 	report := &Report{Changed: []ChangedReview{}}
 	for _, file := range o.Recordings {
-		if err := report.replayFile(ctx, file, change); err != nil {
+		if err := report.replayFile(ctx, file, override); err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
 	}
@@ -42,41 +42,41 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	return report, nil
 }
 
-// policyOverride is what --with makes of a policy.
+// policyOverride returns a function that applies the --with files to a recorded policy.
 func (o *Options) policyOverride(src *source.Source) (func(*policy.Snapshot) *policy.Snapshot, error) {
 	if len(o.With) == 0 {
-		return func(then *policy.Snapshot) *policy.Snapshot { return then }, nil
+		return func(recorded *policy.Snapshot) *policy.Snapshot { return recorded }, nil
 	}
-	read := state.New(state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{state.AffinityClass, state.AffinityExemption}})
-	loader := files.NewLoader(read)
+	st := state.New(state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{state.AffinityClass, state.AffinityExemption}})
+	loader := files.NewLoader(st)
 	if err := (files.Source{Stdin: src.Stdin, Recursive: src.Recursive}).Each(o.With, loader.Add); err != nil {
 		return nil, err
 	}
 	if err := source.PrintWarnings(src.Stderr, loader.Findings); err != nil {
 		return nil, err
 	}
-	classes, exemptions := state.Objects[*v1alpha1.AffinityClass](read, state.AffinityClass), state.Objects[*v1alpha1.AffinityExemption](read, state.AffinityExemption)
-	tenants := read.Policy().TenantNamespaces()
+	classes, exemptions := state.Objects[*v1alpha1.AffinityClass](st, state.AffinityClass), state.Objects[*v1alpha1.AffinityExemption](st, state.AffinityExemption)
+	tenants := st.Policy().TenantNamespaces()
 	if len(classes)+len(exemptions)+len(tenants) == 0 {
 		return nil, errors.New("the --with files contain no AffinityClass, AffinityExemption or Tenant")
 	}
-	return func(then *policy.Snapshot) *policy.Snapshot {
+	return func(recorded *policy.Snapshot) *policy.Snapshot {
 		for _, class := range classes {
-			then = then.Without(class.Name).With(class)
+			recorded = recorded.Without(class.Name).With(class)
 		}
 		for _, exemption := range exemptions {
-			then = then.WithExemption(exemption)
+			recorded = recorded.WithExemption(exemption)
 		}
 		for _, namespace := range tenants {
-			tenant, _ := read.Policy().TenantOf(namespace)
-			then = then.WithTenant(tenant)
+			tenant, _ := st.Policy().TenantOf(namespace)
+			recorded = recorded.WithTenant(tenant)
 		}
-		return then
+		return recorded
 	}, nil
 }
 
-// replayFile answers the reviews of a file.
-func (r *Report) replayFile(ctx context.Context, file string, change func(*policy.Snapshot) *policy.Snapshot) error {
+// replayFile replays the reviews in one file and adds them to the report.
+func (r *Report) replayFile(ctx context.Context, file string, override func(*policy.Snapshot) *policy.Snapshot) error {
 	opened, err := os.Open(file)
 	if err != nil {
 		return err
@@ -86,7 +86,7 @@ func (r *Report) replayFile(ctx context.Context, file string, change func(*polic
 	if err != nil {
 		return err
 	}
-	var by *policy.Snapshot
+	var snapshot *policy.Snapshot
 	var options review.Options
 	lines := json.NewDecoder(text)
 	for at := 1; ; at++ {
@@ -94,28 +94,28 @@ func (r *Report) replayFile(ctx context.Context, file string, change func(*polic
 		switch err := lines.Decode(&line); {
 		case errors.Is(err, io.EOF):
 			return nil
-		case errors.Is(err, io.ErrUnexpectedEOF) && by != nil: // the server was killed while it wrote
+		case errors.Is(err, io.ErrUnexpectedEOF) && snapshot != nil: // the server was killed in the middle of a line
 			r.Lost++
 			return nil
-		case err != nil && by == nil:
+		case err != nil && snapshot == nil:
 			return fmt.Errorf("not a file written by the server's --record-reviews: line %d: %w", at, err)
 		case err != nil:
 			return fmt.Errorf("line %d: %w", at, err)
 		case line.Basis != nil && line.Basis.Policy != nil:
-			by, options = change(line.Basis.Policy.Snapshot()), line.Basis.Options()
-		case line.Review == nil || by == nil:
+			snapshot, options = override(line.Basis.Policy.Snapshot()), line.Basis.Options()
+		case line.Review == nil || snapshot == nil:
 			return fmt.Errorf("line %d: not a review recorded by the affinity webhook", at)
 		}
 		r.Lost += line.Lost
 		if line.Review == nil {
 			continue
 		}
-		r.replayReview(ctx, line.Review, by, options)
+		r.replayReview(ctx, line.Review, snapshot, options)
 	}
 }
 
-func (r *Report) replayReview(ctx context.Context, rec *review.Recording, by *policy.Snapshot, options review.Options) {
-	verdict := rec.Replay(ctx, by, options)
+func (r *Report) replayReview(ctx context.Context, rec *review.Recording, snapshot *policy.Snapshot, options review.Options) {
+	verdict := rec.Replay(ctx, snapshot, options)
 	now := verdict.Answer()
 	r.Reviews++
 	if !sameOutcome(&rec.Answer, &now) {

@@ -12,8 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// torn is the file, and the beginning of one more line.
-func torn(t *testing.T, file string) string {
+// withPartialLine returns a copy of a recording that ends in the middle of a line.
+func withPartialLine(t *testing.T, file string) string {
 	t.Helper()
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -22,7 +22,7 @@ func torn(t *testing.T, file string) string {
 	return clitest.WriteFile(t, string(text)+`{"review":{"namespace":"sh`)
 }
 
-func TestReplayListsTheAnswersThatAreOthers(t *testing.T) {
+func TestReplay_OutputAndExitCodes(t *testing.T) {
 	t.Parallel()
 	file := clitest.WriteRecording(t)
 	const dc2 = "apiVersion: cozystack.io/v1alpha1\nkind: AffinityClass\nmetadata: {name: dc1}\nspec: {nodeSelector: {topology.kubernetes.io/zone: dc2}}\n"
@@ -32,14 +32,14 @@ func TestReplayListsTheAnswersThatAreOthers(t *testing.T) {
 		code        int
 		says        string
 	}{
-		{"by the same policy", "", []string{file}, 0, "1 reviews replayed, 0 changed\nnote: 3 other reviews were not recorded"},
-		{"by another", dc2, []string{file, "--with", "-"}, 1, "1× Pod shop/web-0: Allowed ContractKept, now Denied 403 ContractBroken"},
-		{"by nothing", "apiVersion: v1\nkind: Namespace\nmetadata: {name: a}\n", []string{file, "--with", "-"}, 2, "no AffinityClass, AffinityExemption or Tenant"},
-		{"a file that ends within a line", "", []string{torn(t, file)}, 0, "1 reviews replayed, 0 changed\nnote: 4 other reviews were not recorded"},
+		{"the recorded policy", "", []string{file}, 0, "1 reviews replayed, 0 changed\nnote: 3 other reviews were not recorded"},
+		{"another policy", dc2, []string{file, "--with", "-"}, 1, "1× Pod shop/web-0: Allowed ContractKept, now Denied 403 ContractBroken"},
+		{"--with without policy objects", "apiVersion: v1\nkind: Namespace\nmetadata: {name: a}\n", []string{file, "--with", "-"}, 2, "no AffinityClass, AffinityExemption or Tenant"},
+		{"a file that ends within a line", "", []string{withPartialLine(t, file)}, 0, "1 reviews replayed, 0 changed\nnote: 4 other reviews were not recorded"},
 		{"another file", "", []string{clitest.ShopSnapshot}, 2, "shop.yaml: not a file written by the server"},
 		{"JSON of something else", "", []string{clitest.WriteFile(t, "{}")}, 2, "line 1: not a review recorded by the affinity webhook"},
 		{"an empty file", "", []string{clitest.WriteFile(t, "")}, 2, "no recorded reviews"},
-		{"a file that is not there", "", []string{"nope.jsonl"}, 2, "nope.jsonl"},
+		{"missing file", "", []string{"nope.jsonl"}, 2, "nope.jsonl"},
 		{"no file", "", nil, 2, "specify files of recorded reviews: affinityctl replay FILE..."},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

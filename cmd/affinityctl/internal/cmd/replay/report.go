@@ -6,11 +6,11 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Report is what recorded reviews come to now, with its JSON.
+// Report is the result of replaying recorded reviews.
 type Report struct {
 	Reviews int             `json:"reviews"`
-	Changed []ChangedReview `json:"changed"` // those with another answer
-	Lost    int             `json:"lost"`    // reviews between them that were not recorded
+	Changed []ChangedReview `json:"changed"` // the reviews whose outcome differs
+	Lost    int             `json:"lost"`    // the number of reviews that the server did not record
 }
 
 // ChangedReview is a recorded review whose outcome differs now.

@@ -33,7 +33,7 @@ type Options struct {
 
 // Run serves the web UI until ctx is cancelled. It prints the address to stdout once it is ready.
 func Run(ctx context.Context, src *source.Source, o Options, stdout io.Writer) error {
-	of, err := o.subject(src)
+	subject, err := o.describeSource(src)
 	if err != nil {
 		return err
 	}
@@ -45,23 +45,23 @@ func Run(ctx context.Context, src *source.Source, o Options, stdout io.Writer) e
 		return err
 	}
 	defer listener.Close()
-	fmt.Fprintf(src.Stderr, "Reading %s.\n", of)
+	fmt.Fprintf(src.Stderr, "Reading %s.\n", subject)
 	logError := newErrorLogger(src.Stderr)
 	backend := ui.NewSourceBackend(src, o.BehindProxy, logError)
 	if err := backend.Load(ctx); err != nil || ctx.Err() != nil {
 		return err
 	}
-	at := listener.Addr().String()
-	config := ui.Config{Backend: backend, Subject: of, Static: len(src.Files) > 0, Hosts: o.Hosts, LogError: logError}
-	opened := fmt.Sprintf("The web UI is listening on %s and uses the bearer token of each request.\n", at)
+	address := listener.Addr().String()
+	config := ui.Config{Backend: backend, Subject: subject, Static: len(src.Files) > 0, Hosts: o.Hosts, LogError: logError}
+	banner := fmt.Sprintf("The web UI is listening on %s and uses the bearer token of each request.\n", address)
 	if !o.BehindProxy {
-		_, port, _ := net.SplitHostPort(at)
-		config.Token, config.Hosts = rand.Text(), []string{at, "localhost:" + port}
-		opened = fmt.Sprintf("Open the web UI at\n  http://%s/?token=%s\nIt uses your credentials and is read-only. Press Ctrl-C to stop.\n", at, config.Token)
+		_, port, _ := net.SplitHostPort(address)
+		config.Token, config.Hosts = rand.Text(), []string{address, "localhost:" + port}
+		banner = fmt.Sprintf("Open the web UI at\n  http://%s/?token=%s\nIt uses your credentials and is read-only. Press Ctrl-C to stop.\n", address, config.Token)
 	}
 	handler := ui.New(config)
 	ui.Prefetch(ctx, handler)
-	fmt.Fprint(stdout, opened)
+	fmt.Fprint(stdout, banner)
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute, IdleTimeout: 2 * time.Minute,
 		MaxHeaderBytes: 64 << 10, ErrorLog: log.New(io.Discard, "", 0)}
 	context.AfterFunc(ctx, func() { _ = server.Close() })
@@ -71,8 +71,9 @@ func Run(ctx context.Context, src *source.Source, o Options, stdout io.Writer) e
 	return nil
 }
 
-// subject says what is shown, and refuses what could not be, or not safely.
-func (o *Options) subject(src *source.Source) (string, error) {
+// describeSource validates the options and returns the name of the cluster or files, for the page
+// header.
+func (o *Options) describeSource(src *source.Source) (string, error) {
 	host := net.ParseIP(o.Address)
 	switch {
 	case !o.BehindProxy && (host == nil || !host.IsLoopback()):
@@ -107,15 +108,16 @@ func (o *Options) subject(src *source.Source) (string, error) {
 	return cluster.Config.Host, nil
 }
 
-// newErrorLogger writes a fault once, until there is another one.
+// newErrorLogger returns a function that prints errors and skips consecutive duplicates. An empty
+// message resets it.
 func newErrorLogger(w io.Writer) func(string) {
-	said := make(chan string, 1)
-	said <- ""
-	return func(fault string) {
-		last := <-said
-		if fault != last && fault != "" {
-			fmt.Fprintf(w, "error: %s\n", output.Line(bounded.Shorten(fault, 1<<10))) // it may repeat what anybody asked
+	previous := make(chan string, 1)
+	previous <- ""
+	return func(message string) {
+		last := <-previous
+		if message != last && message != "" {
+			fmt.Fprintf(w, "error: %s\n", output.Line(bounded.Shorten(message, 1<<10))) // the message can contain untrusted input
 		}
-		said <- fault
+		previous <- message
 	}
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/root"
 )
 
-func TestThePageDoesNotOpenOnFilesThatCannotBeRead(t *testing.T) {
+func TestUI_UnreadableSnapshot(t *testing.T) {
 	for file, want := range map[string]string{
 		filepath.Join(t.TempDir(), "nope.yaml"):                                                      "no such file",
 		clitest.WriteFile(t, "apiVersion: v1\nkind: Node\nmetadata: {name: a}\nspec: {taints: 7}\n"): "spec.taints",
@@ -31,23 +31,23 @@ func TestThePageDoesNotOpenOnFilesThatCannotBeRead(t *testing.T) {
 		cmd.SetArgs([]string{"ui", "--snapshot", file})
 		ended, end := context.WithCancel(t.Context())
 		defer end()
-		cmd.SetOut(io.MultiWriter(&out, interrupter(end))) // a page that opens ends at once
+		cmd.SetOut(io.MultiWriter(&out, interrupter(end))) // stop as soon as the UI has started
 		cmd.SetErr(&errs)
 		code := root.Execute(ended, cmd, &errs)
-		if opened := strings.Contains(out.String(), "http://"); opened != (want == "") || opened != (code == 0) || !strings.Contains(errs.String(), want) {
+		if startUI := strings.Contains(out.String(), "http://"); startUI != (want == "") || startUI != (code == 0) || !strings.Contains(errs.String(), want) {
 			t.Errorf("exit code %d: %s%s, want %q", code, &out, &errs, want)
 		}
 	}
 }
 
-// interrupter is called when something is written.
+// interrupter is a writer that calls itself on every write.
 type interrupter func()
 
 func (i interrupter) Write(text []byte) (int, error) { i(); return len(text), nil }
 
-// opened runs the page until the test ends, and gives its address and the file of what it tells
-// the terminal.
-func opened(t *testing.T, args ...string) (at, terminal string) {
+// startUI runs the ui command until the test ends. It returns the URL and the file that receives
+// standard error.
+func startUI(t *testing.T, args ...string) (at, terminal string) {
 	t.Helper()
 	errs, err := os.Create(filepath.Join(t.TempDir(), "stderr"))
 	if err != nil {
@@ -61,12 +61,12 @@ func opened(t *testing.T, args ...string) (at, terminal string) {
 	go func() { root.Execute(t.Context(), cmd, errs); _ = errors.Join(out.Close(), errs.Close()); close(ended) }()
 	t.Cleanup(func() { <-ended })
 	text := make([]byte, 1024)
-	n, _ := printed.Read(text) // nothing where it does not open
+	n, _ := printed.Read(text) // empty if the UI did not start
 	return regexp.MustCompile(`http://\S+`).FindString(string(text[:n])), errs.Name()
 }
 
-// looked is what a browser is answered.
-func looked(t *testing.T, at string) (int, string) {
+// fetchPage requests a URL as a browser would, and returns the status and body.
+func fetchPage(t *testing.T, at string) (int, string) {
 	t.Helper()
 	jar, _ := cookiejar.New(nil)
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, at, http.NoBody)
@@ -83,7 +83,7 @@ func looked(t *testing.T, at string) (int, string) {
 	return response.StatusCode, string(text)
 }
 
-func TestWhatKeepsThePageFromShowingIsSaidInASentence(t *testing.T) {
+func TestUI_ReportsStartupAndClusterErrors(t *testing.T) {
 	expired, away := clitest.Serve(t, clitest.ShopSnapshot), clitest.Serve(t, clitest.ShopSnapshot)
 	expired.Refuse(func(string) *apierrors.StatusError { return apierrors.NewUnauthorized("the token has expired") })
 	away.Close()
@@ -97,8 +97,8 @@ func TestWhatKeepsThePageFromShowingIsSaidInASentence(t *testing.T) {
 		{[]string{"--kubeconfig", away.Kubeconfig(t, "")}, true, "connection refused"},
 		{[]string{"--kubeconfig", expired.Kubeconfig(t, "")}, true, "provide credentials"},
 	} {
-		at, terminal := opened(t, append(tt.args, "--cache-dir", t.TempDir())...)
-		if status, text := looked(t, at); tt.opens != (at != "") || tt.opens && (status != http.StatusBadGateway || !strings.Contains(text, tt.want)) {
+		at, terminal := startUI(t, append(tt.args, "--cache-dir", t.TempDir())...)
+		if status, text := fetchPage(t, at); tt.opens != (at != "") || tt.opens && (status != http.StatusBadGateway || !strings.Contains(text, tt.want)) {
 			t.Errorf("%q at %q: %d: %s", tt.want, at, status, text)
 		}
 		if said, err := os.ReadFile(terminal); err != nil || !strings.Contains(string(said), tt.want) {
@@ -107,18 +107,18 @@ func TestWhatKeepsThePageFromShowingIsSaidInASentence(t *testing.T) {
 	}
 }
 
-func TestAQueryOfTenMegabytesIsRefused(t *testing.T) {
-	at, _ := opened(t, "--snapshot", clitest.ShopSnapshot)
-	if status, _ := looked(t, at+"&a="+strings.Repeat("a", 10<<20)); status != http.StatusRequestHeaderFieldsTooLarge && status != 0 { // or cut off
+func TestUI_RejectsHugeQuery(t *testing.T) {
+	at, _ := startUI(t, "--snapshot", clitest.ShopSnapshot)
+	if status, _ := fetchPage(t, at+"&a="+strings.Repeat("a", 10<<20)); status != http.StatusRequestHeaderFieldsTooLarge && status != 0 { // 0 if the connection was closed
 		t.Errorf("status %d", status)
 	}
-	if status, text := looked(t, at); status != http.StatusOK {
+	if status, text := fetchPage(t, at); status != http.StatusOK {
 		t.Errorf("afterwards %d: %s", status, text)
 	}
 }
 
-// Of a dump no API server is asked, and to one without TLS no token is sent.
-func TestBehindAProxyNothingIsShownForWhichNoTokenIsLookedAt(t *testing.T) {
+// Tokens cannot be verified with a snapshot, and are not sent to a server without TLS.
+func TestUI_BehindProxyNeedsTLSServer(t *testing.T) {
 	for args, want := range map[string]string{
 		"--server=https://127.0.0.1:1":                                    "The web UI is listening on",
 		"--server=https://127.0.0.1:1 --snapshot=" + clitest.ShopSnapshot: "cannot be used with --snapshot",
@@ -137,20 +137,20 @@ func TestBehindAProxyNothingIsShownForWhichNoTokenIsLookedAt(t *testing.T) {
 	}
 }
 
-func TestThePageWarnsOfWhatAVerbWarnsOf(t *testing.T) {
-	at, _ := opened(t, "--snapshot", clitest.ShopSnapshot)
+func TestUI_ShowsCommandWarnings(t *testing.T) {
+	at, _ := startUI(t, "--snapshot", clitest.ShopSnapshot)
 	misspelt := url.QueryEscape("{apiVersion: v1, kind: Pod, metadata: {name: p}, spec: {nodeselector: {a: b}, containers: [{name: a}]}}")
-	if status, text := looked(t, strings.Replace(at, "/?", "/preview?manifest="+misspelt+"&", 1)); status != http.StatusOK || !strings.Contains(text, "did you mean &#34;nodeSelector") {
+	if status, text := fetchPage(t, strings.Replace(at, "/?", "/preview?manifest="+misspelt+"&", 1)); status != http.StatusOK || !strings.Contains(text, "did you mean &#34;nodeSelector") {
 		t.Errorf("%d: %s", status, text)
 	}
 }
 
-func TestThePageRefusesWhatTheServerIsToldToRefuse(t *testing.T) {
+func TestUI_UsesServerFlags(t *testing.T) {
 	dump := clitest.WriteFile(t, `{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {affinity.cozystack.io/enforce: deny}}}
 ---
 {apiVersion: v1, kind: Pod, metadata: {name: a, namespace: shop, annotations: {affinity.cozystack.io/binary: '{"a":-7}'}}}`)
-	at, _ := opened(t, "--snapshot", dump, "--refuse-weights")
-	if status, text := looked(t, strings.Replace(at, "/?", "/applications?", 1)); status != http.StatusOK || !strings.Contains(text, "chip denied") {
+	at, _ := startUI(t, "--snapshot", dump, "--refuse-weights")
+	if status, text := fetchPage(t, strings.Replace(at, "/?", "/applications?", 1)); status != http.StatusOK || !strings.Contains(text, "chip denied") {
 		t.Errorf("%d: %s", status, text)
 	}
 }

@@ -83,7 +83,7 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 	if err := o.Format.Write(cmd.OutOrStdout(), report); err != nil {
 		return err
 	}
-	if len(report.Items) == 0 { // nothing runs for it, of which nothing can be said
+	if len(report.Items) == 0 { // nothing was evaluated, so do not report success
 		return exit.Error{Code: exit.CodeNegative}
 	}
 	switch report.Worst() {

@@ -19,13 +19,13 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// explainDescendants answers for an object that has no Pod itself, such as a release or an application,
-// by what runs for it: the workloads, operators' resources and Pods whose lineage passes
-// through it. Of those that make one another the first is asked.
-func (a *explainer) explainDescendants(report *Report, of *lineage.Object) error {
-	spaces, unlisted := lineagecmd.TargetNamespaces(a.ctx, a.cluster, a.lineage, of)
-	for _, space := range spaces {
-		more, err := a.cluster.VisitRunning(a.ctx, space, func(d *manifest.Document) error { return a.evaluateIfDescendant(report, of, d) })
+// explainDescendants explains an object without a Pod template, such as a release or an application.
+// It evaluates the top-level workloads, operator resources and Pods whose lineage passes through the
+// object.
+func (e *explainer) explainDescendants(report *Report, ancestor *lineage.Object) error {
+	namespaces, unlisted := lineagecmd.TargetNamespaces(e.ctx, e.cluster, e.lineage, ancestor)
+	for _, namespace := range namespaces {
+		more, err := e.cluster.VisitRunning(e.ctx, namespace, func(d *manifest.Document) error { return e.evaluateIfDescendant(report, ancestor, d) })
 		if err != nil {
 			return err
 		}
@@ -34,50 +34,50 @@ func (a *explainer) explainDescendants(report *Report, of *lineage.Object) error
 	for _, each := range unlisted {
 		report.noteUnevaluated(each.Error())
 	}
-	if of.GroupKind == lineage.HelmRelease {
-		a.noteReleaseClass(report, of)
+	if ancestor.GroupKind == lineage.HelmRelease {
+		e.noteReleaseClass(report, ancestor)
 	}
 	switch {
 	case len(report.Items) > 0:
 		return nil
 	case report.partial:
-		return exit.Unavailable(fmt.Errorf("could not determine which workloads belong to %s: %s", of, output.Some(report.Notes, audit.Shown)))
+		return exit.Unavailable(fmt.Errorf("could not determine which workloads belong to %s: %s", ancestor, output.Some(report.Notes, audit.Shown)))
 	}
-	report.Notes = append(report.Notes, fmt.Sprintf("no Pod, workload or operator resource in namespace %s belongs to %s", strings.Join(spaces, ", "), of))
+	report.Notes = append(report.Notes, fmt.Sprintf("no Pod, workload or operator resource in namespace %s belongs to %s", strings.Join(namespaces, ", "), ancestor))
 	return nil
 }
 
-// evaluateIfDescendant judges an object that leads to the one asked about, unless another one made it that is
-// asked too, as a Deployment does each ReplicaSet.
-func (a *explainer) evaluateIfDescendant(report *Report, of *lineage.Object, d *manifest.Document) error {
-	made := slices.ContainsFunc(d.Object.Owners, func(owner metav1.OwnerReference) bool {
+// evaluateIfDescendant evaluates d if its lineage passes through ancestor. It skips objects whose
+// controller is evaluated instead, such as the ReplicaSets of a Deployment.
+func (e *explainer) evaluateIfDescendant(report *Report, ancestor *lineage.Object, d *manifest.Document) error {
+	controlled := slices.ContainsFunc(d.Object.Owners, func(owner metav1.OwnerReference) bool {
 		kind := schema.FromAPIVersionAndKind(owner.APIVersion, owner.Kind).GroupKind()
 		return owner.Controller != nil && *owner.Controller && (slices.Contains(workload.BuiltInKinds(), kind) || workload.Operators().Has(kind))
 	})
-	if made {
+	if controlled {
 		return nil
 	}
-	if way := lineagecmd.Trace(a.ctx, a.lineage, d.Object); !lineagecmd.PassesThrough(way, of) {
-		if way.Outcome == "Unknown" {
-			report.noteUnevaluated(fmt.Sprintf("%s, which may belong to it: %s", d.Object, way.Why))
+	if chain := lineagecmd.Trace(e.ctx, e.lineage, d.Object); !lineagecmd.PassesThrough(chain, ancestor) {
+		if chain.Outcome == "Unknown" {
+			report.noteUnevaluated(fmt.Sprintf("%s, which may belong to it: %s", d.Object, chain.Why))
 		}
 		return nil
 	}
-	err := a.evaluate(report, d, true)
+	err := e.evaluate(report, d, true)
 	if errors.Is(err, audit.ErrNoPod) {
-		return nil // its operator makes none of it
+		return nil // this operator resource creates no Pods
 	}
 	return err
 }
 
-// noteReleaseClass says how a release stands to the class that it names.
-func (a *explainer) noteReleaseClass(report *Report, release *lineage.Object) {
+// noteReleaseClass adds a note if a release names no class, or has not received the class it names.
+func (e *explainer) noteReleaseClass(report *Report, release *lineage.Object) {
 	class := policy.OfRelease(release).Class
 	switch {
 	case class == "":
 		report.Notes = append(report.Notes, release.String()+" names no AffinityClass")
-	case policy.Underived(release) && a.loadNamespace(release.Namespace) == nil:
-		reason, _ := audit.Underived(a.state, release)
+	case policy.Underived(release) && e.loadNamespace(release.Namespace) == nil:
+		reason, _ := audit.Underived(e.state, release)
 		report.Notes = append(report.Notes, fmt.Sprintf("%s names AffinityClass %q but has not received it: %s; its Pods must still satisfy the class", release, class, reason))
 	}
 }

@@ -28,18 +28,18 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// explainer asks a cluster why.
+// explainer evaluates objects against the policy of a live cluster, and builds the report items.
 type explainer struct {
 	ctx        context.Context
 	cluster    *source.Cluster
 	lineage    *lineagecluster.Reader
 	state      *state.State
-	valuesFrom *source.ValuesFromResolver // where namespaces are taken for governed
-	unread     []string                   // of these, and not reported yet
-	loaded     map[string]error           // namespaces that were read, with what that ended with
-	// planned judges what is yet to be, by what is placed now too; stored what exists,
-	// which had its answer to that when it was created.
-	planned, stored *audit.Decision
+	valuesFrom *source.ValuesFromResolver // set with --mode, which treats namespaces as governed
+	unread     []string                   // failures of valuesFrom that are not in the report yet
+	loaded     map[string]error           // the result of loading each namespace
+	// planned evaluates new Pods and templates, and checks their binary affinity against scheduled
+	// Pods. stored evaluates existing Pods, which passed that check when they were created.
+	planned, stored *audit.Evaluator
 }
 
 func (o *Options) newExplainer(ctx context.Context, src *source.Source) (*explainer, error) {
@@ -47,41 +47,41 @@ func (o *Options) newExplainer(ctx context.Context, src *source.Source) (*explai
 	if err != nil {
 		return nil, err
 	}
-	a := &explainer{ctx: ctx, cluster: found, loaded: map[string]error{}}
+	e := &explainer{ctx: ctx, cluster: found, loaded: map[string]error{}}
 	rules := src.Rules
 	rules.Extent, rules.Tentative = state.PoliciesOnly, true
 	rules.Whole = []schema.GroupKind{state.Namespace, state.AffinityClass}
 	if o.Mode != "" {
-		a.valuesFrom = &source.ValuesFromResolver{Cluster: found}
-		rules.Observe.Object = a.valuesFrom.Observe
+		e.valuesFrom = &source.ValuesFromResolver{Cluster: found}
+		rules.Observe.Object = e.valuesFrom.Observe
 	}
-	a.state = state.New(rules)
-	if a.lineage, err = found.NewLineageReader(a.state.Releases()); err != nil {
+	e.state = state.New(rules)
+	if e.lineage, err = found.NewLineageReader(e.state.Releases()); err != nil {
 		return nil, err
 	}
-	if err := found.List(a.ctx, a.state, "", state.AffinityClass, state.AffinityExemption); err != nil {
+	if err := found.List(e.ctx, e.state, "", state.AffinityClass, state.AffinityExemption); err != nil {
 		return nil, err
 	}
-	source.IgnoreUnserved(a.state, state.AffinityExemption)
-	begin := audit.Once(a.lineage, &audit.Owners{})
-	options := audit.Options{Mode: policy.Mode(o.Mode), Creator: o.Creator, Now: time.Now(), Refusal: found.OwnerKindChecker(a.ctx)}
+	source.IgnoreUnserved(e.state, state.AffinityExemption)
+	begin := audit.Once(e.lineage, &audit.Owners{})
+	options := audit.Options{Mode: policy.Mode(o.Mode), Creator: o.Creator, Now: time.Now(), Refusal: found.OwnerKindChecker(e.ctx)}
 	options.State = review.NotAsked{}
 	options.Deployers = audit.ListDeployers(found.Cluster)
 	kinds := audit.KnownKinds()
-	a.stored = audit.NewDecision(a.state, begin, kinds, options)
+	e.stored = audit.NewEvaluator(e.state, begin, kinds, options)
 	options.State = liveNeighbours{found}
-	a.planned = audit.NewDecision(a.state, begin, kinds, options)
-	return a, nil
+	e.planned = audit.NewEvaluator(e.state, begin, kinds, options)
+	return e, nil
 }
 
-// liveNeighbours reads what is placed where, of a cluster, for a Pod that is yet to be. It
-// remembers nothing.
+// liveNeighbours lists the nodes and scheduled Pods that are needed to check the binary affinity of
+// a new Pod. It has no cache.
 type liveNeighbours struct{ cluster *source.Cluster }
 
-// Read says that nothing is remembered.
+// Read returns false, because there is no cached snapshot.
 func (liveNeighbours) Read(func(*placement.Snapshot)) bool { return false }
 
-// Live lists the nodes, and the placed Pods of the namespace that bear tags.
+// Live lists the nodes, and the scheduled Pods in the namespace that have tags.
 func (n liveNeighbours) Live(ctx context.Context, namespace string) (*placement.Snapshot, error) {
 	now := state.New(state.Options{Extent: state.TagsOnly})
 	err := n.cluster.List(ctx, now, "", state.Node)
@@ -94,79 +94,79 @@ func (n liveNeighbours) Live(ctx context.Context, namespace string) (*placement.
 	return now.Placement(), err
 }
 
-// loadNamespace reads once what decides in a namespace.
-func (a *explainer) loadNamespace(namespace string) error {
-	if _, read := a.loaded[namespace]; !read {
-		err := a.cluster.LoadNamespace(a.ctx, a.state, namespace)
-		if missing := a.state.Unread(namespace, state.AffinityClass, state.Namespace); err == nil && missing != nil {
+// loadNamespace loads the Namespace and its Tenants on first use.
+func (e *explainer) loadNamespace(namespace string) error {
+	if _, read := e.loaded[namespace]; !read {
+		err := e.cluster.LoadNamespace(e.ctx, e.state, namespace)
+		if missing := e.state.Unread(namespace, state.AffinityClass, state.Namespace); err == nil && missing != nil {
 			err = missing
 		}
-		if missing := a.state.Unread(namespace, a.state.Options().Tenants.Kind().GroupKind()); err == nil && missing != nil && !apierrors.IsForbidden(missing) {
-			err = missing // forbidden, the verdict says so
+		if missing := e.state.Unread(namespace, e.state.Options().Tenants.Kind().GroupKind()); err == nil && missing != nil && !apierrors.IsForbidden(missing) {
+			err = missing // if forbidden, the verdict reports it
 		}
 		if err == nil {
-			err = a.resolveValuesFrom(namespace)
+			err = e.resolveValuesFrom(namespace)
 		}
 		if err != nil {
 			err = exit.Unavailable(fmt.Errorf("could not determine the verdict: %w", err))
 		}
-		a.loaded[namespace] = err
+		e.loaded[namespace] = err
 	}
-	return a.loaded[namespace]
+	return e.loaded[namespace]
 }
 
-// resolveValuesFrom gives the releases of a namespace that is only taken for governed the classes that they
-// name in what they take values from: no webhook has. Where releases are the source of Tenants,
-// what is unread of these is not changed by it.
-func (a *explainer) resolveValuesFrom(namespace string) error {
-	governed, _ := a.state.Policy().Namespace(namespace)
-	if a.valuesFrom == nil || governed.Mode != "" || a.state.Unread(namespace, state.HelmRelease) != nil {
+// resolveValuesFrom finds the classes that releases name through valuesFrom, in a namespace that
+// only --mode treats as governed. The webhook has not labelled those releases. It does nothing if
+// HelmReleases are already unread, so that a failure to read Tenants from them is not cleared.
+func (e *explainer) resolveValuesFrom(namespace string) error {
+	governed, _ := e.state.Policy().Namespace(namespace)
+	if e.valuesFrom == nil || governed.Mode != "" || e.state.Unread(namespace, state.HelmRelease) != nil {
 		return nil
 	}
-	a.valuesFrom.AssumeGoverned = []string{namespace}
-	err := cmp.Or(a.cluster.List(a.ctx, a.state, namespace, state.HelmRelease), a.valuesFrom.Resolve(a.ctx, a.state, namespace))
-	if missing := a.state.Unread(namespace, state.HelmRelease, audit.ConfigMap); missing != nil {
-		a.unread = append(a.unread, "the classes named by releases: "+missing.Error())
+	e.valuesFrom.AssumeGoverned = []string{namespace}
+	err := cmp.Or(e.cluster.List(e.ctx, e.state, namespace, state.HelmRelease), e.valuesFrom.Resolve(e.ctx, e.state, namespace))
+	if missing := e.state.Unread(namespace, state.HelmRelease, audit.ConfigMap); missing != nil {
+		e.unread = append(e.unread, "the classes named by releases: "+missing.Error())
 	}
-	a.state.SetUnread(state.HelmRelease, namespace, nil)
+	e.state.SetUnread(state.HelmRelease, namespace, nil)
 	return err
 }
 
-// explainObject judges an object of the cluster.
-func (a *explainer) explainObject(report *Report, arg string) error {
-	asked, err := source.ParseObjectRef(arg)
+// explainObject adds the verdicts for an object in the cluster, given as KIND/NAME.
+func (e *explainer) explainObject(report *Report, arg string) error {
+	ref, err := source.ParseObjectRef(arg)
 	if err != nil {
 		return err
 	}
-	found, err := a.cluster.GetObject(a.ctx, asked)
+	found, err := e.cluster.GetObject(e.ctx, ref)
 	if err != nil {
 		return err
 	}
 	if found.Object.GroupKind == state.Machine {
-		return a.explainMachine(report, asked, found.JSON)
+		return e.explainMachine(report, ref, found.JSON)
 	}
-	err = a.evaluate(report, found, true)
+	err = e.evaluate(report, found, true)
 	if errors.Is(err, audit.ErrNoPod) && found.Object.Namespace != "" {
-		return a.explainDescendants(report, found.Object)
+		return e.explainDescendants(report, found.Object)
 	}
 	if err != nil {
-		return wrapObjectError(err, asked.String())
+		return wrapObjectError(err, ref.String())
 	}
 	if found.Object.GroupKind == state.Pod {
 		last := &report.Items[len(report.Items)-1]
-		if last.Scheduling, last.Next = a.describeScheduling(found.JSON); last.Scheduling == "" {
-			last.Placed, last.Next = a.describePlacement(found.Object)
+		if last.Scheduling, last.Next = e.describeScheduling(found.JSON); last.Scheduling == "" {
+			last.Placed, last.Next = e.describePlacement(found.Object)
 		}
 	}
 	return nil
 }
 
-// explainFiles judges the objects of files.
-func (a *explainer) explainFiles(report *Report, src *source.Source, strict bool) error {
+// explainFiles adds the verdicts for the objects in the source's files.
+func (e *explainer) explainFiles(report *Report, src *source.Source, strict bool) error {
 	if err := files.CheckStdinOnce(src.Files...); err != nil {
 		return err
 	}
-	documents, err := src.FileReader(a.cluster.Namespace).Read(src.Files)
+	documents, err := src.FileReader(e.cluster.Namespace).Read(src.Files)
 	if err != nil {
 		return err
 	}
@@ -179,7 +179,7 @@ func (a *explainer) explainFiles(report *Report, src *source.Source, strict bool
 		if err := source.PrintWarnings(src.Stderr, findings); err != nil {
 			return err
 		}
-		err = a.evaluate(report, d, false)
+		err = e.evaluate(report, d, false)
 		switch {
 		case errors.Is(err, audit.ErrNoPod) && check.MakesPods(d):
 			report.noteUnevaluated(fmt.Sprintf("%s, which may create Pods; use affinityctl check", d.Object))
@@ -197,48 +197,49 @@ func (a *explainer) explainFiles(report *Report, src *source.Source, strict bool
 	return nil
 }
 
-// evaluate adds the answers about one object, of files or one that is stored.
-func (a *explainer) evaluate(report *Report, d *manifest.Document, stored bool) error {
-	decision := a.planned
+// evaluate adds a report item for each Pod or Pod template in d. stored is true if d exists in the
+// cluster.
+func (e *explainer) evaluate(report *Report, d *manifest.Document, stored bool) error {
+	decision := e.planned
 	if stored && d.Object.GroupKind == state.Pod {
-		decision = a.stored
+		decision = e.stored
 	}
 	requests, err := decision.Asked(d)
 	if err == nil {
-		err = a.loadNamespace(d.Object.Namespace)
+		err = e.loadNamespace(d.Object.Namespace)
 	}
 	if err != nil {
 		return err
 	}
-	for _, what := range a.unread {
+	for _, what := range e.unread {
 		report.noteUnevaluated(what)
 	}
-	a.unread = nil
+	e.unread = nil
 	name := lineagecmd.NameOf(d.Object)
 	for _, request := range requests {
-		request.Stored = request.Stored && stored // a file may name any uid
-		report.Items = append(report.Items, a.newItem(decision, name, request))
+		request.Stored = request.Stored && stored // a uid in a file does not prove that the object exists
+		report.Items = append(report.Items, e.newItem(decision, name, request))
 	}
 	return nil
 }
 
-func (a *explainer) newItem(decision *audit.Decision, name lineagecmd.ObjectName, request *review.Request) Item {
-	v := decision.Verdict(a.ctx, request)
+func (e *explainer) newItem(decision *audit.Evaluator, name lineagecmd.ObjectName, request *review.Request) Item {
+	v := decision.Verdict(e.ctx, request)
 	item := itemFromVerdict(name, request, &v)
 	_, item.Governed = decision.Mode(name.Namespace)
-	item.Selector = a.selector(v.Facts.Classes)
+	item.Selector = e.describeSelectors(v.Facts.Classes)
 	item.Object.Name = cmp.Or(name.Name, v.Facts.Subject.Name)
 	if request.Template == nil {
-		item.setLabelChanges(decision.Labels(a.ctx, request))
+		item.setLabelChanges(decision.Labels(e.ctx, request))
 	}
-	item.Lineage = lineagecmd.Trace(a.ctx, a.lineage, subjectOf(request))
+	item.Lineage = lineagecmd.Trace(e.ctx, e.lineage, subjectOf(request))
 	return item
 }
 
-// selector is what the classes of a verdict ask for; names are apart by commas.
-func (a *explainer) selector(names []string) string {
+// describeSelectors returns the node selectors of the named classes as text.
+func (e *explainer) describeSelectors(names []string) string {
 	var all []string
-	for _, class := range state.Objects[*v1alpha1.AffinityClass](a.state, state.AffinityClass) {
+	for _, class := range state.Objects[*v1alpha1.AffinityClass](e.state, state.AffinityClass) {
 		text := class.Spec.Text()
 		if text != "" && slices.Contains(names, class.Name) {
 			all = append(all, text)
@@ -247,7 +248,7 @@ func (a *explainer) selector(names []string) string {
 	return strings.Join(all, "; ")
 }
 
-// subjectOf is the object that a walk starts from.
+// subjectOf returns the object that the request's lineage starts from.
 func subjectOf(request *review.Request) *lineage.Object {
 	if request.Template != nil {
 		return request.Template.Owner
@@ -257,13 +258,14 @@ func subjectOf(request *review.Request) *lineage.Object {
 		UID: m.UID, Labels: m.Labels, Annotations: m.Annotations, Owners: m.OwnerReferences}
 }
 
-// wrapObjectError says of what kind the object is that has no Pod.
-func wrapObjectError(err error, asked string) error {
+// wrapObjectError adds the object's name to err, and suggests other commands if the object has no
+// Pod template.
+func wrapObjectError(err error, ref string) error {
 	if exit.HasCode(err) {
 		return err
 	}
 	if errors.Is(err, audit.ErrNoPod) {
-		err = fmt.Errorf("%w; run affinityctl lineage %s, or run affinityctl why on its Pods or workloads", err, asked)
+		err = fmt.Errorf("%w; run affinityctl lineage %s, or run affinityctl why on its Pods or workloads", err, ref)
 	}
-	return fmt.Errorf("%s: %w", asked, err)
+	return fmt.Errorf("%s: %w", ref, err)
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Text is the report for people.
+// Text formats the report for a terminal.
 func (r *Report) Text(width int) string {
 	var b strings.Builder
 	for n := range r.Items {
@@ -30,10 +30,10 @@ func (i *Item) text(b *strings.Builder, width int) {
 	}
 	line(head+")", 2)
 	if i.Governed {
-		line("  "+i.sentence(), 4)
+		line("  "+i.summary(), 4)
 	} else {
 		line(fmt.Sprintf("  namespace %s is not governed, so the webhook is not called; in %s mode the result would be:", o.Namespace, i.Mode), 4)
-		line("  "+i.sentence(), 4)
+		line("  "+i.summary(), 4)
 	}
 	for _, violation := range i.Violations {
 		line(fmt.Sprintf("  - %s: %s", violation.Field, violation.Message), 6)
@@ -46,7 +46,7 @@ func (i *Item) text(b *strings.Builder, width int) {
 		line(fmt.Sprintf("  %-*s%s", column, row[0], row[1]), column+2)
 	}
 	if i.Next != "" {
-		fmt.Fprintf(b, "  next       %s\n", i.Next) // in one line, to be copied
+		fmt.Fprintf(b, "  next       %s\n", i.Next) // not wrapped, so that it can be copied
 	}
 	line("  lineage", 4)
 	i.Lineage.Tree(b, "    ", width)
@@ -55,8 +55,8 @@ func (i *Item) text(b *strings.Builder, width int) {
 	}
 }
 
-// sentence is what is wrong and what to do, or that nothing is.
-func (i *Item) sentence() string {
+// summary explains the verdict in one sentence.
+func (i *Item) summary() string {
 	switch {
 	case i.Verdict == review.Unknown:
 		return "could not determine the verdict: " + i.Message

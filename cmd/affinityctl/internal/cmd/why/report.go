@@ -10,15 +10,15 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Report is the answer, an item for each object asked about.
+// Report has an item for each Pod or Pod template that was evaluated.
 type Report struct {
 	Items []Item   `json:"items"`
-	Notes []string `json:"notes,omitempty"` // what was not considered
+	Notes []string `json:"notes,omitempty"` // what was not evaluated, and other remarks
 
-	partial bool // Pods may come of it
+	partial bool // something that may create Pods was not evaluated
 }
 
-// noteUnevaluated notes what was not looked at, and may be refused.
+// noteUnevaluated records something that was not evaluated and might be denied.
 func (r *Report) noteUnevaluated(what string) {
 	r.Notes, r.partial = append(r.Notes, "not evaluated: "+what), true
 }
@@ -26,27 +26,27 @@ func (r *Report) noteUnevaluated(what string) {
 // Item is the verdict on one Pod or Pod template.
 type Item struct {
 	Object     lineagecmd.ObjectName     `json:"object"`
-	Path       string                    `json:"path"` // of the template; empty for a Pod
+	Path       string                    `json:"path"` // path of the Pod template; empty for a Pod
 	Verdict    review.Kind               `json:"verdict"`
 	Reason     review.Reason             `json:"reason"`
 	Code       int32                     `json:"code"` // 0 when allowed
-	Mode       policy.Mode               `json:"mode"` // by which it was judged
+	Mode       policy.Mode               `json:"mode"` // the mode used for the evaluation
 	Governed   bool                      `json:"governed"`
 	Class      string                    `json:"class"`
-	Selector   string                    `json:"selector,omitempty"` // of the class, for people
+	Selector   string                    `json:"selector,omitempty"` // the node selector of the class, as text
 	Release    string                    `json:"release"`
 	Message    string                    `json:"message,omitempty"`
 	Violations []affinityclass.Violation `json:"violations"`
 	Warnings   []string                  `json:"warnings"`
-	repeated   int                       // how many of them, the last, say Message or Violations again
-	Labels     []string                  `json:"labels"` // changes that admission would make: key=value, or key- for one to go
+	repeated   int                       // the number of trailing Warnings that repeat Message or Violations
+	Labels     []string                  `json:"labels"` // label changes that admission would make: key=value, or key- for a removal
 	Lineage    *lineagecmd.Report        `json:"lineage"`
-	Scheduling string                    `json:"scheduling,omitempty"` // of a Pod that waits for a node
-	Placed     string                    `json:"placed,omitempty"`     // how it came to its node, where that is recorded
-	Next       string                    `json:"next,omitempty"`       // command that says more of it
+	Scheduling string                    `json:"scheduling,omitempty"` // why a pending Pod has no node
+	Placed     string                    `json:"placed,omitempty"`     // how the Pod was placed, if the server recorded it
+	Next       string                    `json:"next,omitempty"`       // a command that shows more detail
 }
 
-// itemFromVerdict writes a verdict down.
+// itemFromVerdict converts a verdict to a report item.
 func itemFromVerdict(object lineagecmd.ObjectName, request *review.Request, v *review.Verdict) Item {
 	i := Item{Object: object, Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Mode: request.Mode, Class: v.Facts.Class(),
 		Release: audit.ReleaseOf(v), Message: v.Message, Violations: audit.ViolationsOf(request.Template, v), Warnings: append([]string{}, v.Warnings...), repeated: v.Repeated, Labels: []string{}}
@@ -56,10 +56,10 @@ func itemFromVerdict(object lineagecmd.ObjectName, request *review.Request, v *r
 	return i
 }
 
-// setLabelChanges writes down the changes of labels, sorted.
+// setLabelChanges converts patch operations to the sorted Labels field.
 func (i *Item) setLabelChanges(ops []review.PatchOp) {
 	for _, op := range ops {
-		if all, ok := op.Value.(map[string]string); ok { // a Pod without labels gets them at once
+		if all, ok := op.Value.(map[string]string); ok { // one operation adds all labels if the Pod has none
 			for key, value := range all {
 				i.Labels = append(i.Labels, key+"="+value)
 			}
@@ -74,8 +74,9 @@ func (i *Item) setLabelChanges(ops []review.PatchOp) {
 	slices.Sort(i.Labels)
 }
 
-// Worst is the answer that counts: Unknown over Denied over what was not looked at over the rest.
-// What no webhook is asked about is refused by none.
+// Worst returns the verdict that determines the exit status. In order of precedence it is Unknown
+// for an unknown item, Denied for a denial, Unknown for a partial report, and otherwise Allowed.
+// Denials in namespaces that are not governed do not count.
 func (r *Report) Worst() review.Kind {
 	worst := review.Allowed
 	if r.partial {

@@ -13,9 +13,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// describeScheduling says of a Pod that waits for a node where it could land; nothing of one
-// that does not; and the command that says more.
-func (a *explainer) describeScheduling(object []byte) (said, next string) {
+// describeScheduling explains why a pending Pod has no node, and returns a command that shows more
+// detail. It returns empty strings for any other Pod.
+func (e *explainer) describeScheduling(object []byte) (summary, next string) {
 	var pod corev1.Pod
 	if _, err := state.Decode(object, &pod); err != nil ||
 		pod.Spec.NodeName != "" || pod.Status.Phase != corev1.PodPending && pod.Status.Phase != "" {
@@ -28,12 +28,12 @@ func (a *explainer) describeScheduling(object []byte) (said, next string) {
 	if err != nil {
 		return "could not determine where it can be scheduled: " + err.Error(), ""
 	}
-	return a.describePending(request), fmt.Sprintf("kubectl get pod %s -n %s -o yaml | affinityctl preview -f - --explain", pod.Name, pod.Namespace)
+	return e.describePending(request), fmt.Sprintf("kubectl get pod %s -n %s -o yaml | affinityctl preview -f - --explain", pod.Name, pod.Namespace)
 }
 
-// describePending says why what has no node has none.
-func (a *explainer) describePending(request *placement.Request) string {
-	p, err := a.preview(request)
+// describePending summarizes the placement preview of an unscheduled Pod or Machine.
+func (e *explainer) describePending(request *placement.Request) string {
+	p, err := e.preview(request)
 	if err != nil {
 		return "could not determine where it can be scheduled: " + err.Error()
 	}
@@ -41,8 +41,8 @@ func (a *explainer) describePending(request *placement.Request) string {
 	if p.Shortfall != nil {
 		text += ", " + p.Shortfall.Short() + " short"
 	}
-	if said := p.Aggregate(); said != "" {
-		text += "; " + said
+	if summary := p.Aggregate(); summary != "" {
+		text += "; " + summary
 	}
 	for _, unknown := range p.Unknown() {
 		text += "; " + unknown
@@ -50,36 +50,38 @@ func (a *explainer) describePending(request *placement.Request) string {
 	return text
 }
 
-// preview asks the cluster where one could land.
-func (a *explainer) preview(request *placement.Request) (*placement.Preview, error) {
-	world := state.New(state.Options{})
-	err := a.cluster.List(a.ctx, world, "", append(state.Placing(), state.Storage(world.Options())...)...)
-	if missing := world.Unread("", state.Placing()...); err == nil && missing != nil {
+// preview loads the cluster's placement state and previews a request.
+func (e *explainer) preview(request *placement.Request) (*placement.Preview, error) {
+	st := state.New(state.Options{})
+	err := e.cluster.List(e.ctx, st, "", append(state.Placing(), state.Storage(st.Options())...)...)
+	if missing := st.Unread("", state.Placing()...); err == nil && missing != nil {
 		err = missing
 	}
 	if err != nil {
 		return nil, err
 	}
-	return world.Placement().Preview(request, placement.Options{}), nil
+	return st.Placement().Preview(request, placement.Options{}), nil
 }
 
-// explainMachine says of a Machine where it is, or why it is nowhere. Classes govern Pods alone.
-func (a *explainer) explainMachine(report *Report, of source.ObjectRef, object []byte) error {
+// explainMachine adds a note that names a Machine's node, or explains why it has none. There is no
+// verdict, because classes apply only to Pods.
+func (e *explainer) explainMachine(report *Report, ref source.ObjectRef, object []byte) error {
 	requests, _, err := placement.FromObject(object, placement.Copies{})
 	if err != nil {
 		return exit.Unavailable(err)
 	}
-	said, next := a.describePending(requests[0]), "affinityctl preview "+of.String()+" --explain"
+	summary, next := e.describePending(requests[0]), "affinityctl preview "+ref.String()+" --explain"
 	if node := requests[0].NodeName; node != "" {
-		said, next = "it is on node "+node, "affinityctl preview "+of.String()+" --elsewhere"
+		summary, next = "it is on node "+node, "affinityctl preview "+ref.String()+" --elsewhere"
 	}
-	report.Notes = append(report.Notes, fmt.Sprintf("%s is not a Pod, and classes apply only to Pods; %s; see %s", of, said, next))
+	report.Notes = append(report.Notes, fmt.Sprintf("%s is not a Pod, and classes apply only to Pods; %s; see %s", ref, summary, next))
 	return nil
 }
 
-// describePlacement says how a Pod came to its node, where that is recorded, and the command that says more.
-func (a *explainer) describePlacement(pod *lineage.Object) (said, next string) {
-	records, err := a.cluster.PlacementRecords(a.ctx, pod.Namespace)
+// describePlacement summarizes the placement record of a Pod, if there is one, and returns a command
+// that shows more detail.
+func (e *explainer) describePlacement(pod *lineage.Object) (summary, next string) {
+	records, err := e.cluster.PlacementRecords(e.ctx, pod.Namespace)
 	at := slices.IndexFunc(records, func(r placement.Record) bool { return r.UID == string(pod.UID) })
 	if err != nil || at < 0 {
 		return "", ""

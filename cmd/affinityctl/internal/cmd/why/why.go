@@ -18,15 +18,15 @@ type Options struct {
 // Run explains the server's verdict on an object of the cluster, or on files as if they were
 // created in the cluster now.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
-	a, err := o.newExplainer(ctx, src)
+	e, err := o.newExplainer(ctx, src)
 	if err != nil {
 		return nil, err
 	}
 	report := &Report{Items: []Item{}}
 	if o.Object != "" {
-		err = a.explainObject(report, o.Object)
+		err = e.explainObject(report, o.Object)
 	} else {
-		err = a.explainFiles(report, src, o.Strict)
+		err = e.explainFiles(report, src, o.Strict)
 	}
 	if err != nil {
 		return nil, err

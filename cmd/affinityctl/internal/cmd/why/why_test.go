@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
-func TestWhyAnswers(t *testing.T) {
+func TestWhy_Golden(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for _, tt := range []struct {
@@ -22,15 +22,15 @@ func TestWhyAnswers(t *testing.T) {
 		code int
 		file string
 	}{
-		{"a Pod that breaks its class where it is only warned", []string{"pod/web-7c-1"}, 0, "why-warned.txt"},
-		{"the same as in mode deny", []string{"pod/web-7c-1", "--mode", "deny"}, 1, "why-denied.txt"},
-		{"programs get JSON", []string{"pod/web-7c-1", "--mode", "deny", "-o", "json"}, 1, "why.json"},
-		{"a Pod that waits is told what the scheduler is", []string{"pod/web-7c-3"}, 0, "why-pending.txt"},
+		{"a violating Pod in warn mode", []string{"pod/web-7c-1"}, 0, "why-warned.txt"},
+		{"the same Pod with --mode deny", []string{"pod/web-7c-1", "--mode", "deny"}, 1, "why-denied.txt"},
+		{"JSON", []string{"pod/web-7c-1", "--mode", "deny", "-o", "json"}, 1, "why.json"},
+		{"a pending Pod", []string{"pod/web-7c-3"}, 0, "why-pending.txt"},
 		{"a workload by its template", []string{"deployment/web", "--mode", "deny"}, 1, "why-template.txt"},
-		{"a Pod that nothing deployed, in a tenant's namespace", []string{"pod/stray", "-n", "tenant-acme"}, 1, "why-fence.txt"},
-		{"a namespace in which no webhook is asked", []string{"pod/alone", "-n", "free"}, 0, "why-free.txt"},
+		{"a Pod without a release in a tenant namespace", []string{"pod/stray", "-n", "tenant-acme"}, 1, "why-fence.txt"},
+		{"a namespace that is not governed", []string{"pod/alone", "-n", "free"}, 0, "why-free.txt"},
 		{"an owner that is gone", []string{"pod/orphan"}, 0, "why-orphan.txt"},
-		{"what is yet to be", []string{"-f", "testdata/world/new.yaml", "--mode", "deny"}, 1, "why-new.txt"},
+		{"objects in a file", []string{"-f", "testdata/world/new.yaml", "--mode", "deny"}, 1, "why-new.txt"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := clitest.Invoke(t, "", append([]string{"why", "--kubeconfig", cluster}, tt.args...)...)
@@ -42,8 +42,8 @@ func TestWhyAnswers(t *testing.T) {
 	}
 }
 
-// An object without a Pod is answered for by what runs for it.
-func TestWhyAnswersForAnyKind(t *testing.T) {
+// An object without a Pod template is explained through the workloads that belong to it.
+func TestWhy_Descendants(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, "testdata/world/adopted.yaml")
 	for _, object := range []string{
@@ -72,7 +72,7 @@ func TestWhyAnswersForAnyKind(t *testing.T) {
 			}
 		}
 		if strings.Contains(out, "Pod late/db-1") {
-			t.Errorf("%s: what an operator made is asked about beside its resource:\n%s", tt.object, out)
+			t.Errorf("%s: an operator's Pod is listed in addition to its resource:\n%s", tt.object, out)
 		}
 	}
 	cluster.Forbid("pods", "deployments", "statefulsets", "daemonsets", "jobs", "cronjobs", "replicationcontrollers", "clusters")
@@ -81,7 +81,7 @@ func TestWhyAnswersForAnyKind(t *testing.T) {
 	}
 }
 
-func TestWhyNeverGuesses(t *testing.T) {
+func TestWhy_ForbiddenReadIsUnknown(t *testing.T) {
 	t.Parallel()
 	for _, resource := range []string{"affinityclasses", "namespaces", "tenants", "replicasets", "deployments", "helmreleases", "pods"} {
 		t.Run(resource, func(t *testing.T) {
@@ -100,7 +100,7 @@ func TestWhyNeverGuesses(t *testing.T) {
 	}
 }
 
-func TestWhyRefusesBadQuestions(t *testing.T) {
+func TestWhy_InvalidInput(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	for _, tt := range []struct {
@@ -110,14 +110,14 @@ func TestWhyRefusesBadQuestions(t *testing.T) {
 		stderr      string
 	}{
 		{"nothing", "", nil, 2, "specify an object"},
-		{"what has no Pod leads on", "", []string{"node/node-a"}, 2, "run affinityctl lineage node/node-a, or run affinityctl why on its Pods or workloads"},
-		{"a kind that is none", "", []string{"gadget/a"}, 2, "no such kind: gadget"},
+		{"an object without Pods suggests other commands", "", []string{"node/node-a"}, 2, "run affinityctl lineage node/node-a, or run affinityctl why on its Pods or workloads"},
+		{"unknown kind", "", []string{"gadget/a"}, 2, "no such kind: gadget"},
 		{"both", "", []string{"pod/a", "-f", "x"}, 2, "not both"},
-		{"what is not there", "", []string{"pod/none"}, 1, "pod/none not found"},
-		{"what has no Pod", "", []string{"node/node-a"}, 2, "has no Pod template"},
+		{"missing object", "", []string{"pod/none"}, 1, "pod/none not found"},
+		{"an object without Pods", "", []string{"node/node-a"}, 2, "has no Pod template"},
 		{"files without Pods", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}", []string{"-f", "-"}, 2, "nothing to evaluate"},
 		{"files that cannot be read", "apiVersion: v1\nkind: Pod\nspec: {nodeSelector: [a]}\n", []string{"-f", "-"}, 2, "standard input: document 1, line 1"},
-		{"a mode that is none", "", []string{"pod/a", "--mode", "strict"}, 2, "must be one of"},
+		{"unknown mode", "", []string{"pod/a", "--mode", "strict"}, 2, "must be one of"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, _, errs := clitest.Invoke(t, tt.stdin, append([]string{"why", "--kubeconfig", cluster}, tt.args...)...)
@@ -128,7 +128,7 @@ func TestWhyRefusesBadQuestions(t *testing.T) {
 	}
 }
 
-func TestWhyDoesNotGuessWhoCreatesAPod(t *testing.T) {
+func TestWhy_ExemptionNeedsCreator(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	cluster.Add(t, []byte(`{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityExemption","metadata":{"name":"a"},"spec":{"usernames":["jane"],"reason":"x"}}`))
@@ -144,7 +144,7 @@ func TestWhyDoesNotGuessWhoCreatesAPod(t *testing.T) {
 	}
 }
 
-func TestExemptionsThatCannotBeReadAreUnknownWhereOneCouldCount(t *testing.T) {
+func TestWhy_UnreadableExemptions(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	cluster.Forbid("affinityexemptions")
@@ -161,7 +161,7 @@ func TestExemptionsThatCannotBeReadAreUnknownWhereOneCouldCount(t *testing.T) {
 	}
 }
 
-func TestWhyNamesTheFieldOfAnOperatorsResource(t *testing.T) {
+func TestWhy_OperatorResourceField(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	const rollout = `{"apiVersion":"argoproj.io/v1alpha1","kind":"Rollout","metadata":{"name":"a","namespace":"tenant-acme"},"spec":{"template":{"spec":{}}}}`
@@ -171,9 +171,9 @@ func TestWhyNamesTheFieldOfAnOperatorsResource(t *testing.T) {
 	}
 }
 
-// A Pod in a file has not met the webhook that adds the terms of its value; the answer
-// is what it would be then.
-func TestWhyAnswersForAPodWithABinaryValue(t *testing.T) {
+// A Pod in a file lacks the affinity terms that the mutating webhook adds. It is evaluated as if it
+// had them.
+func TestWhy_BinaryAffinityInFile(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot).Kubeconfig(t, "shop")
 	const pod = "apiVersion: v1\nkind: Pod\nmetadata:\n  name: report\n  namespace: free\n  annotations:\n    affinity.cozystack.io/binary: '%s'\nspec: {containers: [{name: c}]}\n"
@@ -182,9 +182,9 @@ func TestWhyAnswersForAPodWithABinaryValue(t *testing.T) {
 		code        int
 		want        string
 	}{
-		{"one that prefers may pass", `{"prefer_with_tag":["ledger"]}`, 0, "NotGoverned (NoRelease)"},
-		{"one that nobody satisfies is a conflict", `{"require_with_tag":["ledger"]}`, 1, "Denied (RequireUnsatisfied, 409)"},
-		{"one that cannot be read is told where", `{"require_with_tag":"ledger"}`, 1, "Denied (BinaryMalformed, 400)"},
+		{"a preference is admitted", `{"prefer_with_tag":["ledger"]}`, 0, "NotGoverned (NoRelease)"},
+		{"an unsatisfied requirement is a conflict", `{"require_with_tag":["ledger"]}`, 1, "Denied (RequireUnsatisfied, 409)"},
+		{"a malformed value is denied", `{"require_with_tag":"ledger"}`, 1, "Denied (BinaryMalformed, 400)"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := clitest.Invoke(t, strings.Replace(pod, "%s", tt.value, 1), "why", "-f", "-", "--mode", "deny", "--kubeconfig", cluster)
@@ -195,19 +195,19 @@ func TestWhyAnswersForAPodWithABinaryValue(t *testing.T) {
 	}
 }
 
-func TestWhySaysOfAMachineWhereItIs(t *testing.T) {
+func TestWhy_Machine(t *testing.T) {
 	t.Parallel()
 	cluster := apiserver.New(t, clitest.RelabelledNodes).Kubeconfig(t, "shop")
 	for name, want := range map[string]string{"vm": "why-machine.txt", "waits": "why-machine-waits.txt"} {
 		code, out, errs := clitest.Invoke(t, "", "why", "machine/"+name, "--kubeconfig", cluster)
-		if code != 1 || errs != "" { // it is not judged
+		if code != 1 || errs != "" { // a Machine has no verdict
 			t.Errorf("%s: exit code %d, stderr %q", name, code, errs)
 		}
 		clitest.Golden(t, want, out)
 	}
 }
 
-func TestWhyOfAModeFindsTheClassThatNoWebhookHasGivenYet(t *testing.T) {
+func TestWhy_ModeResolvesValuesFrom(t *testing.T) {
 	t.Parallel()
 	const unread = "the classes named by releases"
 	for forbidden, want := range map[string]string{"": "dc1", "configmaps": unread, "helmreleases": unread} {
@@ -220,7 +220,7 @@ func TestWhyOfAModeFindsTheClassThatNoWebhookHasGivenYet(t *testing.T) {
 	}
 }
 
-func TestWhyOfAModeDoesNotForgetThatTenantsAreUnread(t *testing.T) {
+func TestWhy_ModeKeepsTenantsUnread(t *testing.T) {
 	t.Parallel()
 	cluster := apiserver.New(t, "{apiVersion: v1, kind: Namespace, metadata: {name: tenant-x}}")
 	cluster.Refuse(func(path string) *apierrors.StatusError {

@@ -1,11 +1,11 @@
-// All can be read without this. It renews a view when the server says that it has changed,
-// and spares a click where a list is chosen from.
+// Optional enhancements: live updates, filters that apply on change, and file upload.
+// Every view also works without JavaScript.
 "use strict";
 document.documentElement.classList.add("scripted");
 const view = document.getElementById("live"), state = document.getElementById("state");
 
-// renew replaces the view, and leaves the keyboard where it was.
-const renew = ({sum, html}) => {
+// replaceView replaces the view, and keeps the keyboard focus and the open details elements.
+const replaceView = ({sum, html}) => {
   if (sum === view.dataset.sum) return;
   const links = () => [...view.querySelectorAll("a, [tabindex]")];
   const at = links().indexOf(document.activeElement);
@@ -16,18 +16,18 @@ const renew = ({sum, html}) => {
   if (at >= 0) links()[at]?.focus({preventScroll: true});
 };
 
-// listen hears of changes while the view is seen. A browser has six connections to one host: views
-// in other tabs, and those that it keeps for the way back, must not hold them.
+// listen streams updates while the page is visible. A browser allows six connections per host, so
+// background tabs and pages in the back/forward cache must not keep one open.
 let events;
 const listen = () => {
   events?.close();
   if (document.hidden) return;
   events = new EventSource(location.href);
   events.onmessage = ({data}) => {
-    const news = JSON.parse(data);
-    if (news.html) renew(news);
-    state.textContent = news.lost ? `As of ${news.at}, possibly out of date: ${news.lost}` : `As of ${news.at} · live`;
-    state.classList.toggle("lost", Boolean(news.lost));
+    const update = JSON.parse(data);
+    if (update.html) replaceView(update);
+    state.textContent = update.lost ? `As of ${update.at}, possibly out of date: ${update.lost}` : `As of ${update.at} · live`;
+    state.classList.toggle("lost", Boolean(update.lost));
   };
   events.onerror = () => {
     state.textContent = "Not live: affinityctl is not responding. This page may be out of date.";
