@@ -85,7 +85,7 @@ func (f *measurements) add(name string, value float64) {
 func (f *measurements) measureRound(b *testing.B, p *platform.Platform, from []string) {
 	began, before := time.Now(), stealTime(b)
 	defer func() {
-		f.add("share of the processors that the host took", float64(stealTime(b)-before)/float64(time.Since(began)))
+		f.add("CPU steal time, share", float64(stealTime(b)-before)/float64(time.Since(began)))
 	}()
 	at, pid := startUIProcess(b, from...)
 	f.add("open after, s", time.Since(began).Seconds())
@@ -119,7 +119,7 @@ func (f *measurements) measureRound(b *testing.B, p *platform.Platform, from []s
 }
 
 func (f *measurements) print(from string, kubectl time.Duration) {
-	fmt.Printf("%s: least, median and most of %d rounds; of a view its first paint in s, and the median of kubectl's time\n", from, largeRounds)
+	fmt.Printf("%s: min, median and max of %d rounds; for views, first paint in s and the median as a ratio to kubectl get\n", from, largeRounds)
 	for _, name := range f.names {
 		values := slices.Sorted(slices.Values(f.of[name]))
 		median := values[len(values)/2]

@@ -39,7 +39,7 @@ func TestEveryView_DemoSnapshot(t *testing.T) {
 		"/tenants":                  "every Pod must run on nodes of dc1 or dc2",
 		"/denials":                  "shop/proxy ContractBroken",
 		"/drain?node=dc1-a":         "requests no resources, like the Pods, and can be scheduled on",
-		"/drain?class=dc1":          "these are all nodes of AffinityClass dc1",
+		"/drain?class=dc1":          "the plan includes every node of AffinityClass dc1",
 		"/impact?what=class&of=dc1&to=topology.kubernetes.io/zone%3Ddc2":                                                                        "requires nodeSelector topology.kubernetes.io/zone=dc2",
 		"/preview?manifest=" + url.QueryEscape(strings.NewReplacer("region: fra", "zone: dc1", "tenant-acme", "shop").Replace(previewManifest)): "Pod shop/search-0 fits",
 	} {

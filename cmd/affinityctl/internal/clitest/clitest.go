@@ -22,7 +22,7 @@ import (
 )
 
 // Update is the -update flag, which rewrites golden files.
-var Update = flag.Bool("update", false, "write the golden files anew")
+var Update = flag.Bool("update", false, "rewrite the golden files")
 
 // Invoke runs affinityctl in the test process.
 func Invoke(t testing.TB, stdin string, args ...string) (code int, stdout, stderr string) {

@@ -28,7 +28,7 @@ func TestSnapshot_InvalidDocumentIsAnError(t *testing.T) {
 		{"a document that is broken", "dump.yaml", []byte(node + "---\n{\n"), "dump.yaml: document 2, line 5: "},
 		{"an item that is broken", "dump.yaml", []byte("apiVersion: v1\nkind: List\nitems:\n- {apiVersion: v1, kind: Node, metadata: {name: a}}\n- apiVersion: v1\n  kind: Pod\n  spec: {nodeName: [a]}\n"), "dump.yaml: document 2, line 5: "},
 		{"the same in JSON", "dump.json", []byte("{\"apiVersion\":\"v1\",\"kind\":\"List\",\"items\":[\n{\"apiVersion\":\"v1\",\"kind\":\"Pod\",\"spec\":7}]}"), "dump.json: document 1, line 2: "},
-		{"a page of a list", "dump.json", []byte(`{"apiVersion":"v1","kind":"PodList","metadata":{"continue":"x"},"items":[]}`), "document 1, line 1: the list is one page of several"},
+		{"a page of a list", "dump.json", []byte(`{"apiVersion":"v1","kind":"PodList","metadata":{"continue":"x"},"items":[]}`), "document 1, line 1: the list is incomplete"},
 		{"an API server error", "dump.json", []byte(`{"apiVersion":"v1","kind":"Status","message":"pods is forbidden"}`), "document 1, line 1: the input contains an API server error instead of objects: pods is forbidden"},
 		{"a truncated gzip file", "dump.yaml.gz", gzipped(t, text)[:400], "dump.yaml.gz: document "},
 		{"an invalid gzip header", "dump.yaml.gz", []byte("\x1f\x8bno"), "dump.yaml.gz: "},
@@ -92,7 +92,7 @@ func TestSnapshot_MissingKindsAreNoted(t *testing.T) {
 	const class = "{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: dc1}, spec: {nodeSelector: {a: b}}}\n---\n"
 	for _, tt := range []struct{ args, dump, says string }{
 		{"denials -f -", clitest.SingleNode, "note: the files contain no Events"},
-		{"tenants -f -", class, "note: not known: tenants"},
+		{"tenants -f -", class, "note: not read: tenants"},
 		{"classes -f -", clitest.SingleNode, "note: the files have no AffinityClasses"},
 		{"classes dc1 -f - -o json", class, "the files have no Nodes"},
 		{"nodes --snapshot -", class, "note: the snapshot has no Nodes"},

@@ -98,8 +98,8 @@ func TestStream_ReportsChangeAndWatchFailure(t *testing.T) {
 	if got := next(); !strings.Contains(got.HTML, "newcomer") {
 		t.Errorf("after a change: %+v", got)
 	}
-	source.changes <- errors.New("the cluster is away")
-	if got := next(); got.Lost != "the cluster is away" || got.HTML != "" {
+	source.changes <- errors.New("the cluster is unavailable")
+	if got := next(); got.Lost != "the cluster is unavailable" || got.HTML != "" {
 		t.Errorf("after a loss: %+v", got)
 	}
 }
@@ -116,7 +116,7 @@ func hourOldRequest(ctx context.Context, lost error) (*viewRequest, *watchSignal
 
 func TestRefresh_FailureKeepsTimestamp(t *testing.T) {
 	req, signal := hourOldRequest(t.Context(), nil)
-	want := update{At: req.at.Format(time.TimeOnly), Lost: "the cluster is away"}
+	want := update{At: req.at.Format(time.TimeOnly), Lost: "the cluster is unavailable"}
 	for range 2 {
 		if got := req.refresh(signal, time.Time{}); got != want {
 			t.Errorf("%+v, want %+v", got, want)

@@ -49,7 +49,7 @@ func (v *fakeBackend) Run(_ context.Context, user User, request Request) Result 
 	said, ok := v.says[request.Command]
 	switch {
 	case !ok:
-		return Result{Error: "the cluster is away", Code: exit.CodeUnavailable}
+		return Result{Error: "the cluster is unavailable", Code: exit.CodeUnavailable}
 	case said == "panic":
 		panic("on purpose")
 	}
@@ -203,7 +203,7 @@ func TestViews_EscapeNames(t *testing.T) {
 }
 
 func TestViews_ShowBackendErrors(t *testing.T) {
-	for says, want := range map[string]string{"": "the cluster is away", "panic": "internal error in affinityctl nodes"} {
+	for says, want := range map[string]string{"": "the cluster is unavailable", "panic": "internal error in affinityctl nodes"} {
 		source := &fakeBackend{says: map[string]string{}}
 		if says != "" {
 			source.says["nodes"] = says

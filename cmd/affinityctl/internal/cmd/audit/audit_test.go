@@ -105,7 +105,7 @@ func TestAudit_ReadsReleasesWithEitherTenantSource(t *testing.T) {
 			t.Errorf("%s: exit code %d, want 1:\n%s%s", source, code, out, errs)
 		}
 		cluster.ForbidLists("helmreleases")
-		if code, out, errs := clitest.Invoke(t, "", append(args, "unknown")...); code != 1 || !strings.Contains(out, "which releases are not given their class could not be told") {
+		if code, out, errs := clitest.Invoke(t, "", append(args, "unknown")...); code != 1 || !strings.Contains(out, "cannot determine which releases have not received their class") {
 			t.Errorf("%s, not to be listed: exit code %d, want 1:\n%s%s", source, code, out, errs)
 		}
 	}

@@ -135,7 +135,7 @@ func TestChart_RenderErrorMentionsLookup(t *testing.T) {
 	t.Parallel()
 	dir := writeChart(t, map[string]string{"templates/a.yaml": `{{ (lookup "v1" "ConfigMap" "shop" "settings").data.key }}`})
 	code, _, errs := checkChart(t, dir, "--class", "dc1")
-	if code != 2 || !strings.Contains(errs, "templates/a.yaml:1") || !strings.Contains(errs, "looked up what no cluster was asked for (ConfigMap shop/settings)") {
+	if code != 2 || !strings.Contains(errs, "templates/a.yaml:1") || !strings.Contains(errs, "lookups that had no data source (ConfigMap shop/settings)") {
 		t.Errorf("exit code %d: %s", code, errs)
 	}
 }

@@ -129,7 +129,7 @@ func TestChart_ResultsPointToTemplates(t *testing.T) {
 		{"good", "templates/pair.yaml", "Allowed", 4, 18, ""},
 		{"bad", "templates/pair.yaml", "Denied", 16, 18, `make cozy-lib a dependency of the chart; then, in spec.template.spec, in place of nodeSelector, affinity and tolerations, ` +
 			`{{- include "cozy-lib.scheduling.merge" (list $ $.Values.placement) | nindent 6 }}, and move the chart's own settings to the placement value; ` +
-			"or leave the templates as they are, and have the class delivered to the chart's own values: affinityctl deliver --chart " + dir},
+			"or keep the templates and deliver the class to the chart's own values: affinityctl deliver --chart " + dir},
 		{"random", "templates/random.yaml", "Denied", 7, 7, fmt.Sprintf(include, 24)},
 	}
 	if diff := cmp.Diff(want, tracedResults(t, dir, out)); diff != "" {
@@ -175,7 +175,7 @@ func TestChart_DuplicateField(t *testing.T) {
 	own := "      nodeSelector: {topology.kubernetes.io/zone: dc1}\n"
 	dir := writeChart(t, map[string]string{"values.yaml": "nodeSelector: {a: b}\n", "templates/a.yaml": fmt.Sprintf(ownSelector, own)})
 	code, out, errs := checkChart(t, dir, "--class", "dc1")
-	if code != 1 || !strings.Contains(out, "duplicate field spec.template.spec.nodeSelector") || !strings.Contains(out, "1 unknown") {
+	if code != 1 || !strings.Contains(out, "spec.template.spec.nodeSelector is duplicated") || !strings.Contains(out, "1 unknown") {
 		t.Errorf("exit code %d: %s%s", code, out, errs)
 	}
 }
@@ -245,7 +245,7 @@ func TestChart_InvalidInput(t *testing.T) {
 		{"no class", map[string]string{"templates/a.yaml": good}, nil, "specify the class of the release with --class"},
 		{"an unknown class", map[string]string{"templates/a.yaml": good}, []string{"--class", "dc9"}, `AffinityClass "dc9": `},
 		{"two classes", map[string]string{"templates/a.yaml": good}, []string{"--class", "dc1", "--set", "affinityClass=fast"}, "--class dc1 conflicts with affinityClass fast"},
-		{"a class that is no string", map[string]string{"templates/a.yaml": good}, []string{"--set", "affinityClass=1"}, "affinityClass 1, which is not a string"},
+		{"a class that is no string", map[string]string{"templates/a.yaml": good}, []string{"--set", "affinityClass=1"}, "affinityClass value 1 is not a string"},
 		{"a template that does not parse", map[string]string{"templates/a.yaml": good + "\n{{ if }}\n"}, []string{"--class", "dc1"}, "DIR/templates/a.yaml:5"},
 		{"a template that fails", map[string]string{"templates/a.yaml": good + "a: {{ required \"say b\" .Values.b }}\n"}, []string{"--class", "dc1"}, "DIR/templates/a.yaml:4"},
 		{"a subchart's template that fails", map[string]string{"charts/x/Chart.yaml": "apiVersion: v2\nname: x\nversion: 0.1.0\n", "charts/x/templates/a.yaml": "\n{{ fail \"no\" }}\n"}, []string{"--class", "dc1"}, "DIR/charts/x/templates/a.yaml:2"},
@@ -257,7 +257,7 @@ func TestChart_InvalidInput(t *testing.T) {
 		{"no chart", map[string]string{"Chart.yaml": "a: [\n"}, []string{"--class", "dc1"}, "load chart DIR"},
 		{"values that do not parse", map[string]string{"templates/a.yaml": good, "v.yaml": "a: [\n"}, []string{"--class", "dc1", "--values", "DIR/v.yaml"}, "DIR/v.yaml: "},
 		{"a delivery that is a file of values", map[string]string{"templates/a.yaml": good, "values.yaml": "nodeSelector: {}\n"}, []string{"--class", "dc1", "--delivery", "DIR/values.yaml"}, "--delivery DIR/values.yaml: the file has none of the annotations"},
-		{"another Kubernetes", map[string]string{"Chart.yaml": "apiVersion: v2\nname: shop\nversion: 0.1.0\nkubeVersion: \">=1.30\"\n"}, []string{"--class", "dc1", "--kube-version", "1.29.0"}, "wants Kubernetes >=1.30"},
+		{"another Kubernetes", map[string]string{"Chart.yaml": "apiVersion: v2\nname: shop\nversion: 0.1.0\nkubeVersion: \">=1.30\"\n"}, []string{"--class", "dc1", "--kube-version", "1.29.0"}, "requires Kubernetes >=1.30"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -117,8 +117,8 @@ func TestCheck_UnreadInputFails(t *testing.T) {
 		name, input, want string
 		code              int
 	}{
-		{"an API server error", "{apiVersion: v1, kind: Status, message: forbidden}", "the API server answered", 2},
-		{"an items field, which kubectl applies instead of the object", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, items: [" + pod + "]}", "has items and is no List", 2},
+		{"an API server error", "{apiVersion: v1, kind: Status, message: forbidden}", "contains an API server error", 2},
+		{"an items field, which kubectl applies instead of the object", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, items: [" + pod + "]}", "its kind is not a List", 2},
 		{"a tenant namespace without its Tenant", pod, "its tenant may deny it", 1},
 	} {
 		if code, out, errs := clitest.Invoke(t, tt.input, "check", "-f", "-"); code != tt.code || !strings.Contains(out+errs, tt.want) {

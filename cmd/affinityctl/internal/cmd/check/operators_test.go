@@ -98,7 +98,7 @@ func TestCheck_UnknownKinds(t *testing.T) {
 		unknown    int
 		message    string
 	}{
-		{"with fields of a Pod", unknownKind, 1, "Cache shop/a: not checked: spec.pods.nodeSelector looks like a Pod's"},
+		{"with fields of a Pod", unknownKind, 1, "Cache shop/a: not checked: spec.pods.nodeSelector looks like a Pod field"},
 		{"with containers in a list", `{"apiVersion":"example.org/v1","kind":"Farm","metadata":{"name":"a"},"spec":{"workers":[{"containers":[]}]}}`, 1, "spec.workers[0].containers"},
 		{"without a field of a Pod", `{"apiVersion":"example.org/v1","kind":"Rule","metadata":{"name":"a"},"spec":{"affinity":"none"}}`, 0, ""},
 		{"status is ignored", `{"apiVersion":"example.org/v1","kind":"Rule","metadata":{"name":"a"},"status":{"affinity":{}}}`, 0, ""},

@@ -71,10 +71,10 @@ func TestImpact_InvalidChange(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct{ change, want string }{
 		"nothing":                  {"", "no objects to change"},
-		"a Pod":                    {"{apiVersion: v1, kind: Pod, metadata: {name: a}}", "Pod default/a decides about no other object"},
+		"a Pod":                    {"{apiVersion: v1, kind: Pod, metadata: {name: a}}", "Pod default/a cannot affect other objects"},
 		"an invalid class":         {"{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}, spec: {}}", "document 1, line 1: AffinityClass a: spec"},
 		"a field that is misspelt": {"{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}, spec: {nodeSelector: {a: b}, describe: x}}", "describe"},
-		"a Tenant of no namespace": {tenantWithoutNamespace, "Tenant acme names no namespace"},
+		"a Tenant without a namespace": {tenantWithoutNamespace, "Tenant acme has no namespace"},
 		"a deletion of nothing":    {"{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}}", "AffinityClass a does not exist"},
 	} {
 		args := []string{"impact", "-f", "-", "--snapshot", clitest.ShopSnapshot}
