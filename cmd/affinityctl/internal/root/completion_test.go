@@ -45,7 +45,7 @@ func TestCompletion_FlagValuesAndNames(t *testing.T) {
 func TestCompletion_Commands(t *testing.T) {
 	for line, command := range map[string]string{"": "check", "binary": "convert", "completion": "zsh"} {
 		_, out, _ := clitest.Invoke(t, "", append(append([]string{"__complete"}, strings.Fields(line)...), "")...)
-		if !strings.Contains(out, verb+"\t") || !strings.HasSuffix(out, noFileCompletion+"\n") {
+		if !strings.Contains(out, command+"\t") || !strings.HasSuffix(out, noFileCompletion+"\n") {
 			t.Errorf("%q is offered %q", line, out)
 		}
 	}

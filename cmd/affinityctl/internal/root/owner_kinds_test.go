@@ -29,7 +29,7 @@ func TestOwnerKinds_PodWithForbiddenOwnerFails(t *testing.T) {
 ---
 {apiVersion: v1, kind: Pod, metadata: {name: a, namespace: shop, ownerReferences: [{apiVersion: acme.cert-manager.io/v1, kind: Challenge, name: c, uid: c}]}}`
 	const role = `{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"ClusterRole","metadata":{"name":"a","labels":{"affinity.cozystack.io/owner-kinds":"true"}},
-"rules":[{"apiGroups":["acme.cert-manager.io"],"resources":[%q],"commands":["get"]}]}`
+"rules":[{"apiGroups":["acme.cert-manager.io"],"resources":[%q],"verbs":["get"]}]}`
 	for _, tt := range []struct {
 		resource, forbidden string
 		passes              bool
@@ -56,7 +56,7 @@ func TestOwnerKinds_ResourceOfForbiddenKindFails(t *testing.T) {
 	cluster.Add(t, []byte(`{"apiVersion":"argoproj.io/v1alpha1","kind":"Rollout","metadata":{"name":"a","namespace":"shop","uid":"a"},"spec":{"template":{"spec":{}}}}`))
 	for group, passes := range map[string]bool{"argoproj.io": true, "example.org": false} {
 		cluster.Add(t, fmt.Appendf(nil, `{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"ClusterRole","metadata":{"name":"a","labels":{"affinity.cozystack.io/owner-kinds":"true"}},
-"rules":[{"apiGroups":[%q],"resources":["*"],"commands":["get"]}]}`, group))
+"rules":[{"apiGroups":[%q],"resources":["*"],"verbs":["get"]}]}`, group))
 		for _, command := range []string{"why rollout/a", "audit", "adopt shop", "releases"} {
 			code, out, errs := clitest.Invoke(t, "", append(strings.Fields(command), "--kubeconfig", cluster.Kubeconfig(t, "shop"))...)
 			if (code == 0) != passes || command != "releases" && strings.Contains(out, "extraOwnerKinds") == passes {

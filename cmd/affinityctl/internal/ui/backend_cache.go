@@ -27,8 +27,8 @@ func (b *SourceBackend) Load(ctx context.Context) (err error) {
 		if d.Object.GroupKind == denials.EventKind && bytes.Contains(d.JSON, []byte(denials.EventSource)) {
 			return new(*d)
 		}
-		if got := source.NamespaceRulesOf(d); got != nil {
-			return got
+		if rules := source.NamespaceRulesOf(d); rules != nil {
+			return rules
 		}
 		return kinds.Templates(d)
 	}}

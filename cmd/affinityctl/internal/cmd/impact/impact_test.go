@@ -70,12 +70,12 @@ func TestImpact_WarnsAboutTypos(t *testing.T) {
 func TestImpact_InvalidChange(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct{ change, want string }{
-		"nothing":                  {"", "no objects to change"},
-		"a Pod":                    {"{apiVersion: v1, kind: Pod, metadata: {name: a}}", "Pod default/a cannot affect other objects"},
-		"an invalid class":         {"{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}, spec: {}}", "document 1, line 1: AffinityClass a: spec"},
-		"a field that is misspelt": {"{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}, spec: {nodeSelector: {a: b}, describe: x}}", "describe"},
+		"nothing":                      {"", "no objects to change"},
+		"a Pod":                        {"{apiVersion: v1, kind: Pod, metadata: {name: a}}", "Pod default/a cannot affect other objects"},
+		"an invalid class":             {"{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}, spec: {}}", "document 1, line 1: AffinityClass a: spec"},
+		"a field that is misspelt":     {"{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}, spec: {nodeSelector: {a: b}, describe: x}}", "describe"},
 		"a Tenant without a namespace": {tenantWithoutNamespace, "Tenant acme has no namespace"},
-		"a deletion of nothing":    {"{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}}", "AffinityClass a does not exist"},
+		"a deletion of nothing":        {"{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: a}}", "AffinityClass a does not exist"},
 	} {
 		args := []string{"impact", "-f", "-", "--snapshot", clitest.ShopSnapshot}
 		if name == "a deletion of nothing" {
@@ -184,7 +184,7 @@ func TestImpact_LostExemption(t *testing.T) {
 func TestSnapshot_MissingNamespaceIsAnError(t *testing.T) {
 	t.Parallel()
 	for _, command := range []string{"releases", "impact -f " + clitest.ChangeManifest} {
-		if code, out, errs := clitest.Invoke(t, "", strings.Fields(verb+" -n shpo --snapshot "+clitest.ShopSnapshot)...); code != 2 || !strings.Contains(errs, "namespace shpo") {
+		if code, out, errs := clitest.Invoke(t, "", strings.Fields(command+" -n shpo --snapshot "+clitest.ShopSnapshot)...); code != 2 || !strings.Contains(errs, "namespace shpo") {
 			t.Errorf("%s: exit code %d: %s%s", command, code, out, errs)
 		}
 	}

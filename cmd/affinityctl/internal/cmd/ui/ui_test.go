@@ -34,7 +34,7 @@ func TestUI_UnreadableSnapshot(t *testing.T) {
 		cmd.SetOut(io.MultiWriter(&out, interrupter(end))) // stop as soon as the UI has started
 		cmd.SetErr(&errs)
 		code := root.Execute(ended, cmd, &errs)
-		if startUI := strings.Contains(out.String(), "http://"); startUI != (want == "") || startUI != (code == 0) || !strings.Contains(errs.String(), want) {
+		if started := strings.Contains(out.String(), "http://"); started != (want == "") || started != (code == 0) || !strings.Contains(errs.String(), want) {
 			t.Errorf("exit code %d: %s%s, want %q", code, &out, &errs, want)
 		}
 	}

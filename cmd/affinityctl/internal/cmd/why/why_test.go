@@ -151,7 +151,7 @@ func TestWhy_UnreadableExemptions(t *testing.T) {
 	kubeconfig := cluster.Kubeconfig(t, "shop")
 	for _, args := range [][]string{{}, {"--creator", "jane"}} {
 		asked := append([]string{"why", "--mode", "deny", "--kubeconfig", kubeconfig}, args...)
-		if code, out, _ := clitest.Invoke(t, "", append(asked, "pod/web-7c-1")...); code != 4 || !strings.Contains(out, "could not be read") {
+		if code, out, _ := clitest.Invoke(t, "", append(asked, "pod/web-7c-1")...); code != 4 || !strings.Contains(out, "Unknown (CreatorUnknown") || !strings.Contains(out, "list affinityexemptions: ") {
 			t.Errorf("%v: exit code %d: %s", args, code, out)
 		}
 		const malformed = `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a","annotations":{"affinity.cozystack.io/binary":"{"}},"spec":{}}`
