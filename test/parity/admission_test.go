@@ -18,20 +18,20 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-func answerOf(r *admissionv1.AdmissionResponse) answer {
-	a := answer{Verdict: r.AuditAnnotations["verdict"], Reason: r.AuditAnnotations["reason"],
+func outcomeFromResponse(r *admissionv1.AdmissionResponse) outcome {
+	a := outcome{Verdict: r.AuditAnnotations["verdict"], Reason: r.AuditAnnotations["reason"],
 		Class: r.AuditAnnotations["class"], Release: r.AuditAnnotations["release"], Message: r.AuditAnnotations["message"], Warnings: r.Warnings}
 	if r.Allowed {
-		return a // what a tolerated violation says is in the warnings and the message
+		return a // a tolerated violation appears in the warnings and the message
 	}
 	a.Code, a.Message = r.Result.Code, r.Result.Message
 	for _, cause := range r.Result.Details.Causes {
 		switch cause.Type {
-		case metav1.CauseTypeFieldValueInvalid: // of a binary value
+		case metav1.CauseTypeFieldValueInvalid: // an invalid binary affinity value
 			a.Violations = append(a.Violations, cause.Field+" "+cause.Message)
 		case review.CauseViolation:
 			message := cause.Message
-			if strings.HasPrefix(message, "AffinityClass ") { // else it is the fence's
+			if strings.HasPrefix(message, "AffinityClass ") { // a fence violation has no such prefix
 				_, message, _ = strings.Cut(message, ": ")
 			}
 			a.Violations = append(a.Violations, cause.Field+" "+message)
@@ -40,8 +40,8 @@ func answerOf(r *admissionv1.AdmissionResponse) answer {
 	return a
 }
 
-// review is an AdmissionReview of a creation.
-func (s *server) review(t *testing.T, o object, resource, creator string, groups ...string) []byte {
+// admissionReview returns an AdmissionReview for the creation of o.
+func (s *server) admissionReview(t *testing.T, o object, resource, creator string, groups ...string) []byte {
 	t.Helper()
 	gv, err := schema.ParseGroupVersion(o["apiVersion"].(string))
 	if err != nil {
@@ -70,36 +70,36 @@ func post(t *testing.T, handler http.Handler, body []byte) *admissionv1.Admissio
 	return out.Response
 }
 
-type silent struct{}
+type discardRecorder struct{}
 
-func (silent) Record(*review.Verdict)        {}
-func (silent) RecordWeights(*review.Verdict) {}
+func (discardRecorder) Record(*review.Verdict)        {}
+func (discardRecorder) RecordWeights(*review.Verdict) {}
 
-// warned asks the server about the workloads themselves, of whose templates it warns and
-// which it never refuses. What it thinks of one is in its metrics.
-func (w *world) warned(t *testing.T, s *server, all []*judged, tally *tally) {
+// compareWorkloadWebhook sends built-in workloads to the workload webhook, which warns about their
+// templates but never denies. Its verdict is therefore read from the metrics.
+func (w *scenario) compareWorkloadWebhook(t *testing.T, s *server, all []*evaluation, tally *tally) {
 	for _, j := range all {
-		if !j.asked.ofPods() || !isTemplate(j.path) || j.path == "" || strings.Contains(j.asked.group().Group, ".") {
+		if !j.testCase.producesPods() || !isTemplate(j.path) || j.path == "" || strings.Contains(j.testCase.groupKind().Group, ".") {
 			continue
 		}
 		registry, config := prometheus.NewRegistry(), s.config
 		config.Metrics = webhook.NewMetrics(registry)
-		response := post(t, webhook.ValidateWorkload(config, s.mode(j.key.Namespace)), s.review(t, j.asked.object, strings.ToLower(j.key.Kind)+"s", ""))
-		says := j.server
-		says.Verdict, says.Reason = counted(t, registry)
-		tally.compare(j, byWarning, says)
-		wrong := says.Verdict == string(review.Denied) || says.Verdict == string(review.Warned)
+		response := post(t, webhook.ValidateWorkload(config, s.mode(j.key.Namespace)), s.admissionReview(t, j.testCase.object, strings.ToLower(j.key.Kind)+"s", ""))
+		got := j.server
+		got.Verdict, got.Reason = verdictFromMetrics(t, registry)
+		tally.compare(j, routeWorkloadWebhook, got)
+		wrong := got.Verdict == string(review.Denied) || got.Verdict == string(review.Warned)
 		unfounded := func(text string) bool {
 			return !wrong && !strings.Contains(text, " has weights") && !strings.Contains(text, "begin the group with a Pod")
 		}
 		if !response.Allowed || wrong && len(response.Warnings) == 0 || slices.ContainsFunc(response.Warnings, unfounded) {
-			t.Errorf("%v: %s, allowed %t, with warnings %q", j.key, says.short(), response.Allowed, response.Warnings)
+			t.Errorf("%v: %s, allowed %t, with warnings %q", j.key, got.short(), response.Allowed, response.Warnings)
 		}
 	}
 }
 
-// counted is the verdict and the reason of the one review that metrics have.
-func counted(t *testing.T, registry *prometheus.Registry) (verdict, reason string) {
+// verdictFromMetrics returns the verdict and reason of the only review that the registry counted.
+func verdictFromMetrics(t *testing.T, registry *prometheus.Registry) (verdict, reason string) {
 	t.Helper()
 	families, err := registry.Gather()
 	if err != nil {
@@ -115,6 +115,6 @@ func counted(t *testing.T, registry *prometheus.Registry) (verdict, reason strin
 		}
 		return labels["verdict"], labels["reason"]
 	}
-	t.Fatal("no review is counted")
+	t.Fatal("the metrics contain no review")
 	return "", ""
 }

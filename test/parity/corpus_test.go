@@ -5,17 +5,18 @@ import (
 	"testing"
 )
 
-func corpus(t *testing.T) []*world {
+// corpus returns every scenario.
+func corpus(t *testing.T) []*scenario {
 	t.Helper()
-	return append(failing(), []*world{
-		modes(), exemptions(), tenants("tenants"), tenants("helmreleases"), neighbours(), broken(), forbidden(), unresolved(), unreadable("classes", "affinityclasses"),
-		unreadable("exemptions", "affinityexemptions"), unreadable("neighbours", "nodes"), former(), binaryValues(t), operators(t), chained(), templates(), admitted(), released(), applications(), taking(), untaken(),
+	return append(failedReadScenarios(), []*scenario{
+		modeScenario(), exemptionScenario(), tenantScenario("tenants"), tenantScenario("helmreleases"), neighbourScenario(), brokenChainScenario(), forbiddenOwnerScenario(), unresolvedOwnerScenario(), forbiddenReadScenario("classes", "affinityclasses"),
+		forbiddenReadScenario("exemptions", "affinityexemptions"), forbiddenReadScenario("neighbours", "nodes"), classChangeScenario(), binaryValueScenario(t), operatorScenario(t), ownerChainScenario(), templateScenario(), policyObjectScenario(), releaseScenario(), applicationScenario(), valuesFromScenario(), forbiddenValuesScenario(),
 	}...)
 }
 
-// class is an AffinityClass by the YAML of its spec.
+// class returns an AffinityClass with the given spec in YAML.
 func class(name, spec string) object {
-	return read(fmt.Sprintf("{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: %s}, spec: %s}", name, spec))[0]
+	return parseYAML(fmt.Sprintf("{apiVersion: cozystack.io/v1alpha1, kind: AffinityClass, metadata: {name: %s}, spec: %s}", name, spec))[0]
 }
 
 func classes() []object {
@@ -29,59 +30,60 @@ func classes() []object {
 	}
 }
 
-// namespace has labels in YAML.
+// namespace returns a Namespace with the given labels in YAML.
 func namespace(name, labels string) object {
-	return read(fmt.Sprintf("{apiVersion: v1, kind: Namespace, metadata: {name: %s, labels: {%s}}}", name, labels))[0]
+	return parseYAML(fmt.Sprintf("{apiVersion: v1, kind: Namespace, metadata: {name: %s, labels: {%s}}}", name, labels))[0]
 }
 
-// release has a class by its label, if any, and is ready.
+// release returns a ready HelmRelease. Unless class is empty, the release has that class label.
 func release(namespace, name, class string) object {
 	labels := ""
 	if class != "" {
 		labels = "apps.cozystack.io/affinity-class: " + class
 	}
-	return read(fmt.Sprintf(`{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: %s, namespace: %s, uid: u-%[2]s-%[1]s, generation: 1, labels: {%[3]s}},
+	return parseYAML(fmt.Sprintf(`{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: %s, namespace: %s, uid: u-%[2]s-%[1]s, generation: 1, labels: {%[3]s}},
   spec: {values: {affinityClass: %[4]q}}, status: {observedGeneration: 1, conditions: [{type: Ready, status: "True"}]}}`, name, namespace, labels, class))[0]
 }
 
-// pod is one of a release by its Flux label, if any, with the YAML of its spec.
+// pod returns a Pod with the given spec in YAML. Unless release is empty, the Pod has that release's
+// Flux label.
 func pod(namespace, name, release, spec string) object {
 	labels := ""
 	if release != "" {
 		labels = "helm.toolkit.fluxcd.io/name: " + release
 	}
-	return read(fmt.Sprintf(`{apiVersion: v1, kind: Pod, metadata: {name: %s, namespace: %s, labels: {%s}}, spec: %s}`, name, namespace, labels, spec))[0]
+	return parseYAML(fmt.Sprintf(`{apiVersion: v1, kind: Pod, metadata: {name: %s, namespace: %s, labels: {%s}}, spec: %s}`, name, namespace, labels, spec))[0]
 }
 
-const forgotten = `{containers: [{name: c, image: i}]}`
+const unconstrained = `{containers: [{name: c, image: i}]}`
 
-// in selects nodes of a zone.
-func in(zone string) string {
+// zoneSelector returns a Pod spec that selects a zone by nodeSelector.
+func zoneSelector(zone string) string {
 	return fmt.Sprintf(`{containers: [{name: c, image: i}], nodeSelector: {topology.kubernetes.io/zone: %s}}`, zone)
 }
 
-// within requires a zone by affinity.
-func within(zones string) string {
+// zoneAffinity returns a Pod spec that requires one of the zones by node affinity.
+func zoneAffinity(zones string) string {
 	return fmt.Sprintf(`{containers: [{name: c, image: i}], affinity: {nodeAffinity: {requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [
   {matchExpressions: [{key: topology.kubernetes.io/zone, operator: In, values: [%s]}]}]}}}}`, zones)
 }
 
-// gated has a scheduling gate.
-func gated(zone string) string {
+// gatedZoneSelector is like zoneSelector, with a scheduling gate.
+func gatedZoneSelector(zone string) string {
 	return fmt.Sprintf(`{containers: [{name: c, image: i}], schedulingGates: [{name: g}], nodeSelector: {topology.kubernetes.io/zone: %s}}`, zone)
 }
 
-// modes are namespaces of each mode, and those that are not governed, with releases of
-// classes of each action, and Pods that keep them and do not.
-func modes() *world {
-	w := &world{name: "modes", objects: classes()}
+// modeScenario combines namespaces in each mode, and ungoverned ones, with classes of each
+// enforcement action and with Pods that satisfy or violate them.
+func modeScenario() *scenario {
+	w := &scenario{name: "modes", objects: classes()}
 	for _, n := range []struct{ name, labels, about string }{
 		{"shop", "affinity.cozystack.io/enforce: deny", "contract"},
 		{"soft", "affinity.cozystack.io/enforce: warn", "mode"},
 		{"quiet", "affinity.cozystack.io/enforce: audit", "mode"},
 		{"open", "a: b", "ungoverned"},
-		{"own", `affinity.cozystack.io/enforce: deny, cozystack.io/system: "true"`, "the platform's own"},
-		{"kube-system", "affinity.cozystack.io/enforce: deny", "the platform's own"},
+		{"own", `affinity.cozystack.io/enforce: deny, cozystack.io/system: "true"`, "system namespace"},
+		{"kube-system", "affinity.cozystack.io/enforce: deny", "system namespace"},
 	} {
 		w.objects = append(w.objects, namespace(n.name, n.labels))
 		for _, r := range []struct{ name, class string }{
@@ -90,11 +92,11 @@ func modes() *world {
 			if r.name != "" {
 				w.objects = append(w.objects, release(n.name, r.name, r.class))
 			}
-			for i, spec := range []string{in("dc1"), in("dc2"), forgotten, within("dc1, dc2"), gated("dc2")} {
-				w.cases = append(w.cases, &asked{about: n.about, object: pod(n.name, fmt.Sprintf("p%s-%d", r.name, i), r.name, spec)})
+			for i, spec := range []string{zoneSelector("dc1"), zoneSelector("dc2"), unconstrained, zoneAffinity("dc1, dc2"), gatedZoneSelector("dc2")} {
+				w.cases = append(w.cases, &testCase{about: n.about, object: pod(n.name, fmt.Sprintf("p%s-%d", r.name, i), r.name, spec)})
 			}
 		}
 	}
-	w.sparse = 4
+	w.sampleEvery = 4
 	return w
 }

@@ -2,115 +2,119 @@ package parity_test
 
 import "slices"
 
-// difference is where verbs answer otherwise than the server, and may. What differs and
-// is in no row fails, and so does a verb of a row that no case needs it for.
+// difference is an accepted disagreement between a command and the server. The test fails on a
+// disagreement that no row covers, and on a route in a row that no case needs.
 type difference struct {
+	// matches testCase.about
 	about  string
-	routes []string // verbs
-	server []string // verdicts and reasons; nil: any
-	verb   []string
-	why    string
+	routes []string // the commands that may differ
+	server []string // the server's "verdict reason" pairs; nil matches any
+	// the command's "verdict reason" pairs
+	command []string
+	why     string
 }
 
-func (d *difference) allows(j *judged, route string, verb *answer) bool {
-	return d.about == j.asked.about && slices.Contains(d.routes, route) && slices.Contains(d.verb, verb.short()) &&
-		(d.server == nil || slices.Contains(d.server, j.server.short())) && (j.server.short() != unstored || verb.Code == j.server.Code)
+func (d *difference) allows(j *evaluation, route string, got *outcome) bool {
+	return d.about == j.testCase.about && slices.Contains(d.routes, route) && slices.Contains(d.command, got.short()) &&
+		(d.server == nil || slices.Contains(d.server, j.server.short())) && (j.server.short() != notStored || got.Code == j.server.Code)
 }
 
 const (
-	byFiles  = "check"
-	ofFile   = "why -f"
-	ofStored = "why"
-	ofAll    = "audit"
-	// byWarning is no verb but the server, asked about the workload itself.
-	byWarning = "the server's warning"
+	routeCheck     = "check"
+	routeWhyFile   = "why -f"
+	routeWhyStored = "why"
+	routeAudit     = "audit"
+	// routeWorkloadWebhook is not a command. It is the server's review of the workload itself.
+	routeWorkloadWebhook = "workload webhook"
 )
 
-// unlisted is the answer of an audit that does not list a Pod in which the server finds
-// something wrong.
-const unlisted = "not listed"
+// notListed is the outcome when audit omits a Pod in which the server finds a problem.
+const notListed = "not listed"
 
-// unread is the answer of a verb that ends because the cluster could not be read.
-const unread = "could not tell"
+// noResult is the outcome when a command exits because it could not read the cluster.
+const noResult = "no result"
 
-// unstored stands for the server where the API server refuses an object by itself.
-const unstored = "not stored"
+// notStored replaces the server's outcome when the API server rejects an object before any webhook.
+const notStored = "not stored"
 
-func differences() []*difference { return slices.Concat(ofCreators(), ofStanding(), ofReads()) }
+func differences() []*difference {
+	return slices.Concat(creatorDifferences(), lifecycleDifferences(), readFailureDifferences())
+}
 
-// ofCreators are about who creates a Pod.
-func ofCreators() []*difference {
+// creatorDifferences arise because commands do not know who creates a Pod.
+func creatorDifferences() []*difference {
 	const unknown = "Unknown CreatorUnknown"
 	return []*difference{
-		{"exemption", []string{byFiles, ofFile, ofStored}, []string{"Allowed Exempt", "Denied ContractBroken", "Denied FenceBroken"}, []string{unknown},
-			"who creates a Pod is not known unless --creator says so, and an exemption names somebody"},
-		{"exemption", []string{ofAll}, []string{"Allowed Exempt", "Denied ContractBroken", "Denied FenceBroken"}, []string{unlisted},
-			"audit is never told who created a Pod, and takes it to be whom an exemption names that says by ownerKind or podSelector which Pods it is for"},
-		{"exemption", []string{byFiles, ofFile, ofStored}, []string{"Allowed Gated"}, []string{"Allowed Gated"},
-			"the warning that an exemption covers no Pod with scheduling gates is for the account which it names, and that is not known"},
-		{"mirror", []string{byFiles, ofFile, ofAll}, []string{"NotGoverned MirrorPod"}, []string{unknown},
-			"that a node made a mirror Pod is known by the creator's groups alone, and here an exemption could spare the Pod of others"},
-		{"mode", []string{byFiles, ofFile}, []string{"Allowed Exempt"}, []string{"Warned ContractBroken"},
-			"who creates a Pod is not known; in mode warn it passes whoever does, and the warning is what anybody else gets"},
-		{"mode", []string{ofAll}, []string{"Allowed Exempt", "Warned ContractBroken"}, []string{unlisted},
-			"as above: an exemption is for such Pods"},
-		{"mode", []string{ofAll}, []string{"Warned ContractBroken", "Allowed ContractBroken"}, []string{"Denied ContractBroken", "Allowed Gated", "Warned ContractBroken"},
-			"audit judges in mode deny, whatever the namespace's is: it is read before the mode is changed"},
+		{"exemption", []string{routeCheck, routeWhyFile, routeWhyStored}, []string{"Allowed Exempt", "Denied ContractBroken", "Denied FenceBroken"}, []string{unknown},
+			"the creator is unknown without --creator, and an exemption might name it"},
+		{"exemption", []string{routeAudit}, []string{"Allowed Exempt", "Denied ContractBroken", "Denied FenceBroken"}, []string{notListed},
+			"audit does not know the creator; it assumes an exempt one if the exemption selects the Pod by ownerKind or podSelector"},
+		{"exemption", []string{routeCheck, routeWhyFile, routeWhyStored}, []string{"Allowed Gated"}, []string{"Allowed Gated"},
+			"only an exempt creator is warned that exemptions do not cover gated Pods, and the creator is unknown"},
+		{"mirror", []string{routeCheck, routeWhyFile, routeAudit}, []string{"NotGoverned MirrorPod"}, []string{unknown},
+			"only the creator's groups identify a mirror Pod, and an exemption might cover another creator"},
+		{"mode", []string{routeCheck, routeWhyFile}, []string{"Allowed Exempt"}, []string{"Warned ContractBroken"},
+			"the creator is unknown; warn mode admits the Pod anyway, so the command shows the warning for a creator that is not exempt"},
+		{"mode", []string{routeAudit}, []string{"Allowed Exempt", "Warned ContractBroken"}, []string{notListed},
+			"audit assumes an exempt creator if an exemption selects the Pod"},
+		{"mode", []string{routeAudit}, []string{"Warned ContractBroken", "Allowed ContractBroken"}, []string{"Denied ContractBroken", "Allowed Gated", "Warned ContractBroken"},
+			"audit evaluates in deny mode by default, because it is run before switching to that mode"},
 	}
 }
 
-// ofStanding are about what has been before an object is asked about.
-func ofStanding() []*difference {
+// lifecycleDifferences arise from what happened to an object before it is evaluated.
+func lifecycleDifferences() []*difference {
 	neighbours := []string{"Denied RequireUnsatisfied", "Unknown NeighboursForbidden", "Unknown NeighboursUnreadable"}
 	free := []string{"NotGoverned NoRelease"}
 	return []*difference{
-		{"neighbours", []string{ofStored}, neighbours, free, "a stored Pod had its answer about neighbours when it was created"},
-		{"neighbours of templates", []string{byWarning}, neighbours, free, "of a template the server only warns, and about neighbours there is nothing to say before its Pods come"},
-		{"the platform's own", []string{ofAll}, nil, []string{unlisted}, "no webhook can be asked there, so an audit finds nothing; check and why show what would be said"},
-		{"bare", []string{byFiles, ofFile, ofStored}, []string{"Unknown BinaryLost"}, free, "a verb completes a Pod as the server's own webhook would"},
-		{"bare", []string{ofAll}, []string{"Unknown BinaryLost"}, []string{unlisted}, "a verb completes a Pod as the server's own webhook would"},
-		{"bare", []string{byFiles}, []string{"Unknown ClassUnderived"}, []string{"Allowed ClassDerived"}, "a verb completes a release as the server's own webhook would"},
-		{"former class", []string{byFiles}, []string{"Allowed ClassChanging"}, []string{"Denied ContractBroken"}, "a release of a file is judged as one that is created, which had no class before"},
-		{"class", []string{byFiles}, []string{unstored}, []string{"Denied ClassMalformed"}, "the API server itself holds a class to the CRD's rules, before any webhook; check says what it would"},
-		{"Tenant", []string{byFiles}, []string{unstored}, []string{"Denied TenantMalformed"}, "the API server itself holds a Tenant to the CRD's rules, before any webhook; check says what it would"},
+		{"neighbours", []string{routeWhyStored}, neighbours, free, "binary affinity is checked only when a Pod is created, not for a stored Pod"},
+		{"neighbours of templates", []string{routeWorkloadWebhook}, neighbours, free, "the server does not check the neighbours of a template, because its Pods do not exist yet"},
+		{"system namespace", []string{routeAudit}, nil, []string{notListed}, "audit skips namespaces that cannot be governed; check and why show the hypothetical verdict"},
+		{"bare", []string{routeCheck, routeWhyFile, routeWhyStored}, []string{"Unknown BinaryLost"}, free, "commands apply the Pod mutation themselves"},
+		{"bare", []string{routeAudit}, []string{"Unknown BinaryLost"}, []string{notListed}, "commands apply the Pod mutation themselves"},
+		{"bare", []string{routeCheck}, []string{"Unknown ClassUnderived"}, []string{"Allowed ClassDerived"}, "check applies the release mutation itself"},
+		{"former class", []string{routeCheck}, []string{"Allowed ClassChanging"}, []string{"Denied ContractBroken"}, "a release in a file is evaluated as new, so it has no previous class"},
+		{"class", []string{routeCheck}, []string{notStored}, []string{"Denied ClassMalformed"}, "CRD validation rejects the class before any webhook; check reports that rejection"},
+		{"Tenant", []string{routeCheck}, []string{notStored}, []string{"Denied TenantMalformed"}, "CRD validation rejects the Tenant before any webhook; check reports that rejection"},
 	}
 }
 
-// ofReads are about what could not be read.
-func ofReads() []*difference {
-	const files = "files are all there: nothing of them is forbidden, and nobody fails to answer"
-	const empty = "a verb remembers nothing from before: without what decides it gives no answer, where the server lets in by its memory"
+// readFailureDifferences arise when something cannot be read.
+func readFailureDifferences() []*difference {
+	const files = "check reads files, so API errors do not affect it"
+	const empty = "a command has no cache and cannot run without the policy; the server admits from its cache"
 	forbidden := []string{"Unknown ClassForbidden"}
 	return []*difference{
-		{"values", []string{byFiles}, []string{"Allowed ClassDerived"}, []string{"Unknown ValuesUnreadable"}, "that files lack an object does not say that there is none"},
-		{"unread values", []string{byFiles}, []string{"Unknown ValuesUnreadable"}, []string{"Allowed ClassDerived", "NotGoverned NoClass", "Unknown ValuesUnreadable"}, files},
-		{"unread classes", []string{ofFile, ofStored, ofAll}, nil, []string{unread}, empty},
-		{"unread classes", []string{byFiles}, []string{"Unknown ClassForbidden", "Unknown ClassUnreadable"}, []string{"Denied ContractBroken", "Denied ClassNotFound"}, files},
-		{"unread exemptions", []string{byFiles}, forbidden, []string{"Denied ContractBroken", "Denied ClassNotFound"}, files},
-		{"unread exemptions", []string{ofFile, ofStored, ofAll}, forbidden, []string{"Unknown CreatorUnknown"}, "a verb says that it is exemptions which could not be read"},
-		{"unread exemptions", []string{ofFile, ofStored, ofAll}, forbidden, []string{"Denied ClassNotFound"},
-			"the server reads all that decides before it denies, and stops where a read fails; a verb sees that no exemption could matter"},
-		{"unread exemptions", []string{ofStored}, []string{"Denied RequireUnsatisfied"}, []string{"NotGoverned NoRelease"}, "a stored Pod had its answer about neighbours when it was created"},
-		{"unread neighbours", []string{byFiles}, []string{"Unknown NeighboursForbidden", "Unknown NeighboursUnreadable"}, []string{"Denied RequireUnsatisfied"}, files},
-		{"unread neighbours", []string{ofStored}, []string{"Unknown NeighboursForbidden", "Unknown NeighboursUnreadable"}, []string{"NotGoverned NoRelease"},
-			"a stored Pod had its answer about neighbours when it was created"},
-		{"unread neighbours", []string{ofAll}, []string{"Unknown NeighboursUnreadable", "Denied BinaryMalformed"}, []string{unread},
-			"an audit also tells who is outside the class, so an API server that fails to list nodes ends it"},
-		{"mode", []string{ofAll}, []string{"Warned ClassMalformed", "Warned ClassNotFound"}, []string{"Denied ClassMalformed", "Denied ClassNotFound"},
+		{"values", []string{routeCheck}, []string{"Allowed ClassDerived"}, []string{"Unknown ValuesUnreadable"}, "an object that is missing from the files may still exist in the cluster"},
+		{"unread values", []string{routeCheck}, []string{"Unknown ValuesUnreadable"}, []string{"Allowed ClassDerived", "NotGoverned NoClass", "Unknown ValuesUnreadable"}, files},
+		{"unread classes", []string{routeWhyFile, routeWhyStored, routeAudit}, nil, []string{noResult}, empty},
+		{"unread classes", []string{routeCheck}, []string{"Unknown ClassForbidden", "Unknown ClassUnreadable"}, []string{"Denied ContractBroken", "Denied ClassNotFound"}, files},
+		{"unread exemptions", []string{routeCheck}, forbidden, []string{"Denied ContractBroken", "Denied ClassNotFound"}, files},
+		{"unread exemptions", []string{routeWhyFile, routeWhyStored, routeAudit}, forbidden, []string{"Unknown CreatorUnknown"}, "the command reports specifically that exemptions could not be read"},
+		{"unread exemptions", []string{routeWhyFile, routeWhyStored, routeAudit}, forbidden, []string{"Denied ClassNotFound"},
+			"the server rereads all policy before a denial and stops at a failed read; the command sees that no exemption could apply"},
+		{"unread exemptions", []string{routeWhyStored}, []string{"Denied RequireUnsatisfied"}, []string{"NotGoverned NoRelease"}, "binary affinity is checked only when a Pod is created, not for a stored Pod"},
+		{"unread neighbours", []string{routeCheck}, []string{"Unknown NeighboursForbidden", "Unknown NeighboursUnreadable"}, []string{"Denied RequireUnsatisfied"}, files},
+		{"unread neighbours", []string{routeWhyStored}, []string{"Unknown NeighboursForbidden", "Unknown NeighboursUnreadable"}, []string{"NotGoverned NoRelease"},
+			"binary affinity is checked only when a Pod is created, not for a stored Pod"},
+		{"unread neighbours", []string{routeAudit}, []string{"Unknown NeighboursUnreadable", "Denied BinaryMalformed"}, []string{noResult},
+			"audit needs the nodes to find Pods outside their class, so it fails if listing nodes fails"},
+		{"mode", []string{routeAudit}, []string{"Warned ClassMalformed", "Warned ClassNotFound"}, []string{"Denied ClassMalformed", "Denied ClassNotFound"},
 			"audit evaluates in deny mode by default"},
-		{"unresolved owner", []string{ofAll}, []string{"Warned OwnerBroken", "Warned OwnerForbidden"}, []string{"Denied OwnerBroken", "Unknown OwnerForbidden"},
+		{"unresolved owner", []string{routeAudit}, []string{"Warned OwnerBroken", "Warned OwnerForbidden"}, []string{"Denied OwnerBroken", "Unknown OwnerForbidden"},
 			"audit evaluates in deny mode by default"},
-		{"unresolved owner", []string{byFiles}, []string{"Warned OwnerBroken", "Denied OwnerBroken", "Warned OwnerForbidden", "Unknown OwnerForbidden"}, []string{"Unknown OwnerUnreadable"},
+		{"unresolved owner", []string{routeCheck}, []string{"Warned OwnerBroken", "Denied OwnerBroken", "Warned OwnerForbidden", "Unknown OwnerForbidden"}, []string{"Unknown OwnerUnreadable"},
 			"an owner that is not in the files may still exist in the cluster, so check cannot evaluate the Pod"},
-		{"unread owner", []string{byFiles}, []string{"Unknown OwnerForbidden", "Unknown OwnerUnreadable"}, []string{"Denied ContractBroken", "Denied OwnerBroken"}, files},
-		{"unread owner", []string{ofFile, ofStored, ofAll}, []string{"Allowed ContractKept"}, []string{"Unknown OwnerForbidden"}, "a verb remembers no owner from before, by which the server lets in"},
+		{"unread owner", []string{routeCheck}, []string{"Unknown OwnerForbidden", "Unknown OwnerUnreadable"}, []string{"Denied ContractBroken", "Denied OwnerBroken"}, files},
+		{"unread owner", []string{routeWhyFile, routeWhyStored, routeAudit}, []string{"Allowed ContractKept"}, []string{"Unknown OwnerForbidden"}, "the server admits from its owner cache, which a command does not have"},
 	}
 }
 
-// notAsked are the reasons that no case has, since a verb judges what is created.
-func notAsked() map[string]string {
+// uncoveredReasons lists the reasons that no case produces, because the commands evaluate only
+// creations.
+func uncoveredReasons() map[string]string {
 	return map[string]string{
-		"Unchanged":     "an update of nothing that is judged",
+		"Unchanged":     "an update that changes no evaluated field",
 		"BinaryChanged": "an update of a Pod's binary value",
 		"ClassUnused":   "a deletion",
 		"ClassInUse":    "a deletion",

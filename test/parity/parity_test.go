@@ -1,7 +1,9 @@
-// Package parity_test sends one corpus through the server's HTTP handlers and through
-// every verb of affinityctl that judges: check, why of files and of what is stored,
-// audit, and preview where the case is about neighbours. All claim to take the
-// production decision, so there is one answer, or a row in the table of differences.
+// Package parity_test checks that affinityctl and the admission server give the same verdicts.
+//
+// It sends one corpus of objects through the server's HTTP handlers and through every command that
+// evaluates objects: check, why (on files and on stored objects), audit, and preview for binary
+// affinity. The results must be equal, unless differences_test.go lists the difference. The cluster
+// is a stand-in API server.
 package parity_test
 
 import (
@@ -26,10 +28,10 @@ import (
 
 var affinityctl string
 
-func TestMain(m *testing.M) { os.Exit(build(m)) }
+func TestMain(m *testing.M) { os.Exit(buildAndRun(m)) }
 
-// build brings the program in bin/ up to date, which takes no time after make programs.
-func build(m *testing.M) int {
+// buildAndRun builds bin/affinityctl, which is quick if it is up to date, and runs the tests.
+func buildAndRun(m *testing.M) int {
 	root, err := controlplane.Root()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
@@ -45,72 +47,72 @@ func build(m *testing.M) int {
 	return m.Run()
 }
 
-func TestEveryVerbAnswersAsTheServer(t *testing.T) {
+func TestCommands_MatchTheServer(t *testing.T) {
 	tally := newTally()
-	t.Run("worlds", func(t *testing.T) {
-		for _, world := range corpus(t) {
-			t.Run(world.name, func(t *testing.T) {
+	t.Run("scenarios", func(t *testing.T) {
+		for _, scenario := range corpus(t) {
+			t.Run(scenario.name, func(t *testing.T) {
 				t.Parallel()
-				world.judge(t, tally)
+				scenario.run(t, tally)
 			})
 		}
 	})
 	tally.report(t)
-	if t.Logf("%d reviews of Pods answered again from their recordings", replayed.Load()); replayed.Load() < 100 {
-		t.Error("these are too few")
+	if t.Logf("replayed %d Pod reviews from their recordings", replayed.Load()); replayed.Load() < 100 {
+		t.Error("want at least 100 replayed reviews")
 	}
 }
 
-// tally counts what was judged, and which differences were met.
+// tally counts the evaluated cases and the differences that occurred.
 type tally struct {
-	mu       sync.Mutex
-	cases    int
-	byReason map[string]int
-	byRoute  map[string]int
-	differs  []*difference
-	met      map[meeting]int
-	unlisted map[string][]string // what differs and is in no row, by the kind of it
+	mu          sync.Mutex
+	cases       int
+	byReason    map[string]int
+	byRoute     map[string]int
+	accepted    []*difference
+	occurrences map[occurrence]int
+	unexpected  map[string][]string // examples of unexpected differences, keyed by a summary
 }
 
-// meeting is a difference, and a verb that has it.
-type meeting struct {
+// occurrence identifies an accepted difference on one route.
+type occurrence struct {
 	*difference
 	route string
 }
 
 func newTally() *tally {
-	return &tally{byReason: map[string]int{}, byRoute: map[string]int{}, differs: differences(), met: map[meeting]int{}, unlisted: map[string][]string{}}
+	return &tally{byReason: map[string]int{}, byRoute: map[string]int{}, accepted: differences(), occurrences: map[occurrence]int{}, unexpected: map[string][]string{}}
 }
 
-// server counts a case and what the server says of it.
-func (c *tally) server(says *answer) {
+// countCase counts a case and the server's outcome for it.
+func (c *tally) countCase(got *outcome) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.cases++
-	c.byReason[says.short()]++
+	c.byReason[got.short()]++
 }
 
-// compare holds a verb's answer to the server's.
-func (c *tally) compare(j *judged, route string, verb answer) {
+// compare checks a command's outcome against the server's.
+func (c *tally) compare(j *evaluation, route string, got outcome) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.byRoute[route]++
-	diff := cmp.Diff(j.server, verb, cmpopts.EquateEmpty())
+	diff := cmp.Diff(j.server, got, cmpopts.EquateEmpty())
 	if diff == "" {
 		return
 	}
-	for _, d := range c.differs {
-		if d.allows(j, route, &verb) {
-			c.met[meeting{d, route}]++
+	for _, d := range c.accepted {
+		if d.allows(j, route, &got) {
+			c.occurrences[occurrence{d, route}]++
 			return
 		}
 	}
-	kind := fmt.Sprintf("about %s the server says %s, and %s %s", j.asked.about, j.server.short(), route, verb.short())
-	c.unlisted[kind] = append(c.unlisted[kind], fmt.Sprintf("%s%v, path %q, by %q: server (-) and %s (+) differ:\n%s", j.asked.text(), j.key, j.path, j.asked.creator, route, diff))
+	kind := fmt.Sprintf("%s: the server returns %s, but %s returns %s", j.testCase.about, j.server.short(), route, got.short())
+	c.unexpected[kind] = append(c.unexpected[kind], fmt.Sprintf("%s%v, path %q, by %q: server (-) and %s (+) differ:\n%s", j.testCase.text(), j.key, j.path, j.testCase.creator, route, diff))
 }
 
-// report prints the counts, and holds the corpus to every reason that there is and to
-// every difference that is claimed.
+// report logs the counts. It fails if a difference is unexpected, if a listed difference never
+// occurred, or if the corpus misses a reason.
 func (c *tally) report(t *testing.T) {
 	t.Logf("%d cases", c.cases)
 	for _, counts := range []map[string]int{c.byReason, c.byRoute} {
@@ -118,33 +120,33 @@ func (c *tally) report(t *testing.T) {
 			t.Logf("%5d %s", counts[name], name)
 		}
 	}
-	for _, d := range c.differs {
+	for _, d := range c.accepted {
 		for _, route := range d.routes {
-			count := c.met[meeting{d, route}]
+			count := c.occurrences[occurrence{d, route}]
 			t.Logf("%5d about %s by %s: %s", count, d.about, route, d.why)
 			if count == 0 {
-				t.Errorf("no case differs so by %s: %+v", route, *d)
+				t.Errorf("listed difference never occurs on route %s: %+v", route, *d)
 			}
 		}
 	}
-	for _, kind := range slices.Sorted(maps.Keys(c.unlisted)) {
-		t.Errorf("%d times %s, such as\n%s", len(c.unlisted[kind]), kind, c.unlisted[kind][0])
+	for _, kind := range slices.Sorted(maps.Keys(c.unexpected)) {
+		t.Errorf("%d times %s, such as\n%s", len(c.unexpected[kind]), kind, c.unexpected[kind][0])
 	}
 	if c.cases < 300 {
 		t.Errorf("only %d cases", c.cases)
 	}
-	c.complete(t)
+	c.checkReasonCoverage(t)
 }
 
-var declared = regexp.MustCompile(`(?m)^\t(\w+) +Reason = "`)
+var reasonDeclaration = regexp.MustCompile(`(?m)^\t(\w+) +Reason = "`)
 
-// complete holds the corpus to every reason that there is.
-func (c *tally) complete(t *testing.T) {
+// checkReasonCoverage checks that the corpus produces every declared reason except uncoveredReasons.
+func (c *tally) checkReasonCoverage(t *testing.T) {
 	text, err := os.ReadFile("../../webhook/review/verdict.go")
 	if err != nil {
 		t.Fatal(err)
 	}
-	reasons, left := declared.FindAllStringSubmatch(string(text), -1), notAsked()
+	reasons, left := reasonDeclaration.FindAllStringSubmatch(string(text), -1), uncoveredReasons()
 	if len(reasons) < 30 {
 		t.Fatalf("only %d reasons", len(reasons))
 	}
@@ -155,7 +157,7 @@ func (c *tally) complete(t *testing.T) {
 	}
 	for _, reason := range reasons {
 		if _, out := left[reason[1]]; out == met[reason[1]] {
-			t.Errorf("reason %s: met %t, left out %t", reason[1], met[reason[1]], out)
+			t.Errorf("reason %s: produced by the corpus: %t, listed in uncoveredReasons: %t", reason[1], met[reason[1]], out)
 		}
 	}
 }

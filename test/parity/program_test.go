@@ -15,34 +15,34 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// running bounds how many programs run at once.
-var running = make(chan struct{}, 3)
+// processSlots limits the number of concurrent affinityctl processes.
+var processSlots = make(chan struct{}, 3)
 
-// program runs affinityctl and reads what it prints; false when it ends with the exit code
-// that says that the cluster could not be read.
-func program(t *testing.T, into any, args ...string) (answered bool) {
+// runAffinityctl runs affinityctl and decodes its JSON output. It returns false if the command exits
+// with status 4 and no output, which means that it could not read the cluster.
+func runAffinityctl(t *testing.T, into any, args ...string) (answered bool) {
 	t.Helper()
-	running <- struct{}{}
+	processSlots <- struct{}{}
 	out, err := exec.Command(affinityctl, append(args, "-o", "json")...).Output()
-	<-running
+	<-processSlots
 	var failed *exec.ExitError
 	if errors.As(err, &failed) && failed.ExitCode() == 4 && len(out) == 0 {
 		return false
 	}
 	if err := json.Unmarshal(out, into); err != nil {
-		said := ""
+		detail := ""
 		if failed != nil {
-			said = fmt.Sprintf("%v: %s", failed, failed.Stderr)
+			detail = fmt.Sprintf("%v: %s", failed, failed.Stderr)
 		}
-		t.Errorf("affinityctl %s: %v: %s: %s", strings.Join(args, " "), err, said, out)
+		t.Errorf("affinityctl %s: %v: %s: %s", strings.Join(args, " "), err, detail, out)
 	}
 	return true
 }
 
-// result is what a verb says of one Pod.
+// result is a command's JSON result for one Pod or template.
 type result struct {
 	Object                                key
-	Pod                                   string // of an audit
+	Pod                                   string // set by audit
 	Path, Class, Release, Verdict, Reason string
 	Message                               string
 	Warnings                              []string
@@ -50,8 +50,8 @@ type result struct {
 	Violations                            []struct{ Field, Key, Message string }
 }
 
-func (r *result) answer() answer {
-	a := answer{Verdict: r.Verdict, Reason: r.Reason, Class: r.Class, Release: r.Release}
+func (r *result) toOutcome() outcome {
+	a := outcome{Verdict: r.Verdict, Reason: r.Reason, Class: r.Class, Release: r.Release}
 	if r.Path == "" && r.Verdict != string(review.Unknown) {
 		a.Message, a.Warnings = r.Message, r.Warnings
 	}
@@ -74,18 +74,17 @@ func (r *result) answer() answer {
 	return a
 }
 
-// isTemplate says whether a Pod stands below a path with its own fields: it does in all
-// but the resources of operators.
+// isTemplate reports whether path leads to a standard Pod or Pod template. Only operator resources
+// have other paths.
 func isTemplate(path string) bool {
 	return slices.Contains([]string{"", "spec.template", "spec.jobTemplate.spec.template"}, path)
 }
 
-// unanswered is what stands for a verb that ends without an answer because the cluster
-// could not be read.
-func unanswered() answer { return answer{Verdict: "could not", Reason: "tell"} }
+// noOutcome returns the outcome of a command that could not read the cluster.
+func noOutcome() outcome { return outcome{Verdict: "no", Reason: "result"} }
 
-// placed is what a preview says of where a Pod could land.
-type placed struct {
+// previewResult is preview's JSON result for one Pod.
+type previewResult struct {
 	Verdict        string
 	CandidateCount int
 	Stages         []struct {
@@ -95,8 +94,9 @@ type placed struct {
 	}
 }
 
-// answer is the server's where the constraint of neighbours agrees with it.
-func (p *placed) answer(server *answer) answer {
+// toOutcome returns the server's outcome if the preview agrees with it on required binary affinity,
+// and a different outcome otherwise.
+func (p *previewResult) toOutcome(server *outcome) outcome {
 	broken := false
 	for _, stage := range p.Stages {
 		broken = broken || stage.Stage == binaryaffinity.Stage && stage.Remaining == 0 && len(stage.Dropped) > 0
@@ -104,11 +104,11 @@ func (p *placed) answer(server *answer) answer {
 	if broken == (server.Reason == string(review.RequireUnsatisfied)) {
 		return *server
 	}
-	return answer{Verdict: p.Verdict, Reason: fmt.Sprintf("broken=%t", broken)}
+	return outcome{Verdict: p.Verdict, Reason: fmt.Sprintf("broken=%t", broken)}
 }
 
-// list writes objects into a file of the test, and gives its path.
-func list(t *testing.T, items []object) string {
+// writeList writes objects to a temporary file as a List and returns the path.
+func writeList(t *testing.T, items []object) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "list.json")
 	text := marshal(t, object{"apiVersion": "v1", "kind": "List", "items": append([]object{}, items...)})

@@ -10,11 +10,12 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// replayed counts the reviews that were answered twice.
+// replayed counts the reviews that were replayed.
 var replayed atomic.Int64
 
-// again answers each review of a Pod once more, from its recording alone.
-func (s *server) again(t *testing.T) func(*review.Recording) {
+// replayRecording returns a recorder that replays each Pod review from its serialized recording and
+// checks that the result is the same.
+func (s *server) replayRecording(t *testing.T) func(*review.Recording) {
 	return func(rec *review.Recording) {
 		text, err := json.Marshal(review.Line{Basis: &review.Basis{Policy: s.state.Policy().Basis()}, Review: rec})
 		if err != nil {
@@ -26,7 +27,7 @@ func (s *server) again(t *testing.T) func(*review.Recording) {
 		}
 		verdict := line.Review.Replay(t.Context(), line.Basis.Policy.Snapshot(), line.Basis.Options())
 		if diff := cmp.Diff(rec.Answer, verdict.Answer()); diff != "" {
-			t.Errorf("answered again (-then +now):\n%s%s", diff, text)
+			t.Errorf("replay differs (-recorded +replayed):\n%s%s", diff, text)
 		}
 		replayed.Add(1)
 	}

@@ -24,19 +24,19 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// answer is what all must agree on.
-type answer struct {
+// outcome is what the server and the commands must agree on.
+type outcome struct {
 	Verdict, Reason, Class, Release string
-	Message                         string   // of a Pod alone: of a template it has other paths
-	Warnings                        []string // the same
+	Message                         string   // compared for Pods only, because field paths differ in a template
+	Warnings                        []string // compared for Pods only
 	Code                            int32
 	Violations                      []string
 }
 
-func (a *answer) short() string { return a.Verdict + " " + a.Reason }
+func (a *outcome) short() string { return a.Verdict + " " + a.Reason }
 
-// server is the admission server of a world: its handlers, over a State of the objects
-// that its API server has.
+// server holds the admission handlers of one scenario, a stand-in API server, and a State with the
+// same objects.
 type server struct {
 	state      *state.State
 	cluster    *apiserver.Server
@@ -44,7 +44,7 @@ type server struct {
 	config     webhook.Config
 }
 
-func newServer(t *testing.T, w *world) *server {
+func newServer(t *testing.T, w *scenario) *server {
 	t.Helper()
 	s := &server{state: state.New(w.options(t)), cluster: apiserver.New(t, "")}
 	s.cluster.Serve(w.kinds...)
@@ -59,26 +59,26 @@ func newServer(t *testing.T, w *world) *server {
 	}
 	policies := feed.NewPolicies(s.state, live)
 	s.config = webhook.Config{
-		Record: s.again(t),
+		Record: s.replayRecording(t),
 		Reviewer: review.New(review.RecordReads(func(namespace string) review.Reads { return reads.Begin(namespace) }), policies, review.Options{
 			Deployers: policies,
 			Releases:  s.state.Releases(), State: state.Neighbours{Fixed: state.Fixed{State: s.state}}, Values: valuesFrom{live}, Binary: s.state.Options().Binary,
 		}),
-		Recorder: silent{}, Metrics: webhook.NewMetrics(prometheus.NewRegistry()), Limits: webhook.DefaultLimits(), Log: logr.Discard(),
+		Recorder: discardRecorder{}, Metrics: webhook.NewMetrics(prometheus.NewRegistry()), Limits: webhook.DefaultLimits(), Log: logr.Discard(),
 	}
 	seen := map[key]bool{}
 	for _, a := range w.cases {
 		if seen[a.key()] {
-			t.Fatalf("two cases are %v", a.key())
+			t.Fatalf("duplicate case %v", a.key())
 		}
 		seen[a.key()] = true
 	}
 	for _, o := range w.objects {
-		s.store(t, s.completed(t, o))
+		s.store(t, s.mutate(t, o))
 	}
 	for _, a := range w.cases {
-		if a.ofPods() || a.group() == state.HelmRelease {
-			s.store(t, s.completed(t, a.object))
+		if a.producesPods() || a.groupKind() == state.HelmRelease {
+			s.store(t, s.mutate(t, a.object))
 		}
 	}
 	if w.fault != nil {
@@ -87,7 +87,7 @@ func newServer(t *testing.T, w *world) *server {
 	return s
 }
 
-// store makes the object one that exists, of which the watches have told.
+// store adds an object to the API server and to the State, as if a watch had delivered it.
 func (s *server) store(t *testing.T, o object) {
 	t.Helper()
 	text := marshal(t, o)
@@ -106,9 +106,9 @@ func (s *server) store(t *testing.T, o object) {
 	}
 }
 
-// completed is an object as the mutating webhooks leave it. One that bears what they
-// derive had its creation long ago.
-func (s *server) completed(t *testing.T, o object) object {
+// mutate returns an object as the mutating webhooks would leave it. A release that already has the
+// class-source annotation represents one created earlier and is returned unchanged.
+func (s *server) mutate(t *testing.T, o object) object {
 	t.Helper()
 	var response *admissionv1.AdmissionResponse
 	switch meta := o["metadata"].(object); o["kind"] {
@@ -116,9 +116,9 @@ func (s *server) completed(t *testing.T, o object) object {
 		if annotations, _ := meta["annotations"].(object); annotations["affinity.cozystack.io/class-source"] != nil {
 			return o
 		}
-		response = post(t, webhook.MutateRelease(s.config), s.review(t, o, "helmreleases", ""))
+		response = post(t, webhook.MutateRelease(s.config), s.admissionReview(t, o, "helmreleases", ""))
 	case "Pod":
-		response = post(t, webhook.MutatePod(s.config), s.review(t, o, "pods", ""))
+		response = post(t, webhook.MutatePod(s.config), s.admissionReview(t, o, "pods", ""))
 	default:
 		return o
 	}
@@ -140,25 +140,25 @@ func (s *server) completed(t *testing.T, o object) object {
 	return complete
 }
 
-// judge is what the server says of a case: of an object with rules of its own, or of
-// each Pod that comes of it.
-func (s *server) judge(t *testing.T, a *asked) []*judged {
+// evaluate returns the server's outcomes for a case: one per Pod that the object produces, or one
+// for the object itself if it produces none.
+func (s *server) evaluate(t *testing.T, a *testCase) []*evaluation {
 	t.Helper()
-	if !a.ofPods() {
-		return []*judged{{asked: a, key: a.key(), server: s.ofObject(t, a)}}
+	if !a.producesPods() {
+		return []*evaluation{{testCase: a, key: a.key(), server: s.validateObject(t, a)}}
 	}
 	paths, pods := a.pods(t)
 	fields := slices.Clone(a.fields)
-	var all []*judged
+	var all []*evaluation
 	for i, pod := range pods {
-		j := &judged{asked: a, key: a.key(), path: paths[i], server: s.ofPod(t, a, pod)}
+		j := &evaluation{testCase: a, key: a.key(), path: paths[i], server: s.validatePod(t, a, pod)}
 		if j.path != "" || j.server.Verdict == string(review.Unknown) {
-			j.server.Message, j.server.Warnings = "", nil // of other fields, and a verb gives the cluster's own words
+			j.server.Message, j.server.Warnings = "", nil // templates have other field paths, and commands quote API errors
 		}
-		for n, said := range j.server.Violations {
-			if len(fields) > 0 { // told by the resource's own, without its key
-				_, said, _ = strings.Cut(said, " ")
-				j.server.Violations[n], fields = fields[0]+" "+said, fields[1:]
+		for n, detail := range j.server.Violations {
+			if len(fields) > 0 { // commands name the operator resource's own field, without the key
+				_, detail, _ = strings.Cut(detail, " ")
+				j.server.Violations[n], fields = fields[0]+" "+detail, fields[1:]
 			}
 		}
 		all = append(all, j)
@@ -166,8 +166,8 @@ func (s *server) judge(t *testing.T, a *asked) []*judged {
 	return all
 }
 
-// mode is that of a namespace, and where no webhook is asked that in which the verbs show
-// what one would say.
+// mode returns the namespace's mode. For an ungoverned namespace it returns deny, which the commands
+// assume too.
 func (s *server) mode(namespace string) policy.Mode {
 	if known, governed := s.state.Policy().Namespace(namespace); governed {
 		return known.Mode
@@ -175,36 +175,36 @@ func (s *server) mode(namespace string) policy.Mode {
 	return policy.Deny
 }
 
-// ofPod is the answer in the mode of the namespace.
-func (s *server) ofPod(t *testing.T, a *asked, pod object) answer {
+// validatePod returns the outcome for a Pod in the mode of its namespace.
+func (s *server) validatePod(t *testing.T, a *testCase, pod object) outcome {
 	t.Helper()
 	namespace, _ := pod["metadata"].(object)["namespace"].(string)
-	if !a.bare {
-		pod = s.completed(t, pod)
+	if !a.skipMutation {
+		pod = s.mutate(t, pod)
 	}
-	return answerOf(post(t, webhook.ValidatePod(s.config, s.mode(namespace)), s.review(t, pod, "pods", a.creator, a.groups...)))
+	return outcomeFromResponse(post(t, webhook.ValidatePod(s.config, s.mode(namespace)), s.admissionReview(t, pod, "pods", a.creator, a.groups...)))
 }
 
-func (s *server) ofObject(t *testing.T, a *asked) answer {
+func (s *server) validateObject(t *testing.T, a *testCase) outcome {
 	t.Helper()
-	if state.Lookup(a.group()) == nil {
-		return answerOf(post(t, webhook.ValidateApplication(s.config), s.review(t, a.object, strings.ToLower(a.key().Kind)+"es", "")))
+	if state.Lookup(a.groupKind()) == nil {
+		return outcomeFromResponse(post(t, webhook.ValidateApplication(s.config), s.admissionReview(t, a.object, strings.ToLower(a.key().Kind)+"es", "")))
 	}
-	if a.group() != state.HelmRelease {
+	if a.groupKind() != state.HelmRelease {
 		broken, err := crd.Validate(t.Context(), marshal(t, a.object), nil)
 		if err != nil || len(broken) > 0 {
-			return answer{Verdict: "not", Reason: "stored", Code: http.StatusUnprocessableEntity} // the API server itself refuses it
+			return outcome{Verdict: "not", Reason: "stored", Code: http.StatusUnprocessableEntity} // rejected by CRD validation
 		}
 	}
-	switch a.group() {
+	switch a.groupKind() {
 	case state.AffinityClass:
-		return answerOf(post(t, webhook.ValidateClass(s.config), s.review(t, a.object, "affinityclasses", "")))
+		return outcomeFromResponse(post(t, webhook.ValidateClass(s.config), s.admissionReview(t, a.object, "affinityclasses", "")))
 	case state.Tenant:
-		return answerOf(post(t, webhook.ValidateTenant(s.config), s.review(t, a.object, "tenants", "")))
+		return outcomeFromResponse(post(t, webhook.ValidateTenant(s.config), s.admissionReview(t, a.object, "tenants", "")))
 	}
 	o := a.object
-	if !a.bare {
-		o = s.completed(t, o)
+	if !a.skipMutation {
+		o = s.mutate(t, o)
 	}
-	return answerOf(post(t, webhook.ValidateReleaseInMode(s.config, s.mode(a.key().Namespace)), s.review(t, o, "helmreleases", "")))
+	return outcomeFromResponse(post(t, webhook.ValidateReleaseInMode(s.config, s.mode(a.key().Namespace)), s.admissionReview(t, o, "helmreleases", "")))
 }

@@ -11,48 +11,49 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// compareAll holds results to cases, each of which is answered once.
-func compareAll(t *testing.T, tally *tally, route string, all []*judged, results []result, answered bool) {
+// compareAll compares a command's results with the server's. Each evaluation must have exactly one
+// result.
+func compareAll(t *testing.T, tally *tally, route string, all []*evaluation, results []result, answered bool) {
 	t.Helper()
 	for _, j := range all {
 		at := slices.IndexFunc(results, func(r result) bool { return r.Object == j.key && r.Path == j.path })
 		switch {
 		case !answered:
-			tally.compare(j, route, unanswered())
+			tally.compare(j, route, noOutcome())
 		case at < 0:
-			t.Errorf("%s does not answer for %v, path %q", route, j.key, j.path)
+			t.Errorf("%s has no result for %v, path %q", route, j.key, j.path)
 		default:
-			tally.compare(j, route, results[at].answer())
+			tally.compare(j, route, results[at].toOutcome())
 		}
 	}
 	if answered && len(results) != len(all) {
-		t.Errorf("%s gives %d answers, want %d", route, len(results), len(all))
+		t.Errorf("%s returned %d results, want %d", route, len(results), len(all))
 	}
 }
 
-// told groups cases by the creator that the verbs are told of, "" for none.
-func told(all []*judged, want func(*asked) bool) map[string][]*judged {
-	groups := map[string][]*judged{}
+// groupByCreator groups the wanted cases by the value of their --creator flag, "" for none.
+func groupByCreator(all []*evaluation, want func(*testCase) bool) map[string][]*evaluation {
+	groups := map[string][]*evaluation{}
 	for _, j := range all {
-		if !want(j.asked) {
+		if !want(j.testCase) {
 			continue
 		}
 		creator := ""
-		if j.asked.told {
-			creator = j.asked.creator
+		if j.testCase.passCreator {
+			creator = j.testCase.creator
 		}
 		groups[creator] = append(groups[creator], j)
 	}
 	return groups
 }
 
-// objects are those of cases, each once.
-func objects(all []*judged) []object {
+// caseObjects returns the object of each case once.
+func caseObjects(all []*evaluation) []object {
 	var found []object
-	var last *asked
+	var last *testCase
 	for _, j := range all {
-		if j.asked != last {
-			found, last = append(found, j.asked.object), j.asked
+		if j.testCase != last {
+			found, last = append(found, j.testCase.object), j.testCase
 		}
 	}
 	return found
@@ -65,63 +66,63 @@ func creatorFlag(creator string) []string {
 	return []string{"--creator", creator}
 }
 
-// checked asks check, with the world as its context. A release that is judged itself is
-// part of what all are asked with.
-func (w *world) checked(t *testing.T, _ *server, all []*judged, tally *tally) {
+// compareCheck runs check with the scenario's objects as context. A release that is itself a case is
+// also context for the other cases.
+func (w *scenario) compareCheck(t *testing.T, _ *server, all []*evaluation, tally *tally) {
 	context := slices.Clone(w.objects)
 	for _, a := range w.cases {
-		if a.group() == state.HelmRelease {
+		if a.groupKind() == state.HelmRelease {
 			context = append(context, a.object)
 		}
 	}
-	for creator, group := range told(all, func(*asked) bool { return true }) {
-		judged := objects(group)
+	for creator, group := range groupByCreator(all, func(*testCase) bool { return true }) {
+		subjects := caseObjects(group)
 		around := slices.DeleteFunc(slices.Clone(context), func(o object) bool {
-			return slices.ContainsFunc(judged, func(j object) bool { return fmt.Sprintf("%p", j) == fmt.Sprintf("%p", o) })
+			return slices.ContainsFunc(subjects, func(j object) bool { return fmt.Sprintf("%p", j) == fmt.Sprintf("%p", o) })
 		})
 		var report struct{ Results []result }
-		args := append([]string{"check", "-f", list(t, judged), "--classes", list(t, around)}, w.flags...)
-		answered := program(t, &report, append(args, creatorFlag(creator)...)...)
-		compareAll(t, tally, byFiles, group, report.Results, answered)
+		args := append([]string{"check", "-f", writeList(t, subjects), "--classes", writeList(t, around)}, w.flags...)
+		answered := runAffinityctl(t, &report, append(args, creatorFlag(creator)...)...)
+		compareAll(t, tally, routeCheck, group, report.Results, answered)
 	}
 }
 
-// planned asks why -f.
-func (w *world) planned(t *testing.T, s *server, all []*judged, tally *tally) {
-	for creator, group := range told(all, (*asked).ofPods) {
+// compareWhyFile runs why -f on the cases.
+func (w *scenario) compareWhyFile(t *testing.T, s *server, all []*evaluation, tally *tally) {
+	for creator, group := range groupByCreator(all, (*testCase).producesPods) {
 		var report struct{ Items []result }
-		args := append([]string{"why", "-f", list(t, objects(group)), "--kubeconfig", s.kubeconfig}, w.flags...)
-		answered := program(t, &report, append(args, creatorFlag(creator)...)...)
-		compareAll(t, tally, ofFile, group, report.Items, answered)
+		args := append([]string{"why", "-f", writeList(t, caseObjects(group)), "--kubeconfig", s.kubeconfig}, w.flags...)
+		answered := runAffinityctl(t, &report, append(args, creatorFlag(creator)...)...)
+		compareAll(t, tally, routeWhyFile, group, report.Items, answered)
 	}
 }
 
-// stored asks why of each object by its name.
-func (w *world) stored(t *testing.T, s *server, all []*judged, tally *tally) {
+// compareWhyStored runs why on the stored objects by name.
+func (w *scenario) compareWhyStored(t *testing.T, s *server, all []*evaluation, tally *tally) {
 	var wait sync.WaitGroup
 	for i, a := range w.cases {
-		if !a.ofPods() || i%max(1, w.sparse) != 0 {
+		if !a.producesPods() || i%max(1, w.sampleEvery) != 0 {
 			continue
 		}
 		wait.Go(func() {
 			var report struct{ Items []result }
-			name, kind := a.key(), a.group()
-			asked := strings.TrimSuffix(strings.ToLower(kind.Kind)+"."+kind.Group, ".") + "/" + name.Name
-			args := append([]string{"why", asked, "-n", name.Namespace, "--kubeconfig", s.kubeconfig}, w.flags...)
-			if a.told {
+			name, kind := a.key(), a.groupKind()
+			resource := strings.TrimSuffix(strings.ToLower(kind.Kind)+"."+kind.Group, ".") + "/" + name.Name
+			args := append([]string{"why", resource, "-n", name.Namespace, "--kubeconfig", s.kubeconfig}, w.flags...)
+			if a.passCreator {
 				args = append(args, creatorFlag(a.creator)...)
 			}
-			answered := program(t, &report, args...)
-			group := slices.DeleteFunc(slices.Clone(all), func(j *judged) bool { return j.asked != a })
-			compareAll(t, tally, ofStored, group, report.Items, answered)
+			answered := runAffinityctl(t, &report, args...)
+			group := slices.DeleteFunc(slices.Clone(all), func(j *evaluation) bool { return j.testCase != a })
+			compareAll(t, tally, routeWhyStored, group, report.Items, answered)
 		})
 	}
 	wait.Wait()
 }
 
-// audited asks audit of all namespaces. It lists what is wrong and counts the rest: what
-// is not listed has the server's answer, or the counts show it.
-func (w *world) audited(t *testing.T, s *server, all []*judged, tally *tally) {
+// compareAudit runs audit on all namespaces. audit lists problems and only counts the other Pods, so
+// those are checked through the summary.
+func (w *scenario) compareAudit(t *testing.T, s *server, all []*evaluation, tally *tally) {
 	var report struct {
 		Summary  map[string]int
 		Releases []struct {
@@ -129,32 +130,32 @@ func (w *world) audited(t *testing.T, s *server, all []*judged, tally *tally) {
 			Findings                  []result
 		}
 	}
-	answered := program(t, &report, append([]string{"audit", "-A", "--kubeconfig", s.kubeconfig}, w.flags...)...)
-	found := map[key]answer{}
+	answered := runAffinityctl(t, &report, append([]string{"audit", "-A", "--kubeconfig", s.kubeconfig}, w.flags...)...)
+	found := map[key]outcome{}
 	for _, r := range report.Releases {
 		for _, f := range r.Findings {
 			f.Release, f.Class = r.Release, r.Class
-			found[key{"Pod", r.Namespace, f.Pod}] = f.answer()
+			found[key{"Pod", r.Namespace, f.Pod}] = f.toOutcome()
 		}
 	}
 	counted := map[string]int{}
 	for _, j := range all {
-		if j.asked.group() != state.Pod {
+		if j.testCase.groupKind() != state.Pod {
 			continue
 		}
-		says, listed := found[j.key]
+		got, listed := found[j.key]
 		switch {
 		case !answered:
-			says = unanswered()
+			got = noOutcome()
 		case listed:
-			says.Warnings = j.server.Warnings // an audit has none
-		case clean(&j.server):
-			says = j.server
+			got.Warnings = j.server.Warnings // audit reports no warnings
+		case isAdmitted(&j.server):
+			got = j.server
 		default:
-			says = answer{Verdict: "not", Reason: "listed"}
+			got = outcome{Verdict: "not", Reason: "listed"}
 		}
-		counted[says.Verdict]++
-		tally.compare(j, ofAll, says)
+		counted[got.Verdict]++
+		tally.compare(j, routeAudit, got)
 	}
 	for verdict, name := range map[string]string{"Allowed": "allowed", "NotGoverned": "notGoverned"} {
 		if want := counted[verdict]; answered && counted["not"] == 0 && report.Summary[name] < want {
@@ -163,27 +164,27 @@ func (w *world) audited(t *testing.T, s *server, all []*judged, tally *tally) {
 	}
 }
 
-// clean says whether an audit has nothing to list of a Pod.
-func clean(a *answer) bool {
+// isAdmitted reports whether audit may omit a Pod with this outcome.
+func isAdmitted(a *outcome) bool {
 	return a.Verdict == string(review.Allowed) || a.Verdict == string(review.NotGoverned)
 }
 
-// previewed asks preview, of the cluster and of a snapshot, of Pods that require
-// something of their neighbours: it answers for that alone.
-func (w *world) previewed(t *testing.T, s *server, all []*judged, tally *tally) {
-	snapshot := list(t, w.objects)
+// comparePreview runs preview, against the cluster and against a snapshot, on Pods with binary
+// affinity. It compares only whether the required terms can be satisfied.
+func (w *scenario) comparePreview(t *testing.T, s *server, all []*evaluation, tally *tally) {
+	snapshot := writeList(t, w.objects)
 	for _, j := range all {
-		if j.asked.about != "neighbours" || j.asked.group() != state.Pod {
+		if j.testCase.about != "neighbours" || j.testCase.groupKind() != state.Pod {
 			continue
 		}
 		for route, source := range map[string][]string{"preview": {"--kubeconfig", s.kubeconfig}, "preview --snapshot": {"--snapshot", snapshot}} {
-			var report struct{ Items []placed }
-			answered := program(t, &report, append([]string{"preview", "-f", list(t, []object{j.asked.object})}, source...)...)
-			says := unanswered()
+			var report struct{ Items []previewResult }
+			answered := runAffinityctl(t, &report, append([]string{"preview", "-f", writeList(t, []object{j.testCase.object})}, source...)...)
+			got := noOutcome()
 			if answered && len(report.Items) == 1 {
-				says = report.Items[0].answer(&j.server)
+				got = report.Items[0].toOutcome(&j.server)
 			}
-			tally.compare(j, route, says)
+			tally.compare(j, route, got)
 		}
 	}
 }

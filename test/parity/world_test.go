@@ -16,49 +16,50 @@ import (
 
 type object = map[string]any
 
-// world is what there is, and what is asked in it.
-type world struct {
-	name    string
-	flags   []string      // by which the server and the verbs are told how to read it
-	kinds   []chains.Kind // that its API server has beside the usual ones
-	objects []object      // in the order in which they were made
-	cases   []*asked
-	sparse  int // asks why of every so many stored objects alone; 0: of all
-	// fault breaks the API server after the server has its State, which is told of it.
+// scenario is a cluster state and the cases to evaluate in it.
+type scenario struct {
+	name        string
+	flags       []string      // passed to both the server and the commands
+	kinds       []chains.Kind // served by the API server in addition to the default kinds
+	objects     []object      // in creation order
+	cases       []*testCase
+	sampleEvery int // run why on only every nth stored object; 0 means all
+	// fault makes API requests fail after the server's State is loaded. It may also mark kinds as
+	// unread in the State.
 	fault func(*apiserver.Server, *state.State)
 }
 
-// asked is a case: an object, and who makes it.
-type asked struct {
-	about   string // what the case is about: a row of the table of differences names it
-	object  object
-	creator string // an account; empty: one that nothing names
-	told    bool   // the verbs are told of the creator
-	groups  []string
-	bare    bool     // the mutating webhooks were not asked
-	fields  []string // where the object has what is wrong with it, if not by the fields of a Pod
+// testCase is an object to evaluate and its creator.
+type testCase struct {
+	about        string // the topic, which selects rows in the table of differences
+	object       object
+	creator      string // username; empty for a user that no exemption names
+	passCreator  bool   // pass the creator to the commands with --creator
+	groups       []string
+	skipMutation bool     // skip the mutating webhooks
+	fields       []string // expected field paths of the violations in an operator resource
 }
 
-// key names a judged object.
+// key identifies an evaluated object.
 type key struct{ Kind, Namespace, Name string }
 
-func (a *asked) key() key {
+func (a *testCase) key() key {
 	meta := a.object["metadata"].(object)
 	namespace, _ := meta["namespace"].(string)
 	return key{a.object["kind"].(string), namespace, meta["name"].(string)}
 }
 
-func (a *asked) group() schema.GroupKind {
+func (a *testCase) groupKind() schema.GroupKind {
 	return schema.FromAPIVersionAndKind(a.object["apiVersion"].(string), a.object["kind"].(string)).GroupKind()
 }
 
-// ofPods says whether Pods are what it is about: the object is one, or makes them.
-func (a *asked) ofPods() bool {
-	group := a.group()
+// producesPods reports whether the object is a Pod or has Pod templates.
+func (a *testCase) producesPods() bool {
+	group := a.groupKind()
 	return group != state.AffinityClass && group != state.HelmRelease && group.Group != state.Tenant.Group
 }
 
-func (a *asked) text() string {
+func (a *testCase) text() string {
 	text, err := yaml.Marshal(a.object)
 	if err != nil {
 		return err.Error()
@@ -66,26 +67,26 @@ func (a *asked) text() string {
 	return string(text)
 }
 
-// judged is a case, or one of the Pods that come of it, and what the server says.
-type judged struct {
-	asked  *asked
-	key    key
-	path   string // of the template; empty for a Pod
-	server answer
+// evaluation is the server's outcome for a case, or for one of the Pods that the case produces.
+type evaluation struct {
+	testCase *testCase
+	key      key
+	path     string // path of the template; empty for a Pod
+	server   outcome
 }
 
-// pods are those that a controller would make of an object, by the paths of their
+// pods returns the Pods that a controller would create from the object, and the paths of their
 // templates.
-func (a *asked) pods(t *testing.T) (paths []string, pods []object) {
+func (a *testCase) pods(t *testing.T) (paths []string, pods []object) {
 	t.Helper()
 	text := marshal(t, a.object)
-	if a.group() == state.Pod {
+	if a.groupKind() == state.Pod {
 		return []string{""}, []object{a.object}
 	}
-	found, ok, err := workload.Find(a.group(), text)
+	found, ok, err := workload.Find(a.groupKind(), text)
 	templates := []workload.Fragments{{Template: found}}
 	if err == nil && !ok {
-		templates, ok, err = workload.Operators().Find(a.group(), text)
+		templates, ok, err = workload.Operators().Find(a.groupKind(), text)
 	}
 	if err != nil || !ok {
 		t.Fatalf("%v has no Pod template: %v", a.key(), err)
@@ -97,21 +98,21 @@ func (a *asked) pods(t *testing.T) (paths []string, pods []object) {
 			t.Fatal(err)
 		}
 		own, _ := pod["metadata"].(object)
-		made := object{"name": meta["name"], "namespace": meta["namespace"], "ownerReferences": []any{object{
+		obj := object{"name": meta["name"], "namespace": meta["namespace"], "ownerReferences": []any{object{
 			"apiVersion": a.object["apiVersion"], "kind": a.object["kind"], "name": meta["name"], "uid": meta["uid"], "controller": true}}}
 		for _, field := range []string{"labels", "annotations"} {
 			if own[field] != nil {
-				made[field] = own[field]
+				obj[field] = own[field]
 			}
 		}
-		pod["apiVersion"], pod["kind"], pod["metadata"] = "v1", "Pod", made
+		pod["apiVersion"], pod["kind"], pod["metadata"] = "v1", "Pod", obj
 		paths, pods = append(paths, templates[i].Path), append(pods, pod)
 	}
 	return paths, pods
 }
 
-// options are the world's flags, read as the server reads them.
-func (w *world) options(t *testing.T) state.Options {
+// options parses the scenario's flags in the same way as the server.
+func (w *scenario) options(t *testing.T) state.Options {
 	t.Helper()
 	var options state.Options
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
@@ -122,22 +123,22 @@ func (w *world) options(t *testing.T) state.Options {
 	return options
 }
 
-// judge asks everybody.
-func (w *world) judge(t *testing.T, tally *tally) {
+// run evaluates every case with the server and compares each command with it.
+func (w *scenario) run(t *testing.T, tally *tally) {
 	server := newServer(t, w)
-	var all []*judged
+	var all []*evaluation
 	for _, a := range w.cases {
-		all = append(all, server.judge(t, a)...)
+		all = append(all, server.evaluate(t, a)...)
 	}
 	for _, j := range all {
-		tally.server(&j.server)
+		tally.countCase(&j.server)
 	}
-	w.warned(t, server, all, tally)
-	w.checked(t, server, all, tally)
-	w.planned(t, server, all, tally)
-	w.stored(t, server, all, tally)
-	w.audited(t, server, all, tally)
-	w.previewed(t, server, all, tally)
+	w.compareWorkloadWebhook(t, server, all, tally)
+	w.compareCheck(t, server, all, tally)
+	w.compareWhyFile(t, server, all, tally)
+	w.compareWhyStored(t, server, all, tally)
+	w.compareAudit(t, server, all, tally)
+	w.comparePreview(t, server, all, tally)
 }
 
 func marshal(t *testing.T, value any) []byte {
@@ -149,13 +150,13 @@ func marshal(t *testing.T, value any) []byte {
 	return text
 }
 
-// read gives the objects of YAML documents, apart by lines of dashes.
-func read(documents ...string) []object {
+// parseYAML decodes one object from each YAML document.
+func parseYAML(documents ...string) []object {
 	var all []object
 	for _, document := range documents {
 		o := object{}
 		if err := yaml.UnmarshalStrict([]byte(document), &o); err != nil {
-			panic(document + ": " + err.Error()) // of the corpus itself
+			panic(document + ": " + err.Error()) // a bug in the corpus
 		}
 		all = append(all, o)
 	}
