@@ -98,5 +98,8 @@ func (a *Audit) NoteUnread(namespace, note string) {
 	a.Note(note)
 }
 
-// hasProblem reports whether a verdict belongs in the report.
-func hasProblem(v *review.Verdict) bool { return !v.Admits() || len(v.Violations) > 0 }
+// hasProblem reports whether a verdict belongs in the report. A Warned verdict has no violations
+// if the Pod was admitted despite an unreadable owner or an unknown class.
+func hasProblem(v *review.Verdict) bool {
+	return !v.Admits() || v.Kind == review.Warned || len(v.Violations) > 0
+}

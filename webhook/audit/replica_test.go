@@ -164,3 +164,29 @@ func TestPolicyReports_OmitReleasesOfOtherNamespaces(t *testing.T) {
 		t.Errorf("tenant-a results: %s: %v", results, err)
 	}
 }
+
+// Warn and audit mode admit a Pod whose class does not exist. The verdict has no violations, but
+// deny mode would reject the Pod, so the report must list it.
+func TestPolicyReports_ListPodsAdmittedDespiteMissingClass(t *testing.T) {
+	const release = `{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease,
+  metadata: {name: web, namespace: tenant-a, labels: {apps.cozystack.io/affinity-class: missing}}, spec: {values: {affinityClass: missing}}}`
+	for _, mode := range []string{"warn", "audit"} {
+		t.Run(mode, func(t *testing.T) {
+			r := newReplica(t, mode, "pods", pod("tenant-a", "", `,"labels":{"helm.toolkit.fluxcd.io/name":"web"}`), func() {})
+			if err := (files.Source{Stdin: strings.NewReader(release)}).Each([]string{"-"}, files.NewLoader(r.State).Add); err != nil {
+				t.Fatal(err)
+			}
+			var got string
+			err := r.PolicyReports(t.Context(), func(report *policyreport.Report, _ error) {
+				for _, result := range report.Results {
+					if report.Metadata.Namespace == "tenant-a" && result.Resources[0].Kind == "Pod" {
+						got += fmt.Sprint(result.Result, " ", result.Rule)
+					}
+				}
+			})
+			if want := "warn ClassNotFound"; err != nil || got != want {
+				t.Errorf("got %q, want %q: %v", got, want, err)
+			}
+		})
+	}
+}
