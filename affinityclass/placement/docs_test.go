@@ -12,25 +12,25 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/filter"
 )
 
-func guide(t *testing.T) string {
+func readModelPage(t *testing.T) string {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/placement.md")
+	text, err := os.ReadFile("../../docs/reference/scheduling-model.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	return string(text)
 }
 
-func TestTheGuideHasARowForEveryStage(t *testing.T) {
-	_, pods, _ := strings.Cut(guide(t), "### Of a Pod\n")
-	pods, machines, _ := strings.Cut(pods, "### Of a Machine\n")
+func TestDocs_ListEveryStageInOrder(t *testing.T) {
+	_, pods, _ := strings.Cut(readModelPage(t), "### Pods\n")
+	pods, machines, _ := strings.Cut(pods, "### Machines\n")
 	machines, _, _ = strings.Cut(machines, "### Quotas\n")
 	s := cluster(node("a"))
 	for section, r := range map[string]*placement.Request{
 		pods: request(t, pod("new")), machines: machineRequest(t, wants("")),
 	} {
 		rows := slices.DeleteFunc(strings.Split(section, "\n| `")[1:], func(row string) bool {
-			return strings.Contains(row, "`, of a Pod ") // only of some
+			return strings.Contains(row, "` (if needed)") // these stages run only for some Pods
 		})
 		stages := s.Preview(r, placement.Options{Explain: true}).Stages
 		if len(rows) != len(stages) {
@@ -38,22 +38,22 @@ func TestTheGuideHasARowForEveryStage(t *testing.T) {
 		}
 		for i, stage := range stages {
 			if !strings.HasPrefix(rows[i], stage.Name+"` |") {
-				t.Errorf("row %d is of another stage than %s: %.20s", i, stage.Name, rows[i])
+				t.Errorf("row %d is not the stage %s: %.20s", i, stage.Name, rows[i])
 			}
 		}
 	}
 }
 
-func TestTheGuideShowsAnAggregateAsItIs(t *testing.T) {
+func TestDocs_ShowRealSummaryOfReasons(t *testing.T) {
 	east := label("zone", "us-east")
 	s := cluster(node("a"), node("b"), node("c", east), node("d", east, taint("dedicated", "gpu", v1.TaintEffectNoSchedule)))
 	got := ask(t, s, pod("new", selects("zone", "us-east"), asks(v1.ResourceCPU, "8"))).Aggregate()
-	if !strings.Contains(guide(t), "\n"+got+"\n") {
-		t.Errorf("docs/placement.md needs\n%s", got)
+	if !strings.Contains(readModelPage(t), "\n"+got+"\n") {
+		t.Errorf("docs/reference/scheduling-model.md needs\n%s", got)
 	}
 }
 
-func TestTheGuideNamesWhatIsNotModelled(t *testing.T) {
+func TestDocs_ListUnmodelledFeatures(t *testing.T) {
 	p := pod("new", func(p *v1.Pod) {
 		seconds, class := int64(60), "kata"
 		asks("deviceclass.resource.kubernetes.io/gpu", "1")(p)
@@ -66,11 +66,11 @@ func TestTheGuideNamesWhatIsNotModelled(t *testing.T) {
 	full := node("a", taint("slow", "", v1.TaintEffectNoExecute))
 	named := append(ask(t, cluster(full), p).Unmodelled, filter.UnmodelledImmediateBinding, filter.UnmodelledVolumeTopology)
 	if len(named) != 9 {
-		t.Errorf("the Pod uses all that is not modelled, but only %v is named", named)
+		t.Errorf("the Pod uses every unmodelled feature, but the preview lists only %v", named)
 	}
 	for _, name := range named {
-		if !strings.Contains(guide(t), "\n| `"+name+"` |") {
-			t.Errorf("docs/placement.md does not explain %s", name)
+		if !strings.Contains(readModelPage(t), "\n| `"+name+"` |") {
+			t.Errorf("docs/reference/scheduling-model.md does not explain %s", name)
 		}
 	}
 }

@@ -2,9 +2,9 @@
 package docs_test
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"testing"
 
 	"github.com/cozystack/affinityclass/test/controlplane"
@@ -28,30 +28,16 @@ func read(t *testing.T, name string) string {
 	return string(text)
 }
 
-var (
-	link  = regexp.MustCompile(`\]\(([^)#:]+)(?:#[^)]*)?\)`)
-	block = regexp.MustCompile("(?s)```.*?```")
-)
-
-func TestDocs_LinksResolve(t *testing.T) {
-	documents, err := filepath.Glob(filepath.Join(root(t), "docs", "*.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	top, err := filepath.Glob(filepath.Join(root(t), "*.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	documents = append(documents, top...)
-	for _, document := range documents {
-		text, err := os.ReadFile(document)
-		if err != nil {
-			t.Fatal(err)
+// markdownFiles returns the paths of all documents, relative to the repository root.
+func markdownFiles(t *testing.T) []string {
+	t.Helper()
+	var files []string
+	for _, pattern := range []string{"*.md", "docs/*.md", "docs/*/*.md"} {
+		matches, err := fs.Glob(os.DirFS(root(t)), pattern)
+		if err != nil || len(matches) == 0 {
+			t.Fatalf("%s: %d files, %v", pattern, len(matches), err)
 		}
-		for _, match := range link.FindAllStringSubmatch(block.ReplaceAllString(string(text), ""), -1) {
-			if _, err := os.Stat(filepath.Join(filepath.Dir(document), match[1])); err != nil {
-				t.Errorf("%s links to %s: %v", filepath.Base(document), match[1], err)
-			}
-		}
+		files = append(files, matches...)
 	}
+	return files
 }

@@ -91,7 +91,7 @@ var casesWithNamespaceAffinity = []commandCase{
 // data that it could not read, and none reveals another tenant's objects.
 func TestCommands_WithTenantPermissions(t *testing.T) {
 	t.Parallel()
-	for _, verb := range regexp.MustCompile(`(?m)^affinityctl (.*?) [\[(|A-Z-].*flags\]$`).FindAllStringSubmatch(readFile(t, "docs/affinityctl.md"), -1) {
+	for _, verb := range regexp.MustCompile(`(?m)^affinityctl (.*?) [\[(|A-Z-].*flags\]$`).FindAllStringSubmatch(readFile(t, "docs/reference/cli.md"), -1) {
 		if !slices.ContainsFunc(commandCases, func(a commandCase) bool { return strings.HasPrefix(a.args+" ", verb[1]+" ") }) {
 			t.Errorf("affinityctl %s has no test case", verb[1])
 		}

@@ -3,7 +3,7 @@
 #   - deep copy functions and CRDs (in config/crd and in the chart) from the Go types
 #   - the chart's copy of the fail-static admission policy from affinityctl's copy
 #   - config/ from the chart, rendered with its default values
-#   - the CLI reference from the command definitions
+#   - the API, chart value, CLI, server flag and RBAC pages in docs/reference
 set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
@@ -28,7 +28,7 @@ generate_types() {
 	rm -f "$root"/config/crd/*.yaml "$chart"/files/crds/*.yaml
 	mv "$crds"/*.yaml "$root/config/crd/" && rmdir "$crds"
 	cp "$root"/config/crd/*.yaml "$chart/files/crds/"
-	cp "$root/cmd/affinityctl/policy.yaml" "$chart/files/static/"
+	cp "$root/cmd/affinityctl/internal/cmd/export/policy.yaml" "$chart/files/static/"
 	write_kustomization "$root/config/crd"
 }
 
@@ -61,10 +61,42 @@ generate_config() {
 	rm -rf "$rendered"
 }
 
-generate_reference() {
-	say "generating the CLI reference"
-	(cd "$root" && go run -buildvcs=false ./cmd/affinityctl reference >.reference) && mv "$root/.reference" "$root/docs/affinityctl.md"
+# page_header TITLE INTRODUCTION prints the start of a generated page.
+page_header() {
+	printf '<!-- %s -->\n# %s\n\n%s\n' "${notice#\# }" "$1" "$2"
 }
+
+generate_reference() (
+	say "generating docs/reference"
+	cd "$root"
+	work=$(mktemp -d)
+	trap 'rm -rf "$work"' EXIT
+	go build -buildvcs=false -o "$work/" ./cmd/affinityctl ./cmd/affinity-webhook ./test/tools/reference
+	bin/helm template affinity-webhook "$chart" --namespace affinity-system \
+		--set policyReports=true,placementRecords.enabled=true \
+		--show-only 'templates/rbac/*' --show-only 'templates/readers/*' >"$work/roles.yaml"
+
+	"$work/affinityctl" reference >"$work/cli.md"
+	{
+		page_header API 'The fields of the custom resources, from their [CRDs](../../config/crd). `kubectl explain` shows the same descriptions.'
+		"$work/reference" api config/crd/cozystack.io_*.yaml config/crd/apps.cozystack.io_*.yaml
+	} >"$work/api.md"
+	{
+		page_header 'Chart values' 'The values of the affinity-webhook chart. [values.yaml](../../charts/affinity-webhook/values.yaml) has examples and the longer defaults.'
+		"$work/reference" values "$chart/values.schema.json" "$chart/values.yaml"
+	} >"$work/chart-values.md"
+	{
+		page_header 'Server flags' 'The output of `affinity-webhook --help`. The chart sets these flags from its [values](chart-values.md).'
+		printf '\n```text\n'
+		"$work/affinity-webhook" --help
+		printf '```\n'
+	} >"$work/server-flags.md"
+	{
+		page_header RBAC 'The roles that the chart creates for a release named `affinity-webhook`. The roles for policy reports and placement records exist only if `policyReports` or `placementRecords.enabled` is set. The `-view` and `-edit` roles are aggregated into the built-in roles of those names. [Permissions](../operations/permissions.md) explains why the server needs each rule.'
+		"$work/reference" rbac "$work/roles.yaml"
+	} >"$work/rbac.md"
+	mv "$work"/*.md docs/reference/
+)
 
 build_controller_gen
 build_helm

@@ -101,13 +101,13 @@ func (r *release) archiveExtras(ctx context.Context) ([]entry, error) {
 
 // manPage converts the CLI reference to a man page.
 func (r *release) manPage() ([]byte, error) {
-	text, err := r.read("docs/affinityctl.md")
+	text, err := r.read("docs/reference/cli.md")
 	if err != nil {
 		return nil, err
 	}
 	_, text, ok := bytes.Cut(text, []byte("\n# affinityctl\n"))
 	if !ok {
-		return nil, fmt.Errorf("docs/affinityctl.md does not begin with its title")
+		return nil, fmt.Errorf("docs/reference/cli.md does not begin with its title")
 	}
 	head := fmt.Sprintf("%% \"AFFINITYCTL\" \"1\" \"%s\" \"affinityctl %s\" \"\"\n\n# NAME\n\naffinityctl - check, explain and preview Pod placement\n\n# DESCRIPTION\n",
 		r.date.Format("January 2006"), r.version)

@@ -14,20 +14,19 @@ import (
 
 var shellBlock = regexp.MustCompile("(?s)```sh\n(.*?)```")
 
-// typed are the lines that documents have people type and that begin with a word, by
-// document and in their order.
-func typed(t *testing.T, first string) map[string][]string {
+// documentedCommands returns, by document, the lines of sh code blocks that start with the word first.
+func documentedCommands(t *testing.T, first string) map[string][]string {
 	t.Helper()
-	documents, err := filepath.Glob("../../docs/*.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	top, err := filepath.Glob("../../*.md")
-	if err != nil {
-		t.Fatal(err)
+	var documents []string
+	for _, pattern := range []string{"../../*.md", "../../docs/*.md", "../../docs/*/*.md"} {
+		matches, err := filepath.Glob(pattern)
+		if err != nil {
+			t.Fatal(err)
+		}
+		documents = append(documents, matches...)
 	}
 	lines := map[string][]string{}
-	for _, document := range append(documents, top...) {
+	for _, document := range documents {
 		text, err := os.ReadFile(document)
 		if err != nil {
 			t.Fatal(err)
@@ -35,7 +34,7 @@ func typed(t *testing.T, first string) map[string][]string {
 		for _, block := range shellBlock.FindAllStringSubmatch(string(text), -1) {
 			for line := range strings.SplitSeq(strings.ReplaceAll(block[1], "\\\n", " "), "\n") {
 				if strings.HasPrefix(line, first+" ") {
-					name := filepath.Base(document)
+					name := strings.TrimPrefix(document, "../../")
 					lines[name] = append(lines[name], line)
 				}
 			}
@@ -44,16 +43,16 @@ func typed(t *testing.T, first string) map[string][]string {
 	return lines
 }
 
-// What needs a cluster finds none; all else of the command was right then.
-func TestCommandsOfTheDocumentsRun(t *testing.T) {
+// There is no cluster, so a command that needs one passes if it gets as far as connecting.
+func TestDocs_AffinityctlCommandsRun(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: starts a process for every documented command")
 	}
-	bin, typed := program(t), typed(t, "affinityctl")
-	if len(typed) < 3 {
-		t.Fatalf("only %d documents have commands", len(typed))
+	bin, commands := program(t), documentedCommands(t, "affinityctl")
+	if len(commands) < 3 {
+		t.Fatalf("only %d documents have commands", len(commands))
 	}
-	for document, lines := range typed {
+	for document, lines := range commands {
 		t.Run(document, func(t *testing.T) {
 			folder := copyOf(t, "testdata/examples")
 			for _, line := range lines {
@@ -66,8 +65,8 @@ func TestCommandsOfTheDocumentsRun(t *testing.T) {
 	}
 }
 
-func TestTargetsOfTheDocumentsAreThere(t *testing.T) {
-	for document, lines := range typed(t, "make") {
+func TestDocs_MakeTargetsExist(t *testing.T) {
+	for document, lines := range documentedCommands(t, "make") {
 		for _, line := range lines {
 			command, _, _ := strings.Cut(line, "#")
 			dry := exec.CommandContext(t.Context(), "make", append([]string{"--dry-run"}, strings.Fields(command)[1:]...)...)

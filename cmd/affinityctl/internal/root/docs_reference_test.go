@@ -9,14 +9,14 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 )
 
-func TestTheReferenceIsCurrent(t *testing.T) {
+func TestDocs_CLIReferenceIsCurrent(t *testing.T) {
 	t.Parallel()
 	_, out, _ := clitest.Invoke(t, "", "reference")
-	want, err := os.ReadFile("../../docs/affinityctl.md")
+	want, err := os.ReadFile("../../docs/reference/cli.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff(string(want), out); diff != "" {
-		t.Errorf("run make generate; docs/affinityctl.md (-), the verbs (+):\n%s", diff)
+		t.Errorf("run make generate; docs/reference/cli.md (-), generated (+):\n%s", diff)
 	}
 }

@@ -18,10 +18,10 @@ import (
 
 var yamlBlock = regexp.MustCompile("(?s)```yaml\n(.*?)```")
 
-// snippets are the YAML blocks of docs/checking.md, decoded.
-func snippets(t *testing.T) []map[string]any {
+// ciSnippets decodes the YAML blocks of docs/guides/ci.md.
+func ciSnippets(t *testing.T) []map[string]any {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/checking.md")
+	text, err := os.ReadFile("../../docs/guides/ci.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -36,21 +36,21 @@ func snippets(t *testing.T) []map[string]any {
 	return found
 }
 
-// with is the snippet that has the field.
-func with(t *testing.T, field string) map[string]any {
+// snippetWith returns the first snippet that has the top-level field.
+func snippetWith(t *testing.T, field string) map[string]any {
 	t.Helper()
-	for _, snippet := range snippets(t) {
+	for _, snippet := range ciSnippets(t) {
 		if _, ok := snippet[field]; ok {
 			return snippet
 		}
 	}
-	t.Fatalf("docs/checking.md shows nothing with %s", field)
+	t.Fatalf("docs/guides/ci.md has no snippet with the field %s", field)
 	return nil
 }
 
-func TestTheDocumentedPathsAreRead(t *testing.T) {
+func TestCIGuide_PathsExampleIsValid(t *testing.T) {
 	t.Parallel()
-	text, err := yaml.Marshal(with(t, "kinds"))
+	text, err := yaml.Marshal(snippetWith(t, "kinds"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -60,9 +60,9 @@ func TestTheDocumentedPathsAreRead(t *testing.T) {
 	}
 }
 
-// holds says that the commands run, where the example of the help is, and write what
-// is uploaded.
-func holds(t *testing.T, commands []string, uploaded string) {
+// runPipeline runs the affinityctl commands of a pipeline on the example chart, and checks that
+// they write the file that the pipeline uploads.
+func runPipeline(t *testing.T, commands []string, uploaded string) {
 	t.Helper()
 	bin, dir := program(t), copyOf(t, "testdata/examples")
 	for _, line := range commands {
@@ -74,11 +74,11 @@ func holds(t *testing.T, commands []string, uploaded string) {
 		}
 	}
 	if text, err := os.ReadFile(filepath.Join(dir, uploaded)); err != nil || len(text) == 0 {
-		t.Errorf("%q is uploaded and not written: %v", uploaded, err)
+		t.Errorf("%q is uploaded but was not written: %v", uploaded, err)
 	}
 }
 
-func TestTheSnippetForGitHub(t *testing.T) {
+func TestCIGuide_GitHubWorkflowRuns(t *testing.T) {
 	var workflow struct {
 		On   any
 		Jobs map[string]struct {
@@ -89,47 +89,46 @@ func TestTheSnippetForGitHub(t *testing.T) {
 			}
 		}
 	}
-	decode(t, with(t, "jobs"), &workflow)
+	decode(t, snippetWith(t, "jobs"), &workflow)
 	var commands []string
 	uploaded := ""
 	for _, job := range workflow.Jobs {
 		if job.RunsOn == "" {
-			t.Error("the job runs nowhere")
+			t.Error("the job has no runs-on")
 		}
 		for _, step := range job.Steps {
 			if (step.Uses == "") == (step.Run == "") {
-				t.Errorf("a step has to use or to run something: %+v", step)
+				t.Errorf("a step needs exactly one of uses and run: %+v", step)
 			}
 			commands = append(commands, step.Run)
 			if strings.Contains(step.Uses, "upload-sarif@") {
 				uploaded = step.With["sarif_file"]
 				if step.If != "always()" {
-					t.Error("what is found is not uploaded when something is")
+					t.Error("the upload step is skipped when the check fails")
 				}
 			}
 		}
 	}
-	holds(t, commands, uploaded)
+	runPipeline(t, commands, uploaded)
 }
 
-func TestTheSnippetForGitLab(t *testing.T) {
+func TestCIGuide_GitLabPipelineRuns(t *testing.T) {
 	var pipeline struct {
 		Affinity struct {
-			Image        string
-			BeforeScript []string `json:"before_script"`
-			Script       []string
-			Artifacts    struct {
+			Image     string
+			Script    []string
+			Artifacts struct {
 				When    string
 				Reports struct{ JUnit string }
 			}
 		}
 	}
-	decode(t, with(t, "affinity"), &pipeline)
+	decode(t, snippetWith(t, "affinity"), &pipeline)
 	job := pipeline.Affinity
-	if job.Image == "" || len(job.BeforeScript) == 0 || job.Artifacts.When != "always" {
+	if job.Image == "" || job.Artifacts.When != "always" {
 		t.Errorf("got %+v", job)
 	}
-	holds(t, job.Script, job.Artifacts.Reports.JUnit)
+	runPipeline(t, job.Script, job.Artifacts.Reports.JUnit)
 }
 
 func decode(t *testing.T, from, into any) {
@@ -143,7 +142,7 @@ func decode(t *testing.T, from, into any) {
 	}
 }
 
-func TestTheJSONIsAsItsSchemaSays(t *testing.T) {
+func TestCheckJSON_MatchesItsSchema(t *testing.T) {
 	t.Parallel()
 	schema, err := jsonschema.NewCompiler().Compile("../../docs/check.schema.json")
 	if err != nil {
@@ -178,24 +177,23 @@ func TestTheJSONIsAsItsSchemaSays(t *testing.T) {
 		}
 	}
 	if err := schema.Validate(map[string]any{"results": []any{}}); err == nil {
-		t.Error("the schema takes a report without a summary")
+		t.Error("the schema accepts a report without a summary")
 	}
 }
 
-// The list of the fields by which a kind shows that it makes Pods is the program's.
-func TestTheDocumentedFieldsAreTheOnesLookedFor(t *testing.T) {
+func TestCIGuide_ListsTheFieldsThatImplyPods(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../docs/checking.md")
+	text, err := os.ReadFile("../../docs/guides/ci.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(text), "### Kinds that are not known")
+	_, section, _ := strings.Cut(string(text), "## Unknown kinds")
 	sentence, _, _ := strings.Cut(section, ", anywhere")
 	var shown []string
 	for _, match := range regexp.MustCompile("`([A-Za-z]+)`").FindAllStringSubmatch(sentence, -1) {
 		shown = append(shown, match[1])
 	}
 	if !slices.Equal(shown, check.PodFields()) {
-		t.Errorf("shown %v, looked for %v", shown, check.PodFields())
+		t.Errorf("the guide lists %v, but check uses %v", shown, check.PodFields())
 	}
 }

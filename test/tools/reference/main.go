@@ -1,0 +1,235 @@
+// Command reference converts CRDs, chart values and RBAC roles to the Markdown tables in
+// docs/reference. test/tools/generate.sh runs it and adds each page's introduction.
+//
+//	reference api CRD...
+//	reference values values.schema.json values.yaml
+//	reference rbac MANIFEST...
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"log"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"sigs.k8s.io/yaml"
+)
+
+func main() {
+	log.SetFlags(0)
+	switch args := os.Args[1:]; {
+	case len(args) > 1 && args[0] == "api":
+		for _, crd := range readDocuments[crd](args[1:]...) {
+			printCRD(crd)
+		}
+	case len(args) == 3 && args[0] == "values":
+		root := readDocuments[schema](args[1])[0]
+		fmt.Print("\n| Value | Type | Default | Description |\n|---|---|---|---|\n")
+		printValues("", root, root.Definitions, readDocuments[any](args[2])[0])
+	case len(args) > 1 && args[0] == "rbac":
+		printRoles(readDocuments[rbacObject](args[1:]...))
+	default:
+		log.Fatal("usage: reference api CRD... | values SCHEMA VALUES | rbac MANIFEST...")
+	}
+}
+
+// readDocuments decodes every YAML document in the files, and exits if one is invalid.
+func readDocuments[T any](files ...string) []T {
+	var documents []T
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			log.Fatal(err)
+		}
+		for part := range strings.SplitSeq(string(text), "\n---\n") {
+			var document T
+			if err := yaml.Unmarshal([]byte(part), &document); err != nil {
+				log.Fatalf("%s: %v", file, err)
+			}
+			documents = append(documents, document)
+		}
+	}
+	return documents
+}
+
+// schema is the subset of JSON Schema that the tables show.
+type schema struct {
+	Ref                                string `json:"$ref"`
+	Type, Default                      any
+	Description                        string
+	Enum                               []any
+	Required                           []string
+	Items                              *schema
+	Properties, Definitions            map[string]schema
+	MaxLength, MaxItems, MaxProperties int
+	Validations                        []struct{ Message string } `json:"x-kubernetes-validations"`
+}
+
+// typeName returns the allowed values of an enum, or else the type.
+func (s schema) typeName() string {
+	if len(s.Enum) > 0 {
+		var values []string
+		for _, value := range s.Enum {
+			values = append(values, jsonCode(value))
+		}
+		return strings.Join(values, ", ")
+	}
+	if s.Type == nil {
+		return "any"
+	}
+	return strings.ReplaceAll(strings.Trim(fmt.Sprint(s.Type), "[]"), " ", " or ")
+}
+
+type crd struct {
+	Spec struct {
+		Group, Scope string
+		Names        struct{ Kind string }
+		Versions     []struct {
+			Name   string
+			Schema struct{ OpenAPIV3Schema schema }
+		}
+	}
+}
+
+func printCRD(c crd) {
+	for _, version := range c.Spec.Versions {
+		root := version.Schema.OpenAPIV3Schema
+		fmt.Printf("\n## %s\n\n%s\n\nAPI version: `%s/%s`. Scope: %s.\n", c.Spec.Names.Kind, prose(root.Description), c.Spec.Group, version.Name, c.Spec.Scope)
+		for _, rule := range root.Validations {
+			fmt.Printf("\nRule: %s.\n", prose(rule.Message))
+		}
+		fmt.Print("\n| Field | Type | Description | Validation |\n|---|---|---|---|\n")
+		for _, standard := range []string{"apiVersion", "kind", "metadata"} {
+			delete(root.Properties, standard)
+		}
+		printFields("", root)
+	}
+}
+
+func printFields(prefix string, parent schema) {
+	for _, name := range slices.Sorted(maps.Keys(parent.Properties)) {
+		field := parent.Properties[name]
+		var rules []string
+		if slices.Contains(parent.Required, name) {
+			rules = append(rules, "required")
+		}
+		if field.Default != nil {
+			rules = append(rules, "default "+jsonCode(field.Default))
+		}
+		if field.MaxLength > 0 {
+			rules = append(rules, fmt.Sprintf("at most %d characters", field.MaxLength))
+		}
+		if entries := max(field.MaxItems, field.MaxProperties); entries > 0 {
+			rules = append(rules, fmt.Sprintf("at most %d entries", entries))
+		}
+		for _, rule := range field.Validations {
+			rules = append(rules, prose(rule.Message))
+		}
+		printRow(code(prefix+name), field.typeName(), prose(field.Description), strings.Join(rules, "; "))
+		switch {
+		case name == "conditions": // the standard metav1.Condition
+		case field.Items != nil:
+			printFields(prefix+name+"[].", *field.Items)
+		default:
+			printFields(prefix+name+".", field)
+		}
+	}
+}
+
+// maxDefaultLength keeps long defaults, such as ownerKinds, out of the table.
+const maxDefaultLength = 100
+
+func printValues(prefix string, parent schema, definitions map[string]schema, defaults any) {
+	values, _ := defaults.(map[string]any)
+	for _, name := range slices.Sorted(maps.Keys(parent.Properties)) {
+		field := parent.Properties[name]
+		description := field.Description
+		if field.Ref != "" {
+			field = definitions[strings.TrimPrefix(field.Ref, "#/definitions/")]
+		}
+		shown := ""
+		if value, ok := values[name]; ok && len(field.Properties) == 0 {
+			if shown = jsonCode(value); len(shown) > maxDefaultLength {
+				shown = "see values.yaml"
+			}
+		}
+		printRow(code(prefix+name), field.typeName(), shown, prose(cmp.Or(description, field.Description)))
+		if field.Items != nil {
+			printValues(prefix+name+"[].", *field.Items, definitions, nil)
+		}
+		printValues(prefix+name+".", field, definitions, values[name])
+	}
+}
+
+// rbacObject holds the fields of a role or a role binding.
+type rbacObject struct {
+	Kind            string
+	Metadata        struct{ Name string }
+	Rules           []struct{ APIGroups, Resources, ResourceNames, Verbs []string }
+	AggregationRule *struct {
+		ClusterRoleSelectors []struct{ MatchLabels map[string]string }
+	}
+	RoleRef  struct{ Kind, Name string }
+	Subjects []struct{ Kind, Name string }
+}
+
+func printRoles(objects []rbacObject) {
+	for _, role := range objects {
+		if role.Kind != "Role" && role.Kind != "ClusterRole" {
+			continue
+		}
+		fmt.Printf("\n## %s %s\n", role.Kind, role.Metadata.Name)
+		for _, binding := range objects {
+			if binding.RoleRef.Kind == role.Kind && binding.RoleRef.Name == role.Metadata.Name {
+				for _, subject := range binding.Subjects {
+					fmt.Printf("\nBound to %s %s.\n", subject.Kind, code(subject.Name))
+				}
+			}
+		}
+		if role.AggregationRule != nil {
+			for _, selector := range role.AggregationRule.ClusterRoleSelectors {
+				fmt.Printf("\nAggregates the ClusterRoles labelled %s.\n", jsonCode(selector.MatchLabels))
+			}
+			continue
+		}
+		fmt.Print("\n| API group | Resources | Verbs |\n|---|---|---|\n")
+		for _, rule := range role.Rules {
+			resources := strings.Join(rule.Resources, ", ")
+			if len(rule.ResourceNames) > 0 {
+				resources += " named " + code(strings.Join(rule.ResourceNames, ", "))
+			}
+			printRow(cmp.Or(strings.Join(rule.APIGroups, ", "), "core"), resources, strings.Join(rule.Verbs, ", "))
+		}
+	}
+}
+
+func printRow(cells ...string) {
+	for _, cell := range cells {
+		fmt.Printf("| %s ", strings.ReplaceAll(cell, "|", `\|`))
+	}
+	fmt.Println("|")
+}
+
+// prose joins the lines of a description, and escapes text outside code spans that Markdown
+// would take for HTML or emphasis.
+func prose(text string) string {
+	parts := strings.Split(strings.Join(strings.Fields(text), " "), "`")
+	for i := 0; i < len(parts); i += 2 {
+		parts[i] = strings.NewReplacer("<", "&lt;", "*", `\*`).Replace(parts[i])
+	}
+	return strings.Join(parts, "`")
+}
+
+func code(text string) string { return "`" + text + "`" }
+
+func jsonCode(value any) string {
+	text, err := json.Marshal(value)
+	if err != nil {
+		log.Fatal(err)
+	}
+	return code(string(text))
+}
