@@ -16,9 +16,83 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/test/harness/chains"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
+
+const zone = "topology.kubernetes.io/zone"
+
+// fakePolicies serves one snapshot. Live reads return err.
+type fakePolicies struct {
+	snapshot *policy.Snapshot
+	err      error
+}
+
+func (p fakePolicies) Current(context.Context, string) (*policy.Snapshot, error) {
+	return p.snapshot, nil
+}
+func (p fakePolicies) Live(context.Context, string, []string) (*policy.Snapshot, error) {
+	return p.snapshot, p.err
+}
+
+func exampleClasses() *policy.Snapshot {
+	dc1, dc2, empty := &v1alpha1.AffinityClass{}, &v1alpha1.AffinityClass{}, &v1alpha1.AffinityClass{}
+	dc1.Name, dc1.Spec.NodeSelector = "dc1", map[string]string{zone: "dc1"}
+	dc2.Name, dc2.Spec.NodeSelector = "dc2", map[string]string{zone: "dc2"}
+	empty.Name = "empty"
+	return policy.New(dc1, dc2, empty)
+}
+
+// podDenial describes a cluster in which a Pod of a release is denied.
+type podDenial struct {
+	class   string // class of the release web
+	source  policy.Source
+	diagram []string
+	failing string // kind whose reads fail
+	fails   error
+	live    error // error of the live read
+}
+
+const deployedPod = "Pod shop/web-7c-x < ReplicaSet web-7c < Deployment web @ shop/web"
+
+func podDenials() map[review.Reason]podDenial {
+	chain := []string{deployedPod}
+	forbidden := apierrors.NewForbidden(schema.GroupResource{Group: "cozystack.io", Resource: "affinityclasses"}, "dc1", nil)
+	return map[review.Reason]podDenial{
+		review.ContractBroken:  {class: "dc1", diagram: chain},
+		review.ClassInvalid:    {class: "empty", diagram: chain},
+		review.ClassMalformed:  {class: "Dc_1", diagram: chain},
+		review.ClassNotFound:   {class: "dc9", diagram: chain},
+		review.ClassesConflict: {class: "dc1", diagram: []string{"Pod shop/web-7c-x <- ReplicaSet web-7c @ shop/web", "Pod shop/web-7c-x <- ReplicaSet db-5f @ shop/db"}},
+		review.OwnerBroken:     {class: "dc1", diagram: chain, failing: "ReplicaSet", fails: lineage.ErrNotFound},
+		review.OwnerForbidden:  {class: "dc1", diagram: chain, failing: "ReplicaSet", fails: lineage.ErrForbidden},
+		review.OwnerUnreadable: {class: "dc1", diagram: chain, failing: "ReplicaSet", fails: chains.ErrTimeout},
+		review.ClassAwaited:    {source: policy.Taken, diagram: chain},
+		review.ClassForbidden:  {class: "dc1", diagram: chain, live: forbidden},
+		review.ClassUnreadable: {class: "dc1", diagram: chain, live: errors.New("timeout")},
+	}
+}
+
+func (s podDenial) verdict() review.Verdict {
+	world := chains.Draw(s.diagram...)
+	for _, object := range world.Objects {
+		if object.GroupKind == lineage.HelmRelease {
+			name := map[string]string{"web": s.class, "db": "dc2"}[object.Name]
+			object.Labels = map[string]string{policy.ClassLabel: name, lineage.LabelApplicationGroup: "apps.cozystack.io",
+				lineage.LabelApplicationKind: "HTTPCache", lineage.LabelApplicationName: object.Name}
+		}
+		if object.GroupKind == lineage.HelmRelease && s.source != "" {
+			object.Annotations = map[string]string{policy.SourceAnnotation: string(s.source)}
+		}
+		if object.Kind == s.failing {
+			world.Fail(object, s.fails)
+		}
+	}
+	request := &review.Request{Namespace: "shop", Pod: review.Pod{Metadata: review.Metadata{
+		Name: "web-7c-x", GenerateName: "web-7c-", OwnerReferences: world.Start.Owners, Labels: world.Start.Labels}}}
+	return review.New(review.Files(world), fakePolicies{exampleClasses(), s.live}, review.Options{}).Pod(context.Background(), request)
+}
 
 // otherDenials returns the examples that are not about a Pod of a release.
 func otherDenials() map[review.Reason]func() review.Verdict {
