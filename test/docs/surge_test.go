@@ -64,9 +64,12 @@ func TestWholeNodeReservation_IsNotDescribedAsAGuarantee(t *testing.T) {
 			t.Errorf("%s lacks the caveat %q", maintenanceGuide, caveat)
 		}
 	}
-	for _, name := range []string{maintenanceGuide, "affinityclass/v1alpha1/surge.go", "cmd/affinityctl/internal/cmd/drain/cmd.go", "affinityclass/placement/surge/reserve.go"} {
+	for _, name := range []string{maintenanceGuide, "affinityclass/v1alpha1/surge.go", "affinityclass/placement/surge/reserve.go"} {
 		if !strings.Contains(read(t, name), "narrows") {
 			t.Errorf("%s does not say that the reservation narrows the choice of nodes", name)
 		}
+	}
+	if help := strings.Join(strings.Fields(read(t, "cmd/affinityctl/internal/cmd/drain/cmd.go")), " "); !strings.Contains(help, "any that remain") {
+		t.Error("the help of drain does not say that occupied nodes can still fit a whole-node placeholder")
 	}
 }
