@@ -59,7 +59,7 @@ func (o *ConvertOptions) read(stdin io.Reader) (name string, text []byte, err er
 	return o.File, text, err
 }
 
-// convertManifests converts all or nothing: a part must not be taken for the whole.
+// convertManifests fails if any object fails, so that partial output is never applied.
 func convertManifests(stderr io.Writer, name string, text []byte) (*ConvertReport, error) {
 	documents, err := manifest.Read(name, bytes.NewReader(text))
 	if err != nil {
@@ -76,7 +76,7 @@ func convertManifests(stderr io.Writer, name string, text []byte) (*ConvertRepor
 	return &ConvertReport{Objects: objects}, nil
 }
 
-// convertObject is the object with its value, if it has one with weights, converted.
+// convertObject returns the object's JSON with its weighted value converted, if it has one.
 func convertObject(stderr io.Writer, d *manifest.Document) ([]byte, error) {
 	stored, found, err := findStored(d.Object.GroupKind, d.JSON)
 	if err != nil {

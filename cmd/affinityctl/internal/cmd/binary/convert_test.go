@@ -15,8 +15,8 @@ const (
 	binaryMore = "testdata/binary/more.yaml"
 )
 
-// The corpus of values is the parser's and the server's too: one answer.
-func TestConvertAnswersTheCorpus(t *testing.T) {
+// The parser and the server are tested against the same corpus, so all three agree.
+func TestConvert_Corpus(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs the command for every value of the corpus")
 	}
@@ -56,17 +56,17 @@ func TestConvertAnswersTheCorpus(t *testing.T) {
 	}
 }
 
-func TestConvert(t *testing.T) {
+func TestConvert_Golden(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name string
 		args []string
 		file string
 	}{
-		{"manifests are printed whole, and the changes said", []string{"-f", binaryShop}, "convert.yaml"},
-		{"many as a List", []string{"-f", binaryShop, "-o", "json"}, "convert.json"},
-		{"one as it is", []string{"-f", clitest.BinaryPodsManifest, "-o", "json"}, "convert-one.json"},
-		{"a value for programs", []string{"-o", "json", `{"cache": 3}`}, "convert-value.json"},
+		{"manifests as YAML", []string{"-f", binaryShop}, "convert.yaml"},
+		{"several objects as a JSON List", []string{"-f", binaryShop, "-o", "json"}, "convert.json"},
+		{"one object as JSON", []string{"-f", clitest.BinaryPodsManifest, "-o", "json"}, "convert-one.json"},
+		{"value as JSON", []string{"-o", "json", `{"cache": 3}`}, "convert-value.json"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := clitest.Invoke(t, "", append([]string{"binary", "convert"}, tt.args...)...)
@@ -78,7 +78,7 @@ func TestConvert(t *testing.T) {
 	}
 }
 
-func TestWhatWasConvertedIsFoundNoMore(t *testing.T) {
+func TestConvert_Idempotent(t *testing.T) {
 	t.Parallel()
 	_, out, _ := clitest.Invoke(t, "", "binary", "convert", "-f", binaryShop)
 	code, found, errs := clitest.Invoke(t, out, "binary", "find", "-f", "-")
@@ -86,25 +86,25 @@ func TestWhatWasConvertedIsFoundNoMore(t *testing.T) {
 		t.Errorf("exit code %d, %s%s", code, found, errs)
 	}
 	if _, again, told := clitest.Invoke(t, out, "binary", "convert"); again != out || told != "" {
-		t.Errorf("converted twice it is\n%s%s", again, told)
+		t.Errorf("second conversion:\n%s%s", again, told)
 	}
 }
 
-func TestConvertRefuses(t *testing.T) {
+func TestConvert_InvalidInput(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name, stdin string
 		args        []string
 		stderr      string
 	}{
-		{"a manifest whose value cannot be read, and says where", "", []string{"-f", binaryMore},
+		{"malformed value in a Pod", "", []string{"-f", binaryMore},
 			binaryMore + `: document 1, line 1: Pod shop/broken: metadata.annotations[affinity.cozystack.io/binary][require_with_tags]`},
-		{"a template's value, with the template's path", `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"a"},"spec":{"template":{"metadata":{"annotations":{"affinity.cozystack.io/binary":"[]"}}}}}`,
+		{"malformed value in a template", `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"a"},"spec":{"template":{"metadata":{"annotations":{"affinity.cozystack.io/binary":"[]"}}}}}`,
 			nil, "standard input: document 1, line 1: Deployment a: spec.template.metadata.annotations[affinity.cozystack.io/binary]"},
-		{"an annotation that is no string", `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"a"},"spec":{"template":{"metadata":{"annotations":{"affinity.cozystack.io/binary":{"a":1}}}}}}`, nil, "must be a string"},
-		{"annotations that are no object", `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a","annotations":[]}}`, nil, "annotations"},
+		{"annotation is not a string", `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"a"},"spec":{"template":{"metadata":{"annotations":{"affinity.cozystack.io/binary":{"a":1}}}}}}`, nil, "must be a string"},
+		{"annotations are not an object", `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"a","annotations":[]}}`, nil, "annotations"},
 		{"a value and a file", "", []string{"-f", binaryShop, "{}"}, "not both"},
-		{"a file that is not there", "", []string{"-f", "testdata/none"}, "testdata/none"},
+		{"missing file", "", []string{"-f", "testdata/none"}, "testdata/none"},
 		{"manifests that cannot be read", "apiVersion: v1\n---\n{", nil, "standard input: document 1, line 1"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -16,7 +16,7 @@ func storedDeployment(namespace, name, value string) string {
 	return fmt.Sprintf(`{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"namespace":%q,"name":%q},"spec":{"template":{"metadata":{"annotations":{"affinity.cozystack.io/binary":%q}}}}}`, namespace, name, value)
 }
 
-func TestFindInACluster(t *testing.T) {
+func TestFind_Cluster(t *testing.T) {
 	t.Parallel()
 	server := clitest.ServePaged(t,
 		storedPod("shop", "web-1", `{"db":1}`), storedPod("bank", "api", `{"db":-1}`), storedPod("shop", "old", `{"db":0.5}`),
@@ -29,8 +29,8 @@ func TestFindInACluster(t *testing.T) {
 		code int
 		want string
 	}{
-		{"every namespace, in order, page after page", []string{"-A"}, 1, "find-cluster.txt"},
-		{"the context's namespace, when none is given", nil, 1, "find-shop.txt"},
+		{"all namespaces, paginated", []string{"-A"}, 1, "find-cluster.txt"},
+		{"namespace of the context", nil, 1, "find-shop.txt"},
 		{"a namespace", []string{"-n", "shop"}, 1, "find-shop.txt"},
 		{"a namespace with nothing in it", []string{"-n", "empty"}, 0, "find-empty.txt"},
 	} {
@@ -44,7 +44,7 @@ func TestFindInACluster(t *testing.T) {
 	}
 }
 
-func TestFindDoesNotTakeAPartForTheWhole(t *testing.T) {
+func TestFind_ForbiddenKind(t *testing.T) {
 	t.Parallel()
 	server := clitest.ServePaged(t, storedPod("shop", "web-1", `{"prefer_with_tag":["db"]}`))
 	server.Forbid("statefulsets")
@@ -54,15 +54,15 @@ func TestFindDoesNotTakeAPartForTheWhole(t *testing.T) {
 	}
 }
 
-func TestFindInAClusterThatDoesNotAnswerEndsWithFour(t *testing.T) {
+func TestFind_ClusterUnavailable(t *testing.T) {
 	t.Parallel()
 	if code, _, errs := clitest.Invoke(t, "", "binary", "find", "--kubeconfig", "testdata/none"); code != 4 || errs == "" {
 		t.Errorf("exit code %d, stderr %q", code, errs)
 	}
 }
 
-// Operators hand metadata on to their Pods, and charts what is among their values.
-func TestFindSeesWhatIsInherited(t *testing.T) {
+// Operators and charts copy annotations from their own resources to Pods.
+func TestFind_InheritedValues(t *testing.T) {
 	t.Parallel()
 	server := clitest.ServePaged(t,
 		`{"apiVersion":"postgresql.cnpg.io/v1","kind":"Cluster","metadata":{"namespace":"shop","name":"db"},"spec":{"inheritedMetadata":{"annotations":{"affinity.cozystack.io/binary":"{\"web\":5}"}}}}`,
@@ -78,7 +78,7 @@ func TestFindSeesWhatIsInherited(t *testing.T) {
 	}
 }
 
-func TestFindInFiles(t *testing.T) {
+func TestFind_Files(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name string
@@ -86,9 +86,9 @@ func TestFindInFiles(t *testing.T) {
 		code int
 		file string
 	}{
-		{"people get a table and the count", []string{"-f", binaryShop, "-f", binaryMore}, 1, "find.txt"},
-		{"programs get whole values", []string{"-f", "testdata/binary", "-o", "json"}, 1, "find.json"},
-		{"none is good", []string{"-f", clitest.BinaryPodsManifest}, 0, "find-none.txt"},
+		{"text", []string{"-f", binaryShop, "-f", binaryMore}, 1, "find.txt"},
+		{"JSON has full values", []string{"-f", "testdata/binary", "-o", "json"}, 1, "find.json"},
+		{"no weighted values", []string{"-f", clitest.BinaryPodsManifest}, 0, "find-none.txt"},
 		{"an object without a namespace has the one that is given", []string{"-n", "shop", "-f", binaryMore, "-o", "yaml"}, 1, "find.yaml"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -30,7 +30,7 @@ func (r *ConvertReport) print(w io.Writer, format output.Format) error {
 func printDocuments(w io.Writer, objects []json.RawMessage) error {
 	for i, object := range objects {
 		if i > 0 {
-			fmt.Fprintln(w, "---") // if that fails, so does what follows
+			fmt.Fprintln(w, "---") // a write error is returned by the next call
 		}
 		if err := output.Object(w, output.YAML, object); err != nil {
 			return err
@@ -39,7 +39,7 @@ func printDocuments(w io.Writer, objects []json.RawMessage) error {
 	return nil
 }
 
-// Text is the report for people.
+// Text formats the report as a table and a summary line.
 func (r *FindReport) Text(width int) string {
 	var b strings.Builder
 	var rows []output.Row
@@ -63,7 +63,7 @@ func (r *FindReport) Text(width int) string {
 	return b.String() + "\n"
 }
 
-// displayName is an object's name for people.
+// displayName formats a reference as "Kind namespace/name".
 func displayName(ref placement.Ref) string {
 	if ref.Namespace == "" {
 		return ref.Kind + " " + ref.Name
@@ -71,5 +71,5 @@ func displayName(ref placement.Ref) string {
 	return ref.Kind + " " + ref.Namespace + "/" + ref.Name
 }
 
-// shortValue cuts a value to what a table can bear; JSON has it whole.
+// shortValue truncates a value for the table. JSON output has the full value.
 func shortValue(value string) string { return bounded.Shorten(value, 80) }

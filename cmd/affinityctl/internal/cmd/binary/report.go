@@ -17,22 +17,22 @@ type ConvertReport struct {
 	Objects []json.RawMessage
 }
 
-// Conversion is what a value became, for programs.
+// Conversion is the result of converting one value.
 type Conversion struct {
 	Weighted bool   `json:"weighted"`
 	Value    string `json:"value"`
 }
 
-// FindReport lists the values that are written with weights.
+// FindReport lists the values that use weights.
 type FindReport struct {
 	Results    []WeightedValue   `json:"results"`
 	Unreadable []UnreadableValue `json:"unreadable"`
 	Summary    Summary           `json:"summary"`
-	Namespace  string            `json:"namespace,omitempty"` // the one of a cluster that was read; empty for all, and for files
-	Unlisted   []string          `json:"unlisted,omitempty"`  // kinds that the user may not list, with the API server's words
+	Namespace  string            `json:"namespace,omitempty"` // namespace searched; empty for all namespaces and for files
+	Unlisted   []string          `json:"unlisted,omitempty"`  // the API server's error for each kind that the user may not list
 }
 
-// WeightedValue is a weighted value and what it becomes.
+// WeightedValue is a value that uses weights, with its converted form.
 type WeightedValue struct {
 	Object  placement.Ref `json:"object"`
 	Path    string        `json:"path"`
@@ -42,20 +42,20 @@ type WeightedValue struct {
 	pod string
 }
 
-// UnreadableValue is a value, or an object, that cannot be read. It is passed over.
+// UnreadableValue is a malformed value or object that was skipped.
 type UnreadableValue struct {
 	Object  placement.Ref `json:"object"`
 	Message string        `json:"message"`
 }
 
-// Summary counts values.
+// Summary counts the values found, by form.
 type Summary struct {
 	Weighted   int `json:"weighted"`
 	Binary     int `json:"binary"`
 	Unreadable int `json:"unreadable"`
 }
 
-// Add looks at one object.
+// Add searches one object for values and records them.
 func (r *FindReport) Add(d *manifest.Document) error {
 	ref, kind := refOf(d), d.Object.GroupKind
 	if kind == state.HelmRelease || workload.Operators().Has(kind) {
@@ -83,7 +83,7 @@ func (r *FindReport) add(ref placement.Ref, s storedValue, found bool, err error
 	}
 }
 
-// Sort orders by namespace, kind and name, for a list out of a cluster.
+// Sort orders the results by namespace, kind and name.
 func (r *FindReport) Sort() {
 	slices.SortStableFunc(r.Results, func(a, b WeightedValue) int { return compareRefs(a.Object, b.Object) })
 	slices.SortStableFunc(r.Unreadable, func(a, b UnreadableValue) int { return compareRefs(a.Object, b.Object) })

@@ -18,17 +18,16 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// storedValue is a binary affinity value that an object bears.
+// storedValue is a binary affinity value found in an object.
 type storedValue struct {
-	Pod    string // where the Pod template is, such as spec.template; empty for a Pod
-	Path   string // where the value is
-	Value  string // as it was written
+	Pod    string // path of the Pod template, such as spec.template; empty for a Pod
+	Path   string // path of the annotation
+	Value  string // original text
 	Parsed binaryaffinity.Parsed
 }
 
-// findStored reads the value of a Pod or of a Pod template. False says that the object
-// bears none. An error is about the object, or about the value, and names the
-// path; then the value asks nothing.
+// findStored returns the value of a Pod or of a workload's Pod template, and whether there is one.
+// An error includes the path of the malformed field.
 func findStored(kind schema.GroupKind, object []byte) (storedValue, bool, error) {
 	template, at := workload.Template{JSON: object}, (*field.Path)(nil)
 	if kind != state.Pod {
@@ -63,9 +62,9 @@ func findStored(kind schema.GroupKind, object []byte) (storedValue, bool, error)
 	return s, true, err
 }
 
-// findInherited reads every value that stands somewhere in an object of a kind without a Pod
-// template: operators copy what is written under inheritedMetadata, podMetadata and the like
-// to their Pods, and charts what is among the values of a release.
+// findInherited returns the values found anywhere in an object that has no Pod template. Operators
+// copy annotations from fields such as inheritedMetadata and podMetadata to their Pods, and charts
+// copy them from the values of a release.
 func findInherited(object []byte) []inheritedValue {
 	var content any
 	if err := json.Unmarshal(object, &content); err != nil {
@@ -74,7 +73,7 @@ func findInherited(object []byte) []inheritedValue {
 	return collectValues(content, nil)
 }
 
-// inheritedValue is such a value, with what is wrong with it.
+// inheritedValue is a result of findInherited, with its parse error.
 type inheritedValue struct {
 	storedValue
 	err error
@@ -105,14 +104,13 @@ func collectValues(content any, path *field.Path) (found []inheritedValue) {
 	return found
 }
 
-// parseValue reads a value; the error has all that is wrong with it.
+// parseValue parses a value and combines all validation errors into one.
 func parseValue(text string, at *field.Path) (binaryaffinity.Parsed, error) {
 	parsed, errs := binaryaffinity.Parse(text, at)
 	return parsed, errs.ToAggregate()
 }
 
-// Converted is the object with the value written without weights. Nothing else
-// of it changes.
+// Converted returns the object with this value replaced by its form without weights.
 func (s storedValue) Converted(object []byte) ([]byte, error) {
 	at := jsontext.Pointer("/metadata/annotations").AppendToken(binaryaffinity.Annotation)
 	if s.Pod != "" {

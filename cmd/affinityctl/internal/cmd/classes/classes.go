@@ -21,7 +21,7 @@ import (
 
 // Options select how the classes are described.
 type Options struct {
-	// ForNamespace adds what each class means to the namespace of the source. Files ignore it.
+	// ForNamespace adds a NamespaceView for the source's namespace. It is ignored for files.
 	ForNamespace bool
 }
 
@@ -86,8 +86,8 @@ func (s *coverage) load(ctx context.Context, src *source.Source, o Options) (*st
 	return read, nil
 }
 
-// loadCluster reads a cluster for classes: all of it, or with -n what bears on a namespace.
-// Without the classes there is no answer; what else the user may not read is noted.
+// loadCluster reads the whole cluster or, if forNamespace is set, the objects relevant to one
+// namespace. AffinityClasses are required. Other forbidden kinds only add a note.
 func (s *coverage) loadCluster(ctx context.Context, src *source.Source, forNamespace bool, options state.Options) (*state.State, error) {
 	cluster, err := src.Connect()
 	if err != nil {
@@ -127,8 +127,8 @@ func (s *coverage) loadCluster(ctx context.Context, src *source.Source, forNames
 	return read, nil
 }
 
-// describeClasses answers for every class of a State that keeps classes, nodes and Tenants whole,
-// sorted by name.
+// describeClasses describes every class, sorted by name. s must hold complete AffinityClasses, Nodes
+// and Tenants.
 func describeClasses(s *state.State) []Class {
 	found, nodes, releases := []Class{}, state.Objects[*corev1.Node](s, state.Node), s.Releases().All()
 	for _, class := range state.Objects[*v1alpha1.AffinityClass](s, state.AffinityClass) {
@@ -165,15 +165,15 @@ func describeClass(s *state.State, class *v1alpha1.AffinityClass, nodes []*corev
 	return c
 }
 
-// describeForNamespace says what each class is to a namespace.
+// describeForNamespace sets the NamespaceView of each class.
 func describeForNamespace(read *state.State, namespace string, found []Class) {
 	tenancy := read.Policy().Tenancy(namespace)
-	closed := read.Unread(namespace, state.Namespace, read.Options().Tenants.Kind().GroupKind()) != nil
+	tenancyUnread := read.Unread(namespace, state.Namespace, read.Options().Tenants.Kind().GroupKind()) != nil
 	for i := range found {
 		c := &found[i]
-		c.Here = &NamespaceView{Allowed: unknown, Default: !closed && tenancy.Default == c.Name, Free: freeCapacity(read, c.Nodes)}
+		c.Here = &NamespaceView{Allowed: unknown, Default: !tenancyUnread && tenancy.Default == c.Name, Free: freeCapacity(read, c.Nodes)}
 		switch {
-		case closed:
+		case tenancyUnread:
 		case tenancy.Allows(c.Name):
 			c.Here.Allowed = "yes"
 		default:
@@ -182,7 +182,8 @@ func describeForNamespace(read *state.State, namespace string, found []Class) {
 	}
 }
 
-// freeCapacity is what is left on nodes that take Pods; nil where nodes or Pods were not read.
+// freeCapacity returns the unrequested CPU and memory of the named nodes that are not cordoned. It
+// returns nil if nodes or Pods were not read.
 func freeCapacity(read *state.State, nodes []string) map[string]string {
 	if read.Unread("", state.Node, state.Pod) != nil {
 		return nil

@@ -9,16 +9,16 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 )
 
-func TestClassesAnswers(t *testing.T) {
+func TestClasses_Golden(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name string
 		args []string
 		file string
 	}{
-		{"all of them", nil, "classes.txt"},
-		{"all of them for programs", []string{"-o", "json"}, "classes.json"},
-		{"everything about one", []string{"dc12"}, "class.txt"},
+		{"list", nil, "classes.txt"},
+		{"list as JSON", []string{"-o", "json"}, "classes.json"},
+		{"describe", []string{"dc12"}, "class.txt"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := clitest.Invoke(t, "", append([]string{"classes", "-f", "testdata/cluster.yaml"}, tt.args...)...)
@@ -30,7 +30,7 @@ func TestClassesAnswers(t *testing.T) {
 	}
 }
 
-func TestClassesOfANamespaceSayWhatTheyAreToIt(t *testing.T) {
+func TestClasses_NamespaceView(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	kubeconfig := cluster.Kubeconfig(t, "shop")
@@ -49,11 +49,11 @@ func TestClassesOfANamespaceSayWhatTheyAreToIt(t *testing.T) {
 		t.Errorf("all classes: exit code %d", code)
 	}
 	if code, _, errs := clitest.Invoke(t, "", "classes", "-n", "none", "--kubeconfig", kubeconfig); code != 2 {
-		t.Errorf("a namespace that there is not: exit code %d, %s", code, errs)
+		t.Errorf("unknown namespace: exit code %d, %s", code, errs)
 	}
 }
 
-func TestClassesExitCodes(t *testing.T) {
+func TestClasses_ExitCodes(t *testing.T) {
 	t.Parallel()
 	nowhere := filepath.Join(t.TempDir(), "kubeconfig")
 	const cluster = `{"apiVersion":"v1","kind":"Config","clusters":[{"name":"a","cluster":{"server":"https://127.0.0.1:1"}}],` +
@@ -67,10 +67,10 @@ func TestClassesExitCodes(t *testing.T) {
 		code   int
 		stderr string
 	}{
-		{"a class that is not there", []string{"dc9", "-f", "testdata/cluster.yaml"}, 2, `AffinityClass "dc9" not found`},
-		{"a file that is not there", []string{"-f", "testdata/none.yaml"}, 2, "none.yaml"},
+		{"unknown class", []string{"dc9", "-f", "testdata/cluster.yaml"}, 2, `AffinityClass "dc9" not found`},
+		{"missing file", []string{"-f", "testdata/none.yaml"}, 2, "none.yaml"},
 		{"two names", []string{"a", "b"}, 2, "accepts at most 1 arg"},
-		{"a kubeconfig that is not there", []string{"--kubeconfig", "testdata/none"}, 4, "testdata/none"},
+		{"missing kubeconfig", []string{"--kubeconfig", "testdata/none"}, 4, "testdata/none"},
 		{"a cluster that does not answer", []string{"--kubeconfig", nowhere}, 4, "127.0.0.1:1"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -82,7 +82,7 @@ func TestClassesExitCodes(t *testing.T) {
 	}
 }
 
-func TestClassesOfFilesSayWhatTheFilesLack(t *testing.T) {
+func TestClasses_IncompleteFiles(t *testing.T) {
 	t.Parallel()
 	code, out, errs := clitest.Invoke(t, "", "classes", "-f", "testdata/classes.yaml")
 	for _, note := range []string{"note: the files have no Nodes: ", "note: the files have no HelmReleases: ", "note: the files have no Tenants: "} {
@@ -94,6 +94,6 @@ func TestClassesOfFilesSayWhatTheFilesLack(t *testing.T) {
 		"{apiVersion: helm.toolkit.fluxcd.io/v2, kind: HelmRelease, metadata: {name: a}}\n---\n" +
 		"{apiVersion: apps.cozystack.io/v1alpha1, kind: Tenant, metadata: {name: a}}\n"
 	if code, out, errs := clitest.Invoke(t, all, "classes", "-f", "-", "-f", "testdata/classes.yaml"); code != 0 || strings.Contains(out, "note: ") || errs != "" {
-		t.Errorf("nothing lacks, and yet: exit code %d: %s%s", code, out, errs)
+		t.Errorf("complete files: exit code %d: %s%s", code, out, errs)
 	}
 }

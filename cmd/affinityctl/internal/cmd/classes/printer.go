@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// Text is the list for people.
+// Text formats the classes as a table.
 func (l *Report) Text(width int) string {
 	if len(l.Classes) == 0 {
 		return "No AffinityClasses found.\n" + output.Notes(l.Notes, width)
@@ -27,7 +27,7 @@ func (l *Report) Text(width int) string {
 	return output.Table(width, []string{"NAME", "SELECTOR", "ACTION", "NODES", "RELEASES", "TENANTS"}, rows) + output.Notes(l.Notes, width)
 }
 
-// Text is all that is known of the class, for people.
+// Text formats the class as one field per line.
 func (c *Detail) Text(width int) string {
 	var b strings.Builder
 	for _, line := range [][2]string{
@@ -42,7 +42,7 @@ func (c *Detail) Text(width int) string {
 	return b.String() + output.Notes(c.Notes, width)
 }
 
-// countAndList counts and lists.
+// countAndList formats a list as "2 (a, b)".
 func countAndList(all []string) string {
 	if len(all) == 0 {
 		return "0"
@@ -50,7 +50,7 @@ func countAndList(all []string) string {
 	return fmt.Sprintf("%d (%s)", len(all), strings.Join(all, ", "))
 }
 
-// namespaceText is the list for people who deploy into a namespace.
+// namespaceText formats the classes as one namespace sees them.
 func (l *Report) namespaceText(width int) string {
 	rows := make([]output.Row, 0, len(l.Classes))
 	for _, c := range l.Classes {
@@ -68,7 +68,7 @@ func (l *Report) namespaceText(width int) string {
 	return output.Table(width, []string{"NAME", "ALLOWED", "USED BY", "FREE", "DESCRIPTION"}, rows) + output.Notes(l.Notes, width)
 }
 
-// trimNamespace leaves out the namespace that all are of.
+// trimNamespace removes the "namespace/" prefix from each name.
 func trimNamespace(names []string, namespace string) []string {
 	var all []string
 	for _, name := range names {

@@ -6,56 +6,56 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// Report is the answer about all classes.
+// Report lists the AffinityClasses.
 type Report struct {
 	Classes []Class  `json:"classes"`
-	Notes   []string `json:"notes,omitempty"` // what was not read
+	Notes   []string `json:"notes,omitempty"` // data that could not be read
 	seen    coverage
 }
 
-// Detail is the answer about one.
+// Detail describes one AffinityClass.
 type Detail struct {
 	Class
-	Notes []string `json:"notes,omitempty"` // what was not read
+	Notes []string `json:"notes,omitempty"` // data that could not be read
 	seen  coverage
 }
 
-// Class is one of the classes; with its JSON.
+// Class is an AffinityClass with its nodes, releases and Tenants.
 type Class struct {
 	Name        string                      `json:"name"`
 	Description string                      `json:"description,omitempty"`
 	Selector    map[string]string           `json:"nodeSelector,omitempty"`
 	Terms       []v1alpha1.NodeSelectorTerm `json:"nodeSelectorTerms,omitempty"`
 	Action      v1alpha1.EnforcementAction  `json:"enforcementAction"`
-	Nodes       []string                    `json:"nodes"`    // that belong to the class, sorted
-	Releases    []string                    `json:"releases"` // that name it, sorted
-	Tenants     []string                    `json:"tenants"`  // that refer to it, sorted
+	Nodes       []string                    `json:"nodes"`    // nodes in the class, sorted
+	Releases    []string                    `json:"releases"` // releases that use the class, sorted
+	Tenants     []string                    `json:"tenants"`  // Tenants that refer to the class, sorted
 	Invalid     string                      `json:"invalid,omitempty"`
-	Here        *NamespaceView              `json:"here,omitempty"` // in the namespace that was asked about
+	Here        *NamespaceView              `json:"here,omitempty"` // set only with -n
 }
 
 func (c *Class) selector() string {
 	return (&v1alpha1.AffinityClassSpec{NodeSelector: c.Selector, NodeSelectorTerms: c.Terms}).Text()
 }
 
-// NamespaceView is what a class is to one namespace.
+// NamespaceView describes a class as one namespace sees it.
 type NamespaceView struct {
 	Allowed string            `json:"allowed"` // yes, no, or unknown
 	Default bool              `json:"default"`
-	Free    map[string]string `json:"free,omitempty"` // cpu and memory on its nodes that take Pods; absent where not known
+	Free    map[string]string `json:"free,omitempty"` // unrequested cpu and memory on schedulable nodes; omitted if unknown
 }
 
-// unknown is what stands for an answer that could not be had.
+// unknown is shown in place of a value that could not be determined.
 const unknown = "unknown"
 
-// coverage is what was looked at for an answer about classes.
+// coverage records which kinds could not be read.
 type coverage struct {
-	namespace string                    // the namespace that is asked about; empty: none
-	notes     []string                  // what was not read
-	unread    map[schema.GroupKind]bool // the kinds of that: a count of 0 must not look like an answer
+	namespace string                    // namespace from -n, or empty
+	notes     []string                  // one note per problem
+	unread    map[schema.GroupKind]bool // counts of these kinds are shown as unknown, not as 0
 }
 
-// markUnread notes a kind that was not read.
+// markUnread records that a kind was not read.
 func (s *coverage) markUnread(kind schema.GroupKind, note string) {
 	if s.unread == nil {
 		s.unread = map[schema.GroupKind]bool{}
@@ -63,7 +63,7 @@ func (s *coverage) markUnread(kind schema.GroupKind, note string) {
 	s.unread[kind], s.notes = true, append(s.notes, note)
 }
 
-// valueOrUnknown is a cell that rests on a kind.
+// valueOrUnknown returns text if the kind was read, and "unknown" otherwise.
 func (s *coverage) valueOrUnknown(kind schema.GroupKind, text string) string {
 	if s.unread[kind] {
 		return unknown

@@ -1,5 +1,5 @@
-// Package depends implements "affinityctl depends", which finds the Pods that require the Pods of
-// an object as neighbours.
+// Package depends implements "affinityctl depends", which finds the Pods whose required affinity
+// depends on the Pods of an object.
 package depends
 
 import (

@@ -24,8 +24,8 @@ type Options struct {
 	SchedulerConfig string // file with a KubeSchedulerConfiguration; optional
 }
 
-// Run finds the Pods that require the Pods of an object as neighbours, and whether each could
-// be scheduled again without them.
+// Run finds the Pods that must run next to the Pods of an object, and reports whether each could be
+// scheduled again without them.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	scheduler, err := src.ReadScheduler(o.SchedulerConfig)
 	if err != nil {
@@ -43,77 +43,78 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	of := found.Object
+	object := found.Object
 	all := slices.DeleteFunc(state.Objects[*corev1.Pod](read, state.Pod), func(p *corev1.Pod) bool { return p.Spec.NodeName == "" })
-	theirs, err := podsOf(ctx, cluster, of, all)
+	objectPods, err := podsOf(ctx, cluster, object, all)
 	if err != nil {
 		return nil, err
 	}
-	report := &Report{Object: lineagecmd.NameOf(of), Pods: len(theirs), Dependents: []Dependent{}}
-	report.findDependents(read.Placement(), all, theirs, scheduler)
+	report := &Report{Object: lineagecmd.NameOf(object), Pods: len(objectPods), Dependents: []Dependent{}}
+	report.findDependents(read.Placement(), all, objectPods, scheduler)
 	return report, nil
 }
 
-// podsOf are the Pods on a node, the Pod itself, or those whose lineage passes through the
-// object. One whose lineage cannot be read may be among them: then there is no answer.
-func podsOf(ctx context.Context, cluster *source.Cluster, of *lineage.Object, all []*corev1.Pod) ([]*corev1.Pod, error) {
+// podsOf returns the Pods on a node, the Pod itself, or the Pods whose lineage includes the object.
+// It fails if a lineage cannot be determined, because that Pod might belong to the object.
+func podsOf(ctx context.Context, cluster *source.Cluster, object *lineage.Object, all []*corev1.Pod) ([]*corev1.Pod, error) {
 	reads, err := cluster.NewLineageReader(nil)
 	if err != nil {
 		return nil, err
 	}
-	var spaces []string
-	if of.GroupKind != state.Node && of.GroupKind != state.Pod {
+	var namespaces []string
+	if object.GroupKind != state.Node && object.GroupKind != state.Pod {
 		var unlisted []error
-		if spaces, unlisted = lineagecmd.TargetNamespaces(ctx, cluster, reads, of); len(unlisted) > 0 {
+		if namespaces, unlisted = lineagecmd.TargetNamespaces(ctx, cluster, reads, object); len(unlisted) > 0 {
 			return nil, unlisted[0]
 		}
 	}
 	var found []*corev1.Pod
 	for _, pod := range all {
 		switch {
-		case of.GroupKind == state.Node:
-			if pod.Spec.NodeName == of.Name {
+		case object.GroupKind == state.Node:
+			if pod.Spec.NodeName == object.Name {
 				found = append(found, pod)
 			}
-		case of.GroupKind == state.Pod:
-			if pod.UID == of.UID {
+		case object.GroupKind == state.Pod:
+			if pod.UID == object.UID {
 				found = append(found, pod)
 			}
-		case of.Namespace == "" || slices.Contains(spaces, pod.Namespace):
-			way := lineagecmd.Trace(ctx, reads, lineage.FromMeta(state.Pod, pod))
-			if lineagecmd.PassesThrough(way, of) {
+		case object.Namespace == "" || slices.Contains(namespaces, pod.Namespace):
+			trace := lineagecmd.Trace(ctx, reads, lineage.FromMeta(state.Pod, pod))
+			if lineagecmd.PassesThrough(trace, object) {
 				found = append(found, pod)
-			} else if way.Outcome == "Unknown" {
-				return nil, exit.Unavailable(errors.New("could not determine the lineage of Pod " + client.ObjectKeyFromObject(pod).String() + ": " + way.Why))
+			} else if trace.Outcome == "Unknown" {
+				return nil, exit.Unavailable(errors.New("could not determine the lineage of Pod " + client.ObjectKeyFromObject(pod).String() + ": " + trace.Why))
 			}
 		}
 	}
 	return found, nil
 }
 
-// findDependents asks of every other Pod what it requires of theirs, and where it would go without.
-func (d *Report) findDependents(s *placement.Snapshot, all, theirs []*corev1.Pod, scheduler *placement.Scheduler) {
+// findDependents adds each Pod whose required affinity matches one of objectPods, and previews it
+// with objectPods removed.
+func (d *Report) findDependents(s *placement.Snapshot, all, objectPods []*corev1.Pod, scheduler *placement.Scheduler) {
 	node := ""
 	if d.Object.Kind == state.Node.Kind && d.Object.Group == "" {
 		node = d.Object.Name
 	}
-	gone := make([]types.NamespacedName, len(theirs), len(theirs)+1)
-	for i, pod := range theirs {
+	gone := make([]types.NamespacedName, len(objectPods), len(objectPods)+1)
+	for i, pod := range objectPods {
 		gone[i] = client.ObjectKeyFromObject(pod)
 	}
 	for _, pod := range all {
-		if slices.Contains(theirs, pod) {
+		if slices.Contains(objectPods, pod) {
 			continue
 		}
-		anew := pod.DeepCopy()
-		anew.Spec.NodeName = ""
-		request, err := placement.FromPod(anew)
-		if err != nil { // which kube-scheduler places as little, whoever is there
+		unscheduled := pod.DeepCopy()
+		unscheduled.Spec.NodeName = ""
+		request, err := placement.FromPod(unscheduled)
+		if err != nil { // kube-scheduler could not place this Pod either
 			d.Notes = append(d.Notes, "not evaluated: "+err.Error())
 			continue
 		}
 		var requires []string
-		for _, other := range theirs {
+		for _, other := range objectPods {
 			requires = append(requires, s.Requires(request, other)...)
 		}
 		if len(requires) == 0 {

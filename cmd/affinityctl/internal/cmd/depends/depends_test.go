@@ -7,7 +7,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 )
 
-func TestWhoCouldNotComeBackWithoutIsTold(t *testing.T) {
+func TestDepends_OutputAndExitCodes(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name, args string
@@ -17,8 +17,8 @@ func TestWhoCouldNotComeBackWithoutIsTold(t *testing.T) {
 		{"a workload", "deployment/cache", 1, []string{"1 scheduled Pod(s) of Deployment cache", "shop/web-0  node-a  require_with_tag cache  Unsatisfiable", "2 node(s): require_with_tag cache"}},
 		{"one of two neighbours", "pod/db-0", 0, []string{"shop/report-0  node-b  app=db on kubernetes.io/hostname  Fits"}},
 		{"a node with one of them", "node node-a", 0, []string{"shop/report-0", "Fits"}},
-		{"whom nobody needs", "pod/web-0", 0, []string{"No Pod depends on the 1 scheduled Pod(s) of Pod web-0."}},
-		{"nothing of the name", "pod/nope", 1, []string{"pod/nope not found in namespace shop"}},
+		{"no dependents", "pod/web-0", 0, []string{"No Pod depends on the 1 scheduled Pod(s) of Pod web-0."}},
+		{"unknown object", "pod/nope", 1, []string{"pod/nope not found in namespace shop"}},
 		{"no object", "", 2, []string{"name an object as KIND/NAME"}},
 		{"no kind", "cache", 2, []string{`"cache" is not KIND/NAME`}},
 		{"a kind that is misspelt", "gadget/cache", 2, []string{"no such kind: gadget"}},
@@ -37,7 +37,7 @@ func TestWhoCouldNotComeBackWithoutIsTold(t *testing.T) {
 		cluster := clitest.Serve(t, clitest.DependentsSnapshot)
 		cluster.Forbid(kind)
 		if code, out, errs := clitest.Invoke(t, "", "depends", "deployment/cache", "--kubeconfig", cluster.Kubeconfig(t, "shop")); code != 4 || out != "" || !strings.Contains(errs, kind) {
-			t.Errorf("who may not list %s: exit code %d: %s%s", kind, code, out, errs)
+			t.Errorf("%s forbidden: exit code %d: %s%s", kind, code, out, errs)
 		}
 	}
 }

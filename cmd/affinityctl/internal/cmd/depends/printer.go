@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// Text names each, for people, with the reasons of those that might not come back.
+// Text lists the dependent Pods, with reasons for those that might not be scheduled again.
 func (d *Report) Text(width int) string {
 	of := fmt.Sprintf("the %d scheduled Pod(s) of %s %s", d.Pods, d.Object.Kind, d.Object.Name)
 	if len(d.Dependents) == 0 {

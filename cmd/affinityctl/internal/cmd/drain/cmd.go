@@ -1,5 +1,5 @@
-// Package drain implements "affinityctl drain", which sizes the placeholder for a node drain and
-// finds where the Pods could go.
+// Package drain implements "affinityctl drain". It simulates a node drain, reports where the evicted
+// Pods fit, and sizes a placeholder Pod that reserves capacity for them.
 package drain
 
 import (
@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// manifestFormat is the placeholder alone, to be applied.
+// manifestFormat prints only the placeholder Pod, for kubectl apply.
 const manifestFormat output.Format = "manifest"
 
 // command holds the parsed flags.
@@ -93,16 +93,17 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 	return o.printAndExit(cmd, report)
 }
 
-// printAndExit writes the report, or says why not; with 1 where it is not what --require-absorb asks.
+// printAndExit prints the report and applies --require-absorb. If that check fails it prints no
+// manifest, because kubectl at the end of a pipe would apply it regardless of the exit status.
 func (o *command) printAndExit(cmd *cobra.Command, report *Report) error {
-	short := o.requireAbsorb && !report.Certain
-	if short && o.Format.Format == manifestFormat && report.HasManifest() {
+	failed := o.requireAbsorb && !report.Certain
+	if failed && o.Format.Format == manifestFormat && report.HasManifest() {
 		return exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("no placeholder for %s is printed: --require-absorb is set and not every Pod is certain to fit; use -o text for details", report.Candidate)}
 	}
 	if err := o.print(cmd, report); err != nil {
 		return err
 	}
-	if short {
+	if failed {
 		return exit.Error{Code: exit.CodeNegative}
 	}
 	return nil

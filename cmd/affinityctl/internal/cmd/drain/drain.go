@@ -24,7 +24,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	budget, err := o.budget()
+	budget, err := o.parseLimit()
 	if err != nil {
 		return nil, err
 	}
@@ -33,44 +33,44 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 	node := source.TrimKind(o.Node, "node", "nodes", "no")
-	world, err := loadState(ctx, src, node)
+	loaded, err := loadState(ctx, src, node)
 	if err != nil {
 		return nil, err
 	}
-	world.coverage.AddPriorityClass(o.PriorityClass)
-	lacking, err := world.coverageNotes()
+	loaded.coverage.AddPriorityClass(o.PriorityClass)
+	inputNotes, err := loaded.coverageNotes()
 	if err != nil {
 		return nil, err
 	}
-	if err := o.CheckPriorityClass(world.State); err != nil {
+	if err := o.CheckPriorityClass(loaded.State); err != nil {
 		return nil, err
 	}
-	candidate, err := world.Survey.Candidate()
+	candidate, err := loaded.Survey.Candidate()
 	if err != nil {
 		return nil, fmt.Errorf("node %q not found", node)
 	}
-	mode, classes, notes := o.ChooseMode(world.State, candidate.Node)
-	lacking = append(lacking, notes...)
-	sure := world.complete()
+	mode, classes, notes := o.ChooseMode(loaded.State, candidate.Node)
+	inputNotes = append(inputNotes, notes...)
+	complete := loaded.complete()
 	if budget == nil {
-		sure = sure && (candidate.Node.Labels[surge.PoolLabel] == "" || world.Unread("", state.NodePool) == nil)
-		if budget, notes, err = poolLimit(world.State, candidate.Node); err != nil {
+		complete = complete && (candidate.Node.Labels[surge.PoolLabel] == "" || loaded.Unread("", state.NodePool) == nil)
+		if budget, notes, err = poolLimit(loaded.State, candidate.Node); err != nil {
 			return nil, err
 		}
-		lacking = append(lacking, notes...)
+		inputNotes = append(inputNotes, notes...)
 	}
 	audit, err := surge.Audit(&surge.Question{
-		Snapshot: world.Placement(), Survey: world.Survey, Mode: mode, Budget: budget, Scheduler: scheduler, ClassOf: ClassSelectors(world.State), Placeholder: placeholder,
+		Snapshot: loaded.Placement(), Survey: loaded.Survey, Mode: mode, Budget: budget, Scheduler: scheduler, ClassOf: ClassSelectors(loaded.State), Placeholder: placeholder,
 	})
 	if err != nil {
 		return nil, err
 	}
-	report := newReport(audit, reportContext{Lacking: lacking, Classes: classes})
-	report.Certain = report.Covered() && sure
+	report := newReport(audit, reportContext{Notes: inputNotes, Classes: classes})
+	report.Certain = report.Covered() && complete
 	return report, nil
 }
 
-// loadState is what is there, of files or of a cluster.
+// loadState reads the objects that the simulation needs, from files or from the cluster.
 func loadState(ctx context.Context, src *source.Source, node string) (*drainState, error) {
 	var seen *source.Coverage
 	if len(src.Files) > 0 {

@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
-func TestDrainAnswers(t *testing.T) {
+func TestDrain_Golden(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name string
@@ -17,13 +17,13 @@ func TestDrainAnswers(t *testing.T) {
 		code int
 		file string
 	}{
-		{"people get who has a place where, and who refuses whom", nil, 0, "drain.txt"},
-		{"a whole node's worth leaves the larger host", []string{"--whole-node"}, 0, "drain-whole.txt"},
-		{"a label that hosts must share takes it away", []string{"--whole-node", "--require-same", "node.kubernetes.io/instance-type"}, 0, "drain-same.txt"},
-		{"a limit is held to", []string{"--limit", "cpu=16,memory=1Ti", "--in-use", "cpu=13"}, 0, "drain-limit.txt"},
-		{"programs get JSON", []string{"-o", "json"}, 0, "drain.json"},
-		{"kubectl gets the placeholder", []string{"-o", "manifest", "--priority-class", "low", "-n", "surge", "--image", "example.com/pause:3"}, 0, "drain-manifest.yaml"},
-		{"a Pod without a node ends with one, if asked", []string{"--require-absorb"}, 1, "drain.txt"},
+		{"text", nil, 0, "drain.txt"},
+		{"whole node", []string{"--whole-node"}, 0, "drain-whole.txt"},
+		{"whole node with a required label", []string{"--whole-node", "--require-same", "node.kubernetes.io/instance-type"}, 0, "drain-same.txt"},
+		{"limit", []string{"--limit", "cpu=16,memory=1Ti", "--in-use", "cpu=13"}, 0, "drain-limit.txt"},
+		{"JSON", []string{"-o", "json"}, 0, "drain.json"},
+		{"manifest", []string{"-o", "manifest", "--priority-class", "low", "-n", "surge", "--image", "example.com/pause:3"}, 0, "drain-manifest.yaml"},
+		{"require-absorb with a Pod that does not fit", []string{"--require-absorb"}, 1, "drain.txt"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := clitest.Invoke(t, "", append([]string{"drain", "n1", "--snapshot", clitest.DrainSnapshot}, tt.args...)...)
@@ -35,9 +35,9 @@ func TestDrainAnswers(t *testing.T) {
 	}
 }
 
-func TestDrainTakesNoImageOfANode(t *testing.T) {
+func TestDrain_IgnoresNodeImages(t *testing.T) {
 	t.Parallel()
-	dump, err := os.ReadFile(clitest.DrainSnapshot)
+	snapshot, err := os.ReadFile(clitest.DrainSnapshot)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -48,13 +48,13 @@ kind: Node
 metadata: {name: n9}
 status: {images: [{names: ["example.com/pause:3.9"]}]}
 `
-	code, out, errs := clitest.Invoke(t, string(dump)+node, "drain", "n1", "--snapshot", "-", "-o", "manifest")
+	code, out, errs := clitest.Invoke(t, string(snapshot)+node, "drain", "n1", "--snapshot", "-", "-o", "manifest")
 	if code != 2 || out != "" || !strings.Contains(errs, "--image is required: specify an idle image for the placeholder, such as the pause image of your nodes") {
 		t.Errorf("exit code %d, stderr %q, got %q", code, errs, out)
 	}
 }
 
-func TestDrainAsksTheClasses(t *testing.T) {
+func TestDrain_ModeFromClasses(t *testing.T) {
 	t.Parallel()
 	tests := []struct {
 		name, reason string
@@ -62,11 +62,11 @@ func TestDrainAsksTheClasses(t *testing.T) {
 		args         []string
 		want         string
 	}{
-		{"one class that does not ask is enough", "every class that contains the node must", func(s string) string { return s }, nil, "Placeholder, drain-sized"},
-		{"all that contain the node ask", "the other is of other nodes", func(s string) string { return strings.Replace(s, "type: m4", "type: m8", 1) }, nil,
+		{"one class does not set it", "every class of the node must set wholeNodeReservation", func(s string) string { return s }, nil, "Placeholder, drain-sized"},
+		{"every class sets it", "the other class does not contain the node", func(s string) string { return strings.Replace(s, "type: m4", "type: m8", 1) }, nil,
 			"Placeholder, whole-node (set by every class of the node: dc1)"},
-		{"the flag wins over them", "it is this drain's", func(s string) string { return strings.Replace(s, "type: m4", "type: m8", 1) }, []string{"--whole-node=false"}, "Placeholder, drain-sized:"},
-		{"and where none asks", "it is this drain's", func(s string) string { return s }, []string{"--whole-node"}, "Placeholder, whole-node:"},
+		{"flag disables it", "the flag overrides the classes", func(s string) string { return strings.Replace(s, "type: m4", "type: m8", 1) }, []string{"--whole-node=false"}, "Placeholder, drain-sized:"},
+		{"flag enables it", "the flag overrides the classes", func(s string) string { return s }, []string{"--whole-node"}, "Placeholder, whole-node:"},
 		{"no class, no whole node", "the default is off", func(string) string { return "" }, nil, "Placeholder, drain-sized:"},
 	}
 	text, err := os.ReadFile(clitest.DrainClasses)
@@ -83,7 +83,7 @@ func TestDrainAsksTheClasses(t *testing.T) {
 	}
 }
 
-// elsewhereOnly has a Pod, and none on n1.
+// elsewhereOnly is a snapshot whose only Pod is not on n1.
 const elsewhereOnly = `
 apiVersion: v1
 kind: Node
@@ -99,22 +99,22 @@ kind: PodDisruptionBudget
 metadata: {name: a, namespace: shop}
 `
 
-func TestDrainOfANodeWithoutPodsReservesNothing(t *testing.T) {
+func TestDrain_EmptyNode(t *testing.T) {
 	t.Parallel()
-	dump := elsewhereOnly
-	code, out, errs := clitest.Invoke(t, dump, "drain", "n1", "--snapshot", "-")
+	snapshot := elsewhereOnly
+	code, out, errs := clitest.Invoke(t, snapshot, "drain", "n1", "--snapshot", "-")
 	if code != 0 || out != "Drain of n1: no Pod needs to move, so nothing is reserved.\n" {
 		t.Errorf("exit code %d, stderr %q, got %q", code, errs, out)
 	}
-	code, out, errs = clitest.Invoke(t, dump, "drain", "n1", "--snapshot", "-", "-o", "manifest", "--image", "pause")
+	code, out, errs = clitest.Invoke(t, snapshot, "drain", "n1", "--snapshot", "-", "-o", "manifest", "--image", "pause")
 	if code != 0 || out != "" || !strings.Contains(errs, "nothing to reserve") {
 		t.Errorf("exit code %d, stderr %q, got %q", code, errs, out)
 	}
 }
 
-func TestDrainRefusesAPlaceholderOfNothing(t *testing.T) {
+func TestDrain_UnreservableResource(t *testing.T) {
 	t.Parallel()
-	dump := `
+	snapshot := `
 apiVersion: v1
 kind: Node
 metadata: {name: n1}
@@ -129,14 +129,14 @@ spec: {nodeName: n1, containers: [{name: a, resources: {requests: {example.com/g
 		args []string
 		code int
 	}{{nil, 0}, {[]string{"--require-absorb"}, 1}, {[]string{"-o", "manifest", "--image", "pause"}, 1}} {
-		code, out, errs := clitest.Invoke(t, dump, append([]string{"drain", "n1", "--snapshot", "-"}, tt.args...)...)
+		code, out, errs := clitest.Invoke(t, snapshot, append([]string{"drain", "n1", "--snapshot", "-"}, tt.args...)...)
 		if code != tt.code || !strings.Contains(out+errs, "example.com/gpu: the node's allocatable minus its DaemonSet and static Pods is 0, so none can be reserved") {
 			t.Errorf("%v: exit code %d, stderr %q, got %q", tt.args, code, errs, out)
 		}
 	}
 }
 
-func TestDrainRefusesBadQuestions(t *testing.T) {
+func TestDrain_InvalidUsage(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name   string
@@ -144,19 +144,19 @@ func TestDrainRefusesBadQuestions(t *testing.T) {
 		stderr string
 	}{
 		{"no node", nil, "name the node to drain: affinityctl drain NODE"},
-		{"a node that is not there", []string{"n9", "--snapshot", clitest.DrainSnapshot}, `node "n9" not found`},
+		{"unknown node", []string{"n9", "--snapshot", clitest.DrainSnapshot}, `node "n9" not found`},
 		{"a label that the node lacks", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--require-same", "rack"}, "node n1 has no label rack"},
 		{"a limit without a quantity", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--limit", "cpu"}, `--limit "cpu" is not RESOURCE=QUANTITY`},
 		{"a limit given twice", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--limit", "cpu=1,cpu=2"}, "--limit lists cpu twice"},
 		{"a limit with an empty part", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--limit", "cpu=1,"}, `--limit "" is not RESOURCE=QUANTITY`},
-		{"a label that no two nodes share", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--require-same", "kubernetes.io/hostname"}, "no other node has the same hostname"},
+		{"hostname label", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--require-same", "kubernetes.io/hostname"}, "no other node has the same hostname"},
 		{"a limit of Pods", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--limit", "pods=5"}, "pods is not a resource that a placeholder can request"},
-		{"what is in use of no limit", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--in-use", "cpu=1"}, "--in-use requires --limit"},
+		{"in-use without a limit", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--in-use", "cpu=1"}, "--in-use requires --limit"},
 		{"a blank image", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--image", " "}, `--image " " is not a valid image name`},
 		{"no image at all", []string{"n1", "--snapshot", clitest.DrainSnapshot, "-o", "manifest", "--image", ""}, `--image "" is not a valid image name`},
-		{"a namespace that is no name", []string{"n1", "--snapshot", clitest.DrainSnapshot, "-n", "a.b"}, `-n "a.b" is not a valid namespace name`},
-		{"a format that is not known", []string{"n1", "-o", "xml"}, "must be one of text, json, yaml, manifest"},
-		{"a snapshot that is not there", []string{"n1", "--snapshot", "testdata/none"}, "testdata/none"},
+		{"invalid namespace", []string{"n1", "--snapshot", clitest.DrainSnapshot, "-n", "a.b"}, `-n "a.b" is not a valid namespace name`},
+		{"unknown format", []string{"n1", "-o", "xml"}, "must be one of text, json, yaml, manifest"},
+		{"missing snapshot", []string{"n1", "--snapshot", "testdata/none"}, "testdata/none"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, _, errs := clitest.Invoke(t, "", append([]string{"drain"}, tt.args...)...)
@@ -167,7 +167,7 @@ func TestDrainRefusesBadQuestions(t *testing.T) {
 	}
 }
 
-func TestDrainSaysWhereASnapshotIsBroken(t *testing.T) {
+func TestDrain_MalformedSnapshot(t *testing.T) {
 	t.Parallel()
 	broken := "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n---\napiVersion: policy/v1\nkind: PodDisruptionBudget\nspec: 7\n"
 	code, _, errs := clitest.Invoke(t, broken, "drain", "n1", "--snapshot", "-")
@@ -176,21 +176,21 @@ func TestDrainSaysWhereASnapshotIsBroken(t *testing.T) {
 	}
 }
 
-func TestDrainOfAClusterThatDoesNotAnswerEndsWithFour(t *testing.T) {
+func TestDrain_ClusterUnavailable(t *testing.T) {
 	t.Parallel()
 	if code, _, errs := clitest.Invoke(t, "", "drain", "n1", "--kubeconfig", "testdata/none"); code != 4 || errs == "" {
 		t.Errorf("exit code %d, stderr %q", code, errs)
 	}
 }
 
-func TestDrainSaysWhatADumpLacks(t *testing.T) {
+func TestDrain_IncompleteSnapshot(t *testing.T) {
 	t.Parallel()
 	nodes, _, _ := strings.Cut(elsewhereOnly, "---")
 	code, out, errs := clitest.Invoke(t, nodes, "drain", "n1", "--snapshot", "-")
 	if code != 2 || out != "" || !strings.Contains(errs, "the snapshot has no Pods, so a drain cannot be simulated") {
 		t.Errorf("no Pods: exit code %d, stderr %q, got %q", code, errs, out)
 	}
-	dump := nodes + `
+	snapshot := nodes + `
 status: {allocatable: {cpu: "4", pods: "9"}}
 ---
 apiVersion: v1
@@ -208,7 +208,7 @@ spec:
   affinity: {podAntiAffinity: {requiredDuringSchedulingIgnoredDuringExecution: [{topologyKey: zone, namespaceSelector: {matchLabels: {a: b}}}]}}
 `
 	for _, format := range []string{"text", "json", "manifest"} {
-		code, out, errs := clitest.Invoke(t, dump, "drain", "n1", "--snapshot", "-", "-o", format, "--image", "pause")
+		code, out, errs := clitest.Invoke(t, snapshot, "drain", "n1", "--snapshot", "-", "-o", format, "--image", "pause")
 		for _, want := range []string{
 			"the snapshot lacks Namespace default, shop: a namespaceSelector is taken not to match there",
 			"the snapshot lacks PriorityClass high: priority 0 is assumed",
@@ -223,21 +223,21 @@ spec:
 	}
 }
 
-func TestDrainSaysThatOnlyThePlaceholderIsThere(t *testing.T) {
+func TestDrain_ExistingPlaceholder(t *testing.T) {
 	t.Parallel()
-	dump := elsewhereOnly + "---\napiVersion: v1\nkind: Pod\nmetadata: {name: surge-n1, namespace: default}\nspec: {nodeName: n1, containers: [{name: a}]}\n"
-	code, out, errs := clitest.Invoke(t, dump, "drain", "n1", "--snapshot", "-")
+	snapshot := elsewhereOnly + "---\napiVersion: v1\nkind: Pod\nmetadata: {name: surge-n1, namespace: default}\nspec: {nodeName: n1, containers: [{name: a}]}\n"
+	code, out, errs := clitest.Invoke(t, snapshot, "drain", "n1", "--snapshot", "-")
 	if code != 0 || !strings.Contains(out, "no Pod needs to move") || !strings.Contains(out, "note: Pod default/surge-n1 is already on n1") {
 		t.Errorf("exit code %d, stderr %q, got %q", code, errs, out)
 	}
 }
 
-func TestDrainReadsQuotas(t *testing.T) {
+func TestDrain_Quotas(t *testing.T) {
 	t.Parallel()
 	quota := func(namespace, pods string) string {
 		return "\n---\napiVersion: v1\nkind: ResourceQuota\nmetadata: {name: few, namespace: " + namespace + "}\nstatus: {hard: {pods: \"" + pods + "\"}, used: {pods: \"5\"}}\n"
 	}
-	dump := elsewhereOnly + `---
+	snapshot := elsewhereOnly + `---
 apiVersion: v1
 kind: Node
 metadata: {name: n2}
@@ -253,19 +253,19 @@ spec: {nodeName: n1, containers: [{name: b}]}
 		code        int
 		want        string
 	}{
-		{"room for all", quota("shop", "5"), 0, "The placeholder fits on 1 of 1 other nodes: n2."},
-		{"a Pod has none", quota("shop", "3"), 1, "shop/b fits on no node, wherever the other Pods go: "},
-		{"the placeholder has none", quota("default", "5"), 1, "The placeholder exceeds a quota, so even a new node would not help: quota few: pods"},
+		{"within quota", quota("shop", "5"), 0, "The placeholder fits on 1 of 1 other nodes: n2."},
+		{"Pod exceeds quota", quota("shop", "3"), 1, "shop/b fits on no node, wherever the other Pods go: "},
+		{"placeholder exceeds quota", quota("default", "5"), 1, "The placeholder exceeds a quota, so even a new node would not help: quota few: pods"},
 	} {
-		code, out, errs := clitest.Invoke(t, dump+tt.quota, "drain", "n1", "--snapshot", "-", "--require-absorb")
+		code, out, errs := clitest.Invoke(t, snapshot+tt.quota, "drain", "n1", "--snapshot", "-", "--require-absorb")
 		if code != tt.code || errs != "" || !strings.Contains(out, tt.want) {
 			t.Errorf("%s: exit code %d, stderr %q, want %d and %q in\n%s", tt.name, code, errs, tt.code, tt.want, out)
 		}
 	}
 }
 
-// What is piped to kubectl must not be there when the answer is no.
-func TestDrainPrintsNoManifestThatWouldNotDo(t *testing.T) {
+// kubectl at the end of a pipe would apply the manifest regardless of the exit status.
+func TestDrain_RequireAbsorbSuppressesManifest(t *testing.T) {
 	t.Parallel()
 	code, out, errs := clitest.Invoke(t, "", "drain", "n1", "--snapshot", clitest.DrainSnapshot, "--require-absorb", "-o", "manifest", "--image", "pause")
 	if code != 1 || out != "" || !strings.Contains(errs, "no placeholder for n1 is printed") {
@@ -273,7 +273,7 @@ func TestDrainPrintsNoManifestThatWouldNotDo(t *testing.T) {
 	}
 }
 
-func TestAMachineHasToGoToo(t *testing.T) {
+func TestDrain_Machine(t *testing.T) {
 	t.Parallel()
 	code, out, errs := clitest.Invoke(t, "", "drain", "node-a", "--snapshot", clitest.KaironSnapshot, "--snapshot", clitest.PreviewSnapshot, "--require-absorb")
 	if code != 1 || errs != "" || !strings.Contains(out, "Machines must move too") || !strings.Contains(out, "shop/old fits on no node") {
@@ -281,7 +281,7 @@ func TestAMachineHasToGoToo(t *testing.T) {
 	}
 }
 
-func TestDrainKnowsPriorityClasses(t *testing.T) {
+func TestDrain_PriorityClass(t *testing.T) {
 	t.Parallel()
 	for class, want := range map[string]int{"high": 0, "system-node-critical": 0, "hihg": 2} {
 		code, _, errs := clitest.Invoke(t, "", "drain", "node-a", "--snapshot", clitest.PreviewSnapshot, "--priority-class", class)
@@ -318,7 +318,7 @@ metadata: {name: a, namespace: shop, labels: {apps.cozystack.io/affinity-class: 
 spec: {nodeName: n1, containers: [{name: a}]}
 `
 
-func TestDrainKeepsThePlaceholderToTheClassAtAPrice(t *testing.T) {
+func TestDrain_PlaceholderStaysInClass(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		args []string
@@ -334,7 +334,7 @@ func TestDrainKeepsThePlaceholderToTheClassAtAPrice(t *testing.T) {
 	}
 }
 
-// onlyMachine has a node with nothing but a Machine, and another.
+// onlyMachine is a snapshot in which n1 runs only a Machine and n2 runs a Pod.
 const onlyMachine = `
 apiVersion: v1
 kind: Node
@@ -361,7 +361,7 @@ metadata: {name: vm, namespace: shop}
 spec: {nodeName: n1, resources: {cpu: 2}}
 `
 
-func TestANodeWithOnlyAMachineIsNotFreeToDrain(t *testing.T) {
+func TestDrain_OnlyMachines(t *testing.T) {
 	t.Parallel()
 	code, out, errs := clitest.Invoke(t, onlyMachine, "drain", "n1", "--snapshot", "-")
 	if code != 0 || errs != "" || !strings.HasPrefix(out, "Drain of n1: 1 Machine needs to move.\n") || !strings.Contains(out, "shop/vm could go to n2") {
@@ -373,7 +373,7 @@ func TestANodeWithOnlyAMachineIsNotFreeToDrain(t *testing.T) {
 	}
 }
 
-// stranded is a Pod that only its node takes.
+// stranded adds two Pods to n1, one of which fits on no other node.
 const stranded = `
 ---
 apiVersion: v1
@@ -387,7 +387,7 @@ metadata: {name: free, namespace: shop}
 spec: {nodeName: n1, containers: [{name: a}]}
 `
 
-func TestDrainSaysFirstWhoCanGoNowhere(t *testing.T) {
+func TestDrain_StrandedPods(t *testing.T) {
 	t.Parallel()
 	for _, format := range []string{"text", "manifest"} {
 		code, out, errs := clitest.Invoke(t, onlyMachine+stranded, "drain", "n1", "--snapshot", "-", "-o", format, "--image", "pause")
@@ -403,7 +403,7 @@ func TestDrainSaysFirstWhoCanGoNowhere(t *testing.T) {
 	}
 }
 
-func TestDrainSaysThatAClassWithholdsTheWholeNode(t *testing.T) {
+func TestDrain_ClassesDisagreeOnWholeNode(t *testing.T) {
 	t.Parallel()
 	_, out, _ := clitest.Invoke(t, "", "drain", "n1", "--snapshot", clitest.DrainSnapshot, "--snapshot", clitest.DrainClasses)
 	if want := "AffinityClass dc1 sets wholeNodeReservation but m4 does not; use --whole-node to reserve a whole node for this drain"; !strings.Contains(out, want) {
@@ -411,12 +411,12 @@ func TestDrainSaysThatAClassWithholdsTheWholeNode(t *testing.T) {
 	}
 }
 
-func TestADumpOfAClusterWithMachinesShouldHaveThem(t *testing.T) {
+func TestDrain_SnapshotWithoutMachines(t *testing.T) {
 	t.Parallel()
 	without, _, _ := strings.Cut(onlyMachine, "---\napiVersion: kairon")
 	const want = "the snapshot has no Machines, although some nodes can run them: Machines that need to move are not shown"
 	if _, out, _ := clitest.Invoke(t, without, "drain", "n1", "--snapshot", "-"); strings.Contains(out, want) {
-		t.Errorf("a cluster without Kairon lacks Machines:\n%s", out)
+		t.Errorf("unexpected note about Machines without Kairon nodes:\n%s", out)
 	}
 	with := strings.Replace(without, "{name: n2}", "{name: n2, labels: {kairon.zyvor.dev/capable: \"true\"}}", 1)
 	if _, out, _ := clitest.Invoke(t, with, "drain", "n1", "--snapshot", "-"); !strings.Contains(out, want) {
@@ -424,8 +424,9 @@ func TestADumpOfAClusterWithMachinesShouldHaveThem(t *testing.T) {
 	}
 }
 
-// To an API server the quantities of a custom resource are texts.
-func TestNoTenantsMachineEndsTheDrainsOfAll(t *testing.T) {
+// The API server does not validate the quantities of a custom resource, so one tenant's invalid
+// Machine or MachineQuota must not make the command fail.
+func TestDrain_InvalidMachine(t *testing.T) {
 	t.Parallel()
 	const world = clitest.SingleNode + `{apiVersion: v1, kind: Node, metadata: {name: n2, labels: {kairon.zyvor.dev/capable: "true"}},
   status: {allocatable: {cpu: "4", pods: "9"}, conditions: [{type: Ready, status: "True"}]}}

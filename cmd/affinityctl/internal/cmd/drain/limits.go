@@ -15,8 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
-// budget is the limit that the user keeps; nil for none.
-func (o *Options) budget() (*surge.Budget, error) {
+// parseLimit parses --limit and --in-use. It returns nil if there is no limit.
+func (o *Options) parseLimit() (*surge.Budget, error) {
 	if o.Limit == "" {
 		if o.InUse != "" {
 			return nil, errors.New("--in-use requires --limit")
@@ -37,7 +37,7 @@ func (o *Options) budget() (*surge.Budget, error) {
 	return &surge.Budget{Limit: limit, InUse: inUse}, nil
 }
 
-// parseAmounts reads RESOURCE=QUANTITY,...
+// parseAmounts parses a comma-separated list of RESOURCE=QUANTITY.
 func parseAmounts(flag, text string) (placement.Amounts, error) {
 	list := corev1.ResourceList{}
 	for part := range strings.SplitSeq(text, ",") {
@@ -60,8 +60,8 @@ func parseAmounts(flag, text string) (placement.Amounts, error) {
 	return counted, nil
 }
 
-// poolLimit is the limit of the NodePool that made a node, with what its status says is in
-// use; nil where there is none. What is noted says whose it is, or what is not known.
+// poolLimit returns the limit and current usage of the node's NodePool, or nil if there is no limit.
+// The notes name the NodePool or explain why it could not be used.
 func poolLimit(read *state.State, node *corev1.Node) (*surge.Budget, []string, error) {
 	name := node.Labels[surge.PoolLabel]
 	if name == "" {
@@ -82,7 +82,7 @@ func poolLimit(read *state.State, node *corev1.Node) (*surge.Budget, []string, e
 	return &surge.Budget{Limit: limit, InUse: inUse}, []string{"headroom is calculated from NodePool " + name + " (spec.limits and status.resources)"}, err
 }
 
-// readAmounts reads a list of resources.
+// readAmounts reads the resource list at path in a NodePool.
 func readAmounts(object *unstructured.Unstructured, path ...string) (placement.Amounts, error) {
 	found, _, err := unstructured.NestedMap(object.Object, path...)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/chains"
 )
 
-// pooled has one node of a pool, with a Pod.
+// pooled is a snapshot with a NodePool, one node and one Pod. Tests replace LIMIT.
 const pooled = `
 apiVersion: v1
 kind: Node
@@ -29,30 +29,30 @@ spec: {limits: {cpu: LIMIT, memory: 100Gi}}
 status: {resources: {cpu: "7", memory: 16Gi, nodes: "2"}}
 `
 
-func TestDrainReadsTheLimitOfTheNodePool(t *testing.T) {
+func TestDrain_NodePoolLimit(t *testing.T) {
 	t.Parallel()
 	with := func(limit string) string { return strings.Replace(pooled, "LIMIT", limit, 1) }
 	const of, short = "note: headroom is calculated from NodePool general", "the placeholder exceeds the limit, so no node would be provisioned for it: cpu 1 short"
 	for _, tt := range []struct {
-		name, dump string
-		args       []string
-		code       int
-		want, not  string
+		name, snapshot string
+		args           []string
+		code           int
+		want, not      string
 	}{
 		{"there is room", with("10"), nil, 0, of, "exceeds the limit"},
 		{"there is none", with(`"8"`), []string{"--require-absorb"}, 1, short, ""},
 		{"the flag wins", with("8"), []string{"--limit", "cpu=16"}, 0, "Sufficient", of},
 		{"a pool without limits", strings.Replace(with("1"), "{limits: {cpu: 1, memory: 100Gi}}", "{}", 1), nil, 0, "Drain of n1", "eadroom is"},
-		{"a limit that is none", with("much"), nil, 2, "NodePool general: limits.cpu much", ""},
+		{"invalid limit", with("much"), nil, 2, "NodePool general: limits.cpu much", ""},
 	} {
-		code, out, errs := clitest.Invoke(t, tt.dump, append([]string{"drain", "n1", "--snapshot", "-"}, tt.args...)...)
+		code, out, errs := clitest.Invoke(t, tt.snapshot, append([]string{"drain", "n1", "--snapshot", "-"}, tt.args...)...)
 		if code != tt.code || !strings.Contains(out+errs, tt.want) || tt.not != "" && strings.Contains(out, tt.not) {
 			t.Errorf("%s: exit code %d, stderr %q, want %q and not %q in\n%s", tt.name, code, errs, tt.want, tt.not, out)
 		}
 	}
 }
 
-func TestDrainDoesWithoutTheNodePoolsThatItMayNotRead(t *testing.T) {
+func TestDrain_NodePoolsForbidden(t *testing.T) {
 	t.Parallel()
 	before, _, _ := strings.Cut(pooled, "---\napiVersion: karpenter")
 	cluster := apiserver.New(t, before)
@@ -64,7 +64,7 @@ func TestDrainDoesWithoutTheNodePoolsThatItMayNotRead(t *testing.T) {
 	}
 }
 
-func TestDrainNamesALargerTypeOfTheNodePool(t *testing.T) {
+func TestDrain_LargerInstanceType(t *testing.T) {
 	t.Parallel()
 	large := `
 ---
@@ -78,8 +78,8 @@ kind: Pod
 metadata: {name: full, namespace: shop}
 spec: {nodeName: n2, containers: [{name: a}]}
 `
-	dump := strings.Replace(strings.Replace(pooled, "LIMIT", "100", 1), `cpu: "2"`, `cpu: "6"`, 1) + large
-	code, out, errs := clitest.Invoke(t, dump, "drain", "n1", "--snapshot", "-")
+	snapshot := strings.Replace(strings.Replace(pooled, "LIMIT", "100", 1), `cpu: "2"`, `cpu: "6"`, 1) + large
+	code, out, errs := clitest.Invoke(t, snapshot, "drain", "n1", "--snapshot", "-")
 	if want := "A new node of type m16, like n2, would fit 1.\n"; code != 0 || errs != "" || !strings.Contains(out, want) || strings.Contains(out, "fit on no existing node") {
 		t.Errorf("exit code %d, stderr %q, want %q in\n%s", code, errs, want, out)
 	}

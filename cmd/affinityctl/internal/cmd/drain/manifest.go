@@ -12,10 +12,10 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// HasManifest says whether something is reserved.
+// HasManifest reports whether there is a placeholder to print.
 func (r *Report) HasManifest() bool { return r.audit.Placeholder != nil }
 
-// WriteManifest writes the placeholder as kubectl applies it. There must be one.
+// WriteManifest writes the placeholder as YAML. Call it only if HasManifest returns true.
 func (r *Report) WriteManifest(w io.Writer) error {
 	content, err := ManifestContent(r.audit.Placeholder)
 	if err != nil {
@@ -31,8 +31,8 @@ func (r *Report) WriteManifest(w io.Writer) error {
 	return err
 }
 
-// manifestComments are what a person should know who reads what is applied: what stops the drain,
-// the Machines, the price of the labels to which the placeholder keeps, and the notes.
+// manifestComments returns the blockers, Machines, label restrictions and notes as YAML comments,
+// for users who see only the manifest.
 func (r *Report) manifestComments() string {
 	var b strings.Builder
 	r.printBlockers(&b)
@@ -44,9 +44,9 @@ func (r *Report) manifestComments() string {
 	return output.Comments(b.String())
 }
 
-// ManifestContent is a placeholder as kubectl applies it.
+// ManifestContent converts a placeholder Pod to the fields that kubectl should apply.
 func ManifestContent(pod *corev1.Pod) (map[string]any, error) {
 	content, err := runtime.DefaultUnstructuredConverter.ToUnstructured(pod)
-	delete(content, "status") // which only the cluster writes
+	delete(content, "status") // only the cluster writes status
 	return content, err
 }

@@ -32,7 +32,7 @@ type PlaceholderOptions struct {
 
 // NewPlaceholder validates the options and returns the placeholder that they describe.
 func (r *PlaceholderOptions) NewPlaceholder(src *source.Source) (surge.Placeholder, error) {
-	// Not the context's namespace: what is reserved must not depend on where somebody last worked.
+	// Ignore the kubeconfig context's namespace, so that the placeholder is the same for all users.
 	p := surge.Placeholder{
 		Namespace: cmp.Or(*src.Namespace, metav1.NamespaceDefault), Image: r.Image, PriorityClass: r.PriorityClass,
 		Same: r.RequireSame, Free: r.NoRequireSame, Maintenance: r.MaintenanceTaints,
@@ -46,9 +46,10 @@ func (r *PlaceholderOptions) NewPlaceholder(src *source.Source) (surge.Placehold
 	return p, nil
 }
 
-// ChooseMode is the flag's, else that of the classes of the node, which are given then, with a note
-// where they differ.
-func (r *PlaceholderOptions) ChooseMode(read *state.State, node *corev1.Node) (ChooseMode surge.Mode, classes, notes []string) {
+// ChooseMode returns the placeholder size for a node. --whole-node takes precedence over the node's
+// AffinityClasses. It also returns the classes that selected whole-node mode, or a note if the
+// classes disagree.
+func (r *PlaceholderOptions) ChooseMode(read *state.State, node *corev1.Node) (mode surge.Mode, classes, notes []string) {
 	var whole bool
 	if r.WholeNode != nil {
 		whole = *r.WholeNode
@@ -61,8 +62,8 @@ func (r *PlaceholderOptions) ChooseMode(read *state.State, node *corev1.Node) (C
 	return surge.DrainSized, nil, notes
 }
 
-// CheckPriorityClass refuses a --priority-class that there is not: the API server would refuse
-// the placeholder.
+// CheckPriorityClass returns an error if --priority-class names a class that does not exist, because
+// the API server would reject the placeholder.
 func (r *PlaceholderOptions) CheckPriorityClass(read *state.State) error {
 	classes := state.Objects[*schedulingv1.PriorityClass](read, state.PriorityClass)
 	if r.PriorityClass == "" || source.UnreadError(read, state.PriorityClass) != nil || strings.HasPrefix(r.PriorityClass, "system-") ||
@@ -72,34 +73,34 @@ func (r *PlaceholderOptions) CheckPriorityClass(read *state.State) error {
 	return fmt.Errorf("--priority-class: PriorityClass %q not found", r.PriorityClass)
 }
 
-// classesRequireWholeNode says whether the classes of a node ask for a whole node's worth: every class
-// that contains it must. The classes that do are given, sorted, and a note where others do not.
-func classesRequireWholeNode(read *state.State, node *corev1.Node) (whole bool, asking, notes []string) {
+// classesRequireWholeNode reports whether every class that contains the node sets
+// wholeNodeReservation. It also returns the sorted classes that set it, and a note if others do not.
+func classesRequireWholeNode(read *state.State, node *corev1.Node) (whole bool, wholeNodeClasses, notes []string) {
 	var others []string
 	for _, class := range state.Objects[*v1alpha1.AffinityClass](read, state.AffinityClass) {
 		if compiled, err := affinityclass.Compile(class); err != nil || !compiled.Has(node) {
 			continue
 		}
 		if class.Spec.Surge.WholeNodeReservation {
-			asking = append(asking, class.Name)
+			wholeNodeClasses = append(wholeNodeClasses, class.Name)
 		} else {
 			others = append(others, class.Name)
 		}
 	}
-	if len(asking) > 0 && len(others) > 0 {
+	if len(wholeNodeClasses) > 0 && len(others) > 0 {
 		notes = []string{fmt.Sprintf("AffinityClass %s sets wholeNodeReservation but %s does not; use --whole-node to reserve a whole node for this drain",
-			strings.Join(asking, ", "), strings.Join(others, ", "))}
+			strings.Join(wholeNodeClasses, ", "), strings.Join(others, ", "))}
 	}
-	return len(asking) > 0 && len(others) == 0, asking, notes
+	return len(wholeNodeClasses) > 0 && len(others) == 0, wholeNodeClasses, notes
 }
 
-// ClassSelectors are the nodes of each class, by the name by which Pods bear it.
+// ClassSelectors returns a function that maps a Pod to the node selector of the class in its label.
 func ClassSelectors(read *state.State) func(*corev1.Pod) *corev1.NodeSelector {
-	contracts := map[string]*corev1.NodeSelector{}
+	selectors := map[string]*corev1.NodeSelector{}
 	for _, class := range state.Objects[*v1alpha1.AffinityClass](read, state.AffinityClass) {
 		if compiled, err := affinityclass.Compile(class); err == nil {
-			contracts[class.Name] = compiled.Scheduling().NodeAffinity.Required
+			selectors[class.Name] = compiled.Scheduling().NodeAffinity.Required
 		}
 	}
-	return func(pod *corev1.Pod) *corev1.NodeSelector { return contracts[pod.Labels[policy.ClassLabel]] }
+	return func(pod *corev1.Pod) *corev1.NodeSelector { return selectors[pod.Labels[policy.ClassLabel]] }
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// Text is the report for people. It is of sentences, and no line of it is broken.
+// Text formats the report as sentences. It does not wrap lines.
 func (r *Report) Text(int) string {
 	var b strings.Builder
 	r.printSummary(&b)
@@ -61,13 +61,13 @@ func (r *Report) printSummary(b *strings.Builder) {
 }
 
 func (r *Report) modeReason() string {
-	if len(r.known.Classes) == 0 {
+	if len(r.inputs.Classes) == 0 {
 		return ""
 	}
-	return " (set by every class of the node: " + strings.Join(r.known.Classes, ", ") + ")"
+	return " (set by every class of the node: " + strings.Join(r.inputs.Classes, ", ") + ")"
 }
 
-// printHosts says where the placeholder could land, and how the Pods fare there.
+// printHosts lists the nodes that fit the placeholder, and the evicted Pods that do not fit there.
 func (r *Report) printHosts(b *strings.Builder) {
 	size := r.audit.Size()
 	if !size.Reserves() {
@@ -94,7 +94,7 @@ func (r *Report) printHosts(b *strings.Builder) {
 		}
 	}
 	if len(whole) > 0 {
-		fmt.Fprintf(b, "%s on %s.\n", podsHave(len(r.Reschedulable), len(r.Reschedulable)), output.JoinShort(whole))
+		fmt.Fprintf(b, "%s on %s.\n", podsFit(len(r.Reschedulable), len(r.Reschedulable)), output.JoinShort(whole))
 	}
 	for _, host := range partly[:min(output.MaxListed, len(partly))] {
 		r.printHost(b, &host)
@@ -104,7 +104,7 @@ func (r *Report) printHosts(b *strings.Builder) {
 	}
 }
 
-// printExcluded says why the other nodes could not take it.
+// printExcluded explains why the placeholder does not fit on the other nodes.
 func printExcluded(b *strings.Builder, size *surge.Size) {
 	if len(size.Why) > 0 {
 		fmt.Fprintf(b, "  Excluded: %s.\n", strings.Join(size.Why, "; "))
@@ -113,7 +113,7 @@ func printExcluded(b *strings.Builder, size *surge.Size) {
 
 func (r *Report) printHost(b *strings.Builder, host *surge.Host) {
 	all := len(r.Reschedulable)
-	fmt.Fprintf(b, "%s on %s;", podsHave(all-len(host.Refused), all), host.Node)
+	fmt.Fprintf(b, "%s on %s;", podsFit(all-len(host.Refused), all), host.Node)
 	none := func(refused surge.Refused) string {
 		return fmt.Sprintf("%s does not: %s (%s)", refused.Pod, describeReason(refused.Reason), r.audit.Remedy(&refused))
 	}
@@ -125,7 +125,7 @@ func (r *Report) printHost(b *strings.Builder, host *surge.Host) {
 	printFirst(b, host.Refused, none)
 }
 
-// printFirst writes a line for each of the first of many, and how many more there are.
+// printFirst prints up to output.MaxListed items, followed by a count of the rest.
 func printFirst[T any](b *strings.Builder, all []T, line func(T) string) {
 	for _, one := range all[:min(output.MaxListed, len(all))] {
 		fmt.Fprintf(b, "  %s\n", line(one))
@@ -135,7 +135,7 @@ func printFirst[T any](b *strings.Builder, all []T, line func(T) string) {
 	}
 }
 
-// describeReason says who refuses whom, where two Pods do not go together.
+// describeReason formats a filter failure. For anti-affinity it names the Pod that has the term.
 func describeReason(reason *placement.Reason) string {
 	if reason.Stage != placement.StageAntiAffinity || reason.Blocking.Name == "" {
 		return output.Line(reason.String())
@@ -160,7 +160,7 @@ func shortTopologyKey(key string) string {
 	}
 }
 
-// printElsewhere says how the Pods fare in the rest of the cluster.
+// printElsewhere reports whether the evicted Pods fit on the existing nodes without a placeholder.
 func (r *Report) printElsewhere(b *strings.Builder) {
 	var without []Elsewhere
 	for _, e := range r.Elsewhere {
@@ -170,17 +170,17 @@ func (r *Report) printElsewhere(b *strings.Builder) {
 	}
 	all := len(r.Elsewhere)
 	if len(without) == 0 {
-		fmt.Fprintf(b, "Scheduled one at a time, %s on the existing nodes.\n", podsHave(all, all))
+		fmt.Fprintf(b, "Scheduled one at a time, %s on the existing nodes.\n", podsFit(all, all))
 		return
 	}
-	fmt.Fprintf(b, "Scheduled one at a time, %s on the existing nodes;\n", podsHave(all-len(without), all))
+	fmt.Fprintf(b, "Scheduled one at a time, %s on the existing nodes;\n", podsFit(all-len(without), all))
 	printFirst(b, without, func(e Elsewhere) string {
 		return fmt.Sprintf("%s fits on no node%s: %s", e.Pod, DescribeAlternatives(e.Possible), strings.Join(e.Reasons, "; "))
 	})
 	r.printNewNode(b)
 }
 
-// printNewNode says how the Pods would fare on a new node.
+// printNewNode reports which evicted Pods would fit on a new node.
 func (r *Report) printNewNode(b *strings.Builder) {
 	all := len(r.Reschedulable)
 	if len(r.NewNode.Refused) == 0 {
@@ -200,7 +200,8 @@ func (r *Report) printNewNode(b *strings.Builder) {
 	}
 }
 
-// DescribeAlternatives says whether who has no place may have one if the others land otherwise.
+// DescribeAlternatives returns the clause that follows "fits on no node". possible lists the nodes
+// that could fit the Pod if the other Pods were placed differently.
 func DescribeAlternatives(possible []string) string {
 	if len(possible) > 0 {
 		return ", unless the other Pods are placed differently (" + output.JoinShort(possible) + ")"
@@ -208,7 +209,7 @@ func DescribeAlternatives(possible []string) string {
 	return ", wherever the other Pods go"
 }
 
-// FormatQuantities lists quantities by name.
+// FormatQuantities lists quantities sorted by resource name, or returns none if there are none.
 func FormatQuantities(quantities map[string]string, none string) string {
 	var parts []string
 	for _, name := range slices.Sorted(maps.Keys(quantities)) {
@@ -220,14 +221,14 @@ func FormatQuantities(quantities map[string]string, none string) string {
 	return strings.Join(parts, ", ")
 }
 
-func podsHave(pods, all int) string {
+func podsFit(pods, all int) string {
 	if pods == 1 {
 		return fmt.Sprintf("1 of %d Pods fits", all)
 	}
 	return fmt.Sprintf("%d of %d Pods fit", pods, all)
 }
 
-// printComparison shows both sizes side by side.
+// printComparison prints a table that compares a drain-sized with a whole-node placeholder.
 func (r *Report) printComparison(b *strings.Builder) {
 	var rows []output.Row
 	for _, size := range []struct {
@@ -252,7 +253,7 @@ func (r *Report) printComparison(b *strings.Builder) {
 	b.WriteString(output.Table(0, []string{"  SIZE", "REQUESTS", "NODES", "EXCLUDED", "UNPLACED", "EXTRA", "HEADROOM"}, rows))
 }
 
-// printMachines says where the Machines could go.
+// printMachines reports where the node's Machines fit.
 func (r *Report) printMachines(b *strings.Builder) {
 	if len(r.Machines) == 0 {
 		return
@@ -270,7 +271,7 @@ func (r *Report) printMachines(b *strings.Builder) {
 	})
 }
 
-// newNodeHint says that a new node would take a Machine that has no place.
+// newNodeHint returns a hint if the Machine would fit on a new node, and "" otherwise.
 func (r *Report) newNodeHint(e *Elsewhere) string {
 	if slices.ContainsFunc(r.audit.New.Machines, func(m surge.Refused) bool { return m.Pod.String() == e.Pod }) {
 		return ""
@@ -278,7 +279,8 @@ func (r *Report) newNodeHint(e *Elsewhere) string {
 	return "; a new node like " + r.Candidate + " would fit it"
 }
 
-// CountMovers says how many have to go, with the verb for one and for several.
+// CountMovers returns a phrase such as "2 Pods and 1 Machine need", using the singular or plural
+// verb as required.
 func CountMovers(pods, machines int, one, several string) string {
 	parts := slices.DeleteFunc([]string{output.Plural(pods, "Pod"), output.Plural(machines, "Machine")}, func(part string) bool { return strings.HasPrefix(part, "0 ") })
 	if pods+machines == 1 {
@@ -287,8 +289,8 @@ func CountMovers(pods, machines int, one, several string) string {
 	return cmp.Or(strings.Join(parts, " and "), "0 Pods") + " " + several
 }
 
-// printCaveats are what stands beside the answer: what a whole node's worth does not
-// exclude, what would narrow it, and what the audit does not know.
+// printCaveats prints what limits the result: occupied nodes that fit a whole-node placeholder,
+// required labels, budgets that slow the drain, Pods without a controller and unchecked constraints.
 func (r *Report) printCaveats(b *strings.Builder) {
 	if len(r.Residuals) > 0 {
 		fmt.Fprintln(b, "\nThese nodes already run Pods but still fit a whole-node placeholder:")
@@ -310,7 +312,8 @@ func (r *Report) printCaveats(b *strings.Builder) {
 	}
 }
 
-// printBudgets lists those that stop the drain, or those that only make it slower.
+// printBudgets lists the budgets that block the drain if stops is set, and otherwise those that only
+// slow it down.
 func (r *Report) printBudgets(b *strings.Builder, title string, stops bool) {
 	for _, budget := range r.Budgets {
 		if budget.Stops != stops {
@@ -324,7 +327,8 @@ func (r *Report) printBudgets(b *strings.Builder, title string, stops bool) {
 	}
 }
 
-// Describe says how a budget holds up evictions, for people, behind its name.
+// Describe explains how the budget blocks or slows evictions. The text is meant to follow the
+// budget's name.
 func (b *Budget) Describe() string {
 	pods := output.JoinShort(b.Pods)
 	switch {
@@ -359,7 +363,7 @@ func (r *Report) printNarrowing(b *strings.Builder) {
 	}
 }
 
-// printBlockers says what keeps the drain from being finished.
+// printBlockers lists the Pods, Machines and budgets that prevent the drain from finishing.
 func (r *Report) printBlockers(b *strings.Builder) {
 	if len(r.Stranded) > 0 {
 		fmt.Fprintf(b, "These fit on no existing node, and not on a new node like %s either:\n", r.Candidate)
@@ -368,7 +372,8 @@ func (r *Report) printBlockers(b *strings.Builder) {
 	r.printBudgets(b, "The drain is blocked by PodDisruptionBudgets:", true)
 }
 
-// printBoundLabels says what it costs that the placeholder keeps to where the Pods may go.
+// printBoundLabels lists the nodes that the placeholder loses by requiring the same labels as the
+// evicted Pods.
 func (r *Report) printBoundLabels(b *strings.Builder) {
 	for _, n := range r.Narrowing {
 		if n.BoundBy != "" && len(n.Excluded) > 0 {

@@ -12,98 +12,100 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// Report is the answer for programs; quantities are in canonical form.
+// Report is the result of a simulated drain. Quantities are in canonical form.
 type Report struct {
 	Candidate     string            `json:"candidate"`
 	WholeNode     bool              `json:"wholeNode"`
-	Reschedulable []string          `json:"reschedulable"` // Pods, namespace/name
+	Reschedulable []string          `json:"reschedulable"` // Pods that must move, as namespace/name
 	Placeholder   *Placeholder      `json:"placeholder"`   // null when nothing is reserved
-	Clamped       map[string]string `json:"clamped"`       // by how much the drain exceeds the node
+	Clamped       map[string]string `json:"clamped"`       // requests that exceed the node's capacity and are not reserved
 	Refused       []Refused         `json:"refused"`
-	Absorb        []Host            `json:"absorb"`
-	Excluded      []Excluded        `json:"excluded"`
-	Elsewhere     []Elsewhere       `json:"elsewhere"` // each Pod in the rest of the cluster
-	Machines      []Elsewhere       `json:"machines"`  // each Machine there; a placeholder Pod reserves nothing for it
-	Stranded      []Pod             `json:"stranded"`  // Pods and Machines that neither a node nor a new one takes
-	NewNode       NewNode           `json:"newNode"`   // how they would fare on a new node like this
-	Residuals     []Residual        `json:"residuals"`
-	Narrowing     []Narrowing       `json:"narrowing"`
-	Compare       Compare           `json:"compare"`
-	Budgets       []Budget          `json:"budgets"` // that hold up the drain
-	Unmodelled    []Unmodelled      `json:"unmodelled"`
-	Unmanaged     []string          `json:"unmanaged"` // Pods that nothing creates again
-	Notes         []string          `json:"notes"`     // what the answer had to do without, and what it took for granted
+	// nodes that fit the placeholder
+	Absorb []Host `json:"absorb"`
+	// nodes that do not
+	Excluded   []Excluded   `json:"excluded"`
+	Elsewhere  []Elsewhere  `json:"elsewhere"` // placement of each Pod on the existing nodes
+	Machines   []Elsewhere  `json:"machines"`  // placement of each Machine; the placeholder reserves nothing for Machines
+	Stranded   []Pod        `json:"stranded"`  // Pods and Machines that fit on neither an existing nor a new node
+	NewNode    NewNode      `json:"newNode"`   // placement on a new node like the drained one
+	Residuals  []Residual   `json:"residuals"`
+	Narrowing  []Narrowing  `json:"narrowing"`
+	Compare    Compare      `json:"compare"`
+	Budgets    []Budget     `json:"budgets"` // PodDisruptionBudgets that block or slow the drain
+	Unmodelled []Unmodelled `json:"unmodelled"`
+	Unmanaged  []string     `json:"unmanaged"` // Pods that no controller will recreate
+	Notes      []string     `json:"notes"`     // missing input and assumptions
 
-	// Certain reports that every Pod has a place and that nothing that could stop the drain was unread.
+	// Certain is true if every Pod fits and everything that could block the drain was read.
 	Certain bool `json:"-"`
 
-	audit *surge.Report
-	known reportContext
+	audit  *surge.Report
+	inputs reportContext
 }
 
-// Placeholder is what the Pod that reserves room asks.
+// Placeholder describes the Pod that reserves capacity for the evicted Pods.
 type Placeholder struct {
 	Name     string            `json:"name"`
 	Requests map[string]string `json:"requests"`
-	// Tolerates are the taints of the node that it tolerates.
+	// Tolerates lists the drained node's taints that the placeholder tolerates.
 	Tolerates []string `json:"tolerates"`
 }
 
-// Refused is a resource of which nothing can be reserved.
+// Refused is a requested resource that the placeholder cannot reserve.
 type Refused struct {
 	Resource string `json:"resource"`
 	Limit    string `json:"limit"`
 	Reason   string `json:"reason"`
 }
 
-// Host could take the placeholder.
+// Host is a node that fits the placeholder, with the result for each evicted Pod.
 type Host struct {
 	Node string `json:"node"`
 	Pods []Pod  `json:"pods"`
 }
 
-// Pod is how a Pod fares on a host, beside the others.
+// Pod is the result of placing one evicted Pod on a node together with the others.
 type Pod struct {
 	Pod     string      `json:"pod"`
 	Verdict string      `json:"verdict"` // Accepted or Refused
 	Stage   string      `json:"stage,omitempty"`
 	Reason  string      `json:"reason,omitempty"`
 	Class   surge.Class `json:"class,omitempty"`
-	// Blocking is the Pod that stands in the way, and Term the constraint.
+	// Blocking is the conflicting Pod, and Term is the violated constraint.
 	Blocking string `json:"blocking,omitempty"`
 	Term     string `json:"term,omitempty"`
 }
 
-// Excluded could not take it.
+// Excluded is a node that does not fit the placeholder.
 type Excluded struct {
 	Node   string `json:"node"`
 	Reason string `json:"reason"`
 }
 
-// Elsewhere is a Pod's place among all other nodes.
+// Elsewhere is the result of scheduling an evicted Pod or Machine on the existing nodes.
 type Elsewhere struct {
 	Pod     string `json:"pod"`
-	Verdict string `json:"verdict"` // Placed, MayBePlaced where something is not known, Contended or Nowhere
+	Verdict string `json:"verdict"` // Placed, MayBePlaced (some constraints were not checked), Contended or Nowhere
 	Node    string `json:"node,omitempty"`
-	// Possible, of a contended Pod, are the nodes that might take it if the others
-	// landed otherwise.
+	// Possible lists the nodes that could fit a Contended Pod if the other Pods were placed
+	// differently.
 	Possible []string    `json:"possible,omitempty"`
 	Reasons  []string    `json:"reasons,omitempty"`
 	Class    surge.Class `json:"class,omitempty"`
-	// Refusals are why the nodes refuse it, by stage and node.
+	// Refusals explains why each node rejects the Pod, ordered by stage and node.
 	Refusals []Refusal `json:"refusals,omitempty"`
 }
 
-// NewNode is how the Pods would fare on a node that is added, like the candidate but empty.
+// NewNode is the result of placing the evicted Pods on an empty node like the drained one.
 type NewNode struct {
-	Takes   int   `json:"takes"`   // Pods, all at once
-	Refused []Pod `json:"refused"` // the others
-	// Types are the same of other instance types that the node's pool makes; only where one
-	// like the node refuses somebody.
+	Takes   int   `json:"takes"`   // number of Pods that fit together
+	Refused []Pod `json:"refused"` // Pods that do not fit
+	// Types has the same result for the other instance types in the node's NodePool. It is set only
+	// if some Pod does not fit on a node of the same type.
 	Types []NewType `json:"types,omitempty"`
 }
 
-// NewType is a new node of another instance type, like one that is there.
+// NewType is the result for a new node of another instance type, modelled on an existing node.
 type NewType struct {
 	Type    string `json:"type"`
 	Node    string `json:"node"`
@@ -111,83 +113,84 @@ type NewType struct {
 	Refused []Pod  `json:"refused"`
 }
 
-// Refusal is why a node does not take a Pod.
+// Refusal explains why a node rejects a Pod.
 type Refusal struct {
 	Node     string      `json:"node"`
 	Stage    string      `json:"stage"`
 	Reason   string      `json:"reason"`
-	Blocking string      `json:"blocking,omitempty"` // the Pod that stands in the way
-	Term     string      `json:"term,omitempty"`     // the constraint that is broken
+	Blocking string      `json:"blocking,omitempty"` // the conflicting Pod
+	Term     string      `json:"term,omitempty"`     // the violated constraint
 	Class    surge.Class `json:"class"`
 }
 
-// Residual is why an occupied host takes a whole node's worth.
+// Residual explains why a node that already runs Pods still fits a whole-node placeholder.
 type Residual struct {
 	Host   string `json:"node"`
 	Name   string `json:"name"`
 	Detail string `json:"detail"`
 }
 
-// Narrowing is what a required label changes.
+// Narrowing describes the nodes that are excluded if the placeholder requires a label.
 type Narrowing struct {
 	Label    string   `json:"label"`
 	Value    string   `json:"value"`
 	Required bool     `json:"required"`
-	BoundBy  string   `json:"boundBy,omitempty"` // the Pod that leaves for which it is required
+	BoundBy  string   `json:"boundBy,omitempty"` // the evicted Pod that requires the label
 	Excluded []string `json:"excluded"`
-	Hosts    int      `json:"hosts"` // that are left
+	Hosts    int      `json:"hosts"` // number of nodes that remain
 	Price    string   `json:"price"`
 }
 
-// Compare holds both sizes side by side.
+// Compare holds the results for both placeholder sizes.
 type Compare struct {
 	DrainSized Size `json:"drainSized"`
 	WholeNode  Size `json:"wholeNode"`
 }
 
-// Size is one of them.
+// Size is the result for one placeholder size.
 type Size struct {
 	Requests map[string]string `json:"requests"`           // null when nothing is reserved
-	Absorb   int               `json:"absorb"`             // nodes that could take it
-	Excluded int               `json:"excluded"`           // nodes that could not
-	Unplaced []string          `json:"unplaced"`           // Pods that one of those nodes refuses
-	Extra    map[string]string `json:"extra"`              // asked beyond what the Pods request
-	Headroom *Headroom         `json:"headroom,omitempty"` // only with --limit
+	Absorb   int               `json:"absorb"`             // number of nodes that fit the placeholder
+	Excluded int               `json:"excluded"`           // number of nodes that do not
+	Unplaced []string          `json:"unplaced"`           // Pods rejected by at least one node that fits the placeholder
+	Extra    map[string]string `json:"extra"`              // amount reserved beyond the Pods' requests
+	Headroom *Headroom         `json:"headroom,omitempty"` // set only if there is a limit, from --limit or the NodePool
 }
 
-// Headroom is what a limit says; a check beforehand and not an invariant.
+// Headroom reports whether the placeholder stays within a limit. It is based on current usage, which
+// may change before the placeholder is created.
 type Headroom struct {
 	Verdict surge.Headroom    `json:"verdict"`
 	Short   map[string]string `json:"short,omitempty"`
 }
 
-// Budget is a PodDisruptionBudget that holds up the drain.
+// Budget is a PodDisruptionBudget that blocks or slows the drain.
 type Budget struct {
 	Budget  string   `json:"budget"`
-	Stops   bool     `json:"stops"`  // the drain cannot be finished until something changes
-	Rounds  int      `json:"rounds"` // in which the Pods can go, where it only makes it slower
+	Stops   bool     `json:"stops"`  // true if the drain is blocked
+	Rounds  int      `json:"rounds"` // rounds of evictions needed, if the drain is only slowed
 	Allowed int32    `json:"allowed"`
 	Why     string   `json:"why"`
 	Pods    []string `json:"pods"`
 }
 
-// Unmodelled is what the audit does not know of a Pod.
+// Unmodelled lists the constraints of a Pod that were not checked.
 type Unmodelled struct {
 	Pod    string   `json:"pod"`
-	What   []string `json:"what"`             // that it uses and no stage judges
-	Unread []string `json:"unread,omitempty"` // kinds of objects that it needs and that were not given
+	What   []string `json:"what"`             // features of the Pod that no filter evaluates
+	Unread []string `json:"unread,omitempty"` // kinds that are needed but were not read
 }
 
-// reportContext is what the reader should know of the question.
+// reportContext holds the report's inputs that do not come from the simulation.
 type reportContext struct {
-	// Classes ask for a whole node's worth, and no flag was given.
+	// Classes lists the AffinityClasses that selected whole-node mode. It is empty if a flag did.
 	Classes []string
-	// Lacking is what the dump lacks that bears on the answer, a sentence each.
-	Lacking []string
+	// Notes holds notes about missing input.
+	Notes []string
 }
 
-// newReport makes the report of an audit.
-func newReport(a *surge.Report, known reportContext) *Report {
+// newReport converts the result of a simulation to a Report.
+func newReport(a *surge.Report, inputs reportContext) *Report {
 	size := a.Size()
 	r := &Report{
 		Candidate: a.Candidate, WholeNode: a.Mode == surge.WholeNode, Reschedulable: keyStrings(a.Leaving), Clamped: Quantities(size.Clamped),
@@ -196,19 +199,19 @@ func newReport(a *surge.Report, known reportContext) *Report {
 		Elsewhere: output.MapSlice(a.Elsewhere, newElsewhere),
 		Machines:  output.MapSlice(a.Machines, newElsewhere),
 		Stranded:  output.MapSlice(a.Stranded(), refusedPod),
-		NewNode:   newNode(a),
+		NewNode:   newNodeResult(a),
 		Residuals: output.MapSlice(a.Residuals, func(r surge.Residual) Residual { return Residual(r) }),
 		Narrowing: output.MapSlice(a.Narrowings, func(n surge.Narrowing) Narrowing {
 			return Narrowing{n.Label, n.Value, n.Required, boundBy(a, n.Label), output.NonNil(n.Excluded), n.Hosts, n.Price()}
 		}),
 		Compare:    Compare{newSize(a.DrainSized), newSize(a.WholeNode)},
 		Budgets:    output.MapSlice(a.Holds, NewBudget),
-		Unmodelled: unmodelled(a), Unmanaged: keyStrings(a.Unmanaged), Notes: output.NonNil(slices.Concat(known.Lacking, assumptions(a))), audit: a, known: known,
+		Unmodelled: unmodelled(a), Unmanaged: keyStrings(a.Unmanaged), Notes: output.NonNil(slices.Concat(inputs.Notes, assumptions(a))), audit: a, inputs: inputs,
 	}
 	if a.Placeholder != nil {
 		r.Placeholder = &Placeholder{a.Placeholder.Name, Quantities(size.Requests), ToleratedTaints(a.Placeholder)}
 	}
-	r.Absorb = output.MapSlice(r.candidateHosts(), r.host)
+	r.Absorb = output.MapSlice(r.candidateHosts(), r.newHost)
 	return r
 }
 
@@ -226,7 +229,7 @@ func NewBudget(h surge.Hold) Budget {
 	return Budget{h.Budget.String(), h.Stops(), h.Rounds(), h.Allowed, h.Why, keyStrings(h.Pods)}
 }
 
-// ToleratedTaints are the taints that a placeholder tolerates, as kubectl writes them.
+// ToleratedTaints returns the taints that a placeholder tolerates, in kubectl's notation.
 func ToleratedTaints(placeholder *v1.Pod) []string {
 	return output.MapSlice(placeholder.Spec.Tolerations, func(t v1.Toleration) string {
 		return (&v1.Taint{Key: t.Key, Value: t.Value, Effect: t.Effect}).ToString()
@@ -242,7 +245,7 @@ func Quantities(amounts placement.Amounts) map[string]string {
 	return all
 }
 
-// The verdicts on a Pod.
+// Values of Pod.Verdict and Elsewhere.Verdict.
 const (
 	VerdictAccepted    = "Accepted"
 	VerdictRefused     = "Refused"
@@ -252,7 +255,7 @@ const (
 	VerdictNowhere     = "Nowhere"
 )
 
-// candidateHosts are the hosts that could take the placeholder of the report's size.
+// candidateHosts returns the nodes that fit the placeholder of the selected size.
 func (r *Report) candidateHosts() []surge.Host {
 	names := r.audit.Size().Absorb
 	var hosts []surge.Host
@@ -264,8 +267,8 @@ func (r *Report) candidateHosts() []surge.Host {
 	return hosts
 }
 
-// host lists every Pod that leaves.
-func (r *Report) host(h surge.Host) Host {
+// newHost returns the result for every evicted Pod on h.
+func (r *Report) newHost(h surge.Host) Host {
 	why := make(map[types.NamespacedName]surge.Refused, len(h.Refused))
 	for _, refused := range h.Refused {
 		why[refused.Pod] = refused
@@ -326,7 +329,7 @@ func newSize(s *surge.Size) Size {
 	return size
 }
 
-// boundBy is the Pod for which a label is required; empty for none.
+// boundBy returns the evicted Pod that requires the label, or "" if none does.
 func boundBy(a *surge.Report, label string) string {
 	if pod, ok := a.Bound[label]; ok {
 		return pod.String()
@@ -334,7 +337,7 @@ func boundBy(a *surge.Report, label string) string {
 	return ""
 }
 
-// unmodelled is what is not known of each Pod.
+// unmodelled returns the unchecked constraints of each Pod.
 func unmodelled(a *surge.Report) []Unmodelled {
 	found := []Unmodelled{}
 	for _, u := range a.Unmodelled {
@@ -343,9 +346,10 @@ func unmodelled(a *surge.Report) []Unmodelled {
 	return found
 }
 
-// Covered says whether every Pod and Machine can go and has a place: a Pod on each host that could take the
-// placeholder or, where none could, in the rest of the cluster; and no quota refuses
-// it or the placeholder. A place that a Pod may have, as far as is known, is none.
+// Covered reports whether every Pod and Machine can be evicted and is certain to fit. A Pod must fit
+// on each node that fits the placeholder or, if there is no such node, on some existing node. No
+// quota may reject the Pod or the placeholder. A Pod with unchecked constraints does not count as
+// fitting.
 func (r *Report) Covered() bool {
 	size := r.audit.Size()
 	if slices.ContainsFunc(r.Budgets, func(b Budget) bool { return b.Stops }) || slices.ContainsFunc(r.Machines, func(e Elsewhere) bool { return e.Verdict != VerdictPlaced }) {
@@ -358,7 +362,7 @@ func (r *Report) Covered() bool {
 		return false
 	}
 	if slices.ContainsFunc(r.audit.Elsewhere, func(p surge.Place) bool { return p.OverQuota() != nil }) {
-		return false // on the host of the placeholder as well
+		return false // a quota applies on the placeholder's node too
 	}
 	if slices.ContainsFunc(r.audit.Elsewhere, func(p surge.Place) bool { return p.Preview.Doubtful() }) {
 		return false
@@ -369,8 +373,8 @@ func (r *Report) Covered() bool {
 	return !slices.ContainsFunc(r.audit.Elsewhere, func(p surge.Place) bool { return p.Node == "" })
 }
 
-// newNode is how the Pods would fare on one.
-func newNode(a *surge.Report) NewNode {
+// newNodeResult returns the result of placing the evicted Pods on a new node.
+func newNodeResult(a *surge.Report) NewNode {
 	takes := func(t *surge.Twin) int { return len(a.Leaving) - len(t.Refused) }
 	n := NewNode{Takes: takes(a.New), Refused: output.MapSlice(a.New.Refused, refusedPod)}
 	for _, t := range a.Types {
@@ -379,13 +383,13 @@ func newNode(a *surge.Report) NewNode {
 	return n
 }
 
-// nothingToMove says that nobody has to leave.
+// nothingToMove reports whether the node has no Pod or Machine that must move.
 func (r *Report) nothingToMove() bool { return len(r.Reschedulable)+len(r.Machines) == 0 }
 
-// OnlyMachines says that only Machines have to leave, for which a placeholder reserves nothing.
+// OnlyMachines reports whether only Machines must move. A placeholder reserves nothing for them.
 func (r *Report) OnlyMachines() bool { return len(r.Reschedulable) == 0 && len(r.Machines) > 0 }
 
-// assumptions is what the audit takes for granted, a sentence each.
+// assumptions returns notes about what the simulation assumed and what limits the placeholder.
 func assumptions(a *surge.Report) (notes []string) {
 	if a.Standing != "" {
 		notes = append(notes, fmt.Sprintf("Pod %s is already on %s: it is assumed to be this placeholder from an earlier run, and is ignored", a.Earlier, a.Standing))

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// drainState is what an audit reads.
+// drainState holds the cluster objects that a drain simulation needs.
 type drainState struct {
 	*state.State
 	Survey   *surge.Survey
@@ -23,12 +23,12 @@ type drainState struct {
 	candidate string
 }
 
-// newDrainState is empty, for the drain of a node.
+// newDrainState returns an empty state for draining the named node.
 func newDrainState(candidate string, seen *source.Coverage) *drainState {
 	return &drainState{Survey: surge.NewSurvey(candidate), coverage: seen, candidate: candidate}
 }
 
-// observe records what a State does not keep of an object that it is told of.
+// observe records the details of an object that a state.State does not keep.
 func (w *drainState) observe(kind schema.GroupKind, object client.Object) {
 	w.coverage.Observe(kind, object)
 	switch o := object.(type) {
@@ -45,18 +45,18 @@ func (w *drainState) observe(kind schema.GroupKind, object client.Object) {
 		if kind != state.Machine {
 			return
 		}
-		if machine, err := source.PlacementRequest(o); err == nil { // state.ClampQuantities leaves none that cannot be read
+		if machine, err := source.PlacementRequest(o); err == nil { // state.ClampQuantities has removed unreadable quantities
 			w.Survey.AddMachine(machine)
 		}
 	}
 }
 
-// ErrNoPods says that a dump has none, of any node: of whom would have to land
-// elsewhere it tells nothing.
+// ErrNoPods is returned for a snapshot without any Pods, which would make every node look safe to
+// drain.
 var ErrNoPods = errors.New("the snapshot has no Pods, so a drain cannot be simulated")
 
-// coverageNotes says, a sentence each, what a dump lacks that bears on the answer; nil of
-// a cluster.
+// coverageNotes returns notes about objects that are missing from a snapshot. It returns nil for a
+// live cluster.
 func (w *drainState) coverageNotes() ([]string, error) {
 	if w.coverage == nil {
 		return nil, nil
@@ -67,7 +67,7 @@ func (w *drainState) coverageNotes() ([]string, error) {
 	return append(w.coverage.Notes(w.State), w.missingKindNotes()...), nil
 }
 
-// complete says that nothing is lacking which may stop a drain.
+// complete reports whether everything that could block a drain was read.
 func (w *drainState) complete() bool {
 	return w.coverage == nil || len(w.missingKindNotes())+len(w.coverage.NamespaceNotes(w.State)) == 0
 }
@@ -80,8 +80,8 @@ func (w *drainState) missingKindNotes() (notes []string) {
 }
 
 // MissingMachinesNotes returns a note if a snapshot has nodes for Machines but no Machines.
-func MissingMachinesNotes(dump *state.State, nodes *surge.Survey) []string {
-	if dump.Held(state.Machine) > 0 || !nodes.Hosts(state.Machine.Group) {
+func MissingMachinesNotes(snapshot *state.State, nodes *surge.Survey) []string {
+	if snapshot.Held(state.Machine) > 0 || !nodes.Hosts(state.Machine.Group) {
 		return nil
 	}
 	return []string{"the snapshot has no Machines, although some nodes can run them: Machines that need to move are not shown"}

@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// scriptFormat is the plan as commands of kubectl.
+// scriptFormat prints the plan as a shell script of kubectl commands.
 const scriptFormat output.Format = "script"
 
 // command holds the parsed flags.
@@ -59,7 +59,7 @@ invalid; 4 if the cluster could not be read.`,
   # Plan the remaining steps after an interruption
   affinityctl maintain -l rack=r7 --resume`,
 		ValidArgsFunction: func(cmd *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
-			return o.CompleteNames(state.Node)(cmd, nil, begun) // each argument is one
+			return o.CompleteNames(state.Node)(cmd, nil, begun) // every argument is a node name
 		},
 		RunE: o.run,
 	}
@@ -89,7 +89,8 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 	return o.printAndExit(cmd, report)
 }
 
-// printAndExit gives the plan, and fails where it has to be sure and is not.
+// printAndExit prints the plan and applies --require-absorb. If that check fails it prints no
+// script, because a shell at the end of a pipe would run it regardless of the exit status.
 func (o *command) printAndExit(cmd *cobra.Command, plan *Report) error {
 	var err error
 	switch {
@@ -106,7 +107,7 @@ func (o *command) printAndExit(cmd *cobra.Command, plan *Report) error {
 	return err
 }
 
-// kubectlFlags are the flags by which kubectl finds the cluster that was read.
+// kubectlFlags returns the flags that point kubectl at the cluster that was read.
 func kubectlFlags(src *source.Source) []string {
 	if len(src.Files) > 0 {
 		return nil

@@ -21,32 +21,33 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// inventory is what a plan for several nodes reads beside a State: it keeps whole what is on
-// them, and no other Pods.
+// inventory collects the objects that a plan needs and a state.State does not keep: the complete
+// Pods and Machines of the selected nodes, and the pending Pods.
 type inventory struct {
-	// includes says whether what is on a node is kept.
+	// includes reports whether to keep the Pods and Machines of a node.
 	includes func(node string) bool
-	// progress hears how many objects were read.
+	// progress is called with the number of objects read so far.
 	progress func(objects int)
-	coverage *source.Coverage // tells what a dump lacks
+	coverage *source.Coverage // tracks what a snapshot lacks; nil for a live cluster
 
 	read     int
 	pods     map[types.NamespacedName]*corev1.Pod
 	machines map[types.NamespacedName]*placement.Request
 	waiting  map[types.NamespacedName]*placement.Request // Pods that have no node
-	// unowned are the nodes of Pods that nobody owns, placeholders of an earlier run maybe.
+	// unowned maps each Pod without an owner to its node. Such a Pod may be a placeholder from an
+	// earlier run.
 	unowned map[types.NamespacedName]string
 }
 
-// newInventory knows of nothing yet.
-func newInventory(of func(string) bool, told func(int), seen *source.Coverage) *inventory {
+// newInventory returns an empty inventory.
+func newInventory(includes func(string) bool, progress func(int), seen *source.Coverage) *inventory {
 	return &inventory{
-		includes: of, progress: told, coverage: seen, pods: map[types.NamespacedName]*corev1.Pod{},
+		includes: includes, progress: progress, coverage: seen, pods: map[types.NamespacedName]*corev1.Pod{},
 		machines: map[types.NamespacedName]*placement.Request{}, waiting: map[types.NamespacedName]*placement.Request{}, unowned: map[types.NamespacedName]string{},
 	}
 }
 
-// observe records one that a State is told of.
+// observe is called for each object that is loaded.
 func (s *inventory) observe(kind schema.GroupKind, object client.Object) {
 	s.read++
 	s.progress(s.read)
@@ -60,31 +61,31 @@ func (s *inventory) observe(kind schema.GroupKind, object client.Object) {
 			return
 		}
 		delete(s.machines, key)
-		if machine, err := source.PlacementRequest(o); err == nil && s.includes(machine.NodeName) { // else the State says what is wrong with it
+		if machine, err := source.PlacementRequest(o); err == nil && s.includes(machine.NodeName) { // the State reports invalid Machines
 			s.machines[key] = machine
 		}
 	}
 }
 
-func (s *inventory) observePod(key types.NamespacedName, observePod *corev1.Pod) {
+func (s *inventory) observePod(key types.NamespacedName, pod *corev1.Pod) {
 	delete(s.pods, key)
 	delete(s.waiting, key)
-	switch on := observePod.Spec.NodeName; {
-	case on == "" && observePod.Status.Phase != corev1.PodSucceeded && observePod.Status.Phase != corev1.PodFailed:
-		if request, err := placement.FromPod(observePod); err == nil { // else no scheduler takes it either
+	switch on := pod.Spec.NodeName; {
+	case on == "" && pod.Status.Phase != corev1.PodSucceeded && pod.Status.Phase != corev1.PodFailed:
+		if request, err := placement.FromPod(pod); err == nil { // the scheduler would not place an invalid Pod either
 			s.waiting[key] = request
 		}
 		return
 	case s.includes(on):
-		s.pods[key] = observePod
+		s.pods[key] = pod
 	}
-	if len(observePod.OwnerReferences) == 0 {
-		s.unowned[key] = observePod.Spec.NodeName
+	if len(pod.OwnerReferences) == 0 {
+		s.unowned[key] = pod.Spec.NodeName
 	}
 }
 
-// fillQuestion fills a question with the nodes of a plan and what is on them. The State keeps nodes
-// and PodDisruptionBudgets whole.
+// fillQuestion adds the named nodes with their Pods and Machines to the planner's input. read must
+// hold complete Nodes and PodDisruptionBudgets.
 func (s *inventory) fillQuestion(q *maintenance.Question, read *state.State, names []string) {
 	q.Snapshot, q.Hosts = read.Placement(), state.Objects[*corev1.Node](read, state.Node)
 	q.Budgets, q.Standing = map[types.NamespacedName]*policyv1.PodDisruptionBudget{}, map[types.NamespacedName]string{}
@@ -120,7 +121,7 @@ func (s *inventory) fillQuestion(q *maintenance.Question, read *state.State, nam
 	}
 }
 
-// pendingNotes notes the Pods that wait for a node; nil where there are none.
+// pendingNotes returns a note if there are Pods without a node.
 func (s *inventory) pendingNotes() []string {
 	if len(s.waiting) == 0 {
 		return nil
@@ -128,8 +129,8 @@ func (s *inventory) pendingNotes() []string {
 	return []string{output.Plural(len(s.waiting), "Pod") + " without a node may use free capacity first: a placement counts as certain only if there is enough for both"}
 }
 
-// unreadNotes says, a sentence each, what could not be read and what is not known for it; then
-// what else a dump lacks.
+// unreadNotes returns notes about missing input. Those in unread make the plan uncertain, and those
+// in notes are informational.
 func (s *inventory) unreadNotes(read *state.State) (unread, notes []string) {
 	for _, kind := range []struct {
 		schema.GroupKind
@@ -144,7 +145,7 @@ func (s *inventory) unreadNotes(read *state.State) (unread, notes []string) {
 	} {
 		missing := read.Unread("", kind.GroupKind)
 		if missing == nil || s.coverage != nil && kind.GroupKind != state.DisruptionBudget {
-			continue // what else a dump lacks is told below
+			continue // other kinds missing from a snapshot are reported below
 		}
 		unread = append(unread, state.Resource(kind.GroupKind)+" were not read: "+kind.unknown+" ("+missing.Error()+")")
 	}

@@ -44,7 +44,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	}
 	line := output.NewProgress(src.Stderr)
 	defer line.End()
-	site, read, err := o.load(ctx, src, line)
+	objects, read, err := o.load(ctx, src, line)
 	if err != nil {
 		return nil, err
 	}
@@ -60,30 +60,30 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		Mode: func(node *corev1.Node) surge.Mode { mode, _, _ := o.ChooseMode(read, node); return mode },
 		Told: func(drains int) { line.Say("%d drains simulated", drains) },
 	}
-	site.fillQuestion(q, read, nodes.names)
+	objects.fillQuestion(q, read, nodes.names)
 	plan, err := maintenance.Make(q)
 	if err != nil {
 		return nil, err
 	}
 	line.End()
-	unread, notes := site.unreadNotes(read)
-	notes = slices.Concat(notes, site.pendingNotes(), emptiedClassNotes(read, nodes.names))
+	unread, notes := objects.unreadNotes(read)
+	notes = slices.Concat(notes, objects.pendingNotes(), emptiedClassNotes(read, nodes.names))
 	if !o.Rolling && plan.Cost.Unplaced > plan.Given.Unplaced {
 		notes = append(notes, "more Pods would fit with --rolling, which lets nodes accept Pods while they wait for maintenance")
 	}
 	return newReport(plan, o.Parallel, nodes.done, unread, notes), nil
 }
 
-// validate refuses what cannot be meant.
+// validate rejects missing and conflicting options.
 func (o *Options) validate() error {
-	ways := min(len(o.Nodes), 1)
+	methods := min(len(o.Nodes), 1)
 	for _, flag := range []string{o.Class, o.Selector} {
-		ways += min(len(flag), 1)
+		methods += min(len(flag), 1)
 	}
 	switch {
-	case ways == 0:
+	case methods == 0:
 		return errors.New("specify the nodes by name, with --class or with --selector")
-	case ways > 1:
+	case methods > 1:
 		return errors.New("specify the nodes in only one way: by name, with --class or with --selector")
 	case o.Parallel < 1:
 		return fmt.Errorf("--parallel %d: must be at least 1", o.Parallel)
@@ -93,11 +93,11 @@ func (o *Options) validate() error {
 	return nil
 }
 
-// load reads what bears on a plan. Of a cluster, the nodes are read first and then what is on
-// those that are meant, so that a slip is told at once.
+// load reads the objects that a plan needs. From a live cluster it reads the nodes first, so that a
+// misspelled name fails early and only the Pods of the selected nodes are kept in full.
 func (o *Options) load(ctx context.Context, src *source.Source, line *output.Progress) (*inventory, *state.State, error) {
 	whole := []schema.GroupKind{state.Node, state.DisruptionBudget, state.AffinityClass, state.PriorityClass, state.Namespace}
-	of, seen := func(string) bool { return true }, source.NewCoverage()
+	includes, seen := func(string) bool { return true }, source.NewCoverage()
 	if len(src.Files) == 0 {
 		read, err := src.LoadPartial(ctx, state.Options{Extent: state.PoliciesOnly, Whole: whole[:1]}, state.Node, state.AffinityClass)
 		if err == nil {
@@ -110,10 +110,10 @@ func (o *Options) load(ctx context.Context, src *source.Source, line *output.Pro
 		if err != nil {
 			return nil, nil, err
 		}
-		of, seen = func(node string) bool { return slices.Contains(nodes.names, node) }, nil
+		includes, seen = func(node string) bool { return slices.Contains(nodes.names, node) }, nil
 	}
-	site := newInventory(of, func(objects int) { line.Say("%d objects read", objects) }, seen)
-	options := state.Options{Whole: whole, Observe: state.Observer{Object: site.observe}}
+	objects := newInventory(includes, func(n int) { line.Say("%d objects read", n) }, seen)
+	options := state.Options{Whole: whole, Observe: state.Observer{Object: objects.observe}}
 	read, err := src.LoadPartial(ctx, options, append(state.Placing(), state.DisruptionBudget, state.AffinityClass)...)
 	if err != nil {
 		return nil, nil, err
@@ -121,5 +121,5 @@ func (o *Options) load(ctx context.Context, src *source.Source, line *output.Pro
 	if len(src.Files) > 0 && read.Held(state.Pod) == 0 {
 		return nil, nil, drain.ErrNoPods
 	}
-	return site, read, source.RequireKinds(read, "", state.Node, state.Pod)
+	return objects, read, source.RequireKinds(read, "", state.Node, state.Pod)
 }

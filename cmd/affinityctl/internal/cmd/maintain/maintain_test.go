@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 )
 
-func TestMaintainAnswers(t *testing.T) {
+func TestMaintain_Golden(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name string
@@ -19,11 +19,11 @@ func TestMaintainAnswers(t *testing.T) {
 		code int
 		file string
 	}{
-		{"people get who goes where, step by step", []string{"-l", "rack=r1", "-f", clitest.RackSnapshot}, 0, "maintain.txt"},
-		{"programs get JSON", []string{"-l", "rack=r1", "-f", clitest.RackSnapshot, "-o", "json"}, 0, "maintain.json"},
-		{"a shell gets commands", []string{"-l", "rack=r1", "-f", clitest.RackSnapshot, "-o", "script", "--parallel", "2", "--image", "example.com/pause:3", "-n", "surge"}, 0, "maintain.sh"},
-		{"a plan that is sure to work ends well", []string{"n1", "n2", "-f", clitest.RackSnapshot, "--require-absorb"}, 0, "maintain-sure.txt"},
-		{"what stops a plan is told first, and ends with one, if asked", []string{"n1", "n3", "-f", clitest.DrainSnapshot, "--require-absorb"}, 1, "maintain-stops.txt"},
+		{"text", []string{"-l", "rack=r1", "-f", clitest.RackSnapshot}, 0, "maintain.txt"},
+		{"JSON", []string{"-l", "rack=r1", "-f", clitest.RackSnapshot, "-o", "json"}, 0, "maintain.json"},
+		{"script", []string{"-l", "rack=r1", "-f", clitest.RackSnapshot, "-o", "script", "--parallel", "2", "--image", "example.com/pause:3", "-n", "surge"}, 0, "maintain.sh"},
+		{"require-absorb with a certain plan", []string{"n1", "n2", "-f", clitest.RackSnapshot, "--require-absorb"}, 0, "maintain-sure.txt"},
+		{"require-absorb with a blocked plan", []string{"n1", "n3", "-f", clitest.DrainSnapshot, "--require-absorb"}, 1, "maintain-stops.txt"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := clitest.Invoke(t, "", append([]string{"maintain"}, tt.args...)...)
@@ -35,19 +35,19 @@ func TestMaintainAnswers(t *testing.T) {
 	}
 }
 
-func TestMaintainRefusesWhatCannotBeMeant(t *testing.T) {
+func TestMaintain_InvalidUsage(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ name, args, want string }{
 		{"no node", "", "specify the nodes by name, with --class or with --selector"},
-		{"two ways", "n1 -l rack=r1", "specify the nodes in only one way: by name, with --class or with --selector"},
-		{"a slip of the pen", "n1 n44", `node "n44" not found; did you mean "n4"?`},
-		{"a selector that is none", "-l rack=(", "--selector: "},
-		{"nobody chosen", "-l rack=r9", `--selector: no node matches "rack=r9"`},
+		{"names and a selector", "n1 -l rack=r1", "specify the nodes in only one way: by name, with --class or with --selector"},
+		{"misspelled node", "n1 n44", `node "n44" not found; did you mean "n4"?`},
+		{"invalid selector", "-l rack=(", "--selector: "},
+		{"selector matches nothing", "-l rack=r9", `--selector: no node matches "rack=r9"`},
 		{"classes that were not read", "--class dc1", "affinityclasses: not in the files"},
-		{"nothing at a time", "n1 --parallel 0", "--parallel 0: must be at least 1"},
+		{"parallel 0", "n1 --parallel 0", "--parallel 0: must be at least 1"},
 		{"a script without an image", "n1 -o script", "--image is required: specify an idle image for the placeholder, such as the pause image of your nodes"},
-		{"nothing to go on with", "n1 n2 --resume", "--resume: none of the nodes is cordoned, so the plan is either finished or not started; omit --resume to start it"},
-		{"what cannot be told apart", "n1 --resume --rolling", "--resume cannot be used with --rolling"},
+		{"resume without cordoned nodes", "n1 n2 --resume", "--resume: none of the nodes is cordoned, so the plan is either finished or not started; omit --resume to start it"},
+		{"resume with rolling", "n1 --resume --rolling", "--resume cannot be used with --rolling"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := clitest.Invoke(t, "", append([]string{"maintain", "-f", clitest.RackSnapshot}, strings.Fields(tt.args)...)...)
@@ -58,10 +58,10 @@ func TestMaintainRefusesWhatCannotBeMeant(t *testing.T) {
 	}
 }
 
-// All nodes of a class can go only one by one, and some of their Pods move twice.
-func TestMaintainEmptiesAClass(t *testing.T) {
+// Maintaining every node of a class needs --rolling, and some Pods then move twice.
+func TestMaintain_WholeClass(t *testing.T) {
 	t.Parallel()
-	text := edited(t, "nodeName: n1\n", "nodeName: n1\n      nodeSelector: {rack: r1}\n", "nodeName: n2\n", "nodeName: n2\n      nodeSelector: {rack: r1}\n", "nodeName: n3\n", "nodeName: n3\n      nodeSelector: {rack: r1}\n") +
+	text := editedSnapshot(t, "nodeName: n1\n", "nodeName: n1\n      nodeSelector: {rack: r1}\n", "nodeName: n2\n", "nodeName: n2\n      nodeSelector: {rack: r1}\n", "nodeName: n3\n", "nodeName: n3\n      nodeSelector: {rack: r1}\n") +
 		"---\napiVersion: cozystack.io/v1alpha1\nkind: AffinityClass\nmetadata: {name: first}\nspec: {nodeSelector: {rack: r1}}\n"
 	_, out, errs := clitest.Invoke(t, text, "maintain", "--class", "first", "-f", "-")
 	for _, want := range []string{"The plan is blocked:\n  Pod shop/mq-0 on n3: fits on no node", "note: the plan includes every node of AffinityClass first, so its Pods have no other node to go to\n", "note: more Pods would fit with --rolling"} {
@@ -77,8 +77,8 @@ func TestMaintainEmptiesAClass(t *testing.T) {
 	}
 }
 
-// edited is the dump of the rack with some of it written otherwise.
-func edited(t *testing.T, pairs ...string) string {
+// editedSnapshot returns the rack snapshot with the given old and new pairs replaced.
+func editedSnapshot(t *testing.T, pairs ...string) string {
 	t.Helper()
 	text, err := os.ReadFile(clitest.RackSnapshot)
 	if err != nil {
@@ -91,18 +91,18 @@ func edited(t *testing.T, pairs ...string) string {
 	return changed
 }
 
-// Nodes that are not cordoned are back, and take the Pods of the others.
-func TestMaintainGoesOn(t *testing.T) {
+// With --resume, uncordoned nodes count as done and accept the Pods of the others.
+func TestMaintain_Resume(t *testing.T) {
 	t.Parallel()
-	begun := edited(t, "labels: {kubernetes.io/hostname: n2, rack: r1}}", "labels: {kubernetes.io/hostname: n2, rack: r1}}\n    spec: {unschedulable: true}")
+	begun := editedSnapshot(t, "labels: {kubernetes.io/hostname: n2, rack: r1}}", "labels: {kubernetes.io/hostname: n2, rack: r1}}\n    spec: {unschedulable: true}")
 	code, out, errs := clitest.Invoke(t, begun, "maintain", "-l", "rack=r1", "--resume", "-f", "-")
 	if code != 0 || errs != "" || !strings.Contains(out, "Maintenance of 1 node, 1 at a time.\nAlready done: n1, n3.\n") || strings.Contains(out, "   cordon") {
 		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
 	}
 }
 
-// What a user may not list is named, with what is not known for it.
-func TestMaintainSaysWhatItMayNotRead(t *testing.T) {
+// A kind that the user may not list is reported in a note, with the consequence.
+func TestMaintain_ForbiddenKinds(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.RackSnapshot)
 	cluster.Forbid("poddisruptionbudgets")
@@ -112,7 +112,7 @@ func TestMaintainSaysWhatItMayNotRead(t *testing.T) {
 		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
 	}
 	if code, out, _ := clitest.Invoke(t, "", "maintain", "n1", "--kubeconfig", config, "-o", "script", "--image", "pause"); code != 0 || !strings.Contains(out, "\nkubectl --kubeconfig="+config+" --context=") {
-		t.Errorf("exit code %d, the script does not say of which cluster:\n%s", code, out)
+		t.Errorf("exit code %d, the script does not select the cluster:\n%s", code, out)
 	}
 	cluster.Forbid("pods")
 	if code, _, errs := clitest.Invoke(t, "", "maintain", "n1", "--kubeconfig", config); code != exit.CodeUnavailable || !strings.Contains(errs, "pods") {
@@ -120,41 +120,40 @@ func TestMaintainSaysWhatItMayNotRead(t *testing.T) {
 	}
 }
 
-func TestMaintainHeedsWhoWaits(t *testing.T) {
+func TestMaintain_PendingPods(t *testing.T) {
 	t.Parallel()
-	code, out, errs := clitest.Invoke(t, edited(t, "      nodeName: n5\n", ""), "maintain", "n1", "-f", "-")
+	code, out, errs := clitest.Invoke(t, editedSnapshot(t, "      nodeName: n5\n", ""), "maintain", "n1", "-f", "-")
 	if code != 0 || errs != "" || !strings.Contains(out, "note: 1 Pod without a node may use free capacity first") {
 		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
 	}
 }
 
-func TestMaintainIsNotSureWithoutBudgets(t *testing.T) {
+func TestMaintain_SnapshotWithoutBudgets(t *testing.T) {
 	t.Parallel()
-	text := edited(t, "PodDisruptionBudget", "LimitRange", "policy/v1", "v1")
+	text := editedSnapshot(t, "PodDisruptionBudget", "LimitRange", "policy/v1", "v1")
 	code, out, _ := clitest.Invoke(t, text, "maintain", "n1", "n2", "-f", "-", "--require-absorb")
 	if code != exit.CodeNegative || !strings.Contains(out, "poddisruptionbudgets were not read: one could still block a drain") {
 		t.Errorf("exit code %d:\n%s", code, out)
 	}
 }
 
-// Whatever a dump calls its objects, the script calls kubectl and what maintains a node.
-func TestNoNameBreaksOutOfTheScript(t *testing.T) {
+// Object names in a snapshot must not be able to inject commands into the script.
+func TestMaintain_ScriptQuotesNames(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"n1; reboot", "$(reboot)", "`reboot`", "n'1; reboot '", `n\"1`, `--all\nreboot`, "a b*"} {
-		text := edited(t, "n1", `"`+name+`"`, "mq-0", `"`+name+`"`)
+		text := editedSnapshot(t, "n1", `"`+name+`"`, "mq-0", `"`+name+`"`)
 		code, script, errs := clitest.Invoke(t, text, "maintain", "-l", "rack=r1", "-f", "-", "-o", "script", "--image", "x'; reboot '")
 		if code != 0 {
 			t.Fatalf("%q: exit code %d: %s", name, code, errs)
 		}
-		if said := carriedOut(t, script); strings.Contains(said, "reboot is called") || strings.Count(said, "uncordon is called") != 3 {
-			t.Errorf("%q makes a shell say\n%s\nof\n%s", name, said, script)
+		if said := runScript(t, script); strings.Contains(said, "reboot is called") || strings.Count(said, "uncordon is called") != 3 {
+			t.Errorf("name %q: output:\n%s\nscript:\n%s", name, said, script)
 		}
 	}
 }
 
-// carriedOut is what a shell says of a script where there is nothing but what tells that it
-// is called.
-func carriedOut(t *testing.T, script string) string {
+// runScript runs a script with stub commands that print their name, and returns the output.
+func runScript(t *testing.T, script string) string {
 	t.Helper()
 	bin := t.TempDir()
 	for name, text := range map[string]string{"kubectl": "echo $1 is called", "reboot": "echo reboot is called", "upkeep": ":"} {
@@ -172,7 +171,7 @@ func carriedOut(t *testing.T, script string) string {
 }
 
 // A shell at the end of a pipe does not wait for the exit code.
-func TestNoScriptIsPrintedOfAPlanThatHasToWorkAndMayNot(t *testing.T) {
+func TestMaintain_RequireAbsorbSuppressesScript(t *testing.T) {
 	t.Parallel()
 	code, out, errs := clitest.Invoke(t, "", "maintain", "n1", "n3", "-f", clitest.DrainSnapshot, "--require-absorb", "-o", "script", "--image", "pause")
 	if code != 1 || out != "" || !strings.Contains(errs, "use -o text for details") {

@@ -14,13 +14,15 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// nodeSelection are the nodes of a plan.
+// nodeSelection holds the nodes that the user selected.
 type nodeSelection struct {
+	// nodes that need maintenance
 	names []string
-	done  []string // of a plan that is gone on with, those that are back
+	done  []string // nodes that --resume treats as done
 }
 
-// selectNodes finds the nodes that the user means, in the order given or by name.
+// selectNodes returns the selected nodes. Named nodes keep their order, and others are sorted by
+// name.
 func (o *Options) selectNodes(src *source.Source, read *state.State) (*nodeSelection, error) {
 	nodes := state.Objects[*corev1.Node](read, state.Node)
 	var found []*corev1.Node
@@ -50,7 +52,7 @@ func (o *Options) selectNodes(src *source.Source, read *state.State) (*nodeSelec
 	return c, nil
 }
 
-// nodesNamed are the nodes of these names, each once.
+// nodesNamed returns the named nodes, without duplicates.
 func nodesNamed(nodes []*corev1.Node, args []string) ([]*corev1.Node, error) {
 	var found []*corev1.Node
 	for _, arg := range args {
@@ -104,7 +106,7 @@ func (o *Options) nodesMatching(nodes []*corev1.Node) ([]*corev1.Node, error) {
 	return found, nil
 }
 
-// emptiedClassNotes notes the classes of which the plan takes every node.
+// emptiedClassNotes returns a note for each class whose nodes are all in the plan.
 func emptiedClassNotes(read *state.State, names []string) []string {
 	var notes []string
 	nodes := state.Objects[*corev1.Node](read, state.Node)

@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// Text is the plan for people.
+// Text formats the plan, wrapped to width.
 func (m *Report) Text(width int) string {
 	var b strings.Builder
 	line := func(indent int, format string, values ...any) {
@@ -26,7 +26,7 @@ func (m *Report) Text(width int) string {
 	}
 	for i := range m.Steps {
 		line(0, "")
-		m.Steps[i].text(i+1, line)
+		m.Steps[i].print(i+1, line)
 	}
 	line(0, "")
 	line(0, "Total: %s.", m.Cost.String())
@@ -52,20 +52,20 @@ func (m *Report) headline() string {
 	return text
 }
 
-// text is a step: what to do, and what becomes of whom.
-func (s *Step) text(number int, line func(int, string, ...any)) {
-	leaving := append(append([]Move{}, s.Pods...), s.Machines...)
+// print writes the actions of one step and the destination of each Pod and Machine.
+func (s *Step) print(number int, line func(int, string, ...any)) {
+	moves := append(append([]Move{}, s.Pods...), s.Machines...)
 	line(0, "%d. %s: %s", number, strings.Join(s.Nodes, ", "), s.summary())
 	if len(s.Cordon) > 0 {
 		line(3, "cordon %s until maintenance is done", strings.Join(s.Cordon, ", "))
 	}
 	for _, p := range s.Placeholders {
-		line(3, "reserve %s with placeholder %s%s", drain.FormatQuantities(p.Requests, "one Pod slot"), p.Name, p.landing())
+		line(3, "reserve %s with placeholder %s%s", drain.FormatQuantities(p.Requests, "one Pod slot"), p.Name, p.describeHosts())
 	}
-	for _, leaver := range leaving[:min(output.MaxListed, len(leaving))] {
-		line(3, "%s %s", leaver.Name, leaver.destination())
+	for _, move := range moves[:min(output.MaxListed, len(moves))] {
+		line(3, "%s %s", move.Name, move.destination())
 	}
-	if more := len(leaving) - output.MaxListed; more > 0 {
+	if more := len(moves) - output.MaxListed; more > 0 {
 		line(3, "and %d more", more)
 	}
 	for i := range s.Budgets {
@@ -78,7 +78,7 @@ func (s *Step) summary() string {
 	return drain.CountMovers(len(s.Pods), len(s.Machines), "needs to move", "need to move")
 }
 
-func (p *Reservation) landing() string {
+func (p *Reservation) describeHosts() string {
 	switch {
 	case p.Refused != "":
 		return ", which exceeds a quota: " + p.Refused
@@ -90,7 +90,7 @@ func (p *Reservation) landing() string {
 	return ", which fits on " + output.JoinShort(p.Hosts)
 }
 
-// destination says where one goes, and how sure that is.
+// destination describes where a Pod or Machine goes, and whether that is certain.
 func (p *Move) destination() string {
 	others := ""
 	if more := p.Hosts - 1; more > 0 {
@@ -110,23 +110,23 @@ func (p *Move) destination() string {
 	}
 }
 
-// String is a cost for people.
+// String formats the cost as one line.
 func (c *Cost) String() string {
-	parts := []string{output.Plural(c.Moves, "move") + ", " + twice(c.Twice), output.Plural(c.Rounds, "round") + " of evictions"}
+	parts := []string{output.Plural(c.Moves, "move") + ", " + describeRepeats(c.Twice), output.Plural(c.Rounds, "round") + " of evictions"}
 	if c.Unplaced > 0 {
 		parts = append(parts, fmt.Sprintf("%d without a node", c.Unplaced))
 	}
 	return strings.Join(append(parts, "peak reservation: "+drain.FormatQuantities(c.Reserved, "none")), "; ")
 }
 
-func twice(n int) string {
+func describeRepeats(n int) string {
 	if n == 0 {
 		return "nothing moved twice"
 	}
 	return output.Plural(n, "object") + " moved more than once"
 }
 
-// String is a reason for people.
+// String formats the blocker as one line.
 func (s *Stop) String() string {
 	on := ""
 	if s.Node != "" {

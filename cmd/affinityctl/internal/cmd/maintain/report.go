@@ -11,67 +11,68 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// Report is a plan for several nodes, for programs.
+// Report is a maintenance plan for several nodes.
 type Report struct {
-	Works    bool     `json:"works"`    // everything has a place, nothing stops the plan, and nothing that it rests on is unknown
-	Stops    []Stop   `json:"stops"`    // what stops the plan as things stand
-	Done     []string `json:"done"`     // with --resume, nodes that are back
-	Parallel int      `json:"parallel"` // nodes at a time
+	Works    bool     `json:"works"`    // true if everything is certain to fit, nothing blocks the plan, and all input was read
+	Stops    []Stop   `json:"stops"`    // what currently blocks the plan
+	Done     []string `json:"done"`     // nodes that --resume treats as done
+	Parallel int      `json:"parallel"` // number of nodes maintained at a time
 	Steps    []Step   `json:"steps"`
 	Cost     Cost     `json:"cost"`
-	Given    Cost     `json:"given"` // what it would cost in the order given, each node cordoned only in its turn
-	Notes    []string `json:"notes"` // what the plan had to do without, and what it took for granted
+	Given    Cost     `json:"given"` // cost in the order given, cordoning each node just before its drain
+	Notes    []string `json:"notes"` // missing input and assumptions
 
 	plan *maintenance.Plan
 }
 
-// Step is the nodes that are maintained at the same time.
+// Step is a group of nodes that are maintained at the same time.
 type Step struct {
 	Nodes        []string       `json:"nodes"`
-	Cordon       []string       `json:"cordon"`       // before anything else
-	Placeholders []Reservation  `json:"placeholders"` // that reserve room
-	Pods         []Move         `json:"pods"`         // that leave
-	Machines     []Move         `json:"machines"`     // that leave; kubectl drain does not move them
-	Budgets      []drain.Budget `json:"budgets"`      // that hold up the drains
-	Rounds       int            `json:"rounds"`       // of evictions, each waiting until the Pods of the one before are Ready again
+	Cordon       []string       `json:"cordon"`       // nodes to cordon at the start of the step
+	Placeholders []Reservation  `json:"placeholders"` // Pods that reserve capacity
+	Pods         []Move         `json:"pods"`         // Pods that must move
+	Machines     []Move         `json:"machines"`     // Machines that must move; kubectl drain does not move them
+	Budgets      []drain.Budget `json:"budgets"`      // PodDisruptionBudgets that block or slow the drains
+	Rounds       int            `json:"rounds"`       // rounds of evictions; each waits until the previous round's Pods are Ready
 }
 
-// Reservation is a placeholder and where it could land.
+// Reservation is a placeholder Pod and the nodes that fit it.
 type Reservation struct {
 	drain.Placeholder
-	Node  string   `json:"node"`  // whose Pods it is for
-	Hosts []string `json:"hosts"` // that could take it; none: only a new node could
-	// Yields says that the Pods preempt it. Else it is deleted before the drain.
+	Node  string   `json:"node"`  // the node to be drained
+	Hosts []string `json:"hosts"` // nodes that fit the placeholder; empty if it needs a new node
+	// Yields is true if the evicted Pods can preempt the placeholder. Otherwise it is deleted before
+	// the drain.
 	Yields  bool   `json:"yields"`
-	Refused string `json:"refused,omitempty"` // why a quota of its namespace refuses it
-	Stands  string `json:"stands,omitempty"`  // the node of one that is there already
+	Refused string `json:"refused,omitempty"` // the quota that the placeholder exceeds
+	Stands  string `json:"stands,omitempty"`  // the node of an existing placeholder from an earlier run
 }
 
-// Move is a Pod or a Machine that leaves a node of the plan.
+// Move is a Pod or Machine that must move off a node in the plan.
 type Move struct {
 	Name    string `json:"name"` // namespace/name
 	From    string `json:"from"`
-	Verdict string `json:"verdict"` // Placed, MayBePlaced where it depends on others or on what is not known, Contended or Nowhere
+	Verdict string `json:"verdict"` // Placed, MayBePlaced (depends on other Pods or on unchecked constraints), Contended or Nowhere
 	Node    string `json:"node,omitempty"`
-	// Hosts is how many nodes may take it, wherever the others go; Others are some of them
-	// beside Node.
+	// Hosts is the number of nodes that could fit it, regardless of where the other Pods go. Others
+	// names some of those nodes, excluding Node.
 	Hosts   int      `json:"hosts"`
 	Others  []string `json:"others,omitempty"`
-	Reasons []string `json:"reasons,omitempty"` // why it has no place
-	Unknown []string `json:"unknown,omitempty"` // what is not judged of it, or was not read
+	Reasons []string `json:"reasons,omitempty"` // why it fits on no node
+	Unknown []string `json:"unknown,omitempty"` // constraints that were not checked, and kinds that were not read
 }
 
-// Cost is what an order costs.
+// Cost measures the disruption of maintaining the nodes in one order.
 type Cost struct {
-	Moves    int               `json:"moves"`    // of Pods and Machines
+	Moves    int               `json:"moves"`    // number of Pod and Machine moves
 	Twice    int               `json:"twice"`    // Pods and Machines that move more than once
-	Unplaced int               `json:"unplaced"` // that find no node when they have to leave
-	Rounds   int               `json:"rounds"`   // of evictions
-	Reserved map[string]string `json:"reserved"` // the most that is reserved at a time
+	Unplaced int               `json:"unplaced"` // Pods and Machines that fit on no node
+	Rounds   int               `json:"rounds"`   // rounds of evictions
+	Reserved map[string]string `json:"reserved"` // peak amount reserved by placeholders
 }
 
-// newReport makes the report of a plan. Where something is unread, such as the
-// PodDisruptionBudgets, the plan is not known to work.
+// newReport converts a plan to a Report. If unread has any notes, for example about
+// PodDisruptionBudgets, the plan is not certain to work.
 func newReport(plan *maintenance.Plan, parallel int, done, unread, notes []string) *Report {
 	m := &Report{
 		Done: output.NonNil(done), Parallel: parallel, Steps: output.MapSlice(plan.Steps, newStep), Stops: findStops(plan),
@@ -111,7 +112,7 @@ func newReservation(p maintenance.Placeholder) Reservation {
 	return r
 }
 
-// maxOtherHosts is how many nodes are named beside the one to which a Pod goes.
+// maxOtherHosts limits the length of Move.Others.
 const maxOtherHosts = 10
 
 func newMove(p maintenance.Place) Move {
@@ -136,7 +137,7 @@ func verdictOf(p *maintenance.Place) string {
 	return drain.VerdictNowhere
 }
 
-// preemptionNotes notes that there are placeholders which the Pods do not preempt.
+// preemptionNotes returns a note if the evicted Pods cannot preempt some placeholder.
 func preemptionNotes(plan *maintenance.Plan) []string {
 	for i := range plan.Steps {
 		if slices.ContainsFunc(plan.Steps[i].Placeholders, func(p maintenance.Placeholder) bool { return !p.Yields }) {
@@ -146,16 +147,16 @@ func preemptionNotes(plan *maintenance.Plan) []string {
 	return nil
 }
 
-// Stop is what stops a plan.
+// Stop is an object that blocks the plan.
 type Stop struct {
 	Kind    string `json:"kind"`           // Pod, Machine or PodDisruptionBudget
 	Name    string `json:"name"`           // namespace/name
-	Node    string `json:"node,omitempty"` // that a Pod or a Machine has to leave
+	Node    string `json:"node,omitempty"` // current node of the Pod or Machine
 	Reason  string `json:"reason"`         // NoPlace, Unmanaged, Returns or Budget
 	Message string `json:"message"`
 }
 
-// findStops lists what stops a plan.
+// findStops lists the objects that block a plan.
 func findStops(plan *maintenance.Plan) []Stop {
 	found := []Stop{}
 	for i := range plan.Steps {

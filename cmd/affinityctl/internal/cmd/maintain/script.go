@@ -24,7 +24,8 @@ case $- in *i*) ;; *) set -e ;; esac
 : "${MAINTAIN:?must be set to the command that maintains a node}"
 `
 
-// WriteScript writes the plan as commands of kubectl, each with flags that say of which cluster.
+// WriteScript writes the plan as a shell script. Every kubectl command gets kubectlFlags, which
+// select the cluster.
 func (m *Report) WriteScript(w io.Writer, kubectlFlags []string) error {
 	s := &script{call: "kubectl"}
 	for _, flag := range kubectlFlags {
@@ -46,17 +47,17 @@ func (m *Report) WriteScript(w io.Writer, kubectlFlags []string) error {
 	return err
 }
 
-// script is commands and comments, a line each.
+// script builds a shell script line by line.
 type script struct {
 	text strings.Builder
-	call string // of kubectl, with its flags
+	call string // "kubectl" and its connection flags
 }
 
 func (s *script) note(format string, values ...any) {
 	fmt.Fprintf(&s.text, "# %s\n", output.Line(fmt.Sprintf(format, values...)))
 }
 
-// run is a line that calls kubectl.
+// run appends a kubectl command.
 func (s *script) run(words ...string) {
 	s.text.WriteString(s.call)
 	for _, word := range words {
@@ -65,7 +66,8 @@ func (s *script) run(words ...string) {
 	s.text.WriteString("\n")
 }
 
-// step writes one. A placeholder that the Pods do not preempt goes right before they do.
+// step appends the commands of one step. A placeholder that the evicted Pods cannot preempt is
+// deleted just before the drain.
 func (s *script) step(number int, report *Step, plan *maintenance.Step) error {
 	s.text.WriteString("\n")
 	s.note("%d. %s: %s", number, strings.Join(plan.Nodes, ", "), report.summary())
@@ -73,14 +75,14 @@ func (s *script) step(number int, report *Step, plan *maintenance.Step) error {
 		s.run(append([]string{"cordon"}, nodeArgs(plan.Cordon)...)...)
 	}
 	for i := range plan.Placeholders {
-		if err := s.reserve(&plan.Placeholders[i], report.Placeholders[i].landing()); err != nil {
+		if err := s.reserve(&plan.Placeholders[i], report.Placeholders[i].describeHosts()); err != nil {
 			return err
 		}
 		s.checkNotCordoned(&plan.Placeholders[i], plan.Cordon)
 	}
 	s.release(plan, false)
-	for _, leaver := range report.Pods {
-		s.note("%s %s", leaver.Name, leaver.destination())
+	for _, move := range report.Pods {
+		s.note("%s %s", move.Name, move.destination())
 	}
 	for i := range report.Budgets {
 		budget := &report.Budgets[i]
@@ -99,9 +101,9 @@ func (s *script) step(number int, report *Step, plan *maintenance.Step) error {
 	return nil
 }
 
-// reserve creates a placeholder, anew where one is there of an earlier run, and waits until
-// it has a node.
-func (s *script) reserve(p *maintenance.Placeholder, landing string) error {
+// reserve appends commands that create a placeholder and wait until it is scheduled. A placeholder
+// from an earlier run is deleted first.
+func (s *script) reserve(p *maintenance.Placeholder, hosts string) error {
 	content, err := drain.ManifestContent(p.Pod)
 	if err != nil {
 		return err
@@ -110,7 +112,7 @@ func (s *script) reserve(p *maintenance.Placeholder, landing string) error {
 	if err != nil {
 		return err
 	}
-	s.note("placeholder for the Pods of %s%s", p.For, landing)
+	s.note("placeholder for the Pods of %s%s", p.For, hosts)
 	if p.Stands != "" {
 		s.delete(p)
 	}
@@ -120,20 +122,20 @@ func (s *script) reserve(p *maintenance.Placeholder, landing string) error {
 	return nil
 }
 
-// checkNotCordoned ends the script where a placeholder is on a node that was just cordoned: a busy
-// scheduler may hear of the Pod first. The Pod itself cannot refuse a node by its name, since
-// Karpenter then provisions none for it.
+// checkNotCordoned appends a check that stops the script if the placeholder is on a cordoned node.
+// That can happen if a busy scheduler sees the Pod before the cordon. The placeholder cannot exclude
+// nodes by name, because Karpenter would then not provision a node for it.
 func (s *script) checkNotCordoned(p *maintenance.Placeholder, cordoned []string) {
 	if len(cordoned) == 0 {
 		return
 	}
 	selector := "--field-selector=metadata.name=" + p.Pod.Name + ",spec.nodeName!=" + strings.Join(cordoned, ",spec.nodeName!=")
-	late := quote("STOP: " + p.Pod.Name + " may be on a cordoned node; plan again with --resume")
+	message := quote("STOP: " + p.Pod.Name + " may be on a cordoned node; plan again with --resume")
 	fmt.Fprintf(&s.text, "test -n \"$(%s get pods %s %s --output=name)\" || { echo %s >&2; false; }\n",
-		s.call, quote("--namespace="+p.Pod.Namespace), quote(selector), late)
+		s.call, quote("--namespace="+p.Pod.Namespace), quote(selector), message)
 }
 
-// release deletes the placeholders that yield to the Pods, or the others.
+// release appends commands that delete the placeholders whose Yields field equals yielding.
 func (s *script) release(plan *maintenance.Step, yielding bool) {
 	for i := range plan.Placeholders {
 		if p := &plan.Placeholders[i]; p.Yields == yielding {
@@ -146,8 +148,8 @@ func (s *script) delete(p *maintenance.Placeholder) {
 	s.run("delete", "--namespace="+p.Pod.Namespace, "pod/"+p.Pod.Name, "--ignore-not-found")
 }
 
-// drainFlags are what kubectl drain asks for: the Pods of DaemonSets stay, and data in an
-// emptyDir are lost.
+// drainFlags returns the flags without which kubectl drain would refuse to proceed. They leave
+// DaemonSet Pods in place and, if needed, allow emptyDir data to be deleted.
 func drainFlags(plan *maintenance.Step) []string {
 	flags := []string{"--ignore-daemonsets"}
 	if slices.ContainsFunc(plan.Places, func(p maintenance.Place) bool { return p.EmptyDir }) {
@@ -156,14 +158,14 @@ func drainFlags(plan *maintenance.Step) []string {
 	return flags
 }
 
-// nodeArgs name nodes so that none is taken for a flag.
+// nodeArgs adds the node/ prefix, so that no name can be parsed as a flag.
 func nodeArgs(names []string) []string {
 	return output.MapSlice(names, func(name string) string { return "node/" + name })
 }
 
 var shellSafe = regexp.MustCompile(`^[A-Za-z0-9_./=:,@%+-]+$`)
 
-// quote makes a word of a shell of any text.
+// quote quotes text as one shell word.
 func quote(text string) string {
 	if shellSafe.MatchString(text) {
 		return text

@@ -98,8 +98,8 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 	}
 }
 
-// refresh shows once more. A cluster that could be read before is waited for: whoever
-// watches nodes may be restarting one.
+// refresh prints the report again. If the cluster is unavailable it prints the error and keeps
+// watching, because the user may be restarting a control plane node.
 func (o *command) refresh(cmd *cobra.Command, args []string) error {
 	found, _, err := o.report(cmd, args)
 	var end exit.Error
@@ -122,7 +122,7 @@ func (o *command) refresh(cmd *cobra.Command, args []string) error {
 	return o.Format.Write(cmd.OutOrStdout(), found)
 }
 
-// report reports on the named node, or on all nodes, and returns the report's notes.
+// report returns the report for the named node or for all nodes, and its notes.
 func (o *command) report(cmd *cobra.Command, args []string) (output.Report, []string, error) {
 	if len(args) > 0 {
 		detail, err := Describe(cmd.Context(), o.SourceFor(cmd), DescribeOptions{Name: args[0], Requests: o.Requests})

@@ -10,13 +10,13 @@ import (
 	apilabels "k8s.io/apimachinery/pkg/labels"
 )
 
-// utilization is how much of a resource is requested, 1 for all; 0 of one that the node has not.
+// utilization returns the requested fraction of a resource, or 0 if the node does not have it.
 func (u *Usage) utilization(name string) float64 {
 	resource := corev1.ResourceName(name)
-	if u.amounts[resource] == 0 {
+	if u.allocatable[resource] == 0 {
 		return 0
 	}
-	return float64(u.asked[resource]) / float64(u.amounts[resource])
+	return float64(u.requested[resource]) / float64(u.allocatable[resource])
 }
 
 // Filter selects and orders nodes. An empty field matches all.
@@ -47,18 +47,17 @@ func (l *Report) Filter(f Filter) (*Report, error) {
 	return chosen, nil
 }
 
-// taintMatches says whether a taint, key[=value]:Effect, is the one that was asked for with or
-// without its value and its effect.
-func taintMatches(taint, asked string) bool {
+// taintMatches reports whether a taint matches a filter of the form key[=value][:Effect].
+func taintMatches(taint, filter string) bool {
 	key, effect, _ := strings.Cut(taint, ":")
-	askedKey, askedEffect, _ := strings.Cut(asked, ":")
-	return (key == askedKey || strings.HasPrefix(key, askedKey+"=")) && (askedEffect == "" || askedEffect == effect)
+	wantKey, wantEffect, _ := strings.Cut(filter, ":")
+	return (key == wantKey || strings.HasPrefix(key, wantKey+"=")) && (wantEffect == "" || wantEffect == effect)
 }
 
-// sort orders by name, or by how much of a resource is requested, the fullest first.
+// sort orders the nodes by name, or by the utilization of a resource in descending order.
 func (l *Report) sort(by string) error {
 	if by == "name" || len(l.Nodes) == 0 {
-		return nil // as they were read
+		return nil // already sorted by name
 	}
 	if l.Nodes[0].Usage == nil {
 		return fmt.Errorf("--sort-by %s requires --requests and Pods to read", by)

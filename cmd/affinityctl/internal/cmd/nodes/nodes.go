@@ -56,9 +56,9 @@ var missingKindNotes = map[schema.GroupKind]string{
 // load describes all nodes, in the same order as the returned State has them.
 func (o *Options) load(ctx context.Context, src *source.Source) (*Report, *state.State, error) {
 	options, kinds := state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{state.Node}}, []schema.GroupKind{state.Node, state.AffinityClass}
-	asked := nodeRequests{}
+	requests := nodeRequests{}
 	if o.Requests {
-		options.Extent, options.Observe.Object = state.TagsOnly, asked.observe
+		options.Extent, options.Observe.Object = state.TagsOnly, requests.observe
 		kinds = append(kinds, state.Pod)
 	}
 	read, err := src.Load(ctx, options, kinds...)
@@ -72,13 +72,13 @@ func (o *Options) load(ctx context.Context, src *source.Source) (*Report, *state
 		}
 	}
 	if o.Requests && source.UnreadError(read, state.Pod) == nil {
-		asked.setUsage(read, found.Nodes)
+		requests.setUsage(read, found.Nodes)
 	}
 	return found, read, nil
 }
 
-// describeNodes answers for every node of a State that keeps nodes whole, sorted by name. A class
-// that cannot be compiled has no nodes.
+// describeNodes describes every node, sorted by name. s must hold complete Nodes. An invalid class
+// matches no node.
 func describeNodes(s *state.State) []Node {
 	nodes, classes := state.Objects[*corev1.Node](s, state.Node), s.Policy().Names()
 	found := make([]Node, 0, len(nodes))

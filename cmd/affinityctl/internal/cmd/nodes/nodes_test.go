@@ -15,17 +15,17 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/root"
 )
 
-func TestNodesAnswers(t *testing.T) {
+func TestNodes_Golden(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name string
 		args []string
 		file string
 	}{
-		{"all of them", nil, "nodes.txt"},
-		{"all of them for programs", []string{"-o", "json"}, "nodes.json"},
-		{"everything about one", []string{"node-a"}, "node.txt"},
-		{"the whole object of one", []string{"node-a", "-o", "json"}, "node.json"},
+		{"list", nil, "nodes.txt"},
+		{"list as JSON", []string{"-o", "json"}, "nodes.json"},
+		{"describe", []string{"node-a"}, "node.txt"},
+		{"describe as JSON", []string{"node-a", "-o", "json"}, "node.json"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := clitest.Invoke(t, "", append([]string{"nodes", "--snapshot", clitest.PreviewSnapshot}, tt.args...)...)
@@ -37,14 +37,14 @@ func TestNodesAnswers(t *testing.T) {
 	}
 }
 
-func TestNodesDoesNotKnowEveryName(t *testing.T) {
+func TestNodes_NotFound(t *testing.T) {
 	t.Parallel()
 	if code, _, errs := clitest.Invoke(t, "", "nodes", "node-z", "--snapshot", clitest.PreviewSnapshot); code != 2 || !strings.Contains(errs, `"node-z" not found`) {
 		t.Errorf("exit code %d, stderr %q", code, errs)
 	}
 }
 
-func TestNodesInYAMLAreThoseInJSON(t *testing.T) {
+func TestNodes_YAMLMatchesJSON(t *testing.T) {
 	t.Parallel()
 	for _, args := range [][]string{{"nodes", "--snapshot", clitest.PreviewSnapshot}, {"nodes", "node-a", "--snapshot", clitest.PreviewSnapshot}, {"preview", "-f", clitest.WebManifest, "--snapshot", clitest.PreviewSnapshot}} {
 		_, asJSON, _ := clitest.Invoke(t, "", append(args, "-o", "json")...)
@@ -56,32 +56,32 @@ func TestNodesInYAMLAreThoseInJSON(t *testing.T) {
 	}
 }
 
-// until cancels once a text has come so often.
-type until struct {
-	said   bytes.Buffer
+// cancelWriter calls cancel once text has been written the given number of times.
+type cancelWriter struct {
+	buffer bytes.Buffer
 	text   string
 	times  int
 	cancel context.CancelFunc
 }
 
-func (u *until) Write(text []byte) (int, error) {
-	n, err := u.said.Write(text)
+func (u *cancelWriter) Write(text []byte) (int, error) {
+	n, err := u.buffer.Write(text)
 	if strings.Count(u.String(), u.text) >= u.times {
 		u.cancel()
 	}
 	return n, err
 }
 
-func (u *until) String() string { return u.said.String() }
+func (u *cancelWriter) String() string { return u.buffer.String() }
 
-func TestNodesAreWatchedUntilInterrupted(t *testing.T) {
+func TestNodes_Watch(t *testing.T) {
 	t.Parallel()
 	for format, between := range map[output.Format]string{output.Text: "\n\nNAME", output.YAML: "\n---\nnodes:", output.JSON: "}\n\n{"} {
 		t.Run(string(format), func(t *testing.T) {
 			cluster := clitest.Serve(t, clitest.PreviewSnapshot)
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
-			out := &until{text: between, times: 2, cancel: cancel}
+			out := &cancelWriter{text: between, times: 2, cancel: cancel}
 			var errs bytes.Buffer
 			cmd := nodes.NewWithInterval(time.Millisecond)
 			cmd.SetArgs([]string{"--watch", "-o", string(format), "--kubeconfig", cluster.Kubeconfig(t, "")})
@@ -96,7 +96,7 @@ func TestNodesAreWatchedUntilInterrupted(t *testing.T) {
 	}
 }
 
-func TestAFileIsNotWatched(t *testing.T) {
+func TestNodes_WatchRejectsSnapshot(t *testing.T) {
 	t.Parallel()
 	code, out, errs := clitest.Invoke(t, "", "nodes", "--watch", "--snapshot", clitest.PreviewSnapshot)
 	if code != 2 || out != "" || !strings.Contains(errs, "--watch cannot be used with --snapshot") {
@@ -104,17 +104,17 @@ func TestAFileIsNotWatched(t *testing.T) {
 	}
 }
 
-func TestAWatchOutlivesAClusterThatIsAway(t *testing.T) {
+func TestNodes_WatchSurvivesErrors(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.PreviewSnapshot)
 	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 	defer cancel()
-	away := &until{text: "error: list nodes", times: 2, cancel: cancel}
+	stderr := &cancelWriter{text: "error: list nodes", times: 2, cancel: cancel}
 	cmd := nodes.NewWithInterval(time.Millisecond)
 	cmd.SetArgs([]string{"--watch", "--kubeconfig", cluster.Kubeconfig(t, "")})
-	cmd.SetOut(&until{text: "NAME", times: 1, cancel: func() { cluster.Forbid("nodes") }})
-	cmd.SetErr(away)
-	if code := root.Execute(ctx, cmd, away); code != 0 || strings.Count(away.String(), "error: list nodes") < 2 {
-		t.Errorf("exit code %d: %s", code, away.String())
+	cmd.SetOut(&cancelWriter{text: "NAME", times: 1, cancel: func() { cluster.Forbid("nodes") }})
+	cmd.SetErr(stderr)
+	if code := root.Execute(ctx, cmd, stderr); code != 0 || strings.Count(stderr.String(), "error: list nodes") < 2 {
+		t.Errorf("exit code %d: %s", code, stderr.String())
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// Text is the list for people.
+// Text formats the nodes as a table.
 func (l *Report) Text(width int) string {
 	if len(l.Nodes) == 0 {
 		return "No nodes found.\n" + output.Notes(l.Notes, width)
@@ -36,7 +36,7 @@ func (l *Report) Text(width int) string {
 
 func joinOrDash(all []string) string { return cmp.Or(strings.Join(all, ","), "-") }
 
-// Text is what bears on who may run on the node, for people.
+// Text formats the node's scheduling properties, one per line.
 func (n *Detail) Text(width int) string {
 	var b strings.Builder
 	for _, line := range [][2]string{
@@ -50,7 +50,7 @@ func (n *Detail) Text(width int) string {
 	return b.String() + output.Notes(n.notes, width)
 }
 
-// formatResources writes resources on a line, sorted.
+// formatResources formats resources as a sorted, comma-separated list.
 func formatResources(all corev1.ResourceList) string {
 	var parts []string
 	for _, name := range slices.Sorted(maps.Keys(all)) {
@@ -62,7 +62,7 @@ func formatResources(all corev1.ResourceList) string {
 
 func usageHeader() []string { return []string{"PODS", "CPU", "MEMORY"} }
 
-// cells are those of usageHeader.
+// cells returns the table cells for the columns of usageHeader.
 func (u *Usage) cells() []string {
 	var cells []string
 	for _, name := range []corev1.ResourceName{corev1.ResourcePods, corev1.ResourceCPU, corev1.ResourceMemory} {

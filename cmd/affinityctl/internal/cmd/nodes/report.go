@@ -6,35 +6,35 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// Report is the answer about all nodes.
+// Report lists nodes.
 type Report struct {
 	Nodes []Node   `json:"nodes"`
-	Notes []string `json:"notes,omitempty"` // what the snapshot lacks
+	Notes []string `json:"notes,omitempty"` // kinds missing from the snapshot
 }
 
-// Node is one line of the answer; with its JSON.
+// Node summarizes the scheduling properties of one node.
 type Node struct {
 	Name        string            `json:"name"`
 	Ready       string            `json:"ready"` // True, False or Unknown
 	Schedulable bool              `json:"schedulable"`
-	Taints      []string          `json:"taints"`    // key[=value]:Effect, as the node lists them
-	Addresses   []string          `json:"addresses"` // as the node lists them
+	Taints      []string          `json:"taints"`    // key[=value]:Effect, in the node's order
+	Addresses   []string          `json:"addresses"` // in the node's order
 	Classes     []string          `json:"classes"`   // sorted
 	Labels      map[string]string `json:"labels"`
-	Usage       *Usage            `json:"usage,omitempty"` // with --requests, where Pods were read
+	Usage       *Usage            `json:"usage,omitempty"` // set with --requests if Pods were read
 }
 
-// Detail is the answer about one: for programs the node itself.
+// Detail describes one node. Its JSON and YAML form is the Node object.
 type Detail struct {
 	*corev1.Node
 	item  *Node
 	notes []string
 }
 
-// Usage is what a node has for Pods, and what those on it request that have not finished.
+// Usage holds a node's allocatable resources and the requests of its unfinished Pods.
 type Usage struct {
-	Allocatable map[string]string `json:"allocatable"` // pods among them
-	Requested   map[string]string `json:"requested"`   // the same of these; pods is their number
+	Allocatable map[string]string `json:"allocatable"` // includes "pods"
+	Requested   map[string]string `json:"requested"`   // same keys as Allocatable; "pods" is the number of Pods
 
-	amounts, asked placement.Amounts
+	allocatable, requested placement.Amounts
 }

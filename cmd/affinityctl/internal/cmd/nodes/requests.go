@@ -9,10 +9,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
-// nodeRequests is what the Pods of each node request.
+// nodeRequests maps a node name to the total requests of its Pods.
 type nodeRequests map[string]placement.Amounts
 
-// observe adds a Pod.
+// observe adds the requests of a scheduled, unfinished Pod and ignores other objects.
 func (r nodeRequests) observe(kind schema.GroupKind, object client.Object) {
 	pod, ok := object.(*corev1.Pod)
 	if kind != state.Pod || !ok || pod.Spec.NodeName == "" || pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed {
@@ -29,14 +29,14 @@ func (r nodeRequests) observe(kind schema.GroupKind, object client.Object) {
 	}
 }
 
-// setUsage gives the nodes of a State their usage.
+// setUsage sets the Usage of each node. nodes must be in the same order as the Nodes in s.
 func (r nodeRequests) setUsage(s *state.State, nodes []Node) {
 	for i, node := range state.Objects[*corev1.Node](s, state.Node) {
-		u := &Usage{Allocatable: map[string]string{}, Requested: map[string]string{}, amounts: placement.Allocatable(node), asked: r[node.Name]}
-		u.amounts[corev1.ResourcePods] = node.Status.Allocatable.Pods().Value()
-		for name, amount := range u.amounts {
-			has, asked := placement.Quantity(name, amount), placement.Quantity(name, u.asked[name])
-			u.Allocatable[string(name)], u.Requested[string(name)] = has.String(), asked.String()
+		u := &Usage{Allocatable: map[string]string{}, Requested: map[string]string{}, allocatable: placement.Allocatable(node), requested: r[node.Name]}
+		u.allocatable[corev1.ResourcePods] = node.Status.Allocatable.Pods().Value()
+		for name, amount := range u.allocatable {
+			capacity, requested := placement.Quantity(name, amount), placement.Quantity(name, u.requested[name])
+			u.Allocatable[string(name)], u.Requested[string(name)] = capacity.String(), requested.String()
 		}
 		nodes[i].Usage = u
 	}

@@ -1,5 +1,5 @@
-// Package placements implements "affinityctl placements", which shows the records of how Pods came
-// to their nodes.
+// Package placements implements "affinityctl placements", which shows the server's records of where
+// Pods were scheduled and whether their binary affinity was honoured.
 package placements
 
 import (

@@ -27,7 +27,8 @@ type Options struct {
 	ServerNamespace string // where the server stores the records
 }
 
-// Run reads the records of how Pods came to their nodes.
+// Run reads the placement records. A user who may not read the server's ConfigMaps gets the reduced
+// records that the server publishes for the namespace.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	cluster, err := src.Connect()
 	if err != nil {
@@ -38,7 +39,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 	found := &Report{Records: []placement.Record{}, Outcomes: map[placement.Outcome]int{}}
-	var others []string // releases
+	var others []string // releases that have records but do not match o.Release
 	wanted := func(r *placement.Record) bool {
 		switch {
 		case namespace != "" && r.Namespace != namespace, o.Pod != "" && r.Pod != o.Pod:
@@ -51,9 +52,9 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	}
 	stored, err := found.readRecords(ctx, cluster, o.ServerNamespace, wanted)
 	if apierrors.IsForbidden(err) && namespace != "" {
-		if told, untold := cluster.PlacementRecords(ctx, namespace); untold == nil && len(told) > 0 {
-			stored, err = len(told), nil
-			found.add(told, wanted)
+		if published, publishedErr := cluster.PlacementRecords(ctx, namespace); publishedErr == nil && len(published) > 0 {
+			stored, err = len(published), nil
+			found.add(published, wanted)
 		}
 	}
 	switch {
@@ -68,24 +69,25 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	return found, nil
 }
 
-// readRecords takes those records that are wanted, and gives how many objects hold any.
+// readRecords adds the wanted records from the server's ConfigMaps, and returns the number of
+// ConfigMaps read.
 func (p *Report) readRecords(ctx context.Context, cluster *source.Cluster, server string, wanted func(*placement.Record) bool) (objects int, err error) {
 	err = cluster.Each(ctx, &corev1.ConfigMapList{}, func(object client.Object) error {
-		held, ok := object.(*corev1.ConfigMap)
+		configMap, ok := object.(*corev1.ConfigMap)
 		if !ok {
 			return fmt.Errorf("expected a ConfigMap, got %T", object)
 		}
 		objects++
-		lost, err := strconv.Atoi(held.Annotations[placement.LostAnnotation])
+		lost, err := strconv.Atoi(configMap.Annotations[placement.LostAnnotation])
 		p.Lost += lost
-		for line := range strings.Lines(held.Data[placement.RecordsKey]) {
+		for line := range strings.Lines(configMap.Data[placement.RecordsKey]) {
 			var r placement.Record
 			if err = errors.Join(err, json.Unmarshal([]byte(line), &r)); err == nil {
 				p.add([]placement.Record{r}, wanted)
 			}
 		}
 		if err != nil {
-			return fmt.Errorf("read records in ConfigMap %s: %w", client.ObjectKeyFromObject(held), err)
+			return fmt.Errorf("read records in ConfigMap %s: %w", client.ObjectKeyFromObject(configMap), err)
 		}
 		return nil
 	}, client.InNamespace(server), client.MatchingLabels{placement.RecordsLabel: "true"})

@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 )
 
-func TestPlacementsAreShownWithWhatBecameOfTheirAffinity(t *testing.T) {
+func TestPlacements_Table(t *testing.T) {
 	t.Parallel()
 	code, out, errs := clitest.Invoke(t, "", "placements", "-n", "shop", "--kubeconfig", clitest.Serve(t, clitest.RecordsSnapshot).Kubeconfig(t, ""))
 	want := `BOUND                 POD         NODE    AFFINITY  CANDIDATES  ODDS
@@ -26,7 +26,7 @@ note: 2 Pods in the cluster were not recorded, because too many were bound at on
 	}
 }
 
-func TestPlacementsAnswerNothingThatWasNotRead(t *testing.T) {
+func TestPlacements_FiltersAndErrors(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name, args, says string
@@ -34,11 +34,11 @@ func TestPlacementsAnswerNothingThatWasNotRead(t *testing.T) {
 	}{
 		{"one release", "-n shop --release web", "1 Pods, 1 with", 0},
 		{"one Pod", "pod/plain -n shop", "1 Pods, 0 with", 0},
-		{"everybody's", "-A", "4 Pods, 3 with", 0},
-		{"a namespace without", "-n quiet", "No matching records found", 1},
+		{"all namespaces", "-A", "4 Pods, 3 with", 0},
+		{"namespace without records", "-n quiet", "No matching records found", 1},
 		{"a release that is misspelt", "-n shop --release wbe", `no records for release "wbe"; there are records for: api, no release, web`, 2},
-		{"a namespace that is not there", "-n shpo", "namespace shpo not found", 2},
-		{"a server elsewhere", "-n shop --server-namespace quiet", "no records in namespace quiet", 1},
+		{"unknown namespace", "-n shpo", "namespace shpo not found", 2},
+		{"wrong server namespace", "-n shop --server-namespace quiet", "no records in namespace quiet", 1},
 		{"two Pods", "a b -n shop", "accepts at most 1 arg", 2},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -51,6 +51,6 @@ func TestPlacementsAnswerNothingThatWasNotRead(t *testing.T) {
 	cluster := clitest.Serve(t, clitest.RecordsSnapshot)
 	cluster.Forbid("configmaps")
 	if code, out, errs := clitest.Invoke(t, "", "placements", "-n", "shop", "--kubeconfig", cluster.Kubeconfig(t, "")); code != 4 || out != "" || !strings.Contains(errs, "you may not read the records") {
-		t.Errorf("who may not read them: exit code %d: %s%s", code, out, errs)
+		t.Errorf("ConfigMaps forbidden: exit code %d: %s%s", code, out, errs)
 	}
 }

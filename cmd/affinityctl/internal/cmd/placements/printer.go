@@ -8,13 +8,13 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// Text is a line for each Pod and the share of each outcome, for people.
+// Text formats one row per Pod, followed by the percentage of each outcome.
 func (p *Report) Text(width int) string {
 	rows := make([]output.Row, 0, len(p.Records))
 	for i := range p.Records {
 		r := &p.Records[i]
 		candidates, odds := fmt.Sprintf("%d of %d", r.Candidates, r.Nodes), fmt.Sprintf("%.0f%%", 100*r.Odds)
-		if r.Nodes == 0 { // which is not told to everybody
+		if r.Nodes == 0 { // reduced records have no node counts
 			candidates, odds = "-", "-"
 		}
 		row := output.Row{Note: r.Why, Cells: []string{r.At, r.Namespace + "/" + r.Pod, r.Node, string(r.Outcome), candidates, odds}}
@@ -33,7 +33,7 @@ func (p *Report) Text(width int) string {
 	return text
 }
 
-// outcomeSummary are those of the Pods that asked something.
+// outcomeSummary returns the percentage of each outcome among the Pods with binary affinity.
 func (p *Report) outcomeSummary() string {
 	asked := len(p.Records) - p.Outcomes[placement.NotAsked]
 	texts := []string{fmt.Sprintf("%d Pods, %d with binary affinity", len(p.Records), asked)}

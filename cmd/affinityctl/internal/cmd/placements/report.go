@@ -2,12 +2,12 @@ package placements
 
 import "github.com/cozystack/affinityclass/affinityclass/placement"
 
-// Report are how Pods came to their nodes, with their JSON.
+// Report lists placement records and counts their outcomes.
 type Report struct {
-	Records []placement.Record `json:"records"` // the oldest first
-	// Outcomes counts them by what became of their binary affinity.
+	Records []placement.Record `json:"records"` // oldest first
+	// Outcomes counts the records by binary affinity outcome.
 	Outcomes map[placement.Outcome]int `json:"outcomes"`
-	// Lost is how many Pods of the whole cluster were bound and not recorded.
+	// Lost is the number of Pods in the whole cluster that were bound but not recorded.
 	Lost int `json:"lost"`
 }
 

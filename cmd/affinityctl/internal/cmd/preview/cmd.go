@@ -1,5 +1,5 @@
-// Package preview implements "affinityctl preview", which reports where Pods could be scheduled,
-// and why not elsewhere.
+// Package preview implements "affinityctl preview", which reports the nodes that Pods can be
+// scheduled on, and why the other nodes are ruled out.
 package preview
 
 import (
@@ -126,7 +126,7 @@ func (o *command) run(cmd *cobra.Command, args []string) (err error) {
 	return nil
 }
 
-// parseReasons is how many reasons text shows; 0 for all.
+// parseReasons parses --reasons. It returns 0 for "all".
 func (o *command) parseReasons() (int, error) {
 	if o.reasons == "all" {
 		return 0, nil

@@ -17,22 +17,22 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// existingObjects are the Pods and Machines that are asked about where they exist already: one by
-// name, or all that have no node.
+// existingObjects selects the existing Pods and Machines to preview: either one by name, or all that
+// have no node.
 type existingObjects struct {
 	ref       *source.ObjectRef // nil unless one object is named
 	pending   bool
-	elsewhere bool // its own node is no candidate
+	elsewhere bool // exclude the object's current node
 
 	namespace string
 	found     []client.Object
-	gated     int // Pods that wait for their scheduling gates
+	gated     int // number of Pods blocked by scheduling gates
 }
 
-// selected says whether anything is asked about.
+// selected reports whether existing objects are previewed instead of manifests.
 func (r *existingObjects) selected() bool { return r.ref != nil || r.pending }
 
-// validate holds the flags to what can be asked.
+// validate rejects unsupported kinds and conflicting flags.
 func (r *existingObjects) validate(files int) error {
 	if r.ref != nil {
 		if !r.ref.Matches(&lineage.Object{GroupKind: state.Pod, Name: r.ref.Name}) && !r.ref.Matches(&lineage.Object{GroupKind: state.Machine, Name: r.ref.Name}) {
@@ -48,7 +48,7 @@ func (r *existingObjects) validate(files int) error {
 	return nil
 }
 
-// observe keeps an object that is asked about.
+// observe keeps the object if it is selected.
 func (r *existingObjects) observe(kind schema.GroupKind, object client.Object) {
 	if kind != state.Pod && kind != state.Machine {
 		return
@@ -69,7 +69,7 @@ func (r *existingObjects) observe(kind schema.GroupKind, object client.Object) {
 	r.found = append(r.found, object)
 }
 
-// notes is what is to be said of all that wait.
+// notes returns the notes for --pending.
 func (r *existingObjects) notes() []string {
 	var notes []string
 	if r.pending && len(r.found) == 0 {
@@ -81,8 +81,8 @@ func (r *existingObjects) notes() []string {
 	return notes
 }
 
-// requests are theirs, as if they were made anew, in the order in which they were made.
-// What a dump lacks of what they need is noted.
+// requests returns a placement request for each selected object, oldest first, as if it were
+// recreated. It records the Pods in seen, which reports what the snapshot lacks for them.
 func (r *existingObjects) requests(seen *source.Coverage) ([]*placement.Request, error) {
 	if r.ref != nil && len(r.found) == 0 {
 		return nil, fmt.Errorf("%s not found in namespace %s", r.ref, r.namespace)
@@ -105,7 +105,8 @@ func (r *existingObjects) requests(seen *source.Coverage) ([]*placement.Request,
 	return requests, nil
 }
 
-// removeFrom is the snapshot without them: what they take is free.
+// removeFrom returns a view of the snapshot without the selected objects, which frees their
+// resources.
 func (r *existingObjects) removeFrom(s *placement.Snapshot) *placement.Overlay {
 	var node string
 	var pods, machines []types.NamespacedName

@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 )
 
-// headlines are the lines of a text that are about a Pod as a whole, and the notes.
+// headlines returns the unindented lines of the output: one per Pod, and the notes.
 func headlines(text string) []string {
 	var lines []string
 	for line := range strings.Lines(text) {
@@ -22,7 +22,7 @@ func headlines(text string) []string {
 	return lines
 }
 
-func TestWhereWhatIsThereCouldGo(t *testing.T) {
+func TestPreview_ExistingObjects(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.PreviewSnapshot)
 	waiting, err := os.ReadFile("testdata/preview/pending.yaml")
@@ -44,11 +44,11 @@ func TestWhereWhatIsThereCouldGo(t *testing.T) {
 		code    int
 		want    []string
 	}{
-		{"a Pod's own room is free", pods, []string{"pod/db"}, 0, []string{"Pod shop/db: Fits, 2 of 4 nodes, KubeScheduler would choose node-a (2 nodes tied)"}},
+		{"a Pod's own resources are freed", pods, []string{"pod/db"}, 0, []string{"Pod shop/db: Fits, 2 of 4 nodes, KubeScheduler would choose node-a (2 nodes tied)"}},
 		{"its node is left out", pods, []string{"pods/db", "--elsewhere"}, 0, []string{"Pod shop/db: Fits, 1 of 3 nodes, KubeScheduler would choose node-b"}},
 		{"a Machine", machines, []string{"machine/old"}, 0, []string{"Machine shop/old: Fits, 1 of 2 nodes, LeastLoaded would choose node-a"}},
 		{"a Machine without its node", machines, []string{"machine/old", "--elsewhere"}, 1, []string{"Machine shop/old: Unsatisfiable, 0 of 1 nodes"}},
-		{"what waits, in the scheduler's order", pods, []string{"--pending"}, 3, []string{
+		{"pending Pods in the scheduler's order", pods, []string{"--pending"}, 3, []string{
 			"Pod shop/first: Fits, 2 of 4 nodes, KubeScheduler would choose node-b",
 			"Pod shop/earlier: Fits, 1 of 4 nodes, KubeScheduler would choose node-b",
 			"Pod shop/later: NoCapacity, 0 of 4 nodes, 2 cpu short",
@@ -64,7 +64,7 @@ func TestWhereWhatIsThereCouldGo(t *testing.T) {
 	}
 }
 
-func TestNothingWaits(t *testing.T) {
+func TestPreview_NothingPending(t *testing.T) {
 	t.Parallel()
 	code, out, _ := clitest.Invoke(t, "", "preview", "--pending", "--snapshot", clitest.PreviewSnapshot)
 	if code != 0 || !strings.Contains(out, "no Pod or Machine is waiting for a node") {
@@ -76,7 +76,7 @@ func TestNothingWaits(t *testing.T) {
 	}
 }
 
-func TestWhatCannotBeAskedOfWhatIsThere(t *testing.T) {
+func TestPreview_ExistingObjectsInvalidUsage(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		args []string

@@ -51,34 +51,34 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	asked, err := parsePriorities(o.Priorities)
+	overrides, err := parsePriorities(o.Priorities)
 	if err != nil {
 		return nil, err
 	}
-	world, err := loadState(ctx, src, existing)
+	loaded, err := loadState(ctx, src, existing)
 	if err != nil {
 		return nil, err
 	}
-	if err := o.checkNodes(world.Placement().NodeNames()); err != nil {
+	if err := o.checkNodes(loaded.Placement().NodeNames()); err != nil {
 		return nil, err
 	}
-	ranked, err := o.rank(src, world, asked, placement.Options{
+	ranked, err := o.rank(src, loaded, overrides, placement.Options{
 		Profile: placement.Profile(o.Profile), Scheduler: scheduler, Nodes: o.Nodes, Explain: o.Explain, CountPods: o.CountPods,
 	})
 	if err != nil {
 		return nil, err
 	}
 	report := newReport(ranked, o.MaxReasons)
-	report.Notes = append(existing.notes(), world.notes()...)
-	report.Incomplete = len(world.unevaluated) > 0 || len(world.coverage.NamespaceNotes(world.State)) > 0 ||
-		o.Strict && world.coverage.AssumesEmptyNodes(world.State, o.CountPods)
+	report.Notes = append(existing.notes(), loaded.notes()...)
+	report.Incomplete = len(loaded.unevaluated) > 0 || len(loaded.coverage.NamespaceNotes(loaded.State)) > 0 ||
+		o.Strict && loaded.coverage.AssumesEmptyNodes(loaded.State, o.CountPods)
 	return report, nil
 }
 
-// rank places what the files ask for, or what is there.
-func (o *Options) rank(src *source.Source, w *previewState, asked *priorityOverrides, options placement.Options) ([]*placement.Preview, error) {
+// rank previews the Pods of the manifests, or the selected existing Pods and Machines.
+func (o *Options) rank(src *source.Source, w *previewState, overrides *priorityOverrides, options placement.Options) ([]*placement.Preview, error) {
 	if !w.existing.selected() {
-		wanted, err := o.requests(src, w, asked)
+		wanted, err := o.requests(src, w, overrides)
 		if err != nil {
 			return nil, err
 		}
@@ -93,11 +93,11 @@ func (o *Options) rank(src *source.Source, w *previewState, asked *priorityOverr
 	}
 	left := w.existing.removeFrom(w.Placement())
 	left.Scheduler = options.Scheduler
-	return left.Rank(asked.applyAll(wanted), options), asked.checkAllUsed()
+	return left.Rank(overrides.applyAll(wanted), options), overrides.checkAllUsed()
 }
 
-// checkNodes refuses a --node that there is not: a slip of the pen must not look
-// like "no candidate".
+// checkNodes rejects a --node that does not exist, so that a typo is not reported as a Pod that fits
+// nowhere.
 func (o *Options) checkNodes(known []string) error {
 	var unknown []string
 	for _, name := range o.Nodes {

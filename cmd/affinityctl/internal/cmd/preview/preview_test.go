@@ -11,7 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 )
 
-func TestPreviewAnswers(t *testing.T) {
+func TestPreview_Golden(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name string
@@ -19,18 +19,18 @@ func TestPreviewAnswers(t *testing.T) {
 		code int
 		file string
 	}{
-		{"people get a headline, reasons and scores", []string{"-f", clitest.WebManifest}, 0, "preview.txt"},
-		{"programs get JSON", []string{"-f", clitest.WebManifest, "--replicas", "1", "-o", "json"}, 0, "preview.json"},
+		{"text", []string{"-f", clitest.WebManifest}, 0, "preview.txt"},
+		{"JSON", []string{"-f", clitest.WebManifest, "--replicas", "1", "-o", "json"}, 0, "preview.json"},
 		{"a third replica finds no room", []string{"-f", clitest.WebManifest, "--replicas", "3"}, 3, "preview-full.txt"},
-		{"explain shows every stage and the one step", []string{"-f", clitest.UnschedulableManifest, "--explain"}, 1, "preview-explain.txt"},
-		{"what can never be outweighs what has no room", []string{"-f", clitest.WebManifest, "-f", clitest.UnschedulableManifest, "--replicas", "3"}, 1, "preview-worst.txt"},
+		{"explain", []string{"-f", clitest.UnschedulableManifest, "--explain"}, 1, "preview-explain.txt"},
+		{"Unsatisfiable outranks NoCapacity", []string{"-f", clitest.WebManifest, "-f", clitest.UnschedulableManifest, "--replicas", "3"}, 1, "preview-worst.txt"},
 		{"a node that is named is the only candidate", []string{"-f", clitest.WebManifest, "--node", "node-a"}, 3, "preview-node.txt"},
-		{"tiers where a binary value prefers", []string{"-f", clitest.BinaryPodsManifest, "--snapshot", clitest.TagsSnapshot}, 0, "preview-tiers.txt"},
-		{"tiers for programs", []string{"-f", clitest.BinaryPodsManifest, "--snapshot", clitest.TagsSnapshot, "-o", "json"}, 0, "preview-tiers.json"},
-		{"a preference without a choice says so", []string{"-f", clitest.BinaryPodsManifest, "--snapshot", clitest.TagsSnapshot, "--node", "node-a", "--node", "node-e"}, 0, "preview-no-choice.txt"},
-		{"the first of a group is told the two ways out", []string{"-f", "testdata/preview/first.yaml"}, 1, "preview-first.txt"},
-		{"a shortage where a binary value leaves some nodes only", []string{"-f", clitest.RequiredManifest, "--snapshot", clitest.TagsSnapshot}, 3, "preview-required.txt"},
-		{"a priority asked for goes first", []string{"-f", clitest.WebManifest, "-f", clitest.UnschedulableManifest, "--priority", "Pod/nowhere=5"}, 1, "preview-priority.txt"},
+		{"binary affinity tiers", []string{"-f", clitest.BinaryPodsManifest, "--snapshot", clitest.TagsSnapshot}, 0, "preview-tiers.txt"},
+		{"binary affinity tiers as JSON", []string{"-f", clitest.BinaryPodsManifest, "--snapshot", clitest.TagsSnapshot, "-o", "json"}, 0, "preview-tiers.json"},
+		{"preference without effect", []string{"-f", clitest.BinaryPodsManifest, "--snapshot", clitest.TagsSnapshot, "--node", "node-a", "--node", "node-e"}, 0, "preview-no-choice.txt"},
+		{"first Pod of a group", []string{"-f", "testdata/preview/first.yaml"}, 1, "preview-first.txt"},
+		{"required tag allows only full nodes", []string{"-f", clitest.RequiredManifest, "--snapshot", clitest.TagsSnapshot}, 3, "preview-required.txt"},
+		{"priority override", []string{"-f", clitest.WebManifest, "-f", clitest.UnschedulableManifest, "--priority", "Pod/nowhere=5"}, 1, "preview-priority.txt"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := clitest.Invoke(t, "", append([]string{"preview", "--snapshot", clitest.PreviewSnapshot}, tt.args...)...)
@@ -42,7 +42,7 @@ func TestPreviewAnswers(t *testing.T) {
 	}
 }
 
-func TestPreviewOfAPodWithAVolume(t *testing.T) {
+func TestPreview_Volumes(t *testing.T) {
 	t.Parallel()
 	const volume, db = "testdata/preview/volume.yaml", "testdata/preview/db.yaml"
 	for _, tt := range []struct {
@@ -51,8 +51,8 @@ func TestPreviewOfAPodWithAVolume(t *testing.T) {
 		code     int
 		file     string
 	}{
-		{"a bound volume ties its Pod to a zone, where others may be", volume, 0, "preview-volume.txt"},
-		{"a claim that was not given is no fit", clitest.PreviewSnapshot, 1, "preview-unread.txt"},
+		{"bound volume restricts the zone", volume, 0, "preview-volume.txt"},
+		{"missing claim", clitest.PreviewSnapshot, 1, "preview-unread.txt"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := clitest.Invoke(t, "", "preview", "--snapshot", tt.snapshot, "-f", db)
@@ -64,7 +64,7 @@ func TestPreviewOfAPodWithAVolume(t *testing.T) {
 	}
 }
 
-func TestPreviewRefusesBadQuestions(t *testing.T) {
+func TestPreview_InvalidUsage(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name   string
@@ -74,12 +74,12 @@ func TestPreviewRefusesBadQuestions(t *testing.T) {
 	}{
 		{"nothing to place", nil, 2, "nothing to preview"},
 		{"files without a Pod", []string{"-f", clitest.PreviewSnapshot + ".none"}, 2, "dump.yaml.none"},
-		{"a profile that is not known", []string{"-f", clitest.WebManifest, "--profile", "Fast"}, 2, `profile "Fast"`},
+		{"unknown profile", []string{"-f", clitest.WebManifest, "--profile", "Fast"}, 2, `profile "Fast"`},
 		{"a priority without a number", []string{"-f", clitest.WebManifest, "--priority", "web=high"}, 2, "OBJECT=NUMBER"},
-		{"a priority of what is not there", []string{"-f", clitest.WebManifest, "--priority", "api=1"}, 2, "api: no such object"},
-		{"no number of reasons", []string{"-f", clitest.WebManifest, "--reasons", "few"}, 2, "must be a positive number or all"},
-		{"fewer than no replicas", []string{"-f", clitest.WebManifest, "--replicas", "-1"}, 2, "must not be negative"},
-		{"more Pods than can be told of", []string{"-f", clitest.WebManifest, "--replicas", "2000000000"}, 2, "Deployment web: 2000000000 Pods are too many to place at once"},
+		{"priority for an unknown object", []string{"-f", clitest.WebManifest, "--priority", "api=1"}, 2, "api: no such object"},
+		{"invalid reasons", []string{"-f", clitest.WebManifest, "--reasons", "few"}, 2, "must be a positive number or all"},
+		{"negative replicas", []string{"-f", clitest.WebManifest, "--replicas", "-1"}, 2, "must not be negative"},
+		{"too many replicas", []string{"-f", clitest.WebManifest, "--replicas", "2000000000"}, 2, "Deployment web: 2000000000 Pods are too many to place at once"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, _, errs := clitest.Invoke(t, "", append([]string{"preview", "--snapshot", clitest.PreviewSnapshot}, tt.args...)...)
@@ -90,7 +90,7 @@ func TestPreviewRefusesBadQuestions(t *testing.T) {
 	}
 }
 
-func TestABadSchedulerConfigurationIsToldWhereItIsWrong(t *testing.T) {
+func TestPreview_InvalidSchedulerConfig(t *testing.T) {
 	t.Parallel()
 	const text = "apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\nprofiles:\n- plugins:\n    score:\n      enabled:\n      - name: ImageLocality\n        weight: 5\n"
 	for _, tt := range []struct{ right, wrong, want string }{
@@ -110,8 +110,8 @@ func TestABadSchedulerConfigurationIsToldWhereItIsWrong(t *testing.T) {
 	}
 }
 
-// A Pod at which kube-scheduler fails says nothing of the others that wait.
-func TestAPodThatNeverIsScheduledHidesNoOther(t *testing.T) {
+// A Pod that kube-scheduler cannot parse must not hide the other pending Pods.
+func TestPreview_UnparsablePendingPod(t *testing.T) {
 	t.Parallel()
 	waits := func(name, spec string) string {
 		return "---\napiVersion: v1\nkind: Pod\nmetadata: {namespace: shop, name: " + name + "}\nspec: {containers: [{name: c}]" + spec + "}\n"
@@ -123,7 +123,7 @@ func TestAPodThatNeverIsScheduledHidesNoOther(t *testing.T) {
 	}
 }
 
-func TestPreviewSaysWhereASnapshotIsBroken(t *testing.T) {
+func TestPreview_MalformedSnapshot(t *testing.T) {
 	t.Parallel()
 	broken := "apiVersion: v1\nkind: Namespace\nmetadata: {name: shop}\n---\napiVersion: v1\nkind: Node\nspec: {taints: 7}\n"
 	code, _, errs := clitest.Invoke(t, broken, "preview", "-f", clitest.WebManifest, "--snapshot", "-")
@@ -132,7 +132,7 @@ func TestPreviewSaysWhereASnapshotIsBroken(t *testing.T) {
 	}
 }
 
-func TestPreviewReadsACompressedDumpAsThePlainOne(t *testing.T) {
+func TestPreview_GzipSnapshot(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile(clitest.PreviewSnapshot)
 	if err != nil {
@@ -157,14 +157,14 @@ func TestPreviewReadsACompressedDumpAsThePlainOne(t *testing.T) {
 	}
 }
 
-func TestPreviewOfAClusterThatDoesNotAnswerEndsWithFour(t *testing.T) {
+func TestPreview_ClusterUnavailable(t *testing.T) {
 	t.Parallel()
 	if code, _, errs := clitest.Invoke(t, "", "preview", "-f", clitest.WebManifest, "--kubeconfig", "testdata/none"); code != 4 || errs == "" {
 		t.Errorf("exit code %d, stderr %q", code, errs)
 	}
 }
 
-func TestPreviewNamesWhatIsMisspeltInAMachine(t *testing.T) {
+func TestPreview_MisspelledMachineValue(t *testing.T) {
 	t.Parallel()
 	const set = `{apiVersion: kairon.zyvor.dev/v1, kind: MachineSet, metadata: {name: web}, spec: {replicas: 2, template: {spec: {placement: {tolerations: [{operator: Exist}]}}}}}`
 	const said = `unknown value "spec.template.spec.placement.tolerations[0].operator: Exist": did you mean "Exists"?`
@@ -177,7 +177,7 @@ func TestPreviewNamesWhatIsMisspeltInAMachine(t *testing.T) {
 	}
 }
 
-func TestPreviewOfEachKind(t *testing.T) {
+func TestPreview_Kinds(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name string
@@ -185,12 +185,12 @@ func TestPreviewOfEachKind(t *testing.T) {
 		code int
 		file string
 	}{
-		{"a DaemonSet has a Pod for each node that it wants, drained ones too", []string{"-f", "testdata/preview/daemonset.yaml", "--snapshot", clitest.PreviewSnapshot}, 3, "preview-daemonset.txt"},
+		{"DaemonSet includes cordoned nodes", []string{"-f", "testdata/preview/daemonset.yaml", "--snapshot", clitest.PreviewSnapshot}, 3, "preview-daemonset.txt"},
 		{"replicas leave a DaemonSet as it is", []string{"-f", "testdata/preview/daemonset.yaml", "--snapshot", clitest.PreviewSnapshot, "--replicas", "9"}, 3, "preview-daemonset.txt"},
 		{"a Machine needs a node that is ready", []string{"-f", "testdata/preview/machine.yaml", "--snapshot", clitest.KaironSnapshot}, 0, "preview-machine.txt"},
-		{"the quota of Machines binds the third", []string{"-f", "testdata/preview/machine.yaml", "--snapshot", clitest.KaironSnapshot, "--replicas", "3"}, 3, "preview-machines.txt"},
-		{"copies of a bare Pod are Pods of their own", []string{"-f", clitest.UnschedulableManifest, "--snapshot", clitest.PreviewSnapshot, "--replicas", "2", "--node", "node-b"}, 1, "preview-copies.txt"},
-		{"the class of a Pod gives its priority", []string{"-f", "testdata/preview/classes.yaml", "--snapshot", clitest.PreviewSnapshot}, 3, "preview-classes.txt"},
+		{"third Machine exceeds the quota", []string{"-f", "testdata/preview/machine.yaml", "--snapshot", clitest.KaironSnapshot, "--replicas", "3"}, 3, "preview-machines.txt"},
+		{"replicas of a Pod", []string{"-f", clitest.UnschedulableManifest, "--snapshot", clitest.PreviewSnapshot, "--replicas", "2", "--node", "node-b"}, 1, "preview-copies.txt"},
+		{"PriorityClass", []string{"-f", "testdata/preview/classes.yaml", "--snapshot", clitest.PreviewSnapshot}, 3, "preview-classes.txt"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := clitest.Invoke(t, "", append([]string{"preview"}, tt.args...)...)
@@ -202,7 +202,7 @@ func TestPreviewOfEachKind(t *testing.T) {
 	}
 }
 
-func TestPreviewSaysWhatASnapshotLacks(t *testing.T) {
+func TestPreview_IncompleteSnapshot(t *testing.T) {
 	t.Parallel()
 	const (
 		node      = "apiVersion: v1\nkind: Node\nmetadata: {name: a}\nstatus: {allocatable: {cpu: 4, pods: 10}}\n---\n"
@@ -218,12 +218,12 @@ func TestPreviewSaysWhatASnapshotLacks(t *testing.T) {
 		notes               []string
 		code                int
 	}{
-		{"a whole one needs no note", node + running + bank + quota, plain + "spec: {" + selecting + "}", nil, 0},
-		{"nor does one without what nobody asks for", node + running + quota, plain, nil, 0},
+		{"complete snapshot", node + running + bank + quota, plain + "spec: {" + selecting + "}", nil, 0},
+		{"unneeded kinds are missing", node + running + quota, plain, nil, 0},
 		{"Pods", node + quota, plain, []string{"no Pods: every node is taken for empty"}, 0},
 		{"quotas", node + running, plain, []string{"no ResourceQuotas: none is considered"}, 0},
-		{"namespaces that a term asks for", node + running + quota, plain + "spec: {" + selecting + "}", []string{"lacks Namespace bank, default"}, 1},
-		{"namespaces that a neighbour asks for", node + wary + quota, plain, []string{"lacks Namespace bank, default"}, 1},
+		{"namespaces selected by the Pod", node + running + quota, plain + "spec: {" + selecting + "}", []string{"lacks Namespace bank, default"}, 1},
+		{"namespaces selected by an existing Pod", node + wary + quota, plain, []string{"lacks Namespace bank, default"}, 1},
 		{"the priority class", node + running + quota, plain + "spec: {priorityClassName: gold}", []string{"lacks PriorityClass gold: priority 0"}, 0},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -241,14 +241,14 @@ func TestPreviewSaysWhatASnapshotLacks(t *testing.T) {
 	}
 }
 
-func TestPreviewRefusesWhatItCannotAnswer(t *testing.T) {
+func TestPreview_UnusableInput(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name   string
 		args   []string
 		stderr string
 	}{
-		{"a node that there is not", []string{"-f", clitest.WebManifest, "--snapshot", clitest.PreviewSnapshot, "--node", "node-a", "--node", "node-z"}, `node "node-z" not found`},
+		{"unknown node", []string{"-f", clitest.WebManifest, "--snapshot", clitest.PreviewSnapshot, "--node", "node-a", "--node", "node-z"}, `node "node-z" not found`},
 		{"a snapshot without nodes", []string{"-f", clitest.WebManifest, "--snapshot", clitest.WebManifest}, "the snapshot has no Nodes"},
 		{"standard input for both", []string{"-f", "-", "--snapshot", "-"}, "can be read only once"},
 	} {
@@ -261,7 +261,7 @@ func TestPreviewRefusesWhatItCannotAnswer(t *testing.T) {
 	}
 }
 
-func TestASnapshotIsOfWhatExists(t *testing.T) {
+func TestPreview_SnapshotNamesAndNamespaces(t *testing.T) {
 	t.Parallel()
 	const (
 		node = "apiVersion: v1\nkind: Node\nmetadata: {name: a, labels: {kubernetes.io/hostname: a}}\nstatus: {allocatable: {cpu: 4, pods: 10}}\n---\n"
@@ -270,7 +270,7 @@ func TestASnapshotIsOfWhatExists(t *testing.T) {
 			"{topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: db}}}]}}}\n"
 	)
 	if code, out, errs := clitest.Invoke(t, near, "preview", "-f", "-", "--snapshot", clitest.WriteFile(t, node+db)); code != 0 || errs != "" {
-		t.Errorf("two Pods without a namespace are of the same one: exit code %d, stderr %q\n%s", code, errs, out)
+		t.Errorf("Pods without a namespace must share the default one: exit code %d, stderr %q\n%s", code, errs, out)
 	}
 	nameless := strings.Replace(db, "name: db", "generateName: db-", 1)
 	code, _, errs := clitest.Invoke(t, near, "preview", "-f", "-", "--snapshot", clitest.WriteFile(t, node+nameless))

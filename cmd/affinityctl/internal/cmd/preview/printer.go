@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// Text is the report for people.
+// Text formats the verdict, reasons and candidate nodes of each Pod.
 func (r *Report) Text(width int) string {
 	var items []string
 	for i := range r.Items {
@@ -30,14 +30,14 @@ func (i *Item) text(width int) string {
 	if i.UnmodelledPoints > 0 && len(i.Candidates) > 1 {
 		lines = append(lines, fmt.Sprintf("scoring plugins that are not modelled can change a score by up to %d points", i.UnmodelledPoints))
 	}
-	lines = append(lines, i.choice()...)
-	lines = append(lines, i.waits()...)
+	lines = append(lines, i.noEffectLines()...)
+	lines = append(lines, i.firstOfGroupLines()...)
 	var b strings.Builder
 	b.WriteString(output.Wrap(fmt.Sprintf("%s %s: %s", i.Object.Kind, i.name(), i.headline()), width, 4))
 	for _, line := range lines {
 		b.WriteString(output.Wrap("  "+line, width, 4))
 	}
-	return b.String() + i.candidates(width) + i.matrix(width)
+	return b.String() + i.candidateTable(width) + i.explainTable(width)
 }
 
 func (i *Item) name() string {
@@ -67,7 +67,7 @@ func (i *Item) headline() string {
 	return text
 }
 
-// verdictText is a verdict in words, where it is not one.
+// verdictText returns the verdict as shown in a headline.
 func verdictText(v placement.Verdict) string {
 	if v == placement.MayFit {
 		return "may fit"
@@ -75,8 +75,8 @@ func verdictText(v placement.Verdict) string {
 	return string(v)
 }
 
-// choice says that the preferences of a binary value had none.
-func (i *Item) choice() []string {
+// noEffectLines explains why the Pod's binary affinity preferences could not take effect.
+func (i *Item) noEffectLines() []string {
 	switch {
 	case i.Informative:
 		return nil
@@ -86,8 +86,8 @@ func (i *Item) choice() []string {
 	return []string{"binary affinity has no effect: " + i.InformativeReason}
 }
 
-// waits says that the Pod is the first of its group, and the two ways out.
-func (i *Item) waits() []string {
+// firstOfGroupLines explains how to schedule a Pod that requires a tag that only it has.
+func (i *Item) firstOfGroupLines() []string {
 	if len(i.FirstOfGroup) == 0 {
 		return nil
 	}
@@ -95,8 +95,9 @@ func (i *Item) waits() []string {
 		strings.Join(i.FirstOfGroup, ", "))}
 }
 
-// candidates lists the best. The tier is shown where a binary value makes one.
-func (i *Item) candidates(width int) string {
+// candidateTable lists the best candidates. It shows tiers if the Pod has binary affinity
+// preferences.
+func (i *Item) candidateTable(width int) string {
 	if len(i.Candidates) == 0 {
 		return ""
 	}
@@ -118,7 +119,7 @@ func (i *Item) candidates(width int) string {
 		if odds {
 			cells = append(cells, fmt.Sprintf("%.0f%%", 100*c.Odds))
 		}
-		rows = append(rows, output.Row{Cells: append(cells, strconv.FormatInt(c.Score, 10), c.sum())})
+		rows = append(rows, output.Row{Cells: append(cells, strconv.FormatInt(c.Score, 10), c.formatTerms())})
 	}
 	if more := len(i.Candidates) - len(rows); more > 0 {
 		rows[len(rows)-1].Note = fmt.Sprintf("and %d more", more)
@@ -126,7 +127,7 @@ func (i *Item) candidates(width int) string {
 	return output.Table(width, header, rows)
 }
 
-func (c *Candidate) sum() string {
+func (c *Candidate) formatTerms() string {
 	var parts []string
 	for _, name := range slices.Sorted(maps.Keys(c.Terms)) {
 		parts = append(parts, fmt.Sprintf("%s %+d", name, c.Terms[name]))
@@ -134,9 +135,9 @@ func (c *Candidate) sum() string {
 	return cmp.Or(strings.Join(parts, ", "), "-")
 }
 
-// matrix lists, for each node, the stages that drop it and the one step that
-// would make it a candidate.
-func (i *Item) matrix(width int) string {
+// explainTable lists, for each node, the filter stages that reject it and the single change, if any,
+// that would make it a candidate.
+func (i *Item) explainTable(width int) string {
 	if len(i.Matrix) == 0 {
 		return ""
 	}
@@ -147,7 +148,7 @@ func (i *Item) matrix(width int) string {
 	return output.Table(width, []string{"  NODE", "STAGE", "REASON"}, rows)
 }
 
-// lines follow the order of the stages.
+// lines returns the table rows of one node, in stage order.
 func (n *Row) lines(stages []Stage) []output.Row {
 	if len(n.Reasons) == 0 {
 		return []output.Row{{Cells: []string{"  " + n.Node, "-", "candidate"}}}

@@ -10,7 +10,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// priorityOverrides are the priorities asked for, by NAME or kind/NAME.
+// priorityOverrides holds the --priority values, keyed by NAME or kind/NAME.
 type priorityOverrides struct {
 	priorities map[string]int64
 	used       map[string]bool
@@ -29,7 +29,7 @@ func parsePriorities(flags []string) (*priorityOverrides, error) {
 	return w, nil
 }
 
-// lowercaseKind makes the kind of KIND/NAME lower case; kubectl does not mind either.
+// lowercaseKind lowercases the KIND of KIND/NAME, because kinds are case-insensitive as in kubectl.
 func lowercaseKind(object string) string {
 	kind, name, ok := strings.Cut(object, "/")
 	if !ok {
@@ -53,7 +53,7 @@ func (w *priorityOverrides) apply(kind, name string, requests []*placement.Reque
 	return requests
 }
 
-// applyAll is apply of requests that are of objects of their own.
+// applyAll calls apply for each request, using the request's own kind and name.
 func (w *priorityOverrides) applyAll(requests []*placement.Request) []*placement.Request {
 	for i := range requests {
 		w.apply(requests[i].Object.Kind, requests[i].Object.Name, requests[i:i+1])
@@ -61,8 +61,7 @@ func (w *priorityOverrides) applyAll(requests []*placement.Request) []*placement
 	return requests
 }
 
-// checkAllUsed refuses a priority of what is not in the files: a slip of the pen must
-// not look like an answer.
+// checkAllUsed rejects an override that matched no object, so that a typo is not silently ignored.
 func (w *priorityOverrides) checkAllUsed() error {
 	for _, key := range slices.Sorted(maps.Keys(w.priorities)) {
 		if !w.used[key] {

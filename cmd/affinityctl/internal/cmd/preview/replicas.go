@@ -13,18 +13,19 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
-// defaultMaxEvaluations is how many answers a preview may make, one for each Pod on each node: as many as
-// a DaemonSet has on the 5,000 nodes of the largest cluster that Kubernetes is made for.
-// Source: https://kubernetes.io/docs/setup/best-practices/cluster-large/.
+// defaultMaxEvaluations limits the number of Pods times the number of nodes in one preview. It
+// allows a DaemonSet on 5,000 nodes, the largest cluster that Kubernetes supports:
+// https://kubernetes.io/docs/setup/best-practices/cluster-large/.
 const defaultMaxEvaluations = 5000 * 5000
 
-// maxPods is how many Pods of an object that allows on so many nodes. What a Pod takes by itself
-// is counted for a hundred nodes, or for one with each value and each 256 bytes of a large object.
+// maxPods returns how many Pods of an object fit within the evaluation limit. Each Pod costs one
+// evaluation per node, but at least 100. A large object costs at least one evaluation per JSON value
+// plus one per 256 bytes.
 func maxPods(evaluations, nodes int, object []byte) int {
 	return max(1, cmp.Or(evaluations, defaultMaxEvaluations)/max(100, nodes, bounded.Values(object)+len(object)/256))
 }
 
-// placementRequests makes the requests of an object; false when its kind has no Pod.
+// placementRequests returns the requests for an object, or false if its kind has no Pod spec.
 func placementRequests(d *manifest.Document, copies placement.Copies) ([]*placement.Request, bool, error) {
 	texts, err := replicate(d, copies)
 	if err != nil {
@@ -41,9 +42,9 @@ func placementRequests(d *manifest.Document, copies placement.Copies) ([]*placem
 	return all, true, nil
 }
 
-// replicate is the object with the namespace it gets, when the file gives none. What
-// stands for itself alone comes in as many copies as are asked for, each with a name
-// of its own: a Pod is no neighbour of itself.
+// replicate returns the object's JSON with the default namespace applied. With --replicas, it
+// returns that many copies of a Pod or Machine. Each copy has its own name, because affinity rules
+// ignore a Pod with the same name.
 func replicate(d *manifest.Document, copies placement.Copies) ([][]byte, error) {
 	single := d.Object.GroupKind == state.Pod || d.Object.GroupKind == state.Machine
 	if copies.Replicas == nil || !single {
@@ -64,7 +65,8 @@ func replicate(d *manifest.Document, copies placement.Copies) ([][]byte, error) 
 	return texts, nil
 }
 
-// replicaName leaves the nameless nameless: each of them is another object anyway.
+// replicaName returns the name of copy i. Unnamed objects stay unnamed, since they are already
+// distinct.
 func replicaName(name string, i int) string {
 	if name == "" {
 		return ""
@@ -72,7 +74,7 @@ func replicaName(name string, i int) string {
 	return name + "-" + strconv.Itoa(i)
 }
 
-// withName is the object under a name, in the namespace it gets.
+// withName returns the object's JSON with the given name and the default namespace applied.
 func withName(d *manifest.Document, name string) ([]byte, error) {
 	if !d.Defaulted && name == d.Object.Name {
 		return d.JSON, nil
@@ -85,7 +87,7 @@ func withName(d *manifest.Document, name string) ([]byte, error) {
 	object.SetNamespace(d.Object.Namespace)
 	if name != d.Object.Name {
 		object.SetName(name)
-		object.SetUID("") // a copy is another object
+		object.SetUID("") // a copy is a different object
 	}
 	return json.Marshal(content)
 }

@@ -5,37 +5,37 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// Report is the answer, one item for each Pod.
+// Report is the result of a preview, with one item per Pod or Machine.
 type Report struct {
 	Items []Item   `json:"items"`
-	Notes []string `json:"notes,omitempty"` // what the answer had to do without
+	Notes []string `json:"notes,omitempty"` // missing input and skipped objects
 
-	// Incomplete reports that something that could change the verdict was not evaluated.
+	// Incomplete is true if something that could change the verdict was not evaluated.
 	Incomplete bool `json:"-"`
 }
 
-// Item is where one Pod could land.
+// Item is the preview of one Pod or Machine.
 type Item struct {
 	Object            placement.Ref     `json:"object"`
 	Verdict           placement.Verdict `json:"verdict"`
 	Code              int               `json:"code"` // 0 when it fits
 	Transient         bool              `json:"transient"`
-	Shortfall         string            `json:"shortfall,omitempty"` // what binds: "600m cpu"
-	Full              string            `json:"full,omitempty"`      // where, when a binary value leaves only some nodes
+	Shortfall         string            `json:"shortfall,omitempty"` // the missing resources, such as "600m cpu"
+	Full              string            `json:"full,omitempty"`      // describes the full nodes, if binary affinity allows only some nodes
 	Winner            string            `json:"winner"`
 	Tie               []string          `json:"tie"`
 	Profile           placement.Profile `json:"profile"`
-	Scheduler         string            `json:"scheduler,omitempty"` // that decides, where no profile has its name
+	Scheduler         string            `json:"scheduler,omitempty"` // the Pod's scheduler, if no profile has that name
 	Priority          int64             `json:"priority"`
 	Forced            bool              `json:"forced"`
 	Informative       bool              `json:"informative"`
 	InformativeReason string            `json:"informativeReason"`
-	AffineNode        string            `json:"affineNode,omitempty"` // that was no candidate
+	AffineNode        string            `json:"affineNode,omitempty"` // node with the best binary affinity score, if it is not a candidate
 	FirstOfGroup      []string          `json:"firstOfGroup,omitempty"`
 	CandidateCount    int               `json:"candidateCount"`
-	Unmodelled        []string          `json:"unmodelled"`                 // what the Pod uses and no stage judges
-	UnmodelledPoints  int64             `json:"unmodelledPoints,omitempty"` // of a score, that it may decide
-	Unread            []string          `json:"unread"`                     // kinds of objects that it needs and that were not given
+	Unmodelled        []string          `json:"unmodelled"`                 // features of the Pod that no filter evaluates
+	UnmodelledPoints  int64             `json:"unmodelledPoints,omitempty"` // most points that unmodelled scoring plugins could add to a score
+	Unread            []string          `json:"unread"`                     // kinds that are needed but were not read
 	Candidates        []Candidate       `json:"candidates"`
 	Stages            []Stage           `json:"stages"`
 	Reasons           []string          `json:"reasons"`
@@ -43,41 +43,42 @@ type Item struct {
 
 	total      int
 	unknown    []string
-	maxReasons int // reasons that text shows; 0 for all
+	maxReasons int // number of reasons in text output; 0 for all
 }
 
-// Candidate is a node that is left; best first.
+// Candidate is a node that passes all filters. Candidates are listed best first.
 type Candidate struct {
 	Node     string           `json:"node"`
 	Tier     int64            `json:"tier"`
 	Score    int64            `json:"score"`
-	Odds     float64          `json:"odds"` // from 0 to 1; 0 where kube-scheduler does not rank
+	Odds     float64          `json:"odds"` // probability of being chosen, from 0 to 1; 0 if the profile is not KubeScheduler
 	Terms    map[string]int64 `json:"terms"`
 	Affinity Affinity         `json:"affinity"`
 }
 
-// Affinity is what a tier was made of; {} when nothing binary is preferred.
+// Affinity lists the inputs of a candidate's tier. It is empty if the Pod has no binary affinity
+// preferences.
 type Affinity struct {
 	InstanceCount *int     `json:"instanceCount,omitempty"`
 	Considered    []string `json:"considered,omitzero"`
 }
 
-// Stage is one filter: the nodes left after it, and those it dropped.
+// Stage is one filter, with the number of nodes that remain and the nodes that it rejected.
 type Stage struct {
 	Stage     string            `json:"stage"`
 	Remaining int               `json:"remaining"`
 	Dropped   map[string]string `json:"dropped"`
 }
 
-// Row is one node in the matrix of --explain.
+// Row is the --explain result for one node.
 type Row struct {
 	Node    string            `json:"node"`
 	Reasons map[string]string `json:"reasons"` // by stage; empty for a candidate
 	Fix     string            `json:"fix,omitempty"`
 }
 
-// newReport makes the report of previews, in their order. Text shows so many reasons of each; 0
-// is all.
+// newReport converts previews to a Report, keeping their order. reasons limits the reasons per Pod
+// in text output; 0 means no limit.
 func newReport(previews []*placement.Preview, reasons int) *Report {
 	report := &Report{Items: output.MapSlice(previews, newInterner().item)}
 	for i := range report.Items {
@@ -86,7 +87,8 @@ func newReport(previews []*placement.Preview, reasons int) *Report {
 	return report
 }
 
-// Worst is the verdict that counts: unsatisfiable over no capacity over may fit over fits.
+// Worst returns the worst verdict. From worst to best, the order is Unsatisfiable, NoCapacity,
+// MayFit, Fits.
 func (r *Report) Worst() placement.Verdict {
 	worst := placement.Fits
 	for i := range r.Items {
@@ -104,12 +106,12 @@ func (r *Report) Worst() placement.Verdict {
 	return worst
 }
 
-// interner has nodes that fare alike share one map: one for each Pod on each node would be most of a
-// report.
+// interner shares one map between nodes with equal results. A separate map for each Pod and node
+// would use most of the report's memory.
 type interner struct {
 	terms   map[*placement.NodeScore]map[string]int64
 	texts   map[*placement.Reason]string
-	reasons map[string]map[string]string // by all their texts
+	reasons map[string]map[string]string // keyed by the concatenated stages and reasons
 }
 
 func (a *interner) item(p *placement.Preview) Item {

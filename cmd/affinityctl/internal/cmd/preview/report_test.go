@@ -12,7 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-func TestNodesThatFareAlikeShareWhatIsSaidOfThem(t *testing.T) {
+func TestNewReport_SharesEqualMaps(t *testing.T) {
 	cpu := func(cores int) v1.ResourceList {
 		return v1.ResourceList{v1.ResourceCPU: *resource.NewQuantity(int64(cores), resource.DecimalSI), v1.ResourcePods: resource.MustParse("10")}
 	}

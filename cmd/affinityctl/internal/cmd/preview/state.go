@@ -21,14 +21,14 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
-// previewState is what is there, of files or of a cluster.
+// previewState holds the cluster objects that a preview runs against.
 type previewState struct {
 	*state.State
 	existing          *existingObjects
-	coverage          *source.Coverage // nil of a cluster, which keeps nothing back
-	namespace         string           // of objects that name none
-	skippedDaemonPods int              // Pods that no controller would make
-	unevaluated       []string         // objects of the files whose Pods are not known
+	coverage          *source.Coverage // tracks what a snapshot lacks; nil for a live cluster
+	namespace         string           // default namespace for manifests
+	skippedDaemonPods int              // Pods that the DaemonSet controller would not create
+	unevaluated       []string         // objects in the manifests whose Pod specs are unknown
 }
 
 func (w *previewState) notes() []string {
@@ -45,7 +45,7 @@ func (w *previewState) notes() []string {
 	return append(notes, w.coverage.Notes(w.State)...)
 }
 
-// loadState reads it, and settles the namespace of objects that name none.
+// loadState reads the cluster or snapshot, and determines the default namespace.
 func loadState(ctx context.Context, src *source.Source, existing *existingObjects) (w *previewState, err error) {
 	w = &previewState{existing: existing, namespace: cmp.Or(*src.Namespace, metav1.NamespaceDefault)}
 	options := state.Options{Observe: state.Observer{Object: existing.observe}}
@@ -72,8 +72,8 @@ func loadState(ctx context.Context, src *source.Source, existing *existingObject
 	return w, nil
 }
 
-// requests makes the Pods that the files ask for.
-func (o *Options) requests(src *source.Source, w *previewState, asked *priorityOverrides) ([]*placement.Request, error) {
+// requests reads the manifests and returns one placement request per Pod or Machine.
+func (o *Options) requests(src *source.Source, w *previewState, overrides *priorityOverrides) ([]*placement.Request, error) {
 	copies := placement.Copies{Nodes: w.Placement().NodeNames(), Replicas: o.Replicas}
 	if o.Replicas != nil && *o.Replicas < 0 {
 		return nil, fmt.Errorf("--replicas %d must not be negative", *o.Replicas)
@@ -102,7 +102,7 @@ func (o *Options) requests(src *source.Source, w *previewState, asked *priorityO
 			return err
 		}
 		pods = true
-		all = append(all, asked.apply(d.Object.Kind, d.Object.Name, found)...)
+		all = append(all, overrides.apply(d.Object.Kind, d.Object.Name, found)...)
 		if w.coverage != nil {
 			w.coverage.AddWorkload(d.Object.GroupKind, d.Object.Namespace, d.JSON)
 		}
@@ -114,10 +114,11 @@ func (o *Options) requests(src *source.Source, w *previewState, asked *priorityO
 	if !pods {
 		return nil, errors.New("nothing to preview: the files contain no Pod, workload or Machine")
 	}
-	return w.dropSkippedDaemonPods(all), asked.checkAllUsed()
+	return w.dropSkippedDaemonPods(all), overrides.checkAllUsed()
 }
 
-// addStorage takes an object of storage that is to be made with the Pods for made.
+// addStorage adds a storage object from the manifests to the snapshot, as if it were created with
+// the Pods.
 func (w *previewState) addStorage(d *manifest.Document) error {
 	if !slices.Contains(state.Storage(w.Options()), d.Object.GroupKind) {
 		return nil
@@ -129,8 +130,8 @@ func (w *previewState) addStorage(d *manifest.Document) error {
 	return err
 }
 
-// dropSkippedDaemonPods leaves out the Pods that a DaemonSet's controller makes none of, and
-// notes how many, unless that is all of them: then the reasons are the answer.
+// dropSkippedDaemonPods removes and counts the Pods that the DaemonSet controller would not create.
+// If that would remove every Pod it keeps them all, so that the report shows why.
 func (w *previewState) dropSkippedDaemonPods(all []*placement.Request) []*placement.Request {
 	var kept []*placement.Request
 	for _, r := range all {

@@ -9,7 +9,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// Text is the report for people.
+// Text formats the releases as a table.
 func (r *Report) Text(width int) string {
 	if len(r.Releases) == 0 {
 		return "No releases found.\n" + output.Notes(r.Notes, width)
@@ -23,7 +23,7 @@ func (r *Report) Text(width int) string {
 	return output.Table(width, []string{"NAMESPACE", "RELEASE", "APPLICATION", "CLASS", "SOURCE", "VERDICT", "PODS"}, rows) + output.Notes(r.Notes, width)
 }
 
-// note is what is wrong, and the parts where they are asked for.
+// note returns the lines shown below a release's row: its problems, and its parts if listed.
 func (r *Release) note() string {
 	var lines []string
 	if r.Underived != "" {

@@ -8,8 +8,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
 )
 
-// A dump lacks the resources of operators unless somebody names them.
-func TestReleasesNeverCountsWhatItCouldNotTellAsGood(t *testing.T) {
+// A snapshot usually lacks operator resources, so the lineage of their Pods is unknown.
+func TestReleases_UnknownVerdict(t *testing.T) {
 	t.Parallel()
 	world, err := os.ReadFile(clitest.ShopSnapshot)
 	if err != nil {
@@ -30,7 +30,7 @@ func TestReleasesNeverCountsWhatItCouldNotTellAsGood(t *testing.T) {
 	}
 }
 
-func TestReleasesTellsWhatIsOnlyLetThrough(t *testing.T) {
+func TestReleases_AdmittedViolations(t *testing.T) {
 	t.Parallel()
 	code, out, errs := clitest.Invoke(t, strings.Replace(clitest.ExemptedRelease, "enforce: deny", "enforce: audit", 1), "releases", "--snapshot", "-")
 	if code != 0 || !strings.Contains(out, "2 violate their class") {

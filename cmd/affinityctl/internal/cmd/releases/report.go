@@ -13,29 +13,30 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Report is how HelmReleases, and what runs for them, stand to the policy; with its JSON.
+// Report lists HelmReleases with their class and the verdicts on their Pods and Pod templates.
 type Report struct {
-	Namespace string    `json:"namespace,omitempty"` // the one that was read; empty for all
+	Namespace string    `json:"namespace,omitempty"` // namespace that was read; empty for all
 	Releases  []Release `json:"releases"`            // sorted by namespace and name
-	Notes     []string  `json:"notes,omitempty"`     // what was not read
+	Notes     []string  `json:"notes,omitempty"`     // data that could not be read
 
 	incomplete bool // something was unread or had no verdict, before any filter was applied
 }
 
-// Release is one of them; without a name, what leads to none in a namespace.
+// Release summarizes one HelmRelease. An entry without a name holds the Pods and templates of a
+// namespace that belong to no release.
 type Release struct {
 	Namespace   string        `json:"namespace"`
 	Name        string        `json:"name"`
-	Application string        `json:"application,omitempty"` // kind and name of what it stands for
+	Application string        `json:"application,omitempty"` // kind and name of the application that owns the release
 	Class       string        `json:"class"`
 	Source      policy.Source `json:"source"`              // explicit, default or parent; empty without a class
-	Underived   string        `json:"underived,omitempty"` // why it was not given the class that it names
-	Verdict     review.Kind   `json:"verdict"`             // the worst of its Pods and Pod templates; empty where none was found
+	Underived   string        `json:"underived,omitempty"` // why the release has not received the class that it names
+	Verdict     review.Kind   `json:"verdict"`             // worst verdict on its Pods and Pod templates; empty if it has none
 	Pods        int           `json:"pods"`
-	Denied      int           `json:"denied"`  // Pods and templates that would be refused now
-	Warned      int           `json:"warned"`  // the same of warnings
-	Spared      int           `json:"spared"`  // that break their class and are let in: in mode audit, by an exemption, or with scheduling gates
-	Unknown     int           `json:"unknown"` // of which it could not be told
+	Denied      int           `json:"denied"`  // Pods and templates that would be denied now
+	Warned      int           `json:"warned"`  // Pods and templates that would be admitted with a warning
+	Spared      int           `json:"spared"`  // violations admitted because of audit mode, an exemption or scheduling gates
+	Unknown     int           `json:"unknown"` // Pods and templates whose verdict could not be determined
 	Outside     int           `json:"outside"` // Pods on a node outside their class
 	Parts       []Part        `json:"parts,omitempty"`
 
@@ -45,21 +46,21 @@ type Release struct {
 // Part is a Pod or a Pod template of a release.
 type Part struct {
 	Object  audit.Object       `json:"object"`
-	Path    string             `json:"path,omitempty"` // of the template
+	Path    string             `json:"path,omitempty"` // path of the Pod template; empty for a Pod
 	Node    string             `json:"node,omitempty"`
 	Class   string             `json:"class"`
 	Verdict review.Kind        `json:"verdict"`
 	Reason  review.Reason      `json:"reason,omitempty"`
 	Outside bool               `json:"outside"`
 	Message string             `json:"message,omitempty"`
-	Lineage *lineagecmd.Report `json:"lineage,omitempty"` // where one release is asked about
+	Lineage *lineagecmd.Report `json:"lineage,omitempty"` // set only if one release is named
 }
 
-// newReport sorts what stands so by releases.
+// newReport groups the evaluated Pods and templates by release.
 func newReport(impact *audit.Impact, standings []audit.Standing) *Report {
 	type key struct{ namespace, name string }
 	at, found := map[key]*Release{}, []*Release{}
-	of := func(k key) *Release {
+	entry := func(k key) *Release {
 		if at[k] == nil {
 			at[k] = &Release{Namespace: k.namespace, Name: k.name}
 			found = append(found, at[k])
@@ -67,14 +68,14 @@ func newReport(impact *audit.Impact, standings []audit.Standing) *Report {
 		return at[k]
 	}
 	for _, release := range impact.Releases() {
-		of(key{release.Namespace, release.Name}).describe(impact.State(), release)
+		entry(key{release.Namespace, release.Name}).describe(impact.State(), release)
 	}
 	for i := range standings {
 		one, k := &standings[i], key{namespace: standings[i].Object.Namespace}
 		if one.Release != nil {
 			k = key{one.Release.Namespace, one.Release.Name}
 		}
-		of(k).add(one)
+		entry(k).add(one)
 	}
 	r := &Report{Releases: []Release{}, Notes: impact.Notes()}
 	for _, release := range found {
@@ -97,7 +98,7 @@ func (r *Release) describe(s *state.State, release *lineage.Object) {
 	}
 }
 
-// verdictOrder are the verdicts from the best to the worst.
+// verdictOrder lists the verdicts from best to worst.
 var verdictOrder = []review.Kind{review.NotGoverned, review.Allowed, review.Warned, review.Denied, review.Unknown}
 
 func (r *Release) add(s *audit.Standing) {
@@ -123,7 +124,7 @@ func (r *Release) add(s *audit.Standing) {
 	r.standings = append(r.standings, s)
 }
 
-// complete says whether all was read, and of all that was it could be told.
+// complete reports whether all data was read and every verdict was determined.
 func (r *Report) complete() bool {
 	return len(r.Notes) == 0 && !slices.ContainsFunc(r.Releases, func(one Release) bool { return one.Unknown > 0 })
 }
@@ -147,7 +148,7 @@ func (r *Report) Filter(f Filter) (*Report, error) {
 	}
 	chosen := *r
 	chosen.Releases = make([]Release, 0, len(r.Releases))
-	for _, release := range r.Releases { // a copy, whose parts are its own
+	for _, release := range r.Releases { // release is a copy, so appending parts does not modify r
 		if class != "" && release.Class != class || verdict != "" && release.Verdict != verdict {
 			continue
 		}
@@ -165,8 +166,8 @@ func (r *Report) Filter(f Filter) (*Report, error) {
 	return &chosen, nil
 }
 
-// detail gives a release by name with its parts, each with the way up that trace finds; false
-// when there is none.
+// detail returns a report for one release, listing each part with the lineage that trace returns. It
+// returns false if the release does not exist.
 func (r *Report) detail(namespace, name string, trace func(*audit.Standing) *lineagecmd.Report) (*Report, bool) {
 	at := slices.IndexFunc(r.Releases, func(one Release) bool { return one.Namespace == namespace && one.Name == name })
 	if at < 0 {

@@ -8,7 +8,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// Text is the tree for people.
+// Text formats the Tenants as a table, indented by depth.
 func (l *Report) Text(width int) string {
 	if len(l.Tenants) == 0 {
 		return "No Tenants found.\n" + output.Notes(l.Notes, width)

@@ -1,21 +1,21 @@
 package tenants
 
-// Report is the answer about all Tenants.
+// Report lists the Tenants with their effective class settings.
 type Report struct {
-	Tenants []Tenant `json:"tenants"` // by namespace, so that each stands below the one above it
+	Tenants []Tenant `json:"tenants"` // in tree order: each Tenant follows its parent
 	Notes   []string `json:"notes,omitempty"`
 }
 
-// Tenant is one of the Tenants.
+// Tenant holds the settings of one Tenant, combined with those of its ancestors.
 type Tenant struct {
-	Namespace   string   `json:"namespace"` // that it governs
+	Namespace   string   `json:"namespace"` // namespace that the Tenant governs
 	Name        string   `json:"name"`      // namespace/name of the object
-	Depth       int      `json:"depth"`     // how many are above it
+	Depth       int      `json:"depth"`     // number of ancestors
 	Restricted  bool     `json:"restricted"`
-	Allowed     []string `json:"allowed"`               // the effective list, of meaning where restricted
-	AllowedFrom []string `json:"allowedFrom"`           // namespaces of the Tenants whose lists made it
-	Default     string   `json:"default"`               // the effective one; empty for none
-	DefaultFrom string   `json:"defaultFrom,omitempty"` // namespace of the Tenant that it comes from
-	Missing     bool     `json:"missing"`               // a Tenant above it does not exist: nothing is allowed
-	Fence       string   `json:"fence"`                 // what holds Pods there, in words
+	Allowed     []string `json:"allowed"`               // effective allowed classes; meaningful only if Restricted
+	AllowedFrom []string `json:"allowedFrom"`           // namespaces of the Tenants that restrict the list
+	Default     string   `json:"default"`               // effective default class; empty if none
+	DefaultFrom string   `json:"defaultFrom,omitempty"` // namespace of the Tenant that sets the default
+	Missing     bool     `json:"missing"`               // true if an ancestor does not exist, so no class is allowed
+	Fence       string   `json:"fence"`                 // describes where Pods in the namespace may run
 }

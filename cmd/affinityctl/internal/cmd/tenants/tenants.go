@@ -41,7 +41,7 @@ func Run(ctx context.Context, src *source.Source, _ Options) (*Report, error) {
 	return found, nil
 }
 
-// describeTenants answers for every Tenant of a policy.
+// describeTenants describes every Tenant, in tree order.
 func describeTenants(policies *policy.Snapshot) []Tenant {
 	found := []Tenant{}
 	for _, namespace := range policies.TenantNamespaces() {
@@ -57,7 +57,7 @@ func describeTenants(policies *policy.Snapshot) []Tenant {
 				t.AllowedFrom = append(t.AllowedFrom, above)
 			}
 			if ok && tenant.Default != "" && tenant.Default == tenancy.Default {
-				t.DefaultFrom = above // the nearest one counts, and comes last
+				t.DefaultFrom = above // the nearest Tenant is last in the path, and wins
 			}
 		}
 		t.Fence = fenceText(tenancy)
@@ -69,7 +69,7 @@ func describeTenants(policies *policy.Snapshot) []Tenant {
 	return found
 }
 
-// fenceText says where Pods may run that have no class.
+// fenceText describes where Pods without a class may run.
 func fenceText(t *policy.Tenancy) string {
 	switch {
 	case t.Missing:

@@ -18,7 +18,8 @@ func (r *Report) text(program string) string {
 	return text
 }
 
-// skewAdvice is a line of advice where two releases do.
+// skewAdvice returns a warning line if the client is a release whose version differs from the
+// server's.
 func skewAdvice(client, server string) string {
 	client, _, _ = strings.Cut(client, ",")
 	if _, err := semver.ParseSemantic(client); err != nil || client == server {

@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// serverTimeout is how long a cluster may take to say which server it has.
+// serverTimeout limits the lookup of the server's version.
 const serverTimeout = 5 * time.Second
 
 // Options select where to look for the server.
@@ -34,7 +34,8 @@ func Run(ctx context.Context, src *source.Source, o Options) *Report {
 	return report
 }
 
-// serverVersion is the version that the chart, or install.yaml, gave the server's Deployment.
+// serverVersion reads the version label that the chart or install.yaml sets on the server's
+// Deployment.
 func (o *Options) serverVersion(ctx context.Context, src *source.Source) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, serverTimeout)
 	defer cancel()
@@ -58,7 +59,7 @@ func (o *Options) serverVersion(ctx context.Context, src *source.Source) (string
 	return "v" + strings.TrimPrefix(served, "v"), nil
 }
 
-// Client is what the toolchain wrote into the program.
+// Client returns this program's version from its Go build information.
 func Client() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {

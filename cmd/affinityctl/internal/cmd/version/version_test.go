@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
-func TestTheVersionIsThatOfTheBuild(t *testing.T) {
+func TestVersion_BuildInfo(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		reason string
@@ -34,7 +34,7 @@ func TestTheVersionIsThatOfTheBuild(t *testing.T) {
 	}
 }
 
-func TestTheVersionOfTheServerIsTold(t *testing.T) {
+func TestVersion_Server(t *testing.T) {
 	t.Parallel()
 	deployed := apiserver.New(t, `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"namespace":"affinity-system","name":"affinity-webhook",`+
 		`"labels":{"app.kubernetes.io/name":"affinity-webhook","app.kubernetes.io/version":"0.2.0"}}}`)
@@ -59,7 +59,7 @@ func TestTheVersionOfTheServerIsTold(t *testing.T) {
 	}
 }
 
-func TestTheVersionIsAskedInTwoWays(t *testing.T) {
+func TestVersion_CommandAndFlag(t *testing.T) {
 	t.Setenv("KUBECONFIG", filepath.Join(t.TempDir(), "none"))
 	want := "affinityctl version " + version.Client() + "\n"
 	for _, arg := range []string{"version", "--version"} {
