@@ -3,7 +3,7 @@
 # The drain is blocked by PodDisruptionBudgets:
 #   shop/db currently allows no evictions: shop/db-1
 # note: the snapshot lacks PriorityClass low: priority 0 is assumed
-# note: the snapshot has no ResourceQuotas: none is considered
+# note: the snapshot has no ResourceQuotas: quotas are not checked
 # note: delete the placeholder before you evict these Pods, or give it a lower priority with --priority-class, because they cannot preempt it: shop/db-1, shop/log-1
 apiVersion: v1
 kind: Pod

@@ -7,7 +7,7 @@
 # with $MAINTAIN.
 case $- in *i*) ;; *) set -e ;; esac
 : "${MAINTAIN:?must be set to the command that maintains a node}"
-# note: the snapshot has no ResourceQuotas: none is considered
+# note: the snapshot has no ResourceQuotas: quotas are not checked
 # note: each placeholder is deleted just before its drain, because the evicted Pods cannot preempt it; give it a lower priority with --priority-class to hold the capacity until they arrive
 
 # 1. n3, n1: 3 Pods need to move

@@ -19,7 +19,7 @@ func TestDepends_OutputAndExitCodes(t *testing.T) {
 		{"a node with one of them", "node node-a", 0, []string{"shop/report-0", "Fits"}},
 		{"no dependents", "pod/web-0", 0, []string{"No Pod depends on the 1 scheduled Pod(s) of Pod web-0."}},
 		{"unknown object", "pod/nope", 1, []string{"pod/nope not found in namespace shop"}},
-		{"no object", "", 2, []string{"name an object as KIND/NAME"}},
+		{"no object", "", 2, []string{"specify an object as KIND/NAME"}},
 		{"no kind", "cache", 2, []string{`"cache" is not KIND/NAME`}},
 		{"a kind that is misspelt", "gadget/cache", 2, []string{"no such kind: gadget"}},
 	} {

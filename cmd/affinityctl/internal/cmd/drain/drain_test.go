@@ -143,7 +143,7 @@ func TestDrain_InvalidUsage(t *testing.T) {
 		args   []string
 		stderr string
 	}{
-		{"no node", nil, "name the node to drain: affinityctl drain NODE"},
+		{"no node", nil, "specify the node to drain: affinityctl drain NODE"},
 		{"unknown node", []string{"n9", "--snapshot", clitest.DrainSnapshot}, `node "n9" not found`},
 		{"a label that the node lacks", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--require-same", "rack"}, "node n1 has no label rack"},
 		{"a limit without a quantity", []string{"n1", "--snapshot", clitest.DrainSnapshot, "--limit", "cpu"}, `--limit "cpu" is not RESOURCE=QUANTITY`},
@@ -210,9 +210,9 @@ spec:
 	for _, format := range []string{"text", "json", "manifest"} {
 		code, out, errs := clitest.Invoke(t, snapshot, "drain", "n1", "--snapshot", "-", "-o", format, "--image", "pause")
 		for _, want := range []string{
-			"the snapshot lacks Namespace default, shop: a namespaceSelector is taken not to match there",
+			"the snapshot lacks Namespace default, shop: only an empty namespaceSelector is assumed to match there",
 			"the snapshot lacks PriorityClass high: priority 0 is assumed",
-			"the snapshot has no ResourceQuotas: none is considered",
+			"the snapshot has no ResourceQuotas: quotas are not checked",
 			"the snapshot has no PodDisruptionBudgets: one could still block the drain",
 			"Pod default/surge-n1 is already on n2: it is assumed to be this placeholder",
 		} {

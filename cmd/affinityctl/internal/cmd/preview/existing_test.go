@@ -84,7 +84,7 @@ func TestPreview_ExistingObjectsInvalidUsage(t *testing.T) {
 	}{
 		{[]string{"pod/nope", "-n", "shop"}, "pod/nope not found in namespace shop"},
 		{[]string{"deployment/web"}, "only pod/NAME and machine/NAME"},
-		{[]string{"db"}, "name files with -f"},
+		{[]string{"db"}, "specify files with -f"},
 		{[]string{"pod/db", "--pending"}, "specify only one of"},
 		{[]string{"pod/db", "-f", clitest.WebManifest}, "specify only one of"},
 		{[]string{"--pending", "--elsewhere"}, "--elsewhere requires pod/NAME"},

@@ -220,8 +220,8 @@ func TestPreview_IncompleteSnapshot(t *testing.T) {
 	}{
 		{"complete snapshot", node + running + bank + quota, plain + "spec: {" + selecting + "}", nil, 0},
 		{"unneeded kinds are missing", node + running + quota, plain, nil, 0},
-		{"Pods", node + quota, plain, []string{"no Pods: every node is taken for empty"}, 0},
-		{"quotas", node + running, plain, []string{"no ResourceQuotas: none is considered"}, 0},
+		{"Pods", node + quota, plain, []string{"no Pods: every node is assumed to be empty"}, 0},
+		{"quotas", node + running, plain, []string{"no ResourceQuotas: quotas are not checked"}, 0},
 		{"namespaces selected by the Pod", node + running + quota, plain + "spec: {" + selecting + "}", []string{"lacks Namespace bank, default"}, 1},
 		{"namespaces selected by an existing Pod", node + wary + quota, plain, []string{"lacks Namespace bank, default"}, 1},
 		{"the priority class", node + running + quota, plain + "spec: {priorityClassName: gold}", []string{"lacks PriorityClass gold: priority 0"}, 0},

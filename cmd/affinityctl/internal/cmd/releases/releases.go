@@ -29,11 +29,11 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if name != "" && *src.Namespace == "" {
 		*src.Namespace = metav1.NamespaceDefault
 	}
-	loaded, decision, err := impact.Load(ctx, src, nil)
+	loaded, evaluator, err := impact.Load(ctx, src, nil)
 	if err != nil {
 		return nil, err
 	}
-	standings, err := loaded.Standings(ctx, decision)
+	standings, err := loaded.Standings(ctx, evaluator)
 	if err != nil {
 		return nil, exit.Unavailable(err)
 	}
@@ -43,7 +43,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return all.Filter(o.Filter)
 	}
 	found, ok := all.detail(all.Namespace, name, func(s *audit.Standing) *lineagecmd.Report {
-		return lineagecmd.NewReport(loaded.Lineage(ctx, decision, s))
+		return lineagecmd.NewReport(loaded.Lineage(ctx, evaluator, s))
 	})
 	if !ok {
 		return nil, fmt.Errorf("HelmRelease %s not found in namespace %s", name, all.Namespace)
