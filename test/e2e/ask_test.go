@@ -162,7 +162,7 @@ func TestAffinityctlWhyTellsWhatItCannotTell(t *testing.T) {
 	create(t, pod)
 	t.Cleanup(func() { remove(t, pod) })
 	out, said, code := affinityctl(t, cp.Kubeconfig(), "why", "pod/waits", "-n", space)
-	if code != 0 || !strings.Contains(out, "Pod ctl-why/waits: Allowed (ContractKept)") || !strings.Contains(out, "it waits for a node: Unsatisfiable, 0 of ") {
+	if code != 0 || !strings.Contains(out, "Pod ctl-why/waits: Allowed (ContractKept)") || !strings.Contains(out, "waiting for a node: Unsatisfiable, 0 of ") {
 		t.Errorf("exit %d\n%s%s", code, out, said)
 	}
 	nobody, err := world.Kubeconfig("nobody", "nobody", "system:authenticated")

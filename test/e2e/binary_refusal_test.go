@@ -125,7 +125,7 @@ func TestAnotherBinaryValueOnAPodCountsFromTheNextOne(t *testing.T) {
 	pod.Spec.SchedulerName = "nobody"
 	create(t, pod)
 	before := pod.Spec.Affinity.DeepCopy()
-	const next = "Pod another/web: " + binaryPath + " counts from the next Pod on; this one keeps the terms that it was created with"
+	const next = "Pod another/web: " + binaryPath + " applies only to new Pods; this Pod keeps the affinity terms that it was created with"
 	const weights = binaryPath + ` has weights, which are deprecated; only their sign is used; write {"prefer_with_tag":["b"]}`
 	annotate := func(patch string) func(client.Client) error {
 		return func(c client.Client) error {

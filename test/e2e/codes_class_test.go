@@ -36,7 +36,7 @@ func TestCodesOfClasses(t *testing.T) {
 			name: "two releases that contradict each other", pod: ofTwoReleases(t, east, west),
 			want: refusal{409, metav1.StatusReasonConflict, []metav1.CauseType{review.CauseViolation},
 				`Pod codes-class/torn (Bucket east, Bucket west): it belongs to releases with contradicting classes: AffinityClass "dc1" and "dc2"; ` +
-					`give the releases one class, or leave the Pod one owner`},
+					`give the releases the same class, or keep only one owner reference`},
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) { refused(t, test.pod, test.want) })
@@ -57,7 +57,7 @@ func TestAPodWaitsForItsClass(t *testing.T) {
 	space := governed(t, "codes-late")
 	pod := deploy(t, release{space, "web", "dc9"}).inZone("dc9").pod()
 	refused(t, pod, refusal{409, metav1.StatusReasonConflict, []metav1.CauseType{review.CauseNotFound},
-		`Pod codes-late/web (Bucket web): AffinityClass "dc9" not found; have the platform admin create it, or name another class on the application`})
+		`Pod codes-late/web (Bucket web): AffinityClass "dc9" not found; ask the platform admin to create it, or name another class on the application`})
 
 	establish(t, class("dc9"))
 	// At once: a class that the watch has not told of yet is read live.

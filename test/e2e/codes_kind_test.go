@@ -48,7 +48,7 @@ func TestAnOwnerOfAKindThatNobodyServesIsRefused(t *testing.T) {
 	space := governedWithClass(t, "codes-none")
 	pod := podOf(space, "part", owner("nobody.example.org/v1", "Ghost", "thing", "u"))
 	refused(t, pod, ownerRefusal(403, "Pod codes-none/part: its owner's kind Ghost.nobody.example.org is not served by this cluster; "+
-		"remove the owner reference, or have the platform admin install the kind"))
+		"remove the owner reference, or ask the platform admin to install its CRD"))
 }
 
 // Whether an aggregated API that is down has the kind, nobody can tell.
@@ -56,7 +56,7 @@ func TestAnOwnerThatCannotBeReadNowIsAskedForAgain(t *testing.T) {
 	space := governedWithClass(t, "codes-down")
 	breakAPI(t)
 	refused(t, podOf(space, "part", downOwner()), ownerRefusal(503,
-		"Pod codes-down/part: its owner, a Thing.down.example.org, could not be read now; this may say nothing about the Pod itself: try again"))
+		"Pod codes-down/part: its owner, a Thing.down.example.org, could not be read now; the Pod may be valid, so try again"))
 }
 
 func downOwner() metav1.OwnerReference { return owner("down.example.org/v1", "Thing", "thing", "u") }

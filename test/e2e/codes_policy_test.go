@@ -25,8 +25,8 @@ func TestAClassThatNamesNoNodesHoldsNoPod(t *testing.T) {
 	harness.Eventually(t, func() error { return world.Client.Create(t.Context(), empty.DeepCopy(), client.DryRunAll) })
 	establish(t, empty)
 	refused(t, deploy(t, release{space, "web", "empty"}).pod(), refusal{403, metav1.StatusReasonForbidden, []metav1.CauseType{review.CauseClass},
-		`Pod codes-policy/web (Bucket web): AffinityClass "empty" cannot hold a Pod: spec has neither nodeSelector nor nodeSelectorTerms; ` +
-			`have the platform admin replace it, or name another class on the application`})
+		`Pod codes-policy/web (Bucket web): AffinityClass "empty" is invalid: spec has neither nodeSelector nor nodeSelectorTerms; ` +
+			`ask the platform admin to replace it, or name another class on the application`})
 	awaitFinalizer(t, empty, true)
 	following{"empty"}.until(t, "a release, and no selector", 0, 0, 1)
 	if c := classNow(t, "empty").Status.Conditions; len(c) != 1 || c[0].Status != metav1.ConditionFalse || c[0].Reason != "ClassInvalid" {
@@ -70,7 +70,7 @@ func TestAClassThatMayNotBeReadIsTheAdminsToMend(t *testing.T) {
 	}
 	awaitAnswer(t, pod, "may not be read")
 	refused(t, pod, refusal{403, metav1.StatusReasonForbidden, []metav1.CauseType{review.CauseClass},
-		"Pod codes-rights/web (Bucket web): its AffinityClass or Tenant may not be read by the affinity webhook; have the platform admin restore the webhook's ClusterRole"})
+		"Pod codes-rights/web (Bucket web): its AffinityClass or Tenant may not be read by the affinity webhook; ask the platform admin to restore the webhook's ClusterRole"})
 }
 
 // withoutClasses takes from a ClusterRole what lets its holders read AffinityClasses, for

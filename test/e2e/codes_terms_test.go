@@ -46,7 +46,7 @@ func TestCodesOfClassesWithTerms(t *testing.T) {
 		}, {
 			name: "an affinity that is too complex to decide", pod: requiring(either.pod(), in(zone, manyZones()...)),
 			want: broken(1, `Pod codes-terms/either (Bucket either): AffinityClass "dc12": a node of class "dc12" is required, `+
-				`which could not be proven of so complex an affinity`+narrow),
+				`but the node affinity is too complex to verify`+narrow),
 		}, {
 			name: "a selector and terms, all at once", pod: deploy(t, release{space, "fast", "fast12"}).inZone("dc3").pod(),
 			want: broken(2, `Pod codes-terms/fast (Bucket fast): AffinityClass "fast12" requires nodeSelector disk=ssd (found none); `+
@@ -59,7 +59,7 @@ func TestCodesOfClassesWithTerms(t *testing.T) {
 			name: "two releases whose terms no node fits both", pod: requiring(ofTwoReleases(t, plain, deploy(t, release{space, "remote", "far"})), in(zone, "dc1")),
 			want: refusal{409, metav1.StatusReasonConflict, []metav1.CauseType{review.CauseViolation},
 				`Pod codes-terms/torn (Bucket plain, Bucket remote): it belongs to releases with contradicting classes: AffinityClass "dc1" and "far"; ` +
-					`give the releases one class, or leave the Pod one owner`},
+					`give the releases the same class, or keep only one owner reference`},
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) { refused(t, test.pod, test.want) })

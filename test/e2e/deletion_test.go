@@ -35,7 +35,7 @@ func TestAClassInUseIsNotDeletedAndSaysByWhom(t *testing.T) {
 // saidOfDeletion wants the same answer of a deletion and of its rehearsal.
 func saidOfDeletion(t *testing.T, class *v1alpha1.AffinityClass, users string, causes int) {
 	t.Helper()
-	message := deniedClass + "AffinityClass held: it is in use by " + users + "; have them name another class first"
+	message := deniedClass + "AffinityClass held: it is in use by " + users + "; change them to another class first"
 	for _, options := range [][]client.DeleteOption{nil, {client.DryRunAll}} {
 		err := world.Client.Delete(t.Context(), class.DeepCopy(), options...)
 		var answer apierrors.APIStatus

@@ -25,7 +25,7 @@ func TestAGatedPodIsWarnedAtCreationAndJudgedWhenItsLastGateGoes(t *testing.T) {
 
 	const gateB, none = `{"spec":{"schedulingGates":[{"name":"example.org/b"}]}}`, `{"spec":{"schedulingGates":null}}`
 	patched(t, gateB, "")
-	const now = "; it is judged now that its last scheduling gate goes, and no AffinityExemption counts then"
+	const now = "; the Pod is evaluated because its last scheduling gate is being removed, and AffinityExemptions do not apply at that point"
 	patched(t, none, "Error from server (Forbidden): "+deniedBy+broken+now+"\n")
 	patched(t, `{"metadata":{"labels":{"app":"other"}}}`, "")
 	patched(t, `{"spec":{"nodeSelector":{"topology.kubernetes.io/zone":"dc1"}}}`, "")

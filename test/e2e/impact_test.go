@@ -88,7 +88,7 @@ func TestADryRunOfATenantTellsNothingOfOthersToWhoMayNotSeeThem(t *testing.T) {
 			t.Fatal(err, said)
 		}
 	}
-	if said := foretells(t, "impact: not to be had here", "", append(narrower, "--as=parent")...); strings.Contains(said, "bare") {
+	if said := foretells(t, "impact: unavailable", "", append(narrower, "--as=parent")...); strings.Contains(said, "bare") {
 		t.Errorf("a Pod is named to who may not list it:\n%s", said)
 	}
 }

@@ -81,9 +81,9 @@ func (s softened) message() string {
 func (s softened) told() string {
 	switch s.want {
 	case v1alpha1.Warn:
-		return "let in with a warning: " + s.message()
+		return "admitted with a warning: " + s.message()
 	case v1alpha1.Audit:
-		return "let in, and only recorded: " + s.message()
+		return "admitted and audited: " + s.message()
 	}
 	return s.message()
 }

@@ -65,7 +65,7 @@ func TestRecordedReviewsAreAnsweredAgain(t *testing.T) {
 		t.Error("a secret is recorded")
 	}
 	t.Logf("%d reviews take %.1f MB", 2*each, float64(len(text))/1e6)
-	if out, problems, code := affinityctl(t, "", "replay", file); code != 0 || out != fmt.Sprintf("%d reviews answered again, 0 otherwise\n", 2*each) {
+	if out, problems, code := affinityctl(t, "", "replay", file); code != 0 || out != fmt.Sprintf("%d reviews replayed, 0 changed\n", 2*each) {
 		t.Errorf("by the same policy: exit code %d, %.2000s%s", code, out, problems)
 	}
 	moved := filepath.Join(t.TempDir(), "dc1.yaml")

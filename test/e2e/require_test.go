@@ -44,7 +44,7 @@ func TestWhatNothingSatisfiesIsRefusedUntilABearerIsBound(t *testing.T) {
 	client := player{name: "client", asks: asksWeb}
 	said := s.refused(t, s.pod(t, client))
 	if want := `Pod bin-state-judged/client: affinity_constraints: {"require_with_tag":["web"]} leaves it none of the 3 node(s) that its ` +
-		`constraints on nodes allow: 3 node(s): require_with_tag web: no Pod there bears it; `; !strings.Contains(said, want) {
+		`constraints on nodes allow: 3 node(s): require_with_tag web: no Pod on the node has this tag; `; !strings.Contains(said, want) {
 		t.Errorf("got %s\nwant %s", said, want)
 	}
 	s.has(t, player{name: "web", tags: "web", on: s.b})
@@ -61,7 +61,7 @@ func TestTheFirstOfAGroupIsToldItsTwoWaysOut(t *testing.T) {
 	s, _ := judged(t, "bin-seed")
 	const group = `{"require_with_tag":["group"]}`
 	said := s.refused(t, s.pod(t, player{name: "first", tags: "group", asks: group}))
-	if want := "begin the group with a Pod that bears the tag and does not ask for it, or ask by prefer_with_tag"; !strings.Contains(said, want) {
+	if want := "begin the group with a Pod that has the tag but does not require it, or use prefer_with_tag"; !strings.Contains(said, want) {
 		t.Errorf("got %s\nwant %s", said, want)
 	}
 	s.goes(t, s.c, player{name: "seed", tags: "group", only: s.c})

@@ -100,7 +100,7 @@ func TestTemplatesThatBreakTheirClassAreWarnedAbout(t *testing.T) {
 		warned(t, "jane", kind, []string{kind + ` template/web (Bucket web): AffinityClass "dc1": nodeSelector topology.kubernetes.io/zone=dc1 is required, found none`}, dryCreate(t, object))
 	}
 	for kind, object := range templates(lost) {
-		warned(t, "jane", kind, []string{kind + ` template/lost (Bucket lost): AffinityClass "dc8" not found; have the platform admin create it, or name another class on the application`}, dryCreate(t, object))
+		warned(t, "jane", kind, []string{kind + ` template/lost (Bucket lost): AffinityClass "dc8" not found; ask the platform admin to create it, or name another class on the application`}, dryCreate(t, object))
 	}
 	before := looked(t)
 	for kind, object := range templates(bare.inZone("dc1")) {
