@@ -27,7 +27,7 @@ func TestPreviewsCanBeLeftOutAndRequirementsWarnedAbout(t *testing.T) {
 		want string
 	}{
 		{player{name: "plain"}, ""},
-		{player{name: "lost", asks: asksWeb}, "no Pod there bears it"},
+		{player{name: "lost", asks: asksWeb}, "no Pod on the node has this tag"},
 	} {
 		got := post(t, second.URL+"/validate-pod", review(tt.p))
 		said := strings.Join(got.Warnings, "\n")

@@ -71,7 +71,7 @@ func TestRecordedReviewsAreAnsweredAgain(t *testing.T) {
 	moved := filepath.Join(t.TempDir(), "dc1.yaml")
 	must(t, os.WriteFile(moved, []byte("apiVersion: cozystack.io/v1alpha1\nkind: AffinityClass\nmetadata: {name: dc1}\nspec: {nodeSelector: {"+zone+": dc2}}\n"), 0o600))
 	out, problems, code := affinityctl(t, "", "replay", file, "--with", moved)
-	if want := fmt.Sprintf("%d reviews answered again, ", 2*each); code != 1 || !strings.Contains(out, want) {
+	if want := fmt.Sprintf("%d reviews replayed, ", 2*each); code != 1 || !strings.Contains(out, want) {
 		t.Errorf("by another class: exit code %d, %.2000s%s", code, out, problems)
 	}
 	if now := strings.Count(out, "now Allowed ContractKept") + strings.Count(out, "Allowed ContractKept, now Denied 403 ContractBroken"); now != flips {

@@ -37,7 +37,7 @@ func (a *arena) remake() error {
 func TestATenantDoesNotMakeItsNamespaceAnew(t *testing.T) {
 	a := enter(t, "anew", []string{"dc1"})
 	a.try(pod(gated, far, func(p *corev1.Pod) { p.Name = "waiting" }))
-	if err := a.remake(); err == nil || !strings.Contains(err.Error(), "is made only by who may create namespaces") {
+	if err := a.remake(); err == nil || !strings.Contains(err.Error(), "cluster-wide permission to create namespaces") {
 		t.Errorf("it is answered with %v", err)
 	}
 	a.try(pod(far))
@@ -59,11 +59,11 @@ func TestATenantBindsNothingAndNobodyAMirror(t *testing.T) {
 		p := pod(near, func(p *corev1.Pod) { p.Name = name })
 		a.try(p)
 		binding := &corev1.Binding{ObjectMeta: metav1.ObjectMeta{Namespace: a.namespace, Name: name}, Target: corev1.ObjectReference{Kind: "Node", Name: "far"}}
-		if err := bind(a.user, p, binding); err == nil || !strings.Contains(err.Error(), "who may bind Pods in the whole cluster") {
+		if err := bind(a.user, p, binding); err == nil || !strings.Contains(err.Error(), "permission to create pods/binding") {
 			t.Fatalf("%s: the tenant is answered with %v", name, err)
 		}
 		binding.Target.Name, binding.Annotations = "in1", map[string]string{corev1.MirrorPodAnnotationKey: "x"}
-		if err := bind(world.Client, p, binding); err == nil || !strings.Contains(err.Error(), "makes no mirror") {
+		if err := bind(world.Client, p, binding); err == nil || !strings.Contains(err.Error(), "only a node may create a mirror Pod") {
 			t.Fatalf("%s: a mirror is answered with %v", name, err)
 		}
 		binding.Annotations = map[string]string{"note": "x"}
@@ -76,7 +76,7 @@ func TestATenantNominatesNoNode(t *testing.T) {
 	a := enter(t, "nominator", []string{"dc1"})
 	p, nominated := pod(near, gated), merged(`{"status":{"nominatedNodeName":"far"}}`)
 	a.try(p)
-	if err := a.user.Status().Patch(a.ctx, p, nominated); err == nil || !strings.Contains(err.Error(), "in the whole cluster") {
+	if err := a.user.Status().Patch(a.ctx, p, nominated); err == nil || !strings.Contains(err.Error(), "permission to update pods/status") {
 		t.Fatalf("the tenant is answered with %v", err)
 	}
 	must(t, world.Client.Status().Patch(a.ctx, p, nominated))
@@ -101,7 +101,7 @@ func TestATenantBindsNothingWhereThePlatformsLabelGoverns(t *testing.T) {
 	a.until("it may bind where nothing governs", bind)
 	label(`"` + key + `":"a"`)
 	a.until("it may not", func() error {
-		if err := bind(); err == nil || !strings.Contains(err.Error(), "in the whole cluster") {
+		if err := bind(); err == nil || !strings.Contains(err.Error(), "permission to create pods/binding") {
 			return fmt.Errorf("it is answered with %v", err)
 		}
 		return nil
