@@ -61,7 +61,7 @@ func TestTheFirstOfAGroupIsToldItsTwoWaysOut(t *testing.T) {
 	s, _ := judged(t, "bin-seed")
 	const group = `{"require_with_tag":["group"]}`
 	said := s.refused(t, s.pod(t, player{name: "first", tags: "group", asks: group}))
-	if want := "begin the group with a Pod that has the tag but does not require it, or use prefer_with_tag"; !strings.Contains(said, want) {
+	if want := "start the group with a Pod that has the tag but does not require it, or use prefer_with_tag"; !strings.Contains(said, want) {
 		t.Errorf("got %s\nwant %s", said, want)
 	}
 	s.goes(t, s.c, player{name: "seed", tags: "group", only: s.c})

@@ -29,7 +29,7 @@ func TestAnObjectOfManyLayersKeepsNoClassForItsTenant(t *testing.T) {
 	a.until("dc2 is withdrawn", func() error {
 		err := a.user.Create(a.ctx, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: a.namespace, Name: "late"}, Spec: corev1.PodSpec{
 			NodeSelector: map[string]string{zone: "dc2"}, Containers: []corev1.Container{{Name: "c", Image: "none"}}}}, client.DryRunAll)
-		if apierrors.IsForbidden(err) && strings.Contains(err.Error(), "may leave") {
+		if apierrors.IsForbidden(err) && strings.Contains(err.Error(), "could run outside its tenant") {
 			return nil
 		}
 		return errors.Join(errors.New("the Pod is not refused for it"), err)
