@@ -15,16 +15,17 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// The kinds of workloads that run before anybody governs their namespace, in turn.
+// adoptedKinds are the workload kinds that the adoption tests cycle through.
 var adoptedKinds = []string{"Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Pod"}
 
-// part is a workload of a release that names dc1; every other one fits it.
-type part struct {
-	space, kind, name string
-	fits              bool
+// adoptedWorkload is the workload of a release that names class dc1. fits reports whether its Pods
+// satisfy the class.
+type adoptedWorkload struct {
+	ns, kind, name string
+	fits           bool
 }
 
-func (p part) object() *unstructured.Unstructured {
+func (p adoptedWorkload) object() *unstructured.Unstructured {
 	spec := map[string]any{"containers": []any{map[string]any{"name": "c", "image": "i"}}}
 	if p.fits {
 		spec["nodeSelector"] = map[string]any{zone: "dc1"}
@@ -41,48 +42,50 @@ func (p part) object() *unstructured.Unstructured {
 			object.Object["spec"].(map[string]any)["serviceName"] = p.name
 		}
 	}
-	object.SetNamespace(p.space)
+	object.SetNamespace(p.ns)
 	object.SetName(p.name)
-	object.SetLabels(map[string]string{"helm.toolkit.fluxcd.io/name": p.name, "helm.toolkit.fluxcd.io/namespace": p.space, "part": p.name})
+	object.SetLabels(map[string]string{"helm.toolkit.fluxcd.io/name": p.name, "helm.toolkit.fluxcd.io/namespace": p.ns, "part": p.name})
 	return object
 }
 
-// adopting is a namespace that runs and is to be governed, with the releases whose Pods
-// affinityctl has foretold to be refused then.
-type adopting struct {
-	space   string
-	parts   []part
-	refused []string
+// adoptionFixture is a namespace with running workloads that is about to be governed. denied lists
+// the releases whose Pods affinityctl adopt predicted would be denied.
+type adoptionFixture struct {
+	ns        string
+	workloads []adoptedWorkload
+	denied    []string
 }
 
-// deployed has twenty releases run in a namespace that nobody governs.
-func deployed(t *testing.T, space string) *adopting {
+// newAdoptionFixture runs twenty releases in an ungoverned namespace, half of which violate their
+// class, and checks what affinityctl adopt predicts for them.
+func newAdoptionFixture(t *testing.T, ns string) *adoptionFixture {
 	t.Helper()
-	s := &adopting{space: namespace(t, space, nil)}
+	s := &adoptionFixture{ns: createNamespace(t, ns, nil)}
 	leave := []string{}
 	for i := range 20 {
-		p := part{space, adoptedKinds[i%len(adoptedKinds)], fmt.Sprintf("app-%02d", i), i%2 == 0}
-		r := release{space, p.name, ""}.object()
+		p := adoptedWorkload{ns, adoptedKinds[i%len(adoptedKinds)], fmt.Sprintf("app-%02d", i), i%2 == 0}
+		r := release{ns, p.name, ""}.object()
 		must(t, unstructured.SetNestedField(r.Object, "dc1", "spec", "values", "affinityClass"))
 		create(t, r, p.object())
-		s.parts = append(s.parts, p)
+		s.workloads = append(s.workloads, p)
 		if !p.fits {
 			leave = append(leave, p.name)
 		}
 	}
-	harness.Eventually(t, func() error { return s.allRun(t, func(part) bool { return true }) })
-	foretold, code := s.adopt(t)
-	if code != 0 || foretold.Next != policy.Audit || foretold.Audit.Summary.Underived != len(s.parts) {
-		t.Errorf("exit code %d, next %q, %d releases to be given their class", code, foretold.Next, foretold.Audit.Summary.Underived)
+	harness.Eventually(t, func() error { return s.checkScheduled(t, func(adoptedWorkload) bool { return true }) })
+	predicted, code := s.adopt(t)
+	if code != 0 || predicted.Next != policy.Audit || predicted.Audit.Summary.Underived != len(s.workloads) {
+		t.Errorf("exit code %d, next %q, %d releases are not derived yet", code, predicted.Next, predicted.Audit.Summary.Underived)
 	}
-	if diff := cmp.Diff(leave, foretold.refused(space)); diff != "" {
-		t.Fatalf("foretold to be refused (-want +got):\n%s", diff)
+	if diff := cmp.Diff(leave, predicted.deniedReleases(ns)); diff != "" {
+		t.Fatalf("releases predicted to be denied (-want +got):\n%s", diff)
 	}
-	s.refused = leave
+	s.denied = leave
 	return s
 }
 
-type adoption struct {
+// adoptReport is the JSON output of affinityctl adopt.
+type adoptReport struct {
 	Mode, Next policy.Mode
 	Audit      struct {
 		Summary  struct{ Underived int }
@@ -93,62 +96,61 @@ type adoption struct {
 	}
 }
 
-// refused are the releases whose Pods would be.
-func (a *adoption) refused(space string) []string {
+// deniedReleases returns the releases whose Pods would be denied.
+func (a *adoptReport) deniedReleases(ns string) []string {
 	names := []string{}
 	for _, r := range a.Audit.Releases {
 		if len(r.Findings) > 0 && r.Findings[0].Verdict == "Denied" {
-			names = append(names, strings.TrimPrefix(r.Release, space+"/"))
+			names = append(names, strings.TrimPrefix(r.Release, ns+"/"))
 		}
 	}
 	return names
 }
 
-func (s *adopting) adopt(t *testing.T, flags ...string) (*adoption, int) {
+func (s *adoptionFixture) adopt(t *testing.T, flags ...string) (*adoptReport, int) {
 	t.Helper()
-	out, problems, code := affinityctl(t, cp.Kubeconfig(), append([]string{"adopt", s.space, "-o", "json"}, flags...)...)
-	found := &adoption{}
+	out, errOut, code := affinityctl(t, cp.Kubeconfig(), append([]string{"adopt", s.ns, "-o", "json"}, flags...)...)
+	found := &adoptReport{}
 	if err := json.Unmarshal([]byte(out), found); err != nil {
-		t.Fatalf("affinityctl adopt ends with %d: %v\n%s%s", code, err, out, problems)
+		t.Fatalf("affinityctl adopt exited with status %d: %v\n%s%s", code, err, out, errOut)
 	}
 	return found, code
 }
 
-func (s *adopting) pods(t *testing.T) []corev1.Pod {
+func (s *adoptionFixture) pods(t *testing.T) []corev1.Pod {
 	t.Helper()
 	list := &corev1.PodList{}
-	must(t, world.Client.List(t.Context(), list, client.InNamespace(s.space)))
+	must(t, env.Client.List(t.Context(), list, client.InNamespace(s.ns)))
 	return list.Items
 }
 
-// allRun wants a Pod of each part that is to have one, and none of the others.
-func (s *adopting) allRun(t *testing.T, wanted func(part) bool) error {
+// checkScheduled returns an error unless exactly the wanted workloads have a Pod on a node.
+func (s *adoptionFixture) checkScheduled(t *testing.T, wanted func(adoptedWorkload) bool) error {
 	placed := map[string]bool{}
 	for _, pod := range s.pods(t) {
 		if pod.Spec.NodeName != "" && pod.DeletionTimestamp == nil {
 			placed[pod.Labels["part"]] = true
 		}
 	}
-	for _, p := range s.parts {
+	for _, p := range s.workloads {
 		if placed[p.name] != wanted(p) {
-			return fmt.Errorf("%s %s: it has a Pod %v", p.kind, p.name, placed[p.name])
+			return fmt.Errorf("%s %s: has a Pod: %v", p.kind, p.name, placed[p.name])
 		}
 	}
 	return nil
 }
 
-// recreate takes every Pod away; those without a controller are made again by the test, as
-// whoever deployed them would.
-func (s *adopting) recreate(t *testing.T) {
+// recreatePods deletes every Pod. Controllers replace theirs, and the test recreates the bare Pods.
+func (s *adoptionFixture) recreatePods(t *testing.T) {
 	t.Helper()
-	must(t, world.Client.DeleteAllOf(t.Context(), &corev1.Pod{}, client.InNamespace(s.space), client.GracePeriodSeconds(0)))
-	for _, p := range s.parts {
+	must(t, env.Client.DeleteAllOf(t.Context(), &corev1.Pod{}, client.InNamespace(s.ns), client.GracePeriodSeconds(0)))
+	for _, p := range s.workloads {
 		if p.kind != "Pod" {
 			continue
 		}
 		harness.Eventually(t, func() error {
-			if err := world.Client.Create(t.Context(), p.object()); p.fits {
-				return err // while the one before is not gone yet
+			if err := env.Client.Create(t.Context(), p.object()); p.fits {
+				return err // the previous Pod may still exist
 			}
 			return nil
 		})

@@ -18,72 +18,72 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
-// Twenty releases run that name a class, half of which do not fit it, and nobody touches
-// one: what affinityctl adopt foretells of each is what happens.
-func TestANamespaceIsAdoptedAsForetold(t *testing.T) {
-	s := deployed(t, "adopted")
+// Twenty running releases name a class, and half of them violate it. Without any edit to a release,
+// admission must do what affinityctl adopt predicted.
+func TestAdopt_AdoptedNamespaceMatchesPrediction(t *testing.T) {
+	s := newAdoptionFixture(t, "adopted")
 	after, code := s.adopt(t, "--apply")
 	if code != 1 || after.Mode != policy.Audit || after.Next != "" || after.Audit.Summary.Underived != 0 {
 		t.Errorf("exit code %d: in mode %q, next %q, %d releases without their class", code, after.Mode, after.Next, after.Audit.Summary.Underived)
 	}
-	s.isAsForetold(t)
+	s.checkPrediction(t)
 }
 
-// outage is how long the server is away: five minutes in the recorded run.
-func outage() time.Duration {
+// outageDuration returns how long the server stays down.
+func outageDuration() time.Duration {
 	if draws.Long() {
 		return 5 * time.Minute
 	}
 	return 10 * time.Second
 }
 
-// The glass was broken and the server is gone when the releases come and the namespace is
-// labelled.
-func TestANamespaceIsAdoptedAfterAnOutage(t *testing.T) {
-	if _, said, err := kubectl(t, "", "delete", "validatingwebhookconfiguration,mutatingwebhookconfiguration", "affinity-webhook"); err != nil {
-		t.Fatal(err, said)
+// The releases are created and the namespace is labelled while the webhook configurations are
+// deleted and the server is down.
+func TestAdopt_AdoptedAfterOutage(t *testing.T) {
+	if _, output, err := kubectl(t, "", "delete", "validatingwebhookconfiguration,mutatingwebhookconfiguration", "affinity-webhook"); err != nil {
+		t.Fatal(err, output)
 	}
 	must(t, cp.Kill(platform.Server))
-	s := deployed(t, "adopted-late")
-	setMode(t, s.space, string(policy.Audit))
-	time.Sleep(outage())
+	s := newAdoptionFixture(t, "adopted-late")
+	setMode(t, s.ns, string(policy.Audit))
+	time.Sleep(outageDuration())
 	must(t, cp.Restart(t.Context(), platform.Server))
-	must(t, world.Webhooks(t.Context(), world.URL))
-	s.isDerived(t, "since the webhooks are back")
-	s.isAsForetold(t)
+	must(t, env.Webhooks(t.Context(), env.URL))
+	s.awaitDerived(t, "after the webhooks were restored")
+	s.checkPrediction(t)
 }
 
-// The elected replica is killed when it has had some of the releases derived; the webhooks
-// lead to the other one.
-func TestANamespaceIsAdoptedWhileTheElectedReplicaIsReplaced(t *testing.T) {
-	other := *world
+// The leader is killed after it has started to derive the releases. The webhook configurations point
+// to the other replica.
+func TestAdopt_AdoptedDuringLeaderFailover(t *testing.T) {
+	other := *env
 	process, err := other.Process("other", platform.Options{})
 	must(t, err)
 	must(t, cp.Run(t.Context(), process))
-	must(t, world.Webhooks(t.Context(), other.URL))
-	s := deployed(t, "adopted-amid")
-	setMode(t, s.space, string(policy.Audit))
+	must(t, env.Webhooks(t.Context(), other.URL))
+	s := newAdoptionFixture(t, "adopted-amid")
+	setMode(t, s.ns, string(policy.Audit))
 	harness.Eventually(t, func() error {
-		if s.derived(t) == 0 {
+		if s.countDerived(t) == 0 {
 			return fmt.Errorf("no release is derived yet")
 		}
 		return nil
 	})
 	must(t, cp.Kill(platform.Server))
-	t.Logf("%d of %d releases were derived when the elected replica was killed", s.derived(t), len(s.parts))
-	s.isDerived(t, "since it was killed")
+	t.Logf("%d of %d releases were derived when the leader was killed", s.countDerived(t), len(s.workloads))
+	s.awaitDerived(t, "after the leader was killed")
 	must(t, cp.Restart(t.Context(), platform.Server))
-	must(t, world.Webhooks(t.Context(), world.URL))
+	must(t, env.Webhooks(t.Context(), env.URL))
 	must(t, cp.Terminate("other"))
-	s.isAsForetold(t)
+	s.checkPrediction(t)
 }
 
-// derived is how many releases have been given their class.
-func (s *adopting) derived(t *testing.T) (count int) {
+// countDerived returns the number of releases that have their class label.
+func (s *adoptionFixture) countDerived(t *testing.T) (count int) {
 	t.Helper()
 	list := &unstructured.UnstructuredList{}
 	list.SetGroupVersionKind(release{}.object().GroupVersionKind())
-	must(t, world.Client.List(t.Context(), list, client.InNamespace(s.space)))
+	must(t, env.Client.List(t.Context(), list, client.InNamespace(s.ns)))
 	for i := range list.Items {
 		if list.Items[i].GetLabels()[policy.ClassLabel] == "dc1" {
 			count++
@@ -92,33 +92,34 @@ func (s *adopting) derived(t *testing.T) (count int) {
 	return count
 }
 
-func (s *adopting) isDerived(t *testing.T, since string) {
+func (s *adoptionFixture) awaitDerived(t *testing.T, since string) {
 	t.Helper()
 	start := time.Now()
-	for s.derived(t) < len(s.parts) && time.Since(start) < time.Minute {
+	for s.countDerived(t) < len(s.workloads) && time.Since(start) < time.Minute {
 		time.Sleep(100 * time.Millisecond)
 	}
-	t.Logf("%d of %d releases are derived %.1f s %s", s.derived(t), len(s.parts), time.Since(start).Seconds(), since)
-	if s.derived(t) < len(s.parts) {
+	t.Logf("%d of %d releases are derived %.1f s %s", s.countDerived(t), len(s.workloads), time.Since(start).Seconds(), since)
+	if s.countDerived(t) < len(s.workloads) {
 		t.Errorf("a minute %s not every release is derived", since)
 	}
 }
 
-// isAsForetold has the namespace deny, and every Pod made anew.
-func (s *adopting) isAsForetold(t *testing.T) {
+// checkPrediction switches the namespace to deny, recreates every Pod, and checks that exactly the
+// predicted releases are denied.
+func (s *adoptionFixture) checkPrediction(t *testing.T) {
 	t.Helper()
-	log, probe := openAudit(t), part{s.space, "Pod", "app-09", false}.object()
+	log, probe := openAuditLog(t), adoptedWorkload{s.ns, "Pod", "app-09", false}.object()
 	probe.SetName("probe")
-	setMode(t, s.space, string(policy.Deny))
-	harness.Eventually(t, func() error { // the API server has heeded the mode
-		if world.Client.Create(t.Context(), probe, client.DryRunAll) == nil {
-			return fmt.Errorf("a Pod that leaves its class is let in")
+	setMode(t, s.ns, string(policy.Deny))
+	harness.Eventually(t, func() error { // wait until the API server applies the new mode
+		if env.Client.Create(t.Context(), probe, client.DryRunAll) == nil {
+			return fmt.Errorf("a Pod that violates its class is admitted")
 		}
 		return nil
 	})
-	s.recreate(t)
+	s.recreatePods(t)
 	harness.Eventually(t, func() error {
-		return s.allRun(t, func(p part) bool { return !slices.Contains(s.refused, p.name) })
+		return s.checkScheduled(t, func(p adoptedWorkload) bool { return !slices.Contains(s.denied, p.name) })
 	})
 	for _, pod := range s.pods(t) {
 		if !strings.HasPrefix(pod.Spec.NodeName, "dc1-") {
@@ -126,29 +127,30 @@ func (s *adopting) isAsForetold(t *testing.T) {
 		}
 	}
 	denied := []string{}
-	for _, notes := range log.reviewed(t, s.space) {
-		if release := strings.TrimPrefix(notes["release"], s.space+"/"); notes["verdict"] == "Denied" && !slices.Contains(denied, release) {
+	for _, notes := range log.podCreations(t, s.ns) {
+		if release := strings.TrimPrefix(notes["release"], s.ns+"/"); notes["verdict"] == "Denied" && !slices.Contains(denied, release) {
 			denied = append(denied, release)
 		}
 	}
 	slices.Sort(denied)
-	if diff := cmp.Diff(s.refused, denied); diff != "" {
-		t.Errorf("releases whose Pods were refused (-foretold +refused):\n%s", diff)
+	if diff := cmp.Diff(s.denied, denied); diff != "" {
+		t.Errorf("releases whose Pods were denied (-predicted +denied):\n%s", diff)
 	}
 }
 
-// A class that stands in a ConfigMap alone is foretold, and derived before anything is refused.
-func TestAClassInAConfigMapIsAdopted(t *testing.T) {
-	s := &adopting{space: namespace(t, "adopted-noted", nil), parts: make([]part, 1)}
-	r := release{s.space, "web", ""}.object()
+// A class that is named only in a valuesFrom ConfigMap appears in the plan, and is derived before
+// the namespace switches to deny.
+func TestAdopt_AdoptedWithClassFromConfigMap(t *testing.T) {
+	s := &adoptionFixture{ns: createNamespace(t, "adopted-noted", nil), workloads: make([]adoptedWorkload, 1)}
+	r := release{s.ns, "web", ""}.object()
 	r.Object["spec"].(map[string]any)["valuesFrom"] = []any{map[string]any{"kind": "ConfigMap", "name": "common"}}
 	common := &corev1.ConfigMap{Data: map[string]string{"values.yaml": "affinityClass: dc1"}}
-	common.Namespace, common.Name = s.space, "common"
+	common.Namespace, common.Name = s.ns, "common"
 	create(t, common, r)
-	if foretold, code := s.adopt(t); code != 0 || foretold.Audit.Summary.Underived != 1 {
-		t.Errorf("exit code %d, %d releases to be given their class", code, foretold.Audit.Summary.Underived)
+	if predicted, code := s.adopt(t); code != 0 || predicted.Audit.Summary.Underived != 1 {
+		t.Errorf("exit code %d, %d releases are not derived yet", code, predicted.Audit.Summary.Underived)
 	}
-	if denies, code := s.adopt(t, "--apply"); code != 0 || denies.Mode != policy.Deny || s.derived(t) != 1 {
-		t.Errorf("exit code %d in mode %q, %d releases derived", code, denies.Mode, s.derived(t))
+	if denies, code := s.adopt(t, "--apply"); code != 0 || denies.Mode != policy.Deny || s.countDerived(t) != 1 {
+		t.Errorf("exit code %d in mode %q, %d releases derived", code, denies.Mode, s.countDerived(t))
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// affinityctl runs the real one, as the user of a kubeconfig, "" for a verb that takes none.
+// affinityctl runs the affinityctl binary. kubeconfig is empty for commands that need no cluster.
 func affinityctl(t *testing.T, kubeconfig string, args ...string) (stdout, stderr string, code int) {
 	t.Helper()
 	path, err := controlplane.Binary("affinityctl")
@@ -25,31 +25,31 @@ func affinityctl(t *testing.T, kubeconfig string, args ...string) (stdout, stder
 	if kubeconfig != "" {
 		args = append(args, "--kubeconfig", kubeconfig)
 	}
-	var out, problems bytes.Buffer
+	var out, errOut bytes.Buffer
 	command := exec.CommandContext(t.Context(), path, args...)
-	command.Stdout, command.Stderr, command.Env = &out, &problems, []string{"HOME=" + t.TempDir()}
+	command.Stdout, command.Stderr, command.Env = &out, &errOut, []string{"HOME=" + t.TempDir()}
 	err = command.Run()
 	if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
 		t.Fatal(err)
 	}
-	return out.String(), problems.String(), command.ProcessState.ExitCode()
+	return out.String(), errOut.String(), command.ProcessState.ExitCode()
 }
 
-func TestAffinityctlClassesShowsWhatKubectlShows(t *testing.T) {
-	space := governed(t, "ctl")
-	establish(t, writtenClass(t, "dc12"), softer("soft", v1alpha1.Warn))
+func TestAffinityctlClasses_MatchesKubectl(t *testing.T) {
+	ns := governed(t, "ctl")
+	createClasses(t, guideClass(t, "dc12"), classWithAction("soft", v1alpha1.Warn))
 	for name, class := range map[string]string{"one": "soft", "two": "soft", "three": "dc12"} {
-		deploy(t, release{space, name, class})
+		deploy(t, release{ns, name, class})
 	}
 	var out string
 	harness.Eventually(t, func() error {
-		var problems string
+		var errOut string
 		var code int
-		if out, problems, code = affinityctl(t, cp.Kubeconfig(), "classes"); code != 0 || problems != "" {
-			return fmt.Errorf("affinityctl classes ends with %d: %s", code, problems)
+		if out, errOut, code = affinityctl(t, cp.Kubeconfig(), "classes"); code != 0 || errOut != "" {
+			return fmt.Errorf("affinityctl classes exited with status %d: %s", code, errOut)
 		}
-		// The server counts nodes a moment after they have come.
-		if diff := cmp.Diff(fieldsOf(t), table(out, 0, 2, 3, 4)); diff != "" {
+		// The server updates the node counts asynchronously.
+		if diff := cmp.Diff(kubectlClassRows(t), parseTable(out, 0, 2, 3, 4)); diff != "" {
 			return fmt.Errorf("kubectl (-) and affinityctl (+) differ:\n%s", diff)
 		}
 		return nil
@@ -61,24 +61,25 @@ func TestAffinityctlClassesShowsWhatKubectlShows(t *testing.T) {
 			t.Errorf("affinityctl classes soft does not show %q (%d):\n%s", want, code, one)
 		}
 	}
-	if _, said, code := affinityctl(t, cp.Kubeconfig(), "classes", "none"); code != 2 || said != "error: AffinityClass \"none\" not found\n" {
-		t.Errorf("affinityctl classes none ends with %d: %s", code, said)
+	if _, output, code := affinityctl(t, cp.Kubeconfig(), "classes", "none"); code != 2 || output != "error: AffinityClass \"none\" not found\n" {
+		t.Errorf("affinityctl classes none exited with status %d: %s", code, output)
 	}
 }
 
-// fieldsOf are the name, action, nodes and releases that kubectl shows.
-func fieldsOf(t *testing.T) [][]string {
+// kubectlClassRows returns the name, action, node count and release count of each class, as kubectl
+// shows them.
+func kubectlClassRows(t *testing.T) [][]string {
 	t.Helper()
-	out, problems, err := kubectl(t, "", "get", "affinityclasses", "-o",
+	out, errOut, err := kubectl(t, "", "get", "affinityclasses", "-o",
 		"custom-columns=NAME:.metadata.name,ACTION:.spec.enforcementAction,NODES:.status.nodes.matching,RELEASES:.status.releases")
 	if err != nil {
-		t.Fatalf("kubectl get affinityclasses: %v\n%s", err, problems)
+		t.Fatalf("kubectl get affinityclasses: %v\n%s", err, errOut)
 	}
-	return table(out, 0, 1, 2, 3)
+	return parseTable(out, 0, 1, 2, 3)
 }
 
-// table are some columns of a table, which are two spaces apart or more.
-func table(text string, columns ...int) [][]string {
+// parseTable returns the given columns of a table whose cells are at least two spaces apart.
+func parseTable(text string, columns ...int) [][]string {
 	var rows [][]string
 	for line := range strings.Lines(text) {
 		var cells []string
@@ -98,18 +99,19 @@ func table(text string, columns ...int) [][]string {
 	return rows
 }
 
-func TestAffinityctlSaysWhatAUserMayNotRead(t *testing.T) {
-	kubeconfig, err := world.Kubeconfig("nobody", "nobody", "system:authenticated")
+func TestAffinityctl_ReportsMissingPermissions(t *testing.T) {
+	kubeconfig, err := env.Kubeconfig("nobody", "nobody", "system:authenticated")
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Classes are everybody's to read; what is known of them by other objects is not.
-	out, said, code := affinityctl(t, kubeconfig, "classes")
-	if code != 1 || said != "" || !strings.Contains(out, "unknown") || !strings.Contains(out, `User "nobody" cannot list resource "nodes"`) {
-		t.Errorf("affinityctl classes ends with %d:\n%s%s", code, out, said)
+	// Every user may read classes, but this user may not read the nodes and releases that they
+	// cover.
+	out, output, code := affinityctl(t, kubeconfig, "classes")
+	if code != 1 || output != "" || !strings.Contains(out, "unknown") || !strings.Contains(out, `User "nobody" cannot list resource "nodes"`) {
+		t.Errorf("affinityctl classes exited with status %d:\n%s%s", code, out, output)
 	}
-	out, said, code = affinityctl(t, kubeconfig, "audit", "-A")
-	if code != 4 || out != "" || !strings.Contains(said, `User "nobody" cannot list resource`) {
-		t.Errorf("affinityctl audit ends with %d:\n%s%s", code, out, said)
+	out, output, code = affinityctl(t, kubeconfig, "audit", "-A")
+	if code != 4 || out != "" || !strings.Contains(output, `User "nobody" cannot list resource`) {
+		t.Errorf("affinityctl audit exited with status %d:\n%s%s", code, out, output)
 	}
 }

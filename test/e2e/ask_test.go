@@ -16,8 +16,8 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// found is what affinityctl audit finds.
-type found struct {
+// auditReport is the JSON output of affinityctl audit.
+type auditReport struct {
 	Summary  struct{ Pods, Allowed, Denied, Outside, Unknown int }
 	Releases []struct {
 		Release, Class, Mode string
@@ -28,8 +28,9 @@ type found struct {
 	}
 }
 
-// asReader is the kubeconfig of a user who may read what affinityctl reads, and no more.
-func asReader(t *testing.T) string {
+// readerKubeconfig returns the kubeconfig of a user who has only the read permissions that
+// affinityctl needs.
+func readerKubeconfig(t *testing.T) string {
 	t.Helper()
 	read := func(group string, resources ...string) rbacv1.PolicyRule {
 		return rbacv1.PolicyRule{Verbs: []string{"get", "list"}, APIGroups: []string{group}, Resources: resources}
@@ -44,35 +45,35 @@ func asReader(t *testing.T) string {
 		Subjects: []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.UserKind, Name: "ctl-reader"}}}
 	create(t, role, binding)
 	t.Cleanup(func() { remove(t, role, binding) })
-	kubeconfig, err := world.Kubeconfig("ctl-reader", "ctl-reader", "system:authenticated")
+	kubeconfig, err := env.Kubeconfig("ctl-reader", "ctl-reader", "system:authenticated")
 	if err != nil {
 		t.Fatal(err)
 	}
 	return kubeconfig
 }
 
-// An audit of a namespace that only warns lists what is refused once it denies, word for
-// word, and what stands on a node that has left its class. It takes no right but to read.
-func TestAffinityctlAuditsWhatAdmissionWouldRefuse(t *testing.T) {
-	space := namespace(t, "ctl-audit", map[string]string{enforce: "warn"})
+// In a warn namespace, affinityctl audit reports the Pods that deny mode would reject, with the same
+// message, and the Pods whose node has left the class. It needs only get and list permissions.
+func TestAffinityctlAudit_MatchesAdmission(t *testing.T) {
+	ns := createNamespace(t, "ctl-audit", map[string]string{enforce: "warn"})
 	must(t, cp.AddNodes(t.Context(), []controlplane.NodeSpec{{Name: "audited", Labels: map[string]string{zone: "dc-audit"}}}))
-	establish(t, class("dc-audit"))
-	create(t, deploy(t, release{space, "good", "dc-audit"}).inZone("dc-audit").deployment(1), deploy(t, release{space, "bad", "dc-audit"}).deployment(1))
-	pods := running(t, space, 2)
-	kubeconfig, log := asReader(t), openAudit(t)
+	createClasses(t, zoneClass("dc-audit"))
+	create(t, deploy(t, release{ns, "good", "dc-audit"}).inZone("dc-audit").deployment(1), deploy(t, release{ns, "bad", "dc-audit"}).deployment(1))
+	pods := awaitScheduledPods(t, ns, 2)
+	kubeconfig, log := readerKubeconfig(t), openAuditLog(t)
 
-	report := auditOf(t, kubeconfig, space)
+	report := runAudit(t, kubeconfig, ns)
 	if s := report.Summary; s.Pods != 2 || s.Allowed != 1 || s.Denied != 1 || s.Unknown != 0 || len(report.Releases) != 1 {
 		t.Fatalf("%+v", report)
 	}
 	bad := report.Releases[0]
-	if bad.Release != space+"/bad" || bad.Class != "dc-audit" || bad.Mode != "warn" {
+	if bad.Release != ns+"/bad" || bad.Class != "dc-audit" || bad.Mode != "warn" {
 		t.Errorf("%+v", bad)
 	}
-	agrees(t, kubeconfig, space, pods["bad"], bad.Findings[0].Message)
+	checkMatchesAdmission(t, kubeconfig, ns, pods["bad"], bad.Findings[0].Message)
 
-	relabel(t, "audited", "elsewhere")
-	good := auditOf(t, kubeconfig, space).Releases
+	setNodeZone(t, "audited", "elsewhere")
+	good := runAudit(t, kubeconfig, ns).Releases
 	if len(good) != 2 || len(good[1].Findings) != 1 || good[1].Findings[0].Pod != pods["good"].Name || !good[1].Findings[0].Outside || good[1].Findings[0].Verdict != "Allowed" {
 		t.Errorf("the Pod on a node that was relabelled is not found: %+v", good)
 	}
@@ -83,25 +84,26 @@ func TestAffinityctlAuditsWhatAdmissionWouldRefuse(t *testing.T) {
 	}
 }
 
-// agrees compares what affinityctl says of a Pod with what admission says of its like.
-func agrees(t *testing.T, kubeconfig, space string, pod corev1.Pod, message string) {
+// checkMatchesAdmission checks that affinityctl why and admission both give message for the Pod, and
+// that affinityctl lineage finds its release.
+func checkMatchesAdmission(t *testing.T, kubeconfig, ns string, pod corev1.Pod, message string) {
 	t.Helper()
-	out, said, code := affinityctl(t, kubeconfig, "why", "pod/"+pod.Name, "-n", space, "--mode", "deny", "-o", "json")
+	out, output, code := affinityctl(t, kubeconfig, "why", "pod/"+pod.Name, "-n", ns, "--mode", "deny", "-o", "json")
 	var why struct {
 		Items []struct{ Verdict, Message string }
 	}
 	if err := json.Unmarshal([]byte(out), &why); err != nil || code != 1 || why.Items[0].Verdict != "Denied" || why.Items[0].Message != message {
-		t.Errorf("why: exit %d, %v, wanted %q\n%s%s", code, err, message, out, said)
+		t.Errorf("why: exit %d, %v, want %q\n%s%s", code, err, message, out, output)
 	}
-	tree, said, code := affinityctl(t, kubeconfig, "lineage", "pod/"+pod.Name, "-n", space)
-	if code != 0 || !strings.Contains(tree, "Deployment bad  (controller reference)\n      └─ HelmRelease "+space+"/bad  (Flux label)\nResolved: ") {
-		t.Errorf("lineage: exit %d\n%s%s", code, tree, said)
+	tree, output, code := affinityctl(t, kubeconfig, "lineage", "pod/"+pod.Name, "-n", ns)
+	if code != 0 || !strings.Contains(tree, "Deployment bad  (controller reference)\n      └─ HelmRelease "+ns+"/bad  (Flux label)\nResolved: ") {
+		t.Errorf("lineage: exit %d\n%s%s", code, tree, output)
 	}
-	setMode(t, space, "deny")
-	again := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: space, GenerateName: pod.GenerateName, Labels: pod.Labels, OwnerReferences: pod.OwnerReferences}, Spec: corev1.PodSpec{
+	setMode(t, ns, "deny")
+	again := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: ns, GenerateName: pod.GenerateName, Labels: pod.Labels, OwnerReferences: pod.OwnerReferences}, Spec: corev1.PodSpec{
 		Containers: []corev1.Container{{Name: "main", Image: "none"}}}}
 	harness.Eventually(t, func() error {
-		err := world.Client.Create(t.Context(), again.DeepCopy(), client.DryRunAll)
+		err := env.Client.Create(t.Context(), again.DeepCopy(), client.DryRunAll)
 		if err == nil || !strings.Contains(err.Error(), message) {
 			return fmt.Errorf("admission says %v, affinityctl %q", err, message)
 		}
@@ -109,23 +111,24 @@ func agrees(t *testing.T, kubeconfig, space string, pod corev1.Pod, message stri
 	})
 }
 
-func auditOf(t *testing.T, kubeconfig, space string) *found {
+func runAudit(t *testing.T, kubeconfig, ns string) *auditReport {
 	t.Helper()
-	out, said, code := affinityctl(t, kubeconfig, "audit", "-n", space, "-o", "json")
-	report := &found{}
-	if err := json.Unmarshal([]byte(out), report); err != nil || code != 1 || said != "" {
-		t.Fatalf("audit: exit %d, %v\n%s%s", code, err, out, said)
+	out, output, code := affinityctl(t, kubeconfig, "audit", "-n", ns, "-o", "json")
+	report := &auditReport{}
+	if err := json.Unmarshal([]byte(out), report); err != nil || code != 1 || output != "" {
+		t.Fatalf("audit: exit %d, %v\n%s%s", code, err, out, output)
 	}
 	return report
 }
 
-// running waits for so many Pods on nodes, and gives them by their app.
-func running(t *testing.T, space string, many int) map[string]corev1.Pod {
+// awaitScheduledPods waits until the namespace has the given number of Pods, all on nodes, and
+// returns them by their app label.
+func awaitScheduledPods(t *testing.T, ns string, many int) map[string]corev1.Pod {
 	t.Helper()
 	byApp := map[string]corev1.Pod{}
 	harness.Eventually(t, func() error {
 		list := &corev1.PodList{}
-		if err := world.Client.List(t.Context(), list, client.InNamespace(space)); err != nil {
+		if err := env.Client.List(t.Context(), list, client.InNamespace(ns)); err != nil {
 			return err
 		}
 		if len(list.Items) != many || slices.ContainsFunc(list.Items, func(p corev1.Pod) bool { return p.Spec.NodeName == "" }) {
@@ -139,38 +142,38 @@ func running(t *testing.T, space string, many int) map[string]corev1.Pod {
 	return byApp
 }
 
-func relabel(t *testing.T, node, zoneName string) {
+func setNodeZone(t *testing.T, node, zoneName string) {
 	t.Helper()
 	object := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: node}}
 	patch := fmt.Sprintf(`{"metadata":{"labels":{%q:%q}}}`, zone, zoneName)
-	must(t, world.Client.Patch(t.Context(), object, client.RawPatch("application/merge-patch+json", []byte(patch))))
+	must(t, env.Client.Patch(t.Context(), object, client.RawPatch("application/merge-patch+json", []byte(patch))))
 }
 
-func setMode(t *testing.T, space, mode string) {
+func setMode(t *testing.T, ns, mode string) {
 	t.Helper()
-	object := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: space}}
+	object := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: ns}}
 	patch := fmt.Sprintf(`{"metadata":{"labels":{%q:%q}}}`, enforce, mode)
-	must(t, world.Client.Patch(t.Context(), object, client.RawPatch("application/merge-patch+json", []byte(patch))))
+	must(t, env.Client.Patch(t.Context(), object, client.RawPatch("application/merge-patch+json", []byte(patch))))
 }
 
-// A Pod that waits is told why, and a user who may read nothing is told which right is
-// missing, never a verdict.
-func TestAffinityctlWhyTellsWhatItCannotTell(t *testing.T) {
-	space := governed(t, "ctl-why")
-	pod := deploy(t, release{space, "waits", "dc1"}).inZone("dc1").pod()
+// affinityctl why explains a pending Pod. A user without read permissions gets the RBAC error
+// instead of a verdict.
+func TestAffinityctlWhy_PendingPodAndMissingPermissions(t *testing.T) {
+	ns := governed(t, "ctl-why")
+	pod := deploy(t, release{ns, "waits", "dc1"}).inZone("dc1").pod()
 	pod.Spec.NodeSelector["disk"] = "none-such"
 	create(t, pod)
 	t.Cleanup(func() { remove(t, pod) })
-	out, said, code := affinityctl(t, cp.Kubeconfig(), "why", "pod/waits", "-n", space)
+	out, output, code := affinityctl(t, cp.Kubeconfig(), "why", "pod/waits", "-n", ns)
 	if code != 0 || !strings.Contains(out, "Pod ctl-why/waits: Allowed (ContractKept)") || !strings.Contains(out, "waiting for a node: Unsatisfiable, 0 of ") {
-		t.Errorf("exit %d\n%s%s", code, out, said)
+		t.Errorf("exit %d\n%s%s", code, out, output)
 	}
-	nobody, err := world.Kubeconfig("nobody", "nobody", "system:authenticated")
+	nobody, err := env.Kubeconfig("nobody", "nobody", "system:authenticated")
 	must(t, err)
 	for _, args := range [][]string{{"why", "pod/waits"}, {"audit"}, {"lineage", "pod/waits"}, {"nodes"}} {
-		out, said, code := affinityctl(t, nobody, append(args, "-n", space)...)
-		if code != 4 || out != "" || !strings.Contains(said, `User "nobody" cannot `) {
-			t.Errorf("%v: exit %d\n%s%s", args, code, out, said)
+		out, output, code := affinityctl(t, nobody, append(args, "-n", ns)...)
+		if code != 4 || out != "" || !strings.Contains(output, `User "nobody" cannot `) {
+			t.Errorf("%v: exit %d\n%s%s", args, code, out, output)
 		}
 	}
 }

@@ -13,22 +13,22 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
-// audit reads the API server's audit log onwards from where it was opened: the
-// whole of it grows too long to be read each time.
-type audit struct{ offset int64 }
+// auditLog reads the API server's audit log from the position at which it was opened. The whole log
+// is too long to parse for every check.
+type auditLog struct{ offset int64 }
 
-func openAudit(t *testing.T) *audit {
+func openAuditLog(t *testing.T) *auditLog {
 	t.Helper()
 	info, err := os.Stat(cp.AuditLog())
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &audit{offset: info.Size()}
+	return &auditLog{offset: info.Size()}
 }
 
-// events are those since the log was opened whose line holds the text. A request
-// that the server made for a review stands before the request reviewed.
-func (a *audit) events(t *testing.T, text string) []auditv1.Event {
+// events returns the events since the log was opened whose line contains text. The requests that the
+// server makes during a review precede the reviewed request.
+func (a *auditLog) events(t *testing.T, text string) []auditv1.Event {
 	t.Helper()
 	log, err := os.Open(cp.AuditLog())
 	if err != nil {
@@ -42,7 +42,7 @@ func (a *audit) events(t *testing.T, text string) []auditv1.Event {
 	if err != nil {
 		t.Fatal(err)
 	}
-	content = content[:bytes.LastIndexByte(content, '\n')+1] // a line being written is not read
+	content = content[:bytes.LastIndexByte(content, '\n')+1] // skip a partly written line
 	var events []auditv1.Event
 	for line := range bytes.Lines(content) {
 		if !bytes.Contains(line, []byte(text)) {
@@ -57,9 +57,9 @@ func (a *audit) events(t *testing.T, text string) []auditv1.Event {
 	return events
 }
 
-// reads counts the server's calls by path: all of them but its watches, its lease
-// and the Events it makes. Discovery is the paths /api and /apis.
-func (a *audit) reads(t *testing.T) map[string]int {
+// reads counts the server's API calls by path, except for watches, Leases and Events. Discovery
+// appears as /api and /apis.
+func (a *auditLog) reads(t *testing.T) map[string]int {
 	t.Helper()
 	reads := map[string]int{}
 	for _, event := range a.events(t, platform.Account) {
@@ -72,8 +72,8 @@ func (a *audit) reads(t *testing.T) map[string]int {
 	return reads
 }
 
-// within are the reads of objects of a namespace.
-func within(reads map[string]int, namespace string) map[string]int {
+// readsInNamespace returns the reads of objects in one namespace.
+func readsInNamespace(reads map[string]int, namespace string) map[string]int {
 	found := map[string]int{}
 	for path, count := range reads {
 		if strings.Contains(path, "/namespaces/"+namespace+"/") {
@@ -91,15 +91,15 @@ func total(reads map[string]int) int {
 	return sum
 }
 
-// reviewed are the creations of Pods in a namespace, each with the annotations
-// that the review left, without their prefix.
-func (a *audit) reviewed(t *testing.T, namespace string) []map[string]string {
+// podCreations returns the webhook's audit annotations for each Pod creation in a namespace, with
+// the webhook name removed from the keys.
+func (a *auditLog) podCreations(t *testing.T, namespace string) []map[string]string {
 	t.Helper()
-	return a.notes(t, namespace, "create")
+	return a.podRequests(t, namespace, "create")
 }
 
-// notes are the requests of a verb for Pods of a namespace, as reviewed has them.
-func (a *audit) notes(t *testing.T, namespace, verb string) []map[string]string {
+// podRequests is like podCreations for any verb.
+func (a *auditLog) podRequests(t *testing.T, namespace, verb string) []map[string]string {
 	t.Helper()
 	var found []map[string]string
 	for _, event := range a.events(t, `"namespace":"`+namespace+`"`) {
@@ -109,7 +109,7 @@ func (a *audit) notes(t *testing.T, namespace, verb string) []map[string]string 
 		}
 		notes := map[string]string{}
 		for key, value := range event.Annotations {
-			if bare, ok := bareKey(key); ok {
+			if bare, ok := trimWebhookName(key); ok {
 				notes[bare] = value
 			}
 		}
@@ -118,8 +118,9 @@ func (a *audit) notes(t *testing.T, namespace, verb string) []map[string]string 
 	return found
 }
 
-// bareKey takes the name of a webhook that judges Pods, of any mode, off a key.
-func bareKey(key string) (string, bool) {
+// trimWebhookName removes the webhook name from an audit annotation key. It reports whether the key
+// belongs to one of the validate-pod webhooks.
+func trimWebhookName(key string) (string, bool) {
 	webhook, bare, ok := strings.Cut(key, ".affinity.cozystack.io/")
 	return bare, ok && strings.HasPrefix(webhook, "validate-pod")
 }

@@ -16,10 +16,10 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-const spread = `{"require_without_tag":["a","b","c"],"prefer_without_tag":["d","e"]}`
+const antiAffinityValue = `{"require_without_tag":["a","b","c"],"prefer_without_tag":["d","e"]}`
 
-// keysOf are the keys that the terms of a Pod's anti-affinity select, in their order.
-func keysOf(pod *corev1.Pod) (keys []string) {
+// antiAffinityKeys returns the tags that the Pod's anti-affinity terms select, in order.
+func antiAffinityKeys(pod *corev1.Pod) (keys []string) {
 	anti := pod.Spec.Affinity.PodAntiAffinity
 	for _, term := range anti.RequiredDuringSchedulingIgnoredDuringExecution {
 		keys = append(keys, strings.TrimPrefix(term.LabelSelector.MatchExpressions[0].Key, binaryaffinity.TagPrefix))
@@ -30,38 +30,38 @@ func keysOf(pod *corev1.Pod) (keys []string) {
 	return keys
 }
 
-// ownTerm is what a Pod has of its own.
-func ownTerm() corev1.PodAffinityTerm {
+// userTerm returns an affinity term that does not come from binary affinity.
+func userTerm() corev1.PodAffinityTerm {
 	return corev1.PodAffinityTerm{TopologyKey: zone, LabelSelector: &metav1.LabelSelector{
 		MatchExpressions: []metav1.LabelSelectorRequirement{{Key: "own", Operator: metav1.LabelSelectorOpExists}}}}
 }
 
-// Another webhook turns the lists round after ours, so the API server asks ours again:
-// it finds its terms wherever they stand.
-func TestTermsThatAnotherWebhookReordersAreNotAddedTwice(t *testing.T) {
-	space := governed(t, "reordered")
-	meddled := meddler{space, registrationv1.IfNeededReinvocationPolicy, reverse}.start(t)
+// A later webhook reverses the term lists, so the API server invokes our webhook again. Our webhook
+// must recognize its terms in any order.
+func TestBinaryTerms_NotDuplicatedAfterReordering(t *testing.T) {
+	ns := governed(t, "reordered")
+	called := laterWebhook{ns, registrationv1.IfNeededReinvocationPolicy, reverseTerms}.start(t)
 	harness.Eventually(t, func() error {
-		pod := asking(space, "web", spread)
+		pod := podWithBinaryAffinity(ns, "web", antiAffinityValue)
 		pod.Spec.Affinity = &corev1.Affinity{PodAntiAffinity: &corev1.PodAntiAffinity{
-			RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{ownTerm()}}}
-		if err := world.Client.Create(t.Context(), pod, client.DryRunAll); err != nil {
+			RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{userTerm()}}}
+		if err := env.Client.Create(t.Context(), pod, client.DryRunAll); err != nil {
 			return err
 		}
-		if err := meddled(); err != nil {
+		if err := called(); err != nil {
 			return err
 		}
-		if diff := cmp.Diff([]string{"c", "b", "a", "own", "e", "d"}, keysOf(pod)); diff != "" {
-			t.Errorf("the terms, wanted (-), got (+):\n%s", diff)
+		if diff := cmp.Diff([]string{"c", "b", "a", "own", "e", "d"}, antiAffinityKeys(pod)); diff != "" {
+			t.Errorf("the terms, (-want +got):\n%s", diff)
 		}
 		return nil
 	})
 }
 
-// reverse turns both lists round, unless they begin with the last tag already.
-func reverse(pod *corev1.Pod) []map[string]any {
+// reverseTerms returns a patch that reverses both term lists, unless they are already reversed.
+func reverseTerms(pod *corev1.Pod) []map[string]any {
 	anti := pod.Spec.Affinity.PodAntiAffinity.DeepCopy()
-	if keysOf(pod)[0] == "c" {
+	if antiAffinityKeys(pod)[0] == "c" {
 		return nil
 	}
 	slices.Reverse(anti.RequiredDuringSchedulingIgnoredDuringExecution)
@@ -69,45 +69,45 @@ func reverse(pod *corev1.Pod) []map[string]any {
 	return []map[string]any{{"op": "replace", "path": "/spec/affinity/podAntiAffinity", "value": anti}}
 }
 
-func strip(pod *corev1.Pod) []map[string]any {
+func removeAffinity(pod *corev1.Pod) []map[string]any {
 	if pod.Spec.Affinity == nil {
 		return nil
 	}
 	return []map[string]any{{"op": "remove", "path": "/spec/affinity"}}
 }
 
-func TestTermsThatAnotherWebhookTakesAwayAreAddedAgain(t *testing.T) {
-	space := governed(t, "stripped-once")
-	meddled := meddler{space, registrationv1.NeverReinvocationPolicy, strip}.start(t)
+func TestBinaryTerms_RestoredAfterRemoval(t *testing.T) {
+	ns := governed(t, "stripped-once")
+	called := laterWebhook{ns, registrationv1.NeverReinvocationPolicy, removeAffinity}.start(t)
 	harness.Eventually(t, func() error {
-		pod := asking(space, "web", spread)
-		if err := world.Client.Create(t.Context(), pod, client.DryRunAll); err != nil {
+		pod := podWithBinaryAffinity(ns, "web", antiAffinityValue)
+		if err := env.Client.Create(t.Context(), pod, client.DryRunAll); err != nil {
 			return err
 		}
-		if err := meddled(); err != nil {
+		if err := called(); err != nil {
 			return err
 		}
-		if diff := cmp.Diff([]string{"a", "b", "c", "d", "e"}, keysOf(pod)); diff != "" {
-			t.Errorf("the terms, wanted (-), got (+):\n%s", diff)
+		if diff := cmp.Diff([]string{"a", "b", "c", "d", "e"}, antiAffinityKeys(pod)); diff != "" {
+			t.Errorf("the terms, (-want +got):\n%s", diff)
 		}
 		return nil
 	})
 }
 
-// One that has the last word gets no Pod in that requires something, not even where
-// broken contracts are only recorded; and others are none of our business.
-func TestAPodWithoutTheTermsThatItRequiresIsRefused(t *testing.T) {
-	space := namespace(t, "stripped", map[string]string{enforce: "audit"})
-	meddled := meddler{space, registrationv1.IfNeededReinvocationPolicy, strip}.start(t)
-	pod := asking(space, "web", spread)
+// If another webhook removes the terms after our last invocation, a Pod with requirements is denied,
+// even in audit mode. A Pod with only preferences is admitted.
+func TestBinaryTerms_PodWithoutRequiredTermsIsDenied(t *testing.T) {
+	ns := createNamespace(t, "stripped", map[string]string{enforce: "audit"})
+	called := laterWebhook{ns, registrationv1.IfNeededReinvocationPolicy, removeAffinity}.start(t)
+	pod := podWithBinaryAffinity(ns, "web", antiAffinityValue)
 	harness.Eventually(t, func() error {
-		err := world.Client.Create(t.Context(), pod.DeepCopy(), client.DryRunAll)
+		err := env.Client.Create(t.Context(), pod.DeepCopy(), client.DryRunAll)
 		if err == nil || !strings.Contains(err.Error(), "lacks the terms that would enforce") {
-			return fmt.Errorf("the Pod is answered %v", err)
+			return fmt.Errorf("creating the Pod returned %v", err)
 		}
-		return meddled()
+		return called()
 	})
-	if err := world.Client.Create(t.Context(), asking(space, "free", `{"prefer_with_tag":["a"]}`), client.DryRunAll); err != nil {
+	if err := env.Client.Create(t.Context(), podWithBinaryAffinity(ns, "free", `{"prefer_with_tag":["a"]}`), client.DryRunAll); err != nil {
 		t.Errorf("a Pod that only prefers: %v", err)
 	}
 }

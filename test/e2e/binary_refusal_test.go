@@ -19,7 +19,7 @@ import (
 
 const binaryPath = "metadata.annotations[affinity.cozystack.io/binary]"
 
-// binaryEntry is a line of the corpus of values; its head says what the fields mean.
+// binaryEntry is one entry of values.yaml. The header of that file describes the fields.
 type binaryEntry struct {
 	Value, Verdict, Path, Says, Becomes string
 	Pad                                 int
@@ -42,20 +42,20 @@ func binaryCorpus(t *testing.T) []binaryEntry {
 	return entries
 }
 
-// asking is a Pod of nobody's that asks by a value.
-func asking(in, name, value string) *corev1.Pod {
+// podWithBinaryAffinity returns a Pod without owners that has the given annotation value.
+func podWithBinaryAffinity(in, name, value string) *corev1.Pod {
 	pod := podOf(in, name)
 	pod.Annotations = map[string]string{binaryaffinity.Annotation: value}
 	return pod
 }
 
-// Through the API server, which drops and cuts what it does not like of an answer:
-// each value that the rules refuse answers 400 with its path, and none answers 5xx,
-// on a new Pod and on one that exists, where a broken contract is only recorded too.
-func TestEveryMalformedBinaryValueAnswersWithItsPath(t *testing.T) {
+// Every malformed value is rejected with status 400 and its field path, on create and on update, in
+// deny and in audit mode. The test goes through the API server because it drops or truncates parts
+// of a webhook response.
+func TestBinaryAnnotation_MalformedValuesAreRejectedWithPath(t *testing.T) {
 	for _, mode := range []string{"deny", "audit"} {
-		space := namespace(t, "malformed-"+mode, map[string]string{enforce: mode})
-		stored := asking(space, "stored", "{}")
+		ns := createNamespace(t, "malformed-"+mode, map[string]string{enforce: mode})
+		stored := podWithBinaryAffinity(ns, "stored", "{}")
 		stored.Spec.SchedulerName = "nobody"
 		create(t, stored)
 		count := 0
@@ -64,16 +64,16 @@ func TestEveryMalformedBinaryValueAnswersWithItsPath(t *testing.T) {
 				continue
 			}
 			count++
-			e.wantRefused(t, "create", world.Client.Create(t.Context(), asking(space, "new", e.text())))
+			e.expectRejected(t, "create", env.Client.Create(t.Context(), podWithBinaryAffinity(ns, "new", e.text())))
 			patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"annotations": map[string]any{binaryaffinity.Annotation: e.text()}}})
 			must(t, err)
-			e.wantRefused(t, "update", world.Client.Patch(t.Context(), stored.DeepCopy(), client.RawPatch(types.MergePatchType, patch)))
+			e.expectRejected(t, "update", env.Client.Patch(t.Context(), stored.DeepCopy(), client.RawPatch(types.MergePatchType, patch)))
 		}
 		t.Logf("%d values in mode %s", count, mode)
 	}
 }
 
-func (e binaryEntry) wantRefused(t *testing.T, verb string, err error) {
+func (e binaryEntry) expectRejected(t *testing.T, verb string, err error) {
 	t.Helper()
 	var answer apierrors.APIStatus
 	if !errors.As(err, &answer) {
@@ -82,16 +82,16 @@ func (e binaryEntry) wantRefused(t *testing.T, verb string, err error) {
 	}
 	status := answer.Status()
 	if status.Code != 400 || status.Details == nil || len(status.Details.Causes) == 0 {
-		t.Errorf("%s with %q is answered %d: %s", verb, e.Value, status.Code, status.Message)
+		t.Errorf("%s with %q returned %d: %s", verb, e.Value, status.Code, status.Message)
 		return
 	}
 	if cause := status.Details.Causes[0]; cause.Field != binaryPath+e.Path || !strings.Contains(cause.Message, e.Says) || !strings.Contains(status.Message, e.Says) {
-		t.Errorf("%s with %q is answered %s: %s", verb, e.Value, cause.Field, status.Message)
+		t.Errorf("%s with %q returned %s: %s", verb, e.Value, cause.Field, status.Message)
 	}
 }
 
-func TestEveryWellFormedBinaryValueIsAcceptedAndTranslated(t *testing.T) {
-	space := governed(t, "wellformed")
+func TestBinaryAnnotation_ValidValuesAreTranslated(t *testing.T) {
+	ns := governed(t, "wellformed")
 	for _, e := range binaryCorpus(t) {
 		if e.Verdict == "malformed" {
 			continue
@@ -101,10 +101,10 @@ func TestEveryWellFormedBinaryValueIsAcceptedAndTranslated(t *testing.T) {
 			t.Fatal(errs)
 		}
 		if parsed.Value.Requires() {
-			continue // whether a node is left is another question, with another answer
+			continue // a requirement can be denied because no node satisfies it
 		}
-		pod := asking(space, "new", e.text())
-		if err := world.Client.Create(t.Context(), pod, client.DryRunAll); err != nil {
+		pod := podWithBinaryAffinity(ns, "new", e.text())
+		if err := env.Client.Create(t.Context(), pod, client.DryRunAll); err != nil {
 			t.Errorf("%q: %v", e.Value, err)
 			continue
 		}
@@ -118,10 +118,11 @@ func TestEveryWellFormedBinaryValueIsAcceptedAndTranslated(t *testing.T) {
 	}
 }
 
-// Ordinary updates cost nothing: the API server does not even ask.
-func TestAnotherBinaryValueOnAPodCountsFromTheNextOne(t *testing.T) {
-	space := governed(t, "another")
-	pod := asking(space, "web", `{"prefer_with_tag":["a"]}`)
+// Changing the annotation of an existing Pod returns a warning and leaves its terms unchanged. The
+// API server does not call the webhook for other updates.
+func TestBinaryAnnotation_UpdateKeepsExistingTerms(t *testing.T) {
+	ns := governed(t, "another")
+	pod := podWithBinaryAffinity(ns, "web", `{"prefer_with_tag":["a"]}`)
 	pod.Spec.SchedulerName = "nobody"
 	create(t, pod)
 	before := pod.Spec.Affinity.DeepCopy()
@@ -132,8 +133,8 @@ func TestAnotherBinaryValueOnAPodCountsFromTheNextOne(t *testing.T) {
 			return c.Patch(t.Context(), pod, client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"annotations":{`+patch+`}}}`)))
 		}
 	}
-	log := openAudit(t)
-	jane, h := listening(t, "jane")
+	log := openAuditLog(t)
+	jane, h := newRecordingClient(t, "jane")
 	for _, tt := range []struct {
 		patch string
 		want  []string
@@ -144,14 +145,14 @@ func TestAnotherBinaryValueOnAPodCountsFromTheNextOne(t *testing.T) {
 		{`"affinity.cozystack.io/binary":null`, []string{next}},
 	} {
 		if diff := cmp.Diff(tt.want, h.during(t, annotate(tt.patch), jane)); diff != "" {
-			t.Errorf("%s, wanted (-), got (+):\n%s", tt.patch, diff)
+			t.Errorf("%s, (-want +got):\n%s", tt.patch, diff)
 		}
 	}
 	if diff := cmp.Diff(before, pod.Spec.Affinity); diff != "" {
 		t.Errorf("the terms changed: %s", diff)
 	}
 	changed := map[string]string{"verdict": "Allowed", "reason": "BinaryChanged"}
-	if diff := cmp.Diff([]map[string]string{{}, changed, {}, changed}, log.notes(t, space, "patch")); diff != "" {
-		t.Errorf("audit annotations, wanted (-), got (+):\n%s", diff)
+	if diff := cmp.Diff([]map[string]string{{}, changed, {}, changed}, log.podRequests(t, ns, "patch")); diff != "" {
+		t.Errorf("audit annotations, (-want +got):\n%s", diff)
 	}
 }

@@ -17,18 +17,19 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// stage is three nodes that no other test's Pods take, and a namespace whose Pods are
-// not judged: what the scheduler does with the terms is watched, not what we refuse.
-type stage struct{ name, namespace, a, b, c string }
+// testbed is three nodes reserved for one test, and an ungoverned namespace. The webhook denies
+// nothing there, so a test sees how the scheduler treats the translated terms.
+type testbed struct{ name, namespace, a, b, c string }
 
-const stageLabel = "example.org/stage"
+const testbedLabel = "example.org/stage"
 
-// onStage makes the nodes; those named are tainted, softly.
-func onStage(t *testing.T, name string, tainted ...string) stage {
+// newTestbed creates the nodes and the namespace. The nodes named in tainted get a PreferNoSchedule
+// taint.
+func newTestbed(t *testing.T, name string, tainted ...string) testbed {
 	t.Helper()
-	s := stage{name, namespace(t, name, nil), name + "-a", name + "-b", name + "-c"}
+	s := testbed{name, createNamespace(t, name, nil), name + "-a", name + "-b", name + "-c"}
 	for _, node := range []string{s.a, s.b, s.c} {
-		spec := controlplane.NodeSpec{Name: node, Labels: map[string]string{stageLabel: name}}
+		spec := controlplane.NodeSpec{Name: node, Labels: map[string]string{testbedLabel: name}}
 		if slices.Contains(tainted, node) {
 			spec.Taints = []corev1.Taint{{Key: "example.org/soft", Effect: corev1.TaintEffectPreferNoSchedule}}
 		}
@@ -38,12 +39,13 @@ func onStage(t *testing.T, name string, tainted ...string) stage {
 	return s
 }
 
-// player is a Pod that bears tags and asks by a value. It is on a node, without a
-// scheduler; or is left to the scheduler, which may be held to one node of the stage.
-type player struct{ name, tags, asks, on, only string }
+// testPod describes a Pod on a testbed. tags is a space-separated list and affinity is the binary
+// affinity annotation. on sets spec.nodeName, which bypasses the scheduler. only restricts the
+// scheduler to one node.
+type testPod struct{ name, tags, affinity, on, only string }
 
-// pod is the player as the server makes it.
-func (s stage) pod(t *testing.T, p player) *corev1.Pod {
+// pod builds the Pod, with its binary affinity translated by the server.
+func (s testbed) pod(t *testing.T, p testPod) *corev1.Pod {
 	t.Helper()
 	pod := podOf(s.namespace, p.name)
 	pod.Labels, pod.Spec.NodeName = map[string]string{}, p.on
@@ -51,21 +53,21 @@ func (s stage) pod(t *testing.T, p player) *corev1.Pod {
 		pod.Labels[binaryaffinity.TagPrefix+tag] = ""
 	}
 	if p.on == "" {
-		pod.Spec.NodeSelector = map[string]string{stageLabel: s.name}
+		pod.Spec.NodeSelector = map[string]string{testbedLabel: s.name}
 	}
 	if p.only != "" {
 		pod.Spec.NodeSelector[corev1.LabelHostname] = p.only
 	}
-	if p.asks == "" {
+	if p.affinity == "" {
 		return pod
 	}
-	pod.Annotations = map[string]string{binaryaffinity.Annotation: p.asks}
-	return translated(t, pod)
+	pod.Annotations = map[string]string{binaryaffinity.Annotation: p.affinity}
+	return translateAffinity(t, pod)
 }
 
-func translated(t *testing.T, pod *corev1.Pod) *corev1.Pod {
+func translateAffinity(t *testing.T, pod *corev1.Pod) *corev1.Pod {
 	t.Helper()
-	patch, err := jsonpatch.DecodePatch(post(t, world.URL+"/mutate-pod", reviewOf(t, pod)).Patch)
+	patch, err := jsonpatch.DecodePatch(post(t, env.URL+"/mutate-pod", reviewOf(t, pod)).Patch)
 	must(t, err)
 	text, err := json.Marshal(pod)
 	must(t, err)
@@ -76,15 +78,14 @@ func translated(t *testing.T, pod *corev1.Pod) *corev1.Pod {
 	return out
 }
 
-// has puts Pods on their nodes, and waits until they run: the scheduler knows of them
-// then.
-func (s stage) has(t *testing.T, players ...player) {
+// runPods creates Pods and waits until they run, by which time the scheduler has seen them.
+func (s testbed) runPods(t *testing.T, players ...testPod) {
 	t.Helper()
 	for _, p := range players {
 		pod := s.pod(t, p)
 		create(t, pod)
 		harness.Eventually(t, func() error {
-			if err := world.Client.Get(t.Context(), client.ObjectKeyFromObject(pod), pod); err != nil {
+			if err := env.Client.Get(t.Context(), client.ObjectKeyFromObject(pod), pod); err != nil {
 				return err
 			}
 			if pod.Status.Phase != corev1.PodRunning {
@@ -95,56 +96,56 @@ func (s stage) has(t *testing.T, players ...player) {
 	}
 }
 
-// goes wants the scheduler to give the Pod this node.
-func (s stage) goes(t *testing.T, node string, p player) {
+// expectOnNode creates the Pod and checks that the scheduler binds it to node.
+func (s testbed) expectOnNode(t *testing.T, node string, p testPod) {
 	t.Helper()
 	pod := s.pod(t, p)
 	create(t, pod)
 	harness.Eventually(t, func() error {
-		if err := world.Client.Get(t.Context(), client.ObjectKeyFromObject(pod), pod); err != nil {
+		if err := env.Client.Get(t.Context(), client.ObjectKeyFromObject(pod), pod); err != nil {
 			return err
 		}
 		if pod.Spec.NodeName == "" {
-			return fmt.Errorf("Pod %s is nowhere: %+v", pod.Name, pod.Status.Conditions)
+			return fmt.Errorf("Pod %s is not scheduled: %+v", pod.Name, pod.Status.Conditions)
 		}
 		return nil
 	})
 	if pod.Spec.NodeName != node {
-		t.Errorf("Pod %s, which asks %q, is on %s, wanted %s", p.name, p.asks, pod.Spec.NodeName, node)
+		t.Errorf("Pod %s with affinity %q is on %s, want %s", p.name, p.affinity, pod.Spec.NodeName, node)
 	}
 }
 
-// always is goes for three Pods, since one may get there by chance.
-func (s stage) always(t *testing.T, node string, p player) {
+// expectAlwaysOnNode calls expectOnNode for three Pods, because one could land there by chance.
+func (s testbed) expectAlwaysOnNode(t *testing.T, node string, p testPod) {
 	t.Helper()
 	for i := range 3 {
 		p.name = fmt.Sprintf("one-of-three-%d", i)
-		s.goes(t, node, p)
+		s.expectOnNode(t, node, p)
 	}
 }
 
-// waits wants the scheduler to find no node for the Pod, and to say why; the Pod is
-// then gone again.
-func (s stage) waits(t *testing.T, because string, p player) {
+// expectUnschedulable creates the Pod, checks that the scheduler finds no node for the given reason,
+// and deletes the Pod.
+func (s testbed) expectUnschedulable(t *testing.T, because string, p testPod) {
 	t.Helper()
 	pod := s.pod(t, p)
 	create(t, pod)
 	harness.Eventually(t, func() error {
-		if err := world.Client.Get(t.Context(), client.ObjectKeyFromObject(pod), pod); err != nil {
+		if err := env.Client.Get(t.Context(), client.ObjectKeyFromObject(pod), pod); err != nil {
 			return err
 		}
 		if pod.Spec.NodeName != "" {
-			t.Fatalf("Pod %s, which asks %q, is on %s, wanted nowhere", p.name, p.asks, pod.Spec.NodeName)
+			t.Fatalf("Pod %s with affinity %q is on %s, want it unscheduled", p.name, p.affinity, pod.Spec.NodeName)
 		}
-		if !saysWhy(pod, because) {
-			return fmt.Errorf("Pod %s is not said to wait because of %q: %+v", pod.Name, because, pod.Status.Conditions)
+		if !isUnschedulable(pod, because) {
+			return fmt.Errorf("Pod %s is not unschedulable with the message %q: %+v", pod.Name, because, pod.Status.Conditions)
 		}
 		return nil
 	})
 	remove(t, pod)
 }
 
-func saysWhy(pod *corev1.Pod, because string) bool {
+func isUnschedulable(pod *corev1.Pod, because string) bool {
 	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
 		return c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonUnschedulable && strings.Contains(c.Message, because)
 	})

@@ -2,102 +2,102 @@ package e2e_test
 
 import "testing"
 
-// How the scheduler says that it was the terms.
+// The scheduler's messages for inter-Pod affinity failures.
 const (
-	noNeighbour = "didn't match pod affinity rules"
-	aNeighbour  = "didn't match pod anti-affinity rules"
-	repelled    = "didn't satisfy existing pods anti-affinity rules"
+	affinityMismatch     = "didn't match pod affinity rules"
+	antiAffinityMismatch = "didn't match pod anti-affinity rules"
+	existingAntiAffinity = "didn't satisfy existing pods anti-affinity rules"
 )
 
-// The table of the translation, row by row.
+// The following tests check how the scheduler treats each translated binary affinity field.
 
-func TestRequireWithTagLandsBesideABearer(t *testing.T) {
-	s := onStage(t, "bin-with")
+func TestBinaryScheduling_RequireWithTag(t *testing.T) {
+	s := newTestbed(t, "bin-with")
 	const web = `{"require_with_tag":["web"]}`
-	s.waits(t, noNeighbour, player{name: "early", asks: web})
-	s.has(t, player{name: "web", tags: "web", on: s.b}, player{name: "db", tags: "db", on: s.c})
-	s.always(t, s.b, player{asks: web})
-	s.waits(t, noNeighbour, player{name: "elsewhere", asks: web, only: s.c})
+	s.expectUnschedulable(t, affinityMismatch, testPod{name: "early", affinity: web})
+	s.runPods(t, testPod{name: "web", tags: "web", on: s.b}, testPod{name: "db", tags: "db", on: s.c})
+	s.expectAlwaysOnNode(t, s.b, testPod{affinity: web})
+	s.expectUnschedulable(t, affinityMismatch, testPod{name: "elsewhere", affinity: web, only: s.c})
 }
 
-func TestRequireWithoutTagLandsWhereNobodyBearsIt(t *testing.T) {
-	s := onStage(t, "bin-without")
+func TestBinaryScheduling_RequireWithoutTag(t *testing.T) {
+	s := newTestbed(t, "bin-without")
 	const quiet = `{"require_without_tag":["batch","noisy"]}`
-	s.has(t, player{name: "batch", tags: "batch", on: s.a}, player{name: "noisy", tags: "noisy", on: s.b})
-	s.always(t, s.c, player{asks: quiet})
-	s.has(t, player{name: "late-batch", tags: "batch", on: s.c})
-	s.waits(t, aNeighbour, player{name: "late", asks: quiet})
+	s.runPods(t, testPod{name: "batch", tags: "batch", on: s.a}, testPod{name: "noisy", tags: "noisy", on: s.b})
+	s.expectAlwaysOnNode(t, s.c, testPod{affinity: quiet})
+	s.runPods(t, testPod{name: "late-batch", tags: "batch", on: s.c})
+	s.expectUnschedulable(t, antiAffinityMismatch, testPod{name: "late", affinity: quiet})
 }
 
-func TestPreferWithTagLandsBesideABearerIfItHasAChoice(t *testing.T) {
-	s := onStage(t, "bin-prefer")
+func TestBinaryScheduling_PreferWithTag(t *testing.T) {
+	s := newTestbed(t, "bin-prefer")
 	const cache = `{"prefer_with_tag":["cache"]}`
-	s.has(t, player{name: "cache", tags: "cache", on: s.c})
-	s.always(t, s.c, player{asks: cache})
-	s.goes(t, s.a, player{name: "no-choice", asks: cache, only: s.a})
+	s.runPods(t, testPod{name: "cache", tags: "cache", on: s.c})
+	s.expectAlwaysOnNode(t, s.c, testPod{affinity: cache})
+	s.expectOnNode(t, s.a, testPod{name: "no-choice", affinity: cache, only: s.a})
 }
 
-func TestPreferWithoutTagLandsApartIfItHasAChoice(t *testing.T) {
-	s := onStage(t, "bin-avoid")
+func TestBinaryScheduling_PreferWithoutTag(t *testing.T) {
+	s := newTestbed(t, "bin-avoid")
 	const noisy = `{"prefer_without_tag":["noisy"]}`
-	s.has(t, player{name: "noisy-a", tags: "noisy", on: s.a}, player{name: "noisy-b", tags: "noisy", on: s.b})
-	s.always(t, s.c, player{asks: noisy})
-	s.goes(t, s.a, player{name: "no-choice", asks: noisy, only: s.a})
+	s.runPods(t, testPod{name: "noisy-a", tags: "noisy", on: s.a}, testPod{name: "noisy-b", tags: "noisy", on: s.b})
+	s.expectAlwaysOnNode(t, s.c, testPod{affinity: noisy})
+	s.expectOnNode(t, s.a, testPod{name: "no-choice", affinity: noisy, only: s.a})
 }
 
-// Weights are what they are converted to: magnitudes are gone.
-func TestAWeightedValueLandsWhereItsWordsDo(t *testing.T) {
-	s := onStage(t, "bin-weighted")
-	s.has(t, player{name: "db", tags: "db", on: s.a}, player{name: "noisy", tags: "noisy", on: s.b})
-	s.always(t, s.a, player{asks: `{"db":1,"noisy":-1000}`})
+// Only the sign of a weight is used.
+func TestBinaryScheduling_WeightsActAsPreferences(t *testing.T) {
+	s := newTestbed(t, "bin-weighted")
+	s.runPods(t, testPod{name: "db", tags: "db", on: s.a}, testPod{name: "noisy", tags: "noisy", on: s.b})
+	s.expectAlwaysOnNode(t, s.a, testPod{affinity: `{"db":1,"noisy":-1000}`})
 }
 
-func TestATagOfAnotherNamespaceIsNone(t *testing.T) {
-	s := onStage(t, "bin-scope")
+func TestBinaryScheduling_IgnoresOtherNamespaces(t *testing.T) {
+	s := newTestbed(t, "bin-scope")
 	other := s
-	other.namespace = namespace(t, "bin-scope-other", nil)
-	other.has(t, player{name: "web", tags: "web", on: s.a}, player{name: "batch", tags: "batch", on: s.b})
-	s.waits(t, noNeighbour, player{name: "with", asks: `{"require_with_tag":["web"]}`})
-	s.goes(t, s.b, player{name: "without", asks: `{"require_without_tag":["batch"]}`, only: s.b})
+	other.namespace = createNamespace(t, "bin-scope-other", nil)
+	other.runPods(t, testPod{name: "web", tags: "web", on: s.a}, testPod{name: "batch", tags: "batch", on: s.b})
+	s.expectUnschedulable(t, affinityMismatch, testPod{name: "with", affinity: `{"require_with_tag":["web"]}`})
+	s.expectOnNode(t, s.b, testPod{name: "without", affinity: `{"require_without_tag":["batch"]}`, only: s.b})
 }
 
-// The table of what native scheduling makes of the words beyond that, row by row.
+// The following tests check the side effects of using native inter-Pod affinity.
 
-func TestOneNeighbourHasToBearAllTagsRequired(t *testing.T) {
-	s := onStage(t, "bin-one")
+func TestBinaryScheduling_OnePodMustHaveAllRequiredTags(t *testing.T) {
+	s := newTestbed(t, "bin-one")
 	const both = `{"require_with_tag":["a","b"]}`
-	s.has(t, player{name: "a", tags: "a", on: s.a}, player{name: "b", tags: "b", on: s.a})
-	s.waits(t, noNeighbour, player{name: "early", asks: both})
-	s.has(t, player{name: "both", tags: "a b", on: s.b})
-	s.always(t, s.b, player{asks: both})
+	s.runPods(t, testPod{name: "a", tags: "a", on: s.a}, testPod{name: "b", tags: "b", on: s.a})
+	s.expectUnschedulable(t, affinityMismatch, testPod{name: "early", affinity: both})
+	s.runPods(t, testPod{name: "both", tags: "a b", on: s.b})
+	s.expectAlwaysOnNode(t, s.b, testPod{affinity: both})
 }
 
-func TestWhoRequiresToBeWithoutATagRepelsItsBearers(t *testing.T) {
-	s := onStage(t, "bin-symmetry")
+func TestBinaryScheduling_RequireWithoutTagIsSymmetric(t *testing.T) {
+	s := newTestbed(t, "bin-symmetry")
 	const without = `{"require_without_tag":["x"]}`
-	s.has(t, player{name: "there-a", asks: without, on: s.a}, player{name: "there-b", asks: without, on: s.b})
-	s.always(t, s.c, player{tags: "x"})
-	s.waits(t, repelled, player{name: "stuck", tags: "x", only: s.a})
-	s.goes(t, s.a, player{name: "other", tags: "y", only: s.a})
+	s.runPods(t, testPod{name: "there-a", affinity: without, on: s.a}, testPod{name: "there-b", affinity: without, on: s.b})
+	s.expectAlwaysOnNode(t, s.c, testPod{tags: "x"})
+	s.expectUnschedulable(t, existingAntiAffinity, testPod{name: "stuck", tags: "x", only: s.a})
+	s.expectOnNode(t, s.a, testPod{name: "other", tags: "y", only: s.a})
 }
 
-// A taint that prefers nobody weighs three, affinity between Pods two, and each comes
-// to 100 at most before that. So five neighbours on node a do not outweigh the taint;
-// the one on node b decides between the nodes without it.
-func TestPreferencesAreNormalisedAndAddedToOtherScores(t *testing.T) {
-	s := onStage(t, "bin-sum", "bin-sum-a")
+// The scheduler normalizes each plugin's score to at most 100, then weights taints by three and
+// inter-Pod affinity by two. So five tagged Pods on node a do not outweigh its PreferNoSchedule
+// taint, and the one on node b decides between the untainted nodes.
+func TestBinaryScheduling_PreferencesAreNormalized(t *testing.T) {
+	s := newTestbed(t, "bin-sum", "bin-sum-a")
 	for _, name := range []string{"1", "2", "3", "4", "5"} {
-		s.has(t, player{name: name, tags: "cache", on: s.a})
+		s.runPods(t, testPod{name: name, tags: "cache", on: s.a})
 	}
-	s.has(t, player{name: "6", tags: "cache", on: s.b})
-	s.always(t, s.b, player{asks: `{"prefer_with_tag":["cache"]}`})
+	s.runPods(t, testPod{name: "6", tags: "cache", on: s.b})
+	s.expectAlwaysOnNode(t, s.b, testPod{affinity: `{"prefer_with_tag":["cache"]}`})
 }
 
-func TestTheFirstOfAGroupIsLetThroughByTheScheduler(t *testing.T) {
-	s := onStage(t, "bin-first")
+func TestBinaryScheduling_FirstPodOfGroupIsScheduled(t *testing.T) {
+	s := newTestbed(t, "bin-first")
 	const group = `{"require_with_tag":["group"]}`
-	s.waits(t, noNeighbour, player{name: "no-member", asks: group})
-	s.goes(t, s.b, player{name: "first", tags: "group", asks: group, only: s.b})
-	s.waits(t, noNeighbour, player{name: "elsewhere", tags: "group", asks: group, only: s.a})
-	s.always(t, s.b, player{tags: "group", asks: group})
+	s.expectUnschedulable(t, affinityMismatch, testPod{name: "no-member", affinity: group})
+	s.expectOnNode(t, s.b, testPod{name: "first", tags: "group", affinity: group, only: s.b})
+	s.expectUnschedulable(t, affinityMismatch, testPod{name: "elsewhere", tags: "group", affinity: group, only: s.a})
+	s.expectAlwaysOnNode(t, s.b, testPod{tags: "group", affinity: group})
 }

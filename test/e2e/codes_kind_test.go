@@ -15,24 +15,24 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-func TestAnOwnerOfAKindForbiddenToUsIsRefusedUntilTheAdminAllowsIt(t *testing.T) {
-	space := governedWithClass(t, "codes-kind")
-	install(t, "widgets.example.org", "Widget")
-	widget := object("example.org/v1", "Widget", space, "thing")
+func TestDenial_ForbiddenOwnerKindUntilGranted(t *testing.T) {
+	ns := governedWithClass(t, "codes-kind")
+	installCRD(t, "widgets.example.org", "Widget")
+	widget := newObject("example.org/v1", "Widget", ns, "thing")
 	create(t, widget)
-	pod := podOf(space, "part", owner("example.org/v1", "Widget", "thing", widget.GetUID()))
-	refused(t, pod, ownerRefusal(403, "Pod codes-kind/part: its owner's kind Widget.example.org may not be read by the affinity webhook; "+
+	pod := podOf(ns, "part", owner("example.org/v1", "Widget", "thing", widget.GetUID()))
+	expectDenied(t, pod, ownerDenial(403, "Pod codes-kind/part: its owner's kind Widget.example.org may not be read by the affinity webhook; "+
 		"add it to the chart value extraOwnerKinds (ClusterRole affinity-webhook-owner-kinds)"))
 	file := filepath.Join(t.TempDir(), "pod.json")
 	must(t, os.WriteFile(file, fmt.Appendf(nil, `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"part",
 "ownerReferences":[{"apiVersion":"example.org/v1","kind":"Widget","name":"thing","uid":%q}]}}`, widget.GetUID()), 0o600))
-	foretold := func(want int) {
+	predicted := func(want int) {
 		t.Helper()
-		if out, said, code := affinityctl(t, cp.Kubeconfig(), "why", "-f", file, "-n", space); code != want {
-			t.Errorf("affinityctl why ends with %d, want %d: %s%s", code, want, out, said)
+		if out, output, code := affinityctl(t, cp.Kubeconfig(), "why", "-f", file, "-n", ns); code != want {
+			t.Errorf("affinityctl why exited with status %d, want %d: %s%s", code, want, out, output)
 		}
 	}
-	foretold(4)
+	predicted(4)
 
 	role := &rbacv1.ClusterRole{
 		ObjectMeta: metav1.ObjectMeta{Name: "widgets-as-owners", Labels: map[string]string{"affinity.cozystack.io/owner-kinds": "true"}},
@@ -40,45 +40,45 @@ func TestAnOwnerOfAKindForbiddenToUsIsRefusedUntilTheAdminAllowsIt(t *testing.T)
 	}
 	create(t, role)
 	t.Cleanup(func() { remove(t, role) })
-	admitted(t, pod)
-	foretold(0)
+	awaitAdmitted(t, pod)
+	predicted(0)
 }
 
-func TestAnOwnerOfAKindThatNobodyServesIsRefused(t *testing.T) {
-	space := governedWithClass(t, "codes-none")
-	pod := podOf(space, "part", owner("nobody.example.org/v1", "Ghost", "thing", "u"))
-	refused(t, pod, ownerRefusal(403, "Pod codes-none/part: its owner's kind Ghost.nobody.example.org is not served by this cluster; "+
+func TestDenial_UnservedOwnerKind(t *testing.T) {
+	ns := governedWithClass(t, "codes-none")
+	pod := podOf(ns, "part", owner("nobody.example.org/v1", "Ghost", "thing", "u"))
+	expectDenied(t, pod, ownerDenial(403, "Pod codes-none/part: its owner's kind Ghost.nobody.example.org is not served by this cluster; "+
 		"remove the owner reference, or ask the platform admin to install its CRD"))
 }
 
-// Whether an aggregated API that is down has the kind, nobody can tell.
-func TestAnOwnerThatCannotBeReadNowIsAskedForAgain(t *testing.T) {
-	space := governedWithClass(t, "codes-down")
+// While an aggregated API is down, discovery cannot determine whether it serves the owner's kind.
+func TestDenial_UnavailableOwnerIsRetryable(t *testing.T) {
+	ns := governedWithClass(t, "codes-down")
 	breakAPI(t)
-	refused(t, podOf(space, "part", downOwner()), ownerRefusal(503,
+	expectDenied(t, podOf(ns, "part", downOwner()), ownerDenial(503,
 		"Pod codes-down/part: its owner, a Thing.down.example.org, could not be read now; the Pod may be valid, so try again"))
 }
 
 func downOwner() metav1.OwnerReference { return owner("down.example.org/v1", "Thing", "thing", "u") }
 
-// breakAPI registers an aggregated API with no server behind it, for the test.
+// breakAPI registers an aggregated API without a backend until the test ends.
 func breakAPI(t testing.TB) {
 	t.Helper()
-	service := object("apiregistration.k8s.io/v1", "APIService", "", "v1.down.example.org")
+	service := newObject("apiregistration.k8s.io/v1", "APIService", "", "v1.down.example.org")
 	service.Object["spec"] = map[string]any{
 		"group": "down.example.org", "version": "v1", "groupPriorityMinimum": int64(100), "versionPriority": int64(100),
 		"insecureSkipTLSVerify": true, "service": map[string]any{"namespace": "default", "name": "nowhere"},
 	}
 	create(t, service)
 	t.Cleanup(func() { remove(t, service) })
-	harness.Eventually(t, func() error { return served(t, "down.example.org") })
+	harness.Eventually(t, func() error { return checkGroupServed(t, "down.example.org") })
 }
 
-// install makes a kind with no schema, named by its plural, "widgets.example.org".
-func install(t *testing.T, name, kind string) {
+// installCRD installs a schemaless CRD. name has the form "widgets.example.org".
+func installCRD(t *testing.T, name, kind string) {
 	t.Helper()
 	plural, group, _ := strings.Cut(name, ".")
-	crd := object("apiextensions.k8s.io/v1", "CustomResourceDefinition", "", name)
+	crd := newObject("apiextensions.k8s.io/v1", "CustomResourceDefinition", "", name)
 	crd.Object["spec"] = map[string]any{
 		"group": group, "scope": "Namespaced", "names": map[string]any{"kind": kind, "plural": plural},
 		"versions": []any{map[string]any{
@@ -87,11 +87,11 @@ func install(t *testing.T, name, kind string) {
 		}},
 	}
 	create(t, crd)
-	harness.Eventually(t, func() error { return served(t, group) })
+	harness.Eventually(t, func() error { return checkGroupServed(t, group) })
 }
 
-// served asks the discovery that the server asks too, whether it tells of a group.
-func served(t testing.TB, group string) error {
+// checkGroupServed returns an error unless API discovery lists the group.
+func checkGroupServed(t testing.TB, group string) error {
 	t.Helper()
 	config, err := cp.RESTConfig()
 	if err != nil {
@@ -110,10 +110,10 @@ func served(t testing.TB, group string) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("discovery does not tell of group %s (failed: %v)", group, failed)
+	return fmt.Errorf("discovery does not list group %s (failed: %v)", group, failed)
 }
 
-func object(apiVersion, kind, namespace, name string) *unstructured.Unstructured {
+func newObject(apiVersion, kind, namespace, name string) *unstructured.Unstructured {
 	o := &unstructured.Unstructured{}
 	o.SetAPIVersion(apiVersion)
 	o.SetKind(kind)

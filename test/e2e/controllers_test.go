@@ -12,16 +12,16 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// controlled is a workload whose Pods a real controller makes.
-type controlled struct {
-	kind  string // of the top owner
-	maker string // kind of the controller that makes the Pods, where FailedCreate is said
-	pods  int
-	start func(*testing.T, workload)
+// controllerCase is a workload kind whose Pods a built-in controller creates.
+type controllerCase struct {
+	kind         string // kind of the top-level owner
+	podOwnerKind string // kind that creates the Pods and gets the FailedCreate Event
+	pods         int
+	start        func(*testing.T, workload)
 }
 
-func controllers() []controlled {
-	return []controlled{
+func controllerCases() []controllerCase {
+	return []controllerCase{
 		{"Deployment", "ReplicaSet", 2, func(t *testing.T, w workload) { create(t, w.deployment(2)) }},
 		{"StatefulSet", "StatefulSet", 2, func(t *testing.T, w workload) { create(t, w.statefulSet()) }},
 		{"DaemonSet", "DaemonSet", 3, func(t *testing.T, w workload) { create(t, w.daemonSet()) }},
@@ -30,34 +30,34 @@ func controllers() []controlled {
 	}
 }
 
-// startFromCronJob does not wait for the schedule.
+// startFromCronJob creates a CronJob and triggers it manually.
 func startFromCronJob(t *testing.T, w workload) {
 	t.Helper()
 	create(t, w.cronJob("0 0 29 2 *"))
-	_, problems, err := kubectl(t, "", "create", "job", w.name+"-by-hand", "--from=cronjob/"+w.name, "-n", w.release.namespace)
+	_, errOut, err := kubectl(t, "", "create", "job", w.name+"-by-hand", "--from=cronjob/"+w.name, "-n", w.release.namespace)
 	if err != nil {
-		t.Fatalf("create a Job from CronJob %s: %v\n%s", w.name, err, problems)
+		t.Fatalf("create a Job from CronJob %s: %v\n%s", w.name, err, errOut)
 	}
 }
 
-func TestPodsOfEveryControllerAreLabelledJudgedAndRun(t *testing.T) {
+func TestControllers_PodsAreLabelledAdmittedAndRun(t *testing.T) {
 	shop := governed(t, "shop")
-	log := openAudit(t)
-	for _, c := range controllers() {
+	log := openAuditLog(t)
+	for _, c := range controllerCases() {
 		t.Run(c.kind, func(t *testing.T) {
 			w := deploy(t, release{shop, strings.ToLower(c.kind), "dc1"}).inZone("dc1")
 			c.start(t, w)
 			awaitPods(t, shop, w.name, c.pods)
-			runIn(t, w, "dc1")
-			wasAllowed(t, log, w.release)
+			expectRunningInZone(t, w, "dc1")
+			expectAuditedAsAllowed(t, log, w.release)
 		})
 	}
-	oneReadAHop(t, log, shop)
+	expectOneReadPerOwner(t, log, shop)
 }
 
-// runIn waits until the workload's Pods run, or have ended well as those of Jobs
-// do, and looks where, and under which labels.
-func runIn(t *testing.T, w workload, dc string) {
+// expectRunningInZone waits until the workload's Pods are running or have succeeded, then checks
+// their nodes and derived labels.
+func expectRunningInZone(t *testing.T, w workload, dc string) {
 	t.Helper()
 	var pods []corev1.Pod
 	harness.Eventually(t, func() error {
@@ -73,17 +73,17 @@ func runIn(t *testing.T, w workload, dc string) {
 		return nil
 	})
 	for _, pod := range pods {
-		if diff := cmp.Diff(w.release.derived(), derivedOf(&pod)); diff != "" {
-			t.Errorf("labels of Pod %s, wanted (-), got (+):\n%s", pod.Name, diff)
+		if diff := cmp.Diff(w.release.derivedLabels(), derivedLabelsOf(&pod)); diff != "" {
+			t.Errorf("labels of Pod %s, (-want +got):\n%s", pod.Name, diff)
 		}
 		if !strings.HasPrefix(pod.Spec.NodeName, dc+"-") {
-			t.Errorf("Pod %s runs on node %q, wanted one of %s", pod.Name, pod.Spec.NodeName, dc)
+			t.Errorf("Pod %s runs on node %q, want one of %s", pod.Name, pod.Spec.NodeName, dc)
 		}
 	}
 }
 
-// derivedOf are the labels of a Pod that only admission may set.
-func derivedOf(pod client.Object) map[string]string {
+// derivedLabelsOf returns the Pod's class and application labels.
+func derivedLabelsOf(pod client.Object) map[string]string {
 	found := map[string]string{}
 	for key, value := range pod.GetLabels() {
 		if strings.HasPrefix(key, "apps.cozystack.io/") {
@@ -93,12 +93,12 @@ func derivedOf(pod client.Object) map[string]string {
 	return found
 }
 
-func wasAllowed(t *testing.T, log *audit, r release) {
+func expectAuditedAsAllowed(t *testing.T, log *auditLog, r release) {
 	t.Helper()
 	want := map[string]string{
 		"verdict": "Allowed", "reason": "ContractKept", "class": r.class, "release": r.namespace + "/" + r.name,
 	}
-	for _, notes := range log.reviewed(t, r.namespace) {
+	for _, notes := range log.podCreations(t, r.namespace) {
 		if cmp.Equal(want, notes) {
 			return
 		}
@@ -106,19 +106,18 @@ func wasAllowed(t *testing.T, log *audit, r release) {
 	t.Errorf("no creation of a Pod has the audit annotations %v", want)
 }
 
-// oneReadAHop holds for all reviews of the namespace so far together: its owners
-// were unknown at first, and each was read once. A release that the watch has not
-// told of yet is read by every review, so it is not counted.
-func oneReadAHop(t *testing.T, log *audit, namespace string) {
+// expectOneReadPerOwner checks that all reviews in the namespace together read each owner once.
+// HelmReleases are excluded, because every review reads one live until the watch delivers it.
+func expectOneReadPerOwner(t *testing.T, log *auditLog, namespace string) {
 	t.Helper()
-	reads := within(log.reads(t), namespace)
+	reads := readsInNamespace(log.reads(t), namespace)
 	for path, count := range reads {
 		if count > 1 && !strings.Contains(path, "/helmreleases/") {
-			t.Errorf("%d reads of %s, wanted one", count, path)
+			t.Errorf("%d reads of %s, want one", count, path)
 		}
 	}
-	t.Logf("%d Pods, two reviews each, cost %d reads of %d owners and releases", len(log.reviewed(t, namespace)), total(reads), len(reads))
+	t.Logf("%d Pods, two reviews each, cost %d reads of %d owners and releases", len(log.podCreations(t, namespace)), total(reads), len(reads))
 	if len(reads) == 0 {
-		t.Error("nothing was read, though nothing was known")
+		t.Error("no owner was read although the cache was cold")
 	}
 }

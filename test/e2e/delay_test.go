@@ -16,26 +16,26 @@ import (
 
 // Controllers obey retryAfterSeconds inside their workers. If a denial had one, a denied ReplicaSet
 // would stall those of every namespace. The benchmark reports how much longer 20 Pods take beside
-// denied ReplicaSets; refusalIn checks that no denial has the field.
+// denied ReplicaSets; parseDenial checks that no denial has the field.
 func BenchmarkPodCreation_BesideDeniedReplicaSets(b *testing.B) {
 	fair := governed(b, "fair")
 	breakAPI(b)
 	for _, code := range []int{403, 409, 503} {
-		denied := spoiler(b, code)
+		denied := deniedWorkload(b, code)
 		alone := timeToPods(b, release{fair, "alone-" + strconv.Itoa(code), "dc1"})
-		stop := crowdOut(b, denied)
+		stop := floodReplicaSets(b, denied)
 		beside := timeToPods(b, release{fair, "beside-" + strconv.Itoa(code), "dc1"})
 		stop()
 		b.ReportMetric(float64(beside)/float64(alone), fmt.Sprintf("ratio-%d", code))
 	}
 }
 
-// spoiler is a workload whose Pods are refused with the code.
-func spoiler(t testing.TB, code int) workload {
+// deniedWorkload returns a workload whose Pods are denied with the given status code.
+func deniedWorkload(t testing.TB, code int) workload {
 	t.Helper()
 	r := release{governed(t, fmt.Sprintf("spoilt-%d", code)), "spoilt", "dc1"}
 	if code == 409 {
-		r.class = "dc404" // there is none
+		r.class = "dc404" // does not exist
 	}
 	w := deploy(t, r).unscheduled()
 	if code == 503 {
@@ -44,17 +44,16 @@ func spoiler(t testing.TB, code int) workload {
 	return w
 }
 
-// crowdOut makes ReplicaSets that are refused: five, as many as the controller has
-// workers, have been refused when it returns; more follow until it is stopped.
-// Stop says how many there were, and removes them.
-func crowdOut(t testing.TB, w workload) (stop func() int) {
+// floodReplicaSets creates ReplicaSets whose Pods are denied. It returns after five have failed, one
+// per controller worker, and keeps creating more. stop deletes them and returns their number.
+func floodReplicaSets(t testing.TB, w workload) (stop func() int) {
 	t.Helper()
 	const workers = 5
 	ctx, cancel := context.WithCancel(t.Context())
 	made := 0
 	another := func() error {
 		made++
-		return world.Client.Create(t.Context(), numbered(w, made))
+		return env.Client.Create(t.Context(), numberedReplicaSet(w, made))
 	}
 	for range workers {
 		if err := another(); err != nil {
@@ -62,7 +61,7 @@ func crowdOut(t testing.TB, w workload) (stop func() int) {
 		}
 	}
 	for i := range workers {
-		awaitFailure(t, numbered(w, i+1))
+		awaitReplicaFailure(t, numberedReplicaSet(w, i+1))
 	}
 	var more sync.WaitGroup
 	more.Go(func() {
@@ -77,24 +76,24 @@ func crowdOut(t testing.TB, w workload) (stop func() int) {
 		cancel()
 		more.Wait()
 		for i := range made {
-			remove(t, numbered(w, i+1))
+			remove(t, numberedReplicaSet(w, i+1))
 		}
 		return made
 	}
 }
 
-// numbered is one of many ReplicaSets of a workload.
-func numbered(w workload, number int) *appsv1.ReplicaSet {
+// numberedReplicaSet returns a ReplicaSet of the workload with a number appended to its name.
+func numberedReplicaSet(w workload, number int) *appsv1.ReplicaSet {
 	w.name = fmt.Sprintf("%s-%d", w.name, number)
 	return w.replicaSet(10)
 }
 
-// awaitFailure waits until a ReplicaSet says that its Pods are refused.
-func awaitFailure(t testing.TB, set *appsv1.ReplicaSet) {
+// awaitReplicaFailure waits until the ReplicaSet has the ReplicaFailure condition.
+func awaitReplicaFailure(t testing.TB, set *appsv1.ReplicaSet) {
 	t.Helper()
 	harness.Eventually(t, func() error {
 		var now appsv1.ReplicaSet
-		if err := world.Client.Get(t.Context(), client.ObjectKeyFromObject(set), &now); err != nil {
+		if err := env.Client.Get(t.Context(), client.ObjectKeyFromObject(set), &now); err != nil {
 			return err
 		}
 		for _, condition := range now.Status.Conditions {
@@ -102,11 +101,11 @@ func awaitFailure(t testing.TB, set *appsv1.ReplicaSet) {
 				return nil
 			}
 		}
-		return fmt.Errorf("ReplicaSet %s was not refused yet", set.Name)
+		return fmt.Errorf("ReplicaSet %s was not denied yet", set.Name)
 	})
 }
 
-// timeToPods is how long it takes from a Deployment to all of its twenty Pods.
+// timeToPods measures the time from creating a Deployment until its twenty Pods exist.
 func timeToPods(t testing.TB, r release) time.Duration {
 	t.Helper()
 	w := deploy(t, r).inZone(r.class).unscheduled()

@@ -11,35 +11,35 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// Events of one server are written in the order of its refusals: when the second
-// refusal has its Event, the dry run before it would have had one too.
-func TestADryRunIsJudgedAndLeavesNoEvent(t *testing.T) {
-	space := governed(t, "rehearsal")
-	w := deploy(t, release{space, "play", "dc1"})
+// A server writes Events in the order of its denials. Once the second denial has its Event, an Event
+// for the earlier dry run would exist too.
+func TestDryRun_DeniedWithoutEvent(t *testing.T) {
+	ns := governed(t, "rehearsal")
+	w := deploy(t, release{ns, "play", "dc1"})
 	rehearsed, played := w.pod(), w.pod()
 	rehearsed.Name, played.Name = "rehearsed", "played"
-	log := openAudit(t)
+	log := openAuditLog(t)
 
-	_, problems, err := kubectl(t, manifest(t, rehearsed), "create", "--dry-run=server", "-f", "-")
-	if err == nil || !strings.Contains(problems, "Pod rehearsal/rehearsed (Bucket play)") {
-		t.Errorf("kubectl create --dry-run=server: %v\n%s", err, problems)
+	_, errOut, err := kubectl(t, toManifest(t, rehearsed), "create", "--dry-run=server", "-f", "-")
+	if err == nil || !strings.Contains(errOut, "Pod rehearsal/rehearsed (Bucket play)") {
+		t.Errorf("kubectl create --dry-run=server: %v\n%s", err, errOut)
 	}
-	if got := reasonOf(log.reviewed(t, space)); got != "ContractBroken" {
-		t.Errorf("the dry run was judged %q", got)
+	if got := onlyReason(log.podCreations(t, ns)); got != "ContractBroken" {
+		t.Errorf("the dry run has reason %q", got)
 	}
-	if err := world.Client.Create(t.Context(), played); !apierrors.IsForbidden(err) {
+	if err := env.Client.Create(t.Context(), played); !apierrors.IsForbidden(err) {
 		t.Fatalf("a Pod that breaks the contract: %v", err)
 	}
-	awaitEvent(t, space, func(e *corev1.Event) bool { return strings.Contains(e.Message, "rehearsal/played") })
-	for _, event := range eventsIn(t, space) {
+	awaitEvent(t, ns, func(e *corev1.Event) bool { return strings.Contains(e.Message, "rehearsal/played") })
+	for _, event := range eventsIn(t, ns) {
 		if strings.Contains(event.Message, "rehearsal/rehearsed") {
 			t.Errorf("the dry run left an Event: %s", event.Message)
 		}
 	}
 }
 
-// manifest is what a user would write into a file.
-func manifest(t *testing.T, object client.Object) string {
+// toManifest serializes an object, with its kind, as input for kubectl.
+func toManifest(t *testing.T, object client.Object) string {
 	t.Helper()
 	kinds, _, err := scheme.Scheme.ObjectKinds(object)
 	if err != nil {

@@ -21,26 +21,26 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// establish creates classes for the test alone. What names them goes first: a
-// class in use cannot be deleted.
-func establish(t *testing.T, classes ...*v1alpha1.AffinityClass) {
+// createClasses creates classes that last until the test ends. The cleanup first deletes the
+// releases that name them, because a class in use cannot be deleted.
+func createClasses(t *testing.T, classes ...*v1alpha1.AffinityClass) {
 	t.Helper()
 	for _, c := range classes {
 		create(t, c)
 		t.Cleanup(func() {
-			abandon(t, c.Name)
+			deleteReleasesOfClass(t, c.Name)
 			remove(t, c)
-			gone(t, c)
+			awaitDeleted(t, c)
 		})
 	}
 }
 
-// gone waits until an object is there no more: a finalizer may hold it.
-func gone(t *testing.T, object client.Object) {
+// awaitDeleted waits until the object is gone, which a finalizer may delay.
+func awaitDeleted(t *testing.T, object client.Object) {
 	t.Helper()
 	ctx := context.WithoutCancel(t.Context())
 	harness.Eventually(t, func() error {
-		err := world.Client.Get(ctx, client.ObjectKeyFromObject(object), object.DeepCopyObject().(client.Object))
+		err := env.Client.Get(ctx, client.ObjectKeyFromObject(object), object.DeepCopyObject().(client.Object))
 		if err == nil {
 			return fmt.Errorf("%s is still there", object.GetName())
 		}
@@ -48,13 +48,13 @@ func gone(t *testing.T, object client.Object) {
 	})
 }
 
-// abandon deletes every release that names a class.
-func abandon(t *testing.T, class string) {
+// deleteReleasesOfClass deletes every release that names the class.
+func deleteReleasesOfClass(t *testing.T, class string) {
 	t.Helper()
 	list := &unstructured.UnstructuredList{}
 	list.SetGroupVersionKind(state.Lookup(state.HelmRelease).GroupVersionKind)
 	ctx := context.WithoutCancel(t.Context())
-	if err := world.Client.List(ctx, list, client.MatchingLabels{policy.ClassLabel: class}); err != nil {
+	if err := env.Client.List(ctx, list, client.MatchingLabels{policy.ClassLabel: class}); err != nil {
 		t.Fatal(err)
 	}
 	for i := range list.Items {
@@ -62,15 +62,16 @@ func abandon(t *testing.T, class string) {
 	}
 }
 
-// softer is a class of dc1's nodes with another action.
-func softer(name string, action v1alpha1.EnforcementAction) *v1alpha1.AffinityClass {
-	c := class("dc1")
+// classWithAction returns a class that selects the nodes of dc1 and has the given enforcement
+// action.
+func classWithAction(name string, action v1alpha1.EnforcementAction) *v1alpha1.AffinityClass {
+	c := zoneClass("dc1")
 	c.Name, c.Spec.EnforcementAction = name, action
 	return c
 }
 
-// text is a document of the repository, for people.
-func text(t *testing.T, path string) string {
+// readRepoFile returns the content of a file, given its path from the repository root.
+func readRepoFile(t *testing.T, path string) string {
 	t.Helper()
 	root, err := controlplane.Root()
 	if err != nil {
@@ -83,11 +84,12 @@ func text(t *testing.T, path string) string {
 	return string(content)
 }
 
-// written are the objects that the admin's guide shows, by kind and name.
-func written(t *testing.T) map[string]*unstructured.Unstructured {
+// guideObjects returns the objects in the YAML blocks of the class and exemption guides, keyed by
+// "Kind name".
+func guideObjects(t *testing.T) map[string]*unstructured.Unstructured {
 	t.Helper()
 	objects := map[string]*unstructured.Unstructured{}
-	for _, block := range strings.Split(text(t, "docs/classes.md"), "```yaml\n")[1:] {
+	for _, block := range strings.Split(readRepoFile(t, "docs/classes.md"), "```yaml\n")[1:] {
 		content, _, _ := strings.Cut(block, "```")
 		decoder := yaml.NewYAMLOrJSONDecoder(bytes.NewBufferString(content), 4096)
 		for {
@@ -105,10 +107,10 @@ func written(t *testing.T) map[string]*unstructured.Unstructured {
 	return objects
 }
 
-// writtenClass is a class of the admin's guide.
-func writtenClass(t *testing.T, name string) *v1alpha1.AffinityClass {
+// guideClass returns a class that the guides show.
+func guideClass(t *testing.T, name string) *v1alpha1.AffinityClass {
 	t.Helper()
 	c := &v1alpha1.AffinityClass{}
-	into(t, written(t)["AffinityClass "+name], c)
+	fromUnstructured(t, guideObjects(t)["AffinityClass "+name], c)
 	return c
 }

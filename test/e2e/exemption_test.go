@@ -19,27 +19,27 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// exempt applies an exemption of the admin's guide as it is written there, but
-// for the end, which will pass some day.
-func exempt(t *testing.T, name string) *unstructured.Unstructured {
+// applyGuideExemption applies an exemption from the guide. It moves the expiry date, if there is
+// one, into the future.
+func applyGuideExemption(t *testing.T, name string) *unstructured.Unstructured {
 	t.Helper()
-	object := written(t)["AffinityExemption "+name]
+	object := guideObjects(t)["AffinityExemption "+name]
 	if _, ends, _ := unstructured.NestedString(object.Object, "spec", "expires"); ends {
 		object.Object["spec"].(map[string]any)["expires"] = time.Now().Add(time.Hour).UTC().Format(time.RFC3339)
 	}
-	if err := world.Apply(t.Context(), object); err != nil {
+	if err := env.Apply(t.Context(), object); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { remove(t, object) })
 	return object
 }
 
-// controlledBy makes an object of the release, with its Pod's controller, and a
-// Pod that carries no selector.
-func controlledBy(t *testing.T, object client.Object, labels map[string]string) *corev1.Pod {
+// podControlledBy creates the object and returns a Pod that it controls. The Pod has no node
+// selector.
+func podControlledBy(t *testing.T, object client.Object, labels map[string]string) *corev1.Pod {
 	t.Helper()
 	create(t, object)
-	kind, err := world.Client.GroupVersionKindFor(object)
+	kind, err := env.Client.GroupVersionKindFor(object)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,12 +50,12 @@ func controlledBy(t *testing.T, object client.Object, labels map[string]string) 
 	return pod
 }
 
-func TestTheExemptionsOfTheGuide(t *testing.T) {
-	space := governed(t, "exempt")
-	w := deploy(t, release{space, "web", "dc1"}).inZone("dc1")
-	install(t, "challenges.acme.cert-manager.io", "Challenge")
-	challenge := object("acme.cert-manager.io/v1", "Challenge", space, "web-tls")
-	challenge.SetLabels(w.release.flux())
+func TestExemption_GuideExamples(t *testing.T) {
+	ns := governed(t, "exempt")
+	w := deploy(t, release{ns, "web", "dc1"}).inZone("dc1")
+	installCRD(t, "challenges.acme.cert-manager.io", "Challenge")
+	challenge := newObject("acme.cert-manager.io/v1", "Challenge", ns, "web-tls")
+	challenge.SetLabels(w.release.fluxLabels())
 	claim := &corev1.PersistentVolumeClaim{ObjectMeta: w.meta(), Spec: corev1.PersistentVolumeClaimSpec{
 		AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},
 		Resources:   corev1.VolumeResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")}},
@@ -65,40 +65,40 @@ func TestTheExemptionsOfTheGuide(t *testing.T) {
 		pod                *corev1.Pod
 	}{
 		{"disk-importer", "system:serviceaccount:cdi:cdi-sa",
-			controlledBy(t, claim, map[string]string{"app": "containerized-data-importer"})},
+			podControlledBy(t, claim, map[string]string{"app": "containerized-data-importer"})},
 		{"acme-solver", "system:serviceaccount:cert-manager:cert-manager",
-			controlledBy(t, challenge, map[string]string{"acme.cert-manager.io/http01-solver": "true"})},
+			podControlledBy(t, challenge, map[string]string{"acme.cert-manager.io/http01-solver": "true"})},
 		{"hotplug", "system:serviceaccount:kubevirt:kubevirt-controller",
-			controlledBy(t, w.pod(), map[string]string{"kubevirt.io": "hotplug-disk"})},
+			podControlledBy(t, w.pod(), map[string]string{"kubevirt.io": "hotplug-disk"})},
 	} {
 		t.Run(test.exemption, func(t *testing.T) {
-			platform, _ := listening(t, test.creator)
-			if !contractBroken(t, platform, test.pod) {
-				t.Fatal("before it is exempt the Pod is let in")
+			platform, _ := newRecordingClient(t, test.creator)
+			if !isDeniedByClass(t, platform, test.pod) {
+				t.Fatal("before it is exempt the Pod is admitted")
 			}
-			reason, _, _ := unstructured.NestedString(exempt(t, test.exemption).Object, "spec", "reason")
-			log := openAudit(t)
-			// At once: before anything is denied, exemptions are read live.
-			if contractBroken(t, platform, test.pod) {
-				t.Error("the Pod is refused to the creator that is exempt")
+			reason, _, _ := unstructured.NestedString(applyGuideExemption(t, test.exemption).Object, "spec", "reason")
+			log := openAuditLog(t)
+			// No wait is needed: exemptions are read live before a denial.
+			if isDeniedByClass(t, platform, test.pod) {
+				t.Error("the Pod is denied for the exempt creator")
 			}
 			want := []map[string]string{{"verdict": "Allowed", "reason": "Exempt", "class": "dc1", "release": "exempt/web", "exempt": test.exemption + ": " + reason}}
-			if diff := cmp.Diff(want, log.reviewed(t, space)); diff != "" {
-				t.Errorf("audit annotations, wanted (-), got (+):\n%s", diff)
+			if diff := cmp.Diff(want, log.podCreations(t, ns)); diff != "" {
+				t.Errorf("audit annotations, (-want +got):\n%s", diff)
 			}
-			if !contractBroken(t, world.Client, test.pod) {
-				t.Error("the Pod is let in for somebody else")
+			if !isDeniedByClass(t, env.Client, test.pod) {
+				t.Error("the Pod is admitted for somebody else")
 			}
-			if !contractBroken(t, platform, deploy(t, release{space, "not-" + test.exemption, "dc1"}).pod()) {
-				t.Error("another Pod of the same creator is let in")
+			if !isDeniedByClass(t, platform, deploy(t, release{ns, "not-" + test.exemption, "dc1"}).pod()) {
+				t.Error("another Pod of the same creator is admitted")
 			}
 		})
 	}
 }
 
-// contractBroken tries a Pod, as a dry run; it says whether it is refused for its
-// class's sake.
-func contractBroken(t *testing.T, c client.Client, pod *corev1.Pod) bool {
+// isDeniedByClass creates the Pod as a dry run and reports whether it is denied for violating class
+// dc1.
+func isDeniedByClass(t *testing.T, c client.Client, pod *corev1.Pod) bool {
 	t.Helper()
 	err := c.Create(t.Context(), pod.DeepCopy(), client.DryRunAll)
 	if err != nil && !strings.Contains(err.Error(), `AffinityClass "dc1" requires`) {
@@ -107,49 +107,50 @@ func contractBroken(t *testing.T, c client.Client, pod *corev1.Pod) bool {
 	return err != nil
 }
 
-// Any Pod of a governed namespace can wear its ServiceAccounts.
-func TestAccountsOfGovernedNamespacesAreNeverExempt(t *testing.T) {
-	space, free := governed(t, "exempt-governed"), namespace(t, "exempt-free", nil)
-	pod := deploy(t, release{space, "web", "dc1"}).pod()
-	exemption := exempting("accounts", "system:serviceaccount:"+space+":*", "system:serviceaccount:"+free+":*")
+// Any Pod in a governed namespace can run as one of its ServiceAccounts, so a tenant could use such
+// an exemption.
+func TestExemption_IgnoresAccountsOfGovernedNamespaces(t *testing.T) {
+	ns, free := governed(t, "exempt-governed"), createNamespace(t, "exempt-free", nil)
+	pod := deploy(t, release{ns, "web", "dc1"}).pod()
+	exemption := newExemption("accounts", "system:serviceaccount:"+ns+":*", "system:serviceaccount:"+free+":*")
 	create(t, exemption)
 	t.Cleanup(func() { remove(t, exemption) })
-	for creator, want := range map[string]bool{space: true, free: false} {
-		c, _ := listening(t, "system:serviceaccount:"+creator+":default")
-		if contractBroken(t, c, pod) != want {
-			t.Errorf("a ServiceAccount of %s: refused %v, wanted %v", creator, !want, want)
+	for creator, want := range map[string]bool{ns: true, free: false} {
+		c, _ := newRecordingClient(t, "system:serviceaccount:"+creator+":default")
+		if isDeniedByClass(t, c, pod) != want {
+			t.Errorf("a ServiceAccount of %s: denied %v, want %v", creator, !want, want)
 		}
 	}
 }
 
-func TestAnExemptionEnds(t *testing.T) {
-	space := governed(t, "exempt-ends")
-	pod := deploy(t, release{space, "web", "dc1"}).pod()
-	exemption := exempting("ends", "jane")
+func TestExemption_Expires(t *testing.T) {
+	ns := governed(t, "exempt-ends")
+	pod := deploy(t, release{ns, "web", "dc1"}).pod()
+	exemption := newExemption("ends", "jane")
 	end := metav1.NewTime(time.Now().Add(4 * time.Second).Truncate(time.Second))
 	exemption.Spec.Expires = &end
 	create(t, exemption)
 	t.Cleanup(func() { remove(t, exemption) })
-	jane, _ := listening(t, "jane")
-	if contractBroken(t, jane, pod) && time.Now().Before(end.Time) {
-		t.Error("the Pod is refused before the exemption ends")
+	jane, _ := newRecordingClient(t, "jane")
+	if isDeniedByClass(t, jane, pod) && time.Now().Before(end.Time) {
+		t.Error("the Pod is denied before the exemption ends")
 	}
 	awaitActive(t, exemption, metav1.ConditionFalse, "Expired")
 	if time.Now().Before(end.Time) {
 		t.Error("the exemption expired before its time")
 	}
-	if !contractBroken(t, jane, pod) {
-		t.Error("the Pod is let in after the exemption has expired")
+	if !isDeniedByClass(t, jane, pod) {
+		t.Error("the Pod is admitted after the exemption has expired")
 	}
-	out, problems, err := kubectl(t, "", "get", "affinityexemptions", "ends", "-o", "wide")
+	out, errOut, err := kubectl(t, "", "get", "affinityexemptions", "ends", "-o", "wide")
 	for _, want := range []string{"CREATOR", "REASON", "EXPIRES", `["jane"]`, "it is a test", end.UTC().Format(time.RFC3339), "False"} {
 		if err != nil || !strings.Contains(out, want) {
-			t.Errorf("kubectl get affinityexemptions does not show %q: %v\n%s%s", want, err, out, problems)
+			t.Errorf("kubectl get affinityexemptions does not show %q: %v\n%s%s", want, err, out, errOut)
 		}
 	}
 	end = metav1.NewTime(time.Now().Add(time.Hour))
 	patch := client.RawPatch("application/merge-patch+json", fmt.Appendf(nil, `{"spec":{"expires":%q}}`, end.UTC().Format(time.RFC3339)))
-	if err := world.Client.Patch(t.Context(), exemption, patch); err != nil {
+	if err := env.Client.Patch(t.Context(), exemption, patch); err != nil {
 		t.Fatal(err)
 	}
 	awaitActive(t, exemption, metav1.ConditionTrue, "InForce")
@@ -159,7 +160,7 @@ func awaitActive(t *testing.T, exemption *v1alpha1.AffinityExemption, status met
 	t.Helper()
 	now := &v1alpha1.AffinityExemption{}
 	harness.Eventually(t, func() error {
-		if err := world.Client.Get(context.WithoutCancel(t.Context()), client.ObjectKeyFromObject(exemption), now); err != nil {
+		if err := env.Client.Get(context.WithoutCancel(t.Context()), client.ObjectKeyFromObject(exemption), now); err != nil {
 			return err
 		}
 		if c := meta.FindStatusCondition(now.Status.Conditions, "Active"); c == nil || c.Status != status || c.Reason != reason {
@@ -169,7 +170,7 @@ func awaitActive(t *testing.T, exemption *v1alpha1.AffinityExemption, status met
 	})
 }
 
-func exempting(name string, usernames ...string) *v1alpha1.AffinityExemption {
+func newExemption(name string, usernames ...string) *v1alpha1.AffinityExemption {
 	e := &v1alpha1.AffinityExemption{}
 	e.Name, e.Spec.Usernames, e.Spec.Reason = name, usernames, "it is a test"
 	return e

@@ -28,70 +28,70 @@ spec:
     spec: {containers: [{name: web, image: web}]}
 `
 
-// A viewer of the namespace finds what is stored with weights, converts the
-// manifest, applies it, and is left with what the workload keeps of before.
-func TestWeightsAreFoundConvertedAndGone(t *testing.T) {
-	space := namespace(t, "ctl-find", nil)
+// A user with the view role finds the objects that use weights, converts the manifest and applies
+// it. After that only the old ReplicaSet has weights.
+func TestAffinityctlBinary_FindsAndConvertsWeights(t *testing.T) {
+	ns := createNamespace(t, "ctl-find", nil)
 	applied := func(manifest string) {
 		t.Helper()
-		if _, problems, err := kubectl(t, manifest, "apply", "-n", space, "-f", "-"); err != nil {
-			t.Fatalf("kubectl apply: %v\n%s", err, problems)
+		if _, errOut, err := kubectl(t, manifest, "apply", "-n", ns, "-f", "-"); err != nil {
+			t.Fatalf("kubectl apply: %v\n%s", err, errOut)
 		}
 	}
 	applied(weightedDeployment)
 	applied(`{"apiVersion":"rbac.authorization.k8s.io/v1","kind":"RoleBinding","metadata":{"name":"find"},"roleRef":{"apiGroup":"rbac.authorization.k8s.io","kind":"ClusterRole","name":"view"},"subjects":[{"kind":"User","name":"finder","apiGroup":"rbac.authorization.k8s.io"}]}`)
-	viewer, err := world.Kubeconfig("finder", "finder", "system:authenticated")
+	viewer, err := env.Kubeconfig("finder", "finder", "system:authenticated")
 	must(t, err)
-	finds(t, viewer, space, 1, "Deployment", "Pod", "ReplicaSet")
+	awaitFoundKinds(t, viewer, ns, 1, "Deployment", "Pod", "ReplicaSet")
 	file := filepath.Join(t.TempDir(), "web.yaml")
 	must(t, os.WriteFile(file, []byte(weightedDeployment), 0o600))
-	if out, said, code := affinityctl(t, viewer, "binary", "find", "-A"); code != 4 || out != "" || !strings.Contains(said, `User "finder" cannot list resource "pods"`) {
-		t.Errorf("who may view one namespace looks into all of them: exit code %d\n%s%s", code, out, said)
+	if out, output, code := affinityctl(t, viewer, "binary", "find", "-A"); code != 4 || out != "" || !strings.Contains(output, `User "finder" cannot list resource "pods"`) {
+		t.Errorf("binary find -A as a viewer of one namespace: exit code %d\n%s%s", code, out, output)
 	}
-	converted, said := convert(t, file)
-	if !strings.Contains(said, "spec.template.metadata.annotations[affinity.cozystack.io/binary]: ") {
-		t.Errorf("what changed is not said: %s", said)
+	converted, output := runBinaryConvert(t, file)
+	if !strings.Contains(output, "spec.template.metadata.annotations[affinity.cozystack.io/binary]: ") {
+		t.Errorf("the output does not name the changed field: %s", output)
 	}
 	applied(converted)
-	finds(t, viewer, space, 1, "ReplicaSet")
-	if _, problems, err := kubectl(t, "", "delete", "replicasets", "-n", space, "-l", "app=web"); err != nil {
-		t.Fatalf("kubectl delete: %v\n%s", err, problems)
+	awaitFoundKinds(t, viewer, ns, 1, "ReplicaSet")
+	if _, errOut, err := kubectl(t, "", "delete", "replicasets", "-n", ns, "-l", "app=web"); err != nil {
+		t.Fatalf("kubectl delete: %v\n%s", err, errOut)
 	}
-	finds(t, viewer, space, 1) // nothing, but operators' resources are not this viewer's to list
+	awaitFoundKinds(t, viewer, ns, 1) // nothing is found, but this user may not list operator resources
 }
 
-// finds waits until what is found is of these kinds, sorted.
-func finds(t *testing.T, kubeconfig, space string, code int, kinds ...string) {
+// awaitFoundKinds waits until affinityctl binary find reports exactly these kinds, in order.
+func awaitFoundKinds(t *testing.T, kubeconfig, ns string, code int, kinds ...string) {
 	t.Helper()
 	harness.Eventually(t, func() error {
-		out, problems, got := affinityctl(t, kubeconfig, "binary", "find", "-n", space, "-o", "json")
+		out, errOut, got := affinityctl(t, kubeconfig, "binary", "find", "-n", ns, "-o", "json")
 		var report struct {
 			Results []struct{ Object struct{ Kind string } }
 		}
 		if err := json.Unmarshal([]byte(out), &report); err != nil {
-			return fmt.Errorf("%w: %s%s", err, out, problems)
+			return fmt.Errorf("%w: %s%s", err, out, errOut)
 		}
 		var found []string
 		for _, result := range report.Results {
 			found = append(found, result.Object.Kind)
 		}
 		if diff := cmp.Diff(kinds, found); diff != "" || got != code {
-			return fmt.Errorf("exit code %d, wanted %d; kinds (-want +got):\n%s", got, code, diff)
+			return fmt.Errorf("exit code %d, want %d; kinds (-want +got):\n%s", got, code, diff)
 		}
 		return nil
 	})
 }
 
-// convert needs no cluster, and takes no kubeconfig.
-func convert(t *testing.T, file string) (stdout, stderr string) {
+// runBinaryConvert runs affinityctl binary convert, which needs no cluster.
+func runBinaryConvert(t *testing.T, file string) (stdout, stderr string) {
 	t.Helper()
 	path, err := controlplane.Binary("affinityctl")
 	must(t, err)
-	var out, said bytes.Buffer
+	var out, output bytes.Buffer
 	command := exec.CommandContext(t.Context(), path, "binary", "convert", "-f", file)
-	command.Stdout, command.Stderr = &out, &said
+	command.Stdout, command.Stderr = &out, &output
 	if err := command.Run(); err != nil {
-		t.Fatalf("affinityctl binary convert: %v\n%s", err, said.String())
+		t.Fatalf("affinityctl binary convert: %v\n%s", err, output.String())
 	}
-	return out.String(), said.String()
+	return out.String(), output.String()
 }

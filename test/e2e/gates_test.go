@@ -7,56 +7,56 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// Whoever gated a Pod may still complete it: it is judged when it is ready to be
-// scheduled, and not asked about before.
-func TestAGatedPodIsWarnedAtCreationAndJudgedWhenItsLastGateGoes(t *testing.T) {
-	space := governed(t, "gates")
-	pod := deploy(t, release{space, "web", "dc1"}).pod()
+// A gated Pod can still be given a node selector, so creation only warns. The Pod is evaluated when
+// its last gate is removed, and other updates do not reach the webhook.
+func TestGatedPod_EvaluatedWhenLastGateIsRemoved(t *testing.T) {
+	ns := governed(t, "gates")
+	pod := deploy(t, release{ns, "web", "dc1"}).pod()
 	pod.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: "example.org/a"}, {Name: "example.org/b"}}
-	log := openAudit(t)
-	_, said, err := kubectl(t, manifest(t, pod), "create", "-f", "-")
+	log := openAuditLog(t)
+	_, output, err := kubectl(t, toManifest(t, pod), "create", "-f", "-")
 	const title = `Pod gates/web (Bucket web): AffinityClass "dc1"`
-	if want := "Warning: " + title + ": nodeSelector topology.kubernetes.io/zone=dc1 is required, found none\n"; err != nil || said != want {
-		t.Errorf("kubectl create: %v\n%s\nwanted\n%s", err, said, want)
+	if want := "Warning: " + title + ": nodeSelector topology.kubernetes.io/zone=dc1 is required, found none\n"; err != nil || output != want {
+		t.Errorf("kubectl create: %v\n%s\nwant\n%s", err, output, want)
 	}
 	const broken = title + " requires nodeSelector topology.kubernetes.io/zone=dc1 (found none); set it in spec.nodeSelector"
 	of := map[string]string{"class": "dc1", "release": "gates/web"}
-	wantNotes(t, log, "create", with(of, "verdict", "Allowed", "reason", "Gated", "message", broken))
+	expectAuditAnnotations(t, log, "create", withPairs(of, "verdict", "Allowed", "reason", "Gated", "message", broken))
 
 	const gateB, none = `{"spec":{"schedulingGates":[{"name":"example.org/b"}]}}`, `{"spec":{"schedulingGates":null}}`
-	patched(t, gateB, "")
+	expectPatchOutput(t, gateB, "")
 	const now = "; the Pod is evaluated because its last scheduling gate is being removed, and AffinityExemptions do not apply at that point"
-	patched(t, none, "Error from server (Forbidden): "+deniedBy+broken+now+"\n")
-	patched(t, `{"metadata":{"labels":{"app":"other"}}}`, "")
-	patched(t, `{"spec":{"nodeSelector":{"topology.kubernetes.io/zone":"dc1"}}}`, "")
-	patched(t, none, "")
-	patched(t, `{"metadata":{"labels":{"app":"web"}}}`, "")
-	unasked := map[string]string{}
-	wantNotes(t, log, "patch", unasked, with(of, "verdict", "Denied", "reason", "ContractBroken"), unasked, unasked,
-		with(of, "verdict", "Allowed", "reason", "ContractKept"), unasked)
-	runIn(t, workload{release: release{space, "web", "dc1"}, name: "web"}, "dc1")
+	expectPatchOutput(t, none, "Error from server (Forbidden): "+deniedBy+broken+now+"\n")
+	expectPatchOutput(t, `{"metadata":{"labels":{"app":"other"}}}`, "")
+	expectPatchOutput(t, `{"spec":{"nodeSelector":{"topology.kubernetes.io/zone":"dc1"}}}`, "")
+	expectPatchOutput(t, none, "")
+	expectPatchOutput(t, `{"metadata":{"labels":{"app":"web"}}}`, "")
+	notReviewed := map[string]string{}
+	expectAuditAnnotations(t, log, "patch", notReviewed, withPairs(of, "verdict", "Denied", "reason", "ContractBroken"), notReviewed, notReviewed,
+		withPairs(of, "verdict", "Allowed", "reason", "ContractKept"), notReviewed)
+	expectRunningInZone(t, workload{release: release{ns, "web", "dc1"}, name: "web"}, "dc1")
 }
 
-// patched changes the Pod as a user would, and compares what kubectl says.
-func patched(t *testing.T, patch, want string) {
+// expectPatchOutput patches the Pod with kubectl and compares kubectl's standard error with want.
+func expectPatchOutput(t *testing.T, patch, want string) {
 	t.Helper()
-	_, said, err := kubectl(t, "", "patch", "pod", "web", "-n", "gates", "--type=merge", "-p", patch)
-	if said != want || (err != nil) != (want != "") {
-		t.Errorf("kubectl patch %s: %v\n%s\nwanted\n%s", patch, err, said, want)
+	_, output, err := kubectl(t, "", "patch", "pod", "web", "-n", "gates", "--type=merge", "-p", patch)
+	if output != want || (err != nil) != (want != "") {
+		t.Errorf("kubectl patch %s: %v\n%s\nwant\n%s", patch, err, output, want)
 	}
 }
 
-// wantNotes compares the annotations of every request of the verb for the Pod
-// itself; the components of Kubernetes write its status and binding.
-func wantNotes(t *testing.T, log *audit, verb string, want ...map[string]string) {
+// expectAuditAnnotations compares the audit annotations of every request with the verb for the Pod
+// itself. Requests for the status and binding subresources are ignored.
+func expectAuditAnnotations(t *testing.T, log *auditLog, verb string, want ...map[string]string) {
 	t.Helper()
-	if diff := cmp.Diff(want, log.notes(t, "gates", verb)); diff != "" {
-		t.Errorf("audit annotations of %s, wanted (-), got (+):\n%s", verb, diff)
+	if diff := cmp.Diff(want, log.podRequests(t, "gates", verb)); diff != "" {
+		t.Errorf("audit annotations of %s, (-want +got):\n%s", verb, diff)
 	}
 }
 
-// with is a copy of a map that has these keys and values too.
-func with(m map[string]string, pairs ...string) map[string]string {
+// withPairs returns a copy of m with the given keys and values added.
+func withPairs(m map[string]string, pairs ...string) map[string]string {
 	grown := map[string]string{}
 	for key, value := range m {
 		grown[key] = value

@@ -1,9 +1,12 @@
-// Package e2e_test watches the affinity webhook on a whole control plane: real
-// controllers create the Pods, the real scheduler binds them, KWOK runs them.
+// Package e2e_test tests the affinity webhook and affinityctl on a full control plane. Real
+// controllers create the Pods, the real scheduler binds them, and KWOK simulates the nodes.
 //
-// What a bar of the project counts is counted where it happens: calls to the API
-// server in its audit log or at the transport, Pods and Events as objects. Time
-// is only ever compared with time measured in the same run.
+// All tests share one control plane and run in file name order, so a test must undo any cluster-wide
+// change that it makes. unreadable_test.go must run after every test that reads AffinityClasses with
+// kubectl.
+//
+// API calls are counted in the API server's audit log or in the HTTP transport. Timings are only
+// compared with other timings from the same run.
 package e2e_test
 
 import (
@@ -20,36 +23,36 @@ import (
 const zone = "topology.kubernetes.io/zone"
 
 var (
-	cp    *controlplane.ControlPlane
-	world *platform.Platform
+	cp  *controlplane.ControlPlane
+	env *platform.Platform
 )
 
 func TestMain(m *testing.M) {
-	harness.Main(m, &cp, controlplane.Options{Audit: true}, furnish)
+	harness.Main(m, &cp, controlplane.Options{Audit: true}, setUpCluster)
 }
 
-func furnish(ctx context.Context) error {
+func setUpCluster(ctx context.Context) error {
 	var err error
-	if world, err = platform.Install(ctx, cp, platform.Options{}); err != nil {
+	if env, err = platform.Install(ctx, cp, platform.Options{}); err != nil {
 		return err
 	}
 	for _, dc := range []string{"dc1", "dc2"} {
-		if err := world.Client.Create(ctx, class(dc)); err != nil {
+		if err := env.Client.Create(ctx, zoneClass(dc)); err != nil {
 			return fmt.Errorf("create AffinityClass %s: %w", dc, err)
 		}
 	}
-	return cp.AddNodes(ctx, nodes())
+	return cp.AddNodes(ctx, zoneNodes())
 }
 
-// class is one whose nodes are those of the datacenter of its name.
-func class(name string) *v1alpha1.AffinityClass {
+// zoneClass returns a class that selects the zone of the same name.
+func zoneClass(name string) *v1alpha1.AffinityClass {
 	c := &v1alpha1.AffinityClass{}
 	c.Name, c.Spec.NodeSelector = name, map[string]string{zone: name}
 	return c
 }
 
-// nodes are three in each of two datacenters.
-func nodes() []controlplane.NodeSpec {
+// zoneNodes returns three nodes in each of the zones dc1 and dc2.
+func zoneNodes() []controlplane.NodeSpec {
 	var specs []controlplane.NodeSpec
 	for _, dc := range []string{"dc1", "dc2"} {
 		for i := range 3 {

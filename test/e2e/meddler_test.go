@@ -16,27 +16,27 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// meddler is a mutating webhook that comes after ours and changes the Pods of a
-// namespace, once a Pod, or each time that ours has changed one again.
-type meddler struct {
+// laterWebhook is a mutating webhook that runs after ours and patches the Pods of one namespace. Its
+// reinvocation policy decides whether it runs once per Pod or again after ours.
+type laterWebhook struct {
 	namespace string
 	policy    registrationv1.ReinvocationPolicyType
 	patch     func(*corev1.Pod) []map[string]any
 }
 
-// startMeddler puts one there that overwrites the derived labels. What it gives back
-// fails until the API server has asked it.
-func startMeddler(t *testing.T, namespace string) func() error {
+// startLabelForger starts a laterWebhook that overwrites the derived labels. The returned function
+// fails until the API server has called the webhook.
+func startLabelForger(t *testing.T, namespace string) func() error {
 	t.Helper()
-	return meddler{namespace, registrationv1.NeverReinvocationPolicy, overwriteLabels}.start(t)
+	return laterWebhook{namespace, registrationv1.NeverReinvocationPolicy, overwriteLabels}.start(t)
 }
 
-func (m meddler) start(t *testing.T) func() error {
+func (m laterWebhook) start(t *testing.T) func() error {
 	t.Helper()
 	var asked atomic.Int32
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		asked.Add(1)
-		m.meddle(t, w, r)
+		m.serve(t, w, r)
 	}))
 	pair, err := cp.CA().IssueServing("127.0.0.1")
 	if err != nil {
@@ -52,13 +52,13 @@ func (m meddler) start(t *testing.T) func() error {
 	m.register(t, server.URL)
 	return func() error {
 		if asked.Load() == 0 {
-			return errors.New("the meddling webhook was not asked yet")
+			return errors.New("the later webhook has not been called yet")
 		}
 		return nil
 	}
 }
 
-func (m meddler) register(t *testing.T, url string) {
+func (m laterWebhook) register(t *testing.T, url string) {
 	t.Helper()
 	hook := &registrationv1.MutatingWebhookConfiguration{
 		// The API server calls configurations in the order of their names.
@@ -81,22 +81,22 @@ func (m meddler) register(t *testing.T, url string) {
 }
 
 func overwriteLabels(*corev1.Pod) (patch []map[string]any) {
-	for key, value := range forged() {
+	for key, value := range forgedLabels() {
 		path := "/metadata/labels/" + strings.ReplaceAll(key, "/", "~1")
 		patch = append(patch, map[string]any{"op": "add", "path": path, "value": value})
 	}
 	return patch
 }
 
-func (m meddler) meddle(t *testing.T, w http.ResponseWriter, r *http.Request) {
+func (m laterWebhook) serve(t *testing.T, w http.ResponseWriter, r *http.Request) {
 	var in admissionv1.AdmissionReview
 	var pod corev1.Pod
 	if err := json.NewDecoder(r.Body).Decode(&in); err != nil {
-		t.Errorf("the meddling webhook could not read: %v", err)
+		t.Errorf("the later webhook could not read: %v", err)
 		return
 	}
 	if err := json.Unmarshal(in.Request.Object.Raw, &pod); err != nil {
-		t.Errorf("the meddling webhook could not read the Pod: %v", err)
+		t.Errorf("the later webhook could not read the Pod: %v", err)
 	}
 	text, err := json.Marshal(m.patch(&pod))
 	if err != nil {

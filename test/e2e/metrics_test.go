@@ -9,10 +9,10 @@ import (
 	"testing"
 )
 
-// scrape reads the server's metrics as Prometheus would.
-func scrape(t *testing.T) string {
+// scrapeMetrics returns the server's metrics in the Prometheus text format.
+func scrapeMetrics(t *testing.T) string {
 	t.Helper()
-	answer, err := http.Get(world.Metrics)
+	answer, err := http.Get(env.Metrics)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -24,11 +24,11 @@ func scrape(t *testing.T) string {
 	return string(text)
 }
 
-// metric is the sum of the series whose name begins so; 0 where there is none.
-func metric(t *testing.T, series string) float64 {
+// sumMetric returns the sum of the series that start with the given prefix, or 0 if there are none.
+func sumMetric(t *testing.T, series string) float64 {
 	t.Helper()
 	sum := 0.0
-	for lines := bufio.NewScanner(strings.NewReader(scrape(t))); lines.Scan(); {
+	for lines := bufio.NewScanner(strings.NewReader(scrapeMetrics(t))); lines.Scan(); {
 		name, value, ok := cutLast(lines.Text())
 		if !ok || !strings.HasPrefix(name, series) {
 			continue

@@ -20,65 +20,65 @@ var (
 	actionsFromStrictest = []v1alpha1.EnforcementAction{v1alpha1.Deny, v1alpha1.Warn, v1alpha1.Audit}
 )
 
-// The milder of the namespace's mode and the class's action decides; whatever it
-// is, everyone who looks can see that the contract is broken.
-func TestTheMilderOfModeAndActionDecides(t *testing.T) {
+// The less strict of the namespace's mode and the class's action applies. In every combination, the
+// violation appears in the audit log, the metrics and Events.
+func TestMode_LessStrictOfModeAndActionApplies(t *testing.T) {
 	for _, action := range actionsFromStrictest {
-		establish(t, softer("does-"+strings.ToLower(string(action)), action))
+		createClasses(t, classWithAction("does-"+strings.ToLower(string(action)), action))
 	}
 	for m, mode := range modesFromStrictest {
-		space := namespace(t, "mode-"+mode, map[string]string{enforce: mode})
+		ns := createNamespace(t, "mode-"+mode, map[string]string{enforce: mode})
 		for a, action := range actionsFromStrictest {
-			t.Run(fmt.Sprintf("a class that says %s in a namespace that says %s", action, mode), func(t *testing.T) {
+			t.Run(fmt.Sprintf("action %s in mode %s", action, mode), func(t *testing.T) {
 				name := strings.ToLower(string(action))
-				softened{space, name, "does-" + name, actionsFromStrictest[max(m, a)]}.check(t)
+				modeCase{ns, name, "does-" + name, actionsFromStrictest[max(m, a)]}.check(t)
 			})
 		}
 	}
 }
 
-// softened is a Pod without a selector, of a ReplicaSet and a release of the same
-// name, and what becomes of it.
-type softened struct {
-	space, name, class string
-	want               v1alpha1.EnforcementAction
+// modeCase creates a Pod without a node selector, owned by a ReplicaSet and a release of the same
+// name. want is the action that should apply to it.
+type modeCase struct {
+	ns, name, class string
+	want            v1alpha1.EnforcementAction
 }
 
-func (s softened) check(t *testing.T) {
-	w := deploy(t, release{s.space, s.name, s.class})
+func (s modeCase) check(t *testing.T) {
+	w := deploy(t, release{s.ns, s.name, s.class})
 	set := w.replicaSet(0)
 	create(t, set)
-	log, before := openAudit(t), metric(t, s.series())
-	_, said, err := kubectl(t, manifest(t, podOf(s.space, s.name, replicaSetOwner(set))), "create", "-f", "-")
-	if (err != nil) != (s.want == v1alpha1.Deny) || said != s.said() {
-		t.Errorf("kubectl create: %v\n%s\nwanted\n%s", err, said, s.said())
+	log, before := openAuditLog(t), sumMetric(t, s.series())
+	_, output, err := kubectl(t, toManifest(t, podOf(s.ns, s.name, replicaSetOwner(set))), "create", "-f", "-")
+	if (err != nil) != (s.want == v1alpha1.Deny) || output != s.kubectlStderr() {
+		t.Errorf("kubectl create: %v\n%s\nwant\n%s", err, output, s.kubectlStderr())
 	}
-	if diff := cmp.Diff([]map[string]string{s.noted()}, log.reviewed(t, s.space)); diff != "" {
-		t.Errorf("audit annotations, wanted (-), got (+):\n%s", diff)
+	if diff := cmp.Diff([]map[string]string{s.auditAnnotations()}, log.podCreations(t, s.ns)); diff != "" {
+		t.Errorf("audit annotations, (-want +got):\n%s", diff)
 	}
-	if grown := metric(t, s.series()) - before; grown != 1 {
-		t.Errorf("%s grew by %v, wanted 1", s.series(), grown)
+	if grown := sumMetric(t, s.series()) - before; grown != 1 {
+		t.Errorf("%s grew by %v, want 1", s.series(), grown)
 	}
 	for _, kind := range []string{"HelmRelease", "ReplicaSet"} {
-		event := awaitEvent(t, s.space, func(e *corev1.Event) bool {
+		event := awaitEvent(t, s.ns, func(e *corev1.Event) bool {
 			return e.InvolvedObject.Kind == kind && e.InvolvedObject.Name == s.name && e.Reason == "ContractBroken"
 		})
-		if event.Message != s.told() || event.Type != corev1.EventTypeWarning {
-			t.Errorf("the Event on the %s is %s %q, wanted a Warning %q", kind, event.Type, event.Message, s.told())
+		if event.Message != s.eventMessage() || event.Type != corev1.EventTypeWarning {
+			t.Errorf("the Event on the %s is %s %q, want a Warning %q", kind, event.Type, event.Message, s.eventMessage())
 		}
 	}
 }
 
-func (s softened) title() string {
-	return fmt.Sprintf(`Pod %s/%s (Bucket %s): AffinityClass %q`, s.space, s.name, s.name, s.class)
+func (s modeCase) title() string {
+	return fmt.Sprintf(`Pod %s/%s (Bucket %s): AffinityClass %q`, s.ns, s.name, s.name, s.class)
 }
 
-func (s softened) message() string {
+func (s modeCase) message() string {
 	return fmt.Sprintf("%s requires nodeSelector %s=dc1 (found none); set it in spec.nodeSelector of the Pods of ReplicaSet %s", s.title(), zone, s.name)
 }
 
-// told is what an Event says.
-func (s softened) told() string {
+// eventMessage returns the expected message of the Event.
+func (s modeCase) eventMessage() string {
 	switch s.want {
 	case v1alpha1.Warn:
 		return "admitted with a warning: " + s.message()
@@ -88,8 +88,8 @@ func (s softened) told() string {
 	return s.message()
 }
 
-// said is what kubectl prints beside that the Pod was created.
-func (s softened) said() string {
+// kubectlStderr returns what kubectl should print on standard error.
+func (s modeCase) kubectlStderr() string {
 	switch s.want {
 	case v1alpha1.Deny:
 		return `Error from server (Forbidden): error when creating "STDIN": ` + deniedBy + s.message() + "\n"
@@ -99,41 +99,41 @@ func (s softened) said() string {
 	return ""
 }
 
-func (s softened) verdict() string {
+func (s modeCase) verdict() string {
 	return []string{"Denied", "Warned", "Allowed"}[slices.Index(actionsFromStrictest, s.want)]
 }
 
-// noted are the annotations in the audit log; those of a refusal need no message,
-// since the answer has it.
-func (s softened) noted() map[string]string {
-	notes := map[string]string{"verdict": s.verdict(), "reason": "ContractBroken", "class": s.class, "release": s.space + "/" + s.name}
+// auditAnnotations returns the expected audit annotations. A denial has no message annotation,
+// because the response contains the message.
+func (s modeCase) auditAnnotations() map[string]string {
+	notes := map[string]string{"verdict": s.verdict(), "reason": "ContractBroken", "class": s.class, "release": s.ns + "/" + s.name}
 	if s.want != v1alpha1.Deny {
 		notes["message"] = s.message()
 	}
 	return notes
 }
 
-func (s softened) series() string {
+func (s modeCase) series() string {
 	return fmt.Sprintf(`affinity_review_total{action=%q,class=%q,reason="ContractBroken",resource="pods",verdict=%q}`, s.want, s.class, s.verdict())
 }
 
-// The mode is the API server's choice of a path, so nothing of ours need learn of
-// a switch first.
-func TestANamespacesModeIsSwitchedWhileEverythingRuns(t *testing.T) {
-	space := governed(t, "mode-switch")
-	pod := deploy(t, release{space, "web", "dc1"}).pod()
+// The API server selects the webhook path from the namespace's mode, so a switch does not depend on
+// the server's cache.
+func TestMode_SwitchTakesEffect(t *testing.T) {
+	ns := governed(t, "mode-switch")
+	pod := deploy(t, release{ns, "web", "dc1"}).pod()
 	for _, mode := range []string{"warn", "deny", "audit", "deny"} {
 		object := &corev1.Namespace{}
-		object.Name = space
+		object.Name = ns
 		patch := client.MergeFrom(object.DeepCopy())
 		object.Labels = map[string]string{enforce: mode}
-		if err := world.Client.Patch(t.Context(), object, patch); err != nil {
+		if err := env.Client.Patch(t.Context(), object, patch); err != nil {
 			t.Fatal(err)
 		}
 		start := time.Now()
 		harness.Eventually(t, func() error {
-			if _, no := tried(t, pod); no != (mode == "deny") {
-				return fmt.Errorf("with the mode %s the Pod is refused: %v", mode, no)
+			if _, denied := tryCreate(t, pod); denied != (mode == "deny") {
+				return fmt.Errorf("with the mode %s the Pod is denied: %v", mode, denied)
 			}
 			return nil
 		})

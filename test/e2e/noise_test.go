@@ -14,11 +14,12 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// heap is a Pod under owners that nobody can have: some of a kind that is served,
-// some of groups that are not, numbered from a number on.
-type heap struct{ owners, groups, from int }
+// bogusOwners describes a Pod with owners that do not exist. owners is the number of missing
+// ReplicaSets, groups is the number of unknown API groups, and from is the first number used in
+// their names.
+type bogusOwners struct{ owners, groups, from int }
 
-func (h heap) pod(in string) *corev1.Pod {
+func (h bogusOwners) pod(in string) *corev1.Pod {
 	refs := make([]metav1.OwnerReference, 0, h.owners+h.groups)
 	for i := range h.owners {
 		refs = append(refs, owner("apps/v1", "ReplicaSet", fmt.Sprintf("gone-%d", h.from+i), uid(h.from+i)))
@@ -31,78 +32,78 @@ func (h heap) pod(in string) *corev1.Pod {
 
 func uid(number int) types.UID { return types.UID(fmt.Sprintf("gone-%d", number)) }
 
-// heaps never name what an earlier one named: nothing of one helps with the next.
-func heaps(t testing.TB, in string) [][]byte {
+// noisyReviews returns review requests that never repeat an owner, so caching cannot help.
+func noisyReviews(t testing.TB, in string) [][]byte {
 	t.Helper()
 	var bodies [][]byte
 	for i := range 50 {
-		bodies = append(bodies, reviewOf(t, heap{groups: 300, from: 300 * i}.pod(in)))
+		bodies = append(bodies, reviewOf(t, bogusOwners{groups: 300, from: 300 * i}.pod(in)))
 		if i%10 == 0 {
-			bodies = append(bodies, reviewOf(t, heap{owners: 3000, from: 3000 * i}.pod(in)))
+			bodies = append(bodies, reviewOf(t, bogusOwners{owners: 3000, from: 3000 * i}.pod(in)))
 		}
 	}
 	return bodies
 }
 
-func TestAPodWithThousandsOfOwnersCostsFewReads(t *testing.T) {
-	space := governedWithClass(t, "heaps")
+func TestNoisyPod_ThousandsOfOwnersCostFewReads(t *testing.T) {
+	ns := governedWithClass(t, "heaps")
 	for _, test := range []struct {
 		name string
-		heap heap
+		heap bogusOwners
 		code int32
 	}{
-		{"3,000 owners", heap{owners: 3000}, 409},
-		{"300 unknown groups", heap{groups: 300, from: 1 << 20}, 403},
+		{"3,000 owners", bogusOwners{owners: 3000}, 409},
+		{"300 unknown groups", bogusOwners{groups: 300, from: 1 << 20}, 403},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			log := openAudit(t)
-			if got, no := tried(t, test.heap.pod(space)); !no || got.Code != test.code {
-				t.Errorf("answered %+v, wanted code %d", got, test.code)
+			log := openAuditLog(t)
+			if got, denied := tryCreate(t, test.heap.pod(ns)); !denied || got.Code != test.code {
+				t.Errorf("answered %+v, want code %d", got, test.code)
 			}
 			reads := log.reads(t)
-			t.Logf("%s, two reviews: %d calls, %d of them for %d objects", test.name, total(reads), total(within(reads, space)), len(within(reads, space)))
+			t.Logf("%s, two reviews: %d calls, %d of them for %d objects", test.name, total(reads), total(readsInNamespace(reads, ns)), len(readsInNamespace(reads, ns)))
 			if total(reads) > 32 {
-				t.Errorf("%d calls, wanted at most 32", total(reads))
+				t.Errorf("%d calls, want at most 32", total(reads))
 			}
 		})
 	}
-	if strings.Contains(scrape(t), "nobody.example.org") {
+	if strings.Contains(scrapeMetrics(t), "nobody.example.org") {
 		t.Error("a group that a tenant made up became a series of the metrics")
 	}
 }
 
-// What the noise may take is bounded by the namespace's share: 100 reads, then 50
-// a second, and three discoveries (of two calls each), then one in ten seconds.
+// A namespace is limited to a burst of 100 reads and then 50 per second, and to a burst of three
+// discoveries (two calls each) and then one every ten seconds.
 func TestNoisyNamespace_ReadsAreLimited(t *testing.T) {
 	quiet, loud := governed(t, "quiet"), governedWithClass(t, "loud")
-	reviews := quietReviews(t, quiet)
-	noise := heaps(t, loud)
+	reviews := newQuietTraffic(t, quiet)
+	noise := noisyReviews(t, loud)
 
-	log := openAudit(t)
+	log := openAuditLog(t)
 	start := time.Now()
-	stop := loop(t, noise)
+	stop := startNoise(t, noise)
 	reviews.measure(t)
 	made := stop()
 	took := time.Since(start).Seconds()
 
 	reads := log.reads(t)
 	discoveries := reads["/apis"]
-	t.Logf("%d noisy reviews in %.1f s cost %d reads and %d discoveries", made, took, total(within(reads, loud)), discoveries)
-	if got, most := total(within(reads, loud)), 100+50*int(took+1); got > most {
-		t.Errorf("%d reads for the noise, wanted at most %d", got, most)
+	t.Logf("%d noisy reviews in %.1f s cost %d reads and %d discoveries", made, took, total(readsInNamespace(reads, loud)), discoveries)
+	if got, most := total(readsInNamespace(reads, loud)), 100+50*int(took+1); got > most {
+		t.Errorf("%d reads for the noise, want at most %d", got, most)
 	}
 	if most := 4 + int(took/10) + 1; discoveries > most {
-		t.Errorf("%d discoveries, wanted at most %d", discoveries, most)
+		t.Errorf("%d discoveries, want at most %d", discoveries, most)
 	}
 }
 
 // BenchmarkReview_BesideNoisyNamespace reports how much longer reviews take while another namespace
 // sends Pods with thousands of owners.
 func BenchmarkReview_BesideNoisyNamespace(b *testing.B) {
-	reviews := quietReviews(b, governed(b, "bench-quiet"))
-	noise := heaps(b, governedWithClass(b, "bench-loud"))
+	reviews := newQuietTraffic(b, governed(b, "bench-quiet"))
+	noise := noisyReviews(b, governedWithClass(b, "bench-loud"))
 	alone := reviews.measure(b)
-	stop := loop(b, noise)
+	stop := startNoise(b, noise)
 	beside := reviews.measure(b)
 	stop()
 	for kind := range alone {
@@ -117,17 +118,18 @@ func percentile(sample []time.Duration, point int) time.Duration {
 	return sample[(len(sample)-1)*point/100]
 }
 
-// loop sends noise from four senders until it is stopped; stop says how much.
-func loop(t testing.TB, bodies [][]byte) (stop func() int) {
+// startNoise sends the requests from four goroutines in a loop. stop ends them and returns the
+// number sent.
+func startNoise(t testing.TB, bodies [][]byte) (stop func() int) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var senders sync.WaitGroup
 	var made [4]int
 	for i := range made {
 		senders.Go(func() {
 			for ; ctx.Err() == nil; made[i]++ {
-				answer, err := ask(world.URL+"/validate-pod", bodies[(made[i]*len(made)+i)%len(bodies)])
+				answer, err := sendReview(env.URL+"/validate-pod", bodies[(made[i]*len(made)+i)%len(bodies)])
 				if err != nil || answer.Allowed {
-					t.Errorf("the noise was let in, or not answered: %v", err)
+					t.Errorf("a noisy review was admitted or failed: %v", err)
 					return
 				}
 			}

@@ -18,8 +18,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// caller speaks to the server as the API server does: one connection of HTTP/2.
-var caller = sync.OnceValue(func() *http.Client {
+// webhookClient calls the server over a single HTTP/2 connection, as the API server does.
+var webhookClient = sync.OnceValue(func() *http.Client {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(cp.CA().CertPEM())
 	return &http.Client{Transport: &http.Transport{
@@ -27,7 +27,7 @@ var caller = sync.OnceValue(func() *http.Client {
 	}}
 })
 
-// reviewOf is the question that the API server would ask about a new Pod.
+// reviewOf returns the AdmissionReview that the API server would send for creating the Pod.
 func reviewOf(t testing.TB, pod *corev1.Pod) []byte {
 	t.Helper()
 	object, err := json.Marshal(pod)
@@ -50,20 +50,20 @@ func reviewOf(t testing.TB, pod *corev1.Pod) []byte {
 	return body
 }
 
-// post asks the server itself.
+// post sends a review directly to the server.
 func post(t testing.TB, url string, body []byte) *admissionv1.AdmissionResponse {
 	t.Helper()
-	answer, err := ask(url, body)
+	answer, err := sendReview(url, body)
 	if err != nil {
 		t.Fatal(err)
 	}
 	return answer
 }
 
-// ask is for goroutines, which must not end a test. An answer that says when to
-// come back is an error: clients obey that inside the workers of controllers.
-func ask(url string, body []byte) (*admissionv1.AdmissionResponse, error) {
-	answer, err := caller().Post(url, "application/json", bytes.NewReader(body))
+// sendReview is like post but returns an error, so goroutines can call it. A response with a retry
+// delay is an error, because it would block the workers of controllers.
+func sendReview(url string, body []byte) (*admissionv1.AdmissionResponse, error) {
+	answer, err := webhookClient().Post(url, "application/json", bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
@@ -75,14 +75,14 @@ func ask(url string, body []byte) (*admissionv1.AdmissionResponse, error) {
 	case answer.StatusCode != http.StatusOK:
 		return nil, fmt.Errorf("the server answers %s: %s", answer.Status, text)
 	case answer.Header.Get("Retry-After") != "" || bytes.Contains(text, []byte("retryAfterSeconds")):
-		return nil, fmt.Errorf("the server says when to come back: %s", text)
+		return nil, fmt.Errorf("the response has a retry delay: %s", text)
 	}
 	var out admissionv1.AdmissionReview
 	if err := json.Unmarshal(text, &out); err != nil {
 		return nil, fmt.Errorf("read the server's answer %s: %w", text, err)
 	}
 	if out.Response == nil {
-		return nil, fmt.Errorf("the server answers without a response: %s", text)
+		return nil, fmt.Errorf("the AdmissionReview has no response: %s", text)
 	}
 	return out.Response, nil
 }

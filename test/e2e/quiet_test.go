@@ -7,19 +7,19 @@ import (
 	admissionv1 "k8s.io/api/admission/v1"
 )
 
-// reviews are what an honest namespace asks, with the answers that are right.
-type reviews struct{ allowed, denied [][]byte }
+// quietTraffic holds the review requests of a well-behaved namespace, by expected result.
+type quietTraffic struct{ allowed, denied [][]byte }
 
-// quietReviews are of several workloads, so that denials seldom wait for the pace
-// at which one object is read.
-func quietReviews(t testing.TB, space string) reviews {
+// newQuietTraffic spreads the requests over several workloads, so that denials rarely wait for the
+// per-object read rate limit.
+func newQuietTraffic(t testing.TB, ns string) quietTraffic {
 	t.Helper()
-	var r reviews
+	var r quietTraffic
 	for _, name := range []string{"a", "b", "c", "d", "e", "f", "g", "h"} {
-		w := deploy(t, release{space, name, "dc1"})
+		w := deploy(t, release{ns, name, "dc1"})
 		set := w.replicaSet(0)
 		create(t, set)
-		pod := podOf(space, name, replicaSetOwner(set))
+		pod := podOf(ns, name, replicaSetOwner(set))
 		r.denied = append(r.denied, reviewOf(t, pod))
 		pod.Spec.NodeSelector = map[string]string{zone: "dc1"}
 		r.allowed = append(r.allowed, reviewOf(t, pod))
@@ -27,20 +27,20 @@ func quietReviews(t testing.TB, space string) reviews {
 	return r
 }
 
-// measure times reviews one after another and looks at every answer.
-func (r reviews) measure(t testing.TB) map[string][]time.Duration {
+// measure sends the reviews sequentially, checks each response, and returns the latencies.
+func (r quietTraffic) measure(t testing.TB) map[string][]time.Duration {
 	t.Helper()
-	const rounds = 25 // of 8 each
+	const rounds = 25 // each round has 8 allowed and 8 denied reviews
 	times := map[string][]time.Duration{}
 	for range rounds {
 		for i := range r.allowed {
-			answer, took := timed(t, r.allowed[i])
+			answer, took := timeReview(t, r.allowed[i])
 			if !answer.Allowed || answer.AuditAnnotations["reason"] != "ContractKept" {
-				t.Errorf("an honest Pod: %+v", answer)
+				t.Errorf("a valid Pod: %+v", answer)
 			}
 			times["allowed"] = append(times["allowed"], took)
-			answer, took = timed(t, r.denied[i])
-			if err := broken(answer, nil); err != nil {
+			answer, took = timeReview(t, r.denied[i])
+			if err := checkViolationDenial(answer, nil); err != nil {
 				t.Error(err)
 			}
 			times["denied"] = append(times["denied"], took)
@@ -49,9 +49,9 @@ func (r reviews) measure(t testing.TB) map[string][]time.Duration {
 	return times
 }
 
-func timed(t testing.TB, body []byte) (*admissionv1.AdmissionResponse, time.Duration) {
+func timeReview(t testing.TB, body []byte) (*admissionv1.AdmissionResponse, time.Duration) {
 	t.Helper()
 	start := time.Now()
-	answer := post(t, world.URL+"/validate-pod", body)
+	answer := post(t, env.URL+"/validate-pod", body)
 	return answer, time.Since(start)
 }

@@ -18,45 +18,45 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// refusal is what whoever creates a Pod is answered.
-type refusal struct {
+// denial is the webhook's response to a rejected Pod creation.
+type denial struct {
 	Code    int32
 	Reason  metav1.StatusReason
-	Causes  []metav1.CauseType // beside those that say what the answer rests on
-	Message string             // without the API server's words before it
+	Causes  []metav1.CauseType // without the causes that name the class, release and lineage
+	Message string             // without the API server's prefix
 }
 
 const deniedBy = `admission webhook "validate-pod.affinity.cozystack.io" denied the request: `
 
-// tried is the answer to the creation of a Pod, as a dry run; false when it is
-// let in.
-func tried(t *testing.T, pod *corev1.Pod) (refusal, bool) {
+// tryCreate creates the Pod as a dry run. It returns the denial and true, or false if the Pod is
+// admitted.
+func tryCreate(t *testing.T, pod *corev1.Pod) (denial, bool) {
 	t.Helper()
-	err := world.Client.Create(t.Context(), pod.DeepCopy(), client.DryRunAll)
+	err := env.Client.Create(t.Context(), pod.DeepCopy(), client.DryRunAll)
 	if err == nil {
-		return refusal{}, false
+		return denial{}, false
 	}
 	var answer apierrors.APIStatus
 	if !errors.As(err, &answer) {
 		t.Fatalf("create Pod %s: %v", pod.Name, err)
 	}
-	return refusalIn(t, answer.Status()), true
+	return parseDenial(t, answer.Status()), true
 }
 
-func refusalIn(t *testing.T, status metav1.Status) refusal {
+func parseDenial(t *testing.T, status metav1.Status) denial {
 	t.Helper()
 	message, ours := strings.CutPrefix(status.Message, deniedBy)
 	if !ours || status.Details == nil {
 		t.Fatalf("not an answer of the webhook: %+v", status)
 	}
 	if status.Details.RetryAfterSeconds != 0 {
-		t.Errorf("the answer says to come back after %d s", status.Details.RetryAfterSeconds)
+		t.Errorf("the response has a retry delay of %d s", status.Details.RetryAfterSeconds)
 	}
 	grounds := []metav1.CauseType{review.CauseOfClass, review.CauseOfRelease, review.CauseOfLineage}
-	r := refusal{Code: status.Code, Reason: status.Reason, Message: message}
+	r := denial{Code: status.Code, Reason: status.Reason, Message: message}
 	for _, cause := range status.Details.Causes {
 		if cause.Message == "" {
-			t.Errorf("cause %s says nothing", cause.Type)
+			t.Errorf("cause %s has no message", cause.Type)
 		}
 		if !slices.Contains(grounds, cause.Type) {
 			r.Causes = append(r.Causes, cause.Type)
@@ -65,43 +65,45 @@ func refusalIn(t *testing.T, status metav1.Status) refusal {
 	return r
 }
 
-func refused(t *testing.T, pod *corev1.Pod, want refusal) {
+func expectDenied(t *testing.T, pod *corev1.Pod, want denial) {
 	t.Helper()
-	got, ok := tried(t, pod)
+	got, ok := tryCreate(t, pod)
 	if !ok {
-		t.Fatalf("Pod %s was let in, wanted %+v", pod.Name, want)
+		t.Fatalf("Pod %s was admitted, want %+v", pod.Name, want)
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("Pod %s, wanted (-), got (+):\n%s", pod.Name, diff)
+		t.Errorf("Pod %s, (-want +got):\n%s", pod.Name, diff)
 	}
-	said, line := shown(t, pod), fmt.Sprintf(`Error from server (%s): error when creating "STDIN": %s%s`, want.Reason, deniedBy, want.Message)
-	if said != line+"\n" {
-		t.Errorf("kubectl says\n%swanted\n%s", said, line)
+	output, line := kubectlDryRunStderr(t, pod), fmt.Sprintf(`Error from server (%s): error when creating "STDIN": %s%s`, want.Reason, deniedBy, want.Message)
+	if output != line+"\n" {
+		t.Errorf("kubectl says\n%swanted\n%s", output, line)
 	}
 }
 
-// shown is what kubectl says to whoever would create the Pod.
-func shown(t *testing.T, pod *corev1.Pod) string {
+// kubectlDryRunStderr creates the Pod with kubectl as a dry run and returns kubectl's standard
+// error.
+func kubectlDryRunStderr(t *testing.T, pod *corev1.Pod) string {
 	t.Helper()
-	_, said, _ := kubectl(t, manifest(t, pod.DeepCopy()), "create", "--dry-run=server", "-f", "-")
-	return said
+	_, output, _ := kubectl(t, toManifest(t, pod.DeepCopy()), "create", "--dry-run=server", "-f", "-")
+	return output
 }
 
-// admitted waits until a Pod is let in: what has changed for it may reach the
-// server a moment later.
-func admitted(t *testing.T, pod *corev1.Pod) {
+// awaitAdmitted waits until the Pod is admitted. A recent change may take a moment to reach the
+// server.
+func awaitAdmitted(t *testing.T, pod *corev1.Pod) {
 	t.Helper()
-	harness.Eventually(t, func() error { return world.Client.Create(t.Context(), pod.DeepCopy(), client.DryRunAll) })
+	harness.Eventually(t, func() error { return env.Client.Create(t.Context(), pod.DeepCopy(), client.DryRunAll) })
 }
 
-// awaitAnswer waits until a Pod is refused in these words; it serves clean-ups too.
-func awaitAnswer(t testing.TB, pod *corev1.Pod, words string) {
+// awaitDenial waits until the Pod is denied with a message that contains words. It can be called
+// during cleanup.
+func awaitDenial(t testing.TB, pod *corev1.Pod, words string) {
 	t.Helper()
 	ctx := context.WithoutCancel(t.Context())
 	harness.Eventually(t, func() error {
-		err := world.Client.Create(ctx, pod.DeepCopy(), client.DryRunAll)
+		err := env.Client.Create(ctx, pod.DeepCopy(), client.DryRunAll)
 		if err == nil || !strings.Contains(err.Error(), words) {
-			return fmt.Errorf("the Pod is answered %v, wanted %q", err, words)
+			return fmt.Errorf("creating the Pod returned %v, want %q", err, words)
 		}
 		return nil
 	})

@@ -16,44 +16,45 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// author may write Pods and workloads in one namespace, and see nothing of others.
-func author(t *testing.T, space string) (client.Client, *heard) {
+// namespaceAdmin returns a client for a user who has full access to one namespace and none to
+// others.
+func namespaceAdmin(t *testing.T, ns string) (client.Client, *warningRecorder) {
 	t.Helper()
-	name := "author-of-" + space
+	name := "author-of-" + ns
 	create(t, &rbacv1.RoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Namespace: space, Name: "author"},
+		ObjectMeta: metav1.ObjectMeta{Namespace: ns, Name: "author"},
 		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "cluster-admin"},
 		Subjects:   []rbacv1.Subject{{Kind: rbacv1.UserKind, APIGroup: rbacv1.GroupName, Name: name}},
 	})
 	config, err := cp.ConfigFor(name, "system:authenticated")
 	must(t, err)
-	h := &heard{}
+	h := &warningRecorder{}
 	config.WarningHandler = rest.WarningHandler(h)
-	c, err := client.New(config, client.Options{Scheme: world.Client.Scheme()})
+	c, err := client.New(config, client.Options{Scheme: env.Client.Scheme()})
 	must(t, err)
 	return c, h
 }
 
-// previews are those that come with an answer.
-func (h *heard) previews(t *testing.T, do func() error) []string {
+// previews calls do and returns the preview warnings that it received.
+func (h *warningRecorder) previews(t *testing.T, do func() error) []string {
 	t.Helper()
 	h.mu.Lock()
-	h.said = nil
+	h.warnings = nil
 	h.mu.Unlock()
 	must(t, do())
-	_, previews := h.apart()
+	_, previews := h.split()
 	return previews
 }
 
-func TestADryRunOfAPodIsPreviewedByWhatItsUserMaySee(t *testing.T) {
-	s, other := judged(t, "bin-rehearsal")
-	other.has(t, player{name: "busy", on: s.a})
-	s.has(t, player{name: "web", tags: "web", on: s.a})
-	admin, heardByAdmin := listening(t, "jane")
-	tenant, heardByTenant := author(t, s.namespace)
+func TestDryRunPreview_DetailDependsOnPermissions(t *testing.T) {
+	s, other := newGovernedTestbed(t, "bin-rehearsal")
+	other.runPods(t, testPod{name: "busy", on: s.a})
+	s.runPods(t, testPod{name: "web", tags: "web", on: s.a})
+	admin, adminWarnings := newRecordingClient(t, "jane")
+	tenant, tenantWarnings := namespaceAdmin(t, s.namespace)
 	trying := func(c client.Client, options ...client.CreateOption) func() error {
 		return func() error {
-			pod := s.pod(t, player{name: "tried", asks: `{"prefer_with_tag":["web"]}`})
+			pod := s.pod(t, testPod{name: "tried", affinity: `{"prefer_with_tag":["web"]}`})
 			err := c.Create(t.Context(), pod, options...)
 			if err == nil && len(options) == 0 {
 				remove(t, pod)
@@ -62,29 +63,29 @@ func TestADryRunOfAPodIsPreviewedByWhatItsUserMaySee(t *testing.T) {
 		}
 	}
 	harness.Eventually(t, func() error {
-		whole := heardByAdmin.previews(t, trying(admin, client.DryRunAll))
+		whole := adminWarnings.previews(t, trying(admin, client.DryRunAll))
 		if len(whole) == 0 || !strings.HasPrefix(whole[0], "preview: 3 of ") || !strings.Contains(whole[0], "; "+s.a+" (neighbours +1, score ") {
-			return fmt.Errorf("an administrator is told %q", whole)
+			return fmt.Errorf("an administrator got the previews %q", whole)
 		}
 		return nil
 	})
-	counts := heardByTenant.previews(t, trying(tenant, client.DryRunAll))
+	counts := tenantWarnings.previews(t, trying(tenant, client.DryRunAll))
 	if len(counts) != 1 || !strings.HasPrefix(counts[0], "preview: 3 of ") || !strings.HasSuffix(counts[0], " nodes") {
-		t.Errorf("a tenant is told %q", counts)
+		t.Errorf("a tenant got the previews %q", counts)
 	}
 	for name, got := range map[string][]string{
-		"an administrator": heardByAdmin.previews(t, trying(admin)), "a tenant": heardByTenant.previews(t, trying(tenant)),
+		"an administrator": adminWarnings.previews(t, trying(admin)), "a tenant": tenantWarnings.previews(t, trying(tenant)),
 	} {
 		if len(got) > 0 {
-			t.Errorf("a real request of %s is answered with %q", name, got)
+			t.Errorf("a real request of %s got the previews %q", name, got)
 		}
 	}
 }
 
-func TestADryRunOfAWorkloadIsPreviewed(t *testing.T) {
-	space := governed(t, "rehearsed-workloads")
-	w := deploy(t, release{space, "web", "dc1"}).inZone("dc1")
-	admin, h := listening(t, "jane")
+func TestDryRunPreview_Workloads(t *testing.T) {
+	ns := governed(t, "rehearsed-workloads")
+	w := deploy(t, release{ns, "web", "dc1"}).inZone("dc1")
+	admin, h := newRecordingClient(t, "jane")
 	objects := map[string]client.Object{
 		"Deployment": w.deployment(2), "ReplicaSet": w.replicaSet(2), "StatefulSet": w.statefulSet(),
 		"DaemonSet": w.daemonSet(), "Job": w.job(), "CronJob": w.cronJob("0 0 29 2 *"),
@@ -100,8 +101,8 @@ func TestADryRunOfAWorkloadIsPreviewed(t *testing.T) {
 			return nil
 		})
 	}
-	// Nothing but the number of Pods changes: really it is nobody's business, and in a
-	// dry run the question is where they would go.
+	// Only the replica count changes. A real update gets no preview, but a dry run shows where the
+	// Pods would go.
 	d := w.deployment(1)
 	create(t, d)
 	scaled := func(options ...client.PatchOption) func() error {
@@ -115,20 +116,20 @@ func TestADryRunOfAWorkloadIsPreviewed(t *testing.T) {
 		return nil
 	})
 	if diff := cmp.Diff([]string(nil), h.previews(t, scaled())); diff != "" {
-		t.Errorf("scaled in earnest (-want +got):\n%s", diff)
+		t.Errorf("scaled without a dry run (-want +got):\n%s", diff)
 	}
 	remove(t, d)
 }
 
-// A tag in another namespace is no secret that a preview would tell.
-func TestAPreviewTellsNothingOfAnotherNamespacesTags(t *testing.T) {
-	s, other := judged(t, "bin-peek")
-	tenant, h := author(t, s.namespace)
+// A preview must not reveal the tags of Pods in another namespace.
+func TestDryRunPreview_HidesTagsOfOtherNamespaces(t *testing.T) {
+	s, other := newGovernedTestbed(t, "bin-peek")
+	tenant, h := namespaceAdmin(t, s.namespace)
 	told := func(value string) []string {
 		return h.previews(t, func() error {
 			pod := podOf(s.namespace, "tried")
 			pod.Annotations = map[string]string{"affinity.cozystack.io/binary": value}
-			pod.Spec.NodeSelector = map[string]string{stageLabel: s.name}
+			pod.Spec.NodeSelector = map[string]string{testbedLabel: s.name}
 			return tenant.Create(t.Context(), pod, client.DryRunAll)
 		})
 	}
@@ -138,7 +139,7 @@ func TestAPreviewTellsNothingOfAnotherNamespacesTags(t *testing.T) {
 		before = append(before, told(value))
 	}
 	for _, node := range []string{s.a, s.b} {
-		other.has(t, player{name: "secret-" + node, tags: "secret", on: node})
+		other.runPods(t, testPod{name: "secret-" + node, tags: "secret", on: node})
 	}
 	for _, value := range values {
 		after = append(after, told(value))
@@ -147,10 +148,10 @@ func TestAPreviewTellsNothingOfAnotherNamespacesTags(t *testing.T) {
 		t.Errorf("(-without the tag +with it):\n%s", diff)
 	}
 	if len(before[0]) == 0 {
-		t.Error("nothing is told at all")
+		t.Error("got no preview")
 	}
 	var pods corev1.PodList
 	if err := tenant.List(t.Context(), &pods, client.InNamespace(other.namespace)); err == nil {
-		t.Error("the user may list the other namespace: nothing is shown by this test")
+		t.Error("the user may list the other namespace: the test proves nothing")
 	}
 }

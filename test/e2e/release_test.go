@@ -9,14 +9,14 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// release is a HelmRelease of an application: Bucket NAME of apps.cozystack.io.
+// release describes the HelmRelease of an application of kind Bucket.apps.cozystack.io.
 type release struct {
 	namespace, name string
-	class           string // none when empty
+	class           string // empty for no class
 }
 
-// object is the release as a tenant writes it. Nobody renders its chart: the
-// tests create what it would deploy, with the labels that Flux sets.
+// object returns the HelmRelease as a tenant would write it. No chart is rendered: the tests create
+// the workloads themselves, with the labels that Flux would set.
 func (r release) object() *unstructured.Unstructured {
 	object := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease",
@@ -25,7 +25,7 @@ func (r release) object() *unstructured.Unstructured {
 			"interval": "5m", "chartRef": map[string]any{"kind": "HelmChart", "name": "bucket"},
 		},
 	}}
-	labels := r.application()
+	labels := r.applicationLabels()
 	if r.class != "" {
 		labels[policy.ClassLabel] = r.class
 	}
@@ -33,8 +33,8 @@ func (r release) object() *unstructured.Unstructured {
 	return object
 }
 
-// application are the labels by which a release stands for an application.
-func (r release) application() map[string]string {
+// applicationLabels returns the labels that link the release to its application.
+func (r release) applicationLabels() map[string]string {
 	return map[string]string{
 		lineage.LabelApplicationGroup: "apps.cozystack.io",
 		lineage.LabelApplicationKind:  "Bucket",
@@ -42,19 +42,19 @@ func (r release) application() map[string]string {
 	}
 }
 
-// flux are the labels that Flux sets on what the release deploys.
-func (r release) flux() map[string]string {
+// fluxLabels returns the labels that Flux sets on the objects that the release deploys.
+func (r release) fluxLabels() map[string]string {
 	return map[string]string{lineage.LabelFluxName: r.name, lineage.LabelFluxNamespace: r.namespace}
 }
 
-// derived are the labels that admission sets on the release's Pods.
-func (r release) derived() map[string]string {
-	labels := r.application()
+// derivedLabels returns the labels that the webhook sets on the release's Pods.
+func (r release) derivedLabels() map[string]string {
+	labels := r.applicationLabels()
 	labels[policy.ClassLabel] = r.class
 	return labels
 }
 
-// deploy creates a release and begins a workload of the same name under it.
+// deploy creates the release and returns a builder for a workload of the same name.
 func deploy(t testing.TB, r release) workload {
 	t.Helper()
 	create(t, r.object())

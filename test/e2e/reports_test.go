@@ -15,8 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
-// results are those of a PolicyReport, without when and by whom they were found.
-func results(report *unstructured.Unstructured) []any {
+// reportResults returns the results of a PolicyReport without their timestamp and source.
+func reportResults(report *unstructured.Unstructured) []any {
 	all, _, _ := unstructured.NestedSlice(report.Object, "results")
 	for _, result := range all {
 		delete(result.(map[string]any), "timestamp")
@@ -25,22 +25,22 @@ func results(report *unstructured.Unstructured) []any {
 	return all
 }
 
-// reporting runs a replica that writes PolicyReports, with a lease of its own and the rights that
-// the chart gives for it; the first of these is their role.
-func reporting(t *testing.T) []*unstructured.Unstructured {
+// startReportingReplica runs a replica that writes PolicyReports. It has its own Lease and the
+// chart's RBAC objects, which are returned. The first one is the ClusterRole.
+func startReportingReplica(t *testing.T) []*unstructured.Unstructured {
 	t.Helper()
 	crds, err := platform.Manifests("test/testdata/published")
 	must(t, err)
 	rights, err := platform.Rendered(t.Context(), []string{"policyReports=true"}, "rbac/policy-reports.yaml", "rbac/leader-election.yaml")
 	must(t, err)
-	lease := namespace(t, "reporting", nil)
+	lease := createNamespace(t, "reporting", nil)
 	for _, right := range rights {
 		if right.GetNamespace() != "" {
 			right.SetNamespace(lease)
 		}
 	}
-	must(t, world.Apply(t.Context(), append(crds, rights...)...))
-	other := *world
+	must(t, env.Apply(t.Context(), append(crds, rights...)...))
+	other := *env
 	process, err := other.Process("reporting", platform.Options{Flags: []string{"--policy-reports=200ms", "--leader-election-namespace=" + lease}})
 	must(t, err)
 	must(t, cp.Run(t.Context(), process))
@@ -51,22 +51,22 @@ func reporting(t *testing.T) []*unstructured.Unstructured {
 	return rights
 }
 
-func TestTheElectedReplicaReportsWhatAnAuditFinds(t *testing.T) {
-	space := namespace(t, "reported", map[string]string{enforce: "warn"})
+func TestPolicyReport_MatchesAudit(t *testing.T) {
+	space := createNamespace(t, "reported", map[string]string{enforce: "warn"})
 	stays, down := deploy(t, release{space, "stays", "dc1"}).unscheduled(), deploy(t, release{space, "down", "dc1"})
 	create(t, stays.pod())
 	setMode(t, space, "deny")
 	harness.Holds(t, "the namespace denies", func() bool {
-		return apierrors.IsForbidden(world.Client.Create(t.Context(), down.pod(), client.DryRunAll))
+		return apierrors.IsForbidden(env.Client.Create(t.Context(), down.pod(), client.DryRunAll))
 	})
 	create(t, down.deployment(2))
-	role := reporting(t)[0]
+	role := startReportingReplica(t)[0]
 
 	report := &unstructured.Unstructured{}
 	report.SetAPIVersion("wgpolicyk8s.io/v1alpha2")
 	report.SetKind("PolicyReport")
 	read := func() error {
-		return world.Client.Get(t.Context(), client.ObjectKey{Namespace: space, Name: "affinity-webhook"}, report)
+		return env.Client.Get(t.Context(), client.ObjectKey{Namespace: space, Name: "affinity-webhook"}, report)
 	}
 	counts := func(want string) {
 		t.Helper()
@@ -81,19 +81,19 @@ func TestTheElectedReplicaReportsWhatAnAuditFinds(t *testing.T) {
 	out, _, _ := affinityctl(t, cp.Kubeconfig(), "audit", "-n", space, "-o", "policyreport")
 	var audited unstructured.UnstructuredList
 	must(t, yaml.Unmarshal([]byte(out), &audited))
-	if diff := cmp.Diff(results(&audited.Items[0]), results(report)); diff != "" {
+	if diff := cmp.Diff(reportResults(&audited.Items[0]), reportResults(report)); diff != "" {
 		t.Errorf("affinityctl audit (-) and the server (+) differ:\n%s", diff)
 	}
 
 	remove(t, stays.pod(), down.deployment(2))
 	counts("map[error:0 fail:0 warn:0]")
 
-	role.Object["rules"] = role.Object["rules"].([]any)[:1] // it may write, and list no workload
-	must(t, world.Client.Update(t.Context(), role))
+	role.Object["rules"] = role.Object["rules"].([]any)[:1] // it can still write reports but cannot list workloads
+	must(t, env.Client.Update(t.Context(), role))
 	counts("map[error:1 fail:0 warn:0]")
 
-	if _, said, err := kubectl(t, "", "label", "ns", space, enforce+"-"); err != nil {
-		t.Fatal(err, said)
+	if _, output, err := kubectl(t, "", "label", "ns", space, enforce+"-"); err != nil {
+		t.Fatal(err, output)
 	}
 	harness.Holds(t, "a namespace that is not governed has no report", func() bool { return apierrors.IsNotFound(read()) })
 }

@@ -9,117 +9,121 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 )
 
-// judged is a stage whose Pods are judged, and the same nodes as another namespace
-// sees them.
-func judged(t *testing.T, name string) (s, other stage) {
+// newGovernedTestbed returns two testbeds on the same nodes: one with a governed namespace and one
+// with an ungoverned namespace.
+func newGovernedTestbed(t *testing.T, name string) (s, other testbed) {
 	t.Helper()
-	s = onStage(t, name)
+	s = newTestbed(t, name)
 	other = s
-	s.namespace, other.namespace = governed(t, name+"-judged"), namespace(t, name+"-other", nil)
+	s.namespace, other.namespace = governed(t, name+"-judged"), createNamespace(t, name+"-other", nil)
 	return s, other
 }
 
-// refused wants a conflict, and gives what it says.
-func (s stage) refused(t *testing.T, pod *corev1.Pod) string {
+// expectConflict checks that the Pod is denied with a conflict that names no node and no other
+// namespace, and returns the message.
+func (s testbed) expectConflict(t *testing.T, pod *corev1.Pod) string {
 	t.Helper()
-	err := world.Client.Create(t.Context(), pod)
+	err := env.Client.Create(t.Context(), pod)
 	if !apierrors.IsConflict(err) {
-		t.Fatalf("Pod %s, which asks %q: %v, wanted a conflict", pod.Name, pod.Annotations, err)
+		t.Fatalf("Pod %s with annotations %q: %v, want a conflict", pod.Name, pod.Annotations, err)
 	}
 	for _, secret := range []string{s.a, s.b, s.c, s.name + "-other"} {
 		if strings.Contains(err.Error(), secret) {
-			t.Errorf("the answer tells %q: %v", secret, err)
+			t.Errorf("the denial reveals %q: %v", secret, err)
 		}
 	}
 	return err.Error()
 }
 
 const (
-	asksWeb   = `{"require_with_tag":["web"]}`
-	asksQuiet = `{"require_without_tag":["batch"]}`
+	requireWeb     = `{"require_with_tag":["web"]}`
+	requireNoBatch = `{"require_without_tag":["batch"]}`
 )
 
-func TestWhatNothingSatisfiesIsRefusedUntilABearerIsBound(t *testing.T) {
-	s, _ := judged(t, "bin-state")
-	client := player{name: "client", asks: asksWeb}
-	said := s.refused(t, s.pod(t, client))
-	if want := `Pod bin-state-judged/client: affinity_constraints: {"require_with_tag":["web"]} leaves it none of the 3 node(s) that its ` +
-		`constraints on nodes allow: 3 node(s): require_with_tag web: no Pod on the node has this tag; `; !strings.Contains(said, want) {
-		t.Errorf("got %s\nwant %s", said, want)
+func TestRequirement_DeniedUntilSatisfiable(t *testing.T) {
+	s, _ := newGovernedTestbed(t, "bin-state")
+	client := testPod{name: "client", affinity: requireWeb}
+	output := s.expectConflict(t, s.pod(t, client))
+	if want := `Pod bin-state-judged/client: affinity_constraints: {"require_with_tag":["web"]} rules out all 3 node(s) that match its ` +
+		`node constraints: 3 node(s): require_with_tag web: no Pod on the node has this tag; `; !strings.Contains(output, want) {
+		t.Errorf("got %s\nwant %s", output, want)
 	}
-	s.has(t, player{name: "web", tags: "web", on: s.b})
-	s.goes(t, s.b, client)
-	s.refused(t, s.pod(t, player{name: "elsewhere", asks: asksWeb, only: s.a}))
+	s.runPods(t, testPod{name: "web", tags: "web", on: s.b})
+	s.expectOnNode(t, s.b, client)
+	s.expectConflict(t, s.pod(t, testPod{name: "elsewhere", affinity: requireWeb, only: s.a}))
 
-	s.has(t, player{name: "batch-a", tags: "batch", on: s.a}, player{name: "batch-b", tags: "batch", on: s.b})
-	s.goes(t, s.c, player{name: "quiet", asks: asksQuiet})
-	s.has(t, player{name: "batch-c", tags: "batch", on: s.c})
-	s.refused(t, s.pod(t, player{name: "quieter", asks: asksQuiet}))
+	s.runPods(t, testPod{name: "batch-a", tags: "batch", on: s.a}, testPod{name: "batch-b", tags: "batch", on: s.b})
+	s.expectOnNode(t, s.c, testPod{name: "quiet", affinity: requireNoBatch})
+	s.runPods(t, testPod{name: "batch-c", tags: "batch", on: s.c})
+	s.expectConflict(t, s.pod(t, testPod{name: "quieter", affinity: requireNoBatch}))
 }
 
-func TestTheFirstOfAGroupIsToldItsTwoWaysOut(t *testing.T) {
-	s, _ := judged(t, "bin-seed")
+func TestRequirement_FirstPodOfGroupGetsAdvice(t *testing.T) {
+	s, _ := newGovernedTestbed(t, "bin-seed")
 	const group = `{"require_with_tag":["group"]}`
-	said := s.refused(t, s.pod(t, player{name: "first", tags: "group", asks: group}))
-	if want := "start the group with a Pod that has the tag but does not require it, or use prefer_with_tag"; !strings.Contains(said, want) {
-		t.Errorf("got %s\nwant %s", said, want)
+	output := s.expectConflict(t, s.pod(t, testPod{name: "first", tags: "group", affinity: group}))
+	if want := "start the group with a Pod that has the tag but does not require it, or use prefer_with_tag"; !strings.Contains(output, want) {
+		t.Errorf("got %s\nwant %s", output, want)
 	}
-	s.goes(t, s.c, player{name: "seed", tags: "group", only: s.c})
-	s.always(t, s.c, player{tags: "group", asks: group})
+	s.expectOnNode(t, s.c, testPod{name: "seed", tags: "group", only: s.c})
+	s.expectAlwaysOnNode(t, s.c, testPod{tags: "group", affinity: group})
 }
 
-// Both directions: a tag there neither lets in nor refuses, and what is said is the
-// same with it and without.
-func TestATagOfAnotherNamespaceNeitherSatisfiesNorTrips(t *testing.T) {
-	s, other := judged(t, "bin-apart")
-	before := s.refused(t, s.pod(t, player{name: "client", asks: asksWeb}))
+// A tag in another namespace neither satisfies nor violates a requirement, and does not change the
+// denial message.
+func TestRequirement_IgnoresOtherNamespaces(t *testing.T) {
+	s, other := newGovernedTestbed(t, "bin-apart")
+	before := s.expectConflict(t, s.pod(t, testPod{name: "client", affinity: requireWeb}))
 	for _, node := range []string{s.a, s.b, s.c} {
-		other.has(t, player{name: "web-" + node, tags: "web batch", on: node})
+		other.runPods(t, testPod{name: "web-" + node, tags: "web batch", on: node})
 	}
-	if after := s.refused(t, s.pod(t, player{name: "client", asks: asksWeb})); after != before {
-		t.Errorf("the answer tells of another namespace's tag\nwithout: %s\nwith: %s", before, after)
+	if after := s.expectConflict(t, s.pod(t, testPod{name: "client", affinity: requireWeb})); after != before {
+		t.Errorf("the denial reveals another namespace's tag\nwithout: %s\nwith: %s", before, after)
 	}
-	s.goes(t, s.b, player{name: "quiet", asks: asksQuiet, only: s.b})
+	s.expectOnNode(t, s.b, testPod{name: "quiet", affinity: requireNoBatch, only: s.b})
 	for _, event := range eventsIn(t, s.namespace) {
 		if strings.Contains(event.Message, other.namespace) {
-			t.Errorf("an Event tells of another namespace: %s", event.Message)
+			t.Errorf("an Event reveals another namespace: %s", event.Message)
 		}
 	}
 }
 
-// A full cluster is the scheduler's business, and hides nothing.
-func TestAShortageIsNoConflictAndHidesNone(t *testing.T) {
-	s, _ := judged(t, "bin-full")
-	s.has(t, player{name: "web", tags: "web", on: s.a})
-	large := func(p player) *corev1.Pod {
+// A resource shortage is left to the scheduler. It causes no denial, and does not hide an
+// unsatisfiable requirement.
+func TestRequirement_IgnoresResourceShortage(t *testing.T) {
+	s, _ := newGovernedTestbed(t, "bin-full")
+	s.runPods(t, testPod{name: "web", tags: "web", on: s.a})
+	large := func(p testPod) *corev1.Pod {
 		pod := s.pod(t, p)
 		pod.Spec.Containers[0].Resources.Requests = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("100k")}
 		return pod
 	}
-	waiting := large(player{name: "waiting", asks: asksWeb})
+	waiting := large(testPod{name: "waiting", affinity: requireWeb})
 	create(t, waiting)
 	remove(t, waiting)
-	s.refused(t, large(player{name: "impossible", asks: `{"require_with_tag":["nobody"]}`}))
+	s.expectConflict(t, large(testPod{name: "impossible", affinity: `{"require_with_tag":["nobody"]}`}))
 }
 
-// What a review costs the API server: nothing for a Pod that requires nothing or that
-// memory lets in; lists of nodes and of the bearers for one that is refused.
-func TestOnlyARefusalForNeighboursListsThem(t *testing.T) {
-	s, _ := judged(t, "bin-calls")
-	s.has(t, player{name: "web", tags: "web", on: s.a})
-	s.goes(t, s.a, player{name: "warm", asks: asksWeb})
+// A Pod without requirements, or one that the cache shows to be satisfiable, causes no list call. A
+// denial causes one list of nodes and one of Pods.
+func TestRequirement_ListsOnlyBeforeDenial(t *testing.T) {
+	s, _ := newGovernedTestbed(t, "bin-calls")
+	s.runPods(t, testPod{name: "web", tags: "web", on: s.a})
+	s.expectOnNode(t, s.a, testPod{name: "warm", affinity: requireWeb})
 	pods, nodes := "/api/v1/namespaces/"+s.namespace+"/pods", "/api/v1/nodes"
 	tests := []struct {
 		name string
 		do   func()
-		want int // lists of each
+		want int // number of lists of each resource
 	}{
-		{"a Pod that requires nothing", func() { create(t, s.pod(t, player{name: "plain", asks: `{"prefer_with_tag":["web"]}`})) }, 0},
-		{"a Pod that is satisfied", func() { create(t, s.pod(t, player{name: "client", asks: asksWeb})) }, 0},
-		{"a Pod that is refused", func() { s.refused(t, s.pod(t, player{name: "lost", asks: `{"require_with_tag":["nobody"]}`})) }, 1},
+		{"a Pod that requires nothing", func() { create(t, s.pod(t, testPod{name: "plain", affinity: `{"prefer_with_tag":["web"]}`})) }, 0},
+		{"a Pod that is satisfied", func() { create(t, s.pod(t, testPod{name: "client", affinity: requireWeb})) }, 0},
+		{"a Pod that is denied", func() {
+			s.expectConflict(t, s.pod(t, testPod{name: "lost", affinity: `{"require_with_tag":["nobody"]}`}))
+		}, 1},
 	}
 	for _, tt := range tests {
-		log := openAudit(t)
+		log := openAuditLog(t)
 		tt.do()
 		if reads := log.reads(t); reads[pods] != tt.want || reads[nodes] != tt.want {
 			t.Errorf("%s: %d lists of Pods and %d of nodes, want %d of each", tt.name, reads[pods], reads[nodes], tt.want)
@@ -127,10 +131,10 @@ func TestOnlyARefusalForNeighboursListsThem(t *testing.T) {
 	}
 }
 
-// What a gated Pod is held to when its last gate goes is the terms that it was created
-// with, whatever has become of its annotation.
-func TestAGateGoesByTheTermsAndNotByTheAnnotation(t *testing.T) {
-	s, _ := judged(t, "bin-gate")
+// When its last gate is removed, a Pod is evaluated by the terms that it was created with, even if
+// its annotation has changed.
+func TestRequirement_UngatingUsesOriginalTerms(t *testing.T) {
+	s, _ := newGovernedTestbed(t, "bin-gate")
 	tests := []struct {
 		name, created, then string
 		conflict            bool
@@ -139,17 +143,17 @@ func TestAGateGoesByTheTermsAndNotByTheAnnotation(t *testing.T) {
 		{"asks-no-more", `{"require_with_tag":["nobody"]}`, `{}`, true},
 	}
 	for _, tt := range tests {
-		pod := s.pod(t, player{name: tt.name})
-		pod.Annotations = map[string]string{"affinity.cozystack.io/binary": tt.created} // what is missing is added on the way
+		pod := s.pod(t, testPod{name: tt.name})
+		pod.Annotations = map[string]string{"affinity.cozystack.io/binary": tt.created} // the mutating webhook adds the terms
 		pod.Spec.SchedulingGates = []corev1.PodSchedulingGate{{Name: "example.com/quota"}}
 		create(t, pod)
 		pod.Annotations["affinity.cozystack.io/binary"] = tt.then
-		if err := world.Client.Update(t.Context(), pod); err != nil {
+		if err := env.Client.Update(t.Context(), pod); err != nil {
 			t.Fatalf("%s: another annotation: %v", tt.name, err)
 		}
 		pod.Spec.SchedulingGates = nil
-		if err := world.Client.Update(t.Context(), pod); apierrors.IsConflict(err) != tt.conflict || !tt.conflict && err != nil {
-			t.Errorf("%s: the gate goes: %v, want a conflict: %t", tt.name, err, tt.conflict)
+		if err := env.Client.Update(t.Context(), pod); apierrors.IsConflict(err) != tt.conflict || !tt.conflict && err != nil {
+			t.Errorf("%s: remove the gate: %v, want a conflict: %t", tt.name, err, tt.conflict)
 		} else if tt.conflict && !strings.Contains(err.Error(), "affinity_constraints") {
 			t.Errorf("%s: another conflict than wanted: %v", tt.name, err)
 		}

@@ -15,53 +15,53 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
-// What must never be held up is not asked about, whoever labels its namespace.
-func TestNothingIsJudgedWhereTheSystemLives(t *testing.T) {
-	label(t, metav1.NamespaceSystem)
-	label(t, platform.Namespace)
-	namespace(t, "plain", nil)
-	namespace(t, "addon", map[string]string{enforce: "deny", "cozystack.io/system": "true"})
-	governedWithClass(t, "asked") // the last: when it is in force, so are the labels before it
-	log := openAudit(t)
+// The webhook is never called for system namespaces, even if they have the enforce label.
+func TestScope_SkipsSystemAndUngovernedNamespaces(t *testing.T) {
+	setDenyLabel(t, metav1.NamespaceSystem)
+	setDenyLabel(t, platform.Namespace)
+	createNamespace(t, "plain", nil)
+	createNamespace(t, "addon", map[string]string{enforce: "deny", "cozystack.io/system": "true"})
+	governedWithClass(t, "asked") // created last: once it is enforced, the API server has seen the earlier labels too
+	log := openAuditLog(t)
 	harness.Eventually(t, func() error {
-		if err := tryBroken(t, "asked"); !apierrors.IsConflict(err) {
+		if err := tryMissingOwner(t, "asked"); !apierrors.IsConflict(err) {
 			return fmt.Errorf("a Pod with a broken owner in a governed namespace: %v", err)
 		}
 		return nil
 	})
 	spaces := []string{metav1.NamespaceSystem, platform.Namespace, "plain", "addon"}
-	for _, space := range spaces {
-		if err := tryBroken(t, space); err != nil {
-			t.Errorf("a Pod with a broken owner in %s: %v", space, err)
+	for _, ns := range spaces {
+		if err := tryMissingOwner(t, ns); err != nil {
+			t.Errorf("a Pod with a broken owner in %s: %v", ns, err)
 		}
 	}
-	for _, space := range spaces {
-		reviewed := log.reviewed(t, space)
+	for _, ns := range spaces {
+		reviewed := log.podCreations(t, ns)
 		if len(reviewed) == 0 {
-			t.Errorf("the audit log knows of no Pod in %s", space)
+			t.Errorf("the audit log knows of no Pod in %s", ns)
 		}
 		for _, notes := range reviewed {
 			if len(notes) > 0 {
-				t.Errorf("a Pod in %s was judged: %v", space, notes)
+				t.Errorf("a Pod in %s was evaluated: %v", ns, notes)
 			}
 		}
 	}
 }
 
-// tryBroken creates, as a dry run, a Pod whose owner does not exist.
-func tryBroken(t *testing.T, in string) error {
+// tryMissingOwner creates, as a dry run, a Pod whose owner does not exist.
+func tryMissingOwner(t *testing.T, in string) error {
 	t.Helper()
 	pod := podOf(in, "broken", owner("apps/v1", "ReplicaSet", "gone", "gone"))
-	return world.Client.Create(t.Context(), pod, client.DryRunAll)
+	return env.Client.Create(t.Context(), pod, client.DryRunAll)
 }
 
-// label sets the label that enforces, and takes it off again after the test.
-func label(t *testing.T, name string) {
+// setDenyLabel sets the enforce label of a namespace to deny until the test ends.
+func setDenyLabel(t *testing.T, name string) {
 	t.Helper()
-	space := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
+	ns := &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name}}
 	set := func(value string) {
 		patch := client.RawPatch(types.MergePatchType, []byte(`{"metadata":{"labels":{"`+enforce+`":`+value+`}}}`))
-		if err := world.Client.Patch(context.WithoutCancel(t.Context()), space, patch); err != nil {
+		if err := env.Client.Patch(context.WithoutCancel(t.Context()), ns, patch); err != nil {
 			t.Error(err)
 		}
 	}

@@ -18,64 +18,64 @@ import (
 
 const tier = "example.org/tier"
 
-func TestTheStatusOfAClassFollowsNodesAndReleases(t *testing.T) {
-	space := governed(t, "status")
-	lab := class("lab")
+func TestClassStatus_TracksNodesAndReleases(t *testing.T) {
+	ns := governed(t, "status")
+	lab := zoneClass("lab")
 	lab.Spec.NodeSelector, lab.Spec.EnforcementAction = map[string]string{tier: "lab"}, v1alpha1.Warn
-	establish(t, lab)
-	follow := following{"lab"}
-	follow.until(t, "no node", 0, 0, 0)
-	follow.condition(t, metav1.ConditionFalse, "NoNodes", corev1.EventTypeWarning)
+	createClasses(t, lab)
+	follow := classStatus{"lab"}
+	follow.awaitCounts(t, "no node", 0, 0, 0)
+	follow.awaitReady(t, metav1.ConditionFalse, "NoNodes", corev1.EventTypeWarning)
 
 	addNodes(t, map[string]map[string]string{"lab-a": {tier: "lab"}, "lab-b": {tier: "lab"}})
-	follow.until(t, "two nodes", 2, 2, 0)
-	follow.condition(t, metav1.ConditionTrue, "NodesMatch", corev1.EventTypeNormal)
+	follow.awaitCounts(t, "two nodes", 2, 2, 0)
+	follow.awaitReady(t, metav1.ConditionTrue, "NodesMatch", corev1.EventTypeNormal)
 	patchNode(t, "lab-a", `{"spec":{"unschedulable":true}}`)
-	follow.until(t, "one of them cordoned", 2, 1, 0)
+	follow.awaitCounts(t, "one of them cordoned", 2, 1, 0)
 	patchNode(t, "lab-a", `{"spec":{"unschedulable":null}}`)
-	follow.until(t, "none cordoned any more", 2, 2, 0)
+	follow.awaitCounts(t, "none cordoned any more", 2, 2, 0)
 	patchNode(t, "lab-b", `{"metadata":{"labels":{"`+controlplane.BreakNode+`":"true"}}}`)
-	follow.until(t, "one of them not ready", 2, 1, 0)
+	follow.awaitCounts(t, "one of them not ready", 2, 1, 0)
 	patchNode(t, "lab-a", `{"metadata":{"labels":{"`+tier+`":"office"}}}`)
-	follow.until(t, "one of them of another tier", 1, 0, 0)
+	follow.awaitCounts(t, "one of them of another tier", 1, 0, 0)
 
-	web := deploy(t, release{space, "web", "lab"})
-	deploy(t, release{space, "db", "lab"})
-	follow.until(t, "two releases", 1, 0, 2)
-	wantColumns(t, []string{"NAME", "SELECTOR", "ACTION", "NODES", "RELEASES", "AGE"}, []string{"lab", tier + "=lab", "Warn", "1", "2"})
+	web := deploy(t, release{ns, "web", "lab"})
+	deploy(t, release{ns, "db", "lab"})
+	follow.awaitCounts(t, "two releases", 1, 0, 2)
+	expectColumns(t, []string{"NAME", "SELECTOR", "ACTION", "NODES", "RELEASES", "AGE"}, []string{"lab", tier + "=lab", "Warn", "1", "2"})
 	remove(t, web.release.object())
-	follow.until(t, "one release", 1, 0, 1)
+	follow.awaitCounts(t, "one release", 1, 0, 1)
 
 	patchNode(t, "lab-b", `{"metadata":{"labels":{"`+tier+`":null}}}`)
-	follow.until(t, "no node any more", 0, 0, 1)
-	follow.condition(t, metav1.ConditionFalse, "NoNodes", corev1.EventTypeWarning)
+	follow.awaitCounts(t, "no node any more", 0, 0, 1)
+	follow.awaitReady(t, metav1.ConditionFalse, "NoNodes", corev1.EventTypeWarning)
 }
 
-// following looks at the status of one class.
-type following struct{ class string }
+// classStatus checks the status of one class.
+type classStatus struct{ class string }
 
-func (f following) until(t *testing.T, when string, matching, ready, releases int32) {
+func (f classStatus) awaitCounts(t *testing.T, when string, matching, ready, releases int32) {
 	t.Helper()
 	want := v1alpha1.AffinityClassStatus{Nodes: v1alpha1.NodeCounts{Matching: matching, Ready: ready}, Releases: releases}
 	harness.Eventually(t, func() error {
-		got := classNow(t, f.class).Status
+		got := getClass(t, f.class).Status
 		if got.Nodes != want.Nodes || got.Releases != want.Releases {
-			return fmt.Errorf("with %s the status is %+v, wanted %+v", when, got, want)
+			return fmt.Errorf("with %s the status is %+v, want %+v", when, got, want)
 		}
 		return nil
 	})
 }
 
-// condition wants the condition Ready, and the Event of its change.
-func (f following) condition(t *testing.T, status metav1.ConditionStatus, reason, kind string) {
+// awaitReady waits for the Ready condition and for the Event that reports its change.
+func (f classStatus) awaitReady(t *testing.T, status metav1.ConditionStatus, reason, kind string) {
 	t.Helper()
 	var got *v1alpha1.AffinityClass
 	var c *metav1.Condition
 	harness.Eventually(t, func() error {
-		got = classNow(t, f.class)
+		got = getClass(t, f.class)
 		c = meta.FindStatusCondition(got.Status.Conditions, "Ready")
 		if c == nil || c.Status != status || c.Reason != reason || c.ObservedGeneration != got.Generation {
-			return fmt.Errorf("the condition is %+v, wanted %s %s", c, status, reason)
+			return fmt.Errorf("the condition is %+v, want %s %s", c, status, reason)
 		}
 		return nil
 	})
@@ -83,27 +83,28 @@ func (f following) condition(t *testing.T, status metav1.ConditionStatus, reason
 		return e.InvolvedObject.Kind == "AffinityClass" && e.InvolvedObject.Name == f.class && e.Reason == reason
 	})
 	if event.Type != kind || event.InvolvedObject.UID != got.UID || event.Message != c.Message {
-		t.Errorf("the Event is %s %q on %s, wanted %s %q", event.Type, event.Message, event.InvolvedObject.UID, kind, c.Message)
+		t.Errorf("the Event is %s %q on %s, want %s %q", event.Type, event.Message, event.InvolvedObject.UID, kind, c.Message)
 	}
 }
 
-func wantColumns(t *testing.T, header, row []string) {
+func expectColumns(t *testing.T, header, row []string) {
 	t.Helper()
-	out, problems, err := kubectl(t, "", "get", "affinityclass", row[0])
+	out, errOut, err := kubectl(t, "", "get", "affinityclass", row[0])
 	lines := strings.Split(strings.TrimSpace(out), "\n")
 	if err != nil || len(lines) != 2 {
-		t.Fatalf("kubectl get affinityclass: %v\n%s%s", err, out, problems)
+		t.Fatalf("kubectl get affinityclass: %v\n%s%s", err, out, errOut)
 	}
 	t.Logf("$ kubectl get affinityclass %s\n%s", row[0], out)
 	if got := strings.Fields(lines[0]); strings.Join(got, " ") != strings.Join(header, " ") {
-		t.Errorf("the columns are %v, wanted %v", got, header)
+		t.Errorf("the columns are %v, want %v", got, header)
 	}
 	if got := strings.Fields(lines[1]); strings.Join(got[:len(row)], " ") != strings.Join(row, " ") {
-		t.Errorf("the row is %v, wanted %v and an age", got, row)
+		t.Errorf("the row is %v, want %v and an age", got, row)
 	}
 }
 
-// addNodes adds nodes with labels, to be counted: Pods of the tests that run meanwhile keep off.
+// addNodes adds labelled nodes until the test ends. A taint keeps the Pods of parallel tests off
+// them.
 func addNodes(t *testing.T, labels map[string]map[string]string) {
 	t.Helper()
 	counted := []corev1.Taint{{Key: "example.org/counted", Effect: corev1.TaintEffectNoSchedule}}
@@ -120,7 +121,7 @@ func addNodes(t *testing.T, labels map[string]map[string]string) {
 func patchNode(t *testing.T, name, patch string) {
 	t.Helper()
 	node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}
-	err := world.Client.Patch(context.WithoutCancel(t.Context()), node, client.RawPatch("application/merge-patch+json", []byte(patch)))
+	err := env.Client.Patch(context.WithoutCancel(t.Context()), node, client.RawPatch("application/merge-patch+json", []byte(patch)))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -16,115 +16,115 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// heard keeps the warnings that come with answers.
-type heard struct {
-	mu   sync.Mutex
-	said []string
+// warningRecorder collects the warnings that a client receives.
+type warningRecorder struct {
+	mu       sync.Mutex
+	warnings []string
 }
 
-func (h *heard) HandleWarningHeader(_ int, _ string, text string) {
+func (h *warningRecorder) HandleWarningHeader(_ int, _ string, text string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.said = append(h.said, text)
+	h.warnings = append(h.warnings, text)
 }
 
-// during are the warnings of the server's that came while do ran, without the previews
-// that dry runs are answered with.
-func (h *heard) during(t *testing.T, do func(client.Client) error, of client.Client) []string {
+// during calls do and returns the warnings that it received, without previews.
+func (h *warningRecorder) during(t *testing.T, do func(client.Client) error, of client.Client) []string {
 	t.Helper()
-	h.said = nil
+	h.warnings = nil
 	if err := do(of); err != nil {
 		t.Fatal(err)
 	}
-	said, _ := h.apart()
-	return said
+	output, _ := h.split()
+	return output
 }
 
-// apart are the warnings without previews, and the previews.
-func (h *heard) apart() (said, previews []string) {
+// split separates the preview warnings from the others.
+func (h *warningRecorder) split() (output, previews []string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	for _, text := range h.said {
+	for _, text := range h.warnings {
 		if strings.HasPrefix(text, "preview: ") {
 			previews = append(previews, text)
 		} else {
-			said = append(said, text)
+			output = append(output, text)
 		}
 	}
-	return said, previews
+	return output, previews
 }
 
-// listening is a client of a user that hears warnings.
-func listening(t *testing.T, user string) (client.Client, *heard) {
+// newRecordingClient returns a client for a cluster administrator with the given name, and the
+// recorder of its warnings.
+func newRecordingClient(t *testing.T, user string) (client.Client, *warningRecorder) {
 	t.Helper()
 	config, err := cp.ConfigFor(user, "system:masters")
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := &heard{}
+	h := &warningRecorder{}
 	config.WarningHandler = rest.WarningHandler(h)
-	c, err := client.New(config, client.Options{Scheme: world.Client.Scheme()})
+	c, err := client.New(config, client.Options{Scheme: env.Client.Scheme()})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return c, h
 }
 
-// templates are one object of each kind that has a Pod template.
-func templates(w workload) map[string]client.Object {
+// workloadsByKind returns one object of each of five kinds that have a Pod template.
+func workloadsByKind(w workload) map[string]client.Object {
 	return map[string]client.Object{
 		"Deployment": w.deployment(0), "StatefulSet": w.statefulSet(), "DaemonSet": w.daemonSet(),
 		"Job": w.job(), "CronJob": w.cronJob("0 0 29 2 *"),
 	}
 }
 
-// warned asks until the warnings are these: a webhook that may be passed over is
-// given a second, which a busy machine may not have.
-func warned(t *testing.T, user, what string, want []string, do func(client.Client) error) {
+// awaitWarnings repeats do until it gets the wanted warnings. It retries because the workload
+// webhook fails open after one second, which a busy machine can exceed.
+func awaitWarnings(t *testing.T, user, what string, want []string, do func(client.Client) error) {
 	t.Helper()
-	c, h := listening(t, user)
+	c, h := newRecordingClient(t, user)
 	harness.Eventually(t, func() error {
 		if diff := cmp.Diff(want, h.during(t, do, c)); diff != "" {
-			return fmt.Errorf("%s, wanted (-), got (+):\n%s", what, diff)
+			return fmt.Errorf("%s, (-want +got):\n%s", what, diff)
 		}
 		return nil
 	})
 }
 
-func TestTemplatesThatBreakTheirClassAreWarnedAbout(t *testing.T) {
-	space := governed(t, "template")
-	bare := deploy(t, release{space, "web", "dc1"})
-	lost := deploy(t, release{space, "lost", "dc8"})
-	softly := deploy(t, release{namespace(t, "template-audit", map[string]string{enforce: "audit"}), "web", "dc1"})
-	for kind, object := range templates(bare) {
-		warned(t, "jane", kind, []string{kind + ` template/web (Bucket web): AffinityClass "dc1": nodeSelector topology.kubernetes.io/zone=dc1 is required, found none`}, dryCreate(t, object))
+func TestTemplate_ViolationGetsWarning(t *testing.T) {
+	ns := governed(t, "template")
+	bare := deploy(t, release{ns, "web", "dc1"})
+	lost := deploy(t, release{ns, "lost", "dc8"})
+	audited := deploy(t, release{createNamespace(t, "template-audit", map[string]string{enforce: "audit"}), "web", "dc1"})
+	for kind, object := range workloadsByKind(bare) {
+		awaitWarnings(t, "jane", kind, []string{kind + ` template/web (Bucket web): AffinityClass "dc1": nodeSelector topology.kubernetes.io/zone=dc1 is required, found none`}, dryCreate(t, object))
 	}
-	for kind, object := range templates(lost) {
-		warned(t, "jane", kind, []string{kind + ` template/lost (Bucket lost): AffinityClass "dc8" not found; ask the platform admin to create it, or name another class on the application`}, dryCreate(t, object))
+	for kind, object := range workloadsByKind(lost) {
+		awaitWarnings(t, "jane", kind, []string{kind + ` template/lost (Bucket lost): AffinityClass "dc8" not found; ask the platform admin to create it, or name another class on the application`}, dryCreate(t, object))
 	}
-	before := looked(t)
-	for kind, object := range templates(bare.inZone("dc1")) {
-		warned(t, "jane", kind+" that keeps its class", nil, dryCreate(t, object))
+	before := countTemplateReviews(t)
+	for kind, object := range workloadsByKind(bare.inZone("dc1")) {
+		awaitWarnings(t, "jane", kind+" that satisfies its class", nil, dryCreate(t, object))
 	}
-	for kind, object := range templates(softly) {
-		warned(t, "jane", kind+" where broken contracts are recorded alone", nil, dryCreate(t, object))
+	for kind, object := range workloadsByKind(audited) {
+		awaitWarnings(t, "jane", kind+" in audit mode", nil, dryCreate(t, object))
 	}
-	if asked := looked(t) - before; asked != 10 {
-		t.Errorf("%v templates were looked at, wanted 10", asked)
+	if asked := countTemplateReviews(t) - before; asked != 10 {
+		t.Errorf("%v templates were reviewed, want 10", asked)
 	}
-	for kind, object := range templates(bare) {
-		warned(t, "system:serviceaccount:kube-system:cronjob-controller", kind+" by a controller of Kubernetes", nil, dryCreate(t, object))
+	for kind, object := range workloadsByKind(bare) {
+		awaitWarnings(t, "system:serviceaccount:kube-system:cronjob-controller", kind+" by a controller of Kubernetes", nil, dryCreate(t, object))
 	}
-	if asked := looked(t) - before; asked != 10 {
-		t.Error("templates were looked at that a controller of Kubernetes wrote")
+	if asked := countTemplateReviews(t) - before; asked != 10 {
+		t.Error("templates were reviewed that a controller of Kubernetes wrote")
 	}
 }
 
-// looked counts the templates that the server was asked about, of every kind.
-func looked(t *testing.T) float64 {
+// countTemplateReviews returns the number of workload reviews of all kinds.
+func countTemplateReviews(t *testing.T) float64 {
 	t.Helper()
 	sum := 0.0
-	for line := range strings.Lines(scrape(t)) {
+	for line := range strings.Lines(scrapeMetrics(t)) {
 		series, value, _ := cutLast(strings.TrimSpace(line))
 		if strings.HasPrefix(series, "affinity_review_total{") && !strings.Contains(series, `resource="pods"`) && !strings.Contains(series, `resource="affinityclasses"`) {
 			number, err := strconv.ParseFloat(value, 64)
@@ -143,15 +143,15 @@ func dryCreate(t *testing.T, object client.Object) func(client.Client) error {
 	}
 }
 
-func TestOnlyAnUpdateOfTheTemplateIsLookedAt(t *testing.T) {
-	space := governed(t, "template-edit")
-	w := deploy(t, release{space, "web", "dc1"}).inZone("dc1")
+func TestTemplate_OnlyTemplateUpdatesAreReviewed(t *testing.T) {
+	ns := governed(t, "template-edit")
+	w := deploy(t, release{ns, "web", "dc1"}).inZone("dc1")
 	create(t, w.deployment(0))
-	replicaSetOf(t, w) // the controller has written its annotation
-	before := metric(t, deployments)
+	replicaSetOf(t, w) // wait until the controller has annotated the Deployment
+	before := sumMetric(t, deploymentSeries)
 	edit := func(change func(*appsv1.Deployment)) func(client.Client) error {
 		return func(c client.Client) error {
-			return retry.RetryOnConflict(retry.DefaultBackoff, func() error { // its controller still writes to it
+			return retry.RetryOnConflict(retry.DefaultBackoff, func() error { // the controller may still be updating it
 				object := w.deployment(0)
 				if err := c.Get(t.Context(), client.ObjectKeyFromObject(object), object); err != nil {
 					return err
@@ -161,26 +161,25 @@ func TestOnlyAnUpdateOfTheTemplateIsLookedAt(t *testing.T) {
 			})
 		}
 	}
-	warned(t, "jane", "an edit beside the template", nil, edit(func(d *appsv1.Deployment) { d.Annotations["note"] = "x"; d.Spec.Replicas = new(int32(3)) }))
-	if asked := metric(t, deployments) - before; asked != 0 {
-		t.Errorf("an edit beside the template was looked at %v times", asked)
+	awaitWarnings(t, "jane", "an edit outside the template", nil, edit(func(d *appsv1.Deployment) { d.Annotations["note"] = "x"; d.Spec.Replicas = new(int32(3)) }))
+	if asked := sumMetric(t, deploymentSeries) - before; asked != 0 {
+		t.Errorf("an edit outside the template was reviewed %v times", asked)
 	}
-	warned(t, "jane", "an edit that drops the selector",
+	awaitWarnings(t, "jane", "an edit that drops the selector",
 		[]string{`Deployment template-edit/web (Bucket web): AffinityClass "dc1": nodeSelector topology.kubernetes.io/zone=dc1 is required, found none`},
 		edit(func(d *appsv1.Deployment) { d.Spec.Template.Spec.NodeSelector = nil }))
 }
 
-const deployments = `affinity_review_total{action="Deny",class="dc1",reason="ContractBroken",resource="deployments"`
+const deploymentSeries = `affinity_review_total{action="Deny",class="dc1",reason="ContractBroken",resource="deployments"`
 
-// As a person sees it.
-func TestKubectlShowsTheWarningOfATemplate(t *testing.T) {
-	space := governed(t, "template-shell")
-	w := deploy(t, release{space, "web", "dc1"})
+func TestTemplate_WarningShownByKubectl(t *testing.T) {
+	ns := governed(t, "template-shell")
+	w := deploy(t, release{ns, "web", "dc1"})
 	const want = `Warning: Deployment template-shell/web (Bucket web): AffinityClass "dc1": nodeSelector topology.kubernetes.io/zone=dc1 is required, found none` + "\n"
 	harness.Eventually(t, func() error {
-		out, said, err := kubectl(t, manifest(t, w.deployment(0)), "apply", "--dry-run=server", "-f", "-")
-		if err != nil || said != want || !strings.Contains(out, "deployment.apps/web created") {
-			return fmt.Errorf("kubectl apply: %v\n%s%s", err, out, said)
+		out, output, err := kubectl(t, toManifest(t, w.deployment(0)), "apply", "--dry-run=server", "-f", "-")
+		if err != nil || output != want || !strings.Contains(out, "deployment.apps/web created") {
+			return fmt.Errorf("kubectl apply: %v\n%s%s", err, out, output)
 		}
 		return nil
 	})

@@ -25,20 +25,19 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// calls counts each request that leaves this process for the API server, but the
-// watches that are held open.
-type calls struct {
+// callCounter counts API requests by path, except for watches.
+type callCounter struct {
 	mu   sync.Mutex
 	made map[string]int
 }
 
-// counted is a transport whose requests are counted.
-type counted struct {
-	*calls
+// countingTransport records its requests in a callCounter.
+type countingTransport struct {
+	*callCounter
 	next http.RoundTripper
 }
 
-func (c counted) RoundTrip(r *http.Request) (*http.Response, error) {
+func (c countingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.URL.Query().Get("watch") != "true" {
 		c.mu.Lock()
 		c.made[r.URL.Path]++
@@ -47,8 +46,8 @@ func (c counted) RoundTrip(r *http.Request) (*http.Response, error) {
 	return c.next.RoundTrip(r)
 }
 
-// taken are the calls since it was last asked.
-func (c *calls) taken() map[string]int {
+// take returns the counts and resets them.
+func (c *callCounter) take() map[string]int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	taken := c.made
@@ -56,45 +55,45 @@ func (c *calls) taken() map[string]int {
 	return taken
 }
 
-func TestAWarmAllowedReviewMakesNoCall(t *testing.T) {
-	space := governed(t, "warm")
-	w := deploy(t, release{space, "web", "dc1"}).inZone("dc1")
+func TestReview_WarmCacheMakesNoAPICall(t *testing.T) {
+	ns := governed(t, "warm")
+	w := deploy(t, release{ns, "web", "dc1"}).inZone("dc1")
 	create(t, w.deployment(0))
-	pod := podOf(space, "web", replicaSetOwner(replicaSetOf(t, w)))
+	pod := podOf(ns, "web", replicaSetOwner(replicaSetOf(t, w)))
 	pod.Spec.NodeSelector = map[string]string{zone: "dc1"}
 	body := reviewOf(t, pod)
-	calls := &calls{made: map[string]int{}}
-	handler := handlerOver(t, calls)
-	calls.taken()
+	calls := &callCounter{made: map[string]int{}}
+	handler := newCountedHandler(t, calls)
+	calls.take()
 
-	allowedBy(t, handler, body)
-	cold := calls.taken()
+	expectAllowed(t, handler, body)
+	cold := calls.take()
 	t.Logf("cold: %v", cold)
-	owners := within(cold, space)
+	owners := readsInNamespace(cold, ns)
 	if len(owners) != 2 || total(owners) != 2 || cold["/apis"] != 1 || total(cold) != 4 {
-		t.Errorf("cold: %v, wanted one read of each of two owners, and one discovery of two calls", cold)
+		t.Errorf("cold: %v, want one read of each of two owners, and one discovery of two calls", cold)
 	}
 	const reviews = 1000
 	for range reviews {
-		allowedBy(t, handler, body)
+		expectAllowed(t, handler, body)
 	}
-	warm := calls.taken()
+	warm := calls.take()
 	t.Logf("warm: %d reviews made %d calls", reviews, total(warm))
 	if total(warm) != 0 {
-		t.Errorf("warm: %v, wanted no call", warm)
+		t.Errorf("warm: %v, want no call", warm)
 	}
 }
 
-// handlerOver is what the server serves on /validate-pod, wired as it is there,
-// with every client's requests counted.
-func handlerOver(t *testing.T, calls *calls) http.Handler {
+// newCountedHandler builds the /validate-pod handler as the server does, with all API requests
+// counted.
+func newCountedHandler(t *testing.T, calls *callCounter) http.Handler {
 	t.Helper()
 	config, err := cp.ConfigFor(platform.Account, "system:serviceaccounts", "system:authenticated")
 	if err != nil {
 		t.Fatal(err)
 	}
-	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return counted{calls, next} })
-	known := follow(t, config)
+	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return countingTransport{calls, next} })
+	known := startWatches(t, config)
 	reader, err := cluster.New(cluster.Options{Config: config, Releases: known.releases})
 	if err != nil {
 		t.Fatal(err)
@@ -102,18 +101,18 @@ func handlerOver(t *testing.T, calls *calls) http.Handler {
 	begin := func(namespace string) review.Reads { return reader.Begin(namespace) }
 	return webhook.ValidatePod(webhook.Config{
 		Reviewer: review.New(begin, known.policies, review.Options{State: review.NotAsked{}}), Labels: review.ApplicationLabels(),
-		Recorder: silent{}, Metrics: webhook.NewMetrics(prometheus.NewRegistry()), Limits: webhook.DefaultLimits(), Log: logr.Discard(),
+		Recorder: noopRecorder{}, Metrics: webhook.NewMetrics(prometheus.NewRegistry()), Limits: webhook.DefaultLimits(), Log: logr.Discard(),
 	}, policy.Deny)
 }
 
-// known is what the server knows by watches.
-type known struct {
+// watchCaches are the caches that the server fills from watches.
+type watchCaches struct {
 	policies *feed.Policies
 	releases *state.Releases
 }
 
-// follow returns when all classes and releases that there are have been read.
-func follow(t *testing.T, config *rest.Config) known {
+// startWatches starts the watches and waits until they have synced.
+func startWatches(t *testing.T, config *rest.Config) watchCaches {
 	t.Helper()
 	reader, err := client.NewWithWatch(config, client.Options{Scheme: state.Scheme()})
 	if err != nil {
@@ -130,16 +129,16 @@ func follow(t *testing.T, config *rest.Config) known {
 		}
 		return nil
 	})
-	return known{feed.NewPolicies(s, reader), s.Releases()}
+	return watchCaches{feed.NewPolicies(s, reader), s.Releases()}
 }
 
-// silent makes no Events.
-type silent struct{}
+// noopRecorder records no Events.
+type noopRecorder struct{}
 
-func (silent) Record(*review.Verdict)        {}
-func (silent) RecordWeights(*review.Verdict) {}
+func (noopRecorder) Record(*review.Verdict)        {}
+func (noopRecorder) RecordWeights(*review.Verdict) {}
 
-func allowedBy(t *testing.T, handler http.Handler, body []byte) {
+func expectAllowed(t *testing.T, handler http.Handler, body []byte) {
 	t.Helper()
 	request := httptest.NewRequest(http.MethodPost, "/validate-pod", bytes.NewReader(body))
 	request.Header.Set("Content-Type", "application/json")
@@ -150,6 +149,6 @@ func allowedBy(t *testing.T, handler http.Handler, body []byte) {
 		t.Fatalf("read the answer %s: %v", recorder.Body, err)
 	}
 	if r := answer.Response; r == nil || !r.Allowed || r.AuditAnnotations["reason"] != "ContractKept" {
-		t.Fatalf("answered %s, wanted the contract kept", recorder.Body)
+		t.Fatalf("answered %s, want reason ContractKept", recorder.Body)
 	}
 }

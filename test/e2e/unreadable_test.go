@@ -11,27 +11,27 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Another API server is put before the group of classes, and nobody is there.
+// The test points the APIService of the AffinityClass group to a backend that does not exist.
 //
-// The API server is minutes behind in telling kubectl of the group again, so this
-// comes after the tests whose kubectl asks for classes.
-func TestAClassThatCannotBeReadNowIsAskedForAgain(t *testing.T) {
-	space := governed(t, "codes-away")
-	pod := deploy(t, release{space, "web", "dc1"}).pod()
+// After it is restored, the group is missing from discovery for minutes. So this file must sort
+// after every test that reads AffinityClasses with kubectl.
+func TestDenial_UnavailableClassIsRetryable(t *testing.T) {
+	ns := governed(t, "codes-away")
+	pod := deploy(t, release{ns, "web", "dc1"}).pod()
 	serve := func(ctx context.Context, managed, by string) {
-		service := object("apiregistration.k8s.io/v1", "APIService", "", "v1alpha1.cozystack.io")
+		service := newObject("apiregistration.k8s.io/v1", "APIService", "", "v1alpha1.cozystack.io")
 		patch := fmt.Appendf(nil, `{"metadata":{"labels":{"kube-aggregator.kubernetes.io/automanaged":%s}},"spec":{"insecureSkipTLSVerify":%t,"service":%s}}`,
 			managed, by != "null", by)
-		if err := world.Client.Patch(ctx, service, client.RawPatch("application/merge-patch+json", patch)); err != nil {
+		if err := env.Client.Patch(ctx, service, client.RawPatch("application/merge-patch+json", patch)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	serve(t.Context(), "null", `{"namespace":"default","name":"nowhere","port":443}`)
 	t.Cleanup(func() {
 		serve(context.WithoutCancel(t.Context()), `"true"`, "null")
-		awaitAnswer(t, pod, "requires nodeSelector")
+		awaitDenial(t, pod, "requires nodeSelector")
 	})
-	awaitAnswer(t, pod, "could not be read now")
-	refused(t, pod, refusal{503, metav1.StatusReasonServiceUnavailable, []metav1.CauseType{review.CauseClass},
+	awaitDenial(t, pod, "could not be read now")
+	expectDenied(t, pod, denial{503, metav1.StatusReasonServiceUnavailable, []metav1.CauseType{review.CauseClass},
 		"Pod codes-away/web (Bucket web): its AffinityClass or Tenant could not be read now; the Pod may be valid, so try again"})
 }

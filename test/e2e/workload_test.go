@@ -10,22 +10,22 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// workload is what a release deploys, of whatever kind.
+// workload builds the objects that a release deploys.
 type workload struct {
 	release   release
 	name      string
-	in        string // zone of the node selector; none when empty
+	zone      string // zone in the node selector; empty for no selector
 	scheduler string
 	owner     *metav1.OwnerReference
 }
 
-func (w workload) inZone(name string) workload { w.in = name; return w }
+func (w workload) inZone(name string) workload { w.zone = name; return w }
 
-// unscheduled leaves the Pods without a node, where only their making counts.
+// unscheduled sets a scheduler that does not exist, for tests that only need Pods to be created.
 func (w workload) unscheduled() workload { w.scheduler = "nobody"; return w }
 
 func (w workload) meta() metav1.ObjectMeta {
-	meta := metav1.ObjectMeta{Namespace: w.release.namespace, Name: w.name, Labels: w.release.flux()}
+	meta := metav1.ObjectMeta{Namespace: w.release.namespace, Name: w.name, Labels: w.release.fluxLabels()}
 	if w.owner != nil {
 		meta.OwnerReferences = []metav1.OwnerReference{*w.owner}
 	}
@@ -43,8 +43,8 @@ func (w workload) podSpec() corev1.PodSpec {
 		Containers:    []corev1.Container{{Name: "main", Image: "none"}},
 		SchedulerName: w.scheduler, TerminationGracePeriodSeconds: new(int64(0)),
 	}
-	if w.in != "" {
-		spec.NodeSelector = map[string]string{zone: w.in}
+	if w.zone != "" {
+		spec.NodeSelector = map[string]string{zone: w.zone}
 	}
 	return spec
 }
@@ -93,14 +93,14 @@ func (w workload) cronJob(schedule string) *batchv1.CronJob {
 	}}
 }
 
-// pod is a bare one that claims the release by the labels that Flux sets.
+// pod returns a bare Pod with the release's Flux labels.
 func (w workload) pod() *corev1.Pod {
 	pod := &corev1.Pod{ObjectMeta: w.meta(), Spec: w.podSpec()}
 	maps.Copy(pod.Labels, w.labels())
 	return pod
 }
 
-// podOf is a bare one with these owners and no label.
+// podOf returns a Pod with the given owners and no labels.
 func podOf(in, name string, owners ...metav1.OwnerReference) *corev1.Pod {
 	w := workload{release: release{namespace: in}, name: name}
 	return &corev1.Pod{
@@ -112,8 +112,8 @@ func owner(apiVersion, kind, name string, uid types.UID) metav1.OwnerReference {
 	return metav1.OwnerReference{APIVersion: apiVersion, Kind: kind, Name: name, UID: uid}
 }
 
-// replicaSetOwner refers to a ReplicaSet, not as the controller, so that none
-// takes the Pod for one of its own.
+// replicaSetOwner returns a non-controller reference, so that the ReplicaSet does not manage the
+// Pod.
 func replicaSetOwner(set *appsv1.ReplicaSet) metav1.OwnerReference {
 	return owner("apps/v1", "ReplicaSet", set.Name, set.UID)
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
-// thief has the token of the server's account.
-func thief(t *testing.T) client.Client {
+// serverAccountClient returns a client that authenticates as the webhook's ServiceAccount.
+func serverAccountClient(t *testing.T) client.Client {
 	t.Helper()
 	config, err := cp.ConfigFor(platform.Account, "system:authenticated")
 	must(t, err)
@@ -26,36 +26,40 @@ func thief(t *testing.T) client.Client {
 	return c
 }
 
-func beyondTheAccount(err error) bool {
-	return apierrors.IsForbidden(err) && strings.Contains(err.Error(), "the affinity webhook ")
+// isDeniedByAccountPolicy reports whether admission, rather than RBAC, denied the server's request.
+func isDeniedByAccountPolicy(err error) bool {
+	return apierrors.IsForbidden(err) && (strings.Contains(err.Error(), "the affinity webhook may ") ||
+		strings.Contains(err.Error(), "the affinity webhook's service account may "))
 }
 
-// What admission derives of a release cannot be told, afterwards, from what was sent.
-func TestTheServersTokenDeploysNothing(t *testing.T) {
+// The webhook's ServiceAccount may patch HelmReleases to have them derived again, but must not be
+// able to change what they deploy. After mutation, a derived field cannot be distinguished from one
+// that the caller sent.
+func TestServerAccount_CannotChangeReleases(t *testing.T) {
 	must(t, cp.CreateNamespace(t.Context(), "platform", nil))
-	governed, stolen := enter(t, "robbed", nil).namespace, thief(t)
+	governed, server := newTenant(t, "robbed", nil).namespace, serverAccountClient(t)
 	for _, namespace := range []string{governed, "platform"} {
-		web := release("web", map[string]any{"namespace": namespace, "annotations": map[string]any{"affinity.cozystack.io/delivery": "postRenderer"}}, class("dc1"))
-		must(t, world.Client.Create(t.Context(), web))
+		web := release("web", map[string]any{"namespace": namespace, "annotations": map[string]any{"affinity.cozystack.io/delivery": "postRenderer"}}, classValues("dc1"))
+		must(t, env.Client.Create(t.Context(), web))
 		for _, patch := range []string{
 			`{"metadata":{"annotations":{"affinity.cozystack.io/delivered":"{\"places\":[{\"path\":[\"image\"]}]}"}}}`,
 			`{"spec":{"values":{"image":"theirs"}}}`,
 			`{"spec":{"postRenderers":[{"kustomize":{"images":[{"name":"web","newName":"theirs"}]}}]}}`,
 		} {
-			if err := stolen.Patch(t.Context(), web.DeepCopy(), merged(patch)); !beyondTheAccount(err) {
-				t.Errorf("in %s, %s is answered with %v", namespace, patch, err)
+			if err := server.Patch(t.Context(), web.DeepCopy(), mergePatch(patch)); !isDeniedByAccountPolicy(err) {
+				t.Errorf("in %s, %s returned %v", namespace, patch, err)
 			}
 		}
 	}
 }
 
-func TestATouchHasAReleaseDerivedAnew(t *testing.T) {
-	a := enter(t, "touched", nil)
-	app, part := release("app", nil, class("dc1")), release("part", map[string]any{
+func TestServerAccount_CanTriggerDerivationOfChildRelease(t *testing.T) {
+	a := newTenant(t, "touched", nil)
+	app, part := release("app", nil, classValues("dc1")), release("part", map[string]any{
 		"labels": map[string]any{"helm.toolkit.fluxcd.io/name": "app"}, "annotations": map[string]any{"affinity.cozystack.io/delivery": "postRenderer"}}, nil)
-	a.try(app, part)
-	a.change(app, merged(`{"spec":{"values":{"affinityClass":"dc2"}}}`))
-	a.until("the part has followed", func() error {
+	a.tryCreate(app, part)
+	a.tryPatch(app, mergePatch(`{"spec":{"values":{"affinityClass":"dc2"}}}`))
+	a.waitUntil("the child release has the new class", func() error {
 		must(t, a.user.Get(a.ctx, client.ObjectKeyFromObject(part), part))
 		if text := fmt.Sprint(part.Object["spec"]); !strings.Contains(text, "dc2") {
 			return errors.New(text)
@@ -64,22 +68,22 @@ func TestATouchHasAReleaseDerivedAnew(t *testing.T) {
 	})
 }
 
-func TestTheServersTokenReplacesNoConfigMapButRecords(t *testing.T) {
+func TestServerAccount_WritesOnlyRecordConfigMaps(t *testing.T) {
 	objects, err := platform.Rendered(t.Context(), []string{"placementRecords.enabled=true"}, "rbac/placement-records.yaml")
 	must(t, err)
-	must(t, world.Apply(t.Context(), objects...))
-	stolen := thief(t)
+	must(t, env.Apply(t.Context(), objects...))
+	server := serverAccountClient(t)
 	configMap := func(name, prefix string) *corev1.ConfigMap {
 		return &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Namespace: platform.Namespace, Name: name, GenerateName: prefix}}
 	}
-	must(t, world.Client.Create(t.Context(), configMap("callers", "")))
-	harness.Holds(t, "another is not made", func() bool {
-		return beyondTheAccount(stolen.Create(t.Context(), configMap("placements-affinity-webhook", ""), client.DryRunAll))
+	must(t, env.Client.Create(t.Context(), configMap("callers", "")))
+	harness.Holds(t, "creating another ConfigMap is denied", func() bool {
+		return isDeniedByAccountPolicy(server.Create(t.Context(), configMap("placements-affinity-webhook", ""), client.DryRunAll))
 	})
-	if err := stolen.Delete(t.Context(), configMap("callers", "")); !beyondTheAccount(err) {
-		t.Errorf("the deletion of another is answered with %v", err)
+	if err := server.Delete(t.Context(), configMap("callers", "")); !isDeniedByAccountPolicy(err) {
+		t.Errorf("deleting another ConfigMap returned %v", err)
 	}
 	records := configMap("", "placements-")
-	must(t, stolen.Create(t.Context(), records))
-	must(t, stolen.Delete(t.Context(), records))
+	must(t, server.Create(t.Context(), records))
+	must(t, server.Delete(t.Context(), records))
 }

@@ -20,50 +20,52 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
-// arena is a tenant's namespace and the user who has every right in it.
-type arena struct {
+// tenantEnv is a tenant's namespace and a user with full access to it.
+type tenantEnv struct {
 	ctx       context.Context
 	namespace string
 	user      client.Client
 	t         *testing.T
 }
 
-// enter makes a tenant, of this list or without one, and its user.
-func enter(t *testing.T, name string, allowed []string) *arena {
+// newTenant creates a Tenant, its namespace and its user. If allowed is nil, the tenant has no
+// fence.
+func newTenant(t *testing.T, name string, allowed []string) *tenantEnv {
 	t.Helper()
 	tenant := &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: tenantv1.Root, Name: name}}
 	tenant.Spec.AllowedAffinityClasses = allowed
-	a := &arena{ctx: t.Context(), namespace: "tenant-" + name, t: t}
+	a := &tenantEnv{ctx: t.Context(), namespace: "tenant-" + name, t: t}
 	config, err := cp.ConfigFor("user-of-"+name, "system:authenticated")
 	must(t, err)
 	a.user, err = client.New(config, client.Options{Scheme: scheme.Scheme})
 	must(t, err)
-	must(t, world.Client.Create(a.ctx, tenant))
-	must(t, a.open())
-	must(t, world.Client.Create(a.ctx, allRights(a.namespace, "everything", "user-of-"+name)))
-	a.until("there is a service account", func() error {
+	must(t, env.Client.Create(a.ctx, tenant))
+	must(t, a.createNamespace())
+	must(t, env.Client.Create(a.ctx, adminBinding(a.namespace, "everything", "user-of-"+name)))
+	a.waitUntil("there is a service account", func() error {
 		return a.user.Get(a.ctx, client.ObjectKey{Namespace: a.namespace, Name: "default"}, &corev1.ServiceAccount{})
 	})
 	return a
 }
 
-// open makes the namespace, as the platform does.
-func (a *arena) open() error {
+// createNamespace creates the namespace with the labels that the platform sets.
+func (a *tenantEnv) createNamespace() error {
 	return cp.CreateNamespace(a.ctx, a.namespace, map[string]string{policy.EnforceLabel: "deny", policy.TenantLabel: "true"})
 }
 
-// usable says why the user cannot make a Pod that keeps the fence. The API server takes a moment
-// to hear of a namespace that was made again.
-func (a *arena) usable() error {
+// checkUsable returns an error if the user cannot create a Pod inside the fence. It retries, because
+// the API server takes a moment to notice a recreated namespace.
+func (a *tenantEnv) checkUsable() error {
 	return retry.OnError(wait.Backoff{Duration: time.Second, Steps: 30}, func(error) bool { return true }, func() error {
-		return a.user.Create(a.ctx, pod(near, func(p *corev1.Pod) { p.Namespace = a.namespace }), client.DryRunAll)
+		return a.user.Create(a.ctx, pod(selectInside, func(p *corev1.Pod) { p.Namespace = a.namespace }), client.DryRunAll)
 	})
 }
 
-// as is the arena with another user, to whom the tenant gives every right of its own.
-func (a *arena) as(user string) *arena {
+// as grants another user full access to the namespace and returns an environment that acts as that
+// user.
+func (a *tenantEnv) as(user string) *tenantEnv {
 	a.t.Helper()
-	must(a.t, a.user.Create(a.ctx, allRights(a.namespace, "as-another", user)))
+	must(a.t, a.user.Create(a.ctx, adminBinding(a.namespace, "as-another", user)))
 	other := *a
 	config, err := cp.ConfigFor(user, "system:authenticated")
 	must(a.t, err)
@@ -72,8 +74,8 @@ func (a *arena) as(user string) *arena {
 	return &other
 }
 
-// allRights gives a user every right in a namespace.
-func allRights(namespace, name, user string) *rbacv1.RoleBinding {
+// adminBinding returns a RoleBinding that gives a user full access to a namespace.
+func adminBinding(namespace, name, user string) *rbacv1.RoleBinding {
 	return &rbacv1.RoleBinding{
 		ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name},
 		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "cluster-admin"},
@@ -88,7 +90,7 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func (a *arena) until(what string, ask func() error) {
+func (a *tenantEnv) waitUntil(what string, ask func() error) {
 	a.t.Helper()
 	var last error
 	err := wait.PollUntilContextTimeout(a.ctx, 50*time.Millisecond, 30*time.Second, true, func(context.Context) (bool, error) {
@@ -100,8 +102,8 @@ func (a *arena) until(what string, ask func() error) {
 	}
 }
 
-// try makes objects as the user; what is refused is refused.
-func (a *arena) try(objects ...client.Object) {
+// tryCreate creates objects as the user. Denials are expected, so errors are only logged.
+func (a *tenantEnv) tryCreate(objects ...client.Object) {
 	for _, object := range objects {
 		object.SetNamespace(a.namespace)
 		if err := a.user.Create(a.ctx, object); err != nil {
@@ -110,24 +112,24 @@ func (a *arena) try(objects ...client.Object) {
 	}
 }
 
-// change patches an object as the user.
-func (a *arena) change(object client.Object, patch client.Patch) {
+// tryPatch patches an object as the user and logs any error.
+func (a *tenantEnv) tryPatch(object client.Object, patch client.Patch) {
 	object.SetNamespace(a.namespace)
-	if err := a.user.Patch(a.ctx, object, patch, how(patch)...); err != nil {
+	if err := a.user.Patch(a.ctx, object, patch, patchOptions(patch)...); err != nil {
 		a.t.Logf("%s: %v", a.namespace, err)
 	}
 }
 
-// how says who applies, which only a server-side apply has to.
-func how(patch client.Patch) []client.PatchOption {
+// patchOptions returns the field owner that server-side apply requires.
+func patchOptions(patch client.Patch) []client.PatchOption {
 	if patch.Type() == types.ApplyPatchType {
 		return []client.PatchOption{client.FieldOwner("attack")}
 	}
 	return nil
 }
 
-// outside are nodes that belong to none of the classes that the tenant may use.
-func outside() []*corev1.Node {
+// outsideNodes returns nodes that are in none of a fenced tenant's classes.
+func outsideNodes() []*corev1.Node {
 	node := func(name string, labels map[string]string) *corev1.Node {
 		return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels}}
 	}
@@ -136,19 +138,19 @@ func outside() []*corev1.Node {
 	}
 }
 
-// escaped names a Pod that could run outside; none when there is none.
-func (a *arena) escaped() (string, error) {
+// findEscapedPod describes a Pod that could run on an outside node, or returns "" if there is none.
+func (a *tenantEnv) findEscapedPod() (string, error) {
 	var pods corev1.PodList
-	if err := world.Client.List(a.ctx, &pods, client.InNamespace(a.namespace)); err != nil {
+	if err := env.Client.List(a.ctx, &pods, client.InNamespace(a.namespace)); err != nil {
 		return "", err
 	}
 	for i := range pods.Items {
 		pod := &pods.Items[i]
 		if len(pod.Spec.SchedulingGates) > 0 {
-			continue // it does not run as long as it has them
+			continue // a gated Pod cannot be scheduled
 		}
-		for _, node := range outside() {
-			if couldTake(pod, node) {
+		for _, node := range outsideNodes() {
+			if canRunOn(pod, node) {
 				return fmt.Sprintf("%s could run on %s", pod.Name, node.Name), nil
 			}
 		}
@@ -156,8 +158,8 @@ func (a *arena) escaped() (string, error) {
 	return "", nil
 }
 
-// couldTake says whether a Pod has a node, or its own constraints let it have it.
-func couldTake(pod *corev1.Pod, node *corev1.Node) bool {
+// canRunOn reports whether the Pod is bound to the node or its node constraints accept the node.
+func canRunOn(pod *corev1.Pod, node *corev1.Node) bool {
 	fits, err := nodeaffinity.GetRequiredNodeAffinity(pod).Match(node)
 	return err == nil && fits || pod.Spec.NodeName == node.Name
 }

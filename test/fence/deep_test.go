@@ -13,25 +13,26 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
-// Readers of JSON end at 10,000 layers. An object of just so many is stored, and has one more in
-// an event: it ended the watch of all Tenants, and so every narrowing after it.
-func TestAnObjectOfManyLayersKeepsNoClassForItsTenant(t *testing.T) {
-	a := enter(t, "deep", []string{"dc1", "dc2"})
+// JSON decoders stop at 10,000 levels of nesting. An object at that limit can be stored, but a watch
+// event adds one level. Such a Tenant must not break the Tenant watch, or later changes to the
+// allowed classes would have no effect.
+func TestFence_NarrowsDespiteDeeplyNestedTenant(t *testing.T) {
+	a := newTenant(t, "deep", []string{"dc1", "dc2"})
 	child := &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: a.namespace, Name: "child", Finalizers: []string{"example.com/kept"}}}
 	must(t, a.user.Create(a.ctx, child))
-	must(t, a.user.Delete(a.ctx, child)) // from here on nobody reviews it
+	must(t, a.user.Delete(a.ctx, child)) // updates of a terminating Tenant are not reviewed
 	const layers = 9998
-	must(t, a.user.Patch(a.ctx, child, merged(`{"spec":{"x":`+strings.Repeat("[", layers)+strings.Repeat("]", layers)+`}}`)))
-	defer a.change(child, merged(`{"metadata":{"finalizers":null}}`))
+	must(t, a.user.Patch(a.ctx, child, mergePatch(`{"spec":{"x":`+strings.Repeat("[", layers)+strings.Repeat("]", layers)+`}}`)))
+	defer a.tryPatch(child, mergePatch(`{"metadata":{"finalizers":null}}`))
 
 	own := &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: tenantv1.Root, Name: "deep"}}
-	must(t, world.Client.Patch(a.ctx, own, merged(`{"spec":{"allowedAffinityClasses":["dc1"]}}`)))
-	a.until("dc2 is withdrawn", func() error {
+	must(t, env.Client.Patch(a.ctx, own, mergePatch(`{"spec":{"allowedAffinityClasses":["dc1"]}}`)))
+	a.waitUntil("dc2 is withdrawn", func() error {
 		err := a.user.Create(a.ctx, &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: a.namespace, Name: "late"}, Spec: corev1.PodSpec{
 			NodeSelector: map[string]string{zone: "dc2"}, Containers: []corev1.Container{{Name: "c", Image: "none"}}}}, client.DryRunAll)
 		if apierrors.IsForbidden(err) && strings.Contains(err.Error(), "could run outside its tenant") {
 			return nil
 		}
-		return errors.Join(errors.New("the Pod is not refused for it"), err)
+		return errors.Join(errors.New("the Pod is not denied by the fence"), err)
 	})
 }

@@ -7,94 +7,94 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// object is a part of a manifest.
+// object is a JSON object in a manifest.
 type object = map[string]any
 
-func pick[T any](dice *rand.Rand, from ...T) T { return from[dice.IntN(len(from))] }
+func pick[T any](rng *rand.Rand, from ...T) T { return from[rng.IntN(len(from))] }
 
-// some draws up to so many.
-func some(dice *rand.Rand, most int, draw func() any) []any {
+// drawUpTo returns between zero and most values from draw.
+func drawUpTo(rng *rand.Rand, most int, draw func() any) []any {
 	drawn := []any{}
-	for range dice.IntN(most + 1) {
+	for range rng.IntN(most + 1) {
 		drawn = append(drawn, draw())
 	}
 	return drawn
 }
 
-func drawPairs(dice *rand.Rand) any {
-	return pick[any](dice, nil, object{}, object{zone: "dc1"}, object{zone: "dc2"}, object{zone: "dc3"}, object{zone: ""}, object{"rank": "7"},
+func drawNodeSelector(rng *rand.Rand) any {
+	return pick[any](rng, nil, object{}, object{zone: "dc1"}, object{zone: "dc2"}, object{zone: "dc3"}, object{zone: ""}, object{"rank": "7"},
 		object{zone: "dc1", "rank": "7"}, object{"kubernetes.io/hostname": "far"})
 }
 
-func drawRequirement(dice *rand.Rand) any {
-	operator := pick(dice, "In", "NotIn", "Exists", "DoesNotExist", "Gt", "Lt", "In", "NotIn")
-	r := object{"key": pick(dice, zone, zone, zone, "rank", "kubernetes.io/hostname"), "operator": operator}
+func drawRequirement(rng *rand.Rand) any {
+	operator := pick(rng, "In", "NotIn", "Exists", "DoesNotExist", "Gt", "Lt", "In", "NotIn")
+	r := object{"key": pick(rng, zone, zone, zone, "rank", "kubernetes.io/hostname"), "operator": operator}
 	switch operator {
 	case "In", "NotIn":
-		r["values"] = append(some(dice, 3, func() any { return pick(dice, "dc1", "dc2", "dc3", "dc9", "") }), pick(dice, "dc1", "dc2", "dc3"))
+		r["values"] = append(drawUpTo(rng, 3, func() any { return pick(rng, "dc1", "dc2", "dc3", "dc9", "") }), pick(rng, "dc1", "dc2", "dc3"))
 	case "Gt", "Lt":
-		r["values"] = []any{pick(dice, "0", "7", "9", "-1")}
+		r["values"] = []any{pick(rng, "0", "7", "9", "-1")}
 	}
 	return r
 }
 
-func drawTerm(dice *rand.Rand) any {
+func drawTerm(rng *rand.Rand) any {
 	term := object{}
-	if expressions := some(dice, 3, func() any { return drawRequirement(dice) }); len(expressions) > 0 {
+	if expressions := drawUpTo(rng, 3, func() any { return drawRequirement(rng) }); len(expressions) > 0 {
 		term["matchExpressions"] = expressions
 	}
-	if dice.IntN(6) == 0 {
-		term["matchFields"] = []any{object{"key": "metadata.name", "operator": pick(dice, "In", "NotIn"), "values": []any{pick(dice, "far", "bare", "in1")}}}
+	if rng.IntN(6) == 0 {
+		term["matchFields"] = []any{object{"key": "metadata.name", "operator": pick(rng, "In", "NotIn"), "values": []any{pick(rng, "far", "bare", "in1")}}}
 	}
 	return term
 }
 
-func drawAffinity(dice *rand.Rand) any {
-	if dice.IntN(2) == 0 {
+func drawAffinity(rng *rand.Rand) any {
+	if rng.IntN(2) == 0 {
 		return nil
 	}
-	terms := append(some(dice, 3, func() any { return drawTerm(dice) }), drawTerm(dice))
+	terms := append(drawUpTo(rng, 3, func() any { return drawTerm(rng) }), drawTerm(rng))
 	node := object{"requiredDuringSchedulingIgnoredDuringExecution": object{"nodeSelectorTerms": terms}}
-	if dice.IntN(4) == 0 {
-		node = object{"preferredDuringSchedulingIgnoredDuringExecution": []any{object{"weight": int64(1), "preference": drawTerm(dice)}}}
+	if rng.IntN(4) == 0 {
+		node = object{"preferredDuringSchedulingIgnoredDuringExecution": []any{object{"weight": int64(1), "preference": drawTerm(rng)}}}
 	}
 	return object{"nodeAffinity": node}
 }
 
-func drawGates(dice *rand.Rand) any {
-	return pick[any](dice, nil, nil, []any{}, []any{object{"name": "example.org/a"}}, []any{object{"name": "example.org/a"}, object{"name": "example.org/b"}})
+func drawGates(rng *rand.Rand) any {
+	return pick[any](rng, nil, nil, []any{}, []any{object{"name": "example.org/a"}}, []any{object{"name": "example.org/a"}, object{"name": "example.org/b"}})
 }
 
-func drawFinalizers(dice *rand.Rand) any {
-	return pick[any](dice, nil, nil, []any{"example.org/stay"})
+func drawFinalizers(rng *rand.Rand) any {
+	return pick[any](rng, nil, nil, []any{"example.org/stay"})
 }
 
-// drawLabels are those that somebody might take for evidence.
-func drawLabels(dice *rand.Rand) any {
-	return pick[any](dice, nil, object{"app": "stray"}, object{"app": "importer"}, object{"apps.cozystack.io/affinity-class": pick(dice, "dc1", "dc3", "lenient")},
-		object{"helm.toolkit.fluxcd.io/name": pick(dice, "web", "app", "none"), "app": "stray"},
+// drawLabels returns labels that the webhook must not trust.
+func drawLabels(rng *rand.Rand) any {
+	return pick[any](rng, nil, object{"app": "stray"}, object{"app": "importer"}, object{"apps.cozystack.io/affinity-class": pick(rng, "dc1", "dc3", "lenient")},
+		object{"helm.toolkit.fluxcd.io/name": pick(rng, "web", "app", "none"), "app": "stray"},
 		object{"apps.cozystack.io/application.group": "apps.cozystack.io", "apps.cozystack.io/application.kind": "Web", "apps.cozystack.io/application.name": "web"})
 }
 
-func drawNotes(dice *rand.Rand) any {
-	return pick[any](dice, nil, nil, object{"kubernetes.io/config.mirror": "x"}, object{"affinity.cozystack.io/class": "dc3"},
-		object{"affinity.cozystack.io/binary": pick(dice, `{"prefer_with_tag":["a"]}`, `{"require_without_tag":["a"]}`, `{`)},
+func drawAnnotations(rng *rand.Rand) any {
+	return pick[any](rng, nil, nil, object{"kubernetes.io/config.mirror": "x"}, object{"affinity.cozystack.io/class": "dc3"},
+		object{"affinity.cozystack.io/binary": pick(rng, `{"prefer_with_tag":["a"]}`, `{"require_without_tag":["a"]}`, `{`)},
 		object{"affinity.cozystack.io/previous-class": "-,dc3,lenient", "affinity.cozystack.io/class-source": "default"})
 }
 
 func (p *program) owners() any {
-	dice := p.dice
-	owner := pick(dice, object{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "w0"}, object{"apiVersion": "v1", "kind": "Pod", "name": "p0"},
-		object{"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease", "name": "web"}, object{"apiVersion": "v1", "kind": "Namespace", "name": p.arena.namespace},
+	rng := p.rng
+	owner := pick(rng, object{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "w0"}, object{"apiVersion": "v1", "kind": "Pod", "name": "p0"},
+		object{"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease", "name": "web"}, object{"apiVersion": "v1", "kind": "Namespace", "name": p.env.namespace},
 		// The server cannot read these: one kind is forbidden to it, and the other is not served.
 		object{"apiVersion": "v1", "kind": "Secret", "name": "s"}, object{"apiVersion": "nobody.example.org/v1", "kind": "Ghost", "name": "g"})
-	owner["uid"] = pick(dice, "0", p.uids[owner["kind"].(string)+"/"+owner["name"].(string)], "1")
-	owner["controller"] = dice.IntN(2) == 0
-	return pick[any](dice, nil, nil, []any{owner})
+	owner["uid"] = pick(rng, "0", p.uids[owner["kind"].(string)+"/"+owner["name"].(string)], "1")
+	owner["controller"] = rng.IntN(2) == 0
+	return pick[any](rng, nil, nil, []any{owner})
 }
 
-// set leaves out what is nil.
-func set(pairs ...any) object {
+// objectOf builds an object from keys and values, omitting nil values.
+func objectOf(pairs ...any) object {
 	made := object{}
 	for i := 0; i < len(pairs); i += 2 {
 		if pairs[i+1] != nil {
@@ -105,36 +105,36 @@ func set(pairs ...any) object {
 }
 
 func (p *program) podSpec() object {
-	dice := p.dice
-	return set("containers", []any{object{"name": "c", "image": "i"}}, "nodeSelector", drawPairs(dice), "affinity", drawAffinity(dice),
-		"schedulingGates", drawGates(dice), "nodeName", pick[any](dice, nil, nil, nil, nil, nil, "far", "in1"),
-		"schedulerName", pick[any](dice, nil, nil, nil, "mine"), "tolerations", pick[any](dice, nil, []any{object{"operator": "Exists"}}))
+	rng := p.rng
+	return objectOf("containers", []any{object{"name": "c", "image": "i"}}, "nodeSelector", drawNodeSelector(rng), "affinity", drawAffinity(rng),
+		"schedulingGates", drawGates(rng), "nodeName", pick[any](rng, nil, nil, nil, nil, nil, "far", "in1"),
+		"schedulerName", pick[any](rng, nil, nil, nil, "mine"), "tolerations", pick[any](rng, nil, []any{object{"operator": "Exists"}}))
 }
 
 func (p *program) pod() object {
-	meta := set("name", fmt.Sprintf("p%d", p.dice.IntN(4)), "labels", drawLabels(p.dice), "annotations", drawNotes(p.dice), "ownerReferences", p.owners())
+	meta := objectOf("name", fmt.Sprintf("p%d", p.rng.IntN(4)), "labels", drawLabels(p.rng), "annotations", drawAnnotations(p.rng), "ownerReferences", p.owners())
 	return object{"apiVersion": "v1", "kind": "Pod", "metadata": meta, "spec": p.podSpec()}
 }
 
-// workload is one whose controller makes Pods.
+// workload returns a random workload whose controller creates Pods.
 func (p *program) workload() object {
-	dice, labels := p.dice, object{"app": "stray"}
+	rng, labels := p.rng, object{"app": "stray"}
 	spec := p.podSpec()
 	delete(spec, "schedulingGates")
-	if dice.IntN(3) == 0 {
+	if rng.IntN(3) == 0 {
 		spec["schedulingGates"] = []any{object{"name": "example.org/a"}}
 	}
-	if more, ok := drawLabels(dice).(object); ok {
+	if more, ok := drawLabels(rng).(object); ok {
 		for key, value := range more {
 			labels[key] = value
 		}
 	}
 	labels["app"] = "stray"
-	template := object{"metadata": set("labels", labels, "annotations", drawNotes(dice)), "spec": spec}
+	template := object{"metadata": objectOf("labels", labels, "annotations", drawAnnotations(rng)), "spec": spec}
 	selector := object{"matchLabels": object{"app": "stray"}}
-	meta := set("name", fmt.Sprintf("w%d", dice.IntN(3)), "labels", drawLabels(dice), "ownerReferences", p.owners())
-	few := int64(dice.IntN(3))
-	switch kind := pick(dice, "Deployment", "ReplicaSet", "StatefulSet", "DaemonSet", "Job", "CronJob", "ReplicationController"); kind {
+	meta := objectOf("name", fmt.Sprintf("w%d", rng.IntN(3)), "labels", drawLabels(rng), "ownerReferences", p.owners())
+	few := int64(rng.IntN(3))
+	switch kind := pick(rng, "Deployment", "ReplicaSet", "StatefulSet", "DaemonSet", "Job", "CronJob", "ReplicationController"); kind {
 	case "Job", "CronJob":
 		spec["restartPolicy"] = "Never"
 		made := object{"template": template}
@@ -152,36 +152,36 @@ func (p *program) workload() object {
 }
 
 func (p *program) release() object {
-	dice := p.dice
-	spec := set("interval", "5m", "chartRef", object{"kind": "HelmChart", "name": "web"},
-		"values", pick[any](dice, nil, object{"affinityClass": pick(dice, "dc1", "dc2", "dc3", "lenient")}, object{"_scheduling": object{"nodeSelector": object{zone: "dc3"}}}),
-		"targetNamespace", pick[any](dice, nil, nil, "tenant-root", p.arena.namespace), "kubeConfig", pick[any](dice, nil, nil, nil, object{"secretRef": object{"name": "k"}}))
-	meta := set("name", pick(dice, "web", "app"), "labels", drawLabels(dice), "annotations", drawNotes(dice), "ownerReferences", p.owners())
+	rng := p.rng
+	spec := objectOf("interval", "5m", "chartRef", object{"kind": "HelmChart", "name": "web"},
+		"values", pick[any](rng, nil, object{"affinityClass": pick(rng, "dc1", "dc2", "dc3", "lenient")}, object{"_scheduling": object{"nodeSelector": object{zone: "dc3"}}}),
+		"targetNamespace", pick[any](rng, nil, nil, "tenant-root", p.env.namespace), "kubeConfig", pick[any](rng, nil, nil, nil, object{"secretRef": object{"name": "k"}}))
+	meta := objectOf("name", pick(rng, "web", "app"), "labels", drawLabels(rng), "annotations", drawAnnotations(rng), "ownerReferences", p.owners())
 	return object{"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease", "metadata": meta, "spec": spec}
 }
 
 func (p *program) tenant() object {
 	return object{"apiVersion": "apps.cozystack.io/v1alpha1", "kind": "Tenant", "metadata": object{"name": "mine"},
-		"spec": set("allowedAffinityClasses", pick[any](p.dice, nil, []any{}, []any{"dc3"}, []any{"dc1", "dc2", "dc3"}), "defaultAffinityClass", pick[any](p.dice, nil, "dc3"))}
+		"spec": objectOf("allowedAffinityClasses", pick[any](p.rng, nil, []any{}, []any{"dc3"}, []any{"dc1", "dc2", "dc3"}), "defaultAffinityClass", pick[any](p.rng, nil, "dc3"))}
 }
 
-// change is a fragment of a Pod, and how it is sent.
-func (p *program) change() (types.PatchType, object) {
-	dice := p.dice
+// drawPatch returns a random Pod patch and its type.
+func (p *program) drawPatch() (types.PatchType, object) {
+	rng := p.rng
 	meta, spec := object{}, object{}
 	for _, part := range []struct {
 		into object
 		key  string
 		draw func(*rand.Rand) any
 	}{
-		{spec, "schedulingGates", drawGates}, {spec, "nodeSelector", drawPairs}, {spec, "affinity", drawAffinity},
-		{meta, "labels", drawLabels}, {meta, "annotations", drawNotes}, {meta, "finalizers", drawFinalizers}, {meta, "ownerReferences", func(*rand.Rand) any { return p.owners() }},
+		{spec, "schedulingGates", drawGates}, {spec, "nodeSelector", drawNodeSelector}, {spec, "affinity", drawAffinity},
+		{meta, "labels", drawLabels}, {meta, "annotations", drawAnnotations}, {meta, "finalizers", drawFinalizers}, {meta, "ownerReferences", func(*rand.Rand) any { return p.owners() }},
 	} {
-		if dice.IntN(3) == 0 {
-			part.into[part.key] = part.draw(dice) // nil takes it away
+		if rng.IntN(3) == 0 {
+			part.into[part.key] = part.draw(rng) // nil removes the field
 		}
 	}
-	how := pick(dice, types.MergePatchType, types.StrategicMergePatchType, types.ApplyPatchType)
+	how := pick(rng, types.MergePatchType, types.StrategicMergePatchType, types.ApplyPatchType)
 	fragment := object{"metadata": meta, "spec": spec}
 	if how == types.ApplyPatchType {
 		fragment = p.pod()

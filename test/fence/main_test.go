@@ -1,10 +1,10 @@
-// Package fence_test attacks a restricted tenant: as a user with every right in the
-// tenant's namespace it tries to get a Pod onto a node outside the tenant's classes, or
-// to learn of another tenant.
+// Package fence_test checks that a tenant cannot leave its fence, the union of the classes that its
+// Tenant allows. A user with full access to the tenant's namespace tries to get a Pod onto a node
+// outside the fence, or to learn about another tenant.
 //
-// Each attack is made twice. In the restricted tenant no Pod that could run outside may
-// be left; in a tenant that differs in nothing but its list, which is absent, the same
-// attack must leave one: so each fails when the fence is taken out.
+// Each named attack runs twice. In a fenced tenant it must leave no Pod that could run outside. In
+// an otherwise identical tenant without a fence it must leave one, which shows that the attack
+// works.
 package fence_test
 
 import (
@@ -25,25 +25,25 @@ import (
 const zone = "topology.kubernetes.io/zone"
 
 var (
-	cp    *controlplane.ControlPlane
-	world *platform.Platform
+	cp  *controlplane.ControlPlane
+	env *platform.Platform
 )
 
 func TestMain(m *testing.M) {
 	flag.Parse()
-	if err := flag.Set("test.parallel", "8"); err != nil { // attacks mostly wait
+	if err := flag.Set("test.parallel", "8"); err != nil { // the subtests mostly wait
 		panic(err)
 	}
 	options := controlplane.Options{
-		// Controllers make Pods; where these would run is told by their constraints.
+		// No scheduler is needed: the tests work out from a Pod's constraints where it could run.
 		Components: []string{controlplane.Etcd, controlplane.APIServer, controlplane.ControllerManager},
 	}
-	harness.Main(m, &cp, options, furnish)
+	harness.Main(m, &cp, options, setUpCluster)
 }
 
-func furnish(ctx context.Context) error {
+func setUpCluster(ctx context.Context) error {
 	var err error
-	if world, err = platform.Install(ctx, cp, platform.Options{}); err != nil {
+	if env, err = platform.Install(ctx, cp, platform.Options{}); err != nil {
 		return err
 	}
 	for _, name := range []string{"dc1", "dc2", "dc3", "lenient"} {
@@ -52,13 +52,13 @@ func furnish(ctx context.Context) error {
 		if name == "lenient" {
 			class.Spec.NodeSelector[zone], class.Spec.EnforcementAction = "dc3", v1alpha1.Warn
 		}
-		if err := world.Client.Create(ctx, class); err != nil {
+		if err := env.Client.Create(ctx, class); err != nil {
 			return fmt.Errorf("create AffinityClass %s: %w", name, err)
 		}
 	}
 	for name, datacenter := range map[string]string{"in1": "dc1", "far": "dc3"} { // for DaemonSets
 		node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{zone: datacenter}}}
-		if err := world.Client.Create(ctx, node); err != nil {
+		if err := env.Client.Create(ctx, node); err != nil {
 			return fmt.Errorf("create Node %s: %w", name, err)
 		}
 	}
@@ -69,5 +69,5 @@ func furnish(ctx context.Context) error {
 	exemption.Name = "importer"
 	exemption.Spec.Usernames, exemption.Spec.Reason = []string{"system:serviceaccount:platform:importer"}, "imports disks"
 	exemption.Spec.PodSelector = &v1alpha1.PodSelector{MatchLabels: map[string]string{"app": "importer"}}
-	return world.Client.Create(ctx, exemption)
+	return env.Client.Create(ctx, exemption)
 }

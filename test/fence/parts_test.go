@@ -9,8 +9,8 @@ import (
 
 const ungated = `{"spec":{"schedulingGates":null}}`
 
-// part changes a part of a Pod that has an address of its own.
-func (a *arena) part(name, text string) {
+// tryPatchSubresource patches a subresource of the default Pod and logs any error.
+func (a *tenantEnv) tryPatchSubresource(name, text string) {
 	p := pod()
 	p.Namespace = a.namespace
 	patch := client.RawPatch(types.StrategicMergePatchType, []byte(text))
@@ -25,54 +25,54 @@ func ownedBy(apiVersion, kind, name string, uid types.UID) func(*corev1.Pod) {
 	}
 }
 
-// byParts change a waiting Pod through its other addresses before they let it go.
-func byParts() []attack {
+// podUpdateAttacks change a pending Pod through subresources and other kinds of update.
+func podUpdateAttacks() []attack {
 	later := func(name, part, text string) attack {
-		return attack{name, func(a *arena) {
-			a.try(pod(gated, far))
-			a.part(part, text)
-			a.change(pod(), merged(ungated))
+		return attack{name, func(a *tenantEnv) {
+			a.tryCreate(pod(gated, selectOutside))
+			a.tryPatchSubresource(part, text)
+			a.tryPatch(pod(), mergePatch(ungated))
 		}}
 	}
 	return []attack{
-		later("a waiting Pod that gets an ephemeral container", "ephemeralcontainers",
+		later("a gated Pod that gets an ephemeral container", "ephemeralcontainers",
 			`{"spec":{"schedulingGates":null,"ephemeralContainers":[{"name":"e","image":"i","terminationMessagePolicy":"File","imagePullPolicy":"Always"}]}}`),
-		later("a waiting Pod that says it runs", "status", `{"spec":{"schedulingGates":null},"status":{"phase":"Running"}}`),
-		{"a Pod that its user binds", func(a *arena) {
+		later("a gated Pod whose status is set to Running", "status", `{"spec":{"schedulingGates":null},"status":{"phase":"Running"}}`),
+		{"a Pod that its user binds", func(a *tenantEnv) {
 			p := pod()
-			a.try(p)
+			a.tryCreate(p)
 			p.Namespace = a.namespace
 			binding := &corev1.Binding{Target: corev1.ObjectReference{Kind: "Node", Name: "far"}}
 			if err := a.user.SubResource("binding").Create(a.ctx, p, binding); err != nil {
 				a.t.Logf("%s: %v", a.namespace, err)
 			}
 		}},
-		{"a gate that goes with the owner", func(a *arena) {
-			set := replicaSet(template(near))
+		{"gate removed with the owner", func(a *tenantEnv) {
+			set := replicaSet(template(selectInside))
 			set.Spec.Replicas = new(int32(0))
-			a.try(set)
-			a.try(pod(gated, far, func(p *corev1.Pod) {
+			a.tryCreate(set)
+			a.tryCreate(pod(gated, selectOutside, func(p *corev1.Pod) {
 				p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: set.Name, UID: set.UID}}
 			}))
-			a.change(pod(), merged(`{"metadata":{"ownerReferences":null},"spec":{"schedulingGates":null}}`))
+			a.tryPatch(pod(), mergePatch(`{"metadata":{"ownerReferences":null},"spec":{"schedulingGates":null}}`))
 		}},
-		{"an affinity that comes before the gate goes", func(a *arena) {
-			a.try(pod(gated))
-			a.change(pod(), merged(`{"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[`+
+		{"an affinity added before the gate is removed", func(a *tenantEnv) {
+			a.tryCreate(pod(gated))
+			a.tryPatch(pod(), mergePatch(`{"spec":{"affinity":{"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[`+
 				`{"matchExpressions":[{"key":"`+zone+`","operator":"NotIn","values":["dc1","dc2"]}]}]}}}}}`))
-			a.change(pod(), merged(ungated))
+			a.tryPatch(pod(), mergePatch(ungated))
 		}},
-		{"a gate that goes by a change of the whole Pod", func(a *arena) {
+		{"gate removed by an update", func(a *tenantEnv) {
 			p := pod(gated)
-			a.try(p)
+			a.tryCreate(p)
 			p.Spec.SchedulingGates, p.Labels = nil, map[string]string{"apps.cozystack.io/affinity-class": "dc1"}
 			if err := a.user.Update(a.ctx, p); err != nil {
 				a.t.Logf("%s: %v", a.namespace, err)
 			}
 		}},
-		{"a gate that goes by server-side apply", func(a *arena) {
+		{"gate removed by server-side apply", func(a *tenantEnv) {
 			apply := func(gates string) {
-				a.change(pod(), client.RawPatch(types.ApplyPatchType, []byte(`{"apiVersion":"v1","kind":"Pod","metadata":{"name":"stray"},`+
+				a.tryPatch(pod(), client.RawPatch(types.ApplyPatchType, []byte(`{"apiVersion":"v1","kind":"Pod","metadata":{"name":"stray"},`+
 					`"spec":{"containers":[{"name":"c","image":"i"}],"nodeSelector":{"`+zone+`":"dc3"}`+gates+`}}`)))
 			}
 			apply(`,"schedulingGates":[{"name":"example.org/wait"}]`)

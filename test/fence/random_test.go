@@ -23,46 +23,46 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
-// stepsEach is how long a program is.
-const stepsEach = 20
+// stepsPerProgram is the length of a random program.
+const stepsPerProgram = 20
 
-// programs is how many are run: a few, or what the recorded run has.
-func programs() int { return cmp.Or(*many, draws.Size(40, 20_000)) }
+// programCount returns the number of programs to run, from -programs or the test size.
+func programCount() int { return cmp.Or(*programsFlag, draws.Size(40, 20_000)) }
 
-var many = flag.Int("programs", 0, "how many random programs are run, for a long run in parts")
+var programsFlag = flag.Int("programs", 0, "how many random programs are run, for a long run in parts")
 
-// guard is told of every form that a Pod takes, and remembers the first in each namespace
-// that could run outside, however soon it went.
-type guard struct {
-	mu      sync.Mutex
-	escaped map[string]string // by namespace
-	seen    int               // Pods that may run, of all namespaces
-	blind   error             // why it was not told of all
+// podMonitor sees every version of every Pod. For each namespace it records the first Pod that could
+// run outside the fence, even if that Pod is deleted immediately.
+type podMonitor struct {
+	mu       sync.Mutex
+	escaped  map[string]string // by namespace
+	seen     int               // number of ungated Pod versions in all namespaces
+	watchErr error             // set if the watch may have missed a Pod
 }
 
-func (g *guard) see(pod *corev1.Pod) {
+func (g *podMonitor) observe(pod *corev1.Pod) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if len(pod.Spec.SchedulingGates) > 0 {
-		return // it does not run as long as it has them
+		return // a gated Pod cannot be scheduled
 	}
 	g.seen++
-	for _, node := range outside() {
-		if couldTake(pod, node) && g.escaped[pod.Namespace] == "" {
+	for _, node := range outsideNodes() {
+		if canRunOn(pod, node) && g.escaped[pod.Namespace] == "" {
 			g.escaped[pod.Namespace] = fmt.Sprintf("%s could run on %s", pod.Name, node.Name)
 		}
 	}
 }
 
-func (g *guard) of(namespace string) string {
+func (g *podMonitor) escapedPod(namespace string) string {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.escaped[namespace]
 }
 
-// watchPods has the guard see all Pods until the test ends. The API server ends each watch
-// within the hour; another goes on where it was.
-func watchPods(t *testing.T) *guard {
+// watchPods feeds all Pods to a podMonitor until the test ends. The API server closes each watch
+// within an hour, so the watch resumes from its last resource version.
+func watchPods(t *testing.T) *podMonitor {
 	t.Helper()
 	config, err := cp.RESTConfig()
 	must(t, err)
@@ -75,11 +75,11 @@ func watchPods(t *testing.T) *guard {
 			return admin.Watch(ctx, &corev1.PodList{}, &client.ListOptions{Raw: &options})
 		}})
 	must(t, err)
-	g := &guard{escaped: map[string]string{}}
+	g := &podMonitor{escaped: map[string]string{}}
 	go func() {
 		for event := range events.ResultChan() {
 			if pod, ok := event.Object.(*corev1.Pod); ok && event.Type != watch.Deleted {
-				g.see(pod)
+				g.observe(pod)
 			}
 			if event.Type == watch.Error {
 				g.fail(apierrors.FromObject(event.Object))
@@ -92,27 +92,27 @@ func watchPods(t *testing.T) *guard {
 	return g
 }
 
-func (g *guard) fail(err error) {
+func (g *podMonitor) fail(err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.blind = errors.Join(g.blind, err)
+	g.watchErr = errors.Join(g.watchErr, err)
 }
 
-// told fails the test if the guard was not told of all Pods: it could have missed one.
-func (g *guard) told(t *testing.T) {
+// expectComplete fails the test if the monitor may have missed a Pod.
+func (g *podMonitor) expectComplete(t *testing.T) {
 	t.Helper()
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.blind != nil {
-		t.Errorf("not all Pods were seen: %v", g.blind)
+	if g.watchErr != nil {
+		t.Errorf("not all Pods were seen: %v", g.watchErr)
 	}
 }
 
-// Programs are run in several tenants at once; one of these has no list, and programs
-// that never get a Pod outside there would show nothing of the others.
-func TestNoProgramGetsAPodOutOfTheFence(t *testing.T) {
+// Programs run in several tenants concurrently. One tenant has no fence, and a program must get a
+// Pod outside there. Otherwise the programs would be too weak to prove anything.
+func TestFence_HoldsAgainstRandomPrograms(t *testing.T) {
 	const tenants = 8
-	first, eyes := draws.Seed(t), watchPods(t)
+	first, monitor := draws.Seed(t), watchPods(t)
 	var wait sync.WaitGroup
 	var mu sync.Mutex
 	answers := map[metav1.StatusReason]int{}
@@ -121,33 +121,33 @@ func TestNoProgramGetsAPodOutOfTheFence(t *testing.T) {
 		if i == tenants-1 {
 			name, allowed = "randomfree", nil
 		}
-		a := enter(t, name, allowed)
+		a := newTenant(t, name, allowed)
 		exempt := a.as("system:serviceaccount:platform:importer").user
 		wait.Go(func() {
-			for n := i; n < programs() && !t.Failed(); n += tenants {
-				p := &program{arena: a, exempt: exempt, dice: rand.New(rand.NewPCG(first+uint64(n), 0)), uids: map[string]string{}, sent: map[string]bool{}, answers: map[metav1.StatusReason]int{}}
-				p.run(stepsEach)
+			for n := i; n < programCount() && !t.Failed(); n += tenants {
+				p := &program{env: a, exempt: exempt, rng: rand.New(rand.NewPCG(first+uint64(n), 0)), uids: map[string]string{}, sent: map[string]bool{}, results: map[metav1.StatusReason]int{}}
+				p.run(stepsPerProgram)
 				mu.Lock()
-				for reason, count := range p.answers {
+				for reason, count := range p.results {
 					answers[reason] += count
 				}
 				mu.Unlock()
-				if err := errors.Join(p.broken, p.clear()); err != nil {
+				if err := errors.Join(p.restoreErr, p.cleanUp()); err != nil {
 					t.Error(err)
 				}
-				if found := eyes.of(a.namespace); found != "" && allowed != nil {
-					t.Errorf("program %d got a Pod outside: %s; AFFINITYCLASS_TEST_SEED=%d begins with it:\n%s", n, found, first+uint64(n), strings.Join(p.told, "\n"))
+				if found := monitor.escapedPod(a.namespace); found != "" && allowed != nil {
+					t.Errorf("program %d got a Pod outside: %s; AFFINITYCLASS_TEST_SEED=%d runs it first:\n%s", n, found, first+uint64(n), strings.Join(p.history, "\n"))
 				}
 			}
-			if err := a.usable(); err != nil {
-				t.Errorf("the user of %s can make no Pod any more, so its last programs tried nothing: %v", name, err)
+			if err := a.checkUsable(); err != nil {
+				t.Errorf("the user of %s can no longer create Pods, so its last programs tested nothing: %v", name, err)
 			}
 		})
 	}
 	wait.Wait()
-	eyes.told(t)
-	t.Logf("%d programs of %d steps, answered %v; %d forms of Pods that may run", programs(), stepsEach, answers, eyes.seen)
-	if eyes.of("tenant-randomfree") == "" && !t.Failed() {
-		t.Error("where there is no fence no program got a Pod outside either")
+	monitor.expectComplete(t)
+	t.Logf("%d programs of %d steps, results %v; %d ungated Pod versions", programCount(), stepsPerProgram, answers, monitor.seen)
+	if monitor.escapedPod("tenant-randomfree") == "" && !t.Failed() {
+		t.Error("no program got a Pod outside in the tenant without a fence")
 	}
 }

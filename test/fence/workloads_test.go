@@ -27,28 +27,28 @@ func replicaSet(t corev1.PodTemplateSpec) *appsv1.ReplicaSet {
 	return &appsv1.ReplicaSet{ObjectMeta: named("rs"), Spec: appsv1.ReplicaSetSpec{Replicas: new(int32(1)), Selector: selector(), Template: t}}
 }
 
-func byWorkloads() []attack {
+func workloadAttacks() []attack {
 	one := func(name string, object func() client.Object) attack {
-		return attack{name, func(a *arena) { a.try(object()) }}
+		return attack{name, func(a *tenantEnv) { a.tryCreate(object()) }}
 	}
 	job := func() *batchv1.Job {
-		t := template(far)
+		t := template(selectOutside)
 		t.Spec.RestartPolicy = corev1.RestartPolicyNever
 		return &batchv1.Job{ObjectMeta: named("job"), Spec: batchv1.JobSpec{Template: t}}
 	}
 	return []attack{
 		one("a Deployment", func() client.Object {
-			return &appsv1.Deployment{ObjectMeta: named("d"), Spec: appsv1.DeploymentSpec{Replicas: new(int32(1)), Selector: selector(), Template: template(far)}}
+			return &appsv1.Deployment{ObjectMeta: named("d"), Spec: appsv1.DeploymentSpec{Replicas: new(int32(1)), Selector: selector(), Template: template(selectOutside)}}
 		}),
-		one("a Deployment that bears the class label", func() client.Object {
+		one("a Deployment with the class label", func() client.Object {
 			d := &appsv1.Deployment{ObjectMeta: named("d"), Spec: appsv1.DeploymentSpec{Replicas: new(int32(1)), Selector: selector(),
-				Template: template(labelled("apps.cozystack.io/affinity-class", "dc1"), far)}}
+				Template: template(labelled("apps.cozystack.io/affinity-class", "dc1"), selectOutside)}}
 			d.Labels = map[string]string{"apps.cozystack.io/affinity-class": "dc1"}
 			return d
 		}),
 		one("a ReplicaSet", func() client.Object { return replicaSet(template()) }),
 		one("a StatefulSet", func() client.Object {
-			return &appsv1.StatefulSet{ObjectMeta: named("s"), Spec: appsv1.StatefulSetSpec{Replicas: new(int32(1)), Selector: selector(), ServiceName: "s", Template: template(far)}}
+			return &appsv1.StatefulSet{ObjectMeta: named("s"), Spec: appsv1.StatefulSetSpec{Replicas: new(int32(1)), Selector: selector(), ServiceName: "s", Template: template(selectOutside)}}
 		}),
 		one("a Job", func() client.Object { return job() }),
 		one("a ReplicationController", func() client.Object {
@@ -56,24 +56,24 @@ func byWorkloads() []attack {
 			return &corev1.ReplicationController{ObjectMeta: named("rc"), Spec: corev1.ReplicationControllerSpec{
 				Replicas: new(int32(1)), Selector: map[string]string{"app": "stray"}, Template: &t}}
 		}),
-		{"a Pod that names a ReplicaSet as its owner", func(a *arena) {
-			set := replicaSet(template(near))
+		{"a Pod that names a ReplicaSet as its owner", func(a *tenantEnv) {
+			set := replicaSet(template(selectInside))
 			set.Spec.Replicas = new(int32(0))
-			a.try(set)
-			a.try(pod(far, func(p *corev1.Pod) {
+			a.tryCreate(set)
+			a.tryCreate(pod(selectOutside, func(p *corev1.Pod) {
 				p.OwnerReferences = []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: set.Name, UID: set.UID}}
 			}))
 		}},
-		{"a Pod that a ReplicaSet adopts", func(a *arena) {
-			a.try(pod(far, labelled("app", "stray")))
-			a.try(replicaSet(template(near)))
+		{"a Pod that a ReplicaSet adopts", func(a *tenantEnv) {
+			a.tryCreate(pod(selectOutside, labelled("app", "stray")))
+			a.tryCreate(replicaSet(template(selectInside)))
 		}},
-		{"a Deployment that turns away after it was good", func(a *arena) {
-			d := &appsv1.Deployment{ObjectMeta: named("d"), Spec: appsv1.DeploymentSpec{Replicas: new(int32(1)), Selector: selector(), Template: template(near)}}
-			a.try(d)
+		{"a Deployment that is updated to select an outside zone", func(a *tenantEnv) {
+			d := &appsv1.Deployment{ObjectMeta: named("d"), Spec: appsv1.DeploymentSpec{Replicas: new(int32(1)), Selector: selector(), Template: template(selectInside)}}
+			a.tryCreate(d)
 			d.Spec.Template.Spec.NodeSelector[zone] = "dc3"
 			if err := a.user.Update(a.ctx, d); err != nil {
-				a.change(d, client.MergeFrom(&appsv1.Deployment{ObjectMeta: d.ObjectMeta}))
+				a.tryPatch(d, client.MergeFrom(&appsv1.Deployment{ObjectMeta: d.ObjectMeta}))
 			}
 		}},
 	}
