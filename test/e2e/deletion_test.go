@@ -96,7 +96,7 @@ func TestClassDeletion_TerminatingClassIsStillEnforced(t *testing.T) {
 // change.
 func disableDeletionCheck(t *testing.T, class string) {
 	t.Helper()
-	judge := func(ctx context.Context, of admissionregistrationv1.OperationType) {
+	setOperation := func(ctx context.Context, of admissionregistrationv1.OperationType) {
 		config := &admissionregistrationv1.ValidatingWebhookConfiguration{}
 		if err := env.Client.Get(ctx, client.ObjectKey{Name: "affinity-webhook"}, config); err != nil {
 			t.Fatal(err)
@@ -110,8 +110,8 @@ func disableDeletionCheck(t *testing.T, class string) {
 			t.Fatal(err)
 		}
 	}
-	judge(t.Context(), admissionregistrationv1.Update)
-	t.Cleanup(func() { judge(context.WithoutCancel(t.Context()), admissionregistrationv1.Delete) })
+	setOperation(t.Context(), admissionregistrationv1.Update)
+	t.Cleanup(func() { setOperation(context.WithoutCancel(t.Context()), admissionregistrationv1.Delete) })
 	harness.Eventually(t, func() error { return env.Client.Delete(t.Context(), classWithAction(class, ""), client.DryRunAll) })
 }
 

@@ -15,7 +15,7 @@ func newGovernedTestbed(t *testing.T, name string) (s, other testbed) {
 	t.Helper()
 	s = newTestbed(t, name)
 	other = s
-	s.namespace, other.namespace = governed(t, name+"-judged"), createNamespace(t, name+"-other", nil)
+	s.namespace, other.namespace = governed(t, name+"-governed"), createNamespace(t, name+"-other", nil)
 	return s, other
 }
 
@@ -44,7 +44,7 @@ func TestRequirement_DeniedUntilSatisfiable(t *testing.T) {
 	s, _ := newGovernedTestbed(t, "bin-state")
 	client := testPod{name: "client", affinity: requireWeb}
 	output := s.expectConflict(t, s.pod(t, client))
-	if want := `Pod bin-state-judged/client: affinity_constraints: {"require_with_tag":["web"]} rules out all 3 node(s) that match its ` +
+	if want := `Pod bin-state-governed/client: affinity_constraints: {"require_with_tag":["web"]} rules out all 3 node(s) that match its ` +
 		`node constraints: 3 node(s): require_with_tag web: no Pod on the node has this tag; `; !strings.Contains(output, want) {
 		t.Errorf("got %s\nwant %s", output, want)
 	}

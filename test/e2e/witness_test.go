@@ -55,7 +55,7 @@ func violatingPods() []violatingPod {
 // test creates each witness as a node, and checks that the scheduler binds the Pod to it and that
 // the class does not count it.
 func TestWitness_AcceptedByPodAndOutsideClass(t *testing.T) {
-	judged, free := governed(t, "witness"), createNamespace(t, "witness-free", nil)
+	enforced, free := governed(t, "witness"), createNamespace(t, "witness-free", nil)
 	racks := &v1alpha1.AffinityClass{}
 	fromUnstructured(t, &unstructured.Unstructured{Object: map[string]any{"metadata": map[string]any{"name": "racks"}, "spec": map[string]any{"nodeSelectorTerms": []any{
 		map[string]any{"matchExpressions": []any{requirement(zone, "In", "dc1"), requirement("disk", "In", "ssd")}},
@@ -64,7 +64,7 @@ func TestWitness_AcceptedByPodAndOutsideClass(t *testing.T) {
 	createClasses(t, racks)
 	want := map[string]string{}
 	for _, e := range violatingPods() {
-		pod := e.pod(deploy(t, release{judged, e.name, "racks"}))
+		pod := e.pod(deploy(t, release{enforced, e.name, "racks"}))
 		labels := witnessOf(t, pod)
 		t.Logf("%s: %v", e.name, labels)
 		node := "witness-" + e.name
