@@ -89,7 +89,8 @@ func readRepoFile(t *testing.T, path string) string {
 func guideObjects(t *testing.T) map[string]*unstructured.Unstructured {
 	t.Helper()
 	objects := map[string]*unstructured.Unstructured{}
-	for _, block := range strings.Split(readRepoFile(t, "docs/classes.md"), "```yaml\n")[1:] {
+	guides := readRepoFile(t, "docs/guides/classes.md") + readRepoFile(t, "docs/guides/exemptions.md")
+	for _, block := range strings.Split(guides, "```yaml\n")[1:] {
 		content, _, _ := strings.Cut(block, "```")
 		decoder := yaml.NewYAMLOrJSONDecoder(bytes.NewBufferString(content), 4096)
 		for {

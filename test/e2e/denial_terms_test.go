@@ -81,8 +81,8 @@ func TestDenial_WitnessMatchesGuide(t *testing.T) {
 	db := deploy(t, release{ns, "db", "dc12"})
 	got, _ := tryCreate(t, withRequiredTerm(db.pod(), labelIn(zone, "dc1", "dc3")))
 	_, sentence, _ := strings.Cut(got.Message, "): ")
-	if sentence == "" || !strings.Contains(readRepoFile(t, "docs/classes.md"), "Pod shop/db-1 (Postgres db): "+sentence+"\n") {
-		t.Errorf("docs/classes.md does not show %q", sentence)
+	if sentence == "" || !strings.Contains(readRepoFile(t, "docs/guides/classes.md"), "Pod shop/db-1 (Postgres db): "+sentence+"\n") {
+		t.Errorf("docs/guides/classes.md does not show %q", sentence)
 	}
 }
 
