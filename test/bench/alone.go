@@ -30,11 +30,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// inMemory is our handler with all that it reads in memory, and no control plane.
+// inMemory names the server that runs our handler on in-memory data, without a control plane.
 const inMemory = "memory"
 
-// alone compares our handler with the baselines and needs no control plane: for whoever
-// looks for where the time goes.
+// alone compares our handler with the baselines without a control plane. Use it for profiling.
 func alone(ctx context.Context, o options) error {
 	dir, err := os.MkdirTemp("", "bench")
 	if err != nil {
@@ -75,7 +74,7 @@ func alone(ctx context.Context, o options) error {
 	return compareAll(ctx, o, s, known(body))
 }
 
-// spawn runs a server as a process of this program.
+// spawn starts the named server as a child process of this program and stores its URL in url.
 func spawn(name, certs, profile string, url *string) (*exec.Cmd, error) {
 	port, err := controlplane.FreePort()
 	if err != nil {
@@ -91,7 +90,7 @@ func spawn(name, certs, profile string, url *string) (*exec.Cmd, error) {
 	return command, command.Start()
 }
 
-// profiled runs a server, with a profile of its processor time written to NAME.SERVER.
+// profiled calls run and, if -profile is set, writes a CPU profile to PROFILE.SERVER.
 func profiled(o options, run func() error) error {
 	if o.profile == "" {
 		return run()
@@ -128,7 +127,7 @@ func serveMemory(ctx context.Context, o options) error {
 	return server.Start(ctx)
 }
 
-// validating is our handler over a class in memory, and a reader of owners.
+// validating returns our Pod validation handler with one in-memory class and the given owner reader.
 func validating(reader *cluster.Reader) http.Handler {
 	class := &v1alpha1.AffinityClass{}
 	class.Name, class.Spec.NodeSelector = "dc1", map[string]string{"topology.kubernetes.io/zone": "dc1"}

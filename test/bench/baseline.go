@@ -24,7 +24,7 @@ const (
 	reviewPath = "/validate-pod"
 )
 
-// serve is one baseline, until ctx ends.
+// serve runs the server that -serve names until ctx is cancelled.
 func serve(ctx context.Context, o options) error {
 	ctrl.SetLogger(logr.Discard())
 	switch o.baseline {
@@ -35,7 +35,7 @@ func serve(ctx context.Context, o options) error {
 	case inMemory:
 		return serveMemory(ctx, o)
 	}
-	return fmt.Errorf("no baseline is called %q", o.baseline)
+	return fmt.Errorf("unknown server %q: use stock, bare or memory", o.baseline)
 }
 
 func serveStock(ctx context.Context, o options) error {

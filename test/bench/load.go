@@ -14,25 +14,25 @@ import (
 	"time"
 )
 
-// target is a server under load, with clients that keep their connections.
+// target is a server under load, with clients that reuse their connections.
 type target struct {
 	name    string
 	url     string
 	clients []*http.Client
-	pid     int // of the server; 0: not known
+	pid     int // server process ID; 0 if unknown
 	turns   []turn
 }
 
-// turn is what one turn measured.
+// turn holds the measurements of one server in one round.
 type turn struct {
-	rate     float64 // reviews a second
+	rate     float64 // reviews per second
 	p50, p99 time.Duration
-	each     time.Duration // of a processor, for one review
+	each     time.Duration // CPU time per review
 }
 
-// crowd is who sends reviews. An API server calls a Service over HTTP/1.1, with a connection for
-// each review at work, and a URL on loopback over HTTP/2, with one for all.
-// Source: k8s.io/apiserver, pkg/util/webhook/client.go.
+// crowd describes the clients that send reviews. The API server calls a Service over HTTP/1.1, with
+// one connection per in-flight review. It calls a loopback URL over HTTP/2, with one connection for
+// all reviews. Source: k8s.io/apiserver, pkg/util/webhook/client.go.
 type crowd struct {
 	clients, connections int
 	protocol             string
@@ -57,7 +57,7 @@ func newTarget(name, url string, ca []byte, c crowd) *target {
 	return t
 }
 
-// load sends the body over and over from every client until the turn is over.
+// load sends body repeatedly from every client for the given duration and records a sample.
 func (t *target) load(ctx context.Context, body []byte, each time.Duration) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -105,13 +105,13 @@ func (t *target) send(ctx context.Context, client *http.Client, body []byte) err
 		return err
 	}
 	if response.StatusCode != http.StatusOK || !bytes.Contains(answer, []byte(`"allowed":true`)) {
-		return fmt.Errorf("%s did not allow: HTTP %d: %s", t.name, response.StatusCode, answer)
+		return fmt.Errorf("%s did not admit the Pod: HTTP %d: %s", t.name, response.StatusCode, answer)
 	}
 	return nil
 }
 
-// ratioTo is the median, over the rounds, of what was measured to what was measured of
-// another just then: whatever else the machine does changes slowly.
+// ratioTo returns the median, over all rounds, of this target's measurement divided by the other's.
+// Samples of one round are adjacent in time, so background load affects both alike.
 func (t *target) ratioTo(other *target, measured func(turn) float64) float64 {
 	ratios := make([]float64, len(t.turns))
 	for i := range t.turns {
@@ -126,7 +126,7 @@ func p50(t turn) float64  { return float64(t.p50) }
 func p99(t turn) float64  { return float64(t.p99) }
 func each(t turn) float64 { return float64(t.each) }
 
-// compareAll compares in every case, or in the one that is asked for.
+// compareAll runs the comparison for every client setup, or only for the one that -clients selects.
 func compareAll(ctx context.Context, o options, s servers, body []byte) error {
 	cases := []crowd{{64, 64, http1}, {1, 1, http1}, {64, 64, http2}, {64, 2, http2}, {1, 1, http2}}
 	if o.clients > 0 {
@@ -140,7 +140,7 @@ func compareAll(ctx context.Context, o options, s servers, body []byte) error {
 	return nil
 }
 
-// compare loads all by turns and prints the ratios.
+// compare loads the servers in alternation and prints the ratios.
 func compare(ctx context.Context, o options, c crowd, s servers, body []byte) error {
 	ours := newTarget("affinity-webhook", s.ours, s.ca, c)
 	a := newTarget("controller-runtime's stock webhook", s.stock, s.ca, c)
@@ -150,7 +150,7 @@ func compare(ctx context.Context, o options, c crowd, s servers, body []byte) er
 		all = append(all, newTarget(name, s.variants[name], s.ca, c))
 	}
 	ours.pid, a.pid, b.pid = s.pids[s.ours], s.pids[s.stock], s.pids[s.bare]
-	for _, t := range all { // connections and caches
+	for _, t := range all { // warm up connections and caches
 		if err := t.load(ctx, body, o.each/2); err != nil {
 			return err
 		}
@@ -163,15 +163,15 @@ func compare(ctx context.Context, o options, c crowd, s servers, body []byte) er
 			}
 		}
 	}
-	fmt.Printf("warm review of a %d-byte AdmissionReview, %d clients over %d connections of %s, medians of %d rounds\n",
+	fmt.Printf("warm review of a %d-byte AdmissionReview, %d clients over %d connections (%s), medians of %d rounds\n",
 		len(body), c.clients, c.connections, c.protocol, o.rounds)
 	fmt.Printf("  throughput  %.2f of (a) %s, %.2f of (b) %s\n", ours.ratioTo(a, rate), a.name, ours.ratioTo(b, rate), b.name)
 	fmt.Printf("  p50         %.2f of (a)'s, %.2f of (b)'s\n", ours.ratioTo(a, p50), ours.ratioTo(b, p50))
 	fmt.Printf("  p99         %.2f of (a)'s, %.2f of (b)'s\n", ours.ratioTo(a, p99), ours.ratioTo(b, p99))
 	if ours.pid != 0 {
-		fmt.Printf("  processor   %.2f of (a)'s time, %.2f of (b)'s\n", ours.ratioTo(a, each), ours.ratioTo(b, each))
+		fmt.Printf("  CPU time    %.2f of (a)'s, %.2f of (b)'s\n", ours.ratioTo(a, each), ours.ratioTo(b, each))
 	}
-	fmt.Printf("  (a) is %.2f of (b)\n", a.ratioTo(b, rate))
+	fmt.Printf("  throughput of (a) is %.2f of (b)'s\n", a.ratioTo(b, rate))
 	for _, t := range all[3:] {
 		fmt.Printf("  %-11s throughput %.2f of ours, p50 %.2f, p99 %.2f\n", t.name, t.ratioTo(ours, rate), t.ratioTo(ours, p50), t.ratioTo(ours, p99))
 	}

@@ -1,11 +1,11 @@
-// Command bench measures what a warm review costs: the real server on a real
-// control plane, beside two baselines, over HTTPS on loopback, in one run. It
-// prints ratios: absolute figures say more about the machine.
+// Command bench measures the cost of a Pod review with warm caches. It runs the real server on a
+// real control plane and compares it with two baselines, over HTTPS on loopback. It prints ratios,
+// because absolute figures mostly reflect the machine.
 //
-// The baselines are (a) controller-runtime's stock admission webhook with a
-// handler that allows everything, and (b) a bare HTTPS handler that reads the uid
-// and allows, which is the limit. Each server is a process of its own; they are
-// loaded by turns, so that whatever else the machine does strikes all alike.
+// The baselines are (a) controller-runtime's stock admission webhook with a handler that allows
+// everything, and (b) a bare HTTPS handler that only reads the UID and allows the request. Each
+// server is a separate process. They are loaded in alternation, so that background load affects all
+// of them equally.
 package main
 
 import (
@@ -34,15 +34,15 @@ type options struct {
 
 func main() {
 	o := options{}
-	flag.IntVar(&o.rounds, "rounds", 41, "turns of each server; medians are printed")
-	flag.DurationVar(&o.each, "each", time.Second/4, "length of one turn")
-	flag.IntVar(&o.clients, "clients", 0, "clients at once, each with a connection; 0: every case that there is")
-	flag.StringVar(&o.before, "before", "", "affinity-webhook of another commit, to be loaded by turns too")
-	flag.BoolVar(&o.alone, "alone", false, "compare the handlers alone, without a control plane")
-	flag.StringVar(&o.profile, "profile", "", "with -alone: write the processor time of each server to PROFILE.SERVER")
-	flag.StringVar(&o.baseline, "serve", "", "be a server: stock, bare or memory")
-	flag.StringVar(&o.address, "address", "", "of the baseline")
-	flag.StringVar(&o.certs, "certs", "", "directory of the baseline's tls.crt and tls.key")
+	flag.IntVar(&o.rounds, "rounds", 41, "number of rounds; medians are printed")
+	flag.DurationVar(&o.each, "each", time.Second/4, "how long each server is loaded in one round")
+	flag.IntVar(&o.clients, "clients", 0, "number of concurrent clients, each with its own connection; 0 runs all predefined setups")
+	flag.StringVar(&o.before, "before", "", "path of an affinity-webhook binary from another commit to include in the comparison")
+	flag.BoolVar(&o.alone, "alone", false, "compare only the handlers, without a control plane")
+	flag.StringVar(&o.profile, "profile", "", "with -alone: write a CPU profile of each server to PROFILE.SERVER")
+	flag.StringVar(&o.baseline, "serve", "", "run as a server: stock, bare or memory")
+	flag.StringVar(&o.address, "address", "", "with -serve: address to listen on")
+	flag.StringVar(&o.certs, "certs", "", "with -serve: directory that contains tls.crt and tls.key")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
@@ -59,7 +59,7 @@ func main() {
 	}
 }
 
-// measure starts everything, loads each server by turns, and prints.
+// measure starts the control plane and the servers, runs all measurements and prints the results.
 func measure(ctx context.Context, o options) (err error) {
 	log.SetLogger(logr.Discard())
 	cp, err := controlplane.Start(ctx, controlplane.Options{Log: os.Stderr})
@@ -90,7 +90,7 @@ func measure(ctx context.Context, o options) (err error) {
 		if err := cp.Pause(component); err != nil {
 			return err
 		}
-		defer cp.Resume(component) //nolint:errcheck // Stop says what does not end
+		defer cp.Resume(component) //nolint:errcheck // Stop reports any process that does not exit
 	}
 	if err := compareAll(ctx, o, servers, body); err != nil {
 		return err

@@ -23,10 +23,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-const owners = 16384 // what the memo holds by default
+const owners = 16384 // default capacity of the owner cache
 
-// memory prints what a warm review allocates beside (a), and what a full memo of
-// owners weighs beside the JSON that it was read from.
+// memory prints the size of a full owner cache relative to the JSON it was read from, and the
+// allocations of a warm review relative to baseline (a).
 func memory(ctx context.Context, body []byte) error {
 	api := httptest.NewServer(http.HandlerFunc(ownersAPI))
 	defer api.Close()
@@ -47,7 +47,7 @@ func memory(ctx context.Context, body []byte) error {
 	if err != nil {
 		return err
 	}
-	fmt.Printf("memory of a full memo of %d owners\n  %.0f bytes an owner, %.2f of its metadata as JSON\n", owners, each, each/float64(len(text)))
+	fmt.Printf("memory of a full owner cache (%d owners)\n  %.0f bytes per owner, %.2f of its metadata as JSON\n", owners, each, each/float64(len(text)))
 	return allocations(reader, body)
 }
 
@@ -67,7 +67,7 @@ func remember(ctx context.Context, reader *cluster.Reader, i int) error {
 	return err
 }
 
-// ownerNamed is a ReplicaSet's metadata as a Deployment's controller makes it.
+// ownerNamed returns the metadata of a typical ReplicaSet.
 func ownerNamed(name string) *metav1.PartialObjectMetadata {
 	yes := true
 	return &metav1.PartialObjectMetadata{
@@ -81,7 +81,7 @@ func ownerNamed(name string) *metav1.PartialObjectMetadata {
 	}
 }
 
-// ownersAPI stands in for an API server that has every ReplicaSet asked for.
+// ownersAPI is a fake API server on which every requested ReplicaSet exists.
 func ownersAPI(w http.ResponseWriter, r *http.Request) {
 	var answer any
 	switch {
@@ -102,11 +102,11 @@ func ownersAPI(w http.ResponseWriter, r *http.Request) {
 	}
 	w.Header().Set("Content-Type", "application/json")
 	if err := json.NewEncoder(w).Encode(answer); err != nil {
-		panic(err) // the client went away: the bench has failed
+		panic(err) // the client disconnected, so the measurement is invalid
 	}
 }
 
-// oneRelease is a cache with the release of every owner.
+// oneRelease is a fake release cache that returns the same release for every name.
 type oneRelease struct{ object *lineage.Object }
 
 func (r oneRelease) Release(string, string) (*lineage.Object, bool) { return r.object, true }
@@ -121,7 +121,7 @@ type nobody struct{}
 func (nobody) Record(*review.Verdict)        {}
 func (nobody) RecordWeights(*review.Verdict) {}
 
-// allocations compares the two handlers on one review, without a network.
+// allocations compares the allocations of the two handlers for one review, without a network.
 func allocations(reader *cluster.Reader, body []byte) error {
 	ours := validating(reader)
 	theirs := &ctrlwebhook.Webhook{Handler: ctrlwebhook.HandlerFunc(
@@ -132,17 +132,17 @@ func allocations(reader *cluster.Reader, body []byte) error {
 	return nil
 }
 
-// known makes the review one of a Pod whose owner is in the memo.
+// known rewrites the review so that the Pod's owner is one that the owner cache holds.
 func known(body []byte) []byte {
 	var content map[string]any
 	if err := json.Unmarshal(body, &content); err != nil {
-		panic(err) // it was made here
+		panic(err) // this program generated the body
 	}
 	meta := content["request"].(map[string]any)["object"].(map[string]any)["metadata"].(map[string]any)
 	meta["ownerReferences"] = []any{map[string]any{"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web-00001", "uid": "uid-web-00001", "controller": true}}
 	text, err := json.Marshal(content)
 	if err != nil {
-		panic(err) // it was JSON before
+		panic(err) // the content was decoded from JSON
 	}
 	return text
 }

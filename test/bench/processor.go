@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// processor is the time that all threads of a process have run so far; 0 where that is not
-// told. Unlike the time that a review takes it hardly depends on what else the machine does.
+// processor returns the CPU time that all threads of a process have used, or 0 if it is unavailable.
+// Unlike latency, CPU time barely depends on other load on the machine.
 func processor(pid int) time.Duration {
 	threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))
 	if err != nil {
@@ -19,7 +19,7 @@ func processor(pid int) time.Duration {
 		text, err := os.ReadFile(thread)
 		var ran int64
 		if err != nil {
-			continue // it has ended
+			continue // the thread has exited
 		}
 		if _, err := fmt.Sscan(string(text), &ran); err != nil {
 			return 0

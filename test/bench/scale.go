@@ -17,20 +17,20 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// sizes of a cluster. Tenants stand five deep.
+// sizes describes the size of a cluster. Tenants are nested five levels deep.
 type sizes struct{ releases, tenants, classes int }
 
-// full is the size for which the design promises that nothing grows with it.
+// full is the largest cluster that the design aims to review in constant time.
 var full = sizes{releases: 10_000, tenants: 1_000, classes: 200}
 
-// scale prints what a warm review of a Pod in a tenant costs in a cluster of the full
-// size, beside one that has a tenth of one thing, and what one event costs there.
+// scale prints the cost of a warm review in a full-size cluster, relative to clusters with a tenth
+// of the releases, tenants or classes. It also prints the cost of one policy update.
 func scale(ctx context.Context) error {
 	large, err := newScene(full)
 	if err != nil {
 		return err
 	}
-	fmt.Printf("a warm review at %d releases, %d tenants, %d classes, to one with a tenth of\n", full.releases, full.tenants, full.classes)
+	fmt.Printf("time of a warm review with %d releases, %d tenants and %d classes, relative to a cluster with a tenth of the\n", full.releases, full.tenants, full.classes)
 	for _, tenth := range []struct {
 		of string
 		sizes
@@ -45,13 +45,13 @@ func scale(ctx context.Context) error {
 		}
 		fmt.Printf("  %-9s %.2f\n", tenth.of, ratio(ctx, large, small))
 	}
-	fmt.Printf("  one event  %s of a class, %s of a tenant, with the next review\n",
+	fmt.Printf("  slowest update plus next review: %s for a class, %s for a tenant\n",
 		large.event(ctx, func(p *policy.Snapshot) *policy.Snapshot { return p.With(zoneClass(0)) }),
 		large.event(ctx, func(p *policy.Snapshot) *policy.Snapshot { return p.WithTenant(tenantAt(0)) }))
 	return nil
 }
 
-// scene is a cluster in memory, and a Pod in it: of a release of a tenant five deep.
+// scene is an in-memory cluster with one Pod, whose release belongs to a fifth-level tenant.
 type scene struct {
 	policies fixed.Policies
 	reviewer *review.Reviewer
@@ -78,7 +78,7 @@ func newScene(s sizes) (*scene, error) {
 	if err != nil {
 		return nil, err
 	}
-	const deep = 4 // the fifth of a chain
+	const deep = 4 // index of the fifth tenant in a chain
 	tenant := tenantAt(deep)
 	namespace, _ := tenant.Governs()
 	pod := &review.Request{Namespace: namespace}
@@ -90,7 +90,7 @@ func newScene(s sizes) (*scene, error) {
 	return c, nil
 }
 
-// ratio of the medians of rounds that take turns.
+// ratio returns the median review time of a divided by that of b, measured in alternation.
 func ratio(ctx context.Context, a, b *scene) float64 {
 	const rounds, reviews = 41, 2000
 	var slow, fast []time.Duration
@@ -112,7 +112,7 @@ func (c *scene) reviews(ctx context.Context, n int) time.Duration {
 	return time.Since(start)
 }
 
-// event is the slowest of many changes, each with the review that follows it.
+// event returns the longest time that a policy change and the following review took in 200 runs.
 func (c *scene) event(ctx context.Context, change func(*policy.Snapshot) *policy.Snapshot) time.Duration {
 	var worst time.Duration
 	for range 200 {
@@ -131,7 +131,7 @@ func zoneClass(i int) *v1alpha1.AffinityClass {
 	return class
 }
 
-// tenantAt gives chains of five: each tenant below the one before it.
+// tenantAt returns the i-th tenant. Tenants form chains of five, each nested in the previous one.
 func tenantAt(i int) policy.Tenant {
 	parent := "tenant-root"
 	for level := range i % 5 {
@@ -143,10 +143,10 @@ func tenantAt(i int) policy.Tenant {
 	return policy.Tenant{Namespace: parent, Name: fmt.Sprintf("t%d", i), Allowed: []string{"class-0", "class-1", "class-2"}, Default: "class-0"}
 }
 
-// manyReleases stands in for the watch of releases, which keeps such a map.
+// manyReleases is a fake release cache. The real one uses the same kind of map.
 type manyReleases map[types.NamespacedName]*lineage.Object
 
-// Release finds one by name.
+// Release looks up a release by namespace and name.
 func (m manyReleases) Release(namespace, name string) (*lineage.Object, bool) {
 	found, ok := m[types.NamespacedName{Namespace: namespace, Name: name}]
 	return found, ok

@@ -28,8 +28,8 @@ import (
 
 const namespace = "bench"
 
-// warm makes a class, a release, and a Deployment of it, and gives the review of
-// a Pod of its ReplicaSet: a chain of three hops.
+// warm creates a class, a release and its Deployment. It returns an AdmissionReview for a Pod of the
+// Deployment's ReplicaSet, so the owner chain has three hops.
 func warm(ctx context.Context, p *platform.Platform) ([]byte, error) {
 	if err := p.ControlPlane.CreateNamespace(ctx, namespace, map[string]string{"affinity.cozystack.io/enforce": "deny"}); err != nil {
 		return nil, err
@@ -79,7 +79,7 @@ func deployment() *appsv1.Deployment {
 	}
 }
 
-// pod is a Pod of some 3 KB, as a chart of a web application makes them.
+// pod returns a Pod of about 3 KB, typical of a web application's chart.
 func pod(set *appsv1.ReplicaSet) *corev1.Pod {
 	isController := true
 	probe := &corev1.Probe{ProbeHandler: corev1.ProbeHandler{Exec: &corev1.ExecAction{Command: []string{"/bin/check", "--live"}}}, PeriodSeconds: 10}
@@ -125,15 +125,15 @@ func reviewOf(pod *corev1.Pod) ([]byte, error) {
 	})
 }
 
-// servers are the URLs of what is compared.
+// servers holds the addresses of the servers to compare.
 type servers struct {
 	ours, stock, bare string
-	variants          map[string]string // of ours, by what they are
+	variants          map[string]string // URLs of variants of our server, by name
 	ca                []byte
-	pids              map[string]int // by URL, where they are known
+	pids              map[string]int // process IDs by URL, where known
 }
 
-// start runs the baselines, as processes of this program, beside our server.
+// start runs the two baselines as child processes of this program.
 func start(ctx context.Context, p *platform.Platform) (servers, error) {
 	s := servers{ours: p.URL, ca: p.ControlPlane.CA().CertPEM()}
 	self, err := os.Executable()

@@ -7,14 +7,14 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
-// chartEnv is what the chart tells the server.
+// chartEnv is the environment that the chart sets for the server.
 var chartEnv = []string{"MEMORY_LIMIT=536870912"}
 
-// withRecords has the server that is compared, which is the elected one, keep records of placements.
+// withRecords enables placement records on the measured server, which is the leader.
 var withRecords = []string{"--placement-records=1h", "--placement-records-namespace=" + platform.Namespace}
 
-// variants runs our server without those records, with a recording of reviews for replay and, if
-// one is named, the program of another commit. It gives their URLs.
+// variants starts variants of our server and returns their URLs: one without placement records, one
+// that records reviews for replay and, if before is set, the binary of another commit.
 func variants(ctx context.Context, p *platform.Platform, before string) (map[string]string, error) {
 	flags := map[string][]string{"no-records": nil, "for-replay": {"--record-reviews=" + filepath.Join(p.ControlPlane.Dir(), "reviews.jsonl")}}
 	if before != "" {

@@ -8,18 +8,17 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-// Examples is the folder of the example charts, in the repository.
+// Examples is the directory of the example charts, relative to the repository root.
 const Examples = "charts/examples"
 
-// The names of the two processes, for Kill, Restart and the others of the
-// control plane.
+// Process names of the two controllers, for control plane methods such as Kill and Restart.
 const (
 	ReleaseController = "fluxlike"
 	DatabaseOperator  = "pgop"
 )
 
-// Run starts both controllers and returns when they watch. The charts that
-// HelmReleases name are found in a folder of the repository.
+// Run starts both controllers and waits until their watches have synced. Charts are loaded from
+// folder, which is relative to the repository root.
 func Run(ctx context.Context, cp *controlplane.ControlPlane, folder string) error {
 	root, err := controlplane.Root()
 	if err != nil {

@@ -1,12 +1,9 @@
-// Package charts installs charts on a control plane as a platform does: from
-// HelmReleases, and with an operator for the databases in them.
+// Package charts runs the controllers that deploy charts on a test control plane: a release
+// controller for HelmReleases (test/cluster/fluxlike) and a database operator (test/cluster/pgop).
+// Both are stand-ins that run as separate processes and know nothing about AffinityClasses.
 //
-// Its promise: what a chart renders is deployed, labelled, upgraded and reported
-// on by a release controller, and a database's Pods are made by its operator,
-// both as processes of their own that know nothing of AffinityClasses. The two
-// are test/cluster/fluxlike and test/cluster/pgop, whose comments say what they
-// stand in for. Package platform comes first: it installs the kinds that they
-// watch. The charts are the caller's; those in charts/examples are meant for it.
+// Install package platform first, because it provides the CRDs that the controllers watch. The
+// caller supplies the charts, usually from charts/examples.
 //
-// The package's tests watch the webhook judge what such charts bring.
+// The tests in this package check how the webhook treats the Pods of such charts.
 package charts

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Prints the paths of those programs that are there already, in KUBEBUILDER_ASSETS or else on
-# the PATH, and can be taken: those of Kubernetes must have its minor version, since a control
-# plane of several is none that anybody runs.
+# Prints the paths of the given programs that are already installed, in KUBEBUILDER_ASSETS or on
+# the PATH, and need not be built. Kubernetes programs must have the given minor version, so that
+# the control plane does not mix versions.
 #
 #   taken.sh v1.37.2 program...
 set -euo pipefail
@@ -10,7 +10,7 @@ shift
 bin=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)/bin
 PATH=${KUBEBUILDER_ASSETS:+$KUBEBUILDER_ASSETS:}$PATH
 
-# version NAME PATH prints that of a program.
+# version NAME PATH prints the version of a program.
 version() {
 	if [ "$1" = kubectl ]; then "$2" version --client; else "$2" --version; fi 2>/dev/null
 }

@@ -13,6 +13,6 @@ func inspectStep() step {
 		observe("Which Pods would be denied if they were created now?",
 			"affinityctl audit -A", shows("Deployment proxy lacks 2 Pods", "0 denied", "0 on a node outside their class")).exits(1),
 		observe("Where would the Pods go if this node were drained?",
-			"affinityctl drain dc1-a | head -4", shows("Drain of dc1-a: ", "have to land elsewhere")),
+			"affinityctl drain dc1-a | head -4", shows("Drain of dc1-a: ", "have to move")),
 	}}
 }

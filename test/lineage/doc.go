@@ -1,3 +1,3 @@
-// Package lineage holds the tests of lineage/cluster that need a real API
-// server: what its answers look like on the wire, and kinds that come and go.
+// Package lineage tests lineage/cluster against a real API server. It covers the server's actual
+// responses and kinds that are installed and removed at run time.
 package lineage

@@ -12,7 +12,7 @@ import (
 
 var (
 	cp *controlplane.ControlPlane
-	// config is an administrator's.
+	// config has administrator credentials.
 	config *rest.Config
 )
 

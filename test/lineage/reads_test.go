@@ -91,7 +91,7 @@ func TestWhatTheAPIServerRefusesIsTold(t *testing.T) {
 	}
 }
 
-// definition serves Things in the versions, of which the last is stored.
+// definition returns a CRD for Things that serves the given versions and stores the last one.
 func definition(versions ...string) *apiextensionsv1.CustomResourceDefinition {
 	crd := &apiextensionsv1.CustomResourceDefinition{}
 	crd.Name, crd.Spec.Group, crd.Spec.Scope = "things.example.org", things.Group, apiextensionsv1.NamespaceScoped
@@ -105,8 +105,8 @@ func definition(versions ...string) *apiextensionsv1.CustomResourceDefinition {
 	return crd
 }
 
-// A kind comes, moves to another version under the same uid, and goes. At no
-// time may the reader say that the object is not there while it is.
+// A kind is installed, moves to another version and is removed. The object keeps its UID, and the
+// reader must never report it as missing while it exists.
 func TestAKindComesMovesAndGoes(t *testing.T) {
 	c, reader := admin(t), newReader(t, cluster.Options{MissAge: time.Millisecond})
 	if _, err := get(t, reader, things, "t"); !errors.Is(err, lineage.ErrNoKind) {

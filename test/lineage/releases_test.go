@@ -20,8 +20,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// Flux is installed under a running server, removed with all its releases, and
-// installed again.
+// Flux is installed while the server runs, removed with all its releases, and installed again.
 func TestTheReleaseCacheOutlivesFlux(t *testing.T) {
 	watcher, err := client.NewWithWatch(config, client.Options{Scheme: state.Scheme()})
 	if err != nil {

@@ -1,3 +1,3 @@
-// Package operators holds the resources of operators that the tests use, and by them the
-// table of operators, to the operators' own CustomResourceDefinitions.
+// Package operators validates the operator fixtures in test/testdata/operators against the
+// operators' own CustomResourceDefinitions. This verifies the field paths in our table of operators.
 package operators

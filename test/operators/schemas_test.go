@@ -20,7 +20,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// shipped are the modules that come with definitions, each with its checksum as in a go.sum.
+// shipped lists the Go modules that contain the CRDs, each with its go.sum checksum.
 var shipped = []struct{ module, sum, dir string }{
 	{"github.com/cloudnative-pg/cloudnative-pg@v1.30.2", "h1:l/7my8Oz98KxP/lXd0RHSfXLhaQH0avJeKiMIK151iM=", "config/crd/bases"},
 	{"github.com/percona/percona-server-mongodb-operator@v1.21.2", "h1:tpm+6VaZwAlXK3ekI1EP7H3qQy/zQgz793TMK+XaCrc=", "config/crd/bases"},
@@ -31,8 +31,8 @@ var shipped = []struct{ module, sum, dir string }{
 
 const resources = "../testdata/operators"
 
-// A field that the definition does not have would be dropped by the API server, and the
-// Pods would stand outside their class although the table says that they do not.
+// The API server drops a field that the CRD does not define. The Pods would then run outside their
+// class, although our table of operators reports that they satisfy it.
 func TestOperatorsKnowTheFieldsThatKeepAClass(t *testing.T) {
 	schemas := definitions{}
 	for _, from := range shipped {
@@ -66,11 +66,11 @@ func TestOperatorsKnowTheFieldsThatKeepAClass(t *testing.T) {
 	}
 }
 
-// download gets the files of a module, of which none is compiled.
+// download fetches a module's files. Nothing in it is compiled.
 func download(t *testing.T, module, sum string) string {
 	t.Helper()
 	command := exec.CommandContext(t.Context(), "go", "mod", "download", "-json", module)
-	command.Dir = t.TempDir() // so that it is no dependency of ours
+	command.Dir = t.TempDir() // outside our module, so that it does not become a dependency
 	out, err := command.Output()
 	var got struct{ Dir, Sum, Error string }
 	if err := errors.Join(err, json.Unmarshal(out, &got)); err != nil {
@@ -91,7 +91,7 @@ func yamlFiles(t *testing.T, dir string) []string {
 	return files
 }
 
-// definitions are the schemas of a kind, by version.
+// definitions holds the schemas of each kind, by version.
 type definitions map[schema.GroupKind]map[string]*structural.Structural
 
 func (d definitions) read(t *testing.T, file string) {
@@ -102,7 +102,7 @@ func (d definitions) read(t *testing.T, file string) {
 	}
 	definition := &apiextensionsv1.CustomResourceDefinition{}
 	if err := yaml.Unmarshal(text, definition); err != nil || definition.Kind != "CustomResourceDefinition" {
-		return // some folders have other files too
+		return // some directories also contain other files
 	}
 	kind := schema.GroupKind{Group: definition.Spec.Group, Kind: definition.Spec.Names.Kind}
 	d[kind] = map[string]*structural.Structural{}

@@ -10,8 +10,8 @@ import (
 	_ "k8s.io/component-base/metrics/prometheus/version"
 )
 
-// kubernetes adds a program of Kubernetes. Its command is made only when it is called, since
-// that registers its flags and metrics.
+// kubernetes registers a Kubernetes program. Its command is constructed only when the program runs,
+// because construction registers global flags and metrics.
 func kubernetes(name string, command func() *cobra.Command) {
 	programs[name] = func() { os.Exit(cli.Run(command())) }
 }

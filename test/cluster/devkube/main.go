@@ -1,9 +1,8 @@
-// Command devkube is a Kubernetes control plane in one binary: it is etcd,
-// kube-apiserver, kube-controller-manager, kube-scheduler or kubectl, by the
-// name it is called by. One link instead of five; the symlinks beside it make
-// it what envtest and the tests of this repository start.
+// Command devkube is a Kubernetes control plane in one binary. Depending on the name it is invoked
+// by, it runs as etcd, kube-apiserver, kube-controller-manager, kube-scheduler or kubectl. This
+// needs one link step instead of five. The tests and envtest start it through symlinks.
 //
-// A build tag such as without_etcd leaves a program out, and what only it is made of.
+// A build tag such as without_etcd omits a program and the dependencies that only it needs.
 package main
 
 import (
@@ -15,7 +14,7 @@ import (
 	"strings"
 )
 
-// programs run as the one whose name they are kept under, with the arguments of the process.
+// programs maps a program name to its entry point, which reads the process arguments.
 var programs = map[string]func(){}
 
 func main() {

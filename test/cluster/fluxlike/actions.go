@@ -10,8 +10,8 @@ import (
 	helmrelease "helm.sh/helm/v4/pkg/release/v1"
 )
 
-// Whatever is applied is applied by the server unless the spec says otherwise, and
-// takes fields over from other managers, as helm-controller does.
+// Like helm-controller, these actions use server-side apply unless the spec disables it, and they
+// take over conflicting fields from other managers.
 
 func (a *attempt) install(ctx context.Context) error {
 	spec := a.release.GetInstall()
@@ -75,7 +75,8 @@ func (a *attempt) rollback(ctx context.Context, to *helmrelease.Release) error {
 	return rollback.Run(releaseName(a.release))
 }
 
-// serverSide resolves "auto": the method by which the given revision was applied.
+// serverSide reports whether to use server-side apply. Mode "auto" keeps the method of the given
+// revision.
 func serverSide(mode v2.ServerSideApplyMode, revision *helmrelease.Release) bool {
 	switch mode {
 	case v2.ServerSideApplyEnabled:

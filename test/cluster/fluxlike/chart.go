@@ -16,8 +16,8 @@ import (
 
 const revisionStrategy = "Revision"
 
-// loadChart reads the chart that the release names, from below the folder of the
-// charts: a path that leads out of it is taken as one from its root.
+// loadChart loads the release's chart from the charts directory. The path is resolved with that
+// directory as its root, so it cannot escape.
 func (r *reconciler) loadChart(release *v2.HelmRelease) (*chart.Chart, error) {
 	var name, strategy string
 	switch {
@@ -40,8 +40,7 @@ func (r *reconciler) loadChart(release *v2.HelmRelease) (*chart.Chart, error) {
 	return loaded, nil
 }
 
-// loadFolder reads a chart and those of its dependencies that are folders beside
-// it and have not been packed into it.
+// loadFolder loads a chart and its unpackaged dependencies from local directories.
 func (r *reconciler) loadFolder(folder string) (*chart.Chart, error) {
 	loaded, err := loader.LoadDir(filepath.Join(r.charts, filepath.FromSlash(folder)))
 	if err != nil {
@@ -62,7 +61,7 @@ func (r *reconciler) loadFolder(folder string) (*chart.Chart, error) {
 	return loaded, nil
 }
 
-// fingerprint is a short digest of all files of the chart and its dependencies.
+// fingerprint returns a short digest of all files of the chart and its dependencies.
 func fingerprint(c *chart.Chart) string {
 	hash := sha256.New()
 	files := slices.Clone(c.Raw)

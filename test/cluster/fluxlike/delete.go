@@ -10,8 +10,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 )
 
-// delete uninstalls what the release has installed and lets it go. A suspended
-// release leaves its objects behind.
+// delete uninstalls the Helm release and removes the finalizer. The objects of a suspended release
+// are left in place.
 func (r *reconciler) delete(ctx context.Context, release *v2.HelmRelease) error {
 	if !controllerutil.ContainsFinalizer(release, v2.HelmReleaseFinalizer) {
 		return nil

@@ -1,28 +1,24 @@
-// Command fluxlike installs charts from HelmReleases, as Flux's helm-controller
-// does. It stands in for that controller, which is not to be had as a Go module,
-// so that tests see real Helm releases: rendered, labelled, applied, upgraded,
-// rolled back and uninstalled by the Helm SDK, with hooks, on a real API server.
+// Command fluxlike is a stand-in for Flux's helm-controller, which is not available as a Go
+// module. It gives the tests real Helm releases: the Helm SDK renders, labels, applies, upgrades,
+// rolls back and uninstalls charts, with hooks, on a real API server.
 //
 //	KUBECONFIG=... fluxlike --charts DIR [--health-address 127.0.0.1:PORT]
 //
-// Its promise: for what it supports, the objects in the cluster, the Helm
-// storage, and the conditions, failure counts and observedGeneration of the
-// HelmRelease go through the states that helm-controller 1.6 takes them through.
-// Every rendered object, hooks included, gets helm-controller's two labels that
-// name the HelmRelease and no other label of it; then Helm adds its own. A change
-// of the spec, or of the annotation reconcile.fluxcd.io/requestedAt, is acted on
-// at once, unless an action of that release is still waiting for its objects.
+// For the supported features, the deployed objects, the Helm storage and the HelmRelease's
+// conditions, failure counts and observedGeneration go through the same states as with
+// helm-controller 1.6. Every rendered object, including hooks, gets the two labels that identify
+// the HelmRelease, and then Helm's own. The HelmRelease's other labels are not copied. A change to
+// the spec or to the annotation reconcile.fluxcd.io/requestedAt is reconciled immediately, unless
+// an action of that release is still waiting for its objects.
 //
-// A chart is a folder below DIR: the path in spec.chart.spec.chart, or the name in
-// spec.chartRef. Dependencies with a file:// repository are read from there, as
-// source-controller packs them. With spec.chart.spec.reconcileStrategy Revision a
-// change of the chart's files is a new version; otherwise only Chart.yaml says so.
+// A chart is a directory under DIR, named by spec.chart.spec.chart or spec.chartRef. Dependencies
+// with a file:// repository are loaded from disk, as source-controller would package them. If
+// spec.chart.spec.reconcileStrategy is Revision, any change to the chart's files is a new version.
+// Otherwise only the version in Chart.yaml counts.
 //
-// What it leaves out: sources and their artifacts (sourceRef is not read),
-// impersonation, spec.kubeConfig (such a release is never deployed, and says
-// so), valuesFiles (refused, since the objects would differ),
-// Helm tests, drift detection, health check expressions, readiness expressions of
-// dependencies, upgrades of CRDs, moves to another target namespace or release
-// name, notifications, and metrics. The CRD of HelmRelease must be installed
-// before it starts: test/cluster/crd.
+// It does not implement sources and artifacts (sourceRef is ignored), impersonation,
+// spec.kubeConfig (such a release reports that it is not deployed), valuesFiles (rejected, because
+// the objects would differ), Helm tests, drift detection, health check expressions, readiness
+// expressions of dependencies, CRD upgrades, changes of the target namespace or release name,
+// notifications or metrics. Install the HelmRelease CRD from test/cluster/crd before starting it.
 package main

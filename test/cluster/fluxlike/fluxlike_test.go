@@ -16,7 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// The selector's key is none, so that the API server refuses what bears it.
+// refused holds values with an invalid selector key, so the API server rejects the rendered objects.
 var refused = map[string]any{"nodeSelector": map[string]any{"not a key!": "x"}}
 
 func TestReleases(t *testing.T) {

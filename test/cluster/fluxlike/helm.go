@@ -19,23 +19,23 @@ import (
 // maxReleaseName is Helm's own limit.
 const maxReleaseName = 53
 
-// helmFor configures Helm's actions for one attempt, so that none acts on what an
-// earlier one has learned of the API server.
+// helmFor returns a new Helm configuration for one attempt, so that no attempt uses discovery data
+// cached by an earlier one.
 func (r *reconciler) helmFor(release *v2.HelmRelease) (*action.Configuration, error) {
 	helm := action.NewConfiguration()
 	getter := &clients{config: r.config, namespace: release.GetReleaseNamespace()}
 	if err := helm.Init(getter, release.GetStorageNamespace(), "secret"); err != nil {
 		return nil, fmt.Errorf("configure Helm: %w", err)
 	}
-	// Init takes one namespace for both: where the history is kept. This is where
-	// objects without a namespace go.
+	// Init uses its namespace both for release storage and for objects without a namespace. Override
+	// the second use here.
 	if client, ok := helm.KubeClient.(*kube.Client); ok {
 		client.Namespace = release.GetReleaseNamespace()
 	}
 	return helm, nil
 }
 
-// releaseName is the release's name in Helm, cut to what Helm takes.
+// releaseName returns the Helm release name, shortened to Helm's limit.
 func releaseName(release *v2.HelmRelease) string {
 	name := release.GetReleaseName()
 	if len(name) <= maxReleaseName {
@@ -44,7 +44,7 @@ func releaseName(release *v2.HelmRelease) string {
 	return fmt.Sprintf("%s-%.6x", name[:40], sha256.Sum256([]byte(name)))
 }
 
-// clients are what Helm asks the API server with.
+// clients provides Helm with its API server clients.
 type clients struct {
 	config    *rest.Config
 	namespace string
@@ -77,8 +77,8 @@ func (c *clients) ToRESTMapper() (meta.RESTMapper, error) {
 	return restmapper.NewDeferredDiscoveryRESTMapper(client), nil
 }
 
-// ToRawKubeConfigLoader implements genericclioptions.RESTClientGetter. It knows no
-// more than the namespace.
+// ToRawKubeConfigLoader implements genericclioptions.RESTClientGetter. The result provides only the
+// namespace.
 func (c *clients) ToRawKubeConfigLoader() clientcmd.ClientConfig {
 	overrides := &clientcmd.ConfigOverrides{Context: api.Context{Namespace: c.namespace}}
 	return clientcmd.NewDefaultClientConfig(*api.NewConfig(), overrides)

@@ -10,8 +10,8 @@ import (
 	kyaml "sigs.k8s.io/kustomize/kyaml/yaml"
 )
 
-// labeller is a post-renderer: after those of the release it says on every object which
-// HelmRelease it belongs to. The labels of the HelmRelease itself stay with it.
+// labeller is a post-renderer that runs after the release's own and labels every object with the
+// name and namespace of its HelmRelease. It does not copy the HelmRelease's own labels.
 type labeller struct{ release *v2.HelmRelease }
 
 // Run implements postrenderer.PostRenderer.
@@ -36,7 +36,7 @@ func (l labeller) Run(manifests *bytes.Buffer) (*bytes.Buffer, error) {
 	return bytes.NewBufferString(text), nil
 }
 
-// label sets the common metadata of the spec first: the labels of origin win.
+// label applies spec.commonMetadata first, so that the origin labels take precedence.
 func (l labeller) label(object *kyaml.RNode) error {
 	labels, annotations := map[string]string{}, map[string]string{}
 	if common := l.release.Spec.CommonMetadata; common != nil {
@@ -60,7 +60,8 @@ func (l labeller) label(object *kyaml.RNode) error {
 	return nil
 }
 
-// postRenderStrategy says whether hooks are labelled too: by default they are.
+// postRenderStrategy returns the strategy that decides whether hooks are labelled too. By default
+// they are.
 func postRenderStrategy(release *v2.HelmRelease) action.PostRenderStrategy {
 	switch release.Spec.PostRenderStrategy {
 	case v2.PostRenderStrategyNoHooks:

@@ -21,7 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/metrics/server"
 )
 
-// fieldManager is helm-controller's, so that managedFields look the same.
+// fieldManager matches helm-controller's, so that managedFields look the same.
 const fieldManager = "helm-controller"
 
 type options struct {
@@ -38,7 +38,7 @@ func main() {
 	flag.Parse()
 	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
 	ctrl.SetLogger(logr.FromSlogHandler(log.Handler()))
-	// Helm repeats in its log what its errors say.
+	// Helm's log only repeats the errors that it returns.
 	slog.SetDefault(slog.New(slog.NewTextHandler(io.Discard, nil)))
 	if err := run(o); err != nil {
 		log.Error("fluxlike ended", "error", err)
@@ -81,7 +81,7 @@ func run(o options) error {
 	return mgr.Start(ctrl.SetupSignalHandler())
 }
 
-// watching is content when HelmReleases are: what is created from then on is seen.
+// watching returns a health check that passes once the watch on HelmReleases has synced.
 func watching(mgr manager.Manager) healthz.Checker {
 	return func(request *http.Request) error {
 		_, err := mgr.GetCache().GetInformer(request.Context(), &v2.HelmRelease{}, cache.BlockUntilSynced(true))

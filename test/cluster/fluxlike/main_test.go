@@ -98,7 +98,7 @@ func newClient(t *testing.T, cp *controlplane.ControlPlane) client.Client {
 	return c
 }
 
-// newRelease asks for the chart "web" in the default namespace.
+// newRelease returns a HelmRelease of the chart "web" in the default namespace.
 func newRelease(name string, values map[string]any) *v2.HelmRelease {
 	return &v2.HelmRelease{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name, Labels: map[string]string{"of": "the-release"}},
@@ -150,8 +150,7 @@ func (c *cluster) change(name string, edit func(*v2.HelmRelease)) {
 	}
 }
 
-// observed waits until the release has been acted on at its current generation and
-// returns it.
+// observed waits until the release's current generation has been reconciled and returns the release.
 func (c *cluster) observed(name string) *v2.HelmRelease {
 	c.t.Helper()
 	release := &v2.HelmRelease{}

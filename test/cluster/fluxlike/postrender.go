@@ -11,8 +11,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// rendered is what the release's own post-renderers make of the objects, one after the
-// other. Each is a kustomization over all of them.
+// rendered applies the release's post-renderers to the manifests in order. Each one is a
+// kustomization of all objects.
 func rendered(release *v2.HelmRelease, manifests *bytes.Buffer) (*bytes.Buffer, error) {
 	for i, renderer := range release.Spec.PostRenderers {
 		if renderer.Kustomize == nil || len(bytes.TrimSpace(manifests.Bytes())) == 0 {

@@ -22,12 +22,12 @@ type attempt struct {
 	values  map[string]any
 	helm    *action.Configuration
 	status  *statusWriter
-	// forced is a request, by annotation, to act where nothing else asks for it.
+	// forced is true if an annotation requests an action even though nothing has changed.
 	forced bool
 }
 
-// prepare reads what an attempt needs and records on the release what is about to
-// be attempted. A failure is recorded as its Ready condition.
+// prepare loads the chart and values for an attempt and records them in the release's status. A
+// failure is recorded in the Ready condition.
 func (r *reconciler) prepare(ctx context.Context, release *v2.HelmRelease) (*attempt, error) {
 	fail := func(reason string, err error) (*attempt, error) {
 		mark(release, meta.ReadyCondition, no(reason, err.Error()))
@@ -55,8 +55,8 @@ func (r *reconciler) prepare(ctx context.Context, release *v2.HelmRelease) (*att
 	return &attempt{reconciler: r, release: release, chart: loaded, values: values, helm: helm, forced: forced}, nil
 }
 
-// unsupported names the first field that would change the objects and that
-// fluxlike does not know.
+// unsupported returns an error for the first field that affects the rendered objects and that
+// fluxlike does not implement.
 func unsupported(release *v2.HelmRelease) error {
 	if release.Spec.Chart != nil && len(release.Spec.Chart.Spec.ValuesFiles) > 0 {
 		return errors.New("spec.chart.spec.valuesFiles is not supported")
@@ -64,7 +64,8 @@ func unsupported(release *v2.HelmRelease) error {
 	return nil
 }
 
-// recordAttempt forgets the failures of before when something has changed since.
+// recordAttempt records the attempted chart and values. It resets the failure counts if anything has
+// changed since the last attempt.
 func recordAttempt(release *v2.HelmRelease, loaded *chart.Chart, values map[string]any) {
 	status, config := &release.Status, digest(values)
 	reset := v2.ShouldHandleResetRequest(release)
@@ -78,8 +79,8 @@ func recordAttempt(release *v2.HelmRelease, loaded *chart.Chart, values map[stri
 	status.StorageNamespace = release.GetStorageNamespace()
 }
 
-// digest of anything that JSON can say. Maps are written in the order of their
-// keys, and numbers alike whether they come from YAML or from Helm's storage.
+// digest hashes the JSON encoding of value. Map keys are sorted, and numbers encode the same whether
+// they come from YAML or from Helm's storage.
 func digest(value any) string {
 	text, err := json.Marshal(value)
 	if err != nil {

@@ -22,22 +22,20 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// Time between two attempts: it doubles from the one to the other.
+// Bounds of the exponential backoff between attempts.
 const (
 	minBackoff = 500 * time.Millisecond
 	maxBackoff = 15 * time.Second
 )
 
-// dependencyInterval is the time after which unready dependencies are looked at
-// again.
+// dependencyInterval is how often dependencies that are not ready are checked again.
 const dependencyInterval = time.Second
 
 var errNotReady = errors.New("dependency is not ready")
 
 type reconciler struct {
 	client client.Client
-	// reader asks the API server: a cache may not yet have the failure counts
-	// that the last attempt has written.
+	// reader bypasses the cache, which may not yet contain the failure counts of the last attempt.
 	reader client.Reader
 	events events.EventRecorder
 	config *rest.Config
@@ -88,7 +86,7 @@ func (r *reconciler) addFinalizer(ctx context.Context, release *v2.HelmRelease) 
 	return nil
 }
 
-// deploy brings the release to what its spec asks for, and writes its status.
+// deploy reconciles the Helm release with the spec and writes the status.
 func (r *reconciler) deploy(ctx context.Context, release *v2.HelmRelease) (reconcile.Result, error) {
 	status := &statusWriter{client: r.client, written: release.DeepCopy()}
 	if release.Spec.KubeConfig != nil {
@@ -96,7 +94,7 @@ func (r *reconciler) deploy(ctx context.Context, release *v2.HelmRelease) (recon
 		return reconcile.Result{}, status.writeFinal(ctx, release)
 	}
 	result, err := r.attempt(ctx, release, status)
-	// What is tried again has not been observed to its end.
+	// A generation counts as observed only when no retry is pending.
 	write := status.writeFinal
 	if err != nil && !errors.Is(err, reconcile.TerminalError(nil)) {
 		write = status.write

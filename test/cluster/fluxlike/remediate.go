@@ -13,7 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// remediate takes a failed install or upgrade back.
+// remediate undoes a failed install or upgrade by uninstalling or rolling back.
 func (a *attempt) remediate(ctx context.Context, next step, revisions []*helmrelease.Release) error {
 	if next == stepUninstall {
 		err := uninstall(ctx, a.helm, a.release)
@@ -30,8 +30,8 @@ func (a *attempt) remediate(ctx context.Context, next step, revisions []*helmrel
 		fmt.Sprintf("Helm rollback to previous release %s with chart %s", fullName(to), chartName(to)), err)
 }
 
-// remediated records a remediation. Ready is not: a release that had to be taken
-// back is not what its spec asks for.
+// remediated records a remediation. Ready stays false, because the release no longer matches its
+// spec.
 func (a *attempt) remediated(did v2.ReleaseAction, succeeded, failed, act string, err error) error {
 	condition := yes(succeeded, act+" succeeded")
 	if err != nil {
@@ -49,14 +49,14 @@ func (a *attempt) remediated(did v2.ReleaseAction, succeeded, failed, act string
 	return nil
 }
 
-// conclude records an install, an upgrade, or what stands for one.
+// conclude records the outcome of an install, an upgrade or an equivalent rollback.
 func (a *attempt) conclude(condition metav1.Condition) {
 	mark(a.release, v2.ReleasedCondition, condition)
 	mark(a.release, meta.ReadyCondition, condition)
 }
 
-// settle records that the release is what its spec asks for, however it came
-// there: a rollback to what is asked for now is as good as an upgrade.
+// settle records that the release matches its spec. A rollback to a revision that matches the
+// current spec counts as a successful upgrade.
 func (a *attempt) settle(revisions []*helmrelease.Release) {
 	did := a.release.Status.LastAttemptedReleaseAction
 	if did == "" {
@@ -70,13 +70,13 @@ func (a *attempt) settle(revisions []*helmrelease.Release) {
 	a.observe()
 }
 
-// observe records what the objects in the cluster were rendered with, beside the values.
+// observe records the digests of the inputs, other than values, that the objects were rendered with.
 func (a *attempt) observe() {
 	a.release.Status.ObservedCommonMetadataDigest = commonMetadataDigest(a.release)
 	a.release.Status.ObservedPostRenderersDigest = postRenderersDigest(a.release)
 }
 
-// afterRemediation goes on while retries are left.
+// afterRemediation schedules another attempt if retries remain.
 func (a *attempt) afterRemediation() (reconcile.Result, error) {
 	remediation := a.release.GetActiveRemediation()
 	if remediation != nil && remediation.RetriesExhausted(a.release) && !remediation.IsUninstallAfterUpgrade() {
@@ -85,8 +85,7 @@ func (a *attempt) afterRemediation() (reconcile.Result, error) {
 	return a.again()
 }
 
-// again puts the next attempt off: by the interval of the strategy, or by the
-// backoff that an error brings.
+// again schedules the next attempt, after the strategy's retry interval or with error backoff.
 func (a *attempt) again() (reconcile.Result, error) {
 	if retry := a.release.GetActiveRetry(false); retry != nil {
 		mark(a.release, meta.ReconcilingCondition, yes(meta.ProgressingWithRetryReason, "retrying after "+retry.GetRetryInterval().String()))
@@ -108,7 +107,7 @@ func (a *attempt) stop() (reconcile.Result, error) {
 	return reconcile.Result{}, reconcile.TerminalError(fmt.Errorf("HelmRelease %s/%s: %w", a.release.Namespace, a.release.Name, errExhausted))
 }
 
-// reasons are how an action is spoken of in conditions and events.
+// reasons holds the name of an action and its reasons in conditions and Events.
 type reasons struct{ act, succeeded, failed string }
 
 func reasonsOf(did v2.ReleaseAction) reasons {

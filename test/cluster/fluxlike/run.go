@@ -19,8 +19,7 @@ var (
 	errAgain     = errors.New("to be tried again")
 )
 
-// run does one step after the other until nothing is left to do, a step comes up
-// a second time, or a failure has been taken back.
+// run executes steps until nothing is left to do, a step repeats, or a failure has been remediated.
 func (a *attempt) run(ctx context.Context) (reconcile.Result, error) {
 	released := false
 	for {
@@ -48,8 +47,8 @@ func (a *attempt) run(ctx context.Context) (reconcile.Result, error) {
 	}
 }
 
-// do does a step and records how it went. Its error means that the step left no
-// trace in Helm's storage, so that it is simply tried again.
+// do executes a step and records the outcome. An error means that the step did not change Helm's
+// storage and can simply be retried.
 func (a *attempt) do(ctx context.Context, next step, revisions []*helmrelease.Release) error {
 	progress := fmt.Sprintf("Running '%s' action with timeout of %s", next, a.release.GetTimeout().Duration)
 	mark(a.release, meta.ReconcilingCondition, yes(meta.ProgressingReason, progress))
@@ -71,8 +70,8 @@ func (a *attempt) do(ctx context.Context, next step, revisions []*helmrelease.Re
 	return a.remediate(ctx, next, revisions)
 }
 
-// doRelease records the outcome of an install or an upgrade. A failure counts only
-// when it has left a revision behind.
+// doRelease records the outcome of an install or an upgrade. A failure is counted only if it stored
+// a revision.
 func (a *attempt) doRelease(did v2.ReleaseAction, before []*helmrelease.Release, failed error) error {
 	status := &a.release.Status
 	status.LastAttemptedReleaseAction = did
@@ -104,8 +103,8 @@ func (a *attempt) doRelease(did v2.ReleaseAction, before []*helmrelease.Release,
 	return nil
 }
 
-// unlock makes a failure of an action that was interrupted: fluxlike ended while
-// Helm was at work.
+// unlock marks a pending revision as failed. A revision stays pending if fluxlike exited during a
+// Helm action.
 func (a *attempt) unlock(pending *helmrelease.Release) error {
 	was := pending.Info.Status
 	pending.SetStatus(common.StatusFailed, fmt.Sprintf("Release unlocked from stale '%s' state", was))

@@ -12,7 +12,7 @@ import (
 	"helm.sh/helm/v4/pkg/storage/driver"
 )
 
-// step is what an attempt does next.
+// step is the next action of an attempt.
 type step string
 
 const (
@@ -22,16 +22,16 @@ const (
 	stepUpgrade   step = "upgrade"
 	stepRollback  step = "rollback"
 	stepUninstall step = "uninstall"
-	// stepStop is for a release that has failed as often as it may.
+	// stepStop means that the release has used up its retries.
 	stepStop step = "stop"
 )
 
-// releases means the step brings the release nearer to its spec; remediates, that
-// it takes a failure back. Of each, an attempt does one.
+// releases reports whether the step installs or upgrades, and remediates whether it undoes a
+// failure. An attempt runs at most one step of each kind.
 func (s step) releases() bool   { return s == stepInstall || s == stepUpgrade }
 func (s step) remediates() bool { return s == stepRollback || s == stepUninstall }
 
-// revisions are those in Helm's storage, the newest first.
+// revisions returns the revisions in Helm's storage, newest first.
 func (a *attempt) revisions() ([]*helmrelease.Release, error) {
 	stored, err := a.helm.Releases.History(releaseName(a.release))
 	if err != nil && !errors.Is(err, driver.ErrReleaseNotFound) {
@@ -47,7 +47,7 @@ func (a *attempt) revisions() ([]*helmrelease.Release, error) {
 	return revisions, nil
 }
 
-// next decides by what Helm has stored and by how often the release has failed.
+// next chooses the next step from the stored revisions and the failure counts.
 func (a *attempt) next(revisions []*helmrelease.Release) step {
 	if len(revisions) == 0 || revisions[0].Info.Status == common.StatusUninstalled {
 		return a.unlessExhausted(stepInstall, a.release.GetInstall().GetRemediation())
@@ -70,8 +70,8 @@ func (a *attempt) unlessExhausted(wanted step, remediation v2.Remediation) step 
 	return wanted
 }
 
-// inSync compares what is deployed with what is asked for. What was set by hand
-// on the objects themselves is not looked at.
+// inSync reports whether the deployed revision matches the spec. It does not detect drift in the
+// live objects.
 func (a *attempt) inSync(deployed *helmrelease.Release) bool {
 	metadata := deployed.Chart.Metadata
 	if metadata.Name != a.chart.Metadata.Name || metadata.Version != a.chart.Metadata.Version {
@@ -98,8 +98,8 @@ func postRenderersDigest(release *v2.HelmRelease) string {
 	return digest(release.Spec.PostRenderers)
 }
 
-// afterFailure tries anew where something has changed or the strategy says so, and
-// otherwise takes the failure back, as long as retries are left.
+// afterFailure chooses the step after a failed revision. It retries if the inputs changed or the
+// strategy requires it. Otherwise it remediates, as long as retries remain.
 func (a *attempt) afterFailure() step {
 	remediation := a.release.GetActiveRemediation()
 	if a.release.GetActiveRetry(false) != nil || remediation == nil ||
@@ -115,7 +115,7 @@ func (a *attempt) afterFailure() step {
 	return stepRollback
 }
 
-// lastGood is the newest revision before the current one that was deployed.
+// lastGood returns the newest successfully deployed revision before the current one.
 func lastGood(revisions []*helmrelease.Release) *helmrelease.Release {
 	for _, revision := range revisions[1:] {
 		if revision.Info.Status == common.StatusDeployed || revision.Info.Status == common.StatusSuperseded {

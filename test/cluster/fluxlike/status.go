@@ -13,19 +13,19 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// statusWriter writes the status of one HelmRelease, several times in an attempt.
+// statusWriter writes the status of one HelmRelease, several times per attempt.
 type statusWriter struct {
 	client  client.Client
 	written *v2.HelmRelease
 }
 
-// write shows how far the attempt has come.
+// write stores the progress of the attempt.
 func (w *statusWriter) write(ctx context.Context, release *v2.HelmRelease) error {
 	if token, ok := meta.ReconcileAnnotationValue(release.GetAnnotations()); ok {
 		release.Status.SetLastHandledReconcileRequest(token)
 	}
-	// The answer goes to a copy: the attempt goes on with the spec it began with,
-	// and must not call a later one observed.
+	// Patch a copy. The attempt must keep the spec it started with, and must not mark a later
+	// generation as observed.
 	patched := release.DeepCopy()
 	err := w.client.Status().Patch(ctx, patched, client.MergeFrom(w.written), client.FieldOwner(fieldManager))
 	if client.IgnoreNotFound(err) != nil {
@@ -35,7 +35,7 @@ func (w *statusWriter) write(ctx context.Context, release *v2.HelmRelease) error
 	return nil
 }
 
-// writeFinal is write for an attempt that has come to its end, good or bad.
+// writeFinal stores the status of an attempt that has finished, successfully or not.
 func (w *statusWriter) writeFinal(ctx context.Context, release *v2.HelmRelease) error {
 	release.Status.ObservedGeneration = w.written.Generation
 	return w.write(ctx, release)
@@ -67,8 +67,8 @@ func (r *reconciler) warn(release *v2.HelmRelease, reason, message string) {
 	r.events.Eventf(release, nil, corev1.EventTypeWarning, reason, "Reconcile", "%s", message)
 }
 
-// recordHistory keeps the revisions that Helm has stored, the newest first, down
-// to the last one that was good.
+// recordHistory copies Helm's revisions to the status, newest first, back to the last successful
+// one.
 func recordHistory(release *v2.HelmRelease, revisions []*helmrelease.Release, last v2.ReleaseAction) {
 	history := v2.Snapshots{}
 	for _, revision := range revisions {

@@ -18,8 +18,7 @@ import (
 
 var errNoKey = errors.New("key not found")
 
-// composeValues merges the values of spec.valuesFrom, a later one over an earlier
-// one, and spec.values over all of them.
+// composeValues merges spec.valuesFrom in order, then spec.values. Later values take precedence.
 func (r *reconciler) composeValues(ctx context.Context, release *v2.HelmRelease) (map[string]any, error) {
 	values := map[string]any{}
 	for _, reference := range release.Spec.ValuesFrom {

@@ -11,8 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// act does what can be done now and says in which phase the database is. What
-// happens to the Pods and the Job calls it again.
+// act takes the next possible step and returns the phase of the database. Changes to the Pods and
+// the Job trigger another reconciliation.
 func (r *reconciler) act(ctx context.Context, db *database, pods map[string]*corev1.Pod) (string, error) {
 	if len(pods) == 0 {
 		if done, err := r.initialise(ctx, db); !done {
@@ -45,8 +45,7 @@ func (r *reconciler) act(ctx context.Context, db *database, pods map[string]*cor
 	return r.replaceOne(ctx, db, pods)
 }
 
-// initialise tells whether the Job has done its work, and creates it where there
-// is none.
+// initialise creates the initdb Job if it is missing and reports whether it has completed.
 func (r *reconciler) initialise(ctx context.Context, db *database) (bool, error) {
 	wanted, job := db.newJob(), &batchv1.Job{}
 	err := r.reader.Get(ctx, client.ObjectKeyFromObject(wanted), job)
@@ -63,7 +62,7 @@ func (r *reconciler) initialise(ctx context.Context, db *database) (bool, error)
 	return false, nil
 }
 
-// discard deletes Pods that have ended, and those beyond the wanted number.
+// discard deletes terminated Pods and Pods beyond the desired number of instances.
 func (r *reconciler) discard(ctx context.Context, db *database, pods map[string]*corev1.Pod) error {
 	wanted := map[string]bool{}
 	for number := 1; number <= db.Spec.Instances; number++ {
@@ -80,8 +79,8 @@ func (r *reconciler) discard(ctx context.Context, db *database, pods map[string]
 	return nil
 }
 
-// replaceOne deletes the last Pod whose spec is no longer the wanted one. It is
-// called when all are ready, so that one at most is away.
+// replaceOne deletes the last Pod whose spec is out of date. It is called only when all Pods are
+// ready, so at most one is unavailable at a time.
 func (r *reconciler) replaceOne(ctx context.Context, db *database, pods map[string]*corev1.Pod) (string, error) {
 	for number := db.Spec.Instances; number > 0; number-- {
 		pod := pods[db.instanceName(number)]
@@ -92,7 +91,7 @@ func (r *reconciler) replaceOne(ctx context.Context, db *database, pods map[stri
 	return phaseHealthy, nil
 }
 
-// ownedPods are the instances, by name. The Job's Pods are not the Cluster's.
+// ownedPods returns the instance Pods by name. It excludes the Job's Pods, which the Job owns.
 func (r *reconciler) ownedPods(ctx context.Context, db *database) (map[string]*corev1.Pod, error) {
 	list := &corev1.PodList{}
 	if err := r.reader.List(ctx, list, client.InNamespace(db.Namespace), client.MatchingLabels{labelCluster: db.Name}); err != nil {

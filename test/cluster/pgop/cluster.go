@@ -12,7 +12,7 @@ import (
 
 var clusterKind = schema.GroupVersionKind{Group: "postgresql.cnpg.io", Version: "v1", Kind: "Cluster"}
 
-// database is what is read of a Cluster.
+// database holds the fields of a Cluster that pgop reads.
 type database struct {
 	metav1.ObjectMeta `json:"metadata"`
 	Spec              struct {
@@ -22,14 +22,14 @@ type database struct {
 	} `json:"spec"`
 }
 
-// placement is passed on to the Pods as it is.
+// placement holds the scheduling fields that are copied to the Pods unchanged.
 type placement struct {
 	NodeSelector map[string]string    `json:"nodeSelector"`
 	NodeAffinity *corev1.NodeAffinity `json:"nodeAffinity"`
 	Tolerations  []corev1.Toleration  `json:"tolerations"`
 }
 
-// The phases have the operator's own names.
+// The phases use CloudNativePG's names.
 const (
 	phaseFirst    = "Setting up primary"
 	phaseReplicas = "Creating a new replica"
@@ -38,7 +38,7 @@ const (
 	phaseHealthy  = "Cluster in healthy state"
 )
 
-// status is what is told about a Cluster.
+// status holds the status fields that pgop writes to a Cluster.
 type status struct {
 	Instances      int    `json:"instances"`
 	ReadyInstances int    `json:"readyInstances"`

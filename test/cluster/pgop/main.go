@@ -56,7 +56,7 @@ func run(healthAddress string, concurrent int) error {
 	return mgr.Start(ctrl.SetupSignalHandler())
 }
 
-// watching is content when Clusters are: what is created from then on is seen.
+// watching returns a health check that passes once the watch on Clusters has synced.
 func watching(mgr manager.Manager) healthz.Checker {
 	return func(request *http.Request) error {
 		_, err := mgr.GetCache().GetInformer(request.Context(), newCluster(), cache.BlockUntilSynced(true))

@@ -13,7 +13,7 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-// cluster is a control plane on which pgop runs, with two nodes: a and b.
+// cluster is a control plane that runs pgop and has two nodes, a and b.
 type cluster struct {
 	t *testing.T
 	client.Client
@@ -64,7 +64,7 @@ func kubectl(t *testing.T, cp *controlplane.ControlPlane, args ...string) {
 	}
 }
 
-// createCluster makes a Cluster whose instances are to run on one node.
+// createCluster creates a Cluster whose instances must run on the given node.
 func (c *cluster) createCluster(name, node string, instances int64) *unstructured.Unstructured {
 	c.t.Helper()
 	db := newCluster()

@@ -10,9 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// Labels and the annotation that the operator sets. The annotation holds the spec
-// as it was asked for, since mutating webhooks and defaults change what is read
-// back.
+// Labels and the annotation that the operator sets. The annotation stores the requested spec,
+// because mutating webhooks and defaulting change the spec that is read back.
 const (
 	labelCluster   = "cnpg.io/cluster"
 	labelInstance  = "cnpg.io/instanceName"
@@ -27,7 +26,7 @@ func (db *database) instanceName(number int) string {
 	return fmt.Sprintf("%s-%d", db.Name, number)
 }
 
-// newPod is an instance of the database, the first being number 1.
+// newPod returns the Pod of a database instance. Instances are numbered from 1.
 func (db *database) newPod(number int) *corev1.Pod {
 	spec := db.podSpec("postgres", corev1.RestartPolicyAlways)
 	return &corev1.Pod{
@@ -39,7 +38,7 @@ func (db *database) newPod(number int) *corev1.Pod {
 	}
 }
 
-// newJob initialises the first instance.
+// newJob returns the Job that initialises the first instance.
 func (db *database) newJob() *batchv1.Job {
 	spec := db.podSpec("initdb", corev1.RestartPolicyNever)
 	labels := map[string]string{labelInstance: db.instanceName(1), labelJobRole: "initdb"}
@@ -84,7 +83,7 @@ func asText(spec corev1.PodSpec) string {
 	return string(text)
 }
 
-// sameSpec tells whether an object was asked for with the same spec.
+// sameSpec reports whether two objects were requested with the same spec.
 func sameSpec(object, wanted metav1.Object) bool {
 	return object.GetAnnotations()[annotationSpec] == wanted.GetAnnotations()[annotationSpec]
 }

@@ -116,8 +116,7 @@ func (c *cluster) warned(ctx context.Context, db client.Object, text string) boo
 	return false
 }
 
-// The second placement is one where the Job's Pod stays pending: such a Job is
-// replaced.
+// The second placement leaves the Job's Pod pending. The operator must replace that Job.
 func (c *cluster) testRefusedJob() {
 	db := c.createCluster("odd", "not a value!", 1)
 	c.untilPhase(db, phaseRefused)

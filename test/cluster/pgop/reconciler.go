@@ -19,18 +19,18 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 )
 
-// Time between two attempts: it doubles from the one to the other.
+// Bounds of the exponential backoff between attempts.
 const (
 	minBackoff = 250 * time.Millisecond
 	maxBackoff = 10 * time.Second
 )
 
-// errRefused means that the API server did not take an object.
+// errRefused means that the API server rejected an object.
 var errRefused = errors.New("not created")
 
 type reconciler struct {
 	client client.Client
-	// reader asks the API server: a cache may not yet have the Pod just created.
+	// reader bypasses the cache, which may not yet contain a Pod that was just created.
 	reader client.Reader
 	events events.EventRecorder
 }
@@ -53,7 +53,7 @@ func (r *reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if err := r.reader.Get(ctx, request.NamespacedName, cluster); err != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
-	// What a deleted Cluster owns is collected as garbage.
+	// The garbage collector removes the objects of a deleted Cluster.
 	if cluster.GetDeletionTimestamp() != nil {
 		return reconcile.Result{}, nil
 	}
