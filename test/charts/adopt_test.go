@@ -23,8 +23,8 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// adopted are twenty releases that run in a namespace which nobody governs, in turn of these
-// charts, of which the last forgets its class.
+// adopted is a set of twenty releases in an ungoverned namespace. They cycle through adoptedCharts,
+// whose last chart ignores its class.
 type adopted struct{ release }
 
 var adoptedCharts = []string{"web", "stateful", "cron", "db", "forgetful"}
@@ -33,7 +33,7 @@ const adoptedReleases = 20
 
 func (a adopted) chartOf(i int) string { return adoptedCharts[i%len(adoptedCharts)] }
 
-// of are the names of the releases of some charts, sorted.
+// of returns the sorted names of the releases that use the given charts.
 func (a adopted) of(charts ...string) (names []string) {
 	for i := range adoptedReleases {
 		if slices.Contains(charts, a.chartOf(i)) {
@@ -61,7 +61,7 @@ func (a adopted) deploy(t *testing.T) {
 	harness.Eventually(t, func() error { return a.are(t, "installed", func(r *lineage.Release) bool { return r.Settled() }) })
 }
 
-// are is nil when every release is so.
+// are returns nil if every release satisfies the predicate.
 func (a adopted) are(t *testing.T, what string, so func(*lineage.Release) bool) error {
 	t.Helper()
 	list := &unstructured.UnstructuredList{}
@@ -120,8 +120,8 @@ func (a adopted) adopt(t *testing.T, code int, flags ...string) *adoption {
 	return found
 }
 
-// Charts are upgraded with their classes before anything is refused, what then would be is
-// told, and by what adopt says of it the namespace comes to deny without one refusal.
+// Adoption upgrades the charts with their classes before anything is denied, and reports what would
+// be denied. Following its advice brings the namespace to deny mode without a denial.
 func TestANamespaceOfChartsIsAdopted(t *testing.T) {
 	a := adopted{release{namespace: "adopted-charts"}}
 	a.deploy(t)
@@ -155,7 +155,7 @@ func TestANamespaceOfChartsIsAdopted(t *testing.T) {
 	a.unrefused(t)
 }
 
-// recreate takes every Pod away and waits until as many run again.
+// recreate deletes every Pod and waits until the same number run again.
 func (a adopted) recreate(t *testing.T) {
 	t.Helper()
 	old := map[string]bool{}
@@ -174,7 +174,7 @@ func (a adopted) recreate(t *testing.T) {
 	})
 }
 
-// running are the Pods that stay: those of Jobs end.
+// running returns the scheduled, long-running Pods. It excludes the Pods of Jobs.
 func (a adopted) running(t *testing.T) []corev1.Pod {
 	return slices.DeleteFunc(a.pods(t, ""), func(pod corev1.Pod) bool {
 		return pod.Spec.NodeName == "" || pod.DeletionTimestamp != nil || pod.Spec.RestartPolicy != corev1.RestartPolicyAlways || strings.Contains(pod.Name, "initdb")

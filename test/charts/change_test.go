@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// named is a release that names its class itself, and is given all else.
+// named deploys a release that sets only its class and relies on delivery for the rest.
 func (r release) named(t *testing.T, class string) {
 	t.Helper()
 	if err := cp.CreateNamespace(t.Context(), r.namespace, map[string]string{"affinity.cozystack.io/enforce": "deny"}); err != nil {
@@ -46,8 +46,8 @@ func (r release) moveTo(t *testing.T, class, more string) {
 	r.change(t, fmt.Sprintf(`{"metadata":{"annotations":{"affinity.cozystack.io/class":%q}}%s}`, class, more))
 }
 
-// replaced deletes every Pod of the Deployment, and returns when as many run in the
-// zone again; any, when it is empty. Whatever the controllers were refused is a failure.
+// replaced deletes every Pod of the Deployment and waits until the same number run in the given
+// zone, or in any zone if it is empty. It fails if any Pod creation was denied.
 func (r release) replaced(t *testing.T, in string) {
 	t.Helper()
 	old := map[string]bool{}
@@ -72,7 +72,7 @@ func (r release) replaced(t *testing.T, in string) {
 	r.unrefused(t)
 }
 
-// workers are the Pods of the Deployment, without those of the hooks.
+// workers returns the Pods of the Deployment, without the hook Pods.
 func (r release) workers(t *testing.T) []corev1.Pod {
 	t.Helper()
 	var found []corev1.Pod
@@ -97,7 +97,7 @@ func (r release) unrefused(t *testing.T) {
 	}
 }
 
-// refusesIn waits until a Pod of the release in a zone is refused.
+// refusesIn waits until a Pod of the release is denied in the given zone.
 func (r release) refusesIn(t *testing.T, zoneName string) {
 	t.Helper()
 	harness.Eventually(t, func() error {
@@ -125,23 +125,24 @@ func TestNoPodOfTheDeployedRevisionIsRefusedWhileAClassChanges(t *testing.T) {
 	r.moveTo(t, "dc2", `,"spec":{"values":{"unknown":true}}`)
 	r.awaitReady(t, "False", "")
 	r.replaced(t, "dc1")
-	// Mended, it is done, and then the former class is over.
+	// Once the values are fixed, the upgrade completes and the previous class no longer applies.
 	r.change(t, `{"spec":{"values":{"unknown":null}}}`)
 	r.awaitReady(t, "True", "succeeded")
 	r.replaced(t, "dc2")
 	r.refusesIn(t, "dc1")
 
-	// Suspended, the label runs ahead for as long as it likes.
+	// While the release is suspended, its class label can differ from the deployed class
+	// indefinitely.
 	r.moveTo(t, "dc1", `,"spec":{"suspend":true}`)
 	r.replaced(t, "dc2")
-	r.moveTo(t, "nowhere", "") // and further
+	r.moveTo(t, "nowhere", "") // a second change while suspended
 	r.replaced(t, "dc2")
 	r.moveTo(t, "dc1", `,"spec":{"suspend":false}`)
 	harness.Eventually(t, func() error { return r.settledIn("dc1", t) })
 	r.replaced(t, "dc1")
 	r.refusesIn(t, "dc2")
 
-	// An upgrade whose Pods fit no node, and is rolled back.
+	// An upgrade whose Pods fit no node is rolled back.
 	r.moveTo(t, "nowhere", "")
 	r.replaced(t, "dc1")
 	r.awaitReady(t, "False", "")
@@ -152,7 +153,7 @@ func TestNoPodOfTheDeployedRevisionIsRefusedWhileAClassChanges(t *testing.T) {
 	r.replaced(t, "dc1")
 }
 
-// A first class on what runs without one.
+// A release that already runs without a class gets its first one.
 func TestAFirstClassRefusesNoPodThatRanWithoutIt(t *testing.T) {
 	t.Parallel()
 	r := release{chart: "web", namespace: "first-class"}
@@ -165,7 +166,7 @@ func TestAFirstClassRefusesNoPodThatRanWithoutIt(t *testing.T) {
 	r.refusesIn(t, "dc2")
 }
 
-// settledIn is nil when the release is ready in its present form, and its Pods say so.
+// settledIn returns nil if the release's current generation is ready and its Pods have the class.
 func (r release) settledIn(class string, t *testing.T) error {
 	object := r.object()
 	if err := world.Client.Get(t.Context(), client.ObjectKeyFromObject(object), object); err != nil {
@@ -182,7 +183,7 @@ func (r release) settledIn(class string, t *testing.T) error {
 	return nil
 }
 
-// rolledBack is nil when the Deployment is in dc1 again after it was not.
+// rolledBack returns nil once the Deployment has returned to dc1.
 func (r release) rolledBack(t *testing.T) error {
 	object := r.object()
 	if err := world.Client.Get(t.Context(), client.ObjectKeyFromObject(object), object); err != nil {

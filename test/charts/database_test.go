@@ -11,8 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// Neither the Pods nor the Job's template name a release: Flux has labelled the
-// Cluster alone.
+// Flux labels only the Cluster. Neither the Pods nor the Job's template name a release.
 func TestPodsOfAnOperatorAreJudgedByTheReleaseOfTheirCluster(t *testing.T) {
 	t.Parallel()
 	r := release{chart: "db", namespace: "database", in: "dc1"}
@@ -20,7 +19,7 @@ func TestPodsOfAnOperatorAreJudgedByTheReleaseOfTheirCluster(t *testing.T) {
 	for prefix, owner := range map[string]string{"app-1-initdb-": "Job", "app-2": "Cluster", "app-3": "Cluster"} {
 		harness.Eventually(t, func() error { return r.runs(t, prefix, owner) })
 	}
-	// Judged anew by the class that the release names now, the next one is refused.
+	// The next Pod is evaluated against the release's new class and is denied.
 	r.change(t, `{"metadata":{"labels":{"apps.cozystack.io/affinity-class":"dc2"}},"spec":{"values":{"instances":4}}}`)
 	refusal := fmt.Sprintf(`Pod database/app-4 (Bucket app): AffinityClass "dc2" requires nodeSelector %s=dc2 (found "dc1"); `+
 		`set it in spec.nodeSelector of the Pods of Cluster app`, zone)
@@ -44,7 +43,8 @@ func TestAJobOfAnOperatorThatBreaksTheClassIsRefused(t *testing.T) {
 	harness.Eventually(t, func() error { return r.runs(t, "app-3", "Cluster") })
 }
 
-// runs is nil when the one Pod of this name is of that owner, judged, and in dc1.
+// runs returns nil if exactly one Pod has the prefix, and it has the given owner and the derived
+// labels and runs in dc1.
 func (r release) runs(t *testing.T, prefix, owner string) error {
 	t.Helper()
 	pods := r.pods(t, prefix)

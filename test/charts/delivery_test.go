@@ -17,11 +17,11 @@ import (
 
 const small = "test/charts/testdata/"
 
-// at are the annotations of a release whose chart has places of its own.
+// at returns the annotations that deliver a class to the given chart paths.
 func at(places string) map[string]string { return map[string]string{delivery.ValuesAnnotation: places} }
 
-// Each is installed in a class, moved to another one, fails to move to a third and is
-// rolled back, and in the end is left without any.
+// Each release is installed in one class and moved to a second. It then fails to move to a third and
+// is rolled back. Finally its class is removed.
 func TestEveryFormOfDelivery(t *testing.T) {
 	t.Parallel()
 	lost := &v1alpha1.AffinityClass{}
@@ -32,7 +32,7 @@ func TestEveryFormOfDelivery(t *testing.T) {
 	for _, tt := range []struct {
 		name string
 		release
-		stuck bool // a StatefulSet waits for a Pod that fits nowhere, until somebody deletes it
+		stuck bool // a StatefulSet waits until its unschedulable Pod is deleted
 	}{
 		{"values", release{chart: small + "closed", notes: at("nodeSelector: nodeSelector"), values: map[string]any{"replicas": int64(1)}}, false},
 		{"values-below", release{chart: small + "closed-below", notes: at("controller.nodeSelector: nodeSelector")}, false},
@@ -65,7 +65,7 @@ func TestEveryFormOfDelivery(t *testing.T) {
 	}
 }
 
-// unstick deletes the Pods that fit nowhere, as a person has to.
+// unstick deletes the unschedulable Pods, as an administrator would have to.
 func (r release) unstick(t *testing.T) {
 	t.Helper()
 	for _, pod := range r.workers(t) {
@@ -78,7 +78,8 @@ func (r release) unstick(t *testing.T) {
 	}
 }
 
-// Whoever has nothing delivered gives the chart its place by hand, and is judged.
+// With delivery disabled, the user sets the placement in the values, and the Pods are still
+// validated.
 func TestWhatIsNotDeliveredIsGivenByHand(t *testing.T) {
 	t.Parallel()
 	by := func(in string) string { return fmt.Sprintf(`,"spec":{"values":{"nodeSelector":{%q:%q}}}`, zone, in) }
@@ -97,8 +98,8 @@ func TestWhatIsNotDeliveredIsGivenByHand(t *testing.T) {
 	r.isAsWritten(t)
 }
 
-// runsIn waits until the release is ready, and each of its Pods runs and is held to the
-// zone; to none when it is empty.
+// runsIn waits until the release is ready and all its Pods run restricted to the given zone, or
+// unrestricted if the zone is empty.
 func (r release) runsIn(t *testing.T, in string) {
 	t.Helper()
 	harness.Eventually(t, func() error {
@@ -115,7 +116,7 @@ func (r release) runsIn(t *testing.T, in string) {
 	})
 }
 
-// isAsWritten fails if anything of ours is left in the release but what it remembers.
+// isAsWritten fails if the release contains anything derived, apart from the server's bookkeeping.
 func (r release) isAsWritten(t *testing.T) {
 	t.Helper()
 	stored, written := r.object(), r.object()
@@ -134,7 +135,7 @@ func (r release) isAsWritten(t *testing.T) {
 	}
 }
 
-// The schema of the chart refuses what is derived: the release is told what to do.
+// If the chart's schema rejects the derived values, an Event on the release explains the fix.
 func TestAClosedSchemaIsToldOnTheRelease(t *testing.T) {
 	t.Parallel()
 	r := release{chart: small + "closed", namespace: "closed-schema", notes: map[string]string{"affinity.cozystack.io/class": "dc1"}}
@@ -149,8 +150,8 @@ func TestAClosedSchemaIsToldOnTheRelease(t *testing.T) {
 	r.awaitEvent(t, "SchemaClosed", "HelmRelease", delivery.ClosedSchemaAdvice)
 }
 
-// A GitOps controller applies the same again and again, and another manager has a field
-// of its own: what is derived stays, and nothing changes after the first round.
+// A GitOps controller reapplies the same object while another manager owns one field. The derived
+// fields must survive, and nothing may change after the first round.
 func TestTwoWritersAndADerivationDoNotFight(t *testing.T) {
 	t.Parallel()
 	const namespace = "two-writers"
@@ -187,7 +188,7 @@ func TestTwoWritersAndADerivationDoNotFight(t *testing.T) {
 				} else if now != generation {
 					t.Fatalf("round %d: generation %d after %d", round, now, generation)
 				}
-				time.Sleep(time.Second) // the API server keeps the time of a manager's last change in seconds
+				time.Sleep(time.Second) // managedFields timestamps have a resolution of one second
 			}
 		})
 	}

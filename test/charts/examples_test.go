@@ -6,8 +6,8 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// The webhook judges what the examples' Pods are held by: a merged selector, or
-// node affinity alone where the operator's resource has no other field.
+// The example charts constrain their Pods with a merged node selector, or with node affinity where
+// the operator's resource has no other field. The webhook must accept both.
 func TestPodsOfTheExamplesKeepTheirClass(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ chart, prefix, owner string }{

@@ -10,15 +10,15 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 )
 
-// judged are the labels of ours that a Pod of the release bears once its class is
-// known; an unmanaged one bears none of them.
+// judged returns the derived labels expected on a Pod of the release. An unmanaged Pod has none of
+// them.
 func judged(class string) map[string]string {
 	labels := application()
 	labels[policy.ClassLabel] = class
 	return labels
 }
 
-// derived are the labels of ours that a Pod bears.
+// derived returns the derived labels that a Pod has.
 func derived(pod *corev1.Pod) map[string]string {
 	labels := map[string]string{}
 	for key := range judged("") {
@@ -61,8 +61,9 @@ func TestAHookThatBreaksTheClassIsRefusedAndTheReleaseNeverBegins(t *testing.T) 
 	}
 }
 
-// A limit that docs/security.md tells of: Flux before helm-controller 1.6 labels no
-// hook, and a Job without owners and labels is nobody's.
+// This is a documented limit (docs/security.md). helm-controller labels hooks only in 1.5.0 to 1.5.3
+// and from 1.6, and not if postRenderStrategy is nohooks. A Job without owners or labels cannot be
+// traced to a release.
 func TestHooksWithoutFluxLabelsAreNotGovernedAndWorkloadsStillAre(t *testing.T) {
 	t.Parallel()
 	r := release{chart: "web", namespace: "old-flux", hooks: "nohooks"}

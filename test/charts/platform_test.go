@@ -9,8 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
-// A release hangs for its closed schema when the platform says how its chart is given a
-// class: here by hand. Nobody touches the release.
+// A release is stuck because its schema rejects the derived values. It must recover, without being
+// edited, once the platform's configuration turns off delivery for its chart.
 func TestAnEntryForItsChartFreesARelease(t *testing.T) {
 	r := release{chart: small + "closed", namespace: "freed", values: map[string]any{"nodeSelector": map[string]any{zone: "dc1"}}}
 	if err := cp.CreateNamespace(t.Context(), r.namespace, map[string]string{"affinity.cozystack.io/enforce": "deny"}); err != nil {

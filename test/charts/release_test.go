@@ -16,19 +16,19 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// release is a HelmRelease app in a namespace of its own; it names class dc1.
+// release describes a HelmRelease named app, with class dc1, in its own namespace.
 type release struct {
 	chart     string
 	namespace string
-	in        string // zone that its values carry; none when empty
+	in        string // zone set in the values; none if empty
 	hooks     string // spec.postRenderStrategy; Flux's default when empty
 
-	notes  map[string]string // annotations, of those who name their class by one
+	notes  map[string]string // annotations of the HelmRelease
 	values map[string]any
-	from   string // ConfigMap that its values are taken from; none when empty
+	from   string // ConfigMap for valuesFrom; none if empty
 }
 
-// deploy makes a governed namespace and the release in it.
+// deploy creates a governed namespace and the release in it.
 func (r release) deploy(t *testing.T) {
 	t.Helper()
 	if err := cp.CreateNamespace(t.Context(), r.namespace, map[string]string{"affinity.cozystack.io/enforce": "deny"}); err != nil {
@@ -69,7 +69,7 @@ func (r release) object() *unstructured.Unstructured {
 	return object
 }
 
-// folder is the chart's in the repository: one of the examples unless it says more.
+// folder returns the chart's directory. A name without a slash is one of the example charts.
 func (r release) folder() string {
 	if strings.Contains(r.chart, "/") {
 		return r.chart
@@ -93,7 +93,7 @@ func (r release) change(t *testing.T, patch string) {
 	}
 }
 
-// awaitReady waits until the release's Ready condition has a status and says a text.
+// awaitReady waits until the release's Ready condition has the status and its message contains text.
 func (r release) awaitReady(t *testing.T, status, text string) {
 	t.Helper()
 	harness.Eventually(t, func() error {
@@ -112,7 +112,7 @@ func (r release) awaitReady(t *testing.T, status, text string) {
 	})
 }
 
-// pods of the namespace whose names begin so.
+// pods returns the Pods in the namespace whose names have the prefix.
 func (r release) pods(t *testing.T, prefix string) []corev1.Pod {
 	t.Helper()
 	var all corev1.PodList
@@ -128,7 +128,8 @@ func (r release) pods(t *testing.T, prefix string) []corev1.Pod {
 	return found
 }
 
-// awaitEvent waits for an Event on an object whose message ends so.
+// awaitEvent waits for an Event with the reason, on an object of the kind, whose message ends with
+// end.
 func (r release) awaitEvent(t *testing.T, reason, kind, end string) {
 	t.Helper()
 	harness.Eventually(t, func() error {

@@ -11,7 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// A release is applied before the ConfigMap that names its class, and follows that.
+// A release is applied before the ConfigMap that names its class. Its class must track that
+// ConfigMap.
 func TestAClassInAConfigMapIsFollowed(t *testing.T) {
 	t.Parallel()
 	r := release{chart: small + "places", namespace: "taken", from: "common", notes: at("{web.nodeSelector: nodeSelector, worker.pod.nodeSelector: nodeSelector}")}

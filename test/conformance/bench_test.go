@@ -13,9 +13,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// BenchmarkAgainstKubeScheduler compares a preview (filter, score and order of
-// all nodes) with the PreFilter and Filter plugins of kube-scheduler over all
-// nodes, by turns. The bar is a ratio below 1.
+// BenchmarkAgainstKubeScheduler compares a preview, which filters, scores and ranks all nodes, with
+// kube-scheduler's PreFilter and Filter plugins on all nodes. The two run in alternation. The target
+// is a ratio below 1.
 func BenchmarkAgainstKubeScheduler(b *testing.B) {
 	for _, nodes := range []int{500, 1_000, 5_000, 15_000} {
 		compare(b, nodes)
@@ -65,8 +65,8 @@ func newcomers() []newcomer {
 	return []newcomer{{"plain", plain}, {"zone spread", spread}, {"apart by host", apart}, {"near one, by zone", near}}
 }
 
-// city has ten Pods a node, of 500 applications; one Pod in ten keeps its own
-// kind off its node.
+// city returns a cluster with ten Pods per node, from 500 applications. One Pod in ten has
+// anti-affinity to its own application.
 func city(n int) *scene {
 	c := &scene{}
 	for i := range n {

@@ -18,7 +18,7 @@ import (
 	"k8s.io/kubernetes/pkg/scheduler/framework"
 )
 
-// keep puts the objects of storage where the plugins look for them.
+// keep adds the storage objects to the informers that the plugins read.
 func keep(t testing.TB, factory informers.SharedInformerFactory, objects []metav1.Object) {
 	t.Helper()
 	core, storage := factory.Core().V1(), factory.Storage().V1()
@@ -40,7 +40,7 @@ func keep(t testing.TB, factory informers.SharedInformerFactory, objects []metav
 		case *storagev1.VolumeAttachment:
 			in = storage.VolumeAttachments().Informer()
 		default:
-			continue // of devices, which are heard of
+			continue // device objects reach the plugins through a watch
 		}
 		if err := in.GetStore().Add(object); err != nil {
 			t.Fatal(err)
@@ -48,8 +48,7 @@ func keep(t testing.TB, factory informers.SharedInformerFactory, objects []metav
 	}
 }
 
-// place is the scene once the Pod has a node: kube-scheduler has asked for its claims to be
-// bound, and whoever binds them has done it.
+// place returns the scene after the Pod has been bound to a node and its claims have been bound.
 func (s *scheduler) place(t testing.TB, c *scene, p *v1.Pod, node string) *scene {
 	t.Helper()
 	next := *c
@@ -70,8 +69,8 @@ func (s *scheduler) place(t testing.TB, c *scene, p *v1.Pod, node string) *scene
 	return &next
 }
 
-// asked are the objects that kube-scheduler writes when it binds the volumes of a Pod. It
-// would then wait for them to be bound, which is given up at once.
+// asked returns the objects that kube-scheduler writes when it binds a Pod's volumes. Its wait for
+// the binding to complete is cancelled immediately.
 func (s *scheduler) asked(t testing.TB, p *v1.Pod, node string) []runtime.Object {
 	t.Helper()
 	var written []runtime.Object
@@ -105,7 +104,7 @@ func (c *scene) claimOf(namespace, name string) *v1.PersistentVolumeClaim {
 	return nil
 }
 
-// bind does what the controller of volumes does.
+// bind binds a claim to a volume, as the PersistentVolume controller does.
 func (c *scene) bind(claim *v1.PersistentVolumeClaim, pv *v1.PersistentVolume) {
 	claim, pv = claim.DeepCopy(), pv.DeepCopy()
 	claim.Spec.VolumeName, claim.Status.Phase = pv.Name, v1.ClaimBound
@@ -120,9 +119,9 @@ func (c *scene) bind(claim *v1.PersistentVolumeClaim, pv *v1.PersistentVolume) {
 	c.storage = append(c.storage, claim, pv)
 }
 
-// provision does what the driver of a class does: the volume is reached from wherever the
-// labels are the same that the driver goes by on the node.
-// Source: GenerateAccessibilityRequirements of the CSI external-provisioner.
+// provision creates a volume as a CSI driver does. The volume is accessible from the nodes that
+// match the given node on the driver's topology labels. Source: GenerateAccessibilityRequirements of
+// the CSI external-provisioner.
 func (c *scene) provision(claim *v1.PersistentVolumeClaim, node string) *v1.PersistentVolume {
 	driver := map[string]string{waits: plain, zoned: plain, tracked: spacy, builtIn: awsCSI}[*claim.Spec.StorageClassName]
 	pv := &v1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: "made-" + claim.Namespace + "-" + claim.Name}, Spec: v1.PersistentVolumeSpec{

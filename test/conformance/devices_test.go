@@ -17,14 +17,14 @@ import (
 	"k8s.io/kubernetes/pkg/scheduler/util/assumecache"
 )
 
-// noDevices is a cluster without device classes.
+// noDevices is a DRA manager for a cluster without device classes.
 type noDevices struct{ fwk.SharedDRAManager }
 
 func (noDevices) DeviceClassResolver() fwk.DeviceClassResolver { return noDevices{} }
 
 func (noDevices) GetDeviceClass(v1.ResourceName) *resourcev1.DeviceClass { return nil }
 
-// manager is kube-scheduler's own, once it has heard of all devices of the scene.
+// manager returns kube-scheduler's DRA manager once it has synced all devices of the scene.
 func (c *scene) manager(ctx context.Context, t testing.TB) fwk.SharedDRAManager {
 	t.Helper()
 	if !c.devices {
@@ -51,7 +51,8 @@ func (c *scene) manager(ctx context.Context, t testing.TB) fwk.SharedDRAManager 
 	return manager
 }
 
-// followed remembers who follows it, to know when that one has heard of all.
+// followed records the event handlers of an informer, so that the test can wait until they have
+// synced.
 type followed struct {
 	cache.SharedIndexInformer
 	follower cache.ResourceEventHandlerRegistration
@@ -63,7 +64,7 @@ func (f *followed) AddEventHandler(handler cache.ResourceEventHandler) (cache.Re
 	return f.follower, err
 }
 
-// allocate does what the API server does with what kube-scheduler writes of a claim.
+// allocate stores a claim that kube-scheduler has allocated, as the API server would.
 func (c *scene) allocate(claim *resourcev1.ResourceClaim) {
 	for i, object := range c.storage {
 		if old, ok := object.(*resourcev1.ResourceClaim); ok && old.UID == claim.UID {

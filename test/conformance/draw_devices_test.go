@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// The driver of all devices, and its classes. The last does not exist.
+// The device driver and its classes. The last class does not exist.
 const (
 	gpus      = "gpu.x"
 	anyGPU    = "any"
@@ -21,11 +21,11 @@ const (
 const (
 	modelled = `device.attributes["gpu.x"].model == "a"`
 	large    = `device.capacity["gpu.x"].memory.compareTo(quantity("20Gi")) >= 0`
-	broken   = `device.attributes["gpu.x"].colour == "red"` // an error, for no device has one
+	broken   = `device.attributes["gpu.x"].colour == "red"` // fails to evaluate, because no device has this attribute
 )
 
-// devices draws what there is of devices, and Pods that claim some. Conditions of binding
-// are not drawn: kube-scheduler waits for them by the clock.
+// devices generates devices and Pods that claim them. It omits binding conditions, because
+// kube-scheduler waits for those in real time.
 func (d *drawer) devices(c *scene) {
 	c.devices = true
 	for _, class := range []*resourcev1.DeviceClass{deviceClass(anyGPU, "true"), deviceClass(largeGPU, large)} {
@@ -72,7 +72,7 @@ func deviceClass(name, selector string) *resourcev1.DeviceClass {
 		Selectors: []resourcev1.DeviceSelector{{CEL: &resourcev1.CELDeviceSelector{Expression: selector}}}}}
 }
 
-// pool draws one of up to four devices; some share the counters of what they are parts of.
+// pool generates a pool of up to four devices. Some are partitions that share counters.
 func (d *drawer) pool(c *scene, name string, where func(*resourcev1.ResourceSliceSpec)) {
 	slice := func(part string, count int64) *resourcev1.ResourceSlice {
 		s := &resourcev1.ResourceSlice{ObjectMeta: metav1.ObjectMeta{Name: name + part}, Spec: resourcev1.ResourceSliceSpec{
@@ -83,7 +83,7 @@ func (d *drawer) pool(c *scene, name string, where func(*resourcev1.ResourceSlic
 	}
 	parts, count := d.once(4), int64(1)
 	if d.once(12) {
-		count++ // the driver has yet to publish the last
+		count++ // the driver has not published the last slice yet
 	}
 	if parts {
 		count++
@@ -102,7 +102,7 @@ func (d *drawer) pool(c *scene, name string, where func(*resourcev1.ResourceSlic
 	}
 }
 
-// reached draws which nodes reach a pool that none owns.
+// reached chooses the nodes that can access a pool that is not local to one node.
 func (d *drawer) reached(s *resourcev1.ResourceSliceSpec) {
 	switch d.IntN(3) {
 	case 0:
@@ -136,7 +136,7 @@ func (d *drawer) sick() resourcev1.DeviceTaint {
 	return resourcev1.DeviceTaint{Key: "sick", Effect: pick(d, resourcev1.DeviceTaintEffectNoSchedule, resourcev1.DeviceTaintEffectNoExecute, resourcev1.DeviceTaintEffectNone)}
 }
 
-// wanted draws what a claim asks for.
+// wanted generates the requests of a claim.
 func (d *drawer) wanted() resourcev1.DeviceClaim {
 	var claim resourcev1.DeviceClaim
 	for i := range 1 + d.IntN(2) {
@@ -180,7 +180,7 @@ func (d *drawer) exactly() *resourcev1.ExactDeviceRequest {
 	return r
 }
 
-// given is the status of a claim that has a device.
+// given returns the status of a claim with one allocated device.
 func (d *drawer) given(device resourcev1.DeviceRequestAllocationResult) resourcev1.ResourceClaimStatus {
 	if d.once(10) {
 		device.AdminAccess = new(true)
@@ -193,7 +193,7 @@ func (d *drawer) given(device resourcev1.DeviceRequestAllocationResult) resource
 	return status
 }
 
-// devicesOf are the devices that drivers publish, each once.
+// devicesOf returns the published devices without duplicates.
 func devicesOf(c *scene) []resourcev1.DeviceRequestAllocationResult {
 	var all []resourcev1.DeviceRequestAllocationResult
 	for _, object := range c.storage {

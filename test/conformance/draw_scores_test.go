@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// score adds to a scene what bears on scores alone.
+// score adds the fields that affect only scoring to a scene.
 func (d *drawer) score(c *scene) {
 	for _, n := range c.nodes {
 		for i := range 3 {
@@ -27,14 +27,14 @@ func (d *drawer) score(c *scene) {
 	for _, p := range append(c.pods, c.pod) {
 		d.prefers(p)
 	}
-	if !d.once(4) { // so that there is a choice more often
+	if !d.once(4) { // leave several feasible nodes more often
 		d.relax(c.pod)
 	}
 	d.owners(c)
 	c.configuration = d.configuration()
 }
 
-// relax takes from a Pod most of what leaves it few nodes.
+// relax removes most of a Pod's hard constraints.
 func (d *drawer) relax(p *v1.Pod) {
 	p.Spec.NodeSelector, p.Spec.Resources = nil, nil
 	if a := p.Spec.Affinity.NodeAffinity; a != nil {
@@ -58,7 +58,7 @@ func (d *drawer) relax(p *v1.Pod) {
 	}
 }
 
-// prefers draws what a Pod would like, and the images that it runs.
+// prefers generates a Pod's preferences and images.
 func (d *drawer) prefers(p *v1.Pod) {
 	image := func() string { return "example.com/i" + strconv.Itoa(d.IntN(4)) + pick(d, "", ":latest", "@sha256:1") }
 	for i := range p.Spec.Containers {
@@ -115,12 +115,12 @@ func (d *drawer) preferredNodes() []v1.PreferredSchedulingTerm {
 	return terms
 }
 
-// owners draws the controller of the Pod, which selects by its labels: the API server sees to
-// it that it does. There are no Services, which placement does not know.
+// owners generates the Pod's controller, with a selector that matches the Pod as the API server
+// requires. It generates no Services, because package placement does not consider them.
 func (d *drawer) owners(c *scene) {
 	some := maps.Clone(c.pod.Labels)
 	selector := &metav1.LabelSelector{MatchLabels: some}
-	meta := metav1.ObjectMeta{Name: "o", Namespace: c.pod.Namespace} // where its Pods are
+	meta := metav1.ObjectMeta{Name: "o", Namespace: c.pod.Namespace} // in the namespace of its Pods
 	owner := metav1.OwnerReference{Name: "o", Controller: new(true)}
 	switch d.IntN(5) {
 	case 0:
@@ -140,7 +140,7 @@ func (d *drawer) owners(c *scene) {
 	c.pod.OwnerReferences = []metav1.OwnerReference{owner}
 }
 
-// configuration draws one for the scheduler, which is the default in one case of three.
+// configuration generates a scheduler configuration. One case in three uses the default.
 func (d *drawer) configuration() []byte {
 	c := &configv1.KubeSchedulerConfiguration{}
 	c.APIVersion, c.Kind = configv1.SchemeGroupVersion.String(), "KubeSchedulerConfiguration"

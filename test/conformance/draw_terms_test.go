@@ -9,7 +9,7 @@ import (
 
 func (d *drawer) key() string { return pick(d, v1.LabelHostname, v1.LabelTopologyZone, "rack") }
 
-// nodes draws what the Pod asks of its node.
+// nodes generates the Pod's node selector and node affinity.
 func (d *drawer) nodes(p *v1.Pod) {
 	if d.once(5) {
 		p.Spec.NodeSelector = map[string]string{"rack": pick(d, "0", "1")}
@@ -46,7 +46,7 @@ func (d *drawer) nodeTerm() v1.NodeSelectorTerm {
 	return term
 }
 
-// neighbours draws which Pods this one wants near, and which not.
+// neighbours generates the Pod's affinity and anti-affinity to other Pods.
 func (d *drawer) neighbours(p *v1.Pod) {
 	if p.Spec.Affinity == nil {
 		p.Spec.Affinity = &v1.Affinity{}
@@ -71,7 +71,7 @@ func (d *drawer) term(p *v1.Pod) v1.PodAffinityTerm {
 	t := v1.PodAffinityTerm{LabelSelector: d.selector(), TopologyKey: d.key()}
 	if d.once(3) {
 		t.Namespaces = []string{pick(d, "n1", "n2", "n3")}
-		if d.once(2) { // which may be the same one again
+		if d.once(2) { // may repeat the same one
 			t.Namespaces = append(t.Namespaces, pick(d, "n1", "n2", "n3"))
 		}
 	}
@@ -89,8 +89,8 @@ func (d *drawer) term(p *v1.Pod) v1.PodAffinityTerm {
 	return t
 }
 
-// merged adds to the selector what the API server makes of label keys when it
-// stores a Pod, and returns the keys.
+// merged merges label keys into the selector, as the API server does when it stores a Pod, and
+// returns the keys.
 func merged(s *metav1.LabelSelector, op metav1.LabelSelectorOperator, labels map[string]string) []string {
 	if value, found := labels["rev"]; found {
 		s.MatchExpressions = append(s.MatchExpressions,

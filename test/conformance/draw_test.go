@@ -12,8 +12,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// A family draws one kind of field and leaves the others out, so that none
-// hides behind another; mixed draws all of them.
+// Each family generates only one kind of field, so that one filter cannot mask another. The mixed
+// family generates all of them.
 const (
 	nodeAffinity = "node affinity"
 	taints       = "taints"
@@ -30,7 +30,7 @@ func families() []string {
 	return []string{nodeAffinity, taints, resources, ports, spread, affinity, storage, devices, mixed}
 }
 
-// scene is a cluster and the Pod that is to be placed, with those that come after it.
+// scene is a test case: a cluster, the Pod to place, and the Pods to place after it.
 type scene struct {
 	nodes      []*v1.Node
 	pods       []*v1.Pod
@@ -38,25 +38,25 @@ type scene struct {
 	pod        *v1.Pod
 	storage    []metav1.Object
 	then       []*v1.Pod
-	devices    bool // some are among what is stored
+	devices    bool // whether the stored objects include devices
 
-	// What bears on scores alone.
+	// Fields that affect only scoring.
 	sets          []*appsv1.StatefulSet
 	replicas      []*appsv1.ReplicaSet
 	replicators   []*v1.ReplicationController
-	configuration []byte // of the scheduler; nil for none
+	configuration []byte // scheduler configuration; nil for the default
 }
 
-// all are the Pods, placed or not.
+// all returns all Pods, placed or not.
 func (c *scene) all() []*v1.Pod { return slices.Concat(c.pods, []*v1.Pod{c.pod}, c.then) }
 
-// drawer draws scenes of a family; the same source gives the same scenes.
+// drawer generates random scenes of one family. The same seed produces the same scenes.
 type drawer struct {
 	*rand.Rand
 	family string
 }
 
-// in says whether any of the families is being drawn.
+// in reports whether one of the families is being generated.
 func (d *drawer) in(families ...string) bool {
 	if d.family == mixed {
 		return true
@@ -69,11 +69,10 @@ func (d *drawer) in(families ...string) bool {
 	return false
 }
 
-// once in n times is true.
+// once returns true with probability 1/n.
 func (d *drawer) once(n int) bool { return d.IntN(n) == 0 }
 
-// often is once in n times when fields are mixed, and twice in three when a
-// family has the field to itself.
+// often returns true with probability 1/n in the mixed family, and 2/3 in the others.
 func (d *drawer) often(n int) bool {
 	if d.family == mixed {
 		return d.once(n)
@@ -117,8 +116,7 @@ func (d *drawer) scene() *scene {
 	return c
 }
 
-// live changes a Pod as what runs may change: other labels than it was created
-// with, a resize that is under way.
+// live applies changes that can happen to a running Pod: new labels or a resize in progress.
 func (d *drawer) live(p *v1.Pod) {
 	if d.once(5) {
 		p.Labels["rev"] = pick(d, "a", "b", "c", "")

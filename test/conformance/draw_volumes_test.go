@@ -10,13 +10,13 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Classes of each kind there is. The last does not exist.
+// One StorageClass of each kind. The last does not exist.
 const (
-	waits   = "waits"   // for its Pod, and makes volumes
-	zoned   = "zoned"   // the same, in some zones
-	tracked = "tracked" // the same, of a driver that tells its free space
+	waits   = "waits"   // WaitForFirstConsumer, with dynamic provisioning
+	zoned   = "zoned"   // the same, limited to some zones
+	tracked = "tracked" // the same, with a driver that reports its capacity
 	builtIn = "built-in"
-	static  = "static" // makes none
+	static  = "static" // no dynamic provisioning
 	atOnce  = "at-once"
 	absent  = "absent"
 )
@@ -28,9 +28,9 @@ const (
 	awsOld = "kubernetes.io/aws-ebs"
 )
 
-// volumes draws what there is of storage, and Pods that use it. What an API server never
-// stores is not drawn: a claim that is Bound and not bound for good, two volumes of one
-// claim. Sizes of volumes are all different, for of equal ones kube-scheduler takes any.
+// volumes generates storage objects and Pods that use them. It omits states that the API server
+// never stores, such as a Bound claim whose binding is incomplete or two volumes for one claim. All
+// volume sizes differ, because kube-scheduler picks arbitrarily among equal ones.
 func (d *drawer) volumes(c *scene) {
 	c.storage = append(c.storage, d.classes()...)
 	for _, n := range c.nodes {
@@ -48,7 +48,7 @@ func (d *drawer) volumes(c *scene) {
 	for i := range d.IntN(5) {
 		pv := d.volume("free"+strconv.Itoa(i), 2*i)
 		pv.Status.Phase = pick(d, v1.VolumeAvailable, v1.VolumeAvailable, v1.VolumeAvailable, v1.VolumeReleased)
-		if d.once(6) { // someone has set it aside
+		if d.once(6) { // pre-bound to a claim
 			pv.Spec.ClaimRef = &v1.ObjectReference{Namespace: pick(d, "n1", "n2"), Name: "c" + strconv.Itoa(i)}
 		}
 		c.storage = append(c.storage, pv)
@@ -121,7 +121,7 @@ func (d *drawer) csiNode(n *v1.Node) *storagev1.CSINode {
 	return node
 }
 
-// free draws how much space a driver tells of.
+// free generates the capacity that a driver reports.
 func (d *drawer) free(c *scene) {
 	for i := range d.IntN(4) {
 		one := &storagev1.CSIStorageCapacity{ObjectMeta: metav1.ObjectMeta{Namespace: "csi", Name: "s" + strconv.Itoa(i)},
@@ -139,7 +139,7 @@ func (d *drawer) free(c *scene) {
 	}
 }
 
-// volume draws one whose size is another than that of any other number.
+// volume generates a volume whose size is unique to its number.
 func (d *drawer) volume(name string, number int) *v1.PersistentVolume {
 	pv := &v1.PersistentVolume{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{}}, Spec: v1.PersistentVolumeSpec{
 		StorageClassName: pick(d, static, static, waits, zoned, builtIn, ""),
@@ -191,7 +191,7 @@ func (d *drawer) reach() *v1.NodeSelector {
 	return all
 }
 
-// claim draws one, and the volume that it is bound to.
+// claim generates a claim and, if it is bound, its volume.
 func (d *drawer) claim(c *scene, namespace, name string) {
 	claim := &v1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, UID: types.UID("u-" + namespace + name), Annotations: map[string]string{}}}
 	claim.Status.Phase = v1.ClaimPending
@@ -207,7 +207,7 @@ func (d *drawer) claim(c *scene, namespace, name string) {
 	case 0, 1, 2, 3, 4, 5:
 		d.bound(c, claim)
 	case 6:
-		claim.Spec.VolumeName = "free0" // which nobody has made sure of yet
+		claim.Spec.VolumeName = "free0" // the binding is not complete yet
 	case 7:
 		claim.Annotations["volume.kubernetes.io/selected-node"] = "node" + strconv.Itoa(d.IntN(3))
 	case 8:
@@ -234,7 +234,7 @@ func (d *drawer) bound(c *scene, claim *v1.PersistentVolumeClaim) {
 	}
 }
 
-// mount gives a Pod volumes of each kind.
+// mount adds volumes of each kind to a Pod.
 func (d *drawer) mount(c *scene, p *v1.Pod) {
 	for i := range d.IntN(4) {
 		v := v1.Volume{Name: "v" + strconv.Itoa(i)}
@@ -259,7 +259,7 @@ func (d *drawer) mount(c *scene, p *v1.Pod) {
 	}
 }
 
-// own draws the claim of an ephemeral volume, which may not be there yet, or be another's.
+// own generates the claim of an ephemeral volume. The claim may be missing or belong to another Pod.
 func (d *drawer) own(c *scene, p *v1.Pod, volume string) {
 	if d.once(6) {
 		return

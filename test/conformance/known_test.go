@@ -10,7 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// bare is a Pod of one container without wishes.
+// bare returns a Pod with one container and no constraints.
 func bare(name string, change func(*v1.Pod)) *v1.Pod {
 	p := &v1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID("u-" + name), Namespace: "n1", Labels: map[string]string{"app": "a"}}}
 	p.Spec.Containers = []v1.Container{{Name: "c"}}
@@ -18,8 +18,7 @@ func bare(name string, change func(*v1.Pod)) *v1.Pod {
 	return p
 }
 
-// two is a scene of the nodes a, in zone x, and b, in zone y, where `old` stands
-// on a.
+// two returns a scene with node a in zone x and node b in zone y. The Pod old runs on a.
 func two(pod, old *v1.Pod) *scene {
 	c := &scene{pod: pod, pods: []*v1.Pod{old}}
 	for name, zone := range map[string]string{"a": "x", "b": "y"} {
@@ -47,7 +46,7 @@ func spreads(change func(*v1.TopologySpreadConstraint)) func(*v1.Pod) {
 	}
 }
 
-// Where a reader of the documentation would guess wrong.
+// These cases behave differently from what the Kubernetes documentation suggests.
 func TestBothSidesAgreeOnWhatIsEasilyMistaken(t *testing.T) {
 	plain := func(*v1.Pod) {}
 	every := &metav1.LabelSelector{}
@@ -109,8 +108,7 @@ func hasSidecar(p *v1.Pod) {
 		Ports: []v1.ContainerPort{{HostPort: 80}}}}
 }
 
-// What is reported must still be a disagreement, and bear nothing that is not
-// needed for it.
+// A shrunk case must still fail, and must contain nothing that the failure does not need.
 func TestAFailingCaseIsMadeSmall(t *testing.T) {
 	needs := func(c *scene) bool {
 		return slices.ContainsFunc(c.pods, func(p *v1.Pod) bool { return p.Name == "p3" })

@@ -1,11 +1,9 @@
-// Package conformance_test holds package placement to the filters of the real
-// kube-scheduler: on random clusters both must find the same nodes feasible for
-// a random Pod. The plugins are Kubernetes' own, so this is a Go module of its
-// own; the clusters are small, dense with what can go wrong, and never leave the
-// process.
+// Package conformance_test compares package placement with the real kube-scheduler plugins. Both
+// must find the same feasible nodes and scores for random Pods on small, random, in-memory clusters.
+// It is a separate Go module because it imports Kubernetes itself.
 //
-// Every case has a number. One that fails is made as small as it gets and
-// printed as YAML, with the flags that repeat it.
+// Every case has a number. A failing case is minimized and printed as YAML, with the flags that
+// reproduce it.
 package conformance_test
 
 import (
@@ -29,12 +27,12 @@ var (
 
 func TestMain(m *testing.M) {
 	flag.Parse()
-	metrics.Register() // the plugins count into them
+	metrics.Register() // the plugins record these metrics
 	klog.SetLogger(logr.Discard())
 	os.Exit(m.Run())
 }
 
-// size is how many cases a family has.
+// size returns the number of cases in a family.
 func size(family string) int {
 	switch {
 	case *cases > 0:
@@ -58,7 +56,7 @@ func first(t *testing.T) int64 {
 	return int64(draws.Seed(t))
 }
 
-// tolerated is how many failures are printed before a family is given up.
+// tolerated is the number of failures to print before abandoning a family.
 const tolerated = 3
 
 func TestTheFeasibleNodesAreThoseOfKubeScheduler(t *testing.T) {

@@ -24,10 +24,10 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
-// given is what a plugin gives a node: before it is normalised, and with its weight.
+// given is a plugin's score for a node, before normalization and after weighting.
 type given struct{ Raw, Weighted int64 }
 
-// scores are by node and plugin. A plugin that gives nothing is left out.
+// scores holds scores by node and plugin. Zero scores are omitted.
 type scores map[string]map[string]given
 
 func (s scores) set(node, plugin string, g given) {
@@ -39,7 +39,7 @@ func (s scores) set(node, plugin string, g given) {
 	}
 }
 
-// String lists them, so that two are the same text when they are the same.
+// String formats the scores canonically, so that they can be compared as text.
 func (s scores) String() string {
 	var text strings.Builder
 	for _, node := range slices.Sorted(maps.Keys(s)) {
@@ -52,8 +52,8 @@ func (s scores) String() string {
 	return text.String()
 }
 
-// TestTheScoresAreThoseOfKubeScheduler holds every score of every plugin for every feasible
-// node to the real plugins', with random configurations.
+// Every plugin's score for every feasible node must equal kube-scheduler's, under random
+// configurations.
 func TestTheScoresAreThoseOfKubeScheduler(t *testing.T) {
 	start, n := first(t), scored()
 	nodes, bad, met := 0, 0, map[string]int{}
@@ -83,7 +83,7 @@ func TestTheScoresAreThoseOfKubeScheduler(t *testing.T) {
 	}
 }
 
-// scored is how many cases there are.
+// scored returns the number of cases.
 func scored() int {
 	switch {
 	case *cases > 0:
@@ -95,14 +95,14 @@ func scored() int {
 	}
 }
 
-// scoring are the plugins that score.
+// scoring returns the names of the score plugins.
 func scoring() []string {
 	return []string{names.NodeResourcesFit, names.NodeResourcesBalancedAllocation, names.ImageLocality, names.InterPodAffinity,
 		names.NodeAffinity, names.PodTopologySpread, names.TaintToleration, names.VolumeBinding, names.DynamicResources}
 }
 
-// configured is the first profile of a configuration as kube-scheduler reads it. Nobody is
-// evicted.
+// configured returns the first profile of a configuration as kube-scheduler loads it, with
+// preemption disabled.
 func configured(t testing.TB, text []byte) *config.KubeSchedulerProfile {
 	t.Helper()
 	object, _, err := scheme.Codecs.UniversalDecoder().Decode(text, nil, nil)
@@ -171,8 +171,8 @@ func drawScored(number int64) *scene {
 	c := draw([]string{mixed, mixed, storage, devices}[uint64(number)%4], number)
 	d := &drawer{Rand: rand.New(rand.NewPCG(uint64(number), 1)), family: mixed}
 	d.score(c)
-	// kube-scheduler's VolumeBinding.Score panics where a driver tells a largest size alone, and of
-	// two capacities for one node takes whichever a map gives first.
+	// Avoid two cases: kube-scheduler's VolumeBinding.Score panics if a driver reports only a
+	// maximum size, and it picks by map order between two capacities for one node.
 	told := map[string]*resource.Quantity{}
 	for _, object := range c.storage {
 		if room, ok := object.(*storagev1.CSIStorageCapacity); ok {
@@ -184,7 +184,7 @@ func drawScored(number int64) *scene {
 	return c
 }
 
-// reportScores shows a disagreement, as small as it gets.
+// reportScores minimizes and prints a case whose scores differ.
 func reportScores(t *testing.T, number int64, c *scene) {
 	t.Helper()
 	small := shrink(c, func(c *scene) bool { return theirScores(t, c).String() != ourScores(t, c).String() })

@@ -7,7 +7,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// shrink leaves out whatever the disagreement does not need.
+// shrink removes everything from a scene that the disagreement does not depend on.
 func shrink(c *scene, disagree func(*scene) bool) *scene {
 	for smaller := true; smaller; {
 		smaller = false
@@ -21,8 +21,8 @@ func shrink(c *scene, disagree func(*scene) bool) *scene {
 	return c
 }
 
-// without are the scenes that lack one thing: a Pod, a node that bears none, a
-// namespace, a field of the Pod's spec.
+// without returns copies of the scene that each lack one thing: a Pod, an empty node, a namespace or
+// a field of the Pod's spec.
 func without(c *scene) []*scene {
 	var found []*scene
 	for i := range c.pods {
@@ -69,7 +69,7 @@ func (c *scene) bears(node string) bool {
 	return false
 }
 
-// plainer are the scenes whose new Pod asks for one thing less.
+// plainer returns copies of the scene in which the new Pod has one constraint fewer.
 func (c *scene) plainer() []*scene {
 	var found []*scene
 	spec := c.pod.Spec
@@ -96,7 +96,7 @@ func (c *scene) plainer() []*scene {
 	return found
 }
 
-// report shows a disagreement, as small as it gets.
+// report minimizes and prints a failing case.
 func report(t *testing.T, family string, number int64, c *scene) {
 	t.Helper()
 	small := shrink(c, func(c *scene) bool { return !slices.Equal(theirs(t, c), ours(c)) })
@@ -104,7 +104,7 @@ func report(t *testing.T, family string, number int64, c *scene) {
 		theirs(t, small), ours(small), family, number, small.text(t))
 }
 
-// text is the scene as YAML.
+// text returns the scene as YAML.
 func (c *scene) text(t *testing.T) []byte {
 	t.Helper()
 	text, err := yaml.Marshal(map[string]any{

@@ -23,8 +23,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// scheduler is the framework of kube-scheduler with its own plugins over a
-// scene.
+// scheduler runs kube-scheduler's framework and plugins on a scene.
 type scheduler struct {
 	framework.Framework
 	client *fake.Clientset
@@ -32,7 +31,7 @@ type scheduler struct {
 	ctx    context.Context
 }
 
-// profile is that of the scene's configuration, and without one the filters alone.
+// profile returns the profile of the scene's configuration, or a filter-only profile if it has none.
 func (c *scene) profile(t testing.TB) *config.KubeSchedulerProfile {
 	if c.configuration == nil {
 		return filters(c.devices)
@@ -41,8 +40,8 @@ func (c *scene) profile(t testing.TB) *config.KubeSchedulerProfile {
 	return configured(t, c.configuration)
 }
 
-// plugin sets: NodeName has no PreFilter, the rest has. VolumeBinding binds as well, and so
-// does what allocates devices, where there are any.
+// filters returns a profile with the filter plugins. All but NodeName have a PreFilter.
+// VolumeBinding also binds, as does the device plugin if the scene has devices.
 func filters(devices bool) *config.KubeSchedulerProfile {
 	var before, binds config.PluginSet
 	binds.Enabled = []config.Plugin{{Name: names.VolumeBinding}}
@@ -65,8 +64,7 @@ func filters(devices bool) *config.KubeSchedulerProfile {
 	}
 }
 
-// newScheduler lives until the test or benchmark ends, or the function returned
-// is called.
+// newScheduler starts a scheduler that runs until the test ends or the returned function is called.
 func newScheduler(t testing.TB, c *scene) (*scheduler, func()) {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
@@ -89,7 +87,7 @@ func newScheduler(t testing.TB, c *scene) (*scheduler, func()) {
 	return &scheduler{f, client, nodes, ctx}, stop
 }
 
-// inform fills what the plugins read beside nodes and Pods.
+// inform fills the informers with the objects, other than nodes and Pods, that the plugins read.
 func (c *scene) inform(t testing.TB, factory informers.SharedInformerFactory) {
 	t.Helper()
 	add := func(to toolscache.SharedIndexInformer, object any) {
@@ -111,7 +109,7 @@ func (c *scene) inform(t testing.TB, factory informers.SharedInformerFactory) {
 	}
 }
 
-// feasible are the nodes that pass all filters, sorted.
+// feasible returns the sorted names of the nodes that pass all filters.
 func (s *scheduler) feasible(p *v1.Pod) []string { return s.filter(framework.NewCycleState(), p) }
 
 func (s *scheduler) filter(state fwk.CycleState, p *v1.Pod) []string {
@@ -132,8 +130,8 @@ func (s *scheduler) filter(state fwk.CycleState, p *v1.Pod) []string {
 	return found
 }
 
-// theirs are the nodes that kube-scheduler finds feasible for the Pod, and after it for
-// each that comes then; the Pods before have the node that placement gives them.
+// theirs returns the nodes that kube-scheduler finds feasible for the Pod and for each following
+// Pod. Earlier Pods are bound to the node that package placement chose.
 func theirs(t testing.TB, c *scene) []string {
 	s, stop := newScheduler(t, c)
 	defer stop()
@@ -153,7 +151,7 @@ func theirs(t testing.TB, c *scene) []string {
 	return append(append(found, "then"), theirs(t, &next)...)
 }
 
-// ours are the same of placement.
+// ours returns the same result as theirs, computed by package placement.
 func ours(c *scene) []string {
 	found, _ := rank(c)
 	return found

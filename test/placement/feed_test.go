@@ -16,7 +16,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// follow gives what the product's own watches say of the cluster.
+// follow returns a State that is kept current by the product's own watches.
 func follow(t *testing.T) *state.State {
 	t.Helper()
 	config, err := cp.RESTConfig()
@@ -49,8 +49,8 @@ func follow(t *testing.T) *state.State {
 	return s
 }
 
-// heard returns when the State has so many Pods with a node. The scheduler knows of them too
-// when it comes to the next one: it hears of all Pods in their order.
+// heard waits until the State has the given number of scheduled Pods. The scheduler receives Pod
+// events in order, so it also knows these Pods before it sees the next one.
 func heard(t *testing.T, s *state.State, placed int) {
 	t.Helper()
 	harness.Holds(t, fmt.Sprintf("%d Pods have a node", placed), func() (so bool) {

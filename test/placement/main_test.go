@@ -1,9 +1,8 @@
-// Package placement_test asks package placement about Pods a moment before the
-// real scheduler places them, on a running control plane. The product's own watches tell
-// it of the cluster, and a third of the Pods pass the product's server.
+// Package placement_test compares previews with the real scheduler on a running control plane. It
+// previews each Pod just before the scheduler places it. The previews use the product's own watches,
+// and a third of the Pods go through the webhook.
 //
-// Neighbours: test/conformance compares with the scheduler's plugins, on far
-// more and stranger cases, but without an API server between them.
+// test/conformance compares with the scheduler's plugins on many more cases, without an API server.
 package placement_test
 
 import (
@@ -34,14 +33,14 @@ func TestMain(m *testing.M) {
 	harness.Main(m, &cp, controlplane.Options{}, furnish)
 }
 
-// spaces are the namespaces in which Pods are made; governed is the third, where each is of
-// a release with a class.
+// spaces returns the ungoverned namespaces. A third namespace is governed, and its Pods belong to a
+// release with a class.
 func spaces() []string { return []string{"shop", "bank"} }
 
 const (
 	governed = "vault"
 	release  = "safe"
-	room     = "room" // the label by which the class knows its nodes
+	room     = "room" // node label that the class selects
 	class    = "quiet"
 )
 
@@ -70,7 +69,7 @@ func furnish(ctx context.Context) error {
 	return cp.AddNodes(ctx, nodes())
 }
 
-// deployed is the release: nobody renders its chart.
+// deployed returns the HelmRelease. No controller renders its chart.
 func deployed() *unstructured.Unstructured {
 	r := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease",
 		"spec": map[string]any{"interval": "5m", "chartRef": map[string]any{"kind": "HelmChart", "name": release}}}}
@@ -81,13 +80,13 @@ func deployed() *unstructured.Unstructured {
 	return r
 }
 
-// nodes are 36 in three zones, of two sizes and a large one; every fifth is tainted, and one
-// of four is out of the class.
+// nodes returns 36 nodes in three zones, in two sizes plus one large node. Every fifth is tainted,
+// and every fourth is outside the class.
 func nodes() []controlplane.NodeSpec {
 	var specs []controlplane.NodeSpec
 	for i := range 36 {
 		n := controlplane.NodeSpec{
-			Name:   fmt.Sprintf("node-%02d", i), // the order in which they are made
+			Name:   fmt.Sprintf("node-%02d", i), // names sort in creation order
 			Labels: map[string]string{corev1.LabelTopologyZone: "zone-" + strconv.Itoa(i%3), "rack": strconv.Itoa(i % 4), room: class},
 			Capacity: corev1.ResourceList{
 				corev1.ResourceCPU: resource.MustParse(strconv.Itoa(16 << (i % 2))), corev1.ResourcePods: resource.MustParse("8"),

@@ -34,11 +34,11 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
-const recorded = "recorded" // the namespace, and the label of its nodes
+const recorded = "recorded" // name of the namespace and of its nodes' label
 
-// TestEveryRecordIsWhatAPreviewSaidThen has the real scheduler place Pods as fast as it can,
-// and holds each record to the events of the API server in the order of their versions: to a
-// preview over those before the binding, and to the tags that were counted by hand.
+// The real scheduler places Pods as fast as it can. The test then replays the Pod events in
+// resourceVersion order and compares each placement record with a preview of the state before the
+// binding, and with an independent count of the tags.
 func TestEveryRecordIsWhatAPreviewSaidThen(t *testing.T) {
 	count := draws.Size(300, 2000)
 	start := draws.Seed(t)
@@ -72,7 +72,7 @@ func TestEveryRecordIsWhatAPreviewSaidThen(t *testing.T) {
 	}
 }
 
-// moment is what is compared of a record.
+// moment holds the fields of a record that are compared.
 type moment struct {
 	Version, Node string
 	Outcome       placement.Outcome
@@ -83,8 +83,8 @@ func what(r placement.Record) moment {
 	return moment{r.Version, r.Node, r.Outcome, slices.Sorted(slices.Values(r.Best))}
 }
 
-// roomFor makes a governed namespace, and thirty nodes that no other test's Pods tolerate: so
-// small that those fill up where many want to be.
+// roomFor creates a governed namespace and thirty nodes that other tests' Pods do not tolerate. The
+// nodes are small, so that popular ones fill up.
 func roomFor(t *testing.T, pods int) {
 	t.Helper()
 	if err := cp.CreateNamespace(t.Context(), recorded, map[string]string{policy.EnforceLabel: "deny"}); err != nil {
@@ -139,7 +139,7 @@ func place(t *testing.T, d drawer, count int) {
 		case 2:
 			value.PreferWith, value.PreferWithout = []string{"x"}, []string{"y"}
 		case 3:
-			value.PreferWithout = []string{"z"} // which nobody bears
+			value.PreferWithout = []string{"z"} // no Pod has this tag
 		}
 		if !value.Empty() {
 			p.Annotations = map[string]string{binaryaffinity.Annotation: value.String()}
@@ -160,8 +160,8 @@ func place(t *testing.T, d drawer, count int) {
 	})
 }
 
-// recording lets the server keep its records, as the chart does. What it gives ends the server,
-// which writes them then, and starts it again.
+// recording restarts the server with placement records enabled, as in the chart. The returned
+// function stops the server, which flushes the records, and starts it again.
 func recording(t *testing.T) (stop func()) {
 	t.Helper()
 	path, err := controlplane.Binary("helm")
@@ -188,7 +188,7 @@ func recording(t *testing.T) (stop func()) {
 		}
 	}
 	return func() {
-		time.Sleep(time.Second) // the last bindings are heard of
+		time.Sleep(time.Second) // let the server's watch receive the last bindings
 		if err := cp.Terminate(platform.Server); err != nil {
 			t.Fatal(err)
 		}
@@ -217,7 +217,7 @@ func recordsOf(t *testing.T) map[types.UID]placement.Record {
 	return found
 }
 
-// followPods notes from when on replay is to read.
+// followPods returns the resourceVersion from which replay starts.
 func followPods(t *testing.T) string {
 	t.Helper()
 	var list corev1.PodList
@@ -227,8 +227,8 @@ func followPods(t *testing.T) string {
 	return list.ResourceVersion
 }
 
-// replay reads what happened to Pods since a version, in the API server's order, and says of
-// each binding what was so before it.
+// replay reads the Pod events since a resourceVersion, in order, and returns the expected record for
+// each binding.
 func replay(t *testing.T, since string, count int) map[types.UID]moment {
 	t.Helper()
 	config, err := cp.RESTConfig()
@@ -271,8 +271,8 @@ func replay(t *testing.T, since string, count int) map[types.UID]moment {
 	return then
 }
 
-// before is the candidates by a preview of the Pod without its node, and the outcome by a
-// count of the tags of those who were there.
+// before computes the expected record. The candidates come from a preview of the unbound Pod, and
+// the outcome from counting the tags of the Pods already placed.
 func before(t *testing.T, s *placement.Snapshot, placed []*corev1.Pod, pod *corev1.Pod) moment {
 	t.Helper()
 	free := pod.DeepCopy()

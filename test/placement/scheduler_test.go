@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
-// size is how many Pods are asked about: AFFINITYCLASS_TEST_PODS says another number.
+// size returns the number of Pods to preview. AFFINITYCLASS_TEST_PODS overrides it.
 func size() int {
 	if n, err := strconv.Atoi(os.Getenv("AFFINITYCLASS_TEST_PODS")); err == nil {
 		return n
@@ -28,17 +28,17 @@ func size() int {
 	return 100
 }
 
-// crowd is how many Pods may be placed before old ones have to go.
+// crowd is the number of placed Pods above which old ones are deleted.
 const crowd = 40
 
-// refused counts the Pods that the webhook did not let in.
+// refused is the pseudo-verdict for Pods that the webhook denied.
 const refused = placement.Verdict("refused")
 
 func TestTheSchedulerTakesACandidate(t *testing.T) {
 	start := draws.Seed(t)
 	d, s := drawer{rand.New(rand.NewPCG(start, 0))}, follow(t)
 	counts, score := map[placement.Verdict]int{}, &tally{}
-	defer score.check(t) // of those that were placed, whatever ends the test
+	defer score.check(t) // check the Pods placed so far, even if the test stops early
 	var placed []*corev1.Pod
 	for i := range size() {
 		pod := d.pod(i)
@@ -74,8 +74,8 @@ func TestTheSchedulerTakesACandidate(t *testing.T) {
 	}
 }
 
-// admitted is the Pod as the API server would keep it, with what the webhook adds. The error
-// is the webhook's, and then the Pod is the one that was sent.
+// admitted returns the Pod as the API server would store it, including the webhook's changes. If the
+// webhook denies it, admitted returns the original Pod and the denial.
 func admitted(t *testing.T, pod *corev1.Pod) (*corev1.Pod, error) {
 	t.Helper()
 	stored := pod.DeepCopy()
@@ -86,8 +86,8 @@ func admitted(t *testing.T, pod *corev1.Pod) (*corev1.Pod, error) {
 	return stored, err
 }
 
-// settled creates a Pod and waits for the scheduler: for the node it gives the Pod, or until
-// it has tried and found none.
+// settled creates a Pod and waits for the scheduler. It returns the Pod's node, or "" if the Pod is
+// unschedulable.
 func settled(t *testing.T, pod *corev1.Pod) string {
 	t.Helper()
 	if err := api.Create(t.Context(), pod); err != nil {

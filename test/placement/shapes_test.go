@@ -12,14 +12,14 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// drawer draws Pods that the API server takes; the same source gives the same.
+// drawer generates random valid Pods. The same seed produces the same Pods.
 type drawer struct{ *rand.Rand }
 
 func (d drawer) once(n int) bool { return d.IntN(n) == 0 }
 
 func pick[T any](d drawer, values ...T) T { return values[d.IntN(len(values))] }
 
-// pod draws one; every third is of the release, every tenth is large.
+// pod generates a Pod. Every third belongs to the release, and every tenth is large.
 func (d drawer) pod(i int) *corev1.Pod {
 	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{
 		Name: "pod-" + strconv.Itoa(i), Namespace: pick(d, spaces()...),
@@ -28,7 +28,7 @@ func (d drawer) pod(i int) *corev1.Pod {
 	p.Spec.TerminationGracePeriodSeconds = new(int64(0))
 	d.containers(p)
 	if i%10 == 0 {
-		p.Spec.Containers[0].Resources.Requests = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("60")} // which one node has
+		p.Spec.Containers[0].Resources.Requests = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("60")} // fits on only one node
 	}
 	if d.once(5) {
 		p.Spec.NodeSelector = maps.Clone(pick(d, map[string]string{"rack": "1"}, map[string]string{corev1.LabelTopologyZone: "zone-0"},
@@ -49,7 +49,7 @@ func (d drawer) pod(i int) *corev1.Pod {
 	return p
 }
 
-// ofRelease makes it one that the release deploys, and that keeps to its class.
+// ofRelease makes the Pod belong to the release and satisfy its class.
 func ofRelease(p *corev1.Pod) {
 	p.Namespace = governed
 	maps.Copy(p.Labels, map[string]string{lineage.LabelFluxName: release, lineage.LabelFluxNamespace: governed})
@@ -103,7 +103,7 @@ func (d drawer) neighbours(p *corev1.Pod) {
 	p.Spec.TopologySpreadConstraints = []corev1.TopologySpreadConstraint{c}
 }
 
-// prefers draws what only bears on scores.
+// prefers adds fields that affect only scoring.
 func (d drawer) prefers(p *corev1.Pod) {
 	if a := p.Spec.Affinity; d.once(4) && a.PodAntiAffinity == nil {
 		a.PodAntiAffinity = &corev1.PodAntiAffinity{PreferredDuringSchedulingIgnoredDuringExecution: []corev1.WeightedPodAffinityTerm{

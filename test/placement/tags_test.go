@@ -6,9 +6,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 )
 
-// tags gives some Pods tags, and some a binary value, with its terms where admission does
-// not append them. No Pod requires a tag of its own, or a tag beside affinity of its own: there
-// a preview and the scheduler differ, on purpose.
+// tags adds tags to some Pods and a binary-affinity value to others. It adds the matching terms
+// where admission would not. No Pod requires one of its own tags, or combines a required tag with
+// its own affinity, because previews deliberately differ from the scheduler there.
 func (d drawer) tags(p *corev1.Pod) {
 	own := ""
 	if d.once(2) {

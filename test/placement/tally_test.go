@@ -12,14 +12,14 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// tally is how previews fared beside the choices of the scheduler.
+// tally accumulates how well the previews predicted the scheduler's choices.
 type tally struct {
 	all, governed, inTie int
-	foretold             [11]odds // by the odds that were told of the winner, in tenths
-	oldest               odds     // of the oldest node of each tie: kube-scheduler draws no lots
+	foretold             [11]odds // bucketed by the predicted probability of the winner, in tenths
+	oldest               odds     // for the oldest node of each tie, because kube-scheduler does not break ties uniformly
 }
 
-// odds are those told of winners, summed, with their variance, and how many were taken.
+// odds holds the sum and variance of predicted probabilities, and how many predictions came true.
 type odds struct {
 	told, variance float64
 	pods, taken    int
@@ -38,13 +38,13 @@ func (o *odds) add(other odds) {
 	o.pods, o.taken = o.pods+other.pods, o.taken+other.taken
 }
 
-// String is told and taken of a hundred Pods.
+// String formats the predicted and actual rates per hundred Pods.
 func (o odds) String() string {
 	n := float64(o.pods) / 100
 	return fmt.Sprintf("%4d Pods, told %.1f%%, taken %.1f%% (± %.1f by chance)", o.pods, o.told/n, float64(o.taken)/n, math.Sqrt(o.variance)/n)
 }
 
-// note takes up the node that a Pod got; none where it is empty.
+// note records the node that a Pod was bound to. An empty node means that it was unschedulable.
 func (s *tally) note(t *testing.T, pod *corev1.Pod, seen *placement.Preview, node string) {
 	t.Helper()
 	if (node != "") != (seen.Verdict == placement.Fits) {
@@ -70,7 +70,7 @@ func (s *tally) note(t *testing.T, pod *corev1.Pod, seen *placement.Preview, nod
 	s.foretold[int(math.Round(10*told))].add(oddsOf(told, node == seen.Winner))
 }
 
-// total is of all Pods.
+// total returns the odds over all Pods.
 func (s *tally) total() (all odds) {
 	for _, o := range s.foretold {
 		all.add(o)
@@ -78,7 +78,7 @@ func (s *tally) total() (all odds) {
 	return all
 }
 
-// String is the calibration: what was told of winners, and what became of it.
+// String formats the calibration: predicted against actual rates.
 func (s *tally) String() string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "%d of %d Pods, %d of them governed, went to a node of the stated tie\n", s.inTie, s.all, s.governed)
@@ -91,8 +91,8 @@ func (s *tally) String() string {
 	return text.String()
 }
 
-// check wants 99.5% in the tie, of few Pods all but one, and odds that are right within two
-// in a hundred, or within what is chance.
+// check requires that 99.5% of the Pods (all but one in a small run) went to a top-scoring node, and
+// that the predicted rate is within two percentage points or within sampling error.
 func (s *tally) check(t *testing.T) {
 	t.Helper()
 	t.Log(s)

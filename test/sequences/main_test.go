@@ -1,6 +1,5 @@
-// Package sequences_test changes classes, Tenants and releases at random, against the
-// real API server and the real webhook, and holds what becomes of them to a model of
-// the rules that shares nothing with the webhook.
+// Package sequences_test makes random changes to classes, Tenants and releases, using the real API
+// server and webhook. It compares the results with an independent model of the rules.
 package sequences_test
 
 import (

@@ -26,9 +26,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// memory stands in for the API server, the webhook's watches and its elected replica: the
-// real decision over a State that hears of each change at once. What it does not have
-// panics.
+// memory is an in-memory stand-in for the API server, the webhook's watches and the leader's
+// controllers. It runs the real review code on a State that sees every change immediately. Client
+// methods that it does not implement panic.
 type memory struct {
 	client.Client
 	state    *state.State
@@ -72,7 +72,7 @@ func (m *memory) hops() getter {
 	}
 }
 
-// Referrers are asked for when a class is to be deleted.
+// Referrers lists the objects that use a class. It is called when a class is deleted.
 func (m *memory) Referrers(_ context.Context, class string, _ int) (names []string, total int, err error) {
 	for key, release := range m.releases {
 		if release.GetLabels()[policy.ClassLabel] == class {
@@ -87,7 +87,7 @@ func (m *memory) Referrers(_ context.Context, class string, _ int) (names []stri
 	return names, len(names), nil
 }
 
-// Subtenants are asked for when a Tenant is to be deleted.
+// Subtenants lists the Tenants in a namespace. It is called when a Tenant is deleted.
 func (m *memory) Subtenants(_ context.Context, namespace string, _ int) (names []string, total int, err error) {
 	for key := range m.tenants {
 		if key.Namespace == namespace {
@@ -99,7 +99,7 @@ func (m *memory) Subtenants(_ context.Context, namespace string, _ int) (names [
 
 func absent(name string) error { return apierrors.NewNotFound(schema.GroupResource{}, name) }
 
-// answered is the API server's error for a verdict.
+// answered converts a verdict to the error that the API server would return.
 func answered(v *review.Verdict) error {
 	if v.Admits() {
 		return nil
@@ -116,7 +116,7 @@ func (m *memory) Get(_ context.Context, key client.ObjectKey, into client.Object
 		into.Object = m.releases[key].DeepCopy().Object
 		return nil
 	}
-	return absent(key.Name) // a class, of which it is only asked whether it is gone
+	return absent(key.Name) // classes are read only to check that they were deleted
 }
 
 func (m *memory) List(_ context.Context, into client.ObjectList, _ ...client.ListOption) error {
@@ -180,7 +180,7 @@ func (m *memory) Patch(ctx context.Context, object client.Object, patch client.P
 	return m.admit(ctx, old, next)
 }
 
-// merge is a JSON merge patch.
+// merge applies a JSON merge patch.
 func merge(into, change map[string]any) map[string]any {
 	into = maps.Clone(into)
 	if into == nil {
@@ -225,7 +225,7 @@ func (m *memory) Delete(ctx context.Context, object client.Object, _ ...client.D
 
 func (m *memory) Status() client.SubResourceWriter { return status{memory: m} }
 
-// status writes that of a release, which nobody reviews.
+// status writes the status of a release, which is not subject to admission.
 type status struct {
 	client.SubResourceWriter
 	memory *memory
@@ -247,7 +247,8 @@ func (m *memory) store(release *unstructured.Unstructured) error {
 	return m.state.Set(state.HelmRelease, release.DeepCopy())
 }
 
-// admit has a release completed and judged, where the chart's conditions have it asked.
+// admit mutates and validates a release if the chart's match conditions would send it to the
+// webhook.
 func (m *memory) admit(ctx context.Context, old, next *unstructured.Unstructured) error {
 	if old == nil || !reflect.DeepEqual(old.Object["metadata"], next.Object["metadata"]) || !reflect.DeepEqual(old.Object["spec"], next.Object["spec"]) {
 		asked, err := ask(old, next)
@@ -286,7 +287,7 @@ func convert(from, into any) error {
 	return errors.Join(err, json.Unmarshal(text, into))
 }
 
-// complete applies a patch of members of objects.
+// complete applies a JSON patch whose paths address only object members.
 func complete(release *unstructured.Unstructured, patch []review.PatchOp) error {
 	var ops []struct {
 		Op    string `json:"op"`
@@ -313,7 +314,8 @@ func complete(release *unstructured.Unstructured, patch []review.PatchOp) error 
 	return nil
 }
 
-// follow is what the elected replica does: it touches a part that has not its parent's class.
+// follow imitates the leader: it triggers an update of each child release whose class differs from
+// its parent's.
 func (m *memory) follow(ctx context.Context, space string) error {
 	whole, part := m.releases[client.ObjectKey{Namespace: space, Name: "whole"}], m.releases[client.ObjectKey{Namespace: space, Name: "part"}]
 	if whole == nil || part == nil {

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// The namespaces: three tenants, each below the one before it, and nobody's.
+// The test uses three nested tenant namespaces and this one, which belongs to no tenant.
 const plain = "shop"
 
 var (
@@ -13,7 +13,7 @@ var (
 	classes = []string{"dc1", "dc2", "dc3", "dc4"}
 )
 
-// list is what a Tenant allows; unset: no restriction.
+// list holds the classes that a Tenant allows. If it is unset, all classes are allowed.
 type list struct {
 	set   bool
 	names []string
@@ -24,12 +24,12 @@ type tenant struct {
 	byDefault string
 }
 
-// model is what the rules make of everything. Its rules are written from the
-// documents, plainly and at any cost.
+// model holds the expected state. Its rules are written from the documentation, for clarity rather
+// than speed.
 type model struct {
 	classes  map[string]bool
 	tolerate map[string]string  // the taint that a class tolerates
-	tenants  map[string]tenant  // by the namespace they govern
+	tenants  map[string]tenant  // by governed namespace
 	releases map[string]release // by namespace/name
 }
 
@@ -37,20 +37,20 @@ func newModel() *model {
 	return &model{classes: map[string]bool{}, tolerate: map[string]string{}, tenants: map[string]tenant{}, releases: map[string]release{}}
 }
 
-// given is what the values are told of a class as it was then; the zero value: nothing.
+// given is a class as it was when it was delivered to the values. The zero value means none.
 type given struct{ class, tolerate string }
 
 func (m *model) gives(class string) given { return given{class, m.tolerate[class]} }
 
-// release is a release: what its writer says, and what is derived.
+// release holds the fields of a release that the user sets and those that the server derives.
 type release struct {
-	named, note          string // in the values, by annotation
-	keep, remote, parted bool   // values left alone, another cluster, a part of release "whole"
+	named, note          string // class named in the values, and in the annotation
+	keep, remote, parted bool   // delivery disabled; deploys to another cluster; child of release "whole"
 
 	label, source string
 	previous      []string
 	given         given // in _scheduling
-	ready         bool  // in its present form
+	ready         bool  // at the current generation
 }
 
 func (r release) asks() string {
@@ -68,7 +68,7 @@ func above(space string) []string {
 	return spaces[:slices.Index(spaces, space)+1]
 }
 
-// allows asks each Tenant on the path; where one is missing nothing is allowed.
+// allows reports whether every Tenant on the path allows the class. A missing Tenant allows nothing.
 func (m *model) allows(space, class string) bool {
 	for _, each := range above(space) {
 		t, ok := m.tenants[each]
@@ -97,7 +97,7 @@ func (m *model) fallback(space string) string {
 	return ""
 }
 
-// mayBe says whether a Tenant may become so.
+// mayBe reports whether a Tenant may be created or updated to t.
 func (m *model) mayBe(space string, t tenant) bool {
 	old, had := m.tenants[space]
 	if had && old.byDefault == t.byDefault && old.list.set == t.list.set && slices.Equal(old.list.names, t.list.names) {
@@ -123,7 +123,7 @@ func (m *model) mayGo(space string) bool {
 	return !below
 }
 
-// used says whether a class may not be deleted.
+// used reports whether a class is in use and therefore cannot be deleted.
 func (m *model) used(class string) bool {
 	for _, r := range m.releases {
 		if r.label == class {
@@ -138,7 +138,7 @@ func (m *model) used(class string) bool {
 	return false
 }
 
-// derive is what becomes of a release; false when it is refused.
+// derive returns the release after admission, and false if it is denied.
 func (m *model) derive(space string, old *release, r release) (release, bool) {
 	whole, hasWhole := m.releases[space+"/whole"]
 	part := r.parted && hasWhole && !r.remote && !whole.remote
@@ -167,8 +167,8 @@ func (m *model) derive(space string, old *release, r release) (release, bool) {
 	return r, true
 }
 
-// kept is what is in the values: what is given, or what their writer left there. What was
-// given before is taken back.
+// kept returns the expected _scheduling value: the delivered class, or what the user wrote. A
+// previously delivered value is removed.
 func kept(old *release, r release, gives given) given {
 	switch {
 	case !r.keep && !r.remote:
@@ -205,7 +205,7 @@ func (m *model) former(old *release, r release) []string {
 	return names
 }
 
-// follow is what the elected replica has parts do.
+// follow updates child releases to their parent's class, as the leader does.
 func (m *model) follow(space string) {
 	whole, hasWhole := m.releases[space+"/whole"]
 	part, ok := m.releases[space+"/part"]

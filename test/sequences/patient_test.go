@@ -8,8 +8,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// patient asks again where the cluster could not tell: that is no answer to hold against the
-// model, and a busy machine gives it now and then. What is refused for long it gives back.
+// patient is a client that retries transient admission failures. They occur on a busy machine and
+// cannot be compared with the model. It returns a failure that persists.
 type patient struct{ client.Client }
 
 const patience = 2 * time.Minute
@@ -23,8 +23,8 @@ func told(ask func() error) error {
 	}
 }
 
-// untold says that nothing was decided: the webhook was not reached in time, or could not
-// read what it needs.
+// untold reports whether no decision was made, because the webhook timed out or could not read what
+// it needs.
 func untold(err error) bool {
 	return apierrors.IsInternalError(err) || apierrors.IsServiceUnavailable(err) || apierrors.IsTimeout(err) ||
 		apierrors.IsServerTimeout(err) || apierrors.IsTooManyRequests(err)

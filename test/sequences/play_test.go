@@ -20,16 +20,16 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
-// play is one sequence.
+// play holds the state of one random sequence.
 type play struct {
 	ctx   context.Context
 	dice  *rand.Rand
 	model *model
 	tried []string
-	seen  map[string]int // what came up, so that a run which shows nothing fails
+	seen  map[string]int // counts the situations that occurred; a run that misses one fails
 }
 
-// sizes are the steps of a test run, and of the recorded one.
+// steps returns the number of steps in a normal or a long run.
 func steps() int { return draws.Size(300, 5000) }
 
 func TestReleasesAreWhatTheRulesMakeOfThem(t *testing.T) {
@@ -56,8 +56,8 @@ func TestReleasesAreWhatTheRulesMakeOfThem(t *testing.T) {
 	}
 }
 
-// unseen is what has not come up yet. In one run of eight that takes longer than the
-// steps of a test run.
+// unseen returns the situations that have not occurred yet. About one run in eight needs extra steps
+// to reach them all.
 func (p *play) unseen() []string {
 	return slices.DeleteFunc([]string{"explicit", "default", "parent", "former classes", "refused"},
 		func(what string) bool { return p.seen[what] > 0 })
@@ -74,10 +74,10 @@ func (p *play) count() {
 
 func (p *play) last() string { return strings.Join(p.tried[max(0, len(p.tried)-12):], "\n") }
 
-// lag is how far the watches of the webhook may be behind.
+// lag is the time allowed for the webhook's watches to catch up.
 const lag = 40 * time.Millisecond
 
-// quiet waits until everything is as the model has it.
+// quiet waits until the cluster matches the model.
 func (p *play) quiet() error {
 	time.Sleep(lag)
 	var err error
@@ -120,7 +120,7 @@ func (p *play) compare() error {
 	return nil
 }
 
-// text is _scheduling as JSON with its keys in order: every key, always.
+// text returns _scheduling as JSON with all keys present and sorted.
 func (g given) text() string {
 	if g.class == "" {
 		return "null"
@@ -137,7 +137,7 @@ func (g given) text() string {
 		`{"matchExpressions":[{"key":%q,"operator":"In","values":[%q]}]}]}},"nodeSelector":%s,"tolerations":%s}`, g.class, zone, g.class, selector, tolerations)
 }
 
-// pods asks which Pods the fence of a namespace lets in.
+// pods checks which Pods the fence of a namespace admits.
 func (p *play) pods(space string) error {
 	for _, name := range append(classes, "") {
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: space, Name: "probe"}, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "c", Image: "i"}}}}
@@ -153,7 +153,7 @@ func (p *play) pods(space string) error {
 	return nil
 }
 
-// gone waits until an object that was deleted is.
+// gone waits until a deleted object no longer exists.
 func (p *play) gone(object client.Object) {
 	for range 500 {
 		if apierrors.IsNotFound(world.Client.Get(p.ctx, client.ObjectKeyFromObject(object), object)) {

@@ -10,8 +10,8 @@ import (
 
 func pureSteps() int { return draws.Size(20_000, 1_000_000) }
 
-// The same steps and the same model, with the decision alone and no API server: as many
-// as no cluster could take.
+// This test runs the same steps against the review code without an API server, which allows far more
+// of them.
 func TestTheDecisionAloneMakesTheSameOfThem(t *testing.T) {
 	number := draws.Seed(t)
 	alone, err := newMemory()

@@ -17,7 +17,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
-// step makes one change, in the cluster and in the model; what it tried is for people.
+// step makes one change in both the cluster and the model, and returns a description of it.
 func (p *play) step() (tried string, err error) {
 	switch n := p.dice.IntN(20); {
 	case n < 3:
@@ -33,7 +33,7 @@ func (p *play) step() (tried string, err error) {
 	}
 }
 
-// agree compares what the API server says with what the model says.
+// agree returns an error if the API server and the model disagree on whether a change is admitted.
 func (p *play) agree(tried string, err error, accepted bool) (string, error) {
 	if (err == nil) != accepted {
 		return tried, fmt.Errorf("%s: the model says accepted=%v, the API server %v", tried, accepted, err)
@@ -46,7 +46,7 @@ func (p *play) agree(tried string, err error, accepted bool) (string, error) {
 
 func pick[T any](dice *rand.Rand, from ...T) T { return from[dice.IntN(len(from))] }
 
-// eitherOf is the class that is told by terms alone.
+// eitherOf is the class that is defined only by node selector terms.
 const eitherOf = "dc4"
 
 func described(name string) *v1alpha1.AffinityClass {
@@ -80,7 +80,7 @@ func (p *play) class() (string, error) {
 	return text, err
 }
 
-// taint changes what a class tolerates: releases learn of it when they are next derived.
+// taint changes the tolerations of a class. Releases pick up the change at their next derivation.
 func (p *play) taint(class *v1alpha1.AffinityClass) (string, error) {
 	key := pick(p.dice, "", "gpu", "disk")
 	tolerations := `[]`
@@ -149,7 +149,7 @@ func empty(space, name string) *unstructured.Unstructured {
 	return r
 }
 
-// release creates a release, or changes what one says.
+// release creates or updates a release.
 func (p *play) release() (string, error) {
 	space, name := pick(p.dice, spaces...), pick(p.dice, "one", "two", "whole", "part")
 	key := space + "/" + name
@@ -173,10 +173,10 @@ func (p *play) release() (string, error) {
 		forge = pick(p.dice, "label", "source", "former", "values", "resolve")
 	}
 	if had && forge == "" && same(old, next) {
-		forge = "resolve" // else nothing is asked, and nothing looked at
+		forge = "resolve" // otherwise the update would not reach the webhook
 	}
 	if forge == "values" && (next.keep || next.remote) {
-		forge = "label" // values that are left alone are the writer's
+		forge = "label" // with delivery disabled, the values belong to the user
 	}
 	var before *release
 	if had {
@@ -202,11 +202,11 @@ func same(a, b release) bool {
 	return a.named == b.named && a.note == b.note && a.keep == b.keep && a.remote == b.remote
 }
 
-// forged stands where its writer may not choose. It is never what is derived: a
-// forgery that changes nothing is not looked at.
+// forged is the value that the test writes into fields that only the server may set. It never equals
+// a derived value, because a write that changes nothing is not reviewed.
 const forged = "forged"
 
-// written is what is sent: as a whole at creation, and merged afterwards.
+// written returns the object to send: complete for a create, a merge patch for an update.
 func (p *play) written(object *unstructured.Unstructured, old, next release, forge string) *unstructured.Unstructured {
 	values, notes, labels := map[string]any{}, map[string]any{}, map[string]any{}
 	set := func(in map[string]any, key string, value, before string) {
@@ -272,7 +272,7 @@ func (p *play) deletion() (string, error) {
 	return p.agree("delete release "+key, world.Client.Delete(p.ctx, empty(space, name)), true)
 }
 
-// settle makes a release ready in its present form, as the release controller would.
+// settle marks a release ready at its current generation, as the release controller would.
 func (p *play) settle() (string, error) {
 	keys := p.keys()
 	if len(keys) == 0 {

@@ -20,22 +20,22 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
-// budgetCases are draws of budgets over the same Pods.
+// budgetCases returns the number of random sets of budgets to try on the same Pods.
 func budgetCases() int { return draws.Size(25, 500) }
 
-// What the eviction API answers.
+// Responses of the eviction API, and names used by the test.
 const (
 	goes    = "may go"
 	waits   = "not now"        // 429
 	refuses = "more than one"  // 500
 	guarded = "guarded"        // the node whose Pods are evicted
 	share   = "share"          // the label by which budgets overlap
-	own     = "app"            // the label of one application
-	unready = "guarded-absent" // the application none of whose Pods is Ready
+	own     = "app"            // the label that identifies an application
+	unready = "guarded-absent" // the application that has no Ready Pod
 )
 
-// Budgets with minAvailable and maxUnavailable, as numbers and percent, that overlap or not:
-// whom the audit calls held, the eviction API refuses, and nobody else.
+// The budgets use minAvailable and maxUnavailable, as numbers and percentages, and may overlap. The
+// audit must report a Pod as blocked exactly when the eviction API rejects its eviction.
 func TestBudgetsHoldWhomTheEvictionAPIRefuses(t *testing.T) {
 	start := draws.Seed(t)
 	d := &drawer{Rand: rand.New(rand.NewPCG(start, 2))}
@@ -74,7 +74,7 @@ func TestBudgetsHoldWhomTheEvictionAPIRefuses(t *testing.T) {
 	}
 }
 
-// absent makes the Pods of one application not Ready.
+// absent marks the Pods of one application as not Ready.
 func absent(t *testing.T) {
 	t.Helper()
 	harness.Eventually(t, func() error {
@@ -102,7 +102,7 @@ func absent(t *testing.T) {
 	}
 }
 
-// budgets are one to three, of an application or of a share of them.
+// budgets generates one to three budgets, each for one application or a group of them.
 func (d *drawer) budgets() []*policyv1.PodDisruptionBudget {
 	var all []*policyv1.PodDisruptionBudget
 	for i := range 1 + d.IntN(3) {
@@ -146,8 +146,8 @@ func settled(t *testing.T, many int) {
 	})
 }
 
-// answered is what the eviction API says of each Pod, and what the audit does. It is asked
-// again where a budget's status changed meanwhile.
+// answered returns the eviction API's response and the audit's prediction for each Pod. It retries
+// if a budget's status changed in between.
 func answered(t *testing.T) (want, got map[string]string) {
 	t.Helper()
 	for {
@@ -176,7 +176,7 @@ func answered(t *testing.T) (want, got map[string]string) {
 	}
 }
 
-// versions are those of the budgets, which a question is given where there is one.
+// versions returns the resourceVersions of the budgets, and adds the budgets to q unless it is nil.
 func versions(t *testing.T, q *surge.Question) map[string]string {
 	t.Helper()
 	var list policyv1.PodDisruptionBudgetList

@@ -20,7 +20,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// lasting is a context that cleanups may use as well.
+// lasting returns a context that stays valid during test cleanup.
 func lasting(t *testing.T) context.Context { return context.WithoutCancel(t.Context()) }
 
 func create(t *testing.T, object client.Object) {
@@ -30,7 +30,7 @@ func create(t *testing.T, object client.Object) {
 	}
 }
 
-// addNodes adds nodes of one pool, which are gone when the test ends.
+// addNodes adds nodes and deletes them when the test ends.
 func addNodes(t *testing.T, specs ...controlplane.NodeSpec) {
 	t.Helper()
 	if err := cp.AddNodes(lasting(t), specs); err != nil {
@@ -46,8 +46,8 @@ func addNodes(t *testing.T, specs ...controlplane.NodeSpec) {
 	})
 }
 
-// cordon returns when the scheduler has heard of it: nodes and Pods reach it by two watches, and
-// on a busy machine one placeholder of 200 came first.
+// cordon cordons nodes and waits until the scheduler has seen it. The scheduler watches nodes and
+// Pods separately, so it could otherwise see the next Pod first.
 func cordon(t *testing.T, names ...string) {
 	t.Helper()
 	for _, name := range names {
@@ -57,7 +57,7 @@ func cordon(t *testing.T, names ...string) {
 	harness.Holds(t, "the scheduler says that"+want, func() bool { return strings.Contains(refusal(t), want) })
 }
 
-// refusal is what the scheduler says of a Pod that no node takes.
+// refusal returns the scheduler's message for a Pod that fits no node.
 func refusal(t *testing.T) string {
 	t.Helper()
 	probe := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: space, GenerateName: "probe-"}, Spec: service("probe", "none", "0", 1).Spec.Template.Spec}
@@ -105,8 +105,8 @@ func pods(t *testing.T, match ...client.ListOption) []corev1.Pod {
 	return list.Items
 }
 
-// seen is the cluster at one moment: of two lists of the Pods, one could have bound what waits
-// in the other.
+// seen is one consistent listing of the cluster. With two separate Pod lists, a Pod could be pending
+// in one and bound in the other.
 type seen struct {
 	nodes      corev1.NodeList
 	namespaces corev1.NamespaceList
@@ -158,14 +158,14 @@ func audit(t *testing.T, q *surge.Question) *surge.Report {
 	return report
 }
 
-// unschedulable says whether the scheduler has tried the Pod and given up.
+// unschedulable reports whether the scheduler has tried and failed to place the Pod.
 func unschedulable(pod *corev1.Pod) bool {
 	return slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
 		return c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse && c.Reason == corev1.PodReasonUnschedulable
 	})
 }
 
-// service is a Deployment of Pods that ask cpu and stay within their pool.
+// service returns a Deployment whose Pods request cpu and are restricted to a pool.
 func service(name, pool, cpu string, replicas int32) *appsv1.Deployment {
 	labels := map[string]string{"app": name}
 	container := corev1.Container{Name: "main", Image: "example.com/app:1"}

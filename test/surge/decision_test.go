@@ -14,7 +14,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// inPool is a node of the pool with four cpus.
+// inPool returns a node of the pool with four CPUs.
 func inPool(name, pool string) controlplane.NodeSpec {
 	return controlplane.NodeSpec{Name: name, Labels: map[string]string{"pool": pool},
 		Capacity: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("4"), corev1.ResourceMemory: resource.MustParse("8Gi")}}
@@ -54,7 +54,7 @@ func pending(t *testing.T, app string, replicas int) {
 	})
 }
 
-// reserve creates the placeholder on behalf of a report.
+// reserve creates the placeholder that a report describes.
 func reserve(t *testing.T, r *surge.Report) *corev1.Pod {
 	t.Helper()
 	pod := r.Placeholder.DeepCopy()
@@ -78,13 +78,12 @@ func leave(t *testing.T, app string) {
 	}
 }
 
-// The nodes of the case: the one to be drained, the one that is in use, and the one
-// that comes later.
+// The node to drain, a node that is in use, and a node that is added later.
 const old, busy, fresh = "old", "busy", "fresh"
 
-// Two services that need much cpu must not share a host. The placeholder of the
-// drain's size finds room beside the other service, and nothing is gained; that of
-// a whole node's worth does not, and a fresh node takes them all.
+// Two CPU-heavy services must not share a node. A drain-sized placeholder fits next to the other
+// service, so it reserves nothing useful. A node-sized placeholder does not fit there, and a new
+// node then takes all the Pods.
 func TestTheDecisionRecordsCase(t *testing.T) {
 	addNodes(t, inPool(busy, "record"))
 	create(t, service("web", "record", "1500m", 1))
@@ -102,7 +101,7 @@ func TestTheDecisionRecordsCase(t *testing.T) {
 	onAFreshNode(t)
 }
 
-// besideTheOther drains with the default size.
+// besideTheOther drains with the default placeholder size.
 func besideTheOther(t *testing.T) {
 	t.Helper()
 	r := audit(t, look(t, old, surge.DrainSized))
@@ -125,7 +124,7 @@ func besideTheOther(t *testing.T) {
 	pending(t, "db", 2)
 }
 
-// onAFreshNode drains with a whole node's worth.
+// onAFreshNode drains with a node-sized placeholder.
 func onAFreshNode(t *testing.T) {
 	t.Helper()
 	r := audit(t, look(t, old, surge.WholeNode))

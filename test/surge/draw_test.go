@@ -12,11 +12,10 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-// pool is where the random drains happen.
+// pool is the node pool for the random drains.
 const pool = "random"
 
-// drawer draws Deployments that the API server takes; the same source gives the
-// same.
+// drawer generates random valid Deployments. The same seed produces the same objects.
 type drawer struct {
 	*rand.Rand
 	drawn int
@@ -26,7 +25,7 @@ func (d *drawer) once(n int) bool { return d.IntN(n) == 0 }
 
 func pick[T any](d *drawer, values ...T) T { return values[d.IntN(len(values))] }
 
-// kind is a label that several Deployments share, so that they bear on each other.
+// kind returns a selector for a label that several Deployments share, so that they interact.
 func (d *drawer) kind() *metav1.LabelSelector {
 	return &metav1.LabelSelector{MatchLabels: map[string]string{"kind": pick(d, "a", "b", "c", "d")}}
 }
@@ -35,7 +34,7 @@ func (d *drawer) key() string {
 	return pick(d, corev1.LabelHostname, corev1.LabelHostname, corev1.LabelTopologyZone, "rack")
 }
 
-// nodes are ten in three zones and four racks, some larger, one without a rack.
+// nodes returns ten nodes in three zones and four racks. Some are larger, and one has no rack.
 func (d *drawer) nodes() []controlplane.NodeSpec {
 	var specs []controlplane.NodeSpec
 	for i := range 10 {
@@ -99,7 +98,7 @@ func (d *drawer) neighbours(spec *corev1.PodSpec) {
 	spec.TopologySpreadConstraints = []corev1.TopologySpreadConstraint{c}
 }
 
-// daemonSet puts a Pod on every node of the pool.
+// daemonSet returns a DaemonSet that runs on every node of the pool.
 func daemonSet() *appsv1.DaemonSet {
 	of := service("agent", pool, "100m", 1)
 	return &appsv1.DaemonSet{ObjectMeta: of.ObjectMeta, Spec: appsv1.DaemonSetSpec{Selector: of.Spec.Selector, Template: of.Spec.Template}}

@@ -1,9 +1,9 @@
-// Package surge_test carries out drains that package surge has audited, on a
-// running control plane: the real scheduler places the placeholder, and the Pods
-// that their real controllers create again.
+// Package surge_test audits drains with package surge and then performs them on a running control
+// plane. The real controllers recreate the evicted Pods, and the real scheduler places them and the
+// placeholder.
 //
-// Neighbours: test/placement does the same with single Pods; the properties of
-// sizes and audits are tested beside package surge.
+// test/placement does the same for single Pods. Package surge has the unit tests of placeholder
+// sizes and audits.
 package surge_test
 
 import (
@@ -21,7 +21,7 @@ var (
 	api client.Client
 )
 
-// space is the namespace in which everything happens.
+// space is the namespace of all test objects.
 const space = "shop"
 
 func TestMain(m *testing.M) {

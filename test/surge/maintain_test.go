@@ -20,17 +20,17 @@ import (
 
 func plans() int { return draws.Size(8, 100) }
 
-// course counts what became of plans.
+// course counts the outcomes of executed plans.
 type course struct {
 	plans, resumed, reserved, moved, promised, guessed, nowhere int
 }
 
-// tame says that something never happened.
+// tame reports whether some outcome has not occurred yet.
 func (c *course) tame() bool { return c.reserved == 0 || c.promised == 0 || c.nowhere == 0 }
 
-// Random plans are carried out as written: the placeholders land where the plan said they
-// may, and on no node of the plan; each Pod that leaves lands where it said the Pod may; and
-// whoever was sure to have a place has one.
+// Random plans are executed step by step. Each placeholder must be scheduled on a predicted node
+// outside the plan. Each evicted Pod must go to a predicted node, and every Pod that was guaranteed
+// a node must get one.
 func TestRandomPlansAreCarriedOutAsWritten(t *testing.T) {
 	start := draws.Seed(t)
 	d := &drawer{Rand: rand.New(rand.NewPCG(start, 1))}
@@ -38,7 +38,7 @@ func TestRandomPlansAreCarriedOutAsWritten(t *testing.T) {
 	addNodes(t, specs...)
 	t.Cleanup(func() { clearAway(t) })
 	var count course
-	var saved []float64 // moves of the order given, for one of the plan
+	var saved []float64 // moves in the given node order per move in the planned order
 	for count.plans < plans() || count.tame() && count.plans < 4*plans() {
 		fill(t, d)
 		var names []string
@@ -64,7 +64,7 @@ func TestRandomPlansAreCarriedOutAsWritten(t *testing.T) {
 	}
 }
 
-// planned is a plan for some nodes, as affinityctl makes it.
+// planned returns a maintenance plan for the nodes, computed as affinityctl does.
 func planned(t *testing.T, d *drawer, names []string) *maintenance.Plan {
 	t.Helper()
 	plan, err := maintenance.Make(maintained(t, names, 1+d.IntN(2)))
@@ -74,7 +74,7 @@ func planned(t *testing.T, d *drawer, names []string) *maintenance.Plan {
 	return plan
 }
 
-// maintained asks for it.
+// maintained returns the request for such a plan.
 func maintained(t *testing.T, names []string, parallel int) *maintenance.Question {
 	t.Helper()
 	now := see(t)
@@ -107,8 +107,8 @@ func maintained(t *testing.T, names []string, parallel int) *maintenance.Questio
 	return m
 }
 
-// follow does what a plan says, but for so many steps that somebody leaves it. The nodes that
-// are cordoned by then are left.
+// follow executes a plan but abandons it after the given number of steps. It returns the nodes that
+// are still cordoned.
 func (c *course) follow(t *testing.T, plan *maintenance.Plan, steps int) []string {
 	t.Helper()
 	out := cordoned(t)
@@ -147,7 +147,7 @@ func cordoned(t *testing.T) (names []string) {
 	return names
 }
 
-// reserve has the real scheduler place a placeholder, and takes it away again.
+// reserve has the real scheduler place a placeholder, and then deletes it.
 func (c *course) reserve(t *testing.T, p *maintenance.Placeholder, out []string) {
 	t.Helper()
 	pod := p.Pod.DeepCopy()
@@ -170,14 +170,15 @@ func (c *course) reserve(t *testing.T, p *maintenance.Placeholder, out []string)
 	release(t, pod)
 }
 
-// fate is what a plan says of the Pods of one owner: the new ones have other names.
+// fate holds a plan's predictions for the Pods of one owner. Recreated Pods have new names, so they
+// are matched by owner.
 type fate struct {
 	hosts []string
 	sure  int
 	new   []corev1.Pod
 }
 
-// drain evicts whoever is on the nodes of a step, and holds what becomes of them to the plan.
+// drain evicts the Pods on the nodes of a step and compares the result with the plan.
 func (c *course) drain(t *testing.T, step *maintenance.Step) {
 	t.Helper()
 	l, fates := leavers{map[types.UID]bool{}, map[types.UID]int{}, nil}, map[types.UID]*fate{}
@@ -201,14 +202,14 @@ func (c *course) drain(t *testing.T, step *maintenance.Step) {
 	}
 	harness.Eventually(t, func() error { return l.recreated(t) })
 	settle(t)
-	// A node that is back bears the taint of its cordon a moment longer.
+	// An uncordoned node keeps its taint for a moment.
 	harness.Eventually(t, func() error { return kept(t, &l, fates) })
 	for _, of := range fates {
 		c.judge(t, step, of)
 	}
 }
 
-// kept says whether everybody has a node who was sure to find one, and notes who is new.
+// kept returns nil once every Pod that was guaranteed a node has one. It records the new Pods.
 func kept(t *testing.T, l *leavers, fates map[types.UID]*fate) error {
 	t.Helper()
 	for _, of := range fates {

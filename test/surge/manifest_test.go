@@ -18,7 +18,7 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// program runs one with the cluster's kubeconfig.
+// program runs a program with the cluster's kubeconfig and returns its output.
 func program(t *testing.T, name string, input []byte, args ...string) []byte {
 	t.Helper()
 	path, err := controlplane.Binary(name)
@@ -34,8 +34,8 @@ func program(t *testing.T, name string, input []byte, args ...string) []byte {
 	return out.Bytes()
 }
 
-// The placeholder that affinityctl prints is one that the API server takes, and the
-// scheduler puts it where affinityctl said.
+// The API server must accept the placeholder that affinityctl prints, and the scheduler must place
+// it where affinityctl predicted.
 func TestTheManifestIsTakenAndLandsWhereItWasSaid(t *testing.T) {
 	gpu := corev1.ResourceName("example.com/gpu")
 	tainted := func(name string) controlplane.NodeSpec {

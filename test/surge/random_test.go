@@ -24,15 +24,15 @@ func size() int { return draws.Size(20, 200) }
 // services is how many Deployments share the nodes.
 const services = 16
 
-// tally counts what became of the Pods.
+// tally counts the outcomes of the drains.
 type tally struct{ drains, absorbed, moved, stuck, nowhere int }
 
-// tame says that something never happened.
+// tame reports whether some outcome has not occurred yet.
 func (c *tally) tame() bool { return c.absorbed == 0 || c.moved == 0 || c.nowhere == 0 }
 
-// Random drains are carried out as audited: the placeholder lands on a host that
-// the audit named, or nowhere; a Pod that the audit gave no place stays Pending; and
-// each that is bound is bound to a node of its accept set.
+// Random drains are audited and then performed. The placeholder must go to a node that the audit
+// named, or stay Pending if it named none. A Pod that the audit could not place must stay Pending,
+// and every other Pod must go to a node in its accept set.
 func TestRandomDrainsComeOutAsAudited(t *testing.T) {
 	start := draws.Seed(t)
 	d := &drawer{Rand: rand.New(rand.NewPCG(start, 0))}
@@ -71,14 +71,14 @@ func TestRandomDrainsComeOutAsAudited(t *testing.T) {
 	}
 }
 
-// accepting lists, for every Pod that leaves, the nodes that might take it, wherever
-// the others land and in whatever order.
+// accepting returns the accept set of each evicted Pod: the nodes that could take it, wherever and
+// in whatever order the other Pods are placed.
 func accepting(t *testing.T, q *surge.Question, r *surge.Report) map[types.NamespacedName][]string {
 	t.Helper()
 	requests := map[types.NamespacedName]*placement.Request{}
 	for _, pod := range pods(t) {
 		if key := client.ObjectKeyFromObject(&pod); slices.Contains(r.Leaving, key) {
-			pod.Spec.NodeName = "" // as its controller would create it again
+			pod.Spec.NodeName = "" // as its controller would recreate it
 			request, err := placement.FromPod(&pod)
 			if err != nil {
 				t.Fatal(err)
@@ -95,7 +95,7 @@ func accepting(t *testing.T, q *surge.Question, r *surge.Report) map[types.Names
 	return nodes
 }
 
-// fill draws Deployments until there are enough whose Pods all have a node.
+// fill creates random Deployments until enough of them are fully scheduled.
 func fill(t *testing.T, d *drawer) {
 	t.Helper()
 	for {
@@ -126,7 +126,7 @@ func fill(t *testing.T, d *drawer) {
 	}
 }
 
-// replace takes a Deployment away, so that the next drain is of another cluster.
+// replace deletes a Deployment, so that the next drain sees a different cluster.
 func replace(t *testing.T, d *drawer) {
 	t.Helper()
 	settle(t)
@@ -134,7 +134,7 @@ func replace(t *testing.T, d *drawer) {
 	remove(t, all[d.IntN(len(all))].Labels["app"])
 }
 
-// clearAway removes all that was drawn: the next test draws the same names.
+// clearAway deletes all generated objects, because the next test reuses their names.
 func clearAway(t *testing.T) {
 	t.Helper()
 	names := map[string]bool{}
@@ -146,7 +146,7 @@ func clearAway(t *testing.T) {
 	}
 }
 
-// ours are the Pods of the random Deployments.
+// ours returns the Pods of the random Deployments.
 func ours(t *testing.T) []corev1.Pod {
 	t.Helper()
 	found := slices.DeleteFunc(pods(t), func(p corev1.Pod) bool { return p.Labels["kind"] == "" })
@@ -195,15 +195,14 @@ func (c *tally) reserved(t *testing.T, r *surge.Report) {
 	release(t, placeholder)
 }
 
-// leavers are the Pods that leave, by who creates them again: the new ones have
-// other names.
+// leavers tracks the evicted Pods by owner, because recreated Pods have new names.
 type leavers struct {
-	stayed map[types.UID]bool     // Pods that are elsewhere
-	pods   map[types.UID]int      // of each owner, with those that stay
-	nodes  map[types.UID][]string // that an owner's new Pods may be bound to
+	stayed map[types.UID]bool     // Pods on other nodes
+	pods   map[types.UID]int      // number of Pods per owner, including those that stay
+	nodes  map[types.UID][]string // nodes that each owner's new Pods may be bound to
 }
 
-// carryOut evicts the Pods that leave and holds what becomes of them to the audit.
+// carryOut evicts the Pods and compares the result with the audit.
 func (c *tally) carryOut(t *testing.T, r *surge.Report, accepts map[types.NamespacedName][]string) {
 	t.Helper()
 	l := leavers{map[types.UID]bool{}, map[types.UID]int{}, map[types.UID][]string{}}
@@ -228,10 +227,10 @@ func (c *tally) carryOut(t *testing.T, r *surge.Report, accepts map[types.Namesp
 	}
 }
 
-// pause is how long the scheduler has to change its mind about a Pod.
+// pause is how long to wait for the scheduler to retry a Pod.
 const pause = 100 * time.Millisecond
 
-// recreated says whether every owner has as many Pods as before.
+// recreated returns nil once every owner has as many Pods as before.
 func (l *leavers) recreated(t *testing.T) error {
 	now := map[types.UID]int{}
 	for _, pod := range ours(t) {
@@ -247,7 +246,7 @@ func (l *leavers) recreated(t *testing.T) error {
 	return nil
 }
 
-// judge holds a Pod that was created again to its accept set.
+// judge checks a recreated Pod against its accept set.
 func (c *tally) judge(t *testing.T, r *surge.Report, pod *corev1.Pod, nodes []string) {
 	t.Helper()
 	switch on := pod.Spec.NodeName; {

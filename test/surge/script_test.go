@@ -17,13 +17,13 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-// upkeep maintains a node in name alone: it notes which, and who is on it by then.
+// upkeep is a fake maintenance command. It logs the node and the Pods that are still on it.
 const upkeep = `#!/bin/sh -e
 echo "$1: $(kubectl get pods --all-namespaces --field-selector "spec.nodeName=$1" --output name)" >>"$LOG"
 `
 
-// The plan that affinityctl prints is one that a shell carries out: each node is empty when it
-// is maintained, all are back at the end, and every Pod has a node.
+// A shell runs the script that affinityctl prints. Each node must be empty during its maintenance.
+// Afterwards all nodes must be uncordoned and all Pods scheduled.
 func TestTheScriptIsCarriedOutByAShell(t *testing.T) {
 	names := []string{"rack-1", "rack-2", "rack-3", "rack-4"}
 	for _, name := range names {
@@ -57,7 +57,7 @@ func TestTheScriptIsCarriedOutByAShell(t *testing.T) {
 	}
 }
 
-// A plan without its cordon is one of which the scheduler has not heard yet.
+// Removing the cordon commands simulates a scheduler that has not seen the cordon yet.
 func stopsWhereTheCordonComesLate(t *testing.T, plan []byte) {
 	t.Helper()
 	cordon(t, "rack-3", "rack-4")
@@ -74,7 +74,7 @@ func stopsWhereTheCordonComesLate(t *testing.T, plan []byte) {
 	uncordon(t, "rack-4")
 }
 
-// ready says that a node is: there is no kubelet to do so.
+// ready marks a node as Ready, because there is no kubelet.
 func ready(t *testing.T, name string) {
 	t.Helper()
 	var node corev1.Node
@@ -83,12 +83,12 @@ func ready(t *testing.T, name string) {
 	}
 	before := node.DeepCopy()
 	node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
-	if err := api.Status().Patch(t.Context(), &node, client.MergeFrom(before)); err != nil { // others write to it
+	if err := api.Status().Patch(t.Context(), &node, client.MergeFrom(before)); err != nil { // a patch, because other controllers also write the status
 		t.Fatal(err)
 	}
 }
 
-// run gives a script to a shell and returns what was noted of the maintenance.
+// run executes a script in a shell and returns the maintenance log.
 func run(t *testing.T, plan []byte) (string, error) {
 	t.Helper()
 	kubectl, err := controlplane.Binary("kubectl")

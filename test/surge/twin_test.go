@@ -24,11 +24,11 @@ import (
 
 func twins() int { return draws.Size(15, 200) }
 
-// driver is a label by which a storage driver would know a node.
+// driver is a topology label of a storage driver.
 const driver = "storage.example.com/node"
 
-// A node is added as a new one like the candidate is described, while no other takes Pods: it
-// takes those that the audit says, and no others.
+// The test adds a replacement for the drained node while all other nodes are cordoned. The new node
+// must accept exactly the Pods that the audit predicted.
 func TestANewNodeTakesWhatWasSaid(t *testing.T) {
 	start := draws.Seed(t)
 	d := &drawer{Rand: rand.New(rand.NewPCG(start, 3))}
@@ -87,7 +87,7 @@ func TestANewNodeTakesWhatWasSaid(t *testing.T) {
 	}
 }
 
-// fullest is the node with most of some Pods.
+// fullest returns the node that runs most of the given Pods.
 func fullest(specs []controlplane.NodeSpec, all []*corev1.Pod) controlplane.NodeSpec {
 	on := map[string]int{}
 	for _, pod := range all {
@@ -96,8 +96,8 @@ func fullest(specs []controlplane.NodeSpec, all []*corev1.Pod) controlplane.Node
 	return slices.MaxFunc(specs, func(a, b controlplane.NodeSpec) int { return cmp.Compare(on[a.Name], on[b.Name]) })
 }
 
-// again adds the twin and creates the Pods that left once more, one after another, and notes
-// whom the scheduler refuses. A Pod that is refused goes before the next comes.
+// again adds the replacement node and recreates the evicted Pods one at a time. It records the
+// unschedulable ones in refused and deletes each of them before creating the next Pod.
 func again(t *testing.T, leaving []types.NamespacedName, all []*corev1.Pod, twin controlplane.NodeSpec, refused map[string]string) {
 	t.Helper()
 	gone := slices.DeleteFunc(slices.Clone(all), func(p *corev1.Pod) bool { return !slices.Contains(leaving, client.ObjectKeyFromObject(p)) })
@@ -112,7 +112,7 @@ func again(t *testing.T, leaving []types.NamespacedName, all []*corev1.Pod, twin
 			}
 		}
 		if len(twin.Taints) > 0 {
-			return nil // which the DaemonSet does not tolerate
+			return nil // the DaemonSet does not tolerate the node's taint
 		}
 		return fmt.Errorf("no DaemonSet's Pod is on %s yet", twin.Name)
 	})
@@ -129,7 +129,7 @@ func again(t *testing.T, leaving []types.NamespacedName, all []*corev1.Pod, twin
 	}
 }
 
-// twinNodes are six in two zones, some smaller, one tainted.
+// twinNodes returns six nodes in two zones. Some are smaller, and one is tainted.
 func (d *drawer) twinNodes() []controlplane.NodeSpec {
 	var specs []controlplane.NodeSpec
 	for i := range 6 {
@@ -145,7 +145,7 @@ func (d *drawer) twinNodes() []controlplane.NodeSpec {
 	return specs
 }
 
-// singles are Pods without a controller that the scheduler has placed, by name.
+// singles creates Pods without a controller and returns the scheduled ones, sorted by name.
 func (d *drawer) singles(t *testing.T) []*corev1.Pod {
 	t.Helper()
 	var all []*corev1.Pod
@@ -154,7 +154,7 @@ func (d *drawer) singles(t *testing.T) []*corev1.Pod {
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: space, Name: fmt.Sprintf("single-%02d", i), Labels: template.Labels}, Spec: template.Spec}
 		pod.Spec.NodeSelector["pool"] = "twin"
 		for j := range pod.Spec.TopologySpreadConstraints {
-			pod.Spec.TopologySpreadConstraints[j].NodeTaintsPolicy = nil // else the nodes that are cordoned would count otherwise
+			pod.Spec.TopologySpreadConstraints[j].NodeTaintsPolicy = nil // otherwise cordoned nodes would be counted differently
 		}
 		if d.once(3) {
 			pod.Spec.Tolerations = []corev1.Toleration{{Key: "kept", Operator: corev1.TolerationOpExists}}
@@ -173,7 +173,7 @@ func (d *drawer) singles(t *testing.T) []*corev1.Pod {
 	return all
 }
 
-// claim gives a Pod a volume that is on one node, by the label of its driver, or in one zone.
+// claim gives a Pod a volume that is tied to a zone, or to one node by the driver's label.
 func (d *drawer) claim(t *testing.T, pod *corev1.Pod) {
 	t.Helper()
 	at := "twin-" + strconv.Itoa(d.IntN(6))
@@ -205,7 +205,7 @@ func (d *drawer) claim(t *testing.T, pod *corev1.Pod) {
 	pod.Spec.Volumes = []corev1.Volume{{Name: "data", VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: name}}}}
 }
 
-// stored tells a question of the volumes.
+// stored adds the cluster's volumes and claims to q.
 func stored(t *testing.T, q *surge.Question) {
 	t.Helper()
 	var volumes corev1.PersistentVolumeList
@@ -240,7 +240,7 @@ func decided(t *testing.T, pod *corev1.Pod) {
 	})
 }
 
-// away deletes Pods and makes them as they were before they were created.
+// away deletes the Pods and resets the objects so that they can be created again.
 func away(t *testing.T, all []*corev1.Pod) {
 	t.Helper()
 	for _, pod := range all {
