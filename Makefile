@@ -143,7 +143,7 @@ fuzz:
 ## selfscore: measure on 2,000 Pods how often the real scheduler picks the node that a preview predicts
 .PHONY: selfscore
 selfscore: control-plane programs
-	AFFINITYCLASS_TEST_PODS=2000 go test -count=1 -v -timeout 1h -run TestTheSchedulerTakesACandidate ./test/placement
+	AFFINITYCLASS_TEST_PODS=2000 go test -count=1 -v -timeout 1h -run TestPreview_PredictsSchedulerChoice ./test/placement
 
 ## e2e-certmanager: test the chart with the real cert-manager controllers
 .PHONY: e2e-certmanager

@@ -55,7 +55,7 @@ func serveStock(ctx context.Context, o options) error {
 
 func serveBare(ctx context.Context, o options) error {
 	mux := http.NewServeMux()
-	mux.HandleFunc(reviewPath, allow)
+	mux.HandleFunc(reviewPath, serveAllow)
 	server := &http.Server{
 		Addr: o.address, Handler: mux, ReadHeaderTimeout: 10 * time.Second,
 		TLSConfig: &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"h2"}},
@@ -68,7 +68,7 @@ func serveBare(ctx context.Context, o options) error {
 	return err
 }
 
-func allow(w http.ResponseWriter, r *http.Request) {
+func serveAllow(w http.ResponseWriter, r *http.Request) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)

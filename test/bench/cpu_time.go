@@ -7,9 +7,9 @@ import (
 	"time"
 )
 
-// processor returns the CPU time that all threads of a process have used, or 0 if it is unavailable.
+// processCPUTime returns the CPU time that all threads of a process have used, or 0 if it is unavailable.
 // Unlike latency, CPU time barely depends on other load on the machine.
-func processor(pid int) time.Duration {
+func processCPUTime(pid int) time.Duration {
 	threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))
 	if err != nil {
 		return 0

@@ -20,27 +20,27 @@ type target struct {
 	url     string
 	clients []*http.Client
 	pid     int // server process ID; 0 if unknown
-	turns   []turn
+	samples []sample
 }
 
-// turn holds the measurements of one server in one round.
-type turn struct {
+// sample holds the measurements of one server in one round.
+type sample struct {
 	rate     float64 // reviews per second
 	p50, p99 time.Duration
-	each     time.Duration // CPU time per review
+	cpuTime  time.Duration // CPU time per review
 }
 
-// crowd describes the clients that send reviews. The API server calls a Service over HTTP/1.1, with
+// clientSetup describes the clients that send reviews. The API server calls a Service over HTTP/1.1, with
 // one connection per in-flight review. It calls a loopback URL over HTTP/2, with one connection for
 // all reviews. Source: k8s.io/apiserver, pkg/util/webhook/client.go.
-type crowd struct {
+type clientSetup struct {
 	clients, connections int
 	protocol             string
 }
 
 const http1, http2 = "HTTP/1.1", "HTTP/2"
 
-func newTarget(name, url string, ca []byte, c crowd) *target {
+func newTarget(name, url string, ca []byte, c clientSetup) *target {
 	t := &target{name: name, url: url + reviewPath}
 	pool := x509.NewCertPool()
 	pool.AppendCertsFromPEM(ca)
@@ -62,7 +62,7 @@ func (t *target) load(ctx context.Context, body []byte, each time.Duration) erro
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	took := make([][]time.Duration, len(t.clients))
-	start, ran := time.Now(), processor(t.pid)
+	start, ran := time.Now(), processCPUTime(t.pid)
 	var wait sync.WaitGroup
 	for i, client := range t.clients {
 		wait.Go(func() {
@@ -82,9 +82,9 @@ func (t *target) load(ctx context.Context, body []byte, each time.Duration) erro
 	}
 	lasted, all := time.Since(start), slices.Concat(took...)
 	slices.Sort(all)
-	t.turns = append(t.turns, turn{
+	t.samples = append(t.samples, sample{
 		rate: float64(len(all)) / lasted.Seconds(), p50: all[len(all)/2], p99: all[len(all)*99/100],
-		each: (processor(t.pid) - ran) / time.Duration(len(all)),
+		cpuTime: (processCPUTime(t.pid) - ran) / time.Duration(len(all)),
 	})
 	return nil
 }
@@ -112,25 +112,25 @@ func (t *target) send(ctx context.Context, client *http.Client, body []byte) err
 
 // ratioTo returns the median, over all rounds, of this target's measurement divided by the other's.
 // Samples of one round are adjacent in time, so background load affects both alike.
-func (t *target) ratioTo(other *target, measured func(turn) float64) float64 {
-	ratios := make([]float64, len(t.turns))
-	for i := range t.turns {
-		ratios[i] = measured(t.turns[i]) / measured(other.turns[i])
+func (t *target) ratioTo(other *target, measured func(sample) float64) float64 {
+	ratios := make([]float64, len(t.samples))
+	for i := range t.samples {
+		ratios[i] = measured(t.samples[i]) / measured(other.samples[i])
 	}
 	slices.Sort(ratios)
 	return ratios[len(ratios)/2]
 }
 
-func rate(t turn) float64 { return t.rate }
-func p50(t turn) float64  { return float64(t.p50) }
-func p99(t turn) float64  { return float64(t.p99) }
-func each(t turn) float64 { return float64(t.each) }
+func rate(t sample) float64    { return t.rate }
+func p50(t sample) float64     { return float64(t.p50) }
+func p99(t sample) float64     { return float64(t.p99) }
+func cpuTime(t sample) float64 { return float64(t.cpuTime) }
 
 // compareAll runs the comparison for every client setup, or only for the one that -clients selects.
 func compareAll(ctx context.Context, o options, s servers, body []byte) error {
-	cases := []crowd{{64, 64, http1}, {1, 1, http1}, {64, 64, http2}, {64, 2, http2}, {1, 1, http2}}
+	cases := []clientSetup{{64, 64, http1}, {1, 1, http1}, {64, 64, http2}, {64, 2, http2}, {1, 1, http2}}
 	if o.clients > 0 {
-		cases = []crowd{{o.clients, o.clients, http1}, {o.clients, o.clients, http2}}
+		cases = []clientSetup{{o.clients, o.clients, http1}, {o.clients, o.clients, http2}}
 	}
 	for _, c := range cases {
 		if err := compare(ctx, o, c, s, body); err != nil {
@@ -141,7 +141,7 @@ func compareAll(ctx context.Context, o options, s servers, body []byte) error {
 }
 
 // compare loads the servers in alternation and prints the ratios.
-func compare(ctx context.Context, o options, c crowd, s servers, body []byte) error {
+func compare(ctx context.Context, o options, c clientSetup, s servers, body []byte) error {
 	ours := newTarget("affinity-webhook", s.ours, s.ca, c)
 	a := newTarget("controller-runtime's stock webhook", s.stock, s.ca, c)
 	b := newTarget("a bare handler", s.bare, s.ca, c)
@@ -154,7 +154,7 @@ func compare(ctx context.Context, o options, c crowd, s servers, body []byte) er
 		if err := t.load(ctx, body, o.each/2); err != nil {
 			return err
 		}
-		t.turns = nil
+		t.samples = nil
 	}
 	for range o.rounds {
 		for _, t := range all {
@@ -169,7 +169,7 @@ func compare(ctx context.Context, o options, c crowd, s servers, body []byte) er
 	fmt.Printf("  p50         %.2f of (a)'s, %.2f of (b)'s\n", ours.ratioTo(a, p50), ours.ratioTo(b, p50))
 	fmt.Printf("  p99         %.2f of (a)'s, %.2f of (b)'s\n", ours.ratioTo(a, p99), ours.ratioTo(b, p99))
 	if ours.pid != 0 {
-		fmt.Printf("  CPU time    %.2f of (a)'s, %.2f of (b)'s\n", ours.ratioTo(a, each), ours.ratioTo(b, each))
+		fmt.Printf("  CPU time    %.2f of (a)'s, %.2f of (b)'s\n", ours.ratioTo(a, cpuTime), ours.ratioTo(b, cpuTime))
 	}
 	fmt.Printf("  throughput of (a) is %.2f of (b)'s\n", a.ratioTo(b, rate))
 	for _, t := range all[3:] {

@@ -49,9 +49,11 @@ func main() {
 	run := measure
 	switch {
 	case o.baseline != "":
-		run = func(ctx context.Context, o options) error { return profiled(o, func() error { return serve(ctx, o) }) }
+		run = func(ctx context.Context, o options) error {
+			return withCPUProfile(o, func() error { return serve(ctx, o) })
+		}
 	case o.alone:
-		run = alone
+		run = compareStandalone
 	}
 	if err := run(ctx, o); err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)
@@ -75,13 +77,13 @@ func measure(ctx context.Context, o options) (err error) {
 	if err != nil {
 		return err
 	}
-	body, err := warm(ctx, p)
+	body, err := createWorkload(ctx, p)
 	if err != nil {
 		return err
 	}
-	servers, err := start(ctx, p)
+	servers, err := startBaselines(ctx, p)
 	if err == nil {
-		servers.variants, err = variants(ctx, p, o.before)
+		servers.variants, err = startVariants(ctx, p, o.before)
 	}
 	if err != nil {
 		return err
@@ -95,8 +97,8 @@ func measure(ctx context.Context, o options) (err error) {
 	if err := compareAll(ctx, o, servers, body); err != nil {
 		return err
 	}
-	if err := memory(ctx, body); err != nil {
+	if err := measureMemory(ctx, body); err != nil {
 		return err
 	}
-	return scale(ctx)
+	return measureScaling(ctx)
 }

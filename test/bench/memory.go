@@ -23,11 +23,11 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-const owners = 16384 // default capacity of the owner cache
+const ownerCacheSize = 16384 // default capacity of the owner cache
 
-// memory prints the size of a full owner cache relative to the JSON it was read from, and the
+// measureMemory prints the size of a full owner cache relative to the JSON it was read from, and the
 // allocations of a warm review relative to baseline (a).
-func memory(ctx context.Context, body []byte) error {
+func measureMemory(ctx context.Context, body []byte) error {
 	api := httptest.NewServer(http.HandlerFunc(ownersAPI))
 	defer api.Close()
 	share := cluster.Share{QPS: 1e9, Burst: 1e9, Concurrency: 64}
@@ -35,23 +35,23 @@ func memory(ctx context.Context, body []byte) error {
 	if err != nil {
 		return err
 	}
-	before := heap()
-	for i := range owners {
-		if err := remember(ctx, reader, i); err != nil {
+	before := liveHeapBytes()
+	for i := range ownerCacheSize {
+		if err := cacheOwner(ctx, reader, i); err != nil {
 			return err
 		}
 	}
-	each := float64(heap()-before) / owners
+	each := float64(liveHeapBytes()-before) / ownerCacheSize
 	runtime.KeepAlive(reader)
 	text, err := json.Marshal(ownerNamed("web-00000"))
 	if err != nil {
 		return err
 	}
-	fmt.Printf("memory of a full owner cache (%d owners)\n  %.0f bytes per owner, %.2f of its metadata as JSON\n", owners, each, each/float64(len(text)))
-	return allocations(reader, body)
+	fmt.Printf("memory of a full owner cache (%d owners)\n  %.0f bytes per owner, %.2f of its metadata as JSON\n", ownerCacheSize, each, each/float64(len(text)))
+	return measureAllocations(reader, body)
 }
 
-func heap() uint64 {
+func liveHeapBytes() uint64 {
 	runtime.GC()
 	runtime.GC()
 	var stats runtime.MemStats
@@ -59,7 +59,7 @@ func heap() uint64 {
 	return stats.HeapAlloc
 }
 
-func remember(ctx context.Context, reader *cluster.Reader, i int) error {
+func cacheOwner(ctx context.Context, reader *cluster.Reader, i int) error {
 	name := fmt.Sprintf("web-%05d", i)
 	_, err := reader.Begin(namespace).Get(ctx, lineage.Ref{
 		GroupKind: schema.GroupKind{Group: "apps", Kind: "ReplicaSet"}, Namespace: namespace, Name: name, UID: types.UID("uid-" + name),
@@ -116,24 +116,24 @@ func webRelease() oneRelease {
 		Release: &lineage.Release{}, Labels: release().GetLabels()}}
 }
 
-type nobody struct{}
+type discardRecorder struct{}
 
-func (nobody) Record(*review.Verdict)        {}
-func (nobody) RecordWeights(*review.Verdict) {}
+func (discardRecorder) Record(*review.Verdict)        {}
+func (discardRecorder) RecordWeights(*review.Verdict) {}
 
-// allocations compares the allocations of the two handlers for one review, without a network.
-func allocations(reader *cluster.Reader, body []byte) error {
-	ours := validating(reader)
+// measureAllocations compares the allocations of the two handlers for one review, without a network.
+func measureAllocations(reader *cluster.Reader, body []byte) error {
+	ours := newValidationHandler(reader)
 	theirs := &ctrlwebhook.Webhook{Handler: ctrlwebhook.HandlerFunc(
 		func(context.Context, ctrlwebhook.Request) ctrlwebhook.Response { return ctrlwebhook.Allowed("") })}
-	body = known(body)
-	mine, a := perReview(ours, body), perReview(theirs, body)
+	body = withCachedOwner(body)
+	mine, a := allocsPerReview(ours, body), allocsPerReview(theirs, body)
 	fmt.Printf("allocations of a warm review\n  %.0f, %.2f of (a)'s\n", mine, mine/a)
 	return nil
 }
 
-// known rewrites the review so that the Pod's owner is one that the owner cache holds.
-func known(body []byte) []byte {
+// withCachedOwner rewrites the review so that the Pod's owner is one that the owner cache holds.
+func withCachedOwner(body []byte) []byte {
 	var content map[string]any
 	if err := json.Unmarshal(body, &content); err != nil {
 		panic(err) // this program generated the body
@@ -147,7 +147,7 @@ func known(body []byte) []byte {
 	return text
 }
 
-func perReview(handler http.Handler, body []byte) float64 {
+func allocsPerReview(handler http.Handler, body []byte) float64 {
 	return testing.AllocsPerRun(200, func() {
 		request := httptest.NewRequest(http.MethodPost, reviewPath, bytes.NewReader(body))
 		request.Header.Set("Content-Type", "application/json")

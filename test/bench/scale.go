@@ -17,48 +17,48 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// sizes describes the size of a cluster. Tenants are nested five levels deep.
-type sizes struct{ releases, tenants, classes int }
+// clusterSize describes the size of a cluster. Tenants are nested five levels deep.
+type clusterSize struct{ releases, tenants, classes int }
 
-// full is the largest cluster that the design aims to review in constant time.
-var full = sizes{releases: 10_000, tenants: 1_000, classes: 200}
+// fullSize is the largest cluster that the design aims to review in constant time.
+var fullSize = clusterSize{releases: 10_000, tenants: 1_000, classes: 200}
 
-// scale prints the cost of a warm review in a full-size cluster, relative to clusters with a tenth
+// measureScaling prints the cost of a warm review in a full-size cluster, relative to clusters with a tenth
 // of the releases, tenants or classes. It also prints the cost of one policy update.
-func scale(ctx context.Context) error {
-	large, err := newScene(full)
+func measureScaling(ctx context.Context) error {
+	large, err := newTestCluster(fullSize)
 	if err != nil {
 		return err
 	}
-	fmt.Printf("time of a warm review with %d releases, %d tenants and %d classes, relative to a cluster with a tenth of the\n", full.releases, full.tenants, full.classes)
+	fmt.Printf("time of a warm review with %d releases, %d tenants and %d classes, relative to a cluster with a tenth of the\n", fullSize.releases, fullSize.tenants, fullSize.classes)
 	for _, tenth := range []struct {
 		of string
-		sizes
+		clusterSize
 	}{
-		{"releases", sizes{full.releases / 10, full.tenants, full.classes}},
-		{"tenants", sizes{full.releases, full.tenants / 10, full.classes}},
-		{"classes", sizes{full.releases, full.tenants, full.classes / 10}},
+		{"releases", clusterSize{fullSize.releases / 10, fullSize.tenants, fullSize.classes}},
+		{"tenants", clusterSize{fullSize.releases, fullSize.tenants / 10, fullSize.classes}},
+		{"classes", clusterSize{fullSize.releases, fullSize.tenants, fullSize.classes / 10}},
 	} {
-		small, err := newScene(tenth.sizes)
+		small, err := newTestCluster(tenth.clusterSize)
 		if err != nil {
 			return err
 		}
-		fmt.Printf("  %-9s %.2f\n", tenth.of, ratio(ctx, large, small))
+		fmt.Printf("  %-9s %.2f\n", tenth.of, reviewTimeRatio(ctx, large, small))
 	}
 	fmt.Printf("  slowest update plus next review: %s for a class, %s for a tenant\n",
-		large.event(ctx, func(p *policy.Snapshot) *policy.Snapshot { return p.With(zoneClass(0)) }),
-		large.event(ctx, func(p *policy.Snapshot) *policy.Snapshot { return p.WithTenant(tenantAt(0)) }))
+		large.timeSlowestUpdate(ctx, func(p *policy.Snapshot) *policy.Snapshot { return p.With(zoneClass(0)) }),
+		large.timeSlowestUpdate(ctx, func(p *policy.Snapshot) *policy.Snapshot { return p.WithTenant(tenantAt(0)) }))
 	return nil
 }
 
-// scene is an in-memory cluster with one Pod, whose release belongs to a fifth-level tenant.
-type scene struct {
+// testCluster is an in-memory cluster with one Pod, whose release belongs to a fifth-level tenant.
+type testCluster struct {
 	policies fixed.Policies
 	reviewer *review.Reviewer
 	pod      *review.Request
 }
 
-func newScene(s sizes) (*scene, error) {
+func newTestCluster(s clusterSize) (*testCluster, error) {
 	p := policy.New()
 	for i := range s.classes {
 		p = p.With(zoneClass(i))
@@ -85,24 +85,24 @@ func newScene(s sizes) (*scene, error) {
 	pod.Pod.Metadata.Name = "web-1"
 	pod.Pod.Metadata.Labels = map[string]string{lineage.LabelFluxName: fmt.Sprintf("app-%d", deep)}
 	pod.Pod.Spec.NodeSelector = map[string]string{"zone": "zone-0"}
-	c := &scene{policies: fixed.Policies{Policy: p}, pod: pod}
+	c := &testCluster{policies: fixed.Policies{Policy: p}, pod: pod}
 	c.reviewer = review.New(func(namespace string) review.Reads { return reader.Begin(namespace) }, &c.policies, review.Options{State: review.NotAsked{}})
 	return c, nil
 }
 
-// ratio returns the median review time of a divided by that of b, measured in alternation.
-func ratio(ctx context.Context, a, b *scene) float64 {
+// reviewTimeRatio returns the median review time of a divided by that of b, measured in alternation.
+func reviewTimeRatio(ctx context.Context, a, b *testCluster) float64 {
 	const rounds, reviews = 41, 2000
 	var slow, fast []time.Duration
 	for range rounds {
-		slow, fast = append(slow, a.reviews(ctx, reviews)), append(fast, b.reviews(ctx, reviews))
+		slow, fast = append(slow, a.timeReviews(ctx, reviews)), append(fast, b.timeReviews(ctx, reviews))
 	}
 	slices.Sort(slow)
 	slices.Sort(fast)
 	return float64(slow[rounds/2]) / float64(fast[rounds/2])
 }
 
-func (c *scene) reviews(ctx context.Context, n int) time.Duration {
+func (c *testCluster) timeReviews(ctx context.Context, n int) time.Duration {
 	start := time.Now()
 	for range n {
 		if v := c.reviewer.Pod(ctx, c.pod); v.Reason != review.ContractKept {
@@ -112,13 +112,13 @@ func (c *scene) reviews(ctx context.Context, n int) time.Duration {
 	return time.Since(start)
 }
 
-// event returns the longest time that a policy change and the following review took in 200 runs.
-func (c *scene) event(ctx context.Context, change func(*policy.Snapshot) *policy.Snapshot) time.Duration {
+// timeSlowestUpdate returns the longest time that a policy change and the following review took in 200 runs.
+func (c *testCluster) timeSlowestUpdate(ctx context.Context, change func(*policy.Snapshot) *policy.Snapshot) time.Duration {
 	var worst time.Duration
 	for range 200 {
 		start := time.Now()
 		c.policies.Policy = change(c.policies.Policy)
-		c.reviews(ctx, 1)
+		c.timeReviews(ctx, 1)
 		worst = max(worst, time.Since(start))
 	}
 	return worst.Round(time.Microsecond)

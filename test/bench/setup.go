@@ -28,9 +28,9 @@ import (
 
 const namespace = "bench"
 
-// warm creates a class, a release and its Deployment. It returns an AdmissionReview for a Pod of the
+// createWorkload creates a class, a release and its Deployment. It returns an AdmissionReview for a Pod of the
 // Deployment's ReplicaSet, so the owner chain has three hops.
-func warm(ctx context.Context, p *platform.Platform) ([]byte, error) {
+func createWorkload(ctx context.Context, p *platform.Platform) ([]byte, error) {
 	if err := p.ControlPlane.CreateNamespace(ctx, namespace, map[string]string{"affinity.cozystack.io/enforce": "deny"}); err != nil {
 		return nil, err
 	}
@@ -133,8 +133,8 @@ type servers struct {
 	pids              map[string]int // process IDs by URL, where known
 }
 
-// start runs the two baselines as child processes of this program.
-func start(ctx context.Context, p *platform.Platform) (servers, error) {
+// startBaselines runs the two baselines as child processes of this program.
+func startBaselines(ctx context.Context, p *platform.Platform) (servers, error) {
 	s := servers{ours: p.URL, ca: p.ControlPlane.CA().CertPEM()}
 	self, err := os.Executable()
 	if err != nil {

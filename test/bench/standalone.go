@@ -33,8 +33,8 @@ import (
 // inMemory names the server that runs our handler on in-memory data, without a control plane.
 const inMemory = "memory"
 
-// alone compares our handler with the baselines without a control plane. Use it for profiling.
-func alone(ctx context.Context, o options) error {
+// compareStandalone compares our handler with the baselines without a control plane. Use it for profiling.
+func compareStandalone(ctx context.Context, o options) error {
 	dir, err := os.MkdirTemp("", "bench")
 	if err != nil {
 		return err
@@ -53,7 +53,7 @@ func alone(ctx context.Context, o options) error {
 	}
 	s := servers{ca: ca.CertPEM(), pids: map[string]int{}}
 	for name, url := range map[string]*string{inMemory: &s.ours, stock: &s.stock, bare: &s.bare} {
-		server, err := spawn(name, dir, o.profile, url)
+		server, err := startChildServer(name, dir, o.profile, url)
 		if err != nil {
 			return err
 		}
@@ -71,11 +71,11 @@ func alone(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	return compareAll(ctx, o, s, known(body))
+	return compareAll(ctx, o, s, withCachedOwner(body))
 }
 
-// spawn starts the named server as a child process of this program and stores its URL in url.
-func spawn(name, certs, profile string, url *string) (*exec.Cmd, error) {
+// startChildServer starts the named server as a child process of this program and stores its URL in url.
+func startChildServer(name, certs, profile string, url *string) (*exec.Cmd, error) {
 	port, err := controlplane.FreePort()
 	if err != nil {
 		return nil, err
@@ -90,8 +90,8 @@ func spawn(name, certs, profile string, url *string) (*exec.Cmd, error) {
 	return command, command.Start()
 }
 
-// profiled calls run and, if -profile is set, writes a CPU profile to PROFILE.SERVER.
-func profiled(o options, run func() error) error {
+// withCPUProfile calls run and, if -profile is set, writes a CPU profile to PROFILE.SERVER.
+func withCPUProfile(o options, run func() error) error {
 	if o.profile == "" {
 		return run()
 	}
@@ -123,17 +123,17 @@ func serveMemory(ctx context.Context, o options) error {
 		return err
 	}
 	server := ctrlwebhook.NewServer(ctrlwebhook.Options{Host: host, Port: number, CertDir: o.certs})
-	server.Register(reviewPath, validating(reader))
+	server.Register(reviewPath, newValidationHandler(reader))
 	return server.Start(ctx)
 }
 
-// validating returns our Pod validation handler with one in-memory class and the given owner reader.
-func validating(reader *cluster.Reader) http.Handler {
+// newValidationHandler returns our Pod validation handler with one in-memory class and the given owner reader.
+func newValidationHandler(reader *cluster.Reader) http.Handler {
 	class := &v1alpha1.AffinityClass{}
 	class.Name, class.Spec.NodeSelector = "dc1", map[string]string{"topology.kubernetes.io/zone": "dc1"}
 	begin := func(namespace string) review.Reads { return reader.Begin(namespace) }
 	return webhook.ValidatePod(webhook.Config{
-		Reviewer: review.New(begin, fixed.Policies{Policy: policy.New(class)}, review.Options{State: review.NotAsked{}}), Recorder: nobody{},
+		Reviewer: review.New(begin, fixed.Policies{Policy: policy.New(class)}, review.Options{State: review.NotAsked{}}), Recorder: discardRecorder{},
 		Metrics: webhook.NewMetrics(prometheus.NewRegistry()), Limits: webhook.DefaultLimits(), Log: logr.Discard(),
 	}, "")
 }

@@ -23,18 +23,18 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// adopted is a set of twenty releases in an ungoverned namespace. They cycle through adoptedCharts,
+// adoptionFixture is a set of twenty releases in an ungoverned namespace. They cycle through adoptedCharts,
 // whose last chart ignores its class.
-type adopted struct{ release }
+type adoptionFixture struct{ release }
 
 var adoptedCharts = []string{"web", "stateful", "cron", "db", "forgetful"}
 
 const adoptedReleases = 20
 
-func (a adopted) chartOf(i int) string { return adoptedCharts[i%len(adoptedCharts)] }
+func (a adoptionFixture) chartOf(i int) string { return adoptedCharts[i%len(adoptedCharts)] }
 
-// of returns the sorted names of the releases that use the given charts.
-func (a adopted) of(charts ...string) (names []string) {
+// releasesOf returns the sorted names of the releases that use the given charts.
+func (a adoptionFixture) releasesOf(charts ...string) (names []string) {
 	for i := range adoptedReleases {
 		if slices.Contains(charts, a.chartOf(i)) {
 			names = append(names, fmt.Sprintf("%s/r%02d", a.namespace, i))
@@ -43,7 +43,7 @@ func (a adopted) of(charts ...string) (names []string) {
 	return names
 }
 
-func (a adopted) deploy(t *testing.T) {
+func (a adoptionFixture) deploy(t *testing.T) {
 	t.Helper()
 	if err := cp.CreateNamespace(t.Context(), a.namespace, nil); err != nil {
 		t.Fatal(err)
@@ -58,11 +58,11 @@ func (a adopted) deploy(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	harness.Eventually(t, func() error { return a.are(t, "installed", func(r *lineage.Release) bool { return r.Settled() }) })
+	harness.Eventually(t, func() error { return a.checkAll(t, "installed", func(r *lineage.Release) bool { return r.Settled() }) })
 }
 
-// are returns nil if every release satisfies the predicate.
-func (a adopted) are(t *testing.T, what string, so func(*lineage.Release) bool) error {
+// checkAll returns nil if every release satisfies the predicate.
+func (a adoptionFixture) checkAll(t *testing.T, what string, so func(*lineage.Release) bool) error {
 	t.Helper()
 	list := &unstructured.UnstructuredList{}
 	list.SetGroupVersionKind(a.object().GroupVersionKind())
@@ -90,7 +90,7 @@ type adoption struct {
 	}
 }
 
-func (a *adoption) refused() (names []string) {
+func (a *adoption) deniedReleases() (names []string) {
 	for _, r := range a.Audit.Releases {
 		if len(r.Findings) > 0 {
 			names = append(names, r.Release)
@@ -99,7 +99,7 @@ func (a *adoption) refused() (names []string) {
 	return names
 }
 
-func (a adopted) adopt(t *testing.T, code int, flags ...string) *adoption {
+func (a adoptionFixture) adopt(t *testing.T, code int, flags ...string) *adoption {
 	t.Helper()
 	path, err := controlplane.Binary("affinityctl")
 	if err != nil {
@@ -114,7 +114,7 @@ func (a adopted) adopt(t *testing.T, code int, flags ...string) *adoption {
 	}
 	found := &adoption{}
 	if err := json.Unmarshal(out.Bytes(), found); err != nil || command.ProcessState.ExitCode() != code {
-		t.Fatalf("affinityctl adopt %v ends with %d, want %d: %v\n%s%s", flags, command.ProcessState.ExitCode(), code, err, &out, &said)
+		t.Fatalf("affinityctl adopt %v exited with %d, want %d: %v\n%s%s", flags, command.ProcessState.ExitCode(), code, err, &out, &said)
 	}
 	t.Logf("affinityctl adopt %v: mode %q after %.0f s\n%s", flags, found.Mode, time.Since(began).Seconds(), &said)
 	return found
@@ -122,18 +122,18 @@ func (a adopted) adopt(t *testing.T, code int, flags ...string) *adoption {
 
 // Adoption upgrades the charts with their classes before anything is denied, and reports what would
 // be denied. Following its advice brings the namespace to deny mode without a denial.
-func TestANamespaceOfChartsIsAdopted(t *testing.T) {
-	a := adopted{release{namespace: "adopted-charts"}}
+func TestAdopt_NamespaceOfCharts(t *testing.T) {
+	a := adoptionFixture{release{namespace: "adopted-charts"}}
 	a.deploy(t)
-	if foretold := a.adopt(t, 0); foretold.Next != policy.Audit || foretold.Audit.Summary.Underived != adoptedReleases {
-		t.Errorf("foretold: next %q, %d releases to be given their class", foretold.Next, foretold.Audit.Summary.Underived)
+	if predicted := a.adopt(t, 0); predicted.Next != policy.Audit || predicted.Audit.Summary.Underived != adoptedReleases {
+		t.Errorf("predicted: next %q, %d releases to be given their class", predicted.Next, predicted.Audit.Summary.Underived)
 	}
 
 	stopped := a.adopt(t, 1, "--apply")
-	if diff := cmp.Diff(a.of("forgetful"), stopped.refused()); diff != "" || stopped.Mode != policy.Audit || len(stopped.Awaited) > 0 {
-		t.Errorf("stopped in mode %q, waiting for %v; would be refused (-want +got):\n%s", stopped.Mode, stopped.Awaited, diff)
+	if diff := cmp.Diff(a.releasesOf("forgetful"), stopped.deniedReleases()); diff != "" || stopped.Mode != policy.Audit || len(stopped.Awaited) > 0 {
+		t.Errorf("stopped in mode %q, waiting for %v; would be denied (-want +got):\n%s", stopped.Mode, stopped.Awaited, diff)
 	}
-	if err := a.are(t, "upgraded", func(r *lineage.Release) bool { return r.Settled() }); err != nil {
+	if err := a.checkAll(t, "upgraded", func(r *lineage.Release) bool { return r.Settled() }); err != nil {
 		t.Error(err)
 	}
 
@@ -151,22 +151,22 @@ func TestANamespaceOfChartsIsAdopted(t *testing.T) {
 	if denies := a.adopt(t, 0, "--apply"); denies.Mode != policy.Deny {
 		t.Errorf("it is in mode %q", denies.Mode)
 	}
-	a.recreate(t)
-	a.unrefused(t)
+	a.recreatePods(t)
+	a.assertNoDenials(t)
 }
 
-// recreate deletes every Pod and waits until the same number run again.
-func (a adopted) recreate(t *testing.T) {
+// recreatePods deletes every Pod and waits until the same number run again.
+func (a adoptionFixture) recreatePods(t *testing.T) {
 	t.Helper()
 	old := map[string]bool{}
-	for _, pod := range a.running(t) {
+	for _, pod := range a.runningPods(t) {
 		old[string(pod.UID)] = true
 		if err := world.Client.Delete(t.Context(), &pod, client.GracePeriodSeconds(0)); client.IgnoreNotFound(err) != nil {
 			t.Fatal(err)
 		}
 	}
 	harness.Eventually(t, func() error {
-		fresh := slices.DeleteFunc(a.running(t), func(pod corev1.Pod) bool { return old[string(pod.UID)] })
+		fresh := slices.DeleteFunc(a.runningPods(t), func(pod corev1.Pod) bool { return old[string(pod.UID)] })
 		if len(fresh) < len(old) {
 			return fmt.Errorf("%d of %d Pods run", len(fresh), len(old))
 		}
@@ -174,8 +174,8 @@ func (a adopted) recreate(t *testing.T) {
 	})
 }
 
-// running returns the scheduled, long-running Pods. It excludes the Pods of Jobs.
-func (a adopted) running(t *testing.T) []corev1.Pod {
+// runningPods returns the scheduled, long-running Pods. It excludes the Pods of Jobs.
+func (a adoptionFixture) runningPods(t *testing.T) []corev1.Pod {
 	return slices.DeleteFunc(a.pods(t, ""), func(pod corev1.Pod) bool {
 		return pod.Spec.NodeName == "" || pod.DeletionTimestamp != nil || pod.Spec.RestartPolicy != corev1.RestartPolicyAlways || strings.Contains(pod.Name, "initdb")
 	})

@@ -18,8 +18,8 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// named deploys a release that sets only its class and relies on delivery for the rest.
-func (r release) named(t *testing.T, class string) {
+// deployWithClass deploys a release that sets only its class and relies on delivery for the rest.
+func (r release) deployWithClass(t *testing.T, class string) {
 	t.Helper()
 	if err := cp.CreateNamespace(t.Context(), r.namespace, map[string]string{"affinity.cozystack.io/enforce": "deny"}); err != nil {
 		t.Fatal(err)
@@ -27,7 +27,7 @@ func (r release) named(t *testing.T, class string) {
 	object := r.object()
 	object.SetLabels(application())
 	notes := map[string]string{}
-	maps.Copy(notes, r.notes)
+	maps.Copy(notes, r.annotations)
 	if class != "" {
 		notes[policy.ClassAnnotation] = class
 	}
@@ -43,12 +43,12 @@ func (r release) named(t *testing.T, class string) {
 
 func (r release) moveTo(t *testing.T, class, more string) {
 	t.Helper()
-	r.change(t, fmt.Sprintf(`{"metadata":{"annotations":{"affinity.cozystack.io/class":%q}}%s}`, class, more))
+	r.patch(t, fmt.Sprintf(`{"metadata":{"annotations":{"affinity.cozystack.io/class":%q}}%s}`, class, more))
 }
 
-// replaced deletes every Pod of the Deployment and waits until the same number run in the given
+// recreateWorkers deletes every Pod of the Deployment and waits until the same number run in the given
 // zone, or in any zone if it is empty. It fails if any Pod creation was denied.
-func (r release) replaced(t *testing.T, in string) {
+func (r release) recreateWorkers(t *testing.T, in string) {
 	t.Helper()
 	old := map[string]bool{}
 	for _, pod := range r.workers(t) {
@@ -69,7 +69,7 @@ func (r release) replaced(t *testing.T, in string) {
 		}
 		return nil
 	})
-	r.unrefused(t)
+	r.assertNoDenials(t)
 }
 
 // workers returns the Pods of the Deployment, without the hook Pods.
@@ -84,7 +84,7 @@ func (r release) workers(t *testing.T) []corev1.Pod {
 	return found
 }
 
-func (r release) unrefused(t *testing.T) {
+func (r release) assertNoDenials(t *testing.T) {
 	t.Helper()
 	var events corev1.EventList
 	if err := world.Client.List(t.Context(), &events, client.InNamespace(r.namespace)); err != nil {
@@ -92,13 +92,13 @@ func (r release) unrefused(t *testing.T) {
 	}
 	for _, event := range events.Items {
 		if event.Reason == "FailedCreate" {
-			t.Errorf("a Pod was refused: %s", event.Message)
+			t.Errorf("a Pod was denied: %s", event.Message)
 		}
 	}
 }
 
-// refusesIn waits until a Pod of the release is denied in the given zone.
-func (r release) refusesIn(t *testing.T, zoneName string) {
+// awaitDenialIn waits until a Pod of the release is denied in the given zone.
+func (r release) awaitDenialIn(t *testing.T, zoneName string) {
 	t.Helper()
 	harness.Eventually(t, func() error {
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: r.namespace, Name: "late", Labels: map[string]string{lineage.LabelFluxName: "app"}},
@@ -110,7 +110,7 @@ func (r release) refusesIn(t *testing.T, zoneName string) {
 	})
 }
 
-func TestNoPodOfTheDeployedRevisionIsRefusedWhileAClassChanges(t *testing.T) {
+func TestClassChange_AdmitsPodsOfDeployedRevision(t *testing.T) {
 	t.Parallel()
 	nowhere := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: "nowhere"}}
 	nowhere.Spec.NodeSelector = map[string]string{zone: "nowhere"}
@@ -118,52 +118,52 @@ func TestNoPodOfTheDeployedRevisionIsRefusedWhileAClassChanges(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := release{chart: "web", namespace: "changes"}
-	r.named(t, "dc1")
-	r.replaced(t, "dc1")
+	r.deployWithClass(t, "dc1")
+	r.recreateWorkers(t, "dc1")
 
 	// An upgrade that cannot even be rendered.
 	r.moveTo(t, "dc2", `,"spec":{"values":{"unknown":true}}`)
 	r.awaitReady(t, "False", "")
-	r.replaced(t, "dc1")
+	r.recreateWorkers(t, "dc1")
 	// Once the values are fixed, the upgrade completes and the previous class no longer applies.
-	r.change(t, `{"spec":{"values":{"unknown":null}}}`)
+	r.patch(t, `{"spec":{"values":{"unknown":null}}}`)
 	r.awaitReady(t, "True", "succeeded")
-	r.replaced(t, "dc2")
-	r.refusesIn(t, "dc1")
+	r.recreateWorkers(t, "dc2")
+	r.awaitDenialIn(t, "dc1")
 
 	// While the release is suspended, its class label can differ from the deployed class
 	// indefinitely.
 	r.moveTo(t, "dc1", `,"spec":{"suspend":true}`)
-	r.replaced(t, "dc2")
+	r.recreateWorkers(t, "dc2")
 	r.moveTo(t, "nowhere", "") // a second change while suspended
-	r.replaced(t, "dc2")
+	r.recreateWorkers(t, "dc2")
 	r.moveTo(t, "dc1", `,"spec":{"suspend":false}`)
 	harness.Eventually(t, func() error { return r.settledIn("dc1", t) })
-	r.replaced(t, "dc1")
-	r.refusesIn(t, "dc2")
+	r.recreateWorkers(t, "dc1")
+	r.awaitDenialIn(t, "dc2")
 
 	// An upgrade whose Pods fit no node is rolled back.
 	r.moveTo(t, "nowhere", "")
-	r.replaced(t, "dc1")
+	r.recreateWorkers(t, "dc1")
 	r.awaitReady(t, "False", "")
 	harness.Eventually(t, func() error { return r.rolledBack(t) })
-	r.replaced(t, "dc1")
+	r.recreateWorkers(t, "dc1")
 	r.moveTo(t, "dc1", "")
 	harness.Eventually(t, func() error { return r.settledIn("dc1", t) })
-	r.replaced(t, "dc1")
+	r.recreateWorkers(t, "dc1")
 }
 
 // A release that already runs without a class gets its first one.
-func TestAFirstClassRefusesNoPodThatRanWithoutIt(t *testing.T) {
+func TestClassChange_FirstClassAdmitsExistingPods(t *testing.T) {
 	t.Parallel()
 	r := release{chart: "web", namespace: "first-class"}
-	r.named(t, "")
+	r.deployWithClass(t, "")
 	r.moveTo(t, "dc1", `,"spec":{"suspend":true}`)
-	r.replaced(t, "")
-	r.change(t, `{"spec":{"suspend":false}}`)
+	r.recreateWorkers(t, "")
+	r.patch(t, `{"spec":{"suspend":false}}`)
 	harness.Eventually(t, func() error { return r.settledIn("dc1", t) })
-	r.replaced(t, "dc1")
-	r.refusesIn(t, "dc2")
+	r.recreateWorkers(t, "dc1")
+	r.awaitDenialIn(t, "dc2")
 }
 
 // settledIn returns nil if the release's current generation is ready and its Pods have the class.

@@ -12,15 +12,15 @@ import (
 )
 
 // Flux labels only the Cluster. Neither the Pods nor the Job's template name a release.
-func TestPodsOfAnOperatorAreJudgedByTheReleaseOfTheirCluster(t *testing.T) {
+func TestOperator_PodsUseClassOfRelease(t *testing.T) {
 	t.Parallel()
 	r := release{chart: "db", namespace: "database", in: "dc1"}
 	r.deploy(t)
 	for prefix, owner := range map[string]string{"app-1-initdb-": "Job", "app-2": "Cluster", "app-3": "Cluster"} {
-		harness.Eventually(t, func() error { return r.runs(t, prefix, owner) })
+		harness.Eventually(t, func() error { return r.checkPodRuns(t, prefix, owner) })
 	}
 	// The next Pod is evaluated against the release's new class and is denied.
-	r.change(t, `{"metadata":{"labels":{"apps.cozystack.io/affinity-class":"dc2"}},"spec":{"values":{"instances":4}}}`)
+	r.patch(t, `{"metadata":{"labels":{"apps.cozystack.io/affinity-class":"dc2"}},"spec":{"values":{"instances":4}}}`)
 	refusal := fmt.Sprintf(`Pod database/app-4 (Bucket app): AffinityClass "dc2" requires nodeSelector %s=dc2 (found "dc1"); `+
 		`set it in spec.nodeSelector of the Pods of Cluster app`, zone)
 	r.awaitEvent(t, "FailedCreate", "Cluster", refusal)
@@ -28,7 +28,7 @@ func TestPodsOfAnOperatorAreJudgedByTheReleaseOfTheirCluster(t *testing.T) {
 	r.awaitEvent(t, "ContractBroken", "Cluster", refusal)
 }
 
-func TestAJobOfAnOperatorThatBreaksTheClassIsRefused(t *testing.T) {
+func TestOperator_ViolatingJobIsDenied(t *testing.T) {
 	t.Parallel()
 	r := release{chart: "db", namespace: "bad-database", in: "dc2"}
 	r.deploy(t)
@@ -37,15 +37,15 @@ func TestAJobOfAnOperatorThatBreaksTheClassIsRefused(t *testing.T) {
 	r.awaitEvent(t, "FailedCreate", "Job", refusal)
 	r.awaitEvent(t, "ContractBroken", "HelmRelease", refusal)
 	if pods := r.pods(t, ""); len(pods) > 0 {
-		t.Errorf("%d Pods were let in", len(pods))
+		t.Errorf("%d Pods were admitted", len(pods))
 	}
-	r.change(t, `{"spec":{"values":{"_scheduling":{"nodeSelector":{"topology.kubernetes.io/zone":"dc1"}}}}}`)
-	harness.Eventually(t, func() error { return r.runs(t, "app-3", "Cluster") })
+	r.patch(t, `{"spec":{"values":{"_scheduling":{"nodeSelector":{"topology.kubernetes.io/zone":"dc1"}}}}}`)
+	harness.Eventually(t, func() error { return r.checkPodRuns(t, "app-3", "Cluster") })
 }
 
-// runs returns nil if exactly one Pod has the prefix, and it has the given owner and the derived
+// checkPodRuns returns nil if exactly one Pod has the prefix, and it has the given owner and the derived
 // labels and runs in dc1.
-func (r release) runs(t *testing.T, prefix, owner string) error {
+func (r release) checkPodRuns(t *testing.T, prefix, owner string) error {
 	t.Helper()
 	pods := r.pods(t, prefix)
 	if len(pods) != 1 || pods[0].Spec.NodeName == "" {
@@ -56,7 +56,7 @@ func (r release) runs(t *testing.T, prefix, owner string) error {
 	if controller == nil || controller.Kind != owner || pod.Labels[lineage.LabelFluxName] != "" {
 		t.Errorf("Pod %s is controlled by %v, want a %s, and labels %v", pod.Name, controller, owner, pod.Labels)
 	}
-	if diff := cmp.Diff(judged("dc1"), derived(pod)); diff != "" || pod.Spec.NodeName != "dc1" {
+	if diff := cmp.Diff(wantLabels("dc1"), derivedLabels(pod)); diff != "" || pod.Spec.NodeName != "dc1" {
 		t.Errorf("Pod %s runs on node %s with labels (-want +got):\n%s", pod.Name, pod.Spec.NodeName, diff)
 	}
 	return nil

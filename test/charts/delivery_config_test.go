@@ -11,7 +11,7 @@ import (
 
 // A release is stuck because its schema rejects the derived values. It must recover, without being
 // edited, once the platform's configuration turns off delivery for its chart.
-func TestAnEntryForItsChartFreesARelease(t *testing.T) {
+func TestDeliveryConfig_UnblocksRelease(t *testing.T) {
 	r := release{chart: small + "closed", namespace: "freed", values: map[string]any{"nodeSelector": map[string]any{zone: "dc1"}}}
 	if err := cp.CreateNamespace(t.Context(), r.namespace, map[string]string{"affinity.cozystack.io/enforce": "deny"}); err != nil {
 		t.Fatal(err)
@@ -39,7 +39,7 @@ func TestAnEntryForItsChartFreesARelease(t *testing.T) {
 	must(cp.Run(t.Context(), process))
 	must(world.Webhooks(t.Context(), other.URL))
 	must(cp.Kill(platform.Server))
-	r.runsIn(t, "dc1")
+	r.awaitRunningIn(t, "dc1")
 	must(cp.Restart(t.Context(), platform.Server))
 	must(world.Webhooks(t.Context(), world.URL))
 	must(cp.Terminate("other"))

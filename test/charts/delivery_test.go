@@ -17,12 +17,14 @@ import (
 
 const small = "test/charts/testdata/"
 
-// at returns the annotations that deliver a class to the given chart paths.
-func at(places string) map[string]string { return map[string]string{delivery.ValuesAnnotation: places} }
+// valuePaths returns the annotations that deliver a class to the given chart paths.
+func valuePaths(places string) map[string]string {
+	return map[string]string{delivery.ValuesAnnotation: places}
+}
 
 // Each release is installed in one class and moved to a second. It then fails to move to a third and
 // is rolled back. Finally its class is removed.
-func TestEveryFormOfDelivery(t *testing.T) {
+func TestDelivery_AllModes(t *testing.T) {
 	t.Parallel()
 	lost := &v1alpha1.AffinityClass{}
 	lost.Name, lost.Spec.NodeSelector = "lost", map[string]string{zone: "lost"}
@@ -34,39 +36,39 @@ func TestEveryFormOfDelivery(t *testing.T) {
 		release
 		stuck bool // a StatefulSet waits until its unschedulable Pod is deleted
 	}{
-		{"values", release{chart: small + "closed", notes: at("nodeSelector: nodeSelector"), values: map[string]any{"replicas": int64(1)}}, false},
-		{"values-below", release{chart: small + "closed-below", notes: at("controller.nodeSelector: nodeSelector")}, false},
-		{"values-global", release{chart: small + "global", notes: at("global.nodeSelector: nodeSelector")}, false},
-		{"values-several", release{chart: small + "places", notes: at("{web.nodeSelector: nodeSelector, worker.pod.nodeSelector: nodeSelector}")}, false},
-		{"renderer", release{chart: small + "closed", notes: map[string]string{delivery.FormAnnotation: "postRenderer"}}, false},
-		{"renderer-stateful", release{chart: small + "stateful", notes: map[string]string{delivery.FormAnnotation: "postRenderer"}, values: map[string]any{}}, true},
+		{"values", release{chart: small + "closed", annotations: valuePaths("nodeSelector: nodeSelector"), values: map[string]any{"replicas": int64(1)}}, false},
+		{"values-below", release{chart: small + "closed-below", annotations: valuePaths("controller.nodeSelector: nodeSelector")}, false},
+		{"values-global", release{chart: small + "global", annotations: valuePaths("global.nodeSelector: nodeSelector")}, false},
+		{"values-several", release{chart: small + "places", annotations: valuePaths("{web.nodeSelector: nodeSelector, worker.pod.nodeSelector: nodeSelector}")}, false},
+		{"renderer", release{chart: small + "closed", annotations: map[string]string{delivery.FormAnnotation: "postRenderer"}}, false},
+		{"renderer-stateful", release{chart: small + "stateful", annotations: map[string]string{delivery.FormAnnotation: "postRenderer"}, values: map[string]any{}}, true},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			r := tt.release
 			r.namespace = "form-" + tt.name
-			r.named(t, "dc1")
-			r.runsIn(t, "dc1")
+			r.deployWithClass(t, "dc1")
+			r.awaitRunningIn(t, "dc1")
 			r.moveTo(t, "dc2", "")
-			r.runsIn(t, "dc2")
+			r.awaitRunningIn(t, "dc2")
 			r.moveTo(t, "lost", "")
 			harness.Eventually(t, func() error {
 				if tt.stuck {
-					r.unstick(t)
+					r.deleteUnschedulablePods(t)
 				}
 				return r.rolledBack(t)
 			})
-			r.runsIn(t, "dc2")
-			r.change(t, `{"metadata":{"annotations":{"affinity.cozystack.io/class":null}}}`)
-			r.runsIn(t, "")
-			r.unrefused(t)
-			r.isAsWritten(t)
+			r.awaitRunningIn(t, "dc2")
+			r.patch(t, `{"metadata":{"annotations":{"affinity.cozystack.io/class":null}}}`)
+			r.awaitRunningIn(t, "")
+			r.assertNoDenials(t)
+			r.assertNothingDerived(t)
 		})
 	}
 }
 
-// unstick deletes the unschedulable Pods, as an administrator would have to.
-func (r release) unstick(t *testing.T) {
+// deleteUnschedulablePods deletes the unschedulable Pods, as an administrator would have to.
+func (r release) deleteUnschedulablePods(t *testing.T) {
 	t.Helper()
 	for _, pod := range r.workers(t) {
 		if pod.Spec.NodeSelector[zone] != "lost" {
@@ -80,27 +82,27 @@ func (r release) unstick(t *testing.T) {
 
 // With delivery disabled, the user sets the placement in the values, and the Pods are still
 // validated.
-func TestWhatIsNotDeliveredIsGivenByHand(t *testing.T) {
+func TestDelivery_DisabledStillValidates(t *testing.T) {
 	t.Parallel()
 	by := func(in string) string { return fmt.Sprintf(`,"spec":{"values":{"nodeSelector":{%q:%q}}}`, zone, in) }
 	r := release{
-		chart: small + "closed", namespace: "form-none", notes: map[string]string{delivery.FormAnnotation: "none"},
+		chart: small + "closed", namespace: "form-none", annotations: map[string]string{delivery.FormAnnotation: "none"},
 		values: map[string]any{"nodeSelector": map[string]any{zone: "dc1"}},
 	}
-	r.named(t, "dc1")
-	r.runsIn(t, "dc1")
+	r.deployWithClass(t, "dc1")
+	r.awaitRunningIn(t, "dc1")
 	r.moveTo(t, "dc2", by("dc2"))
-	r.runsIn(t, "dc2")
-	r.change(t, `{"metadata":{"annotations":{"affinity.cozystack.io/class":null}},"spec":{"values":{"nodeSelector":null}}}`)
-	r.runsIn(t, "")
-	r.unrefused(t)
+	r.awaitRunningIn(t, "dc2")
+	r.patch(t, `{"metadata":{"annotations":{"affinity.cozystack.io/class":null}},"spec":{"values":{"nodeSelector":null}}}`)
+	r.awaitRunningIn(t, "")
+	r.assertNoDenials(t)
 	r.values = map[string]any{}
-	r.isAsWritten(t)
+	r.assertNothingDerived(t)
 }
 
-// runsIn waits until the release is ready and all its Pods run restricted to the given zone, or
+// awaitRunningIn waits until the release is ready and all its Pods run restricted to the given zone, or
 // unrestricted if the zone is empty.
-func (r release) runsIn(t *testing.T, in string) {
+func (r release) awaitRunningIn(t *testing.T, in string) {
 	t.Helper()
 	harness.Eventually(t, func() error {
 		pods := r.workers(t)
@@ -116,8 +118,8 @@ func (r release) runsIn(t *testing.T, in string) {
 	})
 }
 
-// isAsWritten fails if the release contains anything derived, apart from the server's bookkeeping.
-func (r release) isAsWritten(t *testing.T) {
+// assertNothingDerived fails if the release contains anything derived, apart from the server's bookkeeping.
+func (r release) assertNothingDerived(t *testing.T) {
 	t.Helper()
 	stored, written := r.object(), r.object()
 	if err := world.Client.Get(t.Context(), client.ObjectKeyFromObject(stored), stored); err != nil {
@@ -136,14 +138,14 @@ func (r release) isAsWritten(t *testing.T) {
 }
 
 // If the chart's schema rejects the derived values, an Event on the release explains the fix.
-func TestAClosedSchemaIsToldOnTheRelease(t *testing.T) {
+func TestDelivery_ClosedSchemaRecordsEvent(t *testing.T) {
 	t.Parallel()
-	r := release{chart: small + "closed", namespace: "closed-schema", notes: map[string]string{"affinity.cozystack.io/class": "dc1"}}
+	r := release{chart: small + "closed", namespace: "closed-schema", annotations: map[string]string{"affinity.cozystack.io/class": "dc1"}}
 	if err := cp.CreateNamespace(t.Context(), r.namespace, map[string]string{"affinity.cozystack.io/enforce": "deny"}); err != nil {
 		t.Fatal(err)
 	}
 	object := r.object()
-	object.SetAnnotations(r.notes)
+	object.SetAnnotations(r.annotations)
 	if err := world.Client.Create(t.Context(), object); err != nil {
 		t.Fatal(err)
 	}
@@ -152,14 +154,14 @@ func TestAClosedSchemaIsToldOnTheRelease(t *testing.T) {
 
 // A GitOps controller reapplies the same object while another manager owns one field. The derived
 // fields must survive, and nothing may change after the first round.
-func TestTwoWritersAndADerivationDoNotFight(t *testing.T) {
+func TestDelivery_StableUnderServerSideApply(t *testing.T) {
 	t.Parallel()
 	const namespace = "two-writers"
 	if err := cp.CreateNamespace(t.Context(), namespace, map[string]string{"affinity.cozystack.io/enforce": "deny"}); err != nil {
 		t.Fatal(err)
 	}
 	for form, notes := range map[string]map[string]string{
-		"scheduling": nil, "values": at("{nodeSelector: nodeSelector, tolerations: tolerations, affinity: affinity}"), "renderer": {delivery.FormAnnotation: "postRenderer"},
+		"scheduling": nil, "values": valuePaths("{nodeSelector: nodeSelector, tolerations: tolerations, affinity: affinity}"), "renderer": {delivery.FormAnnotation: "postRenderer"},
 	} {
 		t.Run(form, func(t *testing.T) {
 			t.Parallel()

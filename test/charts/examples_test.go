@@ -8,7 +8,7 @@ import (
 
 // The example charts constrain their Pods with a merged node selector, or with node affinity where
 // the operator's resource has no other field. The webhook must accept both.
-func TestPodsOfTheExamplesKeepTheirClass(t *testing.T) {
+func TestExamples_PodsSatisfyClass(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ chart, prefix, owner string }{
 		{"stateful", "app-1", "StatefulSet"},
@@ -19,7 +19,7 @@ func TestPodsOfTheExamplesKeepTheirClass(t *testing.T) {
 			t.Parallel()
 			r := release{chart: tt.chart, namespace: "example-" + tt.chart, in: "dc1"}
 			r.deploy(t)
-			harness.Eventually(t, func() error { return r.runs(t, tt.prefix, tt.owner) })
+			harness.Eventually(t, func() error { return r.checkPodRuns(t, tt.prefix, tt.owner) })
 		})
 	}
 }

@@ -10,18 +10,18 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 )
 
-// judged returns the derived labels expected on a Pod of the release. An unmanaged Pod has none of
+// wantLabels returns the derived labels expected on a Pod of the release. An unmanaged Pod has none of
 // them.
-func judged(class string) map[string]string {
+func wantLabels(class string) map[string]string {
 	labels := application()
 	labels[policy.ClassLabel] = class
 	return labels
 }
 
-// derived returns the derived labels that a Pod has.
-func derived(pod *corev1.Pod) map[string]string {
+// derivedLabels returns the derived labels that a Pod has.
+func derivedLabels(pod *corev1.Pod) map[string]string {
 	labels := map[string]string{}
-	for key := range judged("") {
+	for key := range wantLabels("") {
 		if value, ok := pod.Labels[key]; ok {
 			labels[key] = value
 		}
@@ -29,7 +29,7 @@ func derived(pod *corev1.Pod) map[string]string {
 	return labels
 }
 
-func TestHooksAreJudgedByTheClassOfTheirRelease(t *testing.T) {
+func TestHooks_UseClassOfRelease(t *testing.T) {
 	t.Parallel()
 	r := release{chart: "web", namespace: "hooks", in: "dc1"}
 	r.deploy(t)
@@ -40,14 +40,14 @@ func TestHooksAreJudgedByTheClassOfTheirRelease(t *testing.T) {
 			t.Errorf("%d Pods are called %s*, want %d", len(pods), prefix, want)
 		}
 		for i := range pods {
-			if diff := cmp.Diff(judged("dc1"), derived(&pods[i])); diff != "" || pods[i].Spec.NodeName != "dc1" {
+			if diff := cmp.Diff(wantLabels("dc1"), derivedLabels(&pods[i])); diff != "" || pods[i].Spec.NodeName != "dc1" {
 				t.Errorf("Pod %s runs on node %s with labels (-want +got):\n%s", pods[i].Name, pods[i].Spec.NodeName, diff)
 			}
 		}
 	}
 }
 
-func TestAHookThatBreaksTheClassIsRefusedAndTheReleaseNeverBegins(t *testing.T) {
+func TestHooks_ViolationFailsInstall(t *testing.T) {
 	t.Parallel()
 	r := release{chart: "web", namespace: "bad-hooks"}
 	r.deploy(t)
@@ -57,26 +57,26 @@ func TestAHookThatBreaksTheClassIsRefusedAndTheReleaseNeverBegins(t *testing.T) 
 	r.awaitEvent(t, "ContractBroken", "HelmRelease", refusal)
 	r.awaitReady(t, "False", "failed pre-install")
 	if pods := r.pods(t, ""); len(pods) > 0 {
-		t.Errorf("%d Pods were let in", len(pods))
+		t.Errorf("%d Pods were admitted", len(pods))
 	}
 }
 
 // This is a documented limit (docs/security.md). helm-controller labels hooks only in 1.5.0 to 1.5.3
 // and from 1.6, and not if postRenderStrategy is nohooks. A Job without owners or labels cannot be
 // traced to a release.
-func TestHooksWithoutFluxLabelsAreNotGovernedAndWorkloadsStillAre(t *testing.T) {
+func TestHooks_UnlabelledAreNotGoverned(t *testing.T) {
 	t.Parallel()
 	r := release{chart: "web", namespace: "old-flux", hooks: "nohooks"}
 	r.deploy(t)
 	r.awaitEvent(t, "ContractBroken", "HelmRelease", "set it in spec.nodeSelector of the Pods of Deployment app")
 	hooks := r.pods(t, "app-prepare-")
 	if len(hooks) != 1 {
-		t.Fatalf("%d Pods of the hook were let in, want 1", len(hooks))
+		t.Fatalf("%d Pods of the hook were admitted, want 1", len(hooks))
 	}
-	if diff := cmp.Diff(map[string]string{}, derived(&hooks[0])); diff != "" {
-		t.Errorf("the Pod of the hook bears labels of a release (-want +got):\n%s", diff)
+	if diff := cmp.Diff(map[string]string{}, derivedLabels(&hooks[0])); diff != "" {
+		t.Errorf("the hook Pod has the labels of a release (-want +got):\n%s", diff)
 	}
 	if pods := r.pods(t, ""); len(pods) != 1 {
-		t.Errorf("%d Pods were let in, want that of the hook alone", len(pods))
+		t.Errorf("%d Pods were admitted, want only the hook Pod", len(pods))
 	}
 }

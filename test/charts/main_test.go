@@ -20,10 +20,10 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	harness.Main(m, &cp, controlplane.Options{}, furnish)
+	harness.Main(m, &cp, controlplane.Options{}, setUp)
 }
 
-func furnish(ctx context.Context) error {
+func setUp(ctx context.Context) error {
 	var err error
 	if world, err = platform.Install(ctx, cp, platform.Options{}); err != nil {
 		return err

@@ -23,9 +23,9 @@ type release struct {
 	in        string // zone set in the values; none if empty
 	hooks     string // spec.postRenderStrategy; Flux's default when empty
 
-	notes  map[string]string // annotations of the HelmRelease
-	values map[string]any
-	from   string // ConfigMap for valuesFrom; none if empty
+	annotations map[string]string // annotations of the HelmRelease
+	values      map[string]any
+	valuesFrom  string // ConfigMap for valuesFrom; none if empty
 }
 
 // deploy creates a governed namespace and the release in it.
@@ -49,8 +49,8 @@ func (r release) object() *unstructured.Unstructured {
 	if r.values != nil {
 		spec["values"] = r.values
 	}
-	if r.from != "" {
-		spec["valuesFrom"] = []any{map[string]any{"kind": "ConfigMap", "name": r.from}}
+	if r.valuesFrom != "" {
+		spec["valuesFrom"] = []any{map[string]any{"kind": "ConfigMap", "name": r.valuesFrom}}
 	}
 	if r.in != "" {
 		spec["values"] = map[string]any{"_scheduling": map[string]any{"nodeSelector": map[string]any{zone: r.in}}}
@@ -85,8 +85,8 @@ func application() map[string]string {
 	}
 }
 
-// change patches the release.
-func (r release) change(t *testing.T, patch string) {
+// patch patches the release.
+func (r release) patch(t *testing.T, patch string) {
 	t.Helper()
 	if err := world.Client.Patch(t.Context(), r.object(), client.RawPatch(types.MergePatchType, []byte(patch))); err != nil {
 		t.Fatal(err)

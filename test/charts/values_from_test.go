@@ -13,15 +13,15 @@ import (
 
 // A release is applied before the ConfigMap that names its class. Its class must track that
 // ConfigMap.
-func TestAClassInAConfigMapIsFollowed(t *testing.T) {
+func TestValuesFrom_ClassTracksConfigMap(t *testing.T) {
 	t.Parallel()
-	r := release{chart: small + "places", namespace: "taken", from: "common", notes: at("{web.nodeSelector: nodeSelector, worker.pod.nodeSelector: nodeSelector}")}
+	r := release{chart: small + "places", namespace: "taken", valuesFrom: "common", annotations: valuePaths("{web.nodeSelector: nodeSelector, worker.pod.nodeSelector: nodeSelector}")}
 	if err := cp.CreateNamespace(t.Context(), r.namespace, map[string]string{policy.EnforceLabel: "deny"}); err != nil {
 		t.Fatal(err)
 	}
 	object := r.object()
 	object.SetLabels(application())
-	object.SetAnnotations(r.notes)
+	object.SetAnnotations(r.annotations)
 	if err := world.Client.Create(t.Context(), object, client.DryRunAll); err != nil {
 		t.Fatalf("a dry run, as GitOps does before it writes anything: %v", err)
 	}
@@ -36,12 +36,12 @@ func TestAClassInAConfigMapIsFollowed(t *testing.T) {
 	if err := world.Client.Create(t.Context(), common); err != nil {
 		t.Fatal(err)
 	}
-	r.runsIn(t, "dc1")
+	r.awaitRunningIn(t, "dc1")
 	common.Data["values.yaml"] = "affinityClass: dc2"
 	if err := world.Client.Update(t.Context(), common); err != nil {
 		t.Fatal(err)
 	}
-	r.change(t, `{"spec":{"values":{"note":"any change"}}}`)
+	r.patch(t, `{"spec":{"values":{"note":"any change"}}}`)
 	harness.Eventually(t, func() error {
 		if err := world.Client.Get(t.Context(), client.ObjectKeyFromObject(object), object); err != nil {
 			return err
@@ -51,5 +51,5 @@ func TestAClassInAConfigMapIsFollowed(t *testing.T) {
 		}
 		return nil
 	})
-	r.runsIn(t, "dc2")
+	r.awaitRunningIn(t, "dc2")
 }

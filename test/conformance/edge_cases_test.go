@@ -47,7 +47,7 @@ func spreads(change func(*v1.TopologySpreadConstraint)) func(*v1.Pod) {
 }
 
 // These cases behave differently from what the Kubernetes documentation suggests.
-func TestBothSidesAgreeOnWhatIsEasilyMistaken(t *testing.T) {
+func TestEdgeCases_MatchKubeScheduler(t *testing.T) {
 	plain := func(*v1.Pod) {}
 	every := &metav1.LabelSelector{}
 	tests := []struct {
@@ -109,7 +109,7 @@ func hasSidecar(p *v1.Pod) {
 }
 
 // A shrunk case must still fail, and must contain nothing that the failure does not need.
-func TestAFailingCaseIsMadeSmall(t *testing.T) {
+func TestShrink_MinimizesFailingCase(t *testing.T) {
 	needs := func(c *scene) bool {
 		return slices.ContainsFunc(c.pods, func(p *v1.Pod) bool { return p.Name == "p3" })
 	}

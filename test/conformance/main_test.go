@@ -59,7 +59,7 @@ func first(t *testing.T) int64 {
 // tolerated is the number of failures to print before abandoning a family.
 const tolerated = 3
 
-func TestTheFeasibleNodesAreThoseOfKubeScheduler(t *testing.T) {
+func TestFeasibleNodes_MatchKubeScheduler(t *testing.T) {
 	start := first(t)
 	for _, family := range families() {
 		t.Run(family, func(t *testing.T) {

@@ -54,7 +54,7 @@ func (s scores) String() string {
 
 // Every plugin's score for every feasible node must equal kube-scheduler's, under random
 // configurations.
-func TestTheScoresAreThoseOfKubeScheduler(t *testing.T) {
+func TestScores_MatchKubeScheduler(t *testing.T) {
 	start, n := first(t), scored()
 	nodes, bad, met := 0, 0, map[string]int{}
 	for i := range n {

@@ -59,7 +59,7 @@ func get(t *testing.T, reader *cluster.Reader, kind schema.GroupKind, name strin
 	return reader.Begin("default").Live().Get(t.Context(), ref)
 }
 
-func TestAnOwnerIsReadAsItIs(t *testing.T) {
+func TestReader_ReadsOwner(t *testing.T) {
 	owner := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{
 		Namespace: "default", Name: "owner", Labels: map[string]string{"a": "b", lineage.LabelFluxName: "web"},
 		OwnerReferences: []metav1.OwnerReference{{APIVersion: "v1", Kind: "ConfigMap", Name: "top", UID: "u"}},
@@ -76,7 +76,7 @@ func TestAnOwnerIsReadAsItIs(t *testing.T) {
 	}
 }
 
-func TestWhatTheAPIServerRefusesIsTold(t *testing.T) {
+func TestReader_ReportsAPIErrors(t *testing.T) {
 	reader := newReader(t, cluster.Options{})
 	if _, err := get(t, reader, configMaps, "nowhere"); !errors.Is(err, lineage.ErrNotFound) {
 		t.Errorf("an object that is not there: %v", err)
@@ -84,9 +84,9 @@ func TestWhatTheAPIServerRefusesIsTold(t *testing.T) {
 	if _, err := get(t, reader, schema.GroupKind{Group: "nobody.example.org", Kind: "Thing"}, "t"); !errors.Is(err, lineage.ErrNoKind) {
 		t.Errorf("a kind that is not served: %v", err)
 	}
-	stranger := rest.CopyConfig(config)
-	stranger.Impersonate = rest.ImpersonationConfig{UserName: "stranger", Groups: []string{"system:authenticated"}}
-	if _, err := get(t, newReader(t, cluster.Options{Config: stranger}), configMaps, "owner"); !errors.Is(err, lineage.ErrForbidden) {
+	unprivileged := rest.CopyConfig(config)
+	unprivileged.Impersonate = rest.ImpersonationConfig{UserName: "unprivileged", Groups: []string{"system:authenticated"}}
+	if _, err := get(t, newReader(t, cluster.Options{Config: unprivileged}), configMaps, "owner"); !errors.Is(err, lineage.ErrForbidden) {
 		t.Errorf("a reader without a role: %v", err)
 	}
 }
@@ -107,7 +107,7 @@ func definition(versions ...string) *apiextensionsv1.CustomResourceDefinition {
 
 // A kind is installed, moves to another version and is removed. The object keeps its UID, and the
 // reader must never report it as missing while it exists.
-func TestAKindComesMovesAndGoes(t *testing.T) {
+func TestReader_KindInstalledMigratedAndRemoved(t *testing.T) {
 	c, reader := admin(t), newReader(t, cluster.Options{MissAge: time.Millisecond})
 	if _, err := get(t, reader, things, "t"); !errors.Is(err, lineage.ErrNoKind) {
 		t.Fatalf("before: %v", err)

@@ -21,7 +21,7 @@ import (
 )
 
 // Flux is installed while the server runs, removed with all its releases, and installed again.
-func TestTheReleaseCacheOutlivesFlux(t *testing.T) {
+func TestReleaseCache_SurvivesFluxReinstall(t *testing.T) {
 	watcher, err := client.NewWithWatch(config, client.Options{Scheme: state.Scheme()})
 	if err != nil {
 		t.Fatal(err)

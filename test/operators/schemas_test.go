@@ -33,7 +33,7 @@ const resources = "../testdata/operators"
 
 // The API server drops a field that the CRD does not define. The Pods would then run outside their
 // class, although our table of operators reports that they satisfy it.
-func TestOperatorsKnowTheFieldsThatKeepAClass(t *testing.T) {
+func TestOperators_FixturesMatchCRDs(t *testing.T) {
 	schemas := definitions{}
 	for _, from := range shipped {
 		for _, file := range yamlFiles(t, filepath.Join(download(t, from.module, from.sum), from.dir)) {

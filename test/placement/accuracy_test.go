@@ -12,10 +12,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// tally accumulates how well the previews predicted the scheduler's choices.
-type tally struct {
+// accuracy accumulates how well the previews predicted the scheduler's choices.
+type accuracy struct {
 	all, governed, inTie int
-	foretold             [11]odds // bucketed by the predicted probability of the winner, in tenths
+	predicted            [11]odds // bucketed by the predicted probability of the winner, in tenths
 	oldest               odds     // for the oldest node of each tie, because kube-scheduler does not break ties uniformly
 }
 
@@ -44,8 +44,8 @@ func (o odds) String() string {
 	return fmt.Sprintf("%4d Pods, told %.1f%%, taken %.1f%% (± %.1f by chance)", o.pods, o.told/n, float64(o.taken)/n, math.Sqrt(o.variance)/n)
 }
 
-// note records the node that a Pod was bound to. An empty node means that it was unschedulable.
-func (s *tally) note(t *testing.T, pod *corev1.Pod, seen *placement.Preview, node string) {
+// record records the node that a Pod was bound to. An empty node means that it was unschedulable.
+func (s *accuracy) record(t *testing.T, pod *corev1.Pod, seen *placement.Preview, node string) {
 	t.Helper()
 	if (node != "") != (seen.Verdict == placement.Fits) {
 		t.Errorf("Pod %s was called %s and is on %q: %s", pod.Name, seen.Verdict, node, seen.Aggregate())
@@ -67,22 +67,22 @@ func (s *tally) note(t *testing.T, pod *corev1.Pod, seen *placement.Preview, nod
 		s.oldest.add(oddsOf(1/float64(len(tie)), node == tie[0]))
 	}
 	told := seen.Candidates[0].Odds
-	s.foretold[int(math.Round(10*told))].add(oddsOf(told, node == seen.Winner))
+	s.predicted[int(math.Round(10*told))].add(oddsOf(told, node == seen.Winner))
 }
 
 // total returns the odds over all Pods.
-func (s *tally) total() (all odds) {
-	for _, o := range s.foretold {
+func (s *accuracy) total() (all odds) {
+	for _, o := range s.predicted {
 		all.add(o)
 	}
 	return all
 }
 
 // String formats the calibration: predicted against actual rates.
-func (s *tally) String() string {
+func (s *accuracy) String() string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "%d of %d Pods, %d of them governed, went to a node of the stated tie\n", s.inTie, s.all, s.governed)
-	for in, o := range s.foretold {
+	for in, o := range s.predicted {
 		if o.pods > 0 {
 			fmt.Fprintf(&text, "odds about %3d%%: %s\n", 10*in, o)
 		}
@@ -93,7 +93,7 @@ func (s *tally) String() string {
 
 // check requires that 99.5% of the Pods (all but one in a small run) went to a top-scoring node, and
 // that the predicted rate is within two percentage points or within sampling error.
-func (s *tally) check(t *testing.T) {
+func (s *accuracy) check(t *testing.T) {
 	t.Helper()
 	t.Log(s)
 	if missed := s.all - s.inTie; missed > max(1, s.all/200) {

@@ -30,12 +30,12 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	harness.Main(m, &cp, controlplane.Options{}, furnish)
+	harness.Main(m, &cp, controlplane.Options{}, setUp)
 }
 
-// spaces returns the ungoverned namespaces. A third namespace is governed, and its Pods belong to a
+// namespaces returns the ungoverned namespaces. A third namespace is governed, and its Pods belong to a
 // release with a class.
-func spaces() []string { return []string{"shop", "bank"} }
+func namespaces() []string { return []string{"shop", "bank"} }
 
 const (
 	governed = "vault"
@@ -44,13 +44,13 @@ const (
 	class    = "quiet"
 )
 
-func furnish(ctx context.Context) error {
+func setUp(ctx context.Context) error {
 	world, err := platform.Install(ctx, cp, platform.Options{Flags: []string{"--placement-records=1h", "--placement-records-namespace=" + platform.Namespace}})
 	if err != nil {
 		return err
 	}
 	api = world.Client
-	for _, name := range append(spaces(), governed) {
+	for _, name := range append(namespaces(), governed) {
 		labels := map[string]string{"team": name}
 		if name == governed {
 			labels["affinity.cozystack.io/enforce"] = "deny"
@@ -61,7 +61,7 @@ func furnish(ctx context.Context) error {
 	}
 	of := &v1alpha1.AffinityClass{}
 	of.Name, of.Spec.NodeSelector = class, map[string]v1alpha1.LabelValue{room: class}
-	for _, object := range []client.Object{of, deployed()} {
+	for _, object := range []client.Object{of, newRelease()} {
 		if err := api.Create(ctx, object); err != nil {
 			return err
 		}
@@ -69,8 +69,8 @@ func furnish(ctx context.Context) error {
 	return cp.AddNodes(ctx, nodes())
 }
 
-// deployed returns the HelmRelease. No controller renders its chart.
-func deployed() *unstructured.Unstructured {
+// newRelease returns the HelmRelease. No controller renders its chart.
+func newRelease() *unstructured.Unstructured {
 	r := &unstructured.Unstructured{Object: map[string]any{"apiVersion": "helm.toolkit.fluxcd.io/v2", "kind": "HelmRelease",
 		"spec": map[string]any{"interval": "5m", "chartRef": map[string]any{"kind": "HelmChart", "name": release}}}}
 	r.SetNamespace(governed)

@@ -9,20 +9,20 @@ import (
 // tags adds tags to some Pods and a binary-affinity value to others. It adds the matching terms
 // where admission would not. No Pod requires one of its own tags, or combines a required tag with
 // its own affinity, because previews deliberately differ from the scheduler there.
-func (d drawer) tags(p *corev1.Pod) {
+func (d generator) tags(p *corev1.Pod) {
 	own := ""
-	if d.once(2) {
+	if d.oneIn(2) {
 		own = pick(d, "x", "y", "z")
 		p.Labels[binaryaffinity.TagPrefix+own] = ""
 	}
 	var v binaryaffinity.Value
-	if with := pick(d, "x", "y", "z"); d.once(6) && with != own && p.Spec.Affinity.PodAffinity == nil {
+	if with := pick(d, "x", "y", "z"); d.oneIn(6) && with != own && p.Spec.Affinity.PodAffinity == nil {
 		v.RequireWith = []string{with}
 	}
-	if d.once(6) && v.RequireWith == nil {
+	if d.oneIn(6) && v.RequireWith == nil {
 		v.RequireWithout = []string{pick(d, "x", "y", "z")}
 	}
-	if d.once(4) {
+	if d.oneIn(4) {
 		v.PreferWith, v.PreferWithout = []string{pick(d, "x", "y")}, []string{"z"}
 	}
 	p.Annotations = map[string]string{binaryaffinity.Annotation: v.String()}

@@ -39,13 +39,13 @@ const recorded = "recorded" // name of the namespace and of its nodes' label
 // The real scheduler places Pods as fast as it can. The test then replays the Pod events in
 // resourceVersion order and compares each placement record with a preview of the state before the
 // binding, and with an independent count of the tags.
-func TestEveryRecordIsWhatAPreviewSaidThen(t *testing.T) {
+func TestRecords_MatchPreviewAtBinding(t *testing.T) {
 	count := draws.Size(300, 2000)
 	start := draws.Seed(t)
-	roomFor(t, 2*count)
-	since := followPods(t)
-	stop := recording(t)
-	place(t, drawer{rand.New(rand.NewPCG(start, 1))}, count)
+	createRecordNodes(t, 2*count)
+	since := podListVersion(t)
+	stop := enableRecords(t)
+	place(t, generator{rand.New(rand.NewPCG(start, 1))}, count)
 	stop()
 	found := recordsOf(t)
 	then := replay(t, since, count)
@@ -57,7 +57,7 @@ func TestEveryRecordIsWhatAPreviewSaidThen(t *testing.T) {
 			continue
 		}
 		outcomes[got.Outcome]++
-		if diff := cmp.Diff(want, what(got)); diff != "" {
+		if diff := cmp.Diff(want, summarize(got)); diff != "" {
 			t.Errorf("record of Pod %s at %s (-then +recorded):\n%s", got.Pod, got.Version, diff)
 		}
 	}
@@ -67,25 +67,25 @@ func TestEveryRecordIsWhatAPreviewSaidThen(t *testing.T) {
 	}
 	for _, outcome := range []placement.Outcome{placement.Honoured, placement.NoEffect, placement.CouldNot} {
 		if outcomes[outcome] == 0 {
-			t.Errorf("no Pod was %s: the Pods are too tame", outcome)
+			t.Errorf("no Pod was %s: the generated cases do not cover every outcome", outcome)
 		}
 	}
 }
 
-// moment holds the fields of a record that are compared.
-type moment struct {
+// recordSummary holds the fields of a record that are compared.
+type recordSummary struct {
 	Version, Node string
 	Outcome       placement.Outcome
 	Candidates    []string
 }
 
-func what(r placement.Record) moment {
-	return moment{r.Version, r.Node, r.Outcome, slices.Sorted(slices.Values(r.Best))}
+func summarize(r placement.Record) recordSummary {
+	return recordSummary{r.Version, r.Node, r.Outcome, slices.Sorted(slices.Values(r.Best))}
 }
 
-// roomFor creates a governed namespace and thirty nodes that other tests' Pods do not tolerate. The
+// createRecordNodes creates a governed namespace and thirty nodes that other tests' Pods do not tolerate. The
 // nodes are small, so that popular ones fill up.
-func roomFor(t *testing.T, pods int) {
+func createRecordNodes(t *testing.T, pods int) {
 	t.Helper()
 	if err := cp.CreateNamespace(t.Context(), recorded, map[string]string{policy.EnforceLabel: "deny"}); err != nil {
 		t.Fatal(err)
@@ -119,7 +119,7 @@ func roomFor(t *testing.T, pods int) {
 }
 
 // place creates the Pods and waits until all have a node.
-func place(t *testing.T, d drawer, count int) {
+func place(t *testing.T, d generator, count int) {
 	t.Helper()
 	for i := range count {
 		p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "p-" + strconv.Itoa(i), Namespace: recorded, Labels: map[string]string{"app": pick(d, "a", "b")}}}
@@ -129,7 +129,7 @@ func place(t *testing.T, d drawer, count int) {
 		c := corev1.Container{Name: "main", Image: "example.com/app:1"}
 		c.Resources.Requests = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse(pick(d, "10m", "100m", "200m"))}
 		p.Spec.Containers = []corev1.Container{c}
-		if d.once(8) {
+		if d.oneIn(8) {
 			p.Labels[binaryaffinity.TagPrefix+pick(d, "x", "y")] = ""
 		}
 		value := binaryaffinity.Value{}
@@ -160,9 +160,9 @@ func place(t *testing.T, d drawer, count int) {
 	})
 }
 
-// recording restarts the server with placement records enabled, as in the chart. The returned
+// enableRecords grants the server the chart's RBAC permissions for placement records. The returned
 // function stops the server, which flushes the records, and starts it again.
-func recording(t *testing.T) (stop func()) {
+func enableRecords(t *testing.T) (stop func()) {
 	t.Helper()
 	path, err := controlplane.Binary("helm")
 	if err != nil {
@@ -217,8 +217,8 @@ func recordsOf(t *testing.T) map[types.UID]placement.Record {
 	return found
 }
 
-// followPods returns the resourceVersion from which replay starts.
-func followPods(t *testing.T) string {
+// podListVersion returns the resourceVersion from which replay starts.
+func podListVersion(t *testing.T) string {
 	t.Helper()
 	var list corev1.PodList
 	if err := api.List(t.Context(), &list); err != nil {
@@ -229,7 +229,7 @@ func followPods(t *testing.T) string {
 
 // replay reads the Pod events since a resourceVersion, in order, and returns the expected record for
 // each binding.
-func replay(t *testing.T, since string, count int) map[types.UID]moment {
+func replay(t *testing.T, since string, count int) map[types.UID]recordSummary {
 	t.Helper()
 	config, err := cp.RESTConfig()
 	if err != nil {
@@ -252,7 +252,7 @@ func replay(t *testing.T, since string, count int) map[types.UID]moment {
 		t.Fatal(err)
 	}
 	defer events.Stop()
-	then := map[types.UID]moment{}
+	then := map[types.UID]recordSummary{}
 	for len(then) < count {
 		event := <-events.ResultChan()
 		pod, ok := event.Object.(*corev1.Pod)
@@ -263,7 +263,7 @@ func replay(t *testing.T, since string, count int) map[types.UID]moment {
 			continue
 		}
 		if placed[pod.UID] == nil {
-			then[pod.UID] = before(t, snapshot, slices.Collect(maps.Values(placed)), pod)
+			then[pod.UID] = expectedRecord(t, snapshot, slices.Collect(maps.Values(placed)), pod)
 		}
 		placed[pod.UID] = pod
 		snapshot.SetPod(pod)
@@ -271,9 +271,9 @@ func replay(t *testing.T, since string, count int) map[types.UID]moment {
 	return then
 }
 
-// before computes the expected record. The candidates come from a preview of the unbound Pod, and
+// expectedRecord computes the expected record. The candidates come from a preview of the unbound Pod, and
 // the outcome from counting the tags of the Pods already placed.
-func before(t *testing.T, s *placement.Snapshot, placed []*corev1.Pod, pod *corev1.Pod) moment {
+func expectedRecord(t *testing.T, s *placement.Snapshot, placed []*corev1.Pod, pod *corev1.Pod) recordSummary {
 	t.Helper()
 	free := pod.DeepCopy()
 	free.Spec.NodeName = ""
@@ -281,16 +281,16 @@ func before(t *testing.T, s *placement.Snapshot, placed []*corev1.Pod, pod *core
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := moment{Version: pod.ResourceVersion, Node: pod.Spec.NodeName}
+	m := recordSummary{Version: pod.ResourceVersion, Node: pod.Spec.NodeName}
 	for _, c := range s.Preview(request, placement.Options{}).Candidates {
 		m.Candidates = append(m.Candidates, c.Node)
 	}
 	slices.Sort(m.Candidates)
-	m.Outcome = byHand(pod, placed, m.Candidates)
+	m.Outcome = countTagOutcome(pod, placed, m.Candidates)
 	return m
 }
 
-func byHand(pod *corev1.Pod, placed []*corev1.Pod, candidates []string) placement.Outcome {
+func countTagOutcome(pod *corev1.Pod, placed []*corev1.Pod, candidates []string) placement.Outcome {
 	value, _ := binaryaffinity.Parse(pod.Annotations[binaryaffinity.Annotation], nil)
 	if pod.Annotations[binaryaffinity.Annotation] == "" {
 		return placement.NotAsked
@@ -298,12 +298,12 @@ func byHand(pod *corev1.Pod, placed []*corev1.Pod, candidates []string) placemen
 	tags := map[string]int{}
 	for _, p := range placed {
 		for _, tag := range value.Value.PreferWith {
-			if _, bears := p.Labels[binaryaffinity.TagPrefix+tag]; bears {
+			if _, hasTag := p.Labels[binaryaffinity.TagPrefix+tag]; bears {
 				tags[p.Spec.NodeName]++
 			}
 		}
 		for _, tag := range value.Value.PreferWithout {
-			if _, bears := p.Labels[binaryaffinity.TagPrefix+tag]; bears {
+			if _, hasTag := p.Labels[binaryaffinity.TagPrefix+tag]; bears {
 				tags[p.Spec.NodeName]--
 			}
 		}

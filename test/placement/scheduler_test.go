@@ -28,55 +28,55 @@ func size() int {
 	return 100
 }
 
-// crowd is the number of placed Pods above which old ones are deleted.
-const crowd = 40
+// maxPlacedPods is the number of placed Pods above which old ones are deleted.
+const maxPlacedPods = 40
 
 // refused is the pseudo-verdict for Pods that the webhook denied.
 const refused = placement.Verdict("refused")
 
-func TestTheSchedulerTakesACandidate(t *testing.T) {
+func TestPreview_PredictsSchedulerChoice(t *testing.T) {
 	start := draws.Seed(t)
-	d, s := drawer{rand.New(rand.NewPCG(start, 0))}, follow(t)
-	counts, score := map[placement.Verdict]int{}, &tally{}
+	d, s := generator{rand.New(rand.NewPCG(start, 0))}, watchState(t)
+	counts, score := map[placement.Verdict]int{}, &accuracy{}
 	defer score.check(t) // check the Pods placed so far, even if the test stops early
 	var placed []*corev1.Pod
 	for i := range size() {
 		pod := d.pod(i)
-		stored, err := admitted(t, pod)
+		stored, err := dryRunCreate(t, pod)
 		seen := preview(t, s, stored)
 		if err != nil {
 			if counts[refused]++; seen.Verdict != placement.Unsatisfiable {
-				t.Errorf("Pod %s is %s, and refused: %v", pod.Name, seen.Verdict, err)
+				t.Errorf("Pod %s is %s, but was denied: %v", pod.Name, seen.Verdict, err)
 			}
 			continue
 		}
 		counts[seen.Verdict]++
-		node := settled(t, pod)
+		node := createAndSchedule(t, pod)
 		if node == "" {
 			remove(t, pod)
 		} else {
 			placed = append(placed, pod)
-			heard(t, s, len(placed))
+			awaitScheduledPods(t, s, len(placed))
 		}
-		score.note(t, pod, seen, node)
-		if len(placed) > crowd {
+		score.record(t, pod, seen, node)
+		if len(placed) > maxPlacedPods {
 			at := d.IntN(len(placed))
 			remove(t, placed[at])
 			placed = slices.Delete(placed, at, at+1)
-			heard(t, s, len(placed))
+			awaitScheduledPods(t, s, len(placed))
 		}
 	}
 	t.Logf("%d Pods: %v", size(), counts)
 	for _, verdict := range []placement.Verdict{placement.Fits, placement.Unsatisfiable, placement.NoCapacity} {
 		if counts[verdict] == 0 {
-			t.Errorf("no Pod was called %s: the shapes are too tame", verdict)
+			t.Errorf("no Pod was called %s: the generated cases do not cover every outcome", verdict)
 		}
 	}
 }
 
-// admitted returns the Pod as the API server would store it, including the webhook's changes. If the
+// dryRunCreate returns the Pod as the API server would store it, including the webhook's changes. If the
 // webhook denies it, admitted returns the original Pod and the denial.
-func admitted(t *testing.T, pod *corev1.Pod) (*corev1.Pod, error) {
+func dryRunCreate(t *testing.T, pod *corev1.Pod) (*corev1.Pod, error) {
 	t.Helper()
 	stored := pod.DeepCopy()
 	err := api.Create(t.Context(), stored, client.DryRunAll)
@@ -86,9 +86,9 @@ func admitted(t *testing.T, pod *corev1.Pod) (*corev1.Pod, error) {
 	return stored, err
 }
 
-// settled creates a Pod and waits for the scheduler. It returns the Pod's node, or "" if the Pod is
+// createAndSchedule creates a Pod and waits for the scheduler. It returns the Pod's node, or "" if the Pod is
 // unschedulable.
-func settled(t *testing.T, pod *corev1.Pod) string {
+func createAndSchedule(t *testing.T, pod *corev1.Pod) string {
 	t.Helper()
 	if err := api.Create(t.Context(), pod); err != nil {
 		t.Fatalf("create Pod %s: %v", pod.Name, err)

@@ -16,8 +16,8 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// follow returns a State that is kept current by the product's own watches.
-func follow(t *testing.T) *state.State {
+// watchState returns a State that is kept current by the product's own watches.
+func watchState(t *testing.T) *state.State {
 	t.Helper()
 	config, err := cp.RESTConfig()
 	if err != nil {
@@ -49,9 +49,9 @@ func follow(t *testing.T) *state.State {
 	return s
 }
 
-// heard waits until the State has the given number of scheduled Pods. The scheduler receives Pod
+// awaitScheduledPods waits until the State has the given number of scheduled Pods. The scheduler receives Pod
 // events in order, so it also knows these Pods before it sees the next one.
-func heard(t *testing.T, s *state.State, placed int) {
+func awaitScheduledPods(t *testing.T, s *state.State, placed int) {
 	t.Helper()
 	harness.Holds(t, fmt.Sprintf("%d Pods have a node", placed), func() (so bool) {
 		s.Placed(func(all *placement.Snapshot) { so = all.Pods() == placed })

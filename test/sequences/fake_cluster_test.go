@@ -26,10 +26,10 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// memory is an in-memory stand-in for the API server, the webhook's watches and the leader's
+// fakeCluster is an in-memory stand-in for the API server, the webhook's watches and the leader's
 // controllers. It runs the real review code on a State that sees every change immediately. Client
 // methods that it does not implement panic.
-type memory struct {
+type fakeCluster struct {
 	client.Client
 	state    *state.State
 	reviewer *review.Reviewer
@@ -39,8 +39,8 @@ type memory struct {
 	touches  int
 }
 
-func newMemory() (*memory, error) {
-	m := &memory{
+func newFakeCluster() (*fakeCluster, error) {
+	m := &fakeCluster{
 		state: state.New(state.Options{Extent: state.PoliciesOnly}), classes: map[string]*v1alpha1.AffinityClass{},
 		tenants: map[client.ObjectKey]*tenantv1.Tenant{}, releases: map[client.ObjectKey]*unstructured.Unstructured{},
 	}
@@ -63,7 +63,7 @@ type getter func(lineage.Ref) (*lineage.Object, error)
 
 func (g getter) Get(_ context.Context, ref lineage.Ref) (*lineage.Object, error) { return g(ref) }
 
-func (m *memory) hops() getter {
+func (m *fakeCluster) hops() getter {
 	return func(ref lineage.Ref) (*lineage.Object, error) {
 		if found, ok := m.state.Releases().Release(ref.Namespace, ref.Name); ok && ref.GroupKind == lineage.HelmRelease {
 			return found, nil
@@ -73,7 +73,7 @@ func (m *memory) hops() getter {
 }
 
 // Referrers lists the objects that use a class. It is called when a class is deleted.
-func (m *memory) Referrers(_ context.Context, class string, _ int) (names []string, total int, err error) {
+func (m *fakeCluster) Referrers(_ context.Context, class string, _ int) (names []string, total int, err error) {
 	for key, release := range m.releases {
 		if release.GetLabels()[policy.ClassLabel] == class {
 			names = append(names, key.String())
@@ -88,7 +88,7 @@ func (m *memory) Referrers(_ context.Context, class string, _ int) (names []stri
 }
 
 // Subtenants lists the Tenants in a namespace. It is called when a Tenant is deleted.
-func (m *memory) Subtenants(_ context.Context, namespace string, _ int) (names []string, total int, err error) {
+func (m *fakeCluster) Subtenants(_ context.Context, namespace string, _ int) (names []string, total int, err error) {
 	for key := range m.tenants {
 		if key.Namespace == namespace {
 			names = append(names, key.Name)
@@ -97,17 +97,17 @@ func (m *memory) Subtenants(_ context.Context, namespace string, _ int) (names [
 	return names, len(names), nil
 }
 
-func absent(name string) error { return apierrors.NewNotFound(schema.GroupResource{}, name) }
+func notFound(name string) error { return apierrors.NewNotFound(schema.GroupResource{}, name) }
 
-// answered converts a verdict to the error that the API server would return.
-func answered(v *review.Verdict) error {
+// verdictError converts a verdict to the error that the API server would return.
+func verdictError(v *review.Verdict) error {
 	if v.Admits() {
 		return nil
 	}
 	return &apierrors.StatusError{ErrStatus: metav1.Status{Status: metav1.StatusFailure, Code: v.Code, Reason: v.StatusReason(), Message: v.Message}}
 }
 
-func (m *memory) Get(_ context.Context, key client.ObjectKey, into client.Object, _ ...client.GetOption) error {
+func (m *fakeCluster) Get(_ context.Context, key client.ObjectKey, into client.Object, _ ...client.GetOption) error {
 	switch into := into.(type) {
 	case *tenantv1.Tenant:
 		m.tenants[key].DeepCopyInto(into)
@@ -116,23 +116,23 @@ func (m *memory) Get(_ context.Context, key client.ObjectKey, into client.Object
 		into.Object = m.releases[key].DeepCopy().Object
 		return nil
 	}
-	return absent(key.Name) // classes are read only to check that they were deleted
+	return notFound(key.Name) // classes are read only to check that they were deleted
 }
 
-func (m *memory) List(_ context.Context, into client.ObjectList, _ ...client.ListOption) error {
+func (m *fakeCluster) List(_ context.Context, into client.ObjectList, _ ...client.ListOption) error {
 	for _, release := range m.releases {
 		into.(*unstructured.UnstructuredList).Items = append(into.(*unstructured.UnstructuredList).Items, *release)
 	}
 	return nil
 }
 
-func (m *memory) Create(ctx context.Context, object client.Object, _ ...client.CreateOption) error {
+func (m *fakeCluster) Create(ctx context.Context, object client.Object, _ ...client.CreateOption) error {
 	switch object := object.(type) {
 	case *corev1.Pod:
 		asked := &review.Request{Namespace: object.Namespace}
 		asked.Pod.Metadata.Name, asked.Pod.Spec.NodeSelector = object.Name, object.Spec.NodeSelector
 		v := m.reviewer.Pod(ctx, asked)
-		return answered(&v)
+		return verdictError(&v)
 	case *v1alpha1.AffinityClass:
 		return m.setClass(object)
 	case *tenantv1.Tenant:
@@ -143,27 +143,27 @@ func (m *memory) Create(ctx context.Context, object client.Object, _ ...client.C
 	return errors.ErrUnsupported
 }
 
-func (m *memory) setClass(class *v1alpha1.AffinityClass) error {
+func (m *fakeCluster) setClass(class *v1alpha1.AffinityClass) error {
 	class.Generation++
 	m.classes[class.Name] = class
 	return m.state.Set(state.AffinityClass, class.DeepCopy())
 }
 
-func (m *memory) setTenant(ctx context.Context, old, tenant *tenantv1.Tenant) error {
+func (m *fakeCluster) setTenant(ctx context.Context, old, tenant *tenantv1.Tenant) error {
 	v := m.reviewer.Tenant(ctx, &review.TenantRequest{Namespace: tenant.Namespace, Object: tenant, Old: old})
-	if err := answered(&v); err != nil {
+	if err := verdictError(&v); err != nil {
 		return err
 	}
 	m.tenants[client.ObjectKeyFromObject(tenant)] = tenant
 	return m.state.Set(state.Tenant, tenant.DeepCopy())
 }
 
-func (m *memory) Update(ctx context.Context, object client.Object, _ ...client.UpdateOption) error {
+func (m *fakeCluster) Update(ctx context.Context, object client.Object, _ ...client.UpdateOption) error {
 	tenant := object.(*tenantv1.Tenant)
 	return m.setTenant(ctx, m.tenants[client.ObjectKeyFromObject(tenant)], tenant)
 }
 
-func (m *memory) Patch(ctx context.Context, object client.Object, patch client.Patch, _ ...client.PatchOption) error {
+func (m *fakeCluster) Patch(ctx context.Context, object client.Object, patch client.Patch, _ ...client.PatchOption) error {
 	text, err := patch.Data(object)
 	var change map[string]any
 	if err = errors.Join(err, json.Unmarshal(text, &change)); err != nil {
@@ -200,7 +200,7 @@ func merge(into, change map[string]any) map[string]any {
 	return into
 }
 
-func (m *memory) Delete(ctx context.Context, object client.Object, _ ...client.DeleteOption) error {
+func (m *fakeCluster) Delete(ctx context.Context, object client.Object, _ ...client.DeleteOption) error {
 	key, v, kind := client.ObjectKeyFromObject(object), review.Verdict{}, state.HelmRelease
 	switch object := object.(type) {
 	case *v1alpha1.AffinityClass:
@@ -208,7 +208,7 @@ func (m *memory) Delete(ctx context.Context, object client.Object, _ ...client.D
 	case *tenantv1.Tenant:
 		v, kind = m.reviewer.Tenant(ctx, &review.TenantRequest{Namespace: key.Namespace, Old: object}), state.Tenant
 	}
-	if err := answered(&v); err != nil {
+	if err := verdictError(&v); err != nil {
 		return err
 	}
 	switch kind {
@@ -223,12 +223,12 @@ func (m *memory) Delete(ctx context.Context, object client.Object, _ ...client.D
 	return nil
 }
 
-func (m *memory) Status() client.SubResourceWriter { return status{memory: m} }
+func (m *fakeCluster) Status() client.SubResourceWriter { return status{memory: m} }
 
 // status writes the status of a release, which is not subject to admission.
 type status struct {
 	client.SubResourceWriter
-	memory *memory
+	memory *fakeCluster
 }
 
 func (s status) Patch(_ context.Context, object client.Object, patch client.Patch, _ ...client.SubResourcePatchOption) error {
@@ -242,27 +242,27 @@ func (s status) Patch(_ context.Context, object client.Object, patch client.Patc
 	return s.memory.store(next)
 }
 
-func (m *memory) store(release *unstructured.Unstructured) error {
+func (m *fakeCluster) store(release *unstructured.Unstructured) error {
 	m.releases[client.ObjectKeyFromObject(release)] = release
 	return m.state.Set(state.HelmRelease, release.DeepCopy())
 }
 
 // admit mutates and validates a release if the chart's match conditions would send it to the
 // webhook.
-func (m *memory) admit(ctx context.Context, old, next *unstructured.Unstructured) error {
+func (m *fakeCluster) admit(ctx context.Context, old, next *unstructured.Unstructured) error {
 	if old == nil || !reflect.DeepEqual(old.Object["metadata"], next.Object["metadata"]) || !reflect.DeepEqual(old.Object["spec"], next.Object["spec"]) {
-		asked, err := ask(old, next)
+		asked, err := newReleaseRequest(old, next)
 		if err != nil {
 			return err
 		}
-		if err := complete(next, m.reviewer.CompleteRelease(ctx, asked)); err != nil {
+		if err := applyPatch(next, m.reviewer.CompleteRelease(ctx, asked)); err != nil {
 			return err
 		}
-		if asked, err = ask(old, next); err != nil {
+		if asked, err = newReleaseRequest(old, next); err != nil {
 			return err
 		}
 		v := m.reviewer.Release(ctx, asked)
-		if err := answered(&v); err != nil {
+		if err := verdictError(&v); err != nil {
 			return err
 		}
 	}
@@ -272,7 +272,7 @@ func (m *memory) admit(ctx context.Context, old, next *unstructured.Unstructured
 	return m.store(next)
 }
 
-func ask(old, next *unstructured.Unstructured) (*review.ReleaseRequest, error) {
+func newReleaseRequest(old, next *unstructured.Unstructured) (*review.ReleaseRequest, error) {
 	asked := &review.ReleaseRequest{Namespace: next.GetNamespace(), Object: &review.HelmRelease{}}
 	err := convert(next.Object, asked.Object)
 	if old != nil {
@@ -287,8 +287,8 @@ func convert(from, into any) error {
 	return errors.Join(err, json.Unmarshal(text, into))
 }
 
-// complete applies a JSON patch whose paths address only object members.
-func complete(release *unstructured.Unstructured, patch []review.PatchOp) error {
+// applyPatch applies a JSON patch whose paths address only object members.
+func applyPatch(release *unstructured.Unstructured, patch []review.PatchOp) error {
 	var ops []struct {
 		Op    string `json:"op"`
 		Path  string `json:"path"`
@@ -314,9 +314,9 @@ func complete(release *unstructured.Unstructured, patch []review.PatchOp) error 
 	return nil
 }
 
-// follow imitates the leader: it triggers an update of each child release whose class differs from
+// syncChildReleases imitates the leader: it triggers an update of each child release whose class differs from
 // its parent's.
-func (m *memory) follow(ctx context.Context, space string) error {
+func (m *fakeCluster) syncChildReleases(ctx context.Context, space string) error {
 	whole, part := m.releases[client.ObjectKey{Namespace: space, Name: "whole"}], m.releases[client.ObjectKey{Namespace: space, Name: "part"}]
 	if whole == nil || part == nil {
 		return nil

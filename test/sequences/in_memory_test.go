@@ -8,28 +8,28 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
-func pureSteps() int { return draws.Size(20_000, 1_000_000) }
+func inMemorySteps() int { return draws.Size(20_000, 1_000_000) }
 
 // This test runs the same steps against the review code without an API server, which allows far more
 // of them.
-func TestTheDecisionAloneMakesTheSameOfThem(t *testing.T) {
+func TestSequences_InMemoryMatchesModel(t *testing.T) {
 	number := draws.Seed(t)
-	alone, err := newMemory()
+	alone, err := newFakeCluster()
 	if err != nil {
 		t.Fatal(err)
 	}
 	real := world
 	world = &platform.Platform{Client: alone}
 	defer func() { world = real }()
-	p := &play{ctx: t.Context(), dice: rand.New(rand.NewPCG(number, 0)), model: newModel(), seen: map[string]int{}}
-	for taken := range pureSteps() {
+	p := &sequence{ctx: t.Context(), dice: rand.New(rand.NewPCG(number, 0)), model: newModel(), seen: map[string]int{}}
+	for taken := range inMemorySteps() {
 		tried, err := p.step()
 		p.tried = append(p.tried[max(0, len(p.tried)-12):], tried)
 		for _, space := range spaces {
 			if err == nil {
-				err = alone.follow(p.ctx, space)
+				err = alone.syncChildReleases(p.ctx, space)
 			}
-			p.model.follow(space)
+			p.model.syncChildReleases(space)
 		}
 		if err == nil {
 			err = p.compare()
@@ -42,7 +42,7 @@ func TestTheDecisionAloneMakesTheSameOfThem(t *testing.T) {
 		}
 		p.count()
 	}
-	t.Logf("%d steps: %v", pureSteps(), p.seen)
+	t.Logf("%d steps: %v", inMemorySteps(), p.seen)
 	if unseen := p.unseen(); len(unseen) > 0 {
 		t.Errorf("nothing of this run was %q", unseen)
 	}

@@ -20,15 +20,15 @@ var (
 
 func TestMain(m *testing.M) {
 	options := controlplane.Options{Components: []string{controlplane.Etcd, controlplane.APIServer, controlplane.ControllerManager}}
-	harness.Main(m, &cp, options, furnish)
+	harness.Main(m, &cp, options, setUp)
 }
 
-func furnish(ctx context.Context) error {
+func setUp(ctx context.Context) error {
 	var err error
 	if world, err = platform.Install(ctx, cp, platform.Options{}); err != nil {
 		return err
 	}
-	world.Client = patient{world.Client}
+	world.Client = retryClient{world.Client}
 	if err := cp.CreateNamespace(ctx, "tenant-root", nil); err != nil {
 		return err
 	}

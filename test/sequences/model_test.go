@@ -37,10 +37,10 @@ func newModel() *model {
 	return &model{classes: map[string]bool{}, tolerate: map[string]string{}, tenants: map[string]tenant{}, releases: map[string]release{}}
 }
 
-// given is a class as it was when it was delivered to the values. The zero value means none.
-type given struct{ class, tolerate string }
+// deliveredClass is a class as it was when it was delivered to the values. The zero value means none.
+type deliveredClass struct{ class, tolerate string }
 
-func (m *model) gives(class string) given { return given{class, m.tolerate[class]} }
+func (m *model) gives(class string) deliveredClass { return deliveredClass{class, m.tolerate[class]} }
 
 // release holds the fields of a release that the user sets and those that the server derives.
 type release struct {
@@ -49,8 +49,8 @@ type release struct {
 
 	label, source string
 	previous      []string
-	given         given // in _scheduling
-	ready         bool  // at the current generation
+	given         deliveredClass // in _scheduling
+	ready         bool           // at the current generation
 }
 
 func (r release) asks() string {
@@ -60,8 +60,8 @@ func (r release) asks() string {
 	return r.note
 }
 
-// above lists the tenant namespaces from the top down to this one.
-func above(space string) []string {
+// tenantPath lists the tenant namespaces from the top down to this one.
+func tenantPath(space string) []string {
 	if space == plain {
 		return nil
 	}
@@ -70,7 +70,7 @@ func above(space string) []string {
 
 // allows reports whether every Tenant on the path allows the class. A missing Tenant allows nothing.
 func (m *model) allows(space, class string) bool {
-	for _, each := range above(space) {
+	for _, each := range tenantPath(space) {
 		t, ok := m.tenants[each]
 		if !ok || t.list.set && !slices.Contains(t.list.names, class) {
 			return false
@@ -80,7 +80,7 @@ func (m *model) allows(space, class string) bool {
 }
 
 func (m *model) restricted(space string) bool {
-	for _, each := range above(space) {
+	for _, each := range tenantPath(space) {
 		if t, ok := m.tenants[each]; !ok || t.list.set {
 			return true
 		}
@@ -89,7 +89,7 @@ func (m *model) restricted(space string) bool {
 }
 
 func (m *model) fallback(space string) string {
-	for _, each := range slices.Backward(above(space)) {
+	for _, each := range slices.Backward(tenantPath(space)) {
 		if t, ok := m.tenants[each]; ok && t.byDefault != "" && m.allows(space, t.byDefault) {
 			return t.byDefault
 		}
@@ -97,8 +97,8 @@ func (m *model) fallback(space string) string {
 	return ""
 }
 
-// mayBe reports whether a Tenant may be created or updated to t.
-func (m *model) mayBe(space string, t tenant) bool {
+// canSetTenant reports whether a Tenant may be created or updated to t.
+func (m *model) canSetTenant(space string, t tenant) bool {
 	old, had := m.tenants[space]
 	if had && old.byDefault == t.byDefault && old.list.set == t.list.set && slices.Equal(old.list.names, t.list.names) {
 		return true
@@ -117,14 +117,14 @@ func (m *model) mayBe(space string, t tenant) bool {
 	return t.byDefault == "" || after.allows(space, t.byDefault) && knows(t.byDefault)
 }
 
-func (m *model) mayGo(space string) bool {
+func (m *model) canDeleteTenant(space string) bool {
 	at := slices.Index(spaces, space)
 	_, below := m.tenants[spaces[at+1]]
 	return !below
 }
 
-// used reports whether a class is in use and therefore cannot be deleted.
-func (m *model) used(class string) bool {
+// classInUse reports whether a class is in use and therefore cannot be deleted.
+func (m *model) classInUse(class string) bool {
 	for _, r := range m.releases {
 		if r.label == class {
 			return true
@@ -159,22 +159,22 @@ func (m *model) derive(space string, old *release, r release) (release, bool) {
 			return r, false
 		}
 		r.label, r.source, r.previous = old.label, old.source, old.previous
-		r.given = kept(old, r, old.given)
+		r.given = expectedScheduling(old, r, old.given)
 		return r, true
 	}
 	r.previous = m.former(old, r)
-	r.given = kept(old, r, m.gives(r.label))
+	r.given = expectedScheduling(old, r, m.gives(r.label))
 	return r, true
 }
 
-// kept returns the expected _scheduling value: the delivered class, or what the user wrote. A
+// expectedScheduling returns the expected _scheduling value: the delivered class, or what the user wrote. A
 // previously delivered value is removed.
-func kept(old *release, r release, gives given) given {
+func expectedScheduling(old *release, r release, gives deliveredClass) deliveredClass {
 	switch {
 	case !r.keep && !r.remote:
 		return gives
 	case old != nil && !old.keep && !old.remote:
-		return given{}
+		return deliveredClass{}
 	}
 	return r.given
 }
@@ -205,8 +205,8 @@ func (m *model) former(old *release, r release) []string {
 	return names
 }
 
-// follow updates child releases to their parent's class, as the leader does.
-func (m *model) follow(space string) {
+// syncChildReleases updates child releases to their parent's class, as the leader does.
+func (m *model) syncChildReleases(space string) {
 	whole, hasWhole := m.releases[space+"/whole"]
 	part, ok := m.releases[space+"/part"]
 	if !hasWhole || !ok || part.remote || whole.remote {

@@ -20,8 +20,8 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
-// play holds the state of one random sequence.
-type play struct {
+// sequence holds the state of one random sequence.
+type sequence struct {
 	ctx   context.Context
 	dice  *rand.Rand
 	model *model
@@ -32,9 +32,9 @@ type play struct {
 // steps returns the number of steps in a normal or a long run.
 func steps() int { return draws.Size(300, 5000) }
 
-func TestReleasesAreWhatTheRulesMakeOfThem(t *testing.T) {
+func TestSequences_ClusterMatchesModel(t *testing.T) {
 	number := draws.Seed(t)
-	p := &play{ctx: t.Context(), dice: rand.New(rand.NewPCG(number, 0)), model: newModel(), seen: map[string]int{}}
+	p := &sequence{ctx: t.Context(), dice: rand.New(rand.NewPCG(number, 0)), model: newModel(), seen: map[string]int{}}
 	taken := 0
 	for ; taken < steps() || len(p.unseen()) > 0 && taken < 10*steps(); taken++ {
 		tried, err := p.step()
@@ -43,9 +43,9 @@ func TestReleasesAreWhatTheRulesMakeOfThem(t *testing.T) {
 			t.Fatalf("step %d: %v\nafter\n%s", taken, err, p.last())
 		}
 		for _, space := range spaces {
-			p.model.follow(space)
+			p.model.syncChildReleases(space)
 		}
-		if err := p.quiet(); err != nil {
+		if err := p.awaitModelState(); err != nil {
 			t.Fatalf("step %d: %v\nafter\n%s", taken, err, p.last())
 		}
 		p.count()
@@ -58,12 +58,12 @@ func TestReleasesAreWhatTheRulesMakeOfThem(t *testing.T) {
 
 // unseen returns the situations that have not occurred yet. About one run in eight needs extra steps
 // to reach them all.
-func (p *play) unseen() []string {
+func (p *sequence) unseen() []string {
 	return slices.DeleteFunc([]string{"explicit", "default", "parent", "former classes", "refused"},
 		func(what string) bool { return p.seen[what] > 0 })
 }
 
-func (p *play) count() {
+func (p *sequence) count() {
 	for _, r := range p.model.releases {
 		p.seen[r.source]++
 		if len(r.previous) > 0 {
@@ -72,17 +72,17 @@ func (p *play) count() {
 	}
 }
 
-func (p *play) last() string { return strings.Join(p.tried[max(0, len(p.tried)-12):], "\n") }
+func (p *sequence) last() string { return strings.Join(p.tried[max(0, len(p.tried)-12):], "\n") }
 
 // lag is the time allowed for the webhook's watches to catch up.
 const lag = 40 * time.Millisecond
 
-// quiet waits until the cluster matches the model.
-func (p *play) quiet() error {
+// awaitModelState waits until the cluster matches the model.
+func (p *sequence) awaitModelState() error {
 	time.Sleep(lag)
 	var err error
 	space := pick(p.dice, spaces...)
-	for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(lag) {
+	for deadline := time.Now().Add(retryTimeout); time.Now().Before(deadline); time.Sleep(lag) {
 		if err = p.compare(); err == nil {
 			err = p.pods(space)
 		}
@@ -93,7 +93,7 @@ func (p *play) quiet() error {
 	return err
 }
 
-func (p *play) compare() error {
+func (p *sequence) compare() error {
 	want, got := map[string]string{}, map[string]string{}
 	for key, r := range p.model.releases {
 		want[key] = fmt.Sprintf("label %q source %q previous %q given %s", r.label, r.source, strings.Join(r.previous, ","), r.given.text())
@@ -121,7 +121,7 @@ func (p *play) compare() error {
 }
 
 // text returns _scheduling as JSON with all keys present and sorted.
-func (g given) text() string {
+func (g deliveredClass) text() string {
 	if g.class == "" {
 		return "null"
 	}
@@ -130,7 +130,7 @@ func (g given) text() string {
 		tolerations = fmt.Sprintf(`[{"effect":"NoSchedule","key":%q,"operator":"Exists"}]`, g.tolerate)
 	}
 	selector := fmt.Sprintf(`{%q:%q}`, zone, g.class)
-	if g.class == eitherOf {
+	if g.class == termsOnlyClass {
 		selector = "{}"
 	}
 	return fmt.Sprintf(`{"affinityClass":%q,"nodeAffinity":{"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[`+
@@ -138,7 +138,7 @@ func (g given) text() string {
 }
 
 // pods checks which Pods the fence of a namespace admits.
-func (p *play) pods(space string) error {
+func (p *sequence) pods(space string) error {
 	for _, name := range append(classes, "") {
 		pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: space, Name: "probe"}, Spec: corev1.PodSpec{Containers: []corev1.Container{{Name: "c", Image: "i"}}}}
 		if name != "" {
@@ -153,8 +153,8 @@ func (p *play) pods(space string) error {
 	return nil
 }
 
-// gone waits until a deleted object no longer exists.
-func (p *play) gone(object client.Object) {
+// awaitDeletion waits until a deleted object no longer exists.
+func (p *sequence) awaitDeletion(object client.Object) {
 	for range 500 {
 		if apierrors.IsNotFound(world.Client.Get(p.ctx, client.ObjectKeyFromObject(object), object)) {
 			return

@@ -18,14 +18,14 @@ import (
 )
 
 // step makes one change in both the cluster and the model, and returns a description of it.
-func (p *play) step() (tried string, err error) {
+func (p *sequence) step() (tried string, err error) {
 	switch n := p.dice.IntN(20); {
 	case n < 3:
 		return p.class()
 	case n < 7:
 		return p.tenant()
 	case n < 8:
-		return p.settle()
+		return p.markReady()
 	case n < 10:
 		return p.deletion()
 	default:
@@ -34,7 +34,7 @@ func (p *play) step() (tried string, err error) {
 }
 
 // agree returns an error if the API server and the model disagree on whether a change is admitted.
-func (p *play) agree(tried string, err error, accepted bool) (string, error) {
+func (p *sequence) agree(tried string, err error, accepted bool) (string, error) {
 	if (err == nil) != accepted {
 		return tried, fmt.Errorf("%s: the model says accepted=%v, the API server %v", tried, accepted, err)
 	}
@@ -46,12 +46,12 @@ func (p *play) agree(tried string, err error, accepted bool) (string, error) {
 
 func pick[T any](dice *rand.Rand, from ...T) T { return from[dice.IntN(len(from))] }
 
-// eitherOf is the class that is defined only by node selector terms.
-const eitherOf = "dc4"
+// termsOnlyClass is the class that is defined only by node selector terms.
+const termsOnlyClass = "dc4"
 
-func described(name string) *v1alpha1.AffinityClass {
+func newClass(name string) *v1alpha1.AffinityClass {
 	class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: name}}
-	if name == eitherOf {
+	if name == termsOnlyClass {
 		class.Spec.NodeSelectorTerms = []v1alpha1.NodeSelectorTerm{{MatchExpressions: []v1alpha1.NodeSelectorRequirement{
 			{Key: zone, Operator: corev1.NodeSelectorOpIn, Values: []string{name}}}}}
 		return class
@@ -60,9 +60,9 @@ func described(name string) *v1alpha1.AffinityClass {
 	return class
 }
 
-func (p *play) class() (string, error) {
+func (p *sequence) class() (string, error) {
 	name := pick(p.dice, classes...)
-	class := described(name)
+	class := newClass(name)
 	if !p.model.classes[name] {
 		p.model.classes[name] = true
 		return p.agree("create class "+name, world.Client.Create(p.ctx, class), true)
@@ -70,18 +70,18 @@ func (p *play) class() (string, error) {
 	if p.dice.IntN(2) == 0 {
 		return p.taint(class)
 	}
-	accepted := !p.model.used(name)
+	accepted := !p.model.classInUse(name)
 	text, err := p.agree("delete class "+name, world.Client.Delete(p.ctx, class), accepted)
 	if accepted && err == nil {
 		delete(p.model.classes, name)
 		delete(p.model.tolerate, name)
-		p.gone(class)
+		p.awaitDeletion(class)
 	}
 	return text, err
 }
 
 // taint changes the tolerations of a class. Releases pick up the change at their next derivation.
-func (p *play) taint(class *v1alpha1.AffinityClass) (string, error) {
+func (p *sequence) taint(class *v1alpha1.AffinityClass) (string, error) {
 	key := pick(p.dice, "", "gpu", "disk")
 	tolerations := `[]`
 	if key != "" {
@@ -92,7 +92,7 @@ func (p *play) taint(class *v1alpha1.AffinityClass) (string, error) {
 	return p.agree(fmt.Sprintf("class %s tolerates %q", class.Name, key), err, true)
 }
 
-func (p *play) tenant() (string, error) {
+func (p *sequence) tenant() (string, error) {
 	at := p.dice.IntN(3)
 	space := spaces[at]
 	object := &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: "tenant-root", Name: "a"}}
@@ -101,7 +101,7 @@ func (p *play) tenant() (string, error) {
 	}
 	before, had := p.model.tenants[space]
 	if had && p.dice.IntN(6) == 0 {
-		accepted := p.model.mayGo(space)
+		accepted := p.model.canDeleteTenant(space)
 		if accepted {
 			delete(p.model.tenants, space)
 		}
@@ -119,7 +119,7 @@ func (p *play) tenant() (string, error) {
 	if p.dice.IntN(3) == 0 {
 		t.byDefault = pick(p.dice, "", "dc1", "dc2", "dc3")
 	}
-	accepted := p.model.mayBe(space, t)
+	accepted := p.model.canSetTenant(space, t)
 	if t.list.set {
 		object.Spec.AllowedAffinityClasses = append([]string{}, t.list.names...)
 	}
@@ -150,7 +150,7 @@ func empty(space, name string) *unstructured.Unstructured {
 }
 
 // release creates or updates a release.
-func (p *play) release() (string, error) {
+func (p *sequence) release() (string, error) {
 	space, name := pick(p.dice, spaces...), pick(p.dice, "one", "two", "whole", "part")
 	key := space + "/" + name
 	old, had := p.model.releases[key]
@@ -183,7 +183,7 @@ func (p *play) release() (string, error) {
 		before = &old
 	}
 	result, accepted := p.model.derive(space, before, next)
-	object := p.written(empty(space, name), old, next, forge)
+	object := p.objectToSend(empty(space, name), old, next, forge)
 	var err error
 	if had {
 		text, marshal := object.MarshalJSON()
@@ -206,8 +206,8 @@ func same(a, b release) bool {
 // a derived value, because a write that changes nothing is not reviewed.
 const forged = "forged"
 
-// written returns the object to send: complete for a create, a merge patch for an update.
-func (p *play) written(object *unstructured.Unstructured, old, next release, forge string) *unstructured.Unstructured {
+// objectToSend returns the object to send: complete for a create, a merge patch for an update.
+func (p *sequence) objectToSend(object *unstructured.Unstructured, old, next release, forge string) *unstructured.Unstructured {
 	values, notes, labels := map[string]any{}, map[string]any{}, map[string]any{}
 	set := func(in map[string]any, key string, value, before string) {
 		if value != "" {
@@ -252,7 +252,7 @@ func (p *play) written(object *unstructured.Unstructured, old, next release, for
 	return object
 }
 
-func (p *play) keys() []string {
+func (p *sequence) keys() []string {
 	var keys []string
 	for key := range p.model.releases {
 		keys = append(keys, key)
@@ -261,7 +261,7 @@ func (p *play) keys() []string {
 	return keys
 }
 
-func (p *play) deletion() (string, error) {
+func (p *sequence) deletion() (string, error) {
 	keys := p.keys()
 	if len(keys) == 0 {
 		return "nothing", nil
@@ -272,8 +272,8 @@ func (p *play) deletion() (string, error) {
 	return p.agree("delete release "+key, world.Client.Delete(p.ctx, empty(space, name)), true)
 }
 
-// settle marks a release ready at its current generation, as the release controller would.
-func (p *play) settle() (string, error) {
+// markReady marks a release ready at its current generation, as the release controller would.
+func (p *sequence) markReady() (string, error) {
 	keys := p.keys()
 	if len(keys) == 0 {
 		return "nothing", nil

@@ -36,46 +36,46 @@ const (
 
 // The budgets use minAvailable and maxUnavailable, as numbers and percentages, and may overlap. The
 // audit must report a Pod as blocked exactly when the eviction API rejects its eviction.
-func TestBudgetsHoldWhomTheEvictionAPIRefuses(t *testing.T) {
+func TestBudgets_MatchEvictionAPI(t *testing.T) {
 	start := draws.Seed(t)
-	d := &drawer{Rand: rand.New(rand.NewPCG(start, 2))}
+	d := &generator{Rand: rand.New(rand.NewPCG(start, 2))}
 	addNodes(t, inPool(guarded, guarded))
 	for i, name := range []string{"guarded-one", "guarded-two", "guarded-three", unready} {
 		app := service(name, guarded, "10m", int32(i+1))
 		app.Spec.Template.Labels[share] = strconv.Itoa(i % 2)
 		create(t, app)
 		t.Cleanup(func() { remove(t, name) })
-		bound(t, name, guarded, i+1)
+		awaitBound(t, name, guarded, i+1)
 	}
-	absent(t)
+	markNotReady(t)
 	answers := map[string]int{}
 	for range budgetCases() {
 		budgets := d.budgets()
 		for _, b := range budgets {
 			create(t, b)
 		}
-		settled(t, len(budgets))
-		want, got := answered(t)
+		awaitBudgetStatus(t, len(budgets))
+		want, got := compareEvictions(t)
 		if diff := cmp.Diff(want, got); diff != "" {
-			t.Errorf("%s (-eviction API +audit):\n%s", described(budgets), diff)
+			t.Errorf("%s (-eviction API +audit):\n%s", describeBudgets(budgets), diff)
 		}
 		for _, answer := range want {
 			answers[answer]++
 		}
 		for _, b := range budgets {
-			if err := api.Delete(lasting(t), b); err != nil {
+			if err := api.Delete(cleanupContext(t), b); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
 	t.Logf("%d cases: %v", budgetCases(), answers)
 	if answers[goes] == 0 || answers[waits] == 0 || answers[refuses] == 0 {
-		t.Errorf("%v: the draw is too tame", answers)
+		t.Errorf("%v: the generated cases do not cover every outcome", answers)
 	}
 }
 
-// absent marks the Pods of one application as not Ready.
-func absent(t *testing.T) {
+// markNotReady marks the Pods of one application as not Ready.
+func markNotReady(t *testing.T) {
 	t.Helper()
 	harness.Eventually(t, func() error {
 		for _, pod := range pods(t, client.HasLabels{share}) {
@@ -96,29 +96,29 @@ func absent(t *testing.T) {
 				pod.Status.Conditions[i].Status = corev1.ConditionFalse
 			}
 		}
-		if err := api.Status().Update(lasting(t), &pod); err != nil {
+		if err := api.Status().Update(cleanupContext(t), &pod); err != nil {
 			t.Fatal(err)
 		}
 	}
 }
 
 // budgets generates one to three budgets, each for one application or a group of them.
-func (d *drawer) budgets() []*policyv1.PodDisruptionBudget {
+func (d *generator) budgets() []*policyv1.PodDisruptionBudget {
 	var all []*policyv1.PodDisruptionBudget
 	for i := range 1 + d.IntN(3) {
 		b := &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: space, Name: "budget-" + strconv.Itoa(i), Labels: map[string]string{share: ""}}}
 		key, value := own, pick(d, "guarded-one", "guarded-two", "guarded-three", unready)
-		if d.once(3) {
+		if d.oneIn(3) {
 			key, value = share, pick(d, "0", "1")
 		}
 		b.Spec.Selector = &metav1.LabelSelector{MatchLabels: map[string]string{key: value}}
 		amount := pick(d, intstr.FromInt32(int32(d.IntN(4))), intstr.FromString(pick(d, "0%", "34%", "50%", "100%")))
-		if d.once(2) {
+		if d.oneIn(2) {
 			b.Spec.MinAvailable = &amount
 		} else {
 			b.Spec.MaxUnavailable = &amount
 		}
-		if d.once(3) {
+		if d.oneIn(3) {
 			b.Spec.UnhealthyPodEvictionPolicy = new(pick(d, policyv1.AlwaysAllow, policyv1.IfHealthyBudget))
 		}
 		all = append(all, b)
@@ -126,12 +126,12 @@ func (d *drawer) budgets() []*policyv1.PodDisruptionBudget {
 	return all
 }
 
-// settled waits until the controller has seen every budget.
-func settled(t *testing.T, many int) {
+// awaitBudgetStatus waits until the controller has seen every budget.
+func awaitBudgetStatus(t *testing.T, many int) {
 	t.Helper()
 	harness.Eventually(t, func() error {
 		var list policyv1.PodDisruptionBudgetList
-		if err := api.List(lasting(t), &list, client.InNamespace(space), client.HasLabels{share}); err != nil {
+		if err := api.List(cleanupContext(t), &list, client.InNamespace(space), client.HasLabels{share}); err != nil {
 			return err
 		}
 		for i := range list.Items {
@@ -146,19 +146,19 @@ func settled(t *testing.T, many int) {
 	})
 }
 
-// answered returns the eviction API's response and the audit's prediction for each Pod. It retries
+// compareEvictions returns the eviction API's response and the audit's prediction for each Pod. It retries
 // if a budget's status changed in between.
-func answered(t *testing.T) (want, got map[string]string) {
+func compareEvictions(t *testing.T) (want, got map[string]string) {
 	t.Helper()
 	for {
-		q := look(t, guarded, surge.DrainSized)
-		before := versions(t, q)
+		q := readDrainRequest(t, guarded, surge.DrainSized)
+		before := budgetVersions(t, q)
 		report := audit(t, q)
 		want, got = map[string]string{}, map[string]string{}
 		for _, key := range report.Leaving {
 			got[key.Name] = goes
 			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: key.Namespace, Name: key.Name}}
-			want[key.Name] = answer(t, api.SubResource("eviction").Create(lasting(t), pod, &policyv1.Eviction{}, client.DryRunAll))
+			want[key.Name] = evictionResult(t, api.SubResource("eviction").Create(cleanupContext(t), pod, &policyv1.Eviction{}, client.DryRunAll))
 		}
 		for _, hold := range report.Holds {
 			for _, key := range hold.Pods {
@@ -170,17 +170,17 @@ func answered(t *testing.T) (want, got map[string]string) {
 				}
 			}
 		}
-		if cmp.Equal(before, versions(t, nil)) {
+		if cmp.Equal(before, budgetVersions(t, nil)) {
 			return want, got
 		}
 	}
 }
 
-// versions returns the resourceVersions of the budgets, and adds the budgets to q unless it is nil.
-func versions(t *testing.T, q *surge.Question) map[string]string {
+// budgetVersions returns the resourceVersions of the budgets, and adds the budgets to q unless it is nil.
+func budgetVersions(t *testing.T, q *surge.Question) map[string]string {
 	t.Helper()
 	var list policyv1.PodDisruptionBudgetList
-	if err := api.List(lasting(t), &list, client.InNamespace(space), client.HasLabels{share}); err != nil {
+	if err := api.List(cleanupContext(t), &list, client.InNamespace(space), client.HasLabels{share}); err != nil {
 		t.Fatal(err)
 	}
 	found := map[string]string{}
@@ -193,7 +193,7 @@ func versions(t *testing.T, q *surge.Question) map[string]string {
 	return found
 }
 
-func answer(t *testing.T, err error) string {
+func evictionResult(t *testing.T, err error) string {
 	t.Helper()
 	var status apierrors.APIStatus
 	switch {
@@ -208,7 +208,7 @@ func answer(t *testing.T, err error) string {
 	return ""
 }
 
-func described(budgets []*policyv1.PodDisruptionBudget) string {
+func describeBudgets(budgets []*policyv1.PodDisruptionBudget) string {
 	text := ""
 	for _, b := range budgets {
 		text += fmt.Sprintf("%s of %v: min %v, max %v; ", b.Name, b.Spec.Selector.MatchLabels, b.Spec.MinAvailable, b.Spec.MaxUnavailable)

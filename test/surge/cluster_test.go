@@ -20,12 +20,12 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// lasting returns a context that stays valid during test cleanup.
-func lasting(t *testing.T) context.Context { return context.WithoutCancel(t.Context()) }
+// cleanupContext returns a context that stays valid during test cleanup.
+func cleanupContext(t *testing.T) context.Context { return context.WithoutCancel(t.Context()) }
 
 func create(t *testing.T, object client.Object) {
 	t.Helper()
-	if err := api.Create(lasting(t), object); err != nil {
+	if err := api.Create(cleanupContext(t), object); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -33,13 +33,13 @@ func create(t *testing.T, object client.Object) {
 // addNodes adds nodes and deletes them when the test ends.
 func addNodes(t *testing.T, specs ...controlplane.NodeSpec) {
 	t.Helper()
-	if err := cp.AddNodes(lasting(t), specs); err != nil {
+	if err := cp.AddNodes(cleanupContext(t), specs); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
 		for _, spec := range specs {
 			node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: spec.Name}}
-			if err := api.Delete(lasting(t), node); client.IgnoreNotFound(err) != nil {
+			if err := api.Delete(cleanupContext(t), node); client.IgnoreNotFound(err) != nil {
 				t.Error(err)
 			}
 		}
@@ -54,11 +54,11 @@ func cordon(t *testing.T, names ...string) {
 		change(t, name, func(n *corev1.Node) { n.Spec.Unschedulable = true })
 	}
 	want := fmt.Sprintf(" %d node(s) were unschedulable", len(cordoned(t)))
-	harness.Holds(t, "the scheduler says that"+want, func() bool { return strings.Contains(refusal(t), want) })
+	harness.Holds(t, "the scheduler says that"+want, func() bool { return strings.Contains(unschedulableMessage(t), want) })
 }
 
-// refusal returns the scheduler's message for a Pod that fits no node.
-func refusal(t *testing.T) string {
+// unschedulableMessage returns the scheduler's message for a Pod that fits no node.
+func unschedulableMessage(t *testing.T) string {
 	t.Helper()
 	probe := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: space, GenerateName: "probe-"}, Spec: service("probe", "none", "0", 1).Spec.Template.Spec}
 	create(t, probe)
@@ -77,12 +77,12 @@ func uncordon(t *testing.T, name string) {
 func change(t *testing.T, name string, how func(*corev1.Node)) {
 	t.Helper()
 	var node corev1.Node
-	if err := api.Get(lasting(t), client.ObjectKey{Name: name}, &node); err != nil {
+	if err := api.Get(cleanupContext(t), client.ObjectKey{Name: name}, &node); err != nil {
 		t.Fatal(err)
 	}
 	before := node.DeepCopy()
 	how(&node)
-	if err := api.Patch(lasting(t), &node, client.MergeFrom(before)); err != nil {
+	if err := api.Patch(cleanupContext(t), &node, client.MergeFrom(before)); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -91,7 +91,7 @@ func change(t *testing.T, name string, how func(*corev1.Node)) {
 func evict(t *testing.T, pod *corev1.Pod) {
 	t.Helper()
 	eviction := &policyv1.Eviction{ObjectMeta: metav1.ObjectMeta{Namespace: pod.Namespace, Name: pod.Name}}
-	if err := api.SubResource("eviction").Create(lasting(t), pod, eviction); err != nil {
+	if err := api.SubResource("eviction").Create(cleanupContext(t), pod, eviction); err != nil {
 		t.Fatalf("evict %s: %v", pod.Name, err)
 	}
 }
@@ -99,38 +99,38 @@ func evict(t *testing.T, pod *corev1.Pod) {
 func pods(t *testing.T, match ...client.ListOption) []corev1.Pod {
 	t.Helper()
 	var list corev1.PodList
-	if err := api.List(lasting(t), &list, append(match, client.InNamespace(space))...); err != nil {
+	if err := api.List(cleanupContext(t), &list, append(match, client.InNamespace(space))...); err != nil {
 		t.Fatal(err)
 	}
 	return list.Items
 }
 
-// seen is one consistent listing of the cluster. With two separate Pod lists, a Pod could be pending
+// clusterListing is one consistent listing of the cluster. With two separate Pod lists, a Pod could be pending
 // in one and bound in the other.
-type seen struct {
+type clusterListing struct {
 	nodes      corev1.NodeList
 	namespaces corev1.NamespaceList
 	pods       corev1.PodList
 }
 
-func see(t *testing.T) *seen {
+func listCluster(t *testing.T) *clusterListing {
 	t.Helper()
-	var s seen
+	var s clusterListing
 	for _, list := range []client.ObjectList{&s.nodes, &s.namespaces, &s.pods} {
-		if err := api.List(lasting(t), list); err != nil {
+		if err := api.List(cleanupContext(t), list); err != nil {
 			t.Fatal(err)
 		}
 	}
 	return &s
 }
 
-// look reads the cluster for the drain of a node, as affinityctl does.
-func look(t *testing.T, candidate string, mode surge.Mode) *surge.Question {
+// readDrainRequest reads the cluster for the drain of a node, as affinityctl does.
+func readDrainRequest(t *testing.T, candidate string, mode surge.Mode) *surge.Question {
 	t.Helper()
-	return see(t).drain(candidate, mode)
+	return listCluster(t).drain(candidate, mode)
 }
 
-func (s *seen) drain(candidate string, mode surge.Mode) *surge.Question {
+func (s *clusterListing) drain(candidate string, mode surge.Mode) *surge.Question {
 	q := &surge.Question{
 		Snapshot: placement.NewSnapshot(), Survey: surge.NewSurvey(candidate), Mode: mode,
 		Placeholder: surge.Placeholder{Namespace: space, Image: "example.com/pause:1", Same: []string{"pool"}},
@@ -185,7 +185,7 @@ func service(name, pool, cpu string, replicas int32) *appsv1.Deployment {
 	}
 }
 
-func apart(from, key string) *corev1.Affinity {
+func antiAffinity(from, key string) *corev1.Affinity {
 	return &corev1.Affinity{PodAntiAffinity: &corev1.PodAntiAffinity{RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{
 		{TopologyKey: key, LabelSelector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": from}}},
 	}}}
@@ -195,7 +195,7 @@ func apart(from, key string) *corev1.Affinity {
 func remove(t *testing.T, name string) {
 	t.Helper()
 	object := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: space, Name: name}}
-	if err := api.Delete(lasting(t), object, client.PropagationPolicy(metav1.DeletePropagationBackground)); err != nil {
+	if err := api.Delete(cleanupContext(t), object, client.PropagationPolicy(metav1.DeletePropagationBackground)); err != nil {
 		t.Fatal(err)
 	}
 	harness.Eventually(t, func() error {

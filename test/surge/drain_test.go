@@ -24,56 +24,58 @@ func size() int { return draws.Size(20, 200) }
 // services is how many Deployments share the nodes.
 const services = 16
 
-// tally counts the outcomes of the drains.
-type tally struct{ drains, absorbed, moved, stuck, nowhere int }
+// drainOutcomes counts the outcomes of the drains.
+type drainOutcomes struct{ drains, absorbed, moved, stuck, nowhere int }
 
-// tame reports whether some outcome has not occurred yet.
-func (c *tally) tame() bool { return c.absorbed == 0 || c.moved == 0 || c.nowhere == 0 }
+// missesOutcome reports whether some outcome has not occurred yet.
+func (c *drainOutcomes) missesOutcome() bool {
+	return c.absorbed == 0 || c.moved == 0 || c.nowhere == 0
+}
 
 // Random drains are audited and then performed. The placeholder must go to a node that the audit
 // named, or stay Pending if it named none. A Pod that the audit could not place must stay Pending,
 // and every other Pod must go to a node in its accept set.
-func TestRandomDrainsComeOutAsAudited(t *testing.T) {
+func TestDrain_RandomDrainsMatchAudit(t *testing.T) {
 	start := draws.Seed(t)
-	d := &drawer{Rand: rand.New(rand.NewPCG(start, 0))}
+	d := &generator{Rand: rand.New(rand.NewPCG(start, 0))}
 	specs := d.nodes()
 	addNodes(t, specs...)
-	t.Cleanup(func() { clearAway(t) })
+	t.Cleanup(func() { deleteGenerated(t) })
 	agent := daemonSet()
 	create(t, agent)
 	t.Cleanup(func() {
-		if err := api.Delete(lasting(t), agent); err != nil {
+		if err := api.Delete(cleanupContext(t), agent); err != nil {
 			t.Error(err)
 		}
 	})
-	var count tally
-	for count.drains < size() || count.tame() && count.drains < 4*size() {
+	var count drainOutcomes
+	for count.drains < size() || count.missesOutcome() && count.drains < 4*size() {
 		fill(t, d)
 		candidate := specs[d.IntN(len(specs))].Name
 		mode := pick(d, surge.DrainSized, surge.WholeNode)
-		q := look(t, candidate, mode)
+		q := readDrainRequest(t, candidate, mode)
 		report := audit(t, q)
 		if len(report.Leaving) == 0 {
 			replace(t, d)
 			continue
 		}
-		accepts := accepting(t, q, report)
+		accepts := acceptSets(t, q, report)
 		count.drains++
 		cordon(t, candidate)
 		count.reserved(t, report)
-		count.carryOut(t, report, accepts)
+		count.execute(t, report, accepts)
 		uncordon(t, candidate)
 		replace(t, d)
 	}
 	t.Logf("%+v", count)
-	if count.tame() {
-		t.Errorf("%+v: the shapes are too tame", count)
+	if count.missesOutcome() {
+		t.Errorf("%+v: the generated cases do not cover every outcome", count)
 	}
 }
 
-// accepting returns the accept set of each evicted Pod: the nodes that could take it, wherever and
+// acceptSets returns the accept set of each evicted Pod: the nodes that could take it, wherever and
 // in whatever order the other Pods are placed.
-func accepting(t *testing.T, q *surge.Question, r *surge.Report) map[types.NamespacedName][]string {
+func acceptSets(t *testing.T, q *surge.Question, r *surge.Report) map[types.NamespacedName][]string {
 	t.Helper()
 	requests := map[types.NamespacedName]*placement.Request{}
 	for _, pod := range pods(t) {
@@ -96,12 +98,12 @@ func accepting(t *testing.T, q *surge.Question, r *surge.Report) map[types.Names
 }
 
 // fill creates random Deployments until enough of them are fully scheduled.
-func fill(t *testing.T, d *drawer) {
+func fill(t *testing.T, d *generator) {
 	t.Helper()
 	for {
-		settle(t)
+		awaitScheduling(t)
 		names := map[string]bool{}
-		for _, pod := range ours(t) {
+		for _, pod := range generatedPods(t) {
 			if pod.Spec.NodeName == "" {
 				remove(t, pod.Labels["app"])
 				names = nil
@@ -127,18 +129,18 @@ func fill(t *testing.T, d *drawer) {
 }
 
 // replace deletes a Deployment, so that the next drain sees a different cluster.
-func replace(t *testing.T, d *drawer) {
+func replace(t *testing.T, d *generator) {
 	t.Helper()
-	settle(t)
-	all := ours(t)
+	awaitScheduling(t)
+	all := generatedPods(t)
 	remove(t, all[d.IntN(len(all))].Labels["app"])
 }
 
-// clearAway deletes all generated objects, because the next test reuses their names.
-func clearAway(t *testing.T) {
+// deleteGenerated deletes all generated objects, because the next test reuses their names.
+func deleteGenerated(t *testing.T) {
 	t.Helper()
 	names := map[string]bool{}
-	for _, pod := range ours(t) {
+	for _, pod := range generatedPods(t) {
 		names[pod.Labels["app"]] = true
 	}
 	for name := range names {
@@ -146,8 +148,8 @@ func clearAway(t *testing.T) {
 	}
 }
 
-// ours returns the Pods of the random Deployments.
-func ours(t *testing.T) []corev1.Pod {
+// generatedPods returns the Pods of the random Deployments.
+func generatedPods(t *testing.T) []corev1.Pod {
 	t.Helper()
 	found := slices.DeleteFunc(pods(t), func(p corev1.Pod) bool { return p.Labels["kind"] == "" })
 	slices.SortFunc(found, func(a, b corev1.Pod) int {
@@ -156,8 +158,8 @@ func ours(t *testing.T) []corev1.Pod {
 	return found
 }
 
-// settle waits until the scheduler has decided on every Pod.
-func settle(t *testing.T) {
+// awaitScheduling waits until the scheduler has decided on every Pod.
+func awaitScheduling(t *testing.T) {
 	t.Helper()
 	harness.Eventually(t, func() error {
 		for _, pod := range pods(t) {
@@ -170,7 +172,7 @@ func settle(t *testing.T) {
 }
 
 // reserved lets the real scheduler place the placeholder.
-func (c *tally) reserved(t *testing.T, r *surge.Report) {
+func (c *drainOutcomes) reserved(t *testing.T, r *surge.Report) {
 	t.Helper()
 	if r.Placeholder == nil {
 		return
@@ -195,18 +197,18 @@ func (c *tally) reserved(t *testing.T, r *surge.Report) {
 	release(t, placeholder)
 }
 
-// leavers tracks the evicted Pods by owner, because recreated Pods have new names.
-type leavers struct {
+// evictedPods tracks the evicted Pods by owner, because recreated Pods have new names.
+type evictedPods struct {
 	stayed map[types.UID]bool     // Pods on other nodes
 	pods   map[types.UID]int      // number of Pods per owner, including those that stay
 	nodes  map[types.UID][]string // nodes that each owner's new Pods may be bound to
 }
 
-// carryOut evicts the Pods and compares the result with the audit.
-func (c *tally) carryOut(t *testing.T, r *surge.Report, accepts map[types.NamespacedName][]string) {
+// execute evicts the Pods and compares the result with the audit.
+func (c *drainOutcomes) execute(t *testing.T, r *surge.Report, accepts map[types.NamespacedName][]string) {
 	t.Helper()
-	l := leavers{map[types.UID]bool{}, map[types.UID]int{}, map[types.UID][]string{}}
-	for _, pod := range ours(t) {
+	l := evictedPods{map[types.UID]bool{}, map[types.UID]int{}, map[types.UID][]string{}}
+	for _, pod := range generatedPods(t) {
 		owner := metav1.GetControllerOf(&pod).UID
 		l.pods[owner]++
 		key := client.ObjectKeyFromObject(&pod)
@@ -218,11 +220,11 @@ func (c *tally) carryOut(t *testing.T, r *surge.Report, accepts map[types.Namesp
 		evict(t, &pod)
 	}
 	harness.Eventually(t, func() error { return l.recreated(t) })
-	settle(t)
+	awaitScheduling(t)
 	time.Sleep(pause)
-	for _, pod := range ours(t) {
+	for _, pod := range generatedPods(t) {
 		if !l.stayed[pod.UID] {
-			c.judge(t, r, &pod, l.nodes[metav1.GetControllerOf(&pod).UID])
+			c.checkPlacement(t, r, &pod, l.nodes[metav1.GetControllerOf(&pod).UID])
 		}
 	}
 }
@@ -231,9 +233,9 @@ func (c *tally) carryOut(t *testing.T, r *surge.Report, accepts map[types.Namesp
 const pause = 100 * time.Millisecond
 
 // recreated returns nil once every owner has as many Pods as before.
-func (l *leavers) recreated(t *testing.T) error {
+func (l *evictedPods) recreated(t *testing.T) error {
 	now := map[types.UID]int{}
-	for _, pod := range ours(t) {
+	for _, pod := range generatedPods(t) {
 		if pod.DeletionTimestamp == nil {
 			now[metav1.GetControllerOf(&pod).UID]++
 		}
@@ -246,8 +248,8 @@ func (l *leavers) recreated(t *testing.T) error {
 	return nil
 }
 
-// judge checks a recreated Pod against its accept set.
-func (c *tally) judge(t *testing.T, r *surge.Report, pod *corev1.Pod, nodes []string) {
+// checkPlacement checks a recreated Pod against its accept set.
+func (c *drainOutcomes) checkPlacement(t *testing.T, r *surge.Report, pod *corev1.Pod, nodes []string) {
 	t.Helper()
 	switch on := pod.Spec.NodeName; {
 	case on != "":

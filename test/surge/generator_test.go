@@ -15,27 +15,27 @@ import (
 // pool is the node pool for the random drains.
 const pool = "random"
 
-// drawer generates random valid Deployments. The same seed produces the same objects.
-type drawer struct {
+// generator generates random valid Deployments. The same seed produces the same objects.
+type generator struct {
 	*rand.Rand
 	drawn int
 }
 
-func (d *drawer) once(n int) bool { return d.IntN(n) == 0 }
+func (d *generator) oneIn(n int) bool { return d.IntN(n) == 0 }
 
-func pick[T any](d *drawer, values ...T) T { return values[d.IntN(len(values))] }
+func pick[T any](d *generator, values ...T) T { return values[d.IntN(len(values))] }
 
 // kind returns a selector for a label that several Deployments share, so that they interact.
-func (d *drawer) kind() *metav1.LabelSelector {
+func (d *generator) kind() *metav1.LabelSelector {
 	return &metav1.LabelSelector{MatchLabels: map[string]string{"kind": pick(d, "a", "b", "c", "d")}}
 }
 
-func (d *drawer) key() string {
+func (d *generator) key() string {
 	return pick(d, corev1.LabelHostname, corev1.LabelHostname, corev1.LabelTopologyZone, "rack")
 }
 
 // nodes returns ten nodes in three zones and four racks. Some are larger, and one has no rack.
-func (d *drawer) nodes() []controlplane.NodeSpec {
+func (d *generator) nodes() []controlplane.NodeSpec {
 	var specs []controlplane.NodeSpec
 	for i := range 10 {
 		n := controlplane.NodeSpec{
@@ -53,46 +53,46 @@ func (d *drawer) nodes() []controlplane.NodeSpec {
 	return specs
 }
 
-func (d *drawer) deployment() *appsv1.Deployment {
+func (d *generator) deployment() *appsv1.Deployment {
 	d.drawn++
 	name := "app-" + strconv.Itoa(d.drawn)
 	object := service(name, pool, pick(d, "100m", "300m", "500m", "1", "1500m"), int32(1+d.IntN(3)))
 	object.Spec.Template.Labels["kind"] = pick(d, "a", "b", "c", "d")
 	spec := &object.Spec.Template.Spec
-	if d.once(6) {
+	if d.oneIn(6) {
 		delete(spec.Containers[0].Resources.Requests, corev1.ResourceCPU)
 	}
-	if d.once(6) {
+	if d.oneIn(6) {
 		port := pick[int32](d, 8080, 9090)
 		spec.Containers[0].Ports = []corev1.ContainerPort{{ContainerPort: port, HostPort: port}}
 	}
-	if d.once(5) {
+	if d.oneIn(5) {
 		spec.NodeSelector["rack"] = pick(d, "0", "1", "2", "3")
 	}
 	d.neighbours(spec)
 	return object
 }
 
-func (d *drawer) neighbours(spec *corev1.PodSpec) {
+func (d *generator) neighbours(spec *corev1.PodSpec) {
 	spec.Affinity = &corev1.Affinity{}
-	if d.once(2) {
+	if d.oneIn(2) {
 		spec.Affinity.PodAntiAffinity = &corev1.PodAntiAffinity{RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{
 			{LabelSelector: d.kind(), TopologyKey: d.key()}}}
 	}
-	if d.once(5) {
+	if d.oneIn(5) {
 		spec.Affinity.PodAffinity = &corev1.PodAffinity{RequiredDuringSchedulingIgnoredDuringExecution: []corev1.PodAffinityTerm{
 			{LabelSelector: d.kind(), TopologyKey: d.key()}}}
 	}
-	if !d.once(3) {
+	if !d.oneIn(3) {
 		return
 	}
 	c := corev1.TopologySpreadConstraint{
 		TopologyKey: d.key(), MaxSkew: int32(1 + d.IntN(2)), WhenUnsatisfiable: corev1.DoNotSchedule, LabelSelector: d.kind(),
 	}
-	if d.once(4) {
+	if d.oneIn(4) {
 		c.MinDomains = new(int32(1 + d.IntN(3)))
 	}
-	if d.once(3) {
+	if d.oneIn(3) {
 		c.NodeTaintsPolicy = new(corev1.NodeInclusionPolicyHonor)
 	}
 	spec.TopologySpreadConstraints = []corev1.TopologySpreadConstraint{c}

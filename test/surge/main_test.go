@@ -25,10 +25,10 @@ var (
 const space = "shop"
 
 func TestMain(m *testing.M) {
-	harness.Main(m, &cp, controlplane.Options{}, furnish)
+	harness.Main(m, &cp, controlplane.Options{}, setUp)
 }
 
-func furnish(ctx context.Context) error {
+func setUp(ctx context.Context) error {
 	var err error
 	if api, err = cp.Client(); err != nil {
 		return err

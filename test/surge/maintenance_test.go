@@ -20,64 +20,66 @@ import (
 
 func plans() int { return draws.Size(8, 100) }
 
-// course counts the outcomes of executed plans.
-type course struct {
+// planOutcomes counts the outcomes of executed plans.
+type planOutcomes struct {
 	plans, resumed, reserved, moved, promised, guessed, nowhere int
 }
 
-// tame reports whether some outcome has not occurred yet.
-func (c *course) tame() bool { return c.reserved == 0 || c.promised == 0 || c.nowhere == 0 }
+// missesOutcome reports whether some outcome has not occurred yet.
+func (c *planOutcomes) missesOutcome() bool {
+	return c.reserved == 0 || c.promised == 0 || c.nowhere == 0
+}
 
 // Random plans are executed step by step. Each placeholder must be scheduled on a predicted node
 // outside the plan. Each evicted Pod must go to a predicted node, and every Pod that was guaranteed
 // a node must get one.
-func TestRandomPlansAreCarriedOutAsWritten(t *testing.T) {
+func TestMaintenance_RandomPlansMatchScheduler(t *testing.T) {
 	start := draws.Seed(t)
-	d := &drawer{Rand: rand.New(rand.NewPCG(start, 1))}
+	d := &generator{Rand: rand.New(rand.NewPCG(start, 1))}
 	specs := d.nodes()
 	addNodes(t, specs...)
-	t.Cleanup(func() { clearAway(t) })
-	var count course
+	t.Cleanup(func() { deleteGenerated(t) })
+	var count planOutcomes
 	var saved []float64 // moves in the given node order per move in the planned order
-	for count.plans < plans() || count.tame() && count.plans < 4*plans() {
+	for count.plans < plans() || count.missesOutcome() && count.plans < 4*plans() {
 		fill(t, d)
 		var names []string
 		for _, i := range d.Perm(len(specs))[:2+d.IntN(3)] {
 			names = append(names, specs[i].Name)
 		}
-		plan := planned(t, d, names)
+		plan := buildPlan(t, d, names)
 		if plan.Cost.Moves > 0 {
 			saved = append(saved, float64(plan.Given.Moves)/float64(plan.Cost.Moves))
 		}
 		count.plans++
-		if left := count.follow(t, plan, d.IntN(3)); len(left) > 0 {
+		if left := count.execute(t, plan, d.IntN(3)); len(left) > 0 {
 			count.resumed++
-			count.follow(t, planned(t, d, left), len(left))
+			count.execute(t, buildPlan(t, d, left), len(left))
 		}
 		replace(t, d)
 	}
 	slices.Sort(saved)
 	t.Logf("%+v", count)
 	t.Logf("moves of the order given, for one of the plan: median %.2f, least %.2f, most %.2f", saved[len(saved)/2], saved[0], saved[len(saved)-1])
-	if count.tame() {
-		t.Errorf("%+v: the shapes are too tame", count)
+	if count.missesOutcome() {
+		t.Errorf("%+v: the generated cases do not cover every outcome", count)
 	}
 }
 
-// planned returns a maintenance plan for the nodes, computed as affinityctl does.
-func planned(t *testing.T, d *drawer, names []string) *maintenance.Plan {
+// buildPlan returns a maintenance plan for the nodes, computed as affinityctl does.
+func buildPlan(t *testing.T, d *generator, names []string) *maintenance.Plan {
 	t.Helper()
-	plan, err := maintenance.Make(maintained(t, names, 1+d.IntN(2)))
+	plan, err := maintenance.Make(maintenanceRequest(t, names, 1+d.IntN(2)))
 	if err != nil {
 		t.Fatal(err)
 	}
 	return plan
 }
 
-// maintained returns the request for such a plan.
-func maintained(t *testing.T, names []string, parallel int) *maintenance.Question {
+// maintenanceRequest returns the request for such a plan.
+func maintenanceRequest(t *testing.T, names []string, parallel int) *maintenance.Question {
 	t.Helper()
-	now := see(t)
+	now := listCluster(t)
 	q, all := now.drain(names[0], surge.DrainSized), now.pods.Items
 	m := &maintenance.Question{
 		Snapshot: q.Snapshot, Parallel: parallel, Placeholder: q.Placeholder, Mode: func(*corev1.Node) surge.Mode { return surge.DrainSized },
@@ -107,9 +109,9 @@ func maintained(t *testing.T, names []string, parallel int) *maintenance.Questio
 	return m
 }
 
-// follow executes a plan but abandons it after the given number of steps. It returns the nodes that
+// execute executes a plan but abandons it after the given number of steps. It returns the nodes that
 // are still cordoned.
-func (c *course) follow(t *testing.T, plan *maintenance.Plan, steps int) []string {
+func (c *planOutcomes) execute(t *testing.T, plan *maintenance.Plan, steps int) []string {
 	t.Helper()
 	out := cordoned(t)
 	for i := range plan.Steps {
@@ -136,7 +138,7 @@ func (c *course) follow(t *testing.T, plan *maintenance.Plan, steps int) []strin
 func cordoned(t *testing.T) (names []string) {
 	t.Helper()
 	var nodes corev1.NodeList
-	if err := api.List(lasting(t), &nodes); err != nil {
+	if err := api.List(cleanupContext(t), &nodes); err != nil {
 		t.Fatal(err)
 	}
 	for i := range nodes.Items {
@@ -148,7 +150,7 @@ func cordoned(t *testing.T) (names []string) {
 }
 
 // reserve has the real scheduler place a placeholder, and then deletes it.
-func (c *course) reserve(t *testing.T, p *maintenance.Placeholder, out []string) {
+func (c *planOutcomes) reserve(t *testing.T, p *maintenance.Placeholder, out []string) {
 	t.Helper()
 	pod := p.Pod.DeepCopy()
 	create(t, pod)
@@ -170,30 +172,30 @@ func (c *course) reserve(t *testing.T, p *maintenance.Placeholder, out []string)
 	release(t, pod)
 }
 
-// fate holds a plan's predictions for the Pods of one owner. Recreated Pods have new names, so they
+// prediction holds a plan's predictions for the Pods of one owner. Recreated Pods have new names, so they
 // are matched by owner.
-type fate struct {
+type prediction struct {
 	hosts []string
 	sure  int
 	new   []corev1.Pod
 }
 
 // drain evicts the Pods on the nodes of a step and compares the result with the plan.
-func (c *course) drain(t *testing.T, step *maintenance.Step) {
+func (c *planOutcomes) drain(t *testing.T, step *maintenance.Step) {
 	t.Helper()
-	l, fates := leavers{map[types.UID]bool{}, map[types.UID]int{}, nil}, map[types.UID]*fate{}
-	for _, pod := range ours(t) {
+	l, fates := evictedPods{map[types.UID]bool{}, map[types.UID]int{}, nil}, map[types.UID]*prediction{}
+	for _, pod := range generatedPods(t) {
 		owner, key := metav1.GetControllerOf(&pod).UID, client.ObjectKeyFromObject(&pod)
 		l.pods[owner]++
 		at := slices.IndexFunc(step.Places, func(p maintenance.Place) bool { return p.Object == key })
 		if at < 0 {
 			if l.stayed[pod.UID] = true; slices.Contains(step.Nodes, pod.Spec.NodeName) {
-				t.Errorf("%s is on %s, and the plan says nothing of it", pod.Name, pod.Spec.NodeName)
+				t.Errorf("%s is on %s, but the plan does not mention it", pod.Name, pod.Spec.NodeName)
 			}
 			continue
 		}
 		if fates[owner] == nil {
-			fates[owner] = &fate{hosts: step.Places[at].Hosts}
+			fates[owner] = &prediction{hosts: step.Places[at].Hosts}
 		}
 		if step.Places[at].Sure {
 			fates[owner].sure++
@@ -201,21 +203,21 @@ func (c *course) drain(t *testing.T, step *maintenance.Step) {
 		evict(t, &pod)
 	}
 	harness.Eventually(t, func() error { return l.recreated(t) })
-	settle(t)
+	awaitScheduling(t)
 	// An uncordoned node keeps its taint for a moment.
-	harness.Eventually(t, func() error { return kept(t, &l, fates) })
+	harness.Eventually(t, func() error { return checkGuaranteedPods(t, &l, fates) })
 	for _, of := range fates {
-		c.judge(t, step, of)
+		c.checkPlacement(t, step, of)
 	}
 }
 
-// kept returns nil once every Pod that was guaranteed a node has one. It records the new Pods.
-func kept(t *testing.T, l *leavers, fates map[types.UID]*fate) error {
+// checkGuaranteedPods returns nil once every Pod that was guaranteed a node has one. It records the new Pods.
+func checkGuaranteedPods(t *testing.T, l *evictedPods, fates map[types.UID]*prediction) error {
 	t.Helper()
 	for _, of := range fates {
 		of.new = nil
 	}
-	for _, pod := range ours(t) {
+	for _, pod := range generatedPods(t) {
 		if !l.stayed[pod.UID] {
 			of := fates[metav1.GetControllerOf(&pod).UID]
 			of.new = append(of.new, pod)
@@ -230,7 +232,7 @@ func kept(t *testing.T, l *leavers, fates map[types.UID]*fate) error {
 	return nil
 }
 
-func (c *course) judge(t *testing.T, step *maintenance.Step, of *fate) {
+func (c *planOutcomes) checkPlacement(t *testing.T, step *maintenance.Step, of *prediction) {
 	t.Helper()
 	bound := 0
 	for _, pod := range of.new {

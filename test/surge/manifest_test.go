@@ -36,7 +36,7 @@ func program(t *testing.T, name string, input []byte, args ...string) []byte {
 
 // The API server must accept the placeholder that affinityctl prints, and the scheduler must place
 // it where affinityctl predicted.
-func TestTheManifestIsTakenAndLandsWhereItWasSaid(t *testing.T) {
+func TestPlaceholderManifest_ScheduledAsPredicted(t *testing.T) {
 	gpu := corev1.ResourceName("example.com/gpu")
 	tainted := func(name string) controlplane.NodeSpec {
 		spec := inPool(name, "manifest")
@@ -48,7 +48,7 @@ func TestTheManifestIsTakenAndLandsWhereItWasSaid(t *testing.T) {
 	low := &schedulingv1.PriorityClass{ObjectMeta: metav1.ObjectMeta{Name: "low"}, Value: -10}
 	create(t, low)
 	t.Cleanup(func() {
-		if err := api.Delete(lasting(t), low); err != nil {
+		if err := api.Delete(cleanupContext(t), low); err != nil {
 			t.Error(err)
 		}
 	})
@@ -59,7 +59,7 @@ func TestTheManifestIsTakenAndLandsWhereItWasSaid(t *testing.T) {
 	worker.Spec.Template.Spec.Containers[0].Resources.Limits = one
 	create(t, worker)
 	t.Cleanup(func() { remove(t, "worker") })
-	bound(t, "worker", "candidate", 1)
+	awaitBound(t, "worker", "candidate", 1)
 	addNodes(t, tainted("other"))
 	cordon(t, "candidate")
 
@@ -72,7 +72,7 @@ func TestTheManifestIsTakenAndLandsWhereItWasSaid(t *testing.T) {
 			t.Fatal(err)
 		}
 		if len(said.Absorb) != 1 || said.Absorb[0].Node != "other" {
-			t.Fatalf("%s lands on %v", size, said.Absorb)
+			t.Fatalf("%s fits on %v", size, said.Absorb)
 		}
 		program(t, "kubectl", manifest, "apply", "-f", "-")
 		var placeholder corev1.Pod

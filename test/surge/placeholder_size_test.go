@@ -20,8 +20,8 @@ func inPool(name, pool string) controlplane.NodeSpec {
 		Capacity: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("4"), corev1.ResourceMemory: resource.MustParse("8Gi")}}
 }
 
-// bound waits until all Pods of an app are on a node.
-func bound(t *testing.T, app, node string, replicas int) {
+// awaitBound waits until all Pods of an app are on a node.
+func awaitBound(t *testing.T, app, node string, replicas int) {
 	t.Helper()
 	harness.Eventually(t, func() error {
 		found := pods(t, client.MatchingLabels{"app": app})
@@ -37,8 +37,8 @@ func bound(t *testing.T, app, node string, replicas int) {
 	})
 }
 
-// pending waits until the scheduler has given up on all Pods of an app.
-func pending(t *testing.T, app string, replicas int) {
+// awaitPending waits until the scheduler has given up on all Pods of an app.
+func awaitPending(t *testing.T, app string, replicas int) {
 	t.Helper()
 	harness.Eventually(t, func() error {
 		found := pods(t, client.MatchingLabels{"app": app})
@@ -70,8 +70,8 @@ func release(t *testing.T, placeholder *corev1.Pod) {
 	}
 }
 
-// leave evicts every Pod of an app from a node.
-func leave(t *testing.T, app string) {
+// evictApp evicts every Pod of an app from a node.
+func evictApp(t *testing.T, app string) {
 	t.Helper()
 	for _, pod := range pods(t, client.MatchingLabels{"app": app}) {
 		evict(t, &pod)
@@ -84,29 +84,29 @@ const old, busy, fresh = "old", "busy", "fresh"
 // Two CPU-heavy services must not share a node. A drain-sized placeholder fits next to the other
 // service, so it reserves nothing useful. A node-sized placeholder does not fit there, and a new
 // node then takes all the Pods.
-func TestTheDecisionRecordsCase(t *testing.T) {
+func TestPlaceholderSize_AntiAffineServices(t *testing.T) {
 	addNodes(t, inPool(busy, "record"))
 	create(t, service("web", "record", "1500m", 1))
-	bound(t, "web", busy, 1)
+	awaitBound(t, "web", busy, 1)
 	addNodes(t, inPool(old, "record"))
 	db := service("db", "record", "1", 2)
-	db.Spec.Template.Spec.Affinity = apart("web", corev1.LabelHostname)
+	db.Spec.Template.Spec.Affinity = antiAffinity("web", corev1.LabelHostname)
 	create(t, db)
 	t.Cleanup(func() { remove(t, "db"); remove(t, "web") })
-	bound(t, "db", old, 2)
+	awaitBound(t, "db", old, 2)
 
 	besideTheOther(t)
 	uncordon(t, old)
-	bound(t, "db", old, 2)
+	awaitBound(t, "db", old, 2)
 	onAFreshNode(t)
 }
 
 // besideTheOther drains with the default placeholder size.
 func besideTheOther(t *testing.T) {
 	t.Helper()
-	r := audit(t, look(t, old, surge.DrainSized))
+	r := audit(t, readDrainRequest(t, old, surge.DrainSized))
 	if diff := cmp.Diff([]string{busy}, r.DrainSized.Absorb); diff != "" {
-		t.Fatalf("drain-sized lands on (-want +got):\n%s", diff)
+		t.Fatalf("drain-sized fits on (-want +got):\n%s", diff)
 	}
 	if len(r.DrainSized.Unplaced) != 2 || !r.Elsewhere[0].Nowhere() || !r.Elsewhere[1].Nowhere() {
 		t.Fatalf("the audit does not see what will happen: unplaced %v, elsewhere %+v", r.DrainSized.Unplaced, r.Elsewhere)
@@ -118,25 +118,25 @@ func besideTheOther(t *testing.T) {
 	}
 	cordon(t, old)
 	placeholder := reserve(t, r)
-	bound(t, surge.AppName, busy, 1)
+	awaitBound(t, surge.AppName, busy, 1)
 	release(t, placeholder)
-	leave(t, "db")
-	pending(t, "db", 2)
+	evictApp(t, "db")
+	awaitPending(t, "db", 2)
 }
 
 // onAFreshNode drains with a node-sized placeholder.
 func onAFreshNode(t *testing.T) {
 	t.Helper()
-	r := audit(t, look(t, old, surge.WholeNode))
+	r := audit(t, readDrainRequest(t, old, surge.WholeNode))
 	if len(r.WholeNode.Absorb) > 0 || len(r.WholeNode.Unplaced) > 0 || r.WholeNode.Excluded[0].Node != busy {
-		t.Fatalf("whole-node lands on %v, excluded %v", r.WholeNode.Absorb, r.WholeNode.Excluded)
+		t.Fatalf("whole-node fits on %v, excluded %v", r.WholeNode.Absorb, r.WholeNode.Excluded)
 	}
 	cordon(t, old)
 	placeholder := reserve(t, r)
-	pending(t, surge.AppName, 1)
+	awaitPending(t, surge.AppName, 1)
 	addNodes(t, inPool(fresh, "record"))
-	bound(t, surge.AppName, fresh, 1)
+	awaitBound(t, surge.AppName, fresh, 1)
 	release(t, placeholder)
-	leave(t, "db")
-	bound(t, "db", fresh, 2)
+	evictApp(t, "db")
+	awaitBound(t, "db", fresh, 2)
 }

@@ -29,9 +29,9 @@ const driver = "storage.example.com/node"
 
 // The test adds a replacement for the drained node while all other nodes are cordoned. The new node
 // must accept exactly the Pods that the audit predicted.
-func TestANewNodeTakesWhatWasSaid(t *testing.T) {
+func TestReplacementNode_AcceptsPredictedPods(t *testing.T) {
 	start := draws.Seed(t)
-	d := &drawer{Rand: rand.New(rand.NewPCG(start, 3))}
+	d := &generator{Rand: rand.New(rand.NewPCG(start, 3))}
 	specs := d.twinNodes()
 	addNodes(t, specs...)
 	agent := daemonSet()
@@ -39,7 +39,7 @@ func TestANewNodeTakesWhatWasSaid(t *testing.T) {
 	agent.Spec.Template.Spec.NodeSelector["pool"] = "twin"
 	create(t, agent)
 	t.Cleanup(func() {
-		if err := api.Delete(lasting(t), agent); err != nil {
+		if err := api.Delete(cleanupContext(t), agent); err != nil {
 			t.Error(err)
 		}
 	})
@@ -47,11 +47,11 @@ func TestANewNodeTakesWhatWasSaid(t *testing.T) {
 	for done < twins() || refused == 0 && done < 10*twins() {
 		all := d.singles(t)
 		candidate := fullest(specs, all)
-		q := look(t, candidate.Name, surge.DrainSized)
-		stored(t, q)
+		q := readDrainRequest(t, candidate.Name, surge.DrainSized)
+		addVolumes(t, q)
 		report := audit(t, q)
 		if len(report.Leaving) == 0 {
-			away(t, all)
+			deleteAndReset(t, all)
 			continue
 		}
 		want, got := map[string]string{}, map[string]string{}
@@ -71,19 +71,19 @@ func TestANewNodeTakesWhatWasSaid(t *testing.T) {
 				twin.Labels[key] = value
 			}
 		}
-		again(t, report.Leaving, all, twin, want)
+		recreateOnReplacement(t, report.Leaving, all, twin, want)
 		if diff := gocmp.Diff(want, got); diff != "" {
 			t.Errorf("%s, of %v (-scheduler +audit):\n%s", candidate.Name, report.Leaving, diff)
 		}
 		done, refused, taken = done+1, refused+len(want), taken+len(report.Leaving)-len(want)
-		away(t, all)
+		deleteAndReset(t, all)
 		for _, spec := range specs {
 			uncordon(t, spec.Name)
 		}
 	}
 	t.Logf("%d clusters: %d Pods taken, %d refused", done, taken, refused)
 	if taken == 0 || refused == 0 {
-		t.Errorf("%d taken, %d refused: the draw is too tame", taken, refused)
+		t.Errorf("%d taken, %d refused: the generated cases do not cover every outcome", taken, refused)
 	}
 }
 
@@ -96,13 +96,13 @@ func fullest(specs []controlplane.NodeSpec, all []*corev1.Pod) controlplane.Node
 	return slices.MaxFunc(specs, func(a, b controlplane.NodeSpec) int { return cmp.Compare(on[a.Name], on[b.Name]) })
 }
 
-// again adds the replacement node and recreates the evicted Pods one at a time. It records the
+// recreateOnReplacement adds the replacement node and recreates the evicted Pods one at a time. It records the
 // unschedulable ones in refused and deletes each of them before creating the next Pod.
-func again(t *testing.T, leaving []types.NamespacedName, all []*corev1.Pod, twin controlplane.NodeSpec, refused map[string]string) {
+func recreateOnReplacement(t *testing.T, leaving []types.NamespacedName, all []*corev1.Pod, twin controlplane.NodeSpec, refused map[string]string) {
 	t.Helper()
 	gone := slices.DeleteFunc(slices.Clone(all), func(p *corev1.Pod) bool { return !slices.Contains(leaving, client.ObjectKeyFromObject(p)) })
-	away(t, gone)
-	if err := cp.AddNodes(lasting(t), []controlplane.NodeSpec{twin}); err != nil {
+	deleteAndReset(t, gone)
+	if err := cp.AddNodes(cleanupContext(t), []controlplane.NodeSpec{twin}); err != nil {
 		t.Fatal(err)
 	}
 	harness.Eventually(t, func() error {
@@ -118,19 +118,19 @@ func again(t *testing.T, leaving []types.NamespacedName, all []*corev1.Pod, twin
 	})
 	for _, pod := range gone {
 		create(t, pod)
-		if decided(t, pod); pod.Spec.NodeName == "" {
+		if awaitDecision(t, pod); pod.Spec.NodeName == "" {
 			refused[pod.Name] = "refused"
-			away(t, []*corev1.Pod{pod})
+			deleteAndReset(t, []*corev1.Pod{pod})
 		}
 	}
-	away(t, gone)
-	if err := api.Delete(lasting(t), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: twin.Name}}); err != nil {
+	deleteAndReset(t, gone)
+	if err := api.Delete(cleanupContext(t), &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: twin.Name}}); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // twinNodes returns six nodes in two zones. Some are smaller, and one is tainted.
-func (d *drawer) twinNodes() []controlplane.NodeSpec {
+func (d *generator) twinNodes() []controlplane.NodeSpec {
 	var specs []controlplane.NodeSpec
 	for i := range 6 {
 		name := "twin-" + strconv.Itoa(i)
@@ -146,7 +146,7 @@ func (d *drawer) twinNodes() []controlplane.NodeSpec {
 }
 
 // singles creates Pods without a controller and returns the scheduled ones, sorted by name.
-func (d *drawer) singles(t *testing.T) []*corev1.Pod {
+func (d *generator) singles(t *testing.T) []*corev1.Pod {
 	t.Helper()
 	var all []*corev1.Pod
 	for i := range 14 {
@@ -156,16 +156,16 @@ func (d *drawer) singles(t *testing.T) []*corev1.Pod {
 		for j := range pod.Spec.TopologySpreadConstraints {
 			pod.Spec.TopologySpreadConstraints[j].NodeTaintsPolicy = nil // otherwise cordoned nodes would be counted differently
 		}
-		if d.once(3) {
+		if d.oneIn(3) {
 			pod.Spec.Tolerations = []corev1.Toleration{{Key: "kept", Operator: corev1.TolerationOpExists}}
 		}
-		if d.once(4) {
+		if d.oneIn(4) {
 			d.claim(t, pod)
 		}
 		pod.Spec.Priority = nil
 		create(t, pod)
-		if decided(t, pod); pod.Spec.NodeName == "" {
-			away(t, []*corev1.Pod{pod})
+		if awaitDecision(t, pod); pod.Spec.NodeName == "" {
+			deleteAndReset(t, []*corev1.Pod{pod})
 			continue
 		}
 		all = append(all, pod)
@@ -174,11 +174,11 @@ func (d *drawer) singles(t *testing.T) []*corev1.Pod {
 }
 
 // claim gives a Pod a volume that is tied to a zone, or to one node by the driver's label.
-func (d *drawer) claim(t *testing.T, pod *corev1.Pod) {
+func (d *generator) claim(t *testing.T, pod *corev1.Pod) {
 	t.Helper()
 	at := "twin-" + strconv.Itoa(d.IntN(6))
 	key, value := driver, at
-	if d.once(2) {
+	if d.oneIn(2) {
 		key, value = corev1.LabelTopologyZone, pick(d, "twin-0", "twin-1")
 	}
 	size := corev1.ResourceList{corev1.ResourceStorage: resource.MustParse("1Gi")}
@@ -197,7 +197,7 @@ func (d *drawer) claim(t *testing.T, pod *corev1.Pod) {
 	create(t, volume)
 	create(t, claim)
 	harness.Eventually(t, func() error {
-		if err := api.Get(lasting(t), client.ObjectKeyFromObject(claim), claim); err != nil || claim.Status.Phase != corev1.ClaimBound {
+		if err := api.Get(cleanupContext(t), client.ObjectKeyFromObject(claim), claim); err != nil || claim.Status.Phase != corev1.ClaimBound {
 			return fmt.Errorf("claim %s is %s: %w", name, claim.Status.Phase, err)
 		}
 		return nil
@@ -205,13 +205,13 @@ func (d *drawer) claim(t *testing.T, pod *corev1.Pod) {
 	pod.Spec.Volumes = []corev1.Volume{{Name: "data", VolumeSource: corev1.VolumeSource{PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: name}}}}
 }
 
-// stored adds the cluster's volumes and claims to q.
-func stored(t *testing.T, q *surge.Question) {
+// addVolumes adds the cluster's volumes and claims to q.
+func addVolumes(t *testing.T, q *surge.Question) {
 	t.Helper()
 	var volumes corev1.PersistentVolumeList
 	var claims corev1.PersistentVolumeClaimList
 	for _, list := range []client.ObjectList{&volumes, &claims} {
-		if err := api.List(lasting(t), list); err != nil {
+		if err := api.List(cleanupContext(t), list); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -226,11 +226,11 @@ func stored(t *testing.T, q *surge.Question) {
 	}
 }
 
-// decided waits until the scheduler has placed a Pod or given up on it.
-func decided(t *testing.T, pod *corev1.Pod) {
+// awaitDecision waits until the scheduler has placed a Pod or given up on it.
+func awaitDecision(t *testing.T, pod *corev1.Pod) {
 	t.Helper()
 	harness.Eventually(t, func() error {
-		if err := api.Get(lasting(t), client.ObjectKeyFromObject(pod), pod); err != nil {
+		if err := api.Get(cleanupContext(t), client.ObjectKeyFromObject(pod), pod); err != nil {
 			return err
 		}
 		if pod.Spec.NodeName == "" && !unschedulable(pod) {
@@ -240,17 +240,17 @@ func decided(t *testing.T, pod *corev1.Pod) {
 	})
 }
 
-// away deletes the Pods and resets the objects so that they can be created again.
-func away(t *testing.T, all []*corev1.Pod) {
+// deleteAndReset deletes the Pods and resets the objects so that they can be created again.
+func deleteAndReset(t *testing.T, all []*corev1.Pod) {
 	t.Helper()
 	for _, pod := range all {
-		if err := api.Delete(lasting(t), pod, client.GracePeriodSeconds(0)); client.IgnoreNotFound(err) != nil {
+		if err := api.Delete(cleanupContext(t), pod, client.GracePeriodSeconds(0)); client.IgnoreNotFound(err) != nil {
 			t.Fatal(err)
 		}
 	}
 	for _, pod := range all {
 		harness.Eventually(t, func() error {
-			if err := api.Get(lasting(t), client.ObjectKeyFromObject(pod), &corev1.Pod{}); client.IgnoreNotFound(err) != nil || err == nil {
+			if err := api.Get(cleanupContext(t), client.ObjectKeyFromObject(pod), &corev1.Pod{}); client.IgnoreNotFound(err) != nil || err == nil {
 				return fmt.Errorf("pod %s is not gone: %w", pod.Name, err)
 			}
 			return nil

@@ -17,14 +17,14 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-// upkeep is a fake maintenance command. It logs the node and the Pods that are still on it.
-const upkeep = `#!/bin/sh -e
+// maintenanceScript is a fake maintenance command. It logs the node and the Pods that are still on it.
+const maintenanceScript = `#!/bin/sh -e
 echo "$1: $(kubectl get pods --all-namespaces --field-selector "spec.nodeName=$1" --output name)" >>"$LOG"
 `
 
 // A shell runs the script that affinityctl prints. Each node must be empty during its maintenance.
 // Afterwards all nodes must be uncordoned and all Pods scheduled.
-func TestTheScriptIsCarriedOutByAShell(t *testing.T) {
+func TestMaintenanceScript_RunsInShell(t *testing.T) {
 	names := []string{"rack-1", "rack-2", "rack-3", "rack-4"}
 	for _, name := range names {
 		addNodes(t, inPool(name, "script"))
@@ -34,7 +34,7 @@ func TestTheScriptIsCarriedOutByAShell(t *testing.T) {
 		create(t, service(app, "script", "500m", 4))
 		t.Cleanup(func() { remove(t, app) })
 	}
-	settle(t)
+	awaitScheduling(t)
 	plan := program(t, "affinityctl", nil, "maintain", "rack-1", "rack-2", "-o", "script", "--require-same", "pool", "--image", "example.com/pause:1", "-n", space)
 	stopsWhereTheCordonComesLate(t, plan)
 	log, err := run(t, plan)
@@ -97,7 +97,7 @@ func run(t *testing.T, plan []byte) (string, error) {
 	}
 	folder := t.TempDir()
 	command, log := filepath.Join(folder, "upkeep"), filepath.Join(folder, "log")
-	if err := os.WriteFile(command, []byte(upkeep), 0o700); err != nil {
+	if err := os.WriteFile(command, []byte(maintenanceScript), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer

@@ -1,5 +1,5 @@
-# A database operator's resource, cut down to what pgop reads. Other fields are
-# kept, so that charts written for the real one install here too.
+# CloudNativePG's Cluster, reduced to the fields that pgop reads. Unknown fields are
+# preserved, so that charts written for the real operator also install.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

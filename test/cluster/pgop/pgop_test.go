@@ -21,7 +21,7 @@ func TestDatabases(t *testing.T) {
 		name string
 		run  func(*cluster)
 	}{
-		{"a database has Pods of its own where its placement says, anew when lost, elsewhere when it changes", (*cluster).testLife},
+		{"Pods follow the placement, are recreated when lost and move when it changes", (*cluster).testLife},
 		{"an instance that the API server refuses is told about and created once it may be", (*cluster).testRefused},
 		{"a Job that the API server refuses is created once its placement is right", (*cluster).testRefusedJob},
 	} {
@@ -49,7 +49,7 @@ func (c *cluster) testLife() {
 	if err := c.Delete(c.t.Context(), lost); err != nil {
 		c.t.Fatal(err)
 	}
-	c.until("db-2 is created anew", func(ctx context.Context) bool {
+	c.until("db-2 is recreated", func(ctx context.Context) bool {
 		pod := &corev1.Pod{}
 		return c.Get(ctx, client.ObjectKeyFromObject(lost), pod) == nil && pod.UID != lost.UID && isReady(pod)
 	})

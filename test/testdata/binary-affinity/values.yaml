@@ -1,12 +1,12 @@
-# Binary affinity values and their answers, one a line, for parser, webhook and CLI.
+# Binary affinity values and the expected results, shared by the parser, webhook and CLI tests.
 # value    the annotation's text
-# pad      the value is filled with spaces at its end to so many bytes
+# pad      pad the value with trailing spaces to this many bytes
 # verdict  binary, weighted (accepted, converted) or malformed (400)
-# becomes  the canonical print of what was accepted
-# path     of the first error, below the annotation
-# says     is part of the first error
+# becomes  the canonical form of an accepted value
+# path     the path of the first error, relative to the annotation
+# says     a substring of the first error
 
-# The four words, one at a time and together
+# The four rules, separately and together
 - {value: '{"require_with_tag": ["web"]}', verdict: binary, becomes: '{"require_with_tag":["web"]}'}
 - {value: '{"require_with_tag": ["b", "a"]}', verdict: binary, becomes: '{"require_with_tag":["a","b"]}'}
 - {value: '{"require_with_tag": ["a", "a", "b", "a"]}', verdict: binary, becomes: '{"require_with_tag":["a","b"]}'}
@@ -22,14 +22,14 @@
 - {value: '{"require_with_tag": ["web"], "require_without_tag": ["batch"], "prefer_with_tag": ["cache"], "prefer_without_tag": ["noisy"]}', verdict: binary, becomes: '{"require_with_tag":["web"],"require_without_tag":["batch"],"prefer_with_tag":["cache"],"prefer_without_tag":["noisy"]}'}
 - {value: '{"prefer_without_tag": ["noisy"], "prefer_with_tag": ["cache"], "require_without_tag": ["batch"], "require_with_tag": ["web"]}', verdict: binary, becomes: '{"require_with_tag":["web"],"require_without_tag":["batch"],"prefer_with_tag":["cache"],"prefer_without_tag":["noisy"]}'}
 
-# The same tag under words that do not contradict
+# The same tag in rules that do not conflict
 - {value: '{"require_with_tag": ["a"], "prefer_with_tag": ["a"]}', verdict: binary, becomes: '{"require_with_tag":["a"],"prefer_with_tag":["a"]}'}
 - {value: '{"require_with_tag": ["a"], "prefer_without_tag": ["a"]}', verdict: binary, becomes: '{"require_with_tag":["a"],"prefer_without_tag":["a"]}'}
 - {value: '{"require_without_tag": ["a"], "prefer_with_tag": ["a"]}', verdict: binary, becomes: '{"require_without_tag":["a"],"prefer_with_tag":["a"]}'}
 - {value: '{"require_without_tag": ["a"], "prefer_without_tag": ["a"]}', verdict: binary, becomes: '{"require_without_tag":["a"],"prefer_without_tag":["a"]}'}
 - {value: '{"prefer_with_tag": ["a"], "prefer_without_tag": ["a"]}', verdict: binary, becomes: '{"prefer_with_tag":["a"],"prefer_without_tag":["a"]}'}
 
-# Asks nothing
+# No constraints
 - {value: '{}', verdict: binary, becomes: '{}'}
 - {value: '{ }', verdict: binary, becomes: '{}'}
 - {value: " \n\t{\n}\n", verdict: binary, becomes: '{}'}
@@ -47,7 +47,7 @@
 - {value: '{"db": "-000"}', verdict: weighted, becomes: '{}'}
 - {value: '{"a": 0, "b": 0}', verdict: weighted, becomes: '{}'}
 
-# What a tag may be
+# Valid tags
 - {value: '{"prefer_with_tag": ["a"]}', verdict: binary, becomes: '{"prefer_with_tag":["a"]}'}
 - {value: '{"prefer_with_tag": ["A"]}', verdict: binary, becomes: '{"prefer_with_tag":["A"]}'}
 - {value: '{"prefer_with_tag": ["1"]}', verdict: binary, becomes: '{"prefer_with_tag":["1"]}'}
@@ -63,12 +63,12 @@
 - {value: '{"prefer_with_\u0074ag": ["a"]}', verdict: binary, becomes: '{"prefer_with_tag":["a"]}'}
 - {value: '{"prefer_with_tag": ["require_with_tag"]}', verdict: binary, becomes: '{"prefer_with_tag":["require_with_tag"]}'}
 
-# White space is JSON's own
+# JSON white space
 - {value: "\n{\n  \"require_with_tag\": [\n    \"web\"\n  ]\n}\n", verdict: binary, becomes: '{"require_with_tag":["web"]}'}
 - {value: "\t{\"require_with_tag\"\t:\t[\"web\"\t,\"db\"]}\t", verdict: binary, becomes: '{"require_with_tag":["db","web"]}'}
 - {value: '{"require_with_tag":["web"]}   ', verdict: binary, becomes: '{"require_with_tag":["web"]}'}
 
-# The weighted form: the sign of an integer of any size counts
+# The weighted form: only the sign of the integer matters
 - {value: '{"first-node": 100, "db": -50}', verdict: weighted, becomes: '{"prefer_with_tag":["first-node"],"prefer_without_tag":["db"]}'}
 - {value: '{"db": 1}', verdict: weighted, becomes: '{"prefer_with_tag":["db"]}'}
 - {value: '{"db": -1}', verdict: weighted, becomes: '{"prefer_without_tag":["db"]}'}
@@ -102,7 +102,7 @@
 - {value: '{"require_with_tags": 1}', verdict: weighted, becomes: '{"prefer_with_tag":["require_with_tags"]}'}
 - {value: '{"prefer_without": -1}', verdict: weighted, becomes: '{"prefer_without_tag":["prefer_without"]}'}
 
-# A word that is almost right
+# A misspelled rule
 - {value: '{"require_with_tags": ["web"]}', verdict: malformed, path: '[require_with_tags]', says: 'did you mean "require_with_tag"?'}
 - {value: '{"require_withtag": ["web"]}', verdict: malformed, path: '[require_withtag]', says: 'did you mean "require_with_tag"?'}
 - {value: '{"requires_with_tag": ["web"]}', verdict: malformed, path: '[requires_with_tag]', says: 'did you mean "require_with_tag"?'}
@@ -222,7 +222,7 @@
 - {value: "{} ", verdict: malformed, path: '', says: 'nothing may follow'}
 - {value: '{}0', verdict: malformed, path: '', says: 'nothing may follow'}
 
-# A key twice
+# A duplicate key
 - {value: '{"db": 1, "db": 1}', verdict: malformed, path: '[db]', says: 'duplicate key'}
 - {value: '{"db": 1, "db": -1}', verdict: malformed, path: '[db]', says: 'duplicate key'}
 - {value: '{"db": 1, "a": 0, "db": 0}', verdict: malformed, path: '[db]', says: 'duplicate key'}
@@ -233,7 +233,7 @@
 - {value: '{"prefer_without_tag": ["a"], "prefer_without_tag": ["b"]}', verdict: malformed, path: '.prefer_without_tag', says: 'duplicate key'}
 - {value: '{"require_with_tag": [], "require_with_tag": []}', verdict: malformed, path: '.require_with_tag', says: 'duplicate key'}
 
-# A weight that is no integer
+# A weight that is not an integer
 - {value: '{"db": 1.0}', verdict: malformed, path: '[db]', says: 'without fraction and exponent'}
 - {value: '{"db": 0.0}', verdict: malformed, path: '[db]', says: 'without fraction and exponent'}
 - {value: '{"db": -0.5}', verdict: malformed, path: '[db]', says: 'without fraction and exponent'}
@@ -271,7 +271,7 @@
 - {value: '{"a": [], "db": 1}', verdict: malformed, path: '[a]', says: 'must be an integer, is a list'}
 - {value: '{"db": {"a": 1, "a": 2}}', verdict: malformed, path: '[db]', says: 'is an object'}
 
-# A weighted tag that is no label name
+# A weighted tag that is not a valid label name
 - {value: '{"": 1}', verdict: malformed, path: '[]', says: 'is not a tag'}
 - {value: '{"-a": 1}', verdict: malformed, path: '[-a]', says: 'is not a tag'}
 - {value: '{"a-": 1}', verdict: malformed, path: '[a-]', says: 'is not a tag'}
@@ -285,7 +285,7 @@
 - {value: '{"*": 1}', verdict: malformed, path: '[*]', says: 'is not a tag'}
 - {value: '{"a b": 0}', verdict: malformed, path: '[a b]', says: 'is not a tag'}
 
-# A word that has no list
+# A rule whose value is not a list
 - {value: '{"require_with_tag": null}', verdict: malformed, path: '.require_with_tag', says: 'must be a list of tags, is null'}
 - {value: '{"require_with_tag": "web"}', verdict: malformed, path: '.require_with_tag', says: 'must be a list of tags, is a string'}
 - {value: '{"require_with_tag": {"web": 1}}', verdict: malformed, path: '.require_with_tag', says: 'must be a list of tags, is an object'}
@@ -301,7 +301,7 @@
 - {value: '{"require_with_tag": 100}', verdict: malformed, path: '.require_with_tag', says: 'is a number'}
 - {value: '{"prefer_with_tag": true}', verdict: malformed, path: '.prefer_with_tag', says: 'is a boolean'}
 
-# A member of a list that is no tag
+# A list item that is not a valid tag
 - {value: '{"require_with_tag": [null]}', verdict: malformed, path: '.require_with_tag[0]', says: 'must be a tag, is null'}
 - {value: '{"require_with_tag": [1]}', verdict: malformed, path: '.require_with_tag[0]', says: 'must be a tag, is a number'}
 - {value: '{"require_with_tag": [true]}', verdict: malformed, path: '.require_with_tag[0]', says: 'must be a tag, is a boolean'}
@@ -324,7 +324,7 @@
 - {value: '{"require_with_tag": ["a", "b", ""]}', verdict: malformed, path: '.require_with_tag[2]', says: 'it is empty'}
 - {value: '{"require_with_tag": ["a"], "prefer_with_tag": ["b", 1]}', verdict: malformed, path: '.prefer_with_tag[1]', says: 'must be a tag, is a number'}
 
-# Required with and without
+# The same tag both required and forbidden
 - {value: '{"require_with_tag": ["a"], "require_without_tag": ["a"]}', verdict: malformed, path: '.require_without_tag[0]', says: 'is in both'}
 - {value: '{"require_without_tag": ["b", "a"], "require_with_tag": ["c", "a"]}', verdict: malformed, path: '.require_without_tag[1]', says: 'is in both'}
 
@@ -337,7 +337,7 @@
 - {value: '{"prefer_with_tag": ["a"], "": ["b"]}', verdict: malformed, path: '[]', says: 'cannot be mixed'}
 - {value: '{"prefer_with_tag": ["a"], "topologyKey": "zone"}', verdict: malformed, path: '[topologyKey]', says: 'cannot be mixed'}
 
-# Bounds: 64 tags, 16384 bytes (pad fills a value with spaces to its size)
+# Limits: 64 tags, 16384 bytes
 - {value: '{"prefer_with_tag": ["t00", "t01", "t02", "t03", "t04", "t05", "t06", "t07", "t08", "t09", "t10", "t11", "t12", "t13", "t14", "t15", "t16", "t17", "t18", "t19", "t20", "t21", "t22", "t23", "t24", "t25", "t26", "t27", "t28", "t29", "t30", "t31", "t32", "t33", "t34", "t35", "t36", "t37", "t38", "t39", "t40", "t41", "t42", "t43", "t44", "t45", "t46", "t47", "t48", "t49", "t50", "t51", "t52", "t53", "t54", "t55", "t56", "t57", "t58", "t59", "t60", "t61", "t62", "t63"]}', verdict: binary, becomes: '{"prefer_with_tag":["t00","t01","t02","t03","t04","t05","t06","t07","t08","t09","t10","t11","t12","t13","t14","t15","t16","t17","t18","t19","t20","t21","t22","t23","t24","t25","t26","t27","t28","t29","t30","t31","t32","t33","t34","t35","t36","t37","t38","t39","t40","t41","t42","t43","t44","t45","t46","t47","t48","t49","t50","t51","t52","t53","t54","t55","t56","t57","t58","t59","t60","t61","t62","t63"]}'}
 - {value: '{"prefer_with_tag": ["t00", "t01", "t02", "t03", "t04", "t05", "t06", "t07", "t08", "t09", "t10", "t11", "t12", "t13", "t14", "t15", "t16", "t17", "t18", "t19", "t20", "t21", "t22", "t23", "t24", "t25", "t26", "t27", "t28", "t29", "t30", "t31", "t32", "t33", "t34", "t35", "t36", "t37", "t38", "t39", "t40", "t41", "t42", "t43", "t44", "t45", "t46", "t47", "t48", "t49", "t50", "t51", "t52", "t53", "t54", "t55", "t56", "t57", "t58", "t59", "t60", "t61", "t62", "t63", "t64"]}', verdict: malformed, path: '', says: 'more than 64 tags'}
 - {value: '{"prefer_with_tag": ["t00", "t01", "t02", "t03", "t04", "t05", "t06", "t07", "t08", "t09", "t10", "t11", "t12", "t13", "t14", "t15", "t16", "t17", "t18", "t19", "t20", "t21", "t22", "t23", "t24", "t25", "t26", "t27", "t28", "t29", "t30", "t31"], "prefer_without_tag": ["u00", "u01", "u02", "u03", "u04", "u05", "u06", "u07", "u08", "u09", "u10", "u11", "u12", "u13", "u14", "u15", "u16", "u17", "u18", "u19", "u20", "u21", "u22", "u23", "u24", "u25", "u26", "u27", "u28", "u29", "u30", "u31"]}', verdict: binary, becomes: '{"prefer_with_tag":["t00","t01","t02","t03","t04","t05","t06","t07","t08","t09","t10","t11","t12","t13","t14","t15","t16","t17","t18","t19","t20","t21","t22","t23","t24","t25","t26","t27","t28","t29","t30","t31"],"prefer_without_tag":["u00","u01","u02","u03","u04","u05","u06","u07","u08","u09","u10","u11","u12","u13","u14","u15","u16","u17","u18","u19","u20","u21","u22","u23","u24","u25","u26","u27","u28","u29","u30","u31"]}'}

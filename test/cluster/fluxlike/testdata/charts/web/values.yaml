@@ -1,3 +1,3 @@
 replicas: 1
-# A selector that no label may have is what the API server refuses.
+# Set an invalid selector to make the API server reject the objects.
 nodeSelector: {}
