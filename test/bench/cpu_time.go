@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// processCPUTime returns the CPU time that all threads of a process have used, or 0 if it is unavailable.
-// Unlike latency, CPU time barely depends on other load on the machine.
+// processCPUTime returns the CPU time that all threads of a process have used, or 0 if it is
+// unavailable. Unlike latency, CPU time barely depends on other load on the machine.
 func processCPUTime(pid int) time.Duration {
 	threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))
 	if err != nil {

@@ -30,9 +30,9 @@ type sample struct {
 	cpuTime  time.Duration // CPU time per review
 }
 
-// clientSetup describes the clients that send reviews. The API server calls a Service over HTTP/1.1, with
-// one connection per in-flight review. It calls a loopback URL over HTTP/2, with one connection for
-// all reviews. Source: k8s.io/apiserver, pkg/util/webhook/client.go.
+// clientSetup describes the clients that send reviews. The API server calls a Service over
+// HTTP/1.1, with one connection per in-flight review. It calls a loopback URL over HTTP/2, with one
+// connection for all reviews. Source: k8s.io/apiserver, pkg/util/webhook/client.go.
 type clientSetup struct {
 	clients, connections int
 	protocol             string

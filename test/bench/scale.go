@@ -23,8 +23,8 @@ type clusterSize struct{ releases, tenants, classes int }
 // fullSize is the largest cluster that the design aims to review in constant time.
 var fullSize = clusterSize{releases: 10_000, tenants: 1_000, classes: 200}
 
-// measureScaling prints the cost of a warm review in a full-size cluster, relative to clusters with a tenth
-// of the releases, tenants or classes. It also prints the cost of one policy update.
+// measureScaling prints the cost of a warm review in a full-size cluster, relative to clusters with
+// a tenth of the releases, tenants or classes. It also prints the cost of one policy update.
 func measureScaling(ctx context.Context) error {
 	large, err := newTestCluster(fullSize)
 	if err != nil {
@@ -112,7 +112,8 @@ func (c *testCluster) timeReviews(ctx context.Context, n int) time.Duration {
 	return time.Since(start)
 }
 
-// timeSlowestUpdate returns the longest time that a policy change and the following review took in 200 runs.
+// timeSlowestUpdate returns the longest time that a policy change and the following review took in
+// 200 runs.
 func (c *testCluster) timeSlowestUpdate(ctx context.Context, change func(*policy.Snapshot) *policy.Snapshot) time.Duration {
 	var worst time.Duration
 	for range 200 {

@@ -28,8 +28,8 @@ import (
 
 const namespace = "bench"
 
-// createWorkload creates a class, a release and its Deployment. It returns an AdmissionReview for a Pod of the
-// Deployment's ReplicaSet, so the owner chain has three hops.
+// createWorkload creates a class, a release and its Deployment. It returns an AdmissionReview for a
+// Pod of the Deployment's ReplicaSet, so the owner chain has three hops.
 func createWorkload(ctx context.Context, p *platform.Platform) ([]byte, error) {
 	if err := p.ControlPlane.CreateNamespace(ctx, namespace, map[string]string{"affinity.cozystack.io/enforce": "deny"}); err != nil {
 		return nil, err

@@ -33,7 +33,8 @@ import (
 // inMemory names the server that runs our handler on in-memory data, without a control plane.
 const inMemory = "memory"
 
-// compareStandalone compares our handler with the baselines without a control plane. Use it for profiling.
+// compareStandalone compares our handler with the baselines without a control plane. Use it for
+// profiling.
 func compareStandalone(ctx context.Context, o options) error {
 	dir, err := os.MkdirTemp("", "bench")
 	if err != nil {
@@ -74,7 +75,8 @@ func compareStandalone(ctx context.Context, o options) error {
 	return compareAll(ctx, o, s, withCachedOwner(body))
 }
 
-// startChildServer starts the named server as a child process of this program and stores its URL in url.
+// startChildServer starts the named server as a child process of this program and stores its URL in
+// url.
 func startChildServer(name, certs, profile string, url *string) (*exec.Cmd, error) {
 	port, err := controlplane.FreePort()
 	if err != nil {
@@ -127,7 +129,8 @@ func serveMemory(ctx context.Context, o options) error {
 	return server.Start(ctx)
 }
 
-// newValidationHandler returns our Pod validation handler with one in-memory class and the given owner reader.
+// newValidationHandler returns our Pod validation handler with one in-memory class and the given
+// owner reader.
 func newValidationHandler(reader *cluster.Reader) http.Handler {
 	class := &v1alpha1.AffinityClass{}
 	class.Name, class.Spec.NodeSelector = "dc1", map[string]string{"topology.kubernetes.io/zone": "dc1"}

@@ -13,8 +13,8 @@ var chartEnv = []string{"MEMORY_LIMIT=536870912"}
 // withRecords enables placement records on the measured server, which is the leader.
 var withRecords = []string{"--placement-records=1h", "--placement-records-namespace=" + platform.Namespace}
 
-// startVariants starts variants of our server and returns their URLs: one without placement records, one
-// that records reviews for replay and, if before is set, the binary of another commit.
+// startVariants starts variants of our server and returns their URLs: one without placement
+// records, one that records reviews for replay and, if before is set, the binary of another commit.
 func startVariants(ctx context.Context, p *platform.Platform, before string) (map[string]string, error) {
 	flags := map[string][]string{"no-records": nil, "for-replay": {"--record-reviews=" + filepath.Join(p.ControlPlane.Dir(), "reviews.jsonl")}}
 	if before != "" {

@@ -23,8 +23,8 @@ import (
 	"github.com/cozystack/affinityclass/test/harness"
 )
 
-// adoptionFixture is a set of twenty releases in an ungoverned namespace. They cycle through adoptedCharts,
-// whose last chart ignores its class.
+// adoptionFixture is a set of twenty releases in an ungoverned namespace. They cycle through
+// adoptedCharts, whose last chart ignores its class.
 type adoptionFixture struct{ release }
 
 var adoptedCharts = []string{"web", "stateful", "cron", "db", "forgetful"}

@@ -46,8 +46,8 @@ func (r release) moveTo(t *testing.T, class, more string) {
 	r.patch(t, fmt.Sprintf(`{"metadata":{"annotations":{"affinity.cozystack.io/class":%q}}%s}`, class, more))
 }
 
-// recreateWorkers deletes every Pod of the Deployment and waits until the same number run in the given
-// zone, or in any zone if it is empty. It fails if any Pod creation was denied.
+// recreateWorkers deletes every Pod of the Deployment and waits until the same number run in the
+// given zone, or in any zone if it is empty. It fails if any Pod creation was denied.
 func (r release) recreateWorkers(t *testing.T, in string) {
 	t.Helper()
 	old := map[string]bool{}

@@ -43,8 +43,8 @@ func TestOperator_ViolatingJobIsDenied(t *testing.T) {
 	harness.Eventually(t, func() error { return r.checkPodRuns(t, "app-3", "Cluster") })
 }
 
-// checkPodRuns returns nil if exactly one Pod has the prefix, and it has the given owner and the derived
-// labels and runs in dc1.
+// checkPodRuns returns nil if exactly one Pod has the prefix, and it has the given owner and the
+// derived labels and runs in dc1.
 func (r release) checkPodRuns(t *testing.T, prefix, owner string) error {
 	t.Helper()
 	pods := r.pods(t, prefix)

@@ -100,8 +100,8 @@ func TestDelivery_DisabledStillValidates(t *testing.T) {
 	r.assertNothingDerived(t)
 }
 
-// awaitRunningIn waits until the release is ready and all its Pods run restricted to the given zone, or
-// unrestricted if the zone is empty.
+// awaitRunningIn waits until the release is ready and all its Pods run restricted to the given
+// zone, or unrestricted if the zone is empty.
 func (r release) awaitRunningIn(t *testing.T, in string) {
 	t.Helper()
 	harness.Eventually(t, func() error {
@@ -118,7 +118,8 @@ func (r release) awaitRunningIn(t *testing.T, in string) {
 	})
 }
 
-// assertNothingDerived fails if the release contains anything derived, apart from the server's bookkeeping.
+// assertNothingDerived fails if the release contains anything derived, apart from the server's
+// bookkeeping.
 func (r release) assertNothingDerived(t *testing.T) {
 	t.Helper()
 	stored, written := r.object(), r.object()

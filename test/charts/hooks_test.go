@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 )
 
-// wantLabels returns the derived labels expected on a Pod of the release. An unmanaged Pod has none of
-// them.
+// wantLabels returns the derived labels expected on a Pod of the release. An unmanaged Pod has none
+// of them.
 func wantLabels(class string) map[string]string {
 	labels := application()
 	labels[policy.ClassLabel] = class

@@ -85,7 +85,7 @@ func application() map[string]string {
 	}
 }
 
-// patch patches the release.
+// patch applies a merge patch to the release.
 func (r release) patch(t *testing.T, patch string) {
 	t.Helper()
 	if err := world.Client.Patch(t.Context(), r.object(), client.RawPatch(types.MergePatchType, []byte(patch))); err != nil {

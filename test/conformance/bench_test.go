@@ -23,7 +23,7 @@ func BenchmarkAgainstKubeScheduler(b *testing.B) {
 }
 
 func compare(b *testing.B, nodes int) {
-	c := city(nodes)
+	c := largeScene(nodes)
 	snapshot := snapshotOf(c)
 	real, stop := newScheduler(b, c)
 	defer stop()
@@ -55,7 +55,7 @@ type newcomer struct {
 
 func newcomers() []newcomer {
 	same := &metav1.LabelSelector{MatchLabels: map[string]string{"app": "app-3"}}
-	plain, spread, apart, near := citizen("new", 3), citizen("new", 3), citizen("new", 3), citizen("new", 3)
+	plain, spread, apart, near := benchmarkPod("new", 3), benchmarkPod("new", 3), benchmarkPod("new", 3), benchmarkPod("new", 3)
 	spread.Spec.TopologySpreadConstraints = []v1.TopologySpreadConstraint{{
 		TopologyKey: v1.LabelTopologyZone, MaxSkew: 5, WhenUnsatisfiable: v1.DoNotSchedule, LabelSelector: same}}
 	apart.Spec.Affinity = &v1.Affinity{PodAntiAffinity: &v1.PodAntiAffinity{
@@ -65,9 +65,9 @@ func newcomers() []newcomer {
 	return []newcomer{{"plain", plain}, {"zone spread", spread}, {"apart by host", apart}, {"near one, by zone", near}}
 }
 
-// city returns a cluster with ten Pods per node, from 500 applications. One Pod in ten has
+// largeScene returns a cluster with ten Pods per node, from 500 applications. One Pod in ten has
 // anti-affinity to its own application.
-func city(n int) *scene {
+func largeScene(n int) *scene {
 	c := &scene{}
 	for i := range n {
 		name := "node-" + strconv.Itoa(i)
@@ -80,7 +80,7 @@ func city(n int) *scene {
 		})
 	}
 	for i := range 10 * n {
-		p := citizen("p"+strconv.Itoa(i), i)
+		p := benchmarkPod("p"+strconv.Itoa(i), i)
 		p.Spec.NodeName = "node-" + strconv.Itoa((i*7+i/n)%n)
 		if i%10 == 3 {
 			own := &metav1.LabelSelector{MatchLabels: map[string]string{"app": p.Labels["app"]}}
@@ -92,7 +92,7 @@ func city(n int) *scene {
 	return c
 }
 
-func citizen(name string, i int) *v1.Pod {
+func benchmarkPod(name string, i int) *v1.Pod {
 	p := &v1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: "team-" + strconv.Itoa(i%50),
 		Labels: map[string]string{"app": "app-" + strconv.Itoa(i%500), "h": "1"}}}
 	p.Spec.Containers = []v1.Container{{Resources: v1.ResourceRequirements{Requests: v1.ResourceList{

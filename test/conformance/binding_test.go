@@ -18,8 +18,8 @@ import (
 	"k8s.io/kubernetes/pkg/scheduler/framework"
 )
 
-// keep adds the storage objects to the informers that the plugins read.
-func keep(t testing.TB, factory informers.SharedInformerFactory, objects []metav1.Object) {
+// addStorageObjects adds the storage objects to the informers that the plugins read.
+func addStorageObjects(t testing.TB, factory informers.SharedInformerFactory, objects []metav1.Object) {
 	t.Helper()
 	core, storage := factory.Core().V1(), factory.Storage().V1()
 	for _, object := range objects {
@@ -56,7 +56,7 @@ func (s *scheduler) place(t testing.TB, c *scene, p *v1.Pod, node string) *scene
 	placed.Spec.NodeName = node
 	next.pods = append(slices.Clone(c.pods), placed)
 	next.storage = slices.Clone(c.storage)
-	for _, object := range s.asked(t, p, node) {
+	for _, object := range s.bindingWrites(t, p, node) {
 		switch o := object.(type) {
 		case *v1.PersistentVolume:
 			next.bind(next.claimOf(o.Spec.ClaimRef.Namespace, o.Spec.ClaimRef.Name), o)
@@ -69,9 +69,9 @@ func (s *scheduler) place(t testing.TB, c *scene, p *v1.Pod, node string) *scene
 	return &next
 }
 
-// asked returns the objects that kube-scheduler writes when it binds a Pod's volumes. Its wait for
-// the binding to complete is cancelled immediately.
-func (s *scheduler) asked(t testing.TB, p *v1.Pod, node string) []runtime.Object {
+// bindingWrites returns the objects that kube-scheduler writes when it binds a Pod's volumes. Its
+// wait for the binding to complete is cancelled immediately.
+func (s *scheduler) bindingWrites(t testing.TB, p *v1.Pod, node string) []runtime.Object {
 	t.Helper()
 	var written []runtime.Object
 	s.client.PrependReactor("update", "*", func(action clienttesting.Action) (bool, runtime.Object, error) {

@@ -36,7 +36,7 @@ func (c *scene) manager(ctx context.Context, t testing.TB) fwk.SharedDRAManager 
 	}
 	factory := informers.NewSharedInformerFactory(fake.NewClientset(objects...), 0)
 	all := factory.Resource().V1()
-	claims, classes := &followed{SharedIndexInformer: all.ResourceClaims().Informer()}, all.DeviceClasses().Informer()
+	claims, classes := &trackedInformer{SharedIndexInformer: all.ResourceClaims().Informer()}, all.DeviceClasses().Informer()
 	assumed := assumecache.NewAssumeCache(logr.Discard(), claims, "ResourceClaim", "", nil)
 	slices, err := tracker.StartTracker(ctx, tracker.Options{EnableDeviceTaintRules: true, EnableConsumableCapacity: true,
 		SliceInformer: all.ResourceSlices(), TaintInformer: all.DeviceTaintRules()})
@@ -51,14 +51,14 @@ func (c *scene) manager(ctx context.Context, t testing.TB) fwk.SharedDRAManager 
 	return manager
 }
 
-// followed records the event handlers of an informer, so that the test can wait until they have
-// synced.
-type followed struct {
+// trackedInformer records the event handlers of an informer, so that the test can wait until they
+// have synced.
+type trackedInformer struct {
 	cache.SharedIndexInformer
 	follower cache.ResourceEventHandlerRegistration
 }
 
-func (f *followed) AddEventHandler(handler cache.ResourceEventHandler) (cache.ResourceEventHandlerRegistration, error) {
+func (f *trackedInformer) AddEventHandler(handler cache.ResourceEventHandler) (cache.ResourceEventHandlerRegistration, error) {
 	var err error
 	f.follower, err = f.SharedIndexInformer.AddEventHandler(handler)
 	return f.follower, err

@@ -10,16 +10,16 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// bare returns a Pod with one container and no constraints.
-func bare(name string, change func(*v1.Pod)) *v1.Pod {
+// barePod returns a Pod with one container and no constraints.
+func barePod(name string, change func(*v1.Pod)) *v1.Pod {
 	p := &v1.Pod{ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID("u-" + name), Namespace: "n1", Labels: map[string]string{"app": "a"}}}
 	p.Spec.Containers = []v1.Container{{Name: "c"}}
 	change(p)
 	return p
 }
 
-// two returns a scene with node a in zone x and node b in zone y. The Pod old runs on a.
-func two(pod, old *v1.Pod) *scene {
+// twoNodeScene returns a scene with node a in zone x and node b in zone y. The Pod old runs on a.
+func twoNodeScene(pod, old *v1.Pod) *scene {
 	c := &scene{pod: pod, pods: []*v1.Pod{old}}
 	for name, zone := range map[string]string{"a": "x", "b": "y"} {
 		c.nodes = append(c.nodes, &v1.Node{
@@ -30,14 +30,14 @@ func two(pod, old *v1.Pod) *scene {
 	return c
 }
 
-func apart(s *metav1.LabelSelector) func(*v1.Pod) {
+func withAntiAffinity(s *metav1.LabelSelector) func(*v1.Pod) {
 	return func(p *v1.Pod) {
 		p.Spec.Affinity = &v1.Affinity{PodAntiAffinity: &v1.PodAntiAffinity{RequiredDuringSchedulingIgnoredDuringExecution: []v1.PodAffinityTerm{
 			{LabelSelector: s, TopologyKey: v1.LabelTopologyZone}}}}
 	}
 }
 
-func spreads(change func(*v1.TopologySpreadConstraint)) func(*v1.Pod) {
+func withSpread(change func(*v1.TopologySpreadConstraint)) func(*v1.Pod) {
 	return func(p *v1.Pod) {
 		c := v1.TopologySpreadConstraint{TopologyKey: v1.LabelTopologyZone, MaxSkew: 1, WhenUnsatisfiable: v1.DoNotSchedule,
 			LabelSelector: &metav1.LabelSelector{MatchLabels: map[string]string{"app": "a"}}}
@@ -55,24 +55,24 @@ func TestEdgeCases_MatchKubeScheduler(t *testing.T) {
 		old, pod func(*v1.Pod)
 		want     []string
 	}{
-		{"no selector selects no Pod", plain, apart(nil), []string{"a", "b"}},
-		{"an empty selector selects every Pod", plain, apart(every), []string{"b"}},
-		{"a Pod that is there refuses by its own term", apart(every), plain, []string{"b"}},
-		{"a spread constraint counts what is there", plain, spreads(func(*v1.TopologySpreadConstraint) {}), []string{"b"}},
+		{"no selector selects no Pod", plain, withAntiAffinity(nil), []string{"a", "b"}},
+		{"an empty selector selects every Pod", plain, withAntiAffinity(every), []string{"b"}},
+		{"a Pod that is there refuses by its own term", withAntiAffinity(every), plain, []string{"b"}},
+		{"a spread constraint counts what is there", plain, withSpread(func(*v1.TopologySpreadConstraint) {}), []string{"b"}},
 		{"fewer domains than minDomains count as an empty one", plain,
-			spreads(func(c *v1.TopologySpreadConstraint) { c.MinDomains = new(int32(3)) }), []string{"b"}},
+			withSpread(func(c *v1.TopologySpreadConstraint) { c.MinDomains = new(int32(3)) }), []string{"b"}},
 		{"a terminating Pod does not count for spread", func(p *v1.Pod) { p.DeletionTimestamp = &metav1.Time{} },
-			spreads(func(*v1.TopologySpreadConstraint) {}), []string{"a", "b"}},
+			withSpread(func(*v1.TopologySpreadConstraint) {}), []string{"a", "b"}},
 		{"the host port of a sidecar is taken", hasSidecar, hasPort, []string{"b"}},
-		{"a request of zero fits an over-committed node", asks("2"), asks("0"), []string{"a", "b"}},
-		{"processors whose thousandths do not fit 64 bits count as none", plain, asks("1e18"), []string{"a", "b"}},
-		{"nothing free is not enough for anything", asks("1"), asks("1m"), []string{"b"}},
-		{"the whole Pod's request replaces its containers'", asks("500m"), func(p *v1.Pod) {
-			asks("100m")(p)
+		{"a request of zero fits an over-committed node", withCPU("2"), withCPU("0"), []string{"a", "b"}},
+		{"processors whose thousandths do not fit 64 bits count as none", plain, withCPU("1e18"), []string{"a", "b"}},
+		{"nothing free is not enough for anything", withCPU("1"), withCPU("1m"), []string{"b"}},
+		{"the whole Pod's request replaces its containers'", withCPU("500m"), func(p *v1.Pod) {
+			withCPU("100m")(p)
 			p.Spec.Resources = &v1.ResourceRequirements{Requests: v1.ResourceList{v1.ResourceCPU: resource.MustParse("800m")}}
 		}, []string{"b"}},
 		{"a Pod that was relabelled keeps the label keys of its creation", func(p *v1.Pod) {
-			apart(&metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{
+			withAntiAffinity(&metav1.LabelSelector{MatchExpressions: []metav1.LabelSelectorRequirement{
 				{Key: "rev", Operator: metav1.LabelSelectorOpIn, Values: []string{"1"}}}})(p)
 			p.Spec.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution[0].MatchLabelKeys = []string{"rev"}
 			p.Labels["rev"] = "2"
@@ -84,18 +84,18 @@ func TestEdgeCases_MatchKubeScheduler(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			c := two(bare("new", tt.pod), bare("old", tt.old))
-			if got := theirs(t, c); !slices.Equal(got, tt.want) {
+			c := twoNodeScene(barePod("new", tt.pod), barePod("old", tt.old))
+			if got := schedulerFeasibleNodes(t, c); !slices.Equal(got, tt.want) {
 				t.Errorf("kube-scheduler finds %v, want %v", got, tt.want)
 			}
-			if got := ours(c); !slices.Equal(got, tt.want) {
+			if got := placementFeasibleNodes(c); !slices.Equal(got, tt.want) {
 				t.Errorf("placement finds %v, want %v", got, tt.want)
 			}
 		})
 	}
 }
 
-func asks(cpu string) func(*v1.Pod) {
+func withCPU(cpu string) func(*v1.Pod) {
 	return func(p *v1.Pod) {
 		p.Spec.Containers[0].Resources.Requests = v1.ResourceList{v1.ResourceCPU: resource.MustParse(cpu)}
 	}
@@ -114,7 +114,7 @@ func TestShrink_MinimizesFailingCase(t *testing.T) {
 		return slices.ContainsFunc(c.pods, func(p *v1.Pod) bool { return p.Name == "p3" })
 	}
 	for number := range int64(1_000) {
-		c := draw(mixed, number)
+		c := generateScene(mixed, number)
 		if !needs(c) {
 			continue
 		}

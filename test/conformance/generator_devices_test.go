@@ -26,34 +26,34 @@ const (
 
 // devices generates devices and Pods that claim them. It omits binding conditions, because
 // kube-scheduler waits for those in real time.
-func (d *drawer) devices(c *scene) {
+func (d *generator) devices(c *scene) {
 	c.devices = true
 	for _, class := range []*resourcev1.DeviceClass{deviceClass(anyGPU, "true"), deviceClass(largeGPU, large)} {
-		if !d.once(12) {
+		if !d.oneIn(12) {
 			c.storage = append(c.storage, class)
 		}
 	}
 	for _, n := range c.nodes {
-		if !d.once(4) {
+		if !d.oneIn(4) {
 			d.pool(c, n.Name, func(s *resourcev1.ResourceSliceSpec) { s.NodeName = &n.Name })
 		}
 	}
-	if d.once(2) {
-		d.pool(c, "shared", func(s *resourcev1.ResourceSliceSpec) { d.reached(s) })
+	if d.oneIn(2) {
+		d.pool(c, "shared", func(s *resourcev1.ResourceSliceSpec) { d.setPoolNodes(s) })
 	}
 	for i := range d.IntN(3) {
-		rule := &resourcev1.DeviceTaintRule{ObjectMeta: metav1.ObjectMeta{Name: "rule" + strconv.Itoa(i)}, Spec: resourcev1.DeviceTaintRuleSpec{Taint: d.sick()}}
+		rule := &resourcev1.DeviceTaintRule{ObjectMeta: metav1.ObjectMeta{Name: "rule" + strconv.Itoa(i)}, Spec: resourcev1.DeviceTaintRuleSpec{Taint: d.deviceTaint()}}
 		rule.Spec.DeviceSelector = pick(d, nil, &resourcev1.DeviceTaintSelector{Pool: new("node0")}, &resourcev1.DeviceTaintSelector{Device: new("d1")},
 			&resourcev1.DeviceTaintSelector{Driver: new("nic.x")})
 		c.storage = append(c.storage, rule)
 	}
 	free := devicesOf(c)
 	for i := range 6 {
-		if !d.once(10) {
+		if !d.oneIn(10) {
 			claim := &resourcev1.ResourceClaim{ObjectMeta: metav1.ObjectMeta{Namespace: "n1", Name: "c" + strconv.Itoa(i), UID: types.UID("c" + strconv.Itoa(i))}}
-			claim.Spec.Devices = d.wanted()
-			if len(free) > 0 && d.once(3) {
-				claim.Status = d.given(free[0])
+			claim.Spec.Devices = d.deviceClaim()
+			if len(free) > 0 && d.oneIn(3) {
+				claim.Status = d.allocatedStatus(free[0])
 				free = free[1:]
 			}
 			c.storage = append(c.storage, claim)
@@ -73,7 +73,7 @@ func deviceClass(name, selector string) *resourcev1.DeviceClass {
 }
 
 // pool generates a pool of up to four devices. Some are partitions that share counters.
-func (d *drawer) pool(c *scene, name string, where func(*resourcev1.ResourceSliceSpec)) {
+func (d *generator) pool(c *scene, name string, where func(*resourcev1.ResourceSliceSpec)) {
 	slice := func(part string, count int64) *resourcev1.ResourceSlice {
 		s := &resourcev1.ResourceSlice{ObjectMeta: metav1.ObjectMeta{Name: name + part}, Spec: resourcev1.ResourceSliceSpec{
 			Driver: gpus, Pool: resourcev1.ResourcePool{Name: name, Generation: 1, ResourceSliceCount: count}}}
@@ -81,8 +81,8 @@ func (d *drawer) pool(c *scene, name string, where func(*resourcev1.ResourceSlic
 		c.storage = append(c.storage, s)
 		return s
 	}
-	parts, count := d.once(4), int64(1)
-	if d.once(12) {
+	parts, count := d.oneIn(4), int64(1)
+	if d.oneIn(12) {
 		count++ // the driver has not published the last slice yet
 	}
 	if parts {
@@ -102,8 +102,8 @@ func (d *drawer) pool(c *scene, name string, where func(*resourcev1.ResourceSlic
 	}
 }
 
-// reached chooses the nodes that can access a pool that is not local to one node.
-func (d *drawer) reached(s *resourcev1.ResourceSliceSpec) {
+// setPoolNodes chooses the nodes that can access a pool that is not local to one node.
+func (d *generator) setPoolNodes(s *resourcev1.ResourceSliceSpec) {
 	switch d.IntN(3) {
 	case 0:
 		s.AllNodes = new(true)
@@ -119,29 +119,29 @@ func inZone(zones ...string) *v1.NodeSelector {
 		{Key: v1.LabelTopologyZone, Operator: v1.NodeSelectorOpIn, Values: zones}}}}}
 }
 
-func (d *drawer) device(name string) resourcev1.Device {
+func (d *generator) device(name string) resourcev1.Device {
 	one := resourcev1.Device{Name: name,
 		Attributes: map[resourcev1.QualifiedName]resourcev1.DeviceAttribute{"model": {StringValue: new(pick(d, "a", "a", "b"))}},
 		Capacity:   map[resourcev1.QualifiedName]resourcev1.DeviceCapacity{"memory": {Value: resource.MustParse(pick(d, "10Gi", "20Gi", "40Gi"))}}}
-	if d.once(6) {
-		one.Taints = []resourcev1.DeviceTaint{d.sick()}
+	if d.oneIn(6) {
+		one.Taints = []resourcev1.DeviceTaint{d.deviceTaint()}
 	}
-	if d.once(2) {
+	if d.oneIn(2) {
 		one.AllowMultipleAllocations = new(true)
 	}
 	return one
 }
 
-func (d *drawer) sick() resourcev1.DeviceTaint {
+func (d *generator) deviceTaint() resourcev1.DeviceTaint {
 	return resourcev1.DeviceTaint{Key: "sick", Effect: pick(d, resourcev1.DeviceTaintEffectNoSchedule, resourcev1.DeviceTaintEffectNoExecute, resourcev1.DeviceTaintEffectNone)}
 }
 
-// wanted generates the requests of a claim.
-func (d *drawer) wanted() resourcev1.DeviceClaim {
+// deviceClaim generates the requests of a claim.
+func (d *generator) deviceClaim() resourcev1.DeviceClaim {
 	var claim resourcev1.DeviceClaim
 	for i := range 1 + d.IntN(2) {
 		one := resourcev1.DeviceRequest{Name: "r" + strconv.Itoa(i)}
-		if exact := d.exactly(); d.once(5) {
+		if exact := d.exactly(); d.oneIn(5) {
 			for _, choice := range []*resourcev1.ExactDeviceRequest{exact, d.exactly()} {
 				one.FirstAvailable = append(one.FirstAvailable, resourcev1.DeviceSubRequest{Name: "s" + strconv.Itoa(len(one.FirstAvailable)), DeviceClassName: choice.DeviceClassName,
 					Selectors: choice.Selectors, AllocationMode: choice.AllocationMode, Count: choice.Count, Tolerations: choice.Tolerations, Capacity: choice.Capacity})
@@ -151,38 +151,38 @@ func (d *drawer) wanted() resourcev1.DeviceClaim {
 		}
 		claim.Requests = append(claim.Requests, one)
 	}
-	if d.once(4) {
+	if d.oneIn(4) {
 		claim.Constraints = []resourcev1.DeviceConstraint{{MatchAttribute: new(resourcev1.FullyQualifiedName("gpu.x/model"))}}
 	}
 	return claim
 }
 
-func (d *drawer) exactly() *resourcev1.ExactDeviceRequest {
+func (d *generator) exactly() *resourcev1.ExactDeviceRequest {
 	r := &resourcev1.ExactDeviceRequest{DeviceClassName: pick(d, anyGPU, anyGPU, anyGPU, largeGPU), AllocationMode: resourcev1.DeviceAllocationModeExactCount, Count: pick[int64](d, 1, 1, 1, 2)}
-	if d.once(25) {
+	if d.oneIn(25) {
 		r.DeviceClassName = absentGPU
 	}
-	if d.once(10) {
+	if d.oneIn(10) {
 		r.AllocationMode, r.Count = resourcev1.DeviceAllocationModeAll, 0
 	}
-	if d.once(4) {
+	if d.oneIn(4) {
 		r.Selectors = []resourcev1.DeviceSelector{{CEL: &resourcev1.CELDeviceSelector{Expression: pick(d, modelled, modelled, modelled, large, broken)}}}
 	}
-	if d.once(4) {
+	if d.oneIn(4) {
 		r.Tolerations = []resourcev1.DeviceToleration{{Key: "sick", Operator: resourcev1.DeviceTolerationOpExists}}
 	}
-	if d.once(12) {
+	if d.oneIn(12) {
 		r.AdminAccess = new(true)
 	}
-	if d.once(3) {
+	if d.oneIn(3) {
 		r.Capacity = &resourcev1.CapacityRequirements{Requests: map[resourcev1.QualifiedName]resource.Quantity{"memory": resource.MustParse(pick(d, "5Gi", "15Gi"))}}
 	}
 	return r
 }
 
-// given returns the status of a claim with one allocated device.
-func (d *drawer) given(device resourcev1.DeviceRequestAllocationResult) resourcev1.ResourceClaimStatus {
-	if d.once(10) {
+// allocatedStatus returns the status of a claim with one allocated device.
+func (d *generator) allocatedStatus(device resourcev1.DeviceRequestAllocationResult) resourcev1.ResourceClaimStatus {
+	if d.oneIn(10) {
 		device.AdminAccess = new(true)
 	}
 	status := resourcev1.ResourceClaimStatus{Allocation: &resourcev1.AllocationResult{NodeSelector: pick(d, nil, inZone("x"), inZone("y", "z")),

@@ -15,10 +15,10 @@ import (
 )
 
 // score adds the fields that affect only scoring to a scene.
-func (d *drawer) score(c *scene) {
+func (d *generator) score(c *scene) {
 	for _, n := range c.nodes {
 		for i := range 3 {
-			if d.once(2) {
+			if d.oneIn(2) {
 				n.Status.Images = append(n.Status.Images, v1.ContainerImage{
 					Names: []string{fmt.Sprintf("example.com/i%d:latest", i), fmt.Sprintf("example.com/i%d@sha256:%d", i, i)}, SizeBytes: int64(i+1) * 400 << 20})
 			}
@@ -27,7 +27,7 @@ func (d *drawer) score(c *scene) {
 	for _, p := range append(c.pods, c.pod) {
 		d.prefers(p)
 	}
-	if !d.once(4) { // leave several feasible nodes more often
+	if !d.oneIn(4) { // leave several feasible nodes more often
 		d.relax(c.pod)
 	}
 	d.owners(c)
@@ -35,7 +35,7 @@ func (d *drawer) score(c *scene) {
 }
 
 // relax removes most of a Pod's hard constraints.
-func (d *drawer) relax(p *v1.Pod) {
+func (d *generator) relax(p *v1.Pod) {
 	p.Spec.NodeSelector, p.Spec.Resources = nil, nil
 	if a := p.Spec.Affinity.NodeAffinity; a != nil {
 		a.RequiredDuringSchedulingIgnoredDuringExecution = nil
@@ -52,14 +52,14 @@ func (d *drawer) relax(p *v1.Pod) {
 	for i := range p.Spec.Containers {
 		p.Spec.Containers[i].Ports = nil
 	}
-	if d.once(2) {
+	if d.oneIn(2) {
 		p.Spec.Tolerations = append(p.Spec.Tolerations, v1.Toleration{Operator: v1.TolerationOpExists, Effect: v1.TaintEffectNoSchedule},
 			v1.Toleration{Operator: v1.TolerationOpExists, Effect: v1.TaintEffectNoExecute})
 	}
 }
 
 // prefers generates a Pod's preferences and images.
-func (d *drawer) prefers(p *v1.Pod) {
+func (d *generator) prefers(p *v1.Pod) {
 	image := func() string { return "example.com/i" + strconv.Itoa(d.IntN(4)) + pick(d, "", ":latest", "@sha256:1") }
 	for i := range p.Spec.Containers {
 		p.Spec.Containers[i].Image = image()
@@ -67,37 +67,37 @@ func (d *drawer) prefers(p *v1.Pod) {
 	for i := range p.Spec.InitContainers {
 		p.Spec.InitContainers[i].Image = image()
 	}
-	if d.once(6) {
+	if d.oneIn(6) {
 		p.Spec.Volumes = append(p.Spec.Volumes, v1.Volume{Name: "i", VolumeSource: v1.VolumeSource{Image: &v1.ImageVolumeSource{Reference: image()}}})
 	}
 	if p.Spec.Affinity == nil {
 		p.Spec.Affinity = &v1.Affinity{}
 	}
 	a := p.Spec.Affinity
-	if d.once(3) {
+	if d.oneIn(3) {
 		if a.PodAffinity == nil {
 			a.PodAffinity = &v1.PodAffinity{}
 		}
 		a.PodAffinity.PreferredDuringSchedulingIgnoredDuringExecution = d.weighted(p)
 	}
-	if d.once(3) {
+	if d.oneIn(3) {
 		if a.PodAntiAffinity == nil {
 			a.PodAntiAffinity = &v1.PodAntiAffinity{}
 		}
 		a.PodAntiAffinity.PreferredDuringSchedulingIgnoredDuringExecution = d.weighted(p)
 	}
-	if d.once(3) {
+	if d.oneIn(3) {
 		if a.NodeAffinity == nil {
 			a.NodeAffinity = &v1.NodeAffinity{}
 		}
 		a.NodeAffinity.PreferredDuringSchedulingIgnoredDuringExecution = d.preferredNodes()
 	}
-	if d.once(6) {
+	if d.oneIn(6) {
 		p.Spec.Tolerations = append(p.Spec.Tolerations, v1.Toleration{Key: pick(d, "t", "u"), Operator: v1.TolerationOpExists, Effect: v1.TaintEffectPreferNoSchedule})
 	}
 }
 
-func (d *drawer) weighted(p *v1.Pod) []v1.WeightedPodAffinityTerm {
+func (d *generator) weighted(p *v1.Pod) []v1.WeightedPodAffinityTerm {
 	var terms []v1.WeightedPodAffinityTerm
 	for _, t := range d.terms(p) {
 		terms = append(terms, v1.WeightedPodAffinityTerm{Weight: int32(1 + d.IntN(100)), PodAffinityTerm: t})
@@ -105,7 +105,7 @@ func (d *drawer) weighted(p *v1.Pod) []v1.WeightedPodAffinityTerm {
 	return terms
 }
 
-func (d *drawer) preferredNodes() []v1.PreferredSchedulingTerm {
+func (d *generator) preferredNodes() []v1.PreferredSchedulingTerm {
 	var terms []v1.PreferredSchedulingTerm
 	for range 1 + d.IntN(2) {
 		terms = append(terms, v1.PreferredSchedulingTerm{Weight: int32(1 + d.IntN(100)), Preference: v1.NodeSelectorTerm{
@@ -117,7 +117,7 @@ func (d *drawer) preferredNodes() []v1.PreferredSchedulingTerm {
 
 // owners generates the Pod's controller, with a selector that matches the Pod as the API server
 // requires. It generates no Services, because package placement does not consider them.
-func (d *drawer) owners(c *scene) {
+func (d *generator) owners(c *scene) {
 	some := maps.Clone(c.pod.Labels)
 	selector := &metav1.LabelSelector{MatchLabels: some}
 	meta := metav1.ObjectMeta{Name: "o", Namespace: c.pod.Namespace} // in the namespace of its Pods
@@ -141,10 +141,10 @@ func (d *drawer) owners(c *scene) {
 }
 
 // configuration generates a scheduler configuration. One case in three uses the default.
-func (d *drawer) configuration() []byte {
+func (d *generator) configuration() []byte {
 	c := &configv1.KubeSchedulerConfiguration{}
 	c.APIVersion, c.Kind = configv1.SchemeGroupVersion.String(), "KubeSchedulerConfiguration"
-	if !d.once(3) {
+	if !d.oneIn(3) {
 		c.Profiles = []configv1.KubeSchedulerProfile{{Plugins: d.plugins(), PluginConfig: d.arguments()}}
 	}
 	text, err := yaml.Marshal(c)
@@ -154,11 +154,11 @@ func (d *drawer) configuration() []byte {
 	return text
 }
 
-func (d *drawer) plugins() *configv1.Plugins {
+func (d *generator) plugins() *configv1.Plugins {
 	p := &configv1.Plugins{}
-	for _, name := range scoring() {
+	for _, name := range scorePlugins() {
 		own := configv1.Plugin{Name: name}
-		if !d.once(3) {
+		if !d.oneIn(3) {
 			own.Weight = new(int32(1 + d.IntN(9)))
 		}
 		switch d.IntN(8) {
@@ -174,18 +174,18 @@ func (d *drawer) plugins() *configv1.Plugins {
 		}
 	}
 	for _, name := range []string{"NodeName", "NodePorts", "NodeUnschedulable", "TaintToleration", "NodeResourcesFit", "NodeAffinity", "InterPodAffinity", "PodTopologySpread"} {
-		if d.once(12) {
+		if d.oneIn(12) {
 			p.Filter.Disabled = append(p.Filter.Disabled, configv1.Plugin{Name: name})
 			p.PreFilter.Disabled = append(p.PreFilter.Disabled, configv1.Plugin{Name: name})
 		}
 	}
-	if d.once(12) {
+	if d.oneIn(12) {
 		p.Score.Disabled = []configv1.Plugin{{Name: "*"}}
 	}
 	return p
 }
 
-func (d *drawer) arguments() []configv1.PluginConfig {
+func (d *generator) arguments() []configv1.PluginConfig {
 	var all []configv1.PluginConfig
 	add := func(name string, args any) {
 		text, err := json.Marshal(args)
@@ -194,33 +194,33 @@ func (d *drawer) arguments() []configv1.PluginConfig {
 		}
 		all = append(all, configv1.PluginConfig{Name: name, Args: runtime.RawExtension{Raw: text}})
 	}
-	if d.once(2) {
+	if d.oneIn(2) {
 		add("NodeResourcesFit", d.fit())
 	}
-	if d.once(4) {
+	if d.oneIn(4) {
 		add("NodeResourcesBalancedAllocation", &configv1.NodeResourcesBalancedAllocationArgs{Resources: d.resources(1)})
 	}
-	if d.once(3) {
-		add("InterPodAffinity", &configv1.InterPodAffinityArgs{HardPodAffinityWeight: new(int32(d.IntN(101))), IgnorePreferredTermsOfExistingPods: d.once(2)})
+	if d.oneIn(3) {
+		add("InterPodAffinity", &configv1.InterPodAffinityArgs{HardPodAffinityWeight: new(int32(d.IntN(101))), IgnorePreferredTermsOfExistingPods: d.oneIn(2)})
 	}
-	if d.once(3) {
+	if d.oneIn(3) {
 		added := &v1.NodeAffinity{PreferredDuringSchedulingIgnoredDuringExecution: d.preferredNodes()}
-		if d.once(4) {
+		if d.oneIn(4) {
 			added.RequiredDuringSchedulingIgnoredDuringExecution = &v1.NodeSelector{NodeSelectorTerms: []v1.NodeSelectorTerm{{
 				MatchExpressions: []v1.NodeSelectorRequirement{{Key: v1.LabelTopologyZone, Operator: v1.NodeSelectorOpNotIn, Values: []string{"z"}}}}}}
 		}
 		add("NodeAffinity", &configv1.NodeAffinityArgs{AddedAffinity: added})
 	}
-	if d.once(3) {
+	if d.oneIn(3) {
 		add("PodTopologySpread", &configv1.PodTopologySpreadArgs{DefaultingType: configv1.ListDefaulting, DefaultConstraints: d.constraints()})
 	}
 	return all
 }
 
-func (d *drawer) constraints() []v1.TopologySpreadConstraint {
+func (d *generator) constraints() []v1.TopologySpreadConstraint {
 	var all []v1.TopologySpreadConstraint
 	for _, key := range []string{v1.LabelHostname, v1.LabelTopologyZone, "rack"} {
-		if d.once(2) {
+		if d.oneIn(2) {
 			all = append(all, v1.TopologySpreadConstraint{TopologyKey: key, MaxSkew: int32(1 + d.IntN(5)),
 				WhenUnsatisfiable: pick(d, v1.ScheduleAnyway, v1.ScheduleAnyway, v1.DoNotSchedule)})
 		}
@@ -228,9 +228,9 @@ func (d *drawer) constraints() []v1.TopologySpreadConstraint {
 	return all
 }
 
-func (d *drawer) fit() *configv1.NodeResourcesFitArgs {
+func (d *generator) fit() *configv1.NodeResourcesFitArgs {
 	s := &configv1.ScoringStrategy{Type: pick(d, configv1.LeastAllocated, configv1.MostAllocated, configv1.RequestedToCapacityRatio)}
-	if d.once(2) {
+	if d.oneIn(2) {
 		s.Resources = d.resources(100)
 	}
 	if s.Type == configv1.RequestedToCapacityRatio {
@@ -239,16 +239,16 @@ func (d *drawer) fit() *configv1.NodeResourcesFitArgs {
 			{Utilization: int32(70 + d.IntN(31)), Score: int32(d.IntN(11))}}}
 	}
 	args := &configv1.NodeResourcesFitArgs{ScoringStrategy: s}
-	if d.once(6) {
+	if d.oneIn(6) {
 		args.IgnoredResources = []string{"example.com/gpu"}
 	}
 	return args
 }
 
-func (d *drawer) resources(most int) []configv1.ResourceSpec {
+func (d *generator) resources(most int) []configv1.ResourceSpec {
 	var all []configv1.ResourceSpec
 	for _, name := range []string{"cpu", "memory", "ephemeral-storage", "example.com/gpu", "hugepages-2Mi"} {
-		if d.once(2) {
+		if d.oneIn(2) {
 			all = append(all, configv1.ResourceSpec{Name: name, Weight: int64(d.IntN(most + 1))})
 		}
 	}

@@ -50,14 +50,14 @@ type scene struct {
 // all returns all Pods, placed or not.
 func (c *scene) all() []*v1.Pod { return slices.Concat(c.pods, []*v1.Pod{c.pod}, c.then) }
 
-// drawer generates random scenes of one family. The same seed produces the same scenes.
-type drawer struct {
+// generator generates random scenes of one family. The same seed produces the same scenes.
+type generator struct {
 	*rand.Rand
 	family string
 }
 
 // in reports whether one of the families is being generated.
-func (d *drawer) in(families ...string) bool {
+func (d *generator) in(families ...string) bool {
 	if d.family == mixed {
 		return true
 	}
@@ -69,36 +69,36 @@ func (d *drawer) in(families ...string) bool {
 	return false
 }
 
-// once returns true with probability 1/n.
-func (d *drawer) once(n int) bool { return d.IntN(n) == 0 }
+// oneIn returns true with probability 1/n.
+func (d *generator) oneIn(n int) bool { return d.IntN(n) == 0 }
 
 // often returns true with probability 1/n in the mixed family, and 2/3 in the others.
-func (d *drawer) often(n int) bool {
+func (d *generator) often(n int) bool {
 	if d.family == mixed {
-		return d.once(n)
+		return d.oneIn(n)
 	}
-	return !d.once(3)
+	return !d.oneIn(3)
 }
 
-func pick[T any](d *drawer, values ...T) T { return values[d.IntN(len(values))] }
+func pick[T any](d *generator, values ...T) T { return values[d.IntN(len(values))] }
 
-func (d *drawer) scene() *scene {
+func (d *generator) scene() *scene {
 	c := &scene{}
 	for i := range 1 + d.IntN(7) {
 		c.nodes = append(c.nodes, d.node("node"+strconv.Itoa(i)))
 	}
 	for _, name := range []string{"n1", "n2", "n3"} {
-		if !d.once(5) {
+		if !d.oneIn(5) {
 			c.namespaces = append(c.namespaces, d.namespace(name))
 		}
 	}
 	for i := range d.IntN(14) {
 		p := d.pod("p" + strconv.Itoa(i))
 		p.Spec.NodeName = pick(d, c.nodes...).Name
-		if d.once(6) {
+		if d.oneIn(6) {
 			p.DeletionTimestamp = &metav1.Time{Time: time.Unix(1, 0)}
 		}
-		d.live(p)
+		d.mutateRunningPod(p)
 		c.pods = append(c.pods, p)
 	}
 	c.pod = d.pod("new")
@@ -116,35 +116,36 @@ func (d *drawer) scene() *scene {
 	return c
 }
 
-// live applies changes that can happen to a running Pod: new labels or a resize in progress.
-func (d *drawer) live(p *v1.Pod) {
-	if d.once(5) {
+// mutateRunningPod applies changes that can happen to a running Pod: new labels or a resize in
+// progress.
+func (d *generator) mutateRunningPod(p *v1.Pod) {
+	if d.oneIn(5) {
 		p.Labels["rev"] = pick(d, "a", "b", "c", "")
 	}
-	if d.in(resources) && d.once(4) {
+	if d.in(resources) && d.oneIn(4) {
 		more := v1.ResourceList{v1.ResourceCPU: resource.MustParse(pick(d, "1", "3")), v1.ResourceMemory: resource.MustParse("1Gi")}
 		for i := range p.Spec.Containers {
 			p.Status.ContainerStatuses = append(p.Status.ContainerStatuses, v1.ContainerStatus{Name: p.Spec.Containers[i].Name,
 				AllocatedResources: more, Resources: &v1.ResourceRequirements{Requests: more}})
 		}
-		if d.once(3) {
+		if d.oneIn(3) {
 			p.Status.Conditions = []v1.PodCondition{{Type: v1.PodResizePending, Status: v1.ConditionTrue, Reason: v1.PodReasonInfeasible}}
 		}
 	}
 }
 
-func (d *drawer) namespace(name string) *v1.Namespace {
+func (d *generator) namespace(name string) *v1.Namespace {
 	ns := &v1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{}}}
-	if !d.once(4) {
+	if !d.oneIn(4) {
 		ns.Labels["team"] = pick(d, "x", "y")
 	}
 	return ns
 }
 
-func (d *drawer) node(name string) *v1.Node {
+func (d *generator) node(name string) *v1.Node {
 	n := &v1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{}}}
 	label := func(key string, often int, values ...string) {
-		if !d.once(often) {
+		if !d.oneIn(often) {
 			n.Labels[key] = pick(d, values...)
 		}
 	}
@@ -153,18 +154,18 @@ func (d *drawer) node(name string) *v1.Node {
 	label("rack", 4, "0", "1")
 	label("num", 2, "1", "2", "3")
 	n.Status.Allocatable = d.allocatable()
-	for d.in(taints, spread) && d.once(4) {
+	for d.in(taints, spread) && d.oneIn(4) {
 		n.Spec.Taints = append(n.Spec.Taints, v1.Taint{Key: pick(d, "t", "u"), Value: pick(d, "", "1"),
 			Effect: pick(d, v1.TaintEffectNoSchedule, v1.TaintEffectNoExecute, v1.TaintEffectPreferNoSchedule)})
 	}
-	n.Spec.Unschedulable = d.in(taints, spread) && d.once(8)
-	if n.Spec.Unschedulable && d.once(2) { // as the node lifecycle controller taints it
+	n.Spec.Unschedulable = d.in(taints, spread) && d.oneIn(8)
+	if n.Spec.Unschedulable && d.oneIn(2) { // as the node lifecycle controller taints it
 		n.Spec.Taints = append(n.Spec.Taints, v1.Taint{Key: v1.TaintNodeUnschedulable, Effect: v1.TaintEffectNoSchedule})
 	}
 	return n
 }
 
-func (d *drawer) allocatable() v1.ResourceList {
+func (d *generator) allocatable() v1.ResourceList {
 	if !d.in(resources) {
 		return v1.ResourceList{v1.ResourcePods: resource.MustParse("110")}
 	}
@@ -173,10 +174,10 @@ func (d *drawer) allocatable() v1.ResourceList {
 		v1.ResourceMemory: resource.MustParse(pick(d, "4Gi", "8Gi")),
 		v1.ResourcePods:   resource.MustParse(pick(d, "3", "110")),
 	}
-	if d.once(3) {
+	if d.oneIn(3) {
 		list["example.com/gpu"] = resource.MustParse("2")
 	}
-	if d.once(2) {
+	if d.oneIn(2) {
 		list[v1.ResourceEphemeralStorage] = resource.MustParse("2Gi")
 		list["hugepages-2Mi"] = resource.MustParse("8Mi")
 	}

@@ -21,8 +21,8 @@ import (
 )
 
 var (
-	cases = flag.Int("cases", 0, "how many cases a family has; 0 means the size for CI, or the recorded one with AFFINITYCLASS_TEST_SIZE=long")
-	seed  = flag.Int64("seed", 0, "the number of the first case; 0 means that of every random test")
+	cases = flag.Int("cases", 0, "number of cases per family; 0 uses the default, which is larger with AFFINITYCLASS_TEST_SIZE=long")
+	seed  = flag.Int64("seed", 0, "number of the first case; 0 uses the seed shared by all random tests")
 )
 
 func TestMain(m *testing.M) {
@@ -56,8 +56,8 @@ func first(t *testing.T) int64 {
 	return int64(draws.Seed(t))
 }
 
-// tolerated is the number of failures to print before abandoning a family.
-const tolerated = 3
+// maxFailures is the number of failures to print before abandoning a family.
+const maxFailures = 3
 
 func TestFeasibleNodes_MatchKubeScheduler(t *testing.T) {
 	start := first(t)
@@ -66,14 +66,14 @@ func TestFeasibleNodes_MatchKubeScheduler(t *testing.T) {
 			feasible, bad, n := 0, 0, size(family)
 			for i := range n {
 				number := start + int64(i)
-				c := draw(family, number)
-				want, got := theirs(t, c), ours(c)
+				c := generateScene(family, number)
+				want, got := schedulerFeasibleNodes(t, c), placementFeasibleNodes(c)
 				feasible += len(want)
 				if slices.Equal(want, got) {
 					continue
 				}
 				report(t, family, number, c)
-				if bad++; bad == tolerated {
+				if bad++; bad == maxFailures {
 					t.Fatal("given up")
 				}
 			}
@@ -85,7 +85,7 @@ func TestFeasibleNodes_MatchKubeScheduler(t *testing.T) {
 	}
 }
 
-func draw(family string, number int64) *scene {
-	d := &drawer{Rand: rand.New(rand.NewPCG(uint64(number), 0)), family: family}
+func generateScene(family string, number int64) *scene {
+	d := &generator{Rand: rand.New(rand.NewPCG(uint64(number), 0)), family: family}
 	return d.scene()
 }

@@ -37,7 +37,7 @@ func (c *scene) profile(t testing.TB) *config.KubeSchedulerProfile {
 		return filters(c.devices)
 	}
 	t.Helper()
-	return configured(t, c.configuration)
+	return loadProfile(t, c.configuration)
 }
 
 // filters returns a profile with the filter plugins. All but NodeName have a PreFilter.
@@ -70,7 +70,7 @@ func newScheduler(t testing.TB, c *scene) (*scheduler, func()) {
 	ctx, stop := context.WithCancel(t.Context())
 	client := fake.NewClientset()
 	factory := informers.NewSharedInformerFactory(client, 0)
-	c.inform(t, factory)
+	c.fillInformers(t, factory)
 	snapshot := cache.NewSnapshot(c.pods, c.nodes)
 	f, err := runtime.NewFramework(ctx, plugins.NewInTreeRegistry(), c.profile(t),
 		runtime.WithSnapshotSharedLister(snapshot), runtime.WithInformerFactory(factory), runtime.WithClientSet(client),
@@ -79,7 +79,7 @@ func newScheduler(t testing.TB, c *scene) (*scheduler, func()) {
 	if err != nil {
 		t.Fatalf("%v of\n%s", err, c.configuration)
 	}
-	keep(t, factory, c.storage)
+	addStorageObjects(t, factory, c.storage)
 	nodes, err := snapshot.NodeInfos().List()
 	if err != nil {
 		t.Fatal(err)
@@ -87,8 +87,9 @@ func newScheduler(t testing.TB, c *scene) (*scheduler, func()) {
 	return &scheduler{f, client, nodes, ctx}, stop
 }
 
-// inform fills the informers with the objects, other than nodes and Pods, that the plugins read.
-func (c *scene) inform(t testing.TB, factory informers.SharedInformerFactory) {
+// fillInformers fills the informers with the objects, other than nodes and Pods, that the plugins
+// read.
+func (c *scene) fillInformers(t testing.TB, factory informers.SharedInformerFactory) {
 	t.Helper()
 	add := func(to toolscache.SharedIndexInformer, object any) {
 		if err := to.GetStore().Add(object); err != nil {
@@ -130,9 +131,9 @@ func (s *scheduler) filter(state fwk.CycleState, p *v1.Pod) []string {
 	return found
 }
 
-// theirs returns the nodes that kube-scheduler finds feasible for the Pod and for each following
-// Pod. Earlier Pods are bound to the node that package placement chose.
-func theirs(t testing.TB, c *scene) []string {
+// schedulerFeasibleNodes returns the nodes that kube-scheduler finds feasible for the Pod and for
+// each following Pod. Earlier Pods are bound to the node that package placement chose.
+func schedulerFeasibleNodes(t testing.TB, c *scene) []string {
 	s, stop := newScheduler(t, c)
 	defer stop()
 	found := s.feasible(c.pod)
@@ -148,11 +149,11 @@ func theirs(t testing.TB, c *scene) []string {
 		next = *s.place(t, c, c.pod, winner)
 	}
 	next.pod, next.then = c.then[0], c.then[1:]
-	return append(append(found, "then"), theirs(t, &next)...)
+	return append(append(found, "then"), schedulerFeasibleNodes(t, &next)...)
 }
 
-// ours returns the same result as theirs, computed by package placement.
-func ours(c *scene) []string {
+// placementFeasibleNodes returns the same result as theirs, computed by package placement.
+func placementFeasibleNodes(c *scene) []string {
 	found, _ := rank(c)
 	return found
 }

@@ -24,17 +24,17 @@ import (
 	"github.com/cozystack/affinityclass/test/harness/draws"
 )
 
-// given is a plugin's score for a node, before normalization and after weighting.
-type given struct{ Raw, Weighted int64 }
+// pluginScore is a plugin's score for a node, before normalization and after weighting.
+type pluginScore struct{ Raw, Weighted int64 }
 
 // scores holds scores by node and plugin. Zero scores are omitted.
-type scores map[string]map[string]given
+type scores map[string]map[string]pluginScore
 
-func (s scores) set(node, plugin string, g given) {
+func (s scores) set(node, plugin string, g pluginScore) {
 	if s[node] == nil {
-		s[node] = map[string]given{}
+		s[node] = map[string]pluginScore{}
 	}
-	if g != (given{}) {
+	if g != (pluginScore{}) {
 		s[node][plugin] = g
 	}
 }
@@ -55,11 +55,11 @@ func (s scores) String() string {
 // Every plugin's score for every feasible node must equal kube-scheduler's, under random
 // configurations.
 func TestScores_MatchKubeScheduler(t *testing.T) {
-	start, n := first(t), scored()
+	start, n := first(t), scoreCases()
 	nodes, bad, met := 0, 0, map[string]int{}
 	for i := range n {
 		number := start + int64(i)
-		c := drawScored(number)
+		c := generateScoredScene(number)
 		want, got := theirScores(t, c), ourScores(t, c)
 		for _, plugins := range want {
 			nodes++
@@ -71,20 +71,20 @@ func TestScores_MatchKubeScheduler(t *testing.T) {
 			continue
 		}
 		reportScores(t, number, c)
-		if bad++; bad == tolerated {
+		if bad++; bad == maxFailures {
 			t.Fatal("given up")
 		}
 	}
 	t.Logf("%d cases from -seed %d: %d disagreements, %d nodes scored; by plugin that gave some of them more than 0: %v", n, start, bad, nodes, met)
-	for _, plugin := range scoring() {
+	for _, plugin := range scorePlugins() {
 		if met[plugin] == 0 && n > 100 {
 			t.Errorf("%s never scored: nothing was compared", plugin)
 		}
 	}
 }
 
-// scored returns the number of cases.
-func scored() int {
+// scoreCases returns the number of cases.
+func scoreCases() int {
 	switch {
 	case *cases > 0:
 		return *cases
@@ -95,15 +95,15 @@ func scored() int {
 	}
 }
 
-// scoring returns the names of the score plugins.
-func scoring() []string {
+// scorePlugins returns the names of the score plugins.
+func scorePlugins() []string {
 	return []string{names.NodeResourcesFit, names.NodeResourcesBalancedAllocation, names.ImageLocality, names.InterPodAffinity,
 		names.NodeAffinity, names.PodTopologySpread, names.TaintToleration, names.VolumeBinding, names.DynamicResources}
 }
 
-// configured returns the first profile of a configuration as kube-scheduler loads it, with
+// loadProfile returns the first profile of a configuration as kube-scheduler loads it, with
 // preemption disabled.
-func configured(t testing.TB, text []byte) *config.KubeSchedulerProfile {
+func loadProfile(t testing.TB, text []byte) *config.KubeSchedulerProfile {
 	t.Helper()
 	object, _, err := scheme.Codecs.UniversalDecoder().Decode(text, nil, nil)
 	if err != nil {
@@ -139,9 +139,9 @@ func theirScores(t testing.TB, c *scene) scores {
 		t.Fatal(status.AsError())
 	}
 	for _, node := range all {
-		found[node.Name] = map[string]given{}
+		found[node.Name] = map[string]pluginScore{}
 		for i, raw := range node.RawScores {
-			found.set(node.Name, raw.Name, given{raw.Score, node.Scores[i].Score})
+			found.set(node.Name, raw.Name, pluginScore{raw.Score, node.Scores[i].Score})
 		}
 	}
 	return found
@@ -159,17 +159,17 @@ func ourScores(t testing.TB, c *scene) scores {
 		t.Fatalf("%v of\n%s", err, c.configuration)
 	}
 	for _, candidate := range snapshotOf(c).Preview(r, placement.Options{Scheduler: scheduler}).Candidates {
-		found[candidate.Node] = map[string]given{}
+		found[candidate.Node] = map[string]pluginScore{}
 		for _, term := range candidate.Terms {
-			found.set(candidate.Node, term.Name, given{term.Raw, term.Value})
+			found.set(candidate.Node, term.Name, pluginScore{term.Raw, term.Value})
 		}
 	}
 	return found
 }
 
-func drawScored(number int64) *scene {
-	c := draw([]string{mixed, mixed, storage, devices}[uint64(number)%4], number)
-	d := &drawer{Rand: rand.New(rand.NewPCG(uint64(number), 1)), family: mixed}
+func generateScoredScene(number int64) *scene {
+	c := generateScene([]string{mixed, mixed, storage, devices}[uint64(number)%4], number)
+	d := &generator{Rand: rand.New(rand.NewPCG(uint64(number), 1)), family: mixed}
 	d.score(c)
 	// Avoid two cases: kube-scheduler's VolumeBinding.Score panics if a driver reports only a
 	// maximum size, and it picks by map order between two capacities for one node.

@@ -11,7 +11,7 @@ import (
 func shrink(c *scene, disagree func(*scene) bool) *scene {
 	for smaller := true; smaller; {
 		smaller = false
-		for _, next := range without(c) {
+		for _, next := range smallerScenes(c) {
 			if disagree(next) {
 				c, smaller = next, true
 				break
@@ -21,9 +21,9 @@ func shrink(c *scene, disagree func(*scene) bool) *scene {
 	return c
 }
 
-// without returns copies of the scene that each lack one thing: a Pod, an empty node, a namespace or
-// a field of the Pod's spec.
-func without(c *scene) []*scene {
+// smallerScenes returns copies of the scene that each lack one thing: a Pod, an empty node, a
+// namespace or a field of the Pod's spec.
+func smallerScenes(c *scene) []*scene {
 	var found []*scene
 	for i := range c.pods {
 		next := *c
@@ -31,7 +31,7 @@ func without(c *scene) []*scene {
 		found = append(found, &next)
 	}
 	for i, n := range c.nodes {
-		if !c.bears(n.Name) {
+		if !c.hasPodOn(n.Name) {
 			next := *c
 			next.nodes = slices.Delete(slices.Clone(c.nodes), i, i+1)
 			found = append(found, &next)
@@ -57,10 +57,10 @@ func without(c *scene) []*scene {
 		next.pod, next.then = c.then[0], c.then[1:]
 		found = append(found, &next)
 	}
-	return append(found, c.plainer()...)
+	return append(found, c.simplerPodScenes()...)
 }
 
-func (c *scene) bears(node string) bool {
+func (c *scene) hasPodOn(node string) bool {
 	for _, p := range c.pods {
 		if p.Spec.NodeName == node {
 			return true
@@ -69,8 +69,8 @@ func (c *scene) bears(node string) bool {
 	return false
 }
 
-// plainer returns copies of the scene in which the new Pod has one constraint fewer.
-func (c *scene) plainer() []*scene {
+// simplerPodScenes returns copies of the scene in which the new Pod has one constraint fewer.
+func (c *scene) simplerPodScenes() []*scene {
 	var found []*scene
 	spec := c.pod.Spec
 	drop := func(asked int, change func(*scene)) {
@@ -99,9 +99,9 @@ func (c *scene) plainer() []*scene {
 // report minimizes and prints a failing case.
 func report(t *testing.T, family string, number int64, c *scene) {
 	t.Helper()
-	small := shrink(c, func(c *scene) bool { return !slices.Equal(theirs(t, c), ours(c)) })
+	small := shrink(c, func(c *scene) bool { return !slices.Equal(schedulerFeasibleNodes(t, c), placementFeasibleNodes(c)) })
 	t.Errorf("kube-scheduler finds %v, placement %v; repeat: go test -run '/%s$' -cases 1 -seed %d\n%s",
-		theirs(t, small), ours(small), family, number, small.text(t))
+		schedulerFeasibleNodes(t, small), placementFeasibleNodes(small), family, number, small.text(t))
 }
 
 // text returns the scene as YAML.

@@ -44,7 +44,7 @@ func (o odds) String() string {
 	return fmt.Sprintf("%4d Pods, told %.1f%%, taken %.1f%% (± %.1f by chance)", o.pods, o.told/n, float64(o.taken)/n, math.Sqrt(o.variance)/n)
 }
 
-// record records the node that a Pod was bound to. An empty node means that it was unschedulable.
+// record stores the node that a Pod was bound to. An empty node means that it was unschedulable.
 func (s *accuracy) record(t *testing.T, pod *corev1.Pod, seen *placement.Preview, node string) {
 	t.Helper()
 	if (node != "") != (seen.Verdict == placement.Fits) {

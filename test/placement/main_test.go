@@ -33,8 +33,8 @@ func TestMain(m *testing.M) {
 	harness.Main(m, &cp, controlplane.Options{}, setUp)
 }
 
-// namespaces returns the ungoverned namespaces. A third namespace is governed, and its Pods belong to a
-// release with a class.
+// namespaces returns the ungoverned namespaces. A third namespace is governed, and its Pods belong
+// to a release with a class.
 func namespaces() []string { return []string{"shop", "bank"} }
 
 const (

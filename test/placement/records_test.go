@@ -83,8 +83,8 @@ func summarize(r placement.Record) recordSummary {
 	return recordSummary{r.Version, r.Node, r.Outcome, slices.Sorted(slices.Values(r.Best))}
 }
 
-// createRecordNodes creates a governed namespace and thirty nodes that other tests' Pods do not tolerate. The
-// nodes are small, so that popular ones fill up.
+// createRecordNodes creates a governed namespace and thirty nodes that other tests' Pods do not
+// tolerate. The nodes are small, so that popular ones fill up.
 func createRecordNodes(t *testing.T, pods int) {
 	t.Helper()
 	if err := cp.CreateNamespace(t.Context(), recorded, map[string]string{policy.EnforceLabel: "deny"}); err != nil {
@@ -271,8 +271,8 @@ func replay(t *testing.T, since string, count int) map[types.UID]recordSummary {
 	return then
 }
 
-// expectedRecord computes the expected record. The candidates come from a preview of the unbound Pod, and
-// the outcome from counting the tags of the Pods already placed.
+// expectedRecord computes the expected record. The candidates come from a preview of the unbound
+// Pod, and the outcome from counting the tags of the Pods already placed.
 func expectedRecord(t *testing.T, s *placement.Snapshot, placed []*corev1.Pod, pod *corev1.Pod) recordSummary {
 	t.Helper()
 	free := pod.DeepCopy()
@@ -298,12 +298,12 @@ func countTagOutcome(pod *corev1.Pod, placed []*corev1.Pod, candidates []string)
 	tags := map[string]int{}
 	for _, p := range placed {
 		for _, tag := range value.Value.PreferWith {
-			if _, hasTag := p.Labels[binaryaffinity.TagPrefix+tag]; bears {
+			if _, hasTag := p.Labels[binaryaffinity.TagPrefix+tag]; hasTag {
 				tags[p.Spec.NodeName]++
 			}
 		}
 		for _, tag := range value.Value.PreferWithout {
-			if _, hasTag := p.Labels[binaryaffinity.TagPrefix+tag]; bears {
+			if _, hasTag := p.Labels[binaryaffinity.TagPrefix+tag]; hasTag {
 				tags[p.Spec.NodeName]--
 			}
 		}

@@ -74,8 +74,8 @@ func TestPreview_PredictsSchedulerChoice(t *testing.T) {
 	}
 }
 
-// dryRunCreate returns the Pod as the API server would store it, including the webhook's changes. If the
-// webhook denies it, admitted returns the original Pod and the denial.
+// dryRunCreate returns the Pod as the API server would store it, including the webhook's changes.
+// If the webhook denies it, admitted returns the original Pod and the denial.
 func dryRunCreate(t *testing.T, pod *corev1.Pod) (*corev1.Pod, error) {
 	t.Helper()
 	stored := pod.DeepCopy()
@@ -86,8 +86,8 @@ func dryRunCreate(t *testing.T, pod *corev1.Pod) (*corev1.Pod, error) {
 	return stored, err
 }
 
-// createAndSchedule creates a Pod and waits for the scheduler. It returns the Pod's node, or "" if the Pod is
-// unschedulable.
+// createAndSchedule creates a Pod and waits for the scheduler. It returns the Pod's node, or "" if
+// the Pod is unschedulable.
 func createAndSchedule(t *testing.T, pod *corev1.Pod) string {
 	t.Helper()
 	if err := api.Create(t.Context(), pod); err != nil {

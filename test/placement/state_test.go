@@ -49,8 +49,8 @@ func watchState(t *testing.T) *state.State {
 	return s
 }
 
-// awaitScheduledPods waits until the State has the given number of scheduled Pods. The scheduler receives Pod
-// events in order, so it also knows these Pods before it sees the next one.
+// awaitScheduledPods waits until the State has the given number of scheduled Pods. The scheduler
+// receives Pod events in order, so it also knows these Pods before it sees the next one.
 func awaitScheduledPods(t *testing.T, s *state.State, placed int) {
 	t.Helper()
 	harness.Holds(t, fmt.Sprintf("%d Pods have a node", placed), func() (so bool) {

@@ -314,8 +314,8 @@ func applyPatch(release *unstructured.Unstructured, patch []review.PatchOp) erro
 	return nil
 }
 
-// syncChildReleases imitates the leader: it triggers an update of each child release whose class differs from
-// its parent's.
+// syncChildReleases imitates the leader: it triggers an update of each child release whose class
+// differs from its parent's.
 func (m *fakeCluster) syncChildReleases(ctx context.Context, space string) error {
 	whole, part := m.releases[client.ObjectKey{Namespace: space, Name: "whole"}], m.releases[client.ObjectKey{Namespace: space, Name: "part"}]
 	if whole == nil || part == nil {

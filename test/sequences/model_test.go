@@ -167,8 +167,8 @@ func (m *model) derive(space string, old *release, r release) (release, bool) {
 	return r, true
 }
 
-// expectedScheduling returns the expected _scheduling value: the delivered class, or what the user wrote. A
-// previously delivered value is removed.
+// expectedScheduling returns the expected _scheduling value: the delivered class, or what the user
+// wrote. A previously delivered value is removed.
 func expectedScheduling(old *release, r release, gives deliveredClass) deliveredClass {
 	switch {
 	case !r.keep && !r.remote:

@@ -23,8 +23,8 @@ func retryTransient(ask func() error) error {
 	}
 }
 
-// isTransient reports whether no decision was made, because the webhook timed out or could not read what
-// it needs.
+// isTransient reports whether no decision was made, because the webhook timed out or could not read
+// what it needs.
 func isTransient(err error) bool {
 	return apierrors.IsInternalError(err) || apierrors.IsServiceUnavailable(err) || apierrors.IsTimeout(err) ||
 		apierrors.IsServerTimeout(err) || apierrors.IsTooManyRequests(err)

@@ -146,8 +146,8 @@ func awaitBudgetStatus(t *testing.T, many int) {
 	})
 }
 
-// compareEvictions returns the eviction API's response and the audit's prediction for each Pod. It retries
-// if a budget's status changed in between.
+// compareEvictions returns the eviction API's response and the audit's prediction for each Pod. It
+// retries if a budget's status changed in between.
 func compareEvictions(t *testing.T) (want, got map[string]string) {
 	t.Helper()
 	for {
@@ -176,7 +176,8 @@ func compareEvictions(t *testing.T) (want, got map[string]string) {
 	}
 }
 
-// budgetVersions returns the resourceVersions of the budgets, and adds the budgets to q unless it is nil.
+// budgetVersions returns the resourceVersions of the budgets, and adds the budgets to q unless it
+// is nil.
 func budgetVersions(t *testing.T, q *surge.Question) map[string]string {
 	t.Helper()
 	var list policyv1.PodDisruptionBudgetList

@@ -105,8 +105,8 @@ func pods(t *testing.T, match ...client.ListOption) []corev1.Pod {
 	return list.Items
 }
 
-// clusterListing is one consistent listing of the cluster. With two separate Pod lists, a Pod could be pending
-// in one and bound in the other.
+// clusterListing is one consistent listing of the cluster. With two separate Pod lists, a Pod could
+// be pending in one and bound in the other.
 type clusterListing struct {
 	nodes      corev1.NodeList
 	namespaces corev1.NamespaceList

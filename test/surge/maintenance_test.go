@@ -109,7 +109,7 @@ func maintenanceRequest(t *testing.T, names []string, parallel int) *maintenance
 	return m
 }
 
-// execute executes a plan but abandons it after the given number of steps. It returns the nodes that
+// execute runs a plan but abandons it after the given number of steps. It returns the nodes that
 // are still cordoned.
 func (c *planOutcomes) execute(t *testing.T, plan *maintenance.Plan, steps int) []string {
 	t.Helper()
@@ -172,8 +172,8 @@ func (c *planOutcomes) reserve(t *testing.T, p *maintenance.Placeholder, out []s
 	release(t, pod)
 }
 
-// prediction holds a plan's predictions for the Pods of one owner. Recreated Pods have new names, so they
-// are matched by owner.
+// prediction holds a plan's predictions for the Pods of one owner. Recreated Pods have new names,
+// so they are matched by owner.
 type prediction struct {
 	hosts []string
 	sure  int
@@ -211,7 +211,8 @@ func (c *planOutcomes) drain(t *testing.T, step *maintenance.Step) {
 	}
 }
 
-// checkGuaranteedPods returns nil once every Pod that was guaranteed a node has one. It records the new Pods.
+// checkGuaranteedPods returns nil once every Pod that was guaranteed a node has one. It records the
+// new Pods.
 func checkGuaranteedPods(t *testing.T, l *evictedPods, fates map[types.UID]*prediction) error {
 	t.Helper()
 	for _, of := range fates {

@@ -96,8 +96,8 @@ func fullest(specs []controlplane.NodeSpec, all []*corev1.Pod) controlplane.Node
 	return slices.MaxFunc(specs, func(a, b controlplane.NodeSpec) int { return cmp.Compare(on[a.Name], on[b.Name]) })
 }
 
-// recreateOnReplacement adds the replacement node and recreates the evicted Pods one at a time. It records the
-// unschedulable ones in refused and deletes each of them before creating the next Pod.
+// recreateOnReplacement adds the replacement node and recreates the evicted Pods one at a time. It
+// records the unschedulable ones in refused and deletes each of them before creating the next Pod.
 func recreateOnReplacement(t *testing.T, leaving []types.NamespacedName, all []*corev1.Pod, twin controlplane.NodeSpec, refused map[string]string) {
 	t.Helper()
 	gone := slices.DeleteFunc(slices.Clone(all), func(p *corev1.Pod) bool { return !slices.Contains(leaving, client.ObjectKeyFromObject(p)) })

@@ -17,7 +17,8 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
-// maintenanceScript is a fake maintenance command. It logs the node and the Pods that are still on it.
+// maintenanceScript is a fake maintenance command. It logs the node and the Pods that are still on
+// it.
 const maintenanceScript = `#!/bin/sh -e
 echo "$1: $(kubectl get pods --all-namespaces --field-selector "spec.nodeName=$1" --output name)" >>"$LOG"
 `

@@ -25,9 +25,9 @@ func TestReleases(t *testing.T) {
 		name string
 		run  func(*cluster)
 	}{
-		{"a release is installed with its hook, labelled, and its life ends with it", (*cluster).testLife},
-		{"an upgrade that the API server refuses is rolled back, and the condition quotes it", (*cluster).testRollback},
-		{"an install that the API server refuses is tried as often as the spec says", (*cluster).testInstallFails},
+		{"a release is installed with its hook, labelled and uninstalled", (*cluster).testLife},
+		{"a rejected upgrade is rolled back, and the condition quotes the error", (*cluster).testRollback},
+		{"a rejected install is retried as often as the spec allows", (*cluster).testInstallFails},
 		{"a release for another cluster, a suspended one and one that waits for another are not deployed", (*cluster).testNotDeployed},
 	} {
 		t.Run(test.name, func(t *testing.T) { test.run(&cluster{t: t, Client: c.Client}) })

@@ -32,9 +32,9 @@ type options struct {
 
 func main() {
 	var o options
-	flag.StringVar(&o.charts, "charts", "", "folder that holds the charts")
-	flag.StringVar(&o.healthAddress, "health-address", "0", "address of /readyz; 0 is none")
-	flag.IntVar(&o.concurrent, "concurrent", 8, "releases acted on at the same time")
+	flag.StringVar(&o.charts, "charts", "", "directory that contains the charts")
+	flag.StringVar(&o.healthAddress, "health-address", "0", "address of /readyz; 0 disables it")
+	flag.IntVar(&o.concurrent, "concurrent", 8, "number of releases to reconcile concurrently")
 	flag.Parse()
 	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
 	ctrl.SetLogger(logr.FromSlogHandler(log.Handler()))

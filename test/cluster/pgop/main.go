@@ -20,8 +20,8 @@ import (
 )
 
 func main() {
-	healthAddress := flag.String("health-address", "0", "address of /readyz; 0 is none")
-	concurrent := flag.Int("concurrent", 8, "Clusters acted on at the same time")
+	healthAddress := flag.String("health-address", "0", "address of /readyz; 0 disables it")
+	concurrent := flag.Int("concurrent", 8, "number of Clusters to reconcile concurrently")
 	flag.Parse()
 	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
 	ctrl.SetLogger(logr.FromSlogHandler(log.Handler()))

@@ -22,8 +22,8 @@ func TestDatabases(t *testing.T) {
 		run  func(*cluster)
 	}{
 		{"Pods follow the placement, are recreated when lost and move when it changes", (*cluster).testLife},
-		{"an instance that the API server refuses is told about and created once it may be", (*cluster).testRefused},
-		{"a Job that the API server refuses is created once its placement is right", (*cluster).testRefusedJob},
+		{"a denied instance is reported and created once it is allowed", (*cluster).testRefused},
+		{"a denied Job is created once its placement is fixed", (*cluster).testRefusedJob},
 	} {
 		t.Run(test.name, func(t *testing.T) { test.run(&cluster{t: t, Client: c.Client}) })
 	}
