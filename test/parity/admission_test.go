@@ -90,7 +90,7 @@ func (w *scenario) compareWorkloadWebhook(t *testing.T, s *server, all []*evalua
 		tally.compare(j, routeWorkloadWebhook, got)
 		wrong := got.Verdict == string(review.Denied) || got.Verdict == string(review.Warned)
 		unfounded := func(text string) bool {
-			return !wrong && !strings.Contains(text, " has weights") && !strings.Contains(text, "begin the group with a Pod")
+			return !wrong && !strings.Contains(text, " has weights") && !strings.Contains(text, "start the group with a Pod")
 		}
 		if !response.Allowed || wrong && len(response.Warnings) == 0 || slices.ContainsFunc(response.Warnings, unfounded) {
 			t.Errorf("%v: %s, allowed %t, with warnings %q", j.key, got.short(), response.Allowed, response.Warnings)

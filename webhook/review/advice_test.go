@@ -95,7 +95,7 @@ func TestTemplate_WarnsAboutFirstOfGroup(t *testing.T) {
 			req.Pod.Metadata.Labels = map[string]string{binaryaffinity.TagPrefix + "web": "true"}
 		}
 		v := review.New(w.begin, w, review.Options{State: placed{oneNode()}}).Template(t.Context(), req)
-		if warned := strings.Contains(strings.Join(v.Warnings, "\n"), "it bears web itself and no placed Pod"); warned != alone {
+		if warned := strings.Contains(strings.Join(v.Warnings, "\n"), "it requires its own tag web"); warned != alone {
 			t.Errorf("bears its own tag %v: %q", alone, v.Warnings)
 		}
 	}
@@ -106,7 +106,7 @@ func TestClass_WarnsIfNoNodeMatches(t *testing.T) {
 	reviewer := review.New(w.begin, w, review.Options{Nodes: func() []*corev1.Node { return []*corev1.Node{node("a", "dc1")} }})
 	for zone, warned := range map[string]bool{"dc1": false, "dc9": true} {
 		v := reviewer.Class(t.Context(), &review.ClassRequest{Object: simple(zone)})
-		if !v.Admits() || (len(v.Warnings) == 1 && strings.Contains(v.Warnings[0], "none of the 1 nodes belongs to it")) != warned {
+		if !v.Admits() || (len(v.Warnings) == 1 && strings.Contains(v.Warnings[0], "matches none of the 1 nodes")) != warned {
 			t.Errorf("%s: %s %q", zone, v.Kind, v.Warnings)
 		}
 	}

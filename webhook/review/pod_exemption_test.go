@@ -71,7 +71,7 @@ func TestExemption_DoesNotCoverGatedPod(t *testing.T) {
 	gated.Pod = gatedBy(req.Pod, "quota")
 	got := evaluatePod(w, &gated)
 	told := func(text string) bool {
-		return strings.Contains(text, `AffinityExemption "queue" covers no Pod with scheduling gates`)
+		return strings.Contains(text, `AffinityExemption "queue" does not cover Pods with scheduling gates`)
 	}
 	if got.Kind != review.Allowed || got.Reason != review.Gated || got.Facts.Exempt != "" || !slices.ContainsFunc(got.Warnings, told) {
 		t.Errorf("with gates: got %s %s, exempt %q, warnings %q", got.Kind, got.Reason, got.Facts.Exempt, got.Warnings)

@@ -44,7 +44,7 @@ func TestFence_Verdicts(t *testing.T) {
 			`Pod tenant-acme/web-1: it could run outside its tenant's AffinityClasses: a node with no labels would be accepted by the Pod but is in none of the allowed classes: "dc1", "dc2", "dc9"; `},
 		{"and passes inside", "dc2", "", nil, review.Allowed, review.FenceKept, ""},
 		{"unless it names its node", "dc1", "dc1", func(_ *world, r *review.Request) { bound(r) }, review.Denied, review.FenceBroken,
-			"spec.nodeName bypasses the Pod's node constraints; leave it out"},
+			"spec.nodeName bypasses the Pod's node constraints; remove it"},
 		{"which one that exists may have of the scheduler", "dc2", "", func(_ *world, r *review.Request) { bound(r); r.Stored = true }, review.Allowed, review.FenceKept, ""},
 		{"a class that keeps the fence is enough", "dc1", "dc1", nil, review.Allowed, review.ContractKept, ""},
 		{"both are told", "dc3", "dc1", nil, review.Denied, review.FenceBroken, `AffinityClass "dc1" requires nodeSelector zone=dc1 (found "dc3")`},
@@ -62,7 +62,7 @@ func TestFence_Verdicts(t *testing.T) {
 		{"without a list there is none", "", "", func(w *world, _ *review.Request) {
 			w.classes = w.classes.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "acme"})
 		}, review.NotGoverned, review.NoRelease, ""},
-		{"a Pod with gates is told at once and judged later", "", "", func(_ *world, r *review.Request) {
+		{"a Pod with gates is warned about now and evaluated later", "", "", func(_ *world, r *review.Request) {
 			r.Pod.Spec.SchedulingGates = append(r.Pod.Spec.SchedulingGates, corev1.PodSchedulingGate{Name: "g"})
 		}, review.Allowed, review.Gated, ""},
 	} {

@@ -105,9 +105,9 @@ func asks(t *testing.T, req *review.Request, text string) {
 const (
 	withWeb  = `{"require_with_tag":["web"]}`
 	noBatch  = `{"require_without_tag":["batch"]}`
-	refusing = `Pod shop/web-7c-* (Postgres web): affinity_constraints: {"require_with_tag":["web"]} leaves it none of the 2 node(s) ` +
+	refusing = `Pod shop/web-7c-* (Postgres web): affinity_constraints: {"require_with_tag":["web"]} rules out all the 2 node(s) ` +
 		`that its constraints on nodes allow: 2 node(s): require_with_tag web: no Pod on the node has this tag; `
-	tripping = `Pod shop/web-7c-* (Postgres web): affinity_constraints: {"require_without_tag":["batch"]} leaves it none of the 1 node(s) ` +
+	tripping = `Pod shop/web-7c-* (Postgres web): affinity_constraints: {"require_without_tag":["batch"]} rules out all the 1 node(s) ` +
 		`that its constraints on nodes allow: 1 node(s): require_without_tag batch: a Pod on the node has this tag; `
 	later         = "it may be admitted when the namespace's scheduled Pods change: try again then, or change the annotation"
 	templateError = "Pod shop/web-7c-* (Postgres web): the nodes and Pods needed to check its binary affinity "
@@ -126,14 +126,14 @@ func TestNeighbours_Verdicts(t *testing.T) {
 		message string
 		lists   int // number of live lists
 	}{
-		{name: "a bearer on a node that fits lets it in", value: withWeb, state: placedAt{cached: with(bearer("shop", "n1", "web"))}, reason: review.ContractKept},
+		{name: "a tagged Pod on a matching node admits it", value: withWeb, state: placedAt{cached: with(bearer("shop", "n1", "web"))}, reason: review.ContractKept},
 		{name: "a bearer elsewhere does not", value: withWeb, state: placedAt{cached: with(bearer("shop", "n3", "web")), live: with(bearer("shop", "n3", "web"))},
 			reason: review.RequireUnsatisfied, message: refusing + later, lists: 1},
-		{name: "a bearer that memory has not seen lets it in", value: withWeb, state: placedAt{cached: nodes, live: with(bearer("shop", "n2", "web"))},
+		{name: "a tagged Pod that is not cached yet admits it", value: withWeb, state: placedAt{cached: nodes, live: with(bearer("shop", "n2", "web"))},
 			reason: review.ContractKept, lists: 1},
 		{name: "before memory is complete the live read tells", value: withWeb, state: placedAt{live: nodes}, reason: review.RequireUnsatisfied, message: refusing + later, lists: 1},
-		{name: "and lets in as well", value: withWeb, state: placedAt{live: with(bearer("shop", "n2", "web"))}, reason: review.ContractKept, lists: 1},
-		{name: "every node bears what it is to be without", value: noBatch, state: placedAt{cached: []any{ssd("n1"), bearer("shop", "n1", "batch")}, live: []any{ssd("n1"), bearer("shop", "n1", "batch")}},
+		{name: "an unsynced cache can admit too", value: withWeb, state: placedAt{live: with(bearer("shop", "n2", "web"))}, reason: review.ContractKept, lists: 1},
+		{name: "every node has the excluded tag", value: noBatch, state: placedAt{cached: []any{ssd("n1"), bearer("shop", "n1", "batch")}, live: []any{ssd("n1"), bearer("shop", "n1", "batch")}},
 			reason: review.RequireUnsatisfied, message: tripping + later, lists: 1},
 		{name: "a full node is no conflict", value: withWeb, state: placedAt{cached: []any{full(ssd("n1")), ssd("n2"), bearer("shop", "n1", "web")}}, reason: review.ContractKept},
 		{name: "a full cluster hides no conflict", value: withWeb, state: placedAt{cached: []any{full(ssd("n1")), full(ssd("n2")), bearer("shop", "n1", "other"), bearer("shop", "n2", "other")},
@@ -142,7 +142,7 @@ func TestNeighbours_Verdicts(t *testing.T) {
 		{name: "a tag in another namespace does not satisfy", value: withWeb, state: placedAt{cached: with(bearer("bank", "n1", "web")), live: with(bearer("bank", "n1", "web"))},
 			reason: review.RequireUnsatisfied, message: refusing + later, lists: 1},
 		{name: "nor does it trip", value: noBatch, state: placedAt{cached: []any{ssd("n1"), bearer("bank", "n1", "batch")}}, reason: review.ContractKept},
-		{name: "a Pod that names its node is not let in from memory", value: withWeb, change: bound, state: placedAt{cached: with(bearer("shop", "n1", "web")), live: nodes},
+		{name: "a Pod that names its node is not admitted from the cache", value: withWeb, change: bound, state: placedAt{cached: with(bearer("shop", "n1", "web")), live: nodes},
 			reason: review.RequireUnsatisfied, message: strings.ReplaceAll(refusing, "2 node(s)", "1 node(s)") + later, lists: 1},
 		{name: "nor past the cordon that it passes", value: withWeb, change: bound, state: placedAt{cached: []any{cordoned(ssd("n1"))}, live: []any{cordoned(ssd("n1"))}},
 			reason: review.RequireUnsatisfied, message: strings.ReplaceAll(refusing, "2 node(s)", "1 node(s)") + later, lists: 1},
@@ -152,11 +152,11 @@ func TestNeighbours_Verdicts(t *testing.T) {
 			change: func(r *review.Request) {
 				r.Pod.Metadata.Labels = map[string]string{binaryaffinity.TagPrefix + "web": ""}
 			},
-			reason: review.RequireUnsatisfied, lists: 1, message: refusing + "it bears web itself and no placed Pod of its namespace does: " +
-				"begin the group with a Pod that has the tag but does not require it, or use prefer_with_tag"},
+			reason: review.RequireUnsatisfied, lists: 1, message: refusing + "it requires its own tag web, which no scheduled Pod in the namespace has: " +
+				"start the group with a Pod that has the tag but does not require it, or use prefer_with_tag"},
 		{name: "neither mode nor exemption softens it", value: withWeb, state: placedAt{live: nodes}, change: func(r *review.Request) { r.Mode = "audit" },
 			reason: review.RequireUnsatisfied, message: refusing + later, lists: 1},
-		{name: "a list that fails denies nothing and lets nothing in", value: withWeb, state: placedAt{cached: nodes, err: errors.New("etcd is away")},
+		{name: "a list that fails gives Unknown", value: withWeb, state: placedAt{cached: nodes, err: errors.New("etcd is unavailable")},
 			reason: review.NeighboursUnreadable, message: templateError + "could not be read now; the Pod may be valid, so try again", lists: 1},
 		{name: "a list that is forbidden names the role", value: withWeb, state: placedAt{cached: nodes, err: forbidden},
 			reason: review.NeighboursForbidden, message: templateError + "may not be read by the affinity webhook; ask the platform admin to restore the webhook's ClusterRole", lists: 1},
@@ -246,10 +246,10 @@ func TestNeighbours_WarnOption(t *testing.T) {
 		err    error
 		want   string
 	}{
-		{name: "by the option", action: v1alpha1.Warn, want: "no Pod there bears it"},
-		{name: "by the option, when it cannot be told", action: v1alpha1.Warn, err: errors.New("etcd is away"), want: "could not be read now"},
-		{name: "while the Pod has scheduling gates", gates: "quota", want: "no Pod there bears it"},
-		{name: "while it has them, when it cannot be told", gates: "quota", err: errors.New("etcd is away"), want: "could not be read now"},
+		{name: "by the option", action: v1alpha1.Warn, want: "no Pod on the node has this tag"},
+		{name: "by the option, when the read fails", action: v1alpha1.Warn, err: errors.New("etcd is unavailable"), want: "could not be read now"},
+		{name: "while the Pod has scheduling gates", gates: "quota", want: "no Pod on the node has this tag"},
+		{name: "while it has them, when the read fails", gates: "quota", err: errors.New("etcd is unavailable"), want: "could not be read now"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -364,7 +364,7 @@ func TestPod_WarnsAboutInvalidPreference(t *testing.T) {
 		{[]corev1.PreferredSchedulingTerm{prefer(is("Gt", "150"))}, nil},
 		{[]corev1.PreferredSchedulingTerm{prefer(is("In", "1"), is("In", "2"))}, []string{field + "[0].preference: its requirements on ver contradict each other"}},
 		{[]corev1.PreferredSchedulingTerm{prefer(is("In", "1"), is("In", "2")), prefer(is("Gt", "150.1"))}, []string{"2 terms match no node: " + field +
-			"[1].preference: kube-scheduler cannot parse this term and leaves the Pod pending unless only one node is feasible: matchExpressions[0] (ver Gt 150.1): the value is no wh…"}},
+			"[1].preference: kube-scheduler cannot parse this term and leaves the Pod pending unless only one node is feasible: matchExpressions[0] (ver Gt 150.1): the v…"}},
 	} {
 		req.Pod.Spec.Affinity = &affinityclass.Affinity{NodeAffinity: &affinityclass.NodeAffinity{Preferred: tt.terms}}
 		v := evaluatePod(w, req)

@@ -20,7 +20,7 @@ func TestPreview_LimitsMemory(t *testing.T) {
 	const (
 		most    = 64 << 20 // total bytes allocated
 		told    = "of 4 nodes"
-		tooMuch = "preview: not to be had: the object has too many fields and elements"
+		tooMuch = "preview: skipped: the object has too many fields and elements"
 	)
 	many := func(text string, times int) string { return strings.TrimSuffix(strings.Repeat(text, times), ",") }
 	tests := []struct {

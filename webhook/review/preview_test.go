@@ -106,8 +106,8 @@ func TestPreview_Lines(t *testing.T) {
 			"preview: dropped: 1 node(s): untolerated NoSchedule taint dedicated=gpu",
 		}, "preview: 3 of 4 nodes"},
 		{"what cannot be read", `{"apiVersion":"apps/v1","kind":"Deployment","metadata":{"name":"web"},"spec":{}}`, []string{
-			"preview: not to be had: Deployment: spec.template is missing",
-		}, "preview: not to be had: Deployment: spec.template is missing"},
+			"preview: skipped: Deployment: spec.template is missing",
+		}, "preview: skipped: Deployment: spec.template is missing"},
 	}
 	state := append(stage(), tagged("shop", "n1", "web", "1500m"))
 	for _, tt := range tests {

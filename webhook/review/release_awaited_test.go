@@ -61,8 +61,8 @@ func TestRelease_CreatedBeforeValuesFrom(t *testing.T) {
 	// the class are denied.
 	for text, want := range map[string]string{"affinityClass: dc1": "dc1/valuesFrom/ injected", "replicas: 2": "//"} {
 		values.texts["ConfigMap common values.yaml"] = text
-		if late, v := written(t, w, values, early, early); !v.Admits() || borne(t, late) != want {
-			t.Errorf("%s: %s, the release bears %s, want %s", text, v.Message, borne(t, late), want)
+		if late, v := written(t, w, values, early, early); !v.Admits() || derivedFields(t, late) != want {
+			t.Errorf("%s: %s, the release has %s, want %s", text, v.Message, derivedFields(t, late), want)
 		}
 	}
 }
@@ -71,12 +71,12 @@ func TestRelease_KeepsClassWhileValuesAreMissing(t *testing.T) {
 	w, values := tenantWorld(), &kept{texts: map[string]string{"ConfigMap common values.yaml": "affinityClass: dc1"}}
 	stored, _ := written(t, w, values, "", takesCommon)
 	renamed, v := written(t, w, values, stored, strings.Replace(stored, `"name":"common"`, `"name":"common-2"`, 1))
-	if got := borne(t, renamed); !v.Admits() || got != "dc1/valuesFrom/ injected" || len(v.Warnings) != 1 {
-		t.Errorf("%s, it bears %s, warnings %q", v.Message, got, v.Warnings)
+	if got := derivedFields(t, renamed); !v.Admits() || got != "dc1/valuesFrom/ injected" || len(v.Warnings) != 1 {
+		t.Errorf("%s, it has %s, warnings %q", v.Message, got, v.Warnings)
 	}
 	values.texts["ConfigMap common-2 values.yaml"] = "affinityClass: dc2"
-	if changed, v := written(t, w, values, renamed, renamed); !v.Admits() || borne(t, changed) != "dc2/valuesFrom/dc1 injected" {
-		t.Errorf("%s, it bears %s", v.Message, borne(t, changed))
+	if changed, v := written(t, w, values, renamed, renamed); !v.Admits() || derivedFields(t, changed) != "dc2/valuesFrom/dc1 injected" {
+		t.Errorf("%s, it has %s", v.Message, derivedFields(t, changed))
 	}
 }
 

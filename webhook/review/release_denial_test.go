@@ -74,7 +74,7 @@ func TestRelease_DenialUsesLiveReads(t *testing.T) {
 	w.liveClasses = w.classes.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{"dc3"}})
 	object := `{"metadata":{"name":"web"},"spec":{"values":{"affinityClass":"dc3"}}}`
 	completed, v := admit(t, w, atHome, "", object)
-	if got := borne(t, completed); got != "dc3/explicit/ injected" || v.Reason != review.ClassDerived {
+	if got := derivedFields(t, completed); got != "dc3/explicit/ injected" || v.Reason != review.ClassDerived {
 		t.Errorf("got %s, %s %s: %s", got, v.Kind, v.Reason, v.Message)
 	}
 }
@@ -84,13 +84,13 @@ func TestRelease_ChildFollowsParent(t *testing.T) {
 	withParent("dc1")(w)
 	const part = `{"metadata":{"name":"web","labels":{"helm.toolkit.fluxcd.io/name":"app"}},"spec":{}}`
 	created, v := admit(t, w, atHome, "", part)
-	if got := borne(t, created); got != "dc1/parent/ injected" || v.Reason != review.ClassDerived {
+	if got := derivedFields(t, created); got != "dc1/parent/ injected" || v.Reason != review.ClassDerived {
 		t.Fatalf("got %s, %s", got, v.Message)
 	}
 	withParent("dc2")(w)
 	touched := strings.Replace(created, `"annotations":{`, `"annotations":{"affinity.cozystack.io/resolve":"now",`, 1)
 	moved, v := admit(t, w, atHome, created, touched)
-	if got := borne(t, moved); got != "dc2/parent/dc1 injected" || v.Reason != review.ClassDerived {
+	if got := derivedFields(t, moved); got != "dc2/parent/dc1 injected" || v.Reason != review.ClassDerived {
 		t.Errorf("got %s, %s", got, v.Message)
 	}
 }
@@ -104,7 +104,7 @@ func TestRelease_ChildNamingPreviousClassFollows(t *testing.T) {
 	withParent("dc2")(w)
 	touched := strings.Replace(created, `"annotations":{`, `"annotations":{"affinity.cozystack.io/resolve":"now",`, 1)
 	moved, v := admit(t, w, atHome, created, touched)
-	if got := borne(t, moved); got != "dc2/parent/dc1 injected" || v.Reason != review.ClassDerived {
+	if got := derivedFields(t, moved); got != "dc2/parent/dc1 injected" || v.Reason != review.ClassDerived {
 		t.Errorf("got %s, %s", got, v.Message)
 	}
 }
@@ -116,7 +116,7 @@ func TestRelease_ApplicationHasNoParent(t *testing.T) {
 	const own = `{"metadata":{"name":"web","labels":{"helm.toolkit.fluxcd.io/name":"app","apps.cozystack.io/application.group":"g",` +
 		`"apps.cozystack.io/application.kind":"k","apps.cozystack.io/application.name":"n"}},"spec":{}}`
 	created, v := admit(t, w, atHome, "", own)
-	if got := borne(t, created); got != "dc1/default/ injected" {
+	if got := derivedFields(t, created); got != "dc1/default/ injected" {
 		t.Errorf("got %s, %s", got, v.Message)
 	}
 }

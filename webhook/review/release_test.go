@@ -82,8 +82,8 @@ func apply(t *testing.T, object string, ops []review.PatchOp) string {
 	return string(patched)
 }
 
-// borne summarizes a release's derived fields on one line.
-func borne(t *testing.T, object string) string {
+// derivedFields summarizes a release's derived fields on one line.
+func derivedFields(t *testing.T, object string) string {
 	t.Helper()
 	h := decodeRelease(t, object)
 	derived := policy.ReadDerived(h.Metadata.Labels, h.Metadata.Annotations)
@@ -147,11 +147,11 @@ func TestRelease_DerivesClass(t *testing.T) {
 			if !verdict.Admits() {
 				t.Fatalf("%s %s: %s", verdict.Kind, verdict.Reason, verdict.Message)
 			}
-			if diff := cmp.Diff(tt.want, borne(t, got)); diff != "" {
+			if diff := cmp.Diff(tt.want, derivedFields(t, got)); diff != "" {
 				t.Error(diff)
 			}
-			judged := tt.reason == review.Unchanged && verdict.Reason == review.ClassDerived // a reverted patch is validated
-			if verdict.Reason != tt.reason && !judged {
+			reverted := tt.reason == review.Unchanged && verdict.Reason == review.ClassDerived // a reverted patch is validated
+			if verdict.Reason != tt.reason && !reverted {
 				t.Errorf("got %s, want %s", verdict.Reason, tt.reason)
 			}
 		})

@@ -89,7 +89,7 @@ func (w *world) predictAndApply(t *testing.T, seen map[string]int) map[string]st
 	}
 	options := audit.Options{Now: time.Now()}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
-	decision := audit.NewDecision(read, review.Files(manifest.NewIndex(all...)), kinds, options)
+	decision := audit.NewEvaluator(read, review.Files(manifest.NewIndex(all...)), kinds, options)
 
 	names := slices.DeleteFunc(keys(w.objects), func(name string) bool { return isEvaluated(strings.Fields(name)[0]) })
 	w.change = pick(w.rng, names...)

@@ -80,9 +80,9 @@ func (in *Input) newChecker(ctx context.Context, known []manifest.Document) (*ch
 		options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
 	}
 	meet := audit.LackTenants(read)
-	c := &checker{audit.NewDecision(read, review.Files(manifest.NewIndex(known...)), &in.Kinds.Kinds, options), read, in.Kinds, meet}
+	c := &checker{audit.NewEvaluator(read, review.Files(manifest.NewIndex(known...)), &in.Kinds.Kinds, options), read, in.Kinds, meet}
 	if in.Class != "" { // --class overrides Tenant restrictions
-		c.Decision = c.WithoutTenants()
+		c.Evaluator = c.WithoutTenants()
 	}
 	return c, loader, c.mutateReleases(ctx, known)
 }
@@ -118,7 +118,7 @@ func (in *Input) allDocuments() []manifest.Document {
 // checker evaluates items. It is safe for concurrent use, because all documents are loaded before
 // the first evaluation.
 type checker struct {
-	*audit.Decision
+	*audit.Evaluator
 	state         *state.State
 	kinds         *Kinds
 	noteNamespace func(namespace string) // marks the namespace's Tenants as unread if the input lacks them; call before evaluating

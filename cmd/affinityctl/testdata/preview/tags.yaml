@@ -1,4 +1,4 @@
-# More for dump.yaml: a node with room, and Pods that bear tags.
+# Additions to dump.yaml: a node with free capacity, and Pods that have tags.
 apiVersion: v1
 kind: Node
 metadata: {name: node-e, labels: {topology.kubernetes.io/zone: dc1, kubernetes.io/hostname: node-e}}

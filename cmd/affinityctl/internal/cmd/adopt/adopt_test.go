@@ -80,18 +80,18 @@ func TestAdopt_RunningReleases(t *testing.T) {
 		want []string
 	}{
 		{"a class that stands in a ConfigMap", nil, 0, []string{
-			"HelmRelease shop/web (class dc1, mode none): 2 of 2 Pods", "Not given its class: its namespace is not governed", "Next: kubectl label namespace shop",
+			"HelmRelease shop/web (class dc1, mode none): 2 of 2 Pods", "Class not received: its namespace is not governed", "Next: kubectl label namespace shop",
 			"system:serviceaccount:kube-system:daemon-set-controller (DaemonSet.apps): agent-x", "the account of its operator (Cluster.postgresql.cnpg.io): ledger-1",
 		}},
 		{"what its operator would make now", []string{fixed}, 0, []string{
-			"shop/web (class dc1, mode none): 1 of 2 Pods", "1 Pods are of before their workload was changed, and what takes their place keeps its class",
+			"shop/web (class dc1, mode none): 1 of 2 Pods", "1 Pods were created from an older template; their replacements will satisfy their class",
 		}},
 		{"it is derived", []string{clitest.GovernedShop}, 1, []string{"is in mode audit. These releases are getting their class or being upgraded; run this again when they are ready: web"}},
 		{"its chart is upgraded", []string{clitest.GovernedShop, upgraded}, 1, []string{"run this again when they are ready: web"}},
-		{"its upgrade has failed, and its Pods pass as those of before", []string{clitest.GovernedShop, strings.NewReplacer(`"observedGeneration":1`, `"observedGeneration":2`, `"True"`, `"False"`,
+		{"its upgrade has failed, and its Pods are admitted under the previous class", []string{clitest.GovernedShop, strings.NewReplacer(`"observedGeneration":1`, `"observedGeneration":2`, `"True"`, `"False"`,
 			`"explicit"`, `"explicit","affinity.cozystack.io/previous-class":"-"`).Replace(upgraded)}, 1, []string{"run this again when they are ready: web"}},
 		{"all that breaks its class is exempt", []string{clitest.GovernedShop, strings.Replace(upgraded, `"observedGeneration":1`, `"observedGeneration":2`, 1), clitest.Exemption("agents", clitest.DaemonSetExemptionSpec), clitest.Exemption("databases", clitest.DatabaseExemptionSpec)}, 0, []string{
-			"2 allowed, 0 denied, 0 warned, 0 not governed, 0 unknown", "1 Pods are outside their class or tenant and are let through, if whom it names creates them, by AffinityExemption agents: ours", "enforce=warn",
+			"2 allowed, 0 denied, 0 warned, 0 not governed, 0 unknown", "1 Pods violate their class or tenant fence and are admitted only if created by a user named in AffinityExemption agents: ours", "enforce=warn",
 		}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
