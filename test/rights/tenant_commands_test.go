@@ -82,7 +82,7 @@ var commandCases = []commandCase{
 // cannot read. They succeed once the namespace has a NamespaceAffinity.
 var casesWithNamespaceAffinity = []commandCase{
 	{"why pod/web-0", 1, broken, ""},
-	{"why -f " + files + "pod.yaml", 1, "it may leave its tenant's AffinityClasses", ""},
+	{"why -f " + files + "pod.yaml", 1, "it could run outside its tenant's AffinityClasses", ""},
 	{"classes", 1, "yes, default", ""},
 	{"placements", 0, "Honoured", ""},
 }

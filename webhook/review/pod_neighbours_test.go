@@ -105,10 +105,10 @@ func asks(t *testing.T, req *review.Request, text string) {
 const (
 	withWeb  = `{"require_with_tag":["web"]}`
 	noBatch  = `{"require_without_tag":["batch"]}`
-	refusing = `Pod shop/web-7c-* (Postgres web): affinity_constraints: {"require_with_tag":["web"]} rules out all the 2 node(s) ` +
-		`that its constraints on nodes allow: 2 node(s): require_with_tag web: no Pod on the node has this tag; `
-	tripping = `Pod shop/web-7c-* (Postgres web): affinity_constraints: {"require_without_tag":["batch"]} rules out all the 1 node(s) ` +
-		`that its constraints on nodes allow: 1 node(s): require_without_tag batch: a Pod on the node has this tag; `
+	refusing = `Pod shop/web-7c-* (Postgres web): affinity_constraints: {"require_with_tag":["web"]} rules out all 2 node(s) ` +
+		`that match its node constraints: 2 node(s): require_with_tag web: no Pod on the node has this tag; `
+	tripping = `Pod shop/web-7c-* (Postgres web): affinity_constraints: {"require_without_tag":["batch"]} rules out all 1 node(s) ` +
+		`that match its node constraints: 1 node(s): require_without_tag batch: a Pod on the node has this tag; `
 	later         = "it may be admitted when the namespace's scheduled Pods change: try again then, or change the annotation"
 	templateError = "Pod shop/web-7c-* (Postgres web): the nodes and Pods needed to check its binary affinity "
 )
