@@ -58,6 +58,7 @@ linters:
           files:
             - "$all"
             - "!${base-path}/test/**"
+            - "!${base-path}/cmd/affinityctl/internal/clitest/**" # test support for the commands
             - "!$test"
           deny:
             - pkg: github.com/cozystack/affinityclass/test

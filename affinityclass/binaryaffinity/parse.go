@@ -127,7 +127,7 @@ func describeKind(raw jsontext.Value) string {
 func readObject(text string, at *field.Path) ([]member, *field.Error) {
 	decoder := jsontext.NewDecoder(bytes.NewBufferString(text), jsontext.AllowDuplicateNames(true))
 	if text == "" {
-		return nil, field.Invalid(at, "", "must be a JSON object, is empty; remove the annotation if the Pod needs no binary affinity")
+		return nil, field.Invalid(at, "", "must be a JSON object but is empty; remove the annotation if the Pod needs no binary affinity")
 	}
 	if kind := decoder.PeekKind(); kind != '{' {
 		return nil, notObjectError(decoder, at)
@@ -147,7 +147,7 @@ func notObjectError(decoder *jsontext.Decoder, at *field.Path) *field.Error {
 	if err != nil {
 		return invalidJSONError(at)
 	}
-	return field.Invalid(at, truncate(string(raw)), "must be a JSON object, is "+describeKind(raw))
+	return field.Invalid(at, truncate(string(raw)), "must be a JSON object, not "+describeKind(raw))
 }
 
 func readMembers(decoder *jsontext.Decoder, at *field.Path) (members []member, bad *field.Error) {
@@ -211,7 +211,7 @@ func unknownKeyError(m member, at *field.Path) *field.Error {
 
 func parseTags(m member, at *field.Path) (tags []string, errs field.ErrorList) {
 	if m.raw.Kind() != '[' {
-		return nil, field.ErrorList{field.Invalid(m.path(at), truncate(string(m.raw)), "must be a list of tags, is "+describeKind(m.raw))}
+		return nil, field.ErrorList{field.Invalid(m.path(at), truncate(string(m.raw)), "must be a list of tags, not "+describeKind(m.raw))}
 	}
 	var list []jsontext.Value
 	if err := json.Unmarshal(m.raw, &list, jsontext.AllowDuplicateNames(true)); err != nil {

@@ -60,7 +60,7 @@ func parseWeight(m member, at *field.Path) (sign, *field.Error) {
 			return zero, field.Invalid(m.path(at), truncate(m.name), `is not a binary affinity keyword; did you mean "`+string(word)+`"?`)
 		}
 	}
-	return zero, field.Invalid(m.path(at), truncate(string(m.raw)), "a weight must be an integer, is "+describeKind(m.raw))
+	return zero, field.Invalid(m.path(at), truncate(string(m.raw)), "a weight must be an integer, not "+describeKind(m.raw))
 }
 
 // isInteger reports whether text matches -?[0-9]+, with any number of digits.

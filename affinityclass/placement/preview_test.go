@@ -121,7 +121,7 @@ func TestReasons_ExplainUnsatisfiableTerms(t *testing.T) {
 	}
 	four := func(c *v1.TopologySpreadConstraint) { c.MinDomains = new(int32(4)) }
 	for want, p := range map[string]*v1.Pod{
-		"1 node(s): node affinity ver Gt 150.1 (the value is not a non-negative integer, so it matches no node) not satisfied":                                pod("new", wants),
+		"1 node(s): node affinity ver Gt 150.1 (the value is not a non-negative integer, so it matches no node) not satisfied":                                           pod("new", wants),
 		"1 node(s): topology spread app=web on kubernetes.io/hostname, maxSkew 1, not satisfied (minDomains is 4 but the domain count is 1, so the minimum counts as 0)": pod("new", app("web"), spreads("web", host, 1, four)),
 	} {
 		if got := ask(t, cluster(node("a"), pod("old", on("a"), app("web"))), p).Aggregate(); got != want {

@@ -7,7 +7,7 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
-// TenantLabel, with the value "true", marks a namespace as a tenant's. If its Tenant is deleted,
+// TenantLabel marks a tenant namespace if its value is "true". If its Tenant is deleted,
 // the namespace then allows no class instead of becoming unrestricted.
 const TenantLabel = "affinity.cozystack.io/tenant"
 

@@ -109,7 +109,7 @@ func New(options Options) (*Reader, error) {
 		return nil, fmt.Errorf("make a metadata client: %w", err)
 	}
 	if r.dynamic, err = dynamic.NewForConfigAndClient(config, client); err != nil {
-		return nil, fmt.Errorf("make a client for releases: %w", err)
+		return nil, fmt.Errorf("create a HelmRelease client: %w", err)
 	}
 	served, err := discovery.NewDiscoveryClientForConfigAndClient(config, client)
 	if err != nil {

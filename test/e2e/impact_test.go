@@ -48,7 +48,7 @@ func TestImpact_DryRunNamesAffectedPods(t *testing.T) {
 
 	stricter := []string{"patch", "affinityclass", "lenient", "--type=merge", "-p", `{"spec":{"enforcementAction":"Deny"}}`}
 	output := awaitImpact(t, "impact: hit/forgets: Warned (ContractBroken) -> Denied (ContractBroken): Pod forgets\n", "", stricter...)
-	if t.Log(output); !strings.Contains(output, " 1 get worse, 0 change otherwise") {
+	if t.Log(output); !strings.Contains(output, " 1 get worse, 0 change in other ways") {
 		t.Errorf("want exactly one affected Pod:\n%s", output)
 	}
 	if _, output, err := kubectl(t, "", stricter...); err != nil || output != "" {
@@ -68,7 +68,7 @@ func TestImpact_DryRunNamesAffectedPods(t *testing.T) {
 	awaitImpact(t, ", outside its class: Pod ", "", "label", "node", "dc1-a", zone+"=dc2", "--overwrite")
 	exemption := &v1alpha1.AffinityExemption{Spec: v1alpha1.AffinityExemptionSpec{Usernames: []string{"system:serviceaccount:platform:mover"}, Namespaces: []string{space}, Reason: "moves"}}
 	exemption.Name = "mover"
-	awaitImpact(t, "0 get worse, 1 change otherwise", toManifest(t, exemption), "create", "-f", "-")
+	awaitImpact(t, "0 get worse, 1 change in other ways", toManifest(t, exemption), "create", "-f", "-")
 }
 
 func TestImpact_HiddenWithoutPermissionToListPods(t *testing.T) {

@@ -91,7 +91,9 @@ func testWithoutTenants(t *testing.T, name string, hide func(*apiProxy)) {
 		t.Error(err)
 	}
 	f.intercept(nil)
-	harness.Eventually(t, func() error { return checkResponse(reviewPod(t, s.URL, stray), http.StatusForbidden, "outside its tenant's AffinityClasses") })
+	harness.Eventually(t, func() error {
+		return checkResponse(reviewPod(t, s.URL, stray), http.StatusForbidden, "outside its tenant's AffinityClasses")
+	})
 }
 
 // A server whose watches are stalled has not seen a new class or release. It must still admit

@@ -23,7 +23,7 @@ func ask(req *review.Request, value string) {
 }
 
 func TestBinary_MalformedValueIsAlwaysDenied(t *testing.T) {
-	const message = `metadata.annotations[affinity.cozystack.io/binary][a]: Invalid value: "null": a weight must be an integer, is null; correct the annotation`
+	const message = `metadata.annotations[affinity.cozystack.io/binary][a]: Invalid value: "null": a weight must be an integer, not null; correct the annotation`
 	const ofSet = " of the Pods of ReplicaSet web-7c"
 	exemption := &v1alpha1.AffinityExemption{Spec: v1alpha1.AffinityExemptionSpec{Usernames: []string{"system:serviceaccount:cdi:importer"}, Reason: "imports"}}
 	exemption.Name = "import"

@@ -73,7 +73,7 @@ func (r *Reviewer) readValuesFrom(ctx context.Context, req *ReleaseRequest, pare
 	}
 	var references []ValuesReference
 	if err := bounded.Unmarshal(req.Object.Spec.ValuesFrom, &references, 0); err != nil || len(references) > maxReferences {
-		return valuesUnread("spec.valuesFrom", fmt.Errorf("it is no list of at most %d references: %w", maxReferences, err))
+		return valuesUnread("spec.valuesFrom", fmt.Errorf("it must be a list of at most %d references: %w", maxReferences, err))
 	}
 	req.taken = &classRef{}
 	left := maxValues

@@ -110,7 +110,9 @@ func TestSnapshotLease_ReturnDropsAddedObjects(t *testing.T) {
 	}
 	lease.Return()
 	lease.Take(m)
-	free := func(at cmp.Path) bool { return at.Last().String() == ".generation" || at.Last().String() == ".nodes" } // nodes keeps its emptied slots
+	free := func(at cmp.Path) bool {
+		return at.Last().String() == ".generation" || at.Last().String() == ".nodeIndex"
+	} // the index keeps its emptied slots
 	if diff := cmp.Diff(placement.NewSnapshot(), lease.Placed, cmp.Exporter(func(reflect.Type) bool { return true }), cmp.FilterPath(free, cmp.Ignore())); diff != "" {
 		t.Errorf("new (-) and leased (+) snapshot:\n%s", diff)
 	}

@@ -198,17 +198,17 @@
 - {value: "{\"require_with_tag\": [\"a\nb\"]}", verdict: malformed, path: '.require_with_tag', says: 'is not JSON'}
 
 # JSON, but not an object
-- {value: 'null', verdict: malformed, path: '', says: 'must be a JSON object, is null'}
-- {value: 'true', verdict: malformed, path: '', says: 'must be a JSON object, is a boolean'}
-- {value: 'false', verdict: malformed, path: '', says: 'must be a JSON object, is a boolean'}
-- {value: '0', verdict: malformed, path: '', says: 'must be a JSON object, is a number'}
-- {value: '-1.5e3', verdict: malformed, path: '', says: 'must be a JSON object, is a number'}
-- {value: '"web"', verdict: malformed, path: '', says: 'must be a JSON object, is a string'}
-- {value: '""', verdict: malformed, path: '', says: 'must be a JSON object, is a string'}
-- {value: '[]', verdict: malformed, path: '', says: 'must be a JSON object, is a list'}
-- {value: '["web"]', verdict: malformed, path: '', says: 'must be a JSON object, is a list'}
-- {value: '[{"require_with_tag": ["web"]}]', verdict: malformed, path: '', says: 'must be a JSON object, is a list'}
-- {value: '"{\"require_with_tag\": [\"web\"]}"', verdict: malformed, path: '', says: 'must be a JSON object, is a string'}
+- {value: 'null', verdict: malformed, path: '', says: 'must be a JSON object, not null'}
+- {value: 'true', verdict: malformed, path: '', says: 'must be a JSON object, not a boolean'}
+- {value: 'false', verdict: malformed, path: '', says: 'must be a JSON object, not a boolean'}
+- {value: '0', verdict: malformed, path: '', says: 'must be a JSON object, not a number'}
+- {value: '-1.5e3', verdict: malformed, path: '', says: 'must be a JSON object, not a number'}
+- {value: '"web"', verdict: malformed, path: '', says: 'must be a JSON object, not a string'}
+- {value: '""', verdict: malformed, path: '', says: 'must be a JSON object, not a string'}
+- {value: '[]', verdict: malformed, path: '', says: 'must be a JSON object, not a list'}
+- {value: '["web"]', verdict: malformed, path: '', says: 'must be a JSON object, not a list'}
+- {value: '[{"require_with_tag": ["web"]}]', verdict: malformed, path: '', says: 'must be a JSON object, not a list'}
+- {value: '"{\"require_with_tag\": [\"web\"]}"', verdict: malformed, path: '', says: 'must be a JSON object, not a string'}
 
 # Data after the object
 - {value: '{}{}', verdict: malformed, path: '', says: 'nothing may follow'}
@@ -259,16 +259,16 @@
 - {value: '{"db": "1_000"}', verdict: malformed, path: '[db]', says: 'written as a string must be digits'}
 - {value: "{\"db\": \"١\"}", verdict: malformed, path: '[db]', says: 'written as a string must be digits'}
 - {value: '{"db": "true"}', verdict: malformed, path: '[db]', says: 'written as a string must be digits'}
-- {value: '{"db": true}', verdict: malformed, path: '[db]', says: 'must be an integer, is a boolean'}
-- {value: '{"db": false}', verdict: malformed, path: '[db]', says: 'must be an integer, is a boolean'}
-- {value: '{"db": null}', verdict: malformed, path: '[db]', says: 'must be an integer, is null'}
-- {value: '{"db": []}', verdict: malformed, path: '[db]', says: 'must be an integer, is a list'}
-- {value: '{"db": ["a"]}', verdict: malformed, path: '[db]', says: 'must be an integer, is a list'}
-- {value: '{"db": {}}', verdict: malformed, path: '[db]', says: 'must be an integer, is an object'}
-- {value: '{"db": {"a": 1}}', verdict: malformed, path: '[db]', says: 'must be an integer, is an object'}
-- {value: '{"db": [1]}', verdict: malformed, path: '[db]', says: 'must be an integer, is a list'}
+- {value: '{"db": true}', verdict: malformed, path: '[db]', says: 'must be an integer, not a boolean'}
+- {value: '{"db": false}', verdict: malformed, path: '[db]', says: 'must be an integer, not a boolean'}
+- {value: '{"db": null}', verdict: malformed, path: '[db]', says: 'must be an integer, not null'}
+- {value: '{"db": []}', verdict: malformed, path: '[db]', says: 'must be an integer, not a list'}
+- {value: '{"db": ["a"]}', verdict: malformed, path: '[db]', says: 'must be an integer, not a list'}
+- {value: '{"db": {}}', verdict: malformed, path: '[db]', says: 'must be an integer, not an object'}
+- {value: '{"db": {"a": 1}}', verdict: malformed, path: '[db]', says: 'must be an integer, not an object'}
+- {value: '{"db": [1]}', verdict: malformed, path: '[db]', says: 'must be an integer, not a list'}
 - {value: '{"a": 1, "db": true}', verdict: malformed, path: '[db]', says: 'must be an integer'}
-- {value: '{"a": [], "db": 1}', verdict: malformed, path: '[a]', says: 'must be an integer, is a list'}
+- {value: '{"a": [], "db": 1}', verdict: malformed, path: '[a]', says: 'must be an integer, not a list'}
 - {value: '{"db": {"a": 1, "a": 2}}', verdict: malformed, path: '[db]', says: 'is an object'}
 
 # A weighted tag that is not a valid label name
@@ -286,18 +286,18 @@
 - {value: '{"a b": 0}', verdict: malformed, path: '[a b]', says: 'is not a tag'}
 
 # A rule whose value is not a list
-- {value: '{"require_with_tag": null}', verdict: malformed, path: '.require_with_tag', says: 'must be a list of tags, is null'}
-- {value: '{"require_with_tag": "web"}', verdict: malformed, path: '.require_with_tag', says: 'must be a list of tags, is a string'}
-- {value: '{"require_with_tag": {"web": 1}}', verdict: malformed, path: '.require_with_tag', says: 'must be a list of tags, is an object'}
-- {value: '{"require_without_tag": null}', verdict: malformed, path: '.require_without_tag', says: 'must be a list of tags, is null'}
-- {value: '{"require_without_tag": "web"}', verdict: malformed, path: '.require_without_tag', says: 'must be a list of tags, is a string'}
-- {value: '{"require_without_tag": {"web": 1}}', verdict: malformed, path: '.require_without_tag', says: 'must be a list of tags, is an object'}
-- {value: '{"prefer_with_tag": null}', verdict: malformed, path: '.prefer_with_tag', says: 'must be a list of tags, is null'}
-- {value: '{"prefer_with_tag": "web"}', verdict: malformed, path: '.prefer_with_tag', says: 'must be a list of tags, is a string'}
-- {value: '{"prefer_with_tag": {"web": 1}}', verdict: malformed, path: '.prefer_with_tag', says: 'must be a list of tags, is an object'}
-- {value: '{"prefer_without_tag": null}', verdict: malformed, path: '.prefer_without_tag', says: 'must be a list of tags, is null'}
-- {value: '{"prefer_without_tag": "web"}', verdict: malformed, path: '.prefer_without_tag', says: 'must be a list of tags, is a string'}
-- {value: '{"prefer_without_tag": {"web": 1}}', verdict: malformed, path: '.prefer_without_tag', says: 'must be a list of tags, is an object'}
+- {value: '{"require_with_tag": null}', verdict: malformed, path: '.require_with_tag', says: 'must be a list of tags, not null'}
+- {value: '{"require_with_tag": "web"}', verdict: malformed, path: '.require_with_tag', says: 'must be a list of tags, not a string'}
+- {value: '{"require_with_tag": {"web": 1}}', verdict: malformed, path: '.require_with_tag', says: 'must be a list of tags, not an object'}
+- {value: '{"require_without_tag": null}', verdict: malformed, path: '.require_without_tag', says: 'must be a list of tags, not null'}
+- {value: '{"require_without_tag": "web"}', verdict: malformed, path: '.require_without_tag', says: 'must be a list of tags, not a string'}
+- {value: '{"require_without_tag": {"web": 1}}', verdict: malformed, path: '.require_without_tag', says: 'must be a list of tags, not an object'}
+- {value: '{"prefer_with_tag": null}', verdict: malformed, path: '.prefer_with_tag', says: 'must be a list of tags, not null'}
+- {value: '{"prefer_with_tag": "web"}', verdict: malformed, path: '.prefer_with_tag', says: 'must be a list of tags, not a string'}
+- {value: '{"prefer_with_tag": {"web": 1}}', verdict: malformed, path: '.prefer_with_tag', says: 'must be a list of tags, not an object'}
+- {value: '{"prefer_without_tag": null}', verdict: malformed, path: '.prefer_without_tag', says: 'must be a list of tags, not null'}
+- {value: '{"prefer_without_tag": "web"}', verdict: malformed, path: '.prefer_without_tag', says: 'must be a list of tags, not a string'}
+- {value: '{"prefer_without_tag": {"web": 1}}', verdict: malformed, path: '.prefer_without_tag', says: 'must be a list of tags, not an object'}
 - {value: '{"require_with_tag": 100}', verdict: malformed, path: '.require_with_tag', says: 'is a number'}
 - {value: '{"prefer_with_tag": true}', verdict: malformed, path: '.prefer_with_tag', says: 'is a boolean'}
 

@@ -186,7 +186,7 @@ func (c *Cycle) Unmodelled() []string {
 		found[name] = name != podinfo.Eviction || c.hasExpiringToleration()
 	}
 	found[podinfo.Allocation] = found[podinfo.Allocation] || c.mayNeedDevices()
-	found["placed Pods that are too large to be read"] = slices.ContainsFunc(c.partlyRead, c.isNeighbour)
+	found["scheduled Pods that are too large to read"] = slices.ContainsFunc(c.partlyRead, c.isNeighbour)
 	maps.DeleteFunc(found, func(_ string, used bool) bool { return !used })
 	return slices.Sorted(maps.Keys(found))
 }

@@ -30,7 +30,7 @@ type volumeBinding struct {
 // Entries that this plugin can add to Preview.Unmodelled.
 const (
 	UnmodelledImmediateBinding = "claims that are bound before their Pod has a node"
-	UnmodelledVolumeTopology   = "which nodes reach a volume that is yet to be made"
+	UnmodelledVolumeTopology   = "which nodes can reach a volume that is not provisioned yet"
 )
 
 // boundClaim holds the access rules of a bound volume, with and without CSI migration.

@@ -15,7 +15,7 @@ type Sources struct {
 	PolicyChanged func() time.Time
 	// InventoryAge returns the age of the stalest watch among nodes, Pods and namespaces.
 	InventoryAge func() time.Duration
-	// WatchAges returns the time since each policy watch last heard from the API server.
+	// WatchAges returns the time since each policy watch last received an event from the API server.
 	WatchAges func() map[string]time.Duration
 	// UnknownModes returns the namespaces whose enforce label has an unrecognized value.
 	UnknownModes func() []string
@@ -86,11 +86,11 @@ func (u unknownModeCollector) Collect(out chan<- prometheus.Metric) {
 func newInventoryAge(age func() time.Duration) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "affinity_inventory_age_seconds",
-		Help: "Seconds since the stalest of the node, Pod and namespace watches last heard from the API server; 0 until all have synced.",
+		Help: "Seconds since the stalest of the node, Pod and namespace watches last received an event from the API server; 0 until all have synced.",
 	}, func() float64 { return age().Seconds() })
 }
 
-// watchAgeCollector exports the time since each policy watch last heard from the API server.
+// watchAgeCollector exports the time since each policy watch last received an event from the API server.
 type watchAgeCollector struct {
 	ages func() map[string]time.Duration
 	desc *prometheus.Desc
@@ -98,7 +98,7 @@ type watchAgeCollector struct {
 
 func newWatchAgeCollector(ages func() map[string]time.Duration) watchAgeCollector {
 	return watchAgeCollector{ages, prometheus.NewDesc("affinity_watch_age_seconds",
-		"Seconds since the watch of classes, exemptions, Tenants, namespaces or releases last heard from the API server; absent until that watch has synced.", []string{"resource"}, nil)}
+		"Seconds since the watch of classes, exemptions, Tenants, namespaces or releases last received an event from the API server; absent until that watch has synced.", []string{"resource"}, nil)}
 }
 
 func (w watchAgeCollector) Describe(out chan<- *prometheus.Desc) { out <- w.desc }

@@ -70,7 +70,7 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 		item.Unchecked(unknownKindMessage(document))
 	default:
 		if item.podField = findPodField(document.JSON); item.podField == "" && k.Custom.Operates(kind.Group) && !k.Custom.Has(kind) {
-			item.Unchecked("its operator creates Pods, and it is unknown whether kind " + kind.String() + " does; describe the kind in a --paths file, or pass its CRD with --crds")
+			item.Unchecked("could not determine whether kind " + kind.String() + " creates Pods, as other kinds of its operator do; describe the kind in a --paths file, or pass its CRD with --crds")
 		}
 	}
 	return item, nil

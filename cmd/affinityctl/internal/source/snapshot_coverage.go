@@ -114,7 +114,7 @@ func (c *Coverage) NamespaceNotes(snapshot *state.State) []string {
 		return nil
 	}
 	if missing := missingNames(snapshot, state.Namespace, c.namespaces); c.hasNamespaceSelector && len(missing) > 0 {
-		return []string{fmt.Sprintf("the snapshot lacks %s: only an empty namespaceSelector is assumed to match there", describeNames("Namespace", missing))}
+		return []string{fmt.Sprintf("the snapshot lacks %s: affinity terms with a non-empty namespaceSelector are assumed not to match there", describeNames("Namespace", missing))}
 	}
 	return nil
 }

@@ -112,7 +112,7 @@ func (o *command) addChartFlags(cmd *cobra.Command) {
 	f.StringVar(&o.Delivery, "delivery", "", "how the class is passed to the chart: scheduling, values, postRenderer, none, or a file written by the deliver command")
 	f.StringArrayVar(&o.ChartDirs, "charts", nil, "directory of the charts that the chart's HelmReleases deploy, or NAME=DIR for a single chart; may be repeated")
 	f.StringArrayVar(&o.PlatformValues, "platform-values", nil, "file of values that the platform passes to every chart, such as _cluster and _namespace; may be repeated")
-	f.StringArrayVar(&o.Options.LookupFiles, "lookup", nil, "file or directory of all objects that the lookup template function can find; may be repeated")
+	f.StringArrayVar(&o.LookupFiles, "lookup", nil, "file or directory of all objects that the lookup template function can find; may be repeated")
 	f.BoolVar(&o.Live, "live", false, "let the lookup template function read the cluster with your credentials")
 }
 

@@ -71,10 +71,10 @@ node's NodePool were not read; -o manifest then prints nothing.`,
 		RunE:              o.run,
 	}
 	f := cmd.Flags()
-	o.PlaceholderOptions.AddPlaceholderFlags(f)
+	o.AddPlaceholderFlags(f)
 	f.StringVar(&o.Limit, "limit", "", "resource limit to check the placeholder against, such as cpu=64,memory=256Gi; checked once, not enforced (default: the limit of the node's NodePool)")
 	f.StringVar(&o.InUse, "in-use", "", "amount of --limit that is already in use, in the same format (default: none)")
-	f.BoolVar(&o.requireAbsorb, "require-absorb", false, "exit with status 1 unless every Pod fits on each node that fits the placeholder or, if there is no such node, somewhere in the cluster")
+	f.BoolVar(&o.requireAbsorb, "require-absorb", false, "exit with status 1 if an evicted Pod might not fit on a node where the placeholder can run, or anywhere if no such node exists")
 	cmdutil.AddSchedulerFlag(f, &o.SchedulerConfig)
 	o.AddFileFlags(cmd, "snapshot", "", "file or directory to read instead of a cluster, - for standard input; may be repeated")
 	o.AddFlags(cmd, "namespace of the placeholder")
@@ -83,7 +83,7 @@ node's NodePool were not read; -o manifest then prints nothing.`,
 
 func (o *command) run(cmd *cobra.Command, args []string) error {
 	o.Node = args[0]
-	if err := o.PlaceholderOptions.CompleteFromFlags(cmd.Flags(), o.Format.Format == manifestFormat); err != nil {
+	if err := o.CompleteFromFlags(cmd.Flags(), o.Format.Format == manifestFormat); err != nil {
 		return err
 	}
 	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)

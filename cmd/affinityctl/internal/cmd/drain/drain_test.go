@@ -210,7 +210,7 @@ spec:
 	for _, format := range []string{"text", "json", "manifest"} {
 		code, out, errs := clitest.Invoke(t, snapshot, "drain", "n1", "--snapshot", "-", "-o", format, "--image", "pause")
 		for _, want := range []string{
-			"the snapshot lacks Namespace default, shop: only an empty namespaceSelector is assumed to match there",
+			"the snapshot lacks Namespace default, shop: affinity terms with a non-empty namespaceSelector are assumed not to match there",
 			"the snapshot lacks PriorityClass high: priority 0 is assumed",
 			"the snapshot has no ResourceQuotas: quotas are not checked",
 			"the snapshot has no PodDisruptionBudgets: one could still block the drain",

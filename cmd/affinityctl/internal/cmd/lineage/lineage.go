@@ -54,7 +54,7 @@ func findInFiles(src *source.Source, ref source.ObjectRef) (*lineage.Object, lin
 		}
 	}
 	if found == nil {
-		return nil, nil, exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("%s not found in namespace %s of the files", ref, namespace)}
+		return nil, nil, exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("the input files contain no %s in namespace %s", ref, namespace)}
 	}
 	return found, manifest.NewIndex(documents...), nil
 }

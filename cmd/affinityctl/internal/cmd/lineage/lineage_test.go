@@ -80,7 +80,7 @@ func TestLineage_Errors(t *testing.T) {
 		{"missing object", "", []string{"pod/none"}, 1, "pod/none not found in namespace shop"},
 		{"unknown kind", "", []string{"cow/web"}, 2, "no such kind: cow"},
 		{"no kind at all", "", []string{"web"}, 2, "is not KIND/NAME"},
-		{"not in the files", "", []string{"pod/web-7c-1", "-f", clitest.ShopSnapshot}, 1, "not found in namespace default of the files"},
+		{"not in the files", "", []string{"pod/web-7c-1", "-f", clitest.ShopSnapshot}, 1, "the input files contain no"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			cluster := clitest.Serve(t, clitest.ShopSnapshot)

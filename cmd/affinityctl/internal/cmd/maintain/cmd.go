@@ -70,7 +70,7 @@ invalid; 4 if the cluster could not be read.`,
 	f.BoolVar(&o.Resume, "resume", false, "continue an interrupted plan, treating nodes that are not cordoned as done")
 	f.BoolVar(&o.Rolling, "rolling", false, "if the other nodes lack capacity, let as few of the waiting nodes as possible accept Pods; those Pods move twice")
 	f.BoolVar(&o.requireAbsorb, "require-absorb", false, "exit with status 1 unless every Pod and Machine is certain to fit and nothing blocks the plan")
-	o.PlaceholderOptions.AddPlaceholderFlags(f)
+	o.AddPlaceholderFlags(f)
 	cmdutil.AddSchedulerFlag(f, &o.SchedulerConfig)
 	o.AddFileFlags(cmd, "snapshot", "f", "file or directory to read instead of a cluster, - for standard input; may be repeated")
 	o.AddFlags(cmd, "namespace of the placeholders")
@@ -79,7 +79,7 @@ invalid; 4 if the cluster could not be read.`,
 
 func (o *command) run(cmd *cobra.Command, args []string) error {
 	o.Nodes = args
-	if err := o.PlaceholderOptions.CompleteFromFlags(cmd.Flags(), o.Format.Format == scriptFormat); err != nil {
+	if err := o.CompleteFromFlags(cmd.Flags(), o.Format.Format == scriptFormat); err != nil {
 		return err
 	}
 	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)

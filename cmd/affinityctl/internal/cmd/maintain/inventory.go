@@ -140,7 +140,7 @@ func (s *inventory) unreadNotes(read *state.State) (unread, notes []string) {
 		{state.AffinityClass, "a placeholder may be scheduled outside the class of the evicted Pods"},
 		{state.ResourceQuota, "quotas are not checked"},
 		{state.PriorityClass, "Pods without spec.priority are assumed to have priority 0"},
-		{state.Namespace, "only an empty namespaceSelector is assumed to match"},
+		{state.Namespace, "affinity terms with a non-empty namespaceSelector are assumed not to match"},
 		{state.Machine, "Machines are not included in the plan"},
 	} {
 		missing := read.Unread("", kind.GroupKind)
