@@ -8,6 +8,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file holds the admission handlers for Cozystack applications and Tenants.
+
 // applicationGroup is the API group of applications and Tenants. The platform chooses its
 // resources, so metrics count all applications under one label value.
 const (

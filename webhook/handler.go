@@ -11,6 +11,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/internal/inflight"
 )
 
+// This file implements the HTTP handling that all webhooks share: it reads the request body,
+// evaluates it and responds.
+
 // An endpoint decodes and evaluates a request whose body has been read.
 type endpoint func(ctx context.Context, in *inflight.Request) (response, *failure)
 

@@ -14,6 +14,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file adds a placement preview, which says where the Pods could run, to the warnings of a
+// server-side dry run.
+
 // Access decides what a user may see in a preview. Its method must return when ctx ends.
 type Access interface {
 	// MayListCluster reports whether the user may list all nodes and Pods. It returns false if that

@@ -11,6 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file holds the admission handlers that mutate and validate HelmReleases.
+
 var (
 	releaseResource = resource{Group: "helm.toolkit.fluxcd.io", Version: "v2", Resource: "helmreleases"}
 	errNotRelease   = errors.New("this path handles only CREATE and UPDATE of helmreleases")

@@ -11,6 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file reports each admission verdict in the log, the metrics and Events.
+
 // maxErrorBytes limits errors in responses and logs, because they may quote untrusted input.
 const maxErrorBytes = 1 << 10
 

@@ -12,6 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file holds the admission handling of workloads, such as Deployments.
+
 // isWorkload reports whether r is a built-in workload resource that the chart's webhook rules send:
 // any but ReplicationController. No other resource is evaluated, because the resource is a metric
 // label and any client that reaches the port can choose it.

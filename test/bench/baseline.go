@@ -18,6 +18,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 )
 
+// This file implements the minimal webhook servers that the benchmark compares the real server
+// with.
+
 const (
 	stock      = "stock"
 	bare       = "bare"

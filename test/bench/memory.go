@@ -23,6 +23,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file measures the memory use of the owner cache and the allocations of one admission review.
+
 const ownerCacheSize = 16384 // default capacity of the owner cache
 
 // measureMemory prints the size of a full owner cache relative to the JSON it was read from, and the

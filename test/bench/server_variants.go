@@ -7,6 +7,8 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
+// This file starts the admission server in each of the configurations that the benchmark measures.
+
 // chartEnv is the environment that the chart sets for the server.
 var chartEnv = []string{"MEMORY_LIMIT=536870912"}
 

@@ -30,6 +30,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file benchmarks the webhook handler on in-memory data, without a control plane.
+
 // inMemory names the server that runs our handler on in-memory data, without a control plane.
 const inMemory = "memory"
 

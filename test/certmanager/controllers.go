@@ -12,7 +12,7 @@ import (
 
 	"github.com/cert-manager/cert-manager/pkg/controller"
 
-	// Each enters itself into what controller.Known gives.
+	// Importing a cert-manager controller registers it, so that controller.Known returns it.
 	_ "github.com/cert-manager/cert-manager/pkg/controller/certificaterequests/approver"
 	_ "github.com/cert-manager/cert-manager/pkg/controller/certificaterequests/ca"
 	_ "github.com/cert-manager/cert-manager/pkg/controller/certificaterequests/selfsigned"
@@ -26,6 +26,8 @@ import (
 	_ "github.com/cert-manager/cert-manager/pkg/issuer/ca"
 	_ "github.com/cert-manager/cert-manager/pkg/issuer/selfsigned"
 )
+
+// This file creates and starts cert-manager's issuer and certificate controllers.
 
 // workers is the number of workers per controller, as in cert-manager's defaults.
 const workers = 5

@@ -15,6 +15,8 @@ import (
 	"github.com/cert-manager/cert-manager/pkg/logs"
 )
 
+// This file is the entry point of the test program that runs cert-manager's controllers.
+
 func main() {
 	kubeconfig := os.Getenv("KUBECONFIG")
 	health := flag.String("health-address", "0", "address of /readyz; 0 disables it")

@@ -8,6 +8,8 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
+// This file starts the stand-in controllers that deploy the example charts in tests.
+
 // Examples is the directory of the example charts, relative to the repository root.
 const Examples = "charts/examples"
 

@@ -14,6 +14,9 @@ import (
 	"time"
 )
 
+// This file implements the certificate authority that issues the TLS certificates of a test control
+// plane.
+
 // lifetime is the default validity of a certificate. A demo may run for days.
 const lifetime = 30 * 24 * time.Hour
 

@@ -8,6 +8,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
+// This file provides the URL, kubeconfigs and clients with which tests reach the control plane.
+
 // URL returns the API server's URL.
 func (cp *ControlPlane) URL() string { return "https://" + cp.address(APIServer) }
 

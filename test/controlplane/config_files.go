@@ -13,6 +13,8 @@ import (
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 )
 
+// This file writes the kubeconfigs, keys and other files that the control plane components read.
+
 // identities returns the user that each API client authenticates as. KWOK acts as many kubelets
 // at once and has no role of its own, so it is an administrator.
 func identities() map[string]identity {

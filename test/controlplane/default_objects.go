@@ -13,6 +13,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
+// This file creates the objects that tests expect in a cluster, such as the default StorageClass
+// and namespaces.
+
 // VolumeClass is the name of the default StorageClass. KWOK binds the claims that use it.
 const VolumeClass = "kwok-volume"
 

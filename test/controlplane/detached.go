@@ -10,6 +10,8 @@ import (
 	"time"
 )
 
+// This file lets a control plane outlive the process that started it, and stops it later.
+
 // stateFile lists the running processes, so that another process can stop them.
 const stateFile = "state.json"
 

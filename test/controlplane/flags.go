@@ -6,6 +6,8 @@ import (
 	"strings"
 )
 
+// This file builds the command-line flags of each control plane component.
+
 const (
 	serviceNetwork = "172.30.0.0/16"
 	podNetwork     = "10.0.0.1/8"

@@ -11,6 +11,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
+// This file adds simulated nodes to the control plane. KWOK (Kubernetes Without Kubelet) acts as
+// their kubelet.
+
 // KWOK acts as the kubelet of the nodes that have this annotation.
 const (
 	fakeNode      = "kwok.x-k8s.io/node"

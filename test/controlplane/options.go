@@ -6,6 +6,8 @@ import (
 	"time"
 )
 
+// This file defines the options that configure a test control plane.
+
 // The component names, in start order. Each is also the name of the binary and the process name
 // for Kill, Pause and Restart.
 const (

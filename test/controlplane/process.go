@@ -12,6 +12,8 @@ import (
 	"time"
 )
 
+// This file starts, monitors and stops the child processes of a control plane.
+
 const (
 	// shutdownTimeout is how long a process may take to exit after SIGTERM.
 	shutdownTimeout = 10 * time.Second

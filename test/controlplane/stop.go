@@ -9,6 +9,8 @@ import (
 	"syscall"
 )
 
+// This file stops a control plane and removes its files.
+
 // KeepLogs makes Stop keep the directory, except for etcd's data. Call it when a test has failed.
 func (cp *ControlPlane) KeepLogs() {
 	cp.mu.Lock()

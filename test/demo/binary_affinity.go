@@ -1,5 +1,8 @@
 package main
 
+// This file holds the demo step about binary affinity, in which Pods attract or repel each other
+// through tags.
+
 // asBinary is the binary equivalent of the weights in deployment-sessions.yaml.
 const asBinary = `{"prefer_with_tag":["web"],"prefer_without_tag":["sessions"]}`
 

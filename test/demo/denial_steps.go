@@ -1,5 +1,7 @@
 package main
 
+// This file holds the demo steps in which the webhook denies a Pod or a HelmRelease.
+
 // The webhook's messages for a missing node selector and a missing class. affinityctl must print
 // the same ones.
 const (

@@ -14,6 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/test/platform"
 )
 
+// This file starts and stops the demo cluster.
+
 // up starts the cluster and plays the story. It leaves the cluster running even if a step fails,
 // so that the user can investigate.
 func (d *demo) up(ctx context.Context) error {

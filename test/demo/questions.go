@@ -1,5 +1,7 @@
 package main
 
+// This file holds the demo step that inspects the cluster with affinityctl.
+
 func inspectStep() step {
 	return step{"Inspect the cluster with affinityctl (read-only, with your own permissions)", []action{
 		observe("Why are this Deployment's Pods denied, and how can that be fixed?",

@@ -7,6 +7,8 @@ import (
 	"strings"
 )
 
+// This file prints the titles, narration and commands of the demo to the terminal.
+
 // width is the column at which narration is wrapped. Command output is not wrapped.
 const width = 78
 

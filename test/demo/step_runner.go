@@ -14,6 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
+// This file runs the steps of the demo: it executes each command in a shell and checks the output.
+
 // manifests is the working directory of the story's commands, relative to the repository root.
 const manifests = "test/demo/manifests"
 

@@ -1,5 +1,7 @@
 package main
 
+// This file holds the demo steps about Tenants and the AffinityClasses that they may use.
+
 // dc3NotAllowed is the message for a class that the tenant may not use.
 const dc3NotAllowed = `AffinityClass "dc3" (spec.values.affinityClass) is not allowed by its tenant; allowed: dc1, dc2`
 

@@ -6,6 +6,8 @@ import (
 	"time"
 )
 
+// This file provides test assertions that poll a condition.
+
 // timeout is generous, so that tests pass on a busy machine.
 const timeout = 2 * time.Minute
 

@@ -14,6 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/test/controlplane"
 )
 
+// This file runs the real admission server as a process against a test control plane.
+
 // Account is the user name of the server's ServiceAccount.
 const Account = "system:serviceaccount:" + Namespace + ":affinity-webhook"
 

@@ -15,6 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file converts audit results to PolicyReport objects.
+
 // maxResults limits the results in one PolicyReport so that it fits in etcd. The summary still
 // counts all of them.
 const maxResults = 500

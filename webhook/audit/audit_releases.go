@@ -14,6 +14,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file holds the part of an audit that finds problems with HelmReleases and their
+// AffinityClasses.
+
 // ConfigMap is the kind through which a release can name its class with valuesFrom.
 var ConfigMap = schema.GroupKind{Kind: "ConfigMap"}
 

@@ -19,6 +19,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file defines Evaluator, which runs the admission logic on an existing object or a manifest.
+
 // CreatorUnknown is the reason for a verdict that would be a denial unless the Pod's creator is
 // named in an AffinityExemption. Neither files nor a cluster record who creates a Pod, and an
 // exemption that could not be read might name any user.

@@ -10,6 +10,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file lists the HelmReleases that deploy into a namespace. They are needed to evaluate a Pod
+// whose owner cannot be read.
+
 // ListDeployers returns the review.Deployers of a cluster. A release in any namespace can target
 // another, so it lists the HelmReleases of all namespaces. It does so once, on first use, which
 // only a Pod with an unreadable or missing owner causes.

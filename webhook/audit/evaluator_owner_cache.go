@@ -11,6 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file caches the owners of Pods for the duration of one audit.
+
 // Once returns a review.Begin that caches owner reads for its lifetime, including the reads that a
 // review wants live. An audit describes one point in time, and everything in its cache was read
 // after it began, so a second read would only be slower. Admission differs: its cache can be older

@@ -18,8 +18,11 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// Kinds extracts Pod templates from built-in workloads and from the custom resources in a table. It
-// is safe for concurrent use.
+// This file builds the admission requests that an object's Pods would cause, from the Pod templates
+// in the object.
+
+// Kinds extracts Pod templates from built-in workloads and custom resources. Its Custom field lists
+// the supported custom kinds and the paths of their scheduling fields. It is safe for concurrent use.
 type Kinds struct{ Custom *workload.Table }
 
 // KnownKinds returns Kinds with the built-in table of operators.

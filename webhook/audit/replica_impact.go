@@ -12,6 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
+// This file predicts, inside the admission server, which verdicts a policy change would alter.
+
 var errBusy = errors.New("another impact preview is in progress; try again")
 
 // Foretell predicts which verdicts would change if the object, given in JSON, were stored, or

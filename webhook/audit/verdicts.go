@@ -7,6 +7,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file holds helpers that count verdicts and identify the objects that they apply to.
+
 // Object identifies an evaluated object.
 type Object struct {
 	APIVersion string `json:"apiVersion"`

@@ -6,6 +6,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
+// This file validates the AffinityClass that a Cozystack application names.
+
 // Application holds the fields that are validated of a platform application, which is any custom
 // resource whose spec can name a class.
 type Application struct {

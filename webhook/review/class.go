@@ -13,6 +13,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
+// This file validates writes and deletions of AffinityClasses.
+
 // AffinityClass is the object of a ClassRequest.
 type AffinityClass = v1alpha1.AffinityClass
 

@@ -12,6 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 )
 
+// This file builds denials: their messages and their machine-readable causes.
+
 // The types of the causes in a denial. The last three give the class, release and lineage that the
 // verdict is based on, and are set on every Pod denial for which they are known.
 const (

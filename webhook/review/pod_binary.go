@@ -13,6 +13,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 )
 
+// This file reads and validates a Pod's binary affinity annotation, whose tags attract or repel
+// other Pods.
+
 // binaryField is the path of the binary-affinity annotation in a Pod.
 var binaryField = sync.OnceValue(func() *field.Path { return binaryaffinity.Path(nil) })
 

@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 )
 
+// This file finds the AffinityExemption that exempts a Pod from its AffinityClass.
+
 // afterGates is appended to a denial of the update that removes the last scheduling gate.
 const afterGates = "; the Pod is evaluated because its last scheduling gate is being removed, and AffinityExemptions do not apply at that point"
 

@@ -6,6 +6,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file fills in the details that every Pod verdict reports, such as the owner chain and the
+// application.
+
 // verdict returns a verdict with the facts that every Pod verdict carries.
 func (p *podReview) verdict(kind Kind, reason Reason) Verdict {
 	return Verdict{Kind: kind, Reason: reason, Facts: p.facts()}

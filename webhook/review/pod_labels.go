@@ -13,6 +13,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file computes the application and AffinityClass labels of a Pod, and the JSON patch that
+// sets them.
+
 // PatchOp is one operation of a JSON patch (RFC 6902).
 type PatchOp struct {
 	Op    string `json:"op"`

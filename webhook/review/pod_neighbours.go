@@ -17,6 +17,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
+// This file checks a Pod's binary affinity tags, which attract or repel other Pods, against the
+// Pods that already run.
+
 // State provides the nodes and the Pods that run on them, for binary affinity and previews.
 type State interface {
 	// Read calls f with the cached snapshot. It returns false without calling f until the cache has

@@ -10,6 +10,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file adds warnings about a Pod's affinity settings, such as deprecated weights, to its
+// verdict.
+
 // Weighted describes a deprecated binary-affinity value with weights that was accepted.
 type Weighted struct {
 	Message string // includes the value to write instead

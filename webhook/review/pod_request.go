@@ -15,6 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file defines the request to evaluate a Pod, and the Pod fields that the evaluation reads.
+
 // Mode is the enforcement mode of a namespace.
 type Mode = policy.Mode
 

@@ -11,6 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file turns the Pod template of a workload into a request that can be evaluated like a Pod.
+
 // ErrNoTemplate is returned for a kind that has no Pod template.
 var ErrNoTemplate = errors.New("this endpoint validates only objects with a Pod template")
 

@@ -11,6 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file decides the verdict on a Pod whose owners could not be followed to a HelmRelease.
+
 // Deployers lists the HelmReleases that deploy into a namespace: those in the namespace, and
 // those that name it as their target. The list may come from a cache.
 type Deployers interface {

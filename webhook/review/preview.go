@@ -12,6 +12,8 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
+// This file previews the nodes on which the Pods of a server-side dry run could be scheduled.
+
 // Draft is a Pod or workload from a server-side dry run, for which a placement preview is wanted.
 // The preview may modify Pod.
 type Draft struct {

@@ -11,6 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
+// This file derives the Pods that a dry-run workload would create, for a placement preview.
+
 // previewPods are the Pods that a draft would create.
 type previewPods struct {
 	requests []*placement.Request

@@ -14,6 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file evaluates the creation or update of a HelmRelease.
+
 // ReleaseRequest is a create or update of a HelmRelease. Old is nil for a create.
 type ReleaseRequest struct {
 	Namespace   string

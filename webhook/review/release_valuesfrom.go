@@ -14,6 +14,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 )
 
+// This file finds the AffinityClass that a HelmRelease names in a ConfigMap or Secret through
+// spec.valuesFrom.
+
 // ErrNoValues is returned if a valuesFrom object, or its key, does not exist.
 var ErrNoValues = errors.New("there is no such key")
 

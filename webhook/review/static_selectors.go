@@ -13,6 +13,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file supports fail-static mode, in which an admission policy checks node selectors while the
+// server is unavailable.
+
 // StaticMark is the annotation that the mutating webhook sets on a new Pod when failStatic is on. An
 // admission policy validates the Pods that lack it. Forging it gains nothing, because a Pod that has
 // it must pass the validating webhook.

@@ -12,6 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file validates the AffinityClass settings of a Tenant.
+
 // Tenant is the object of a TenantRequest.
 type Tenant = tenantv1.Tenant
 

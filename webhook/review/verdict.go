@@ -11,6 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file defines the verdict: the result of evaluating an admission request.
+
 // Kind is the outcome of a review.
 type Kind string
 

@@ -9,6 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
+// This file keeps admission warnings within the API server's limits.
+
 // Limits on warnings. The API server truncates longer ones, and drops them if there are too many.
 const (
 	maxWarnings      = 8

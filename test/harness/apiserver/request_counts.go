@@ -1,5 +1,7 @@
 package apiserver
 
+// This file lets tests ask how many requests the fake API server has received.
+
 // Asked returns the number of requests for a path.
 func (s *Server) Asked(path string) int {
 	s.mu.Lock()

@@ -9,6 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinity-webhook/internal/failstatic"
 )
 
+// This file sets up the background tasks that only the leader replica runs.
+
 const (
 	// viewsInterval is how often the NamespaceAffinity objects are updated.
 	viewsInterval = 5 * time.Second

@@ -28,6 +28,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file assembles the admission server from its components and runs it.
+
 // shutdownTimeout is how long the manager waits for its components to stop.
 const shutdownTimeout = 30 * time.Second
 

@@ -17,6 +17,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file detects a chart whose values schema rejects the values that carry the AffinityClass.
+
 // SchemaClosed is the reason reported for a chart whose values schema rejects the delivered class,
 // so that the release cannot be installed.
 const SchemaClosed review.Reason = "SchemaClosed"

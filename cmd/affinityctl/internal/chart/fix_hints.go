@@ -9,6 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 )
 
+// This file points each violation at the chart template that caused it, and suggests a fix.
+
 // Trace rewrites the source positions of this chart's results from rendered lines to template lines.
 // For each result with violations it also sets a hint on how to fix the chart. It renders the chart
 // once more.

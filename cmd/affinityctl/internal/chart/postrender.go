@@ -13,6 +13,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
 
+// This file applies the Kustomize post renderers of a HelmRelease to the rendered chart.
+
 // kustomization is an element of spec.postRenderers.
 type kustomization struct {
 	Kustomize struct {

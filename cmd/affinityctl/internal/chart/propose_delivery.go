@@ -13,6 +13,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 )
 
+// This file suggests a delivery: the way in which the scheduling constraints of an AffinityClass
+// are passed to a chart.
+
 // Propose suggests how to deliver a class to the chart. It prefers cozy-lib, if the chart depends on
 // it. Next it uses every value, including those of subcharts, that is named like a Pod scheduling
 // field. The last resort is a post renderer. The notes list what the user should review.

@@ -22,6 +22,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
+// This file computes the objects that would result from applying the manifests of a proposed policy
+// change.
+
 // Deciding returns the kind of each document of a change. It fails for a kind that cannot affect the
 // verdicts on other objects. tenants selects the kind from which Tenants are read.
 func Deciding(change []manifest.Document, tenants state.TenantSource) ([]schema.GroupKind, error) {

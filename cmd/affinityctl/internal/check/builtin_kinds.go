@@ -17,6 +17,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/suggest"
 )
 
+// This file identifies the kinds that belong to Kubernetes or to this project.
+
 // extraBuiltInKinds are the Kubernetes kinds that client-go has no types for, and this project's own.
 var extraBuiltInKinds = []schema.GroupKind{
 	{Group: "apiextensions.k8s.io", Kind: "CustomResourceDefinition"},

@@ -11,6 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file validates objects from files as the API server would validate them against their CRD.
+
 // ExemptionMalformed is the reason for an invalid AffinityExemption in a file. In a cluster, the API
 // server rejects it instead. A valid exemption produces no result.
 const ExemptionMalformed review.Reason = "ExemptionMalformed"

@@ -8,6 +8,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
+// This file writes check results as GitHub Actions annotations.
+
 // Escaping for the message and the properties of a GitHub Actions workflow command, as documented by
 // the Actions toolkit.
 var (

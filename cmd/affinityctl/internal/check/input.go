@@ -13,6 +13,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file looks up AffinityClasses and evaluates single objects in the input manifests.
+
 // Compiled returns the named class from the input, compiled as the server would compile it.
 func (in *Input) Compiled(name string) (*affinityclass.Class, error) {
 	read, _, err := in.loadState(in.allDocuments())

@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file writes check results as JUnit XML.
+
 // The elements of a JUnit XML report, with the order and the attributes that the strictest published
 // schema requires.
 type (

@@ -11,6 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file writes check results in SARIF, the format that code scanning tools read.
+
 // The subset of SARIF 2.1.0 that is written, named as in the specification.
 type (
 	sarifLog struct {

@@ -9,10 +9,11 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
+// This file writes check results as a text table.
+
 var tableHeader = []string{"VERDICT", "CODE", "OBJECT", "CLASS", "RELEASE"}
 
 // Text formats the report as a table for a terminal of the given width.
-// Text is the report for people.
 func (r *Report) Text(width int) string {
 	var b strings.Builder
 	if len(r.Results) > 0 {

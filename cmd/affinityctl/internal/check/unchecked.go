@@ -14,6 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file reports objects that may create Pods but have no Pod template that can be evaluated.
+
 // NotChecked is the reason for an object that may create Pods that could not be evaluated. It occurs
 // only for files, because the server sees the Pods themselves.
 const NotChecked review.Reason = "NotChecked"

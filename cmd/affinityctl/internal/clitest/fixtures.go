@@ -17,6 +17,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file holds the sample manifests and cluster snapshots that the command tests share.
+
 // RelabelledNodes has nodes whose labels and taints changed after Pods were scheduled on them.
 const RelabelledNodes = `
 apiVersion: v1

@@ -16,6 +16,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 )
 
+// This file completes object names in the shell by listing them from the cluster.
+
 // completionTimeout limits how long shell completion waits for the cluster. On any failure it offers
 // no names, and the command itself reports the error when it runs.
 const completionTimeout = 3 * time.Second

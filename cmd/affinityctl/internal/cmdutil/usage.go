@@ -8,6 +8,8 @@ import (
 	"github.com/spf13/pflag"
 )
 
+// This file groups the flags in the help text of a command.
+
 // SplitFlags separates a command's own flags from kubectl's connection flags.
 func SplitFlags(cmd *cobra.Command) (own, kubectl *pflag.FlagSet) {
 	own, kubectl = pflag.NewFlagSet("", pflag.ContinueOnError), pflag.NewFlagSet("", pflag.ContinueOnError)

@@ -2,6 +2,8 @@ package output
 
 import "fmt"
 
+// This file holds helpers that format lists and counts for output.
+
 // MaxListed is the number of nodes or Pods that text output names before it counts the rest.
 const MaxListed = 8
 

@@ -14,6 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
+// This file lays out tables and wrapped text for a terminal.
+
 // Width returns the number of columns of the terminal w, or 0 if w is not a terminal.
 func Width(w io.Writer) int {
 	file, ok := w.(*os.File)

@@ -24,6 +24,8 @@ import (
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 )
 
+// This file connects to a cluster through the kubeconfig and reads objects from it.
+
 // The client's rate limit. One page of a list is one call, so commands rarely reach it.
 const (
 	qps   = 100

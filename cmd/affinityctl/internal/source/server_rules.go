@@ -19,6 +19,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
+// This file reads the rules that the server enforces in a namespace, so that affinityctl can
+// compare its own settings with them.
+
 // NamespaceRules is what the server's NamespaceAffinity reports about a governed namespace. It is
 // used to detect that affinityctl runs with weaker settings than the server, for example without
 // --platform-label.

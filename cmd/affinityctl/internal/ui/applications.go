@@ -12,6 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
+// This file builds the web UI pages that list applications and show one application.
+
 // verdictLabels maps verdicts to their text in the UI.
 var verdictLabels = map[string]string{"NotGoverned": "not governed", "Allowed": "allowed", "Warned": "warned", "Denied": "denied", "Unknown": "unknown"}
 

@@ -19,6 +19,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
+// This file caches the cluster objects that the web UI shows.
+
 // Load fills the cache that all requests share. Behind a proxy nothing is cached from the cluster,
 // because each user may have different permissions.
 func (b *SourceBackend) Load(ctx context.Context) (err error) {

@@ -13,6 +13,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 )
 
+// This file builds the web UI pages about AffinityClasses.
+
 // class is an AffinityClass with the resources of its schedulable nodes.
 type class struct {
 	classes.Class

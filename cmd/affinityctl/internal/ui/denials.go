@@ -7,6 +7,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/denials"
 )
 
+// This file builds the web UI page that lists recent denials.
+
 type denialsView struct {
 	denials.Report
 	pages

@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/nodes"
 )
 
+// This file builds the web UI page that simulates a node drain.
+
 // placeChip returns the chip for the verdict on an evicted Pod.
 func placeChip(verdict string) chip {
 	switch verdict {

@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file builds the web UI page that shows the effect of a policy change.
+
 // standChip returns the chip for an object's verdict before or after a change.
 func standChip(s audit.Stand) chip {
 	return verdictChip(string(s.Verdict), s.Message != "" || s.Reason == review.Exempt)

@@ -13,6 +13,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/releases"
 )
 
+// This file builds the web UI pages that list nodes and show one node.
+
 // nodeBars returns a node's bars for CPU, memory, Pods and any other resource that is requested.
 func nodeBars(n *nodes.Node) []bar {
 	if n.Usage == nil {

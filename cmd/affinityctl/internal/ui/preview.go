@@ -14,6 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
+// This file builds the web UI page that shows the nodes on which a Pod can be scheduled.
+
 // previewChip returns the chip for a preview's verdict.
 func previewChip(i *preview.Item) chip {
 	switch i.Verdict {

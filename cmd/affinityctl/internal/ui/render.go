@@ -17,6 +17,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
+// This file renders the HTML templates of the web UI.
+
 //go:embed assets
 var assets embed.FS
 

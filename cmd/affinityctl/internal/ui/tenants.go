@@ -7,6 +7,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/tenants"
 )
 
+// This file builds the web UI page that shows the tree of Tenants.
+
 type tenantsView struct {
 	tenants.Report
 	pages

@@ -18,6 +18,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
+// This file runs "affinityctl adopt", which turns on AffinityClass enforcement in a running
+// namespace.
+
 // Options select the namespace to adopt.
 type Options struct {
 	Namespace string

@@ -18,6 +18,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
+// This file makes the cluster changes that turn on enforcement in a namespace.
+
 // setMode sets the enforce label of the namespace, and reports that on standard error.
 func setMode(ctx context.Context, src *source.Source, namespace string, mode policy.Mode) error {
 	cluster, err := src.Connect()

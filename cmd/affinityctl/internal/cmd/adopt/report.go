@@ -10,6 +10,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file defines the report that shows what enforcing AffinityClasses in a namespace would
+// change.
+
 // Report describes what governing a namespace would change.
 type Report struct {
 	Mode policy.Mode `json:"mode"` // the current mode; empty if the namespace is not governed

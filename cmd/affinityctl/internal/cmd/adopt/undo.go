@@ -26,6 +26,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
+// This file turns off enforcement in a namespace, reversing "affinityctl adopt".
+
 // webhookExitTimeout is how long the API server may take to stop calling the webhooks after the
 // enforce label is removed.
 const webhookExitTimeout = 15 * time.Second

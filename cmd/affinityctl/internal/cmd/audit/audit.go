@@ -15,6 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
+// This file runs "affinityctl audit", which evaluates running Pods as if they were created now.
+
 // Options select what to audit. The namespace is that of the source.
 type Options struct {
 	AllNamespaces bool

@@ -19,6 +19,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
+// This file finds the Pods and Kairon Machines (virtual machines) that run on a node outside their
+// AffinityClass.
+
 // scheduledObject is a Pod or Machine that is assigned to a node.
 type scheduledObject struct {
 	*placement.Request

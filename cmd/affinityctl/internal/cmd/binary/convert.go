@@ -14,6 +14,9 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
+// This file converts binary affinity values (tags that attract or repel Pods) from the deprecated
+// form with weights.
+
 // ConvertOptions select what to convert.
 type ConvertOptions struct {
 	Value *string // a binary affinity value; if nil, File is read

@@ -7,6 +7,9 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
+// This file searches for binary affinity values (tags that attract or repel Pods) that use the
+// deprecated form with weights.
+
 // FindOptions select where to search a cluster.
 type FindOptions struct {
 	AllNamespaces bool // otherwise the namespace of the source

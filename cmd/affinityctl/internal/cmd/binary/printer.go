@@ -12,6 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
+// This file formats the reports of "affinityctl binary" as text.
+
 func (r *ConvertReport) print(w io.Writer, format output.Format) error {
 	switch {
 	case r.Value != nil && format == output.Text:

@@ -18,6 +18,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file extracts binary affinity values (tags that attract or repel Pods) from Kubernetes
+// objects.
+
 // storedValue is a binary affinity value found in an object.
 type storedValue struct {
 	Pod    string // path of the Pod template, such as spec.template; empty for a Pod

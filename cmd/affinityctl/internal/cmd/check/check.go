@@ -18,6 +18,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
+// This file runs "affinityctl check", which evaluates manifests as the admission server would.
+
 // Options are the inputs of a check, apart from the manifests, which the source names.
 type Options struct {
 	ClassFiles   []string // files of AffinityClasses and other context, which is not evaluated

@@ -19,6 +19,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file runs "affinityctl classes", which lists the AffinityClasses.
+
 // Options select how the classes are described.
 type Options struct {
 	// ForNamespace adds a NamespaceView for the source's namespace. It is ignored for files.

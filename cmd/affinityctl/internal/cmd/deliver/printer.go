@@ -9,6 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
+// This file prints the proposal of "affinityctl deliver" as YAML.
+
 // print prints the notes as YAML comments, and then the annotations.
 func (r *Report) print(w io.Writer) error {
 	var release ReleaseMetadata

@@ -18,6 +18,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
+// This file runs "affinityctl denials", which reads recent denials and warnings from Events.
+
 // Options is empty: the source selects the namespace.
 type Options struct{}
 

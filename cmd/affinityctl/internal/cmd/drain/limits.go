@@ -15,6 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
+// This file handles the flags that limit how much capacity may be reserved for a drain.
+
 // parseLimit parses --limit and --in-use. It returns nil if there is no limit.
 func (o *Options) parseLimit() (*surge.Budget, error) {
 	if o.Limit == "" {

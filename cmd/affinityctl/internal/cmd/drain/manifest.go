@@ -12,6 +12,9 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
+// This file prints the manifest of the placeholder Pod, which reserves capacity for the Pods that a
+// drain evicts.
+
 // HasManifest reports whether there is a placeholder to print.
 func (r *Report) HasManifest() bool { return r.audit.Placeholder != nil }
 

@@ -11,6 +11,9 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file runs "affinityctl export", which generates a ValidatingAdmissionPolicy that enforces
+// AffinityClasses without the server.
+
 // Options select the namespaces that the policy covers.
 type Options struct {
 	AllNamespaces   bool   // otherwise the namespace of the source

@@ -15,6 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// This file prints the manifests of the exported ValidatingAdmissionPolicy.
+
 // staticPolicy is the spec of the ValidatingAdmissionPolicy. The chart has a generated copy.
 //
 //go:embed policy.yaml

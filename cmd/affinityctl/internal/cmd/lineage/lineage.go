@@ -14,6 +14,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file runs "affinityctl lineage", which follows the owners of an object up to its
+// HelmRelease.
+
 // Options select the object.
 type Options struct {
 	Object source.ObjectRef

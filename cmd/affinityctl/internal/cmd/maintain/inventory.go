@@ -21,6 +21,9 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
+// This file collects the Pods and Kairon Machines (virtual machines) that a node maintenance plan
+// must move.
+
 // inventory collects the objects that a plan needs and a state.State does not keep: the complete
 // Pods and Machines of the selected nodes, and the pending Pods.
 type inventory struct {

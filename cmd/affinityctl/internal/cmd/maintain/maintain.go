@@ -17,6 +17,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
+// This file runs "affinityctl maintain", which plans the maintenance of several nodes.
+
 // Options select the nodes in exactly one way: by name, by class or by selector.
 type Options struct {
 	drain.PlaceholderOptions

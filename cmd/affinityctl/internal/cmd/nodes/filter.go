@@ -10,6 +10,8 @@ import (
 	apilabels "k8s.io/apimachinery/pkg/labels"
 )
 
+// This file filters and sorts the node list of "affinityctl nodes".
+
 // utilization returns the requested fraction of a resource, or 0 if the node does not have it.
 func (u *Usage) utilization(name string) float64 {
 	resource := corev1.ResourceName(name)

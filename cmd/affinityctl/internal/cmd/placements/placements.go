@@ -19,6 +19,9 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
+// This file runs "affinityctl placements", which reads the server's records of where Pods were
+// scheduled.
+
 // Options select the records.
 type Options struct {
 	AllNamespaces   bool   // otherwise the namespace of the source

@@ -17,6 +17,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file finds the existing Pods and Kairon Machines (virtual machines) whose placement is
+// previewed.
+
 // existingObjects selects the existing Pods and Machines to preview: either one by name, or all that
 // have no node.
 type existingObjects struct {

@@ -13,6 +13,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
+// This file expands a manifest into one placement request for each of its replicas.
+
 // defaultMaxEvaluations limits the number of Pods times the number of nodes in one preview. It
 // allows a DaemonSet on 5,000 nodes, the largest cluster that Kubernetes supports:
 // https://kubernetes.io/docs/setup/best-practices/cluster-large/.

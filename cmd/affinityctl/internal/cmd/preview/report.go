@@ -5,6 +5,9 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
+// This file defines the report of "affinityctl preview": the possible nodes of each Pod or Kairon
+// Machine (a virtual machine).
+
 // Report is the result of a preview, with one item per Pod or Machine.
 type Report struct {
 	Items []Item   `json:"items"`

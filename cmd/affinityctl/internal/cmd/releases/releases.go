@@ -14,6 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
+// This file runs "affinityctl releases", which lists HelmReleases with their AffinityClass.
+
 // Options select the releases to list.
 type Options struct {
 	Name   string // one release, as NAME or helmrelease/NAME; its report includes all its parts

@@ -16,6 +16,9 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
+// This file runs "affinityctl tenants", which lists Tenants with the AffinityClasses that each may
+// use.
+
 // Options is empty: all Tenants are listed.
 type Options struct{}
 

@@ -7,6 +7,8 @@ import (
 	semver "k8s.io/apimachinery/pkg/util/version"
 )
 
+// This file formats the client and server versions as text.
+
 func (r *Report) text(program string) string {
 	text := program + " version " + r.Client + "\n"
 	switch {

@@ -16,6 +16,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
+// This file runs "affinityctl version", which looks up the client and server versions.
+
 // serverTimeout limits the lookup of the server's version.
 const serverTimeout = 5 * time.Second
 

@@ -7,6 +7,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
+// This file runs "affinityctl why", which explains why a Pod or workload is admitted or denied.
+
 // Options select what to explain.
 type Options struct {
 	Object  string      // KIND/NAME in the cluster; if empty, the files of the source are evaluated
