@@ -6,6 +6,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/nodeset"
 )
 
+// This file checks that a Pod can run only on the nodes of an AffinityClass, or of the classes that
+// its tenant may use (the fence), and describes each violation.
+
 // Violation describes one way in which a Pod violates a class or a fence.
 type Violation struct {
 	Class string `json:"-"`

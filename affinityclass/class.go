@@ -12,6 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
+// This file compiles an AffinityClass into the set of nodes that Pods are checked against.
+
 // ErrNoSelector is returned for a class that selects no nodes. The CRD rejects such a class. If one
 // is stored anyway, no Pod may be treated as satisfying it.
 var ErrNoSelector = errors.New("spec has neither nodeSelector nor nodeSelectorTerms")

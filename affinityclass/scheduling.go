@@ -8,6 +8,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
+// This file converts an AffinityClass to the scheduling values that a Helm chart receives.
+
 // Scheduling is the class as a chart receives it, under _scheduling in the release's values. Its
 // JSON always includes every key. Other values are merged underneath it, so an omitted key would
 // let those through.

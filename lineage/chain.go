@@ -2,6 +2,9 @@ package lineage
 
 import "strings"
 
+// This file reads the chain of owners that leads from an object to the HelmRelease that deployed
+// it.
+
 // Releases returns the releases in the chain that deploy to this cluster. The one nearest to
 // the starting object comes first, and r.Release comes last.
 func (r Resolved) Releases() []*Object {

@@ -7,6 +7,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
+// This file follows the labels that Flux puts on an object to the HelmRelease that deployed the
+// object.
+
 // followFluxLabel continues the walk at the HelmRelease named by the object's Flux labels.
 //
 // Labels are untrusted. If the release does not exist, does not deploy into the object's

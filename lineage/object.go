@@ -9,6 +9,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
+// This file defines the object metadata that is needed to follow owner references up to a
+// HelmRelease.
+
 // HelmRelease is the Flux kind at which a walk ends.
 var HelmRelease = schema.GroupKind{Group: "helm.toolkit.fluxcd.io", Kind: "HelmRelease"}
 

@@ -5,6 +5,8 @@ import (
 	"slices"
 )
 
+// This file defines the possible results of following an object's owners up to a HelmRelease.
+
 // Outcome is the result of Trace: Resolved, Unmanaged, Ambiguous, Broken or Unknown.
 // A failed read is never Unmanaged.
 type Outcome interface{ outcome() }

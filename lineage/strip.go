@@ -4,6 +4,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
+// This file removes unused metadata from a HelmRelease before it is cached.
+
 // The only labels and annotations of a HelmRelease that this project reads. All others are
 // dropped, because every server replica caches every release, and a tenant can fit 120,000
 // labels (10 MiB in memory) into one.

@@ -10,6 +10,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
+// This file implements Trace, which walks an object's owners up to the HelmRelease that deployed
+// it.
+
 // Limits of one walk. They are needed because the API server accepts a Pod with thousands of
 // owner references.
 const (

@@ -5,6 +5,9 @@ import (
 	"slices"
 )
 
+// This file evaluates a Pod's binary affinity annotation against one node. The annotation requires
+// or prefers a node with, or without, Pods that have certain tags.
+
 // Ask pairs a binary affinity value with the Pod that requests it.
 type Ask struct {
 	Value Value

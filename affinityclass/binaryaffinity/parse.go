@@ -14,6 +14,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/suggest"
 )
 
+// This file parses the value of the binary affinity annotation, with which a Pod requires or
+// prefers a node with, or without, Pods that have certain tags.
+
 // Size limits of a value. A tag counts once for each keyword that lists it, and a tag with weight
 // zero counts too.
 const (

@@ -7,6 +7,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 )
 
+// This file parses the deprecated syntax of the binary affinity annotation, which maps Pod tags to
+// numeric weights.
+
 // sign is the part of a weight that conversion keeps. The magnitude is dropped because it was
 // multiplied by a number of neighbours that the author could not predict.
 type sign int

@@ -8,6 +8,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
+// This file translates the binary affinity annotation (rules about the tags of other Pods on a
+// node) into the Pod affinity terms that kube-scheduler enforces.
+
 // Terms holds the Pod affinity terms to append to a Pod, grouped by the list they belong in.
 type Terms struct {
 	RequiredAffinity      []v1.PodAffinityTerm

@@ -7,6 +7,9 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
+// This file defines the parsed value of the binary affinity annotation, with which a Pod requires
+// or prefers a node with, or without, Pods that have certain tags.
+
 // Annotation is the key of the Pod annotation that holds the binary affinity value.
 const Annotation = "affinity.cozystack.io/binary"
 

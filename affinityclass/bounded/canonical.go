@@ -2,6 +2,8 @@ package bounded
 
 import "github.com/go-json-experiment/json/jsontext"
 
+// This file rewrites JSON in a canonical form, with sorted object keys.
+
 // maxCanonicalDepth is the deepest nesting that Canonical sorts. Sorting copies everything below
 // each level, so 9,000 levels take about eight seconds.
 const maxCanonicalDepth = 32

@@ -2,6 +2,9 @@ package bounded
 
 import "io"
 
+// This file truncates deeply nested JSON, so that untrusted input stays within a decoder's depth
+// limit.
+
 // Layers is the nesting depth that Shallow preserves.
 const Layers = 1000
 

@@ -6,6 +6,8 @@ import (
 	"unicode/utf8"
 )
 
+// This file shortens untrusted text to a maximum length.
+
 // ellipsis marks truncated text.
 const ellipsis = "…"
 

@@ -11,6 +11,9 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
+// This file decodes JSON with a limit on the number of list and map elements, so that a small input
+// cannot use a large amount of memory.
+
 // Elements is the maximum number of list and map elements decoded from one object, in total. It
 // is enough to name each of 5,000 nodes, the Kubernetes maximum, three times.
 // Source: https://kubernetes.io/docs/setup/best-practices/cluster-large/.

@@ -8,6 +8,8 @@ import (
 	sigsyaml "sigs.k8s.io/yaml"
 )
 
+// This file converts YAML to JSON with a limit on alias expansion.
+
 // Repeated is the maximum number of bytes that aliases may add to a YAML document. Without a
 // limit, a few lines can expand to gigabytes of JSON.
 const Repeated = 1 << 20

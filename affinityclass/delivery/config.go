@@ -10,6 +10,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
+// This file defines the server settings for delivery: how an AffinityClass is passed to each Helm
+// chart.
+
 // Config is the server's delivery configuration, which applies to all releases of a chart.
 type Config struct {
 	Deliveries []ForChart `json:"deliveries"`

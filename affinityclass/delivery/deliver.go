@@ -7,6 +7,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 )
 
+// This file edits a HelmRelease so that its chart receives an AffinityClass. This edit is called
+// delivery.
+
 // SchedulingKey is the key in spec.values under which the Scheduling form stores the class.
 const SchedulingKey = "_scheduling"
 

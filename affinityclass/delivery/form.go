@@ -7,6 +7,9 @@ import (
 	"strings"
 )
 
+// This file selects the form of delivery: the way in which an AffinityClass is passed to the chart
+// of a HelmRelease.
+
 // The HelmRelease annotations that control delivery. The server writes RecordAnnotation, and users
 // write the others.
 const (

@@ -12,6 +12,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
+// This file merges the scheduling fields of an AffinityClass into the user's Helm values, and
+// removes them again.
+
 // merger merges one Part of a class into a value, and removes it again.
 type merger struct {
 	below []string // path of the merged value, relative to the configured path

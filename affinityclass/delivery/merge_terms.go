@@ -12,6 +12,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 )
 
+// This file combines the node affinity terms in the user's Helm values with those of an
+// AffinityClass.
+
 // maxTerms limits the cross product of the user's terms and the class's terms.
 const maxTerms = 128
 

@@ -12,6 +12,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 )
 
+// This file passes an AffinityClass to a chart through kustomize patches in a post renderer of the
+// HelmRelease.
+
 // patchMarker starts each generated patch. It is a YAML comment, so kustomize ignores it.
 const patchMarker = "# " + RecordAnnotation + "\n"
 

@@ -10,6 +10,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 )
 
+// This file records, in an annotation, how a HelmRelease was edited to pass an AffinityClass to its
+// chart, so that the edit can be undone.
+
 // record is the content of RecordAnnotation: the delivered class and the paths that it changed. It
 // is untrusted, but forging it only changes values that the user could edit directly.
 type record struct {

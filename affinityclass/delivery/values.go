@@ -11,6 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 )
 
+// This file writes an AffinityClass into configured paths of a chart's own Helm values.
+
 // withValues implements the Values form: it merges the class into the value at each path.
 func (r Release) withValues(places map[string]Part, class *affinityclass.Scheduling, written jsontext.Value) (Release, []string) {
 	done, values := record{Class: written}, &tree{text: r.Values}

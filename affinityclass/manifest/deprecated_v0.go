@@ -1,5 +1,7 @@
 package manifest
 
+// This file keeps deprecated parts of the manifest API working for existing callers.
+
 // nextState is what Next keeps between calls.
 type nextState struct {
 	queue []Document // decoded but not yet returned

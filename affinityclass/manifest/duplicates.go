@@ -13,6 +13,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
+// This file detects duplicate keys in manifests.
+
 // convertYAML converts YAML to JSON and returns the paths of duplicate keys. As in kubectl, the last
 // occurrence wins. A key that overrides one merged with "<<" is not a duplicate.
 func convertYAML(text []byte) (unique []byte, duplicates []string, err error) {

@@ -10,6 +10,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file looks up the owners of an object among manifests read from files, instead of in a
+// cluster.
+
 // Index is a lineage.Getter over documents.
 //
 // A missing object is lineage.ErrNotFound only if the documents include others of its kind.

@@ -7,6 +7,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
+// This file finds the position of a field in a YAML document, so that a message can cite its line.
+
 var pathSegment = regexp.MustCompile(`[^.\[\]]+`)
 
 // Find returns the node at a path such as spec.replsets[0].arbiter. If the path does not exist, it

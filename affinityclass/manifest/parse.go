@@ -12,6 +12,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
+// This file parses the text of a manifest into Kubernetes objects.
+
 // rawValue is a JSON value that holds an object or a List.
 type rawValue struct {
 	json  []byte

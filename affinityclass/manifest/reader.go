@@ -10,6 +10,8 @@ import (
 	"slices"
 )
 
+// This file defines Reader, which reads Kubernetes objects from a YAML or JSON stream.
+
 // Option changes how a file is read.
 type Option func(*Reader)
 

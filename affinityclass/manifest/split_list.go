@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
+// This file splits a large YAML List into its items while reading it, to limit memory use.
+
 // streamListBytes is the size above which a List is split into items while it is read. A smaller
 // List is parsed whole, so that YAML aliases can refer across items.
 const streamListBytes = 1 << 20

@@ -2,6 +2,8 @@ package nodeset
 
 import "math"
 
+// This file limits the work spent on checking whether one set of nodes is a subset of another.
+
 // Budget is the maximum number of steps for one subset check. A check that needs more returns
 // Unproven.
 //

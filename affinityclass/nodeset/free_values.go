@@ -5,6 +5,8 @@ import (
 	"strconv"
 )
 
+// This file picks label values that no selector mentions, for use in an example node.
+
 // findFreeInteger returns a label value that parses as an integer in [low, high] and for which free
 // is true. It tries canonical forms first, starting at the bound, and then forms with leading
 // zeros: "8", "08" and "008" are different values but the same integer. Every failed attempt is a

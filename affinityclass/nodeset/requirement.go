@@ -6,6 +6,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
+// This file parses the requirements of a node selector term.
+
 // parseRequirements parses a term's requirements by the rules of labels.NewRequirement and package
 // nodeaffinity. It returns false if Kubernetes would reject one, or if m is exhausted.
 func parseRequirements(from *corev1.NodeSelectorTerm, m *meter) ([]keyRequirement, bool) {

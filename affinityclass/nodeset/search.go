@@ -5,6 +5,10 @@ import (
 	"slices"
 )
 
+// This file searches for a counterexample to a subset check: a node that is in the inner set of
+// nodes but not in the outer set. A box is one selector term, stored as the groups of label values
+// (atoms) that it allows for each key.
+
 // search looks for the point with the fewest labels that is inside an inner term and outside all
 // boxes of the outer set. Its state is the inner term as a box of atoms. The state narrows as the
 // search descends and is restored on backtracking. An outer box that does not intersect the state

@@ -6,6 +6,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 )
 
+// This file validates and parses label keys and values.
+
 // The functions below check the length first, because apimachinery runs its regular expressions
 // over the whole string however long it is.
 const (

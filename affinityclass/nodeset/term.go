@@ -7,6 +7,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
+// This file represents one node selector term as the values that it allows for each label key.
+
 // nodeNameField is the only node field that matchFields supports.
 const nodeNameField = "metadata.name"
 

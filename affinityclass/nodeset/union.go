@@ -5,6 +5,9 @@ import (
 	"slices"
 )
 
+// This file compiles a list of alternative node selector terms, so that other sets of nodes can be
+// checked against it.
+
 // union is a compiled OR of terms, ready for use as an outer set.
 type union struct {
 	terms    []term

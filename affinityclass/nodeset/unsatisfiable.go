@@ -7,6 +7,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
+// This file finds node selector terms that can never match a node, and explains why.
+
 // Never describes a term that cannot match any node. The API server accepts such terms and
 // kube-scheduler silently skips them.
 type Never struct {

@@ -6,6 +6,9 @@ import (
 	"slices"
 )
 
+// This file divides the possible values of a node label into a finite number of groups, so that a
+// subset check needs to try only one value from each group.
+
 // universe partitions the possible values of one key into atoms: groups of values that no term of
 // the outer set distinguishes. Every constraint of the outer set is a union of atoms. The atoms are
 // numbered in this order:

@@ -5,6 +5,9 @@ import (
 	"slices"
 )
 
+// This file builds the example node (the witness) that shows that one set of nodes is not a subset
+// of another.
+
 // recordWitness saves a witness from the current state, whose minimal point is outside the outer
 // set. Keys are absent wherever the state allows.
 func (s *search) recordWitness() {

@@ -10,6 +10,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/filter"
 )
 
+// This file checks whether any node satisfies a Pod's binary affinity annotation, which requires a
+// node with, or without, Pods that have certain tags.
+
 // Constraint is the result of Constrain. It shows how many nodes pass the filters on node
 // properties, and how many of those satisfy the binary affinity requirements.
 type Constraint struct {

@@ -11,6 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
+// This file keeps deprecated parts of the placement API working for existing callers.
+
 // Scores of the LeastLoaded profile.
 //
 // Deprecated: Read the terms of a [Candidate]'s score instead.

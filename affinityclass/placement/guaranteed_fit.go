@@ -11,6 +11,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
+// This file checks whether a Pod is certain to find a node, however the other pending Pods are
+// placed.
+
 // Assured reports whether r is certain to find a node, wherever and in whatever order the other
 // requests are placed. It is the worst-case counterpart of Possible. It may return false for a
 // request that always fits. True is reliable, apart from preemption and Pods that are not among the

@@ -2,6 +2,8 @@ package placement
 
 import "github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 
+// This file defines the options of a preview, which predicts where a Pod can be scheduled.
+
 // Options configures a preview. The zero value uses the default profile, considers all nodes and
 // stops at each node's first failing stage.
 type Options struct {

@@ -8,6 +8,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/filter"
 )
 
+// This file predicts the placement of several Pods in sequence, with the nodes ranked for each Pod.
+
 // Rank places the requests one at a time, by descending priority and then in the order given. Each
 // request sees the placements and quota usage of the earlier ones. The previews are returned in
 // placement order, ending with the first that exceeds Options.Limit. Preview.Index identifies the

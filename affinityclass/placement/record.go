@@ -9,6 +9,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 )
 
+// This file builds placement records, which describe where a Pod was scheduled and which other
+// nodes it could have used.
+
 // Outcome describes how a scheduled Pod's binary affinity affected its placement.
 type Outcome string
 

@@ -7,6 +7,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
+// This file builds the input of a placement prediction from a Pod or a Kairon Machine (a virtual
+// machine).
+
 // Request is a Pod or Machine to place. It is immutable and can be evaluated against any snapshot.
 type Request = podinfo.PodInfo
 

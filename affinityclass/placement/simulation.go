@@ -10,6 +10,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/filter"
 )
 
+// This file simulates changes to a cluster, such as added or removed Pods, and predicts placement
+// after them.
+
 // Overlay is a set of hypothetical changes to the Pods and nodes of a snapshot. It never modifies
 // the snapshot and is valid until the snapshot changes. Methods that modify the Overlay must not
 // run concurrently with its other methods.

@@ -5,6 +5,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/score"
 )
 
+// This file defines the overall result of predicting whether a Pod can be scheduled.
+
 // Verdict is the overall result of a preview.
 type Verdict string
 

@@ -2,6 +2,9 @@ package policy
 
 import "github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 
+// This file holds the cluster settings for the binary affinity annotation, with which a Pod
+// requires or prefers a node with, or without, Pods that have certain tags.
+
 // Binary holds a cluster's settings for the binary affinity annotation on Pods.
 type Binary struct {
 	// RefuseWeights rejects binary values in the deprecated weighted form.

@@ -2,6 +2,8 @@ package policy
 
 import "k8s.io/apimachinery/pkg/util/validation"
 
+// This file reads the name of the AffinityClass that a HelmRelease specifies.
+
 // ClassLabel is the label that holds the class of a HelmRelease. Admission also sets it on the
 // release's Pods, where it is informational and never used as evidence.
 const ClassLabel = "apps.cozystack.io/affinity-class"

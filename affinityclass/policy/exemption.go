@@ -7,6 +7,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
+// This file stores AffinityExemptions in the policy snapshot.
+
 // WithExemption returns a snapshot with the exemption added or replaced. An invalid exemption is
 // left out, so it exempts nothing.
 func (s *Snapshot) WithExemption(exemption *v1alpha1.AffinityExemption) *Snapshot {

@@ -7,6 +7,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
+// This file tracks the namespaces in which AffinityClasses are enforced (governed namespaces), and
+// the enforcement mode of each.
+
 // Mode is the enforcement mode of a governed namespace. The empty Mode is treated as Deny.
 type Mode string
 

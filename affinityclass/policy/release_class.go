@@ -5,6 +5,9 @@ import (
 	"strings"
 )
 
+// This file determines which AffinityClass applies to a HelmRelease, and tracks the classes that
+// applied before.
+
 // The annotations that record and control the class of a HelmRelease.
 const (
 	// ClassAnnotation names the class when the chart's values schema rejects unknown keys. It is

@@ -7,6 +7,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file determines the AffinityClass of a HelmRelease that is already stored in the cluster.
+
 // OfRelease returns the effective class of a stored release and its previous classes. This is
 // normally what admission derived. If the release names a different class, it was stored without
 // admission, and the named class applies until it is derived again.

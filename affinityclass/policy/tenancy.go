@@ -7,6 +7,9 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
+// This file computes which AffinityClasses a namespace may use, from its Tenant and that Tenant's
+// ancestors.
+
 // Tenancy is the combined effect of all Tenants from the root down to a namespace. The zero value
 // describes a namespace that belongs to no tenant and is unrestricted. It is shared and must not be
 // modified.

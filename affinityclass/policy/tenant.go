@@ -7,6 +7,9 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
+// This file stores Tenants, which restrict the AffinityClasses that a namespace may use, in the
+// policy snapshot.
+
 // TenantLabel marks a tenant namespace if its value is "true". If its Tenant is deleted,
 // the namespace then allows no class instead of becoming unrestricted.
 const TenantLabel = "affinity.cozystack.io/tenant"

@@ -19,6 +19,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
+// This file maintains the status and the finalizer of each AffinityClass.
+
 // InUse is the finalizer that keeps an AffinityClass from being deleted while a release or Tenant
 // refers to it. Unlike the webhook's check on deletion, it also covers races and the deletion of
 // the CRD.

@@ -17,6 +17,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
+// This file sets up the controllers that run on the leader replica.
+
 // Config holds the dependencies of the controllers.
 type Config struct {
 	State    *state.State  // must list classes, exemptions and nodes in Options.Whole

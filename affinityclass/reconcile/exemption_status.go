@@ -14,6 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
+// This file maintains the status of each AffinityExemption.
+
 // The reasons of an AffinityExemption's Active condition.
 const (
 	InForce = "InForce"

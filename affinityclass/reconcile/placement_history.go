@@ -9,6 +9,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
+// This file keeps the recent Pod placements of each namespace, which its NamespaceAffinity object
+// shows.
+
 // Limits on the recent placements that are shown in NamespaceAffinity objects.
 const (
 	maxHistoryPerNamespace = 50

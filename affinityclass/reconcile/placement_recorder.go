@@ -19,6 +19,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file records the node on which each Pod was scheduled, for namespaces in which
+// AffinityClasses are enforced.
+
 // Placements records how each Pod in a governed namespace was scheduled, and stores the records in
 // ConfigMaps. The Pod watch calls Bound before it updates the State; no review waits for it. It is
 // safe for concurrent use.

@@ -17,6 +17,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
+// This file stores the records of where Pods were scheduled in ConfigMaps, and deletes expired
+// records.
+
 const (
 	maxRecordsPerConfigMap = 500     // a ConfigMap holds 1 MiB
 	maxStoredRecords       = 100_000 // in total; the oldest are deleted first

@@ -19,6 +19,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policyreport"
 )
 
+// This file writes a PolicyReport to each namespace in which AffinityClasses are enforced.
+
 // Reports maintains a PolicyReport in each governed namespace. No decision depends on the reports.
 type Reports struct {
 	// Audit calls its argument once per namespace, with the report and any error that made it

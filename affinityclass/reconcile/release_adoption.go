@@ -10,6 +10,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file finds HelmReleases that were stored without passing through the admission webhook, so
+// that their AffinityClass can still be applied.
+
 // Adoption finds releases that must go through admission again. Mostly these name a class that was
 // never derived, because they were stored before their namespace was governed or while the webhook
 // was not called. A nil Adoption finds none.

@@ -9,6 +9,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file detects when a child HelmRelease (one that another release deployed) must be updated to
+// inherit its parent's AffinityClass.
+
 // Releases looks up cached HelmReleases. Children and Parents rely only on Flux labels.
 type Releases interface {
 	Release(namespace, name string) (*lineage.Object, bool)

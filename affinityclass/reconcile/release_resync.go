@@ -20,6 +20,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file updates HelmReleases whose AffinityClass is out of date. It patches an annotation (a
+// "touch"), so that the admission webhook computes the class again.
+
 // The rate limit for touches. Each is a write that goes through admission, and one that changes the
 // release makes Flux upgrade it.
 const (

@@ -12,6 +12,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file detects HelmReleases whose chart has a values schema that rejects the injected
+// AffinityClass.
+
 // Closed detects releases that fail to install because the chart's values schema rejects the
 // injected _scheduling key. The server calls Changed for every change of a release.
 type Closed struct {

@@ -9,6 +9,9 @@ import (
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
+// This file limits, for each tenant, how often the controller patches ("touches") HelmReleases to
+// refresh their AffinityClass.
+
 // tenantTouchesPerSecond limits the touches of one top-level tenant across all its namespaces, so
 // that a tenant that keeps changing classes cannot starve the others.
 const tenantTouchesPerSecond = 2

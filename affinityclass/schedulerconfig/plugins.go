@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
+// This file determines which kube-scheduler plugins a scheduler profile enables.
+
 // capabilities lists the extension points of a kube-scheduler 1.37 plugin that matter for previews.
 type capabilities struct{ filters, scores, needsPreStage bool } // needsPreStage: it fails without its PreFilter or PreScore
 

@@ -12,6 +12,8 @@ import (
 	kjson "sigs.k8s.io/json"
 )
 
+// This file decodes Kubernetes objects and reports their unknown and duplicate fields.
+
 // Finding is a problem with a field that does not prevent decoding the object, such as an unknown
 // or duplicate field.
 type Finding struct {

@@ -8,6 +8,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file lets admission checks read cluster data that never changes, such as data loaded from
+// files.
+
 // Fixed adapts a State that no longer changes, such as one loaded from files, to the interfaces
 // that a review reads. Its methods return an *Unread error for data that could not be read.
 type Fixed struct{ *State }

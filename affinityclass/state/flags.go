@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
+// This file registers the command-line flags that the server and affinityctl share.
+
 // AddRules registers all flags that affect verdicts, including those of AddFlags. The server and
 // affinityctl share them, so that both can be configured to decide alike.
 func (o *Options) AddRules(f *pflag.FlagSet) {

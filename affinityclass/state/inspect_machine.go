@@ -13,6 +13,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/suggest"
 )
 
+// This file checks the placement fields of a Kairon Machine (a virtual machine) for spelling
+// mistakes.
+
 // inspectMachine finds misspelled placement fields and values in a Kairon Machine or in a
 // MachineSet's template. Kairon silently ignores an unknown field, and an unknown value matches
 // nothing. Only the placement fields of a Machine are known here, so an unknown field outside

@@ -18,6 +18,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file defines State, the in-memory cluster data that admission decisions and placement
+// predictions read.
+
 // Options configures a State. The zero value reads Tenant objects and keeps all placement data.
 type Options struct {
 	// Scope selects the governed namespaces.

@@ -9,6 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/suggest"
 )
 
+// This file suggests the field that a user probably meant when a manifest has an unknown field.
+
 // maxEditDistance is the most edits by which a suggested field may differ from the unknown one.
 const maxEditDistance = 2
 

@@ -9,6 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
+// This file strips unused fields from watched storage objects, to save memory.
+
 // stripMetaExcept is like stripMeta, but keeps the given annotations.
 func stripMetaExcept(m *metav1.ObjectMeta, keys ...string) {
 	kept := m.Annotations

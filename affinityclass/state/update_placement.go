@@ -14,6 +14,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
+// This file applies changes of nodes, Pods and other objects that affect scheduling to the State.
+
 // unfinishedPodsSelector selects the Pods that use node resources. When a Pod finishes, a watch
 // with this selector reports it as deleted.
 const unfinishedPodsSelector = "status.phase!=Succeeded,status.phase!=Failed"

@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file applies changes of policy objects, such as Tenants, to the State.
+
 // setTenant updates the policy from a Tenant object. Like the other setters in this file, it runs
 // with mu held.
 func (s *State) setTenant(object *tenantv1.Tenant) error {

@@ -6,6 +6,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
+// This file lists the built-in Kubernetes workload kinds that contain Pod templates.
+
 // Resource describes a built-in workload kind.
 type Resource struct {
 	schema.GroupVersionKind

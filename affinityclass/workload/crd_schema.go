@@ -9,6 +9,8 @@ import (
 	"github.com/go-json-experiment/json"
 )
 
+// This file inspects the OpenAPI schema of a CRD to find the fields that control Pod scheduling.
+
 // schemaNode is the subset of an OpenAPI schema that describes an object's structure.
 type schemaNode struct {
 	Required             []string               `json:"required"`

@@ -10,6 +10,8 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
+// This file follows field paths in the JSON of an object.
+
 // location is a JSON value and its path within an object. If the value is nil, it is absent and
 // the path shows where it would be.
 type location struct {

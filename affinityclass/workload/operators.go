@@ -4,6 +4,9 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
+// This file holds the default table of operator custom resources, with the paths of the fields that
+// control the scheduling of their Pods.
+
 // The field names of a Pod spec, which most operators reuse.
 const (
 	nodeSelector = "nodeSelector"

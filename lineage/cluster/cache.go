@@ -8,6 +8,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file caches the owner objects that were read from the API server.
+
 // readResult is the result of one live read and the time at which it began.
 type readResult struct {
 	object *lineage.Object

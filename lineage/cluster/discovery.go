@@ -17,6 +17,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file uses API discovery to find the resource through which a kind is read.
+
 const (
 	maxCachedOwners = 16384
 	maxCachedMisses = 1024

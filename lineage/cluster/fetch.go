@@ -16,6 +16,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file reads one owner object from the API server.
+
 // maxNameLength is the maximum length of a real name, kind or group. The API server does not
 // enforce it in owner references.
 const maxNameLength = 253

@@ -16,6 +16,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file defines Reader, which reads the owners of objects from a cluster.
+
 // Options configure a Reader. Only Config is required; the comments give the other defaults.
 type Options struct {
 	// Config is the client configuration. Its QPS and Burst apply to all reads together and

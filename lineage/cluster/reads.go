@@ -11,6 +11,9 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
+// This file looks up owner objects for one admission request, from the cache or from the API
+// server.
+
 // objectKey identifies an object. The namespace is that of the referring object.
 type objectKey struct {
 	schema.GroupKind

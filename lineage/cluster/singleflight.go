@@ -9,6 +9,9 @@ import (
 	"time"
 )
 
+// This file lets concurrent callers share one read, provided that the read is recent enough for
+// each of them.
+
 // Ticket is a point in time that tells Group.Do how fresh a result must be. The zero Ticket is
 // earlier than every call.
 type Ticket struct{ at time.Time }

@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 )
 
+// This file chooses the order in which nodes are drained.
+
 // sortByRequests puts the nodes whose Pods request least first. For a single resource this order
 // needs the least spare capacity, because each finished node adds room for as much as left it.
 func (p *planner) sortByRequests(order []int) []int {

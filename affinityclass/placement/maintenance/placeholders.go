@@ -9,6 +9,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 )
 
+// This file adds placeholder Pods to a maintenance plan. A placeholder Pod reserves capacity for
+// the Pods that a drain will evict.
+
 // assumeNodesRestored changes the snapshot to show the plan's nodes as they will be after
 // maintenance: uncordoned and without temporary taints. It also removes the unschedulable taint
 // that lingers on a node that was just uncordoned. The returned function undoes the changes.

@@ -9,6 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 )
 
+// This file defines the input and the result of planning the drain of several nodes.
+
 // Question is the input to Make: the nodes to maintain and the cluster state.
 type Question struct {
 	// Snapshot must contain the same objects as the other fields. Make modifies it temporarily, so

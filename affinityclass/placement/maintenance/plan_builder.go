@@ -9,6 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
+// This file converts a simulated sequence of node drains into the steps of a maintenance plan.
+
 // planBuilder converts a simulation into Steps and works out which placements are certain.
 type planBuilder struct {
 	*simulation

@@ -11,6 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 )
 
+// This file computes a maintenance plan for draining several nodes.
+
 // planner holds the state of one call to Make.
 type planner struct {
 	*Question

@@ -12,6 +12,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
+// This file checks, before a node is drained, whether the evicted Pods could use the capacity that
+// a placeholder Pod reserves for them.
+
 // Question is the input to Audit: a drain to evaluate. Snapshot and Survey must contain the same
 // objects, and the snapshot must not be used concurrently.
 type Question struct {

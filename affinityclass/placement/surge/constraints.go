@@ -11,6 +11,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
+// This file adds scheduling constraints to the placeholder Pod, which reserves capacity before a
+// drain. "The candidate" is the node to be drained.
+
 // constrainPlaceholder restricts the placeholder to nodes where the evicted Pods can run. For
 // example, capacity in another zone than their volumes is useless to them.
 //

@@ -6,6 +6,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
+// This file keeps deprecated parts of the surge API working for existing callers.
+
 // Budgets returns how many PodDisruptionBudgets were added.
 //
 // Deprecated: Count the calls to AddBudget.

@@ -8,6 +8,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
+// This file predicts the node to which each Pod or Kairon Machine (a virtual machine) moves when
+// its node is drained.
+
 // Place is the predicted destination of an evicted Pod or Machine among the remaining nodes.
 type Place struct {
 	Pod  types.NamespacedName

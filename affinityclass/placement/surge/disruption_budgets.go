@@ -11,6 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
+// This file finds the PodDisruptionBudgets that block or slow the drain of a node.
+
 // Reasons why a PodDisruptionBudget blocks or slows a drain.
 const (
 	// TooFew means that the budget allows fewer evictions than the drain needs.

@@ -13,6 +13,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
+// This file collects the nodes, Pods and PodDisruptionBudgets that are needed to evaluate the drain
+// of one node.
+
 // ErrNoNode is returned if the node to drain is not in the Survey.
 var ErrNoNode = errors.New("no such node")
 

@@ -10,6 +10,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
+// This file checks whether the Pods evicted by a drain would fit on a newly added node. "The
+// candidate" is the node to be drained.
+
 // Twin is the result of placing the evicted Pods on a new node modelled on an existing one. The new
 // node has the same size, labels and permanent taints, but a different name. It runs the
 // candidate's DaemonSet and static Pods.

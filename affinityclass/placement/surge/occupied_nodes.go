@@ -11,6 +11,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
+// This file explains why a node that already runs workloads can still fit a placeholder Pod that is
+// meant to reserve a whole node.
+
 // Common reasons why a node that already runs workloads fits a whole-node placeholder.
 const (
 	LargerHost      = "larger host"

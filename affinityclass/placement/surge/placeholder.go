@@ -13,6 +13,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
+// This file builds the placeholder Pod, which reserves capacity for the Pods that a drain will
+// evict.
+
 // Placeholder holds the user's settings for the placeholder Pod.
 type Placeholder struct {
 	Namespace     string

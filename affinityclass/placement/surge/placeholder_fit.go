@@ -9,6 +9,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
+// This file finds the existing nodes that have room for the placeholder Pod, which reserves
+// capacity for the Pods that a drain will evict.
+
 // Size is a reservation and the nodes that fit its placeholder.
 type Size struct {
 	*Reservation

@@ -8,6 +8,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
+// This file classifies the reasons why a node rejects an evicted Pod, and suggests what kind of
+// node would accept the Pod.
+
 // Class is the scope of the reason why a node rejects a Pod.
 type Class string
 

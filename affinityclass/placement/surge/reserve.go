@@ -10,6 +10,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
+// This file computes the resource requests of the placeholder Pod, which reserves capacity for the
+// Pods that a drain will evict.
+
 // Mode selects the size of the placeholder. It affects only the resource requests.
 type Mode string
 

@@ -7,6 +7,8 @@ import (
 	v1 "k8s.io/api/core/v1"
 )
 
+// This file recognizes the taints that mark nodes as being under maintenance.
+
 // Marks returns the keys of the taints that appear to mark nodes for maintenance. Such a taint is
 // on all the maintained nodes and on no other, and no evicted Pod tolerates it by key. A taint that
 // Pods tolerate by key marks a dedicated pool instead.

@@ -10,6 +10,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
+// This file saves memory in the object cache by sharing identical fields between Pods.
+
 // dedupPod saves memory by making a Pod share its equal fields with the preceding Pod, and returns
 // the Pod's Kin. Pods of one template are adjacent in a list and make up most of a cluster.
 // BenchmarkLargeCluster in test/page measures the effect.

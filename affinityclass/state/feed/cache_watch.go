@@ -15,6 +15,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
+// This file keeps an ObjectCache current by watching the cluster.
+
 // listener is called with a kind that changed, or with the error that interrupted its watch.
 type listener func(schema.GroupKind, error)
 

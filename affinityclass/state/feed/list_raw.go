@@ -18,6 +18,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 )
 
+// This file lists objects from the API server and streams each one as raw JSON.
+
 // Resource is a kind with its plural resource name.
 type Resource struct {
 	schema.GroupVersionKind

@@ -18,6 +18,9 @@ import (
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 )
 
+// This file supplies nodes and scheduled Pods to admission checks (reviews), and lists them from
+// the API server before a denial.
+
 // Places gives reviews access to nodes and scheduled Pods: from the watched State, or from live
 // lists when a review is about to deny.
 type Places struct {

@@ -21,6 +21,9 @@ import (
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 )
 
+// This file supplies AffinityClasses and other policy objects to admission checks (reviews), and
+// reads them from the API server before a denial.
+
 // Policies gives reviews access to the policy: from the watched State, or from live reads when a
 // review is about to deny, because a denial must not rest on cached data.
 //

@@ -18,6 +18,9 @@ import (
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 )
 
+// This file asks the API server which HelmReleases and Tenants refer to an AffinityClass, and which
+// Tenants a namespace contains.
+
 // nameOnlyShape decodes only the namespace and name from an object's metadata.
 var nameOnlyShape = bounded.Shape{"namespace": nil, "name": nil}
 

@@ -16,6 +16,9 @@ import (
 	watchtools "k8s.io/client-go/tools/watch"
 )
 
+// This file watches a resource only to notify the caller that something changed. It stores no
+// objects.
+
 // Accept headers that ask for object metadata only.
 const (
 	acceptMetadata     = "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1,application/json"

@@ -8,6 +8,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
 
+// This file converts the documents of manifest files concurrently.
+
 // Work defines how Parallel and Visit convert each document. Both functions must be safe for
 // concurrent use.
 type Work[T any] struct {

@@ -7,6 +7,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
+// This file finds, for each node, the Pods whose tags matter to the binary affinity annotation of
+// the Pod being placed. The annotation requires or prefers a node with, or without, Pods that have
+// certain tags.
+
 // Neighbours holds the Pods that are relevant to a request's binary affinity, and the result for
 // each node. It is built once per cycle, at a cost proportional to the tagged Pods in the request's
 // namespace.

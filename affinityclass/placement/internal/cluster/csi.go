@@ -16,6 +16,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
+// This file tracks the CSI volumes that are attached to each node.
+
 // Attached identifies a volume for counting against a CSI driver's per-node limit.
 type Attached struct{ Driver, Handle string }
 

@@ -16,6 +16,8 @@ import (
 	"k8s.io/dynamic-resource-allocation/structured"
 )
 
+// This file looks up the claims and devices of Dynamic Resource Allocation.
+
 // DeviceClaim returns the ResourceClaim, or nil if it does not exist.
 func (v *StorageView) DeviceClaim(key types.NamespacedName) *resourcev1.ResourceClaim {
 	return getObject[*resourcev1.ResourceClaim](v, key.Namespace, key.Name)

@@ -2,6 +2,8 @@ package cluster
 
 import v1 "k8s.io/api/core/v1"
 
+// This file tracks which container images are present on which nodes.
+
 // image records, for one image name, its size on each node that has it. Sizes are keyed by node
 // slot.
 type image struct {

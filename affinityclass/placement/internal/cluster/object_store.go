@@ -10,6 +10,9 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
+// This file stores the Kubernetes objects that the cluster snapshot keeps whole, such as volumes
+// and claims.
+
 // ObjectKind is the kind of an object that the snapshot stores whole. It equals the name of the Go
 // type.
 type ObjectKind string

@@ -11,6 +11,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
+// This file defines the compact record of a Pod or Kairon Machine (a virtual machine) that is
+// assigned to a node.
+
 // Placed is a Pod or Machine that is assigned to a node. Rarely used fields are in Extra to save
 // memory.
 type Placed struct {

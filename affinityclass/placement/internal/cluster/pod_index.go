@@ -10,6 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
+// This file indexes the scheduled Pods and Kairon Machines (virtual machines) of each namespace.
+
 // namespace holds a namespace's labels and indexes the Pods and Machines scheduled in it.
 type namespace struct {
 	podinfo.Namespace

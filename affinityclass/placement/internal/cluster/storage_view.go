@@ -14,6 +14,9 @@ import (
 	"k8s.io/component-helpers/storage/volume"
 )
 
+// This file lets a simulation read and change storage and device objects without modifying the
+// cluster snapshot.
+
 // StorageView is an immutable view of the stored objects with some of them replaced. Methods that
 // make a change return a new view.
 type StorageView struct {

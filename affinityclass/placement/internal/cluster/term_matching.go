@@ -8,6 +8,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
+// This file finds the scheduled Pods that match a Pod affinity or anti-affinity term.
+
 // EachMatching calls f for every scheduled Pod that matches one of the request's terms. It skips
 // the request itself, Pods on missing nodes, and those for which Knows is false.
 func (c *Cycle) EachMatching(t *podinfo.Term, f func(*Placed)) {

@@ -6,6 +6,9 @@ import (
 	v1 "k8s.io/api/core/v1"
 )
 
+// This file groups nodes into topology domains: sets of nodes with the same value for a label, such
+// as a zone.
+
 // NoDomain is the domain of a node that lacks the topology key.
 const NoDomain = int32(-1)
 

@@ -11,6 +11,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
+// This file looks up the volumes that scheduled Pods use.
+
 // Mounts returns the other Pods on a node that have volumes, sorted by namespace and name.
 func (c *Cycle) Mounts(n *NodeInfo) []*Placed {
 	if len(n.mounts) == 0 {

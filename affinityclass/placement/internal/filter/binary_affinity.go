@@ -12,6 +12,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
+// This file filters nodes by the binary affinity annotation, with which a Pod requires a node with,
+// or without, Pods that have certain tags.
+
 // nodeTags enforces the Pod's binary affinity requirements. The terms for require_with_tag use the
 // hostname label as their topology key, so a node without that label fails.
 type nodeTags struct {

@@ -1,5 +1,7 @@
 package filter
 
+// This file keeps deprecated methods working for existing callers.
+
 // Theirs reports whether the violated term belongs to the blocking Pod.
 //
 // Deprecated: Use the Existing field.

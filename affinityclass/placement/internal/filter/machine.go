@@ -9,6 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
+// This file holds the node filters that apply only to Kairon Machines (virtual machines).
+
 // nodeReady is Kairon's filter that drops nodes that are not Ready. Pods do not need it, because
 // such nodes are tainted.
 type nodeReady struct{ reason Reason }

@@ -7,11 +7,13 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// podAffinity enforces required Pod affinity. An existing Pod must match all the terms, and the
-// node must be in a matching Pod's domain for each term. If there is no such Pod and the request
-// matches its own terms, any node with the topology keys passes.
+// podAffinity enforces the required Pod affinity of the Pod being placed. One existing Pod must
+// match all the terms, and for each term the node must be in the same topology domain as such a Pod.
+// If no existing Pod matches but the new Pod matches its own terms, every node with the topology
+// keys passes, so that the first Pod of a group can be scheduled.
 //
-// Machines have no such exception, and a different neighbour may satisfy each of their terms.
+// A Kairon Machine (a virtual machine) differs in two ways: matching its own terms does not help it,
+// and each of its terms may be satisfied by a different neighbour.
 type podAffinity struct{ groups []*affinityGroup }
 
 // affinityGroup holds terms that a single neighbour must match together.

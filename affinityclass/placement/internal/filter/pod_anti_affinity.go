@@ -8,9 +8,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// podAntiAffinity enforces required Pod anti-affinity in both directions: the request's terms
-// against existing Pods, and their terms against the request. For a Machine, only its own terms
-// apply.
+// podAntiAffinity enforces required Pod anti-affinity in both directions: the new Pod's terms
+// against existing Pods, and their terms against the new Pod. For a Kairon Machine (a virtual
+// machine), only its own terms apply.
 type podAntiAffinity struct {
 	*cluster.Cycle
 	terms []antiAffinityTerm    // the request's own terms come first

@@ -9,6 +9,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
+// This file filters nodes by the topology spread constraints of a Pod or a Kairon Machine (a
+// virtual machine).
+
 // podTopologySpread enforces DoNotSchedule spread constraints. The domains come from all nodes that
 // have every topology key and satisfy the constraint's policies, whether or not they are
 // candidates.

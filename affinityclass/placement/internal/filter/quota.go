@@ -2,7 +2,7 @@ package filter
 
 import "github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 
-// resourceQuota drops every node if the request would exceed a quota.
+// resourceQuota rejects every node if the Pod or virtual machine being placed would exceed a quota.
 type resourceQuota struct{ reason *Reason }
 
 func (f *resourceQuota) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {

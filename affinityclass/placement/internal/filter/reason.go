@@ -9,6 +9,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
+// This file defines the reasons that filters give for rejecting a node.
+
 // Names of the stages that other packages refer to.
 const (
 	StageNodeName      = "node_name"

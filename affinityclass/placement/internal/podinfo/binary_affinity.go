@@ -8,6 +8,10 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 )
 
+// This file handles the binary affinity annotation of the Pod being placed. The annotation holds
+// rules about the tags of other Pods on a node, and admission translates it into Pod affinity
+// terms.
+
 // isBinaryTranslation reports whether a term is the translation of the Pod's binary affinity. Such
 // terms are evaluated as binary affinity and must not be evaluated again as ordinary terms.
 func (r *PodInfo) isBinaryTranslation(t rawTerm) bool {

@@ -12,6 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 )
 
+// This file applies the API server's defaults to a Pod that has not been created yet.
+
 // FromNewPod builds a request from a Pod that has not been stored yet, applying the API server's
 // defaults. It takes ownership of pod and modifies it.
 func FromNewPod(pod *v1.Pod) (*PodInfo, error) {

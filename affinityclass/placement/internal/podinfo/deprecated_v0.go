@@ -1,5 +1,7 @@
 package podinfo
 
+// This file keeps deprecated methods working for existing callers.
+
 // Ref returns the object that the request was made from.
 //
 // Deprecated: Use the Object field.

@@ -8,6 +8,9 @@ import (
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 )
 
+// This file estimates the cost of evaluating a Pod against nodes, so that an expensive Pod cannot
+// use unlimited CPU time. The cost is counted in abstract units called steps.
+
 // ErrTooMuch is returned for a Pod that is too expensive to evaluate.
 var ErrTooMuch = errors.New("the Pod's scheduling constraints are too large to evaluate")
 

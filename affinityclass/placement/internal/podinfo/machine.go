@@ -16,6 +16,8 @@ import (
 	"sigs.k8s.io/json"
 )
 
+// This file reads the scheduling constraints of a Kairon Machine (a virtual machine).
+
 // MachineObject holds the fields of a Kairon Machine (kairon.zyvor.dev/v1alpha1) that affect
 // placement.
 type MachineObject struct {

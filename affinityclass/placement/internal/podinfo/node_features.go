@@ -7,6 +7,8 @@ import (
 	"k8s.io/component-helpers/nodedeclaredfeatures/types"
 )
 
+// This file determines which optional kubelet features a Pod needs its node to declare.
+
 // schedulerVersion is the kube-scheduler version that this package models.
 var schedulerVersion = version.MustParse("1.37.0")
 

@@ -11,6 +11,9 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 )
 
+// This file derives scheduling inputs from the workload that owns a Pod: the selector for default
+// topology spreading, and the identity of a DaemonSet's Pod.
+
 // defaultSpreadSelector infers the controller's selector from a Pod, for default topology
 // spreading. It uses pod-template-hash if present, and otherwise the labels that come from the
 // template. It returns nil if kube-scheduler does not spread Pods by this kind of controller.

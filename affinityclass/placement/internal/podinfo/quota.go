@@ -7,6 +7,8 @@ import (
 	v1 "k8s.io/api/core/v1"
 )
 
+// This file computes how much a Pod or a Kairon Machine (a virtual machine) counts against a quota.
+
 // QuotaUsage returns the request's usage by quota resource name.
 func (r *PodInfo) QuotaUsage() map[string]int64 {
 	if r.Kind == Machine {

@@ -12,6 +12,8 @@ import (
 	"k8s.io/component-helpers/resource"
 )
 
+// This file computes the resource requests of a Pod as kube-scheduler counts them.
+
 // Array indexes of the resources that every node has. FixedResources is their count.
 const (
 	CPU = iota

@@ -9,6 +9,8 @@ import (
 	helper "k8s.io/component-helpers/resource"
 )
 
+// This file extracts the properties of a Pod that are used to score nodes.
+
 // NonZero holds a Pod's cpu (in millicores) and memory as kube-scheduler counts them for scoring. A
 // container without a request counts as a small default.
 type NonZero [2]int64

@@ -8,6 +8,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/resource"
 )
 
+// This file detects API objects that are too large to process safely as untrusted input.
+
 // maxElements is about 20 times the total number of list and map elements in a typical Pod.
 const maxElements = 2048
 

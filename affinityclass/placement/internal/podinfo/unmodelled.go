@@ -8,6 +8,9 @@ import (
 	resourcev1 "k8s.io/api/resource/v1"
 )
 
+// This file lists the scheduling features of a Pod that placement predictions do not take into
+// account.
+
 // unmodelledFeatures returns the features that the Pod uses and no stage evaluates.
 func unmodelledFeatures(object *v1.Pod) []string {
 	spec := &object.Spec

@@ -16,6 +16,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 )
 
+// This file generates the Pods of a workload, such as a Deployment, from its template.
+
 // Copies controls how many Pods are generated from a workload.
 type Copies struct {
 	// Replicas, if not nil, overrides the workload's replica count.

@@ -7,6 +7,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 )
 
+// This file defines a scored node: one that passed all the filters for the Pod being placed.
+
 // Candidate is a node that passed every stage, with its score.
 type Candidate struct {
 	Node string

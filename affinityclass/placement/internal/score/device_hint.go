@@ -2,6 +2,9 @@ package score
 
 import "github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 
+// This file scores nodes by whether they hold the devices that are already allocated to the
+// workload being placed.
+
 // deviceHint prefers nodes that own the devices allocated to the request's claims. It ignores pools
 // that do not belong to exactly one node.
 type deviceHint struct{ on map[string]bool }

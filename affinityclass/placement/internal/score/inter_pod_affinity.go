@@ -9,6 +9,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
+// This file scores nodes by Pod affinity and anti-affinity, like kube-scheduler's InterPodAffinity
+// plugin.
+
 // interPodAffinity sums, per domain, the weights of the Pod's preferred terms that match existing
 // Pods and of their terms that match the Pod. The required affinity of existing Pods counts with
 // HardPodAffinityWeight.

@@ -2,6 +2,9 @@ package score
 
 import "github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 
+// This file scores nodes as the scheduler of Kairon, a virtual machine manager, does. It prefers
+// the least loaded node.
+
 // leastLoadedPlugins returns Kairon's score plugins. Each has weight 1 because its score is already
 // weighted.
 func leastLoadedPlugins() []Row {

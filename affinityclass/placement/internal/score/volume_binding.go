@@ -8,6 +8,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
 )
 
+// This file scores nodes by how well their storage fits a Pod's unbound PersistentVolumeClaims.
+
 // volumeBinding scores, per StorageClass, how much of the matched volumes the unbound claims would
 // use. If no existing volume matched, it uses the capacity for provisioning instead. Bound claims
 // do not count.
