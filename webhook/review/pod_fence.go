@@ -12,8 +12,8 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// This file checks a Pod against its tenant's fence: the AffinityClass that confines all Pods of
-// the tenant.
+// This file checks a Pod against its tenant's fence: the union of the AffinityClasses that the
+// tenant may use.
 
 // mirrorField is the annotation that marks a mirror Pod. The kubelet never checks a mirror Pod's
 // constraints (see its HandlePodAdditions), so such a Pod can occupy any node for as long as a
