@@ -52,7 +52,7 @@ func parseWeight(m member, at *field.Path) (sign, *field.Error) {
 		if literal := string(m.raw); isInteger(literal) {
 			return signOf(literal), nil
 		}
-		return zero, field.Invalid(m.path(at), truncate(string(m.raw)), "a weight must be an integer without fraction and exponent")
+		return zero, field.Invalid(m.path(at), truncate(string(m.raw)), "a weight must be an integer without a fraction or an exponent")
 	case '"':
 		if text, err := jsontext.AppendUnquote(nil, m.raw); err == nil && isInteger(string(text)) {
 			return signOf(string(text)), nil

@@ -83,9 +83,9 @@ func TestPreview_FullCountsSatisfyingNodes(t *testing.T) {
 		code   int
 		want   string
 	}{
-		{"two are full, the third is no choice", satisfied, pod("new", asks("cpu", "1"), binary(withWeb)), 507, "full only on the 2 nodes that satisfy require_with_tag web"},
+		{"two are full, the third is no choice", satisfied, pod("new", asks("cpu", "1"), binary(withWeb)), 507, "counting only the 2 nodes that satisfy require_with_tag web"},
 		{"one is", append(satisfied, pod("job", on("y"), withTags("batch"))), pod("new", asks("cpu", "1"), binary(`{"require_with_tag":["web"],"require_without_tag":["batch","noisy"]}`)), 507,
-			"full only on the 1 node that satisfies require_with_tag web and require_without_tag batch, noisy"},
+			"counting only the 1 node that satisfies require_with_tag web and require_without_tag batch, noisy"},
 		{"a preference leaves nothing out", []any{node("x"), full("x")}, pod("new", asks("cpu", "1"), binary(likesWeb)), 507, ""},
 		{"a quota is short, not the nodes", append(podsWithTag("x", "web", 1), node("x"), quota("pods=1", "pods=1")), pod("new", binary(withWeb)), 507, ""},
 		{"a conflict is not a shortage", []any{node("x"), full("x")}, pod("new", asks("cpu", "1"), binary(withWeb)), 409, ""},

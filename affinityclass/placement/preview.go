@@ -21,7 +21,7 @@ type Preview struct {
 	// Shortfall is the limiting resource if the verdict is NoCapacity.
 	Shortfall *Shortfall
 	// Full explains a shortage that concerns only the nodes allowed by binary affinity, for example
-	// "full only on the 2 nodes that satisfy require_with_tag web".
+	// "counting only the 2 nodes that satisfy require_with_tag web".
 	Full string
 
 	Winner string // empty when no candidate is left

@@ -154,9 +154,9 @@ func describeFullNodes(value binaryaffinity.Value, nodes int, short *Shortfall) 
 		return ""
 	}
 	if nodes == 1 {
-		return "full only on the 1 node that satisfies " + formatRequiredTags(value)
+		return "counting only the 1 node that satisfies " + formatRequiredTags(value)
 	}
-	return fmt.Sprintf("full only on the %d nodes that satisfy %s", nodes, formatRequiredTags(value))
+	return fmt.Sprintf("counting only the %d nodes that satisfy %s", nodes, formatRequiredTags(value))
 }
 
 // formatRequiredTags formats the requirements of a value, for example "require_with_tag web and

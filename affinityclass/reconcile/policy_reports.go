@@ -19,7 +19,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/policyreport"
 )
 
-// This file writes a PolicyReport to each namespace in which AffinityClasses are enforced.
+// This file writes a PolicyReport to each namespace that is in audit, warn or deny mode.
 
 // Reports maintains a PolicyReport in each governed namespace. No decision depends on the reports.
 type Reports struct {

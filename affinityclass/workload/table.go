@@ -148,7 +148,7 @@ func (r *Role) find(object []byte) ([]Fragments, *PathError) {
 			return nil, err
 		}
 		if size += 1<<10 + len(pod.JSON); size > maxRoleBytes {
-			return nil, &PathError{Path: r.At, What: "has too many Pod templates, or templates too large, to evaluate"}
+			return nil, &PathError{Path: r.At, What: "has Pod templates that are too many or too large to evaluate"}
 		}
 		found = append(found, pod)
 	}

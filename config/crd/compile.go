@@ -74,6 +74,6 @@ func compileVersion(gvk schema.GroupVersionKind, namespaced bool, version *apiex
 // must panics on an error in the embedded CRDs. No input can cause one.
 func must(err error) {
 	if err != nil {
-		panic(fmt.Sprintf("the CustomResourceDefinitions of this program: %v", err))
+		panic(fmt.Sprintf("compile the embedded CustomResourceDefinitions: %v", err))
 	}
 }

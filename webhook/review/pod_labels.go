@@ -75,7 +75,7 @@ func (r *Reviewer) DeriveLabels(ctx context.Context, req *Request, keep LabelSet
 	return patchMap("labels", have, want, missing), warnings
 }
 
-const labelIgnored = "it is kept for the controller's selector and does not affect the AffinityClass"
+const labelIgnored = "the label is kept because the controller may select on it, and it does not affect placement"
 
 // derivedLabels returns the labels that the Pod's release gives it. A Pod of several releases gets
 // none.

@@ -39,7 +39,7 @@ func (r *Reviewer) tolerate(ctx context.Context, p *podReview, v Verdict, cached
 		switch err := r.admittedUnderAnyOwner(ctx, p, cached, live); {
 		case err == nil:
 			v.Facts.Action = string(p.request.Mode.Milder(v1alpha1.Warn))
-			return v.admitWithWarning("admitted because no owner could change the verdict")
+			return v.admitWithWarning("admitted because the Pod would be allowed whichever release owns it")
 		case enforcing && v.Kind == Denied && !errors.Is(err, errOwnerMatters):
 			return p.policyUnread(err)
 		}

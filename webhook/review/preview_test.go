@@ -73,7 +73,7 @@ func TestPreview_Lines(t *testing.T) {
 			"preview: 0 of 4 nodes: Unsatisfiable", unwanted,
 		}, "preview: 0 of 4 nodes"},
 		{"a Pod whose neighbours' node is full", podThat(`,"annotations":{"affinity.cozystack.io/binary":"{\"require_with_tag\":[\"web\"]}"}`, "3"), []string{
-			"preview: 0 of 4 nodes: NoCapacity, 500m cpu short, full only on the 1 node that satisfies require_with_tag web",
+			"preview: 0 of 4 nodes: NoCapacity, 500m cpu short, counting only the 1 node that satisfies require_with_tag web",
 			"preview: dropped: 1 node(s): cpu requests 3, only 2500m free; 1 node(s): nodeSelector zone=dc1 not satisfied; 1 node(s): require_with_tag web: no Pod on the node has this tag; 1 node(s): untolerated NoSchedule taint dedicated=gpu",
 		}, "preview: 0 of 4 nodes"},
 		{"a Pod that prefers and has no choice", podThat(`,"annotations":{"affinity.cozystack.io/binary":"{\"prefer_with_tag\":[\"web\"]}"}`, "3"), []string{

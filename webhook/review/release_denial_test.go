@@ -135,7 +135,7 @@ func TestRelease_WarnsWithoutClassInRestrictedTenant(t *testing.T) {
 	w := tenantWorld()
 	w.classes = w.classes.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{"dc1"}}) // without a default
 	_, v := admit(t, w, atHome, stored, namesNone)
-	if !v.Admits() || len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0], "names no AffinityClass") {
+	if !v.Admits() || len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0], "has no AffinityClass") {
 		t.Errorf("got %s %q", v.Reason, v.Warnings)
 	}
 }

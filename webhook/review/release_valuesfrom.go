@@ -204,7 +204,7 @@ func (d *derivation) missingClassWarnings(title string) []string {
 	case d.derived.Class == "" && req.skipped != "" && (req.Old == nil || !sameJSON(req.Old.Spec.ValuesFrom, req.Object.Spec.ValuesFrom)):
 		say = quoted(req.skipped) + ", is not read, so an AffinityClass named there is ignored; " + useAnnotationAdvice
 	case d.derived.Class == "" && d.tenancy.Restricted && !req.Object.remote():
-		say = "it names no AffinityClass, so its Pods need their own selector for one of the tenant's classes; name one in " + valuesField
+		say = "the release has no AffinityClass, so its Pods must select an allowed class themselves; set a class in " + valuesField
 	default:
 		return nil
 	}

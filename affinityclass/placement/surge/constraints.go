@@ -92,7 +92,7 @@ type Narrowing struct {
 
 // Price describes the drawback of the requirement for display.
 func (n *Narrowing) Price() string {
-	return fmt.Sprintf("%d of %d other nodes qualify; a new node must match too, with no fallback if none is available", n.Nodes, n.Of)
+	return fmt.Sprintf("%d of %d other nodes qualify; a new node must have the same label, or the placeholder stays Pending", n.Nodes, n.Of)
 }
 
 // evaluateNarrowings reports on each label that the placeholder requires, and on the instance type

@@ -234,15 +234,15 @@
 - {value: '{"require_with_tag": [], "require_with_tag": []}', verdict: malformed, path: '.require_with_tag', says: 'duplicate key'}
 
 # A weight that is not an integer
-- {value: '{"db": 1.0}', verdict: malformed, path: '[db]', says: 'without fraction and exponent'}
-- {value: '{"db": 0.0}', verdict: malformed, path: '[db]', says: 'without fraction and exponent'}
-- {value: '{"db": -0.5}', verdict: malformed, path: '[db]', says: 'without fraction and exponent'}
-- {value: '{"db": 1e2}', verdict: malformed, path: '[db]', says: 'without fraction and exponent'}
-- {value: '{"db": 1E2}', verdict: malformed, path: '[db]', says: 'without fraction and exponent'}
-- {value: '{"db": 1e-2}', verdict: malformed, path: '[db]', says: 'without fraction and exponent'}
-- {value: '{"db": -1e400}', verdict: malformed, path: '[db]', says: 'without fraction and exponent'}
-- {value: '{"db": 1e999999}', verdict: malformed, path: '[db]', says: 'without fraction and exponent'}
-- {value: '{"db": 0e0}', verdict: malformed, path: '[db]', says: 'without fraction and exponent'}
+- {value: '{"db": 1.0}', verdict: malformed, path: '[db]', says: 'without a fraction or an exponent'}
+- {value: '{"db": 0.0}', verdict: malformed, path: '[db]', says: 'without a fraction or an exponent'}
+- {value: '{"db": -0.5}', verdict: malformed, path: '[db]', says: 'without a fraction or an exponent'}
+- {value: '{"db": 1e2}', verdict: malformed, path: '[db]', says: 'without a fraction or an exponent'}
+- {value: '{"db": 1E2}', verdict: malformed, path: '[db]', says: 'without a fraction or an exponent'}
+- {value: '{"db": 1e-2}', verdict: malformed, path: '[db]', says: 'without a fraction or an exponent'}
+- {value: '{"db": -1e400}', verdict: malformed, path: '[db]', says: 'without a fraction or an exponent'}
+- {value: '{"db": 1e999999}', verdict: malformed, path: '[db]', says: 'without a fraction or an exponent'}
+- {value: '{"db": 0e0}', verdict: malformed, path: '[db]', says: 'without a fraction or an exponent'}
 - {value: '{"db": ""}', verdict: malformed, path: '[db]', says: 'written as a string must be digits'}
 - {value: '{"db": "-"}', verdict: malformed, path: '[db]', says: 'written as a string must be digits'}
 - {value: '{"db": "+1"}', verdict: malformed, path: '[db]', says: 'written as a string must be digits'}

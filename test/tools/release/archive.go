@@ -15,6 +15,8 @@ import (
 	"github.com/cpuguy83/go-md2man/v2/md2man"
 )
 
+// This file writes the reproducible tar archives of a release.
+
 // entry is a file of an archive.
 type entry struct {
 	name string

@@ -10,6 +10,8 @@ import (
 	"strings"
 )
 
+// This file compiles the programs for each platform.
+
 const (
 	server = "affinity-webhook"
 	client = "affinityctl"

@@ -14,6 +14,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
+// This file packages the Helm charts of a release.
+
 // published lists the charts in a release. The other charts are examples.
 var published = []string{server, "cozy-lib", "tenant"}
 

@@ -14,6 +14,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 )
 
+// This file builds the container images without a container runtime.
+
 // refName is the annotation that names an entry of an OCI layout.
 const refName = "org.opencontainers.image.ref.name"
 

@@ -11,8 +11,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
 )
 
-// Cycle holds the state that plugins share while they evaluate one Pod against one overlay, like a
-// scheduling cycle in kube-scheduler.
+// Cycle holds the state that plugins share while they evaluate one Pod, like a scheduling
+// cycle in kube-scheduler.
 type Cycle struct {
 	*Overlay
 	Pod            *podinfo.PodInfo

@@ -81,7 +81,7 @@ func (c *Chart) includeHint(r *check.Result, found region) string {
 	selector, affinity := r.Place.NodeSelector, enclosingPath(r.Place.NodeAffinity)
 	switch {
 	case selector == affinity: // the resource has no scheduling fields
-		return fmt.Sprintf("nothing can be included for these Pods: set %s, see docs/guides/charts.md", selector)
+		return fmt.Sprintf("no cozy-lib helper covers these Pods: set %s, see docs/guides/charts.md", selector)
 	case enclosingPath(selector)+".affinity" == affinity:
 		return podSpecHint(enclosingPath(selector), indent, found)
 	case enclosingPath(selector) == affinity && strings.HasSuffix(selector, ".nodeSelector"):

@@ -10,8 +10,8 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// This file turns a Pod or a Kairon Machine (a virtual machine) into a request for a placement
-// preview.
+// This file turns a Pod or a Kairon Machine (a virtual machine) into a request for the
+// placement library.
 
 // NodeName returns the node of a Pod or Machine, or "" if it has none.
 func NodeName(object client.Object) string {

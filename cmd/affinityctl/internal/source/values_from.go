@@ -18,8 +18,8 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// ValuesFromResolver finds the class of HelmReleases that name it in a ConfigMap or Secret listed in
-// spec.valuesFrom, and that the webhook has not labelled with a class yet.
+// ValuesFromResolver reads a HelmRelease's class from the ConfigMaps and Secrets in its
+// spec.valuesFrom. It handles only releases that have no class label yet.
 type ValuesFromResolver struct {
 	Cluster        *Cluster
 	AssumeGoverned []string // namespaces to treat as governed

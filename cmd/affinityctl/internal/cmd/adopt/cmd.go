@@ -59,7 +59,7 @@ something must be fixed first; 2 for invalid usage; 4 if the cluster could not b
 	f.BoolVar(&o.undo, "undo", false, "stop governing the namespace and remove what the server derived on its HelmReleases")
 	f.DurationVar(&o.Timeout, "timeout", o.Timeout, "how long to wait while no release makes progress")
 	o.Rules.AddRules(f)
-	o.AddFlags(cmd, "ignored: the namespace is the argument")
+	o.AddFlags(cmd, "ignored; pass the namespace as an argument instead")
 	return cmd
 }
 

@@ -23,7 +23,7 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags()}
 	cmd := &cobra.Command{
 		Use:   "depends KIND/NAME | KIND NAME",
-		Short: "Show the Pods whose required affinity depends on the Pods of an object",
+		Short: "Show the Pods that must run next to an object's Pods",
 		Long: `Show the Pods that must run next to the Pods of an object, because of require_with_tag or
 required Pod affinity. The object can be a Pod, a node, or anything that owns Pods, such
 as a workload or a HelmRelease.

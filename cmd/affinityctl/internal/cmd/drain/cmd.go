@@ -74,7 +74,7 @@ node's NodePool were not read; -o manifest then prints nothing.`,
 	o.AddPlaceholderFlags(f)
 	f.StringVar(&o.Limit, "limit", "", "resource limit to check the placeholder against, such as cpu=64,memory=256Gi; checked once, not enforced (default: the limit of the node's NodePool)")
 	f.StringVar(&o.InUse, "in-use", "", "amount of --limit that is already in use, in the same format (default: none)")
-	f.BoolVar(&o.requireAbsorb, "require-absorb", false, "exit with status 1 if an evicted Pod might not fit on a node where the placeholder can run, or anywhere if no such node exists")
+	f.BoolVar(&o.requireAbsorb, "require-absorb", false, "exit with status 1 unless every evicted Pod is certain to fit")
 	cmdutil.AddSchedulerFlag(f, &o.SchedulerConfig)
 	o.AddFileFlags(cmd, "snapshot", "", "file or directory to read instead of a cluster, - for standard input; may be repeated")
 	o.AddFlags(cmd, "namespace of the placeholder")
@@ -98,7 +98,7 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 func (o *command) printAndExit(cmd *cobra.Command, report *Report) error {
 	failed := o.requireAbsorb && !report.Certain
 	if failed && o.Format.Format == manifestFormat && report.HasManifest() {
-		return exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("no placeholder for %s is printed: --require-absorb is set and not every Pod is certain to fit; use -o text for details", report.Candidate)}
+		return exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("no placeholder for %s is printed: some Pods might not fit, and --require-absorb is set; use -o text for details", report.Candidate)}
 	}
 	if err := o.print(cmd, report); err != nil {
 		return err
@@ -129,7 +129,7 @@ func (o *command) print(cmd *cobra.Command, report *Report) error {
 func (r *PlaceholderOptions) AddPlaceholderFlags(f *pflag.FlagSet) {
 	f.Bool("whole-node", false, "request the node's whole capacity, minus its DaemonSets; overrides the setting of the node's AffinityClasses")
 	f.StringArrayVar(&r.RequireSame, "require-same", nil, "label that must have the same value on the placeholder's node as on the drained node; may be repeated")
-	f.BoolVar(&r.NoRequireSame, "no-require-same", false, "do not restrict the placeholder by the labels that restrict the evicted Pods or their volumes, such as the zone")
+	f.BoolVar(&r.NoRequireSame, "no-require-same", false, "let the placeholder ignore node labels that the evicted Pods or their volumes require, such as the zone")
 	f.StringArrayVar(&r.MaintenanceTaints, "maintenance-taint", nil, "key of a taint that marks nodes under maintenance, which the placeholder must not tolerate; may be repeated")
 	f.StringVar(&r.Image, "image", "", "idle image for the placeholder, such as the pause image of your nodes; required with -o manifest and -o script")
 	f.StringVar(&r.PriorityClass, "priority-class", "", "PriorityClass of the placeholder; a low priority lets the evicted Pods preempt it")

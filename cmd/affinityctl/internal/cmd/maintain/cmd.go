@@ -68,7 +68,7 @@ invalid; 4 if the cluster could not be read.`,
 	f.StringVarP(&o.Selector, "selector", "l", "", "maintain the nodes that match this label selector")
 	f.IntVar(&o.Parallel, "parallel", 1, "number of nodes to maintain at a time")
 	f.BoolVar(&o.Resume, "resume", false, "continue an interrupted plan, treating nodes that are not cordoned as done")
-	f.BoolVar(&o.Rolling, "rolling", false, "if the other nodes lack capacity, let as few of the waiting nodes as possible accept Pods; those Pods move twice")
+	f.BoolVar(&o.Rolling, "rolling", false, "if capacity is short, also move Pods to nodes that still await maintenance; those Pods move twice")
 	f.BoolVar(&o.requireAbsorb, "require-absorb", false, "exit with status 1 unless every Pod and Machine is certain to fit and nothing blocks the plan")
 	o.AddPlaceholderFlags(f)
 	cmdutil.AddSchedulerFlag(f, &o.SchedulerConfig)

@@ -21,8 +21,8 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// This file collects the Pods and Kairon Machines (virtual machines) that a node maintenance plan
-// must move.
+// This file collects the input of a node maintenance plan: the Pods and Kairon Machines (virtual
+// machines) to move, the pending Pods, and notes about data that could not be read.
 
 // inventory collects the objects that a plan needs and a state.State does not keep: the complete
 // Pods and Machines of the selected nodes, and the pending Pods.

@@ -11,6 +11,8 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/types"
 )
 
+// This file stores a packaged Helm chart as an OCI artifact.
+
 // The media types of a Helm chart in an OCI registry, from Helm's documentation.
 const (
 	chartConfig  types.MediaType = "application/vnd.cncf.helm.config.v1+json"

@@ -10,6 +10,8 @@ import (
 	"strings"
 )
 
+// This file lists the reasons, labels, metric names and HTTP paths that must stay compatible.
+
 // Reasons, labels, metric names and HTTP paths are recognized by the form of the string
 // constants in the source, wherever those are.
 var (
