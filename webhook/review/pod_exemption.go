@@ -3,11 +3,13 @@ package review
 import (
 	"fmt"
 	"maps"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
 // This file finds the AffinityExemption that exempts a Pod from its AffinityClass.
@@ -24,23 +26,36 @@ func (p *podReview) findExemption(policies *policy.Snapshot) (*affinityclass.Exe
 	}
 	creation := p.request.creation()
 	creation.Labels = p.exemptionLabels()
-	return policies.Exempt(creation, p.request.Now)
+	exemption, ok := policies.Exempt(creation, p.request.Now)
+	if ok && p.assumed && selectsBy(exemption.Spec().PodSelector, p.derivedKeys()) {
+		return nil, false // whether it covers the Pod depends on the owner, which is not known
+	}
+	return exemption, ok
+}
+
+// selectsBy reports whether a selector refers to any of the label keys.
+func selectsBy(selector *v1alpha1.PodSelector, keys []string) bool {
+	return selector != nil && slices.ContainsFunc(keys, func(key string) bool {
+		_, ok := selector.MatchLabels[key]
+		return ok || slices.ContainsFunc(selector.MatchExpressions, func(e v1alpha1.PodSelectorRequirement) bool { return e.Key == key })
+	})
+}
+
+// derivedKeys returns the keys of the Pod labels whose values come from the lineage.
+func (p *podReview) derivedKeys() []string {
+	if p.options.ExternalApplicationLabels {
+		return ClassLabels()
+	}
+	return append(ClassLabels(), ApplicationLabels()...)
 }
 
 // exemptionLabels returns the labels that an exemption's podSelector is matched against. A Pod
 // keeps the labels that its controller gave it, so the class and application labels may be forged.
 // They are replaced here by the values that the lineage gives.
 func (p *podReview) exemptionLabels() map[string]string {
-	keys, derived := ClassLabels(), map[string]string(nil)
-	if !p.options.ExternalApplicationLabels {
-		keys = append(keys, ApplicationLabels()...)
-	}
-	if !p.assumed {
-		derived = p.derivedLabels()
-	}
-	labels := map[string]string{}
+	labels, derived := map[string]string{}, p.derivedLabels()
 	maps.Copy(labels, p.request.Pod.Metadata.Labels)
-	for _, key := range keys {
+	for _, key := range p.derivedKeys() {
 		delete(labels, key)
 		if value, ok := derived[key]; ok {
 			labels[key] = value

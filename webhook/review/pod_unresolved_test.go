@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
@@ -39,6 +41,21 @@ func TestPod_UnresolvedOwnerInDenyMode(t *testing.T) {
 		child.Namespace, child.Release = "platform", &lineage.Release{TargetNamespace: "shop"}
 		w.cached["HelmRelease/web"] = child
 	}
+	// exemptUnless exempts the creator's Pods, except those whose label key is dc1.
+	exemptUnless := func(key string) func(*world, *review.Request) {
+		return func(w *world, r *review.Request) {
+			exemption := &v1alpha1.AffinityExemption{Spec: v1alpha1.AffinityExemptionSpec{
+				Usernames: []string{queue}, Reason: "queues",
+				PodSelector: &v1alpha1.PodSelector{MatchExpressions: []v1alpha1.PodSelectorRequirement{
+					{Key: key, Operator: metav1.LabelSelectorOpNotIn, Values: []string{"dc1"}},
+				}},
+			}}
+			exemption.Name = "queue"
+			w.classes = w.classes.WithExemption(exemption)
+			w.liveClasses, r.Creator = w.classes, review.Creator{Username: queue}
+			unconstrained(r)
+		}
+	}
 	tests := map[string]struct {
 		change   func(*world, *review.Request)
 		admitted bool
@@ -67,8 +84,10 @@ func TestPod_UnresolvedOwnerInDenyMode(t *testing.T) {
 			w.live["HelmRelease/web"] = release("web", "")
 			unconstrained(r)
 		}, true},
-		"inside the fence":  {fenced, true},
-		"outside the fence": {func(w *world, r *review.Request) { fenced(w, r); unconstrained(r) }, false},
+		"exempt under any owner":          {exemptUnless("tier"), true},
+		"exempt only under another class": {exemptUnless(policy.ClassLabel), false},
+		"inside the fence":                {fenced, true},
+		"outside the fence":               {func(w *world, r *review.Request) { fenced(w, r); unconstrained(r) }, false},
 		"a release has an unresolved owner, and no class is in use": {func(w *world, r *review.Request) { part(w); unconstrained(r) }, true},
 		"a release has an unresolved owner, and may inherit a class": {func(w *world, _ *review.Request) {
 			part(w)
