@@ -86,9 +86,14 @@ func describeFallback(fence string) string {
 
 func newBinding(mode policy.Mode, paramNamespace string, namespaces []string) object {
 	action := strings.ToUpper(string(mode[:1])) + string(mode[1:])
+	// If the ConfigMap is missing, "Deny" rejects the Pod whatever the validation actions are.
+	withoutParams := "Allow"
+	if mode == policy.Deny {
+		withoutParams = "Deny"
+	}
 	return newAdmissionObject("ValidatingAdmissionPolicyBinding", staticName+"-"+string(mode), object{
 		"policyName": staticName, "validationActions": []string{action},
-		"paramRef": object{"name": staticName, "namespace": paramNamespace, "parameterNotFoundAction": "Deny"},
+		"paramRef": object{"name": staticName, "namespace": paramNamespace, "parameterNotFoundAction": withoutParams},
 		"matchResources": object{"namespaceSelector": object{"matchExpressions": []object{
 			{"key": "kubernetes.io/metadata.name", "operator": "In", "values": namespaces},
 		}}},

@@ -24,6 +24,8 @@ func TestExportVAP_Namespaces(t *testing.T) {
 		{"-A", "  tenant-acme: topology.kubernetes.io/zone=dc1\n", "Not bound"},
 		{"-n shop", "  shop: topology.kubernetes.io/zone=dc1\n", "tenant-acme"},
 		{"-n shop", "validationActions:\n  - Warn\n", "- Deny\n"},
+		{"-n shop", "parameterNotFoundAction: Allow\n", "parameterNotFoundAction: Deny\n"},
+		{"-n tenant-acme", "parameterNotFoundAction: Deny\n", "parameterNotFoundAction: Allow\n"},
 		{"-n free", "data: {}\n", "PolicyBinding"},
 	} {
 		code, out, errs := clitest.Invoke(t, "", append([]string{"export", "vap", "--kubeconfig", config}, strings.Fields(tt.args)...)...)
