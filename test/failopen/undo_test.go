@@ -60,6 +60,7 @@ func TestAdoptUndo_RestoresReleases(t *testing.T) {
 		"scheduling": nil,
 		"values":     {delivery.ValuesAnnotation: "{nodeSelector: nodeSelector, worker.affinity: affinity}"},
 		"renderer":   {delivery.FormAnnotation: "postRenderer"},
+		"overridden": {delivery.InjectAnnotation: "false", delivery.FormAnnotation: string(delivery.Scheduling)},
 		"none":       {delivery.FormAnnotation: "none"},
 	} {
 		release := newRelease(governed, name, "dc1")
@@ -88,7 +89,7 @@ func TestAdoptUndo_RestoresReleases(t *testing.T) {
 	}
 
 	out, err := adoptUndo(t, governed)
-	if err != nil || strings.Count(out, "Would remove") != 1+len(releases) || !strings.Contains(out, "upgrade 3 release(s)") {
+	if err != nil || strings.Count(out, "Would remove") != 1+len(releases) || !strings.Contains(out, "upgrade 4 release(s)") {
 		t.Errorf("the plan: %v\n%s", err, out)
 	}
 	if len(differences()) != len(releases) || enforceLabel(t, governed) != "deny" {
@@ -118,12 +119,16 @@ func TestAdoptUndo_KeepsLabelOfPlatformNamespace(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	wantRefusal := func(flags ...string) {
+		t.Helper()
+		if out, err := adoptUndo(t, name, flags...); err == nil || !strings.Contains(out, "excludedNamespaces") || enforceLabel(t, name) != "audit" {
+			t.Fatalf("%v: %v, label %q\n%s", flags, err, enforceLabel(t, name), out)
+		}
+	}
+	wantRefusal("--apply") // while the namespace has no release
 	if _, err := create(t, newRelease(name, "web", "dc1")); err != nil {
 		t.Fatal(err)
 	}
-	for _, flags := range [][]string{{"--apply", "--platform-label", platformLabel}, {"--apply"}} {
-		if out, err := adoptUndo(t, name, flags...); err == nil || !strings.Contains(out, "excludedNamespaces") || enforceLabel(t, name) != "audit" {
-			t.Errorf("%v: %v, label %q\n%s", flags, err, enforceLabel(t, name), out)
-		}
-	}
+	wantRefusal("--apply", "--platform-label", platformLabel)
+	wantRefusal("--apply")
 }

@@ -9,11 +9,14 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
+	admissionv1 "k8s.io/api/admissionregistration/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	k8slabels "k8s.io/apimachinery/pkg/labels"
 	utiljson "k8s.io/apimachinery/pkg/util/json"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/util/retry"
@@ -34,6 +37,9 @@ const webhookExitTimeout = 15 * time.Second
 
 // platformAdvice is the way to ungovern a namespace that has no enforce label.
 const platformAdvice = "add it to the chart value excludedNamespaces, or uninstall the chart first"
+
+// platformWebhook is the chart's Pod webhook for the namespaces that platformNamespaces selects.
+const platformWebhook = "mutate-pod-platform.affinity.cozystack.io"
 
 // Undo reports the fields that the server derived in a namespace. With Apply it removes the
 // namespace's enforce label, and then those fields. It needs no running server.
@@ -57,6 +63,9 @@ func Undo(ctx context.Context, src *source.Source, o Options) (*UndoReport, erro
 	delete(others, policy.EnforceLabel)
 	if _, governed := src.Rules.Scope.ModeOf(o.Namespace, others); governed {
 		return nil, fmt.Errorf("namespace %s is governed through the platform label %s; %s", o.Namespace, src.Rules.Scope.PlatformKey, platformAdvice)
+	}
+	if err := checkNoWebhookSelects(ctx, c, o.Namespace, others); err != nil {
+		return nil, err
 	}
 
 	mode, labelled := namespace.Labels[policy.EnforceLabel]
@@ -87,6 +96,30 @@ func Undo(ctx context.Context, src *source.Source, o Options) (*UndoReport, erro
 		}
 	}
 	return report, nil
+}
+
+// checkNoWebhookSelects returns an error if the server's Pod webhook selects a namespace with these
+// labels. That finds platformNamespaces when the command is run without --platform-label.
+func checkNoWebhookSelects(ctx context.Context, c client.Client, namespace string, namespaceLabels k8slabels.Set) error {
+	var configurations admissionv1.MutatingWebhookConfigurationList
+	if err := c.List(ctx, &configurations); err != nil {
+		return exit.Unavailable(fmt.Errorf("list MutatingWebhookConfigurations: %w", err))
+	}
+	for _, configuration := range configurations.Items {
+		for _, webhook := range configuration.Webhooks {
+			if webhook.Name != platformWebhook {
+				continue
+			}
+			selector, err := metav1.LabelSelectorAsSelector(webhook.NamespaceSelector)
+			if err != nil {
+				return fmt.Errorf("MutatingWebhookConfiguration %s: %w", configuration.Name, err)
+			}
+			if selector.Matches(namespaceLabels) {
+				return fmt.Errorf("namespace %s is governed through the chart value platformNamespaces; %s", namespace, platformAdvice)
+			}
+		}
+	}
+	return nil
 }
 
 // planUndo lists the releases of a namespace that have derived fields.
@@ -165,7 +198,8 @@ func removeDerived(release *unstructured.Unstructured) (UndoneRelease, error) {
 	form := delivery.Delivery{Form: delivery.None} // leaves _scheduling alone
 	if annotations[policy.SourceAnnotation] != "" {
 		class, _, _ := unstructured.NestedString(spec, "values", delivery.SchedulingKey, "affinityClass")
-		optedOut := annotations[delivery.FormAnnotation] == string(delivery.None) || annotations[delivery.InjectAnnotation] == "false"
+		chosen, _ := delivery.Config{}.For("", annotations) // a malformed annotation does not opt out
+		optedOut := chosen.Form == delivery.None
 		if class != "" && class == labels[policy.ClassLabel] && !optedOut {
 			form.Form = delivery.Scheduling
 		}
