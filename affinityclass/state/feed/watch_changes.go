@@ -25,7 +25,7 @@ const (
 	acceptMetadataList = "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1,application/json"
 )
 
-// maxRefusals is how many Forbidden or MethodNotSupported errors in a entry end a watch for good.
+// maxRefusals is how many Forbidden or MethodNotSupported errors in a row end a watch for good.
 // One is not enough, because an API server that is starting forbids requests it will later allow.
 const maxRefusals = 5
 
