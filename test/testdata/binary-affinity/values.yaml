@@ -269,7 +269,7 @@
 - {value: '{"db": [1]}', verdict: malformed, path: '[db]', says: 'must be an integer, not a list'}
 - {value: '{"a": 1, "db": true}', verdict: malformed, path: '[db]', says: 'must be an integer'}
 - {value: '{"a": [], "db": 1}', verdict: malformed, path: '[a]', says: 'must be an integer, not a list'}
-- {value: '{"db": {"a": 1, "a": 2}}', verdict: malformed, path: '[db]', says: 'is an object'}
+- {value: '{"db": {"a": 1, "a": 2}}', verdict: malformed, path: '[db]', says: 'not an object'}
 
 # A weighted tag that is not a valid label name
 - {value: '{"": 1}', verdict: malformed, path: '[]', says: 'is not a tag'}
@@ -298,8 +298,8 @@
 - {value: '{"prefer_without_tag": null}', verdict: malformed, path: '.prefer_without_tag', says: 'must be a list of tags, not null'}
 - {value: '{"prefer_without_tag": "web"}', verdict: malformed, path: '.prefer_without_tag', says: 'must be a list of tags, not a string'}
 - {value: '{"prefer_without_tag": {"web": 1}}', verdict: malformed, path: '.prefer_without_tag', says: 'must be a list of tags, not an object'}
-- {value: '{"require_with_tag": 100}', verdict: malformed, path: '.require_with_tag', says: 'is a number'}
-- {value: '{"prefer_with_tag": true}', verdict: malformed, path: '.prefer_with_tag', says: 'is a boolean'}
+- {value: '{"require_with_tag": 100}', verdict: malformed, path: '.require_with_tag', says: 'not a number'}
+- {value: '{"prefer_with_tag": true}', verdict: malformed, path: '.prefer_with_tag', says: 'not a boolean'}
 
 # A list item that is not a valid tag
 - {value: '{"require_with_tag": [null]}', verdict: malformed, path: '.require_with_tag[0]', says: 'must be a tag, is null'}
