@@ -85,7 +85,7 @@ func previewObject[O any](ctx context.Context, c *Config, body []byte, draft fun
 		} `json:"request"`
 	}
 	if bounded.SlowQuantity(body) {
-		return []string{"preview: skipped: the object has too large a quantity"}
+		return []string{"preview: skipped: a resource quantity in the object is too large"}
 	}
 	err := bounded.Unmarshal(body, &in, objectDepth)
 	var many *bounded.TooMany

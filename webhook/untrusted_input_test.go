@@ -129,7 +129,7 @@ func TestMutateRelease_DoesNotRevealWhetherOwnerExists(t *testing.T) {
 func TestPreview_SkipsHugeQuantity(t *testing.T) {
 	s, _, _ := newPreviewServer()
 	got := decodeResponse(t, post(t, webhook.ValidatePod(s.config, policy.Deny), asDryRun(podWith("", `,"overhead":{"memory":"1e999999"}`))))
-	if !got.Allowed || !strings.Contains(fmt.Sprint(got.Warnings), "too large a quantity") {
+	if !got.Allowed || !strings.Contains(fmt.Sprint(got.Warnings), "resource quantity") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -148,7 +148,7 @@ func TestPreview_DoesNotParseExpensiveQuantity(t *testing.T) {
 			var response string
 			validated := allocated(func() { post(t, tt.h, tt.body) })
 			previewed := allocated(func() { response = post(t, tt.h, asDryRun(tt.body)).Body.String() })
-			if !strings.Contains(response, `"allowed":true`) || !strings.Contains(response, "too large a quantity") || previewed > validated+1<<19 {
+			if !strings.Contains(response, `"allowed":true`) || !strings.Contains(response, "resource quantity") || previewed > validated+1<<19 {
 				t.Errorf("%s with %.30s: %d KiB without a preview, %d KiB for %s", tt.name, quantity, validated>>10, previewed>>10, response)
 			}
 		}

@@ -102,7 +102,7 @@ func TestBinaryTerms_PodWithoutRequiredTermsIsDenied(t *testing.T) {
 	pod := podWithBinaryAffinity(ns, "web", antiAffinityValue)
 	harness.Eventually(t, func() error {
 		err := env.Client.Create(t.Context(), pod.DeepCopy(), client.DryRunAll)
-		if err == nil || !strings.Contains(err.Error(), "lacks the terms that would enforce") {
+		if err == nil || !strings.Contains(err.Error(), "spec.affinity has no matching terms") {
 			return fmt.Errorf("creating the Pod returned %v", err)
 		}
 		return called()

@@ -74,7 +74,7 @@ func (p *podReview) binaryLost(lost binaryaffinity.Value) Verdict {
 	return p.deny(&denial{
 		kind: Unknown, reason: BinaryLost, code: http.StatusServiceUnavailable,
 		cause: CauseBinary, field: "spec.affinity",
-		problem: fmt.Sprintf("spec.affinity lacks the terms that would enforce %s of %s", quoted(lost.String()), binaryField()),
+		problem: fmt.Sprintf("%s requires %s, but spec.affinity has no matching terms", binaryField(), quoted(lost.String())),
 		fix: "the mutating affinity webhook was not called, or another webhook removed them: " +
 			"try again, and if the error persists, ask the platform admin to check the mutating webhooks",
 	})

@@ -29,7 +29,7 @@ func (d *previewPods) describeCount() string {
 	return fmt.Sprintf("%d Pods", d.count)
 }
 
-var errTooLarge = errors.New("the object has too many fields and elements, or too large a quantity")
+var errTooLarge = errors.New("the object has too many fields and elements, or a resource quantity in it is too large")
 
 // placementRequests returns the placement requests for a draft, within the preview limits. A
 // DaemonSet is one Pod that is tried on every node.

@@ -42,10 +42,11 @@ cordon the node. You must choose its image with --image. The images in node stat
 are never used, because anyone who can run a Pod can add to them.
 
 By default the placeholder requests the sum of the evicted Pods' requests. With
---whole-node it requests the node's whole capacity, minus its DaemonSets. Fewer
-occupied nodes then fit the placeholder but reject an evicted Pod; the report lists
-any that remain. --whole-node is the default if every AffinityClass that contains the
-node sets spec.surge.wholeNodeReservation.
+--whole-node it requests the node's whole capacity, minus its DaemonSets. The
+placeholder is then less likely to land on an occupied node where an evicted Pod
+cannot run. The report lists the nodes where that can still happen. --whole-node is
+the default if every AffinityClass that contains the node sets
+spec.surge.wholeNodeReservation.
 
 The command reads the cluster or, with --snapshot, the output of:
 

@@ -195,7 +195,7 @@ func (r *Report) printNewNode(b *strings.Builder) {
 	printFirst(b, r.NewNode.Refused, func(p Pod) string { return "not " + p.Pod + ": " + p.Reason })
 	for _, of := range r.NewNode.Types {
 		if of.Takes > r.NewNode.Takes {
-			fmt.Fprintf(b, "A new node of type %s, like %s, would fit %d.\n", of.Type, of.Node, of.Takes)
+			fmt.Fprintf(b, "A new node of type %s, like %s, would fit %d of %d Pods.\n", of.Type, of.Node, of.Takes, all)
 		}
 	}
 }
