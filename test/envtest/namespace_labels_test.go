@@ -6,11 +6,13 @@ import (
 	"maps"
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/wait"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/test/harness"
@@ -29,10 +31,21 @@ const (
 )
 
 // installPolicies installs the chart's admission policies and waits until the label guard takes
-// effect.
+// effect. When the test ends, it waits until the API server has dropped the deleted policies, so
+// that they do not affect the next test.
 func installPolicies(t *testing.T) {
 	t.Helper()
 	c := adminClient(t)
+	t.Cleanup(func() {
+		var denial error
+		err := wait.PollUntilContextTimeout(context.WithoutCancel(t.Context()), 100*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
+			denial = c.Create(ctx, namespace("probe", map[string]string{enforce: "invalid"}), client.DryRunAll)
+			return denial == nil, nil
+		})
+		if err != nil {
+			t.Errorf("the deleted policies are still in effect: %v", denial)
+		}
+	})
 	for _, o := range defaultManifests(t) {
 		if strings.HasPrefix(o.GetKind(), "ValidatingAdmissionPolicy") {
 			createForTest(t, c, o)

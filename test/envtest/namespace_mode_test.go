@@ -35,11 +35,13 @@ func (w *warnings) take() string {
 }
 
 // createInvalidModeNamespace creates a namespace with an invalid mode before the policy is
-// installed. It retries, because the policy of an earlier test may still be in effect.
+// installed.
 func createInvalidModeNamespace(t *testing.T, name string) *corev1.Namespace {
 	t.Helper()
 	made := namespace(name, map[string]string{enforce: "Deny"})
-	harness.Eventually(t, func() error { return adminClient(t).Create(t.Context(), made) })
+	if err := adminClient(t).Create(t.Context(), made); err != nil {
+		t.Fatal(err)
+	}
 	return made
 }
 

@@ -74,7 +74,7 @@ var commandCases = []commandCase{
 	{"ui --snapshot none.yaml", 2, "none.yaml", ""}, // test/envtest tests the UI itself
 	{"check -f " + files + "deployment.yaml --classes " + files + "classes --class dc1", 0, "1 allowed", ""},
 	{"deliver --chart ../../charts/examples/web", 0, "annotations", ""},
-	{"replay " + files + "reviews.jsonl", 0, "0 otherwise", ""},
+	{"replay " + files + "reviews.jsonl", 0, "0 changed", ""},
 	{"version", 0, "affinityctl", ""},
 }
 
