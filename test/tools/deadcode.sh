@@ -22,13 +22,14 @@ print_api_user() {
 	printf 'package main\nimport "reflect"\n%svar api = []any{\n%s}\nfunc main() { reflect.ValueOf(api[0]).Call(nil) }\n' "$imports" "$uses"
 }
 
-# find_dead_product_code prints the unreachable functions outside test/ in the current module.
+# find_dead_product_code prints the unreachable functions of the current module, except those
+# of test support (test/ and clitest).
 # The awk filter removes exported generic functions and methods of public packages.
 find_dead_product_code() {
 	# The program must be inside the module. The underscore hides it from ./... patterns.
 	mkdir -p bin/_apiuser
 	print_api_user >bin/_apiuser/main.go
-	"$root/bin/deadcode" -filter "^$(go list -m)" ./bin/_apiuser $(go list ./... | grep -v /test/) |
+	"$root/bin/deadcode" -filter "^$(go list -m)" ./bin/_apiuser $(go list ./... | grep -vE '/test/|/clitest$') |
 		awk '$1 ~ /^cmd\/|(^|\/)internal\// || $NF !~ /^([A-Z][^.]*\.)?[A-Z][^.]*$/'
 }
 
@@ -51,5 +52,5 @@ self_test
 
 cd "$root"
 dead=$(find_dead_product_code)
-dead_in_tests=$(bin/deadcode -test ./... | { grep -E '^test/|_test\.go:' || true; })
+dead_in_tests=$(bin/deadcode -test ./... | { grep -E '^test/|/clitest/|_test\.go:' || true; })
 [ -z "$dead$dead_in_tests" ] || { printf '%s\n' "$dead" "$dead_in_tests"; exit 1; }
