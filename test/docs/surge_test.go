@@ -69,7 +69,7 @@ func TestWholeNodeReservation_IsNotDescribedAsAGuarantee(t *testing.T) {
 			t.Errorf("%s does not say that the reservation narrows the choice of nodes", name)
 		}
 	}
-	if help := strings.Join(strings.Fields(read(t, "cmd/affinityctl/internal/cmd/drain/cmd.go")), " "); !strings.Contains(help, "any that remain") {
+	if help := strings.Join(strings.Fields(read(t, "cmd/affinityctl/internal/cmd/drain/cmd.go")), " "); !strings.Contains(help, "can still happen") {
 		t.Error("the help of drain does not say that occupied nodes can still fit a whole-node placeholder")
 	}
 }
