@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"sync"
 )
 
 // Ports are chosen below Linux's ephemeral range (32768 and up), so that an outgoing connection
@@ -20,10 +21,18 @@ type port struct {
 	listener net.Listener
 }
 
+// issuedPorts holds the port numbers that this process has drawn. None is issued twice, because a
+// port looks free until its server starts, and while that server restarts.
+var issuedPorts sync.Map
+
 func reservePort() (*port, error) {
 	var err error
 	for range maxPortAttempts {
 		number := firstPort + rand.IntN(lastPort-firstPort)
+		if _, issued := issuedPorts.LoadOrStore(number, true); issued {
+			err = fmt.Errorf("port %d was already issued", number)
+			continue
+		}
 		var listener net.Listener
 		listener, err = net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", number))
 		if err == nil {
