@@ -30,7 +30,7 @@ func (c *Chart) Trace(templates []Template, results []check.Result) {
 		r.Source.Line, r.Source.End = lines[t.File].Region(found.from, found.to)
 		if len(r.Violations) > 0 {
 			found.fields = append(found.fields, c.sourceSchedulingFields(t, r.Source.Line, found)...)
-			r.Mend = c.fixHint(t, r, found)
+			r.FixHint = c.fixHint(t, r, found)
 		}
 		r.Source.File = stripInstallNumber(t.File)
 	}

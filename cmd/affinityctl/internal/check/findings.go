@@ -40,8 +40,8 @@ func violationMessage(r *Result, violation affinityclass.Violation) string {
 		text += " by AffinityClass " + r.Class
 	}
 	text += "; the field is " + violation.Field
-	if r.Mend != "" {
-		text += "; " + r.Mend
+	if r.FixHint != "" {
+		text += "; " + r.FixHint
 	}
 	return text
 }

@@ -56,8 +56,8 @@ func (in *Input) Admit(ctx context.Context, release *manifest.Document) (review.
 	return evaluateRelease(ctx, c.Able(req.Namespace), req), nil
 }
 
-// Judged returns a copy of the input in which the items have become context.
-func (in *Input) Judged() Input {
+// AsContext returns a copy of the input in which the items have become context.
+func (in *Input) AsContext() Input {
 	result := *in
 	result.Context, result.Items, result.Class = in.allDocuments(), nil, ""
 	return result

@@ -33,7 +33,7 @@ func sampleReport() *check.Report {
 	return &check.Report{Results: []check.Result{
 		{Object: object("good"), Verdict: review.Allowed, Reason: review.ContractKept, Source: at("a b.yaml", 1, 4)},
 		{Object: object("bad"), Class: "dc1", Verdict: review.Denied, Reason: review.ContractBroken, Code: 403, Source: at("a b.yaml", 6, 0),
-			Violations: []affinityclass.Violation{broken("x"), broken("y")}, Mend: "include it"},
+			Violations: []affinityclass.Violation{broken("x"), broken("y")}, FixHint: "include it"},
 		{Object: object("free"), Verdict: review.NotGoverned, Reason: review.NoRelease, Source: at("c.yaml", 1, 1)},
 		{Object: object("warned"), Verdict: review.Warned, Reason: review.ContractBroken, Source: at("c.yaml", 9, 12), Violations: []affinityclass.Violation{broken("x")}},
 		{Object: object("odd"), Path: "spec.pods", Verdict: review.Unknown, Reason: check.NotChecked, Message: "not checked", Source: at("c.yaml", 14, 20)},

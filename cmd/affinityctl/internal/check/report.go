@@ -28,8 +28,8 @@ type Result struct {
 	Warnings   []string                  `json:"warnings,omitempty"` // the admission warnings that the server would return
 	Violations []affinityclass.Violation `json:"violations"`
 	Source     Source                    `json:"source"`
-	// Mend is a hint on how to fix the chart, if one is known.
-	Mend string `json:"mend,omitempty"`
+	// FixHint says how to fix the chart, if one is known.
+	FixHint string `json:"mend,omitempty"`
 	// Place locates the template within the object. It is nil for a Pod.
 	Place *Place `json:"-"`
 }

@@ -47,8 +47,8 @@ func (r *Result) row() output.Row {
 		object += " " + r.Path // an operator's resource can have several Pod templates
 	}
 	note := r.Message
-	if r.Mend != "" {
-		note += fmt.Sprintf("\n  %s:%d-%d: %s", r.Source.File, r.Source.Line, r.Source.End, r.Mend)
+	if r.FixHint != "" {
+		note += fmt.Sprintf("\n  %s:%d-%d: %s", r.Source.File, r.Source.Line, r.Source.End, r.FixHint)
 	}
 	for _, warning := range r.Warnings {
 		if warning != r.Message {

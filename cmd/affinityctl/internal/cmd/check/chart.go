@@ -49,7 +49,7 @@ func (o *Options) checkChart(ctx context.Context, src *source.Source, in check.I
 	if err != nil {
 		return nil, err
 	}
-	platform, err := o.newPlatform(src, in.Judged())
+	platform, err := o.newPlatform(src, in.AsContext())
 	if err != nil {
 		return nil, err
 	}

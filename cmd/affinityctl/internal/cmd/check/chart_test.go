@@ -74,7 +74,7 @@ func job(name, hook string) string {
 type tracedResult struct {
 	Name, File, Verdict string
 	Line, End           int
-	Mend                string
+	FixHint             string
 }
 
 func tracedResults(t *testing.T, dir, out string) []tracedResult {
@@ -83,7 +83,7 @@ func tracedResults(t *testing.T, dir, out string) []tracedResult {
 		Results []struct {
 			Object  struct{ Name string }
 			Verdict string
-			Mend    string
+			FixHint string `json:"mend"`
 			Source  struct {
 				File    string
 				Line    int
@@ -100,7 +100,7 @@ func tracedResults(t *testing.T, dir, out string) []tracedResult {
 		if err != nil {
 			t.Fatal(err)
 		}
-		all = append(all, tracedResult{r.Object.Name, filepath.ToSlash(file), r.Verdict, r.Source.Line, r.Source.EndLine, r.Mend})
+		all = append(all, tracedResult{r.Object.Name, filepath.ToSlash(file), r.Verdict, r.Source.Line, r.Source.EndLine, r.FixHint})
 	}
 	return all
 }
@@ -162,9 +162,9 @@ func TestChart_FixHintForOwnSelector(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := checkChart(t, dir, "--class", "dc1", "--delivery", tt.delivery, "-o", "json")
-			mend := tracedResults(t, dir, out)[0].Mend
-			if code != 1 || !strings.Contains(mend, tt.has) || !strings.Contains(mend, deliver) || strings.Contains(mend, tt.hasNot) {
-				t.Errorf("exit code %d, %s: %s", code, errs, mend)
+			hint := tracedResults(t, dir, out)[0].FixHint
+			if code != 1 || !strings.Contains(hint, tt.has) || !strings.Contains(hint, deliver) || strings.Contains(hint, tt.hasNot) {
+				t.Errorf("exit code %d, %s: %s", code, errs, hint)
 			}
 		})
 	}
