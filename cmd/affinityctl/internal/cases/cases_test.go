@@ -1,0 +1,126 @@
+// Package cases_test runs affinityctl on the inputs in testdata and checks the results.
+//
+// A case is a directory with its input files and a case.json, which testCase describes. To add a
+// case, add a directory. To run one, use go test -run TestCases/NAME.
+package cases_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/itchyny/gojq"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+)
+
+// testCase is the content of a case.json.
+type testCase struct {
+	Args   []string `json:"args"`   // the command line, run in the directory of the case
+	Exit   int      `json:"exit"`   // the expected exit status
+	JQ     []string `json:"jq"`     // jq expressions that must be true of standard output
+	Stderr []string `json:"stderr"` // text that must appear in either output stream, ignoring case
+	Absent []string `json:"absent"` // text that must appear in neither
+}
+
+func TestCases(t *testing.T) {
+	t.Setenv("KUBECONFIG", os.DevNull)
+	t.Setenv("KUBECACHEDIR", t.TempDir())
+	entries, err := os.ReadDir("testdata")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, entry := range entries {
+		if !entry.IsDir() {
+			continue
+		}
+		t.Run(entry.Name(), func(t *testing.T) {
+			t.Chdir(filepath.Join("testdata", entry.Name()))
+			c := readCase(t)
+			code, stdout, stderr := clitest.Invoke(t, "", c.Args...)
+			if found := c.failures(code, stdout, stderr); len(found) > 0 {
+				t.Errorf("affinityctl %s\n%s\nstdout:\n%s\nstderr:\n%s", strings.Join(c.Args, " "), strings.Join(found, "\n"), stdout, stderr)
+			}
+		})
+	}
+}
+
+func TestFailures_ReportsEveryKindOfExpectation(t *testing.T) {
+	c := testCase{Exit: 1, JQ: []string{".a==1", ".missing", "empty", ".a[0]", "("}, Stderr: []string{"wanted"}, Absent: []string{"UNWISE"}}
+	if found := c.failures(0, `{"a":2}`, "unwise"); len(found) != 8 {
+		t.Errorf("got %d failures, want 8: %q", len(found), found)
+	}
+}
+
+func readCase(t *testing.T) testCase {
+	t.Helper()
+	text, err := os.ReadFile("case.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var c testCase
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.DisallowUnknownFields()
+	if err := decoder.Decode(&c); err != nil {
+		t.Fatalf("case.json: %v", err)
+	}
+	return c
+}
+
+// failures returns the expectations that a run did not meet.
+func (c *testCase) failures(code int, stdout, stderr string) []string {
+	var found []string
+	if code != c.Exit {
+		found = append(found, fmt.Sprintf("exit status %d, want %d", code, c.Exit))
+	}
+	for _, expression := range c.JQ {
+		if err := checkExpression(expression, stdout); err != nil {
+			found = append(found, fmt.Sprintf("%s: %v", expression, err))
+		}
+	}
+	// Long lines are wrapped, so all white space is compared as one space.
+	output := strings.ToLower(strings.Join(strings.Fields(stdout+"\n"+stderr), " "))
+	for _, text := range c.Stderr {
+		if !strings.Contains(output, strings.ToLower(text)) {
+			found = append(found, fmt.Sprintf("the output lacks %q", text))
+		}
+	}
+	for _, text := range c.Absent {
+		if strings.Contains(output, strings.ToLower(text)) {
+			found = append(found, fmt.Sprintf("the output contains %q", text))
+		}
+	}
+	return found
+}
+
+// checkExpression returns an error unless the jq expression yields a value, and none that is false
+// or null.
+func checkExpression(expression, document string) error {
+	query, err := gojq.Parse(expression)
+	if err != nil {
+		return err
+	}
+	var input any
+	if err := json.Unmarshal([]byte(document), &input); err != nil {
+		return fmt.Errorf("standard output is not JSON: %w", err)
+	}
+	results := query.Run(input)
+	value, ok := results.Next()
+	if !ok {
+		return errors.New("no result")
+	}
+	for ; ok; value, ok = results.Next() {
+		if err, failed := value.(error); failed {
+			return err
+		}
+		if value == nil || value == false {
+			return fmt.Errorf("got %v", value)
+		}
+	}
+	return nil
+}
