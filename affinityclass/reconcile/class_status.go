@@ -21,9 +21,9 @@ import (
 
 // This file maintains the status and the finalizer of each AffinityClass.
 
-// InUse is the finalizer that keeps an AffinityClass from being deleted while a release or Tenant
-// refers to it. Unlike the webhook's check on deletion, it also covers races and the deletion of
-// the CRD.
+// InUse is the finalizer that keeps an AffinityClass from being deleted while a release, Tenant or
+// Namespace refers to it. Unlike the webhook's check on deletion, it also covers races and the
+// deletion of the CRD.
 const InUse = "affinity.cozystack.io/in-use"
 
 // The reasons of an AffinityClass's Ready condition.
@@ -33,7 +33,7 @@ const (
 	ClassInvalid = "ClassInvalid"
 )
 
-// Referrers lists the releases and Tenants that refer to a class, with live reads.
+// Referrers lists the releases, Tenants and Namespaces that refer to a class, with live reads.
 type Referrers interface {
 	Referrers(ctx context.Context, class string, limit int) (names []string, total int, err error)
 }
@@ -59,11 +59,12 @@ func (c *classReconciler) Reconcile(ctx context.Context, req ctrlreconcile.Reque
 	}
 	class := known.DeepCopy()
 	releases, tenants := c.usage.Of(class.Name)
-	if err := c.syncFinalizer(ctx, class, releases+tenants); err != nil {
+	namespaces := c.usage.Namespaces(class.Name)
+	if err := c.syncFinalizer(ctx, class, releases+tenants+namespaces); err != nil {
 		return ctrlreconcile.Result{}, client.IgnoreNotFound(err)
 	}
 	status := class.Status.DeepCopy()
-	status.Releases, status.Tenants = releases, tenants
+	status.Releases, status.Tenants, status.Namespaces = releases, tenants, namespaces
 	return ctrlreconcile.Result{RequeueAfter: classResyncInterval}, client.IgnoreNotFound(c.updateStatus(ctx, class, status))
 }
 

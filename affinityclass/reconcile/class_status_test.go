@@ -50,6 +50,7 @@ func TestClassReconciler_KeepsFinalizerWhileInUse(t *testing.T) {
 		do               func()
 		live             fixedReferrers
 		releases, tenant int32
+		namespaces       int32
 		held             bool
 	}{
 		{name: "nobody refers to it", do: func() {}},
@@ -58,6 +59,8 @@ func TestClassReconciler_KeepsFinalizerWhileInUse(t *testing.T) {
 		{name: "the tenant no longer does", do: func() { usage.SetTenant("tenant-root/acme", nil) }, releases: 1, held: true},
 		{name: "nobody is counted any more, but one is found", do: func() { usage.Set("shop/web", "") }, live: 1, held: true},
 		{name: "nobody is found", do: func() {}},
+		{name: "a namespace refers to it twice", do: func() { usage.SetNamespace("shop", []string{"dc1", "dc1"}) }, namespaces: 1, held: true},
+		{name: "the namespace is deleted", do: func() { usage.SetNamespace("shop", nil) }},
 	} {
 		step.do()
 		reconciler := &classReconciler{state: stateOf(t, c), writer: c, usage: usage, live: step.live, recorder: record.NewFakeRecorder(10)}
@@ -67,8 +70,8 @@ func TestClassReconciler_KeepsFinalizerWhileInUse(t *testing.T) {
 		if err := c.Get(t.Context(), client.ObjectKeyFromObject(class), class); err != nil {
 			t.Fatal(err)
 		}
-		if class.Status.Releases != step.releases || class.Status.Tenants != step.tenant || slices.Contains(class.Finalizers, InUse) != step.held {
-			t.Errorf("%s: %d releases, %d tenants, finalizers %v", step.name, class.Status.Releases, class.Status.Tenants, class.Finalizers)
+		if class.Status.Releases != step.releases || class.Status.Tenants != step.tenant || class.Status.Namespaces != step.namespaces || slices.Contains(class.Finalizers, InUse) != step.held {
+			t.Errorf("%s: %d releases, %d tenants, %d namespaces, finalizers %v", step.name, class.Status.Releases, class.Status.Tenants, class.Status.Namespaces, class.Finalizers)
 		}
 	}
 }

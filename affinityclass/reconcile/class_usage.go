@@ -8,18 +8,19 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Usage counts the releases and Tenants that refer to each class. The cost of an update does not
-// depend on their number. It is safe for concurrent use.
+// Usage counts the releases, Tenants and Namespaces that refer to each class. The cost of an update
+// does not depend on their number. It is safe for concurrent use.
 type Usage struct {
-	mu       sync.Mutex
-	releases referenceCounter
-	tenants  referenceCounter
-	changed  enqueuer
+	mu         sync.Mutex
+	releases   referenceCounter
+	tenants    referenceCounter
+	namespaces referenceCounter
+	changed    enqueuer
 }
 
 // NewUsage returns an empty Usage.
 func NewUsage() *Usage {
-	return &Usage{releases: newReferenceCounter(), tenants: newReferenceCounter()}
+	return &Usage{releases: newReferenceCounter(), tenants: newReferenceCounter(), namespaces: newReferenceCounter()}
 }
 
 // start is an event source for the class controller. It enqueues each class whose count changes,
@@ -35,6 +36,10 @@ func (u *Usage) Set(release string, classes ...string) { u.set(&u.releases, rele
 // SetTenant replaces the classes that a Tenant allows or has as its default. Duplicates count once.
 // Pass none if the Tenant was deleted.
 func (u *Usage) SetTenant(tenant string, classes []string) { u.set(&u.tenants, tenant, classes) }
+
+// SetNamespace replaces the classes that a Namespace's annotations refer to. Pass none if the
+// Namespace was deleted.
+func (u *Usage) SetNamespace(name string, classes []string) { u.set(&u.namespaces, name, classes) }
 
 func (u *Usage) set(r *referenceCounter, name string, classes []string) {
 	named := slices.DeleteFunc(slices.Clone(classes), func(class string) bool { return class == "" })
@@ -52,6 +57,13 @@ func (u *Usage) Of(class string) (releases, tenants int32) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	return u.releases.count[class], u.tenants.count[class]
+}
+
+// Namespaces returns the number of Namespaces whose annotations refer to a class.
+func (u *Usage) Namespaces(class string) int32 {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	return u.namespaces.count[class]
 }
 
 // referenceCounter counts references to classes from one kind of object.

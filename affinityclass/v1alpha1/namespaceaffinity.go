@@ -15,6 +15,7 @@ import (
 // +kubebuilder:printcolumn:name="Restricted",type=boolean,JSONPath=`.status.restricted`
 // +kubebuilder:printcolumn:name="Allowed",type=string,JSONPath=`.status.allowedClasses`
 // +kubebuilder:printcolumn:name="Default",type=string,JSONPath=`.status.defaultClass`
+// +kubebuilder:printcolumn:name="Inject",type=boolean,JSONPath=`.status.inject`
 type NamespaceAffinity struct {
 	metav1.TypeMeta `json:",inline"`
 	// +optional
@@ -48,15 +49,26 @@ type NamespaceAffinityStatus struct {
 	// +optional
 	Restricted bool `json:"restricted,omitempty"`
 
-	// AllowedClasses lists the classes that the Tenant and all its ancestors allow. It is
-	// set only if at least one of them restricts classes.
+	// AllowedClasses lists the classes that the Tenant, all its ancestors and the
+	// Namespace's allowed-classes annotation allow. It is set only if at least one of them
+	// restricts classes.
 	// +optional
 	// +listType=atomic
 	AllowedClasses []string `json:"allowedClasses,omitempty"`
 
-	// DefaultClass is assigned to an application that is created without a class.
+	// DefaultClass is assigned to an application that is created without a class. It comes
+	// from the Namespace's default-class annotation, or else from the Tenant.
 	// +optional
 	DefaultClass string `json:"defaultClass,omitempty"`
+
+	// Inject is true if the class of each new Pod is added to its scheduling constraints.
+	// +optional
+	Inject bool `json:"inject,omitempty"`
+
+	// Annotations holds the Namespace's own default-class and allowed-classes annotations.
+	// They differ from defaultClass and allowedClasses where a Tenant restricts them.
+	// +optional
+	Annotations map[string]string `json:"annotations,omitempty"`
 
 	// Exemptions lists the AffinityExemptions that can apply to Pods in the namespace.
 	// +optional

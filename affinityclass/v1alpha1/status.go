@@ -39,6 +39,12 @@ type AffinityClassStatus struct {
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	Tenants int32 `json:"tenants"`
+
+	// Namespaces is the number of Namespaces whose default-class or allowed-classes
+	// annotation names the class.
+	// +optional
+	// +kubebuilder:validation:Minimum=0
+	Namespaces int32 `json:"namespaces,omitempty"`
 }
 
 // NodeCounts counts the nodes in a class.

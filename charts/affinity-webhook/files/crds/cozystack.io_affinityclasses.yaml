@@ -403,6 +403,13 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              namespaces:
+                description: |-
+                  Namespaces is the number of Namespaces whose default-class or allowed-classes
+                  annotation names the class.
+                format: int32
+                minimum: 0
+                type: integer
               nodes:
                 description: Nodes counts the nodes in the class.
                 properties:

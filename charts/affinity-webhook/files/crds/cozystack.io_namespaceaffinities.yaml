@@ -29,6 +29,9 @@ spec:
     - jsonPath: .status.defaultClass
       name: Default
       type: string
+    - jsonPath: .status.inject
+      name: Inject
+      type: boolean
     name: v1alpha1
     schema:
       openAPIV3Schema:
@@ -59,20 +62,29 @@ spec:
             properties:
               allowedClasses:
                 description: |-
-                  AllowedClasses lists the classes that the Tenant and all its ancestors allow. It is
-                  set only if at least one of them restricts classes.
+                  AllowedClasses lists the classes that the Tenant, all its ancestors and the
+                  Namespace's allowed-classes annotation allow. It is set only if at least one of them
+                  restricts classes.
                 items:
                   type: string
                 type: array
                 x-kubernetes-list-type: atomic
+              annotations:
+                additionalProperties:
+                  type: string
+                description: |-
+                  Annotations holds the Namespace's own default-class and allowed-classes annotations.
+                  They differ from defaultClass and allowedClasses where a Tenant restricts them.
+                type: object
               closed:
                 description: |-
                   Closed is true if the Tenant of this namespace, or one of its ancestors, is missing.
                   No class is allowed in that case.
                 type: boolean
               defaultClass:
-                description: DefaultClass is assigned to an application that is created
-                  without a class.
+                description: |-
+                  DefaultClass is assigned to an application that is created without a class. It comes
+                  from the Namespace's default-class annotation, or else from the Tenant.
                 type: string
               exemptions:
                 description: Exemptions lists the AffinityExemptions that can apply
@@ -95,6 +107,10 @@ spec:
                   type: object
                 type: array
                 x-kubernetes-list-type: atomic
+              inject:
+                description: Inject is true if the class of each new Pod is added
+                  to its scheduling constraints.
+                type: boolean
               mode:
                 description: 'Mode is the enforcement mode of the namespace: deny,
                   warn or audit.'

@@ -1,0 +1,161 @@
+// Package volume finds PersistentVolumes that the nodes of an AffinityClass cannot reach. A Pod of
+// the class that mounts such a volume is admitted, but stays Pending. The package does no I/O.
+package volume
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/nodeset"
+)
+
+// Conflict describes a bound volume that no node of a Pod's classes can reach.
+type Conflict struct {
+	Claim  string `json:"claim"`
+	Volume string `json:"volume"`
+	// Location is where the volume can be mounted, such as topology.kubernetes.io/zone=dc2.
+	Location string   `json:"location"`
+	Classes  []string `json:"classes"`
+}
+
+// String names the claim, the volume, its location and the classes.
+func (c Conflict) String() string {
+	return fmt.Sprintf(`claim %s is bound to volume %s in %s, which no node of AffinityClass "%s" can reach`,
+		c.Claim, c.Volume, c.Location, strings.Join(c.Classes, `" and "`))
+}
+
+// Check reports whether a Pod that must be in all of the classes is unable to mount the volume of a
+// claim. That is the case if the volume's node affinity contradicts one of the classes, or if some
+// of the given nodes can reach the volume and none of those is in the classes. Without nodes, Check
+// cannot compare a volume and a class that use different label keys, as a local volume does.
+func Check(claim string, volume *corev1.PersistentVolume, nodes []*corev1.Node, classes ...*affinityclass.Class) (Conflict, bool) {
+	reach := reachOf(volume)
+	if len(classes) == 0 || reach.affinity == nil && len(reach.zones) == 0 {
+		return Conflict{}, false
+	}
+	matcher, reachable := nodeaffinity.NewLazyErrorNodeSelector(reach.affinityOrEmpty()), false
+	for _, node := range nodes {
+		if matches, _ := matcher.Match(node); !matches && reach.affinity != nil || !reach.inZones(node) {
+			continue
+		}
+		if !slices.ContainsFunc(classes, func(class *affinityclass.Class) bool { return !class.Has(node) }) {
+			return Conflict{}, false
+		}
+		reachable = true
+	}
+	if !reachable && !slices.ContainsFunc(classes, reach.contradicts) {
+		return Conflict{}, false
+	}
+	conflict := Conflict{Claim: claim, Volume: volume.Name, Location: reach.String()}
+	for _, class := range classes {
+		conflict.Classes = append(conflict.Classes, class.Name())
+	}
+	return conflict, true
+}
+
+// reach describes the nodes that can mount a volume.
+type reach struct {
+	affinity *corev1.NodeSelector // nil if the volume has none
+	// zones holds the volume's zone and region labels, which predate volume node affinity.
+	zones []corev1.NodeSelectorRequirement
+}
+
+// zoneLabels lists each zone or region label with its deprecated name.
+var zoneLabels = [][2]string{
+	{corev1.LabelTopologyZone, corev1.LabelFailureDomainBetaZone},
+	{corev1.LabelTopologyRegion, corev1.LabelFailureDomainBetaRegion},
+}
+
+func reachOf(volume *corev1.PersistentVolume) reach {
+	var r reach
+	if volume.Spec.NodeAffinity != nil {
+		r.affinity = volume.Spec.NodeAffinity.Required
+	}
+	for _, keys := range zoneLabels {
+		if value := zoneLabel(volume.Labels, keys[0]); value != "" {
+			r.zones = append(r.zones, corev1.NodeSelectorRequirement{Key: keys[0], Operator: corev1.NodeSelectorOpIn, Values: strings.Split(value, "__")})
+		}
+	}
+	return r
+}
+
+// zoneLabel returns the value of a zone or region label, or else that of its deprecated name.
+func zoneLabel(labels map[string]string, key string) string {
+	for _, keys := range zoneLabels {
+		if keys[0] == key && labels[key] == "" {
+			return labels[keys[1]]
+		}
+	}
+	return labels[key]
+}
+
+func (r reach) affinityOrEmpty() *corev1.NodeSelector {
+	if r.affinity == nil {
+		return &corev1.NodeSelector{}
+	}
+	return r.affinity
+}
+
+// inZones reports whether a node matches the volume's zone labels. As in kube-scheduler, a node
+// without any zone or region label matches.
+func (r reach) inZones(node *corev1.Node) bool {
+	if zoneLabel(node.Labels, corev1.LabelTopologyZone)+zoneLabel(node.Labels, corev1.LabelTopologyRegion) == "" {
+		return true
+	}
+	return !slices.ContainsFunc(r.zones, func(zone corev1.NodeSelectorRequirement) bool {
+		return !slices.Contains(zone.Values, zoneLabel(node.Labels, zone.Key))
+	})
+}
+
+// terms returns the volume's node affinity terms, each with the zone labels added.
+func (r reach) terms() []corev1.NodeSelectorTerm {
+	if r.affinity == nil {
+		return []corev1.NodeSelectorTerm{{MatchExpressions: r.zones}}
+	}
+	terms := slices.Clone(r.affinity.NodeSelectorTerms)
+	for i := range terms {
+		terms[i].MatchExpressions = slices.Concat(terms[i].MatchExpressions, r.zones)
+	}
+	return terms
+}
+
+// contradicts reports whether it is proven that no node of the class can reach the volume.
+func (r reach) contradicts(class *affinityclass.Class) bool {
+	both := &corev1.NodeSelector{}
+	for _, ours := range r.terms() {
+		for _, theirs := range class.Scheduling().NodeAffinity.Required.NodeSelectorTerms {
+			both.NodeSelectorTerms = append(both.NodeSelectorTerms, corev1.NodeSelectorTerm{
+				MatchExpressions: slices.Concat(ours.MatchExpressions, theirs.MatchExpressions),
+				MatchFields:      slices.Concat(ours.MatchFields, theirs.MatchFields),
+			})
+		}
+	}
+	return nodeset.Subset(nodeset.Of(nil, both), nodeset.Union()) == nodeset.Inside{}
+}
+
+// maxLocationBytes keeps a Conflict short enough for an admission warning.
+const maxLocationBytes = 100
+
+func (r reach) String() string {
+	var alternatives []string
+	for _, term := range r.terms() {
+		var parts []string
+		for _, each := range slices.Concat(term.MatchExpressions, term.MatchFields) {
+			text := fmt.Sprintf("%s %s (%s)", each.Key, strings.ToLower(string(each.Operator)), strings.Join(each.Values, ","))
+			if each.Operator == corev1.NodeSelectorOpIn && len(each.Values) == 1 {
+				text = each.Key + "=" + each.Values[0]
+			}
+			if text = strings.TrimSuffix(text, " ()"); !slices.Contains(parts, text) {
+				parts = append(parts, text)
+			}
+		}
+		alternatives = append(alternatives, strings.Join(parts, ","))
+	}
+	return bounded.Shorten(strings.Join(alternatives, " or "), maxLocationBytes)
+}
