@@ -59,7 +59,7 @@ func (t TenantSource) Is(object *lineage.Object) bool {
 	if t != FromReleases {
 		return object.GroupKind == Tenant
 	}
-	_, ok := tenantName(object.Labels, object.Name)
+	_, ok := tenantName(object.Labels, object.Namespace, object.Name)
 	return ok && object.GroupKind == HelmRelease
 }
 
@@ -95,8 +95,12 @@ func sanitizeTenant(t policy.Tenant) (policy.Tenant, bool) {
 }
 
 // tenantName returns the name of the Tenant that a release represents, based on its labels and
-// name.
-func tenantName(labels map[string]string, release string) (string, bool) {
+// name. The root's release is recognized by its name alone. Cozystack labels it differently from
+// the others, and a missing root restricts nothing, so overlooking it would lift its restrictions.
+func tenantName(labels map[string]string, namespace, release string) (string, bool) {
+	if namespace == tenantv1.Root && release == releasePrefix+tenantv1.RootName {
+		return tenantv1.RootName, true
+	}
 	name := labels[lineage.LabelApplicationName]
 	return name, labels[lineage.LabelApplicationKind] == tenantKind && name != "" && release == releasePrefix+name
 }
@@ -110,7 +114,7 @@ const (
 // releaseTenant converts a Tenant's release to a Tenant. Malformed values allow no class, so that
 // an error never lifts a restriction.
 func releaseTenant(release *unstructured.Unstructured) (policy.Tenant, bool) {
-	name, ok := tenantName(release.GetLabels(), release.GetName())
+	name, ok := tenantName(release.GetLabels(), release.GetNamespace(), release.GetName())
 	if !ok {
 		return policy.Tenant{}, false
 	}

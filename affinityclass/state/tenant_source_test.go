@@ -35,6 +35,10 @@ func TestTenantSource_ReadsTenantFromRelease(t *testing.T) {
 			&policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{}}},
 		{"values that are no object allow nothing", release("tenant-acme", "Tenant", "dc1"),
 			&policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{}}},
+		{"the root is found whatever its name label", release("tenant-root", "Tenant", map[string]any{"allowedAffinityClasses": []any{"dc1"}}),
+			&policy.Tenant{Namespace: "tenant-root", Name: "root", Allowed: []string{"dc1"}}},
+		{"a root that cannot be understood allows nothing", release("tenant-root", "", map[string]any{"allowedAffinityClasses": "dc1"}),
+			&policy.Tenant{Namespace: "tenant-root", Name: "root", Allowed: []string{}}},
 		{"another application is no Tenant", release("tenant-acme", "Bucket", nil), nil},
 		{"a release with another name is no Tenant", release("mine", "Tenant", nil), nil},
 	} {

@@ -96,7 +96,7 @@ func (s *State) dropReleaseTenant(before *lineage.Object) {
 	if before == nil {
 		return
 	}
-	if name, ok := tenantName(before.Labels, before.Name); ok {
+	if name, ok := tenantName(before.Labels, before.Namespace, before.Name); ok {
 		s.dropTenant(policy.Tenant{Namespace: before.Namespace, Name: name})
 	}
 }
