@@ -34,6 +34,7 @@ type watchStore struct {
 
 	known       map[types.NamespacedName]fingerprint
 	seed        maphash.Seed
+	justListed  bool        // no watch has been requested since the last list
 	absent      atomic.Bool // the kind is optional and not served
 	synced      atomic.Bool
 	lastContact atomic.Int64 // the last list, event or bookmark, in Unix nanoseconds, or 0
@@ -64,9 +65,18 @@ func (s *watchStore) run(ctx context.Context, log logr.Logger) {
 	if !s.waitUntilServed(ctx, log) {
 		return
 	}
-	list := &cache.ListWatch{ListWithContextFunc: s.list, WatchFuncWithContext: s.watch}
+	list := cache.ToListWatcherWithWatchListSemantics(&cache.ListWatch{ListWithContextFunc: s.list, WatchFuncWithContext: s.watch}, s)
 	cache.NewReflectorWithOptions(list, s.kind.New(), s, cache.ReflectorOptions{Logger: &log, Name: "state"}).RunWithContext(ctx)
 }
+
+// mustRelist reports whether every watch of the kind must follow a new list. An aggregated API
+// server may serve Tenants. Cozystack's starts each watch from the current state, whatever the
+// resourceVersion, so a resumed watch never reports a deletion that happened in between.
+func (s *watchStore) mustRelist() bool { return s.kind.GroupKind() == state.Tenant }
+
+// IsWatchListSemanticsUnSupported makes the reflector use a plain list for Tenants. Cozystack's API
+// server can take a minute to end a streamed list, and the reflector applies no event until then.
+func (s *watchStore) IsWatchListSemanticsUnSupported() bool { return s.mustRelist() }
 
 // list reads one page and strips it immediately, because the reflector holds all pages in memory
 // when the API server does not stream lists.
@@ -78,6 +88,7 @@ func (s *watchStore) list(ctx context.Context, options metav1.ListOptions) (runt
 	if err != nil {
 		return nil, err
 	}
+	s.justListed = true
 	return list, meta.EachListItem(list, func(object runtime.Object) error {
 		if typed, ok := object.(client.Object); ok {
 			s.kind.Cut(s.options, typed)
@@ -93,6 +104,10 @@ func (s *watchStore) watch(ctx context.Context, options metav1.ListOptions) (wat
 	}
 	var w watch.Interface
 	err = s.retryWhileNotServed(ctx, func() error {
+		if s.mustRelist() && !s.justListed {
+			return apierrors.NewResourceExpired("the watch cannot be resumed") // makes the reflector list again
+		}
+		s.justListed = false
 		var err error
 		w, err = s.client.Watch(ctx, list, asked)
 		return err
