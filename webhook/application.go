@@ -24,14 +24,18 @@ var (
 )
 
 // ValidateApplication returns a handler that validates the class of an application. It gives the
-// application's author the verdict that the application's HelmRelease will get.
+// application's author the verdict that the application's HelmRelease will get. If it cannot
+// evaluate a request, it admits it with a warning in every mode, because that HelmRelease is
+// validated too.
 func ValidateApplication(config Config) http.Handler {
-	return newHandler(&config, nil, newEndpoint(withReporting(&config, applicationsLabel, func(ctx context.Context, req *request[review.Application]) (review.Verdict, error) {
+	return newHandler(&config, alwaysFailOpen, newEndpoint(withReporting(&config, applicationsLabel, func(ctx context.Context, req *request[review.Application]) (review.Verdict, error) {
 		if req.Resource.Group != applicationGroup || req.Resource == tenantResource || req.Subresource != "" || !req.isCreateOrUpdate() {
 			return review.Verdict{}, errNotApplication
 		}
 		object, old := req.objects()
-		return config.Reviewer.Application(ctx, &review.ApplicationRequest{Namespace: req.Namespace, Object: object, Old: old, DryRun: req.DryRun}), nil
+		return config.Reviewer.Application(ctx, &review.ApplicationRequest{
+			Namespace: req.Namespace, Object: object, Old: old, DryRun: req.DryRun, AdmitUnknown: true,
+		}), nil
 	})))
 }
 

@@ -119,6 +119,7 @@ func TestHandlers_RequestThatCannotBeEvaluated(t *testing.T) {
 	}
 	paths := []path{
 		{"create class", webhook.ValidateClass, admissionReview("cozystack.io", "v1alpha1", "affinityclasses", `"CREATE","object":`+class), "AffinityClass tenant-a/dc1"},
+		{"application", webhook.ValidateApplication, redisInDC1(), "Redis tenant-a/cache"},
 		{"delete class", webhook.ValidateClass, admissionReview("cozystack.io", "v1alpha1", "affinityclasses", `"DELETE","oldObject":`+class), ""},
 	}
 	for _, mode := range modes() {

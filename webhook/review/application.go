@@ -23,6 +23,9 @@ type ApplicationRequest struct {
 	Namespace   string
 	Object, Old *Application
 	DryRun      bool
+	// AdmitUnknown admits the application with a warning if the policy cannot be read. Set it only
+	// if the application's HelmRelease is validated afterwards.
+	AdmitUnknown bool
 }
 
 const applicationField = "spec.affinityClass"
@@ -44,6 +47,9 @@ func (r *Reviewer) Application(ctx context.Context, req *ApplicationRequest) Ver
 		return v
 	}
 	if d := r.checkClassUsable(ctx, req.Namespace, &ref); d != nil {
+		if d.kind == Unknown && req.AdmitUnknown {
+			return v.deny(d).admitWithWarning("the class is validated again on the application's HelmRelease")
+		}
 		return v.deny(d)
 	}
 	v.Facts.Classes = []string{ref.class}
