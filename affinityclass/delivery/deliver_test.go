@@ -279,7 +279,8 @@ func TestDeliver_PostRendererRunsFirst(t *testing.T) {
 	var kinds []string
 	for _, patch := range list[0].Kustomize.Patches {
 		kinds = append(kinds, patch.Target.Group+" "+patch.Target.Kind)
-		if !strings.Contains(patch.Patch, `"dc1"`) {
+		isCondition := strings.Contains(strings.ToLower(patch.Patch), "probe") || strings.Contains(patch.Patch, `"containers":[]`)
+		if !isCondition && !strings.Contains(patch.Patch, `"dc1"`) {
 			t.Errorf("%s sets nothing", patch.Patch)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/go-json-experiment/json/jsontext"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
@@ -32,8 +33,13 @@ type patch struct {
 }
 
 type target struct {
-	Group string `json:"group,omitempty"`
-	Kind  string `json:"kind"`
+	Group              string `json:"group,omitempty"`
+	Kind               string `json:"kind"`
+	AnnotationSelector string `json:"annotationSelector,omitempty"`
+}
+
+func targetOf(kind schema.GroupKind) target {
+	return target{Group: strings.ReplaceAll(kind.Group, ".", `\.`), Kind: kind.Kind}
 }
 
 // withPostRenderer implements the PostRenderer form. The generated renderer runs before the user's.
@@ -54,33 +60,76 @@ var settableFields = sync.OnceValue(func() []workload.Fields { return workload.O
 // buildPatches returns patches that set the class in the Pods and Pod templates of all known kinds.
 // Adjacent kinds of one group share a patch if their field paths are equal.
 func buildPatches(class *affinityclass.Scheduling) []patch {
-	var all []patch
+	var all, conditional []patch
 	for _, fields := range settableFields() {
-		content := string(patchContent(&fields, class))
-		group, kind := strings.ReplaceAll(fields.Kind.Group, ".", `\.`), fields.Kind.Kind
-		if last := len(all) - 1; last >= 0 && all[last].Target.Group == group && all[last].Patch == patchMarker+content {
-			all[last].Target.Kind += "|" + kind
-			continue
+		next := patch{targetOf(fields.Kind), mergePatch(classFields(&fields, class))}
+		if last := len(all) - 1; last >= 0 && all[last].Target.Group == next.Target.Group && all[last].Patch == next.Patch {
+			all[last].Target.Kind += "|" + next.Target.Kind
+		} else {
+			all = append(all, next)
 		}
-		all = append(all, patch{target{group, kind}, patchMarker + content})
+		if path := workload.RequiredList(fields.Kind); path != "" {
+			content := map[string]any{}
+			setNested(content, path, []any{})
+			conditional = append(conditional, conditionalPatches(fields.Kind, workload.Condition{Path: path}, content)...)
+		}
 	}
-	return all
+	for _, each := range workload.SettableIf() {
+		conditional = append(conditional, conditionalPatches(each.Kind, each.If, classFields(&each.Fields, class))...)
+	}
+	return append(all, conditional...)
 }
 
-// patchContent returns a strategic merge patch. Kustomize requires a kind and a name in it, but
-// uses those of the target.
-func patchContent(fields *workload.Fields, class *affinityclass.Scheduling) jsontext.Value {
-	content := map[string]any{"apiVersion": "v1", "kind": "Any", "metadata": map[string]any{"name": "any"}}
+// conditionalPatches returns patches that merge content into the objects of a kind that meet a
+// condition. Kustomize selects objects only by their metadata, so the patches copy the field to a
+// temporary annotation, where a missing field becomes "null". A copy fails if the field's parents
+// are missing, so they are first created in a temporary copy of the spec.
+func conditionalPatches(kind schema.GroupKind, condition workload.Condition, content map[string]any) []patch {
+	const specCopy, annotation = "affinityProbe", "affinity-probe"
+	field := specCopy + strings.TrimPrefix(condition.Path, "spec")
+	prepare := map[string]any{}
+	setNested(prepare, field[:strings.LastIndex(field, ".")]+"."+specCopy, true)
+	setNested(prepare, "metadata.annotations."+annotation, "unset")
+
+	all, matching := targetOf(kind), targetOf(kind)
+	if matching.AnnotationSelector = annotation + "=null"; condition.Present {
+		matching.AnnotationSelector = annotation + "!=null"
+	}
+	type operation = map[string]string
+	jsonPatch := func(operations ...operation) patch { return patch{all, string(marshal(operations))} }
+	return []patch{
+		jsonPatch(operation{"op": "copy", "from": "/spec", "path": "/" + specCopy}),
+		{all, mergePatch(prepare)},
+		jsonPatch(operation{"op": "copy", "from": "/" + strings.ReplaceAll(field, ".", "/"), "path": "/metadata/annotations/" + annotation}),
+		{matching, mergePatch(content)},
+		jsonPatch(operation{"op": "remove", "path": "/" + specCopy}, operation{"op": "remove", "path": "/metadata/annotations/" + annotation}),
+	}
+}
+
+// mergePatch returns content as a strategic merge patch. Kustomize requires a kind and a name in
+// it, but uses those of the target.
+func mergePatch(content map[string]any) string {
+	content["apiVersion"], content["kind"] = "v1", "Any"
+	setNested(content, "metadata.name", "any")
+	return patchMarker + string(marshal(content))
+}
+
+// classFields returns an object with the class at the paths of the fields.
+func classFields(fields *workload.Fields, class *affinityclass.Scheduling) map[string]any {
+	content, affinity := map[string]any{}, class.NodeAffinity
 	if len(class.NodeSelector) > 0 {
 		setNested(content, fields.NodeSelector, class.NodeSelector)
 	}
-	if fields.NodeSelector == "" || !isNodeSelectorOnly(class) {
-		setNested(content, fields.NodeAffinity, class.NodeAffinity)
+	if fields.NodeSelector != "" && isNodeSelectorOnly(class) {
+		affinity.Required = nil
+	}
+	if affinity.Required != nil || len(affinity.Preferred) > 0 {
+		setNested(content, fields.NodeAffinity, affinity)
 	}
 	if len(class.Tolerations) > 0 {
 		setNested(content, fields.Tolerations, class.Tolerations)
 	}
-	return marshal(content)
+	return content
 }
 
 // setNested sets the value at a dotted path. It does nothing if the path is empty.
@@ -120,4 +169,18 @@ func removeGeneratedRenderer(list jsontext.Value) jsontext.Value {
 		return nil
 	}
 	return marshal(theirs)
+}
+
+// KeepPatches returns r with the post renderers of the stored release, if the two differ only in the
+// generated patches. Those change between versions of the server, and Flux would upgrade the release
+// for that alone.
+func (r Release) KeepPatches(stored Release) Release {
+	if r.Record != stored.Record || bytes.Equal(r.PostRenderers, stored.PostRenderers) || !equalJSON(r.Values, stored.Values) {
+		return r
+	}
+	theirs := removeGeneratedRenderer(stored.PostRenderers)
+	if len(theirs) != len(stored.PostRenderers) && equalJSON(theirs, removeGeneratedRenderer(r.PostRenderers)) {
+		r.PostRenderers = stored.PostRenderers
+	}
+	return r
 }

@@ -108,7 +108,7 @@ func operators() []Entry {
 			strimzi("spec", "kafka.template.pod"), strimzi("spec.zookeeper"), strimzi("spec.entityOperator"),
 			strimzi("spec.cruiseControl"), strimzi("spec.kafkaExporter"),
 		}},
-		{Group: "kafka.strimzi.io", Kind: "KafkaNodePool", Roles: []Role{strimzi("spec")}},
+		{Group: "kafka.strimzi.io", Kind: "KafkaNodePool", Roles: []Role{strimzi("spec.template", "pod")}}, // without a template it inherits the Kafka's
 		{Group: "databases.spotahome.com", Kind: "RedisFailover", Roles: []Role{podSpec("spec", "redis"), podSpec("spec", "sentinel")}},
 		{Group: "k8s.mariadb.com", Kind: "MariaDB", Roles: []Role{
 			podSpec("spec"), whileEnabled("spec.metrics", "enabled", "exporter"), podSpec("spec.bootstrapFrom", "restoreJob"),

@@ -35,6 +35,39 @@ func (t *Table) Settable() []Fields {
 	return found
 }
 
+// Condition is a test of one field of an object.
+type Condition struct {
+	Path    string // starts with "spec."
+	Present bool   // whether the field must be present or absent
+}
+
+// ConditionalFields are scheduling fields that a patch may set only in some objects of a kind.
+type ConditionalFields struct {
+	Fields
+	If Condition
+}
+
+// SettableIf returns the fields that Settable leaves out because they depend on one other field.
+func SettableIf() []ConditionalFields {
+	pool := fieldsOfPodSpec(schema.GroupKind{Group: "kafka.strimzi.io", Kind: "KafkaNodePool"}, "spec.template.pod")
+	pool.NodeSelector = ""
+	return []ConditionalFields{
+		// A Rollout with a workloadRef must not have a template.
+		{fieldsOfPodSpec(schema.GroupKind{Group: "argoproj.io", Kind: "Rollout"}, "spec.template.spec"), Condition{Path: "spec.workloadRef"}},
+		// Giving a pool a Pod template would replace the one that it inherits from its Kafka.
+		{pool, Condition{Path: "spec.template.pod", Present: true}},
+	}
+}
+
+// RequiredList returns the path of a list that the kind's schema requires once the fields from
+// Settable are set, or "". An empty list is enough.
+func RequiredList(kind schema.GroupKind) string {
+	if kind == (schema.GroupKind{Group: "postgresql.cnpg.io", Kind: "Pooler"}) {
+		return "spec.template.spec.containers"
+	}
+	return ""
+}
+
 func compareKinds(a, b schema.GroupKind) int {
 	return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Kind, b.Kind))
 }

@@ -27,7 +27,7 @@ func TestTableFind_BuildsTemplates(t *testing.T) {
 			[]pod{{"spec.affinity", "spec.affinity.nodeSelector", "spec.affinity.nodeAffinity", of(`{"a":"b"}`, "null")}}, ""},
 		{"a Pod that has no node selector", "kafka.strimzi.io", "KafkaNodePool", `{"spec":{"template":{"pod":{"affinity":{"nodeAffinity":{}}}}}}`,
 			[]pod{{"spec.template.pod", "", "spec.template.pod.affinity.nodeAffinity", of("null", "{}")}}, ""},
-		{"absent fields keep their paths", "kafka.strimzi.io", "KafkaNodePool", `{"spec":{}}`,
+		{"absent fields keep their paths", "kafka.strimzi.io", "KafkaConnect", `{"spec":{}}`,
 			[]pod{{"spec.template.pod", "", "spec.template.pod.affinity.nodeAffinity", of("null", "null")}}, "the operator makes Pods without it"},
 		{"no spec at all", "rabbitmq.com", "RabbitmqCluster", `{}`,
 			[]pod{{"spec", "spec.override.statefulSet.spec.template.spec.nodeSelector", "spec.affinity.nodeAffinity", of("null", "null")}}, "it has defaults"},
@@ -53,6 +53,7 @@ func TestTableFind_BuildsTemplates(t *testing.T) {
 				{"spec.templates.podTemplates[0].spec", "spec.templates.podTemplates[0].spec.nodeSelector", "spec.templates.podTemplates[0].spec.affinity.nodeAffinity", of(`{"a":"b"}`, "null")},
 				{"spec.defaults.templates.podTemplate", "spec.defaults.templates.podTemplate", "spec.defaults.templates.podTemplate", "{}"},
 			}, ""},
+		{"a pool without a template inherits one", "kafka.strimzi.io", "KafkaNodePool", `{"spec":{"replicas":3}}`, nil, "the Kafka is evaluated separately"},
 		{"a workloadRef creates no Pods of its own", "argoproj.io", "Rollout", `{"spec":{"workloadRef":{"name":"a"}}}`, nil, "the Deployment is evaluated separately"},
 	}
 	for _, tt := range tests {

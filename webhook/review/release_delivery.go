@@ -76,6 +76,11 @@ func (d *derivation) deliver(config delivery.Config) *denial {
 	switch {
 	case !wrong:
 		d.given, d.notes = how.Deliver(have, d.scheduling)
+		if old := d.req.Old; how.Form == delivery.PostRenderer && old != nil && !old.failed() {
+			d.given = d.given.KeepPatches(delivery.Release{
+				Values: old.Spec.Values, PostRenderers: old.Spec.PostRenderers, Record: old.Metadata.Annotations[delivery.RecordAnnotation],
+			})
+		}
 		if how.Form == delivery.Scheduling && d.derived.Class != "" && d.req.Object.object("").Release.Closed {
 			d.notes = append(d.notes, delivery.ClosedSchemaAdvice)
 		}

@@ -107,3 +107,17 @@ func TestDelivery_ConfigChangeRemovesValues(t *testing.T) {
 		t.Errorf("%s\nbecomes\n%s", stored, touched)
 	}
 }
+
+// Patches from an earlier version of the server stay, so that Flux does not upgrade the release. A
+// failed release gets the current ones, because the earlier ones may be the cause.
+func TestDelivery_EarlierPatchesStayUntilReleaseFails(t *testing.T) {
+	w := tenantWorld()
+	created, _ := admit(t, w, elsewhere, "", bearing(map[string]string{delivery.FormAnnotation: "postRenderer"}, `{"values":{"affinityClass":"dc1"}}`))
+	for ready, kept := range map[string]bool{"True": true, "False": false} {
+		stored := strings.ReplaceAll(created, "CronJob", "EarlierVersion")
+		stored = `{"status":{"conditions":[{"type":"Ready","status":"` + ready + `"}]},` + stored[1:]
+		if got, v := admit(t, w, elsewhere, stored, stored); strings.Contains(got, "EarlierVersion") != kept || !v.Admits() {
+			t.Errorf("Ready=%s: want the stored patches kept: %t; verdict %s", ready, kept, v.Kind)
+		}
+	}
+}

@@ -71,6 +71,16 @@ func (h *HelmRelease) object(namespace string) *lineage.Object {
 	}
 }
 
+// failed reports whether the Ready condition is False.
+func (h *HelmRelease) failed() bool {
+	for _, condition := range h.Status.Conditions {
+		if condition.Type == "Ready" {
+			return condition.Status == "False"
+		}
+	}
+	return false
+}
+
 func (h *HelmRelease) remote() bool { return !empty(h.Spec.KubeConfig) }
 
 func (h *HelmRelease) derived() policy.Derived {

@@ -7,3 +7,6 @@ metadata:
 spec:
   replicas: 3
   roles: [broker]
+  template:
+    pod:
+      priorityClassName: high
