@@ -58,6 +58,7 @@ func TestDocs_ListUnmodelledFeatures(t *testing.T) {
 		seconds, class := int64(60), "kata"
 		asks("deviceclass.resource.kubernetes.io/gpu", "1")(p)
 		p.Spec.PriorityClassName, p.Spec.SchedulerName, p.Spec.RuntimeClassName = "high", "NAME", &class
+		p.UID = "" // a stored Pod already has its overhead
 		near("db", host)(p)
 		binary(withWeb)(p)
 		p.Spec.SchedulingGates = []v1.PodSchedulingGate{{Name: "wait"}}

@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -26,7 +27,7 @@ import (
 // candidates than that.
 func (d *Overlay) Assured(r *Request, others []*Request) bool {
 	o := d.overlay()
-	o.ClaimQuota(r, -1, nil)
+	o.ClaimQuota(cmp.Or(r.Replaces, r), -1, nil)
 	c := o.NewCycle(r, "")
 	rows := filter.WithQuotas(c)
 	_, left := filter.Run(c, rows, o.Considered(nil), false)

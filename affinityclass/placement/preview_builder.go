@@ -141,7 +141,7 @@ func findShortfall(c *cluster.Cycle, could []*cluster.NodeInfo) *Shortfall {
 			nearest = &Shortfall{Node: n.Name, Amount: most}
 		}
 	}
-	if reason := filter.OverQuota(c); nearest == nil && reason != nil {
+	if reason := filter.OverQuota(c); nearest == nil && reason != nil && len(reason.Short) > 0 {
 		return &Shortfall{Amount: reason.Short[0], Quota: reason.Term}
 	}
 	return nearest

@@ -69,7 +69,15 @@ func FromObject(object []byte, copies Copies) ([]*Request, bool, error) {
 
 // FromNewPod builds a request from a Pod that has not been stored yet, applying the API server's
 // defaults. It takes ownership of pod and modifies it.
-func FromNewPod(pod *v1.Pod) (*Request, error) { return podinfo.FromNewPod(pod) }
+func FromNewPod(pod *v1.Pod) (*Request, error) { return podinfo.FromNewPod(pod, nil) }
+
+// AdmitFunc modifies a new Pod as admission would. See podmodel.Admit.
+type AdmitFunc = podinfo.AdmitFunc
+
+// FromAdmittedPod is like FromNewPod, and calls admit after it has applied the defaults.
+func FromAdmittedPod(pod *v1.Pod, admit AdmitFunc) (*Request, error) {
+	return podinfo.FromNewPod(pod, admit)
+}
 
 // Workload is a decoded object that has a Pod template. No Pods are generated until Requests or
 // AnyNode is called, so callers can check limits first. Call only one of those methods, once,

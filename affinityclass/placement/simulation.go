@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"slices"
 
 	v1 "k8s.io/api/core/v1"
@@ -85,7 +86,7 @@ func (d *Overlay) Preview(r *Request, options Options) *Preview {
 func (d *Overlay) Rank(requests []*Request, options Options) []*Preview {
 	o := d.overlay()
 	for _, r := range requests {
-		o.ClaimQuota(r, -1, nil)
+		o.ClaimQuota(cmp.Or(r.Replaces, r), -1, nil)
 	}
 	return rankInOverlay(o, requests, options)
 }

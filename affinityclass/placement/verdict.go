@@ -83,6 +83,7 @@ type (
 
 // Names of the stages that callers may need to recognize in a Preview.
 const (
+	StageAdmission     = filter.StageAdmission
 	StageNodeName      = filter.StageNodeName
 	StageUnschedulable = filter.StageUnschedulable
 	StageNodeSelector  = filter.StageNodeSelector

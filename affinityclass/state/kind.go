@@ -41,7 +41,8 @@ type category int
 const (
 	policyKinds     category = iota // classes, exemptions, Tenants, namespaces and releases
 	nodeAndPodKinds                 // nodes and scheduled Pods
-	constraintKinds                 // quotas, priorities, disruption budgets, Machines and node pools
+	constraintKinds                 // quotas, disruption budgets, Machines and node pools
+	admissionKinds                  // LimitRanges, PriorityClasses and RuntimeClasses
 	storageKinds                    // volumes and their topology
 	deviceKinds                     // dynamic resource allocation
 )
@@ -55,10 +56,10 @@ const (
 	// TagsOnly keeps nodes and the scheduled Pods that have a tag, which is enough to evaluate
 	// binary affinity.
 	TagsOnly Extent = "TagsOnly"
-	// Previews keeps nodes, all scheduled Pods, namespace labels and storage objects, which is
-	// enough for the server's previews.
+	// Previews keeps nodes, all scheduled Pods, namespace labels, storage objects and the Admission
+	// kinds, which is enough for the server's previews.
 	Previews Extent = "Previews"
-	// Everything also keeps quotas, priorities, devices and Machines.
+	// Everything also keeps quotas, devices and Machines.
 	Everything Extent = "Everything"
 )
 
@@ -69,7 +70,9 @@ func (k *Kind) ignored(options Options) bool {
 		return true
 	case k.category == nodeAndPodKinds:
 		return options.Extent == PoliciesOnly && !options.keepsWhole(k.GroupKind())
-	case k.category == storageKinds:
+	case k.GroupKind() == RuntimeClass: // it changes the verdict on a template
+		return options.Extent == PoliciesOnly && !options.keepsWhole(k.GroupKind())
+	case k.category == storageKinds || k.category == admissionKinds:
 		return options.Extent != Everything && options.Extent != Previews && !options.keepsWhole(k.GroupKind())
 	case k.category == constraintKinds || k.category == deviceKinds:
 		return options.Extent != Everything && !options.keepsWhole(k.GroupKind())

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	corev1 "k8s.io/api/core/v1"
+	nodev1 "k8s.io/api/node/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	resourcev1 "k8s.io/api/resource/v1"
 	schedulingv1 "k8s.io/api/scheduling/v1"
@@ -22,7 +23,7 @@ import (
 	"github.com/cozystack/affinityclass/lineage"
 )
 
-// The kinds that a State can hold. Storage and device kinds are in registry_storage.go.
+// The kinds that a State can hold. More are in registry_storage.go and admission.go.
 var (
 	AffinityClass     = schema.GroupKind{Group: v1alpha1.GroupVersion.Group, Kind: "AffinityClass"}
 	AffinityExemption = schema.GroupKind{Group: v1alpha1.GroupVersion.Group, Kind: "AffinityExemption"}
@@ -46,7 +47,7 @@ var (
 const kaironGroup = "kairon.zyvor.dev"
 
 var registry = sync.OnceValue(func() []*Kind {
-	return slices.Concat(policyEntries(), placementEntries(), storageEntries(), deviceEntries())
+	return slices.Concat(policyEntries(), placementEntries(), admissionEntries(), storageEntries(), deviceEntries())
 })
 
 var registryByKind = sync.OnceValue(func() map[schema.GroupKind]*Kind {
@@ -86,7 +87,6 @@ func placementEntries() []*Kind {
 	nodes := Kind{GroupVersionKind: core.WithKind(Node.Kind), Resource: "nodes", Cluster: true, category: nodeAndPodKinds, strip: stripNode}
 	pods := Kind{GroupVersionKind: core.WithKind(Pod.Kind), Resource: "pods", category: nodeAndPodKinds, Fields: unfinishedPodsSelector, Watched: "spec.nodeName!=", strip: stripPod, relevant: isRelevantPod}
 	quotas := Kind{GroupVersionKind: core.WithKind(ResourceQuota.Kind), Resource: "resourcequotas", category: constraintKinds}
-	priorities := Kind{GroupVersionKind: schedulingv1.SchemeGroupVersion.WithKind(PriorityClass.Kind), Resource: "priorityclasses", Cluster: true, category: constraintKinds}
 	budgets := Kind{GroupVersionKind: policyv1.SchemeGroupVersion.WithKind(DisruptionBudget.Kind), Resource: "poddisruptionbudgets", category: constraintKinds}
 	machines := Kind{GroupVersionKind: Machine.WithVersion("v1alpha1"), Resource: "machines", Optional: true, Preferred: true, category: constraintKinds}
 	machineQuotas := Kind{GroupVersionKind: MachineQuota.WithVersion("v1alpha1"), Resource: "machinequotas", Optional: true, Preferred: true, category: constraintKinds}
@@ -95,7 +95,6 @@ func placementEntries() []*Kind {
 		newKind(nodes, func() *corev1.Node { return &corev1.Node{} }, (*State).setNode, (*State).removeNode),
 		newKind(pods, func() *corev1.Pod { return &corev1.Pod{} }, (*State).setPod, (*State).removePod),
 		newPlacementKind(quotas, func() *corev1.ResourceQuota { return &corev1.ResourceQuota{} }),
-		newPlacementKind(priorities, func() *schedulingv1.PriorityClass { return &schedulingv1.PriorityClass{} }),
 		newKind(budgets, func() *policyv1.PodDisruptionBudget { return &policyv1.PodDisruptionBudget{} },
 			func(*State, *policyv1.PodDisruptionBudget) error { return nil }, // only available through Options.Whole
 			func(*State, types.NamespacedName) {}),
@@ -114,7 +113,7 @@ var Scheme = sync.OnceValue(func() *runtime.Scheme {
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{
 		v1alpha1.AddToScheme, tenantv1.AddToScheme, corev1.AddToScheme,
-		schedulingv1.AddToScheme, resourcev1.AddToScheme, policyv1.AddToScheme, storagev1.AddToScheme,
+		schedulingv1.AddToScheme, resourcev1.AddToScheme, policyv1.AddToScheme, storagev1.AddToScheme, nodev1.AddToScheme,
 	} {
 		utilruntime.Must(add(scheme))
 	}

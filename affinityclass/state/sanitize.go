@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	nodev1 "k8s.io/api/node/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
@@ -12,8 +13,9 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 )
 
-// ClampQuantities caps the resource quantities of a Pod or claim at 1e30, in place. No node has
-// that much, and arithmetic on a value such as 1e999999 takes about a second per operation.
+// ClampQuantities caps the resource quantities of a Pod, claim, LimitRange or RuntimeClass at 1e30,
+// in place. No node has that much, and arithmetic on a value such as 1e999999 takes about a second
+// per operation.
 //
 // It also sanitizes Machines and MachineQuotas, which the API server may not have validated. One
 // tenant's invalid object must not break the results for everyone, so an invalid Machine is changed
@@ -25,6 +27,14 @@ func ClampQuantities(object any) []Finding {
 		clampPod(object)
 	case *corev1.PersistentVolumeClaim:
 		clampLists(object.Spec.Resources.Requests, object.Spec.Resources.Limits)
+	case *corev1.LimitRange:
+		for _, item := range object.Spec.Limits {
+			clampLists(item.Min, item.Max, item.Default, item.DefaultRequest, item.MaxLimitRequestRatio)
+		}
+	case *nodev1.RuntimeClass:
+		if object.Overhead != nil {
+			clampLists(object.Overhead.PodFixed)
+		}
 	case *unstructured.Unstructured:
 		switch object.GroupVersionKind().GroupKind() {
 		case Machine:

@@ -75,6 +75,7 @@ type State struct {
 	whole     map[schema.GroupKind]map[types.NamespacedName]client.Object
 	setCounts map[schema.GroupKind]int
 	unread    unreadReasons
+	admission admissionObjects
 }
 
 // New returns an empty State.
@@ -88,7 +89,7 @@ func New(options Options) *State {
 	s := &State{
 		options: options, releases: newReleases(), placement: cmp.Or(options.Placed, placement.NewSnapshot()),
 		whole:     map[schema.GroupKind]map[types.NamespacedName]client.Object{},
-		setCounts: map[schema.GroupKind]int{}, unread: unreadReasons{},
+		setCounts: map[schema.GroupKind]int{}, unread: unreadReasons{}, admission: newAdmissionObjects(),
 	}
 	s.prePlaced, s.options.Placed = options.Placed != nil, nil // Options must not leak the snapshot to another State
 	for _, kind := range options.Whole {
@@ -132,6 +133,7 @@ func (s *State) record(entry *Kind, objects []client.Object) error {
 		if whole != nil {
 			whole[client.ObjectKeyFromObject(object)] = object
 		}
+		s.admission.set(entry, object)
 		if notify != nil {
 			notify(kind, object)
 		}
@@ -176,6 +178,7 @@ func (s *State) Gone(kind schema.GroupKind, name types.NamespacedName) {
 	}
 	s.mu.Lock()
 	delete(s.whole[kind], name)
+	s.admission.remove(kind, name)
 	if notify := s.options.Observe.Gone; notify != nil {
 		notify(kind, name)
 	}
@@ -201,7 +204,7 @@ func (s *State) withPlacementLock(change func()) {
 // activeKind returns the registry entry of a kind, or nil if this State does not use it.
 func (s *State) activeKind(kind schema.GroupKind) *Kind {
 	entry, ok := registryByKind()[kind]
-	if !ok || entry.ignored(s.options) {
+	if !ok || entry.category != admissionKinds && entry.ignored(s.options) {
 		return nil
 	}
 	return entry
@@ -259,6 +262,7 @@ func (s *State) Fork() *State {
 	s.mu.RLock()
 	fork.policy.Store(s.Policy())
 	fork.unread, fork.setCounts = maps.Clone(s.unread), maps.Clone(s.setCounts)
+	fork.admission = s.admission.clone()
 	for kind, objects := range s.whole {
 		fork.whole[kind] = maps.Clone(objects)
 	}

@@ -118,8 +118,8 @@ func stripToTags(pod *corev1.Pod) {
 	pod.Status = corev1.PodStatus{Phase: pod.Status.Phase}
 }
 
-// stripPod keeps the fields that affect the scheduling of other Pods: resources, ports, volumes and
-// inter-Pod affinity. It also keeps the controller, because a DaemonSet's Pod does not block its
+// stripPod keeps the fields that affect the scheduling of other Pods: resources, priority, ports, volumes
+// and inter-Pod affinity. It also keeps the controller, because a DaemonSet's Pod does not block its
 // own replacement. A Pod that is still too large is reduced to its tags and labelled as partly
 // read.
 func stripPod(options Options, object client.Object) {
@@ -136,7 +136,7 @@ func stripPod(options Options, object client.Object) {
 	pod.OwnerReferences = owners
 	spec, status := &pod.Spec, &pod.Status
 	pod.Spec = corev1.PodSpec{
-		NodeName: spec.NodeName, HostNetwork: spec.HostNetwork, Overhead: spec.Overhead, Resources: spec.Resources,
+		NodeName: spec.NodeName, HostNetwork: spec.HostNetwork, Overhead: spec.Overhead, Resources: spec.Resources, Priority: spec.Priority,
 		Containers: stripContainers(spec.Containers), InitContainers: stripContainers(spec.InitContainers),
 		Affinity: stripAffinity(spec.Affinity), ResourceClaims: spec.ResourceClaims, Volumes: stripPodVolumes(spec.Volumes),
 	}

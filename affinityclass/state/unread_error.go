@@ -2,6 +2,7 @@ package state
 
 import (
 	"errors"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -40,6 +41,9 @@ func (s *State) SetUnread(kind schema.GroupKind, namespace string, reason error)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if slices.Contains(Admission(), kind) {
+		s.admission.read[admissionScope{kind, namespace}] = true
+	}
 	if reason == nil {
 		delete(s.unread, unreadKey{kind, namespace})
 		return

@@ -45,7 +45,7 @@ func (o *Overlay) NewCycle(r *podinfo.PodInfo, heard string) *Cycle {
 		profile = defaultScheduler.Profiles[v1.DefaultSchedulerName]
 	}
 	c := &Cycle{
-		Overlay: o, Pod: r, Profile: profile, Elsewhere: !known && r.Kind == podinfo.Pod, heardNamespace: heard, Self: o.findExisting(r),
+		Overlay: o, Pod: r, Profile: profile, Elsewhere: !known && r.Kind == podinfo.Pod && !r.BypassesScheduler(), heardNamespace: heard, Self: o.findExisting(r),
 		topologyCache: map[string]*Topology{}, unread: map[ObjectKind]bool{}, unsure: map[string]bool{},
 		Bindings: map[*NodeInfo][]Binding{}, Allocations: map[*NodeInfo][]*resourcev1.AllocationResult{},
 	}
@@ -166,14 +166,14 @@ func (c *Cycle) Unread(kind ObjectKind) bool {
 // Unsure records a feature of the Pod that a plugin could not evaluate.
 func (c *Cycle) Unsure(of string) { c.unsure[of] = true }
 
-// Lacking returns the sorted kinds that Unread recorded.
+// Lacking returns the sorted kinds that Unread recorded, and what admission could not read.
 func (c *Cycle) Lacking() []string {
-	var names []string
+	names := slices.Clone(c.Pod.Admission.Unread)
 	for kind := range c.unread {
 		names = append(names, string(kind))
 	}
 	slices.Sort(names)
-	return names
+	return slices.Compact(names)
 }
 
 // Lacks reports whether Unread recorded the kind.
@@ -186,9 +186,27 @@ func (c *Cycle) Unmodelled() []string {
 		found[name] = name != podinfo.Eviction || c.hasExpiringToleration()
 	}
 	found[podinfo.Allocation] = found[podinfo.Allocation] || c.mayNeedDevices()
+	found[podinfo.Preemption] = c.mayPreempt(found[podinfo.Preemption])
 	found["scheduled Pods that are too large to read"] = slices.ContainsFunc(c.partlyRead, c.isNeighbour)
 	maps.DeleteFunc(found, func(_ string, used bool) bool { return !used })
 	return slices.Sorted(maps.Keys(found))
+}
+
+// mayPreempt reports whether the scheduler might evict Pods to make room for this one. presumed is
+// true if the Pod has a priority that need not be known.
+func (c *Cycle) mayPreempt(presumed bool) bool {
+	r := c.Pod
+	if r.Kind != podinfo.Pod || r.BypassesScheduler() || r.Admission.Rejected != "" ||
+		r.Pod.Spec.PreemptionPolicy != nil && *r.Pod.Spec.PreemptionPolicy == v1.PreemptNever {
+		return false
+	}
+	own := c.Priority(r)
+	for priority := range c.priorities {
+		if int64(priority) < own {
+			return true
+		}
+	}
+	return presumed
 }
 
 // mayNeedDevices reports whether the Pod requests an extended resource that no node has. A

@@ -27,6 +27,7 @@ type Placed struct {
 	// terminating Pods count for resources and ports, but not for topology spread.
 	terminating bool
 	groupIndex  int32 // index in Group.members, for constant-time removal
+	priority    int32
 }
 
 // podExtra holds the fields that most scheduled Pods do not need.
@@ -100,7 +101,11 @@ func (s *Snapshot) SetPod(object *v1.Pod) {
 		Name: object.Name, uid: object.UID, Extra: s.newPodExtra(object), terminating: object.DeletionTimestamp != nil,
 		Usage: Load{Count: 1, Resources: resourcesOf(needs), NonZero: counts},
 	}
+	if object.Spec.Priority != nil {
+		p.priority = *object.Spec.Priority
+	}
 	s.pods[key] = p
+	s.priorities[p.priority]++
 	if _, partly := object.Labels[podinfo.PartlyRead]; partly {
 		s.partlyRead = append(s.partlyRead, p)
 	}
@@ -113,6 +118,9 @@ func (s *Snapshot) RemovePod(key types.NamespacedName) {
 	s.generation++
 	if p, ok := s.pods[key]; ok {
 		delete(s.pods, key)
+		if s.priorities[p.priority]--; s.priorities[p.priority] == 0 {
+			delete(s.priorities, p.priority)
+		}
 		s.partlyRead = slices.DeleteFunc(s.partlyRead, func(other *Placed) bool { return other == p })
 		s.daemons.remove(p)
 		s.removeFromIndexes(p)

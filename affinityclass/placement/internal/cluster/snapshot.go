@@ -26,7 +26,8 @@ type Snapshot struct {
 
 	namespaces map[string]*namespace
 	pods       map[types.NamespacedName]*Placed
-	partlyRead []*Placed // Pods that have the PartlyRead label
+	partlyRead []*Placed     // Pods that have the PartlyRead label
+	priorities map[int32]int // number of Pods by priority
 	machines   map[types.NamespacedName]*Placed
 	daemons    daemonIndex
 	terms      map[string]*sharedTerm // terms of scheduled Pods, by Term.Identity
@@ -42,6 +43,7 @@ func NewSnapshot() *Snapshot {
 		nodeIndex:  &nodeIndex{slots: map[string]int32{}, topologies: &sync.Map{}},
 		namespaces: map[string]*namespace{},
 		pods:       map[types.NamespacedName]*Placed{},
+		priorities: map[int32]int{},
 		machines:   map[types.NamespacedName]*Placed{},
 		daemons:    daemonIndex{},
 		terms:      map[string]*sharedTerm{},

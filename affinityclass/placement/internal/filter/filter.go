@@ -68,12 +68,23 @@ func Plugins(c *cluster.Cycle) []Row {
 	if len(c.Pod.Features) > 0 {
 		rows = append(rows, Row{"declared_features", "NodeDeclaredFeatures", &nodeDeclaredFeatures{}})
 	}
-	rows = slices.DeleteFunc(rows, func(row Row) bool { return c.Profile.Disabled[row.SchedulerName] })
-	if c.Pod.Unreadable != nil || c.Pod.Unranked != nil {
-		rows = append(rows, Row{"readable", "", &validTerms{}})
+	if c.Pod.BypassesScheduler() {
+		rows = slices.DeleteFunc(rows, func(row Row) bool { return onlyScheduler[row.Name] })
+	} else {
+		rows = slices.DeleteFunc(rows, func(row Row) bool { return c.Profile.Disabled[row.SchedulerName] })
+		if c.Pod.Unreadable != nil || c.Pod.Unranked != nil {
+			rows = append(rows, Row{"readable", "", &validTerms{}})
+		}
+	}
+	if c.Pod.Admission.Rejected != "" {
+		rows = slices.Insert(rows, 0, Row{StageAdmission, "", &admission{}})
 	}
 	return rows
 }
+
+// onlyScheduler holds the stages that do not apply to a Pod that bypasses the scheduler. The
+// kubelet repeats the other checks, or fails to start the Pod.
+var onlyScheduler = map[string]bool{StageUnschedulable: true, StageSpread: true, StageAffinity: true, StageAntiAffinity: true}
 
 func nodePropertyPlugins() []Row {
 	return []Row{

@@ -34,7 +34,7 @@ func (f *nodeAffinity) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 }
 
 func (f *nodeAffinity) Filter(n *cluster.NodeInfo) *Reason {
-	if added := f.Profile.AddedAffinity; added != nil && !added.Match(n.Node) {
+	if added := f.Profile.AddedAffinity; added != nil && !f.Pod.BypassesScheduler() && !added.Match(n.Node) {
 		return f.added
 	}
 	if f.Matches(n) {
@@ -63,11 +63,21 @@ func (f *nodeAffinity) newReason(how selectorMismatch) *Reason {
 		reason.Rule = fmt.Sprintf("nodeSelector %s (and %d more) not satisfied", label, how.more)
 	default:
 		reason.Rule = "nodeSelector " + label + " not satisfied"
-		if reason.Term == "" && !isKubeletLabel(how.key) { // with node affinity, adding the label might not be enough
+		if reason.Term == "" && !isKubeletLabel(how.key) && !isProvisionerLabel(how.key) { // with node affinity, adding the label might not be enough
 			reason.Mend = "label the node " + label
 		}
 	}
 	return reason
+}
+
+// isProvisionerLabel reports whether a node autoscaler or a managed node group sets the label. It
+// says where the node came from, so adding it to another node is never suggested as a fix.
+func isProvisionerLabel(key string) bool {
+	prefix, _, _ := strings.Cut(key, "/")
+	return slices.ContainsFunc([]string{
+		"karpenter.sh", "karpenter.k8s.aws", "karpenter.azure.com", "eks.amazonaws.com", "eksctl.io",
+		"cloud.google.com", "kubernetes.azure.com", "cluster.x-k8s.io", "agentpool",
+	}, func(domain string) bool { return strings.HasSuffix("."+prefix, "."+domain) })
 }
 
 // isKubeletLabel reports whether the kubelet or the cloud provider sets the label. Such labels

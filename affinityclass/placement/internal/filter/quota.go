@@ -13,10 +13,17 @@ func (f *resourceQuota) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool 
 func (f *resourceQuota) Filter(*cluster.NodeInfo) *Reason { return f.reason }
 
 // OverQuota returns a reason for the first quota limit that the request would exceed, or nil.
+// The reason has no Short if the quota rejects the Pod for not stating its resources.
 func OverQuota(c *cluster.Cycle) *Reason {
 	takes, own := c.Pod.QuotaUsage(), c.OwnUsage(c.Pod)
 	for _, q := range c.QuotasOf(c.Pod) {
 		for _, limit := range q.Hard {
+			if container := c.Pod.UnstatedFor(limit.Name); container != "" {
+				return &Reason{
+					Stage: StageQuota, Term: q.String(),
+					Rule: "quota " + q.Name + ": container " + container + " must specify " + limit.Name, Mend: "set " + limit.Name + " on every container, or add a LimitRange with a default",
+				}
+			}
 			short := Amount{limit.Name, takes[limit.Name], limit.Amount}
 			if !c.Idle {
 				short.Have -= q.Used[limit.Name] - own[limit.Name]

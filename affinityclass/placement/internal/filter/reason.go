@@ -13,6 +13,7 @@ import (
 
 // Names of the stages that other packages refer to.
 const (
+	StageAdmission     = "admission"
 	StageNodeName      = "node_name"
 	StageUnschedulable = "unschedulable"
 	StageNodeSelector  = "node_selector"

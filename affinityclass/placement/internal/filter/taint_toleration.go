@@ -14,6 +14,7 @@ import (
 // taints. The reason names the first untolerated taint.
 type taintToleration struct {
 	tolerations []v1.Toleration
+	effects     []v1.TaintEffect
 	reasonCache[untolerated]
 }
 
@@ -25,6 +26,10 @@ type untolerated struct {
 
 func (f *taintToleration) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
 	f.tolerations, f.reasonCache = c.Pod.Tolerations, reasonCache[untolerated]{}
+	f.effects = []v1.TaintEffect{v1.TaintEffectNoExecute, v1.TaintEffectNoSchedule}
+	if c.Pod.BypassesScheduler() {
+		f.effects = f.effects[:1] // the kubelet ignores NoSchedule
+	}
 	return slices.ContainsFunc(c.Order, func(n *cluster.NodeInfo) bool { return n.Tainted })
 }
 
@@ -32,7 +37,7 @@ func (f *taintToleration) Filter(n *cluster.NodeInfo) *Reason {
 	if !n.Tainted {
 		return nil
 	}
-	taints := podinfo.Untolerated(n.Taints, f.tolerations, v1.TaintEffectNoSchedule, v1.TaintEffectNoExecute)
+	taints := podinfo.Untolerated(n.Taints, f.tolerations, f.effects...)
 	if len(taints) == 0 {
 		return nil
 	}

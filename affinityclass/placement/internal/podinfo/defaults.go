@@ -2,23 +2,29 @@ package podinfo
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	v1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 )
 
 // This file applies the API server's defaults to a Pod that has not been created yet.
 
+// AdmitFunc modifies a new Pod as admission would. See podmodel.Admit.
+type AdmitFunc func(*v1.Pod) podmodel.Result
+
 // FromNewPod builds a request from a Pod that has not been stored yet, applying the API server's
-// defaults. It takes ownership of pod and modifies it.
-func FromNewPod(pod *v1.Pod) (*PodInfo, error) {
+// defaults and then admit, which may be nil. It takes ownership of pod and modifies it.
+func FromNewPod(pod *v1.Pod, admit AdmitFunc) (*PodInfo, error) {
 	pod.Namespace = cmp.Or(pod.Namespace, metav1.NamespaceDefault)
 	applyDefaults(pod)
+	var admission *podmodel.Result
+	if admit != nil {
+		admission = new(admit(pod))
+	}
 	wanted := requiredNodeFeatures(&pod.Spec)
 	stripUnusedFields(pod)
 	r, err := fromUnstoredPod(pod)
@@ -26,7 +32,20 @@ func FromNewPod(pod *v1.Pod) (*PodInfo, error) {
 		return nil, err
 	}
 	r.Features = wanted
+	r.setAdmission(admission)
 	return r, nil
+}
+
+// setAdmission records the result of admission, if it was modelled. The result replaces the guesses
+// that unmodelledFeatures makes from the names of classes.
+func (r *PodInfo) setAdmission(result *podmodel.Result) {
+	if result == nil {
+		return
+	}
+	r.Admission, r.Admitted = *result, true
+	r.Unmodelled = slices.DeleteFunc(r.Unmodelled, func(what string) bool {
+		return what == runtimeOverhead || what == Preemption && r.Pod.Spec.Priority != nil
+	})
 }
 
 // applyDefaults applies the API server defaults that affect placement: requests from limits, host
@@ -34,25 +53,13 @@ func FromNewPod(pod *v1.Pod) (*PodInfo, error) {
 // Source: the defaults of k8s.io/kubernetes/pkg/apis/core/v1, and its admission
 // plugin DefaultTolerationSeconds.
 func applyDefaults(pod *v1.Pod) {
-	requested := map[v1.ResourceName]bool{} // resources that some container requests
-	for _, containers := range [][]v1.Container{pod.Spec.InitContainers, pod.Spec.Containers} {
-		for i := range containers {
-			c := &containers[i]
-			c.Resources.Requests = defaultRequestsFromLimits(c.Resources.Requests, c.Resources.Limits)
-			for name := range c.Resources.Requests {
-				requested[name] = true
-			}
-			for j := range c.Ports {
-				if pod.Spec.HostNetwork {
-					c.Ports[j].HostPort = cmp.Or(c.Ports[j].HostPort, c.Ports[j].ContainerPort)
-				}
+	podmodel.DefaultRequests(&pod.Spec)
+	if pod.Spec.HostNetwork {
+		for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
+			for i := range c.Ports {
+				c.Ports[i].HostPort = cmp.Or(c.Ports[i].HostPort, c.Ports[i].ContainerPort)
 			}
 		}
-	}
-	if r := pod.Spec.Resources; r != nil { // Pod-level limits are the default only for resources that no container requests
-		limits := maps.Clone(r.Limits)
-		maps.DeleteFunc(limits, func(name v1.ResourceName, _ resource.Quantity) bool { return requested[name] })
-		r.Requests = defaultRequestsFromLimits(r.Requests, limits)
 	}
 	for _, key := range []string{v1.TaintNodeNotReady, v1.TaintNodeUnreachable} {
 		said := slices.ContainsFunc(pod.Spec.Tolerations, func(t v1.Toleration) bool {
@@ -64,15 +71,6 @@ func applyDefaults(pod *v1.Pod) {
 			})
 		}
 	}
-}
-
-func defaultRequestsFromLimits(requests, limits v1.ResourceList) v1.ResourceList {
-	if len(limits) == 0 {
-		return requests
-	}
-	all := maps.Clone(limits)
-	maps.Copy(all, requests)
-	return all
 }
 
 // mergeLabelKeys converts matchLabelKeys and mismatchLabelKeys into selector requirements, as the
@@ -112,7 +110,7 @@ func stripUnusedFields(pod *v1.Pod) {
 	pod.Spec = v1.PodSpec{
 		NodeName: s.NodeName, NodeSelector: s.NodeSelector, Affinity: s.Affinity, Tolerations: s.Tolerations,
 		TopologySpreadConstraints: s.TopologySpreadConstraints, SchedulerName: s.SchedulerName, SchedulingGates: s.SchedulingGates,
-		Priority: s.Priority, PriorityClassName: s.PriorityClassName, ActiveDeadlineSeconds: s.ActiveDeadlineSeconds,
+		Priority: s.Priority, PriorityClassName: s.PriorityClassName, PreemptionPolicy: s.PreemptionPolicy, ActiveDeadlineSeconds: s.ActiveDeadlineSeconds,
 		Containers: stripContainers(s.Containers), InitContainers: stripContainers(s.InitContainers),
 		Resources: s.Resources, Overhead: s.Overhead, RuntimeClassName: s.RuntimeClassName,
 		ResourceClaims: s.ResourceClaims, HostNetwork: s.HostNetwork,

@@ -15,6 +15,7 @@ import (
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 )
 
 // PodInfo is a parsed Pod or Machine to place. It is immutable and can be evaluated against any
@@ -68,6 +69,14 @@ type PodInfo struct {
 	Priority         int64    // Machines only
 	PriorityOverride *int64   // set by WithPriority
 	Unmodelled       []string
+
+	// Admitted is true if admission was modelled for this Pod, and Admission is then its result. A
+	// rejected Pod has no candidates, and a Pod with unread inputs at best may fit.
+	Admitted  bool
+	Admission podmodel.Result
+	// Replaces is the evicted Pod whose quota usage is released for this one. If it is nil, that
+	// usage is assumed to equal this Pod's.
+	Replaces *PodInfo
 }
 
 // Kind distinguishes Pods from Machines.
@@ -92,6 +101,20 @@ func (r *PodInfo) WithPriority(priority int64) *PodInfo {
 	next := *r
 	next.PriorityOverride = &priority
 	return &next
+}
+
+// WithUnread returns a copy of the request that also depends on something that could not be read.
+// Its previews list it in Unread.
+func (r *PodInfo) WithUnread(what ...string) *PodInfo {
+	next := *r
+	next.Admission.Unread = slices.Concat(r.Admission.Unread, what)
+	return &next
+}
+
+// BypassesScheduler reports whether the request is a new Pod that sets spec.nodeName. Only the
+// kubelet decides whether such a Pod runs.
+func (r *PodInfo) BypassesScheduler() bool {
+	return r.Kind == Pod && r.New && r.UID == "" && r.NodeName != ""
 }
 
 // Anew returns a copy of the request as its controller would recreate it: without a node or UID,

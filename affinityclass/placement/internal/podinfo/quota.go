@@ -1,10 +1,14 @@
 package podinfo
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	v1 "k8s.io/api/core/v1"
+	"k8s.io/component-helpers/resource"
+
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 )
 
 // This file computes how much a Pod or a Kairon Machine (a virtual machine) counts against a quota.
@@ -26,9 +30,32 @@ func (r *PodInfo) QuotaUsage() map[string]int64 {
 		}
 	}
 	for _, n := range r.Limits {
-		all["limits."+n.Name] = n.Amount
+		if n.Number < FixedResources { // quotas ignore the limits of huge pages and extended resources
+			all["limits."+n.Name] = n.Amount
+		}
 	}
 	return all
+}
+
+// UnstatedFor returns a container that does not state the request or limit that a quota counts
+// under the given name, or "". A quota on cpu or memory rejects such a Pod, unless it has Pod-level
+// resources. UnstatedFor returns "" if the defaults of LimitRanges are unknown.
+// Source: Constraints of k8s.io/kubernetes/pkg/quota/v1/evaluator/core.
+func (r *PodInfo) UnstatedFor(quotaName string) string {
+	name, limited := strings.CutPrefix(strings.TrimPrefix(quotaName, "requests."), "limits.")
+	if !r.Admitted || ResourceOf(name).Number > memory || resource.IsPodLevelResourcesSet(r.Pod) || slices.Contains(r.Admission.Unread, podmodel.LimitRangeKind) {
+		return ""
+	}
+	for _, c := range slices.Concat(r.Pod.Spec.Containers, r.Pod.Spec.InitContainers) {
+		stated := c.Resources.Requests
+		if limited {
+			stated = c.Resources.Limits
+		}
+		if _, ok := stated[v1.ResourceName(name)]; !ok {
+			return cmp.Or(c.Name, "without a name")
+		}
+	}
+	return ""
 }
 
 // InScopes reports whether the Pod matches all scopes of a quota.

@@ -15,11 +15,11 @@ import (
 func unmodelledFeatures(object *v1.Pod) []string {
 	spec := &object.Spec
 	uses := map[string]bool{
-		Allocation:                  slices.ContainsFunc(PodRequests(object, Requested()), isDeviceClassResource),
-		"scheduling gates":          len(spec.SchedulingGates) > 0,
-		Preemption:                  spec.PriorityClassName != "" || spec.Priority != nil && *spec.Priority > 0,
-		"overhead of runtime class": spec.RuntimeClassName != nil && spec.Overhead == nil,
-		Eviction:                    slices.ContainsFunc(spec.Tolerations, Expires),
+		Allocation:         slices.ContainsFunc(PodRequests(object, Requested()), isDeviceClassResource),
+		"scheduling gates": len(spec.SchedulingGates) > 0,
+		Preemption:         spec.PriorityClassName != "" || spec.Priority != nil && *spec.Priority > 0,
+		runtimeOverhead:    spec.RuntimeClassName != nil && spec.Overhead == nil && object.UID == "",
+		Eviction:           slices.ContainsFunc(spec.Tolerations, Expires),
 	}
 	var names []string
 	for name, used := range uses {
@@ -38,6 +38,8 @@ const (
 	Preemption = "preemption"
 	// Eviction applies when a node has a NoExecute taint that the Pod tolerates for a limited time.
 	Eviction = "eviction by NoExecute"
+	// runtimeOverhead applies to a new Pod whose admission was not modelled.
+	runtimeOverhead = "overhead of runtime class"
 )
 
 // isDeviceClassResource reports whether a resource name refers to a DeviceClass.

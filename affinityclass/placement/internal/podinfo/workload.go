@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	kjson "sigs.k8s.io/json"
 
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 )
 
@@ -26,6 +27,9 @@ type Copies struct {
 	Nodes []string
 	// Most limits the Pods generated from one object. Zero means no limit.
 	Most int
+	// Admit, if not nil, models admission. It is called once for each Pod object or workload, with
+	// the first Pod as its controller would send it.
+	Admit AdmitFunc
 }
 
 // Bound returns an error if count exceeds Most.
@@ -41,9 +45,10 @@ func (c *Copies) Bound(count int) error {
 // because they modify the template.
 type Workload struct {
 	owner
-	template v1.Pod
-	revision string // hash of the template, set by prepareTemplate
-	features []string
+	template  v1.Pod
+	revision  string // hash of the template, set by prepareTemplate
+	features  []string
+	admission *podmodel.Result // nil unless admission is modelled
 }
 
 // ExceedsLimits reports whether the Pod template or the claim templates are too large to evaluate.
@@ -101,7 +106,7 @@ func FromObject(object []byte, copies Copies) ([]*PodInfo, bool, error) {
 		if err := kjson.UnmarshalCaseSensitivePreserveInts(object, &pod); err != nil {
 			return nil, false, fmt.Errorf("read Pod: %w", err)
 		}
-		return one(FromNewPod(&pod))
+		return one(FromNewPod(&pod, copies.Admit))
 	}
 	w, ok, err := ReadWorkload(object)
 	if !ok || err != nil {
@@ -155,7 +160,7 @@ func (w *Workload) Count() (int, bool) {
 
 // Requests returns one request for each Pod that the workload's controller would create.
 func (w *Workload) Requests(copies Copies) ([]*PodInfo, error) {
-	w.prepareTemplate()
+	w.prepareTemplate(copies.Admit)
 	count, known := w.Count()
 	if !known {
 		count = len(copies.Nodes)
@@ -188,19 +193,30 @@ func (w *Workload) Requests(copies Copies) ([]*PodInfo, error) {
 
 // AnyNode returns one request for a DaemonSet's Pod that is not tied to a node. The candidates of
 // its preview are the nodes that would run the Pod, so one preview replaces one per node.
-func (w *Workload) AnyNode() (*PodInfo, error) {
-	w.prepareTemplate()
+func (w *Workload) AnyNode() (*PodInfo, error) { return w.AnyNodeAdmitted(nil) }
+
+// AnyNodeAdmitted is like AnyNode, and models admission as Copies.Admit does.
+func (w *Workload) AnyNodeAdmitted(admit AdmitFunc) (*PodInfo, error) {
+	w.prepareTemplate(admit)
 	return w.buildRequest(0, AnyNode)
 }
 
-// prepareTemplate applies defaults to the template and strips unused fields. Equal templates get
-// equal revisions, but the revision is not the hash that the real controllers compute.
-func (w *Workload) prepareTemplate() {
+// prepareTemplate applies defaults and admission to the template and strips unused fields. Equal
+// templates get equal revisions, but the revision is not the hash that the real controllers compute.
+func (w *Workload) prepareTemplate(admit AdmitFunc) {
 	applyDefaults(&w.template)
 	hash := fnv.New32a()
 	text, _ := json.Marshal(w.template.Spec)
 	_, _ = hash.Write(text)
-	w.revision, w.features = strconv.FormatUint(uint64(hash.Sum32()), 36), requiredNodeFeatures(&w.template.Spec)
+	w.revision = strconv.FormatUint(uint64(hash.Sum32()), 36)
+	if admit != nil {
+		w.template.UID = ""
+		volumes := slices.Clone(w.template.Spec.Volumes)
+		w.setControllerFields(&w.template, 0)
+		w.admission = new(admit(&w.template))
+		w.template.Spec.Volumes = volumes // claims are named after each Pod
+	}
+	w.features = requiredNodeFeatures(&w.template.Spec)
 	stripUnusedFields(&w.template)
 }
 
@@ -217,6 +233,7 @@ func (w *Workload) buildRequest(i int, node string) (*PodInfo, error) {
 	}
 	r.Generated, r.Features = w.Kind != "StatefulSet", w.features
 	w.setClaimTemplates(r)
+	r.setAdmission(w.admission)
 	if own := w.spreadSelector(); own != nil {
 		r.Controlled = own
 	}

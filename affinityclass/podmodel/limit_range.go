@@ -1,0 +1,110 @@
+package podmodel
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	resourcehelper "k8s.io/component-helpers/resource"
+)
+
+// This file models the LimitRanger admission plugin.
+
+// applyLimitRanges gives each container the default requests and limits that it lacks. It returns a
+// note for each LimitRange that added a request.
+func applyLimitRanges(spec *corev1.PodSpec, ranges []*corev1.LimitRange) (notes []string) {
+	for _, limitRange := range ranges {
+		defaults, added := containerDefaults(limitRange), map[string]bool{}
+		for _, c := range allContainers(spec) {
+			for name, amount := range defaults.Requests {
+				if _, set := c.Resources.Requests[name]; !set {
+					added[string(name)+"="+amount.String()] = true
+				}
+			}
+			c.Resources.Requests = withDefaults(c.Resources.Requests, defaults.Requests)
+			c.Resources.Limits = withDefaults(c.Resources.Limits, defaults.Limits)
+		}
+		if len(added) > 0 {
+			notes = append(notes, fmt.Sprintf("LimitRange %s sets the default request %s", limitRange.Name, strings.Join(slices.Sorted(maps.Keys(added)), ", ")))
+		}
+	}
+	return notes
+}
+
+// containerDefaults returns the defaults of a LimitRange. One that comes from a file has not been
+// defaulted itself: its default limit is then its maximum, and its default request is its default
+// limit or else its minimum.
+func containerDefaults(limitRange *corev1.LimitRange) (defaults corev1.ResourceRequirements) {
+	for i := range limitRange.Spec.Limits {
+		if item := &limitRange.Spec.Limits[i]; item.Type == corev1.LimitTypeContainer {
+			limits := withDefaults(item.Default, item.Max)
+			requests := withDefaults(withDefaults(item.DefaultRequest, limits), item.Min)
+			defaults.Limits, defaults.Requests = withDefaults(limits, defaults.Limits), withDefaults(requests, defaults.Requests)
+		}
+	}
+	return defaults
+}
+
+// checkLimitRanges returns the first violation of the LimitRanges. A default limit below a
+// container's request is one too, because it makes the Pod invalid.
+func checkLimitRanges(pod *corev1.Pod, ranges []*corev1.LimitRange) error {
+	for _, limitRange := range ranges {
+		defaults := containerDefaults(limitRange)
+		for _, c := range allContainers(&pod.Spec) {
+			for _, name := range slices.Sorted(maps.Keys(defaults.Limits)) {
+				if request, limit := c.Resources.Requests[name], c.Resources.Limits[name]; request.Cmp(limit) > 0 && limit.Equal(defaults.Limits[name]) {
+					return fmt.Errorf("container %s requests %s %s, more than the default limit %s of LimitRange %s; set its limit",
+						c.Name, &request, name, &limit, limitRange.Name)
+				}
+			}
+		}
+		for i := range limitRange.Spec.Limits {
+			if err := checkLimitItem(pod, &limitRange.Spec.Limits[i]); err != nil {
+				return fmt.Errorf("LimitRange %s: %w", limitRange.Name, err)
+			}
+		}
+	}
+	return nil
+}
+
+func checkLimitItem(pod *corev1.Pod, item *corev1.LimitRangeItem) error {
+	switch item.Type {
+	case corev1.LimitTypeContainer:
+		for _, c := range allContainers(&pod.Spec) {
+			if err := checkBounds("container "+c.Name, c.Resources.Requests, c.Resources.Limits, item); err != nil {
+				return err
+			}
+		}
+	case corev1.LimitTypePod:
+		options := resourcehelper.PodResourcesOptions{ExcludeOverhead: true}
+		return checkBounds("the Pod", resourcehelper.PodRequests(pod, options), resourcehelper.PodLimits(pod, options), item)
+	}
+	return nil
+}
+
+// checkBounds checks the resources of a container or Pod against the minimum, maximum and ratio.
+func checkBounds(subject string, requests, limits corev1.ResourceList, item *corev1.LimitRangeItem) error {
+	for _, name := range slices.Sorted(maps.Keys(item.Min)) {
+		least := item.Min[name]
+		request, requested := requests[name]
+		if limit, limited := limits[name]; !requested || request.Cmp(least) < 0 || limited && limit.Cmp(least) < 0 {
+			return fmt.Errorf("%s needs a %s request and limit of at least %s", subject, name, &least)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(item.Max)) {
+		most, request := item.Max[name], requests[name]
+		if limit, limited := limits[name]; !limited || limit.Cmp(most) > 0 || request.Cmp(most) > 0 {
+			return fmt.Errorf("%s needs a %s request and limit of at most %s", subject, name, &most)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(item.MaxLimitRequestRatio)) {
+		ratio, request, limit := item.MaxLimitRequestRatio[name], requests[name], limits[name]
+		const rounding = 1 + 1e-9
+		if request.IsZero() || limit.IsZero() || limit.AsApproximateFloat64() > request.AsApproximateFloat64()*ratio.AsApproximateFloat64()*rounding {
+			return fmt.Errorf("%s needs a %s request, and a limit of at most %s times that", subject, name, &ratio)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,124 @@
+// Package podmodel predicts what the API server's built-in admission plugins do to a new Pod.
+//
+// A Pod template does not say everything about its Pods. LimitRanges add resource requests, a
+// PriorityClass sets the priority, and a RuntimeClass adds a node selector, tolerations and
+// overhead. Admit applies them in the API server's order. Mutating webhooks run afterwards; package
+// webhook/review adds the injection of AffinityClasses.
+package podmodel
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+
+	corev1 "k8s.io/api/core/v1"
+	nodev1 "k8s.io/api/node/v1"
+	schedulingv1 "k8s.io/api/scheduling/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+)
+
+// Source provides the objects that admission reads. Callers must not modify them.
+//
+// An error means that the objects could not be read, or that only some of them are known. The
+// objects that are returned with it are still used.
+type Source interface {
+	// LimitRanges returns the LimitRanges of a namespace, sorted by name.
+	LimitRanges(namespace string) ([]*corev1.LimitRange, error)
+	// PriorityClasses returns all PriorityClasses.
+	PriorityClasses() ([]*schedulingv1.PriorityClass, error)
+	// RuntimeClass returns the named RuntimeClass, or nil and no error if it does not exist.
+	RuntimeClass(name string) (*nodev1.RuntimeClass, error)
+	// NamespaceNodeSelector returns the NodeSelectorAnnotation of a namespace, or "".
+	NamespaceNodeSelector(namespace string) string
+}
+
+// NodeSelectorAnnotation is the Namespace annotation of the PodNodeSelector admission plugin.
+const NodeSelectorAnnotation = "scheduler.alpha.kubernetes.io/node-selector"
+
+// LimitRangeKind is the entry in Result.Unread for LimitRanges.
+const LimitRangeKind = "LimitRange"
+
+// Result is the outcome of admission for one Pod.
+type Result struct {
+	// Rejected says why the Pod would not be created. It is empty if the Pod is admitted.
+	Rejected string
+	// Unread names what could not be read and could change the Pod, such as "RuntimeClass kata".
+	Unread []string
+	// Notes describe changes to the Pod, and possible changes that were not applied.
+	Notes []string
+}
+
+// errUnread is returned by a step that needs an object that could not be read.
+var errUnread = errors.New("not read")
+
+// Admit modifies pod as the API server would on creation. The Pod must have its namespace set.
+//
+// A Pod that has a UID has been admitted before. It stands in for its replacement, so it keeps what
+// it got from objects that cannot be read now.
+func Admit(pod *corev1.Pod, from Source) Result {
+	var result Result
+	record := func(what string, err error) {
+		switch {
+		case errors.Is(err, errUnread):
+			if pod.UID == "" {
+				result.Unread = append(result.Unread, what)
+			}
+		case err != nil && result.Rejected == "":
+			result.Rejected = err.Error()
+		}
+	}
+	DefaultRequests(&pod.Spec)
+	ranges, err := from.LimitRanges(pod.Namespace)
+	if err != nil {
+		record(LimitRangeKind, errUnread)
+	}
+	result.Notes = applyLimitRanges(&pod.Spec, ranges)
+	if selector := from.NamespaceNodeSelector(pod.Namespace); selector != "" {
+		result.Notes = append(result.Notes, fmt.Sprintf(
+			"not applied: namespace %s has the annotation %s=%s, which restricts its Pods if the API server runs the PodNodeSelector admission plugin",
+			pod.Namespace, NodeSelectorAnnotation, selector))
+	}
+	record("PriorityClass "+pod.Spec.PriorityClassName, applyPriorityClass(pod, from))
+	if name := pod.Spec.RuntimeClassName; name != nil {
+		record("RuntimeClass "+*name, applyRuntimeClass(pod, from))
+	}
+	record("", checkLimitRanges(pod, ranges))
+	return result
+}
+
+// DefaultRequests sets each missing resource request to the limit, as the API server does before
+// admission.
+func DefaultRequests(spec *corev1.PodSpec) {
+	requested := map[corev1.ResourceName]bool{} // resources that some container requests
+	for _, c := range allContainers(spec) {
+		c.Resources.Requests = withDefaults(c.Resources.Requests, c.Resources.Limits)
+		for name := range c.Resources.Requests {
+			requested[name] = true
+		}
+	}
+	if r := spec.Resources; r != nil { // Pod-level limits are the default only for resources that no container requests
+		limits := maps.Clone(r.Limits)
+		maps.DeleteFunc(limits, func(name corev1.ResourceName, _ resource.Quantity) bool { return requested[name] })
+		r.Requests = withDefaults(r.Requests, limits)
+	}
+}
+
+// withDefaults returns list with the entries of defaults that it lacks. It modifies neither.
+func withDefaults(list, defaults corev1.ResourceList) corev1.ResourceList {
+	if len(defaults) == 0 {
+		return list
+	}
+	all := maps.Clone(defaults)
+	maps.Copy(all, list)
+	return all
+}
+
+func allContainers(spec *corev1.PodSpec) []*corev1.Container {
+	all := make([]*corev1.Container, 0, len(spec.Containers)+len(spec.InitContainers))
+	for _, containers := range [][]corev1.Container{spec.Containers, spec.InitContainers} {
+		for i := range containers {
+			all = append(all, &containers[i])
+		}
+	}
+	return all
+}

@@ -1,0 +1,173 @@
+package state
+
+import (
+	"errors"
+	"maps"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	nodev1 "k8s.io/api/node/v1"
+	schedulingv1 "k8s.io/api/scheduling/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+)
+
+// This file holds the objects that the API server's admission plugins apply to a new Pod, and makes
+// a State a podmodel.Source.
+
+// The kinds that admission applies, besides PriorityClass.
+var (
+	LimitRange   = schema.GroupKind{Kind: "LimitRange"}
+	RuntimeClass = schema.GroupKind{Group: nodev1.GroupName, Kind: "RuntimeClass"}
+)
+
+// Admission returns the kinds that admission applies to a new Pod. A State keeps their objects in
+// every Extent. It treats a kind as incomplete until SetUnread marks it as read.
+func Admission() []schema.GroupKind {
+	return []schema.GroupKind{LimitRange, PriorityClass, RuntimeClass}
+}
+
+var _ podmodel.Source = (*State)(nil)
+
+func admissionEntries() []*Kind {
+	limits := Kind{GroupVersionKind: LimitRange.WithVersion("v1"), Resource: "limitranges", category: admissionKinds, strip: stripAdmissionObject}
+	priorities := Kind{GroupVersionKind: PriorityClass.WithVersion("v1"), Resource: "priorityclasses", Cluster: true, category: admissionKinds, strip: stripAdmissionObject}
+	runtimes := Kind{GroupVersionKind: RuntimeClass.WithVersion("v1"), Resource: "runtimeclasses", Cluster: true, category: admissionKinds, strip: stripAdmissionObject}
+	noop := func(*State, types.NamespacedName) {}
+	return []*Kind{
+		newKind(limits, func() *corev1.LimitRange { return &corev1.LimitRange{} }, func(*State, *corev1.LimitRange) error { return nil }, noop),
+		newPlacementKind(priorities, func() *schedulingv1.PriorityClass { return &schedulingv1.PriorityClass{} }),
+		newKind(runtimes, func() *nodev1.RuntimeClass { return &nodev1.RuntimeClass{} }, func(*State, *nodev1.RuntimeClass) error { return nil }, noop),
+	}
+}
+
+// stripAdmissionObject drops the metadata. A LimitRange that is too large to cache is emptied and
+// labelled as partly read.
+func stripAdmissionObject(_ Options, object client.Object) {
+	switch typed := object.(type) {
+	case *corev1.LimitRange:
+		stripMeta(&typed.ObjectMeta)
+		if tooLarge(typed) {
+			typed.Spec, typed.Labels = corev1.LimitRangeSpec{}, map[string]string{placement.PartlyRead: ""}
+		}
+	case *schedulingv1.PriorityClass:
+		stripMeta(&typed.ObjectMeta)
+	case *nodev1.RuntimeClass:
+		stripMeta(&typed.ObjectMeta)
+	}
+}
+
+// admissionObjects holds the objects of the Admission kinds. State.mu guards it.
+type admissionObjects struct {
+	byScope       map[admissionScope]map[string]client.Object
+	read          map[admissionScope]bool // the scopes that SetUnread has reported on
+	nodeSelectors map[string]string       // podmodel.NodeSelectorAnnotation by namespace
+}
+
+// admissionScope is a kind in one namespace, or in the whole cluster.
+type admissionScope struct {
+	kind      schema.GroupKind
+	namespace string
+}
+
+func newAdmissionObjects() admissionObjects {
+	return admissionObjects{map[admissionScope]map[string]client.Object{}, map[admissionScope]bool{}, map[string]string{}}
+}
+
+func (a *admissionObjects) set(entry *Kind, object client.Object) {
+	switch {
+	case entry.category == admissionKinds:
+		scope := admissionScope{kind: entry.GroupKind()}
+		if !entry.Cluster {
+			scope.namespace = object.GetNamespace()
+		}
+		if a.byScope[scope] == nil {
+			a.byScope[scope] = map[string]client.Object{}
+		}
+		a.byScope[scope][object.GetName()] = object
+	case entry.GroupKind() == Namespace:
+		delete(a.nodeSelectors, object.GetName())
+		if selector := object.GetAnnotations()[podmodel.NodeSelectorAnnotation]; selector != "" {
+			a.nodeSelectors[object.GetName()] = selector
+		}
+	}
+}
+
+func (a *admissionObjects) remove(kind schema.GroupKind, name types.NamespacedName) {
+	if kind == Namespace {
+		delete(a.nodeSelectors, name.Name)
+	}
+	scope := admissionScope{kind, name.Namespace}
+	if delete(a.byScope[scope], name.Name); len(a.byScope[scope]) == 0 {
+		delete(a.byScope, scope)
+	}
+}
+
+func (a *admissionObjects) clone() admissionObjects {
+	copied := admissionObjects{maps.Clone(a.byScope), maps.Clone(a.read), maps.Clone(a.nodeSelectors)}
+	for scope, objects := range copied.byScope {
+		copied.byScope[scope] = maps.Clone(objects)
+	}
+	return copied
+}
+
+var errNotListed = errors.New("not listed")
+
+// listAdmissionObjects returns the known objects of a kind sorted by name, and an error if there may
+// be more.
+func listAdmissionObjects[T client.Object](s *State, kind schema.GroupKind, namespace string) (objects []T, err error) {
+	if unread := s.Unread(namespace, kind); unread != nil {
+		err = unread
+	}
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	scope := admissionScope{kind, namespace}
+	if !s.admission.read[scope] && !s.admission.read[admissionScope{kind: kind}] {
+		err = errNotListed
+	}
+	byName := s.admission.byScope[scope]
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		if typed, ok := byName[name].(T); ok {
+			objects = append(objects, typed)
+		}
+	}
+	return objects, err
+}
+
+// LimitRanges implements podmodel.Source. Files without any LimitRange count as having none,
+// because that is what a snapshot of most clusters looks like.
+func (s *State) LimitRanges(namespace string) ([]*corev1.LimitRange, error) {
+	ranges, err := listAdmissionObjects[*corev1.LimitRange](s, LimitRange, namespace)
+	if slices.ContainsFunc(ranges, func(r *corev1.LimitRange) bool { _, partly := r.Labels[placement.PartlyRead]; return partly }) {
+		return ranges, errors.New("a LimitRange is too large to read")
+	}
+	if errors.Is(err, ErrNotInFiles) {
+		return ranges, nil
+	}
+	return ranges, err
+}
+
+// PriorityClasses implements podmodel.Source.
+func (s *State) PriorityClasses() ([]*schedulingv1.PriorityClass, error) {
+	return listAdmissionObjects[*schedulingv1.PriorityClass](s, PriorityClass, "")
+}
+
+// RuntimeClass implements podmodel.Source.
+func (s *State) RuntimeClass(name string) (*nodev1.RuntimeClass, error) {
+	classes, err := listAdmissionObjects[*nodev1.RuntimeClass](s, RuntimeClass, "")
+	if i := slices.IndexFunc(classes, func(class *nodev1.RuntimeClass) bool { return class.Name == name }); i >= 0 {
+		return classes[i], nil
+	}
+	return nil, err
+}
+
+// NamespaceNodeSelector implements podmodel.Source.
+func (s *State) NamespaceNodeSelector(namespace string) string {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.admission.nodeSelectors[namespace]
+}
