@@ -48,6 +48,10 @@ func ReadRelease(content map[string]any) *Release {
 		TakesFrom:          valuesFromKinds(spec["valuesFrom"]),
 	}
 	release.Chart, release.Given = chartName(spec), nestedMap(spec, "values")["_scheduling"] != nil
+	if history, _ := status["history"].([]any); len(history) > 0 {
+		latest, _ := history[0].(map[string]any)
+		release.InstalledChart, _ = latest["chartName"].(string)
+	}
 	release.TargetNamespace, _ = spec["targetNamespace"].(string)
 	release.Class = classFromValue(nestedMap(spec, "values")["affinityClass"])
 	release.Closed = !release.Ready && IsClosedSchemaMessage(readyCondition(status["conditions"])["message"])

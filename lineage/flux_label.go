@@ -27,7 +27,7 @@ func (w *walk) followFluxLabel(ctx context.Context, object *Object, owners Outco
 	switch {
 	case over:
 		return w.broken(hop, BrokenBound)
-	case errors.Is(read.err, ErrNotFound), errors.Is(read.err, ErrNoKind):
+	case isAbsent(read.err):
 		return w.unmanaged(object, owners, WhyFluxLabel)
 	case read.err != nil:
 		return w.unknown(hop, read.err)
@@ -37,6 +37,9 @@ func (w *walk) followFluxLabel(ctx context.Context, object *Object, owners Outco
 	hop.Object = read.object
 	return w.visitUnlessCycle(ctx, hop)
 }
+
+// isAbsent reports whether a release does not exist, or the cluster has no HelmRelease CRD.
+func isAbsent(err error) bool { return errors.Is(err, ErrNotFound) || errors.Is(err, ErrNoKind) }
 
 // unmanaged returns the Unmanaged outcome for object. It prefers the outcome of the owner chain,
 // unless that is only WhyNoOwner and this object has a more specific reason.

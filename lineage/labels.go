@@ -24,8 +24,16 @@ func IsApplication(release *Object) bool {
 		release.Labels[LabelApplicationName] != ""
 }
 
-// FluxLabels returns only the two Flux labels, or nil if neither is set. Trace reads no other
-// labels of an object that is not a HelmRelease.
+// OwnerLabels returns the labels that are read on an owner other than a HelmRelease, or nil if it
+// has none of them. The class key is kept to report a label that should be an annotation.
+func OwnerLabels(labels map[string]string) map[string]string {
+	return filterKeys(labels, LabelFluxName, LabelFluxNamespace, LabelApplicationGroup, LabelApplicationKind, LabelApplicationName, classKey)
+}
+
+// classKey is the annotation that names an AffinityClass.
+const classKey = "affinity.cozystack.io/class"
+
+// FluxLabels returns only the two Flux labels, or nil if neither is set.
 func FluxLabels(labels map[string]string) map[string]string {
 	return filterKeys(labels, LabelFluxName, LabelFluxNamespace)
 }

@@ -43,7 +43,7 @@ func (o *Object) Size() int {
 		}
 	}
 	if o.Release != nil {
-		bytes += len(o.Release.Chart)
+		bytes += len(o.Release.Chart) + len(o.Release.InstalledChart)
 	}
 	return bytes
 }
@@ -63,6 +63,8 @@ type Release struct {
 	TakesFrom []string
 	// Chart is the chart name, from spec.chart or spec.chartRef.
 	Chart string
+	// InstalledChart is the name of the chart that was last installed, from status.history.
+	InstalledChart string `json:",omitempty"`
 	// Given reports whether spec.values contains the _scheduling key.
 	Given bool
 	// Closed reports whether the Ready condition shows that the chart's values schema rejected
@@ -87,6 +89,9 @@ type Ref struct {
 	// deploys into this namespace. To avoid leaking what exists in other namespaces, a Getter
 	// that exposes metrics must report any other release exactly like a missing one.
 	Into string
+	// Application is set when the reference comes from application labels. It then asks for the
+	// release in Namespace that has those labels, whatever its name.
+	Application Application `json:",omitzero"`
 }
 
 // Getter reads the metadata of one object. An error that does not wrap ErrNotFound,

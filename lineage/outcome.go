@@ -20,6 +20,8 @@ const (
 	ViaController Via = "controller" // its controller reference
 	ViaOwner      Via = "owner"      // another owner reference
 	ViaFluxLabel  Via = "flux-label" // helm.toolkit.fluxcd.io/name and /namespace
+
+	ViaApplicationLabels Via = "application-labels" // apps.cozystack.io/application.*
 )
 
 // Hop is one step of a walk. Object is nil when the hop could not be read.

@@ -14,7 +14,7 @@ var (
 		LabelFluxName, LabelFluxNamespace, LabelApplicationGroup, LabelApplicationKind, LabelApplicationName, "apps.cozystack.io/affinity-class",
 	}
 	releaseAnnotations = []string{
-		"affinity.cozystack.io/class", "affinity.cozystack.io/class-source", "affinity.cozystack.io/previous-class", "affinity.cozystack.io/resolve",
+		classKey, "affinity.cozystack.io/class-source", "affinity.cozystack.io/previous-class", "affinity.cozystack.io/resolve",
 		"affinity.cozystack.io/delivery", "affinity.cozystack.io/delivered", "affinity.cozystack.io/inject-values", "affinity.cozystack.io/values",
 	}
 )
@@ -60,4 +60,14 @@ func capLength[T ~string](text T) T {
 		return "(too long)"
 	}
 	return text
+}
+
+// OwnerAnnotations returns the annotations that are read on an owner other than a HelmRelease, or
+// nil if it has none of them.
+func OwnerAnnotations(annotations map[string]string) map[string]string {
+	kept := filterKeys(annotations, classKey)
+	for key, value := range kept {
+		kept[key] = ClassName(value)
+	}
+	return kept
 }

@@ -80,8 +80,8 @@ func (w *walk) visit(ctx context.Context, hop *Hop) Outcome {
 }
 
 // resolve applies the rules in order. An application release ends the walk. Otherwise the owner
-// references are followed, and then the Flux label. A release with no other release above it
-// also ends the walk.
+// references are followed, then the Flux label, and then the application labels. A release with no
+// other release above it also ends the walk.
 func (w *walk) resolve(ctx context.Context, object *Object) Outcome {
 	if object.isLocalRelease() && IsApplication(object) {
 		return Resolved{Release: object, Chain: w.chain()}
@@ -89,6 +89,9 @@ func (w *walk) resolve(ctx context.Context, object *Object) Outcome {
 	outcome := w.followOwners(ctx, object)
 	if isUnmanaged(outcome) {
 		outcome = w.followFluxLabel(ctx, object, outcome)
+	}
+	if isUnmanaged(outcome) {
+		outcome = w.followApplicationLabels(ctx, object, outcome)
 	}
 	if end, ok := outcome.(Unmanaged); ok && end.Top == object && object.isLocalRelease() {
 		return Resolved{Release: object, Chain: end.Chain} // the common case; reuse the chain

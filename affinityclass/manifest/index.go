@@ -22,8 +22,9 @@ import (
 // first. Unless the kind is known to be namespaced, it is then looked up among the objects that
 // have no namespace in their file.
 type Index struct {
-	objects map[objectKey][]*lineage.Object
-	kinds   map[schema.GroupKind]bool
+	objects  map[objectKey][]*lineage.Object
+	kinds    map[schema.GroupKind]bool
+	releases map[string][]*lineage.Object // by namespace
 }
 
 // ErrNoneOfKind means that the files contain no object of a kind, so the kind may have been left
@@ -39,7 +40,7 @@ var _ lineage.Getter = (*Index)(nil)
 
 // NewIndex indexes the documents of any number of files.
 func NewIndex(documents ...Document) *Index {
-	x := &Index{objects: map[objectKey][]*lineage.Object{}, kinds: map[schema.GroupKind]bool{}}
+	x := &Index{objects: map[objectKey][]*lineage.Object{}, kinds: map[schema.GroupKind]bool{}, releases: map[string][]*lineage.Object{}}
 	for i := range documents {
 		object := documents[i].Object
 		x.add(object)
@@ -56,12 +57,21 @@ func (x *Index) add(object *lineage.Object) {
 	k := objectKey{object.GroupKind, object.Namespace, object.Name}
 	x.objects[k] = append(x.objects[k], object)
 	x.kinds[object.GroupKind] = true
+	if object.GroupKind == lineage.HelmRelease {
+		x.releases[object.Namespace] = append(x.releases[object.Namespace], object)
+	}
 }
 
 // Get returns the referenced object. If several have the same name, it returns the one with the
 // requested UID, or else the last, as if the files had been applied in order.
 func (x *Index) Get(_ context.Context, ref lineage.Ref) (*lineage.Object, error) {
 	found := x.objects[objectKey{ref.GroupKind, ref.Namespace, ref.Name}]
+	if ref.Application != (lineage.Application{}) {
+		found = nil
+		if release := ref.Application.Release(x.releases[ref.Namespace]); release != nil {
+			return release, nil
+		}
+	}
 	if len(found) == 0 && !isKnownNamespaced(ref.GroupKind) {
 		found = x.objects[objectKey{ref.GroupKind, "", ref.Name}]
 	}

@@ -16,6 +16,8 @@ type readResult struct {
 	err    error
 	begun  Ticket
 	at     time.Time
+	// checked is when a cached entry was last read, or a refresh of it last failed.
+	checked time.Time
 }
 
 // ownerCache caches owners that were found. It is keyed by the full reference, so an entry is
@@ -56,7 +58,16 @@ func (m *ownerCache) add(ref lineage.Ref, read readResult) {
 	}
 	ref.UID, ref.Into = read.object.UID, ""
 	if ref.UID != "" && read.object.Size() <= maxCachedOwnerSize {
+		read.checked = read.at
 		m.entries.Add(ref, read)
+	}
+}
+
+// postpone delays the next refresh of an entry. The entry still expires at its usual time.
+func (m *ownerCache) postpone(ref lineage.Ref) {
+	if entry, ok := m.entries.Peek(ref); ok {
+		entry.checked = time.Now()
+		m.entries.Add(ref, entry)
 	}
 }
 

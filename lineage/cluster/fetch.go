@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/validate/content"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/lineage"
@@ -79,7 +80,7 @@ func (r *Reader) refetch(ctx context.Context, requester string, stale resource, 
 	return read
 }
 
-// fetch makes one GET request. It requests only metadata, except for a HelmRelease, whose spec and
+// fetch makes one request. It requests only metadata, except for a HelmRelease, whose spec and
 // status are needed too.
 func (r *Reader) fetch(ctx context.Context, found resource, ref lineage.Ref) readResult {
 	namespace := ""
@@ -87,20 +88,49 @@ func (r *Reader) fetch(ctx context.Context, found resource, ref lineage.Ref) rea
 		namespace = ref.Namespace
 	}
 	read := readResult{begun: Now(), at: time.Now()}
-	if ref.GroupKind == lineage.HelmRelease {
+	switch {
+	case ref.Application != lineage.Application{}:
+		read.object, read.err = r.findApplicationRelease(ctx, found, ref)
+	case ref.GroupKind == lineage.HelmRelease:
 		whole, err := r.dynamic.Resource(found.GroupVersionResource).Namespace(namespace).Get(ctx, ref.Name, metav1.GetOptions{})
 		if read.err = err; err == nil {
 			read.object = lineage.FromRelease(whole, whole.Object)
 		}
-	} else {
+	default:
 		meta, err := r.metadata.Resource(found.GroupVersionResource).Namespace(namespace).Get(ctx, ref.Name, metav1.GetOptions{})
 		if read.err = err; err == nil {
 			read.object = lineage.FromMeta(ref.GroupKind, meta)
-			read.object.Labels, read.object.Annotations = lineage.FluxLabels(meta.Labels), nil
+			read.object.Labels, read.object.Annotations = lineage.OwnerLabels(meta.Labels), lineage.OwnerAnnotations(meta.Annotations)
 		}
 	}
 	r.observer.LiveRead(ref.GroupKind, observedResult(ref, read))
 	return read
+}
+
+// maxApplicationReleases limits the list of releases that have one application's labels. There is
+// normally one, but a tenant can create many.
+const maxApplicationReleases = 4
+
+// findApplicationRelease lists the releases that have the labels of ref.Application.
+func (r *Reader) findApplicationRelease(ctx context.Context, found resource, ref lineage.Ref) (*lineage.Object, error) {
+	notFound := apierrors.NewNotFound(found.GroupResource(), ref.Name)
+	selector, err := labels.ValidatedSelectorFromSet(ref.Application.Labels())
+	if err != nil {
+		return nil, notFound // no stored release has an invalid label
+	}
+	list, err := r.dynamic.Resource(found.GroupVersionResource).Namespace(ref.Namespace).
+		List(ctx, metav1.ListOptions{LabelSelector: selector.String(), Limit: maxApplicationReleases})
+	if err != nil {
+		return nil, err
+	}
+	var candidates []*lineage.Object
+	for i := range list.Items {
+		candidates = append(candidates, lineage.FromRelease(&list.Items[i], list.Items[i].Object))
+	}
+	if release := ref.Application.Release(candidates); release != nil {
+		return release, nil
+	}
+	return nil, notFound
 }
 
 // observedResult returns the result for the Observer. A release that does not deploy into the

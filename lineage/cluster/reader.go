@@ -57,6 +57,12 @@ type Releases interface {
 	Release(namespace, name string) (*lineage.Object, bool)
 }
 
+// releaseLister is a Releases that can also list. Without it, the release of an application is
+// always read live.
+type releaseLister interface {
+	Releases(namespaces []string) []*lineage.Object
+}
+
 // Observer receives events for metrics. It is called concurrently and must not block.
 type Observer interface {
 	// LiveRead is called for each API request. The kind is a served kind or Discovery, so its

@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
+	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/lineage"
@@ -18,6 +21,7 @@ import (
 type objectKey struct {
 	schema.GroupKind
 	namespace, name string
+	application     lineage.Application
 }
 
 // flightKey identifies the reads that may be deduplicated. Different namespaces never share a
@@ -36,6 +40,8 @@ type Reads struct {
 
 	mu    sync.Mutex
 	fresh map[objectKey]readResult // read since the review began
+	// newest is when the most recently read of the owners returned so far was read.
+	newest time.Time
 }
 
 var _ lineage.Getter = (*Reads)(nil)
@@ -55,12 +61,15 @@ func (r *Reads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, erro
 	if own, ok := r.getFresh(ref); ok {
 		return own.object, own.err
 	}
+	key := flightKey{requester: r.namespace, objectKey: objectKeyOf(ref)}
+	if cached, ok := r.reader.cache.get(ref); ok && ref.GroupKind != lineage.HelmRelease {
+		return r.revalidate(ctx, ref, key, cached)
+	}
 	object, hit := r.reader.getCached(ref)
 	r.reader.observer.Memo(hit)
 	if hit {
 		return object, nil
 	}
-	key := flightKey{requester: r.namespace, objectKey: objectKeyOf(ref)}
 	return r.readShared(ctx, ref, key, func(ctx context.Context) (readResult, error) {
 		// Another read may have filled the cache since the lookup above.
 		if object, hit := r.reader.getCached(ref); hit {
@@ -70,10 +79,69 @@ func (r *Reads) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, erro
 	})
 }
 
+// Limits on how a cached top-level owner is refreshed. Its class annotation can change, unlike the
+// owner references that are the reason to cache owners at all.
+const (
+	topLevelOwnerTTL = 5 * time.Second
+	refreshTimeout   = time.Second
+)
+
+// revalidate returns a cached owner. A top-level owner is read again first if its entry is older than
+// topLevelOwnerTTL, or older than an object below it, such as a new ReplicaSet. If that read fails,
+// the cached owner is used, and the next attempt is topLevelOwnerTTL later.
+func (r *Reads) revalidate(ctx context.Context, ref lineage.Ref, key flightKey, cached readResult) (*lineage.Object, error) {
+	r.mu.Lock()
+	below := r.newest
+	r.mu.Unlock()
+	controlled := slices.ContainsFunc(cached.object.Owners, func(owner metav1.OwnerReference) bool { return owner.Controller != nil && *owner.Controller })
+	current := func(entry readResult) bool {
+		return time.Since(entry.checked) < topLevelOwnerTTL && !entry.checked.Before(below)
+	}
+	hit := controlled || current(cached)
+	r.reader.observer.Memo(hit)
+	if hit {
+		r.noteRead(cached)
+		return cached.object, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, refreshTimeout)
+	defer cancel()
+	object, err := r.readShared(ctx, ref, key, func(ctx context.Context) (readResult, error) {
+		if entry, ok := r.reader.cache.get(ref); ok && current(entry) {
+			return readResult{object: entry.object}, nil
+		}
+		read := r.reader.readLive(ctx, r.namespace, ref)
+		if read.err != nil && !errors.Is(read.err, lineage.ErrNotFound) {
+			return readResult{}, read.err // a failed refresh is not a result of this review
+		}
+		return read, nil
+	})
+	if err != nil && !errors.Is(err, lineage.ErrNotFound) {
+		r.reader.cache.postpone(ref)
+		return cached.object, nil
+	}
+	return object, err
+}
+
+// noteRead records when an owner that this review uses was read.
+func (r *Reads) noteRead(read readResult) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if read.object != nil && read.at.After(r.newest) {
+		r.newest = read.at
+	}
+}
+
 // getCached looks in the release cache and the owner cache. A release with a different UID is a
 // miss, because the watch may be behind. A release that does not deploy into the requesting
 // namespace is a miss too, so that it is indistinguishable from one that does not exist.
 func (r *Reader) getCached(ref lineage.Ref) (*lineage.Object, bool) {
+	if ref.Application != (lineage.Application{}) {
+		var release *lineage.Object
+		if index, ok := r.releases.(releaseLister); ok {
+			release = ref.Application.Release(index.Releases([]string{ref.Namespace}))
+		}
+		return release, release != nil
+	}
 	if ref.GroupKind == lineage.HelmRelease {
 		release, ok := r.releases.Release(ref.Namespace, ref.Name)
 		return release, ok && (ref.UID == "" || ref.UID == release.UID) && !isForeign(ref, release)
@@ -138,6 +206,7 @@ func (r *Reads) readShared(ctx context.Context, ref lineage.Ref, key flightKey, 
 		return nil, wrapReadError(ref, err)
 	}
 	r.storeFresh(ref, read)
+	r.noteRead(read)
 	if errors.Is(read.err, lineage.ErrNotFound) || read.object != nil && read.object.UID != ref.UID {
 		r.reader.cache.remove(ref)
 	}
@@ -150,7 +219,7 @@ func isForeign(ref lineage.Ref, release *lineage.Object) bool {
 }
 
 func objectKeyOf(ref lineage.Ref) objectKey {
-	return objectKey{GroupKind: ref.GroupKind, namespace: ref.Namespace, name: ref.Name}
+	return objectKey{GroupKind: ref.GroupKind, namespace: ref.Namespace, name: ref.Name, application: ref.Application}
 }
 
 // wrapReadError adds the name of the object to err.

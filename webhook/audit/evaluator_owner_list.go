@@ -84,7 +84,7 @@ func (o *Owners) addListed(of schema.GroupKind, object client.Object) error {
 		return errOwnerLimit
 	}
 	kept := lineage.FromMeta(of, found)
-	kept.Annotations, kept.Labels = nil, lineage.FluxLabels(found.Labels)
+	kept.Annotations, kept.Labels = lineage.OwnerAnnotations(found.Annotations), lineage.OwnerLabels(found.Labels)
 	o.known[ownerKey{of, kept.Namespace, kept.Name}] = kept
 	return nil
 }

@@ -1,0 +1,56 @@
+package lineage
+
+import "context"
+
+// Application identifies an application by the values of the three application labels.
+type Application struct{ Group, Kind, Name string }
+
+// ApplicationOf returns the application that an object's labels name. It returns false unless all
+// three labels are set.
+func ApplicationOf(object *Object) (Application, bool) {
+	labels := object.Labels
+	return Application{labels[LabelApplicationGroup], labels[LabelApplicationKind], labels[LabelApplicationName]}, IsApplication(object)
+}
+
+// Labels returns the labels that name the application.
+func (a Application) Labels() map[string]string {
+	return map[string]string{LabelApplicationGroup: a.Group, LabelApplicationKind: a.Kind, LabelApplicationName: a.Name}
+}
+
+// Release returns the application's release among the candidates, or nil. If several have its
+// labels, the first by name wins, so that every Getter agrees.
+func (a Application) Release(candidates []*Object) (found *Object) {
+	for _, release := range candidates {
+		if of, _ := ApplicationOf(release); of == a && release.isLocalRelease() && (found == nil || release.Name < found.Name) {
+			found = release
+		}
+	}
+	return found
+}
+
+// followApplicationLabels continues the walk at the release, in the object's own namespace, that has
+// the same application labels. It is the last resort for objects without an owner or a Flux label,
+// such as the worker VMs of a managed Kubernetes. The labels are as untrusted as a Flux label: if
+// there is no such release, the outcome stays as it was.
+func (w *walk) followApplicationLabels(ctx context.Context, object *Object, unmanaged Outcome) Outcome {
+	application, labelled := ApplicationOf(object)
+	if !labelled || object.GroupKind == HelmRelease || object.Namespace == "" {
+		return unmanaged
+	}
+	hop := &Hop{Ref: Ref{GroupKind: HelmRelease, Namespace: object.Namespace, Name: application.Name}, Via: ViaApplicationLabels}
+	ref := hop.Ref
+	ref.Application = application
+	read, over := w.readOnce(ctx, &ref)
+	switch {
+	case over:
+		return w.broken(hop, BrokenBound)
+	case isAbsent(read.err):
+		return unmanaged
+	case read.err != nil:
+		return w.unknown(hop, read.err)
+	case application.Release([]*Object{read.object}) == nil:
+		return unmanaged
+	}
+	hop.Object, hop.Ref.Name = read.object, read.object.Name
+	return w.visitUnlessCycle(ctx, hop)
+}

@@ -1,0 +1,44 @@
+package cluster_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/lineage/cluster"
+	"github.com/cozystack/affinityclass/test/harness/chains"
+)
+
+func TestReads_RefreshesTopLevelOwner(t *testing.T) {
+	const key = "affinity.cozystack.io/class"
+	old := chains.Draw("Pod shop/a < ReplicaSet web-1 < Deployment web")
+	next := chains.Draw("Pod shop/b < ReplicaSet web-2 < Deployment web")
+	server := serve(t, old, next)
+	reader := newReader(t, server, cluster.Options{})
+	annotate := func(class string) {
+		deployment := *old.Find("Deployment", "web")
+		deployment.Annotations = map[string]string{key: class}
+		server.Add(t, chains.JSON(&deployment))
+	}
+	classOf := func(world *chains.World) string {
+		return lineage.Trace(t.Context(), world.Start, reader.Begin("shop")).(lineage.Unmanaged).Top.Annotations[key]
+	}
+	annotate("dc1")
+	classOf(old)
+	annotate("dc2")
+	if got := classOf(next); got != "dc2" {
+		t.Errorf("the first Pod of a new ReplicaSet sees %q", got)
+	}
+
+	annotate("dc3")
+	reads, start := server.Reads(), time.Now()
+	for classOf(old) != "dc3" {
+		if time.Since(start) > time.Minute {
+			t.Fatal("the annotation of a cached owner is never read again")
+		}
+		time.Sleep(50 * time.Millisecond)
+	}
+	if got := server.Reads() - reads; got != 1 {
+		t.Errorf("%d reads until the change was seen, want 1", got)
+	}
+}
