@@ -29,6 +29,7 @@ type Class struct {
 	nodes    nodeset.Set                         // nodes that match both pairs and terms
 
 	scheduling  Scheduling
+	exclusive   []v1alpha1.ExclusiveTaint
 	terminating bool
 }
 
@@ -61,11 +62,20 @@ func Compile(class *v1alpha1.AffinityClass) (*Class, error) {
 	}
 	c.nodes = nodeset.Of(spec.NodeSelector, c.selector).Compile()
 	c.scheduling = c.compileScheduling(&spec)
+	if spec.Exclusive != nil {
+		c.exclusive = spec.Exclusive.Taints
+	}
 	return c, nil
 }
 
 // Name returns the name of the AffinityClass.
 func (c *Class) Name() string { return c.name }
+
+// String formats the class's nodeSelector and terms for a message.
+func (c *Class) String() string { return describeConstraints(c.labels(), c.selector) }
+
+// HasTerms reports whether the class has nodeSelectorTerms, which only a node affinity can express.
+func (c *Class) HasTerms() bool { return c.terms != nil }
 
 // Terminating reports whether the class is being deleted. It still applies to its Pods, but no
 // release may start using it.

@@ -1,6 +1,7 @@
 package affinityclass
 
 import (
+	"cmp"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
@@ -11,14 +12,16 @@ import (
 // This file converts an AffinityClass to the scheduling values that a Helm chart receives.
 
 // Scheduling is the class as a chart receives it, under _scheduling in the release's values. Its
-// JSON always includes every key. Other values are merged underneath it, so an omitted key would
-// let those through.
+// JSON always includes the keys that restrict a Pod. Other values are merged underneath it, so an
+// omitted key would let those through. Preferences and spread appear only if the class has them.
 type Scheduling struct {
 	AffinityClass string            `json:"affinityClass"`
 	NodeSelector  map[string]string `json:"nodeSelector"` // empty for a class that has only terms
 	// NodeAffinity expresses the whole class, for resources that have no nodeSelector field.
 	NodeAffinity NodeAffinity          `json:"nodeAffinity"`
 	Tolerations  []v1alpha1.Toleration `json:"tolerations"`
+	// TopologySpread has no label selectors, because only the chart knows its Pods' labels.
+	TopologySpread []v1alpha1.TopologySpread `json:"topologySpread,omitempty"`
 }
 
 // Scheduling returns the chart values for the class. The caller must not modify them.
@@ -27,11 +30,15 @@ func (c *Class) Scheduling() Scheduling { return c.scheduling }
 func (c *Class) compileScheduling(spec *v1alpha1.AffinityClassSpec) Scheduling {
 	s := Scheduling{
 		AffinityClass: c.name, NodeSelector: c.labels(),
-		NodeAffinity: NodeAffinity{Required: c.combinedSelector()},
+		NodeAffinity: NodeAffinity{Required: c.combinedSelector(), Preferred: spec.PreferredCore()},
 		Tolerations:  slices.Clone(spec.Tolerations),
 	}
 	if s.Tolerations == nil {
 		s.Tolerations = []v1alpha1.Toleration{}
+	}
+	for _, spread := range spec.TopologySpread { // a class from a file lacks the API server's defaults
+		spread.MaxSkew, spread.WhenUnsatisfiable = cmp.Or(spread.MaxSkew, 1), cmp.Or(spread.WhenUnsatisfiable, corev1.DoNotSchedule)
+		s.TopologySpread = append(s.TopologySpread, spread)
 	}
 	return s
 }

@@ -116,7 +116,7 @@ func (c Config) Differs(chart string, annotations map[string]string, given bool)
 	switch want.Form {
 	case Scheduling:
 		return !given || text != ""
-	case None:
+	case None, Pod:
 		return given || text != ""
 	case PostRenderer:
 		return given || text == "" || len(have.Places) > 0

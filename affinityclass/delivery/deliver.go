@@ -34,7 +34,7 @@ func (d *Delivery) Deliver(r Release, class jsontext.Value) (Release, []string) 
 	case Scheduling:
 		r.Values = withScheduling(r.Values, class)
 		return r, nil
-	case None:
+	case None, Pod:
 		if top, ok := (&tree{text: r.Values}).get([]string{SchedulingKey}); ok && !isNull(r.Given) && equalJSON(top, r.Given) {
 			r.Values = withScheduling(r.Values, nil)
 		}

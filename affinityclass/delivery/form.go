@@ -32,6 +32,7 @@ const (
 	Values       Form = "values"       // at paths in the chart's own values
 	PostRenderer Form = "postRenderer" // by patching the rendered manifests
 	None         Form = "none"
+	Pod          Form = "pod" // injected into each Pod at admission; the release is left unchanged
 )
 
 // Part is the piece of a class that is delivered at one path.
@@ -62,12 +63,12 @@ const (
 // Validate checks the form and its paths. The error names the invalid path.
 func (d *Delivery) Validate() error {
 	switch d.Form {
-	case Scheduling, PostRenderer, None:
+	case Scheduling, PostRenderer, None, Pod:
 		return nil
 	case Values:
 		return validatePaths(d.Values)
 	}
-	return fmt.Errorf("%q must be one of %s, %s, %s or %s", d.Form, Scheduling, Values, PostRenderer, None)
+	return fmt.Errorf("%q must be one of %s, %s, %s, %s or %s", d.Form, Pod, Scheduling, Values, PostRenderer, None)
 }
 
 func validatePaths(places map[string]Part) error {

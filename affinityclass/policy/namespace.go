@@ -60,6 +60,7 @@ type Scope struct {
 	PlatformKey    string
 	PlatformValues []string // empty matches any value
 	PlatformMode   Mode
+	PlatformInject bool // turns on injection in the namespaces that have the platform label
 }
 
 // ModeOf returns the mode of a namespace. It returns false if the namespace has neither label, is
@@ -74,26 +75,38 @@ func (s Scope) ModeOf(name string, labels map[string]string) (Mode, bool) {
 		}
 		return Deny, true
 	}
-	value, has := labels[s.PlatformKey]
-	if s.PlatformKey == "" || !has || len(s.PlatformValues) > 0 && !slices.Contains(s.PlatformValues, value) {
+	if !s.isPlatformNamespace(labels) {
 		return "", false
 	}
 	return s.PlatformMode, true
 }
 
-// Namespace holds the settings that a governed namespace's labels define.
+func (s Scope) isPlatformNamespace(labels map[string]string) bool {
+	value, has := labels[s.PlatformKey]
+	return s.PlatformKey != "" && has && (len(s.PlatformValues) == 0 || slices.Contains(s.PlatformValues, value))
+}
+
+// Namespace holds the settings that a governed namespace's labels and annotations define.
 type Namespace struct {
 	Mode   Mode
 	Tenant bool // TenantLabel is "true"
 	// Unknown is true if the value of EnforceLabel is not a valid Mode.
 	Unknown bool
+	// Inject is true if classes are injected into the namespace's Pods.
+	Inject bool `json:",omitempty"`
+	// DefaultClass is the value of DefaultClassAnnotation.
+	DefaultClass string `json:",omitempty"`
+	// Restricted is true if the namespace has AllowedClassesAnnotation, and AllowedClasses is its value.
+	Restricted     bool   `json:",omitempty"`
+	AllowedClasses string `json:",omitempty"`
 }
 
-// Read returns the settings of a namespace, and reports whether it is governed.
+// Read returns the settings in a namespace's labels, and reports whether it is governed.
+// ReadMetadata also reads the annotations.
 func (s Scope) Read(name string, labels map[string]string) (Namespace, bool) {
 	mode, governed := s.ModeOf(name, labels)
 	word, opted := labels[EnforceLabel]
-	return Namespace{Mode: mode, Tenant: labels[TenantLabel] == "true", Unknown: governed && opted && Mode(word) != mode}, governed
+	return Namespace{Mode: mode, Tenant: labels[TenantLabel] == "true", Unknown: governed && opted && Mode(word) != mode, Inject: s.injects(labels)}, governed
 }
 
 // UnknownModes returns the sorted names of the governed namespaces whose EnforceLabel is not a
@@ -110,11 +123,11 @@ func (s *Snapshot) UnknownModes() []string {
 
 // WithNamespace returns a snapshot with a governed namespace added or replaced.
 func (s *Snapshot) WithNamespace(name string, namespace Namespace) *Snapshot {
-	if before, ok := s.governed.get(name); ok && before == namespace {
+	if before, ok := s.governed.get(name); ok && before.Namespace == namespace {
 		return s
 	}
 	next := *s
-	next.governed = s.governed.with(name, namespace)
+	next.governed = s.governed.with(name, &namespaceEntry{Namespace: namespace})
 	return &next
 }
 
@@ -132,5 +145,8 @@ func (s *Snapshot) WithoutNamespace(name string) *Snapshot {
 // Namespace returns the settings of a governed namespace, or false if the snapshot does not list it
 // as governed.
 func (s *Snapshot) Namespace(name string) (Namespace, bool) {
-	return s.governed.get(name)
+	if entry, ok := s.governed.get(name); ok {
+		return entry.Namespace, true
+	}
+	return Namespace{}, false
 }

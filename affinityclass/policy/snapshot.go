@@ -34,8 +34,10 @@ func (u *Unread) Unwrap() error { return u.Reason }
 type Snapshot struct {
 	classes    immutableMap[*classEntry]
 	exemptions immutableMap[*affinityclass.Exemption]
-	governed   immutableMap[Namespace]    // governed namespaces only
-	tenants    immutableMap[*tenantEntry] // by the namespace that they govern
+	governed   immutableMap[*namespaceEntry] // governed namespaces only
+	tenants    immutableMap[*tenantEntry]    // by the namespace that they govern
+
+	exclusive []*affinityclass.Class // the classes that reserve their nodes, sorted by name
 
 	version *version // replaced whenever classes or tenants change
 }
@@ -65,6 +67,7 @@ func New(classes ...*v1alpha1.AffinityClass) *Snapshot {
 	s := &Snapshot{version: &version{}}
 	for _, class := range classes {
 		s.classes = s.classes.with(class.Name, compileClass(class))
+		s.indexExclusive(class.Name)
 	}
 	return s
 }
@@ -76,6 +79,7 @@ func (s *Snapshot) With(class *v1alpha1.AffinityClass) *Snapshot {
 	}
 	next := s.withNewVersion()
 	next.classes = s.classes.with(class.Name, compileClass(class))
+	next.indexExclusive(class.Name)
 	return next
 }
 
@@ -87,6 +91,7 @@ func (s *Snapshot) Without(name string) *Snapshot {
 	}
 	next := s.withNewVersion()
 	next.classes = classes
+	next.indexExclusive(name)
 	return next
 }
 

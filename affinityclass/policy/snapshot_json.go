@@ -18,7 +18,15 @@ type Basis struct {
 }
 
 // Governed iterates over the governed namespaces and their settings.
-func (s *Snapshot) Governed() iter.Seq2[string, Namespace] { return s.governed.withPrefix("") }
+func (s *Snapshot) Governed() iter.Seq2[string, Namespace] {
+	return func(yield func(string, Namespace) bool) {
+		for name, entry := range s.governed.withPrefix("") {
+			if !yield(name, entry.Namespace) {
+				return
+			}
+		}
+	}
+}
 
 // Basis returns the serializable form of the snapshot. Objects keep only their names and specs.
 func (s *Snapshot) Basis() *Basis {

@@ -23,6 +23,10 @@ type Tenancy struct {
 	Missing bool
 	// Fence is the union of the allowed classes.
 	Fence affinityclass.Fence
+	// RestrictedByNamespace is true if the namespace's own annotation limits Allowed.
+	RestrictedByNamespace bool
+	// DefaultByNamespace is true if Default comes from the namespace's own annotation.
+	DefaultByNamespace bool
 }
 
 // Allows reports whether a release in the namespace may use the class.
@@ -49,9 +53,9 @@ type pathEntry struct {
 	tenant    *tenantEntry
 }
 
-// Tenancy returns the tenant restrictions on a namespace. The result is cached until a Tenant on
-// the path or an allowed class changes.
-func (s *Snapshot) Tenancy(namespace string) *Tenancy {
+// tenantsTenancy returns the tenancy that the Tenants alone give a namespace. It is computed again
+// only after a Tenant on the path, or a class that they allow, has changed.
+func (s *Snapshot) tenantsTenancy(namespace string) *Tenancy {
 	own, ok := s.tenants.get(namespace)
 	if !ok {
 		return s.computeTenancy(namespace) // without its own Tenant there is no fence to build, so this is cheap
@@ -107,7 +111,7 @@ var noTenancy Tenancy
 // time, so no race between updates to a parent and a child can widen the result.
 func (s *Snapshot) computeTenancy(namespace string) *Tenancy {
 	path := tenantv1.Path(namespace)
-	if governed, _ := s.governed.get(namespace); !governed.Tenant && !s.isTenantPath(path) {
+	if governed, _ := s.Namespace(namespace); !governed.Tenant && !s.isTenantPath(path) {
 		return &noTenancy
 	}
 	t := &Tenancy{Tenant: true}

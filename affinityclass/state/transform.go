@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
 
@@ -82,7 +83,13 @@ func stripNamespace(_ Options, object client.Object) {
 	if !ok {
 		return
 	}
+	annotations := namespace.Annotations
 	stripMeta(&namespace.ObjectMeta)
+	for _, key := range []string{policy.DefaultClassAnnotation, policy.AllowedClassesAnnotation} {
+		if value, ok := annotations[key]; ok {
+			metav1.SetMetaDataAnnotation(&namespace.ObjectMeta, key, value)
+		}
+	}
 	namespace.Spec, namespace.Status = corev1.NamespaceSpec{}, corev1.NamespaceStatus{}
 }
 

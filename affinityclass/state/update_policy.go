@@ -39,7 +39,7 @@ func (s *State) dropTenant(tenant policy.Tenant) {
 	}
 }
 
-// setNamespace updates the policy from the labels of a namespace.
+// setNamespace updates the policy from the labels and annotations of a namespace.
 func (s *State) setNamespace(object *corev1.Namespace) error {
 	s.swapPolicy(s.WithNamespace(s.Policy(), object))
 	return nil
@@ -51,11 +51,11 @@ func (s *State) removeNamespace(name types.NamespacedName) {
 
 // WithNamespace returns p updated from the labels of a namespace. It does not change the State.
 func (s *State) WithNamespace(p *policy.Snapshot, object *corev1.Namespace) *policy.Snapshot {
-	read, governed := s.options.Scope.Read(object.Name, object.Labels)
+	read, governed := s.options.Scope.ReadMetadata(object.Name, object.Labels, object.Annotations)
 	if before, was := p.Namespace(object.Name); was == governed && before == read && !s.options.Tentative {
 		return p
 	}
-	if !governed && (!s.options.Tentative || !read.Tenant) {
+	if !governed && (!s.options.Tentative || read == policy.Namespace{}) {
 		return p.WithoutNamespace(object.Name)
 	}
 	return p.WithNamespace(object.Name, read)

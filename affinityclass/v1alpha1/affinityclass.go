@@ -64,12 +64,33 @@ type AffinityClassSpec struct {
 	// +kubebuilder:validation:MaxItems=16
 	NodeSelectorTerms []NodeSelectorTerm `json:"nodeSelectorTerms,omitempty"`
 
-	// Tolerations are passed to an application's chart together with the selector. Set
-	// them if the nodes in the class are tainted. Pods are not required to have them.
+	// Tolerations are injected into Pods, or passed to a chart, together with the selector.
+	// Set them if the nodes in the class are tainted. Pods are not required to have them.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
 	Tolerations []Toleration `json:"tolerations,omitempty"`
+
+	// PreferredNodeSelectorTerms ranks the nodes in the class, in the same form as a Pod's
+	// preferred node affinity. The terms reach Pods as tolerations do, and Pods are not
+	// required to have them.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=8
+	PreferredNodeSelectorTerms []PreferredNodeSelectorTerm `json:"preferredNodeSelectorTerms,omitempty"`
+
+	// TopologySpread spreads the Pods of each workload inside the class. It reaches Pods as
+	// tolerations do. A Pod's own constraint on the same topologyKey wins.
+	// +optional
+	// +listType=map
+	// +listMapKey=topologyKey
+	// +kubebuilder:validation:MaxItems=4
+	TopologySpread []TopologySpread `json:"topologySpread,omitempty"`
+
+	// Exclusive keeps the Pods of governed namespaces off the nodes in the class, unless
+	// the namespace's allow-list names the class.
+	// +optional
+	Exclusive *Exclusive `json:"exclusive,omitempty"`
 
 	// EnforcementAction determines what happens to a Pod that violates the class. Deny,
 	// the default, rejects the Pod. Warn admits it with a warning. Audit admits it and

@@ -17,15 +17,32 @@ func (s *AffinityClassSpec) NodeSelectorCore() *corev1.NodeSelector {
 	}
 	terms := make([]corev1.NodeSelectorTerm, len(s.NodeSelectorTerms))
 	for i, term := range s.NodeSelectorTerms {
-		for _, requirement := range term.MatchExpressions {
-			terms[i].MatchExpressions = append(terms[i].MatchExpressions, corev1.NodeSelectorRequirement(requirement))
-		}
-		for _, requirement := range term.MatchFields {
-			terms[i].MatchFields = append(terms[i].MatchFields, corev1.NodeSelectorRequirement(requirement))
-		}
+		terms[i] = term.core()
 	}
 	return &corev1.NodeSelector{NodeSelectorTerms: terms}
 }
+
+// PreferredCore returns PreferredNodeSelectorTerms as core terms. The result shares
+// memory with the spec and must not be modified.
+func (s *AffinityClassSpec) PreferredCore() (terms []corev1.PreferredSchedulingTerm) {
+	for _, term := range s.PreferredNodeSelectorTerms {
+		terms = append(terms, corev1.PreferredSchedulingTerm{Weight: term.Weight, Preference: term.Preference.core()})
+	}
+	return terms
+}
+
+func (t NodeSelectorTerm) core() (term corev1.NodeSelectorTerm) {
+	for _, requirement := range t.MatchExpressions {
+		term.MatchExpressions = append(term.MatchExpressions, corev1.NodeSelectorRequirement(requirement))
+	}
+	for _, requirement := range t.MatchFields {
+		term.MatchFields = append(term.MatchFields, corev1.NodeSelectorRequirement(requirement))
+	}
+	return term
+}
+
+// Text formats the preferred nodes in the style of a kubectl label selector.
+func (t PreferredNodeSelectorTerm) Text() string { return formatTerm(t.Preference) }
 
 // Text formats NodeSelector and NodeSelectorTerms on one line, in the style of a
 // kubectl label selector.

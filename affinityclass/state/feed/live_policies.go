@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/api/validate/content"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -42,7 +43,7 @@ type Policies struct {
 	namespaces *lineagecluster.Group[string, *corev1.Namespace]
 	exemptions *lineagecluster.Group[struct{}, []v1alpha1.AffinityExemption]
 
-	tenantLimits, namespaceLimits *lineagecluster.Shares // separate, because the client rate limits each kind
+	tenantLimits, namespaceLimits, nodeLimits *lineagecluster.Shares // separate, because the client rate limits each kind
 }
 
 // newTenantLimits returns per-tenant quotas for the live reads of one kind.
@@ -54,7 +55,7 @@ func newTenantLimits() *lineagecluster.Shares {
 func NewPolicies(s *state.State, reader client.Reader) *Policies {
 	sharing := lineagecluster.Sharing{Pace: 20 * time.Millisecond, PaceFactor: 2}
 	return &Policies{
-		state: s, reader: reader, tenantLimits: newTenantLimits(), namespaceLimits: newTenantLimits(),
+		state: s, reader: reader, tenantLimits: newTenantLimits(), namespaceLimits: newTenantLimits(), nodeLimits: newTenantLimits(),
 		classes:    lineagecluster.NewGroup[struct{}, []v1alpha1.AffinityClass](sharing),
 		tenants:    lineagecluster.NewGroup[client.ObjectKey, client.Object](sharing),
 		namespaces: lineagecluster.NewGroup[string, *corev1.Namespace](sharing),
@@ -111,9 +112,9 @@ func (p *Policies) hasSynced(kind schema.GroupKind) bool {
 }
 
 // Live returns a policy that was read after the call began. It contains the named classes, the
-// namespace's Tenants, the classes that they allow, and all exemptions. Only the labels of other
-// namespaces come from the watch. An object that does not exist is left out of the snapshot; any
-// other API error is returned.
+// namespace's Tenants, the classes that it allows, the exclusive classes, and all exemptions. Only
+// the settings of other namespaces come from the watch. An object that does not exist is left out of
+// the snapshot; any other API error is returned.
 func (p *Policies) Live(ctx context.Context, namespace string, names []string) (*policy.Snapshot, error) {
 	since := lineagecluster.Now()
 	tenants, err := p.liveTenants(ctx, since, namespace)
@@ -129,10 +130,10 @@ func (p *Policies) Live(ctx context.Context, namespace string, names []string) (
 		return nil, err
 	}
 	tenancy := governed.Only(nil, nil, tenants).Tenancy(namespace)
-	if len(names) == 0 && !tenancy.Tenant {
+	if len(names) == 0 && !tenancy.Tenant && !tenancy.Restricted && tenancy.Default == "" && len(known.Exclusive()) == 0 {
 		return governed.Only(nil, nil, tenants), nil // no class or fence applies, so exemptions do not matter
 	}
-	classes, err := p.liveClasses(ctx, since, neededClasses(names, tenancy))
+	classes, err := p.liveClasses(ctx, since, neededClasses(names, tenancy, known))
 	if err != nil {
 		return nil, err
 	}
@@ -143,9 +144,13 @@ func (p *Policies) Live(ctx context.Context, namespace string, names []string) (
 	return governed.Only(classes, exemptions, tenants), nil
 }
 
-// neededClasses returns the named classes and those that the tenancy refers to, sorted.
-func neededClasses(names []string, tenancy *policy.Tenancy) []string {
+// neededClasses returns the named classes, those that the tenancy refers to and those that are known
+// to be exclusive, sorted.
+func neededClasses(names []string, tenancy *policy.Tenancy, known *policy.Snapshot) []string {
 	all := slices.Concat(names, tenancy.Allowed)
+	for _, class := range known.Exclusive() {
+		all = append(all, class.Name())
+	}
 	if tenancy.Default != "" {
 		all = append(all, tenancy.Default)
 	}
@@ -153,7 +158,8 @@ func neededClasses(names []string, tenancy *policy.Tenancy) []string {
 	return slices.Compact(all)
 }
 
-// liveClasses lists all classes and returns those in names, which must be sorted.
+// liveClasses lists all classes and returns the exclusive ones and those in names, which must be
+// sorted.
 func (p *Policies) liveClasses(ctx context.Context, since lineagecluster.Ticket, names []string) ([]*v1alpha1.AffinityClass, error) {
 	if len(names) == 0 {
 		return nil, nil
@@ -167,11 +173,27 @@ func (p *Policies) liveClasses(ctx context.Context, since lineagecluster.Ticket,
 	})
 	var found []*v1alpha1.AffinityClass
 	for i := range all {
-		if _, asked := slices.BinarySearch(names, all[i].Name); asked {
+		if _, asked := slices.BinarySearch(names, all[i].Name); asked || all[i].Spec.Exclusive != nil {
 			found = append(found, &all[i])
 		}
 	}
 	return found, err
+}
+
+// ReadNode reads the name and labels of a node, within the quota of the namespace that asks. It
+// returns nil if the node does not exist.
+func (p *Policies) ReadNode(ctx context.Context, namespace, name string) (*corev1.Node, error) {
+	if len(content.IsDNS1123Subdomain(name)) > 0 {
+		return nil, nil
+	}
+	return lineagecluster.Within(p.nodeLimits, namespace, func(ctx context.Context) (*corev1.Node, error) {
+		node := &metav1.PartialObjectMetadata{}
+		node.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("Node"))
+		if err := p.reader.Get(ctx, client.ObjectKey{Name: name}, node); err != nil {
+			return nil, client.IgnoreNotFound(err)
+		}
+		return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: node.Name, Labels: node.Labels}}, nil
+	})(ctx)
 }
 
 func (p *Policies) listExemptions(ctx context.Context) ([]v1alpha1.AffinityExemption, error) {

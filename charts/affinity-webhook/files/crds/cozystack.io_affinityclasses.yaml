@@ -88,6 +88,57 @@ spec:
                 - Warn
                 - Audit
                 type: string
+              exclusive:
+                description: |-
+                  Exclusive keeps the Pods of governed namespaces off the nodes in the class, unless
+                  the namespace's allow-list names the class.
+                properties:
+                  taints:
+                    description: |-
+                      Taints are the taints that keep other Pods off the nodes. An administrator sets
+                      them on the nodes. A Pod that tolerates any of them must be in a namespace that is
+                      allowed the class, or have constraints that exclude all nodes of the class.
+                    items:
+                      description: ExclusiveTaint identifies a taint on the nodes
+                        of an exclusive class.
+                      properties:
+                        effect:
+                          description: Effect is NoSchedule or NoExecute. PreferNoSchedule
+                            does not keep Pods off a node.
+                          enum:
+                          - NoSchedule
+                          - NoExecute
+                          type: string
+                        key:
+                          description: Key is the taint key.
+                          maxLength: 317
+                          type: string
+                          x-kubernetes-validations:
+                          - message: 'every key must be a label key: a name of at
+                              most 63 characters, optionally after a DNS subdomain
+                              and a slash'
+                            rule: '!format.qualifiedName().validate(self).hasValue()'
+                        value:
+                          description: Value is the taint value. If omitted, any value
+                            matches.
+                          maxLength: 63
+                          type: string
+                          x-kubernetes-validations:
+                          - message: 'every value must be a label value: empty, or
+                              at most 63 characters of letters, digits, ''-'', ''_''
+                              and ''.'', beginning and ending with a letter or digit'
+                            rule: '!format.labelValue().validate(self).hasValue()'
+                      required:
+                      - effect
+                      - key
+                      type: object
+                    maxItems: 8
+                    minItems: 1
+                    type: array
+                    x-kubernetes-list-type: atomic
+                required:
+                - taints
+                type: object
               nodeSelector:
                 additionalProperties:
                   description: LabelValue is the value of a label.
@@ -239,6 +290,150 @@ spec:
                 minItems: 1
                 type: array
                 x-kubernetes-list-type: atomic
+              preferredNodeSelectorTerms:
+                description: |-
+                  PreferredNodeSelectorTerms ranks the nodes in the class, in the same form as a Pod's
+                  preferred node affinity. The terms reach Pods as tolerations do, and Pods are not
+                  required to have them.
+                items:
+                  description: |-
+                    PreferredNodeSelectorTerm has the same form as a term of a Pod's preferred node
+                    affinity.
+                  properties:
+                    preference:
+                      description: Preference selects the preferred nodes.
+                      properties:
+                        matchExpressions:
+                          description: MatchExpressions lists requirements on the
+                            node's labels.
+                          items:
+                            description: NodeSelectorRequirement is a requirement
+                              on one label of a node.
+                            properties:
+                              key:
+                                description: Key is the label key.
+                                maxLength: 317
+                                type: string
+                                x-kubernetes-validations:
+                                - message: 'every key must be a label key: a name
+                                    of at most 63 characters, optionally after a DNS
+                                    subdomain and a slash'
+                                  rule: '!format.qualifiedName().validate(self).hasValue()'
+                              operator:
+                                description: |-
+                                  Operator is In, NotIn, Exists, DoesNotExist, Gt or Lt. NotIn also matches a node
+                                  that does not have the label. Gt and Lt compare integers.
+                                enum:
+                                - In
+                                - NotIn
+                                - Exists
+                                - DoesNotExist
+                                - Gt
+                                - Lt
+                                type: string
+                              values:
+                                description: |-
+                                  Values must have at least one entry for In and NotIn, and exactly one integer for Gt
+                                  and Lt. Omit it for Exists and DoesNotExist.
+                                items:
+                                  description: LabelValue is the value of a label.
+                                  maxLength: 63
+                                  type: string
+                                maxItems: 16
+                                minItems: 1
+                                type: array
+                                x-kubernetes-list-type: atomic
+                                x-kubernetes-validations:
+                                - message: 'every value must be a label value: empty,
+                                    or at most 63 characters of letters, digits, ''-'',
+                                    ''_'' and ''.'', beginning and ending with a letter
+                                    or digit'
+                                  rule: self.all(v, !format.labelValue().validate(v).hasValue())
+                            required:
+                            - key
+                            - operator
+                            type: object
+                            x-kubernetes-validations:
+                            - fieldPath: .values
+                              message: In and NotIn need a value
+                              reason: FieldValueRequired
+                              rule: '!(self.operator in [''In'', ''NotIn'']) || has(self.values)'
+                            - fieldPath: .values
+                              message: Exists and DoesNotExist take no value
+                              reason: FieldValueForbidden
+                              rule: '!(self.operator in [''Exists'', ''DoesNotExist''])
+                                || !has(self.values)'
+                            - fieldPath: .values
+                              message: 'Gt and Lt need exactly one value: a 64-bit
+                                decimal integer'
+                              rule: '!(self.operator in [''Gt'', ''Lt'']) || has(self.values)
+                                && size(self.values) == 1 && self.values[0].matches(''^[0-9]+$'')
+                                && [self.values[0].find(''[1-9][0-9]*$'')].all(n,
+                                size(n) < 19 || size(n) == 19 && n <= ''9223372036854775807'')'
+                          maxItems: 16
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        matchFields:
+                          description: MatchFields lists requirements on the node's
+                            name.
+                          items:
+                            description: NodeFieldRequirement is a requirement on
+                              a node's name.
+                            properties:
+                              key:
+                                description: Key must be metadata.name.
+                                enum:
+                                - metadata.name
+                                type: string
+                              operator:
+                                description: Operator is In or NotIn.
+                                enum:
+                                - In
+                                - NotIn
+                                type: string
+                              values:
+                                description: Values must hold exactly one node name.
+                                items:
+                                  maxLength: 253
+                                  type: string
+                                maxItems: 1
+                                minItems: 1
+                                type: array
+                                x-kubernetes-list-type: atomic
+                                x-kubernetes-validations:
+                                - message: the name of a node must be a DNS subdomain
+                                    of at most 253 characters
+                                  rule: self.all(v, !format.dns1123Subdomain().validate(v).hasValue())
+                            required:
+                            - key
+                            - operator
+                            - values
+                            type: object
+                          maxItems: 16
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: atomic
+                      type: object
+                      x-kubernetes-validations:
+                      - message: 'a term needs a requirement: set matchExpressions
+                          or matchFields'
+                        reason: FieldValueRequired
+                        rule: has(self.matchExpressions) || has(self.matchFields)
+                    weight:
+                      description: Weight is added to the score of each node that
+                        matches the preference.
+                      format: int32
+                      maximum: 100
+                      minimum: 1
+                      type: integer
+                  required:
+                  - preference
+                  - weight
+                  type: object
+                maxItems: 8
+                type: array
+                x-kubernetes-list-type: atomic
               surge:
                 description: |-
                   Surge configures how "affinityctl drain" reserves capacity before a node in the
@@ -257,8 +452,8 @@ spec:
                 type: object
               tolerations:
                 description: |-
-                  Tolerations are passed to an application's chart together with the selector. Set
-                  them if the nodes in the class are tainted. Pods are not required to have them.
+                  Tolerations are injected into Pods, or passed to a chart, together with the selector.
+                  Set them if the nodes in the class are tainted. Pods are not required to have them.
                 items:
                   description: Toleration has the same form as a toleration in a Pod
                     spec.
@@ -323,6 +518,47 @@ spec:
                 maxItems: 16
                 type: array
                 x-kubernetes-list-type: atomic
+              topologySpread:
+                description: |-
+                  TopologySpread spreads the Pods of each workload inside the class. It reaches Pods as
+                  tolerations do. A Pod's own constraint on the same topologyKey wins.
+                items:
+                  description: TopologySpread spreads the Pods of each workload over
+                    the values of a node label.
+                  properties:
+                    maxSkew:
+                      default: 1
+                      description: |-
+                        MaxSkew is the largest allowed difference between the numbers of a workload's Pods
+                        in two domains.
+                      format: int32
+                      minimum: 1
+                      type: integer
+                    topologyKey:
+                      description: TopologyKey is the node label, such as topology.kubernetes.io/zone.
+                      maxLength: 317
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'every key must be a label key: a name of at most
+                          63 characters, optionally after a DNS subdomain and a slash'
+                        rule: '!format.qualifiedName().validate(self).hasValue()'
+                    whenUnsatisfiable:
+                      default: DoNotSchedule
+                      description: |-
+                        WhenUnsatisfiable is DoNotSchedule, which leaves a Pod pending rather than exceed
+                        maxSkew, or ScheduleAnyway, which only prefers an even spread.
+                      enum:
+                      - DoNotSchedule
+                      - ScheduleAnyway
+                      type: string
+                  required:
+                  - topologyKey
+                  type: object
+                maxItems: 4
+                type: array
+                x-kubernetes-list-map-keys:
+                - topologyKey
+                x-kubernetes-list-type: map
             type: object
             x-kubernetes-validations:
             - message: at least one of nodeSelector and nodeSelectorTerms is required

@@ -1,0 +1,72 @@
+package affinityclass
+
+import (
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/nodeset"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+)
+
+// This file checks that a Pod stays off the nodes of an exclusive class.
+
+// TolerationsField is the Pod field that a violation of an exclusive class names.
+const TolerationsField = "spec.tolerations"
+
+// ExclusiveTaints returns the taints that reserve the class's nodes, or nil if the class is not
+// exclusive. The caller must not modify them.
+func (c *Class) ExclusiveTaints() []v1alpha1.ExclusiveTaint { return c.exclusive }
+
+// Intrudes returns a violation and true if one of the tolerations tolerates a taint of the exclusive
+// class, unless the Pod provably avoids the class's nodes. One taint is enough, because a node may
+// lack the others.
+func (a *Asked) Intrudes(c *Class, tolerations []corev1.Toleration) (Violation, bool) {
+	for _, taint := range c.exclusive {
+		if !slices.ContainsFunc(tolerations, func(t corev1.Toleration) bool { return mayTolerate(t, taint) }) {
+			continue
+		}
+		if a.Avoids(c) {
+			break
+		}
+		return Violation{Class: c.name, Field: TolerationsField, Message: fmt.Sprintf("its nodes are reserved, and the Pod tolerates their taint %s", taint)}, true
+	}
+	return Violation{}, false
+}
+
+// mayTolerate reports whether a toleration tolerates some taint that matches the given one. The
+// numeric operators Lt and Gt count as tolerating any value.
+func mayTolerate(t corev1.Toleration, taint v1alpha1.ExclusiveTaint) bool {
+	if t.Effect != "" && t.Effect != taint.Effect || t.Key != "" && t.Key != taint.Key {
+		return false
+	}
+	return !comparesValue(t.Operator) || taint.Value == "" || t.Value == taint.Value
+}
+
+func comparesValue(operator corev1.TolerationOperator) bool {
+	return operator == "" || operator == corev1.TolerationOpEqual
+}
+
+// Avoids reports whether the Pod's constraints provably match no node of the class.
+func (a *Asked) Avoids(c *Class) bool {
+	for _, p := range c.pairs {
+		if value, ok := a.pod.NodeSelector[p.key]; ok && value != p.value {
+			return true
+		}
+	}
+	class, none := c.scheduling.NodeAffinity.Required, nodeset.Union()
+	isDisjoint := func(own *corev1.NodeSelector) bool {
+		return a.allowance.Subset(nodeset.Of(a.pod.NodeSelector, intersectSelectors(own, class)), none) == nodeset.Inside{}
+	}
+	if a.pod.required() == nil {
+		return isDisjoint(nil)
+	}
+	// One term at a time, so that the work limit ends the check before a large product is built.
+	for _, term := range a.pod.required().NodeSelectorTerms {
+		if !isEmptyTerm(term) && !isDisjoint(selectorOf(term)) {
+			return false
+		}
+	}
+	return true
+}

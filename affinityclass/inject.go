@@ -1,0 +1,248 @@
+package affinityclass
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/nodeset"
+)
+
+// MaxInjectedTerms limits the required node affinity terms of a Pod after injection. Each of the
+// Pod's terms is combined with each of the class's, so their number multiplies.
+const MaxInjectedTerms = 64
+
+// InjectionError explains why a class cannot be injected into a Pod.
+type InjectionError struct {
+	Class string
+	// Contradiction is true if no node can satisfy both the Pod and the class. Otherwise the result
+	// would have more than MaxInjectedTerms terms.
+	Contradiction bool
+
+	message string
+}
+
+func (e *InjectionError) Error() string { return e.message }
+
+// Inject returns what must be added to a Pod so that it matches exactly the nodes that match both
+// its own constraints and all of the classes. It only narrows: it overwrites nothing, and adds
+// nothing that the Pod already implies. It also adds the classes' tolerations, preferences and
+// spread. The result is nil if there is nothing to add. The error is an *InjectionError.
+//
+// For a template, give the Pod a controller reference to the workload.
+func Inject(pod *corev1.Pod, classes ...*Class) (*Injection, error) {
+	required := nodeAffinityOf(&pod.Spec).RequiredDuringSchedulingIgnoredDuringExecution
+	in := injector{
+		pod: pod, selector: pod.Spec.NodeSelector, terms: required, tolerations: slices.Clip(pod.Spec.Tolerations),
+		allowance: nodeset.NewAllowance(maxInjectionAnswers),
+	}
+	for _, class := range classes {
+		if err := in.narrow(class); err != nil {
+			return nil, err
+		}
+		in.tolerate(class)
+		in.prefer(class)
+		in.spread(class)
+		in.added.Classes = append(in.added.Classes, class.name)
+	}
+	if in.terms != required {
+		in.added.NodeAffinity = &AffinityChange{Before: required, After: in.terms}
+	}
+	if a := &in.added; a.NodeAffinity == nil && len(a.NodeSelector)+len(a.Tolerations)+len(a.Preferred)+len(a.TopologySpread) == 0 {
+		return nil, nil
+	}
+	return &in.added, nil
+}
+
+// maxInjectionAnswers limits the proof work for one Pod, in units of nodeset.Budget. Beyond it,
+// constraints are added without checking whether the Pod already implies them, which is safe.
+const maxInjectionAnswers = 4
+
+// injector holds a Pod's constraints while classes are added to them.
+type injector struct {
+	pod         *corev1.Pod
+	selector    map[string]string
+	terms       *corev1.NodeSelector
+	tolerations []corev1.Toleration
+	added       Injection
+	allowance   nodeset.Allowance
+}
+
+// implies reports whether every node that matches the selector and these terms is provably in the set.
+func (in *injector) implies(terms *corev1.NodeSelector, set nodeset.Set) bool {
+	return in.allowance.Subset(nodeset.Of(in.selector, terms), set) == nodeset.Inside{}
+}
+
+func (in *injector) matchesNothing(terms *corev1.NodeSelector) bool {
+	return in.implies(terms, nodeset.Union())
+}
+
+// narrow adds the class's node selector pairs and terms.
+func (in *injector) narrow(class *Class) error {
+	selector, terms := in.selector, in.terms
+	contradiction := func() error {
+		return &InjectionError{Class: class.name, Contradiction: true, message: fmt.Sprintf(
+			"the Pod requires %s, which contradicts AffinityClass %q (%s)",
+			describeConstraints(selector, terms), class.name, class)}
+	}
+	for _, p := range class.pairs {
+		value, found := in.selector[p.key]
+		switch {
+		case found && value == p.value, in.implies(in.terms, p.nodes):
+			continue
+		case found:
+			return contradiction()
+		}
+		in.selector = withPair(in.selector, p.key, p.value)
+		in.added.NodeSelector = withPair(in.added.NodeSelector, p.key, p.value)
+	}
+	if class.terms != nil && !in.implies(in.terms, *class.terms) {
+		narrowed, err := in.narrowTerms(class)
+		if err != nil {
+			return err
+		}
+		if len(narrowed.NodeSelectorTerms) == 0 {
+			return contradiction()
+		}
+		in.terms = narrowed
+	}
+	if changed := len(in.selector) != len(selector) || in.terms != terms; changed && in.terms != nil && in.matchesNothing(in.terms) {
+		return contradiction()
+	}
+	return nil
+}
+
+// narrowTerms combines each of the Pod's terms with each of the class's. A Pod term that is already
+// inside the class is kept as it is, and combinations that match no node are dropped.
+func (in *injector) narrowTerms(class *Class) (*corev1.NodeSelector, error) {
+	own := []corev1.NodeSelectorTerm{{}} // no required affinity: start from a term without requirements
+	if in.terms != nil {
+		own = in.terms.NodeSelectorTerms
+	}
+	narrowed, changed := &corev1.NodeSelector{}, false
+	for _, mine := range own {
+		if in.terms != nil && (isEmptyTerm(mine) || in.termIsInside(mine, class)) {
+			narrowed.NodeSelectorTerms = append(narrowed.NodeSelectorTerms, mine)
+			continue
+		}
+		changed = true
+		for _, theirs := range class.selector.NodeSelectorTerms {
+			both := corev1.NodeSelectorTerm{
+				MatchExpressions: appendMissing(mine.MatchExpressions, theirs.MatchExpressions),
+				MatchFields:      appendMissing(mine.MatchFields, theirs.MatchFields),
+			}
+			if !isEmptyTerm(theirs) && !in.matchesNothing(selectorOf(both)) {
+				narrowed.NodeSelectorTerms = append(narrowed.NodeSelectorTerms, both)
+			}
+		}
+		if len(narrowed.NodeSelectorTerms) > MaxInjectedTerms {
+			break
+		}
+	}
+	switch {
+	case !changed:
+		return in.terms, nil
+	case len(narrowed.NodeSelectorTerms) > MaxInjectedTerms:
+		return nil, &InjectionError{Class: class.name, message: fmt.Sprintf(
+			"combining the Pod's %d required node affinity terms with the %d of AffinityClass %q gives more than the limit of %d",
+			len(own), len(class.selector.NodeSelectorTerms), class.name, MaxInjectedTerms)}
+	}
+	return narrowed, nil
+}
+
+// termIsInside reports whether a Pod term implies the class's terms. It first looks for a class term
+// that the Pod term contains literally, so that injecting twice changes nothing even if the proof
+// budget is spent.
+func (in *injector) termIsInside(term corev1.NodeSelectorTerm, class *Class) bool {
+	contained := slices.ContainsFunc(class.selector.NodeSelectorTerms, func(theirs corev1.NodeSelectorTerm) bool {
+		return !isEmptyTerm(theirs) &&
+			len(appendMissing(term.MatchExpressions, theirs.MatchExpressions)) == len(term.MatchExpressions) &&
+			len(appendMissing(term.MatchFields, theirs.MatchFields)) == len(term.MatchFields)
+	})
+	return contained || in.implies(selectorOf(term), *class.terms)
+}
+
+// tolerate adds the class's tolerations that the Pod's own do not cover.
+func (in *injector) tolerate(class *Class) {
+	for _, t := range class.scheduling.Tolerations {
+		wanted := corev1.Toleration{Key: t.Key, Operator: t.Operator, Value: string(t.Value), Effect: t.Effect, TolerationSeconds: t.TolerationSeconds}
+		if !slices.ContainsFunc(in.tolerations, func(own corev1.Toleration) bool { return coversToleration(own, wanted) }) {
+			in.tolerations, in.added.Tolerations = append(in.tolerations, wanted), append(in.added.Tolerations, wanted)
+		}
+	}
+}
+
+// coversToleration reports whether own tolerates every taint that wanted does. It ignores
+// tolerationSeconds, so the Pod's own value wins.
+func coversToleration(own, wanted corev1.Toleration) bool {
+	if own.Effect != "" && own.Effect != wanted.Effect {
+		return false
+	}
+	if own.Operator == corev1.TolerationOpExists {
+		return own.Key == "" || own.Key == wanted.Key
+	}
+	return own.Key == wanted.Key && own.Value == wanted.Value && (own.Operator == wanted.Operator || comparesValue(own.Operator) && comparesValue(wanted.Operator))
+}
+
+// prefer adds the class's preferred terms. If the Pod has the same preference, its weight wins.
+func (in *injector) prefer(class *Class) {
+	own := nodeAffinityOf(&in.pod.Spec).PreferredDuringSchedulingIgnoredDuringExecution
+	missing := without(without(class.scheduling.NodeAffinity.Preferred, own, samePreference), in.added.Preferred, samePreference)
+	in.added.Preferred = append(in.added.Preferred, missing...)
+}
+
+func withPair(pairs map[string]string, key, value string) map[string]string {
+	result := make(map[string]string, len(pairs)+1)
+	maps.Copy(result, pairs)
+	result[key] = value
+	return result
+}
+
+func selectorOf(term corev1.NodeSelectorTerm) *corev1.NodeSelector {
+	return &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{term}}
+}
+
+// appendMissing returns own followed by the requirements of more that it lacks.
+func appendMissing(own, more []corev1.NodeSelectorRequirement) []corev1.NodeSelectorRequirement {
+	all := slices.Clip(own)
+	for _, r := range more {
+		if !slices.ContainsFunc(own, func(have corev1.NodeSelectorRequirement) bool {
+			return have.Key == r.Key && have.Operator == r.Operator && slices.Equal(have.Values, r.Values)
+		}) {
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
+// describeConstraints formats a node selector and terms for a message. A tenant chooses them, so the
+// text is truncated.
+func describeConstraints(selector map[string]string, terms *corev1.NodeSelector) string {
+	const maxLength = 300
+	var parts, alternatives []string
+	for _, key := range slices.Sorted(maps.Keys(selector)) {
+		parts = append(parts, key+"="+selector[key])
+	}
+	if terms != nil {
+		for _, term := range terms.NodeSelectorTerms {
+			var requirements []string
+			for _, r := range slices.Concat(term.MatchExpressions, term.MatchFields) {
+				text := r.Key + " " + string(r.Operator)
+				if len(r.Values) > 0 {
+					text += " [" + strings.Join(r.Values, ",") + "]"
+				}
+				requirements = append(requirements, text)
+			}
+			alternatives = append(alternatives, strings.Join(requirements, " and "))
+		}
+		parts = append(parts, strings.Join(alternatives, " or "))
+	}
+	text := strings.Join(parts, ", ")
+	if len(text) > maxLength {
+		return strings.ToValidUTF8(text[:maxLength], "") + "..."
+	}
+	return text
+}

@@ -1,0 +1,28 @@
+package policy
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+)
+
+// Exclusive returns the classes that reserve their nodes, sorted by name. The result is shared and
+// must not be modified.
+func (s *Snapshot) Exclusive() []*affinityclass.Class { return s.exclusive }
+
+// Entitles reports whether the namespace may use the nodes of an exclusive class. Its allow-list
+// must name the class, so a namespace without an allow-list is entitled to none.
+func (t *Tenancy) Entitles(class string) bool { return t.Restricted && t.Allows(class) }
+
+// indexExclusive updates the list of exclusive classes after the named class has changed. A review
+// reads only this list, so other classes add nothing to its cost.
+func (s *Snapshot) indexExclusive(name string) {
+	i, listed := slices.BinarySearchFunc(s.exclusive, name, func(c *affinityclass.Class, name string) int { return strings.Compare(c.Name(), name) })
+	if listed {
+		s.exclusive = slices.Concat(s.exclusive[:i], s.exclusive[i+1:])
+	}
+	if class, err := s.Class(name); err == nil && len(class.ExclusiveTaints()) > 0 {
+		s.exclusive = slices.Concat(s.exclusive[:i], []*affinityclass.Class{class}, s.exclusive[i:])
+	}
+}

@@ -1,0 +1,100 @@
+package policy
+
+import (
+	"slices"
+	"strings"
+	"sync/atomic"
+)
+
+// The Namespace keys that select classes and turn on injection. An admission policy restricts who
+// may change them.
+const (
+	// DefaultClassAnnotation names the class of Pods and new HelmReleases that name none.
+	DefaultClassAnnotation = "affinity.cozystack.io/default-class"
+	// AllowedClassesAnnotation lists the classes that make up the namespace's fence, separated by
+	// commas. An empty value allows no class.
+	AllowedClassesAnnotation = "affinity.cozystack.io/allowed-classes"
+	// InjectLabel turns on injection if its value is "true". Any other value turns it off, even in a
+	// platform namespace.
+	InjectLabel = "affinity.cozystack.io/inject"
+)
+
+// ReadMetadata returns the settings in a namespace's labels and annotations, and reports whether the
+// namespace is governed.
+func (s Scope) ReadMetadata(name string, labels, annotations map[string]string) (Namespace, bool) {
+	namespace, governed := s.Read(name, labels)
+	namespace.DefaultClass = annotations[DefaultClassAnnotation]
+	namespace.AllowedClasses, namespace.Restricted = annotations[AllowedClassesAnnotation]
+	return namespace, governed
+}
+
+// injects reports whether a namespace's labels turn on injection.
+func (s Scope) injects(labels map[string]string) bool {
+	if value, ok := labels[InjectLabel]; ok {
+		return value == "true"
+	}
+	return s.PlatformInject && s.isPlatformNamespace(labels)
+}
+
+// Allowed returns the classes in AllowedClassesAnnotation. It returns nil if the annotation is
+// absent, and an empty list if it allows no class.
+func (n Namespace) Allowed() []string {
+	if !n.Restricted {
+		return nil
+	}
+	names := []string{}
+	for name := range strings.SplitSeq(n.AllowedClasses, ",") {
+		if name = strings.TrimSpace(name); name != "" {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// Classes returns the sorted names of the classes that the namespace's annotations refer to.
+func (n Namespace) Classes() []string {
+	names := n.Allowed()
+	if n.DefaultClass != "" {
+		names = append(names, n.DefaultClass)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// namespaceEntry is a governed namespace with the cached tenancy that its annotations give it.
+type namespaceEntry struct {
+	Namespace
+	cached atomic.Pointer[namespaceTenancy]
+}
+
+// namespaceTenancy is a cached Tenancy. It is valid until a class or a Tenant changes.
+type namespaceTenancy struct {
+	tenancy *Tenancy
+	validAt *version
+}
+
+// Tenancy returns the classes that a namespace may use and its default class, according to its
+// Tenants and its own annotations. The result is shared and must not be modified.
+func (s *Snapshot) Tenancy(namespace string) *Tenancy {
+	own, ok := s.governed.get(namespace)
+	if !ok || !own.Restricted && own.DefaultClass == "" {
+		return s.tenantsTenancy(namespace)
+	}
+	if known := own.cached.Load(); known != nil && known.validAt == s.version {
+		return known.tenancy
+	}
+	t := *s.tenantsTenancy(namespace)
+	if own.Restricted {
+		t.Allowed, t.RestrictedByNamespace = slices.Clone(t.Allowed), true
+		t.restrictTo(own.Allowed())
+		t.Fence = s.buildFence(t.Allowed)
+	}
+	switch {
+	case own.DefaultClass != "" && t.Allows(own.DefaultClass):
+		t.Default, t.DefaultByNamespace = own.DefaultClass, true
+	case !t.Allows(t.Default):
+		t.Default = ""
+	}
+	own.cached.Store(&namespaceTenancy{&t, s.version})
+	return &t
+}

@@ -1,0 +1,82 @@
+package v1alpha1
+
+import corev1 "k8s.io/api/core/v1"
+
+// Exclusive reserves the nodes of a class for the namespaces whose allow-list names
+// the class.
+type Exclusive struct {
+	// Taints are the taints that keep other Pods off the nodes. An administrator sets
+	// them on the nodes. A Pod that tolerates any of them must be in a namespace that is
+	// allowed the class, or have constraints that exclude all nodes of the class.
+	// +required
+	// +listType=atomic
+	// +kubebuilder:validation:MinItems=1
+	// +kubebuilder:validation:MaxItems=8
+	Taints []ExclusiveTaint `json:"taints"`
+}
+
+// ExclusiveTaint identifies a taint on the nodes of an exclusive class.
+type ExclusiveTaint struct {
+	// Key is the taint key.
+	// +required
+	// +kubebuilder:validation:MaxLength=317
+	// +kubebuilder:validation:XValidation:rule="!format.qualifiedName().validate(self).hasValue()",message="every key must be a label key: a name of at most 63 characters, optionally after a DNS subdomain and a slash"
+	Key string `json:"key"`
+
+	// Value is the taint value. If omitted, any value matches.
+	// +optional
+	// +kubebuilder:validation:XValidation:rule="!format.labelValue().validate(self).hasValue()",message="every value must be a label value: empty, or at most 63 characters of letters, digits, '-', '_' and '.', beginning and ending with a letter or digit"
+	Value LabelValue `json:"value,omitempty"`
+
+	// Effect is NoSchedule or NoExecute. PreferNoSchedule does not keep Pods off a node.
+	// +required
+	// +kubebuilder:validation:Enum=NoSchedule;NoExecute
+	Effect corev1.TaintEffect `json:"effect"`
+}
+
+// Matches reports whether a node's taint is this taint.
+func (t ExclusiveTaint) Matches(taint corev1.Taint) bool {
+	return t.Key == taint.Key && t.Effect == taint.Effect && (t.Value == "" || t.Value == taint.Value)
+}
+
+// String formats the taint as kubectl taint does.
+func (t ExclusiveTaint) String() string {
+	return (&corev1.Taint{Key: t.Key, Value: t.Value, Effect: t.Effect}).ToString()
+}
+
+// PreferredNodeSelectorTerm has the same form as a term of a Pod's preferred node
+// affinity.
+type PreferredNodeSelectorTerm struct {
+	// Weight is added to the score of each node that matches the preference.
+	// +required
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=100
+	Weight int32 `json:"weight"`
+
+	// Preference selects the preferred nodes.
+	// +required
+	Preference NodeSelectorTerm `json:"preference"`
+}
+
+// TopologySpread spreads the Pods of each workload over the values of a node label.
+type TopologySpread struct {
+	// TopologyKey is the node label, such as topology.kubernetes.io/zone.
+	// +required
+	// +kubebuilder:validation:MaxLength=317
+	// +kubebuilder:validation:XValidation:rule="!format.qualifiedName().validate(self).hasValue()",message="every key must be a label key: a name of at most 63 characters, optionally after a DNS subdomain and a slash"
+	TopologyKey string `json:"topologyKey"`
+
+	// MaxSkew is the largest allowed difference between the numbers of a workload's Pods
+	// in two domains.
+	// +optional
+	// +default=1
+	// +kubebuilder:validation:Minimum=1
+	MaxSkew int32 `json:"maxSkew,omitempty"`
+
+	// WhenUnsatisfiable is DoNotSchedule, which leaves a Pod pending rather than exceed
+	// maxSkew, or ScheduleAnyway, which only prefers an even spread.
+	// +optional
+	// +default="DoNotSchedule"
+	// +kubebuilder:validation:Enum=DoNotSchedule;ScheduleAnyway
+	WhenUnsatisfiable corev1.UnsatisfiableConstraintAction `json:"whenUnsatisfiable,omitempty"`
+}
