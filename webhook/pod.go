@@ -12,7 +12,7 @@ import (
 
 var (
 	podResource = resource{Version: "v1", Resource: "pods"}
-	errNotPod   = errors.New("this path handles only CREATE of pods, and UPDATE of their scheduling gates or binary affinity annotation")
+	errNotPod   = errors.New("this path handles only CREATE of pods, and UPDATE of their tolerations, scheduling gates or binary affinity annotation")
 )
 
 // ValidatePod returns a handler that validates Pods in namespaces of the given mode. Each mode has
@@ -61,22 +61,23 @@ func podFailurePolicy(request *requestSummary) failureAction {
 // MutatePod is MutatePodInMode for deny mode.
 func MutatePod(config Config) http.Handler { return MutatePodInMode(config, policy.Deny) }
 
-// MutatePodInMode returns a handler that patches a new Pod with its derived labels and with the
-// affinity terms of its binary affinity annotation. If it cannot evaluate a request, it denies it
-// in deny mode and admits it unchanged, with a warning, in warn and audit mode.
+// MutatePodInMode returns a handler that patches a new Pod with its injected classes, its derived
+// labels and the affinity terms of its binary affinity annotation. If it cannot evaluate a request,
+// it denies it in deny mode and admits it unchanged, with a warning, in warn and audit mode.
 func MutatePodInMode(config Config, mode review.Mode) http.Handler {
-	return newHandler(&config, unlessDeny(mode, alwaysFailOpen), newEndpoint(func(ctx context.Context, req *request[review.Unfinished]) (response, error) {
+	return newHandler(&config, unlessDeny(mode, alwaysFailOpen), newEndpoint(func(ctx context.Context, req *request[review.Pod]) (response, error) {
 		if !req.isFor(podResource) || req.Object == nil || req.Operation != opCreate {
 			return response{}, errNotPod
 		}
-		reviewRequest := &review.Request{Namespace: req.Namespace, Pod: req.Object.Pod(), Creator: req.UserInfo, DryRun: req.DryRun, Mode: mode, Now: time.Now()}
-		labels, warnings := config.Reviewer.DeriveLabels(ctx, reviewRequest, config.Labels)
-		ops := append(review.Terms(reviewRequest), labels...)
+		reviewRequest := &review.Request{Namespace: req.Namespace, Pod: *req.Object, Creator: req.UserInfo, DryRun: req.DryRun, Mode: mode, Now: req.Object.Metadata.NotBefore(time.Now())}
+		mutation := config.Reviewer.Mutate(ctx, reviewRequest, config.Labels)
+		reviewRequest.Pod = mutation.Pod
+		ops := append(mutation.Patch, review.Terms(reviewRequest)...)
 		if config.Mark {
 			ops = append(ops, review.Mark(reviewRequest)...)
 		}
 		resp := patchResponse(&config, req.UID, ops)
-		resp.Warnings = warnings
+		resp.Warnings = mutation.Warnings
 		return resp, nil
 	}))
 }

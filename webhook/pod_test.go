@@ -39,7 +39,7 @@ func TestValidatePod_AdmitsCompliantPod(t *testing.T) {
 func TestValidatePod_DeniesViolatingPod(t *testing.T) {
 	s := newServer(releaseInDC1)
 	got := decodeResponse(t, post(t, webhook.ValidatePod(s.config, policy.Deny), violatingPod()))
-	const message = `Pod shop/db-1 (Postgres db): AffinityClass "dc1" requires nodeSelector zone=dc1 (found none); set it in spec.nodeSelector`
+	const message = `Pod shop/db-1 (Postgres db): AffinityClass "dc1" requires nodeSelector zone=dc1 (found none); annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or set it in spec.nodeSelector`
 	want := &admissionv1.AdmissionResponse{UID: "u1",
 		Result: &metav1.Status{Status: "Failure", Code: 403, Reason: "Forbidden", Message: message,
 			Details: &metav1.StatusDetails{Kind: "Pod", Name: "db-1", Causes: []metav1.StatusCause{
@@ -198,6 +198,7 @@ func TestValidatePod_LogsAndCountsToleratedReadError(t *testing.T) {
 	pod := mutate(t, s, podWithBinary(t, `{"require_with_tag":["web"]}`))
 	pod.Spec.NodeSelector, pod.Spec.SchedulingGates = nil, []corev1.PodSchedulingGate{{Name: "quota"}}
 	pod.OwnerReferences = nil
+	delete(pod.Labels, lineage.LabelApplicationName)
 	got := decodeResponse(t, post(t, webhook.ValidatePod(s.config, policy.Deny), podRequest(t, pod, nil)))
 	if !got.Allowed || len(got.Warnings) != 1 {
 		t.Errorf("got %+v", got)

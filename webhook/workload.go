@@ -2,12 +2,14 @@ package webhook
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"slices"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
 
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
@@ -36,10 +38,30 @@ func ValidateWorkload(config Config, mode review.Mode) http.Handler {
 			return response{}, err
 		}
 		reviewRequest.Mode, reviewRequest.DryRun = mode, req.DryRun
+		if _, old := req.objects(); old != nil {
+			if reviewRequest.Template.OldAnnotations, err = annotationsOf(*old); err != nil {
+				return response{}, err
+			}
+		}
 		start := time.Now()
 		verdict := config.Reviewer.Template(ctx, reviewRequest)
 		config.Metrics.observeVerdict(requestInfo{resource: req.Resource.Resource, duration: time.Since(start)}, &verdict)
 		recordWeights(config.Recorder, &verdict)
 		return response{UID: req.UID, Allowed: true, Warnings: verdict.Warnings}, nil
 	}, workloadDraft))
+}
+
+// annotationsOf returns the annotations of an object in JSON. The result is not nil.
+func annotationsOf(object []byte) (map[string]string, error) {
+	var head struct {
+		Metadata review.Metadata `json:"metadata"`
+		Spec     bounded.Unread  `json:"spec"`
+	}
+	if err := bounded.Unmarshal(object, &head, 0); err != nil {
+		return nil, fmt.Errorf("read the old object: %w", err)
+	}
+	if head.Metadata.Annotations == nil {
+		return map[string]string{}, nil
+	}
+	return head.Metadata.Annotations, nil
 }

@@ -102,6 +102,7 @@ func (e *Evaluator) Verdict(ctx context.Context, request *review.Request) review
 		return v
 	}
 	request.Mode, _ = e.Mode(request.Namespace)
+	request.BeforeMutation = true
 	request.Now, request.Creator.Username = e.options.Now, e.options.Creator
 	if request.Creator.Groups != nil && e.state.Policy().Tenancy(request.Namespace).Restricted {
 		request.Creator.Groups = nil // a tenant can forge everything that identifies a mirror Pod

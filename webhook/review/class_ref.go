@@ -25,6 +25,8 @@ type classRef struct {
 	unread string
 	// hidden is set if the name comes from a Secret. It is then shown only if such a class exists.
 	hidden bool
+	// source says where a Pod's class is named, if not on its release.
+	source string
 }
 
 // hide marks the reference as coming from a Secret, and drops an invalid value so that it is never
@@ -42,6 +44,9 @@ func (r *classRef) ofPod() bool { return r.field == "" }
 
 // another returns the advice to name a different class.
 func (r *classRef) another() string {
+	if r.source != "" {
+		return nameAnother + " in " + r.source
+	}
 	if r.ofPod() {
 		return nameAnother + " on the application"
 	}
@@ -160,6 +165,9 @@ func valuesNotObject(h *HelmRelease) *denial {
 
 // checkAllowed returns a denial if the tenant does not allow the class, whether or not it exists.
 func checkAllowed(r *classRef, tenancy *policy.Tenancy) *denial {
+	if tenancy.RestrictedByNamespace {
+		return notAllowed(r, tenancy, "is not allowed in its namespace", "name an allowed class, or ask the platform admin to change annotation "+policy.AllowedClassesAnnotation)
+	}
 	return notAllowed(r, tenancy, "is not allowed by its tenant", "name an allowed class, or ask the tenant's admin to allow this one")
 }
 

@@ -3,6 +3,7 @@ package review
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/lineage"
@@ -37,14 +38,21 @@ func (r *Reviewer) Pod(ctx context.Context, req *Request) Verdict {
 // Template evaluates a workload's Pod template from cached data. The caller only warns with the
 // result, so that the author learns at once how the Pods will be treated.
 func (r *Reviewer) Template(ctx context.Context, req *Request) Verdict {
+	template := *req
+	template.BeforeMutation = true
 	reads := r.begin(req.Namespace)
-	found := r.findClasses(ctx, req, reads)
+	found := r.findClasses(ctx, &template, reads)
 	v, denied := found.denyBinary()
 	if !denied {
 		v = r.tolerate(ctx, found, r.evaluateCached(ctx, found), reads, nil)
 	}
 	if v.Kind == Denied && len(v.Warnings) == 0 {
 		found.setWarnings(&v)
+	}
+	if policies, err := r.policies.Current(ctx, req.Namespace); err == nil && req.Template != nil {
+		if text := found.classChangeWarning(policies); text != "" {
+			v = v.prependWarning(text)
+		}
 	}
 	if text := r.firstPodWarning(ctx, found); text != "" {
 		v = v.prependWarning(text)
@@ -53,13 +61,14 @@ func (r *Reviewer) Template(ctx context.Context, req *Request) Verdict {
 }
 
 func (r *Reviewer) evaluateLive(ctx context.Context, found *podReview) Verdict {
-	if v, ok := found.denyUnresolved(); ok {
-		return v
+	if found.unresolved() {
+		return r.evaluateCached(ctx, found) // the denial is about the owner, which was read live
 	}
 	policies, err := r.policies.Live(ctx, found.request.Namespace, found.neededClasses())
 	if err != nil {
 		return found.policyUnread(err)
 	}
+	r.findNode(ctx, found, policies, true)
 	return found.evaluate(policies)
 }
 
@@ -68,6 +77,7 @@ func (r *Reviewer) evaluateCached(ctx context.Context, found *podReview) Verdict
 	if err != nil {
 		return found.policyUnread(err)
 	}
+	r.findNode(ctx, found, policies, false)
 	return found.evaluate(policies)
 }
 
@@ -76,10 +86,11 @@ func (r *Reviewer) findClasses(ctx context.Context, req *Request, get lineage.Ge
 	found := r.newPodReview(req)
 	if r.options.Class != "" {
 		found.classes = []string{r.options.Class}
-		return found
+	} else {
+		found.outcome = lineage.Trace(ctx, req.Subject(), get)
+		found.classes, found.former = classNames(found.outcome)
 	}
-	found.outcome = lineage.Trace(ctx, req.Subject(), get)
-	found.classes, found.former = classNames(found.outcome)
+	found.addAnnotatedClasses()
 	return found
 }
 
@@ -89,15 +100,24 @@ func (r *Reviewer) newPodReview(req *Request) *podReview {
 	return found
 }
 
-// Update evaluates an update of a Pod. Only two changes matter: a new binary-affinity value, and the
-// removal of the last scheduling gate.
+// Update evaluates an update of a Pod. Only three changes matter: a new binary-affinity value, added
+// tolerations, and the removal of the last scheduling gate.
 func (r *Reviewer) Update(ctx context.Context, req *Request, old *Pod) Verdict {
 	verdict, notes := Verdict{Kind: NotGoverned, Reason: Unchanged}, []string(nil)
 	if changesBinaryValue(&req.Pod, old) {
 		verdict = r.evaluateBinaryChange(ctx, req, old)
 		notes = verdict.Warnings
 	}
-	if !verdict.Admits() || !removesLastGate(&req.Pod, old) {
+	if !verdict.Admits() {
+		return verdict
+	}
+	if !removesLastGate(&req.Pod, old) {
+		if added := addedTolerations(&req.Pod, old); len(added) > 0 {
+			if v := r.evaluateAddedTolerations(ctx, req, added); v.Wrong() {
+				v.Warnings = slices.Concat(notes, v.Warnings)
+				return v
+			}
+		}
 		return verdict
 	}
 	gate := *req

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/cozystack/affinityclass/affinityclass"
@@ -31,11 +32,21 @@ type podReview struct {
 	unexempt *affinityclass.Exemption
 	// assumed is set when outcome is one possible lineage of a Pod whose owner is unresolved.
 	assumed bool
+	// sources says where each class comes from, for the classes that are not a release's.
+	sources map[string]string
+	// injection and injectionPatch are the result of simulateInjection.
+	injection      *affinityclass.Injection
+	injectionPatch []PatchOp
+	// node is the node in spec.nodeName, if it matters and exists. nodeErr is why that is not known.
+	node    *corev1.Node
+	nodeErr error
 }
 
 // evaluate returns the verdict under the given classes and tenants. An unresolved owner is denied
 // first.
 func (p *podReview) evaluate(policies *policy.Snapshot) Verdict {
+	p.applyDefault(policies)
+	p.simulateInjection(policies)
 	if v, ok := p.denyUnresolved(); ok {
 		return v
 	}
@@ -53,7 +64,7 @@ func (p *podReview) evaluate(policies *policy.Snapshot) Verdict {
 		}
 		class, err := policies.Class(name)
 		if err != nil {
-			return p.deny(classUnavailable(&classRef{class: name}, err))
+			return p.deny(classUnavailable(&classRef{class: name, source: p.sources[name]}, err))
 		}
 		compiled = append(compiled, class)
 	}
@@ -71,35 +82,47 @@ func (p *podReview) denyUnresolved() (Verdict, bool) {
 	return Verdict{}, false
 }
 
-// checkConstraints checks the Pod against its tenant's fence and every class. A Pod that belongs to
-// several releases must satisfy all of their classes.
+// checkConstraints checks the Pod against its namespace's fence, the exclusive classes and its own
+// classes. A Pod that belongs to several releases must satisfy all of their classes.
 func (p *podReview) checkConstraints(classes []*affinityclass.Class, policies *policy.Snapshot) Verdict {
 	broken, escaped, reason := p.checkClasses(classes, policies)
 	outside := p.checkFence(classes, escaped)
-	if len(broken) == 0 && len(outside) == 0 {
+	var intrusions []affinityclass.Violation
+	if p.options.Class == "" { // with Options.Class, no allow-list is consulted
+		intrusions = p.checkExclusive(policies, p.request.Pod.Spec.Tolerations)
+	}
+	if len(broken)+len(outside)+len(intrusions) == 0 {
 		if len(classes) > 0 { // without a class, no action applies
 			p.action = p.effectiveAction(classes)
 		}
 		return p.satisfied(reason)
 	}
 	p.action = p.effectiveAction(escaped) // only the violated classes set the action
-	if len(outside) > 0 {
-		p.action = p.request.Mode.Milder(v1alpha1.Deny) // a class's action does not relax the fence
+	if len(outside)+len(intrusions) > 0 {
+		p.action = p.fenceAction()
 	}
 	if exemption, ok := p.findExemption(policies); ok {
 		if !p.request.gated() {
-			return p.exempt(exemption, append(outside, broken...))
+			return p.exempt(exemption, slices.Concat(outside, intrusions, broken))
 		}
 		p.unexempt = exemption
 	}
 	switch {
 	case len(outside) > 0:
-		return p.applyAction(p.fenceBroken(outside, broken))
+		return p.applyAction(p.fenceBroken(outside, broken, classes, policies))
+	case len(intrusions) > 0:
+		return p.exclusiveVerdict(intrusions)
 	case contradictory(classes):
 		return p.applyAction(p.classesConflict(classes, broken))
 	default:
-		return p.applyAction(p.contractBroken(broken))
+		return p.applyAction(p.contractBroken(broken, classes, policies))
 	}
+}
+
+// fenceAction returns the action for leaving the fence or reaching reserved nodes. A class's action
+// does not relax either.
+func (p *podReview) fenceAction() v1alpha1.EnforcementAction {
+	return p.request.Mode.Milder(v1alpha1.Deny)
 }
 
 // checkClasses returns the Pod's violations, the classes that it violates, and the reason to report
@@ -175,6 +198,12 @@ func contradictory(classes []*affinityclass.Class) bool {
 }
 
 func (p *podReview) classMalformed(name, why string) Verdict {
+	if source := p.sources[name]; source != "" {
+		return p.deny(&denial{
+			kind: Denied, reason: ClassMalformed, code: http.StatusBadRequest, cause: CauseClass,
+			problem: fmt.Sprintf("%s is %q, which is not the name of an AffinityClass: %s", source, quoted(name), why), fix: nameAnother,
+		})
+	}
 	return p.deny(&denial{
 		kind: Denied, reason: ClassMalformed, code: http.StatusBadRequest, cause: CauseClass,
 		problem: fmt.Sprintf("its release names %q, which is not the name of an AffinityClass: %s", quoted(name), why),

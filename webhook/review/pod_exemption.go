@@ -54,6 +54,9 @@ func (p *podReview) derivedKeys() []string {
 // They are replaced here by the values that the lineage gives.
 func (p *podReview) exemptionLabels() map[string]string {
 	labels, derived := map[string]string{}, p.derivedLabels()
+	if p.sources[derived[policy.ClassLabel]] != "" {
+		delete(derived, policy.ClassLabel) // an annotation is only a request
+	}
 	maps.Copy(labels, p.request.Pod.Metadata.Labels)
 	for _, key := range p.derivedKeys() {
 		delete(labels, key)

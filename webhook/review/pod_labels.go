@@ -54,8 +54,15 @@ func (r *Reviewer) DeriveLabels(ctx context.Context, req *Request, keep LabelSet
 		return nil, nil
 	}
 	found := r.findClasses(ctx, req, r.begin(req.Namespace))
-	have, want := req.Pod.Metadata.Labels, found.derivedLabels()
-	if !slices.ContainsFunc(req.Pod.Metadata.OwnerReferences, controls) {
+	if policies, err := r.policies.Current(ctx, req.Namespace); err == nil {
+		found.applyDefault(policies)
+	}
+	return found.labelPatch(keep)
+}
+
+func (p *podReview) labelPatch(keep LabelSet) (ops []PatchOp, warnings []string) {
+	have, want := p.request.Pod.Metadata.Labels, p.derivedLabels()
+	if !slices.ContainsFunc(p.request.Pod.Metadata.OwnerReferences, controls) {
 		return patchMap("labels", have, want, keep), nil
 	}
 	var missing LabelSet
@@ -65,7 +72,7 @@ func (r *Reviewer) DeriveLabels(ctx context.Context, req *Request, keep LabelSet
 		switch {
 		case !present:
 			missing = append(missing, key)
-		case found.unresolved() || known && value == derived:
+		case p.unresolved() || known && value == derived:
 		case known:
 			warnings = append(warnings, clip(fmt.Sprintf("label %s is %q, but the Pod's release gives %q; %s", key, quoted(value), derived, labelIgnored)))
 		default:
@@ -77,20 +84,23 @@ func (r *Reviewer) DeriveLabels(ctx context.Context, req *Request, keep LabelSet
 
 const labelIgnored = "the label is kept because the controller may select on it, and it does not affect placement"
 
-// derivedLabels returns the labels that the Pod's release gives it. A Pod of several releases gets
-// none.
+// derivedLabels returns the labels of the Pod's release and class. The class label has the release's
+// class if there is one, and otherwise the annotated or default class. A Pod of several releases, or
+// with an unresolved owner, gets none.
 func (p *podReview) derivedLabels() map[string]string {
-	resolved, ok := p.outcome.(lineage.Resolved)
-	if !ok {
+	labels := map[string]string{}
+	switch outcome := p.outcome.(type) {
+	case lineage.Resolved:
+		for _, key := range ApplicationLabels() {
+			if value := outcome.Release.Labels[key]; value != "" {
+				labels[key] = labelValue(value)
+			}
+		}
+	case lineage.Unmanaged:
+	default:
 		return nil
 	}
-	labels := map[string]string{}
-	for _, key := range ApplicationLabels() {
-		if value := resolved.Release.Labels[key]; value != "" {
-			labels[key] = labelValue(value)
-		}
-	}
-	if len(p.classes) == 1 && policy.MalformedName(p.classes[0]) == "" {
+	if len(p.classes) > 0 && policy.MalformedName(p.classes[0]) == "" {
 		labels[policy.ClassLabel] = p.classes[0]
 	}
 	return labels

@@ -1,6 +1,7 @@
 package review
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -67,17 +69,29 @@ func (p *podReview) contextCauses(facts Facts) []metav1.StatusCause {
 	return causes
 }
 
-func (p *podReview) contractBroken(broken []affinityclass.Violation) Verdict {
-	return p.denyViolations(&denial{
-		kind: Denied, reason: ContractBroken, code: http.StatusForbidden,
-		problem: describeViolations(broken), fix: p.whereToSet(broken),
-	}, broken)
+func (p *podReview) contractBroken(broken []affinityclass.Violation, classes []*affinityclass.Class, policies *policy.Snapshot) Verdict {
+	d := &denial{kind: Denied, reason: ContractBroken, code: http.StatusForbidden, problem: describeViolations(broken), fix: p.whereToSet(broken)}
+	if source := p.sources[broken[0].Class]; source != "" {
+		d.problem += "; the class comes from " + source
+	}
+	p.explainInjection(d, classes, policies)
+	return p.denyViolations(d, broken)
 }
 
 func (p *podReview) classesConflict(classes []*affinityclass.Class, broken []affinityclass.Violation) Verdict {
 	var names []string
 	for _, class := range classes {
 		names = append(names, fmt.Sprintf("%q", class.Name()))
+	}
+	if len(p.sources) > 0 {
+		for i, class := range classes {
+			names[i] += " (" + cmp.Or(p.sources[class.Name()], "its release") + ")"
+		}
+		return p.denyViolations(&denial{
+			kind: Denied, reason: ClassesConflict, code: http.StatusConflict,
+			problem: "no node can be in all of its classes: AffinityClass " + strings.Join(names, " and "),
+			fix:     "an annotated class applies in addition to the release's, so name one that overlaps with it",
+		}, broken)
 	}
 	return p.denyViolations(&denial{
 		kind: Denied, reason: ClassesConflict, code: http.StatusConflict,
@@ -115,14 +129,18 @@ func (p *podReview) whereToSet(broken []affinityclass.Violation) string {
 	if last := broken[len(broken)-1]; last.Key == "" {
 		verb, where = "narrow it by ", last.Field
 	}
+	return verb + p.placeOf(where)
+}
+
+// placeOf says where a user sets a field of the Pod.
+func (p *podReview) placeOf(field string) string {
 	if p.request.Template != nil {
-		return verb + p.request.Template.Field(where)
+		return p.request.Template.Field(field)
 	}
-	what := verb + where
 	if owner := topOwner(p.chain()); owner != nil {
-		return fmt.Sprintf("%s of the Pods of %s %s", what, owner.Object.Kind, owner.Object.Name)
+		return fmt.Sprintf("%s of the Pods of %s %s", field, owner.Object.Kind, owner.Object.Name)
 	}
-	return what
+	return field
 }
 
 func violationCauses(broken []affinityclass.Violation) []metav1.StatusCause {

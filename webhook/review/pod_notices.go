@@ -29,6 +29,7 @@ type Weighted struct {
 // Pods of a workload are not reported again, because its author was already warned.
 func (p *podReview) addNotices(v Verdict) Verdict {
 	accepted := v.Admits() || p.request.Template != nil && v.Reason != BinaryMalformed
+	v.Facts.Ignored = p.ignoredClassRequests()
 	if !accepted {
 		return v
 	}
@@ -48,7 +49,7 @@ func (p *podReview) notices() []string {
 	if p.request.ready != nil {
 		return p.request.ready.notes
 	}
-	never := p.impossibleTermWarnings()
+	never := append(p.impossibleTermWarnings(), p.ignoredClassRequests()...)
 	if !p.reportsWeights() {
 		return never
 	}

@@ -41,6 +41,9 @@ type Request struct {
 	// Maker is set if Creator is the user that creates the template's Pods. It is the kind of their
 	// controller.
 	Maker *schema.GroupKind
+	// BeforeMutation is set if the Pod has not passed the mutating webhook. It is then evaluated as
+	// it would be after injection.
+	BeforeMutation bool
 	// ready is set when an update removes the last scheduling gate. Checks that were final at
 	// creation are not repeated.
 	ready *gateRemoval
@@ -60,6 +63,8 @@ type Template struct {
 	// Fields maps Pod fields to their paths in the owner, where those are not below Path. Operators'
 	// custom resources need this.
 	Fields map[string]string
+	// OldAnnotations are the annotations of the owner before an update. It is nil for a create.
+	OldAnnotations map[string]string
 }
 
 // Field returns the path in the owner at which a Pod field is set.
@@ -91,6 +96,8 @@ type Spec struct {
 	NodeName        string                     `json:"nodeName"`
 	Tolerations     []corev1.Toleration        `json:"tolerations"`
 	SchedulingGates []corev1.PodSchedulingGate `json:"schedulingGates"`
+
+	TopologySpreadConstraints []corev1.TopologySpreadConstraint `json:"topologySpreadConstraints,omitempty"`
 	Bulk
 }
 
@@ -101,7 +108,7 @@ type Bulk struct {
 	Volumes        bounded.Unread `json:"volumes,omitzero"`
 }
 
-// Unfinished holds the Pod fields that the mutating webhook reads. It decodes from the JSON of a
+// Unfinished holds the Pod fields that labels and binary affinity are derived from. It decodes from the JSON of a
 // Pod.
 type Unfinished struct {
 	Metadata Metadata `json:"metadata"`

@@ -326,7 +326,7 @@ func TestTemplate_WalkStartsAtOwner(t *testing.T) {
 	req.Pod = review.Pod{}
 	req.Template = &review.Template{Owner: w.cached["ReplicaSet/web-7c"], Path: "spec.template"}
 	got := evaluatePod(w, req)
-	const want = `ReplicaSet shop/web-7c (Postgres web): AffinityClass "dc1" requires nodeSelector disk=ssd (found none), nodeSelector zone=dc1 (found none); set it in spec.template.spec.nodeSelector`
+	const want = `ReplicaSet shop/web-7c (Postgres web): AffinityClass "dc1" requires nodeSelector disk=ssd (found none), nodeSelector zone=dc1 (found none); annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or set it in spec.template.spec.nodeSelector`
 	if got.Message != want {
 		t.Errorf("got  %s\nwant %s", got.Message, want)
 	}

@@ -39,7 +39,7 @@ func (r *Reviewer) tolerate(ctx context.Context, p *podReview, v Verdict, cached
 		switch err := r.admittedUnderAnyOwner(ctx, p, cached, live); {
 		case err == nil:
 			v.Facts.Action = string(p.request.Mode.Milder(v1alpha1.Warn))
-			return v.admitWithWarning("admitted because the Pod would be allowed whichever release owns it")
+			return v.admitWithWarning("admitted because the Pod would be allowed whichever release owns it; a class annotation on that owner has no effect")
 		case enforcing && v.Kind == Denied && !errors.Is(err, errOwnerMatters):
 			return p.policyUnread(err)
 		}
@@ -69,13 +69,16 @@ func (r *Reviewer) admittedUnderAnyOwner(ctx context.Context, p *podReview, cach
 	if err != nil {
 		return err
 	}
+	if settings, _ := policies.Namespace(namespace); p.ownerMayNameClass() && (settings.Inject || settings.DefaultClass != "") {
+		return errOwnerMatters
+	}
 	admitted := map[string]bool{} // by set of classes, which many releases share
 	check := func(walk func(lineage.Getter) lineage.Outcome) error {
 		candidate, err := p.assuming(walk(cached))
 		if err != nil {
 			return err
 		}
-		key := fmt.Sprint(candidate.classes, candidate.former, candidate.awaited())
+		key := fmt.Sprint(candidate.classes, candidate.former, candidate.awaited(), len(branches(candidate.outcome)) > 0)
 		if admitted[key] || candidate.admittedBy(policies) {
 			admitted[key] = true
 			return nil
@@ -87,10 +90,13 @@ func (r *Reviewer) admittedUnderAnyOwner(ctx context.Context, p *podReview, cach
 			return err
 		}
 		fresh, err := r.policies.Live(ctx, namespace, candidate.neededClasses())
-		if err == nil && !candidate.admittedBy(fresh) {
+		if err != nil {
+			return err
+		}
+		if r.findNode(ctx, candidate, fresh, true); !candidate.admittedBy(fresh) {
 			return errOwnerMatters
 		}
-		return err
+		return nil
 	}
 
 	if err := check(func(lineage.Getter) lineage.Outcome { return lineage.Unmanaged{} }); err != nil {
@@ -170,7 +176,7 @@ func chainNamespaces(namespaces []string, chain []lineage.Hop) []string {
 func (p *podReview) assuming(outcome lineage.Outcome) (*podReview, error) {
 	request := *p.request
 	request.Mode = policy.Deny
-	candidate := &podReview{request: &request, options: p.options, outcome: outcome, assumed: true}
+	candidate := &podReview{request: &request, options: p.options, outcome: outcome, assumed: true, node: p.node, nodeErr: p.nodeErr}
 	if candidate.unresolved() {
 		reached := lineage.Resolved{Chain: candidate.chain()}
 		releases := reached.Releases()
@@ -185,6 +191,7 @@ func (p *podReview) assuming(outcome lineage.Outcome) (*podReview, error) {
 		candidate.outcome = reached
 	}
 	candidate.classes, candidate.former = classNames(candidate.outcome)
+	candidate.addAnnotatedClasses()
 	return candidate, nil
 }
 

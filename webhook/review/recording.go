@@ -5,6 +5,9 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 )
@@ -26,7 +29,9 @@ type Recording struct {
 	// Deployers are the releases that the Pod might belong to, by the namespace that they deploy
 	// into. It is set only if an owner of the Pod is missing.
 	Deployers map[string][]*lineage.Object `json:"deployers,omitempty"`
-	Answer    Answer                       `json:"answer"`
+	// Node is set if the node in spec.nodeName was looked up. It has no name if there was none.
+	Node   *metav1.ObjectMeta `json:"node,omitempty"`
+	Answer Answer             `json:"answer"`
 
 	Size int64 `json:"-"` // approximate memory use in bytes
 }
@@ -166,6 +171,18 @@ func (rec *Recording) Replay(ctx context.Context, by *policy.Snapshot, options O
 	options.State, options.Deployers = recordedState{rec.Neighbours}, nil
 	if rec.Deployers != nil {
 		options.Deployers = recordedDeployers(rec.Deployers)
+	}
+	options.Nodes, options.ReadNode = nil, func(context.Context, string, string) (*corev1.Node, error) {
+		switch {
+		case rec.Node == nil:
+			return nil, errNotRecorded
+		case rec.Node.Name == "":
+			return nil, nil
+		}
+		return &corev1.Node{ObjectMeta: *rec.Node}, nil
+	}
+	if rec.Node != nil && rec.Node.Name != "" {
+		options.Nodes = func() []*corev1.Node { return []*corev1.Node{{ObjectMeta: *rec.Node}} }
 	}
 	r := New(func(string) Reads { return recordedReads{rec.Hops, false} }, fixedPolicies{by}, options)
 	return r.Judge(ctx, &Request{Namespace: rec.Namespace, Pod: rec.Pod, Creator: rec.Creator, DryRun: rec.DryRun, Mode: rec.Mode, Now: rec.Now}, rec.Old)

@@ -177,6 +177,9 @@ func (d *derivation) alreadyHas(class string) bool {
 func (d *derivation) classOrigin(ref *classRef) string {
 	switch d.derived.Source {
 	case policy.Default:
+		if d.tenancy.DefaultByNamespace {
+			return "the default of its namespace"
+		}
 		return "the default of its tenant"
 	case policy.Parent:
 		return "the class of its parent release"

@@ -26,6 +26,8 @@ type Reviewer struct {
 type Options struct {
 	// Class, if set, applies to every Pod instead of the classes of its releases.
 	Class string
+	// Inject turns on injection in every namespace.
+	Inject bool
 	// OwnerKindsRole is the ClusterRole that messages name when the server may not read an owner.
 	OwnerKindsRole string
 	// Referrers is used when an AffinityClass is deleted.
@@ -40,8 +42,12 @@ type Options struct {
 	// ExternalApplicationLabels is set when another webhook derives the application labels of
 	// Pods. Exemptions then match those labels as the Pod has them.
 	ExternalApplicationLabels bool
-	// Nodes returns the known nodes, to warn about a class that matches none.
+	// Nodes returns the known nodes, to warn about a class that matches none, and to check
+	// spec.nodeName against the exclusive classes.
 	Nodes func() []*corev1.Node
+	// ReadNode, if set, reads a node again before a Pod in the namespace is denied for naming it. It
+	// returns nil if the node does not exist.
+	ReadNode func(ctx context.Context, namespace, name string) (*corev1.Node, error)
 	policy.Binary
 	// State is used for required binary affinity and for previews. NotAsked turns both off.
 	State State

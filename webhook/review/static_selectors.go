@@ -55,6 +55,9 @@ func (r *Reviewer) Static(ctx context.Context, namespaces []string, releases []*
 	s := Static{map[string]string{}, map[string]string{}, map[string]string{}}
 	for _, namespace := range namespaces {
 		selectors, why := r.findSelectors(ctx, namespace, deployed[namespace])
+		if r.injectsAny(ctx, namespace, deployed[namespace]) {
+			why = "injection is on, so its Pods need the mutating webhook"
+		}
 		if why != "" {
 			s.Without[namespace] = why
 			if fence := r.fenceSelectors(ctx, namespace); fence != "" {
@@ -65,6 +68,18 @@ func (r *Reviewer) Static(ctx context.Context, namespaces []string, releases []*
 		s.Selectors[namespace] = strings.Join(selectors, "|")
 	}
 	return s
+}
+
+// injectsAny reports whether injection is on in a namespace, or for a release that deploys into it.
+func (r *Reviewer) injectsAny(ctx context.Context, namespace string, releases []*lineage.Object) bool {
+	policies, err := r.policies.Current(ctx, namespace)
+	if err != nil {
+		return false // findSelectors reports the error
+	}
+	settings, _ := policies.Namespace(namespace)
+	return settings.Inject || slices.ContainsFunc(releases, func(release *lineage.Object) bool {
+		return r.options.deliversToPods(release) && !ofAnotherTenant(release, namespace, policies)
+	})
 }
 
 // NoSelector stands for a selector that no Pod satisfies.
@@ -85,6 +100,10 @@ func (r *Reviewer) findSelectors(ctx context.Context, namespace string, releases
 	}
 	reads, all := r.begin(namespace), map[string]string{}
 	asked := []*podReview{r.findClasses(ctx, podOfRelease(namespace, nil), reads)}
+	asked[0].applyDefault(policies)
+	for _, class := range asked[0].classes {
+		maps.Copy(all, classSelector(policies, class))
+	}
 	for _, release := range releases {
 		if ofAnotherTenant(release, namespace, policies) {
 			continue

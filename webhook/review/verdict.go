@@ -45,6 +45,7 @@ const (
 	ClassChanging   Reason = "ClassChanging"   // Allowed: satisfies the release's previous class during a change
 	FenceKept       Reason = "FenceKept"       // Allowed: has no class, and is inside the fence
 	FenceBroken     Reason = "FenceBroken"     // Denied 403, Warned, or Allowed in audit
+	ClassReserved   Reason = "ClassReserved"   // Denied 403, Warned, or Allowed in audit: could run on an exclusive class's nodes
 	ClassInvalid    Reason = "ClassInvalid"    // Denied 403
 	ClassNotAllowed Reason = "ClassNotAllowed" // Denied 403: a release, an application or a Tenant
 	ClassOfParent   Reason = "ClassOfParent"   // Denied 403: a child release names a different class than its parent
@@ -110,6 +111,14 @@ type Facts struct {
 	// Labels are the Pod's labels as an exemption's podSelector sees them. They are set together
 	// with Top and Chain.
 	Labels map[string]string
+	// Sources says where each class comes from, for the classes that are not a release's.
+	Sources map[string]string
+	// Injection is what would be injected into a Pod that is evaluated BeforeMutation, or nil.
+	// InjectionPatch is the same as a patch of the Pod.
+	Injection      *affinityclass.Injection
+	InjectionPatch []PatchOp
+	// Ignored describes class annotations and labels that have no effect. They are warnings too.
+	Ignored []string
 	// Weighted is set if a deprecated binary-affinity value with weights was accepted.
 	Weighted *Weighted
 	Hops     int

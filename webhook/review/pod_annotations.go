@@ -1,0 +1,130 @@
+package review
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/lineage"
+)
+
+// addAnnotatedClasses adds the class in the Pod's annotation or, if it has none, in that of its
+// top-level owner. It applies in addition to the release's class. An annotation is only a request:
+// the fence decides where the Pod may run.
+func (p *podReview) addAnnotatedClasses() {
+	if name := p.request.Pod.Metadata.Annotations[policy.ClassAnnotation]; name != "" {
+		p.addClass(name, "annotation "+policy.ClassAnnotation+" of the Pod")
+		return
+	}
+	for _, owner := range p.topLevelOwners() {
+		if name := owner.Annotations[policy.ClassAnnotation]; name != "" {
+			p.addClass(name, fmt.Sprintf("annotation %s of %s %s", policy.ClassAnnotation, owner.Kind, owner.Name))
+		}
+	}
+}
+
+// applyDefault gives a Pod without a class the default of its namespace. A Tenant's default applies
+// only to Pods of no release, and only where it is injected: releases take it when they are created.
+func (p *podReview) applyDefault(policies *policy.Snapshot) {
+	if len(p.classes) > 0 || p.awaited() {
+		return
+	}
+	switch tenancy := policies.Tenancy(p.request.Namespace); {
+	case tenancy.DefaultByNamespace:
+		p.addClass(tenancy.Default, "annotation "+policy.DefaultClassAnnotation+" of the namespace")
+	case tenancy.Default != "" && len(branches(p.outcome)) == 0 && p.injectionIsOn(policies):
+		p.addClass(tenancy.Default, "the Tenant's default")
+	}
+}
+
+func (p *podReview) addClass(name, source string) {
+	if name = lineage.ClassName(name); slices.Contains(p.classes, name) {
+		return
+	}
+	if p.sources == nil {
+		p.sources = map[string]string{}
+	}
+	p.classes, p.sources[name] = append(p.classes, name), source
+}
+
+// ownerChains returns the Pod's owners below its first release, bottom up, for each branch of the
+// walk. For a template, a chain starts at the object that holds it.
+func (p *podReview) ownerChains() (chains [][]*lineage.Object) {
+	walks := [][]lineage.Hop{p.chain()}
+	if ambiguous, ok := p.outcome.(lineage.Ambiguous); ok {
+		for _, branch := range ambiguous.Branches[1:] {
+			walks = append(walks, branch.Chain)
+		}
+	}
+	if p.outcome == nil && p.request.Template != nil {
+		return [][]*lineage.Object{{p.request.Template.Owner}}
+	}
+	for _, walk := range walks {
+		var owners []*lineage.Object
+		for i, hop := range walk {
+			if hop.Object == nil || hop.Object.GroupKind == lineage.HelmRelease {
+				break
+			}
+			if i > 0 || p.request.Template != nil && !p.assumed {
+				owners = append(owners, hop.Object)
+			}
+		}
+		if len(owners) > 0 {
+			chains = append(chains, owners)
+		}
+	}
+	return chains
+}
+
+// topLevelOwners returns the last owner of each chain, such as a Deployment or an operator's
+// resource. Owners in between are ignored, because old ReplicaSets keep stale copies of their
+// Deployment's annotations. An unresolved chain has no top-level owner.
+func (p *podReview) topLevelOwners() (owners []*lineage.Object) {
+	if p.unresolved() {
+		return nil
+	}
+	for _, chain := range p.ownerChains() {
+		owners = append(owners, chain[len(chain)-1])
+	}
+	return owners
+}
+
+// ignoredClassRequests describes the places that name a class to no effect: the annotation on an
+// owner in between, and a label instead of the annotation.
+func (p *podReview) ignoredClassRequests() (ignored []string) {
+	unused := func(name string) bool { return name != "" && !slices.Contains(p.classes, name) }
+	for _, chain := range p.ownerChains() {
+		top := chain[len(chain)-1]
+		for i, owner := range chain[:len(chain)-1] {
+			copied := owner.Kind == "ReplicaSet" && chain[i+1].Kind == "Deployment"
+			if name := owner.Annotations[policy.ClassAnnotation]; unused(name) && !copied {
+				ignored = append(ignored, clip(printable(fmt.Sprintf("annotation %s=%s on %s %s has no effect; set it on the top-level owner, %s %s",
+					policy.ClassAnnotation, quoted(name), owner.Kind, owner.Name, top.Kind, top.Name))))
+			}
+		}
+	}
+	labelled := []map[string]string{p.request.Pod.Metadata.Labels}
+	for _, owner := range p.topLevelOwners() {
+		labelled = append(labelled, owner.Labels)
+	}
+	for _, labels := range labelled {
+		if name := labels[policy.ClassAnnotation]; unused(name) {
+			ignored = append(ignored, clip(printable(fmt.Sprintf("label %s=%s has no effect; set it as an annotation", policy.ClassAnnotation, quoted(name)))))
+			break
+		}
+	}
+	return ignored[:min(len(ignored), 2)]
+}
+
+// classChangeWarning warns when a workload's class annotation changes where nothing is injected.
+// The new class applies at once, also to Pods that are recreated from the previous template.
+func (p *podReview) classChangeWarning(policies *policy.Snapshot) string {
+	template := p.request.Template
+	if template.OldAnnotations == nil || len(p.classes) == 0 || p.injectionIsOn(policies) || !enforces(p.request.Mode) ||
+		template.OldAnnotations[policy.ClassAnnotation] == template.Owner.Annotations[policy.ClassAnnotation] ||
+		p.request.Pod.Metadata.Annotations[policy.ClassAnnotation] != "" {
+		return ""
+	}
+	return "the new class applies at once: until the rollout ends, a Pod recreated from the old template is denied if it violates that class; " +
+		"to avoid this, annotate the Pod template instead, or label the namespace " + policy.InjectLabel + "=true"
+}

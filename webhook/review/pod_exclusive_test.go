@@ -1,0 +1,176 @@
+package review_test
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+func classFromJSON(t testing.TB, name, spec string) *v1alpha1.AffinityClass {
+	t.Helper()
+	class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: name}}
+	if err := json.Unmarshal([]byte(spec), &class.Spec); err != nil {
+		t.Fatal(err)
+	}
+	return class
+}
+
+// exclusiveCase is a Pod in a cluster whose class gpu is exclusive. Node g1 is in that class.
+type exclusiveCase struct {
+	*injectionCase
+	readErr error
+}
+
+func newExclusiveCase(t *testing.T) *exclusiveCase {
+	c := &exclusiveCase{injectionCase: newInjectionCase(t)}
+	c.classes = c.classes.With(classFromJSON(t, "gpu", `{"nodeSelector":{"gpu":"true"},"tolerations":[{"key":"gpu","operator":"Exists"}],
+		"enforcementAction":"Audit","exclusive":{"taints":[{"key":"gpu","effect":"NoSchedule"}]}}`))
+	return c
+}
+
+func (c *exclusiveCase) reviewer() *review.Reviewer {
+	c.injectionCase.reviewer()
+	nodes := map[string]*corev1.Node{
+		"g1": {ObjectMeta: metav1.ObjectMeta{Name: "g1", Labels: map[string]string{"gpu": "true"}}},
+		"c1": {ObjectMeta: metav1.ObjectMeta{Name: "c1"}},
+	}
+	return review.New(review.RecordReads(c.begin), c.world, review.Options{Deployers: c.world, State: review.NotAsked{},
+		ReadNode: func(_ context.Context, _, name string) (*corev1.Node, error) { return nodes[name], c.readErr }})
+}
+
+func (c *exclusiveCase) tolerateAll() {
+	c.req.Pod.Spec.Tolerations = []corev1.Toleration{{Operator: "Exists"}}
+}
+
+func (c *exclusiveCase) allow(classes string) {
+	c.namespace.Restricted, c.namespace.AllowedClasses = true, classes
+}
+
+func TestExclusive_Create(t *testing.T) {
+	inDC1 := map[string]string{"zone": "dc1", "disk": "ssd"}
+	for name, tt := range map[string]struct {
+		change func(*exclusiveCase)
+		kind   review.Kind
+		reason review.Reason
+	}{
+		"no toleration": {func(*exclusiveCase) {}, review.NotGoverned, review.NoRelease},
+		"wildcard":      {(*exclusiveCase).tolerateAll, review.Denied, review.ClassReserved},
+		"provably avoids": {func(c *exclusiveCase) {
+			c.tolerateAll()
+			c.req.Pod.Spec.NodeSelector = map[string]string{"gpu": "false"}
+		}, review.NotGoverned, review.NoRelease},
+		"an overlapping class is allowed": {func(c *exclusiveCase) {
+			c.tolerateAll()
+			c.allow("dc1")
+			c.req.Pod.Spec.NodeSelector = inDC1
+		}, review.Denied, review.ClassReserved},
+		"naming the class": {func(c *exclusiveCase) { c.deployment.Annotations = classAnnotation("gpu") }, review.Denied, review.ClassReserved},
+		"entitled":         {func(c *exclusiveCase) { c.allow("dc1,gpu"); c.deployment.Annotations = classAnnotation("gpu") }, review.Allowed, review.ContractKept},
+		"warn mode":        {func(c *exclusiveCase) { c.tolerateAll(); c.req.Mode = policy.Warn }, review.Warned, review.ClassReserved},
+		"exempt": {func(c *exclusiveCase) {
+			c.tolerateAll()
+			exemption := &v1alpha1.AffinityExemption{ObjectMeta: metav1.ObjectMeta{Name: "agents"}}
+			exemption.Spec.Usernames, c.req.Creator.Username = []string{"agent"}, "agent"
+			c.classes = c.classes.WithExemption(exemption)
+		}, review.Allowed, review.Exempt},
+		"missing owner": {func(c *exclusiveCase) {
+			c.tolerateAll()
+			c.req.Pod.Metadata.OwnerReferences[0].Name = "gone"
+		}, review.Denied, review.OwnerBroken},
+		"no longer exclusive": {func(c *exclusiveCase) {
+			c.tolerateAll()
+			c.classes = c.classes.With(classFromJSON(t, "gpu", `{"nodeSelector":{"gpu":"true"}}`))
+		}, review.NotGoverned, review.NoRelease},
+		"reserved node":   {func(c *exclusiveCase) { c.req.Pod.Spec.NodeName = "g1" }, review.Denied, review.ClassReserved},
+		"another node":    {func(c *exclusiveCase) { c.req.Pod.Spec.NodeName = "c1" }, review.NotGoverned, review.NoRelease},
+		"future node":     {func(c *exclusiveCase) { c.req.Pod.Spec.NodeName = "g2" }, review.Denied, review.ClassReserved},
+		"unreadable node": {func(c *exclusiveCase) { c.req.Pod.Spec.NodeName, c.readErr = "g2", errors.New("timeout") }, review.Unknown, review.ClassUnreadable},
+		"mirror Pod on a future node": {func(c *exclusiveCase) {
+			c.req.Pod.Spec.NodeName, c.req.Pod.Spec.NodeSelector = "g2", map[string]string{"gpu": "false"}
+			c.req.Pod.Metadata.Annotations = map[string]string{lineage.AnnotationMirrorPod: "x"}
+		}, review.Denied, review.ClassReserved},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newExclusiveCase(t)
+			tt.change(c)
+			r := c.reviewer()
+			c.req.Pod = r.Mutate(t.Context(), c.req, nil).Pod
+			got, recording := r.Record(t.Context(), c.req, nil)
+			if got.Kind != tt.kind || got.Reason != tt.reason {
+				t.Fatalf("got %s %s (%s), want %s %s", got.Kind, got.Reason, got.Message, tt.kind, tt.reason)
+			}
+			if recording != nil {
+				if replayed := recording.Replay(t.Context(), c.classes, review.Options{}); replayed.Message != got.Message {
+					t.Errorf("the replay gives %q, want %q", replayed.Message, got.Message)
+				}
+			}
+		})
+	}
+}
+
+func TestExclusive_Update(t *testing.T) {
+	gpu, spot := corev1.Toleration{Key: "gpu", Operator: "Exists"}, corev1.Toleration{Key: "spot", Operator: "Exists"}
+	for name, tt := range map[string]struct {
+		before, after []corev1.Toleration
+		allowed       string
+		admits        bool
+	}{
+		"adds the toleration":            {nil, []corev1.Toleration{gpu}, "dc1", false},
+		"adds it where it is entitled":   {nil, []corev1.Toleration{gpu}, "gpu", true},
+		"adds another to an earlier one": {[]corev1.Toleration{gpu}, []corev1.Toleration{gpu, spot}, "dc1", true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newExclusiveCase(t)
+			c.allow(tt.allowed)
+			old := c.req.Pod
+			old.Spec.Tolerations, c.req.Pod.Spec.Tolerations = tt.before, tt.after
+			if got := c.reviewer().Update(t.Context(), c.req, &old); got.Admits() != tt.admits {
+				t.Errorf("got %s %s: %s", got.Kind, got.Reason, got.Message)
+			}
+		})
+	}
+}
+
+// BenchmarkPod_ExclusiveClasses reviews a Pod of class dc1 among other classes. With a wildcard
+// toleration, the Pod's node affinity must be proved to avoid each exclusive class.
+func BenchmarkPod_ExclusiveClasses(b *testing.B) {
+	for _, size := range [][2]int{{0, 0}, {0, 1000}, {1, 0}, {1, 1000}, {50, 0}} {
+		for _, wildcard := range []bool{false, true} {
+			b.Run(fmt.Sprintf("exclusive=%d/other=%d/wildcard=%t", size[0], size[1], wildcard), func(b *testing.B) {
+				c := newInjectionCase(b)
+				for i := range size[0] + size[1] {
+					class := classFromJSON(b, fmt.Sprint("team-", i), fmt.Sprintf(`{"nodeSelector":{"team":"t%d"}}`, i))
+					if i < size[0] {
+						class.Spec.Exclusive = &v1alpha1.Exclusive{Taints: []v1alpha1.ExclusiveTaint{{Key: "team", Effect: "NoSchedule"}}}
+					}
+					c.classes = c.classes.With(class)
+				}
+				spec := `{"nodeSelector":{"zone":"dc1","disk":"ssd"},"tolerations":[{"key":"node.kubernetes.io/not-ready","operator":"Exists"}]}`
+				if wildcard {
+					spec = `{"nodeSelector":{"zone":"dc1","disk":"ssd"},"tolerations":[{"operator":"Exists"}],"affinity":{"nodeAffinity":{
+						"requiredDuringSchedulingIgnoredDuringExecution":{"nodeSelectorTerms":[{"matchExpressions":[{"key":"team","operator":"DoesNotExist"}]}]}}}}`
+				}
+				if err := json.Unmarshal([]byte(spec), &c.req.Pod.Spec); err != nil {
+					b.Fatal(err)
+				}
+				c.deployment.Annotations = classAnnotation("dc1")
+				r := c.reviewer()
+				for b.Loop() {
+					if v := r.Pod(b.Context(), c.req); v.Kind != review.Allowed {
+						b.Fatal(v.Message)
+					}
+				}
+			})
+		}
+	}
+}

@@ -1,0 +1,300 @@
+package review_test
+
+import (
+	"context"
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// injectionCase is an unconstrained Pod of a Deployment that belongs to no release.
+type injectionCase struct {
+	*world
+	req                    *review.Request
+	deployment, replicaSet *lineage.Object
+	namespace              policy.Namespace
+}
+
+func newInjectionCase(t testing.TB) *injectionCase {
+	gpu := &v1alpha1.AffinityClass{}
+	gpu.Name = "gpu"
+	if err := json.Unmarshal([]byte(`{"nodeSelectorTerms":[{"matchExpressions":[{"key":"gpu","operator":"Exists"}]}],"tolerations":[{"key":"gpu","operator":"Exists"}]}`), &gpu.Spec); err != nil {
+		t.Fatal(err)
+	}
+	c := &injectionCase{deployment: object(schema.GroupKind{Group: "apps", Kind: "Deployment"}, "web"), namespace: policy.Namespace{Mode: policy.Deny, Inject: true}}
+	c.replicaSet = object(replicaSet, "web-7c", c.deployment)
+	c.world, _ = shop()
+	c.cached["Deployment/web"], c.cached["ReplicaSet/web-7c"] = c.deployment, c.replicaSet
+	delete(c.cached, "HelmRelease/web")
+	c.classes = c.classes.With(gpu)
+	c.req = podOwnedBy(c.replicaSet)
+	c.req.Pod.Spec.NodeSelector = nil
+	return c
+}
+
+func classAnnotation(name string) map[string]string {
+	return map[string]string{policy.ClassAnnotation: name}
+}
+
+func (c *injectionCase) inRelease(class string) *lineage.Object {
+	c.deployment.Labels = map[string]string{lineage.LabelFluxName: "web"}
+	c.cached["HelmRelease/web"] = release("web", class)
+	return c.cached["HelmRelease/web"]
+}
+
+func (c *injectionCase) reviewer() *review.Reviewer {
+	c.classes = c.classes.WithNamespace(c.req.Namespace, c.namespace)
+	c.liveClasses = c.classes
+	return review.New(c.begin, c.world, review.Options{Deployers: c.world, State: review.NotAsked{}})
+}
+
+// admit mutates the Pod twice, as under reinvocation, by applying the JSON patches, and validates it.
+func (c *injectionCase) admit(t *testing.T) (review.Pod, review.Verdict) {
+	t.Helper()
+	r, req := c.reviewer(), *c.req
+	for pass := range 2 {
+		mutation := r.Mutate(t.Context(), &req, allLabels())
+		mutated := req
+		mutated.Pod = mutation.Pod
+		ops := append(mutation.Patch, review.Terms(&mutated)...)
+		if pass == 1 && len(ops) > 0 {
+			t.Errorf("the second call patches again: %+v", ops)
+		}
+		text, err := json.Marshal(req.Pod)
+		if err != nil {
+			t.Fatal(err)
+		}
+		req.Pod = review.Pod{}
+		if err := json.Unmarshal([]byte(apply(t, string(text), ops)), &req.Pod); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return req.Pod, r.Pod(t.Context(), &req)
+}
+
+func TestInjection_Sources(t *testing.T) {
+	tenant := func(c *injectionCase) {
+		c.req.Namespace, c.deployment.Namespace, c.replicaSet.Namespace = "tenant-root", "tenant-root", "tenant-root"
+		c.classes = c.classes.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "root", Default: "dc2"})
+	}
+	for name, tt := range map[string]struct {
+		change   func(*injectionCase)
+		injected []string
+		reason   review.Reason
+		message  string
+	}{
+		"no class":        {func(*injectionCase) {}, nil, review.NoRelease, ""},
+		"Pod annotation":  {func(c *injectionCase) { c.req.Pod.Metadata.Annotations = classAnnotation("dc1") }, []string{"dc1"}, review.ContractKept, ""},
+		"top-level owner": {func(c *injectionCase) { c.deployment.Annotations = classAnnotation("gpu") }, []string{"gpu"}, review.ContractKept, ""},
+		"owner in between is ignored": {func(c *injectionCase) {
+			c.deployment.Annotations, c.replicaSet.Annotations = classAnnotation("dc1"), classAnnotation("dc2")
+		}, []string{"dc1"}, review.ContractKept, ""},
+		"Pod wins over owner": {func(c *injectionCase) {
+			c.deployment.Annotations, c.req.Pod.Metadata.Annotations = classAnnotation("dc1"), classAnnotation("dc2")
+		}, []string{"dc2"}, review.ContractKept, ""},
+		"Pod narrows the release": {func(c *injectionCase) {
+			c.inRelease("dc1")
+			c.req.Pod.Metadata.Annotations = classAnnotation("gpu")
+		}, []string{"dc1", "gpu"}, review.ContractKept, ""},
+		"Pod cannot leave the release's class": {func(c *injectionCase) {
+			c.inRelease("dc1")
+			c.req.Pod.Metadata.Annotations = classAnnotation("dc2")
+		}, nil, review.ClassesConflict, "annotation affinity.cozystack.io/class of the Pod"},
+		"namespace default": {func(c *injectionCase) { c.namespace.DefaultClass = "dc1" }, []string{"dc1"}, review.ContractKept, ""},
+		"owner wins over namespace default": {func(c *injectionCase) {
+			c.namespace.DefaultClass, c.deployment.Annotations = "dc1", classAnnotation("dc2")
+		}, []string{"dc2"}, review.ContractKept, ""},
+		"Tenant default":                   {tenant, []string{"dc2"}, review.ContractKept, ""},
+		"Tenant default needs injection":   {func(c *injectionCase) { tenant(c); c.namespace.Inject = false }, nil, review.NoRelease, ""},
+		"namespace wins over Tenant":       {func(c *injectionCase) { tenant(c); c.namespace.DefaultClass = "dc1" }, []string{"dc1"}, review.ContractKept, ""},
+		"validated only without injection": {func(c *injectionCase) { c.namespace.Inject, c.deployment.Annotations = false, classAnnotation("dc1") }, nil, review.ContractBroken, "of Deployment web"},
+		"a chart that ignores its class":   {func(c *injectionCase) { c.namespace.Inject = false; c.inRelease("dc1") }, nil, review.ContractBroken, "delivery: pod, or set it in"},
+		"delivery: pod": {func(c *injectionCase) {
+			c.namespace.Inject = false
+			c.inRelease("dc1").Annotations = map[string]string{delivery.FormAnnotation: "pod"}
+		}, []string{"dc1"}, review.ContractKept, ""},
+		"class outside the namespace's fence": {func(c *injectionCase) {
+			c.namespace.Restricted, c.namespace.AllowedClasses, c.deployment.Annotations = true, "dc1", classAnnotation("dc2")
+		}, []string{"dc2"}, review.FenceBroken, `instead of "dc2"`},
+		"empty allow-list": {func(c *injectionCase) { c.namespace.Restricted, c.namespace.DefaultClass = true, "dc1" }, nil, review.FenceBroken, "allows no AffinityClass"},
+		"allow-lists intersect": {func(c *injectionCase) {
+			tenant(c)
+			c.classes = c.classes.WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "root", Allowed: []string{"dc2"}})
+			c.namespace.Restricted, c.namespace.AllowedClasses, c.deployment.Annotations = true, "dc1, dc2", classAnnotation("dc1")
+		}, []string{"dc1"}, review.FenceBroken, ""},
+		"missing class":   {func(c *injectionCase) { c.deployment.Annotations = classAnnotation("dc9") }, nil, review.ClassNotFound, "of Deployment web"},
+		"malformed class": {func(c *injectionCase) { c.deployment.Annotations = classAnnotation("Dc_1") }, nil, review.ClassMalformed, "of Deployment web"},
+		"contradiction": {func(c *injectionCase) {
+			c.namespace.DefaultClass, c.req.Pod.Spec.NodeSelector = "dc1", map[string]string{"zone": "dc2"}
+		}, nil, review.ContractBroken, `the Pod requires zone=dc2, which contradicts AffinityClass "dc1" (disk=ssd, zone=dc1)`},
+		"nodeName": {func(c *injectionCase) { c.namespace.DefaultClass, c.req.Pod.Spec.NodeName = "dc1", "a" }, nil, review.ContractBroken, "not injected"},
+		"DaemonSet": {func(c *injectionCase) {
+			set := object(schema.GroupKind{Group: "apps", Kind: "DaemonSet"}, "agent")
+			c.namespace.DefaultClass, c.cached["DaemonSet/agent"], c.req.Pod.Metadata.OwnerReferences = "dc1", set, podOwnedBy(set).Pod.Metadata.OwnerReferences
+		}, nil, review.ContractBroken, "DaemonSet Pods are not injected"},
+		"forbidden owner gets the default": {func(c *injectionCase) {
+			c.namespace.DefaultClass, c.failing["Deployment"] = "dc1", lineage.ErrForbidden
+		}, []string{"dc1"}, review.OwnerForbidden, "has no effect"},
+		"owner that timed out does not get the default": {func(c *injectionCase) {
+			c.namespace.DefaultClass, c.failing["Deployment"] = "dc1", context.DeadlineExceeded
+		}, nil, review.OwnerUnreadable, "try again"},
+		"with binary affinity": {func(c *injectionCase) {
+			c.namespace.DefaultClass = "gpu"
+			c.req.Pod.Metadata.Annotations = map[string]string{binaryaffinity.Annotation: `{"require_without_tag":["db"]}`}
+		}, []string{"gpu"}, review.ContractKept, ""},
+		"with its own constraints": {func(c *injectionCase) {
+			c.inRelease("dc1")
+			c.deployment.Annotations, c.req.Pod.Spec.NodeSelector = classAnnotation("gpu"), map[string]string{"kubernetes.io/os": "linux"}
+			c.req.Pod.Spec.Tolerations = []corev1.Toleration{{Key: "spot", Operator: "Exists"}}
+			c.req.Pod.Spec.Affinity = &affinityclass.Affinity{NodeAffinity: &affinityclass.NodeAffinity{Required: &corev1.NodeSelector{
+				NodeSelectorTerms: []corev1.NodeSelectorTerm{{MatchExpressions: []corev1.NodeSelectorRequirement{{Key: "a", Operator: "Exists"}}}}}}}
+		}, []string{"dc1", "gpu"}, review.ContractKept, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newInjectionCase(t)
+			tt.change(c)
+			pod, got := c.admit(t)
+			var record affinityclass.Injection
+			if text, ok := pod.Metadata.Annotations[affinityclass.InjectedAnnotation]; ok {
+				if err := json.Unmarshal([]byte(text), &record); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if !slices.Equal(record.Classes, tt.injected) || got.Reason != tt.reason || !strings.Contains(got.Message, tt.message) {
+				t.Errorf("injected %q, then %s %s: %s\nwant %q, then %s with %q", record.Classes, got.Kind, got.Reason, got.Message, tt.injected, tt.reason, tt.message)
+			}
+
+			// affinityctl evaluates Pods that have not been mutated, and must predict the same.
+			before := *c.req
+			before.BeforeMutation = true
+			if _, binary := before.Pod.Metadata.Annotations[binaryaffinity.Annotation]; !binary {
+				if diff := cmp.Diff(got.Answer(), new(c.reviewer().Pod(t.Context(), &before)).Answer()); diff != "" {
+					t.Errorf("-after mutation +predicted:\n%s", diff)
+				}
+			}
+		})
+	}
+}
+
+func TestPod_IgnoresInjectedAnnotation(t *testing.T) {
+	c := newInjectionCase(t)
+	c.namespace.DefaultClass = "dc1"
+	c.req.Pod.Metadata.Annotations = map[string]string{affinityclass.InjectedAnnotation: `{"classes":["dc1"],"nodeSelector":{"disk":"ssd","zone":"dc1"}}`}
+	if got := c.reviewer().Pod(t.Context(), c.req); got.Kind != review.Denied {
+		t.Errorf("got %s %s", got.Kind, got.Reason)
+	}
+}
+
+// After a class change, the replacement of a running Pod starts from the template again.
+func TestPod_RunningPodIsInjectedAgain(t *testing.T) {
+	c := newInjectionCase(t)
+	c.deployment.Annotations = classAnnotation("dc1")
+	c.req.Pod, _ = c.admit(t)
+	c.deployment.Annotations, c.req.BeforeMutation, c.req.Stored = classAnnotation("dc2"), true, true
+	got := c.reviewer().Pod(t.Context(), c.req)
+	if got.Kind != review.Allowed || got.Facts.Injection == nil || got.Facts.Injection.NodeSelector["zone"] != "dc2" {
+		t.Errorf("got %s with injection %+v: %s", got.Kind, got.Facts.Injection, got.Message)
+	}
+}
+
+func TestMutate_ReadsNewClassLive(t *testing.T) {
+	c := newInjectionCase(t)
+	c.deployment.Annotations = classAnnotation("dc1")
+	r := c.reviewer()
+	c.classes = c.classes.Without("dc1")
+	if m := r.Mutate(t.Context(), c.req, nil); m.Injection == nil {
+		t.Error("a class that is not cached yet was not injected")
+	}
+}
+
+func TestMutate_SkipsExemptPod(t *testing.T) {
+	c := newInjectionCase(t)
+	exemption := &v1alpha1.AffinityExemption{}
+	exemption.Name, exemption.Spec.Usernames, exemption.Spec.Reason = "e", []string{"importer"}, "runs where its volume is"
+	c.classes, c.namespace.DefaultClass, c.req.Creator.Username = c.classes.WithExemption(exemption), "dc1", "importer"
+	if pod, got := c.admit(t); got.Reason != review.Exempt || len(pod.Spec.NodeSelector) > 0 {
+		t.Errorf("got %s with nodeSelector %v", got.Reason, pod.Spec.NodeSelector)
+	}
+}
+
+func TestTemplate_ClassAnnotations(t *testing.T) {
+	for name, tt := range map[string]struct {
+		change  func(*injectionCase)
+		warning string
+	}{
+		"injected": {func(c *injectionCase) { c.deployment.Annotations = classAnnotation("dc1") }, ""},
+		"class change with injection": {func(c *injectionCase) {
+			c.deployment.Annotations, c.req.Template.OldAnnotations = classAnnotation("dc1"), classAnnotation("dc2")
+		}, ""},
+		"class change without injection": {func(c *injectionCase) {
+			c.deployment.Annotations, c.req.Template.OldAnnotations = classAnnotation("dc1"), classAnnotation("dc2")
+			c.namespace.Inject, c.req.Pod.Spec.NodeSelector = false, map[string]string{"zone": "dc1", "disk": "ssd"}
+		}, "applies at once"},
+		"label instead of annotation": {func(c *injectionCase) { c.deployment.Labels = classAnnotation("dc1") }, "set it as an annotation"},
+		"annotation on an owner in between": {func(c *injectionCase) {
+			job := object(schema.GroupKind{Group: "batch", Kind: "Job"}, "run", c.deployment)
+			job.Annotations, c.req.Template.Owner = classAnnotation("dc1"), job
+		}, "set it on the top-level owner, Deployment web"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newInjectionCase(t)
+			c.req.Pod, c.req.Template = review.Pod{}, &review.Template{Owner: c.deployment, Path: "spec.template"}
+			tt.change(c)
+			got := c.reviewer().Template(t.Context(), c.req)
+			if text := strings.Join(got.Warnings, "\n"); !got.Admits() || (text == "") != (tt.warning == "") || !strings.Contains(text, tt.warning) {
+				t.Errorf("got %s with warnings %q, want %q", got.Kind, got.Warnings, tt.warning)
+			}
+		})
+	}
+}
+
+func TestStatic_NamespaceAnnotationsAndInjection(t *testing.T) {
+	c := newInjectionCase(t)
+	c.namespace.DefaultClass = "dc1"
+	if static := c.reviewer().Static(t.Context(), []string{"shop"}, nil); len(static.Selectors) > 0 {
+		t.Errorf("with injection: got selectors %v", static.Selectors)
+	}
+	c.namespace.Inject = false
+	if static := c.reviewer().Static(t.Context(), []string{"shop"}, nil); static.Selectors["shop"] != "disk=ssd,zone=dc1" {
+		t.Errorf("with a default class: got %+v", static)
+	}
+}
+
+func TestInjection_PatchesPreferencesAndSpread(t *testing.T) {
+	for name, spec := range map[string]string{
+		"empty": `{}`,
+		"lists exist": `{"topologySpreadConstraints":[{"topologyKey":"rack"}],"affinity":{"nodeAffinity":{
+			"preferredDuringSchedulingIgnoredDuringExecution":[{"weight":1,"preference":{"matchExpressions":[{"key":"ssd","operator":"Exists"}]}}]}}}`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newInjectionCase(t)
+			c.classes = c.classes.With(classFromJSON(t, "ha", `{"nodeSelector":{"dc":"a"},"topologySpread":[{"topologyKey":"zone"}],
+				"preferredNodeSelectorTerms":[{"weight":100,"preference":{"matchExpressions":[{"key":"spot","operator":"Exists"}]}}]}`))
+			c.namespace.DefaultClass, c.req.Pod.Metadata.Labels = "ha", nil
+			if err := json.Unmarshal([]byte(spec), &c.req.Pod.Spec); err != nil {
+				t.Fatal(err)
+			}
+			want := 1 + len(c.req.Pod.Spec.TopologySpreadConstraints)
+			pod, got := c.admit(t)
+			if got.Kind != review.Allowed || len(pod.Spec.TopologySpreadConstraints) != want || len(pod.Spec.Affinity.NodeAffinity.Preferred) != want {
+				t.Errorf("got %s for %+v", got.Kind, pod.Spec)
+			}
+			if labels := pod.Metadata.Labels; labels[affinityclass.WorkloadLabel] == "" || labels[policy.ClassLabel] != "ha" {
+				t.Errorf("got labels %v", labels)
+			}
+		})
+	}
+}
