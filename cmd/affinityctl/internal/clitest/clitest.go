@@ -69,11 +69,17 @@ func WriteFile(t *testing.T, text string) string {
 // time.
 func Serve(t *testing.T, file string) *apiserver.Server {
 	t.Helper()
+	return apiserver.New(t, ReadSnapshot(t, file))
+}
+
+// ReadSnapshot returns the text of a file, with $NOW replaced by the current time.
+func ReadSnapshot(t *testing.T, file string) string {
+	t.Helper()
 	text, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return apiserver.New(t, strings.ReplaceAll(string(text), "$NOW", time.Now().Format(time.RFC3339)))
+	return strings.ReplaceAll(string(text), "$NOW", time.Now().Format(time.RFC3339))
 }
 
 // Main runs the tests of a package in cmd/affinityctl, so that every package uses the same relative

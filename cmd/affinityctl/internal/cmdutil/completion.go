@@ -8,10 +8,12 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 )
@@ -28,7 +30,8 @@ func sortedCompletions(names []string) ([]string, cobra.ShellCompDirective) {
 	return slices.Compact(names), cobra.ShellCompDirectiveNoFileComp // cobra parses flags twice during completion, which duplicates files
 }
 
-// RegisterCompletions registers completion for --context, --cluster, --user and --namespace.
+// RegisterCompletions registers completion for the connection flags, and for the flags that name a
+// namespace, a class, a release or a node.
 func (f *Flags) RegisterCompletions(cmd *cobra.Command) error {
 	namesByFlag := map[string]func(*clientcmdapi.Config) []string{
 		"context": func(c *clientcmdapi.Config) []string { return slices.Collect(maps.Keys(c.Contexts)) },
@@ -47,9 +50,22 @@ func (f *Flags) RegisterCompletions(cmd *cobra.Command) error {
 			return err
 		}
 	}
-	return cmd.RegisterFlagCompletionFunc("namespace", func(cmd *cobra.Command, _ []string, _ string) ([]string, cobra.ShellCompDirective) {
-		return sortedCompletions(f.listNames(cmd, state.Namespace.WithVersion("v1")))
-	})
+	kindByFlag := map[string]schema.GroupKind{
+		"namespace": state.Namespace, "server-namespace": state.Namespace,
+		"class": state.AffinityClass, "release": state.HelmRelease, "node": state.Node,
+	}
+	for name, kind := range kindByFlag {
+		if _, known := cmd.GetFlagCompletionFunc(name); known || cmd.Flags().Lookup(name) == nil {
+			continue
+		}
+		err := cmd.RegisterFlagCompletionFunc(name, func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+			return f.CompleteNames(kind)(cmd, nil, prefix)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // listNames returns the names of the objects of a kind in the selected namespace.
@@ -78,20 +94,26 @@ func (f *Flags) listNames(cmd *cobra.Command, kind schema.GroupVersionKind) []st
 // CompleteNames completes the names of one kind, from the cluster or from the command's files.
 func (f *Flags) CompleteNames(kind schema.GroupKind) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-		row := state.Lookup(kind)
-		switch {
-		case len(args) > 0, slices.Contains(f.Files, "-"):
-			return sortedCompletions(nil)
-		case len(f.Files) == 0:
-			return sortedCompletions(f.listNames(cmd, row.GroupVersionKind))
+		var files []string
+		for _, name := range []string{"snapshot", "classes"} {
+			values, _ := cmd.Flags().GetStringArray(name) // empty if the command lacks the flag
+			files = append(files, values...)
 		}
-		loaded, err := f.SourceFor(cmd).Load(cmd.Context(), state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{kind}}, kind)
-		if err != nil {
+		switch {
+		case len(args) > 0, slices.Contains(files, "-"):
 			return sortedCompletions(nil)
+		case len(files) == 0:
+			return sortedCompletions(f.listNames(cmd, state.Lookup(kind).GroupVersionKind))
 		}
 		var names []string
-		for _, object := range state.Objects[client.Object](loaded, kind) {
-			names = append(names, object.GetName())
+		err := f.FileReader(metav1.NamespaceDefault).Each(files, func(d *manifest.Document) error {
+			if o := d.Object; o.GroupKind == kind && (*f.Namespace == "" || state.Lookup(kind).Cluster || o.Namespace == *f.Namespace) {
+				names = append(names, o.Name)
+			}
+			return nil
+		})
+		if err != nil {
+			return sortedCompletions(nil)
 		}
 		return sortedCompletions(names)
 	}

@@ -3,6 +3,8 @@
 package cmdutil
 
 import (
+	"slices"
+
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -14,6 +16,12 @@ import (
 // NewFlags returns the flags of a command that supports text, JSON, YAML and the extra formats.
 func NewFlags(extra ...output.Format) Flags {
 	return Flags{Source: source.New(), Format: output.Formats(extra...)}
+}
+
+// NewListFlags is NewFlags for a command whose report is an output.List. It adds -o wide, -o name and
+// --no-headers.
+func NewListFlags(extra ...output.Format) Flags {
+	return NewFlags(append([]output.Format{output.Wide, output.Name}, extra...)...)
 }
 
 // ConnectionAnnotation marks kubectl's connection flags, which the help and the reference list
@@ -36,6 +44,7 @@ type Flags struct {
 // SourceFor returns the source, connected to the standard input and standard error of cmd.
 func (f *Flags) SourceFor(cmd *cobra.Command) *source.Source {
 	f.Stdin, f.Stderr = cmd.InOrStdin(), cmd.ErrOrStderr()
+	f.Format.Stderr = f.Stderr
 	return f.Source
 }
 
@@ -43,6 +52,20 @@ func (f *Flags) SourceFor(cmd *cobra.Command) *source.Source {
 func (f *Flags) AddFlags(cmd *cobra.Command, namespaceUsage string) {
 	f.AddConnectionFlags(cmd, namespaceUsage)
 	cmd.Flags().VarP(&f.Format, "output", "o", f.Format.Usage())
+	if slices.Contains(f.Format.More, output.Wide) {
+		cmd.Flags().BoolVar(&f.Format.NoHeaders, "no-headers", false, "print only the rows of the table, one on each line")
+	}
+}
+
+// AddSnapshotFlags adds --snapshot, which names files to read instead of a cluster, and --recursive.
+func (f *Flags) AddSnapshotFlags(cmd *cobra.Command) {
+	f.AddFileFlags(cmd, "snapshot", "", "file or directory to read instead of a cluster, - for standard input; may be repeated")
+}
+
+// AddFilenameAlias adds -f and --filename as other names for --snapshot. Only a command that has no
+// other use for files may have them.
+func AddFilenameAlias(cmd *cobra.Command) {
+	cmd.Flags().VarP(cmd.Flags().Lookup("snapshot").Value, "filename", "f", "the same as --snapshot")
 }
 
 // AddFileFlags adds --recursive, and the flag that names files to read instead of a cluster.

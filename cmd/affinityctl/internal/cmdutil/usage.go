@@ -6,6 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
 // This file groups the flags in the help text of a command.
@@ -26,14 +28,15 @@ func SplitFlags(cmd *cobra.Command) (own, kubectl *pflag.FlagSet) {
 // printUsage prints cobra's usage text, with the connection flags in a section of their own.
 func printUsage(cmd *cobra.Command) error {
 	own, kubectl := SplitFlags(cmd)
+	width := output.Width(cmd.OutOrStderr())
 	var b strings.Builder
 	fmt.Fprintf(&b, "Usage:\n  %s\n", cmd.UseLine())
 	if cmd.HasExample() {
 		fmt.Fprintf(&b, "\nExamples:\n%s\n", cmd.Example)
 	}
-	fmt.Fprintf(&b, "\nFlags:\n%s", own.FlagUsages())
+	fmt.Fprintf(&b, "\nFlags:\n%s", own.FlagUsagesWrapped(width))
 	if kubectl.HasFlags() {
-		fmt.Fprintf(&b, "\nConnection flags (the same as in kubectl):\n%s", kubectl.FlagUsages())
+		fmt.Fprintf(&b, "\nConnection flags (the same as in kubectl):\n%s", kubectl.FlagUsagesWrapped(width))
 	}
 	_, err := fmt.Fprint(cmd.OutOrStderr(), b.String())
 	return err

@@ -5,6 +5,7 @@ package output
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"reflect"
@@ -24,15 +25,23 @@ const (
 	YAML Format = "yaml"
 )
 
+// The additional formats of commands whose report is a List.
+const (
+	Wide Format = "wide"
+	Name Format = "name"
+)
+
 // Choice is the value of the -o flag. More lists the formats that a command supports in addition to
 // text, JSON and YAML.
 type Choice struct {
 	Format
-	More []Format
+	More      []Format
+	NoHeaders bool      // --no-headers
+	Stderr    io.Writer // receives the notes that would disturb a script; optional
 }
 
 // Formats returns a Choice with the given additional formats, set to text.
-func Formats(more ...Format) Choice { return Choice{Text, more} }
+func Formats(more ...Format) Choice { return Choice{Format: Text, More: more} }
 
 // Values returns the supported formats.
 func (c *Choice) Values() []string {
@@ -68,14 +77,40 @@ func (c *Choice) Type() string { return "format" }
 // lines at width unless that is 0.
 type Report interface{ Text(width int) string }
 
-// Write prints a report as text, JSON or YAML. The command must handle any additional format itself.
+// Write prints a report as text, JSON or YAML, or in one of the formats of a List. The command must
+// handle any other format itself.
 func (c *Choice) Write(w io.Writer, report Report) error {
-	if c.Format == Text {
-		removeNewlines(reflect.ValueOf(report))
-		_, err := io.WriteString(w, Visible(report.Text(Width(w))))
-		return err
+	if c.Format != Text && c.Format != Wide && c.Format != Name {
+		return Object(w, c.Format, report)
 	}
-	return Object(w, c.Format, report)
+	removeNewlines(reflect.ValueOf(report))
+	list, isList := report.(List)
+	switch {
+	case c.Format == Name && !isList:
+		return errors.New("-o name is not supported for this report")
+	case !isList || c.Format == Text && !c.NoHeaders:
+		return writeText(w, report.Text(Width(w)))
+	case c.Format == Wide && !c.NoHeaders:
+		return writeText(w, list.Listing().wideText(Width(w)))
+	}
+	listing := list.Listing()
+	if c.Stderr != nil && len(listing.Notes) > 0 {
+		if err := writeText(c.Stderr, Notes(listing.Notes, Width(c.Stderr))); err != nil {
+			return err
+		}
+	}
+	switch c.Format {
+	case Name:
+		return writeText(w, listing.names())
+	case Wide:
+		return writeText(w, listing.bareRows())
+	}
+	return writeText(w, listing.narrow().bareRows())
+}
+
+func writeText(w io.Writer, text string) error {
+	_, err := io.WriteString(w, Colorize(w, Visible(text)))
+	return err
 }
 
 // Object writes value as JSON or YAML.

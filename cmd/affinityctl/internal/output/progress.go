@@ -1,57 +1,145 @@
 package output
 
 import (
+	"cmp"
 	"fmt"
 	"io"
-	"os"
+	"sync"
 	"time"
-
-	"golang.org/x/term"
 )
 
 // Progress shows the progress of a slow command on one terminal line, which it overwrites. It prints
-// nothing during the first second, or if the output is not a terminal.
+// nothing during the first two seconds, or if standard error is not a terminal.
 type Progress struct {
-	w     io.Writer // nil if progress is disabled
-	due   time.Time
-	shown bool
+	mu      sync.Mutex
+	w       io.Writer // nil if progress is disabled
+	start   time.Time
+	due     time.Time // when the line may be drawn next
+	message string
+	shown   bool
+	paused  int // number of callers of PauseProgress that have not resumed
 }
 
 const (
-	progressDelay    = time.Second
+	progressDelay    = 2 * time.Second
 	progressInterval = 200 * time.Millisecond
+
+	clearLine = "\r\x1b[K" // return to the start of the line and erase it
 )
 
-// NewProgress returns a Progress that writes to w if it is a terminal.
+// NewProgress returns the progress line of w, the command's standard error. A command needs it only
+// to replace the default message with Say.
 func NewProgress(w io.Writer) *Progress {
-	file, ok := w.(*os.File)
-	if !ok || !term.IsTerminal(int(file.Fd())) {
-		return &Progress{}
+	if s, ok := w.(*stream); ok {
+		return s.progress
 	}
-	return ProgressSince(w, time.Now())
+	return &Progress{}
 }
 
 // ProgressSince returns a Progress that writes to w, for a command that started at since.
 func ProgressSince(w io.Writer, since time.Time) *Progress {
-	return &Progress{w: w, due: since.Add(progressDelay)}
+	return &Progress{w: w, start: since, due: since.Add(progressDelay)}
 }
 
-const clearLine = "\r\x1b[K" // return to the start of the line and erase it
+// ShowProgress shows the elapsed time on stderr while a command that started at since has printed
+// no result. The command must write to the returned streams, which erase the line first. If stderr
+// is not a terminal, the streams are returned unchanged.
+func ShowProgress(stdout, stderr io.Writer, since time.Time) (out, errs io.Writer, stop func()) {
+	if !supportsEscapes(stderr) {
+		return stdout, stderr, func() {}
+	}
+	p, done := ProgressSince(stderr, since), make(chan struct{})
+	go func() {
+		ticker := time.NewTicker(progressInterval)
+		defer ticker.Stop()
+		for {
+			select {
+			case <-done:
+				return
+			case <-ticker.C:
+				p.update(p.draw)
+			}
+		}
+	}()
+	stop = func() {
+		close(done)
+		p.update(p.disable)
+	}
+	return &stream{stdout, p, p.disable}, &stream{stderr, p, p.erase}, stop
+}
 
-// Say overwrites the progress line, unless the last update was too recent.
+// stream is standard output or standard error of a command that shares a terminal with a Progress.
+type stream struct {
+	io.Writer
+	progress    *Progress
+	beforeWrite func()
+}
+
+func (s *stream) Write(text []byte) (n int, err error) {
+	s.progress.update(func() {
+		s.beforeWrite()
+		n, err = s.Writer.Write(text)
+	})
+	return n, err
+}
+
+// PauseProgress hides the progress line of w until resume is called, so that it does not overwrite
+// a prompt or what the user types. Calls to resume after the first do nothing.
+func PauseProgress(w io.Writer) (resume func()) {
+	p := NewProgress(w)
+	p.update(func() {
+		p.erase()
+		p.paused++
+	})
+	return sync.OnceFunc(func() { p.update(func() { p.paused-- }) })
+}
+
+// Say sets the message of the progress line.
 func (p *Progress) Say(format string, values ...any) {
+	p.update(func() {
+		if p.w != nil {
+			p.message = fmt.Sprintf(format, values...)
+			p.draw()
+		}
+	})
+}
+
+// End erases the progress line and its message.
+func (p *Progress) End() {
+	p.update(func() {
+		p.message = ""
+		p.erase()
+	})
+}
+
+// update calls change with the lock held. draw, erase and disable need the lock.
+func (p *Progress) update(change func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	change()
+}
+
+func (p *Progress) draw() {
 	now := time.Now()
-	if p.w == nil || now.Before(p.due) {
+	if p.w == nil || p.paused > 0 || now.Before(p.due) {
 		return
 	}
 	p.due, p.shown = now.Add(progressInterval), true
-	fmt.Fprintf(p.w, clearLine+format, values...)
+	line := []rune(Line(cmp.Or(p.message, fmt.Sprintf("working (%ds)", int(now.Sub(p.start).Seconds())))))
+	if width := Width(p.w); width > 0 && len(line) >= width {
+		line = line[:width-1] // a line that wraps cannot be erased
+	}
+	fmt.Fprint(p.w, clearLine+string(line))
 }
 
-// End erases the progress line.
-func (p *Progress) End() {
+func (p *Progress) erase() {
 	if p.shown {
 		fmt.Fprint(p.w, clearLine)
 	}
 	p.shown = false
+}
+
+func (p *Progress) disable() {
+	p.erase()
+	p.w = nil
 }

@@ -2,37 +2,21 @@ package output
 
 import (
 	"fmt"
-	"io"
-	"os"
 	"regexp"
 	"strings"
 	"text/tabwriter"
 	"unicode/utf8"
-
-	"golang.org/x/term"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 )
 
 // This file lays out tables and wrapped text for a terminal.
 
-// Width returns the number of columns of the terminal w, or 0 if w is not a terminal.
-func Width(w io.Writer) int {
-	file, ok := w.(*os.File)
-	if !ok || !term.IsTerminal(int(file.Fd())) {
-		return 0
-	}
-	width, _, err := term.GetSize(int(file.Fd()))
-	if err != nil {
-		return 0
-	}
-	return width
-}
-
 // Row is a row of a table, with an optional note that is printed below it.
 type Row struct {
 	Cells []string
 	Note  string
+	Names []string // the objects of the row, for -o name
 }
 
 // Table formats rows in aligned columns under a header. Notes are indented below their row and do

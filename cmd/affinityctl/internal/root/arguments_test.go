@@ -45,7 +45,7 @@ func TestUsage_RejectsInvalidArguments(t *testing.T) {
 func TestGroups_ShowHelpWithoutArguments(t *testing.T) {
 	t.Parallel()
 	for _, line := range []string{"", "help", "binary", "help binary", "completion"} {
-		if code, out, errs := clitest.Invoke(t, "", strings.Fields(line)...); code != 0 || !strings.Contains(out, "Available Commands:") || errs != "" {
+		if code, out, errs := clitest.Invoke(t, "", strings.Fields(line)...); code != 0 || !strings.Contains(out, " Commands:") || errs != "" {
 			t.Errorf("%q: exit code %d, stderr %q:\n%s", line, code, errs, out)
 		}
 	}

@@ -14,6 +14,8 @@ const noFileCompletion = ":4"
 
 func TestCompletion_FlagValuesAndNames(t *testing.T) {
 	kubeconfig := clitest.Serve(t, clitest.PreviewSnapshot).Kubeconfig(t, "")
+	named := clitest.WriteFile(t, tenantOfReleases)
+	ofNamed := clitest.Serve(t, named).Kubeconfig(t, "")
 	for _, tt := range []struct {
 		line string
 		want []string
@@ -30,6 +32,14 @@ func TestCompletion_FlagValuesAndNames(t *testing.T) {
 		{"nodes --kubeconfig " + kubeconfig + " *", []string{"node-a", "node-b", "node-c", "node-d"}},
 		{"nodes --kubeconfig testdata/none *", nil},
 		{"nodes node-a *", nil},
+		{"releases --verdict *", []string{"NotGoverned", "Allowed", "Warned", "Denied", "Unknown"}},
+		{"check --classes " + named + " --class *", []string{"dc1"}},
+		{"maintain --kubeconfig " + ofNamed + " --class *", []string{"dc1"}},
+		{"adopt --kubeconfig " + ofNamed + " *", []string{"tenant-a"}},
+		{"audit --kubeconfig " + ofNamed + " -n *", []string{"tenant-a"}},
+		{"releases --kubeconfig " + ofNamed + " -n tenant-root *", []string{"tenant-a"}},
+		{"releases --snapshot " + named + " -n other *", nil},
+		{"placements --kubeconfig " + ofNamed + " -n tenant-root --release *", []string{"tenant-a"}},
 	} {
 		t.Run(tt.line, func(t *testing.T) {
 			words := strings.Fields(strings.TrimSuffix(tt.line, "*"))

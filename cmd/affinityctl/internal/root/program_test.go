@@ -127,7 +127,7 @@ func TestHelp_ExamplesRun(t *testing.T) {
 		t.Skip("slow: starts a process for every help example")
 	}
 	bin := program(t)
-	for _, cmd := range leafCommands(root.New()) {
+	for _, cmd := range append(leafCommands(root.New()), root.New()) {
 		lines := examples(cmd)
 		if len(lines) == 0 {
 			t.Errorf("%s has no example", cmd.Name())

@@ -10,11 +10,15 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/go-logr/logr"
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+	"golang.org/x/term"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/log"
 
@@ -40,6 +44,7 @@ import (
 	uicmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/ui"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/version"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/why"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
@@ -59,38 +64,41 @@ func Main() int {
 // New returns the root command with all subcommands.
 func New() *cobra.Command {
 	root := &cobra.Command{
-		Use:           "affinityctl",
-		Short:         "Check, explain and preview Pod placement against AffinityClasses",
+		Use:   "affinityctl",
+		Short: "Check, explain and preview Pod placement against AffinityClasses",
+		Example: `  # List the classes that a namespace may use
+  affinityctl classes -n shop
+
+  # Find out why a Deployment has no Pods, and how to fix it
+  affinityctl why deployment/web -n shop
+
+  # See what enforcement would change in a running namespace
+  affinityctl adopt shop
+
+  # Check a Helm chart against a class, without a cluster
+  affinityctl check --chart . --classes classes/ --class dc1`,
 		Version:       version.Client(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	root.AddCommand(
-		adopt.New(),
-		auditcmd.New(),
-		binary.New(),
-		checkcmd.New(),
-		classes.New(),
-		deliver.New(),
-		denials.New(),
-		depends.New(),
-		drain.New(),
-		export.New(),
-		impact.New(),
-		lineagecmd.New(),
-		maintain.New(),
-		nodes.New(),
-		placements.New(),
-		preview.New(),
-		releases.New(),
-		replay.New(),
-		tenants.New(),
-		uicmd.New(),
-		version.New(),
-		why.New(),
-		newReference(),
-	)
+	addGroup(root, "Check before you deploy", checkcmd.New(), deliver.New())
+	addGroup(root, "Diagnose", why.New(), auditcmd.New(), denials.New(), lineagecmd.New(), uicmd.New())
+	addGroup(root, "List", classes.New(), nodes.New(), releases.New(), tenants.New())
+	addGroup(root, "Roll out", adopt.New(), impact.New())
+	addGroup(root, "Plan", preview.New(), drain.New(), maintain.New())
+	addGroup(root, "Advanced", binary.New(), depends.New(), export.New(), placements.New(), replay.New())
+	root.AddCommand(version.New(), newReference())
+	cmdutil.ApplyConventions(root)
 	return root
+}
+
+// addGroup adds commands that the help lists under one title.
+func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+	for _, cmd := range commands {
+		cmd.GroupID = title
+		root.AddCommand(cmd)
+	}
 }
 
 // ForProgram adapts the help to the name of the executable. If it is a kubectl plugin such as
@@ -124,7 +132,12 @@ func Execute(ctx context.Context, root *cobra.Command, stderr io.Writer) int {
 		return exit.CodeUsage
 	}
 	root.SetFlagErrorFunc(flagError)
+	out, errs, stopProgress := output.ShowProgress(root.OutOrStdout(), root.ErrOrStderr(), time.Now())
+	root.SetOut(out)
+	root.SetErr(errs)
+	root.PersistentPreRun = pauseProgressForTyping
 	err := root.ExecuteContext(ctx)
+	stopProgress()
 	if err == nil {
 		return 0
 	}
@@ -136,4 +149,16 @@ func Execute(ctx context.Context, root *cobra.Command, stderr io.Writer) int {
 		fmt.Fprintf(stderr, "error: %s\n", output.Visible(exitErr.Err.Error()))
 	}
 	return exitErr.Code
+}
+
+// pauseProgressForTyping turns off the progress line if the command reads a terminal as its input.
+func pauseProgressForTyping(cmd *cobra.Command, args []string) {
+	readsStdin := slices.Contains(args, "-") || cmd.Name() == "convert"
+	cmd.Flags().Visit(func(flag *pflag.Flag) {
+		values, isSlice := flag.Value.(pflag.SliceValue)
+		readsStdin = readsStdin || flag.Value.String() == "-" || isSlice && slices.Contains(values.GetSlice(), "-")
+	})
+	if stdin, ok := cmd.InOrStdin().(*os.File); ok && readsStdin && term.IsTerminal(int(stdin.Fd())) {
+		output.PauseProgress(cmd.ErrOrStderr())
+	}
 }

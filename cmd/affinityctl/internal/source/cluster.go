@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"slices"
 	"strings"
@@ -21,6 +22,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 )
 
@@ -53,6 +55,10 @@ func (s *Source) Connect() (*Cluster, error) {
 	if err != nil {
 		return nil, exit.Unavailable(err)
 	}
+	if config.ExecProvider != nil { // the credential plugin may prompt before the first request is sent
+		resume := output.PauseProgress(s.Stderr)
+		config.Wrap(func(next http.RoundTripper) http.RoundTripper { return notifyingTransport{next, resume} })
+	}
 	c := &Cluster{Config: config}
 	if c.Namespace, _, err = loader.Namespace(); err != nil {
 		return nil, err
@@ -66,6 +72,17 @@ func (s *Source) Connect() (*Cluster, error) {
 	}
 	c.Cluster = feed.Cluster{Reader: reader, Mapper: reader.RESTMapper(), Mirror: s.Cache.Mirror}
 	return c, nil
+}
+
+// notifyingTransport calls notify before each request.
+type notifyingTransport struct {
+	next   http.RoundTripper
+	notify func()
+}
+
+func (t notifyingTransport) RoundTrip(request *http.Request) (*http.Response, error) {
+	t.notify()
+	return t.next.RoundTrip(request)
 }
 
 // checkKubeconfigNames fails if there is no kubeconfig, or if a flag names an entry that it lacks.

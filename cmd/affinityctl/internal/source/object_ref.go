@@ -30,12 +30,18 @@ func (n ObjectRef) Matches(object *lineage.Object) bool {
 
 func (n ObjectRef) String() string { return n.Kind + "/" + n.Name }
 
-// TrimKind removes a leading "KIND/" from name if KIND is one of kinds.
+// TrimKind removes a leading "KIND/" from name if KIND is one of kinds, in any case and with or
+// without its API group.
 func TrimKind(name string, kinds ...string) string {
 	for _, kind := range kinds {
-		if trimmed, ok := strings.CutPrefix(name, kind+"/"); ok {
+		if prefix, trimmed, ok := strings.Cut(name, "/"); ok && isKind(prefix, kind) {
 			return trimmed
 		}
 	}
 	return name
+}
+
+func isKind(text, kind string) bool {
+	text, _, _ = strings.Cut(text, ".")
+	return strings.EqualFold(text, kind)
 }

@@ -34,6 +34,9 @@ type Source struct {
 	AssumeGoverned []string      // namespaces to evaluate as if they were governed
 	Cache          Cache         // objects that are already loaded; optional
 
+	// OnDocument is called by LoadPartial for each object in Files, which may be readable only once.
+	OnDocument func(*manifest.Document)
+
 	Stdin  io.Reader
 	Stderr io.Writer // for warnings and progress
 }
@@ -101,7 +104,13 @@ func (s *Source) LoadPartial(ctx context.Context, options state.Options, kinds .
 	if len(s.Files) > 0 {
 		loader := files.NewLoader(st)
 		loader.Existing = true
-		err := s.VisitFiles(loader.Add, func(cached []*feed.CachedObject) error {
+		add := func(d *manifest.Document) error {
+			if s.OnDocument != nil {
+				s.OnDocument(d)
+			}
+			return loader.Add(d)
+		}
+		err := s.VisitFiles(add, func(cached []*feed.CachedObject) error {
 			if !slices.Contains(kinds, state.HelmRelease) {
 				return feed.Set(st, cached, state.HelmRelease) // skip HelmReleases, which are many and expensive to decode
 			}

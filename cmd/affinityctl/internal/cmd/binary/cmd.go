@@ -75,7 +75,7 @@ type findCommand struct {
 }
 
 func newFind() *cobra.Command {
-	o := &findCommand{Flags: cmdutil.NewFlags()}
+	o := &findCommand{Flags: cmdutil.NewListFlags()}
 	cmd := &cobra.Command{
 		Use:   "find [-f FILE...]",
 		Short: "List the binary affinity values that use weights",
@@ -95,7 +95,8 @@ the usage or input is invalid; 4 if the cluster could not be read.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}
 	f := cmd.Flags()
-	o.AddFileFlags(cmd, "filename", "f", "file or directory to read instead of a cluster, - for standard input; may be repeated")
+	o.AddSnapshotFlags(cmd)
+	cmdutil.AddFilenameAlias(cmd)
 	f.BoolVarP(&o.AllNamespaces, "all-namespaces", "A", false, "search all namespaces")
 	o.AddFlags(cmd, "namespace to search (default: the namespace of the current context)")
 	return cmd

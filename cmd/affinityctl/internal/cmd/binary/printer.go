@@ -7,6 +7,8 @@ import (
 	"io"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
@@ -43,26 +45,30 @@ func printDocuments(w io.Writer, objects []json.RawMessage) error {
 
 // Text formats the report as a table and a summary line.
 func (r *FindReport) Text(width int) string {
-	var b strings.Builder
-	var rows []output.Row
+	list := r.Listing()
+	list.Summary, list.Notes = strings.Join(append(list.Notes, list.Summary), "\n"), nil
+	return list.Text(width)
+}
+
+// Listing returns one row for each weighted value.
+func (r *FindReport) Listing() output.Listing {
+	list := output.Listing{Header: []string{"OBJECT", "TEMPLATE", "VALUE", "BECOMES", "PATH"}, Wide: 1}
 	for _, found := range r.Results {
-		rows = append(rows, output.Row{Cells: []string{
-			displayName(found.Object), cmp.Or(found.pod, "-"), shortValue(found.Value), shortValue(found.Becomes)}})
-	}
-	if len(rows) > 0 {
-		b.WriteString(output.Table(width, []string{"OBJECT", "TEMPLATE", "VALUE", "BECOMES"}, rows))
+		group := schema.FromAPIVersionAndKind(found.Object.APIVersion, found.Object.Kind).Group
+		list.Rows = append(list.Rows, output.Row{Names: output.Names(group, found.Object.Kind, found.Object.Name), Cells: []string{
+			displayName(found.Object), cmp.Or(found.pod, "-"), shortValue(found.Value), shortValue(found.Becomes), found.Path}})
 	}
 	for _, failure := range r.Unreadable {
-		fmt.Fprintf(&b, "cannot be read: %s: %s\n", displayName(failure.Object), failure.Message)
+		list.Notes = append(list.Notes, fmt.Sprintf("cannot be read: %s: %s", displayName(failure.Object), failure.Message))
 	}
 	for _, kind := range r.Unlisted {
-		b.WriteString(output.Wrap("not searched: "+kind, width, 2))
+		list.Notes = append(list.Notes, "not searched: "+kind)
 	}
-	fmt.Fprintf(&b, "%d weighted, %d binary, %d unreadable", r.Summary.Weighted, r.Summary.Binary, r.Summary.Unreadable)
+	list.Summary = fmt.Sprintf("%d weighted, %d binary, %d unreadable", r.Summary.Weighted, r.Summary.Binary, r.Summary.Unreadable)
 	if r.Namespace != "" {
-		fmt.Fprintf(&b, " in namespace %s; use -A for all namespaces", r.Namespace)
+		list.Summary += fmt.Sprintf(" in namespace %s; use -A for all namespaces", r.Namespace)
 	}
-	return b.String() + "\n"
+	return list
 }
 
 // displayName formats a reference as "Kind namespace/name".

@@ -17,7 +17,7 @@ type command struct {
 
 // New returns the classes command.
 func New() *cobra.Command {
-	o := &command{Flags: cmdutil.NewFlags()}
+	o := &command{Flags: cmdutil.NewListFlags()}
 	cmd := &cobra.Command{
 		Use:   "classes [NAME]",
 		Short: "Show AffinityClasses with their nodes and releases",
@@ -45,7 +45,8 @@ invalid or the class does not exist; 4 if the cluster could not be read.`,
 		ValidArgsFunction: o.CompleteNames(state.AffinityClass),
 		RunE:              o.run,
 	}
-	o.AddFileFlags(cmd, "filename", "f", "file or directory to read instead of a cluster, - for standard input; may be repeated")
+	o.AddSnapshotFlags(cmd)
+	cmdutil.AddFilenameAlias(cmd)
 	o.Rules.AddFlags(cmd.Flags())
 	o.AddFlags(cmd, "show the classes as this namespace sees them")
 	return cmd

@@ -11,20 +11,25 @@ import (
 )
 
 // Text formats the classes as a table.
-func (l *Report) Text(width int) string {
-	if len(l.Classes) == 0 {
-		return "No AffinityClasses found.\n" + output.Notes(l.Notes, width)
-	}
+func (l *Report) Text(width int) string { return l.Listing().Text(width) }
+
+// Listing returns the class as a table with one row.
+func (c *Detail) Listing() output.Listing {
+	return (&Report{Classes: []Class{c.Class}, Notes: c.Notes, seen: c.seen}).Listing()
+}
+
+// Listing returns one row for each class.
+func (l *Report) Listing() output.Listing {
 	if l.seen.namespace != "" {
-		return l.namespaceText(width)
+		return l.namespaceListing()
 	}
 	rows := make([]output.Row, 0, len(l.Classes))
 	for _, c := range l.Classes {
-		rows = append(rows, output.Row{Note: c.Invalid, Cells: []string{
+		rows = append(rows, output.Row{Note: c.Invalid, Names: output.Names(state.AffinityClass.Group, state.AffinityClass.Kind, c.Name), Cells: []string{
 			c.Name, cmp.Or(c.selector(), "-"), string(c.Action),
-			l.seen.valueOrUnknown(state.Node, strconv.Itoa(len(c.Nodes))), l.seen.valueOrUnknown(state.HelmRelease, strconv.Itoa(len(c.Releases))), l.seen.valueOrUnknown(state.Tenant, strconv.Itoa(len(c.Tenants)))}})
+			l.seen.valueOrUnknown(state.Node, strconv.Itoa(len(c.Nodes))), l.seen.valueOrUnknown(state.HelmRelease, strconv.Itoa(len(c.Releases))), l.seen.valueOrUnknown(state.Tenant, strconv.Itoa(len(c.Tenants))), cmp.Or(c.Description, "-")}})
 	}
-	return output.Table(width, []string{"NAME", "SELECTOR", "ACTION", "NODES", "RELEASES", "TENANTS"}, rows) + output.Notes(l.Notes, width)
+	return output.Listing{Header: []string{"NAME", "SELECTOR", "ACTION", "NODES", "RELEASES", "TENANTS", "DESCRIPTION"}, Wide: 1, Rows: rows, Empty: "No AffinityClasses found.", Notes: l.Notes}
 }
 
 // Text formats the class as one field per line.
@@ -50,8 +55,8 @@ func countAndList(all []string) string {
 	return fmt.Sprintf("%d (%s)", len(all), strings.Join(all, ", "))
 }
 
-// namespaceText formats the classes as one namespace sees them.
-func (l *Report) namespaceText(width int) string {
+// namespaceListing lists the classes as one namespace sees them.
+func (l *Report) namespaceListing() output.Listing {
 	rows := make([]output.Row, 0, len(l.Classes))
 	for _, c := range l.Classes {
 		allowed, room := c.Here.Allowed, unknown
@@ -62,10 +67,10 @@ func (l *Report) namespaceText(width int) string {
 			room = fmt.Sprintf("cpu %s, memory %s", c.Here.Free["cpu"], c.Here.Free["memory"])
 		}
 		used := cmp.Or(strings.Join(trimNamespace(c.Releases, l.seen.namespace), ","), "-")
-		rows = append(rows, output.Row{Note: c.Invalid, Cells: []string{
+		rows = append(rows, output.Row{Note: c.Invalid, Names: output.Names(state.AffinityClass.Group, state.AffinityClass.Kind, c.Name), Cells: []string{
 			c.Name, allowed, l.seen.valueOrUnknown(state.HelmRelease, used), room, cmp.Or(c.Description, c.selector(), "-")}})
 	}
-	return output.Table(width, []string{"NAME", "ALLOWED", "USED BY", "FREE", "DESCRIPTION"}, rows) + output.Notes(l.Notes, width)
+	return output.Listing{Header: []string{"NAME", "ALLOWED", "USED BY", "FREE", "DESCRIPTION"}, Rows: rows, Empty: "No AffinityClasses found.", Notes: l.Notes}
 }
 
 // trimNamespace removes the "namespace/" prefix from each name.

@@ -16,7 +16,7 @@ type command struct {
 
 // New returns the denials command.
 func New() *cobra.Command {
-	o := &command{Flags: cmdutil.NewFlags()}
+	o := &command{Flags: cmdutil.NewListFlags()}
 	cmd := &cobra.Command{
 		Use:   "denials",
 		Short: "List recent denials and warnings from the admission server",
@@ -37,7 +37,9 @@ invalid; 4 if the cluster could not be read.`,
 		Args: cmdutil.RejectArgs(cmdutil.UseNamespaceFlag),
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}
-	o.AddFileFlags(cmd, "filename", "f", "file or directory to read instead of a cluster, - for standard input; may be repeated")
+	o.AddSnapshotFlags(cmd)
+	cmdutil.AddFilenameAlias(cmd)
+	o.AddAllNamespacesFlag(cmd)
 	o.AddFlags(cmd, "namespace to read (default: all namespaces)")
 	return cmd
 }

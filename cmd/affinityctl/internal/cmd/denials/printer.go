@@ -9,14 +9,22 @@ import (
 )
 
 // Text formats the report as a table.
-func (r *Report) Text(width int) string {
-	if len(r.Denials) == 0 {
-		return cmp.Or(output.Notes(r.Notes, width), "No recent denials.\n")
+func (r *Report) Text(width int) string { return r.Listing().Text(width) }
+
+// Listing returns one row for each message.
+func (r *Report) Listing() output.Listing {
+	list := output.Listing{Header: []string{"NAMESPACE", "RELEASE", "OBJECTS", "REASON", "COUNT", "LAST SEEN", "FIRST", "LAST"}, Wide: 2, Notes: r.Notes}
+	if len(r.Notes) == 0 {
+		list.Empty = "No recent denials."
 	}
-	rows := make([]output.Row, 0, len(r.Denials))
 	for _, d := range r.Denials {
-		rows = append(rows, output.Row{Note: d.Message, Cells: []string{
-			d.Last, d.Namespace, cmp.Or(d.Release, "-"), cmp.Or(strings.Join(d.Objects, ","), "-"), d.Reason, strconv.Itoa(int(d.Count))}})
+		row := output.Row{Note: d.Message, Cells: []string{
+			d.Namespace, cmp.Or(d.Release, "-"), output.JoinOrDash(d.Objects), d.Reason, strconv.Itoa(int(d.Count)), output.Age(d.Last), d.First, d.Last}}
+		for _, object := range d.Objects {
+			kind, name, _ := strings.Cut(object, "/")
+			row.Names = append(row.Names, output.Names("", kind, name)...)
+		}
+		list.Rows = append(list.Rows, row)
 	}
-	return output.Table(width, []string{"LAST", "NAMESPACE", "RELEASE", "OBJECTS", "REASON", "COUNT"}, rows)
+	return list
 }

@@ -20,7 +20,7 @@ type command struct {
 
 // New returns the depends command.
 func New() *cobra.Command {
-	o := &command{Flags: cmdutil.NewFlags()}
+	o := &command{Flags: cmdutil.NewListFlags()}
 	cmd := &cobra.Command{
 		Use:   "depends KIND/NAME | KIND NAME",
 		Short: "Show the Pods that must run next to an object's Pods",

@@ -1,6 +1,7 @@
 package depends
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -9,20 +10,23 @@ import (
 )
 
 // Text lists the dependent Pods, with reasons for those that might not be scheduled again.
-func (d *Report) Text(width int) string {
+func (d *Report) Text(width int) string { return d.Listing().Text(width) }
+
+// Listing returns one row for each dependent Pod.
+func (d *Report) Listing() output.Listing {
 	of := fmt.Sprintf("the %d scheduled Pod(s) of %s %s", d.Pods, d.Object.Kind, d.Object.Name)
-	if len(d.Dependents) == 0 {
-		return output.Wrap("No Pod depends on "+of+".", width, 2) + output.Notes(d.Notes, width)
+	list := output.Listing{
+		Header: []string{"POD", "NODE", "REQUIRES", "COMING BACK", "NODES RULED OUT"}, Wide: 1,
+		Title: "If " + of + " were gone:", Empty: "No Pod depends on " + of + ".", Notes: d.Notes,
 	}
-	rows := make([]output.Row, 0, len(d.Dependents))
 	for i := range d.Dependents {
 		p := &d.Dependents[i]
-		row := output.Row{Cells: []string{p.Namespace + "/" + p.Pod, p.Node, strings.Join(p.Requires, ", "), string(p.Without)}}
+		row := output.Row{Names: output.Names("", "Pod", p.Pod),
+			Cells: []string{p.Namespace + "/" + p.Pod, p.Node, strings.Join(p.Requires, ", "), string(p.Without), cmp.Or(strings.Join(p.Why, "; "), "-")}}
 		if p.Without != placement.Fits {
 			row.Note = strings.Join(append(p.Why, p.Unknown...), "\n  ")
 		}
-		rows = append(rows, row)
+		list.Rows = append(list.Rows, row)
 	}
-	return output.Wrap("If "+of+" were gone:", width, 2) +
-		output.Table(width, []string{"POD", "NODE", "REQUIRES", "COMING BACK"}, rows) + output.Notes(d.Notes, width)
+	return list
 }

@@ -31,7 +31,7 @@ func New() *cobra.Command {
 }
 
 func (o *command) build() *cobra.Command {
-	o.Flags = cmdutil.NewFlags()
+	o.Flags = cmdutil.NewListFlags()
 	cmd := &cobra.Command{
 		Use:   "nodes [NAME]",
 		Short: "Show nodes with readiness, taints, addresses and AffinityClasses",
@@ -58,7 +58,7 @@ or input is invalid or the node does not exist; 4 if the cluster could not be re
 		RunE:              o.run,
 	}
 	f := cmd.Flags()
-	o.AddFileFlags(cmd, "snapshot", "", "file or directory to read instead of a cluster, - for standard input; may be repeated")
+	o.AddSnapshotFlags(cmd)
 	f.BoolVarP(&o.watch, "watch", "w", false, "print the report every 5 seconds until interrupted")
 	f.BoolP("all-namespaces", "A", false, "ignored: nodes have no namespace")
 	f.BoolVar(&o.Requests, "requests", false, "also read Pods, and show the resources requested on each node")
@@ -66,6 +66,7 @@ or input is invalid or the node does not exist; 4 if the cluster could not be re
 	f.StringVar(&o.Filter.Taint, "taint", "", "only nodes with this taint, as KEY[=VALUE][:EFFECT]")
 	f.StringVarP(&o.Filter.Selector, "selector", "l", "", "only nodes whose labels match, such as zone=a,!spot")
 	f.StringVar(&o.Filter.SortBy, "sort-by", "name", "sort by name or, with --requests, by the requested share of pods, cpu, memory or another resource, highest first")
+	cmdutil.SetValues(cmd, "sort-by", "name", "pods", "cpu", "memory")
 	o.AddFlags(cmd, "ignored: nodes have no namespace")
 	return cmd
 }

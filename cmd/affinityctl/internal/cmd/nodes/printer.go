@@ -15,33 +15,36 @@ import (
 )
 
 // Text formats the nodes as a table.
-func (l *Report) Text(width int) string {
-	if len(l.Nodes) == 0 {
-		return "No nodes found.\n" + output.Notes(l.Notes, width)
+func (l *Report) Text(width int) string { return l.Listing().Text(width) }
+
+// Listing returns one row for each node.
+func (l *Report) Listing() output.Listing {
+	list := output.Listing{Header: []string{"NAME", "READY", "SCHEDULABLE", "TAINTS", "ADDRESSES", "CLASSES"}, Wide: 1, Empty: "No nodes found.", Notes: l.Notes}
+	if len(l.Nodes) > 0 && l.Nodes[0].Usage != nil {
+		list.Header = append(list.Header, usageHeader()...)
 	}
-	header := []string{"NAME", "READY", "SCHEDULABLE", "TAINTS", "ADDRESSES", "CLASSES"}
-	rows := make([]output.Row, 0, len(l.Nodes))
+	list.Header = append(list.Header, "LABELS")
 	for _, n := range l.Nodes {
-		cells := []string{n.Name, n.Ready, strconv.FormatBool(n.Schedulable), joinOrDash(n.Taints), joinOrDash(n.Addresses), joinOrDash(n.Classes)}
+		cells := []string{n.Name, n.Ready, strconv.FormatBool(n.Schedulable), output.JoinOrDash(n.Taints), output.JoinOrDash(n.Addresses), output.JoinOrDash(n.Classes)}
 		if n.Usage != nil {
 			cells = append(cells, n.Usage.cells()...)
 		}
-		rows = append(rows, output.Row{Cells: cells})
+		list.Rows = append(list.Rows, output.Row{Cells: append(cells, cmp.Or(apilabels.Set(n.Labels).String(), "-")), Names: output.Names("", "Node", n.Name)})
 	}
-	if l.Nodes[0].Usage != nil {
-		header = append(header, usageHeader()...)
-	}
-	return output.Table(width, header, rows) + output.Notes(l.Notes, width)
+	return list
 }
 
-func joinOrDash(all []string) string { return cmp.Or(strings.Join(all, ","), "-") }
+// Listing returns the node as a table with one row.
+func (n *Detail) Listing() output.Listing {
+	return (&Report{Nodes: []Node{*n.item}, Notes: n.notes}).Listing()
+}
 
 // Text formats the node's scheduling properties, one per line.
 func (n *Detail) Text(width int) string {
 	var b strings.Builder
 	for _, line := range [][2]string{
 		{"Name", n.Name}, {"Ready", n.item.Ready}, {"Schedulable", strconv.FormatBool(n.item.Schedulable)},
-		{"Taints", joinOrDash(n.item.Taints)}, {"Addresses", joinOrDash(n.item.Addresses)}, {"Classes", joinOrDash(n.item.Classes)},
+		{"Taints", output.JoinOrDash(n.item.Taints)}, {"Addresses", output.JoinOrDash(n.item.Addresses)}, {"Classes", output.JoinOrDash(n.item.Classes)},
 		{"Allocatable", formatResources(n.Status.Allocatable)}, {"Labels", apilabels.Set(n.Labels).String()},
 	} {
 		const column = 13

@@ -16,7 +16,7 @@ type command struct {
 
 // New returns the placements command.
 func New() *cobra.Command {
-	o := &command{Flags: cmdutil.NewFlags()}
+	o := &command{Flags: cmdutil.NewListFlags()}
 	cmd := &cobra.Command{
 		Use:   "placements [POD]",
 		Short: "Show where Pods were scheduled, and whether their binary affinity was honoured",

@@ -1,6 +1,7 @@
 package placements_test
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -12,11 +13,12 @@ import (
 func TestPlacements_Table(t *testing.T) {
 	t.Parallel()
 	code, out, errs := clitest.Invoke(t, "", "placements", "-n", "shop", "--kubeconfig", clitest.Serve(t, clitest.RecordsSnapshot).Kubeconfig(t, ""))
-	want := `BOUND                 POD         NODE    AFFINITY  CANDIDATES  ODDS
-2026-12-01T10:00:00Z  shop/web-1  node-a  Honoured  3 of 3      100%
+	out = regexp.MustCompile(`(?m)(% +)[0-9a-z]+$`).ReplaceAllString(out, "${1}AGE")
+	want := `POD         NODE    AFFINITY  CANDIDATES  ODDS  AGE
+shop/web-1  node-a  Honoured  3 of 3      100%  AGE
   neighbours +1 there, +0 at worst
-2026-12-01T10:00:01Z  shop/plain  node-b  NotAsked  3 of 3      50%
-2026-12-01T10:00:05Z  shop/api-1  node-c  CouldNot  2 of 3      25%
+shop/plain  node-b  NotAsked  3 of 3      50%   AGE
+shop/api-1  node-c  CouldNot  2 of 3      25%   AGE
   node-a would rank above all: affine node not a candidate: dropped by resources; outside class dc1
 3 Pods, 2 with binary affinity; Honoured 50%; CouldNot 50%
 note: 2 Pods in the cluster were not recorded, because too many were bound at once

@@ -1,6 +1,7 @@
 package placements
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -9,28 +10,34 @@ import (
 )
 
 // Text formats one row per Pod, followed by the percentage of each outcome.
-func (p *Report) Text(width int) string {
-	rows := make([]output.Row, 0, len(p.Records))
+func (p *Report) Text(width int) string { return p.Listing().Text(width) }
+
+// Listing returns one row for each record.
+func (p *Report) Listing() output.Listing {
+	list := output.Listing{
+		Header: []string{"POD", "NODE", "AFFINITY", "CANDIDATES", "ODDS", "AGE", "RELEASE", "CLASS", "BOUND"}, Wide: 3,
+		Empty: "No matching records found.",
+	}
 	for i := range p.Records {
 		r := &p.Records[i]
 		candidates, odds := fmt.Sprintf("%d of %d", r.Candidates, r.Nodes), fmt.Sprintf("%.0f%%", 100*r.Odds)
 		if r.Nodes == 0 { // reduced records have no node counts
 			candidates, odds = "-", "-"
 		}
-		row := output.Row{Note: r.Why, Cells: []string{r.At, r.Namespace + "/" + r.Pod, r.Node, string(r.Outcome), candidates, odds}}
+		row := output.Row{Note: r.Why, Names: output.Names("", "Pod", r.Pod), Cells: []string{
+			r.Namespace + "/" + r.Pod, r.Node, string(r.Outcome), candidates, odds, output.Age(r.At), cmp.Or(r.Release, "-"), cmp.Or(r.Class, "-"), r.At}}
 		if r.Outside {
 			row.Note = strings.TrimPrefix(row.Note+"; outside class "+r.Class, "; ")
 		}
-		rows = append(rows, row)
+		list.Rows = append(list.Rows, row)
 	}
-	text := "No matching records found.\n"
-	if len(rows) > 0 {
-		text = output.Table(width, []string{"BOUND", "POD", "NODE", "AFFINITY", "CANDIDATES", "ODDS"}, rows) + p.outcomeSummary()
+	if len(list.Rows) > 0 {
+		list.Summary = p.outcomeSummary()
 	}
 	if p.Lost > 0 {
-		text += output.Notes([]string{fmt.Sprintf("%d Pods in the cluster were not recorded, because too many were bound at once", p.Lost)}, width)
+		list.Notes = []string{fmt.Sprintf("%d Pods in the cluster were not recorded, because too many were bound at once", p.Lost)}
 	}
-	return text
+	return list
 }
 
 // outcomeSummary returns the percentage of each outcome among the Pods with binary affinity.
@@ -42,5 +49,5 @@ func (p *Report) outcomeSummary() string {
 			texts = append(texts, fmt.Sprintf("%s %d%%", outcome, (200*count+asked)/(2*asked)))
 		}
 	}
-	return strings.Join(texts, "; ") + "\n"
+	return strings.Join(texts, "; ")
 }

@@ -16,7 +16,7 @@ type command struct {
 
 // New returns the tenants command.
 func New() *cobra.Command {
-	o := &command{Flags: cmdutil.NewFlags()}
+	o := &command{Flags: cmdutil.NewListFlags()}
 	cmd := &cobra.Command{
 		Use:   "tenants",
 		Short: "Show Tenants with their allowed and default AffinityClasses",
@@ -34,7 +34,8 @@ input is invalid; 4 if the cluster could not be read.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return o.run(cmd) },
 	}
-	o.AddFileFlags(cmd, "filename", "f", "file or directory to read instead of a cluster, - for standard input; may be repeated")
+	o.AddSnapshotFlags(cmd)
+	cmdutil.AddFilenameAlias(cmd)
 	o.Rules.AddFlags(cmd.Flags())
 	o.AddFlags(cmd, "ignored: all Tenants are shown")
 	return cmd

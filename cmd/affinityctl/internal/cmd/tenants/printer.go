@@ -9,10 +9,10 @@ import (
 )
 
 // Text formats the Tenants as a table, indented by depth.
-func (l *Report) Text(width int) string {
-	if len(l.Tenants) == 0 {
-		return "No Tenants found.\n" + output.Notes(l.Notes, width)
-	}
+func (l *Report) Text(width int) string { return l.Listing().Text(width) }
+
+// Listing returns one row for each Tenant.
+func (l *Report) Listing() output.Listing {
 	rows := make([]output.Row, 0, len(l.Tenants))
 	for _, t := range l.Tenants {
 		allowed := "any"
@@ -23,7 +23,7 @@ func (l *Report) Text(width int) string {
 		if t.DefaultFrom != "" && t.DefaultFrom != t.Namespace {
 			byDefault += fmt.Sprintf(" (from %s)", t.DefaultFrom)
 		}
-		rows = append(rows, output.Row{Cells: []string{strings.Repeat("  ", t.Depth) + t.Namespace, allowed, cmp.Or(strings.Join(t.AllowedFrom, ","), "-"), byDefault}})
+		rows = append(rows, output.Row{Names: output.Names("", "Namespace", t.Namespace), Cells: []string{strings.Repeat("  ", t.Depth) + t.Namespace, allowed, cmp.Or(strings.Join(t.AllowedFrom, ","), "-"), byDefault, t.Name}})
 	}
-	return output.Table(width, []string{"NAMESPACE", "CLASSES", "DECIDED BY", "DEFAULT"}, rows) + output.Notes(l.Notes, width)
+	return output.Listing{Header: []string{"NAMESPACE", "CLASSES", "DECIDED BY", "DEFAULT", "TENANT"}, Wide: 1, Rows: rows, Empty: "No Tenants found.", Notes: l.Notes}
 }

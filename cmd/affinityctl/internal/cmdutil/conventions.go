@@ -1,0 +1,133 @@
+package cmdutil
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file applies the conventions that all commands share, so that a command need not repeat them.
+
+// ApplyConventions completes the flags of cmd and its subcommands. It adds -A where there is -n, and
+// makes the values of enum flags case-insensitive.
+func ApplyConventions(cmd *cobra.Command) {
+	for _, sub := range cmd.Commands() {
+		ApplyConventions(sub)
+	}
+	cmd.Flags().VisitAll(func(flag *pflag.Flag) {
+		if values := enumValues(flag); len(values) > 0 {
+			flag.Value = caseInsensitive{flag.Value, values}
+		}
+	})
+	f := FlagsOf(cmd)
+	if f == nil || cmd.Flags().Lookup("namespace").Hidden || cmd.Flags().Lookup(allNamespacesFlag) != nil {
+		return
+	}
+	if !strings.Contains(cmd.Use, "KIND/NAME") {
+		cmd.Flags().BoolP(allNamespacesFlag, "A", false, "no effect: the command always covers all namespaces")
+		return
+	}
+	f.AddObjectSearchFlag(cmd, func(args []string) (source.ObjectRef, bool) {
+		object, _ := ObjectArg(args) // the command reports invalid arguments
+		ref, err := source.ParseObjectRef(object)
+		return ref, err == nil
+	})
+}
+
+const allNamespacesFlag = "all-namespaces"
+
+// FlagsOf returns the shared flags of cmd, or nil if it has no connection flags.
+func FlagsOf(cmd *cobra.Command) *Flags {
+	if flag := cmd.Flags().Lookup("namespace"); flag != nil {
+		if value, ok := flag.Value.(NamespaceFlag); ok {
+			return value.Flags
+		}
+	}
+	return nil
+}
+
+// AddAllNamespacesFlag adds -A to a command that reads all namespaces unless -n is set. As in
+// kubectl, -A overrides -n.
+func (f *Flags) AddAllNamespacesFlag(cmd *cobra.Command) {
+	f.AddObjectSearchFlag(cmd, func([]string) (source.ObjectRef, bool) { return source.ObjectRef{}, false })
+	cmd.Flags().Lookup(allNamespacesFlag).Usage = "read all namespaces, even if -n is set"
+}
+
+// AddObjectSearchFlag adds -A to a command whose arguments may name an object. If objectOf finds one
+// in the arguments, -A selects the namespace that has it. Otherwise -A overrides -n.
+func (f *Flags) AddObjectSearchFlag(cmd *cobra.Command, objectOf func(args []string) (source.ObjectRef, bool)) {
+	all := cmd.Flags().BoolP(allNamespacesFlag, "A", false, "look in all namespaces; a named object must exist in only one")
+	run := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
+		if ref, named := objectOf(args); *all && named {
+			*f.Namespace, err = f.SourceFor(cmd).FindNamespace(cmd.Context(), ref)
+		} else if *all && !cmd.Flags().Changed("filename") { // for the objects in files, -n is a default and not a filter
+			*f.Namespace = ""
+		}
+		if err != nil {
+			return err
+		}
+		return run(cmd, args)
+	}
+}
+
+// SetValues declares the words that a string flag accepts, for completion and case-insensitive
+// matching. The command still validates the value. A flag type can have a Values method instead.
+func SetValues(cmd *cobra.Command, name string, values ...string) {
+	flag := cmd.Flags().Lookup(name)
+	flag.Value = caseInsensitive{flag.Value, values}
+}
+
+// enumValues returns the words that a flag accepts, or nil if it is not an enum.
+func enumValues(flag *pflag.Flag) []string {
+	switch value := flag.Value.(type) {
+	case interface{ Values() []string }:
+		return value.Values()
+	case *policy.Mode:
+		return toStrings(policy.Modes()...)
+	case *state.TenantSource:
+		return toStrings(state.FromTenants, state.FromReleases)
+	}
+	switch flag.Name {
+	case "profile":
+		return toStrings(placement.Profiles()...)
+	case "verdict":
+		return toStrings(review.NotGoverned, review.Allowed, review.Warned, review.Denied, review.Unknown)
+	}
+	return nil
+}
+
+func toStrings[T ~string](values ...T) []string {
+	var names []string
+	for _, value := range values {
+		names = append(names, string(value))
+	}
+	return names
+}
+
+// caseInsensitive corrects the case of each comma-separated word before it sets the flag. Other
+// words are passed on unchanged.
+type caseInsensitive struct {
+	pflag.Value
+	values []string
+}
+
+func (c caseInsensitive) Set(text string) error {
+	words := strings.Split(text, ",")
+	for i, word := range words {
+		if at := slices.IndexFunc(c.values, func(value string) bool { return strings.EqualFold(value, word) }); at >= 0 {
+			words[i] = c.values[at]
+		}
+	}
+	return c.Value.Set(strings.Join(words, ","))
+}
+
+func (c caseInsensitive) Values() []string { return c.values }

@@ -1,0 +1,103 @@
+package output
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/util/duration"
+)
+
+// This file prints the reports of list commands: as a table, with -o wide, -o name or --no-headers.
+
+// List is a report that has one row for each object.
+type List interface {
+	Report
+	Listing() Listing
+}
+
+// Listing is the table of a List.
+type Listing struct {
+	Header []string
+	Wide   int // the number of columns at the end that only -o wide shows
+	Rows   []Row
+
+	Title   string   // printed above the table
+	Empty   string   // printed instead of the title and the table if there are no rows
+	Summary string   // printed below the table
+	Notes   []string // printed last; with -o name and --no-headers they go to standard error
+}
+
+// Text formats the listing without its wide columns.
+func (l Listing) Text(width int) string { return l.narrow().wideText(width) }
+
+func (l Listing) wideText(width int) string {
+	var b strings.Builder
+	paragraph := func(text string) {
+		for line := range strings.Lines(text) {
+			b.WriteString(Wrap(strings.TrimSuffix(line, "\n"), width, 2))
+		}
+	}
+	if len(l.Rows) == 0 {
+		paragraph(l.Empty)
+	} else {
+		paragraph(l.Title)
+		b.WriteString(Table(width, l.Header, l.Rows))
+	}
+	paragraph(l.Summary)
+	return b.String() + Notes(l.Notes, width)
+}
+
+// narrow returns the listing without its wide columns.
+func (l Listing) narrow() Listing {
+	columns := len(l.Header) - l.Wide
+	l.Header, l.Wide, l.Rows = l.Header[:columns], 0, slices.Clone(l.Rows)
+	for i := range l.Rows {
+		l.Rows[i].Cells = l.Rows[i].Cells[:columns]
+	}
+	return l
+}
+
+// bareRows formats exactly one line for each row, for scripts.
+func (l Listing) bareRows() string {
+	if len(l.Rows) == 0 {
+		return ""
+	}
+	lines, _ := alignColumns(l.Rows[0].Cells, l.Rows[1:])
+	return strings.Join(lines, "\n") + "\n"
+}
+
+// names formats the names of the rows, one on each line.
+func (l Listing) names() string {
+	var b strings.Builder
+	for _, row := range l.Rows {
+		for _, name := range row.Names {
+			b.WriteString(Line(name) + "\n")
+		}
+	}
+	return b.String()
+}
+
+// Names returns the value of Row.Names for one object, in kubectl's form: pod/web-0 or
+// deployment.apps/web. group is empty for the core API group.
+func Names(group, kind, name string) []string {
+	return []string{strings.TrimSuffix(strings.ToLower(kind)+"."+group, ".") + "/" + name}
+}
+
+// Age formats the time since an RFC 3339 timestamp as kubectl does, such as 5m or 3d2h. It returns
+// "-" if there is no timestamp.
+func Age(timestamp string) string {
+	at, err := time.Parse(time.RFC3339, timestamp)
+	if err != nil || at.IsZero() {
+		return "-"
+	}
+	return duration.HumanDuration(max(time.Since(at), 0)) // the clocks of the cluster and the user may differ
+}
+
+// JoinOrDash joins values with commas for a table cell. It returns "-" if there are none.
+func JoinOrDash(values []string) string {
+	if len(values) == 0 {
+		return "-"
+	}
+	return strings.Join(values, ",")
+}
