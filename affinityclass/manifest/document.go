@@ -33,13 +33,15 @@ type Document struct {
 	// Defaulted is true if the file gave no namespace and Object has the default one. The object
 	// may in fact be cluster-scoped.
 	Defaulted bool
+
+	origin origin // for the line numbers of errors
 }
 
 // Content decodes the object; integers become int64.
 func (d *Document) Content() (map[string]any, error) {
 	content := map[string]any{}
 	if err := json.Unmarshal(d.JSON, &content); err != nil {
-		return nil, d.errorAt(err)
+		return nil, d.WrapError(err)
 	}
 	return content, nil
 }
@@ -57,10 +59,6 @@ func (e *Error) Error() string {
 }
 
 func (e *Error) Unwrap() error { return e.Err }
-
-func (d *Document) errorAt(err error) error {
-	return &Error{File: d.File, Index: d.Index, Line: d.Line, Err: err}
-}
 
 // Errors for documents that are not valid objects or Lists.
 var (
@@ -109,11 +107,11 @@ func (d *Document) applyHeader(h *header, namespace string) error {
 	gv, err := schema.ParseGroupVersion(h.APIVersion)
 	switch {
 	case h.APIVersion == "":
-		return d.errorAt(ErrNoAPIVersion)
+		return d.WrapError(ErrNoAPIVersion)
 	case err != nil:
-		return d.errorAt(fmt.Errorf("read apiVersion: %w", err))
+		return d.WrapError(fmt.Errorf("read apiVersion: %w", err))
 	case h.Kind == "":
-		return d.errorAt(ErrNoKind)
+		return d.WrapError(ErrNoKind)
 	}
 	d.APIVersion = h.APIVersion
 	d.Object = &lineage.Object{
@@ -149,7 +147,7 @@ func Served(name string, kind schema.GroupVersionKind, text []byte) (*Document, 
 	d := &Document{File: name, Index: 1, Line: 1, JSON: bytes.Clone(text)}
 	h, err := decodeHeader(text)
 	if err != nil {
-		return nil, d.errorAt(err)
+		return nil, d.WrapError(err)
 	}
 	if h.APIVersion == "" && h.Kind == "" && h.Metadata.Name != "" {
 		h.APIVersion, h.Kind = kind.ToAPIVersionAndKind()

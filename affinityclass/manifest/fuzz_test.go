@@ -30,7 +30,7 @@ func FuzzReader(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, input string) {
 		documents, err := manifest.Read("f", strings.NewReader(input), manifest.DefaultNamespace("shop"))
-		lines := strings.Count(input, "\n") + 1
+		lines := strings.Count(input, "\n") + strings.Count(input, "\r") + 1
 		var where *manifest.Error
 		if err != nil && !errors.As(err, &where) {
 			t.Fatalf("error %v does not say where", err)

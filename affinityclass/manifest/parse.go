@@ -16,10 +16,11 @@ import (
 
 // rawValue is a JSON value that holds an object or a List.
 type rawValue struct {
-	json  []byte
-	line  int
-	end   int                // its last line; 0 within a List
-	lines func() map[int]int // returns the first line of each List item; nil within a List
+	json   []byte
+	origin origin
+	line   int
+	end    int                // its last line; 0 within a List
+	lines  func() map[int]int // returns the first line of each List item; nil within a List
 	// The type that an item inherits from a typed List.
 	apiVersion, kind string
 	duplicates       []string // paths of duplicate fields
@@ -37,18 +38,26 @@ func parseValues(text []byte, line int) (found []rawValue, at int, err error) {
 		if len(found) > 0 {
 			return nil, at, err
 		}
+		if jsonStart.Match(trimmed) && at > 0 {
+			if _, _, yamlErr := convertYAML(text); yamlErr != nil {
+				return nil, at, err // the JSON parser gives the more precise line
+			}
+		}
 	}
 	converted, duplicates, err := convertYAML(text)
 	if err == nil && mayHaveTrailingContent(text, converted) {
 		err = checkTrailingContent(text)
 	}
 	if err != nil {
-		at, err = splitYAMLError(err)
-		return nil, line + min(at, lastLine(text)), err // the parser may report one line past the end
+		at, err = diagnoseYAML(text, err)
+		return nil, line + at, err
 	}
 	lines := func() map[int]int { return yamlItemLines(text, line) }
-	return []rawValue{{json: converted, line: line + firstLine(text), end: line + lastLine(text), lines: lines, duplicates: duplicates}}, 0, nil
+	return []rawValue{{json: converted, origin: origin{text, line}, line: line + firstLine(text), end: line + lastLine(text), lines: lines, duplicates: duplicates}}, 0, nil
 }
+
+// jsonStart matches text that is more likely JSON than a YAML flow mapping.
+var jsonStart = regexp.MustCompile(`^\{\s*"`)
 
 // mayHaveTrailingContent reports whether checkTrailingContent is needed. That check parses the text
 // a second time, which would nearly double the cost of an ordinary manifest.
@@ -116,6 +125,9 @@ func parseJSONValues(text []byte, line int) (found []rawValue, at int, err error
 		counted = start
 		at := line
 		if err != nil {
+			if syntax, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(text[start:], new(json.RawMessage))); ok {
+				at += lastLine(text[start : start+int(syntax.Offset)])
+			}
 			return found, at, err
 		}
 		end := at + bytes.Count(raw, []byte("\n"))
@@ -123,7 +135,7 @@ func parseJSONValues(text []byte, line int) (found []rawValue, at int, err error
 		if err != nil {
 			return found, at, err
 		}
-		found = append(found, rawValue{json: unique, line: at, end: end, lines: func() map[int]int { return jsonItemLines(raw, at) }, duplicates: duplicates})
+		found = append(found, rawValue{json: unique, origin: origin{raw, at}, line: at, end: end, lines: func() map[int]int { return jsonItemLines(raw, at) }, duplicates: duplicates})
 	}
 }
 

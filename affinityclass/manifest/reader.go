@@ -31,7 +31,7 @@ type Reader struct {
 
 // NewReader returns a Reader for in. The name identifies the file in documents and errors.
 func NewReader(name string, in io.Reader, options ...Option) *Reader {
-	r := &Reader{file: name, split: newSplitter(in)}
+	r := &Reader{file: name, split: newSplitter(NewTextReader(in))}
 	for _, option := range options {
 		option(r)
 	}
@@ -83,13 +83,19 @@ func (r *textParser) add(s rawValue) error {
 	if bytes.Equal(bytes.TrimSpace(s.json), []byte("null")) {
 		return nil
 	}
-	document := Document{File: r.file, Index: len(r.found) + 1, Line: s.line, End: s.end, JSON: s.json, Twice: s.duplicates}
+	document := Document{File: r.file, Index: len(r.found) + 1, Line: s.line, End: s.end, JSON: s.json, Twice: s.duplicates, origin: s.origin}
 	if s.json[0] != '{' {
-		return document.errorAt(ErrNotAnObject)
+		return document.WrapError(ErrNotAnObject)
 	}
 	h, err := decodeHeader(s.json)
 	if err != nil {
-		return document.errorAt(err)
+		return document.WrapError(err)
+	}
+	if h.Kind == "" && s.kind == "" {
+		if at, found := helmOutputLine(s.origin.text); found {
+			document.Line = s.origin.line + at
+			return document.WrapError(explainedError{errHelmOutput.Error(), ErrNoAPIVersion})
+		}
 	}
 	if h.APIVersion == "" && h.Kind == "" && s.kind != "" {
 		h.APIVersion, h.Kind = s.apiVersion, s.kind
@@ -99,12 +105,12 @@ func (r *textParser) add(s rawValue) error {
 	}
 	if item, isList := itemKind(h.Kind); isList && (len(h.Items) > 0 || item == "") {
 		if h.Metadata.Continue != "" {
-			return document.errorAt(ErrPage)
+			return document.WrapError(ErrPage)
 		}
-		return r.addItems(document, rawValue{json: h.Items, line: s.line, lines: s.lines, apiVersion: h.APIVersion, kind: item, duplicates: s.duplicates, depth: s.depth + 1})
+		return r.addItems(document, rawValue{json: h.Items, origin: s.origin, line: s.line, lines: s.lines, apiVersion: h.APIVersion, kind: item, duplicates: s.duplicates, depth: s.depth + 1})
 	}
 	if bytes.IndexByte(h.Items, '{') >= 0 {
-		return document.errorAt(ErrNoList)
+		return document.WrapError(ErrNoList)
 	}
 	if err := document.applyHeader(h, r.namespace); err != nil {
 		return err
@@ -123,15 +129,15 @@ const (
 // addItems appends the items of a List.
 func (r *textParser) addItems(document Document, s rawValue) error {
 	if s.depth > maxListDepth {
-		return document.errorAt(fmt.Errorf("lists are nested more than %d levels deep", maxListDepth))
+		return document.WrapError(fmt.Errorf("lists are nested more than %d levels deep", maxListDepth))
 	}
 	if slices.Contains(s.duplicates, "items") {
-		return document.errorAt(errDuplicateItems)
+		return document.WrapError(errDuplicateItems)
 	}
 	var items []stdjson.RawMessage
 	if len(s.json) > 0 {
 		if err := stdjson.Unmarshal(s.json, &items); err != nil {
-			return document.errorAt(fmt.Errorf("read the items of a list: %w", err))
+			return document.WrapError(fmt.Errorf("read the items of a list: %w", err))
 		}
 	}
 	var lines map[int]int
@@ -143,7 +149,7 @@ func (r *textParser) addItems(document Document, s rawValue) error {
 		if !known {
 			line = s.line
 		}
-		if err := r.add(rawValue{json: bytes.TrimSpace(item), line: line, apiVersion: s.apiVersion, kind: s.kind, duplicates: pathsInItem(i, s.duplicates), depth: s.depth}); err != nil {
+		if err := r.add(rawValue{json: bytes.TrimSpace(item), origin: s.origin, line: line, apiVersion: s.apiVersion, kind: s.kind, duplicates: pathsInItem(i, s.duplicates), depth: s.depth}); err != nil {
 			return err
 		}
 	}
@@ -153,22 +159,22 @@ func (r *textParser) addItems(document Document, s rawValue) error {
 // inheritType writes the List's apiVersion and item kind into the object's JSON.
 func (d *Document) inheritType(s rawValue) error {
 	if len(s.apiVersion)+len(s.kind) > maxTypeLength {
-		return d.errorAt(fmt.Errorf("the apiVersion and kind of the enclosing List exceed %d bytes", maxTypeLength))
+		return d.WrapError(fmt.Errorf("the apiVersion and kind of the enclosing List exceed %d bytes", maxTypeLength))
 	}
 	var fields map[string]stdjson.RawMessage
 	if err := stdjson.Unmarshal(d.JSON, &fields); err != nil {
-		return d.errorAt(err)
+		return d.WrapError(err)
 	}
 	for key, text := range map[string]string{"apiVersion": s.apiVersion, "kind": s.kind} {
 		quoted, err := stdjson.Marshal(text)
 		if err != nil {
-			return d.errorAt(err)
+			return d.WrapError(err)
 		}
 		fields[key] = quoted
 	}
 	named, err := stdjson.Marshal(fields)
 	if err != nil {
-		return d.errorAt(err)
+		return d.WrapError(err)
 	}
 	d.JSON = named
 	return nil

@@ -188,7 +188,53 @@ func TestRead_ErrorPosition(t *testing.T) {
 		{
 			name:  "an unquoted y, which kubectl too reads as true",
 			input: "apiVersion: v1\nkind: Node\nmetadata: {name: y}\n",
-			want:  "f.yaml: document 1, line 1: json: cannot unmarshal bool into Go struct field .metadata.name of type string",
+			want:  "f.yaml: document 1, line 3: metadata.name must be a string, but y without quotes is a boolean; write \"y\"",
+		},
+		{
+			name:  "an unquoted number in a label of a List item",
+			input: "apiVersion: v1\nkind: List\nitems:\n- {apiVersion: v1, kind: Pod}\n- apiVersion: v1\n  kind: Pod\n  metadata:\n    labels:\n      a: b\n      version: 1.10\n",
+			want:  `f.yaml: document 2, line 10: metadata.labels.version must be a string, but 1.10 without quotes is a number; write "1.10"`,
+		},
+		{
+			name:  "a tab after a value",
+			input: pod + "metadata:\n  name: a\n\n\tnamespace: b\nspec: {}\n",
+			want:  "f.yaml: document 2, line 8: the line is indented with a tab; YAML allows only spaces",
+		},
+		{
+			name:  "a tab after a key",
+			input: "kind: Pod\nmetadata:\n\tname: a\n",
+			want:  "f.yaml: document 1, line 3: the line is indented with a tab; YAML allows only spaces",
+		},
+		{
+			name:  "a key that is indented too little",
+			input: "kind: Pod\nspec:\n  a:\n    b: c\n    d: e\n   f: g\n  h: i\n",
+			want:  "f.yaml: document 1, line 6: did not find expected key",
+		},
+		{
+			name:  "a quote that is not closed",
+			input: "kind: Pod\nspec:\n  a: \"b\n  c: d\n  e: f\n",
+			want:  "f.yaml: document 1, line 3: found unexpected end of stream",
+		},
+		{
+			name:  "a line without a colon",
+			input: "kind: Pod\nspec: {}\nword\n\n\nstatus: {}\n",
+			want:  "f.yaml: document 1, line 3: could not find expected ':'",
+		},
+		{
+			name:  "a template that was not rendered",
+			input: "kind: Pod\nmetadata:\n  name: {{ .Release.Name }}\nspec: {}\n",
+			want:  "f.yaml: document 1, line 3: the line contains a template expression ({{); render the template first",
+		},
+		{
+			name:  "JSON without a comma",
+			input: "{\n\"apiVersion\": \"v1\",\n\"kind\": \"Pod\"\n\"spec\": {}\n}\n",
+			want:  `f.yaml: document 1, line 4: invalid character '"' after object key:value pair`,
+		},
+		{
+			name:  "the lines that Helm prints for an OCI chart",
+			input: "Pulled: registry.example/web:1.0.0\nDigest: sha256:0123abcd\n---\n" + pod,
+			is:    manifest.ErrNoAPIVersion,
+			want:  `f.yaml: document 1, line 1: the "Pulled:" and "Digest:" lines that Helm prints for an OCI chart are not a Kubernetes object; remove them, or run helm pull before helm template`,
 		},
 		{
 			name:  "items that are not a list",

@@ -1,7 +1,6 @@
 package manifest
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"encoding/json"
@@ -13,7 +12,6 @@ import (
 // jsonItems streams the items of a JSON List.
 type jsonItems struct {
 	decoder *json.Decoder
-	from    io.Reader // the underlying stream, which the decoder reads through lines
 	lines   *lineCounter
 	rest    map[string]json.RawMessage // the other fields of the List
 	inside  bool                       // items may follow
@@ -25,9 +23,13 @@ type lineCounter struct {
 	offset  int64
 	pending []int64 // offsets of the newlines not yet counted in passed
 	passed  int
+	limit   int64 // reading beyond this offset fails with ErrTooLarge
 }
 
 func (n *lineCounter) Read(into []byte) (int, error) {
+	if n.offset > n.limit {
+		return 0, ErrTooLarge
+	}
 	read, err := n.in.Read(into)
 	for at, b := range into[:read] {
 		if b == '\n' {
@@ -53,17 +55,18 @@ func (s *splitter) startJSONList(text []byte, line int) bool {
 	if !try.open() { // nothing has been consumed from the stream yet
 		return false
 	}
-	outer := streamedList{line: line, json: newJSONItems(io.MultiReader(bytes.NewReader(text), s.in))}
+	outer := streamedList{line: line, json: newJSONItems(s.in)}
 	if !outer.setType(try.stringField("apiVersion"), try.stringField("kind")) {
 		return false
 	}
 	s.list = &outer
+	s.unread(text)
 	return outer.json.open()
 }
 
 func newJSONItems(in io.Reader) *jsonItems {
-	lines := &lineCounter{in: in}
-	return &jsonItems{decoder: json.NewDecoder(lines), from: in, lines: lines, rest: map[string]json.RawMessage{}}
+	lines := &lineCounter{in: in, limit: MaxObjectBytes}
+	return &jsonItems{decoder: json.NewDecoder(lines), lines: lines, rest: map[string]json.RawMessage{}}
 }
 
 // open reads up to the first item. It returns false if the value has no items array.
@@ -106,6 +109,7 @@ func (j *jsonItems) stringField(field string) (text string) {
 
 // next returns the next item and the number of lines before it, or io.EOF after the last item.
 func (j *jsonItems) next() (item json.RawMessage, line int, err error) {
+	j.lines.limit = j.decoder.InputOffset() + MaxObjectBytes
 	if !j.inside || !j.decoder.More() {
 		return nil, 0, io.EOF
 	}
@@ -162,7 +166,8 @@ func (s *splitter) closeJSON() (chunk, error) {
 		return s.failJSON(err)
 	}
 	s.line = l.line + j.lines.before(j.decoder.InputOffset()) - 1 // the rest of its last line is read as a new line
-	s.in = bufio.NewReader(io.MultiReader(j.decoder.Buffered(), j.from))
+	buffered, _ := io.ReadAll(j.decoder.Buffered())               // cannot fail
+	s.unread(buffered)
 	s.list, s.afterJSONList = nil, true
 	return chunk{text: text, line: l.line, list: l, envelope: true}, nil
 }

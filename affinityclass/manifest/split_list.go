@@ -2,6 +2,7 @@ package manifest
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -36,7 +37,11 @@ var itemsLine = regexp.MustCompile(`(?m)^items:[ \t\r]*\n`)
 // startList starts splitting a List whose beginning is text, at the given line. It returns false if
 // the text is not the beginning of a List that can be split.
 func (s *splitter) startList(text []byte, line int) bool {
-	if bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
+	if first := firstContent(text); bytes.HasPrefix(bytes.TrimSpace(first), []byte("{")) {
+		for range firstLine(text) { // skip a document marker and comments
+			_, text, _ = bytes.Cut(text, []byte("\n"))
+			line++
+		}
 		return s.startJSONList(text, line)
 	}
 	at := itemsLine.FindIndex(text)
@@ -113,6 +118,8 @@ func (s *splitter) nextItem() (chunk, error) {
 			return chunk{line: s.line}, err
 		}
 		switch {
+		case len(text)+len(s.list.tail) > MaxObjectBytes || len(row) > MaxObjectBytes:
+			return chunk{line: cmp.Or(line, s.line)}, ErrTooLarge
 		case isMarker(row, "---") || isMarker(row, "..."):
 			s.unreadLine(row)
 			s.list.ended = true

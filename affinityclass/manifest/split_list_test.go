@@ -53,6 +53,7 @@ func TestRead_SplitListMatchesWholeList(t *testing.T) {
 		{"in JSON, and others after it", "\n{\"kind\":\"List\",\"apiVersion\":\"v1\",\"items\":[" + jsonA + ",\n" + jsonB + "]}\n" + jsonA + "\n---\napiVersion: v1\nkind: Pod\nmetadata: {name: x}\n---\n" + jsonB},
 		{"in JSON and typed", "{\"kind\":\"PodList\",\"apiVersion\":\"v1\",\"metadata\":{},\"items\":[\n{\"metadata\":{\"name\":\"a\"}},\n{\"metadata\":{\"name\":\"b\"}}]}\n"},
 		{"in JSON and empty", "{\"apiVersion\":\"v1\",\"kind\":\"List\",\"metadata\":{\"resourceVersion\":\"\"},\"items\":[\n\n]\n}\n" + jsonA},
+		{"not a List: a sequence of JSON objects", jsonA + "\n" + jsonB + jsonA + "\n\n" + jsonB + "\n" + jsonA + "\n---\n" + jsonB},
 		{"not a List, in JSON", "{\"apiVersion\":\"example.org/v1\",\"kind\":\"Basket\",\"metadata\":{\"name\":\"a\"},\n\"items\":[\n1,2]\n}\n"},
 		{"a flow mapping that only looks like JSON", "{apiVersion: v1, kind: List,\nitems: [{apiVersion: v1, kind: Pod, metadata: {name: a}}]\n}\n"},
 		{"a flow sequence is not split", "apiVersion: v1\nkind: List\nitems: [{apiVersion: v1, kind: Pod, metadata: {name: a}}]\n"},
@@ -69,7 +70,7 @@ func TestRead_SplitListMatchesWholeList(t *testing.T) {
 					t.Fatalf("from %d bytes: %v", size, err)
 				}
 				// The last line of an item is known only when the List is split.
-				ignored := []string{"End"}
+				ignored := []string{"End", "origin"}
 				if strings.Contains(tt.name, "a List in it") {
 					ignored = append(ignored, "Line") // splitting gives the inner item a more precise line
 				}
@@ -142,7 +143,7 @@ func FuzzCut(f *testing.F) {
 		if cutErr != nil {
 			return
 		}
-		same := cmpopts.IgnoreFields(Document{}, "End", "Line")
+		same := cmpopts.IgnoreFields(Document{}, "End", "Line", "origin")
 		if diff := cmp.Diff(whole, cut, same); diff != "" {
 			t.Fatalf("whole (-), cut (+):\n%s", diff)
 		}

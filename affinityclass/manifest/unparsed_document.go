@@ -45,7 +45,7 @@ func (t Text) Documents() ([]Document, error) {
 		}
 	}
 	if t.envelope && len(p.found) > 0 {
-		return nil, p.found[0].errorAt(ErrNoList)
+		return nil, p.found[0].WrapError(ErrNoList)
 	}
 	return p.found, nil
 }

@@ -2,7 +2,6 @@ package files
 
 import (
 	"fmt"
-	"os"
 
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
@@ -16,7 +15,7 @@ func ReadDeliveryConfig(file string) (delivery.Config, error) {
 	if file == "" {
 		return delivery.Config{}, nil
 	}
-	text, err := os.ReadFile(file)
+	text, err := ReadText(file)
 	if err != nil {
 		return delivery.Config{}, fmt.Errorf("read the configuration: %w", err)
 	}

@@ -22,7 +22,8 @@ type Loader struct {
 	// Findings collects the findings so far, unless Strict is set.
 	Findings []LocatedFinding
 
-	seen map[objectKey]firstOccurrence
+	seen    map[objectKey]firstOccurrence
+	ignored map[schema.GroupKind]bool // kinds that have passed checkKindSpelling
 }
 
 // LocatedFinding is a finding with the file, document and line of its object.
@@ -51,15 +52,15 @@ type firstOccurrence struct {
 
 // NewLoader returns a Loader that writes to the given State.
 func NewLoader(into *state.State) *Loader {
-	return &Loader{into: into, seen: map[objectKey]firstOccurrence{}}
+	return &Loader{into: into, seen: map[objectKey]firstOccurrence{}, ignored: map[schema.GroupKind]bool{}}
 }
 
 // ErrDuplicate reports two different objects with the same name, of a kind that determines what is
 // allowed: an AffinityClass, an AffinityExemption or a Tenant.
 var ErrDuplicate = errors.New("is given twice")
 
-// Add stores one object in the State, and ignores kinds that a State does not use. Errors include
-// the position of the object.
+// Add stores one object in the State, and ignores kinds that a State does not use, unless the kind
+// is misspelled. Errors include the position of the object.
 func (l *Loader) Add(d *manifest.Document) error {
 	_, err := l.Load(d)
 	return err
@@ -68,8 +69,8 @@ func (l *Loader) Add(d *manifest.Document) error {
 // Load is like Add, and also returns the decoded object, or nil if its kind is ignored.
 func (l *Loader) Load(d *manifest.Document) (client.Object, error) {
 	object, err := l.load(d)
-	if where := (*manifest.Error)(nil); err != nil && !errors.As(err, &where) {
-		err = &manifest.Error{File: d.File, Index: d.Index, Line: d.Line, Err: err}
+	if err != nil {
+		err = d.WrapError(err)
 	}
 	return object, err
 }
@@ -81,7 +82,7 @@ func (l *Loader) load(d *manifest.Document) (client.Object, error) {
 	}
 	entry := state.Lookup(kind)
 	if entry == nil {
-		return nil, nil
+		return nil, l.checkIgnoredKind(kind)
 	}
 	if entry.Version != versionOf(d) && !entry.Preferred && kind != state.HelmRelease {
 		return nil, fmt.Errorf("%s in %s is not supported; use %s", kind.Kind, d.APIVersion, entry.GroupVersion())
@@ -100,6 +101,15 @@ func (l *Loader) load(d *manifest.Document) (client.Object, error) {
 		err = l.into.Set(kind, object)
 	}
 	return object, err
+}
+
+func (l *Loader) checkIgnoredKind(kind schema.GroupKind) error {
+	if l.ignored[kind] {
+		return nil
+	}
+	err := checkKindSpelling(kind)
+	l.ignored[kind] = err == nil
+	return err
 }
 
 func versionOf(d *manifest.Document) string {
@@ -166,7 +176,7 @@ func Inspect(d *manifest.Document, strict bool) ([]LocatedFinding, error) {
 	}
 	located, err := locateFindings(d, found, strict)
 	if err != nil {
-		err = &manifest.Error{File: d.File, Index: d.Index, Line: d.Line, Err: err}
+		err = d.WrapError(err)
 	}
 	return located, err
 }

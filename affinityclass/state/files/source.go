@@ -6,11 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 )
@@ -20,6 +17,8 @@ type Source struct {
 	Stdin     io.Reader
 	Namespace string // the default for objects without a namespace
 	Recursive bool   // also read subdirectories
+	// Directories selects the entries of directories, and reports those that are skipped. It may be nil.
+	Directories *DirectoryOptions
 }
 
 const stdinPath = "-"
@@ -45,33 +44,13 @@ func (s Source) expandPath(path string) ([]string, error) {
 	if !info.IsDir() {
 		return []string{path}, nil
 	}
-	files, err := s.listManifests(path)
-	if err == nil && len(files) == 0 {
-		err = fmt.Errorf("%s: the directory has no .json, .yaml or .yml files", path)
-	}
-	return files, err
-}
-
-func (s Source) listManifests(dir string) ([]string, error) {
-	var files []string
-	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
-		switch {
-		case err != nil:
-			return err
-		case entry.IsDir() && path != dir && !s.Recursive:
-			return filepath.SkipDir
-		case !entry.IsDir() && slices.Contains([]string{".json", ".yaml", ".yml"}, filepath.Ext(strings.TrimSuffix(path, ".gz"))):
-			files = append(files, path)
-		}
-		return nil
-	})
-	return files, err
+	return s.listManifests(path)
 }
 
 // Each calls visit for every object in paths, in order, without retaining them. The path "-" is
 // standard input. For a directory it reads the files that end in .json, .yaml or .yml, in name
-// order. Files may be gzip-compressed. Read errors name the file, and errors from visit are wrapped
-// with the position of the object.
+// order, except those that a SkipReason describes. Files may be gzip-compressed. Read errors name the
+// file, and errors from visit are wrapped with the position of the object.
 func (s Source) Each(paths []string, visit func(*manifest.Document) error) error {
 	return s.forEachReader(paths, func(reader *manifest.Reader) error {
 		for document, err := range reader.All() {
@@ -79,7 +58,7 @@ func (s Source) Each(paths []string, visit func(*manifest.Document) error) error
 				return err
 			}
 			if err := visit(&document); err != nil {
-				return &manifest.Error{File: document.File, Index: document.Index, Line: document.Line, Err: err}
+				return document.WrapError(err)
 			}
 		}
 		return nil
@@ -141,6 +120,23 @@ func (s Source) openFile(file string, visit func(name string, text io.Reader) er
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	return visit(name, text)
+}
+
+// ReadText returns the content of a text file as UTF-8. See manifest.NewTextReader.
+func ReadText(file string) ([]byte, error) {
+	opened, err := os.Open(file)
+	if err != nil {
+		return nil, err
+	}
+	defer opened.Close()
+	text, err := io.ReadAll(io.LimitReader(manifest.NewTextReader(opened), manifest.MaxObjectBytes+1))
+	if err == nil && len(text) > manifest.MaxObjectBytes {
+		err = manifest.ErrTooLarge
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
+	return text, nil
 }
 
 // Decompress returns a reader of the uncompressed content of in. It detects gzip by the first two

@@ -145,9 +145,7 @@ func (c *checker) evaluate(ctx context.Context, item *Item) ([]Result, error) {
 	return results, nil
 }
 
-func errorAt(document *manifest.Document, err error) error {
-	return &manifest.Error{File: document.File, Index: document.Index, Line: document.Line, Err: err}
-}
+func errorAt(document *manifest.Document, err error) error { return document.WrapError(err) }
 
 // chunkSize is how many items a worker takes at once, since one verdict takes only microseconds.
 const chunkSize = 64

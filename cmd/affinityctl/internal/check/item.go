@@ -52,7 +52,10 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 		return item, nil
 	}
 	if !mayNameAClass(document) {
-		item.document.JSON = nil
+		item.document = manifest.Document{
+			File: document.File, Index: document.Index, Line: document.Line, End: document.End,
+			APIVersion: document.APIVersion, Object: document.Object, Defaulted: document.Defaulted,
+		}
 	}
 	var where *manifest.Error
 	if item.requests, err = k.Requests(document); err != nil && !errors.As(err, &where) {

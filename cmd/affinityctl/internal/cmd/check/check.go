@@ -60,9 +60,12 @@ func Run(ctx context.Context, src *source.Source, o Options) (*check.Report, err
 	if in.Context, err = reader.Read(o.ClassFiles); err != nil {
 		return nil, err
 	}
+	if err := rejectChartDirectories(src.Files); err != nil {
+		return nil, err
+	}
 	in.Items, err = files.Parallel(reader, src.Files, files.Work[check.Item]{Reduce: in.Kinds.Item, Number: (*check.Item).Number})
 	if err != nil {
-		return nil, suggestChartFlag(err, src.Files)
+		return nil, suggestValuesFlag(err)
 	}
 	if o.Chart.Dir != "" {
 		return o.checkChart(ctx, src, in)
@@ -73,13 +76,18 @@ func Run(ctx context.Context, src *source.Source, o Options) (*check.Report, err
 	return check.Run(ctx, in)
 }
 
-// suggestChartFlag improves a read error if the user passed a chart or a values file with -f.
-func suggestChartFlag(err error, paths []string) error {
+// rejectChartDirectories returns an error if the user passed a chart with -f.
+func rejectChartDirectories(paths []string) error {
 	for _, file := range paths {
 		if _, missing := os.Stat(filepath.Join(file, "Chart.yaml")); missing == nil {
 			return fmt.Errorf("%s is a chart: use --chart %s", file, file)
 		}
 	}
+	return nil
+}
+
+// suggestValuesFlag improves a read error if the user passed a values file with -f.
+func suggestValuesFlag(err error) error {
 	var where *manifest.Error
 	if errors.Is(err, manifest.ErrNoAPIVersion) && errors.As(err, &where) && strings.Contains(filepath.Base(where.File), "values") {
 		return fmt.Errorf("%w; if it is a values file, use --chart DIR --values %s", err, where.File)

@@ -1,0 +1,86 @@
+package manifest
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"io"
+	"regexp"
+	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+)
+
+// This file tells manifests from other YAML and JSON files.
+
+// IsForeign reports whether a stream has content, but no document that looks like a Kubernetes object.
+// Examples are CI workflows, Helm values and JSON patches.
+//
+// A document looks like an object if it has two of the top-level fields of an object or a List, in
+// any case. A manifest with a misspelled field or a syntax error is therefore not foreign, and
+// reading it reports the mistake.
+func IsForeign(in io.Reader) (bool, error) {
+	text := bufio.NewReaderSize(NewTextReader(in), sniffBytes)
+	start, err := text.Peek(sniffBytes)
+	if err != nil && !errors.Is(err, io.EOF) {
+		return false, err
+	}
+	if countObjectFields(topLevelField, start) >= minObjectFields {
+		return false, nil
+	}
+	split, foreign := newSplitter(text), false
+	for {
+		piece, err := split.next()
+		switch {
+		case errors.Is(err, io.EOF):
+			return foreign, nil
+		case errors.Is(err, ErrTooLarge):
+			return countObjectFields(anyField, start) < minObjectFields, nil
+		case piece.list != nil || err != nil && split.list != nil:
+			return false, nil
+		case err != nil:
+			return false, err
+		case looksLikeObject(piece.text):
+			return false, nil
+		}
+		foreign = true
+	}
+}
+
+const (
+	sniffBytes      = 4 << 10 // most manifests are recognized from this much text, without parsing
+	minObjectFields = 2
+	objectFields    = `(?i:(apiVersion|kind|metadata|spec|items))`
+)
+
+var (
+	topLevelField = regexp.MustCompile(`(?m)^["']?` + objectFields + `["']?:`)
+	anyField      = regexp.MustCompile(`(?m)(?:^|[{,\s])["']?` + objectFields + `["']?\s*:`)
+)
+
+// countObjectFields returns the number of different field names that the pattern finds in text.
+func countObjectFields(pattern *regexp.Regexp, text []byte) int {
+	names := map[string]bool{}
+	for _, match := range pattern.FindAllSubmatch(text, 1000) {
+		names[strings.ToLower(string(match[1]))] = true
+	}
+	return len(names)
+}
+
+func looksLikeObject(text []byte) bool {
+	values, _, err := parseValues(text, 1)
+	if err != nil {
+		return countObjectFields(anyField, text) >= minObjectFields
+	}
+	for _, value := range values {
+		fields, _ := bounded.Fields(value.json)
+		var names bytes.Buffer
+		for name := range fields {
+			names.WriteString(name + ":\n")
+		}
+		if countObjectFields(topLevelField, names.Bytes()) >= minObjectFields {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,209 @@
+package manifest
+
+import (
+	"bytes"
+	"cmp"
+	stdjson "encoding/json"
+	"errors"
+	"fmt"
+	"reflect"
+	"regexp"
+	"slices"
+	"sort"
+	"strconv"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+)
+
+// This file finds the line and the cause of an error, where parsers and decoders report neither well.
+
+// maxDiagnosedBytes is the largest text that is parsed again to locate an error.
+const maxDiagnosedBytes = 1 << 20
+
+// diagnoseYAML returns the line index, from 0, and the cause of a YAML syntax error in text.
+func diagnoseYAML(text []byte, parseErr error) (int, error) {
+	at, err := splitYAMLError(parseErr)
+	at = min(at, lastLine(text)) // the parser may report one line past the end
+	if len(text) > maxDiagnosedBytes {
+		return at, err
+	}
+	if line, found := helmOutputLine(text); found {
+		return line, errHelmOutput
+	}
+	lines := slices.Collect(bytes.Lines(text))
+	at = firstFailingLine(lines, at, err.Error())
+	if at >= len(lines) {
+		return at, err
+	}
+	line := lines[at]
+	switch indent := line[:len(line)-len(bytes.TrimLeft(line, " \t"))]; {
+	case bytes.ContainsRune(indent, '\t') && !bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")):
+		err = errors.New("the line is indented with a tab; YAML allows only spaces")
+	case bytes.HasPrefix(line, []byte("<<<<<<< ")):
+		err = errors.New("the file has an unresolved merge conflict")
+	case bytes.Contains(line, []byte("{{")):
+		err = errors.New("the line contains a template expression ({{); render the template first")
+	case bytes.HasPrefix(bytes.TrimLeft(line, " "), []byte("\u00a0")):
+		err = errors.New("the line is indented with a no-break space (U+00A0); use ordinary spaces")
+	}
+	return at, err
+}
+
+// firstFailingLine returns the first line at which the text so far fails with the message. The parser
+// reports the line where it gave up, which may be before or after the mistake, or no line at all.
+func firstFailingLine(lines [][]byte, reported int, message string) int {
+	from := 0
+	if strings.Contains(message, "expected ','") || strings.Contains(message, "expected node content") {
+		from = reported // any text that ends inside brackets fails in this way
+	}
+	found := from + sort.Search(len(lines)-from, func(n int) bool {
+		_, _, err := convertYAML(bytes.Join(lines[:from+n+1], nil))
+		if err != nil {
+			_, err = splitYAMLError(err)
+		}
+		return err != nil && err.Error() == message
+	})
+	if found == len(lines) {
+		return reported
+	}
+	return found
+}
+
+var (
+	helmOutput    = regexp.MustCompile(`(?m)^(?:Pulled: \S+|Digest: sha256:[0-9a-f]+)\r?$`)
+	errHelmOutput = errors.New(`the "Pulled:" and "Digest:" lines that Helm prints for an OCI chart are not a Kubernetes object; remove them, or run helm pull before helm template`)
+)
+
+// helmOutputLine returns the index of the first line that Helm printed while it downloaded a chart.
+func helmOutputLine(text []byte) (int, bool) {
+	at := helmOutput.FindIndex(text)
+	if at == nil {
+		return 0, false
+	}
+	return bytes.Count(text[:at[0]], []byte("\n")), true
+}
+
+// origin is the text from which an object, or the List that contains it, was parsed.
+type origin struct {
+	text []byte
+	line int // the line in the file where text starts
+}
+
+// WrapError returns err as an *Error at the position of the object, unless it already is one. If err
+// reports a value of the wrong type, the result has the line of that value.
+func (d *Document) WrapError(err error) error {
+	if where := (*Error)(nil); errors.As(err, &where) {
+		return err
+	}
+	located := &Error{File: d.File, Index: d.Index, Line: d.Line, Err: err}
+	bad, found := findMistypedValue(d.JSON, err)
+	if !found {
+		return located
+	}
+	path, written := formatPath(bad.path), bad.text
+	if node := d.findNode(bad.path); node != nil {
+		located.Line, written = d.origin.line+node.Line-1, cmp.Or(node.Value, written)
+	}
+	written = bounded.Shorten(written, 64)
+	switch {
+	case bad.wantString && (bad.kind == 't' || bad.kind == 'f'):
+		located.Err = explainedError{fmt.Sprintf("%s must be a string, but %s without quotes is a boolean; write %q", path, written, written), err}
+	case bad.wantString && bad.kind == '0':
+		located.Err = explainedError{fmt.Sprintf("%s must be a string, but %s without quotes is a number; write %q", path, written, written), err}
+	}
+	return located
+}
+
+// explainedError replaces the message of an error.
+type explainedError struct {
+	message string
+	cause   error
+}
+
+func (e explainedError) Error() string { return e.message }
+func (e explainedError) Unwrap() error { return e.cause }
+
+// mistypedValue is a JSON value that a decoder rejected because of its type.
+type mistypedValue struct {
+	path       []string
+	kind       jsontext.Kind
+	text       string
+	wantString bool
+}
+
+// findMistypedValue finds the value in object that a decoding error is about. The decoder may have
+// been given only a part of the object, so positions in the error are matched, not trusted.
+func findMistypedValue(object []byte, err error) (bad mistypedValue, found bool) {
+	var matches func(at jsontext.Pointer, kind jsontext.Kind, end int64) bool
+	var want reflect.Type
+	if e, ok := errors.AsType[*json.SemanticError](err); ok && e.JSONPointer != "" {
+		want = e.GoType
+		matches = func(at jsontext.Pointer, kind jsontext.Kind, _ int64) bool {
+			return kind == e.JSONKind && strings.HasSuffix(string(at), string(e.JSONPointer))
+		}
+	} else if e, ok := errors.AsType[*stdjson.UnmarshalTypeError](err); ok {
+		want = e.Type
+		field := "/" + e.Field[strings.LastIndexByte(e.Field, '.')+1:]
+		matches = func(at jsontext.Pointer, _ jsontext.Kind, end int64) bool {
+			return end == e.Offset && strings.Contains(string(at), field)
+		}
+	}
+	if want == nil || len(object) > maxDiagnosedBytes {
+		return bad, false
+	}
+	decoder := jsontext.NewDecoder(bytes.NewReader(object), jsontext.AllowDuplicateNames(true))
+	for decoder.StackDepth() < maxDiagnosedDepth {
+		token, err := decoder.ReadToken()
+		if err != nil {
+			break
+		}
+		if parent, length := decoder.StackIndex(decoder.StackDepth()); parent == '{' && length%2 == 1 {
+			continue // a field name
+		}
+		if at := decoder.StackPointer(); matches(at, token.Kind(), decoder.InputOffset()) {
+			return mistypedValue{slices.Collect(at.Tokens()), token.Kind(), token.String(), want.Kind() == reflect.String}, true
+		}
+	}
+	return bad, false
+}
+
+// maxDiagnosedDepth ends the search in deeply nested input, where each step is expensive.
+const maxDiagnosedDepth = 64
+
+// formatPath joins field names and list indexes, as in spec.containers[0].name.
+func formatPath(steps []string) string {
+	var b strings.Builder
+	for _, step := range steps {
+		if _, err := strconv.Atoi(step); err == nil {
+			b.WriteString("[" + step + "]")
+		} else {
+			b.WriteString("." + step)
+		}
+	}
+	return bounded.Shorten(strings.TrimPrefix(b.String(), "."), 512)
+}
+
+// findNode returns the YAML node at a path in the object, or nil if it is not in the original text.
+func (d *Document) findNode(path []string) *yaml.Node {
+	var root yaml.Node
+	if len(d.origin.text) > maxDiagnosedBytes || yaml.Unmarshal(d.origin.text, &root) != nil || len(root.Content) == 0 {
+		return nil
+	}
+	node := root.Content[0]
+	if items := childNode(node, "items"); items != nil {
+		if at := slices.IndexFunc(items.Content, func(item *yaml.Node) bool { return d.origin.line+item.Line-1 == d.Line }); at >= 0 {
+			node = items.Content[at]
+		}
+	}
+	for _, step := range path {
+		if node = childNode(node, step); node == nil {
+			return nil
+		}
+	}
+	return node
+}

@@ -1,0 +1,66 @@
+package manifest
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"io"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+)
+
+// This file converts the encodings and line ends in which manifests are saved.
+
+// NewTextReader returns a reader of in as UTF-8 with LF or CRLF line ends.
+//
+// Like kubectl, it accepts UTF-8 and UTF-16, drops a leading byte order mark, and replaces invalid
+// bytes with U+FFFD. It also accepts UTF-16 without a byte order mark, and CR as a line end.
+func NewTextReader(in io.Reader) io.Reader { return &textReader{in: in} }
+
+// textReader detects the encoding on the first read, so that creating it does not block.
+type textReader struct{ in, decoded io.Reader }
+
+var errUTF32 = errors.New("the file is encoded as UTF-32; save it as UTF-8 or UTF-16")
+
+func (r *textReader) Read(p []byte) (int, error) {
+	if r.decoded == nil {
+		buffered := bufio.NewReaderSize(r.in, 64<<10)
+		start, err := buffered.Peek(4)
+		if err != nil && !errors.Is(err, io.EOF) {
+			return 0, err
+		}
+		encoding := unicode.UTF8
+		switch {
+		case bytes.HasPrefix(start, []byte("\xff\xfe\x00\x00")) || bytes.HasPrefix(start, []byte("\x00\x00\xfe\xff")):
+			return 0, errUTF32
+		case len(start) == 4 && start[0] != 0 && start[1] == 0 && start[3] == 0:
+			encoding = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
+		case len(start) == 4 && start[0] == 0 && start[1] != 0 && start[2] == 0:
+			encoding = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
+		}
+		r.decoded = lineEndReader{bufio.NewReader(transform.NewReader(buffered, unicode.BOMOverride(encoding.NewDecoder())))}
+	}
+	return r.decoded.Read(p)
+}
+
+// lineEndReader replaces each CR that no LF follows with LF.
+type lineEndReader struct{ in *bufio.Reader }
+
+func (r lineEndReader) Read(p []byte) (int, error) {
+	n, err := r.in.Read(p)
+	for rest := p[:n]; ; {
+		at := bytes.IndexByte(rest, '\r')
+		if at < 0 {
+			return n, err
+		}
+		next := rest[at+1:]
+		if len(next) == 0 && err == nil {
+			next, err = r.in.Peek(1)
+		}
+		if len(next) == 0 || next[0] != '\n' {
+			rest[at] = '\n'
+		}
+		rest = rest[at+1:]
+	}
+}

@@ -1,0 +1,213 @@
+package files
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+)
+
+// This file selects the manifests in a directory.
+
+// DirectoryOptions control which entries of a directory are read. They do not apply to a file that is
+// named directly.
+type DirectoryOptions struct {
+	// Exclude holds glob patterns for files and directories to leave out. A pattern matches the end of
+	// a path, so "tests" and "apps/*/values.yaml" match at any depth. "**" matches any number of
+	// directories.
+	Exclude []string
+	// SkipKustomized leaves out the files in and below a directory that has a kustomization, because
+	// building it may change them. Otherwise only the kustomization file is left out.
+	SkipKustomized bool
+	// OnSkip, if set, is called once for each directory in the paths that has skipped entries. Entries
+	// that match Exclude are not reported.
+	OnSkip func([]Skipped)
+}
+
+// Skipped is a file or directory that was not read.
+type Skipped struct {
+	Path   string
+	Reason SkipReason
+}
+
+// SkipReason is the reason why a file or directory was not read.
+type SkipReason string
+
+// The reasons for skipping. Each completes the phrase "skipped ...".
+const (
+	SkippedForeign       SkipReason = "files without Kubernetes objects"
+	SkippedHidden        SkipReason = "hidden directories"
+	SkippedSubdirectory  SkipReason = "subdirectories, which are read only with -R"
+	SkippedLink          SkipReason = "symbolic links to directories"
+	SkippedChart         SkipReason = "Helm charts, which were not rendered"
+	SkippedKustomization SkipReason = "kustomizations, which were not built"
+	SkippedKustomized    SkipReason = "files in the directory of a kustomization"
+)
+
+// DescribeSkipped returns one sentence for each reason, which names the first few paths.
+func DescribeSkipped(skipped []Skipped) []string {
+	const named = 5
+	var reasons []SkipReason
+	paths := map[SkipReason][]string{}
+	for _, entry := range skipped {
+		if paths[entry.Reason] == nil {
+			reasons = append(reasons, entry.Reason)
+		}
+		paths[entry.Reason] = append(paths[entry.Reason], entry.Path)
+	}
+	var notes []string
+	for _, reason := range reasons {
+		all := paths[reason]
+		note := fmt.Sprintf("skipped %s: %s", reason, strings.Join(all[:min(named, len(all))], ", "))
+		if len(all) > named {
+			note += fmt.Sprintf(" and %d more", len(all)-named)
+		}
+		notes = append(notes, note)
+	}
+	return notes
+}
+
+// IsKustomizationFile reports whether a path has one of the names that kustomize looks for.
+func IsKustomizationFile(file string) bool {
+	return slices.Contains([]string{"kustomization.yaml", "kustomization.yml", "Kustomization"}, filepath.Base(file))
+}
+
+// directoryWalk collects the manifests below one directory.
+type directoryWalk struct {
+	DirectoryOptions
+	source  Source
+	files   []string
+	skipped []Skipped
+}
+
+// listManifests returns the manifest files in a directory, in name order.
+func (s Source) listManifests(dir string) ([]string, error) {
+	w := directoryWalk{source: s}
+	if s.Directories != nil {
+		w.DirectoryOptions = *s.Directories
+	}
+	for _, pattern := range w.Exclude {
+		if _, err := path.Match(filepath.ToSlash(pattern), ""); err != nil {
+			return nil, fmt.Errorf("--exclude %q: %w", pattern, err)
+		}
+	}
+	if err := w.walk(dir, false); err != nil {
+		return nil, err
+	}
+	callerBuilds := w.SkipKustomized && slices.ContainsFunc(w.skipped, func(entry Skipped) bool {
+		return entry.Reason == SkippedKustomization || entry.Reason == SkippedChart
+	})
+	if len(w.files) == 0 && !callerBuilds {
+		problem := fmt.Sprintf("%s: the directory has no .json, .yaml or .yml files", dir)
+		if len(w.skipped) > 0 {
+			problem += " to read; " + strings.Join(DescribeSkipped(w.skipped), "; ")
+		}
+		return nil, errors.New(problem)
+	}
+	if w.OnSkip != nil && len(w.skipped) > 0 {
+		w.OnSkip(w.skipped)
+	}
+	return w.files, nil
+}
+
+// walk visits a directory. kustomized is true if its files are left to a kustomization above it.
+func (w *directoryWalk) walk(dir string, kustomized bool) error {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
+	entries = slices.DeleteFunc(entries, func(entry os.DirEntry) bool { return w.isExcluded(filepath.Join(dir, entry.Name())) })
+	if slices.ContainsFunc(entries, func(entry os.DirEntry) bool { return entry.Name() == "Chart.yaml" }) {
+		w.skip(dir, SkippedChart)
+		return nil
+	}
+	if at := slices.IndexFunc(entries, func(entry os.DirEntry) bool { return !entry.IsDir() && IsKustomizationFile(entry.Name()) }); at >= 0 {
+		w.skip(filepath.Join(dir, entries[at].Name()), SkippedKustomization)
+		kustomized = w.SkipKustomized
+	}
+	for _, entry := range entries {
+		name := filepath.Join(dir, entry.Name())
+		switch {
+		case entry.Name() == ".git":
+		case isDirectory(name, entry) && strings.HasPrefix(entry.Name(), "."):
+			w.skip(name, SkippedHidden)
+		case isDirectory(name, entry) && !w.source.Recursive:
+			w.skip(name, SkippedSubdirectory)
+		case entry.IsDir():
+			err = w.walk(name, kustomized)
+		case isDirectory(name, entry):
+			w.skip(name, SkippedLink)
+		case !hasManifestExtension(name) || IsKustomizationFile(name):
+		case kustomized:
+			w.skip(name, SkippedKustomized)
+		default:
+			err = w.addFile(name)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (w *directoryWalk) skip(name string, reason SkipReason) {
+	w.skipped = append(w.skipped, Skipped{name, reason})
+}
+
+// addFile adds a file, unless it has no Kubernetes objects.
+func (w *directoryWalk) addFile(file string) error {
+	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
+		w.files = append(w.files, file) // a pipe can be read only once
+		return err
+	}
+	return w.source.openFile(file, func(_ string, text io.Reader) error {
+		switch foreign, err := manifest.IsForeign(text); {
+		case err != nil:
+			return fmt.Errorf("%s: %w", file, err)
+		case foreign:
+			w.skip(file, SkippedForeign)
+		default:
+			w.files = append(w.files, file)
+		}
+		return nil
+	})
+}
+
+// isDirectory reports whether an entry is a directory or a symbolic link to one.
+func isDirectory(name string, entry os.DirEntry) bool {
+	if entry.Type()&os.ModeSymlink == 0 {
+		return entry.IsDir()
+	}
+	info, err := os.Stat(name)
+	return err == nil && info.IsDir()
+}
+
+func hasManifestExtension(file string) bool {
+	return slices.Contains([]string{".json", ".yaml", ".yml"}, strings.ToLower(filepath.Ext(strings.TrimSuffix(file, ".gz"))))
+}
+
+func (w *directoryWalk) isExcluded(name string) bool {
+	split := func(name string) []string { return strings.Split(path.Clean(filepath.ToSlash(name)), "/") }
+	return slices.ContainsFunc(w.Exclude, func(pattern string) bool {
+		return matchSegments(append([]string{"**"}, split(pattern)...), split(name))
+	})
+}
+
+func matchSegments(pattern, name []string) bool {
+	switch {
+	case len(pattern) == 0:
+		return len(name) == 0
+	case pattern[0] == "**":
+		return matchSegments(pattern[1:], name) || len(name) > 0 && matchSegments(pattern, name[1:])
+	case len(name) == 0:
+		return false
+	}
+	matched, _ := path.Match(pattern[0], name[0]) // listManifests has validated the pattern
+	return matched && matchSegments(pattern[1:], name[1:])
+}

@@ -1,0 +1,62 @@
+package files
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/kubernetes/scheme"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/suggest"
+)
+
+// This file recognizes a misspelled kind or API group, which would make an object silently disappear.
+
+// maxKindEdits is the most edits by which a misspelled kind or group differs from the right one.
+const maxKindEdits = 2
+
+// knownKinds holds the kinds of Kubernetes and those that a State reads, sorted.
+var knownKinds = sync.OnceValue(func() []schema.GroupKind {
+	kinds := []schema.GroupKind{state.Tenant, state.HelmRelease}
+	for _, kind := range state.Kinds(state.Options{}) {
+		kinds = append(kinds, kind.GroupKind())
+	}
+	for kind := range scheme.Scheme.AllKnownTypes() {
+		kinds = append(kinds, kind.GroupKind())
+	}
+	slices.SortFunc(kinds, func(a, b schema.GroupKind) int { return cmp.Compare(a.String(), b.String()) })
+	return slices.Compact(kinds)
+})
+
+// checkKindSpelling returns an error if a kind is unknown but very close to a known one. Any other
+// unknown kind is a custom resource, or is newer than this program.
+func checkKindSpelling(kind schema.GroupKind) error {
+	if slices.Contains(knownKinds(), kind) {
+		return nil
+	}
+	var sameGroup []string
+	for _, known := range knownKinds() {
+		if known.Group == kind.Group {
+			sameGroup = append(sameGroup, known.Kind)
+		}
+	}
+	if near := suggest.Closest(kind.Kind, sameGroup, maxKindEdits); near != "" {
+		return fmt.Errorf("unknown kind %q: did you mean %q?", kind.Kind, near)
+	}
+	for _, known := range knownKinds() {
+		entry := state.Lookup(known)
+		if entry == nil || !strings.EqualFold(known.Kind, kind.Kind) {
+			continue
+		}
+		// Operators reuse names such as Node and Tenant in their own groups, whose names have a dot.
+		if !strings.Contains(kind.Group, ".") || len(sameGroup) > 0 && known.Group == state.AffinityClass.Group ||
+			kind.Group == state.AffinityClass.Group && known == state.Tenant || suggest.Closest(kind.Group, []string{known.Group}, maxKindEdits) != "" {
+			return fmt.Errorf("API group %q has no kind %s: did you mean apiVersion %s?", kind.Group, kind.Kind, entry.GroupVersion())
+		}
+	}
+	return nil
+}

@@ -1,0 +1,19 @@
+package source
+
+import (
+	"fmt"
+	"io"
+
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+)
+
+// DirectoryOptions returns options that leave out the excluded entries of a directory, and print a
+// note about the other entries that are skipped.
+func DirectoryOptions(exclude []string, stderr io.Writer) *files.DirectoryOptions {
+	return &files.DirectoryOptions{Exclude: exclude, OnSkip: func(skipped []files.Skipped) {
+		for _, note := range files.DescribeSkipped(skipped) {
+			fmt.Fprint(stderr, output.Wrap("note: "+output.Visible(note), output.Width(stderr), 2))
+		}
+	}}
+}
