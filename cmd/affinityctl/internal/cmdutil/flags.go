@@ -57,7 +57,8 @@ func (f *Flags) AddFlags(cmd *cobra.Command, namespaceUsage string) {
 	}
 }
 
-// AddSnapshotFlags adds --snapshot, which names files to read instead of a cluster, and --recursive.
+// AddSnapshotFlags adds --snapshot, which names files to read instead of a cluster, and the
+// directory flags.
 func (f *Flags) AddSnapshotFlags(cmd *cobra.Command) {
 	f.AddFileFlags(cmd, "snapshot", "", "file or directory to read instead of a cluster, - for standard input; may be repeated")
 }
@@ -68,10 +69,16 @@ func AddFilenameAlias(cmd *cobra.Command) {
 	cmd.Flags().VarP(cmd.Flags().Lookup("snapshot").Value, "filename", "f", "the same as --snapshot")
 }
 
-// AddFileFlags adds --recursive, and the flag that names files to read instead of a cluster.
+// AddFileFlags adds the flag that names the files of the source, and the directory flags.
 func (f *Flags) AddFileFlags(cmd *cobra.Command, name, short, usage string) {
 	cmd.Flags().StringArrayVarP(&f.Files, name, short, nil, usage)
+	f.AddDirectoryFlags(cmd)
+}
+
+// AddDirectoryFlags adds --recursive and --exclude.
+func (f *Flags) AddDirectoryFlags(cmd *cobra.Command) {
 	cmd.Flags().BoolVarP(&f.Recursive, "recursive", "R", false, "read directories recursively")
+	cmd.Flags().StringArrayVar(&f.Exclude, "exclude", nil, "in directories, leave out files and directories that match this glob pattern; may be repeated")
 }
 
 // Print prints a report in the chosen format. If the report failed, it then returns an error that

@@ -30,6 +30,7 @@ type Source struct {
 
 	Files          []string      // to read instead of a cluster; "-" is Stdin
 	Recursive      bool          // also read the subdirectories of a directory
+	Exclude        []string      // glob patterns of directory entries to leave out
 	Rules          state.Options // the server's settings that affect verdicts
 	AssumeGoverned []string      // namespaces to evaluate as if they were governed
 	Cache          Cache         // objects that are already loaded; optional
@@ -74,7 +75,7 @@ func (s *Source) ForkWithToken(token string) *Source {
 // forkWithoutCredentials copies only the connection flags that cannot identify a user.
 func (s *Source) forkWithoutCredentials() *Source {
 	fork := New()
-	fork.Files, fork.Recursive, fork.Rules = s.Files, s.Recursive, s.Rules
+	fork.Files, fork.Recursive, fork.Exclude, fork.Rules = s.Files, s.Recursive, s.Exclude, s.Rules
 	fork.APIServer, fork.CAFile, fork.TLSServerName, fork.Insecure = s.APIServer, s.CAFile, s.TLSServerName, s.Insecure
 	fork.Timeout, fork.CacheDir, fork.DisableCompression = s.Timeout, s.CacheDir, s.DisableCompression
 	return fork
@@ -166,7 +167,7 @@ func UnreadError(s *state.State, kind schema.GroupKind) error {
 
 // FileReader returns a file reader that puts objects without a namespace into namespace.
 func (s *Source) FileReader(namespace string) files.Source {
-	return files.Source{Stdin: s.Stdin, Namespace: namespace, Recursive: s.Recursive}
+	return files.Source{Stdin: s.Stdin, Namespace: namespace, Recursive: s.Recursive, Directories: DirectoryOptions(s.Exclude, s.Stderr)}
 }
 
 // PrintWarnings prints a warning for each unknown or duplicate field that was found in the files.

@@ -72,7 +72,7 @@ func convertManifests(stderr io.Writer, name string, text []byte) (*ConvertRepor
 	for i := range documents {
 		object, err := convertObject(stderr, &documents[i])
 		if err != nil {
-			return nil, &manifest.Error{File: name, Index: documents[i].Index, Line: documents[i].Line, Err: err}
+			return nil, documents[i].WrapError(err)
 		}
 		objects = append(objects, object)
 	}

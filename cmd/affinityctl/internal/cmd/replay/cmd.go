@@ -40,7 +40,7 @@ invalid.`,
 	}
 	f := cmd.Flags()
 	f.StringArrayVar(&o.With, "with", nil, "file or directory of objects that replace those of the recorded policy, - for standard input; may be repeated")
-	f.BoolVarP(&o.Recursive, "recursive", "R", false, "read directories recursively")
+	o.AddDirectoryFlags(cmd)
 	f.VarP(&o.Format, "output", "o", o.Format.Usage())
 	return cmd
 }

@@ -52,7 +52,7 @@ func (o *Options) policyOverride(src *source.Source) (func(*policy.Snapshot) *po
 	}
 	st := state.New(state.Options{Extent: state.PoliciesOnly, Whole: []schema.GroupKind{state.AffinityClass, state.AffinityExemption}})
 	loader := files.NewLoader(st)
-	if err := (files.Source{Stdin: src.Stdin, Recursive: src.Recursive}).Each(o.With, loader.Add); err != nil {
+	if err := src.FileReader("").Each(o.With, loader.Add); err != nil {
 		return nil, err
 	}
 	if err := source.PrintWarnings(src.Stderr, loader.Findings); err != nil {
