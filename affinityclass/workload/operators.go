@@ -144,6 +144,7 @@ func operators() []Entry {
 	entries = append(entries, specEntries("k8s.mariadb.com", "Backup", "Restore", "SqlJob")...)
 	entries = append(entries, specEntries("kubevirt.io", "VirtualMachineInstance")...)
 	entries = append(entries, publicChartEntries()...)
+	entries = append(entries, cozystackEntries()...)
 	entries = append(entries, podlessEntries()...)
 	entries = append(entries, templateEntries("postgresql.cnpg.io", "Pooler")...)
 	entries = append(entries, templateEntries("serving.knative.dev", "Service", "Configuration")...)

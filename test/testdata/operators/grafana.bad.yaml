@@ -1,0 +1,10 @@
+# denied: spec.deployment.spec.template.spec.nodeSelector
+apiVersion: grafana.integreatly.org/v1beta1
+kind: Grafana
+metadata:
+  name: example
+  namespace: shop
+spec:
+  deployment:
+    spec:
+      replicas: 2

@@ -1,0 +1,9 @@
+apiVersion: controlplane.cluster.x-k8s.io/v1alpha1
+kind: KamajiControlPlane
+metadata:
+  name: example
+  namespace: shop
+spec:
+  replicas: 2
+  deployment:
+    nodeSelector: {topology.kubernetes.io/zone: dc1}

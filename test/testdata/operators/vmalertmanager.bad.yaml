@@ -1,0 +1,8 @@
+# denied: spec.nodeSelector
+apiVersion: operator.victoriametrics.com/v1beta1
+kind: VMAlertmanager
+metadata:
+  name: example
+  namespace: shop
+spec:
+  replicaCount: 1

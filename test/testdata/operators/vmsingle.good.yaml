@@ -1,0 +1,8 @@
+apiVersion: operator.victoriametrics.com/v1beta1
+kind: VMSingle
+metadata:
+  name: example
+  namespace: shop
+spec:
+  replicaCount: 1
+  nodeSelector: {topology.kubernetes.io/zone: dc1}
