@@ -1,6 +1,7 @@
 package delivery
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -58,6 +59,17 @@ func ReadConfig(text []byte) (Config, error) {
 	return config, nil
 }
 
+// Target holds the facts about a release that select its delivery.
+type Target struct {
+	Chart          string // from spec.chart or spec.chartRef
+	InstalledChart string // from status.history; empty until Helm has stored a revision
+	Annotations    map[string]string
+	// Injected is true if injection is on in the namespace that the release deploys into.
+	Injected bool
+	// Given is true if the values contain SchedulingKey, and Closed if the chart's schema rejects it.
+	Given, Closed bool
+}
+
 // lookupChart returns the delivery configured for a chart. The release may refer to the chart by
 // its name or by a path that ends in its name.
 func (c Config) lookupChart(chart string) (Delivery, bool) {
@@ -67,13 +79,44 @@ func (c Config) lookupChart(chart string) (Delivery, bool) {
 			return each.Delivery, true
 		}
 	}
-	return Delivery{Form: Scheduling}, false
+	return Delivery{}, false
 }
 
-// For returns the delivery for a release. Its annotations take precedence over the configuration
-// for its chart, and the default is Scheduling. The error is an *Error.
+// MatchedChart returns the chart's own name if the configuration matches the release only by that
+// name, and "" otherwise. The name must be recorded (see Release.Chart), because Flux clears the
+// release's history whenever it installs the chart again.
+func (c Config) MatchedChart(t Target) string {
+	if _, bySpec := c.lookupChart(t.Chart); bySpec || len(c.Deliveries) == 0 {
+		return ""
+	}
+	name := t.InstalledChart
+	if text := t.Annotations[RecordAnnotation]; name == "" && strings.Contains(text, `"chart":`) { // runs for each Pod, so parse only if needed
+		name = readRecord(text).Chart
+	}
+	if _, found := c.lookupChart(name); !found {
+		return ""
+	}
+	return name
+}
+
+// For is Select for a release of which only the chart and the annotations are known.
 func (c Config) For(chart string, annotations map[string]string) (Delivery, error) {
-	d, _ := c.lookupChart(chart)
+	return c.Select(Target{Chart: chart, Annotations: annotations})
+}
+
+// Select returns the delivery for a release. Its annotations take precedence over the configuration
+// for its chart. The default is Scheduling. Where injection is on, the default is Pod, except for a
+// chart that already receives SchedulingKey. The error is an *Error.
+func (c Config) Select(t Target) (Delivery, error) {
+	d, configured := c.lookupChart(cmp.Or(c.MatchedChart(t), t.Chart))
+	switch {
+	case configured:
+	case t.Injected && (!t.Given || t.Closed):
+		d.Form = Pod
+	default:
+		d.Form = Scheduling
+	}
+	annotations := t.Annotations
 	if annotations[InjectAnnotation] == "false" {
 		d = Delivery{Form: None}
 	}
@@ -103,31 +146,42 @@ func (c Config) For(chart string, annotations map[string]string) (Delivery, erro
 	return d, nil
 }
 
-// Differs reports whether a release's class appears to have been delivered differently from how it
-// would be delivered now. given is whether its values contain SchedulingKey. False positives are
-// possible; call Deliver for an exact answer.
+// Differs is Outdated for a release in a namespace without injection.
 func (c Config) Differs(chart string, annotations map[string]string, given bool) bool {
-	want, err := c.For(chart, annotations)
+	return c.Outdated(Target{Chart: chart, Annotations: annotations, Given: given})
+}
+
+// Outdated reports whether a release's class appears to have been delivered differently from how it
+// would be delivered now. False positives are possible; call Deliver for an exact answer.
+func (c Config) Outdated(t Target) bool {
+	want, err := c.Select(t)
 	if err != nil {
 		return false
 	}
-	text := annotations[RecordAnnotation]
+	text := t.Annotations[RecordAnnotation]
 	have := readRecord(text)
+	if have.Chart != c.MatchedChart(t) {
+		return true
+	}
+	recorded := text != "" && (have.Chart == "" || !isNull(have.Class))
 	switch want.Form {
 	case Scheduling:
-		return !given || text != ""
+		return !t.Given || recorded
 	case None, Pod:
-		return given || text != ""
+		return t.Given || recorded
 	case PostRenderer:
-		return given || text == "" || len(have.Places) > 0
+		return t.Given || !recorded || len(have.Places) > 0
 	}
-	return given || len(have.Places) == 0 || !have.hasExactly(want.Values)
+	return t.Given || len(have.Places) == 0 || !have.hasExactly(want.Values)
 }
 
 // hasExactly reports whether the record lists these paths and no others.
 func (r *record) hasExactly(places map[string]Part) bool {
 	left := len(places)
 	for _, p := range r.Places {
+		if p.Preferred {
+			continue
+		}
 		path := joinPath(p.Path)
 		if places[path] != p.Part {
 			return false

@@ -18,18 +18,31 @@ type Release struct {
 	Values        jsontext.Value // spec.values
 	PostRenderers jsontext.Value // spec.postRenderers
 	Record        string         // the value of RecordAnnotation, or empty
-	// Given is the value previously delivered under SchedulingKey. The None form removes that key
-	// only if it still has this value.
+	// Given is the value previously delivered under SchedulingKey. The None and Pod forms remove
+	// that key only if it still has this value.
 	Given jsontext.Value
 	// Elsewhere is true if Helm merges Values over values from spec.valuesFrom, which are not read here.
 	Elsewhere bool
+	// Chart is the result of Config.MatchedChart. Deliver adds it to the record.
+	Chart string
 }
 
 // Deliver undoes any previous delivery and returns the release with the class delivered in this
 // form. The class is an affinityclass.Scheduling in JSON, or empty for no class. The returned
 // warnings describe what could not be delivered and which user values were overridden.
 func (d *Delivery) Deliver(r Release, class jsontext.Value) (Release, []string) {
-	r = r.undo()
+	r, warnings := d.apply(r.undo(), class)
+	if r.Chart != "" {
+		done := readRecord(r.Record)
+		if done.Chart = r.Chart; len(r.Record)+2*len(r.Chart)+len(`,"chart":""`) <= maxRecordBytes { // a longer record could not be undone
+			r.Record = string(marshal(done))
+		}
+	}
+	return r, warnings
+}
+
+// apply delivers the class to a release that has no earlier delivery.
+func (d *Delivery) apply(r Release, class jsontext.Value) (Release, []string) {
 	switch d.Form {
 	case Scheduling:
 		r.Values = withScheduling(r.Values, class)
@@ -55,13 +68,22 @@ func (d *Delivery) Deliver(r Release, class jsontext.Value) (Release, []string) 
 // postRendererWarnings lists the limits of a post renderer. Each must fit in one admission warning.
 func postRendererWarnings(class *affinityclass.Scheduling) []string {
 	notes := []string{
-		"the class is set by a post renderer, which does not reach Pods of nested HelmReleases, or hooks with helm-controller before 1.6 or with postRenderStrategy nohooks",
-		"the post renderer does not reach Pod templates in lists or optional sections of an operator's resource, such as spec.pools of a MinIO Tenant",
+		"the post renderer does not reach Pods of nested HelmReleases, or hooks unless helm-controller post-renders them (1.5.0 to 1.5.3, and 1.6 or later without postRenderStrategy nohooks)",
+		"the post renderer does not reach lists or optional sections of an operator's resource, such as spec.pools of a MinIO Tenant; for those, use " + podAdvice,
 	}
-	if len(class.Tolerations) > 0 || !isNodeSelectorOnly(class) {
-		notes = append(notes, "the post renderer replaces the chart's own tolerations and required node affinity with those of the class")
+	if len(class.Tolerations) > 0 || !isNodeSelectorOnly(class) || len(class.NodeAffinity.Preferred) > 0 {
+		notes = append(notes, "the post renderer replaces the chart's own tolerations, and its required or preferred node affinity, where the class has them")
 	}
-	return notes
+	return append(notes, spreadWarnings(class)...)
+}
+
+// spreadWarnings warns that a class's topologySpread is not delivered. A constraint needs the labels
+// of the workload's Pods, which are not known from the release.
+func spreadWarnings(class *affinityclass.Scheduling) []string {
+	if len(class.TopologySpread) == 0 {
+		return nil
+	}
+	return []string{"this delivery cannot pass the class's topologySpread to the chart; unless injection is on in the namespace, use " + podAdvice}
 }
 
 // parseClass decodes a class. It returns false if the class is empty or invalid.

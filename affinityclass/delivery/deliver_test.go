@@ -151,7 +151,7 @@ func TestDeliver_IdempotentAndReversible(t *testing.T) {
 	if testing.Short() {
 		t.Skip("slow: runs 1,500 random cases")
 	}
-	classes := []jsontext.Value{zoneClass(t, "dc1"), zoneClass(t, "dc2"), fullClass(t)}
+	classes := []jsontext.Value{zoneClass(t, "dc1"), zoneClass(t, "dc2"), fullClass(t), spotClass(t)}
 	for seed := range uint64(1500) {
 		rng := rand.New(rand.NewPCG(seed, 1))
 		all := recordedForms()
@@ -383,4 +383,42 @@ func FuzzDeliver(f *testing.F) {
 			t.Errorf("a record is left: %s", r.Record)
 		}
 	})
+}
+
+// spotClass returns a class that a node selector expresses, with a preference.
+func spotClass(t testing.TB, spread ...v1alpha1.TopologySpread) jsontext.Value {
+	return classJSON(t, "spot", v1alpha1.AffinityClassSpec{
+		NodeSelector: map[string]string{zone: "dc1"}, TopologySpread: spread,
+		PreferredNodeSelectorTerms: []v1alpha1.PreferredNodeSelectorTerm{{Weight: 50, Preference: v1alpha1.NodeSelectorTerm{
+			MatchExpressions: []v1alpha1.NodeSelectorRequirement{{Key: "spot", Operator: corev1.NodeSelectorOpExists}},
+		}}},
+	})
+}
+
+const spotPreference = `{"weight":50,"preference":{"matchExpressions":[{"key":"spot","operator":"Exists"}]}}`
+
+func TestDeliver_ValuesAppendsPreferences(t *testing.T) {
+	form := delivery.Delivery{Form: delivery.Values, Values: map[string]delivery.Part{"nodeSelector": delivery.NodeSelector, "affinity": delivery.Affinity}}
+	const own = `{"affinity":{"nodeAffinity":{"preferredDuringSchedulingIgnoredDuringExecution":[{"weight":1}%s]}}%s}`
+	got, notes := form.Deliver(delivery.Release{Values: fmt.Appendf(nil, own, "", "")}, spotClass(t))
+	want := fmt.Appendf(nil, own, ","+spotPreference, `,"nodeSelector":{"`+zone+`":"dc1"}`)
+	if diff := cmp.Diff(canonical(t, want), canonical(t, got.Values)); diff != "" || len(notes) > 0 {
+		t.Errorf("warnings %q, values (-want +got):\n%s", notes, diff)
+	}
+}
+
+func TestDeliver_WarnsAboutUndeliveredPreferencesAndSpread(t *testing.T) {
+	class := spotClass(t, v1alpha1.TopologySpread{TopologyKey: zone})
+	for want, form := range map[string]delivery.Delivery{
+		"":               {Form: delivery.Scheduling},
+		"topologySpread": {Form: delivery.PostRenderer},
+		"preferredNodeSelectorTerms topologySpread": {Form: delivery.Values, Values: map[string]delivery.Part{"nodeSelector": delivery.NodeSelector}},
+	} {
+		_, notes := form.Deliver(delivery.Release{}, class)
+		for _, field := range []string{"preferredNodeSelectorTerms", "topologySpread"} {
+			if strings.Contains(strings.Join(notes, "\n"), field) != strings.Contains(want, field) {
+				t.Errorf("%s: want warnings about %q, got %q", form.Form, want, notes)
+			}
+		}
+	}
 }

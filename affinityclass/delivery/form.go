@@ -115,9 +115,12 @@ func joinPath(steps []string) string {
 	return strings.Join(escaped, ".")
 }
 
+// podAdvice is the annotation that selects the Pod form, which works for any chart.
+const podAdvice = FormAnnotation + ": " + string(Pod)
+
 // ClosedSchemaAdvice tells the user what to do when a chart's values schema rejects SchedulingKey.
-const ClosedSchemaAdvice = "the chart's values schema rejects " + SchedulingKey + ", so the release cannot be installed with a class; select another delivery with the annotation " +
-	FormAnnotation + ": " + string(Values) + ", " + string(PostRenderer) + " or " + string(None) + "; run affinityctl deliver for a suggestion"
+const ClosedSchemaAdvice = "the chart's values schema rejects " + SchedulingKey + ", so the release cannot be installed; set the annotation " +
+	podAdvice + ", or " + string(Values) + ", " + string(PostRenderer) + " or " + string(None) + "; see affinityctl deliver"
 
 // Error reports an invalid annotation on a release.
 type Error struct {

@@ -7,9 +7,11 @@ import (
 	"slices"
 
 	"github.com/go-json-experiment/json/jsontext"
+	corev1 "k8s.io/api/core/v1"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
 // This file merges the scheduling fields of an AffinityClass into the user's Helm values, and
@@ -25,19 +27,41 @@ type merger struct {
 	unmerge func(now, was jsontext.Value, class *affinityclass.Scheduling) jsontext.Value
 }
 
-const requiredKey = "requiredDuringSchedulingIgnoredDuringExecution"
+const (
+	requiredKey  = "requiredDuringSchedulingIgnoredDuringExecution"
+	preferredKey = "preferredDuringSchedulingIgnoredDuringExecution"
+)
 
-// mergerFor returns the merger of a part.
-func mergerFor(part Part) merger {
-	switch part {
-	case NodeSelector:
+// merger returns the merger for the value at p.Path.
+func (p *placement) merger() merger {
+	var nodeAffinity []string
+	if p.Part == Affinity {
+		nodeAffinity = []string{"nodeAffinity"}
+	}
+	switch {
+	case p.Part == NodeSelector:
 		return merger{nil, mergeNodeSelector, unmergeNodeSelector}
-	case Tolerations:
-		return merger{nil, mergeTolerations, unmergeTolerations}
-	case NodeAffinity:
-		return merger{[]string{requiredKey, "nodeSelectorTerms"}, mergeTerms, unmergeTerms}
+	case p.Part == Tolerations:
+		return listMerger(nil, func(class *affinityclass.Scheduling) []v1alpha1.Toleration { return class.Tolerations })
+	case p.Preferred:
+		return listMerger(append(nodeAffinity, preferredKey), func(class *affinityclass.Scheduling) []corev1.PreferredSchedulingTerm {
+			return class.NodeAffinity.Preferred
+		})
 	default:
-		return merger{[]string{"nodeAffinity", requiredKey, "nodeSelectorTerms"}, mergeTerms, unmergeTerms}
+		return merger{append(nodeAffinity, requiredKey, "nodeSelectorTerms"), mergeTerms, unmergeTerms}
+	}
+}
+
+// listMerger returns the merger for a list to which the class adds elements.
+func listMerger[T any](below []string, elements func(*affinityclass.Scheduling) []T) merger {
+	return merger{
+		below,
+		func(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error) {
+			return mergeList(was, elements(class))
+		},
+		func(now, was jsontext.Value, class *affinityclass.Scheduling) jsontext.Value {
+			return unmergeList(now, was, elements(class))
+		},
 	}
 }
 
@@ -96,15 +120,15 @@ func selectorConflicts(was jsontext.Value, class *affinityclass.Scheduling) []st
 	return found
 }
 
-// mergeTolerations appends the class's tolerations that the user's list lacks.
-func mergeTolerations(was jsontext.Value, class *affinityclass.Scheduling) (jsontext.Value, error) {
+// mergeList appends the class's elements that the user's list lacks.
+func mergeList[T any](was jsontext.Value, elements []T) (jsontext.Value, error) {
 	joined, err := listElements(was)
 	if err != nil {
 		return nil, err
 	}
 	there, before := canonicalSet(joined), len(joined)
-	for i := range class.Tolerations {
-		if one := marshal(class.Tolerations[i]); !there[bounded.Canonical(one)] {
+	for i := range elements {
+		if one := marshal(elements[i]); !there[bounded.Canonical(one)] {
 			joined = append(joined, one)
 			there[bounded.Canonical(one)] = true
 		}
@@ -115,16 +139,16 @@ func mergeTolerations(was jsontext.Value, class *affinityclass.Scheduling) (json
 	return marshal(joined), nil
 }
 
-// unmergeTolerations removes the class's tolerations, except those that the user had originally.
-func unmergeTolerations(now, was jsontext.Value, class *affinityclass.Scheduling) jsontext.Value {
+// unmergeList removes the class's elements, except those that the user had originally.
+func unmergeList[T any](now, was jsontext.Value, elements []T) jsontext.Value {
 	list, err := listElements(now)
 	if err != nil || isNull(now) {
 		return now
 	}
 	theirs, _ := listElements(was)
 	before, ours := canonicalSet(theirs), map[string]bool{}
-	for i := range class.Tolerations {
-		one := bounded.Canonical(marshal(class.Tolerations[i]))
+	for i := range elements {
+		one := bounded.Canonical(marshal(elements[i]))
 		ours[one] = !before[one]
 	}
 	list = slices.DeleteFunc(list, func(each jsontext.Value) bool { return ours[bounded.Canonical(each)] })

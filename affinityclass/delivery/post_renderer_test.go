@@ -104,3 +104,15 @@ func TestKeepPatches_OnlyIfNothingElseChanges(t *testing.T) {
 		t.Error("a stored release without generated patches did not get them")
 	}
 }
+
+func TestPostRenderer_PreferencesKeepRequiredAffinity(t *testing.T) {
+	const (
+		head     = "apiVersion: v1\nkind: Pod\nmetadata: {name: a}\nspec: "
+		required = "requiredDuringSchedulingIgnoredDuringExecution: {nodeSelectorTerms: [{matchExpressions: [{key: own, operator: Exists}]}]}"
+	)
+	got := postRender(t, spotClass(t), head+"{affinity: {nodeAffinity: {"+required+"}}}")
+	want := head + "{nodeSelector: {" + zone + ": dc1}, affinity: {nodeAffinity: {" + required + ", preferredDuringSchedulingIgnoredDuringExecution: [" + spotPreference + "]}}}"
+	if diff := diffYAML(t, want, got); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}

@@ -16,17 +16,20 @@ import (
 // record is the content of RecordAnnotation: the delivered class and the paths that it changed. It
 // is untrusted, but forging it only changes values that the user could edit directly.
 type record struct {
-	Class  jsontext.Value `json:"class"` // an affinityclass.Scheduling
+	Class  jsontext.Value `json:"class,omitzero"` // an affinityclass.Scheduling
+	Chart  string         `json:"chart,omitzero"` // see Release.Chart
 	Places []placement    `json:"places,omitempty"`
 }
 
 // placement records one value into which the class was merged.
 type placement struct {
-	Path []string       `json:"path"`
-	Part Part           `json:"part"`
-	Was  jsontext.Value `json:"was,omitzero"`  // the user's original value, if there was one
-	Made int            `json:"made,omitzero"` // how many parent objects were created
-	Null bool           `json:"null,omitzero"` // the outermost created object replaced a null
+	Path []string `json:"path"`
+	Part Part     `json:"part"`
+	// Preferred is true for the preferred terms of an affinity, and false for its required terms.
+	Preferred bool           `json:"preferred,omitzero"`
+	Was       jsontext.Value `json:"was,omitzero"`  // the user's original value, if there was one
+	Made      int            `json:"made,omitzero"` // how many parent objects were created
+	Null      bool           `json:"null,omitzero"` // the outermost created object replaced a null
 }
 
 // maxRecordBytes limits the annotation. Kubernetes allows 256 KiB for all annotations of an object.
@@ -45,15 +48,20 @@ func readRecord(annotation string) record {
 
 // isValid reports whether the recorded paths are distinct and would pass validation.
 func (r *record) isValid() bool {
-	places := map[string]Part{}
+	places, preferred := map[string]Part{}, map[string]Part{}
 	for _, p := range r.Places {
 		path := joinPath(p.Path)
 		if !slices.Equal(splitPath(path), p.Path) {
 			return false // the path does not round-trip, so validation would check a different one
 		}
-		places[path] = p.Part
+		if p.Preferred {
+			preferred[path] = p.Part
+		} else {
+			places[path] = p.Part
+		}
 	}
-	return len(places) == len(r.Places) && (len(places) == 0 || validatePaths(places) == nil)
+	valid := func(paths map[string]Part) bool { return len(paths) == 0 || validatePaths(paths) == nil }
+	return len(places)+len(preferred) == len(r.Places) && valid(places) && valid(preferred)
 }
 
 // undo returns the release as the user wrote it, without any delivered class.
@@ -78,7 +86,7 @@ func (r Release) undo() Release {
 func exceedsClassLimits(class *affinityclass.Scheduling) bool {
 	const most = 16
 	terms := class.NodeAffinity.Required.NodeSelectorTerms
-	return max(len(class.NodeSelector), len(class.Tolerations), len(terms)) > most ||
+	return max(len(class.NodeSelector), len(class.Tolerations), len(terms), len(class.NodeAffinity.Preferred)) > most ||
 		slices.ContainsFunc(terms, func(term corev1.NodeSelectorTerm) bool {
 			return len(term.MatchExpressions)+len(term.MatchFields) > 3*most
 		})
@@ -86,7 +94,7 @@ func exceedsClassLimits(class *affinityclass.Scheduling) bool {
 
 // undo restores the user's value at p.Path. It leaves alone a value too large to have been delivered.
 func (p *placement) undo(values *tree, class *affinityclass.Scheduling) {
-	m := mergerFor(p.Part)
+	m := p.merger()
 	steps := slices.Concat(p.Path, m.below)
 	now, ok := values.get(steps)
 	if !ok || now == nil || len(now) > maxRecordBytes {

@@ -18,7 +18,7 @@ func (r Release) withValues(places map[string]Part, class *affinityclass.Schedul
 	done, values := record{Class: written}, &tree{text: r.Values}
 	var notes []string
 	length := len(written)
-	all := sortedPlacements(places)
+	all := sortedPlacements(places, len(class.NodeAffinity.Preferred) > 0)
 	for _, p := range all {
 		if p.isRedundant(all, class) {
 			continue
@@ -61,7 +61,7 @@ var (
 
 // deliver merges the class into the value at p.Path and saves the original value in p.
 func (p *placement) deliver(values *tree, class *affinityclass.Scheduling) (changed bool, err error) {
-	m := mergerFor(p.Part)
+	m := p.merger()
 	steps := slices.Concat(p.Path, m.below)
 	was, ok := values.get(steps)
 	switch {
@@ -85,10 +85,10 @@ func (p *placement) deliver(values *tree, class *affinityclass.Scheduling) (chan
 	return true, nil
 }
 
-// isRedundant reports whether p is an affinity that a sibling node selector makes unnecessary. It
-// is then skipped, because many charts drop their default affinity when they are given one.
+// isRedundant reports whether p is a required affinity that a sibling node selector makes
+// unnecessary. It is then skipped, because many charts drop their default affinity when given one.
 func (p *placement) isRedundant(places []placement, class *affinityclass.Scheduling) bool {
-	if p.Part != Affinity && p.Part != NodeAffinity || !isNodeSelectorOnly(class) {
+	if !p.Part.isAffinity() || p.Preferred || !isNodeSelectorOnly(class) {
 		return false
 	}
 	return slices.ContainsFunc(places, func(other placement) bool {
@@ -96,10 +96,17 @@ func (p *placement) isRedundant(places []placement, class *affinityclass.Schedul
 	})
 }
 
-func sortedPlacements(places map[string]Part) []placement {
+func (p Part) isAffinity() bool { return p == Affinity || p == NodeAffinity }
+
+// sortedPlacements returns a placement for each path. If the class has preferences, an affinity
+// gets a second one for those.
+func sortedPlacements(places map[string]Part, preferences bool) []placement {
 	all := make([]placement, 0, len(places))
 	for _, path := range slices.Sorted(maps.Keys(places)) {
 		all = append(all, placement{Path: splitPath(path), Part: places[path]})
+		if preferences && places[path].isAffinity() {
+			all = append(all, placement{Path: splitPath(path), Part: places[path], Preferred: true})
+		}
 	}
 	return all
 }
@@ -107,7 +114,7 @@ func sortedPlacements(places map[string]Part) []placement {
 // undeliveredWarnings describes the parts of the class for which no path is configured.
 func undeliveredWarnings(places map[string]Part, class *affinityclass.Scheduling) []string {
 	parts := slices.Collect(maps.Values(places))
-	affinity := slices.Contains(parts, Affinity) || slices.Contains(parts, NodeAffinity)
+	affinity := slices.ContainsFunc(parts, Part.isAffinity)
 	var notes []string
 	if !affinity && !isNodeSelectorOnly(class) {
 		notes = append(notes, fmt.Sprintf("no values path receives an affinity, but AffinityClass %q has nodeSelectorTerms: the Pods will violate the class", class.AffinityClass))
@@ -115,5 +122,8 @@ func undeliveredWarnings(places map[string]Part, class *affinityclass.Scheduling
 	if len(class.Tolerations) > 0 && !slices.Contains(parts, Tolerations) {
 		notes = append(notes, fmt.Sprintf("no values path receives tolerations, but AffinityClass %q has some: the Pods may stay Pending", class.AffinityClass))
 	}
-	return notes
+	if !affinity && len(class.NodeAffinity.Preferred) > 0 {
+		notes = append(notes, fmt.Sprintf("no values path receives an affinity, so the preferredNodeSelectorTerms of AffinityClass %q have no effect", class.AffinityClass))
+	}
+	return append(notes, spreadWarnings(class)...)
 }

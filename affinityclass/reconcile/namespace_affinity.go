@@ -178,7 +178,13 @@ func namespaceStatus(now *policy.Snapshot, namespace string, labels policy.Names
 	tenancy := now.Tenancy(namespace)
 	status := v1alpha1.NamespaceAffinityStatus{
 		Mode: string(labels.Mode), Tenant: tenancy.Tenant, Closed: tenancy.Missing, Restricted: tenancy.Restricted,
-		AllowedClasses: tenancy.Allowed, DefaultClass: tenancy.Default,
+		AllowedClasses: tenancy.Allowed, DefaultClass: tenancy.Default, Inject: labels.Inject, Annotations: map[string]string{},
+	}
+	if labels.DefaultClass != "" {
+		status.Annotations[policy.DefaultClassAnnotation] = labels.DefaultClass
+	}
+	if labels.Restricted {
+		status.Annotations[policy.AllowedClassesAnnotation] = labels.AllowedClasses
 	}
 	for _, exemption := range now.Exemptions() {
 		spec := exemption.Spec()

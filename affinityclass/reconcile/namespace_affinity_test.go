@@ -108,3 +108,15 @@ func TestViews_ShowsOnlyOwnNamespace(t *testing.T) {
 		t.Errorf("after another replica was elected: %s\nand of a namespace that is governed no more: %s", viewJSON(t, c, "tenant-shop"), left)
 	}
 }
+
+func TestNamespaceStatus_ShowsAnnotationsAndInjection(t *testing.T) {
+	settings := policy.Namespace{Mode: policy.Warn, Inject: true, DefaultClass: "dc2", Restricted: true, AllowedClasses: "dc1,dc2"}
+	now := dc1().WithNamespace("tenant-shop", settings).
+		WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "shop", Allowed: []string{"dc1"}, Default: "dc1"})
+	got, err := json.Marshal(namespaceStatus(now, "tenant-shop", settings))
+	const want = `{"mode":"warn","tenant":true,"restricted":true,"allowedClasses":["dc1"],"defaultClass":"dc1","inject":true,` +
+		`"annotations":{"affinity.cozystack.io/allowed-classes":"dc1,dc2","affinity.cozystack.io/default-class":"dc2"}}`
+	if err != nil || string(got) != want {
+		t.Errorf("got  %s, %v\nwant %s", got, err, want)
+	}
+}

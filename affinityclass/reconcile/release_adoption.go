@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -17,9 +18,12 @@ import (
 // never derived, because they were stored before their namespace was governed or while the webhook
 // was not called. A nil Adoption finds none.
 type Adoption struct {
-	All    func() []*lineage.Object                    // returns all cached releases
-	In     func(namespaces []string) []*lineage.Object // returns the cached releases in the namespaces
-	Policy func() *policy.Snapshot
+	All func() []*lineage.Object                    // returns all cached releases
+	In  func(namespaces []string) []*lineage.Object // returns the cached releases in the namespaces
+	// Deploying returns the cached releases that deploy into a namespace. If it is nil, only the
+	// releases in a namespace are checked when the namespace changes.
+	Deploying func(namespace string) []*lineage.Object
+	Policy    func() *policy.Snapshot
 	// Deliveries is the server's configuration of how classes are delivered to charts, and of which
 	// valuesFrom kinds are read.
 	Deliveries delivery.Config
@@ -64,14 +68,29 @@ func (a *Adoption) mayUseValuesFrom(release *lineage.Object) bool {
 }
 
 // mayDiffer reports whether admission might now derive a different class for a release, or deliver
-// it differently because the server's configuration changed.
+// it differently because the server's configuration, the chart's name or injection changed.
 func (a *Adoption) mayDiffer(release *lineage.Object) bool {
 	if a == nil || release.Release == nil || release.Release.Remote || release.Release.Terminating {
 		return false
 	}
 	_, governed := a.Policy().Namespace(release.Namespace)
 	return a.mayUseValuesFrom(release) || governed && release.Labels[policy.ClassLabel] != "" &&
-		a.Deliveries.Differs(release.Release.Chart, release.Annotations, release.Release.Given)
+		a.Deliveries.Outdated(deliveryTarget(a.Policy(), release))
+}
+
+// deliveryTarget returns the facts that select the delivery of a stored release.
+func deliveryTarget(now *policy.Snapshot, release *lineage.Object) delivery.Target {
+	r := release.Release
+	namespace, _ := now.Namespace(targetNamespace(release))
+	return delivery.Target{
+		Chart: r.Chart, InstalledChart: r.InstalledChart, Annotations: release.Annotations,
+		Injected: namespace.Inject, Given: r.Given, Closed: r.Closed,
+	}
+}
+
+// targetNamespace returns the namespace that a release deploys into.
+func targetNamespace(release *lineage.Object) string {
+	return cmp.Or(release.Release.TargetNamespace, release.Namespace)
 }
 
 // Namespace enqueues the releases to check after the labels of a namespace changed. It does not
@@ -80,9 +99,14 @@ func (c *Children) Namespace(name string) {
 	if c.Adopt == nil {
 		return
 	}
+	releases := c.Adopt.In([]string{name})
+	if c.Adopt.Deploying != nil {
+		releases = append(releases, c.Adopt.Deploying(name)...)
+	}
 	var found []types.NamespacedName
-	for _, release := range c.Adopt.In([]string{name}) {
-		if policy.Underived(release) || len(release.Release.TakesFrom) > 0 {
+	for _, release := range releases {
+		needsInjection := release.Labels[policy.ClassLabel] != "" && (!release.Release.Given || release.Release.Closed)
+		if policy.Underived(release) || len(release.Release.TakesFrom) > 0 || needsInjection {
 			found = append(found, nameOf(release))
 		}
 	}

@@ -221,3 +221,34 @@ func TestAdoption_RetriesUnresolvedClassSoon(t *testing.T) {
 		t.Errorf("%d dry runs, %d touches, requeue after %s, %v", c.dryRuns, len(c.patches), result.RequeueAfter, err)
 	}
 }
+
+func TestAdoption_FollowsInjectionAndInstalledChart(t *testing.T) {
+	redis := delivery.Config{Deliveries: []delivery.ForChart{{Chart: "redis", Delivery: delivery.Delivery{Form: delivery.Pod}}}}
+	for _, tt := range []struct {
+		name    string
+		inject  bool
+		release lineage.Release
+		record  string
+		touches int
+	}{
+		{"injection needs no values", true, lineage.Release{}, "", 0},
+		{"a release keeps its values", true, lineage.Release{Given: true}, "", 0},
+		{"unless its schema rejects them", true, lineage.Release{Given: true, Closed: true}, "", 1},
+		{"injection was turned off", false, lineage.Release{}, "", 1},
+		{"the status names a configured chart", false, lineage.Release{Given: true, InstalledChart: "redis"}, "", 1},
+		{"the name is not recorded yet", true, lineage.Release{InstalledChart: "redis"}, "", 1},
+		{"the name is recorded", false, lineage.Release{}, `{"chart":"redis"}`, 0},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			c, _ := newCluster("shop/web dc1")
+			object := c.releases[web.NamespacedName]
+			object.Release, object.Annotations[delivery.RecordAnnotation] = &tt.release, tt.record
+			c.ignoreTouches, c.changed = true, 1
+			enableAdoption(c, dc1().WithNamespace("shop", policy.Namespace{Mode: policy.Deny, Inject: tt.inject}))
+			c.children.Adopt.Deliveries = redis
+			if _, err := c.children.newResyncReconciler(c).Reconcile(t.Context(), web); err != nil || c.dryRuns != tt.touches || len(c.patches) != tt.touches {
+				t.Errorf("%d dry runs, %d touches, %v", c.dryRuns, len(c.patches), err)
+			}
+		})
+	}
+}

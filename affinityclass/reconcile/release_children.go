@@ -39,7 +39,7 @@ func (c *Children) Changed(before, after *lineage.Object) {
 		return // a deleted release has no class to pass on
 	}
 	moved := before == nil || before.Labels[policy.ClassLabel] != after.Labels[policy.ClassLabel]
-	if moved || policy.Underived(after) || isUnresolved(after) {
+	if moved || policy.Underived(after) || isUnresolved(after) || deliveryMayChange(before.Release, after.Release) {
 		c.enqueue(0, nameOf(after))
 	}
 	// Also check the parent. A child that was admitted while its parent changed has the old class,
@@ -48,6 +48,11 @@ func (c *Children) Changed(before, after *lineage.Object) {
 	if was, _ := lineage.FluxRelease(before); part && (moved || parent != was) {
 		c.enqueue(0, parent)
 	}
+}
+
+// deliveryMayChange reports whether a change that admission does not see can select another delivery.
+func deliveryMayChange(before, after *lineage.Release) bool {
+	return before.InstalledChart != after.InstalledChart || before.TargetNamespace != after.TargetNamespace || after.Closed && !before.Closed
 }
 
 func nameOf(release *lineage.Object) types.NamespacedName {

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	ctrlreconcile "sigs.k8s.io/controller-runtime/pkg/reconcile"
 
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 )
@@ -141,9 +142,10 @@ func (r *resyncReconciler) dryRunTouch(ctx context.Context, req ctrlreconcile.Re
 	return []*lineage.Object{release}, 0, nil
 }
 
-// unchangedByTouch reports whether a touch left the class, its source and the generation unchanged.
-// A deleted release counts as unchanged.
+// unchangedByTouch reports whether a touch left the class, its source, the delivery record and the
+// generation unchanged. A deleted release counts as unchanged.
 func unchangedByTouch(release *lineage.Object, touched *metav1.PartialObjectMetadata) bool {
 	before, after := policy.ReadDerived(release.Labels, release.Annotations), policy.ReadDerived(touched.Labels, touched.Annotations)
-	return touched.UID == "" || before.Class == after.Class && before.Source == after.Source && release.Release.Generation == touched.Generation
+	return touched.UID == "" || before.Class == after.Class && before.Source == after.Source && release.Release.Generation == touched.Generation &&
+		release.Annotations[delivery.RecordAnnotation] == touched.Annotations[delivery.RecordAnnotation]
 }

@@ -24,7 +24,7 @@ func ReleaseShape() bounded.Shape {
 			"targetNamespace": nil, "kubeConfig": nil, "chart": {"spec": {"chart": nil}}, "chartRef": {"name": nil}, "valuesFrom": list("kind", "targetPath"),
 			"values": {classValue: nil, "_scheduling": nil, allowedValue: list(), defaultValue: nil},
 		},
-		"status": {"observedGeneration": nil, "conditions": list("type", "status", "message")},
+		"status": {"observedGeneration": nil, "conditions": list("type", "status", "message"), "history": list("chartName")},
 	}.With("apiVersion", "kind")
 }
 
@@ -33,8 +33,8 @@ var releaseShape = ReleaseShape()
 // classValue is the key in a release's values that names its class.
 const classValue = "affinityClass"
 
-// stripRelease keeps the fields in ReleaseShape. It also reduces annotations, owners, valuesFrom
-// and conditions, which can be long, to what lineage.FromRelease extracts from them.
+// stripRelease keeps the fields in ReleaseShape. It also reduces annotations, owners, valuesFrom,
+// history and conditions, which can be long, to what lineage.FromRelease extracts from them.
 func stripRelease(options Options, object client.Object) {
 	release, ok := object.(*unstructured.Unstructured)
 	if !ok {
@@ -55,8 +55,12 @@ func stripRelease(options Options, object client.Object) {
 		}
 		spec["valuesFrom"] = from
 	}
-	if status, _ := release.Object["status"].(map[string]any); status["conditions"] != nil {
+	status, _ := release.Object["status"].(map[string]any)
+	if status["conditions"] != nil {
 		status["conditions"] = []any{readyCondition(read.Release)}
+	}
+	if delete(status, "history"); read.Release.InstalledChart != "" {
+		status["history"] = applyShape(releaseShape["status"]["history"], []any{map[string]any{"chartName": read.Release.InstalledChart}})
 	}
 }
 

@@ -1,6 +1,7 @@
 package review
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"net/http"
@@ -124,11 +125,19 @@ func (r *Reviewer) derive(ctx context.Context, req *ReleaseRequest, get lineage.
 	if d.denial = d.resolveClass(&parent, policies); d.denial != nil && d.inputsUnchanged() {
 		d.keepStored()
 	}
-	d.untouched = d.denial == nil && !d.tenancy.Tenant && d.derived.Source == "" && !req.hasOurAnnotations()
+	d.untouched = d.denial == nil && !d.tenancy.Tenant && d.derived.Source == "" && !req.hasOurAnnotations() && d.labelIsAllowed()
 	if d.denial == nil && !d.untouched && !req.ClassOnly {
-		d.denial = d.deliver(r.options.Deliveries)
+		target, _ := policies.Namespace(cmp.Or(req.Object.Spec.TargetNamespace, req.Namespace))
+		d.denial = d.deliver(r.options.Deliveries, target.Inject || r.options.Inject)
 	}
 	return d
+}
+
+// labelIsAllowed reports whether the namespace allows the class in the release's label, if it has
+// one. Outside a tenant, a platform may set that label itself.
+func (d *derivation) labelIsAllowed() bool {
+	class, labelled := policy.ClassName(d.req.Object.Metadata.Labels)
+	return !labelled || d.tenancy.Allows(class)
 }
 
 // resolveClass returns a denial if the release cannot use its class. Otherwise it sets d.scheduling.

@@ -1,6 +1,7 @@
 package review
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -15,17 +16,33 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 )
 
+// chart returns the name by which the release's spec refers to its chart.
+func (h *HelmRelease) chart() string { return cmp.Or(h.Spec.Chart.Spec.Chart, h.Spec.ChartRef.Name) }
+
 // deliveryForm returns how the class is delivered to the release's chart. A release that deploys to
 // another cluster gets nothing.
-func (h *HelmRelease) deliveryForm(config delivery.Config) (delivery.Delivery, error) {
+func (h *HelmRelease) deliveryForm(config delivery.Config, target delivery.Target) (delivery.Delivery, error) {
 	if h.remote() {
 		return delivery.Delivery{Form: delivery.None}, nil
 	}
-	chart := h.Spec.Chart.Spec.Chart
-	if chart == "" {
-		chart = h.Spec.ChartRef.Name
+	return config.Select(target)
+}
+
+// deliveryTarget returns the facts that select the delivery. The status comes from the stored
+// release, because the API server discards the one in a request after mutation.
+func (req *ReleaseRequest) deliveryTarget(injected bool) delivery.Target {
+	values, _ := req.Object.readValues()
+	t := delivery.Target{Chart: req.Object.chart(), Annotations: map[string]string{}, Injected: injected, Given: !empty(values.Scheduling)}
+	maps.Copy(t.Annotations, classAnnotations(req.Object.Metadata.Annotations))
+	t.Annotations[delivery.RecordAnnotation] = req.deliveryRecord()
+	if old := req.Old; old != nil {
+		stored, _ := old.readValues()
+		t.Given, t.Closed = t.Given || !empty(stored.Scheduling), old.object(req.Namespace).Release.Closed
+		if len(old.Status.History) > 0 {
+			t.InstalledChart = old.Status.History[0].ChartName
+		}
 	}
-	return config.For(chart, h.Metadata.Annotations)
+	return t
 }
 
 // deliveryRecord returns the record of what was delivered. It falls back to the stored release,
@@ -45,7 +62,7 @@ func (req *ReleaseRequest) deliveredScheduling(config delivery.Config) jsontext.
 		return nil
 	}
 	stored, _ := req.Old.readValues()
-	how, err := req.Old.deliveryForm(config)
+	how, err := req.Old.deliveryForm(config, delivery.Target{Chart: req.Old.chart(), Annotations: req.Old.Metadata.Annotations})
 	if err != nil || how.Form != delivery.Scheduling && !req.Old.deliveredByEarlierConfig(stored.Scheduling) {
 		return nil
 	}
@@ -65,12 +82,16 @@ func (h *HelmRelease) deliveredByEarlierConfig(scheduling jsontext.Value) bool {
 
 // deliver applies the class in the release's delivery form. An invalid form is denied only if the
 // update introduces it. Otherwise the release keeps what it has.
-func (d *derivation) deliver(config delivery.Config) *denial {
+func (d *derivation) deliver(config delivery.Config, injected bool) *denial {
 	have := delivery.Release{
 		Values: d.req.Object.Spec.Values, PostRenderers: d.req.Object.Spec.PostRenderers,
 		Record: d.req.deliveryRecord(), Given: d.req.deliveredScheduling(config), Elsewhere: !empty(d.req.Object.Spec.ValuesFrom),
 	}
-	how, err := d.req.Object.deliveryForm(config)
+	target := d.req.deliveryTarget(injected)
+	if d.derived.Class != "" {
+		have.Chart = config.MatchedChart(target)
+	}
+	how, err := d.req.Object.deliveryForm(config, target)
 	_, object := d.req.Object.readValues()
 	wrong := err != nil || !object && (how.Form == delivery.Scheduling || how.Form == delivery.Values)
 	switch {
@@ -83,6 +104,9 @@ func (d *derivation) deliver(config delivery.Config) *denial {
 		}
 		if how.Form == delivery.Scheduling && d.derived.Class != "" && d.req.Object.object("").Release.Closed {
 			d.notes = append(d.notes, delivery.ClosedSchemaAdvice)
+		}
+		if how.Form == delivery.Pod && d.derived.Class != "" && d.req.Old != nil && d.req.Old.storedClass().Class != d.derived.Class {
+			d.notes = append(d.notes, fmt.Sprintf("AffinityClass %q applies to new Pods only; running Pods move when they are recreated, for example by kubectl rollout restart", d.derived.Class))
 		}
 		return nil
 	case d.derived.Class == "" || d.inputsUnchanged() && d.req.sameDelivery():

@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -118,6 +119,105 @@ func TestDelivery_EarlierPatchesStayUntilReleaseFails(t *testing.T) {
 		stored = `{"status":{"conditions":[{"type":"Ready","status":"` + ready + `"}]},` + stored[1:]
 		if got, v := admit(t, w, elsewhere, stored, stored); strings.Contains(got, "EarlierVersion") != kept || !v.Admits() {
 			t.Errorf("Ready=%s: want the stored patches kept: %t; verdict %s", ready, kept, v.Kind)
+		}
+	}
+}
+
+// injectingWorld has a namespace "injected" with injection, a default class and an allow-list.
+func injectingWorld() *world {
+	w := tenantWorld()
+	w.classes = w.classes.WithNamespace("injected", policy.Namespace{Mode: policy.Deny, Inject: true, DefaultClass: "dc2", Restricted: true, AllowedClasses: "dc1,dc2"})
+	w.liveClasses = w.classes
+	return w
+}
+
+func TestDelivery_WhereInjectionIsOn(t *testing.T) {
+	w := injectingWorld()
+	earlier, _ := admit(t, w, elsewhere, "", namesDC1)
+	rejected := `{"status":{"conditions":[{"type":"Ready","status":"False","message":"additional properties '_scheduling' not allowed"}]},` + earlier[1:]
+	form := func(name string) string {
+		return bearing(map[string]string{delivery.FormAnnotation: name}, `{"values":{"affinityClass":"dc1"}}`)
+	}
+	for _, tt := range []struct {
+		name, namespace, before, object string
+		want                            string // "injected" here means that the values have _scheduling
+	}{
+		{"a new release gets no values", "injected", "", namesDC1, "dc1/explicit/"},
+		{"it takes the namespace's default", "injected", "", namesNone, "dc2/default/"},
+		{"it can ask for values", "injected", "", form("scheduling"), "dc1/explicit/ injected"},
+		{"a release that has values keeps them", "injected", earlier, earlier, "dc1/explicit/ injected"},
+		{"also if the update drops them", "injected", earlier, namesDC2, "dc2/explicit/dc1 injected"},
+		{"but not if its schema rejects them", "injected", rejected, rejected, "dc1/explicit/"},
+		{"or if it asks for pod", "injected", earlier, strings.Replace(earlier, `"annotations":{`, `"annotations":{"affinity.cozystack.io/delivery":"pod",`, 1), "dc1/explicit/"},
+		{"pod needs no namespace label", elsewhere, "", form("pod"), "dc1/explicit/"},
+		{"a target namespace without injection needs values", "injected", "", `{"metadata":{"name":"web"},"spec":{"targetNamespace":"shop"}}`, "dc2/default/ injected"},
+		{"a target namespace with injection does not", elsewhere, "", `{"metadata":{"name":"web"},"spec":{"targetNamespace":"injected","values":{"affinityClass":"dc1"}}}`, "dc1/explicit/"},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			got, v := admit(t, w, tt.namespace, tt.before, tt.object)
+			if fields := derivedFields(t, got); fields != tt.want || !v.Admits() {
+				t.Errorf("got %q, want %q; %s %s", fields, tt.want, v.Kind, v.Message)
+			}
+		})
+	}
+}
+
+func TestRelease_HeldToNamespaceAllowList(t *testing.T) {
+	w := injectingWorld()
+	if _, v := admit(t, w, "injected", "", strings.Replace(namesDC1, "dc1", "dc3", 1)); v.Reason != review.ClassNotAllowed {
+		t.Errorf("a class outside the list: got %s %s", v.Kind, v.Reason)
+	}
+	for label, want := range map[string]string{"dc1": "dc1//", "dc3": "//"} {
+		got, _ := admit(t, w, "injected", namesNone, `{"metadata":{"name":"web","labels":{"`+policy.ClassLabel+`":"`+label+`"}},"spec":{}}`)
+		if fields := derivedFields(t, got); fields != want {
+			t.Errorf("class label %s set by hand: got %q, want %q", label, fields, want)
+		}
+	}
+}
+
+func TestDelivery_PodWarnsThatRunningPodsStay(t *testing.T) {
+	w := injectingWorld()
+	created, v := admit(t, w, "injected", "", namesDC1)
+	if len(v.Warnings) > 0 {
+		t.Errorf("warnings on creation: %q", v.Warnings)
+	}
+	if _, v = admit(t, w, "injected", created, namesDC2); len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0], "rollout restart") {
+		t.Errorf("warnings on a class change: %q", v.Warnings)
+	}
+}
+
+// Cozystack's API server builds the HelmRelease again on each update, without our fields.
+func TestRelease_RebuiltObjectKeepsDerivedFields(t *testing.T) {
+	const stored = `{"metadata":{"name":"web","labels":{"apps.cozystack.io/affinity-class":"dc2"},` +
+		`"annotations":{"affinity.cozystack.io/class-source":"default","affinity.cozystack.io/previous-class":"dc3"}},"spec":{"values":{"_scheduling":{}}}}`
+	got, v := admit(t, tenantWorld(), atHome, stored, namesNone) // the tenant's default is now dc1
+	if fields := derivedFields(t, got); fields != "dc2/default/dc3 injected" || !v.Admits() {
+		t.Errorf("got %q, %s", fields, v.Kind)
+	}
+}
+
+func TestDelivery_MatchesInstalledChart(t *testing.T) {
+	w := tenantWorld()
+	config := delivery.Config{Deliveries: []delivery.ForChart{{Chart: "redis", Delivery: delivery.Delivery{Form: delivery.Pod}}}}
+	reviewer := review.New(w.begin, w, review.Options{Deliveries: config})
+	touch := func(stored string) string {
+		return apply(t, stored, reviewer.CompleteRelease(t.Context(), &review.ReleaseRequest{Namespace: elsewhere, Object: decodeRelease(t, stored), Old: decodeRelease(t, stored)}))
+	}
+	created := touch(`{"metadata":{"name":"web"},"spec":{"chartRef":{"name":"artifact-1"},"values":{"affinityClass":"dc1"}}}`)
+	installed := touch(`{"status":{"history":[{"chartName":"redis"}]},` + created[1:])
+	reinstalling := touch(strings.Replace(installed, `{"chartName":"redis"}`, "", 1))
+	replaced := touch(strings.Replace(installed, `"chartName":"redis"`, `"chartName":"other"`, 1))
+	for name, tt := range map[string]struct {
+		release string
+		want    delivery.Form
+	}{
+		"before the first install": {created, delivery.Scheduling}, "installed": {installed, delivery.Pod},
+		"history cleared": {reinstalling, delivery.Pod}, "another chart": {replaced, delivery.Scheduling},
+	} {
+		// The Pod webhook selects the form from the spec and the annotations alone.
+		how, err := config.For("artifact-1", decodeRelease(t, tt.release).Metadata.Annotations)
+		if err != nil || how.Form != tt.want || strings.Contains(tt.release, "_scheduling") != (tt.want == delivery.Scheduling) {
+			t.Errorf("%s: form %s, %v: %s", name, how.Form, err, tt.release)
 		}
 	}
 }

@@ -35,7 +35,10 @@ type HelmRelease struct {
 	} `json:"spec"`
 	Status struct {
 		ObservedGeneration int64 `json:"observedGeneration"`
-		Conditions         []struct {
+		History            []struct {
+			ChartName string `json:"chartName"`
+		} `json:"history"`
+		Conditions []struct {
 			Type    string `json:"type"`
 			Status  string `json:"status"`
 			Message string `json:"message"`

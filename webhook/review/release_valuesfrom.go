@@ -193,7 +193,7 @@ func valuesUnread(field string, err error) *denial {
 const useAnnotationAdvice = "name the class in the annotation " + policy.ClassAnnotation + `, "" for none`
 
 // missingClassWarnings warns about a release that has no class because valuesFrom was not read, or
-// that has none in a restricted tenant.
+// that has none in a restricted namespace.
 func (d *derivation) missingClassWarnings(title string) []string {
 	req, say := d.req, ""
 	switch {
@@ -203,7 +203,7 @@ func (d *derivation) missingClassWarnings(title string) []string {
 		say = quoted(req.taken.unread) + ", and may name the AffinityClass: until it can be read, the release keeps its current class, if any"
 	case d.derived.Class == "" && req.skipped != "" && (req.Old == nil || !sameJSON(req.Old.Spec.ValuesFrom, req.Object.Spec.ValuesFrom)):
 		say = quoted(req.skipped) + ", is not read, so an AffinityClass named there is ignored; " + useAnnotationAdvice
-	case d.derived.Class == "" && d.tenancy.Restricted && !req.Object.remote():
+	case d.derived.Class == "" && d.tenancy.Restricted && !req.Object.remote() && req.Object.derived().Class == "":
 		say = "the release has no AffinityClass, so its Pods must select an allowed class themselves; set a class in " + valuesField
 	default:
 		return nil
