@@ -3,6 +3,8 @@ package reconcile
 import (
 	"context"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -31,6 +33,12 @@ const (
 	NodesMatch   = "NodesMatch"
 	NoNodes      = "NoNodes"
 	ClassInvalid = "ClassInvalid"
+)
+
+// The reasons of an exclusive AffinityClass's Tainted condition.
+const (
+	NodesTainted  = "NodesTainted"
+	TaintsMissing = "TaintsMissing"
 )
 
 // Referrers lists the releases, Tenants and Namespaces that refer to a class, with live reads.
@@ -95,12 +103,18 @@ func (c *classReconciler) patch(ctx context.Context, class *v1alpha1.AffinityCla
 	return nil
 }
 
-// updateStatus adds the node counts and the Ready condition to status, and writes it if it changed.
+// updateStatus adds the node counts and the conditions to status, and writes it if it changed.
 func (c *classReconciler) updateStatus(ctx context.Context, class *v1alpha1.AffinityClass, status *v1alpha1.AffinityClassStatus) error {
 	before := class.DeepCopy()
 	nodes, condition := c.countNodes(class)
 	class.Status, class.Status.Nodes, class.Status.Selector = *status, nodes, class.Spec.Text()
 	turned := meta.SetStatusCondition(&class.Status.Conditions, condition)
+	tainted, exposed := taintedCondition(class), false
+	if tainted == nil {
+		meta.RemoveStatusCondition(&class.Status.Conditions, v1alpha1.ClassTainted)
+	} else {
+		exposed = meta.SetStatusCondition(&class.Status.Conditions, *tainted) && nodes.Untainted > 0
+	}
 	if equality.Semantic.DeepEqual(before.Status, class.Status) {
 		return nil
 	}
@@ -110,7 +124,32 @@ func (c *classReconciler) updateStatus(ctx context.Context, class *v1alpha1.Affi
 	if turned {
 		c.recordEvent(class, condition)
 	}
+	if exposed {
+		c.recordEvent(class, *tainted)
+	}
 	return nil
+}
+
+// taintedCondition returns the Tainted condition for the node counts in the class's status, or nil
+// if the class is not exclusive.
+func taintedCondition(class *v1alpha1.AffinityClass) *metav1.Condition {
+	if class.Spec.Exclusive == nil {
+		return nil
+	}
+	condition := &metav1.Condition{
+		Type: v1alpha1.ClassTainted, ObservedGeneration: class.Generation,
+		Status: metav1.ConditionTrue, Reason: NodesTainted, Message: "no node of the class lacks an exclusive taint",
+	}
+	if nodes := class.Status.Nodes; nodes.Untainted > 0 {
+		var taints []string
+		for _, taint := range class.Spec.Exclusive.Taints {
+			taints = append(taints, taint.String())
+		}
+		condition.Status, condition.Reason = metav1.ConditionFalse, TaintsMissing
+		condition.Message = fmt.Sprintf("%d of %d nodes lack an exclusive taint, so other Pods may be scheduled there; run kubectl taint node NODE %s",
+			nodes.Untainted, nodes.Matching, strings.Join(taints, " "))
+	}
+	return condition
 }
 
 func (c *classReconciler) recordEvent(class *v1alpha1.AffinityClass, condition metav1.Condition) {
@@ -135,6 +174,9 @@ func (c *classReconciler) countNodes(class *v1alpha1.AffinityClass) (v1alpha1.No
 			counts.Matching++
 			if isSchedulable(node) {
 				counts.Ready++
+			}
+			if slices.ContainsFunc(compiled.ExclusiveTaints(), func(t v1alpha1.ExclusiveTaint) bool { return !slices.ContainsFunc(node.Spec.Taints, t.Matches) }) {
+				counts.Untainted++
 			}
 		}
 	}

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/tools/record"
@@ -101,5 +103,47 @@ func TestClassReconciler_TenantBlocksDeletion(t *testing.T) {
 	usage.SetTenant("tenant-root/acme", nil)
 	if err := reconcile(); !apierrors.IsNotFound(err) {
 		t.Errorf("the class was not deleted: %v", err)
+	}
+}
+
+func TestClassReconciler_CountsUntaintedNodes(t *testing.T) {
+	class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: "gpu"}}
+	class.Spec.NodeSelector = map[string]string{"pool": "gpu"}
+	c := fake.NewClientBuilder().WithScheme(newScheme(t)).WithStatusSubresource(class).WithObjects(class).Build()
+	exclusive := &v1alpha1.Exclusive{Taints: []v1alpha1.ExclusiveTaint{{Key: "gpu", Effect: corev1.TaintEffectNoSchedule}}}
+	for _, step := range []struct {
+		exclusive *v1alpha1.Exclusive
+		effect    corev1.TaintEffect // of the taint on the class's node
+		untainted int32
+		reason    string
+	}{
+		{exclusive, corev1.TaintEffectPreferNoSchedule, 1, TaintsMissing},
+		{exclusive, corev1.TaintEffectNoSchedule, 0, NodesTainted},
+		{nil, corev1.TaintEffectPreferNoSchedule, 0, ""},
+	} {
+		class.Spec.Exclusive = step.exclusive
+		inside := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "a", Labels: class.Spec.NodeSelector}}
+		inside.Spec.Taints = []corev1.Taint{{Key: "gpu", Value: "any", Effect: step.effect}}
+		if err := c.Update(t.Context(), class); err != nil {
+			t.Fatal(err)
+		}
+		s := stateOf(t, c)
+		if err := s.Set(state.Node, inside, &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "outside"}}); err != nil {
+			t.Fatal(err)
+		}
+		reconciler := &classReconciler{state: s, writer: c, usage: NewUsage(), live: fixedReferrers(0), recorder: record.NewFakeRecorder(10)}
+		if _, err := reconciler.Reconcile(t.Context(), request(client.ObjectKeyFromObject(class))); err != nil {
+			t.Fatal(err)
+		}
+		if err := c.Get(t.Context(), client.ObjectKeyFromObject(class), class); err != nil {
+			t.Fatal(err)
+		}
+		reason := ""
+		if condition := meta.FindStatusCondition(class.Status.Conditions, v1alpha1.ClassTainted); condition != nil {
+			reason = condition.Reason
+		}
+		if class.Status.Nodes.Untainted != step.untainted || reason != step.reason {
+			t.Errorf("got %d untainted nodes and reason %q, want %d and %q", class.Status.Nodes.Untainted, reason, step.untainted, step.reason)
+		}
 	}
 }

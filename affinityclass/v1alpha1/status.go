@@ -6,6 +6,9 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 const (
 	// ClassReady is true when at least one node belongs to the AffinityClass.
 	ClassReady = "Ready"
+	// ClassTainted is true when every node of an exclusive AffinityClass has all of its
+	// exclusive taints. Other classes do not have this condition.
+	ClassTainted = "Tainted"
 	// ExemptionActive is false when the AffinityExemption has expired.
 	ExemptionActive = "Active"
 )
@@ -13,7 +16,8 @@ const (
 // AffinityClassStatus is the observed state of an AffinityClass.
 type AffinityClassStatus struct {
 	// Conditions holds the Ready condition, which is true when at least one node belongs
-	// to the class.
+	// to the class. An exclusive class also has the Tainted condition, which is false when
+	// one of its nodes lacks an exclusive taint.
 	// +optional
 	// +listType=map
 	// +listMapKey=type
@@ -60,6 +64,12 @@ type NodeCounts struct {
 	// +optional
 	// +kubebuilder:validation:Minimum=0
 	Ready int32 `json:"ready"`
+
+	// Untainted is the number of matching nodes that lack one of the taints in
+	// spec.exclusive. Any Pod can be scheduled to a node that has none of them.
+	// +optional
+	// +kubebuilder:validation:Minimum=0
+	Untainted int32 `json:"untainted,omitempty"`
 }
 
 // AffinityExemptionStatus is the observed state of an AffinityExemption.

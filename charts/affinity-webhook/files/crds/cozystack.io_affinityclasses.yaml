@@ -580,7 +580,8 @@ spec:
               conditions:
                 description: |-
                   Conditions holds the Ready condition, which is true when at least one node belongs
-                  to the class.
+                  to the class. An exclusive class also has the Tainted condition, which is false when
+                  one of its nodes lacks an exclusive taint.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -658,6 +659,13 @@ spec:
                   ready:
                     description: Ready is the number of matching nodes that are Ready
                       and schedulable.
+                    format: int32
+                    minimum: 0
+                    type: integer
+                  untainted:
+                    description: |-
+                      Untainted is the number of matching nodes that lack one of the taints in
+                      spec.exclusive. Any Pod can be scheduled to a node that has none of them.
                     format: int32
                     minimum: 0
                     type: integer
