@@ -31,7 +31,8 @@ type Config struct {
 	Log      logr.Logger
 	// Recorder records Events on releases, and Conditions records Events on classes.
 	Recorder, Conditions record.EventRecorder
-	// Placements, Views and Reports are optional. Each is disabled if nil.
+	// Checks, Placements, Views and Reports are optional. Each is disabled if nil.
+	Checks     *ReleaseChecks
 	Placements *Placements
 	Views      *Views
 	Reports    *Reports
@@ -73,6 +74,16 @@ func Run(ctx context.Context, config Config) error {
 		}
 	}
 	runs := []func(context.Context) error{class.Start, exemption.Start, children.Start, closed.Start}
+	if config.Checks != nil {
+		checks, err := config.newController("release-checks", newCheckReconciler(config.Checks, config.Recorder))
+		if err == nil {
+			err = checks.Watch(source.Func(config.Checks.start))
+		}
+		if err != nil {
+			return err
+		}
+		runs = append(runs, checks.Start)
+	}
 	if config.Placements != nil {
 		runs = append(runs, func(ctx context.Context) error { return config.Placements.Run(ctx, config.Client, config.Log) })
 	}
@@ -92,7 +103,8 @@ func (c *Config) newController(name string, r ctrlreconcile.Reconciler) (control
 		SkipNameValidation: new(true), // names repeat when a replica is re-elected
 		LogConstructor:     func(*ctrlreconcile.Request) logr.Logger { return c.Log },
 	}
-	if _, touches := r.(*resyncReconciler); touches {
+	switch r.(type) {
+	case *resyncReconciler, *checkReconciler:
 		options.RateLimiter = newBackoff()
 	}
 	made, err := controller.NewUnmanaged(name, options)

@@ -3,7 +3,6 @@ package reconcile
 import (
 	"context"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/tools/record"
 	ctrlreconcile "sigs.k8s.io/controller-runtime/pkg/reconcile"
 
@@ -61,10 +60,7 @@ type closedSchemaReconciler struct {
 // Reconcile records the Event if the release still fails for this reason.
 func (t *closedSchemaReconciler) Reconcile(_ context.Context, req ctrlreconcile.Request) (ctrlreconcile.Result, error) {
 	if release, found := t.releases.Release(req.Namespace, req.Name); found && hasClosedSchema(release) {
-		t.recorder.Event(&corev1.ObjectReference{
-			APIVersion: lineage.HelmRelease.Group + "/v2", Kind: lineage.HelmRelease.Kind,
-			Namespace: release.Namespace, Name: release.Name, UID: release.UID,
-		}, corev1.EventTypeWarning, SchemaClosed, delivery.ClosedSchemaAdvice)
+		warnOnRelease(t.recorder, release, SchemaClosed, delivery.ClosedSchemaAdvice)
 	}
 	return ctrlreconcile.Result{}, nil
 }

@@ -1,0 +1,131 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/tools/pager"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file evaluates the Pod templates that one HelmRelease has deployed.
+
+// workloadPageSize is small, because a tenant controls the size of each workload.
+const workloadPageSize = 10
+
+// ReleaseViolations returns the message of each deployed Pod template of a release that violates
+// its class, in any mode. It evaluates the built-in workloads that have the release's Flux labels,
+// and the release's operator resources that have Pods. It skips Jobs, which run once. On error it
+// also returns the messages found so far.
+func (r *Replica) ReleaseViolations(ctx context.Context, release *lineage.Object) (messages []string, _ error) {
+	if !r.Synced() {
+		return nil, errUnsynced
+	}
+	ctx, stop := context.WithTimeout(ctx, namespaceTimeout)
+	defer stop()
+	objects, err := dynamic.NewForConfig(r.Config)
+	if err != nil {
+		return nil, err
+	}
+	evaluator, namespace := r.newEvaluator(r.State.Fork()), cmp.Or(release.Release.TargetNamespace, release.Namespace)
+	var failures []error
+	evaluate := func(resource string, object *unstructured.Unstructured) {
+		found, err := templateViolations(ctx, evaluator, resource, object)
+		messages, failures = append(messages, found...), append(failures, err)
+	}
+
+	deployed := metav1.ListOptions{
+		LabelSelector: labels.Set{lineage.LabelFluxName: release.Name, lineage.LabelFluxNamespace: release.Namespace}.String(), Limit: workloadPageSize,
+	}
+	for _, kind := range workload.BuiltIn() {
+		if kind.Kind == "Job" {
+			continue
+		}
+		pages := pager.New(func(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
+			return objects.Resource(kind.GroupVersion().WithResource(kind.Plural)).Namespace(namespace).List(ctx, options)
+		})
+		pages.PageBufferSize = 0
+		err := pages.EachListItem(ctx, deployed, func(item runtime.Object) error {
+			if object, ok := item.(*unstructured.Unstructured); ok && metav1.GetControllerOf(object) == nil {
+				evaluate(kind.Plural, object)
+			}
+			return nil
+		})
+		failures = append(failures, err)
+	}
+
+	owners, err := r.operatorResources(ctx, evaluator.Custom, namespace, release)
+	failures = append(failures, err)
+	for _, owner := range owners {
+		mapping, err := r.Mapper.RESTMapping(owner.GroupKind)
+		var object *unstructured.Unstructured
+		if err == nil {
+			object, err = objects.Resource(mapping.Resource).Namespace(namespace).Get(ctx, owner.Name, metav1.GetOptions{})
+		}
+		if err == nil {
+			evaluate(mapping.Resource.Resource, object)
+		}
+		failures = append(failures, client.IgnoreNotFound(err))
+	}
+	return messages, errors.Join(failures...)
+}
+
+// operatorResources returns the release's resources of known operators that own a Pod. It finds
+// them through their Pods, because the server may get such resources but not list them.
+func (r *Replica) operatorResources(ctx context.Context, known *workload.Table, namespace string, release *lineage.Object) (owners []lineage.Ref, _ error) {
+	seen := map[lineage.Ref]bool{}
+	pods := feed.Resource{GroupVersionKind: state.Pod.WithVersion("v1"), Resource: "pods"}
+	err := feed.Documents(ctx, r.Config, pods, namespace, func(pod *manifest.Document) error {
+		resolved, _ := lineage.Trace(ctx, pod.Object, r.Lineage.Begin(namespace)).(lineage.Resolved)
+		for i := 1; i < len(resolved.Chain); i++ {
+			below, above := resolved.Chain[i-1].Object, resolved.Chain[i].Object
+			if below == nil || above == nil || above.UID != release.UID || !known.Has(below.GroupKind) {
+				continue
+			}
+			if owner := (lineage.Ref{GroupKind: below.GroupKind, Name: below.Name}); !seen[owner] {
+				seen[owner], owners = true, append(owners, owner)
+			}
+		}
+		return ctx.Err()
+	})
+	return owners, err
+}
+
+// templateViolations returns the messages of an object's Pod templates that violate their class.
+func templateViolations(ctx context.Context, evaluator *Evaluator, resource string, object *unstructured.Unstructured) (messages []string, _ error) {
+	text, err := object.MarshalJSON()
+	if err != nil {
+		return nil, err
+	}
+	document, err := manifest.Served(resource, object.GroupVersionKind(), text)
+	if err != nil {
+		return nil, err
+	}
+	requests, err := evaluator.Requests(document)
+	if err != nil {
+		return nil, err
+	}
+	for _, request := range requests {
+		switch v := evaluator.Verdict(ctx, request); {
+		case v.Reason == review.ContractBroken || v.Reason == review.FenceBroken || v.Reason == review.ClassesConflict:
+			messages = append(messages, v.Message)
+		case v.Facts.Err != nil:
+			err = fmt.Errorf("evaluate %s: %w", document.Object, v.Facts.Err)
+		}
+	}
+	return messages, err
+}
