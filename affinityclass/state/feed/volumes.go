@@ -1,0 +1,92 @@
+package feed
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
+)
+
+// Volumes reads the volumes that claims are bound to, and the Pods that mount claims. Reads from
+// the API server count against the rate limit of the namespace's tenant.
+type Volumes struct {
+	state  *state.State
+	watch  *Watch
+	reader client.Reader // uncached
+	limits *lineagecluster.Shares
+}
+
+// NewVolumes returns a Volumes. It takes claims and volumes from the State if their kinds are in
+// its Options.Whole and have synced, and otherwise from reader. watch is nil if the State is
+// already complete.
+func NewVolumes(s *state.State, watch *Watch, reader client.Reader) *Volumes {
+	return &Volumes{state: s, watch: watch, reader: reader, limits: newTenantLimits()}
+}
+
+// Bound returns the volume that a claim is bound to, or nil if the claim is unbound or missing.
+func (v *Volumes) Bound(ctx context.Context, namespace, claim string) (*corev1.PersistentVolume, error) {
+	found, err := getStorage(ctx, v, namespace, state.PersistentVolumeClaim, client.ObjectKey{Namespace: namespace, Name: claim}, &corev1.PersistentVolumeClaim{})
+	if found == nil || found.Spec.VolumeName == "" {
+		return nil, err
+	}
+	volume, err := getStorage(ctx, v, namespace, state.PersistentVolume, client.ObjectKey{Name: found.Spec.VolumeName}, &corev1.PersistentVolume{})
+	if volume == nil {
+		return nil, err
+	}
+	// Anyone can set volumeName, so the volume is shown only if it refers back to the claim.
+	if ref := volume.Spec.ClaimRef; ref == nil || ref.Namespace != namespace || ref.Name != claim {
+		return nil, nil
+	}
+	return volume, nil
+}
+
+// getStorage returns a claim or a volume, or nil if it does not exist.
+func getStorage[T client.Object](ctx context.Context, v *Volumes, namespace string, kind schema.GroupKind, key client.ObjectKey, into T) (none T, _ error) {
+	if slices.Contains(v.state.Options().Whole, kind) && (v.watch == nil || v.watch.HasSynced(kind)) {
+		cached, _ := state.Object[T](v.state, kind, key)
+		return cached, nil
+	}
+	leave, err := v.limits.Enter(ctx, namespace)
+	if err == nil {
+		defer leave()
+		err = v.reader.Get(ctx, key, into)
+	}
+	switch {
+	case Absent(err):
+		return none, nil
+	case err != nil:
+		return none, fmt.Errorf("read %s %s: %w", kind.Kind, key.Name, err)
+	}
+	return into, nil
+}
+
+// PodsWithClaims lists the Pods of a namespace that mount a claim, including Pending ones. The Pods
+// have only their claims and the metadata that leads to their owners.
+func (v *Volumes) PodsWithClaims(ctx context.Context, namespace string) (pods []*corev1.Pod, _ error) {
+	leave, err := v.limits.Enter(ctx, namespace)
+	if err != nil {
+		return nil, err
+	}
+	defer leave()
+	shape := bounded.Shape{
+		"metadata": state.ReleaseShape()["metadata"],
+		"spec":     {"volumes": {bounded.Each: {"persistentVolumeClaim": {"claimName": nil}}}},
+		"status":   {"phase": nil},
+	}
+	err = Cluster{Reader: v.reader}.Each(withListShape(ctx, shape), &corev1.PodList{}, func(object client.Object) error {
+		pod, ok := object.(*corev1.Pod)
+		if ok && pod.Status.Phase != corev1.PodSucceeded && pod.Status.Phase != corev1.PodFailed &&
+			slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool { return v.PersistentVolumeClaim != nil }) {
+			pods = append(pods, pod)
+		}
+		return nil
+	}, client.InNamespace(namespace))
+	return pods, wrapListError("pods", err)
+}

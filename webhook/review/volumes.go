@@ -1,0 +1,145 @@
+package review
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/volume"
+	"github.com/cozystack/affinityclass/lineage"
+)
+
+// This file finds bound volumes that a class cannot reach. They cause a warning and never a denial,
+// because the Pod does not violate its class.
+
+// VolumeOutsideClass is the reason of the Event about a bound volume that a class cannot reach.
+const VolumeOutsideClass Reason = "VolumeOutsideClass"
+
+// Volumes reads bound volumes. Its results may come from a cache.
+type Volumes interface {
+	// Bound returns the volume that a claim is bound to, or nil.
+	Bound(ctx context.Context, namespace, claim string) (*corev1.PersistentVolume, error)
+	// PodsWithClaims returns the Pods of a namespace that mount a claim.
+	PodsWithClaims(ctx context.Context, namespace string) ([]*corev1.Pod, error)
+}
+
+// VolumeCheck compares the volumes of claims with classes.
+type VolumeCheck struct {
+	Reviewer *Reviewer
+	Volumes  Volumes
+}
+
+// maxCheckedClaims limits the reads for one request.
+const maxCheckedClaims = 128
+
+// Claims returns the conflicts between the classes and the volumes of the claims. On error it also
+// returns the conflicts found so far.
+func (c VolumeCheck) Claims(ctx context.Context, namespace string, claims []string, classes []*affinityclass.Class) (conflicts []volume.Conflict, _ error) {
+	var nodes []*corev1.Node
+	for i, claim := range slices.Compact(slices.Sorted(slices.Values(claims))) {
+		if i == maxCheckedClaims {
+			return conflicts, fmt.Errorf("there are more than %d claims", maxCheckedClaims)
+		}
+		bound, err := c.Volumes.Bound(ctx, namespace, claim)
+		if err != nil {
+			return conflicts, err
+		}
+		if bound == nil {
+			continue
+		}
+		if nodes == nil && c.Reviewer.options.Nodes != nil {
+			nodes = c.Reviewer.options.Nodes()
+		}
+		if conflict, found := volume.Check(claim, bound, nodes, classes...); found {
+			conflicts = append(conflicts, conflict)
+		}
+	}
+	return conflicts, nil
+}
+
+// Owner is like Claims for the claims that the existing Pods of a release or workload mount. The
+// Pods are those in the namespace whose lineage includes the owner.
+func (c VolumeCheck) Owner(ctx context.Context, namespace string, owner lineage.Ref, classNames []string) ([]volume.Conflict, error) {
+	policies, err := c.Reviewer.policies.Current(ctx, owner.Namespace)
+	if err != nil {
+		return nil, err
+	}
+	var classes []*affinityclass.Class
+	for _, name := range classNames {
+		class, err := policies.Class(name)
+		if err != nil {
+			return nil, err
+		}
+		classes = append(classes, class)
+	}
+	pods, err := c.Volumes.PodsWithClaims(ctx, namespace)
+	if err != nil {
+		return nil, err
+	}
+	var claims []string
+	var unread error
+	for _, pod := range pods {
+		outcome := lineage.Trace(ctx, lineage.FromMeta(podKind, pod), c.Reviewer.begin(namespace))
+		if unknown, ok := outcome.(lineage.Unknown); ok && !unknown.Lasting {
+			unread = fmt.Errorf("the owners of Pod %s could not be read", pod.Name)
+		}
+		if leadsTo(outcome, owner) {
+			claims = append(claims, claimNames(pod.Spec.Volumes)...)
+		}
+	}
+	conflicts, err := c.Claims(ctx, namespace, claims, classes)
+	if err == nil {
+		err = unread
+	}
+	return conflicts, err
+}
+
+// claimNames returns the existing claims that a Pod's volumes refer to. An ephemeral volume has no
+// data yet, so it is left out.
+func claimNames(volumes []corev1.Volume) (names []string) {
+	for i := range volumes {
+		if claim := volumes[i].PersistentVolumeClaim; claim != nil {
+			names = append(names, claim.ClaimName)
+		}
+	}
+	return names
+}
+
+// leadsTo reports whether an owner walk passed through the object.
+func leadsTo(outcome lineage.Outcome, owner lineage.Ref) bool {
+	hops := (&podReview{outcome: outcome}).chain()
+	for _, branch := range branches(outcome) {
+		hops = slices.Concat(hops, branch.Chain)
+	}
+	return slices.ContainsFunc(hops, func(hop lineage.Hop) bool {
+		return hop.Object != nil && hop.Object.GroupKind == owner.GroupKind && hop.Object.Namespace == owner.Namespace && hop.Object.Name == owner.Name
+	})
+}
+
+// VolumeVerdict returns a verdict with one warning per conflict and a message for an Event. err is
+// the error of the check, which adds a warning that the check is incomplete.
+func VolumeVerdict(facts Facts, conflicts []volume.Conflict, err error) Verdict {
+	const (
+		maxListed = 3
+		advice    = "a Pod that mounts it stays Pending; choose a class that includes the volume, or move the data to a new claim"
+	)
+	v, title := Verdict{Kind: Warned, Reason: VolumeOutsideClass, Facts: facts}, facts.Subject.title()
+	for _, conflict := range conflicts[:min(len(conflicts), maxListed)] {
+		v.Warnings = append(v.Warnings, clip(printable(conflict.String())))
+	}
+	if len(conflicts) > 0 {
+		more := ""
+		if len(conflicts) > 1 {
+			more = fmt.Sprintf(" (%d claims are affected)", len(conflicts))
+		}
+		v.Message = fmt.Sprintf("%s: %s%s; %s", title, conflicts[0], more, advice)
+		v.Warnings = append(v.Warnings, advice+more)
+	}
+	if v.Facts.Err = err; err != nil { // the error is only for the log
+		v.Warnings = append(v.Warnings, clip(title+": could not determine whether its class can reach all of its volumes; check with affinityctl audit"))
+	}
+	return v
+}
