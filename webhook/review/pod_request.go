@@ -98,6 +98,7 @@ type Spec struct {
 	SchedulingGates []corev1.PodSchedulingGate `json:"schedulingGates"`
 
 	TopologySpreadConstraints []corev1.TopologySpreadConstraint `json:"topologySpreadConstraints,omitempty"`
+	RuntimeClassName          string                            `json:"runtimeClassName,omitempty"`
 	Bulk
 }
 

@@ -73,6 +73,8 @@ const (
 	NeighboursForbidden  Reason = "NeighboursForbidden"  // Unknown 403
 	NeighboursUnreadable Reason = "NeighboursUnreadable" // Unknown 503
 
+	RuntimeClassUnread Reason = "RuntimeClassUnread" // Unknown 503: a template whose RuntimeClass could change the verdict
+
 	ValuesUnreadable Reason = "ValuesUnreadable" // Unknown 503 or 403: valuesFrom might name a class
 
 	ClassForbidden  Reason = "ClassForbidden"  // Unknown 403
