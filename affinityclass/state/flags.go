@@ -32,6 +32,7 @@ func (o *Options) AddFlags(f *pflag.FlagSet) {
 	f.Var(&o.Tenants, "tenant-source", "where to read Tenants from: tenants, or helmreleases if the platform's Tenants lack allowedAffinityClasses and defaultAffinityClass")
 	f.Var((*platformLabelFlag)(&o.Scope), "platform-label", "also govern namespaces that have this label: key, or key=value1,value2")
 	f.Var(&o.Scope.PlatformMode, "platform-mode", "mode of the namespaces selected by --platform-label: deny, warn or audit")
+	f.BoolVar(&o.Scope.PlatformInject, "platform-inject", false, "inject classes into the Pods of the namespaces selected by --platform-label")
 	f.StringSliceVar(&o.Scope.Excluded, "excluded-namespaces", []string{"kube-system"}, "namespaces that the webhook configurations exclude by name")
 }
 

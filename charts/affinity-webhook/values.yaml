@@ -49,7 +49,7 @@ tolerations: []
 affinity: {}
 # Extra annotations for the server Pods.
 podAnnotations: {}
-# Extra labels for the server Pods.
+# Extra labels for the server Pods. The value false is short for server.podLabels: false.
 podLabels: {}
 
 # Run the server on the node's network. Use it when the API server cannot reach Pod addresses,
@@ -86,6 +86,11 @@ server:
   probePort: 8081
   # Log level: debug, info, error, or a positive number. A higher number logs more.
   logLevel: info
+  # Label Pods in governed namespaces with their class and application. If false, the mutating
+  # webhook is called only in namespaces with injection, for Pods with binary affinity, and where
+  # failStatic needs it, so other Pods are created faster. `delivery: pod` is then rejected outside
+  # namespaces with injection.
+  podLabels: true
   # Add the labels apps.cozystack.io/application.{group,kind,name} to Pods. Turn this off if
   # another webhook already sets them.
   lineageLabels: true
@@ -182,15 +187,21 @@ platformNamespaces:
   labelValues: []
   # Mode of the selected namespaces: deny, warn or audit.
   mode: deny
+  # Inject classes into the Pods of the selected namespaces, including those that have the label
+  # affinity.cozystack.io/enforce. The label affinity.cozystack.io/inject takes precedence where it
+  # is present.
+  inject: false
 
 # Namespaces that are never governed, in addition to kube-system and the release namespace.
 excludedNamespaces: []
 
-# Who may set, change or remove the namespace labels that decide what is governed:
-# affinity.cozystack.io/enforce, affinity.cozystack.io/tenant, cozystack.io/system and
-# platformNamespaces.labelKey. Anyone with RBAC permission to create AffinityClasses may always do
-# so. List other accounts here, such as the one that creates tenant namespaces. Controllers that
-# update a namespace without changing these labels need no entry.
+# Who may set, change or remove the namespace labels that decide what is governed
+# (affinity.cozystack.io/enforce, affinity.cozystack.io/inject, affinity.cozystack.io/tenant,
+# cozystack.io/system and platformNamespaces.labelKey) and the annotations
+# affinity.cozystack.io/default-class and affinity.cozystack.io/allowed-classes. Anyone with RBAC
+# permission to create AffinityClasses may always do so. List other accounts here, such as the one
+# that creates tenant namespaces. Controllers that update a namespace without changing these keys
+# need no entry.
 namespaceLabels:
   # User names, for example system:serviceaccount:flux-system:helm-controller.
   users: []
@@ -202,6 +213,18 @@ namespaceLabels:
 # Groups that may read AffinityClasses. Everyone who deploys applications needs this to choose a
 # class. The status of a class counts HelmReleases but does not name them.
 classReaders: ["system:authenticated"]
+# Extra labels for the ClusterRole that lets users read NamespaceAffinities, Tenants and classes, to
+# aggregate it into a platform's own roles.
+viewRoleLabels: {}
+
+# Publish the server's settings in the ConfigMap kube-public/affinity-webhook-settings, which every
+# authenticated user may read. affinityctl then needs no flags to decide as the server does. Turn
+# this off if the chart may not create objects in kube-public.
+publishSettings: true
+
+# Deny the deletion of a Tenant that has child Tenants. Turn this off if the platform deletes the
+# children itself.
+protectParentTenants: true
 
 # The TLS certificate of the server.
 certificates:
@@ -239,6 +262,10 @@ clients:
   caConfigMap: ""
   # Accepted common names. Empty means any certificate that the CA signed.
   allowedNames: []
+  # Serve the webhooks for Tenants and applications without a client certificate, for an aggregated
+  # API server that has none, such as Cozystack's. Anyone who reaches the port can then learn the
+  # names of classes, child Tenants and releases.
+  exemptApplications: false
 # Restrict the webhook port by source address, instead of or in addition to `clients`.
 networkPolicy:
   # Create a NetworkPolicy. Metrics and probes stay reachable from everywhere.
@@ -246,6 +273,9 @@ networkPolicy:
   # NetworkPolicy peers from which the API server connects, such as {ipBlock: {cidr: 192.0.2.10/32}}
   # for each control-plane node. Required if enabled.
   apiServer: []
+  # More peers that may reach the webhook port: aggregated API servers that call admission webhooks,
+  # such as Cozystack's.
+  aggregatedAPIServers: []
 
 # Metrics scraping by the Prometheus operator.
 serviceMonitor:
@@ -331,6 +361,7 @@ ownerKinds:
   - {group: gateway.cozystack.io, resources: [tenantgateways]}
   - {group: gateway.networking.k8s.io, resources: [gateways]}
   - {group: grafana.integreatly.org, resources: [grafanas]}
+  - {group: infrastructure.cluster.x-k8s.io, resources: [kubevirtmachinetemplates]}
   - {group: k8s.keycloak.org, resources: [keycloakrealmimports, keycloaks]}
   - {group: k8s.mariadb.com, resources: [backups, mariadbs, maxscales, physicalbackups, restores, sqljobs]}
   - {group: kafka.strimzi.io, resources: [kafkabridges, kafkaconnects, kafkamirrormaker2s, kafkanodepools, kafkas]}

@@ -30,7 +30,9 @@ spec:
         && dyn(object).status.?nominatedNodeName != dyn(oldObject).status.?nominatedNodeName)
   variables:
     - name: tenant
-      expression: request.namespace.startsWith('tenant-') || 'affinity.cozystack.io/tenant' in namespaceObject.metadata.labels
+      expression: >-
+        request.namespace.startsWith('tenant-') || 'affinity.cozystack.io/tenant' in namespaceObject.metadata.labels
+        || namespaceObject.metadata.?annotations[?'affinity.cozystack.io/allowed-classes'].hasValue()
   validations:
     - expression: "!object.metadata.?annotations[?'kubernetes.io/config.mirror'].hasValue()"
       reason: Forbidden

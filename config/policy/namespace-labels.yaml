@@ -39,9 +39,14 @@ spec:
         has(object.metadata.labels) ? object.metadata.labels : {}
     - name: changed
       expression: >-
-        ["affinity.cozystack.io/enforce","affinity.cozystack.io/tenant","cozystack.io/system"].filter(k,
+        ["affinity.cozystack.io/enforce","affinity.cozystack.io/inject","affinity.cozystack.io/tenant","cozystack.io/system"].filter(k,
         (k in variables.before) != (k in variables.after)
         || (k in variables.before && variables.before[k] != variables.after[k]))
+    - name: changedAnnotations
+      expression: >-
+        ['affinity.cozystack.io/default-class', 'affinity.cozystack.io/allowed-classes'].filter(k, oldObject == null
+        ? object.metadata.?annotations[?k].hasValue()
+        : object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])
   validations:
     - expression: >-
         variables.changed.size() == 0
@@ -52,6 +57,16 @@ spec:
         or a user or group listed in the chart value namespaceLabels
       messageExpression: >-
         'changing label ' + variables.changed.join(', ')
+        + ' requires permission to create AffinityClasses, or a user or group listed in the chart value namespaceLabels'
+    - expression: >-
+        variables.changedAnnotations.size() == 0
+        || authorizer.group('cozystack.io').resource('affinityclasses').check('create').allowed()
+      reason: Forbidden
+      message: >-
+        changing an annotation that selects AffinityClasses requires permission to create AffinityClasses,
+        or a user or group listed in the chart value namespaceLabels
+      messageExpression: >-
+        'changing annotation ' + variables.changedAnnotations.join(', ')
         + ' requires permission to create AffinityClasses, or a user or group listed in the chart value namespaceLabels'
     - expression: >-
         request.operation != 'CREATE'

@@ -6,3 +6,4 @@ resources:
   - owner-kinds.yaml
   - server.yaml
   - serviceaccount.yaml
+  - settings.yaml

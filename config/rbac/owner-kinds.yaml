@@ -214,6 +214,12 @@ rules:
     verbs:
       - get
   - apiGroups:
+      - "infrastructure.cluster.x-k8s.io"
+    resources:
+      - kubevirtmachinetemplates
+    verbs:
+      - get
+  - apiGroups:
       - "k8s.keycloak.org"
     resources:
       - keycloakrealmimports

@@ -100,7 +100,60 @@ rules:
     verbs:
       - create
       - patch
-  # For previews of Pods that use volumes.
+  # The leader lists the workloads of a ready HelmRelease, to report templates that violate its class.
+  - apiGroups:
+      - ""
+    resources:
+      - replicationcontrollers
+    verbs:
+      - list
+  - apiGroups:
+      - "apps"
+    resources:
+      - daemonsets
+      - deployments
+      - replicasets
+      - statefulsets
+    verbs:
+      - list
+  - apiGroups:
+      - "batch"
+    resources:
+      - cronjobs
+      - jobs
+    verbs:
+      - list
+  # A RuntimeClass adds a node selector and tolerations to the Pods of a template.
+  - apiGroups:
+      - node.k8s.io
+    resources:
+      - runtimeclasses
+    verbs:
+      - list
+      - watch
+  # The published settings list the kinds that the server may read as owners.
+  - apiGroups:
+      - authorization.k8s.io
+    resources:
+      - selfsubjectrulesreviews
+    verbs:
+      - create
+  # For the default resource requests and the priority of a previewed Pod.
+  - apiGroups:
+      - ""
+    resources:
+      - limitranges
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - scheduling.k8s.io
+    resources:
+      - priorityclasses
+    verbs:
+      - list
+      - watch
+  # For previews of Pods that use volumes, and to warn about a bound volume outside a class.
   - apiGroups:
       - ""
     resources:

@@ -54,6 +54,7 @@ webhooks:
           || (has(oldObject.spec.schedulingGates) && oldObject.spec.schedulingGates.size() > 0
           && (!has(object.spec.schedulingGates) || object.spec.schedulingGates.size() == 0))
           || object.metadata.?annotations[?'affinity.cozystack.io/binary'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary']
+          || object.spec.?tolerations != oldObject.spec.?tolerations
     rules:
       - apiGroups:
         - ""
@@ -106,6 +107,7 @@ webhooks:
           || (has(oldObject.spec.schedulingGates) && oldObject.spec.schedulingGates.size() > 0
           && (!has(object.spec.schedulingGates) || object.spec.schedulingGates.size() == 0))
           || object.metadata.?annotations[?'affinity.cozystack.io/binary'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary']
+          || object.spec.?tolerations != oldObject.spec.?tolerations
       - expression: '!(object.metadata.?annotations[?''affinity.cozystack.io/binary''].hasValue())'
         name: no-binary-affinity
     rules:
@@ -160,6 +162,7 @@ webhooks:
           || (has(oldObject.spec.schedulingGates) && oldObject.spec.schedulingGates.size() > 0
           && (!has(object.spec.schedulingGates) || object.spec.schedulingGates.size() == 0))
           || object.metadata.?annotations[?'affinity.cozystack.io/binary'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary']
+          || object.spec.?tolerations != oldObject.spec.?tolerations
       - expression: object.metadata.?annotations[?'affinity.cozystack.io/binary'].hasValue()
         name: binary-affinity
     rules:
@@ -214,6 +217,7 @@ webhooks:
           || (has(oldObject.spec.schedulingGates) && oldObject.spec.schedulingGates.size() > 0
           && (!has(object.spec.schedulingGates) || object.spec.schedulingGates.size() == 0))
           || object.metadata.?annotations[?'affinity.cozystack.io/binary'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary']
+          || object.spec.?tolerations != oldObject.spec.?tolerations
       - expression: '!(object.metadata.?annotations[?''affinity.cozystack.io/binary''].hasValue())'
         name: no-binary-affinity
     rules:
@@ -268,6 +272,7 @@ webhooks:
           || (has(oldObject.spec.schedulingGates) && oldObject.spec.schedulingGates.size() > 0
           && (!has(object.spec.schedulingGates) || object.spec.schedulingGates.size() == 0))
           || object.metadata.?annotations[?'affinity.cozystack.io/binary'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary']
+          || object.spec.?tolerations != oldObject.spec.?tolerations
       - expression: object.metadata.?annotations[?'affinity.cozystack.io/binary'].hasValue()
         name: binary-affinity
     rules:
@@ -322,6 +327,8 @@ webhooks:
         expression: >-
           request.operation == 'CREATE'
           || (request.dryRun && object.spec != oldObject.spec)
+          || object.metadata.?annotations[?'affinity.cozystack.io/class'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/class']
+          || object.metadata.?labels[?'affinity.cozystack.io/class'] != oldObject.metadata.?labels[?'affinity.cozystack.io/class']
           || (has(object.spec.jobTemplate)
           ? object.spec.jobTemplate != oldObject.spec.jobTemplate
           : object.spec.template != oldObject.spec.template)
@@ -388,6 +395,8 @@ webhooks:
         expression: >-
           request.operation == 'CREATE'
           || (request.dryRun && object.spec != oldObject.spec)
+          || object.metadata.?annotations[?'affinity.cozystack.io/class'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/class']
+          || object.metadata.?labels[?'affinity.cozystack.io/class'] != oldObject.metadata.?labels[?'affinity.cozystack.io/class']
           || (has(object.spec.jobTemplate)
           ? object.spec.jobTemplate != oldObject.spec.jobTemplate
           : object.spec.template != oldObject.spec.template)
@@ -454,6 +463,8 @@ webhooks:
         expression: >-
           request.operation == 'CREATE'
           || (request.dryRun && object.spec != oldObject.spec)
+          || object.metadata.?annotations[?'affinity.cozystack.io/class'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/class']
+          || object.metadata.?labels[?'affinity.cozystack.io/class'] != oldObject.metadata.?labels[?'affinity.cozystack.io/class']
           || (has(object.spec.jobTemplate)
           ? object.spec.jobTemplate != oldObject.spec.jobTemplate
           : object.spec.template != oldObject.spec.template)
@@ -936,6 +947,38 @@ webhooks:
         resources:
         - affinityclasses
         scope: Cluster
+  - name: warn-namespace.affinity.cozystack.io
+    admissionReviewVersions:
+      - v1
+    clientConfig:
+      service:
+        name: affinity-webhook
+        namespace: affinity-system
+        path: /validate-namespace
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    sideEffects: NoneOnDryRun
+    timeoutSeconds: 1
+    matchConditions:
+      - name: sets-a-class-or-injection
+        expression: >-
+          (['affinity.cozystack.io/default-class', 'affinity.cozystack.io/allowed-classes'] + ['affinity.cozystack.io/inject', 'affinity.cozystack.io/class']).exists(k,
+          (object.metadata.?annotations[?k].hasValue()
+          && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
+          || (object.metadata.?labels[?k].hasValue()
+          && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])))
+    rules:
+      - apiGroups:
+        - ""
+        apiVersions:
+        - v1
+        operations:
+        - CREATE
+        - UPDATE
+        resources:
+        - namespaces
+        scope: Cluster
   - name: preview-impact.affinity.cozystack.io
     admissionReviewVersions:
       - v1
@@ -953,7 +996,9 @@ webhooks:
       - name: a-dry-run-of-a-change
         expression: >-
           request.dryRun && (request.operation != 'UPDATE'
-          || object.?spec != oldObject.?spec || object.metadata.?labels != oldObject.metadata.?labels)
+          || object.?spec != oldObject.?spec || object.metadata.?labels != oldObject.metadata.?labels
+          || ['affinity.cozystack.io/default-class', 'affinity.cozystack.io/allowed-classes']
+          .exists(k, object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
     rules:
       - apiGroups:
         - cozystack.io

@@ -74,8 +74,8 @@ func TestDefaultManifests_AreAccepted(t *testing.T) {
 		}
 	}
 	want := map[string]int{
-		"ClusterRole": 6, "ClusterRoleBinding": 3, "ConfigMap": 1, "CustomResourceDefinition": 4, "Deployment": 1,
-		"MutatingWebhookConfiguration": 2, "Namespace": 1, "PodDisruptionBudget": 1, "ResourceQuota": 1, "Role": 1, "RoleBinding": 1,
+		"ClusterRole": 6, "ClusterRoleBinding": 3, "ConfigMap": 2, "CustomResourceDefinition": 4, "Deployment": 1,
+		"MutatingWebhookConfiguration": 2, "Namespace": 1, "PodDisruptionBudget": 1, "ResourceQuota": 1, "Role": 3, "RoleBinding": 3,
 		"Service": 1, "ServiceAccount": 1, "ValidatingAdmissionPolicy": 5, "ValidatingAdmissionPolicyBinding": 5,
 		"ValidatingWebhookConfiguration": 1,
 	}

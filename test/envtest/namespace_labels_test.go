@@ -178,6 +178,7 @@ func namespaceWrites() []namespaceWrite {
 		{name: "creates one without our labels", create: map[string]string{"team": "a"}},
 		{name: "creates one that is governed", create: map[string]string{enforce: "deny"}, protected: true},
 		{name: "creates one with the system label", create: map[string]string{system: "true"}, protected: true},
+		{name: "creates one with injection", create: map[string]string{inject: "true"}, protected: true},
 		{name: "creates one with the tenant label", create: map[string]string{tenant: "true"}, protected: true},
 	}
 	for _, path := range []string{"", "status", "finalize"} {
@@ -187,6 +188,7 @@ func namespaceWrites() []namespaceWrite {
 			namespaceWrite{name: through + "sets the same mode again", path: path, change: set(enforce, "deny")},
 			namespaceWrite{name: through + "changes the mode", path: path, change: set(enforce, "audit"), protected: true},
 			namespaceWrite{name: through + "removes the mode", path: path, change: without(enforce), protected: true},
+			namespaceWrite{name: through + "turns injection off", path: path, change: set(inject, "false"), protected: true},
 			namespaceWrite{name: through + "removes the tenant", path: path, change: without(tenant), protected: true},
 			namespaceWrite{name: through + "removes all labels", path: path, change: func(labels map[string]string) { clear(labels) }, protected: true},
 			namespaceWrite{name: through + "sets the system label", path: path, change: set(system, "true"), protected: true},

@@ -52,8 +52,8 @@ func (s *recordingWebhook) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // installRecordingWebhook installs the chart's webhook configurations, pointed at a
-// recordingWebhook, and lets all users create Pods.
-func installRecordingWebhook(t *testing.T, c client.Client) *recordingWebhook {
+// recordingWebhook, and lets all users create Pods. helmArgs can set more chart values.
+func installRecordingWebhook(t *testing.T, c client.Client, helmArgs ...string) *recordingWebhook {
 	t.Helper()
 	s := &recordingWebhook{}
 	web := httptest.NewTLSServer(s)
@@ -68,8 +68,8 @@ func installRecordingWebhook(t *testing.T, c client.Client) *recordingWebhook {
 		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: "scope-pods"},
 		Subjects:   []rbacv1.Subject{{APIGroup: rbacv1.GroupName, Kind: rbacv1.GroupKind, Name: "system:authenticated"}},
 	})
-	stream := renderChart(t, "--namespace", releaseNamespace, "--set", "platformNamespaces.labelKey="+platform,
-		"--show-only", "templates/webhook/mutating.yaml", "--show-only", "templates/webhook/validating.yaml")
+	stream := renderChart(t, append(helmArgs, "--namespace", releaseNamespace, "--set", "platformNamespaces.labelKey="+platform,
+		"--show-only", "templates/webhook/mutating.yaml", "--show-only", "templates/webhook/validating.yaml")...)
 	all, err := decodeObjects(stream)
 	if err != nil {
 		t.Fatal(err)
@@ -108,13 +108,14 @@ func redirectWebhook(config *registration.WebhookClientConfig, host string, bund
 	*config = registration.WebhookClientConfig{URL: &url, CABundle: bundle}
 }
 
-// waitForWebhooks waits until the API server calls both webhooks.
+// waitForWebhooks waits until the API server calls both webhooks. The probe has binary affinity, so
+// that it is mutated whatever the chart values are.
 func waitForWebhooks(t *testing.T, c client.Client, s *recordingWebhook) {
 	t.Helper()
 	ensureNamespace(t, c, "scope-probe", map[string]string{enforce: "deny"})
 	harness.Holds(t, "the webhooks are called", func() bool {
 		s.take()
-		if err := c.Create(t.Context(), newPod("scope-probe", false), client.DryRunAll); err != nil {
+		if err := c.Create(t.Context(), withBinaryAffinity(newPod("scope-probe", false)), client.DryRunAll); err != nil {
 			t.Fatal(err)
 		}
 		return slices.Equal(s.take(), []string{mutate, validate})

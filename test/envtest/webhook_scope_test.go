@@ -2,11 +2,15 @@ package envtest
 
 import (
 	"context"
+	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
@@ -59,7 +63,7 @@ func TestWebhookScope_SelectsPods(t *testing.T) {
 			}
 			pod := newPod(namespaceOf(test.name), test.mirror)
 			if test.binary {
-				metav1.SetMetaDataAnnotation(&pod.ObjectMeta, "affinity.cozystack.io/binary", `{"prefer_with_tag":["web"]}`)
+				withBinaryAffinity(pod)
 			}
 			if err := creator.Create(t.Context(), pod, client.DryRunAll); err != nil {
 				t.Fatal(err)
@@ -69,6 +73,57 @@ func TestWebhookScope_SelectsPods(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Updates reach the server only if they can change a verdict or a warning.
+func TestWebhookScope_SelectsUpdates(t *testing.T) {
+	const name = "scope-updates"
+	root := adminClient(t)
+	seen := installRecordingWebhook(t, root)
+	governed := namespace(name, map[string]string{enforce: "deny"})
+	createForTest(t, root, governed)
+	pod := newPod(name, false)
+	pod.Spec.Tolerations = slices.Repeat([]corev1.Toleration{{Key: "a", Operator: corev1.TolerationOpExists}}, 2)
+	app := map[string]string{"app": "web"}
+	deployment := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: name, Name: "web"}, Spec: appsv1.DeploymentSpec{
+		Selector: &metav1.LabelSelector{MatchLabels: app},
+		Template: corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: app}, Spec: pod.Spec},
+	}}
+	createForTest(t, root, pod)
+	createForTest(t, root, deployment)
+	annotate := func(key string) string {
+		return `{"op":"add","path":"/metadata/annotations","value":{"` + key + `":"dc1"}}`
+	}
+	for _, tt := range []struct {
+		name   string
+		object client.Object
+		patch  string
+		want   []string
+	}{
+		{"a Pod's annotation", pod, annotate("note"), nil},
+		{"a new toleration", pod, `{"op":"add","path":"/spec/tolerations/-","value":{"key":"gpu","operator":"Exists"}}`, []string{validate}},
+		{"a toleration in place of a duplicate", pod, `{"op":"replace","path":"/spec/tolerations/1/key","value":"spot"}`, []string{validate}},
+		{"a Deployment's annotation", deployment, annotate("note"), nil},
+		{"a Deployment's class", deployment, annotate("affinity.cozystack.io/class"), []string{"/validate-workload"}},
+		{"a Namespace's annotation", governed, annotate("note"), nil},
+		{"a Namespace's default class", governed, annotate(defaultClass), []string{"/validate-namespace"}},
+		{"the same default class", governed, annotate(defaultClass), nil},
+	} {
+		seen.take()
+		// With a resourceVersion, the API server does not first try the patch on a stale cached object.
+		patch := fmt.Appendf(nil, `[{"op":"replace","path":"/metadata/resourceVersion","value":%q},%s]`, tt.object.GetResourceVersion(), tt.patch)
+		if err := root.Patch(t.Context(), tt.object, client.RawPatch(types.JSONPatchType, patch)); err != nil {
+			t.Fatalf("%s: %v", tt.name, err)
+		}
+		if diff := cmp.Diff(tt.want, seen.take()); diff != "" {
+			t.Errorf("%s: reviews (-want +got):\n%s", tt.name, diff)
+		}
+	}
+}
+
+func withBinaryAffinity(pod *corev1.Pod) *corev1.Pod {
+	metav1.SetMetaDataAnnotation(&pod.ObjectMeta, "affinity.cozystack.io/binary", `{"prefer_with_tag":["web"]}`)
+	return pod
 }
 
 func namespaceOf(test string) string {

@@ -8,13 +8,17 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/test/controlplane"
 	"github.com/cozystack/affinityclass/test/harness"
@@ -49,6 +53,40 @@ func TestFailStatic_AdmitsNothingTheServerWouldDeny(t *testing.T) {
 	if without < len(pods)/20 || more < len(pods)/20 {
 		t.Error("each group must have at least 5% of the Pods for the test to be meaningful")
 	}
+	checkNamespaceChangesDuringOutage(t, p)
+}
+
+// checkNamespaceChangesDuringOutage checks that a Namespace can be changed while the server is down,
+// and that the selectors computed before the change no longer admit Pods.
+func checkNamespaceChangesDuringOutage(t *testing.T, p *platform.Platform) {
+	t.Helper()
+	for name, metadata := range map[string]string{
+		"free":      `{"annotations":{"` + policy.AllowedClassesAnnotation + `":""}}`,
+		"defaulted": `{"annotations":{"` + policy.DefaultClassAnnotation + `":"dc2"}}`,
+		"one":       `{"labels":{"` + policy.InjectLabel + `":"true"}}`,
+	} {
+		pod := newPod(name, "any-")
+		pod.Spec.NodeSelector = map[string]string{zone: "dc1"}
+		if err := p.Client.Create(t.Context(), pod.DeepCopy(), client.DryRunAll); err != nil {
+			t.Errorf("before namespace %s changed: %v", name, err)
+		}
+		patchNamespace(t, p, name, metadata)
+		harness.Eventually(t, func() error {
+			if err := p.Client.Create(t.Context(), pod.DeepCopy(), client.DryRunAll); !apierrors.IsForbidden(err) {
+				return fmt.Errorf("after namespace %s changed: got %v, want a denial", name, err)
+			}
+			return nil
+		})
+	}
+}
+
+func patchNamespace(t *testing.T, p *platform.Platform, name, metadata string) {
+	t.Helper()
+	namespace := &corev1.Namespace{}
+	namespace.Name = name
+	if err := p.Client.Patch(t.Context(), namespace, client.RawPatch(types.MergePatchType, []byte(`{"metadata":`+metadata+`}`))); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // startFailStaticCluster starts a separate control plane with the chart's failStatic enabled, and
@@ -78,7 +116,10 @@ func startFailStaticCluster(t *testing.T) *platform.Platform {
 	must(t, func() error { return p.Enforced(t.Context()) })
 	ssd := newClass("ssd")
 	ssd.Spec.NodeSelector = map[string]string{"disk": "ssd"}
-	create := []client.Object{newClass("dc1"), newClass("dc2"), ssd}
+	fast := newClass("fast")
+	fast.Spec.NodeSelector = map[string]string{"cpu": "fast"}
+	fast.Spec.Exclusive = &v1alpha1.Exclusive{Taints: []v1alpha1.ExclusiveTaint{{Key: "fast", Effect: corev1.TaintEffectNoSchedule}}}
+	create := []client.Object{newClass("dc1"), newClass("dc2"), ssd, fast}
 	for name, allowed := range map[string][]string{"acme": {"dc1", "dc2"}, "lab": {"dc1", "ssd"}} {
 		tenant := &tenantv1.Tenant{}
 		tenant.Namespace, tenant.Name, tenant.Spec.AllowedAffinityClasses = "tenant-root", name, allowed
@@ -87,6 +128,8 @@ func startFailStaticCluster(t *testing.T) *platform.Platform {
 	for _, name := range append(staticNamespaces(), "tenant-root") {
 		must(t, func() error { return on.CreateNamespace(t.Context(), name, map[string]string{enforce: "deny"}) })
 	}
+	patchNamespace(t, p, "defaulted", `{"annotations":{"`+policy.DefaultClassAnnotation+`":"dc1","`+policy.AllowedClassesAnnotation+`":"dc1, dc2"}}`)
+	patchNamespace(t, p, "injected", `{"labels":{"`+policy.InjectLabel+`":"true"},"annotations":{"`+policy.DefaultClassAnnotation+`":"dc1"}}`)
 	for name, class := range staticReleases() {
 		release := (app{namespace: name.Namespace, name: name.Name}).release()
 		must(t, func() error {
@@ -100,8 +143,8 @@ func startFailStaticCluster(t *testing.T) *platform.Platform {
 	harness.Eventually(t, func() error {
 		var kept corev1.ConfigMap
 		err := p.Client.Get(t.Context(), types.NamespacedName{Namespace: platform.Namespace, Name: staticName}, &kept)
-		want := map[string]string{"one": zone + "=dc1", "two": "disk=ssd," + zone + "=dc1", "free": "",
-			"tenant-acme": zone + "=dc1|" + zone + "=dc2", "tenant-lab": "disk=ssd"}
+		want := map[string]string{"one": zone + "=dc1;fast", "two": "disk=ssd," + zone + "=dc1;fast", "free": ";fast",
+			"tenant-acme": zone + "=dc1|" + zone + "=dc2;fast", "tenant-lab": "disk=ssd;fast", "defaulted": zone + "=dc1;fast;dc1/dc1, dc2"}
 		delete(kept.Data, "enforced-probe")
 		delete(kept.Data, "tenant-root")
 		if err == nil && !maps.Equal(kept.Data, want) {
@@ -113,7 +156,7 @@ func startFailStaticCluster(t *testing.T) *platform.Platform {
 }
 
 func staticNamespaces() []string {
-	return []string{"one", "two", "mixed", "free", "tenant-acme", "tenant-lab"}
+	return []string{"one", "two", "mixed", "free", "tenant-acme", "tenant-lab", "defaulted", "injected"}
 }
 
 // staticReleases returns the class of each release to create.
@@ -158,6 +201,12 @@ func randomPods(t *testing.T, count int) []*corev1.Pod {
 		}
 		if random.IntN(8) == 0 {
 			pod.Annotations = map[string]string{oneOf(review.StaticMark, binaryaffinity.Annotation, "other"): oneOf("true", `{"prefer_with_tag":["a"]}`)}
+		}
+		if random.IntN(8) == 0 {
+			metav1.SetMetaDataAnnotation(&pod.ObjectMeta, policy.ClassAnnotation, oneOf("dc1", "dc2"))
+		}
+		if random.IntN(8) == 0 {
+			pod.Spec.Tolerations = []corev1.Toleration{{Key: oneOf("fast", "other", ""), Operator: corev1.TolerationOpExists}}
 		}
 		if random.IntN(4) == 0 {
 			pod.Spec.Affinity = &corev1.Affinity{NodeAffinity: &corev1.NodeAffinity{RequiredDuringSchedulingIgnoredDuringExecution: &corev1.NodeSelector{

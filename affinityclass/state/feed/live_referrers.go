@@ -18,14 +18,15 @@ import (
 	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 )
 
-// This file asks the API server which HelmReleases and Tenants refer to an AffinityClass, and which
-// Tenants a namespace contains.
+// This file asks the API server which HelmReleases, Tenants and Namespaces refer to an
+// AffinityClass, and which Tenants a namespace contains.
 
 // nameOnlyShape decodes only the namespace and name from an object's metadata.
 var nameOnlyShape = bounded.Shape{"namespace": nil, "name": nil}
 
-// Referrers lists, live, the HelmReleases and Tenants that refer to a class. It returns up to limit
-// names, releases first, and the total count. A cluster that does not serve HelmReleases has none.
+// Referrers lists, live, the HelmReleases, Tenants and Namespaces that refer to a class. It returns
+// up to limit names, in that order, and the total count. A cluster that does not serve HelmReleases
+// has none.
 func (p *Policies) Referrers(ctx context.Context, class string, limit int) (names []string, total int, err error) {
 	list := &metav1.PartialObjectMetadataList{}
 	list.SetGroupVersionKind(state.HelmRelease.WithVersion("v2").GroupVersion().WithKind("HelmReleaseList"))
@@ -51,7 +52,29 @@ func (p *Policies) Referrers(ctx context.Context, class string, limit int) (name
 			names = append(names, "Tenant "+tenant.Namespace+"/"+tenant.Name)
 		}
 	}
+	namespaces, err := p.namespaceReferrers(ctx, class)
+	if err != nil {
+		return nil, 0, err
+	}
+	names = append(names, namespaces...)
 	return names[:min(limit, len(names))], len(names), nil
+}
+
+// namespaceReferrers returns the Namespaces whose annotations name the class. Namespaces that are
+// not governed count too, because a label is enough to put their annotations into effect.
+func (p *Policies) namespaceReferrers(ctx context.Context, class string) (names []string, err error) {
+	annotations := bounded.Shape{policy.DefaultClassAnnotation: nil, policy.AllowedClassesAnnotation: nil}
+	ctx = withListShape(ctx, bounded.Shape{"metadata": bounded.Shape{"name": nil, "annotations": annotations}})
+	err = Cluster{Reader: p.reader}.Each(ctx, Metadata(state.Namespace.WithVersion("v1")), func(object client.Object) error {
+		if namespace, _ := (policy.Scope{}).ReadMetadata(object.GetName(), nil, object.GetAnnotations()); slices.Contains(namespace.Classes(), class) {
+			names = append(names, "Namespace "+object.GetName())
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("list Namespaces: %w", err)
+	}
+	return names, nil
 }
 
 // underivedReferrers returns the releases that name the class but do not have its label yet. No

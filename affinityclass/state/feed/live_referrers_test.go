@@ -30,3 +30,19 @@ func TestReferrers_IncludesUnderivedReleases(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+func TestReferrers_IncludesNamespaces(t *testing.T) {
+	const namespace = "apiVersion: v1\nkind: Namespace\nmetadata: {name: %s, annotations: {affinity.cozystack.io/%s: %q}}\n---\n"
+	server := apiserver.New(t, fmt.Sprintf(namespace, "a", "default-class", "dc1")+fmt.Sprintf(namespace, "b", "allowed-classes", "dc2, dc1")+
+		fmt.Sprintf(namespace, "c", "allowed-classes", "dc10"))
+	config := server.Config()
+	config.Wrap(feed.FieldFilterTransport)
+	reader, err := client.New(config, client.Options{Scheme: state.Scheme()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	names, total, err := feed.NewPolicies(state.New(state.Options{}), reader).Referrers(t.Context(), "dc1", 5)
+	if got, want := fmt.Sprint(names, total, err), "[Namespace a Namespace b] 2 <nil>"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

@@ -50,10 +50,20 @@ helm.sh/chart: {{ include "affinity-webhook.labelValue" (printf "%s-%s" .Chart.N
 {{- if .labelKey }}
 - --platform-label={{ .labelKey }}{{ with .labelValues }}={{ join "," . }}{{ end }}
 - --platform-mode={{ .mode }}
+{{- if .inject }}
+- --platform-inject
+{{- end }}
+{{- else if .inject }}
+{{- fail "platformNamespaces.inject needs platformNamespaces.labelKey; to inject in one namespace, label it affinity.cozystack.io/inject=true" }}
 {{- end }}
 {{- end }}
 - --unsatisfiable-require={{ .Values.binaryAffinity.unsatisfiableRequire }}
 {{- if .Values.binaryAffinity.refuseWeights }}
 - --refuse-weights
 {{- end }}
+{{- end }}
+
+{{/* Returns "true" if the server publishes its settings. A missing value counts as true. */}}
+{{- define "affinity-webhook.publishesSettings" -}}
+{{- if ne (toString .Values.publishSettings) "false" }}true{{ end }}
 {{- end }}

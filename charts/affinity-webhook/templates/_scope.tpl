@@ -59,17 +59,30 @@ that nothing is reviewed twice.
 */}}
 {{- define "affinity-webhook.platform" -}}
 matchExpressions:
-  - key: {{ .Values.platformNamespaces.labelKey }}
-    {{- if .Values.platformNamespaces.labelValues }}
-    operator: In
-    values:
-      {{- toYaml .Values.platformNamespaces.labelValues | nindent 6 }}
-    {{- else }}
-    operator: Exists
-    {{- end }}
+  {{- include "affinity-webhook.platformLabel" . | nindent 2 }}
   - key: affinity.cozystack.io/enforce
     operator: DoesNotExist
   {{- include "affinity-webhook.exclusions" . | nindent 2 }}
+{{- end }}
+
+{{/* A CEL expression for admission policies: the object's namespace has the platform's label. */}}
+{{- define "affinity-webhook.hasPlatformLabel" -}}
+{{- with .Values.platformNamespaces -}}
+{{ toJson .labelKey }} in namespaceObject.metadata.labels
+{{- if .labelValues }} && namespaceObject.metadata.labels[{{ toJson .labelKey }}] in {{ toJson .labelValues }}{{ end }}
+{{- end }}
+{{- end }}
+
+{{/* The selector requirement that a namespace has the platform's label. */}}
+{{- define "affinity-webhook.platformLabel" -}}
+- key: {{ .Values.platformNamespaces.labelKey }}
+  {{- if .Values.platformNamespaces.labelValues }}
+  operator: In
+  values:
+    {{- toYaml .Values.platformNamespaces.labelValues | nindent 4 }}
+  {{- else }}
+  operator: Exists
+  {{- end }}
 {{- end }}
 
 {{/*
@@ -113,8 +126,8 @@ the annotation, so it counts only when a node creates the Pod.
 {{- end }}
 
 {{/*
-Matches a new Pod, and an update that removes the last scheduling gate or changes the
-binary-affinity annotation.
+Matches a new Pod, and an update that removes the last scheduling gate, changes the binary-affinity
+annotation or changes the tolerations. A new toleration may open the nodes of an exclusive class.
 */}}
 {{- define "affinity-webhook.finalPod" -}}
 {{ include "affinity-webhook.notAMirror" . }}
@@ -128,6 +141,7 @@ binary-affinity annotation.
     || (has(oldObject.spec.schedulingGates) && oldObject.spec.schedulingGates.size() > 0
     && (!has(object.spec.schedulingGates) || object.spec.schedulingGates.size() == 0))
     || object.metadata.?annotations[?'affinity.cozystack.io/binary'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/binary']
+    || object.spec.?tolerations != oldObject.spec.?tolerations
 {{- end }}
 
 {{/* A CEL expression: the Pod has a binary-affinity annotation. */}}
@@ -151,8 +165,9 @@ has(object.metadata.annotations) && 'affinity.cozystack.io/asked' in object.meta
 {{- end }}
 
 {{/*
-Matches a new or changed Pod template, and any spec change in a dry run. It skips what the
-Kubernetes controllers create and real ReplicaSets: their templates were checked on the owner.
+Matches a new or changed Pod template, a change of the class that the workload names, and any spec
+change in a dry run. It skips what the Kubernetes controllers create and real ReplicaSets: their
+templates were checked on the owner. The label has no effect, and gets a warning that says so.
 */}}
 {{- define "affinity-webhook.changedTemplate" -}}
 - name: not-by-a-controller-of-kubernetes
@@ -164,6 +179,8 @@ Kubernetes controllers create and real ReplicaSets: their templates were checked
   expression: >-
     request.operation == 'CREATE'
     || (request.dryRun && object.spec != oldObject.spec)
+    || object.metadata.?annotations[?'affinity.cozystack.io/class'] != oldObject.metadata.?annotations[?'affinity.cozystack.io/class']
+    || object.metadata.?labels[?'affinity.cozystack.io/class'] != oldObject.metadata.?labels[?'affinity.cozystack.io/class']
     || (has(object.spec.jobTemplate)
     ? object.spec.jobTemplate != oldObject.spec.jobTemplate
     : object.spec.template != oldObject.spec.template)
@@ -255,7 +272,28 @@ wait for the preview.
 - name: a-dry-run-of-a-change
   expression: >-
     request.dryRun && (request.operation != 'UPDATE'
-    || object.?spec != oldObject.?spec || object.metadata.?labels != oldObject.metadata.?labels)
+    || object.?spec != oldObject.?spec || object.metadata.?labels != oldObject.metadata.?labels
+    || {{ include "affinity-webhook.namespaceClassKeys" . }}
+    .exists(k, object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
+{{- end }}
+
+{{/* The Namespace annotations that name classes, as a CEL list. */}}
+{{- define "affinity-webhook.namespaceClassKeys" -}}
+['affinity.cozystack.io/default-class', 'affinity.cozystack.io/allowed-classes']
+{{- end }}
+
+{{/*
+Matches a Namespace write that sets or changes a class setting, also as a label where an annotation
+is needed or the reverse. Other Namespace writes never wait for the server.
+*/}}
+{{- define "affinity-webhook.changedNamespace" -}}
+- name: sets-a-class-or-injection
+  expression: >-
+    ({{ include "affinity-webhook.namespaceClassKeys" . }} + ['affinity.cozystack.io/inject', 'affinity.cozystack.io/class']).exists(k,
+    (object.metadata.?annotations[?k].hasValue()
+    && (oldObject == null || object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k]))
+    || (object.metadata.?labels[?k].hasValue()
+    && (oldObject == null || object.metadata.?labels[?k] != oldObject.metadata.?labels[?k])))
 {{- end }}
 
 {{- define "affinity-webhook.releaseRules" -}}

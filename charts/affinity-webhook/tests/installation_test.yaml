@@ -78,7 +78,7 @@ tests:
     asserts:
       - matchRegex:
           path: spec.variables[2].expression
-          pattern: '"affinity.cozystack.io/enforce","affinity.cozystack.io/tenant","cozystack.io/system","platform.example.org/tenant"'
+          pattern: '"affinity.cozystack.io/enforce","affinity.cozystack.io/inject","affinity.cozystack.io/tenant","cozystack.io/system","platform.example.org/tenant"'
 
   - it: rejects an invalid mode from every user and warns about an existing one
     template: policy/namespace-mode.yaml

@@ -43,6 +43,13 @@ tests:
             - {apiGroups: [helm.toolkit.fluxcd.io], resources: [helmreleases], verbs: [get, list, patch, watch]}
             - {apiGroups: [""], resources: [configmaps], verbs: [get]}
             - {apiGroups: [""], resources: [events], verbs: [create, patch]}
+            - {apiGroups: [""], resources: [replicationcontrollers], verbs: [list]}
+            - {apiGroups: [apps], resources: [daemonsets, deployments, replicasets, statefulsets], verbs: [list]}
+            - {apiGroups: [batch], resources: [cronjobs, jobs], verbs: [list]}
+            - {apiGroups: [node.k8s.io], resources: [runtimeclasses], verbs: [list, watch]}
+            - {apiGroups: [authorization.k8s.io], resources: [selfsubjectrulesreviews], verbs: [create]}
+            - {apiGroups: [""], resources: [limitranges], verbs: [list, watch]}
+            - {apiGroups: [scheduling.k8s.io], resources: [priorityclasses], verbs: [list, watch]}
             - {apiGroups: [""], resources: [persistentvolumeclaims, persistentvolumes], verbs: [list, watch]}
             - {apiGroups: [storage.k8s.io], resources: [csidrivers, csinodes, csistoragecapacities, storageclasses, volumeattachments], verbs: [list, watch]}
             - {apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create]}
@@ -53,7 +60,8 @@ tests:
     set:
       previews: {enabled: false}
     asserts:
-      - lengthEqual: {path: rules, count: 10}
+      - lengthEqual: {path: rules, count: 16}
+      - contains: {path: rules, content: {apiGroups: [""], resources: [persistentvolumeclaims, persistentvolumes], verbs: [get, list]}}
       - notContains:
           path: rules
           content: {apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create]}

@@ -1,3 +1,24 @@
+{{- /*
+A validation that rejects a Pod if its Namespace has changed since the leader computed its entry.
+The last field of an entry holds the annotations from that time.
+*/}}
+{{- define "affinity-webhook.namespaceUnchanged" -}}
+- expression: >-
+    variables.selectors == 'none'
+    || (namespaceObject.metadata.?labels[?'affinity.cozystack.io/inject'].orValue('') != 'true'
+    {{- with .Values.platformNamespaces }}
+    {{- if .inject }}
+    && ('affinity.cozystack.io/inject' in namespaceObject.metadata.labels || !({{ include "affinity-webhook.hasPlatformLabel" $ }}))
+    {{- end }}
+    {{- end }}
+    && (variables.entry.size() > 2 ? variables.entry[2] : '')
+    == namespaceObject.metadata.?annotations[?'affinity.cozystack.io/default-class'].orValue('')
+    + namespaceObject.metadata.?annotations[?'affinity.cozystack.io/allowed-classes'].optMap(list, '/' + list).orValue(''))
+  reason: Forbidden
+  message: >-
+    only the affinity webhook can validate this Pod: the class settings of its namespace
+    have changed since the webhook last ran
+{{- end }}
 {{- if .Values.failStatic }}
 {{- /*
 Validates Pods in deny mode that the mutating webhook did not mark, because the server was down
@@ -8,6 +29,9 @@ only input is the ConfigMap below, which the leader keeps current and which outl
 {{- $spec := .Files.Get "files/static/policy.yaml" | fromYaml }}
 {{- $asked := dict "name" "not-asked" "expression" (printf "!(%s)" (include "affinity-webhook.asked" .)) }}
 {{- $_ := set $spec "matchConditions" (append $spec.matchConditions $asked) }}
+{{- $_ = set $spec "validations" (concat $spec.validations (include "affinity-webhook.namespaceUnchanged" . | fromYamlArray)) }}
+{{- /* The validating webhook receives every update that matters, and fails closed. */}}
+{{- $_ = set (first $spec.matchConstraints.resourceRules) "operations" (list "CREATE") }}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -1,6 +1,7 @@
 {{/*
 Closes three ways to occupy a node outside a Pod's class without a Pod admission request. It
-applies to namespaces in deny mode.
+applies to namespaces in deny mode. A namespace with its own list of allowed classes counts as a
+tenant's.
 1. The API server copies a Binding's annotations to the Pod, and the kubelet does not check the
    constraints of a mirror Pod. So no Binding may carry the mirror annotation.
 2. Nothing checks a Binding against the Pod's constraints. The Pod uses the node's capacity until
@@ -37,7 +38,9 @@ spec:
         && dyn(object).status.?nominatedNodeName != dyn(oldObject).status.?nominatedNodeName)
   variables:
     - name: tenant
-      expression: request.namespace.startsWith('tenant-') || 'affinity.cozystack.io/tenant' in namespaceObject.metadata.labels
+      expression: >-
+        request.namespace.startsWith('tenant-') || 'affinity.cozystack.io/tenant' in namespaceObject.metadata.labels
+        || namespaceObject.metadata.?annotations[?'affinity.cozystack.io/allowed-classes'].hasValue()
   validations:
     - expression: "!object.metadata.?annotations[?'kubernetes.io/config.mirror'].hasValue()"
       reason: Forbidden

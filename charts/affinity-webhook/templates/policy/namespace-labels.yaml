@@ -1,10 +1,10 @@
 {{/*
-Protects the namespace labels that decide which Pods are governed. The API server evaluates this
-policy itself, so it also applies while the webhook server is down. The status and finalize
-subresources are included because they can change labels too.
+Protects the namespace labels and annotations that decide which Pods are governed and where they may
+run. The API server evaluates this policy itself, so it also applies while the webhook server is
+down. The status and finalize subresources are included because they can change metadata too.
 
 The users and groups in the value namespaceLabels are exempt. For everyone else:
-1. Changing a protected label requires permission to create AffinityClasses. The check has no
+1. Changing a protected key requires permission to create AffinityClasses. The check has no
    namespace, so a RoleBinding cannot satisfy it. cozystack.io/system is protected even on a
    namespace that is not governed yet, because it would cancel a mode that is set later.
 2. Creating a namespace requires cluster-wide permission. An administrator of a namespace can
@@ -13,7 +13,7 @@ The users and groups in the value namespaceLabels are exempt. For everyone else:
 3. The number of labels is limited, because every replica caches the labels of all namespaces.
 */}}
 {{- $name := printf "%s-namespace-labels" (include "affinity-webhook.fullname" .) -}}
-{{- $keys := list "affinity.cozystack.io/enforce" "affinity.cozystack.io/tenant" "cozystack.io/system" -}}
+{{- $keys := list "affinity.cozystack.io/enforce" "affinity.cozystack.io/inject" "affinity.cozystack.io/tenant" "cozystack.io/system" -}}
 {{- with .Values.platformNamespaces.labelKey }}{{ $keys = append $keys . | uniq }}{{ end -}}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -56,6 +56,11 @@ spec:
         {{ toJson $keys }}.filter(k,
         (k in variables.before) != (k in variables.after)
         || (k in variables.before && variables.before[k] != variables.after[k]))
+    - name: changedAnnotations
+      expression: >-
+        {{ include "affinity-webhook.namespaceClassKeys" . }}.filter(k, oldObject == null
+        ? object.metadata.?annotations[?k].hasValue()
+        : object.metadata.?annotations[?k] != oldObject.metadata.?annotations[?k])
   validations:
     - expression: >-
         variables.changed.size() == 0
@@ -66,6 +71,16 @@ spec:
         or a user or group listed in the chart value namespaceLabels
       messageExpression: >-
         'changing label ' + variables.changed.join(', ')
+        + ' requires permission to create AffinityClasses, or a user or group listed in the chart value namespaceLabels'
+    - expression: >-
+        variables.changedAnnotations.size() == 0
+        || authorizer.group('cozystack.io').resource('affinityclasses').check('create').allowed()
+      reason: Forbidden
+      message: >-
+        changing an annotation that selects AffinityClasses requires permission to create AffinityClasses,
+        or a user or group listed in the chart value namespaceLabels
+      messageExpression: >-
+        'changing annotation ' + variables.changedAnnotations.join(', ')
         + ' requires permission to create AffinityClasses, or a user or group listed in the chart value namespaceLabels'
     - expression: >-
         request.operation != 'CREATE'

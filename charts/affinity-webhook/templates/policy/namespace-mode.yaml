@@ -1,11 +1,12 @@
 {{/*
-The first policy rejects a new value of affinity.cozystack.io/enforce other than audit, deny or
-warn, from any user. An invalid value that was set before the policy existed counts as deny
-(docs/adr/0005-unknown-mode.md), and the second policy warns everyone who writes in that
-namespace. An update that keeps such a value is admitted, so that finalizers are not blocked.
+The first policy rejects invalid values of the labels enforce and inject and of the annotations
+default-class and allowed-classes, from any user. An update that keeps an invalid value is admitted,
+so that finalizers are not blocked. An invalid mode that was set before the policy existed counts as
+deny (docs/adr/0005-unknown-mode.md), and the second policy warns everyone who writes in that namespace.
 */}}
 {{- $name := printf "%s-namespace-mode" (include "affinity-webhook.fullname" .) -}}
 {{- $modes := include "affinity-webhook.modes" . | fromYamlArray | toJson -}}
+{{- $className := "'^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$'" -}}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -34,12 +35,59 @@ spec:
       expression: "object.metadata.?labels[?'affinity.cozystack.io/enforce'].orValue('deny')"
     - name: before
       expression: "oldObject == null ? 'deny' : oldObject.metadata.?labels[?'affinity.cozystack.io/enforce'].orValue('deny')"
+    - name: inject
+      expression: "object.metadata.?labels[?'affinity.cozystack.io/inject'].orValue('false')"
+    - name: defaultClass
+      expression: "object.metadata.?annotations[?'affinity.cozystack.io/default-class'].orValue('')"
+    - name: restricted
+      expression: "object.metadata.?annotations[?'affinity.cozystack.io/allowed-classes'].hasValue()"
+    - name: allowed
+      expression: >-
+        object.metadata.?annotations[?'affinity.cozystack.io/allowed-classes'].orValue('')
+        .split(',').map(name, name.trim()).filter(name, name != '')
+    {{- range $variable, $key := dict "sameDefault" "default-class" "sameAllowed" "allowed-classes" }}
+    - name: {{ $variable }}
+      expression: >-
+        oldObject != null && object.metadata.?annotations[?'affinity.cozystack.io/{{ $key }}']
+        == oldObject.metadata.?annotations[?'affinity.cozystack.io/{{ $key }}']
+    {{- end }}
   validations:
     - expression: variables.mode in {{ $modes }} || variables.mode == variables.before
       reason: Invalid
       message: the value of label affinity.cozystack.io/enforce must be audit, deny or warn
       messageExpression: >-
         'label affinity.cozystack.io/enforce=' + variables.mode + ' is invalid: it must be audit, deny or warn'
+    - expression: >-
+        variables.inject in ['true', 'false']
+        || (oldObject != null && oldObject.metadata.?labels[?'affinity.cozystack.io/inject'].orValue('false') == variables.inject)
+      reason: Invalid
+      message: the value of label affinity.cozystack.io/inject must be true or false
+      messageExpression: >-
+        'label affinity.cozystack.io/inject=' + variables.inject + ' is invalid: it must be true or false'
+    - expression: variables.sameDefault || variables.defaultClass == '' || variables.defaultClass.matches({{ $className }})
+      reason: Invalid
+      message: annotation affinity.cozystack.io/default-class must be the name of one AffinityClass, such as dc1
+      messageExpression: >-
+        'annotation affinity.cozystack.io/default-class="' + variables.defaultClass
+        + '" is invalid: it must be the name of one AffinityClass, such as dc1'
+    - expression: variables.sameAllowed || variables.allowed.size() <= 256
+      reason: Invalid
+      message: annotation affinity.cozystack.io/allowed-classes may list at most 256 classes
+    - expression: variables.sameAllowed || variables.allowed.all(name, name.matches({{ $className }}))
+      reason: Invalid
+      message: annotation affinity.cozystack.io/allowed-classes must be names of AffinityClasses separated by commas, such as dc1,dc2
+      messageExpression: >-
+        'annotation affinity.cozystack.io/allowed-classes is invalid: "'
+        + variables.allowed.filter(name, !name.matches({{ $className }}))[0]
+        + '" is not a class name; list names separated by commas, such as dc1,dc2'
+    - expression: >-
+        (variables.sameDefault && variables.sameAllowed)
+        || variables.defaultClass == '' || !variables.restricted || variables.defaultClass in variables.allowed
+      reason: Invalid
+      message: annotation affinity.cozystack.io/default-class must name a class in affinity.cozystack.io/allowed-classes
+      messageExpression: >-
+        'annotation affinity.cozystack.io/default-class=' + variables.defaultClass
+        + ' is not in affinity.cozystack.io/allowed-classes; add it there, or change the default in the same request'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

@@ -102,8 +102,49 @@ rules:
     verbs:
       - create
       - patch
+  # The leader lists the workloads of a ready HelmRelease, to report templates that violate its class.
+  {{- range include "affinity-webhook.workloadKinds" . | fromYamlArray }}
+  - apiGroups:
+      - {{ .group | quote }}
+    resources:
+      {{- toYaml .resources | nindent 6 }}
+    verbs:
+      - list
+  {{- end }}
+  # A RuntimeClass adds a node selector and tolerations to the Pods of a template.
+  - apiGroups:
+      - node.k8s.io
+    resources:
+      - runtimeclasses
+    verbs:
+      - list
+      - watch
+  {{- if include "affinity-webhook.publishesSettings" . }}
+  # The published settings list the kinds that the server may read as owners.
+  - apiGroups:
+      - authorization.k8s.io
+    resources:
+      - selfsubjectrulesreviews
+    verbs:
+      - create
+  {{- end }}
   {{- if .Values.previews.enabled }}
-  # For previews of Pods that use volumes.
+  # For the default resource requests and the priority of a previewed Pod.
+  - apiGroups:
+      - ""
+    resources:
+      - limitranges
+    verbs:
+      - list
+      - watch
+  - apiGroups:
+      - scheduling.k8s.io
+    resources:
+      - priorityclasses
+    verbs:
+      - list
+      - watch
+  # For previews of Pods that use volumes, and to warn about a bound volume outside a class.
   - apiGroups:
       - ""
     resources:
@@ -130,6 +171,16 @@ rules:
       - subjectaccessreviews
     verbs:
       - create
+  {{- else }}
+  # To warn about a bound volume outside a class. Without previews, volumes are not cached.
+  - apiGroups:
+      - ""
+    resources:
+      - persistentvolumeclaims
+      - persistentvolumes
+    verbs:
+      - get
+      - list
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,6 +1,7 @@
 {{/*
 Read permissions for users.
-- The -view role is aggregated into the built-in view role, and so into edit and admin.
+- The -view role is aggregated into the built-in view role, and so into edit and admin, and into
+  the roles that select viewRoleLabels.
 - The -edit role is not part of view, because the values of a HelmRelease may contain secrets.
 - The -classes role is bound to the groups in classReaders. AffinityClasses are cluster-scoped, so
   a RoleBinding cannot grant access to them.
@@ -15,7 +16,7 @@ metadata:
   name: {{ $name }}-view
   labels:
     {{- include "affinity-webhook.labels" . | nindent 4 }}
-    rbac.authorization.k8s.io/aggregate-to-view: "true"
+    {{- merge (dict "rbac.authorization.k8s.io/aggregate-to-view" "true") (.Values.viewRoleLabels | default dict) | toYaml | nindent 4 }}
 rules:
   - apiGroups:
       - cozystack.io

@@ -32,8 +32,8 @@ spec:
     metadata:
       labels:
         {{- include "affinity-webhook.selectorLabels" . | nindent 8 }}
-        {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
+        {{- if and .Values.podLabels (kindIs "map" .Values.podLabels) }}
+        {{- toYaml .Values.podLabels | nindent 8 }}
         {{- end }}
       annotations:
         checksum/config: {{ pick .Values "deliveries" "valuesFrom" | toJson | sha256sum }}
@@ -100,6 +100,15 @@ spec:
             - --owner-kinds-role={{ include "affinity-webhook.fullname" . }}-owner-kinds
             {{- include "affinity-webhook.rules" . | nindent 12 }}
             - --lineage-labels={{ .Values.server.lineageLabels }}
+            {{- if not (include "affinity-webhook.labelsPods" .) }}
+            - --pod-labels=false
+            {{- end }}
+            {{- if not (include "affinity-webhook.publishesSettings" .) }}
+            - --publish-settings=false
+            {{- end }}
+            {{- if ne (include "affinity-webhook.fullname" .) "affinity-webhook" }}
+            - --name={{ include "affinity-webhook.fullname" . }}
+            {{- end }}
             - --previews={{ .Values.previews.enabled }}
             {{- if .Values.previews.schedulerConfigMap }}
             - --scheduler-config=/scheduler/config.yaml
@@ -126,6 +135,9 @@ spec:
             {{- end }}
             {{- with .allowedNames }}
             - --client-allowed-names={{ join "," . }}
+            {{- end }}
+            {{- if and .caConfigMap .exemptApplications }}
+            - --client-exempt-applications
             {{- end }}
             {{- end }}
             {{- if .Values.networkPolicy.enabled }}

@@ -20,7 +20,7 @@ spec:
     - Ingress
   ingress:
     - from:
-        {{- toYaml .Values.networkPolicy.apiServer | nindent 8 }}
+        {{- concat .Values.networkPolicy.apiServer (.Values.networkPolicy.aggregatedAPIServers | default list) | toYaml | nindent 8 }}
       ports:
         - port: webhook
     # Metrics and probes are read-only and expose no tenant data.

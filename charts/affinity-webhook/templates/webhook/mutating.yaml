@@ -4,7 +4,6 @@ for a Pod with binary affinity or a HelmRelease that names a class, the validati
 the object instead.
 */}}
 {{- $scopes := include "affinity-webhook.scopes" . | fromJsonArray }}
-{{- $pods := list (dict "apiGroups" (list "") "apiVersions" (list "v1") "operations" (list "CREATE") "resources" (list "pods") "scope" "Namespaced") }}
 {{- $releases := include "affinity-webhook.releaseRules" . | fromYamlArray }}
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
@@ -15,10 +14,7 @@ metadata:
   {{- include "affinity-webhook.caInjection" . }}
 webhooks:
   {{- range $scopes }}
-  {{- include "affinity-webhook.entry" (dict "root" $ "name" (print "mutate-pod" .name) "path" (print "/mutate-pod" .path) "rules" $pods
-    "selector" .selector "conditions" (include "affinity-webhook.notAMirror" $)
-    "onFailure" (ternary "Fail" "Ignore" (and .enforces (not $.Values.failStatic)))) | nindent 2 }}
-    reinvocationPolicy: IfNeeded
+  {{- include "affinity-webhook.mutatePod" (dict "root" $ "scope" .) | trim | nindent 2 }}
   {{- end }}
   {{- range $scopes }}
   {{- include "affinity-webhook.entry" (dict "root" $ "name" (print "mutate-helmrelease" .name) "path" (print "/mutate-helmrelease" .path) "rules" $releases

@@ -42,8 +42,10 @@ webhooks:
   {{- if .Values.platformNamespaces.labelKey }}
   {{- include "affinity-webhook.validateApplication" (dict "root" . "name" "validate-application-platform" "selector" (include "affinity-webhook.platform" .)) | nindent 2 }}
   {{- end }}
+  {{- $tenantOperations := list "CREATE" "UPDATE" }}
+  {{- if ne (toString .Values.protectParentTenants) "false" }}{{ $tenantOperations = append $tenantOperations "DELETE" }}{{ end }}
   {{- include "affinity-webhook.entry" (dict "root" . "name" "validate-tenant" "path" "/validate-tenant"
-    "rules" (list (dict "apiGroups" (list "apps.cozystack.io") "apiVersions" (list "v1alpha1") "operations" (list "CREATE" "UPDATE" "DELETE")
+    "rules" (list (dict "apiGroups" (list "apps.cozystack.io") "apiVersions" (list "v1alpha1") "operations" $tenantOperations
     "resources" (list "tenants") "scope" "Namespaced"))
     "conditions" (include "affinity-webhook.notGoing" .)) | nindent 2 }}
   {{- include "affinity-webhook.entry" (dict "root" . "name" "validate-affinityclass" "path" "/validate-affinityclass"
@@ -53,6 +55,11 @@ webhooks:
   {{- include "affinity-webhook.entry" (dict "root" . "name" "warn-affinityclass" "path" "/validate-affinityclass"
     "rules" (list (dict "apiGroups" (list "cozystack.io") "apiVersions" (list "v1alpha1") "operations" (list "CREATE")
     "resources" (list "affinityclasses") "scope" "Cluster")) "onFailure" "Ignore" "timeout" 1) | nindent 2 }}
+  {{- /* Only warns, for example about a missing class. The admission policies reject invalid values. */}}
+  {{- include "affinity-webhook.entry" (dict "root" . "name" "warn-namespace" "path" "/validate-namespace"
+    "rules" (list (dict "apiGroups" (list "") "apiVersions" (list "v1") "operations" (list "CREATE" "UPDATE")
+    "resources" (list "namespaces") "scope" "Cluster"))
+    "conditions" (include "affinity-webhook.changedNamespace" .) "onFailure" "Ignore" "timeout" 1) | nindent 2 }}
   {{- if .Values.previews.enabled }}
   {{- include "affinity-webhook.entry" (dict "root" . "name" "preview-impact" "path" "/preview-impact"
     "rules" (include "affinity-webhook.policyRules" . | fromYamlArray) "conditions" (include "affinity-webhook.triedPolicy" .)

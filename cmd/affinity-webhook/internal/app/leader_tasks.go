@@ -50,6 +50,7 @@ func (s *server) setUpLeaderTasks() error {
 // if those features are disabled.
 func (s *server) runLeaderTasks(ctx context.Context, placements *reconcile.Placements, reports *reconcile.Reports) {
 	log := s.manager.GetLogger().WithName("reconcile")
+	go s.publishSettings(ctx)
 	if configMap := s.options.failStatic; configMap.isSet() {
 		writer := &failstatic.Writer{
 			ConfigMap: configMap.name, State: s.state, Watch: s.watch, Reviewer: s.reviewer, Reader: s.live, Client: s.manager.GetClient(),

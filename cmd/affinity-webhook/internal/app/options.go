@@ -12,20 +12,24 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinity-webhook/internal/httpserver"
+	"github.com/cozystack/affinityclass/cmd/internal/settings"
 	"github.com/cozystack/affinityclass/webhook"
 )
 
 // options holds the server's flags.
 type options struct {
-	https       httpserver.Options
-	metricsAddr string
-	probeAddr   string
-	limits      webhook.Limits
-	qps         float32
-	burst       int
-	zap         zap.Options
+	https              httpserver.Options
+	exemptApplications bool
+	metricsAddr        string
+	probeAddr          string
+	limits             webhook.Limits
+	qps                float32
+	burst              int
+	zap                zap.Options
 
 	rules               state.Options
+	name                string
+	podLabels           bool
 	lineageLabels       bool
 	ownerKindsRole      string
 	previews            bool
@@ -39,6 +43,7 @@ type options struct {
 	recordsNamespace string
 	reportsInterval  time.Duration
 	failStatic       configMapFlag
+	publishSettings  bool
 }
 
 func (o *options) addFlags(f *pflag.FlagSet) {
@@ -53,6 +58,8 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 		"`file` with the CA that signs the API server's client certificate, read for each new connection; if empty, requests from any client are accepted")
 	f.StringSliceVar(&o.https.ClientAuth.AllowedNames, "client-allowed-names", nil,
 		"comma-separated common `names` of the accepted client certificates; if empty, any certificate signed by --client-ca is accepted")
+	f.BoolVar(&o.exemptApplications, "client-exempt-applications", false,
+		"serve /validate-tenant and /validate-application without a client certificate, for an aggregated API server that has none")
 	f.BoolVar(&o.https.ClientAuth.NetworkPolicy, "network-policy", false,
 		"declare that a NetworkPolicy lets only the API server reach the webhook port; this only silences the warning about a missing --client-ca")
 	f.StringVar(&o.metricsAddr, "metrics-bind-address", ":8080",
@@ -63,6 +70,12 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 		"elect a leader, which updates status, finalizers and HelmReleases; without this flag no replica does that work. Every replica serves admission requests")
 	f.StringVar(&o.leaderNamespace, "leader-election-namespace", "",
 		"`namespace` of the leader election Lease; defaults to the Pod's namespace, and is required outside a cluster")
+	f.BoolVar(&o.publishSettings, "publish-settings", true,
+		"make the leader write the server's settings to the ConfigMap "+settings.Namespace+"/"+settings.Name+", from which affinityctl reads them")
+	f.StringVar(&o.name, "name", "affinity-webhook",
+		"`name` of the server's Deployment, Service and webhook configurations; used only in the published settings")
+	f.BoolVar(&o.podLabels, "pod-labels", true,
+		"label Pods with their class and application; if false, --lineage-labels has no effect")
 	f.BoolVar(&o.lineageLabels, "lineage-labels", true,
 		"set the apps.cozystack.io/application.* labels on Pods; set to false if another webhook sets them")
 	f.StringVar(&o.ownerKindsRole, "owner-kinds-role", "affinity-webhook-owner-kinds",
@@ -121,6 +134,9 @@ func (o *options) validate() error {
 	}
 	if o.reportsInterval < 0 || o.reportsInterval > 0 && !o.leaderElect {
 		errs = append(errs, errors.New("--policy-reports must not be negative, and needs --leader-elect"))
+	}
+	if o.rules.Scope.PlatformInject && o.rules.Scope.PlatformKey == "" {
+		errs = append(errs, errors.New("--platform-inject needs --platform-label"))
 	}
 	return errors.Join(errs...)
 }

@@ -52,6 +52,7 @@ func TestOptions_Validate(t *testing.T) {
 		"records without a leader":  {func(o *options) { o.leaderElect, o.reportsInterval = false, 0 }, false},
 		"reports without a leader":  {func(o *options) { o.leaderElect, o.recordsRetention = false, 0 }, false},
 		"negative report interval":  {func(o *options) { o.reportsInterval = -1 }, false},
+		"injection without a label": {func(o *options) { o.rules.Scope.PlatformInject = true }, false},
 		"client names without a CA": {func(o *options) { o.https.ClientAuth.AllowedNames = []string{"a"} }, false},
 	} {
 		o := complete

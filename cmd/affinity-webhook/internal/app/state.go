@@ -29,7 +29,7 @@ func (s *server) setUpState() error {
 		options.Extent = state.Previews
 	}
 	options.Whole = []schema.GroupKind{state.AffinityClass, state.AffinityExemption, state.Node, state.Namespace}
-	options.Observe = state.Observer{Object: s.onObject, Gone: s.onChange, Release: s.onRelease, Tenant: s.onTenant}
+	options.Observe = state.Observer{Object: s.onObject, Gone: s.onGone, Release: s.onRelease, Tenant: s.onTenant}
 	s.state = state.New(options)
 
 	releases := s.state.Releases()
@@ -45,7 +45,17 @@ func (s *server) setUpState() error {
 func (s *server) onObject(kind schema.GroupKind, object client.Object) {
 	s.onChange(kind, client.ObjectKeyFromObject(object))
 	if kind == state.Namespace {
+		namespace, _ := s.options.rules.Scope.ReadMetadata(object.GetName(), object.GetLabels(), object.GetAnnotations())
+		s.usage.SetNamespace(object.GetName(), namespace.Classes())
 		s.children.Namespace(object.GetName())
+	}
+}
+
+// onGone handles an object that was deleted.
+func (s *server) onGone(kind schema.GroupKind, name types.NamespacedName) {
+	s.onChange(kind, name)
+	if kind == state.Namespace {
+		s.usage.SetNamespace(name.Name, nil)
 	}
 }
 

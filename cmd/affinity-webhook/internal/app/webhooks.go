@@ -15,6 +15,12 @@ import (
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
+// The paths that an aggregated API server for Tenants and applications calls.
+const (
+	validateTenantPath      = "/validate-tenant"
+	validateApplicationPath = "/validate-application"
+)
+
 // setUpWebhooks creates the Reviewer and registers the handlers.
 func (s *server) setUpWebhooks() error {
 	o := s.options
@@ -23,7 +29,6 @@ func (s *server) setUpWebhooks() error {
 		return err
 	}
 	config := webhook.Config{
-		Labels:   review.ClassLabels(),
 		Recorder: s.events,
 		Metrics:  webhook.NewMetrics(metrics.Registry),
 		Limits:   o.limits,
@@ -31,7 +36,10 @@ func (s *server) setUpWebhooks() error {
 		Mark:     o.failStatic.isSet(),
 		Log:      s.manager.GetLogger().WithName("webhook"),
 	}
-	if o.lineageLabels {
+	if o.podLabels {
+		config.Labels = review.ClassLabels()
+	}
+	if o.podLabels && o.lineageLabels {
 		config.Labels = append(config.Labels, review.ApplicationLabels()...)
 	}
 	if o.previews {
@@ -62,6 +70,7 @@ func (s *server) setUpWebhooks() error {
 		Scheduler:                 scheduler,
 		Deliveries:                s.deliveries,
 		Values:                    valuesReader{s.live, s.owners.Enter},
+		ReadNode:                  s.policies.ReadNode,
 		Nodes:                     func() []*corev1.Node { return state.Objects[*corev1.Node](s.state, state.Node) },
 	})
 	config.Reviewer = s.reviewer
@@ -75,9 +84,10 @@ func (s *server) setUpWebhooks() error {
 		register("/validate-helmrelease"+suffix, webhook.ValidateReleaseInMode(config, mode))
 	}
 	register("/refuse-touch", webhook.RefuseTouch(config))
-	register("/validate-application", webhook.ValidateApplication(config))
-	register("/validate-tenant", webhook.ValidateTenant(config))
+	register(validateApplicationPath, webhook.ValidateApplication(config))
+	register(validateTenantPath, webhook.ValidateTenant(config))
 	register("/validate-affinityclass", webhook.ValidateClass(config))
+	register("/validate-namespace", webhook.ValidateNamespace(config, o.rules.Scope))
 	register("/preview-impact", webhook.PreviewImpact(config, s.auditor))
 	return nil
 }

@@ -1,7 +1,8 @@
 // Package failstatic maintains the ConfigMap that the fail-static admission policy reads.
 //
 // While no replica of the server responds, that policy admits a Pod if it has a nodeSelector that
-// satisfies every class in use in its namespace. The ConfigMap lists those selectors by namespace.
+// satisfies every class in use in its namespace. The ConfigMap lists those selectors by namespace,
+// in the format of review.StaticParameter.
 package failstatic
 
 import (
@@ -57,12 +58,16 @@ func (w *Writer) sync(ctx context.Context) error {
 	if !w.Watch.HasSynced(state.AffinityClass, state.AffinityExemption, w.State.Options().Tenants.Kind().GroupKind(), state.Namespace, state.HelmRelease) {
 		return nil
 	}
-	governed := map[string][]string{}
-	for namespace := range w.State.Policy().Governed() {
+	policies, governed := w.State.Policy(), map[string][]string{}
+	for namespace := range policies.Governed() {
 		tenant := tenantv1.Top(namespace)
 		governed[tenant] = append(governed[tenant], namespace)
 	}
-	return w.updateConfigMap(ctx, w.computeSelectors(ctx, governed, w.State.Releases().All()))
+	selectors := w.computeSelectors(ctx, governed, w.State.Releases().All())
+	for namespace, found := range selectors {
+		selectors[namespace] = review.StaticParameter(policies, namespace, found)
+	}
+	return w.updateConfigMap(ctx, selectors)
 }
 
 // tenantTimeout limits the reads for one tenant, so that slow owner lookups do not delay everyone's

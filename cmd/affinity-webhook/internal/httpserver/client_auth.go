@@ -20,6 +20,8 @@ type ClientAuth struct {
 	CAFile string
 	// AllowedNames are the accepted common names. If it is empty, any name is accepted.
 	AllowedNames []string
+	// ExemptPaths are served to clients without a certificate too.
+	ExemptPaths []string
 	// NetworkPolicy declares that a NetworkPolicy protects the port. It only silences a warning.
 	NetworkPolicy bool
 }
@@ -36,7 +38,7 @@ func (c *ClientAuth) Validate() error {
 func (c *ClientAuth) logMode(log logr.Logger) {
 	switch {
 	case c.CAFile != "":
-		log.Info("requiring client certificates", "ca", c.CAFile, "names", c.AllowedNames)
+		log.Info("requiring client certificates", "ca", c.CAFile, "names", c.AllowedNames, "exceptPaths", c.ExemptPaths)
 	case c.NetworkPolicy:
 		log.Info("not requiring client certificates; relying on a NetworkPolicy to protect the webhook port")
 	default:
@@ -82,8 +84,8 @@ func (c *ClientAuth) verify(chain []*x509.Certificate) error {
 }
 
 // requireCertificate rejects requests without a client certificate, without reading their body.
-func (c *ClientAuth) requireCertificate(next http.Handler, unauthorized prometheus.Counter) http.Handler {
-	if c.CAFile == "" {
+func (c *ClientAuth) requireCertificate(path string, next http.Handler, unauthorized prometheus.Counter) http.Handler {
+	if c.CAFile == "" || slices.Contains(c.ExemptPaths, path) {
 		return next
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

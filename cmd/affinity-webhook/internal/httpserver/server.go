@@ -68,9 +68,9 @@ func (*Server) NeedLeaderElection() bool { return false }
 // WebhookMux returns the server's mux.
 func (s *Server) WebhookMux() *http.ServeMux { return s.mux }
 
-// Register serves handler at path, to authenticated clients only if a client CA is configured.
+// Register serves handler at path, to authenticated clients only if ClientAuth requires that.
 func (s *Server) Register(path string, handler http.Handler) {
-	s.mux.Handle(path, s.drainer.closeWhenDraining(s.clientAuth.requireCertificate(handler, s.unauthorized)))
+	s.mux.Handle(path, s.drainer.closeWhenDraining(s.clientAuth.requireCertificate(path, handler, s.unauthorized)))
 }
 
 // StartedChecker returns a health check that passes once the server is listening.

@@ -54,11 +54,12 @@ func startServer(t *testing.T, names ...string) *testServer {
 		t.Fatal(err)
 	}
 	s := &testServer{dir: t.TempDir(), url: fmt.Sprintf("https://127.0.0.1:%d/hook", port), trust: x509.NewCertPool()}
-	auth := ClientAuth{CAFile: filepath.Join(s.dir, "clients.crt"), AllowedNames: names}
+	auth := ClientAuth{CAFile: filepath.Join(s.dir, "clients.crt"), AllowedNames: names, ExemptPaths: []string{"/hook/exempt"}}
 	server := New(Options{Host: "127.0.0.1", Port: port, CertDir: s.dir, ClientAuth: auth}, prometheus.NewRegistry())
 	ctx, stop := context.WithCancel(t.Context())
 	s.unauthorized, s.drainer, s.stop = server.unauthorized, &server.drainer, stop
 	server.Register("/hook", http.HandlerFunc(func(http.ResponseWriter, *http.Request) { s.handled++ }))
+	server.Register("/hook/exempt", http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	done := make(chan error, 1)
 	go func() { done <- server.Start(ctx) }()
 	t.Cleanup(func() {
@@ -154,6 +155,14 @@ func TestServer_AcceptsOnlyClientsOfTheCA(t *testing.T) {
 	}
 	if got := s.call(t, ours, "kube-apiserver"); got != "error" {
 		t.Errorf("the replaced CA is still trusted: %s", got)
+	}
+}
+
+func TestServer_ExemptPathNeedsNoCertificate(t *testing.T) {
+	s := startServer(t)
+	s.url += "/exempt"
+	if got := s.call(t, nil, ""); got != "200 OK" {
+		t.Errorf("got %s", got)
 	}
 }
 

@@ -16,13 +16,13 @@ var errNoCertificate = errors.New("the file holds no PEM certificate")
 // certificateExpiry exports the seconds until the serving certificate expires, which are negative
 // once it has. It reads the file at each scrape, and exports nothing if the file cannot be read.
 type certificateExpiry struct {
-	file string
+	dir  string
 	desc *prometheus.Desc
 }
 
 func newCertificateExpiry(dir string) certificateExpiry {
 	return certificateExpiry{
-		file: filepath.Join(dir, "tls.crt"),
+		dir: dir,
 		desc: prometheus.NewDesc("affinity_certificate_expiry_seconds",
 			"Seconds until the serving certificate expires; negative if it has expired.", nil, nil),
 	}
@@ -31,13 +31,14 @@ func newCertificateExpiry(dir string) certificateExpiry {
 func (c certificateExpiry) Describe(out chan<- *prometheus.Desc) { out <- c.desc }
 
 func (c certificateExpiry) Collect(out chan<- prometheus.Metric) {
-	if end, err := c.expiry(); err == nil {
+	if end, err := CertificateExpiry(c.dir); err == nil {
 		out <- prometheus.MustNewConstMetric(c.desc, prometheus.GaugeValue, time.Until(end).Seconds())
 	}
 }
 
-func (c certificateExpiry) expiry() (time.Time, error) {
-	text, err := os.ReadFile(c.file)
+// CertificateExpiry returns when the serving certificate in dir expires.
+func CertificateExpiry(dir string) (time.Time, error) {
+	text, err := os.ReadFile(filepath.Join(dir, "tls.crt"))
 	if err != nil {
 		return time.Time{}, err
 	}

@@ -37,16 +37,19 @@ enforces AffinityClasses without a webhook.
 
 The policy cannot determine which application a Pod belongs to. It therefore admits a
 Pod only if its nodeSelector satisfies the classes of all releases that deploy into the
-namespace, and the tenant's allowed classes. The admission server would admit such a Pod
-too, provided that it can read the Pod's owners. Any other Pod is denied, warned about
-or audited according to the namespace's mode, even if the server would admit it.
+namespace, and the namespace's default and allowed classes. The Pod must not name a class
+by annotation, nor tolerate the taints of an exclusive class that is not allowed there.
+The admission server would admit such a Pod too, provided that it can read the Pod's
+owners and they name no class. Any other Pod is denied, warned about or audited according
+to the namespace's mode, even if the server would admit it.
 
 If no single nodeSelector satisfies all applications in a namespace, for example because
-they run in two datacenters, the namespace is listed in a comment and is not bound. The
-namespace of a restricted tenant is always bound, and its Pods must satisfy one of the
-tenant's classes. If no nodeSelector can satisfy one, every Pod is denied.
+they run in two datacenters, or if classes are injected there, the namespace is listed in
+a comment. It is then bound only to its default class, its allowed classes and the
+exclusive classes, if there are any. If no nodeSelector can satisfy those, every Pod is
+denied.
 
-The output reflects the current releases, Tenants and modes. Export it again when they
+The output reflects the current releases and policy. Export it again when they
 change. Applying it replaces the previous export, also for namespaces that it does not
 name. The chart value failStatic installs the same policy and keeps it up to date, for
 use while the server is unavailable.

@@ -50,10 +50,26 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	}
 	reviewer := review.New(func(namespace string) review.Reads { return reader.Begin(namespace) }, state.Fixed{State: st}, review.Options{})
 	report := &Report{paramNamespace: o.ServerNamespace, static: reviewer.Static(ctx, governed, st.Releases().All()), mode: mode}
+	toParameters(report.static, st.Policy())
 	if missing := st.Unread("", audit.ConfigMap); missing != nil { // one unreadable reference must not block the whole export
 		report.Incomplete = fmt.Errorf("the policy may be missing a class, because a release's values could not be read: %w", missing)
 	} else {
 		report.Incomplete = source.RulesMismatch(st, only)
 	}
 	return report, nil
+}
+
+// toParameters replaces each selector with the namespace's whole entry in the parameter ConfigMap. A
+// namespace without any selector still gets an entry if it must be kept off exclusive nodes.
+func toParameters(static review.Static, policies *policy.Snapshot) {
+	for namespace := range static.Without {
+		if _, fenced := static.Fences[namespace]; !fenced && len(review.ReservedTaintKeys(policies, namespace)) > 0 {
+			static.Fences[namespace] = ""
+		}
+	}
+	for _, entries := range []map[string]string{static.Selectors, static.Fences} {
+		for namespace, selectors := range entries {
+			entries[namespace] = review.StaticParameter(policies, namespace, selectors)
+		}
+	}
 }

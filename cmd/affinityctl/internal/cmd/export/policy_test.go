@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/google/cel-go/cel"
+	"github.com/google/cel-go/common/types/ref"
 	"k8s.io/apiserver/pkg/cel/environment"
 	"sigs.k8s.io/yaml"
 )
@@ -25,7 +26,7 @@ func newRules(t *testing.T) *rules {
 		t.Fatal(err)
 	}
 	var known []cel.EnvOption
-	for _, name := range []string{"object", "request", "params", "variables"} {
+	for _, name := range []string{"object", "oldObject", "request", "params", "variables"} {
 		known = append(known, cel.Variable(name, cel.DynType))
 	}
 	var err error
@@ -36,6 +37,11 @@ func newRules(t *testing.T) *rules {
 }
 
 func (r *rules) eval(expression string, given object) any {
+	r.t.Helper()
+	return r.evalValue(expression, given).Value()
+}
+
+func (r *rules) evalValue(expression string, given object) ref.Val {
 	r.t.Helper()
 	compiled, issues := r.env.Compile(expression)
 	if issues.Err() != nil {
@@ -49,19 +55,27 @@ func (r *rules) eval(expression string, given object) any {
 	if err != nil {
 		r.t.Fatalf("%s: %v", expression, err)
 	}
-	return value.Value()
+	return value
 }
 
 // denial returns the message or expression of the first failing validation, or "" if the policy
 // admits the Pod.
 func (r *rules) denial(namespace string, pod, selectors object) string {
 	r.t.Helper()
-	given := object{"object": pod, "params": object{"data": selectors}, "request": object{"namespace": namespace, "userInfo": object{}}}
-	variables := object{}
-	for _, each := range r.Variables {
-		variables[each.Name] = r.eval(each.Expression, given)
+	return r.updateDenial(namespace, nil, pod, selectors)
+}
+
+// updateDenial is denial for an update of old, or for a create if old is nil.
+func (r *rules) updateDenial(namespace string, old, pod, selectors object) string {
+	r.t.Helper()
+	request, variables := object{"namespace": namespace, "userInfo": object{}, "operation": "CREATE"}, object{}
+	if old != nil {
+		request["operation"] = "UPDATE"
 	}
-	given["variables"] = variables
+	given := object{"object": pod, "oldObject": old, "params": object{"data": selectors}, "request": request, "variables": variables}
+	for _, each := range r.Variables {
+		variables[each.Name] = r.evalValue(each.Expression, given)
+	}
 	for _, each := range r.MatchConditions {
 		if r.eval(each.Expression, given) == false {
 			return ""
@@ -119,6 +133,32 @@ func TestPolicy_Validations(t *testing.T) {
 		of := object{"metadata": object{"labels": object{"helm.toolkit.fluxcd.io/namespace": from}}, "spec": object{}}
 		if got := rules.denial("free", of, selectors); got != want {
 			t.Errorf("of a release in %s: got %q, want %q", from, got, want)
+		}
+	}
+}
+
+func TestPolicy_ClassAnnotationsAndExclusiveTaints(t *testing.T) {
+	entries, rules := object{"free": "", "reserved": ";gpu,spot", "annotated": ";;dc1;/a"}, newRules(t)
+	pod := func(metadata, spec object) object { return object{"metadata": metadata, "spec": spec} }
+	tolerating := func(toleration object) object { return pod(object{}, object{"tolerations": []any{toleration}}) }
+	named := pod(object{"annotations": object{"affinity.cozystack.io/class": "dc1"}}, object{"nodeName": "n"})
+	for _, tt := range []struct {
+		name, namespace string
+		old, pod        object
+		denied          bool
+	}{
+		{"a class annotation", "free", nil, named, true},
+		{"an exclusive taint", "reserved", nil, tolerating(object{"key": "spot"}), true},
+		{"every taint", "reserved", nil, tolerating(object{"operator": "Exists"}), true},
+		{"another taint", "reserved", nil, tolerating(object{"key": "gp"}), false},
+		{"every taint, with no exclusive class", "annotated", nil, tolerating(object{"operator": "Exists"}), false},
+		{"a node name", "reserved", nil, pod(object{}, object{"nodeName": "n"}), true},
+		{"an update that adds an exclusive taint", "reserved", pod(object{}, object{}), tolerating(object{"key": "gpu"}), true},
+		{"an update that keeps it", "reserved", tolerating(object{"key": "gpu"}), tolerating(object{"key": "gpu"}), false},
+		{"an update that adds another taint to a bound Pod", "reserved", named, pod(named["metadata"].(object), object{"nodeName": "n", "tolerations": []any{object{"key": "a"}}}), false},
+	} {
+		if got := rules.updateDenial(tt.namespace, tt.old, tt.pod, entries); (got != "") != tt.denied {
+			t.Errorf("%s: got %q, want a denial: %v", tt.name, got, tt.denied)
 		}
 	}
 }

@@ -26,10 +26,12 @@ var staticPolicy []byte
 const staticName = "affinity-static"
 
 const vapHeader = `# Admits a Pod if its nodeSelector satisfies the classes of all applications in its namespace.
-# Export it again whenever releases, Tenants or namespace modes change.
+# Export it again whenever releases, Tenants, exclusive classes or namespace settings change.
 # It denies some Pods that the webhook might admit: those that satisfy their class through node
-# affinity, are covered by an AffinityExemption, have a binary affinity value or a nodeName, or
-# have labels that name a HelmRelease in another namespace. It does not check a Pod's owners.
+# affinity, are covered by an AffinityExemption, have a class annotation, a binary affinity value or
+# a nodeName, tolerate the taint key of an exclusive class that their namespace is not allowed, or
+# have labels that name a HelmRelease in another namespace. It does not check a Pod's owners, so it
+# does not enforce a class that an owner names. It injects nothing.
 `
 
 type object = map[string]any
@@ -73,14 +75,16 @@ func writeVAP(w io.Writer, paramNamespace string, static review.Static, mode fun
 }
 
 // describeFallback describes how the policy treats a namespace without a common selector.
-func describeFallback(fence string) string {
-	switch fence {
-	case "":
+func describeFallback(entry string) string {
+	switch selectors, _, _ := strings.Cut(entry, ";"); {
+	case entry == "":
 		return "Not bound"
-	case review.NoSelector:
+	case selectors == "":
+		return "Kept only off exclusive classes"
+	case selectors == review.NoSelector:
 		return "Every Pod is denied"
 	default:
-		return "Limited only to its tenant's classes"
+		return "Limited only to its default or allowed classes"
 	}
 }
 

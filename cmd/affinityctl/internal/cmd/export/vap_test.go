@@ -2,6 +2,7 @@ package export_test
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"strings"
 	"testing"
@@ -36,6 +37,22 @@ func TestExportVAP_Namespaces(t *testing.T) {
 	cluster.Forbid("helmreleases")
 	if code, out, _ := clitest.Invoke(t, "", "export", "vap", "--kubeconfig", config); code != 4 || out != "" {
 		t.Errorf("without the releases: exit code %d, %s", code, out)
+	}
+}
+
+func TestExportVAP_NamespaceAnnotationsAndExclusiveClasses(t *testing.T) {
+	t.Parallel()
+	cluster := clitest.Serve(t, clitest.ShopSnapshot)
+	cluster.Add(t, []byte(`{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityClass","metadata":{"name":"reserved"},
+		"spec":{"nodeSelector":{"pool":"r"},"exclusive":{"taints":[{"key":"reserved","effect":"NoSchedule"}]}}}`))
+	const namespace = `{"apiVersion":"v1","kind":"Namespace","metadata":{"name":%q,"labels":{"affinity.cozystack.io/enforce":"deny","affinity.cozystack.io/inject":"%t"},"annotations":{%s}}}`
+	cluster.Add(t, fmt.Appendf(nil, namespace, "injected", true, ""))
+	cluster.Add(t, fmt.Appendf(nil, namespace, "entitled", false, `"affinity.cozystack.io/allowed-classes":"reserved"`))
+	code, out, errs := clitest.Invoke(t, "", "export", "vap", "-A", "--kubeconfig", cluster.Kubeconfig(t, "shop"))
+	for _, want := range []string{"  injected: ;reserved\n", "  entitled: pool=r;;/reserved\n", "  shop: topology.kubernetes.io/zone=dc1;reserved\n", "- injected\n"} {
+		if code != 0 || !strings.Contains(out, want) {
+			t.Errorf("exit code %d, stderr %q; want %q in\n%s", code, errs, want, out)
+		}
 	}
 }
 

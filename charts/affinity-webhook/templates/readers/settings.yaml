@@ -1,0 +1,48 @@
+{{- /*
+The leader writes the server's settings to this ConfigMap, and affinityctl reads them. Its name and
+namespace are fixed, because most users cannot find out where the chart is installed. The chart
+creates it, so that uninstalling removes it.
+*/}}
+{{- if include "affinity-webhook.publishesSettings" . }}
+{{- $name := printf "%s-settings-reader" (include "affinity-webhook.fullname" .) -}}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: affinity-webhook-settings
+  namespace: kube-public
+  labels:
+    {{- include "affinity-webhook.labels" . | nindent 4 }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}
+  namespace: kube-public
+  labels:
+    {{- include "affinity-webhook.labels" . | nindent 4 }}
+rules:
+  - apiGroups:
+      - ""
+    resources:
+      - configmaps
+    resourceNames:
+      - affinity-webhook-settings
+    verbs:
+      - get
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $name }}
+  namespace: kube-public
+  labels:
+    {{- include "affinity-webhook.labels" . | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ $name }}
+subjects:
+  - apiGroup: rbac.authorization.k8s.io
+    kind: Group
+    name: system:authenticated
+{{- end }}

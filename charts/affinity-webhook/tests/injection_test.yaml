@@ -1,0 +1,62 @@
+suite: injection and Pod labels
+release:
+  name: affinity-webhook
+  namespace: affinity-system
+templates:
+  - server/deployment.yaml
+  - webhook/mutating.yaml
+  - policy/pod-delivery.yaml
+tests:
+  - it: passes platformNamespaces.inject to the server
+    template: server/deployment.yaml
+    set:
+      platformNamespaces: {labelKey: platform.example.org/tenant, inject: true}
+    asserts:
+      - contains: {path: "spec.template.spec.containers[0].args", content: --platform-inject}
+
+  - it: rejects platformNamespaces.inject without a label
+    template: server/deployment.yaml
+    set:
+      platformNamespaces: {inject: true}
+    asserts:
+      - failedTemplate: {errorPattern: needs platformNamespaces.labelKey}
+
+  - it: turns Pod labels off with podLabels
+    template: server/deployment.yaml
+    set:
+      podLabels: false
+    asserts:
+      - contains: {path: "spec.template.spec.containers[0].args", content: --pod-labels=false}
+
+  - it: turns Pod labels off and still labels the server Pods
+    template: server/deployment.yaml
+    set:
+      podLabels: {team: platform}
+      server: {podLabels: false}
+    asserts:
+      - contains: {path: "spec.template.spec.containers[0].args", content: --pod-labels=false}
+      - equal: {path: spec.template.metadata.labels.team, value: platform}
+
+  - it: sends every Pod in deny mode to the mutating webhook for failStatic
+    template: webhook/mutating.yaml
+    set:
+      podLabels: false
+      failStatic: true
+    asserts:
+      - equal: {path: "webhooks[0].name", value: mutate-pod.affinity.cozystack.io}
+      - lengthEqual: {path: "webhooks[0].matchConditions", count: 1}
+      - equal: {path: "webhooks[1].name", value: mutate-pod-warn-inject.affinity.cozystack.io}
+      - equal: {path: "webhooks[1].reinvocationPolicy", value: IfNeeded}
+
+  - it: needs no policy for Pod delivery by default
+    template: policy/pod-delivery.yaml
+    asserts:
+      - hasDocuments: {count: 0}
+
+  - it: rejects Pod delivery for a chart without Pod labels
+    template: policy/pod-delivery.yaml
+    set:
+      podLabels: false
+      deliveries: [{chart: redis, delivery: pod}]
+    asserts:
+      - failedTemplate: {errorPattern: "deliveries\\[0\\]"}

@@ -1,0 +1,150 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	authorizationv1 "k8s.io/api/authorization/v1"
+	corev1 "k8s.io/api/core/v1"
+	configv1 "k8s.io/kube-scheduler/config/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/cmd/affinity-webhook/internal/telemetry"
+	"github.com/cozystack/affinityclass/cmd/internal/settings"
+)
+
+// This file publishes the server's settings for affinityctl.
+
+const (
+	// settingsInterval is how often the leader checks the settings. The certificate and the server's
+	// permissions can change while it runs.
+	settingsInterval = 30 * time.Second
+	// settingsRetryInterval applies after the first failure in a row.
+	settingsRetryInterval = 2 * time.Second
+
+	podNamespaceFile = "/var/run/secrets/kubernetes.io/serviceaccount/namespace"
+)
+
+// publishSettings keeps the settings ConfigMap current until ctx ends. Only the leader runs it.
+func (s *server) publishSettings(ctx context.Context) {
+	if !s.options.publishSettings {
+		return
+	}
+	published, failing := s.configuredSettings(), false
+	log := s.manager.GetLogger().WithName("settings")
+	var err error
+	if published.SchedulerConfig, err = readPublicSchedulerConfig(s.options.schedulerConfigFile); err != nil {
+		log.Error(err, "publishing the settings without the scheduler configuration")
+	}
+	for ctx.Err() == nil {
+		published.CertificateNotAfter, _ = telemetry.CertificateExpiry(s.options.https.CertDir) // zero means unknown
+		published.ReadableKinds, published.ReadableKindsComplete = readableKinds(ctx, s.manager.GetClient())
+		wait := settingsInterval
+		err := storeSettings(ctx, s.live, s.manager.GetClient(), &published)
+		if err != nil && !failing && ctx.Err() == nil {
+			log.Info("could not publish the settings; will retry", "error", err.Error())
+			wait = settingsRetryInterval
+		}
+		failing = err != nil
+		select {
+		case <-ctx.Done():
+		case <-time.After(wait):
+		}
+	}
+}
+
+// configuredSettings returns the settings that the flags and the configuration file define.
+func (s *server) configuredSettings() settings.Settings {
+	o := s.options
+	podNamespace, _ := os.ReadFile(podNamespaceFile) // outside a cluster, the flag is required
+	published := settings.FromRules(&o.rules)
+	published.Version, published.Name = version(), o.name
+	published.Namespace = cmp.Or(o.leaderNamespace, strings.TrimSpace(string(podNamespace)))
+	published.Delivery, published.OwnerKindsRole = s.deliveries, o.ownerKindsRole
+	published.PodLabels, published.LineageLabels = o.podLabels, o.lineageLabels
+	published.Previews, published.FailStatic, published.PolicyReports = o.previews, o.failStatic.isSet(), o.reportsInterval > 0
+	if o.recordsRetention > 0 {
+		published.PlacementRecordsNamespace = o.recordsNamespace
+	}
+	return published
+}
+
+// storeSettings writes the settings if they differ from the stored ones.
+func storeSettings(ctx context.Context, reader client.Reader, writer client.Writer, published *settings.Settings) error {
+	text, err := json.MarshalIndent(published, "", "  ")
+	if err != nil {
+		return err
+	}
+	key, stored := client.ObjectKey{Namespace: settings.Namespace, Name: settings.Name}, &corev1.ConfigMap{}
+	if err := reader.Get(ctx, key, stored); err != nil {
+		return fmt.Errorf("read ConfigMap %s: %w", key, err)
+	}
+	if stored.Data[settings.Key] == string(text) {
+		return nil
+	}
+	updated := stored.DeepCopy()
+	updated.Data = map[string]string{settings.Key: string(text)}
+	if err := writer.Patch(ctx, updated, client.MergeFrom(stored)); err != nil {
+		return fmt.Errorf("write ConfigMap %s: %w", key, err)
+	}
+	return nil
+}
+
+// readableKinds returns the resources that the server may get, by API group. A review needs a
+// namespace. In that of the settings, the server has only cluster-wide rules and rules for one name.
+func readableKinds(ctx context.Context, writer client.Writer) (kinds map[string][]string, complete bool) {
+	review := &authorizationv1.SelfSubjectRulesReview{Spec: authorizationv1.SelfSubjectRulesReviewSpec{Namespace: settings.Namespace}}
+	if err := writer.Create(ctx, review); err != nil {
+		return nil, false
+	}
+	kinds = map[string][]string{}
+	for _, rule := range review.Status.ResourceRules {
+		if len(rule.ResourceNames) > 0 || !slices.Contains(rule.Verbs, "get") && !slices.Contains(rule.Verbs, "*") {
+			continue
+		}
+		for _, group := range rule.APIGroups {
+			kinds[group] = slices.Compact(slices.Sorted(slices.Values(slices.Concat(kinds[group], rule.Resources))))
+		}
+	}
+	return kinds, !review.Status.Incomplete
+}
+
+// readPublicSchedulerConfig returns the parts of a KubeSchedulerConfiguration that previews use. It
+// leaves out connection settings, because an extender's address and TLS key may be secret.
+func readPublicSchedulerConfig(file string) (string, error) {
+	if file == "" {
+		return "", nil
+	}
+	in, err := os.Open(file)
+	if err != nil {
+		return "", err
+	}
+	defer in.Close()
+	documents, err := manifest.Read(file, in)
+	if err != nil {
+		return "", err
+	}
+	if len(documents) != 1 {
+		return "", fmt.Errorf("%s must contain exactly one KubeSchedulerConfiguration", file)
+	}
+	var config configv1.KubeSchedulerConfiguration
+	if err := json.Unmarshal(documents[0].JSON, &config); err != nil {
+		return "", fmt.Errorf("%s: %w", file, err)
+	}
+	public := configv1.KubeSchedulerConfiguration{TypeMeta: config.TypeMeta, Profiles: config.Profiles, PercentageOfNodesToScore: config.PercentageOfNodesToScore}
+	for i := range config.Extenders {
+		e := &config.Extenders[i]
+		public.Extenders = append(public.Extenders, configv1.Extender{
+			URLPrefix: fmt.Sprintf("#%d", i+1), FilterVerb: e.FilterVerb, PrioritizeVerb: e.PrioritizeVerb, Weight: e.Weight,
+		})
+	}
+	text, err := json.Marshal(&public)
+	return string(text), err
+}

@@ -1,0 +1,90 @@
+package settings
+
+import (
+	"encoding/json"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/spf13/pflag"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass/state"
+)
+
+func parseRules(t *testing.T, args ...string) (*state.Options, *pflag.FlagSet) {
+	t.Helper()
+	o, flags := &state.Options{}, pflag.NewFlagSet("test", pflag.ContinueOnError)
+	o.AddRules(flags)
+	if err := flags.Parse(args); err != nil {
+		t.Fatal(err)
+	}
+	return o, flags
+}
+
+func parseText(text string) (*Settings, error) {
+	return Parse(&corev1.ConfigMap{Data: map[string]string{Key: text}})
+}
+
+// The test fails for a new shared flag until the settings carry it.
+func TestApply_CarriesEveryRuleUnlessOverridden(t *testing.T) {
+	server, serverFlags := parseRules(t, "--tenant-source=helmreleases", "--platform-label=team=a,b", "--platform-mode=warn", "--platform-inject",
+		"--excluded-namespaces=x,y", "--unsatisfiable-require=Warn", "--refuse-weights")
+	text, err := json.Marshal(FromRules(server))
+	if err != nil {
+		t.Fatal(err)
+	}
+	published, err := parseText(string(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	serverFlags.VisitAll(func(overridden *pflag.Flag) {
+		if !overridden.Changed {
+			t.Errorf("the test does not set --%s", overridden.Name)
+		}
+		cli, cliFlags := parseRules(t)
+		published.Apply(cli, func(flag string) bool { return flag == overridden.Name })
+		cliFlags.VisitAll(func(flag *pflag.Flag) {
+			want := serverFlags.Lookup(flag.Name).Value.String()
+			if flag.Name == overridden.Name {
+				want = flag.DefValue
+			}
+			if diff := cmp.Diff(want, flag.Value.String()); diff != "" {
+				t.Errorf("--%s while --%s is overridden (-want +got):\n%s", flag.Name, overridden.Name, diff)
+			}
+		})
+	})
+}
+
+func TestParse(t *testing.T) {
+	const valid = `{"tenantSource":"tenants","platform":{"mode":"deny"},"unsatisfiableRequire":"Deny","addedLater":1}`
+	if _, err := parseText(valid); err != nil {
+		t.Errorf("an unknown key: %v", err)
+	}
+	if _, err := parseText(""); !errors.Is(err, ErrNotPublished) {
+		t.Errorf("an empty ConfigMap: %v", err)
+	}
+	for value, path := range map[string]string{`"tenants"`: "tenantSource", `"deny"`: "platform.mode", `"Deny"`: "unsatisfiableRequire", `1`: Key} {
+		bad := `"other"`
+		if path == Key {
+			bad = "{"
+		}
+		if _, err := parseText(strings.Replace(valid, value, bad, 1)); err == nil || !strings.Contains(err.Error(), path) {
+			t.Errorf("an invalid %s: %v", path, err)
+		}
+	}
+}
+
+func TestCanGet(t *testing.T) {
+	kinds := map[string][]string{"apps": {"deployments"}, "example.com": {"*"}, "*": {"widgets"}}
+	for resource, want := range map[string]bool{"deployments.apps": true, "any.example.com": true, "widgets.other.io": true, "deployments.other.io": false, "secrets": false} {
+		for _, complete := range []bool{true, false} {
+			s := Settings{ReadableKinds: kinds, ReadableKindsComplete: complete}
+			if can, known := s.CanGet(schema.ParseGroupResource(resource)); can != want || known != (want || complete) {
+				t.Errorf("%s, complete %v: can %v, known %v", resource, complete, can, known)
+			}
+		}
+	}
+}

@@ -1,0 +1,46 @@
+package webhook_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
+	"github.com/cozystack/affinityclass/test/harness/fixed"
+	"github.com/cozystack/affinityclass/webhook"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+const namespaceReview = `{"apiVersion":"admission.k8s.io/v1","kind":"AdmissionReview","request":{"uid":"u1",
+"resource":{"version":"v1","resource":"namespaces"},"operation":"CREATE","object":{"metadata":{"name":%q,"labels":{%s},"annotations":{%s}}}}}`
+
+func TestValidateNamespace_WarnsAndAdmits(t *testing.T) {
+	class := func(name string) *v1alpha1.AffinityClass {
+		made := &v1alpha1.AffinityClass{Spec: v1alpha1.AffinityClassSpec{NodeSelector: map[string]string{"zone": name}}}
+		made.Name = name
+		return made
+	}
+	policies := policy.New(class("dc1"), class("dc2")).WithTenant(policy.Tenant{Namespace: "tenant-root", Name: "acme", Allowed: []string{"dc1"}})
+	s := newServer(releaseInDC1)
+	s.config.Reviewer = review.New(review.Files(getter(releaseInDC1)), fixed.Policies{Policy: policies}, review.Options{})
+	handler := webhook.ValidateNamespace(s.config, policy.Scope{Excluded: []string{"kube-system"}})
+	pair := func(key, value string) string { return fmt.Sprintf("%q:%q", key, value) }
+	governed := pair(policy.EnforceLabel, "deny")
+	for _, tt := range []struct{ name, namespace, labels, annotations, want string }{
+		{"usable classes", "shop", governed, pair(policy.AllowedClassesAnnotation, "dc1, dc2"), ""},
+		{"a missing default", "shop", governed, pair(policy.DefaultClassAnnotation, "dc3"), "dc3 does not exist"},
+		{"a missing allowed class", "shop", governed, pair(policy.AllowedClassesAnnotation, "dc1,dc3"), "AffinityClass dc3 does not exist"},
+		{"outside the Tenant's list", "tenant-acme", governed, pair(policy.AllowedClassesAnnotation, "dc1,dc2"), "does not allow AffinityClass dc2"},
+		{"not governed", "shop", pair(policy.InjectLabel, "true"), "", policy.EnforceLabel},
+		{"excluded", "kube-system", governed, pair(policy.DefaultClassAnnotation, "dc1"), "excludedNamespaces"},
+		{"a label for an annotation", "shop", pair(policy.DefaultClassAnnotation, "dc1"), "", "as an annotation"},
+		{"an annotation for a label", "shop", governed, pair(policy.InjectLabel, "true"), "as a label"},
+		{"the key of workloads", "shop", governed, pair(policy.ClassAnnotation, "dc1"), policy.DefaultClassAnnotation},
+	} {
+		got := decodeResponse(t, post(t, handler, fmt.Sprintf(namespaceReview, tt.namespace, tt.labels, tt.annotations)))
+		if !got.Allowed || len(got.Warnings) != min(len(tt.want), 1) || !strings.Contains(strings.Join(got.Warnings, ""), tt.want) {
+			t.Errorf("%s: allowed %v with the warnings %q, want %q", tt.name, got.Allowed, got.Warnings, tt.want)
+		}
+	}
+}

@@ -1,0 +1,102 @@
+package review
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+)
+
+// This file warns about Namespace settings that will not work as written. It never denies: a
+// Namespace is often applied before its classes, and must be writable while the server is down.
+// The chart's admission policies reject malformed values.
+
+// Namespace holds the fields that are evaluated of a Namespace.
+type Namespace struct {
+	Metadata Metadata `json:"metadata"`
+}
+
+// maxNamespaceClasses is the number of classes that are checked. The chart allows no more.
+const maxNamespaceClasses = 256
+
+// NamespaceWarnings returns warnings about the class settings of a Namespace that is being written.
+func (r *Reviewer) NamespaceWarnings(ctx context.Context, scope policy.Scope, namespace *Namespace) []string {
+	meta := &namespace.Metadata
+	settings, governed := scope.ReadMetadata(meta.Name, meta.Labels, meta.Annotations)
+	warnings := misplacedNamespaceKeys(meta)
+	if !governed && (settings.Inject || settings.Restricted || settings.DefaultClass != "") {
+		why := fmt.Sprintf("until it is governed; label it %s=deny, warn or audit", policy.EnforceLabel)
+		if _, couldBe := scope.ModeOf(meta.Name, withLabel(meta.Labels, policy.EnforceLabel, string(policy.Deny))); !couldBe {
+			why = "because it is a system namespace or in the chart value excludedNamespaces"
+		}
+		warnings = append(warnings, "its class settings have no effect "+why)
+	}
+	warnings = append(warnings, r.namespaceClassWarnings(ctx, meta.Name, settings)...)
+	warnings = warnings[:min(len(warnings), maxWarnings)]
+	for i, warning := range warnings {
+		warnings[i] = clip(printable("Namespace " + meta.Name + ": " + warning))
+	}
+	return warnings
+}
+
+func withLabel(labels map[string]string, key, value string) map[string]string {
+	more := map[string]string{}
+	maps.Copy(more, labels)
+	more[key] = value
+	return more
+}
+
+// misplacedNamespaceKeys describes the keys that are set where they have no effect.
+func misplacedNamespaceKeys(meta *Metadata) (warnings []string) {
+	for _, key := range []string{policy.DefaultClassAnnotation, policy.AllowedClassesAnnotation} {
+		if _, ok := meta.Labels[key]; ok {
+			warnings = append(warnings, fmt.Sprintf("label %s has no effect; set it as an annotation", key))
+		}
+	}
+	if _, ok := meta.Annotations[policy.InjectLabel]; ok {
+		warnings = append(warnings, fmt.Sprintf("annotation %s has no effect; set it as a label", policy.InjectLabel))
+	}
+	if meta.Annotations[policy.ClassAnnotation] != "" || meta.Labels[policy.ClassAnnotation] != "" {
+		warnings = append(warnings, fmt.Sprintf("%s has no effect on a Namespace; set the annotation %s", policy.ClassAnnotation, policy.DefaultClassAnnotation))
+	}
+	return warnings
+}
+
+// namespaceClassWarnings describes the named classes that the namespace cannot use. It reads them
+// live, because they are often created a moment before the Namespace.
+func (r *Reviewer) namespaceClassWarnings(ctx context.Context, name string, settings policy.Namespace) (warnings []string) {
+	classes := slices.DeleteFunc(settings.Classes(), func(class string) bool { return policy.MalformedName(class) != "" })
+	if len(classes) == 0 {
+		return nil
+	}
+	classes = classes[:min(len(classes), maxNamespaceClasses)]
+	policies, err := r.policies.Live(ctx, name, classes)
+	if err != nil {
+		return []string{"could not check that its AffinityClasses exist; run kubectl get affinityclasses"}
+	}
+	byTenants := policies.WithNamespace(name, policy.Namespace{Mode: settings.Mode, Tenant: settings.Tenant}).Tenancy(name)
+	var missing, terminating, notAllowed []string
+	for _, className := range classes {
+		switch class, err := policies.Class(className); {
+		case errors.Is(err, policy.ErrClassNotFound):
+			missing = append(missing, className)
+		case err == nil && class.Terminating():
+			terminating = append(terminating, className)
+		case !byTenants.Allows(className):
+			notAllowed = append(notAllowed, className)
+		}
+	}
+	warn := func(classes []string, problem string) {
+		if len(classes) > 0 {
+			warnings = append(warnings, fmt.Sprintf(problem, bounded.JoinTruncated(classes, maxNamed, len(classes))))
+		}
+	}
+	warn(missing, "AffinityClass %s does not exist, so no Pod can use it; create it, or correct the annotation")
+	warn(terminating, "AffinityClass %s is being deleted; name another class, so that the deletion can finish")
+	warn(notAllowed, "its Tenant does not allow AffinityClass %s, so the annotations cannot grant it; add it to the Tenant's spec.allowedAffinityClasses")
+	return warnings
+}
