@@ -19,6 +19,8 @@ type Config struct {
 	Limits   Limits
 	// Access decides how much detail a user sees in a preview. If it is nil, previews are disabled.
 	Access Access
+	// Volumes is used to warn about bound volumes that a class cannot reach. Nil turns that off.
+	Volumes review.Volumes
 	// Record, if set, receives a replayable recording of each Pod review. The Reviewer's reads
 	// must then be wrapped with review.RecordReads. Record must not block.
 	Record func(*review.Recording)

@@ -61,7 +61,7 @@ tests:
       previews: {enabled: false}
     asserts:
       - lengthEqual: {path: rules, count: 16}
-      - contains: {path: rules, content: {apiGroups: [""], resources: [persistentvolumeclaims, persistentvolumes], verbs: [get, list]}}
+      - contains: {path: rules, content: {apiGroups: [""], resources: [persistentvolumeclaims, persistentvolumes], verbs: [get]}}
       - notContains:
           path: rules
           content: {apiGroups: [authorization.k8s.io], resources: [subjectaccessreviews], verbs: [create]}

@@ -180,7 +180,6 @@ rules:
       - persistentvolumes
     verbs:
       - get
-      - list
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

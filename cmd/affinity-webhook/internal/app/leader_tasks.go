@@ -35,6 +35,7 @@ func (s *server) setUpLeaderTasks() error {
 		}
 		s.watch.Bound = placements.Bound
 	}
+	s.checks.Violations = s.auditor.ReleaseViolations
 	var reports *reconcile.Reports
 	if o.reportsInterval > 0 {
 		reports = &reconcile.Reports{Audit: s.auditor.PolicyReports, Reader: s.live, Every: o.reportsInterval}
@@ -59,7 +60,7 @@ func (s *server) runLeaderTasks(ctx context.Context, placements *reconcile.Place
 	}
 	err := reconcile.Run(ctx, reconcile.Config{
 		State: s.state, Client: s.manager.GetClient(), Changes: s.changes,
-		Usage: s.usage, Children: s.children, Closed: s.closed, Live: s.policies, Log: log,
+		Usage: s.usage, Children: s.children, Closed: s.closed, Checks: s.checks, Live: s.policies, Log: log,
 		Recorder: s.events.General, Conditions: s.events.Classes, Placements: placements, Reports: reports,
 		Views: &reconcile.Views{Policy: s.state.Policy, Reader: s.live, Placements: placements, Every: viewsInterval},
 	})

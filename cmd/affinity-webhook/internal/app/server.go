@@ -85,6 +85,7 @@ type server struct {
 	changes  *reconcile.Changes
 	children *reconcile.Children
 	closed   *reconcile.Closed
+	checks   *reconcile.ReleaseChecks
 }
 
 func newServer(o *options, config *rest.Config) (*server, error) {

@@ -29,13 +29,17 @@ func (s *server) setUpState() error {
 		options.Extent = state.Previews
 	}
 	options.Whole = []schema.GroupKind{state.AffinityClass, state.AffinityExemption, state.Node, state.Namespace}
+	if s.options.previews { // they are watched anyway, so warnings about volumes need no API call
+		options.Whole = append(options.Whole, state.PersistentVolumeClaim, state.PersistentVolume)
+	}
 	options.Observe = state.Observer{Object: s.onObject, Gone: s.onGone, Release: s.onRelease, Tenant: s.onTenant}
 	s.state = state.New(options)
 
 	releases := s.state.Releases()
 	s.usage, s.changes, s.closed = reconcile.NewUsage(), &reconcile.Changes{}, &reconcile.Closed{Releases: releases}
 	s.children = reconcile.NewChildren(releases)
-	s.children.Adopt = &reconcile.Adoption{All: releases.All, In: releases.Releases, Policy: s.state.Policy, Deliveries: s.deliveries}
+	s.children.Adopt = &reconcile.Adoption{All: releases.All, In: releases.Releases, Deploying: releases.Deploying, Policy: s.state.Policy, Deliveries: s.deliveries}
+	s.checks = &reconcile.ReleaseChecks{Releases: releases, Policy: s.state.Policy, Deliveries: s.deliveries}
 
 	s.watch = feed.NewWatch(watchClient, s.state, s.manager.GetLogger().WithName("state"))
 	return s.manager.Add(s.watch)
@@ -48,6 +52,7 @@ func (s *server) onObject(kind schema.GroupKind, object client.Object) {
 		namespace, _ := s.options.rules.Scope.ReadMetadata(object.GetName(), object.GetLabels(), object.GetAnnotations())
 		s.usage.SetNamespace(object.GetName(), namespace.Classes())
 		s.children.Namespace(object.GetName())
+		s.checks.Namespace(object.GetName())
 	}
 }
 
@@ -74,6 +79,7 @@ func (s *server) onRelease(before, after *lineage.Object) {
 	s.usage.Set(release.Namespace+"/"+release.Name, classes...)
 	s.children.Changed(before, after)
 	s.closed.Changed(before, after)
+	s.checks.Changed(before, after)
 }
 
 // onTenant records which classes a Tenant uses.

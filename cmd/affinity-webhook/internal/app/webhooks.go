@@ -9,6 +9,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinity-webhook/internal/telemetry"
 	"github.com/cozystack/affinityclass/webhook"
@@ -30,6 +31,7 @@ func (s *server) setUpWebhooks() error {
 	}
 	config := webhook.Config{
 		Recorder: s.events,
+		Volumes:  feed.NewVolumes(s.state, s.watch, s.live),
 		Metrics:  webhook.NewMetrics(metrics.Registry),
 		Limits:   o.limits,
 		Load:     webhook.NewLoad(o.limits),
