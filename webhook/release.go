@@ -45,7 +45,9 @@ func ValidateReleaseInMode(config Config, mode review.Mode) http.Handler {
 		if err != nil {
 			return review.Verdict{}, err
 		}
-		return config.Reviewer.Release(ctx, reviewRequest), nil
+		verdict := config.Reviewer.Release(ctx, reviewRequest)
+		verdict.Warnings = append(warnAboutReleaseVolumes(ctx, &config, reviewRequest, &verdict), verdict.Warnings...)
+		return verdict, nil
 	})))
 }
 

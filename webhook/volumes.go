@@ -1,0 +1,115 @@
+package webhook
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/volume"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file warns about bound volumes that a class cannot reach: when the class is injected into a
+// Pod, and when a release or a workload changes its class.
+
+// volumeCheckTimeout limits the check, which must never make a request miss its deadline.
+const volumeCheckTimeout = 700 * time.Millisecond
+
+// podClaims holds the claims of a Pod.
+type podClaims struct {
+	Spec struct {
+		Volumes []struct {
+			Claim *corev1.PersistentVolumeClaimVolumeSource `json:"persistentVolumeClaim"`
+		} `json:"volumes"`
+		Containers bounded.Unread `json:"containers"`
+	} `json:"spec"`
+}
+
+// warnAboutPodVolumes returns warnings for an injected Pod. A Pod without claims costs one search
+// of the request body.
+func warnAboutPodVolumes(ctx context.Context, config *Config, req *request[review.Pod], mutation *review.Mutation) []string {
+	if len(mutation.Classes) == 0 || !bytes.Contains(req.body, []byte(`"persistentVolumeClaim"`)) {
+		return nil
+	}
+	facts := mutation.Facts
+	if facts.Top == nil && facts.Release == nil {
+		facts.Top = summarize(req.body).eventTarget()
+	}
+	return checkVolumes(ctx, config, facts, func(ctx context.Context, check review.VolumeCheck) ([]volume.Conflict, error) {
+		pod, err := decodeRequest[podClaims](req.body)
+		if err != nil {
+			return nil, err
+		}
+		var claims []string
+		for _, each := range pod.Object.Spec.Volumes {
+			if each.Claim != nil {
+				claims = append(claims, each.Claim.ClaimName)
+			}
+		}
+		return check.Claims(ctx, req.Namespace, claims, mutation.Classes)
+	})
+}
+
+// warnAboutReleaseVolumes returns warnings for an admitted update that changes a release's class.
+func warnAboutReleaseVolumes(ctx context.Context, config *Config, req *review.ReleaseRequest, verdict *review.Verdict) []string {
+	class := verdict.Facts.Class()
+	if req.Old == nil || !verdict.Admits() || class == "" || class == req.Old.Metadata.Labels[policy.ClassLabel] {
+		return nil
+	}
+	facts, meta := verdict.Facts, &req.Object.Metadata
+	facts.Release = &lineage.Object{GroupKind: lineage.HelmRelease, Namespace: req.Namespace, Name: meta.Name, UID: meta.UID}
+	return checkVolumes(ctx, config, facts, func(ctx context.Context, check review.VolumeCheck) ([]volume.Conflict, error) {
+		owner := lineage.Ref{GroupKind: lineage.HelmRelease, Namespace: req.Namespace, Name: meta.Name}
+		return check.Owner(ctx, cmp.Or(req.Old.Spec.TargetNamespace, req.Namespace), owner, facts.Classes)
+	})
+}
+
+// warnAboutWorkloadVolumes returns warnings for an update that changes the class annotation of a
+// workload or of its Pod template.
+func warnAboutWorkloadVolumes(ctx context.Context, config *Config, req *request[jsontext.Value], updated *review.Request, verdict *review.Verdict) []string {
+	if req.Operation != opUpdate || req.OldObject == nil || len(verdict.Facts.Classes) == 0 || !bytes.Contains(req.body, []byte(`"`+policy.ClassAnnotation+`"`)) {
+		return nil
+	}
+	named := func(r *review.Request) string {
+		return cmp.Or(r.Pod.Metadata.Annotations[policy.ClassAnnotation], r.Template.Owner.Annotations[policy.ClassAnnotation])
+	}
+	if old, err := review.NewTemplate(req.Namespace, req.Resource.Group, *req.OldObject); err != nil || named(old) == named(updated) {
+		return nil
+	}
+	facts, workload := verdict.Facts, updated.Template.Owner
+	facts.Top, facts.Release = &review.Owner{APIVersion: req.Resource.Group + "/" + req.Resource.Version, Object: workload}, nil
+	return checkVolumes(ctx, config, facts, func(ctx context.Context, check review.VolumeCheck) ([]volume.Conflict, error) {
+		owner := lineage.Ref{GroupKind: workload.GroupKind, Namespace: req.Namespace, Name: workload.Name}
+		return check.Owner(ctx, req.Namespace, owner, facts.Classes)
+	})
+}
+
+// checkVolumes runs find within a time limit, records an Event if it found a conflict, and returns
+// the warnings.
+func checkVolumes(ctx context.Context, config *Config, facts review.Facts, find func(context.Context, review.VolumeCheck) ([]volume.Conflict, error)) []string {
+	if config.Volumes == nil {
+		return nil
+	}
+	timeout := volumeCheckTimeout
+	if deadline, ok := ctx.Deadline(); ok {
+		timeout = min(timeout, time.Until(deadline)/2)
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	conflicts, err := find(ctx, review.VolumeCheck{Reviewer: config.Reviewer, Volumes: config.Volumes})
+	if err != nil {
+		config.Log.Info("could not check whether the class can reach the volumes", "object", facts.Subject, "error", bounded.Shorten(err.Error(), maxErrorBytes))
+	}
+	verdict := review.VolumeVerdict(facts, conflicts, err)
+	if verdict.Wrong() && !facts.DryRun {
+		config.Recorder.Record(&verdict)
+	}
+	return verdict.Warnings
+}
