@@ -40,6 +40,8 @@ type podReview struct {
 	// node is the node in spec.nodeName, if it matters and exists. nodeErr is why that is not known.
 	node    *corev1.Node
 	nodeErr error
+	// fix is the advice in the Pod's denial.
+	fix string
 }
 
 // evaluate returns the verdict under the given classes and tenants. An unresolved owner is denied

@@ -77,7 +77,7 @@ func (p *podReview) injectionIsOn(policies *policy.Snapshot) bool {
 
 // deliversToPods reports whether a release's class is delivered by injection.
 func (o *Options) deliversToPods(release *lineage.Object) bool {
-	how, err := o.Deliveries.For(release.Release.Chart, release.Annotations)
+	how, err := o.Deliveries.Select(delivery.Target{Chart: release.Release.Chart, InstalledChart: release.Release.InstalledChart, Annotations: release.Annotations})
 	return err == nil && how.Form == delivery.Pod
 }
 

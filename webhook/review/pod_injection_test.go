@@ -243,6 +243,9 @@ func TestTemplate_ClassAnnotations(t *testing.T) {
 			c.deployment.Annotations, c.req.Template.OldAnnotations = classAnnotation("dc1"), classAnnotation("dc2")
 			c.namespace.Inject, c.req.Pod.Spec.NodeSelector = false, map[string]string{"zone": "dc1", "disk": "ssd"}
 		}, "applies at once"},
+		"outside the fence": {func(c *injectionCase) {
+			c.namespace.Restricted, c.namespace.AllowedClasses, c.req.Mode = true, "dc1", policy.Warn
+		}, "annotate Deployment web with affinity.cozystack.io/class=dc1, or set disk=ssd, zone=dc1 in spec.template.spec.nodeSelector"},
 		"label instead of annotation": {func(c *injectionCase) { c.deployment.Labels = classAnnotation("dc1") }, "set it as an annotation"},
 		"annotation on an owner in between": {func(c *injectionCase) {
 			job := object(schema.GroupKind{Group: "batch", Kind: "Job"}, "run", c.deployment)

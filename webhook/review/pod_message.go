@@ -18,6 +18,7 @@ import (
 
 // deny returns the denial of the Pod, with the class, release and lineage that it is based on.
 func (p *podReview) deny(d *denial) Verdict {
+	p.fix = d.fix
 	v := d.apply(p.verdict(d.kind, d.reason), p.title())
 	v.Facts.Chain, v.Facts.Top = lineage.ChainString(p.visibleChain(p.chain())), topOwner(p.chain())
 	v.Facts.Labels = p.exemptionLabels()

@@ -85,6 +85,9 @@ func (p *podReview) violationWarnings(v *Verdict) []string {
 		}
 		warnings = append(warnings, clip(p.title()+": "+said))
 	}
+	if p.request.Template != nil && (v.Reason == FenceBroken || v.Reason == ClassReserved) { // their violations do not imply the fix
+		warnings = append(warnings, clip(p.title()+": "+p.fix))
+	}
 	room := maxWarnings - len(p.notices())
 	if more := len(warnings) - room; more > 0 {
 		warnings = append(warnings[:room-1], fmt.Sprintf("and %d more", more+1))
