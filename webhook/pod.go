@@ -77,7 +77,7 @@ func MutatePodInMode(config Config, mode review.Mode) http.Handler {
 			ops = append(ops, review.Mark(reviewRequest)...)
 		}
 		resp := patchResponse(&config, req.UID, ops)
-		resp.Warnings = mutation.Warnings
+		resp.Warnings = append(mutation.Warnings, warnAboutPodVolumes(ctx, &config, req, &mutation)...)
 		return resp, nil
 	}))
 }
