@@ -79,9 +79,10 @@ func (c *Config) runPreview(ctx context.Context, preview func() []string) (warni
 func previewObject[O any](ctx context.Context, c *Config, body []byte, draft func(O) *review.Draft) []string {
 	var in struct {
 		Request struct {
-			Namespace string `json:"namespace"`
-			UserInfo  User   `json:"userInfo"`
-			Object    O      `json:"object"`
+			Namespace string         `json:"namespace"`
+			UserInfo  User           `json:"userInfo"`
+			Object    O              `json:"object"`
+			OldObject jsontext.Value `json:"oldObject"`
 		} `json:"request"`
 	}
 	if bounded.SlowQuantity(body) {
@@ -96,6 +97,9 @@ func previewObject[O any](ctx context.Context, c *Config, body []byte, draft fun
 		return []string{"preview: skipped: the object could not be decoded"}
 	}
 	d := draft(in.Request.Object)
+	if old := in.Request.OldObject; old.Kind() == '{' {
+		d.OldWorkload = old
+	}
 	d.Namespace, d.All = in.Request.Namespace, c.Access.MayListCluster(ctx, in.Request.UserInfo)
 	ctx, cancel := context.WithTimeout(ctx, c.Limits.Deadline/3) // other reviews may be waiting for the snapshot
 	defer cancel()

@@ -274,3 +274,26 @@ func TestMachineSet_OneRequestPerReplica(t *testing.T) {
 		}
 	}
 }
+
+func TestMachine_NodeLabelsAndPowerState(t *testing.T) {
+	const capable, pinnable = "kairon.zyvor.dev/capable", "kairon.zyvor.dev/pinnable-cpus"
+	pinned := vm("new", "", `"resources":{"cpu":4,"cpuPinning":true}`)
+	large := vm("new", "", `"resources":{"cpu":3}`)
+	resident := func(node, power string) string {
+		return vm(power, "", fmt.Sprintf(`"nodeName":%q,"powerState":%q,"resources":{"cpu":3}`, node, power))
+	}
+	for name, tt := range map[string]struct {
+		cluster []any
+		machine string
+		want    string
+	}{
+		"capable":           {[]any{node("a", label(capable, "true")), node("b", label(capable, "false")), node("c")}, large, "[a]"},
+		"no node has it":    {[]any{node("a")}, pinned, "[a]"},
+		"pinnable CPUs":     {[]any{node("a", label(pinnable, "0_4-6")), node("b", label(pinnable, "1-3_2-3")), node("c", label(pinnable, "9-2")), node("d")}, pinned, "[a]"},
+		"stopped or paused": {[]any{node("a"), node("b"), resident("a", "Stopped"), resident("a", "Halted"), resident("b", "Paused")}, large, "[a]"},
+	} {
+		if got := fmt.Sprint(names(cluster(tt.cluster...).Preview(machineRequest(t, tt.machine), placement.Options{}))); got != tt.want {
+			t.Errorf("%s: got the candidates %s, want %s", name, got, tt.want)
+		}
+	}
+}

@@ -24,6 +24,12 @@ type Preview struct {
 	// "counting only the 2 nodes that satisfy require_with_tag web".
 	Full string
 
+	// Running is true for a Pod that already runs on Winner and is not replaced. It has no stages.
+	Running bool
+	// OldPods is set for a Pod without candidates. It counts the old Pods of its workload that keep
+	// running, because the rollout may not delete them until new Pods are available.
+	OldPods int
+
 	Winner string // empty when no candidate is left
 	Tied   int    // number of candidates that share first place, including the winner
 	// Scheduler is the Pod's schedulerName if no known profile has that name. The candidates then

@@ -57,12 +57,14 @@ func buildPreview(o *cluster.Overlay, r *Request, options Options) *Preview {
 
 // setVerdict sets the verdict and ranks the remaining nodes, if any.
 func (m *previewBuilder) setVerdict(left []*cluster.NodeInfo) {
+	if len(left) > 0 || m.noNodeSuits() {
+		m.Preview.Unmodelled = slices.DeleteFunc(m.Preview.Unmodelled, func(what string) bool { return what == podinfo.Preemption })
+	}
 	if len(left) == 0 {
 		m.diagnoseNoCandidates()
 		return
 	}
 	m.Verdict = Fits
-	m.Preview.Unmodelled = slices.DeleteFunc(m.Preview.Unmodelled, func(what string) bool { return what == podinfo.Preemption })
 	if m.Doubtful() {
 		m.Verdict = MayFit
 	}
@@ -74,6 +76,14 @@ func (m *previewBuilder) setVerdict(left []*cluster.NodeInfo) {
 	default:
 		m.Winner = m.Candidates[0].Node
 	}
+}
+
+// noNodeSuits reports whether every node fails on its name, labels or taints. Evicting Pods would not
+// help then.
+func (p *Preview) noNodeSuits() bool {
+	return slices.ContainsFunc(p.Stages, func(s Stage) bool {
+		return s.Remaining == 0 && slices.Contains([]string{StageNodeName, StageUnschedulable, StageNodeSelector, StageTaints}, s.Name)
+	})
 }
 
 // withoutResults returns a copy of p that is marked Cut and has no verdict, stages or candidates.

@@ -32,14 +32,15 @@ func byPriority(s *cluster.Snapshot, requests []*Request) []int {
 
 func rankInOverlay(o *cluster.Overlay, requests []*Request, options Options) []*Preview {
 	previews := make([]*Preview, 0, len(requests))
+	progress := rollouts{}
 	for _, i := range byPriority(o.Snapshot, requests) {
-		p := buildPreview(o, requests[i], options)
+		p := progress.preview(o, requests[i], options)
 		p.Index = i
 		previews = append(previews, p)
 		if p.Cut {
 			break
 		}
-		if node := p.Assumed(); node != "" {
+		if node := p.Assumed(); node != "" && !p.Running {
 			o.Spend(len(requests[i].Labels)) // the labels are copied for each placed Pod
 			assumePlaced(o, requests[i], node)
 		}

@@ -135,3 +135,30 @@ func TestAdmit_NamespaceSelectorIsOnlyANote(t *testing.T) {
 		t.Errorf("got %+v and the selector %v", got, pod.Spec.NodeSelector)
 	}
 }
+
+func TestSameTemplate(t *testing.T) {
+	const stored = `{metadata: {labels: {app: a, pod-template-hash: x}, annotations: {kubectl.kubernetes.io/restartedAt: now}},
+spec: {dnsPolicy: ClusterFirst, securityContext: {}, nodeSelector: {zone: a}, containers: [{image: one, imagePullPolicy: Always,
+resources: {requests: {cpu: 500m}}, readinessProbe: {tcpSocket: {port: 80}, periodSeconds: 10}}]}}`
+	const applied = `{metadata: {labels: {app: a}}, spec: {nodeSelector: {zone: a}, containers: [{image: one,
+resources: {requests: {cpu: 0.5}}, readinessProbe: {tcpSocket: {port: 80}}}]}}`
+	same := func(applied, stored string) bool {
+		a, aErr := yaml.YAMLToJSON([]byte(applied))
+		s, sErr := yaml.YAMLToJSON([]byte(stored))
+		if err := errors.Join(aErr, sErr); err != nil {
+			t.Fatal(err)
+		}
+		return podmodel.SameTemplate(a, s)
+	}
+	if !same(applied, stored) {
+		t.Error("a template differs from itself with defaults")
+	}
+	for old, changed := range map[string]string{"image: one": "image: two", "nodeSelector: {zone: a},": "", "{app: a}": "{app: a, tier: b}"} {
+		if same(strings.Replace(applied, old, changed, 1), stored) {
+			t.Errorf("replacing %q with %q is not seen as a change", old, changed)
+		}
+	}
+	if same(applied, strings.Replace(stored, "periodSeconds: 10", "periodSeconds: 5", 1)) {
+		t.Error("removing a value that is not the default is not seen as a change")
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	tenantv1 "github.com/cozystack/affinityclass/affinityclass/tenant/v1alpha1"
 )
@@ -85,7 +86,7 @@ func stripNamespace(_ Options, object client.Object) {
 	}
 	annotations := namespace.Annotations
 	stripMeta(&namespace.ObjectMeta)
-	for _, key := range []string{policy.DefaultClassAnnotation, policy.AllowedClassesAnnotation} {
+	for _, key := range []string{policy.DefaultClassAnnotation, policy.AllowedClassesAnnotation, podmodel.NodeSelectorAnnotation} {
 		if value, ok := annotations[key]; ok {
 			metav1.SetMetaDataAnnotation(&namespace.ObjectMeta, key, value)
 		}

@@ -14,6 +14,9 @@ import (
 // It first uses cached data. Before it denies, it reads the owners, releases and classes again live.
 // The binary-affinity annotation is validated for every Pod, whether or not a class applies.
 func (r *Reviewer) Pod(ctx context.Context, req *Request) Verdict {
+	if req.needsRuntimeClass() {
+		return r.withRuntimeClass(req, func(merged *Request) Verdict { return r.Pod(ctx, merged) })
+	}
 	if req.isMirrorPod() {
 		return r.newPodReview(req).verdict(NotGoverned, MirrorPod)
 	}
@@ -40,6 +43,9 @@ func (r *Reviewer) Pod(ctx context.Context, req *Request) Verdict {
 func (r *Reviewer) Template(ctx context.Context, req *Request) Verdict {
 	template := *req
 	template.BeforeMutation = true
+	if template.needsRuntimeClass() {
+		return r.withRuntimeClass(&template, func(merged *Request) Verdict { return r.Template(ctx, merged) })
+	}
 	reads := r.begin(req.Namespace)
 	found := r.findClasses(ctx, &template, reads)
 	v, denied := found.denyBinary()

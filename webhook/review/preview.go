@@ -20,6 +20,8 @@ type Draft struct {
 	Namespace string // from the admission request
 	Pod       *corev1.Pod
 	Workload  []byte // JSON; used if Pod is nil
+	// OldWorkload is the JSON of the workload before an update, or nil.
+	OldWorkload []byte
 	// All is set if the user may list nodes and Pods in the whole cluster. Other users get only
 	// counts, and none that depends on the labels or affinity of other namespaces' Pods.
 	All bool
@@ -74,12 +76,15 @@ func (r *Reviewer) previewLines(draft *Draft) []string {
 	default:
 		return []string{busy}
 	}
-	pods, err := draft.placementRequests()
+	pods, err := r.placementRequests(draft)
 	if err != nil {
 		return []string{"skipped: " + err.Error()}
 	}
 	if len(pods.requests) == 0 {
 		return nil // the workload has no Pods
+	}
+	if rejected := pods.requests[0].Admission.Rejected; rejected != "" {
+		return []string{"no Pod would be created: " + rejected}
 	}
 	if !draft.All && pods.requests[0].Crosses() {
 		return []string{"skipped: its affinity refers to Pods in other namespaces, which you may not list"}
@@ -209,6 +214,9 @@ func describeFailure(p *placement.Preview) string {
 	text := ": " + string(p.Verdict)
 	if p.Shortfall != nil {
 		text += ", " + p.Shortfall.Short() + " short"
+	}
+	if p.OldPods > 0 {
+		text += fmt.Sprintf(", and the rollout stalls with %d old Pod(s)", p.OldPods)
 	}
 	if p.Full != "" {
 		text += ", " + p.Full

@@ -7,8 +7,14 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/wait"
+
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
 )
 
 // This file derives the Pods that a dry-run workload would create, for a placement preview.
@@ -33,14 +39,14 @@ var errTooLarge = errors.New("the object has too many fields and elements, or a 
 
 // placementRequests returns the placement requests for a draft, within the preview limits. A
 // DaemonSet is one Pod that is tried on every node.
-func (draft *Draft) placementRequests() (*previewPods, error) {
+func (r *Reviewer) placementRequests(draft *Draft) (*previewPods, error) {
 	if pod := draft.Pod; pod != nil {
 		if placement.ExceedsLimits(pod) {
 			return nil, errTooLarge
 		}
 		pod.Namespace = draft.Namespace
 		forced := pod.Spec.NodeName != ""
-		one, err := placement.FromNewPod(pod)
+		one, err := placement.FromAdmittedPod(pod, func(*corev1.Pod) podmodel.Result { return podmodel.Result{} }) // it has passed admission
 		return &previewPods{requests: []*placement.Request{one}, count: 1, forced: forced}, err
 	}
 	values := bounded.Values(draft.Workload)
@@ -55,14 +61,51 @@ func (draft *Draft) placementRequests() (*previewPods, error) {
 		return nil, errTooLarge
 	}
 	w.SetNamespace(draft.Namespace)
+	kind := w.GroupVersionKind().GroupKind()
+	template, err := NewTemplate(draft.Namespace, kind.Group, draft.Workload)
+	if err != nil {
+		return nil, err
+	}
+	admit := func(pod *corev1.Pod) podmodel.Result { return r.predict(draft, template.Template, pod) }
 	count, counted := w.Count()
 	if !counted {
-		one, err := w.AnyNode()
+		one, err := w.AnyNodeAdmitted(admit)
 		return &previewPods{requests: []*placement.Request{one}, count: 1, every: true}, err
 	}
 	bound := min(count, previewedPods, max(1, previewedBytes/len(draft.Workload)), max(1, copiedValues/values))
-	requests, err := w.Requests(placement.Copies{Replicas: &bound})
+	requests, err := w.Requests(placement.Copies{First: bound, Admit: admit, Update: draft.update(kind)})
 	return &previewPods{requests: requests, count: count}, err
+}
+
+// predict applies admission and injection to a Pod of the draft's workload, from cached data.
+func (r *Reviewer) predict(draft *Draft, template *Template, pod *corev1.Pod) podmodel.Result {
+	ctx := wait.ContextForChannel(draft.Done)
+	placeless := r.withoutState() // the preview itself reports on binary affinity
+	return Predict(pod, template, r.options.Admission, func(req *Request) Verdict {
+		if policies, err := r.policies.Current(ctx, draft.Namespace); err == nil {
+			namespace, _ := policies.Namespace(draft.Namespace)
+			req.Mode = namespace.Mode
+		}
+		req.DryRun = true
+		return placeless.Template(ctx, req)
+	})
+}
+
+// withoutState returns a Reviewer that reads no nodes and Pods.
+func (r *Reviewer) withoutState() *Reviewer {
+	options := r.options
+	options.State = NotAsked{}
+	return New(r.begin, r.policies, options)
+}
+
+// update says how the draft's workload relates to the stored one. It returns nil for a new workload.
+func (draft *Draft) update(kind schema.GroupKind) *placement.Update {
+	if draft.OldWorkload == nil || bounded.Values(draft.OldWorkload) > previewedValues {
+		return nil
+	}
+	before, _, _ := workload.Find(kind, draft.OldWorkload) // an unreadable template counts as changed
+	after, _, _ := workload.Find(kind, draft.Workload)
+	return &placement.Update{Unchanged: podmodel.SameTemplate(after.JSON, before.JSON)}
 }
 
 // limitToNodes drops requests until evaluating each on every node stays within the limit.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/lineage"
 )
@@ -57,6 +58,9 @@ type Options struct {
 	Values ValuesSource
 	// Scheduler is the kube-scheduler configuration for previews. Nil means the defaults.
 	Scheduler *placement.Scheduler
+	// Admission provides what the API server applies to a Pod before it calls webhooks. It is used
+	// for templates and their previews, and never for a Pod that is being admitted.
+	Admission podmodel.Source
 }
 
 // New returns a Reviewer that reads from the given sources.
@@ -147,6 +151,9 @@ func (o *Options) setDefaults() {
 	}
 	if o.Values == nil {
 		o.Values = Unread{}
+	}
+	if o.Admission == nil {
+		o.Admission = noAdmissionObjects{}
 	}
 	if o.State == nil {
 		o.State = Unread{}

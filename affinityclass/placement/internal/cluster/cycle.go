@@ -105,19 +105,22 @@ func (c *Cycle) sumOthers(n *NodeInfo) *Load {
 	return sum
 }
 
-// Neighbouring returns the number of other Pods on the node for a Pod, and of other Machines for a
-// Machine. With CountPods, a Machine counts both.
+// Neighbouring returns the number of other Pods on the node for a Pod, and of other running Machines
+// for a Machine. With CountPods, a Machine counts both.
 func (c *Cycle) Neighbouring(n *NodeInfo) int64 {
 	all := c.Others(n).Count
-	if c.Pod.Kind == podinfo.Pod || c.CountPods {
+	switch {
+	case c.Pod.Kind == podinfo.Pod:
 		return all
+	case c.CountPods:
+		return all - n.stopped
 	}
-	return all - n.pods.Count
+	return all - n.stopped - n.pods.Count
 }
 
 // replacedOn returns the Pod on n that the request would replace, or nil.
 func (c *Cycle) replacedOn(n *NodeInfo) *Placed {
-	if c.Pod.Daemon.Set != "" {
+	if c.Pod.Daemon.Set != "" && !c.Pod.Surges {
 		p := c.daemons.podToReplace(podinfo.Daemon{Namespace: c.Pod.Daemon.Namespace, Set: c.Pod.Daemon.Set, Node: n.Name})
 		if c.isGone(p) {
 			return nil

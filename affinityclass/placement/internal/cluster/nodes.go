@@ -37,7 +37,8 @@ type nodeResources struct {
 }
 
 type nodeDetails struct {
-	machines Load // total of the Machines on the node
+	machines Load  // total of the Machines on the node
+	stopped  int64 // number of those Machines that are powered off
 	Taints   []v1.Taint
 	ports    map[podinfo.HostPort][]*Placed
 	mounts   []*Placed // Pods with volumes that affect placement
@@ -54,6 +55,9 @@ func (n *NodeInfo) load(of podinfo.Kind) *Load {
 // add adds a Pod's resources, ports and volumes to the node.
 func (n *NodeInfo) add(p *Placed) {
 	n.load(p.Kind).add(&p.Usage, 1)
+	if p.stopped {
+		n.stopped++
+	}
 	if p.Extra == nil {
 		return
 	}
@@ -73,6 +77,9 @@ func (n *NodeInfo) add(p *Placed) {
 // remove undoes add.
 func (n *NodeInfo) remove(p *Placed) {
 	n.load(p.Kind).add(&p.Usage, -1)
+	if p.stopped {
+		n.stopped--
+	}
 	if p.Extra == nil {
 		return
 	}

@@ -142,6 +142,7 @@ func (o *Overlay) findExisting(r *podinfo.PodInfo) *Placed {
 	var p *Placed
 	key := types.NamespacedName{Namespace: r.Object.Namespace, Name: r.Object.Name}
 	switch {
+	case r.Surges:
 	case r.Daemon.Set != "":
 		p = o.daemons.podToReplace(r.Daemon)
 	case r.Generated:

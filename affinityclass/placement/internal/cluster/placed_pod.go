@@ -26,8 +26,10 @@ type Placed struct {
 	Kind  podinfo.Kind
 	// terminating Pods count for resources and ports, but not for topology spread.
 	terminating bool
-	groupIndex  int32 // index in Group.members, for constant-time removal
-	priority    int32
+	// stopped Machines use no cpu, memory or quota. They keep their pinned CPUs and remain neighbours.
+	stopped    bool
+	groupIndex int32 // index in Group.members, for constant-time removal
+	priority   int32
 }
 
 // podExtra holds the fields that most scheduled Pods do not need.
@@ -142,6 +144,9 @@ func (s *Snapshot) SetMachine(object []byte) error {
 	p := &Placed{
 		Name: key.Name, uid: m.Metadata.UID, Kind: podinfo.Machine,
 		Usage: Load{Count: 1, Resources: resourcesOf(m.Requests()), Pinned: m.Pinned()},
+	}
+	if p.stopped = m.Stopped(); p.stopped {
+		p.Usage.Resources = Resources{}
 	}
 	s.machines[key] = p
 	s.addToIndexes(p, key.Namespace, m.Metadata.Labels, m.Spec.NodeName)

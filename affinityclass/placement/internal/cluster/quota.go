@@ -77,6 +77,9 @@ func (o *Overlay) currentUsage(q objectKey, told v1.ResourceList) map[string]int
 
 // quotaUsage returns the usage of a scheduled Pod with the given limits, by quota resource name.
 func (p *Placed) quotaUsage(limits []podinfo.ResourceAmount) map[string]int64 {
+	if p.stopped {
+		return nil
+	}
 	return (&podinfo.PodInfo{Kind: p.Kind, Requests: p.Usage.list(), Limits: limits}).QuotaUsage()
 }
 

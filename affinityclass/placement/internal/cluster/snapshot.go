@@ -96,6 +96,16 @@ func (s *Snapshot) Residents(nodes []string) iter.Seq[Resident] {
 // Nodes returns the number of nodes.
 func (s *Snapshot) Nodes() int { return len(s.Order) }
 
+// NodeObjects returns the nodes sorted by name. They have only their name, labels and declared
+// features, and must not be modified.
+func (s *Snapshot) NodeObjects() []*v1.Node {
+	nodes := make([]*v1.Node, len(s.Order))
+	for i, n := range s.Order {
+		nodes[i] = n.Node
+	}
+	return nodes
+}
+
 // NodeNames returns the sorted node names.
 func (s *Snapshot) NodeNames() []string {
 	names := make([]string, len(s.Order))

@@ -45,12 +45,16 @@ type Row struct {
 // affinity comes after the standard filters.
 func Plugins(c *cluster.Cycle) []Row {
 	if c.Pod.Kind == podinfo.Machine {
-		return []Row{
+		rows := []Row{
 			{StageNodeName, "", &nodeName{}}, {"node_ready", "", &nodeReady{}}, {StageUnschedulable, "", &nodeUnschedulable{}},
 			{"architecture", "", &architecture{}}, {StageNodeSelector, "", &nodeAffinity{}}, {StageTaints, "", &taintToleration{}},
 			{"cpu_pinning", "", &cpuPinning{}}, {StageResources, "", &nodeResourcesFit{}},
 			{StageAffinity, "", &podAffinity{}}, {StageAntiAffinity, "", &podAntiAffinity{}}, {StageSpread, "", &podTopologySpread{}},
 		}
+		if anyNodeHas(c, capableLabel) {
+			rows = slices.Insert(rows, 3, Row{"capable", "", &capable{}})
+		}
+		return rows
 	}
 	rows := append(nodePropertyPlugins(),
 		Row{StageResources, "NodeResourcesFit", &nodeResourcesFit{}},

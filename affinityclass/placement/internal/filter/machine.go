@@ -2,6 +2,9 @@ package filter
 
 import (
 	"fmt"
+	"slices"
+	"strconv"
+	"strings"
 
 	v1 "k8s.io/api/core/v1"
 
@@ -10,6 +13,32 @@ import (
 )
 
 // This file holds the node filters that apply only to Kairon Machines (virtual machines).
+
+// Kairon's node labels. Each applies only if some node has it, so that a snapshot without them still
+// gives a prediction.
+const (
+	capableLabel  = "kairon.zyvor.dev/capable"
+	pinnableLabel = "kairon.zyvor.dev/pinnable-cpus"
+)
+
+func anyNodeHas(c *cluster.Cycle, label string) bool {
+	return slices.ContainsFunc(c.Order, func(n *cluster.NodeInfo) bool { _, has := n.Node.Labels[label]; return has })
+}
+
+// capable drops the nodes that are not labelled as able to run Machines.
+type capable struct{ reason Reason }
+
+func (f *capable) PreFilter(*cluster.Cycle, []*cluster.NodeInfo) bool {
+	f.reason = Reason{Term: capableLabel + "=true", Rule: "node is not labelled " + capableLabel + "=true"}
+	return true
+}
+
+func (f *capable) Filter(n *cluster.NodeInfo) *Reason {
+	if n.Node.Labels[capableLabel] == "true" {
+		return nil
+	}
+	return &f.reason
+}
 
 // nodeReady is Kairon's filter that drops nodes that are not Ready. Pods do not need it, because
 // such nodes are tainted.
@@ -47,15 +76,22 @@ func (f *architecture) Filter(n *cluster.NodeInfo) *Reason {
 }
 
 // cpuPinning drops nodes that have too few unpinned CPUs for a Machine that pins its CPUs.
-type cpuPinning struct{ *cluster.Cycle }
+type cpuPinning struct {
+	*cluster.Cycle
+	labelled bool // nodes list their pinnable CPUs; otherwise all allocatable CPUs count
+}
 
 func (f *cpuPinning) PreFilter(c *cluster.Cycle, _ []*cluster.NodeInfo) bool {
-	f.Cycle = c
+	f.Cycle, f.labelled = c, c.Pod.Pinned > 0 && anyNodeHas(c, pinnableLabel)
 	return c.Pod.Pinned > 0
 }
 
 func (f *cpuPinning) Filter(n *cluster.NodeInfo) *Reason {
-	free := n.Allocatable.Of(podinfo.ResourceOf("cpu"))/1000 - f.Others(n).Pinned
+	pinnable := n.Allocatable.Of(podinfo.ResourceOf("cpu")) / 1000
+	if f.labelled {
+		pinnable = countCPUs(n.Node.Labels[pinnableLabel])
+	}
+	free := pinnable - f.Others(n).Pinned
 	if f.Pod.Pinned <= free {
 		return nil
 	}
@@ -63,4 +99,30 @@ func (f *cpuPinning) Filter(n *cluster.NodeInfo) *Reason {
 		Rule:  fmt.Sprintf("cpuPinning requests %d vCPU(s), only %d free", f.Pod.Pinned, max(free, 0)),
 		Short: []Amount{{"vCPU", f.Pod.Pinned, free}}, Alone: true,
 	}
+}
+
+// countCPUs returns the number of CPUs in a list such as 2_4-8, or 0 if the list is invalid. Entries
+// are separated by underscores, because a label value cannot contain commas.
+func countCPUs(list string) (count int64) {
+	var ranges [][2]uint64
+	for entry := range strings.SplitSeq(list, "_") {
+		from, to, isRange := strings.Cut(entry, "-")
+		if !isRange {
+			to = from
+		}
+		first, firstErr := strconv.ParseUint(from, 10, 32)
+		last, lastErr := strconv.ParseUint(to, 10, 32)
+		if firstErr != nil || lastErr != nil || first > last {
+			return 0
+		}
+		ranges = append(ranges, [2]uint64{first, last + 1})
+	}
+	slices.SortFunc(ranges, func(a, b [2]uint64) int { return slices.Compare(a[:], b[:]) })
+	var counted uint64 // the CPUs below this number are counted; ranges may overlap
+	for _, r := range ranges {
+		if r[1] > counted {
+			count, counted = count+int64(r[1]-max(r[0], counted)), r[1]
+		}
+	}
+	return count
 }

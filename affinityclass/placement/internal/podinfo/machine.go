@@ -31,6 +31,7 @@ type MachineObject struct {
 type MachineSpec struct {
 	NodeName   string `json:"nodeName"`
 	Priority   int64  `json:"priority"`
+	PowerState string `json:"powerState"`
 	CPUPinning bool   `json:"cpuPinning"`
 	Resources  struct {
 		CPU    *resource.Quantity `json:"cpu"`
@@ -99,6 +100,11 @@ func (m *MachineObject) Requests() []ResourceAmount {
 	return requests
 }
 
+// Stopped reports whether the Machine is powered off. A paused Machine keeps its resources.
+func (m *MachineObject) Stopped() bool {
+	return m.Spec.PowerState == "Stopped" || m.Spec.PowerState == "Halted"
+}
+
 // Pinned returns the number of whole CPUs that the Machine uses exclusively.
 func (m *MachineObject) Pinned() int64 {
 	if q := m.cpus(); q != nil && (m.Spec.CPUPinning || m.Spec.Resources.Pinned) {
@@ -134,6 +140,7 @@ func (m *MachineObject) toPodInfo() (*PodInfo, error) {
 		Pinned:       m.Pinned(),
 		Priority:     m.Spec.Priority,
 		Claims:       m.claims(),
+		Stopped:      m.Stopped(),
 	}
 	var err error
 	terms := func(field string, raw []machineTerm, sign int64) (all []*Term) {

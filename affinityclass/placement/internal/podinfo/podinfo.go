@@ -77,6 +77,12 @@ type PodInfo struct {
 	// Replaces is the evicted Pod whose quota usage is released for this one. If it is nil, that
 	// usage is assumed to equal this Pod's.
 	Replaces *PodInfo
+	// Rollout is set if the Pod's workload may have Pods that already run.
+	Rollout *Rollout
+	// Surges is true for a DaemonSet's Pod that must fit next to the Pod that it replaces.
+	Surges bool
+	// Stopped is true for a Machine that is powered off. Its requests are those that it has when it runs.
+	Stopped bool
 }
 
 // Kind distinguishes Pods from Machines.

@@ -27,9 +27,14 @@ type Copies struct {
 	Nodes []string
 	// Most limits the Pods generated from one object. Zero means no limit.
 	Most int
+	// First, if not 0, generates only the first Pods of a workload that has more.
+	First int
 	// Admit, if not nil, models admission. It is called once for each Pod object or workload, with
 	// the first Pod as its controller would send it.
 	Admit AdmitFunc
+	// Update, if not nil, makes Rank treat the workload's running Pods as its controller would. If it
+	// is nil, all Pods are additional, except those that replace a Pod of the same name or DaemonSet.
+	Update *Update
 }
 
 // Bound returns an error if count exceeds Most.
@@ -66,8 +71,10 @@ type owner struct {
 		JobTemplate struct {
 			Spec job `json:"spec"`
 		} `json:"jobTemplate"`
-		Selector json.RawMessage `json:"selector"`
-		Ordinals struct {
+		Selector       json.RawMessage `json:"selector"`
+		Strategy       updateStrategy  `json:"strategy"`
+		UpdateStrategy updateStrategy  `json:"updateStrategy"`
+		Ordinals       struct {
 			Start int `json:"start"`
 		} `json:"ordinals"`
 		VolumeClaimTemplates []v1.PersistentVolumeClaim `json:"volumeClaimTemplates"`
@@ -160,7 +167,7 @@ func (w *Workload) Count() (int, bool) {
 
 // Requests returns one request for each Pod that the workload's controller would create.
 func (w *Workload) Requests(copies Copies) ([]*PodInfo, error) {
-	w.prepareTemplate(copies.Admit)
+	w.prepareTemplate(copies)
 	count, known := w.Count()
 	if !known {
 		count = len(copies.Nodes)
@@ -169,6 +176,13 @@ func (w *Workload) Requests(copies Copies) ([]*PodInfo, error) {
 	}
 	if err := copies.Bound(count); err != nil {
 		return nil, fmt.Errorf("%s %s: %w", w.Kind, w.Metadata.Name, err)
+	}
+	rollout, err := w.rollout(copies.Update, count)
+	if err != nil {
+		return nil, err
+	}
+	if copies.First > 0 {
+		count = min(count, copies.First)
 	}
 	requests := make([]*PodInfo, 0, count)
 	for i := range count {
@@ -186,6 +200,7 @@ func (w *Workload) Requests(copies Copies) ([]*PodInfo, error) {
 		if err != nil {
 			return nil, err
 		}
+		r.Rollout, r.Surges = rollout, w.surges(copies.Update)
 		requests = append(requests, r)
 	}
 	return requests, nil
@@ -197,19 +212,22 @@ func (w *Workload) AnyNode() (*PodInfo, error) { return w.AnyNodeAdmitted(nil) }
 
 // AnyNodeAdmitted is like AnyNode, and models admission as Copies.Admit does.
 func (w *Workload) AnyNodeAdmitted(admit AdmitFunc) (*PodInfo, error) {
-	w.prepareTemplate(admit)
+	w.prepareTemplate(Copies{Admit: admit})
 	return w.buildRequest(0, AnyNode)
 }
 
 // prepareTemplate applies defaults and admission to the template and strips unused fields. Equal
 // templates get equal revisions, but the revision is not the hash that the real controllers compute.
-func (w *Workload) prepareTemplate(admit AdmitFunc) {
+func (w *Workload) prepareTemplate(copies Copies) {
 	applyDefaults(&w.template)
 	hash := fnv.New32a()
 	text, _ := json.Marshal(w.template.Spec)
 	_, _ = hash.Write(text)
 	w.revision = strconv.FormatUint(uint64(hash.Sum32()), 36)
-	if admit != nil {
+	if update := copies.Update; update != nil && update.Revision != "" {
+		w.revision = update.Revision
+	}
+	if admit := copies.Admit; admit != nil {
 		w.template.UID = ""
 		volumes := slices.Clone(w.template.Spec.Volumes)
 		w.setControllerFields(&w.template, 0)

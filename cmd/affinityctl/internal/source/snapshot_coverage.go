@@ -79,7 +79,7 @@ func (c *Coverage) AddWorkload(kind schema.GroupKind, namespace string, object [
 	}
 	var pod corev1.Pod
 	_, _ = state.Decode(object, &pod) // the placement code reports decoding errors
-	pod.Namespace = namespace
+	pod.Namespace, pod.Spec.PriorityClassName = namespace, "" // PodModel reports a missing PriorityClass
 	c.AddPod(&pod)
 }
 

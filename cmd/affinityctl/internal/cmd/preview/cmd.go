@@ -29,22 +29,28 @@ func New() *cobra.Command {
 		Use:   "preview (-f FILE... | KIND/NAME | --pending)",
 		Short: "Show which nodes Pods can be scheduled on, and why not on the others",
 		Long: `Show which nodes the Pods of manifests can be scheduled on, which node the scheduler
-would choose, and why the other nodes are ruled out. Nothing is changed. Admission is not
-evaluated: run "affinityctl why -f FILE" to see whether the Pods would be admitted.
+would choose, and why the other nodes are ruled out. Nothing is changed.
+
+Each Pod is previewed as it would be created: with the defaults of LimitRanges, its
+PriorityClass and RuntimeClass, and its injected AffinityClasses. A Pod that the API server
+or the affinity webhook would reject fits nowhere.
 
 The command reads the cluster or, with --snapshot, the output of:
 
-  kubectl get -A -o yaml nodes,pods,namespaces,resourcequotas,priorityclasses,pv,pvc,storageclasses,csinodes,csidrivers,csistoragecapacities,volumeattachments
+  kubectl get -A -o yaml nodes,pods,namespaces,resourcequotas,limitranges,priorityclasses,runtimeclasses,affinityclasses,affinityexemptions,deployments,replicasets,statefulsets,daemonsets,pv,pvc,storageclasses,csinodes,csidrivers,csistoragecapacities,volumeattachments
 
-Objects that are needed but missing from the snapshot are reported in notes.
+Add helmreleases and tenants if the cluster has them. Objects that are needed but missing
+from the snapshot are reported.
 
 A workload is previewed with its number of replicas, a DaemonSet with one Pod per node,
 and a Pod or Machine once. --replicas N sets that number for everything but DaemonSets;
-copies of a Pod or Machine are named NAME-0, NAME-1 and so on. PersistentVolumeClaims,
-PersistentVolumes and StorageClasses in the manifests are assumed to be created with the
-Pods. The Pods of a HelmRelease, an operator resource or another custom kind cannot be
-previewed, and are reported as not evaluated.
+copies of a Pod or Machine are named NAME-0, NAME-1 and so on. If the workload runs already,
+its update strategy decides which old Pods make room. Namespaces, AffinityClasses, claims and
+other objects in the manifests that affect placement are assumed to be applied first. The
+Pods of a HelmRelease, an operator resource or another custom kind cannot be previewed, and
+are reported as not evaluated.
 
+KIND/NAME previews an existing workload: the Pods that it lacks or has yet to update.
 pod/NAME and machine/NAME preview an existing object as if it were scheduled again, with
 its current resources freed. --elsewhere excludes its current node. --pending previews
 every Pod and Machine that has no node, one after another in the scheduler's order.
@@ -65,10 +71,13 @@ turns 0 into 1.`,
   # Find out how many copies of a Pod fit
   affinityctl preview -f pod.yaml --replicas 20
 
+  # Find out whether an existing Deployment can be scaled to ten Pods
+  affinityctl preview deployment/web --replicas 10
+
   # Show which other nodes a running Pod could move to
   affinityctl preview pod/web-0 --elsewhere`,
-		Args:              cobra.MaximumNArgs(1),
-		ValidArgsFunction: o.CompleteObjects("machine/", "pod/"),
+		Args:              cobra.MaximumNArgs(2),
+		ValidArgsFunction: o.CompleteObjects("cronjob/", "daemonset/", "deployment/", "job/", "machine/", "pod/", "statefulset/"),
 		RunE:              o.run,
 	}
 	o.addFlags(cmd)
@@ -78,7 +87,7 @@ turns 0 into 1.`,
 func (o *command) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	f.StringArrayVarP(&o.Manifests, "filename", "f", nil, "file or directory of the objects to preview, - for standard input; may be repeated")
-	o.AddFileFlags(cmd, "snapshot", "", "file or directory to read instead of a cluster; may be repeated")
+	o.AddSnapshotFlags(cmd)
 	f.StringArrayVar(&o.Nodes, "node", nil, "consider only this node; may be repeated")
 	f.StringArrayVar(&o.Priorities, "priority", nil, "override the priority of an object, as NAME=N or KIND/NAME=N; may be repeated")
 	f.IntVar(&o.replicasFlag, "replicas", 0, "override the number of Pods of each object, except DaemonSets")
@@ -95,7 +104,11 @@ func (o *command) addFlags(cmd *cobra.Command) {
 
 func (o *command) run(cmd *cobra.Command, args []string) (err error) {
 	if len(args) > 0 {
-		object, err := source.ParseObjectRef(args[0])
+		named, err := cmdutil.ObjectArg(args)
+		if err != nil {
+			return err
+		}
+		object, err := source.ParseObjectRef(named)
 		if err != nil {
 			return cmdutil.RejectArgs(cmdutil.UseFileFlag)(cmd, args)
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -32,23 +33,30 @@ type existingObjects struct {
 	gated     int // number of Pods blocked by scheduling gates
 }
 
-// selected reports whether existing objects are previewed instead of manifests.
+// selected reports whether existing Pods or Machines are previewed, instead of templates.
 func (r *existingObjects) selected() bool { return r.ref != nil || r.pending }
 
-// validate rejects unsupported kinds and conflicting flags.
-func (r *existingObjects) validate(files int) error {
-	if r.ref != nil {
-		if !r.ref.Matches(&lineage.Object{GroupKind: state.Pod, Name: r.ref.Name}) && !r.ref.Matches(&lineage.Object{GroupKind: state.Machine, Name: r.ref.Name}) {
-			return fmt.Errorf("%s: only pod/NAME and machine/NAME can be previewed by name; for other kinds, specify a file with -f", r.ref)
+// selectExisting returns the Pods and Machines that the options select. It rejects conflicting flags.
+func (o *Options) selectExisting() (*existingObjects, error) {
+	r := &existingObjects{pending: o.Pending, elsewhere: o.Elsewhere}
+	if o.Object != nil {
+		ref := *o.Object
+		if strings.EqualFold(ref.Kind, "po") {
+			ref.Kind = "pod"
+		}
+		if ref.Matches(&lineage.Object{GroupKind: state.Pod, Name: ref.Name}) || ref.Matches(&lineage.Object{GroupKind: state.Machine, Name: ref.Name}) {
+			r.ref = &ref
 		}
 	}
-	switch {
-	case r.ref != nil && r.pending, r.selected() && files > 0:
-		return errors.New("specify only one of -f, KIND/NAME and --pending")
+	switch named, files := o.Object != nil, len(o.Manifests) > 0; {
+	case named && o.Pending, files && (named || o.Pending):
+		return nil, errors.New("specify only one of -f, KIND/NAME and --pending")
 	case r.elsewhere && r.ref == nil:
-		return errors.New("--elsewhere requires pod/NAME or machine/NAME")
+		return nil, errors.New("--elsewhere requires pod/NAME or machine/NAME")
+	case !named && !files && !o.Pending:
+		return nil, errors.New("nothing to preview: specify files with -f, or KIND/NAME")
 	}
-	return nil
+	return r, nil
 }
 
 // observe keeps the object if it is selected.
@@ -68,6 +76,11 @@ func (r *existingObjects) observe(kind schema.GroupKind, object client.Object) {
 	if pod, ok := object.(*corev1.Pod); ok && len(pod.Spec.SchedulingGates) > 0 {
 		r.gated++
 		return
+	}
+	if kind == state.Machine {
+		if machine, err := source.PlacementRequest(object); err == nil && machine.Stopped {
+			return
+		}
 	}
 	r.found = append(r.found, object)
 }

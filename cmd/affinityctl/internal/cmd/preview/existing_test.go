@@ -83,7 +83,7 @@ func TestPreview_ExistingObjectsInvalidUsage(t *testing.T) {
 		want string
 	}{
 		{[]string{"pod/nope", "-n", "shop"}, "pod/nope not found in namespace shop"},
-		{[]string{"deployment/web"}, "only pod/NAME and machine/NAME"},
+		{[]string{"deployment/web"}, "deployment/web not found in namespace default"},
 		{[]string{"db"}, "specify files with -f"},
 		{[]string{"pod/db", "--pending"}, "specify only one of"},
 		{[]string{"pod/db", "-f", clitest.WebManifest}, "specify only one of"},

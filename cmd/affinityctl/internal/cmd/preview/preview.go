@@ -17,7 +17,7 @@ import (
 // Options select what to place, in exactly one way: Manifests, Object or Pending.
 type Options struct {
 	Manifests []string          // files of the Pods, workloads and Machines to place; "-" is standard input
-	Object    *source.ObjectRef // an existing Pod or Machine
+	Object    *source.ObjectRef // an existing workload, Pod or Machine
 	Pending   bool              // every Pod and Machine that has no node
 	Elsewhere bool              // exclude the current node of Object
 
@@ -36,12 +36,9 @@ type Options struct {
 
 // Run reports on which nodes Pods could be scheduled, and why not on the others.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
-	existing := &existingObjects{ref: o.Object, pending: o.Pending, elsewhere: o.Elsewhere}
-	if err := existing.validate(len(o.Manifests)); err != nil {
+	existing, err := o.selectExisting()
+	if err != nil {
 		return nil, err
-	}
-	if len(o.Manifests) == 0 && !existing.selected() {
-		return nil, errors.New("nothing to preview: specify files with -f, or pod/NAME")
 	}
 	if !slices.Contains(placement.Profiles(), placement.Profile(o.Profile)) {
 		return nil, fmt.Errorf("unknown profile %q; use %s or %s", o.Profile, placement.KubeScheduler, placement.LeastLoaded)
@@ -64,38 +61,63 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err := o.checkNodes(loaded.Placement().NodeNames()); err != nil {
 		return nil, err
 	}
-	ranked, err := o.rank(src, loaded, overrides, placement.Options{
+	requests, ranked, err := o.rank(ctx, src, loaded, overrides, placement.Options{
 		Profile: placement.Profile(o.Profile), Scheduler: scheduler, Nodes: o.Nodes, Explain: o.Explain, CountPods: o.CountPods,
 	})
 	if err != nil {
 		return nil, err
 	}
 	report := newReport(ranked, o.MaxReasons)
-	report.Notes = append(existing.notes(), loaded.notes()...)
+	for i, p := range ranked {
+		if r := requests[p.Index]; len(p.Candidates) == 0 && r.Pod != nil && r.NodeName == "" && r.Admission.Rejected == "" && !isOverQuota(p) {
+			report.Items[i].NodePools = matchingNodePools(loaded.State, r.Pod)
+		}
+		report.Items[i].Rejected = requests[p.Index].Admission.Rejected
+	}
+	report.Notes = slices.Concat(existing.notes(), admissionNotes(requests), loaded.notes())
 	report.Incomplete = len(loaded.unevaluated) > 0 || len(loaded.coverage.NamespaceNotes(loaded.State)) > 0 ||
 		o.Strict && loaded.coverage.AssumesEmptyNodes(loaded.State, o.CountPods)
 	return report, nil
 }
 
-// rank previews the Pods of the manifests, or the selected existing Pods and Machines.
-func (o *Options) rank(src *source.Source, w *previewState, overrides *priorityOverrides, options placement.Options) ([]*placement.Preview, error) {
+// rank previews the Pods of the manifests or of the named workload, or the selected existing Pods and
+// Machines.
+func (o *Options) rank(ctx context.Context, src *source.Source, w *previewState, overrides *priorityOverrides, options placement.Options) ([]*placement.Request, []*placement.Preview, error) {
 	if !w.existing.selected() {
-		wanted, err := o.requests(src, w, overrides)
+		wanted, err := o.requests(ctx, src, w, overrides)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
-		return placement.Rank(w.Placement(), wanted, options), nil
+		return wanted, placement.Rank(w.Placement(), wanted, options), nil
 	}
 	if o.Replicas != nil {
-		return nil, errors.New("--replicas requires -f: it does not apply to existing Pods or Machines")
+		return nil, nil, errors.New("--replicas requires -f or a workload: it does not apply to existing Pods or Machines")
 	}
 	wanted, err := w.existing.requests(w.coverage)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	left := w.existing.removeFrom(w.Placement())
 	left.Scheduler = options.Scheduler
-	return left.Rank(overrides.applyAll(wanted), options), overrides.checkAllUsed()
+	return wanted, left.Rank(overrides.applyAll(wanted), options), overrides.checkAllUsed()
+}
+
+// isOverQuota reports whether a quota dropped nodes. A new node would not help then.
+func isOverQuota(p *placement.Preview) bool {
+	return slices.ContainsFunc(p.Stages, func(s placement.Stage) bool { return s.Name == placement.StageQuota && len(s.Dropped) > 0 })
+}
+
+// admissionNotes returns the distinct notes on what admission did to the Pods.
+func admissionNotes(requests []*placement.Request) (notes []string) {
+	seen := map[string]bool{}
+	for _, r := range requests {
+		for _, note := range r.Admission.Notes {
+			if !seen[note] {
+				seen[note], notes = true, append(notes, note)
+			}
+		}
+	}
+	return notes
 }
 
 // checkNodes rejects a --node that does not exist, so that a typo is not reported as a Pod that fits

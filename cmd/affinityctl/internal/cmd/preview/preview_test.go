@@ -224,7 +224,7 @@ func TestPreview_IncompleteSnapshot(t *testing.T) {
 		{"quotas", node + running, plain, []string{"no ResourceQuotas: quotas are not checked"}, 0},
 		{"namespaces selected by the Pod", node + running + quota, plain + "spec: {" + selecting + "}", []string{"lacks Namespace bank, default"}, 1},
 		{"namespaces selected by an existing Pod", node + wary + quota, plain, []string{"lacks Namespace bank, default"}, 1},
-		{"the priority class", node + running + quota, plain + "spec: {priorityClassName: gold}", []string{"lacks PriorityClass gold: priority 0"}, 0},
+		{"the priority class", node + running + quota, plain + "spec: {priorityClassName: gold}", []string{"has no PriorityClasses"}, 1},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			file := clitest.WriteFile(t, tt.snapshot)

@@ -22,18 +22,31 @@ func (r *Report) Text(width int) string {
 }
 
 func (i *Item) text(width int) string {
+	title := fmt.Sprintf("%s %s: ", i.Object.Kind, i.name())
+	switch {
+	case i.Running:
+		return output.Wrap(title+"Fits, keeps running on "+i.Winner, width, 4)
+	case i.Rejected != "" && len(i.Matrix) == 0:
+		return output.Wrap(title+verdictText(i.Verdict)+", it would not be created", width, 4) + output.Wrap("  "+i.Rejected, width, 4)
+	}
 	lines := append([]string{}, i.Reasons...)
 	if more := len(lines) - i.maxReasons; i.maxReasons > 0 && more > 0 {
 		lines = append(lines[:i.maxReasons], fmt.Sprintf("and %d more; use --reasons all to show them", more))
 	}
 	lines = append(lines, i.unknown...)
+	if i.OldPods > 0 {
+		lines = append(lines, fmt.Sprintf("the rollout stalls: %d old Pod(s) keep running until new ones are available; a higher maxUnavailable would delete them first", i.OldPods))
+	}
+	if len(i.NodePools) > 0 {
+		lines = append(lines, "only existing nodes were checked; Karpenter may add one from NodePool "+strings.Join(i.NodePools, ", "))
+	}
 	if i.UnmodelledPoints > 0 && len(i.Candidates) > 1 {
 		lines = append(lines, fmt.Sprintf("scoring plugins that are not modelled can change a score by up to %d points", i.UnmodelledPoints))
 	}
 	lines = append(lines, i.noEffectLines()...)
 	lines = append(lines, i.firstOfGroupLines()...)
 	var b strings.Builder
-	b.WriteString(output.Wrap(fmt.Sprintf("%s %s: %s", i.Object.Kind, i.name(), i.headline()), width, 4))
+	b.WriteString(output.Wrap(title+i.headline(), width, 4))
 	for _, line := range lines {
 		b.WriteString(output.Wrap("  "+line, width, 4))
 	}

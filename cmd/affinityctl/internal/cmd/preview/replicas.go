@@ -11,6 +11,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
 // This file expands a manifest into one placement request for each of its replicas.
@@ -28,43 +29,30 @@ func maxPods(evaluations, nodes int, object []byte) int {
 }
 
 // placementRequests returns the requests for an object, or false if its kind has no Pod spec.
-func placementRequests(d *manifest.Document, copies placement.Copies) ([]*placement.Request, bool, error) {
-	texts, err := replicate(d, copies)
-	if err != nil {
-		return nil, false, err
+func placementRequests(model *source.PodModel, d *manifest.Document, copies placement.Copies) ([]*placement.Request, bool, error) {
+	names := []string{d.Object.Name}
+	if single := d.Object.GroupKind == state.Pod || d.Object.GroupKind == state.Machine; single && copies.Replicas != nil {
+		if err := copies.Bound(*copies.Replicas); err != nil {
+			return nil, false, err
+		}
+		names = make([]string, *copies.Replicas)
+		for i := range names { // each copy needs its own name, because affinity rules ignore a Pod with the same name
+			names[i] = replicaName(d.Object.Name, i)
+		}
 	}
 	var all []*placement.Request
-	for _, text := range texts {
-		found, ok, err := placement.FromObject(text, copies)
+	for _, name := range names {
+		named, err := withName(d, name)
+		if err != nil {
+			return nil, false, err
+		}
+		found, ok, err := model.Requests(named, copies)
 		if err != nil || !ok {
 			return nil, false, err
 		}
 		all = append(all, found...)
 	}
 	return all, true, nil
-}
-
-// replicate returns the object's JSON with the default namespace applied. With --replicas, it
-// returns that many copies of a Pod or Machine. Each copy has its own name, because affinity rules
-// ignore a Pod with the same name.
-func replicate(d *manifest.Document, copies placement.Copies) ([][]byte, error) {
-	single := d.Object.GroupKind == state.Pod || d.Object.GroupKind == state.Machine
-	if copies.Replicas == nil || !single {
-		text, err := withName(d, d.Object.Name)
-		return [][]byte{text}, err
-	}
-	if err := copies.Bound(*copies.Replicas); err != nil {
-		return nil, err
-	}
-	texts := make([][]byte, 0, *copies.Replicas)
-	for i := range *copies.Replicas {
-		text, err := withName(d, replicaName(d.Object.Name, i))
-		if err != nil {
-			return nil, err
-		}
-		texts = append(texts, text)
-	}
-	return texts, nil
 }
 
 // replicaName returns the name of copy i. Unnamed objects stay unnamed, since they are already
@@ -76,20 +64,23 @@ func replicaName(name string, i int) string {
 	return name + "-" + strconv.Itoa(i)
 }
 
-// withName returns the object's JSON with the given name and the default namespace applied.
-func withName(d *manifest.Document, name string) ([]byte, error) {
+// withName returns the document with the given name and the default namespace in its JSON.
+func withName(d *manifest.Document, name string) (*manifest.Document, error) {
 	if !d.Defaulted && name == d.Object.Name {
-		return d.JSON, nil
+		return d, nil
 	}
 	content, err := d.Content()
 	if err != nil {
 		return nil, err
 	}
-	object := unstructured.Unstructured{Object: content}
+	named, object := *d, unstructured.Unstructured{Object: content}
 	object.SetNamespace(d.Object.Namespace)
 	if name != d.Object.Name {
+		named.Object = new(*d.Object)
+		named.Object.Name, named.Object.UID = name, "" // a copy is a different object
 		object.SetName(name)
-		object.SetUID("") // a copy is a different object
+		object.SetUID("")
 	}
-	return json.Marshal(content)
+	named.JSON, err = json.Marshal(content)
+	return &named, err
 }

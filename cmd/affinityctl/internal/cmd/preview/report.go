@@ -25,6 +25,10 @@ type Item struct {
 	Transient         bool              `json:"transient"`
 	Shortfall         string            `json:"shortfall,omitempty"` // the missing resources, such as "600m cpu"
 	Full              string            `json:"full,omitempty"`      // describes the full nodes, if binary affinity allows only some nodes
+	Rejected          string            `json:"rejected,omitempty"`  // why the API server or the affinity webhook would not create the Pod
+	Running           bool              `json:"running,omitempty"`   // the Pod runs on the winner already, and is not replaced
+	OldPods           int               `json:"oldPods,omitempty"`   // old Pods that keep running because the rollout stalls at this Pod
+	NodePools         []string          `json:"nodePools,omitempty"` // Karpenter NodePools that might add a node for a Pod without candidates
 	Winner            string            `json:"winner"`
 	Tie               []string          `json:"tie"`
 	Profile           placement.Profile `json:"profile"`
@@ -119,7 +123,7 @@ type interner struct {
 
 func (a *interner) item(p *placement.Preview) Item {
 	i := Item{
-		Object: p.Object, Verdict: p.Verdict, Code: p.Verdict.Code(), Transient: p.Transient,
+		Object: p.Object, Verdict: p.Verdict, Code: p.Verdict.Code(), Transient: p.Transient, Running: p.Running, OldPods: p.OldPods,
 		Winner: p.Winner, Tie: output.NonNil(p.Tie()), Profile: p.Profile, Scheduler: p.Scheduler, Priority: p.Priority, Forced: p.Forced,
 		Informative: p.Informative, InformativeReason: p.InformativeReason, AffineNode: p.AffineNode, FirstOfGroup: p.FirstOfGroup, Full: p.Full,
 		CandidateCount: len(p.Candidates), Unmodelled: output.NonNil(p.Unmodelled), UnmodelledPoints: p.UnmodelledPoints, Unread: output.NonNil(p.Unread),

@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -24,6 +26,10 @@ import (
 // previewState holds the cluster objects that a preview runs against.
 type previewState struct {
 	*state.State
+	model             *source.PodModel // nil for existing Pods, which have passed admission
+	cluster           *source.Cluster  // nil for a snapshot
+	workloads         map[workloadList][]*manifest.Document
+	unlisted          []string // why workloads could not be listed
 	existing          *existingObjects
 	coverage          *source.Coverage // tracks what a snapshot lacks; nil for a live cluster
 	namespace         string           // default namespace for manifests
@@ -39,29 +45,40 @@ func (w *previewState) notes() []string {
 	if w.skippedDaemonPods > 0 {
 		notes = append(notes, fmt.Sprintf("skipped DaemonSet Pods for %d node(s) that their selector, affinity or tolerations exclude", w.skippedDaemonPods))
 	}
-	if w.coverage == nil {
-		return notes
+	if w.model != nil {
+		notes = append(notes, w.model.Notes()...)
 	}
-	return append(notes, w.coverage.Notes(w.State)...)
+	return slices.Concat(notes, w.unlisted, w.coverage.Notes(w.State))
 }
 
 // loadState reads the cluster or snapshot, and determines the default namespace.
 func loadState(ctx context.Context, src *source.Source, existing *existingObjects) (w *previewState, err error) {
-	w = &previewState{existing: existing, namespace: cmp.Or(*src.Namespace, metav1.NamespaceDefault)}
-	options := state.Options{Observe: state.Observer{Object: existing.observe}}
+	w = &previewState{existing: existing, namespace: cmp.Or(*src.Namespace, metav1.NamespaceDefault), workloads: map[workloadList][]*manifest.Document{}}
+	options := state.Options{Whole: []schema.GroupKind{state.NodePool, state.Namespace}, Observe: state.Observer{Object: existing.observe}}
 	if len(src.Files) > 0 {
 		w.coverage = source.NewCoverage()
-		options.Whole = source.CoverageKinds()
+		options.Whole = append(options.Whole, source.CoverageKinds()...)
 		options.Observe.Object = func(kind schema.GroupKind, object client.Object) {
 			w.coverage.Observe(kind, object)
 			existing.observe(kind, object)
 		}
 	} else if cluster, err := src.Connect(); err == nil {
-		w.namespace = cluster.Namespace
+		w.cluster, w.namespace = cluster, cluster.Namespace
 	}
 	existing.namespace = w.namespace
-	if w.State, err = src.Load(ctx, options, state.Placing()...); err != nil {
+	owners, kinds := src.CollectOwners(), append(state.Placing(), state.NodePool)
+	if w.coverage != nil {
+		kinds = append(kinds, state.HelmRelease) // from a cluster, releases are read when they are needed
+	}
+	if w.State, err = src.LoadPartial(ctx, options, kinds...); err == nil && w.coverage == nil {
+		err = source.RequireKinds(w.State, "", state.Placing()...)
+	}
+	if err != nil {
 		return nil, err
+	}
+	if !existing.selected() {
+		w.model = src.NewPodModel(ctx, w.State)
+		w.model.Owners = owners
 	}
 	if w.coverage != nil && w.Placement().Nodes() == 0 {
 		return nil, errors.New("the snapshot has no Nodes, so there is nowhere to schedule Pods")
@@ -72,62 +89,92 @@ func loadState(ctx context.Context, src *source.Source, existing *existingObject
 	return w, nil
 }
 
-// requests reads the manifests and returns one placement request per Pod or Machine.
-func (o *Options) requests(src *source.Source, w *previewState, overrides *priorityOverrides) ([]*placement.Request, error) {
+// requests returns one placement request per Pod or Machine of the manifests or the named workload.
+func (o *Options) requests(ctx context.Context, src *source.Source, w *previewState, overrides *priorityOverrides) ([]*placement.Request, error) {
 	copies := placement.Copies{Nodes: w.Placement().NodeNames(), Replicas: o.Replicas}
 	if o.Replicas != nil && *o.Replicas < 0 {
 		return nil, fmt.Errorf("--replicas %d must not be negative", *o.Replicas)
 	}
+	documents, err := o.readDocuments(ctx, src, w)
+	if err != nil {
+		return nil, err
+	}
 	var all []*placement.Request
 	pods := false
-	err := src.FileReader(w.namespace).Each(o.Manifests, func(d *manifest.Document) error {
-		findings, err := files.Inspect(d, o.Strict)
-		if err == nil {
-			err = source.PrintWarnings(src.Stderr, findings)
-		}
-		if err != nil {
-			return err
-		}
-		if err := w.addStorage(d); err != nil {
-			return err
-		}
-		copies.Most = maxPods(o.MaxEvaluations, len(copies.Nodes), d.JSON)
-		found, ok, err := placementRequests(d, copies)
+	for _, d := range documents {
+		copies.Most, copies.Update = maxPods(o.MaxEvaluations, len(copies.Nodes), d.JSON), w.update(ctx, d)
+		found, ok, err := placementRequests(w.model, d, copies)
 		if ok {
 			err = copies.Bound(len(all) + len(found))
 		} else if err == nil && check.MakesPods(d) {
 			w.unevaluated = append(w.unevaluated, d.Object.String())
 		}
-		if err != nil || !ok {
-			return err
+		if err != nil && o.Object == nil {
+			err = &manifest.Error{File: d.File, Index: d.Index, Line: d.Line, Err: err}
+		}
+		if err != nil {
+			return nil, err
+		}
+		if !ok {
+			continue
 		}
 		pods = true
 		all = append(all, overrides.apply(d.Object.Kind, d.Object.Name, found)...)
 		if w.coverage != nil {
 			w.coverage.AddWorkload(d.Object.GroupKind, d.Object.Namespace, d.JSON)
 		}
-		return nil
-	})
-	if err != nil {
-		return nil, err
 	}
-	if !pods {
+	switch {
+	case !pods && o.Object != nil:
+		return nil, errNoPods(*o.Object)
+	case !pods:
 		return nil, errors.New("nothing to preview: the files contain no Pod, workload or Machine")
 	}
 	return w.dropSkippedDaemonPods(all), overrides.checkAllUsed()
 }
 
-// addStorage adds a storage object from the manifests to the snapshot, as if it were created with
-// the Pods.
-func (w *previewState) addStorage(d *manifest.Document) error {
-	if !slices.Contains(state.Storage(w.Options()), d.Object.GroupKind) {
+// readDocuments returns the named workload, or the objects of the manifests. Those that affect the
+// placement of the others are applied to the state first, wherever they are in the files.
+func (o *Options) readDocuments(ctx context.Context, src *source.Source, w *previewState) (documents []*manifest.Document, err error) {
+	if o.Object != nil {
+		d, err := w.findWorkload(ctx, *o.Object)
+		return []*manifest.Document{d}, err
+	}
+	err = src.FileReader(w.namespace).Each(o.Manifests, func(d *manifest.Document) error {
+		findings, err := files.Inspect(d, o.Strict)
+		if err == nil {
+			err = source.PrintWarnings(src.Stderr, findings)
+		}
+		if err == nil {
+			err = w.apply(d)
+		}
+		documents = append(documents, new(*d))
+		return err
+	})
+	return documents, err
+}
+
+// apply adds an object from the manifests to the state, if it affects the placement of Pods.
+func (w *previewState) apply(d *manifest.Document) error {
+	kind := d.Object.GroupKind
+	// These kinds have a status that a manifest lacks, so a stored object is kept.
+	onlyIfNew := kind == state.ResourceQuota || slices.Contains(state.Storage(w.Options()), kind)
+	if !onlyIfNew && !slices.Contains(append(state.Admission(), state.Namespace, state.AffinityClass), kind) {
 		return nil
 	}
-	object, _, err := state.Lookup(d.Object.GroupKind).Decode(d.JSON, d.Object.Namespace)
-	if err == nil {
+	object, _, err := state.Lookup(kind).Decode(d.JSON, d.Object.Namespace)
+	switch {
+	case err != nil:
+		return err
+	case onlyIfNew:
 		w.Placement().Expect(object)
+		return nil
 	}
-	return err
+	if stored, ok := state.Object[*corev1.Namespace](w.State, kind, client.ObjectKey{Name: object.GetName()}); ok { // applying keeps what others have set
+		object.SetLabels(labels.Merge(stored.Labels, object.GetLabels()))
+		object.SetAnnotations(labels.Merge(stored.Annotations, object.GetAnnotations()))
+	}
+	return w.model.Apply(kind, object)
 }
 
 // dropSkippedDaemonPods removes and counts the Pods that the DaemonSet controller would not create.

@@ -1,0 +1,111 @@
+package podinfo
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/util/intstr"
+)
+
+// This file describes what a workload's controller does with the Pods that already run.
+
+// Update says how a workload relates to the one of the same name in the cluster, if there is one.
+type Update struct {
+	// Revision is the pod-template-hash of the Deployment's ReplicaSet that already has this
+	// template, or "" if there is none. Pods of that revision keep running.
+	Revision string
+	// Unchanged is true if the template is the same as before. Unless Revision is set, the Pods are
+	// then placed again all at once, whatever the update strategy is.
+	Unchanged bool
+}
+
+// Rollout is shared by the requests of one workload. It selects the workload's running Pods, and
+// says which of them stay and when the others are deleted.
+type Rollout struct {
+	Namespace string
+	// NamePrefix and Selector together select the Pods. Workloads may have overlapping selectors.
+	NamePrefix string
+	Selector   labels.Selector
+	// Current selects those of the Pods that already have the new template.
+	Current labels.Selector
+	// MinAvailable is the number of Pods, old and new, below which the controller deletes no old Pod.
+	MinAvailable int
+}
+
+// updateStrategy is the strategy of a Deployment or the updateStrategy of a DaemonSet.
+type updateStrategy struct {
+	Type          string                         `json:"type"`
+	RollingUpdate appsv1.RollingUpdateDeployment `json:"rollingUpdate"`
+}
+
+// rollout returns the Rollout of a workload with this many Pods. It returns nil for the kinds whose
+// Pods are replaced by name or by node, or not at all.
+func (w *Workload) rollout(update *Update, replicas int) (*Rollout, error) {
+	if update == nil {
+		return nil, nil
+	}
+	r := &Rollout{Namespace: w.template.Namespace, NamePrefix: w.Metadata.Name + "-", Current: labels.Everything()}
+	switch w.Kind {
+	case "ReplicaSet", "ReplicationController":
+		r.Selector = w.spreadSelector()
+	case "Job":
+		r.Selector = labels.SelectorFromSet(labels.Set{"batch.kubernetes.io/job-name": w.Metadata.Name})
+	case "Deployment":
+		var raw metav1.LabelSelector
+		if json.Unmarshal(w.Spec.Selector, &raw) == nil {
+			raw.MatchExpressions = append(raw.MatchExpressions,
+				metav1.LabelSelectorRequirement{Key: appsv1.DefaultDeploymentUniqueLabelKey, Operator: metav1.LabelSelectorOpExists})
+			r.Selector, _ = metav1.LabelSelectorAsSelector(&raw) // nil if it is invalid
+		}
+		r.Current = labels.Nothing()
+		if update.Revision != "" {
+			r.Current = labels.SelectorFromSet(labels.Set{appsv1.DefaultDeploymentUniqueLabelKey: update.Revision})
+		}
+		unavailable, err := w.Spec.Strategy.maxUnavailable(replicas)
+		if err != nil {
+			return nil, fmt.Errorf("%s %s: spec.strategy.rollingUpdate.%w", w.Kind, w.Metadata.Name, err)
+		}
+		if !update.Unchanged || update.Revision != "" {
+			r.MinAvailable = replicas - unavailable
+		}
+	}
+	if r.Selector == nil {
+		return nil, nil
+	}
+	return r, nil
+}
+
+// maxUnavailable returns how many Pods a Deployment may lack during a rollout. Both limits default
+// to 25%. If both round to zero, the controller allows one unavailable Pod.
+func (s *updateStrategy) maxUnavailable(replicas int) (int, error) {
+	if s.Type == string(appsv1.RecreateDeploymentStrategyType) {
+		return replicas, nil
+	}
+	quarter := new(intstr.FromString("25%"))
+	surge, err := intstr.GetScaledValueFromIntOrPercent(cmp.Or(s.RollingUpdate.MaxSurge, quarter), replicas, true)
+	if err != nil {
+		return 0, fmt.Errorf("maxSurge: %w", err)
+	}
+	unavailable, err := intstr.GetScaledValueFromIntOrPercent(cmp.Or(s.RollingUpdate.MaxUnavailable, quarter), replicas, false)
+	if err != nil {
+		return 0, fmt.Errorf("maxUnavailable: %w", err)
+	}
+	if surge == 0 {
+		return max(unavailable, 1), nil
+	}
+	return unavailable, nil
+}
+
+// surges reports whether a DaemonSet starts each new Pod before it deletes the old one.
+func (w *Workload) surges(update *Update) bool {
+	strategy := &w.Spec.UpdateStrategy
+	if w.Kind != "DaemonSet" || update == nil || update.Unchanged || strategy.Type == string(appsv1.OnDeleteDaemonSetStrategyType) {
+		return false
+	}
+	surge, err := intstr.GetScaledValueFromIntOrPercent(strategy.RollingUpdate.MaxSurge, 100, true)
+	return err == nil && surge > 0
+}

@@ -1,0 +1,64 @@
+package placement
+
+import (
+	"github.com/cozystack/affinityclass/affinityclass/placement/internal/cluster"
+	"github.com/cozystack/affinityclass/affinityclass/placement/internal/podinfo"
+	"github.com/cozystack/affinityclass/affinityclass/placement/internal/score"
+)
+
+// This file follows a workload's controller while Rank places the workload's Pods.
+
+// Update says how a workload relates to the one of the same name in the cluster. See Copies.Update.
+type Update = podinfo.Update
+
+// rolloutProgress is the state of one workload during Rank.
+type rolloutProgress struct {
+	current, old []*cluster.Placed // running Pods that no request has accounted for yet
+	available    int               // requests that have a node
+}
+
+// rollouts holds the progress of each workload.
+type rollouts map[*podinfo.Rollout]*rolloutProgress
+
+// preview returns the preview of the next Pod of a workload. A Pod that already has the new template
+// stays where it is. Otherwise the controller first deletes as many old Pods as its strategy allows.
+// A new Pod that is created earlier waits for that, so the order does not change whether it fits.
+func (all rollouts) preview(o *cluster.Overlay, r *Request, options Options) *Preview {
+	if r.Rollout == nil {
+		return buildPreview(o, r, options)
+	}
+	progress := all[r.Rollout]
+	if progress == nil {
+		progress = &rolloutProgress{}
+		progress.current, progress.old = o.PodsOf(r.Rollout)
+		all[r.Rollout] = progress
+	}
+	if len(progress.current) > 0 && r.Admission.Rejected == "" {
+		running := progress.current[0]
+		progress.current = progress.current[1:]
+		progress.available++
+		return previewRunning(o, r, running, options)
+	}
+	for len(progress.old) > 0 && len(progress.old)+progress.available > r.Rollout.MinAvailable {
+		o.Retire(progress.old[0], r)
+		progress.old = progress.old[1:]
+	}
+	p := buildPreview(o, r, options)
+	if len(p.Candidates) > 0 {
+		progress.available++
+	} else {
+		p.OldPods = len(progress.old)
+	}
+	return p
+}
+
+// previewRunning returns the preview of a Pod that keeps running.
+func previewRunning(o *cluster.Overlay, r *Request, running *cluster.Placed, options Options) *Preview {
+	p := &Preview{
+		Object: r.Object, Verdict: Fits, Running: true, Winner: running.Node.Name, Tied: 1, Informative: true,
+		Profile: score.ProfileOf(r, options.Profile), Priority: o.Priority(r), Total: len(o.Considered(options.Nodes)),
+		Candidates: []Candidate{{Node: running.Node.Name, NodeScore: &NodeScore{}}},
+	}
+	p.Object.Name = running.Name
+	return p
+}

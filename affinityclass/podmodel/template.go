@@ -1,0 +1,72 @@
+package podmodel
+
+import (
+	"encoding/json"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+)
+
+// defaulted holds the JSON keys that the API server or kubectl add to a stored Pod template. The
+// value of each is its default, or nil if that depends on other fields.
+var defaulted = map[string]any{
+	"restartPolicy": "Always", "dnsPolicy": "ClusterFirst", "schedulerName": corev1.DefaultSchedulerName, "terminationGracePeriodSeconds": 30.0,
+	"terminationMessagePath": corev1.TerminationMessagePathDefault, "terminationMessagePolicy": "File", "protocol": "TCP", "scheme": "HTTP", "path": "/",
+	"timeoutSeconds": 1.0, "periodSeconds": 10.0, "successThreshold": 1.0, "failureThreshold": 3.0, "service": "",
+	"defaultMode": 420.0, "apiVersion": "v1", "type": "", "expirationSeconds": 3600.0, "volumeMode": "Filesystem",
+	"imagePullPolicy": nil, "serviceAccount": nil, "kubectl.kubernetes.io/restartedAt": nil, appsv1.DefaultDeploymentUniqueLabelKey: nil,
+}
+
+// SameTemplate reports whether applying a Pod template would leave the stored one as it is, so that
+// no rollout starts. Both are JSON. The stored template may have defaults that the applied one lacks.
+func SameTemplate(applied, stored []byte) bool {
+	a, aErr := normalizeTemplate(applied)
+	s, sErr := normalizeTemplate(stored)
+	return aErr == nil && sErr == nil && equalButForDefaults(a, s)
+}
+
+// normalizeTemplate decodes a template to plain values, with quantities in their canonical form.
+func normalizeTemplate(text []byte) (plain any, err error) {
+	var template corev1.PodTemplateSpec
+	if err = json.Unmarshal(text, &template); err == nil {
+		text, err = json.Marshal(&template)
+	}
+	if err == nil {
+		err = json.Unmarshal(text, &plain)
+	}
+	return plain, err
+}
+
+func equalButForDefaults(applied, stored any) bool {
+	switch stored := stored.(type) {
+	case map[string]any:
+		fields, _ := applied.(map[string]any)
+		for key := range fields {
+			if _, kept := stored[key]; !kept {
+				return false
+			}
+		}
+		for key, value := range stored {
+			own, set := fields[key]
+			if usual, known := defaulted[key]; !set && known && (usual == nil || usual == value) {
+				continue
+			}
+			if !equalButForDefaults(own, value) {
+				return false
+			}
+		}
+		return true
+	case []any:
+		items, _ := applied.([]any)
+		if len(items) != len(stored) {
+			return false
+		}
+		for i := range stored {
+			if !equalButForDefaults(items[i], stored[i]) {
+				return false
+			}
+		}
+		return true
+	}
+	return applied == stored
+}

@@ -1,0 +1,222 @@
+package source
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// PodModel builds placement requests for Pods as they would really be created: after the API
+// server's admission plugins and the injection of classes, and with the webhook's verdict. What it
+// cannot read is named in each request's Admission. It is not safe for concurrent use.
+type PodModel struct {
+	// Owners are the owners in a snapshot. Set it to the result of CollectOwners, so that the files
+	// are not read twice.
+	Owners *SnapshotOwners
+
+	ctx       context.Context
+	state     *state.State
+	cluster   *Cluster // nil for a snapshot
+	evaluator *audit.Evaluator
+	loaded    map[string]error // the result of reading the policy of each namespace
+	applied   []appliedObject
+	notes     []string
+}
+
+// NewPodModel returns a PodModel for a State that s has loaded with its Namespaces. It adds the
+// state.Admission kinds to the State now, and the policy when a governed namespace first needs it.
+func (s *Source) NewPodModel(ctx context.Context, st *state.State) *PodModel {
+	m := &PodModel{Owners: &SnapshotOwners{source: s}, ctx: ctx, state: st, loaded: map[string]error{}}
+	if len(s.Files) > 0 {
+		for _, kind := range append(state.Admission(), state.HelmRelease) {
+			st.SetUnread(kind, "", notInSnapshot(st, kind))
+		}
+		return m
+	}
+	var err error
+	if m.cluster, err = s.Connect(); err == nil {
+		err = m.cluster.List(ctx, st, "", state.Admission()...)
+	}
+	if err != nil {
+		m.note(err.Error())
+	}
+	return m
+}
+
+// notInSnapshot returns an error if the snapshot has no object of a kind.
+func notInSnapshot(st *state.State, kind schema.GroupKind) error {
+	if st.Held(kind) > 0 {
+		return nil
+	}
+	return fmt.Errorf("%s: %w", state.Resource(kind), state.ErrNotInFiles)
+}
+
+// appliedObject is an object that does not exist yet, or not in this form.
+type appliedObject struct {
+	kind   schema.GroupKind
+	object client.Object
+}
+
+// Apply adds an object to the State as if it were applied before any Pod is created. It takes
+// precedence over the stored object, even if that is read later.
+func (m *PodModel) Apply(kind schema.GroupKind, object client.Object) error {
+	m.applied = append(m.applied, appliedObject{kind, object})
+	if kind == state.Namespace && m.cluster == nil {
+		m.state.SetUnread(kind, "", nil) // admit reports the Namespaces that are still missing
+	}
+	return m.state.Set(kind, object)
+}
+
+// Requests is like placement.FromObject for a document. A Pod that has a UID exists already, so
+// admission does not apply to it.
+func (m *PodModel) Requests(d *manifest.Document, copies placement.Copies) ([]*placement.Request, bool, error) {
+	var template *review.Template
+	if path := workload.Path(d.Object.GroupKind); path != "" {
+		template = &review.Template{Owner: d.Object, Path: path}
+	}
+	if template != nil || d.Object.UID == "" {
+		copies.Admit = func(pod *corev1.Pod) podmodel.Result { return m.admit(pod, template) }
+	}
+	return placement.FromObject(d.JSON, copies)
+}
+
+// Request returns the request for a Pod that is about to be created. It takes ownership of pod.
+func (m *PodModel) Request(pod *corev1.Pod) (*placement.Request, error) {
+	return placement.FromAdmittedPod(pod, func(pod *corev1.Pod) podmodel.Result { return m.admit(pod, nil) })
+}
+
+// Notes returns what could not be read for the requests so far, and what was assumed instead.
+func (m *PodModel) Notes() []string { return m.notes }
+
+func (m *PodModel) note(text string) {
+	if !slices.Contains(m.notes, text) {
+		m.notes = append(m.notes, text)
+	}
+}
+
+func (m *PodModel) admit(pod *corev1.Pod, template *review.Template) podmodel.Result {
+	var evaluate func(*review.Request) review.Verdict
+	if namespace, _ := m.state.Policy().Namespace(pod.Namespace); namespace.Mode != "" {
+		evaluate = m.evaluate
+	} else if m.lacksNamespace(pod.Namespace) && namesClass(pod, template) {
+		evaluate = func(*review.Request) review.Verdict {
+			return unknownVerdict(fmt.Errorf("the snapshot lacks Namespace %s, whose labels decide whether a class applies", pod.Namespace))
+		}
+	}
+	result := review.Predict(pod, template, m.state, evaluate)
+	if m.cluster == nil && m.state.Held(state.LimitRange) == 0 && slices.ContainsFunc(pod.Spec.Containers, lacksRequests) {
+		m.note("the snapshot has no LimitRanges: containers get no default requests")
+	}
+	for _, kind := range state.Admission() {
+		switch unread := m.state.Unread(pod.Namespace, kind); {
+		case unread == nil || !slices.ContainsFunc(result.Unread, func(what string) bool { return strings.HasPrefix(what, kind.Kind) }):
+		case m.cluster == nil:
+			m.note(fmt.Sprintf("the snapshot has no %ses: add %s to it", kind.Kind, state.Resource(kind)))
+		default:
+			m.note(unread.Error())
+		}
+	}
+	return result
+}
+
+// lacksNamespace reports whether a snapshot is known to lack a Namespace.
+func (m *PodModel) lacksNamespace(name string) bool {
+	_, found := state.Object[*corev1.Namespace](m.state, state.Namespace, client.ObjectKey{Name: name})
+	return m.cluster == nil && !found && slices.Contains(m.state.Options().Whole, state.Namespace)
+}
+
+func lacksRequests(c corev1.Container) bool { return len(c.Resources.Requests) == 0 }
+
+// namesClass reports whether a Pod or its workload has the class annotation.
+func namesClass(pod *corev1.Pod, template *review.Template) bool {
+	return pod.Annotations[policy.ClassAnnotation] != "" || template != nil && template.Owner.Annotations[policy.ClassAnnotation] != ""
+}
+
+func unknownVerdict(err error) review.Verdict {
+	return review.Verdict{Kind: review.Unknown, Reason: review.ClassUnreadable, Message: err.Error()}
+}
+
+// evaluate returns the webhook's verdict on a Pod in a governed namespace.
+func (m *PodModel) evaluate(request *review.Request) review.Verdict {
+	err, loaded := m.loaded[request.Namespace]
+	if !loaded {
+		err = m.loadPolicy(request.Namespace)
+		m.loaded[request.Namespace] = err
+	}
+	if err == nil && request.Template == nil {
+		request.Pod, err = audit.Completed(request.Pod)
+	}
+	if err != nil {
+		return unknownVerdict(err)
+	}
+	v := m.evaluator.Verdict(m.ctx, request)
+	if err := notInSnapshot(m.state, state.AffinityClass); m.cluster == nil && err != nil {
+		if len(v.Facts.Classes) > 0 || v.Wrong() {
+			return unknownVerdict(err)
+		}
+		m.note("the snapshot has no AffinityClasses: none is assumed to be exclusive")
+	}
+	return v
+}
+
+// loadPolicy reads the Tenants of a namespace and, on first use, everything else that verdicts need.
+func (m *PodModel) loadPolicy(namespace string) error {
+	if m.evaluator == nil {
+		if err := m.setUpEvaluator(); err != nil {
+			return err
+		}
+	}
+	if m.cluster != nil {
+		err := m.cluster.LoadNamespace(m.ctx, m.state, namespace)
+		if own, _ := m.state.Policy().Namespace(namespace); apierrors.IsNotFound(err) && !own.Tenant {
+			err = nil // only Apply has added the namespace
+		}
+		for _, a := range m.applied {
+			err = cmp.Or(err, m.state.Set(a.kind, a.object))
+		}
+		return err
+	}
+	if own, _ := m.state.Policy().Namespace(namespace); own.Tenant {
+		return notInSnapshot(m.state, m.state.Options().Tenants.Kind().GroupKind())
+	}
+	return nil
+}
+
+func (m *PodModel) setUpEvaluator() error {
+	options := audit.Options{Now: time.Now(), Running: true}
+	options.State, options.Admission = review.NotAsked{}, m.state // placement evaluates binary affinity itself
+	options.Nodes = m.state.Placement().NodeObjects
+	begin := review.Files(m.Owners)
+	options.Deployers = state.Fixed{State: m.state}
+	if m.cluster != nil {
+		if err := m.cluster.List(m.ctx, m.state, "", state.AffinityClass, state.AffinityExemption); err != nil {
+			return err
+		}
+		IgnoreUnserved(m.state, state.AffinityClass, state.AffinityExemption)
+		reader, err := m.cluster.NewLineageReader(m.state.Releases())
+		if err != nil {
+			return err
+		}
+		begin = audit.Once(reader, &audit.Owners{})
+		options.Deployers, options.Refusal = audit.ListDeployers(m.cluster.Cluster), m.cluster.OwnerKindChecker(m.ctx)
+	}
+	m.evaluator = audit.NewEvaluator(m.state, begin, audit.KnownKinds(), options)
+	return nil
+}

@@ -1,0 +1,77 @@
+package source
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/lineage"
+)
+
+// SnapshotOwners holds the objects of a snapshot that can own Pods, which a State does not keep.
+// Only built-in workloads keep their JSON. It is a lineage.Getter.
+type SnapshotOwners struct {
+	source    *Source
+	collected bool
+	documents []manifest.Document
+	index     *manifest.Index
+}
+
+// CollectOwners returns the owners in the snapshot that s loads next. It keeps an existing
+// OnDocument.
+func (s *Source) CollectOwners() *SnapshotOwners {
+	owners, next := &SnapshotOwners{source: s}, s.OnDocument
+	s.OnDocument = func(d *manifest.Document) {
+		owners.add(d)
+		if next != nil {
+			next(d)
+		}
+	}
+	return owners
+}
+
+func (o *SnapshotOwners) add(d *manifest.Document) {
+	o.collected = true
+	kind := d.Object.GroupKind
+	if state.Lookup(kind) != nil && kind != state.HelmRelease && kind != state.Tenant {
+		return
+	}
+	kept := *d
+	if workload.Path(kind) == "" {
+		kept.JSON = nil
+	}
+	o.documents = append(o.documents, kept)
+}
+
+// Documents returns the owners. If they were not collected while the snapshot was loaded, it reads
+// the files again.
+func (o *SnapshotOwners) Documents() ([]manifest.Document, error) {
+	if o.collected {
+		return o.documents, nil
+	}
+	if slices.Contains(o.source.Files, "-") {
+		return nil, errors.New("standard input cannot be read again; save the snapshot to a file")
+	}
+	err := o.source.FileReader(metav1.NamespaceDefault).Each(o.source.Files, func(d *manifest.Document) error { o.add(d); return nil })
+	return o.documents, err
+}
+
+// Get implements lineage.Getter.
+func (o *SnapshotOwners) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
+	if cached := o.source.Cache.Owners; cached != nil {
+		return cached.Get(ctx, ref)
+	}
+	if o.index == nil {
+		documents, err := o.Documents()
+		if err != nil {
+			return nil, err
+		}
+		o.index = manifest.NewIndex(documents...)
+	}
+	return o.index.Get(ctx, ref)
+}
