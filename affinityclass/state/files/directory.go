@@ -167,13 +167,10 @@ func (w *directoryWalk) addFile(file string) error {
 		return err
 	}
 	return w.source.openFile(file, func(_ string, text io.Reader) error {
-		switch foreign, err := manifest.IsForeign(text); {
-		case err != nil:
-			return fmt.Errorf("%s: %w", file, err)
-		case foreign:
+		if foreign, err := manifest.IsForeign(text); foreign && err == nil {
 			w.skip(file, SkippedForeign)
-		default:
-			w.files = append(w.files, file)
+		} else {
+			w.files = append(w.files, file) // reading it reports an error with its position
 		}
 		return nil
 	})

@@ -19,6 +19,8 @@ import (
 	helmchart "helm.sh/helm/v4/pkg/chart/v2"
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	chartutil "helm.sh/helm/v4/pkg/chart/v2/util"
+
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
 )
 
 // Options control how a chart is rendered.
@@ -44,6 +46,8 @@ type Chart struct {
 	userValues   map[string]any // values without the class; nil until a release has been applied
 	lookup       Finder         // if nil, lookups find nothing
 	capabilities *common.Capabilities
+	delivery     delivery.Form // how the release passes the class to the chart
+	injected     bool          // the class is injected into the chart's Pods
 }
 
 // Load reads a chart and its values. An error names the file.
@@ -58,6 +62,7 @@ func Load(o Options) (*Chart, error) {
 	if o.Release == "" {
 		o.Release = loaded.Name()
 	}
+	o.Release = shortenReleaseName(o.Release)
 	if err := chartutil.ValidateReleaseName(o.Release); err != nil {
 		return nil, fmt.Errorf("--release-name %q: %w", o.Release, err)
 	}

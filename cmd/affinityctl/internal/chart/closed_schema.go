@@ -57,11 +57,11 @@ func (c *closedSchemaError) result(release *manifest.Document) check.Result {
 	object := audit.Object{APIVersion: release.APIVersion, Kind: release.Object.Kind, Namespace: release.Object.Namespace, Name: release.Object.Name}
 	return check.Result{
 		Object: object, Verdict: review.Denied, Reason: SchemaClosed, Violations: []affinityclass.Violation{},
-		Source: check.Source{File: file, Line: line, End: line},
+		Source: check.Source{File: file, Document: 1, Line: line, End: line},
 		Message: fmt.Sprintf("%s %s/%s: the chart's values schema %s rejects the class (%s), so the release cannot be installed; "+
-			"set the annotation %s to %s, %s or %s; run affinityctl deliver --chart %s for a suggestion",
+			"set the annotation %s to %s, %s, %s or %s; run affinityctl deliver --chart %s for a suggestion",
 			object.Kind, object.Namespace, object.Name, file, said,
-			delivery.FormAnnotation, delivery.Values, delivery.PostRenderer, delivery.None, c.chart.options.Dir),
+			delivery.FormAnnotation, delivery.Pod, delivery.Values, delivery.PostRenderer, delivery.None, c.chart.options.Dir),
 	}
 }
 

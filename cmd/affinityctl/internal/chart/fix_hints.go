@@ -2,11 +2,14 @@ package chart
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
+	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file points each violation at the chart template that caused it, and suggests a fix.
@@ -29,7 +32,8 @@ func (c *Chart) Trace(templates []Template, results []check.Result) {
 		}
 		r.Source.Line, r.Source.End = lines[t.File].Region(found.from, found.to)
 		if len(r.Violations) > 0 {
-			found.fields = append(found.fields, c.sourceSchedulingFields(t, r.Source.Line, found)...)
+			found.values = c.sourceSchedulingFields(t, r.Source.Line, found)
+			found.fields = slices.AppendSeq(found.fields, maps.Keys(found.values))
 			r.FixHint = c.fixHint(t, r, found)
 		}
 		r.Source.File = stripInstallNumber(t.File)
@@ -56,18 +60,36 @@ func enclosingPath(path string) string {
 	return path
 }
 
-// fixHint tells the user how to fix a violation. Suggested includes use $ as the root context, which
-// also works inside range and with. An include helps only if the class is delivered as _scheduling.
+// fixHint tells the user how to fix a violation. It never suggests the delivery that is already in use,
+// or one that cannot reach the Pod. Suggested includes use $ as the root context, which also works
+// inside range and with. An include helps only if the class is delivered as _scheduling.
 func (c *Chart) fixHint(t *Template, r *check.Result, found region) string {
-	if c.values[delivery.SchedulingKey] == nil {
-		return fmt.Sprintf("in %s, render a value that receives the class; run affinityctl deliver --chart %s for a suggestion", includePath(r), c.options.Dir)
-	}
-	if t.Sub {
-		return "a subchart does not receive the class: deploy it with its own HelmRelease, or pass the class in its values"
+	where, first := includePath(r), &r.Violations[0]
+	inject := "set " + delivery.FormAnnotation + ": pod on the HelmRelease (check it with --delivery pod)"
+	postRender := "set " + delivery.FormAnnotation + ": postRenderer on the HelmRelease (check it with --delivery postRenderer)"
+	switch usesScheduling := c.values[delivery.SchedulingKey] != nil; {
+	case r.Reason == review.ClassReserved || r.Class == "":
+		return "" // the chart does not lack a class, and the message has the fix
+	case first.Key != "" && first.Got != "" && first.Got != affinityclass.NotImplied:
+		return fmt.Sprintf("in %s, remove %s=%s, which contradicts the class, or change the value that sets it", where, first.Key, first.Got)
+	case c.injected && !r.Pinned:
+		return fmt.Sprintf("in %s, remove the constraints that contradict the class; injection only adds to them", where)
+	case r.Pinned && c.delivery == delivery.PostRenderer:
+		return fmt.Sprintf("in %s, add the constraints of the class; neither injection nor the post renderer reaches this Pod", where)
+	case r.Pinned && (!usesScheduling || t.Sub):
+		return "DaemonSet Pods and Pods with nodeName are not injected: " + postRender
+	case c.delivery == delivery.PostRenderer:
+		return "the post renderer cannot reach " + where + ": " + inject
+	case c.delivery == delivery.Values:
+		return fmt.Sprintf("%s does not render a value that receives the class: render one there, or %s; postRenderer is another choice", where, inject)
+	case !usesScheduling:
+		return fmt.Sprintf("the chart does not receive the class: %s, or run affinityctl deliver --chart %s for another way", inject, c.options.Dir)
+	case t.Sub:
+		return "a subchart does not receive the class: " + inject + ", or pass the class in the subchart's values"
 	}
 	text := c.dependencyHint() + c.includeHint(r, found)
-	if c.dependencyHint() != "" && found.hasSchedulingFields() {
-		text += fmt.Sprintf("; or keep the templates and deliver the class to the chart's own values: affinityctl deliver --chart %s", c.options.Dir)
+	if c.dependencyHint() != "" && found.hasSchedulingFields() && !r.Pinned {
+		text += "; or keep the templates and " + inject
 	}
 	return text
 }
@@ -92,8 +114,11 @@ func (c *Chart) includeHint(r *check.Result, found region) string {
 }
 
 func podSpecHint(where string, indent int, found region) string {
+	if own, replaced := found.ownValues(); own != "" {
+		return fmt.Sprintf(`in %s, in place of %s, {{- include "cozy-lib.scheduling.merge" (list $ %s) | nindent %d }}`, where, replaced, own, indent)
+	}
 	if found.hasSchedulingFields() {
-		return fmt.Sprintf(`in %s, in place of nodeSelector, affinity and tolerations, {{- include "cozy-lib.scheduling.merge" (list $ $.Values.placement) | nindent %d }}, and move the chart's own settings to the placement value`, where, indent)
+		return fmt.Sprintf(`in %s, in place of nodeSelector, affinity and tolerations, {{- include "cozy-lib.scheduling.merge" (list $ $.Values.placement) | nindent %d }}, and move the chart's own settings to the placement value, or they are lost`, where, indent)
 	}
 	return fmt.Sprintf(`in %s, {{- include "cozy-lib.scheduling.podSpec" $ | nindent %d }}`, where, indent)
 }

@@ -7,9 +7,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // Platform simulates installing charts with Flux. Each HelmRelease is first mutated as admission would
@@ -20,10 +22,14 @@ type Platform struct {
 	Charts []string       // directories that contain charts, or NAME=DIR for one chart
 	Values map[string]any // platform values, which every release's values override
 	Lookup *Lookup
+	// KubeVersion and APIVersions are the capabilities for the charts of HelmReleases; see Options.
+	KubeVersion string
+	APIVersions []string
 
-	rendered []rendered
-	items    []check.Item
-	results  []check.Result // results that are not about a rendered object
+	requiredClass string // see CheckReleases
+	rendered      []rendered
+	items         []check.Item
+	results       []check.Result // results that are not about a rendered object
 }
 
 type rendered struct {
@@ -43,13 +49,42 @@ func (p *Platform) Check(ctx context.Context, c *Chart, release *manifest.Docume
 	if err != nil {
 		return nil, err
 	}
-	in := p.Input
 	if verdict.Admits() && len(verdict.Warnings) == 0 {
-		in.Context = append(slices.Clone(in.Context), *release)
-	} else if item, err := in.Kinds.Item(release); err == nil {
-		in.Items = append(slices.Clone(in.Items), item)
+		p.Input.Context = append(slices.Clone(p.Input.Context), *release)
+	} else if item, err := p.Input.Kinds.Item(release); err == nil {
+		item.MarkRendered()
+		p.items = slices.Insert(p.items, 0, item)
 	}
-	in.Items = append(slices.Clone(in.Items), p.items...)
+	return p.evaluate(ctx, c.options.Dir)
+}
+
+// CheckReleases installs the charts of HelmReleases and applications from files, and evaluates all
+// resulting objects. If class is set, a release that has another class is reported as not checked.
+func (p *Platform) CheckReleases(ctx context.Context, releases []manifest.Document, class string) (*check.Report, error) {
+	p.Lookup.addValuesSources(slices.DeleteFunc(slices.Clone(p.Input.Context), func(d manifest.Document) bool { return d.JSON == nil }))
+	p.requiredClass = class
+	for i := range releases {
+		release := releases[i]
+		release.Object = new(*release.Object) // admission changes it
+		if err := p.addObject(ctx, &release, []string{release.File}); err != nil {
+			return nil, p.withTemplateLine(err)
+		}
+	}
+	return p.evaluate(ctx, releases[0].File)
+}
+
+// RenderedCharts returns the directories and archives of the charts that were rendered.
+func (p *Platform) RenderedCharts() (dirs []string) {
+	for i := range p.rendered {
+		dirs = append(dirs, p.rendered[i].chart.options.Dir)
+	}
+	return dirs
+}
+
+// evaluate checks the installed objects. Unanswered lookups are reported at the path origin.
+func (p *Platform) evaluate(ctx context.Context, origin string) (*check.Report, error) {
+	in := p.Input
+	in.Items = slices.Concat(in.Items, p.items)
 	report, err := check.Run(ctx, in)
 	if err != nil {
 		return nil, p.withTemplateLine(err)
@@ -57,8 +92,14 @@ func (p *Platform) Check(ctx context.Context, c *Chart, release *manifest.Docume
 	for i := range p.rendered {
 		p.rendered[i].chart.Trace(p.rendered[i].templates, report.Results)
 	}
+	for i := range report.Results {
+		if r := &report.Results[i]; r.Reason == review.NoRelease {
+			report.Warn(fmt.Sprintf("%s %s/%s is outside the namespace of its release, so the release's class does not apply to it; set the release's namespace with -n, or annotate the object",
+				r.Object.Kind, r.Object.Namespace, r.Object.Name))
+		}
+	}
 	report.Add(p.results...)
-	report.Add(p.Lookup.unanswered(c.options.Dir)...)
+	report.Add(p.Lookup.unanswered(origin)...)
 	return report, nil
 }
 
@@ -73,6 +114,13 @@ func (p *Platform) install(ctx context.Context, c *Chart, release *manifest.Docu
 		return err
 	}
 	c.options.number, c.lookup = len(p.rendered), p.Lookup.templateFunc()
+	target := delivery.Target{
+		Chart: spec.chart(), Annotations: release.Object.Annotations,
+		Injected: p.Input.Injects(c.options.Namespace), Given: spec.Values[delivery.SchedulingKey] != nil,
+	}
+	if how, err := p.Input.Deliveries.Select(target); err == nil {
+		c.delivery, c.injected = how.Form, how.Form == delivery.Pod || target.Injected
+	}
 	asked := len(p.Lookup.unknown)
 	templates, err := c.Render()
 	if closed := (*closedSchemaError)(nil); errors.As(err, &closed) {
@@ -139,8 +187,13 @@ func (p *Platform) addObject(ctx context.Context, document *manifest.Document, a
 		return err
 	}
 	at := len(p.items)
+	item.MarkRendered()
 	p.items = append(p.items, item)
 	if !verdict.Admits() {
+		return nil
+	}
+	if class := verdict.Facts.Class(); p.requiredClass != "" && class != p.requiredClass && !document.Object.Release.Remote {
+		p.items[at].Unchecked(fmt.Sprintf("its class is %q, not %s; leave out --class to check each release against its own class", class, p.requiredClass))
 		return nil
 	}
 	why, err := p.installChild(ctx, document, ancestors)
@@ -159,9 +212,8 @@ func (p *Platform) addNonRelease(ctx context.Context, document *manifest.Documen
 		return err
 	}
 	release, why, err := p.releaseForApplication(document, ancestors[len(ancestors)-1])
-	if why != "" {
-		item.Unchecked(why)
-	}
+	item.MarkRendered()
+	item.Unchecked(why)
 	p.items = append(p.items, item)
 	if err != nil || release == nil {
 		return err
@@ -184,9 +236,8 @@ func (p *Platform) installChild(ctx context.Context, release *manifest.Document,
 	if slices.Contains(ancestors, dir) {
 		return "its chart deploys itself recursively: " + strings.Join(append(ancestors, dir), " > "), nil
 	}
-	options := p.rendered[0].chart.options
 	c, err := Load(Options{
-		Dir: dir, Release: spec.name(release), Namespace: spec.namespace(release), KubeVersion: options.KubeVersion, APIVersions: options.APIVersions,
+		Dir: dir, Release: spec.name(release), Namespace: spec.namespace(release), KubeVersion: p.KubeVersion, APIVersions: p.APIVersions,
 	})
 	if err == nil {
 		known := p.Input.Context

@@ -96,12 +96,12 @@ func (l *Lookup) readValuesSource(from *valuesReference, namespace string) (text
 	if key == "" {
 		key = "values.yaml"
 	}
-	for _, field := range []string{"stringData", "data"} {
+	for _, field := range []string{"stringData", "data", "binaryData"} {
 		data, _ := object[field].(map[string]any)
 		if text, found = data[key].(string); !found {
 			continue
 		}
-		if from.Kind == "Secret" && field == "data" {
+		if from.Kind == "Secret" && field == "data" || field == "binaryData" {
 			decoded, err := base64.StdEncoding.DecodeString(text)
 			return string(decoded), err == nil, err
 		}
@@ -117,7 +117,7 @@ func (l *Lookup) unanswered(dir string) []check.Result {
 		if object.Name == "" {
 			object.Name = "*"
 		}
-		results = append(results, check.Unlooked(object, check.Source{File: dir, Line: 1}, "",
+		results = append(results, check.Unlooked(object, check.Source{File: dir, Document: 1, Line: 1}, "",
 			"the chart reads it with lookup; pass it with --lookup (an empty file means that no objects exist), or query a cluster with --live"))
 	}
 	return results

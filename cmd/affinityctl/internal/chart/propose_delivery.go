@@ -38,11 +38,13 @@ func (c *Chart) Propose() (proposal delivery.Delivery, notes []string, err error
 	found := pathCollector{paths: map[string]delivery.Part{}}
 	found.collect(all, nil)
 	if len(found.paths) == 0 {
-		return delivery.Delivery{Form: delivery.PostRenderer}, []string{"the chart's values have no nodeSelector, affinity or tolerations key"}, nil
+		return delivery.Delivery{Form: delivery.PostRenderer}, []string{"the chart's values have no nodeSelector, affinity or tolerations key", fallbackNote}, nil
 	}
 	proposal = delivery.Delivery{Form: delivery.Values, Values: found.paths}
-	return proposal, found.notes, proposal.Validate()
+	return proposal, append(found.notes, fallbackNote), proposal.Validate()
 }
+
+const fallbackNote = "if check still finds a violation, use " + delivery.FormAnnotation + ": pod, which needs nothing from the chart"
 
 // pathCollector collects the paths in a chart's values that can receive a part of a class.
 type pathCollector struct {

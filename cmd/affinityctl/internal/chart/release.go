@@ -2,6 +2,7 @@ package chart
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -106,6 +107,16 @@ func (s *releaseSpec) name(release *manifest.Document) string {
 		return s.TargetNamespace + "-" + release.Object.Name
 	}
 	return release.Object.Name
+}
+
+// shortenReleaseName makes a name fit Helm's limit as helm-controller does: it keeps the start of the
+// name and appends the start of its SHA-256 hash.
+func shortenReleaseName(name string) string {
+	const limit, kept = 53, 40
+	if len(name) <= limit {
+		return name
+	}
+	return fmt.Sprintf("%s-%x", name[:kept], sha256.Sum256([]byte(name)))[:limit]
 }
 
 func (s *releaseSpec) namespace(release *manifest.Document) string {

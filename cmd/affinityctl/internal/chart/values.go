@@ -5,19 +5,21 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
+	"regexp"
+	"strings"
 
 	"helm.sh/helm/v4/pkg/chart/v2/loader"
 	"helm.sh/helm/v4/pkg/strvals"
 
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 )
 
 // readValues merges the values files in order and then applies the --set values, as helm does.
-func readValues(files, set []string) (map[string]any, error) {
+func readValues(paths, set []string) (map[string]any, error) {
 	values := map[string]any{}
-	for _, file := range files {
-		text, err := os.ReadFile(file)
+	for _, file := range paths {
+		text, err := files.ReadText(file)
 		if err != nil {
 			return nil, err
 		}
@@ -54,6 +56,7 @@ type valuesReference struct {
 	ValuesKey  string `json:"valuesKey"`
 	TargetPath string `json:"targetPath"`
 	Optional   bool   `json:"optional"`
+	Literal    bool   `json:"literal"`
 }
 
 // platformSecret is the Secret in each namespace in which Cozystack stores values for its charts.
@@ -61,9 +64,9 @@ const platformSecret = "cozystack-values"
 
 // PlatformValues reads the platform's values from the files or, without files, from the namespace's
 // cozystack-values Secret. It returns nil if there are none.
-func (l *Lookup) PlatformValues(files []string, namespace string) (map[string]any, error) {
-	if len(files) > 0 {
-		return readValues(files, nil)
+func (l *Lookup) PlatformValues(paths []string, namespace string) (map[string]any, error) {
+	if len(paths) > 0 {
+		return readValues(paths, nil)
 	}
 	text, found, err := l.readValuesSource(&valuesReference{Kind: "Secret", Name: platformSecret}, namespace)
 	if err != nil || !found {
@@ -83,33 +86,74 @@ func (m *missingValuesError) Error() string {
 	return fmt.Sprintf("spec.valuesFrom refers to %s %s, which is not available; pass it with --lookup, or its values with --platform-values", m.Kind, m.Name)
 }
 
-// mergeValues sets the chart's values as helm-controller would. In increasing precedence, they are the
-// platform's values, each spec.valuesFrom entry, and spec.values.
-func (p *Platform) mergeValues(c *Chart, spec *releaseSpec, namespace string) error {
-	values := cloneValues(p.Values)
+// mergeValues sets the chart's values as helm-controller would.
+func (p *Platform) mergeValues(c *Chart, spec *releaseSpec, namespace string) (err error) {
+	var sources []valuesSource
 	for _, from := range spec.ValuesFrom {
 		text, found, err := p.Lookup.readValuesSource(&from, namespace)
 		switch {
 		case err != nil:
 			return err
-		case !found && (from.Optional || from.Name == platformSecret && p.Values != nil):
-			continue
-		case !found:
+		case found:
+			sources = append(sources, valuesSource{from, text})
+		case !from.Optional && (from.Name != platformSecret || p.Values == nil):
 			return &missingValuesError{from}
 		}
+	}
+	if c.userValues, err = composeValues(p.Values, sources, spec.userValues, namespace); err != nil {
+		return err
+	}
+	c.values, err = composeValues(p.Values, sources, spec.Values, namespace)
+	return err
+}
+
+// valuesSource is a spec.valuesFrom entry and the text that it refers to.
+type valuesSource struct {
+	valuesReference
+	text string
+}
+
+// composeValues merges the platform's values, each source and the inline values, in increasing
+// precedence.
+//
+// helm-controller documents that a targetPath overrides inline values. Its code merges the inline values
+// before it sets the path and again at the end, and the first merge shares their nested maps. So only
+// the first targetPath wins, and only below a top-level key of the inline values that no earlier source
+// has. The same order of merges gives the same results here.
+func composeValues(platform map[string]any, sources []valuesSource, inline map[string]any, namespace string) (map[string]any, error) {
+	values := map[string]any{}
+	inline = cloneValues(inline)
+	for i := range sources {
+		var err error
+		from := &sources[i]
 		if from.TargetPath != "" {
-			err = strvals.ParseInto(from.TargetPath+"="+text, values)
+			values = loader.MergeMaps(values, inline)
+			err = from.setTargetPath(values)
 		} else {
 			var more map[string]any
-			more, err = parseValues(text)
+			more, err = parseValues(from.text)
 			values = loader.MergeMaps(values, more)
 		}
-		if err = redactSecretError(&from, err); err != nil {
-			return fmt.Errorf("values from %s %s/%s: %w", from.Kind, namespace, from.Name, err)
+		if err = redactSecretError(&from.valuesReference, err); err != nil {
+			return nil, fmt.Errorf("values from %s %s/%s: %w", from.Kind, namespace, from.Name, err)
 		}
 	}
-	c.userValues, c.values = loader.MergeMaps(values, spec.userValues), loader.MergeMaps(values, spec.Values)
-	return nil
+	return loader.MergeMaps(cloneValues(platform), loader.MergeMaps(values, inline)), nil
+}
+
+// setSyntax matches the characters that have a meaning in the value of helm --set.
+var setSyntax = regexp.MustCompile(`[\\,\[\]{}]`)
+
+// setTargetPath sets the value as helm --set does. Text in quotes, and literal text, is always a string.
+func (s *valuesSource) setTargetPath(values map[string]any) error {
+	assignment := s.TargetPath + "="
+	if s.Literal {
+		return strvals.ParseIntoString(assignment+setSyntax.ReplaceAllString(s.text, `\$0`), values)
+	}
+	if text := s.text; text != "" && (text[0] == '"' || text[0] == '\'') && text[len(text)-1] == text[0] {
+		return strvals.ParseIntoString(assignment+strings.Trim(text, `"'`), values)
+	}
+	return strvals.ParseInto(assignment+s.text, values)
 }
 
 // parseValues parses untrusted YAML values.

@@ -20,13 +20,16 @@ import (
 )
 
 // evaluateResource evaluates the kinds that have their own admission rules: classes, exemptions,
-// Tenants, HelmReleases and applications. It returns false if there is no verdict to report.
+// Namespaces, Tenants, HelmReleases and applications. It returns false if there is no verdict to report.
 func (c *checker) evaluateResource(ctx context.Context, document *manifest.Document) (*review.Verdict, bool, error) {
 	if broken, err := validateAgainstCRD(ctx, document); broken != nil || err != nil {
 		return broken, broken != nil, err
 	}
 	var verdict review.Verdict
 	switch document.Object.GroupKind {
+	case state.Namespace:
+		invalid := validateNamespace(document.Object)
+		return invalid, invalid != nil, nil
 	case state.AffinityClass:
 		class, err := decodeTyped[*v1alpha1.AffinityClass](document)
 		if err != nil {

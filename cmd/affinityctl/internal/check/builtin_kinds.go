@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/suggest"
+	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
 )
 
 // This file identifies the kinds that belong to Kubernetes or to this project.
@@ -44,14 +45,28 @@ var clientKinds = sync.OnceValue(func() map[schema.GroupKind]bool {
 	return kinds
 })
 
-// isBuiltInGroup reports whether all kinds of the API group are known.
+// isBuiltInGroup reports whether all kinds of the API group are known. This project's group is not
+// such a group, because Cozystack has kinds in it too.
 func isBuiltInGroup(group string) bool {
-	return scheme.Scheme.IsGroupRegistered(group) || slices.ContainsFunc(extraBuiltInKinds, func(k schema.GroupKind) bool { return k.Group == group })
+	return group != state.AffinityClass.Group &&
+		(scheme.Scheme.IsGroupRegistered(group) || slices.ContainsFunc(extraBuiltInKinds, func(k schema.GroupKind) bool { return k.Group == group }))
+}
+
+// closestOwnKind returns the kind of this project that an unknown kind is a misspelling of, or "".
+func closestOwnKind(kind schema.GroupKind) string {
+	const maxEdits = 2
+	if suggest.Closest(kind.Group, []string{state.AffinityClass.Group}, maxEdits) == "" {
+		return ""
+	}
+	return suggest.Closest(kind.Kind, []string{state.AffinityClass.Kind, state.AffinityExemption.Kind}, maxEdits)
 }
 
 // unknownKindMessage reports that a built-in API group has no such kind, and suggests a similar one.
 func unknownKindMessage(document *manifest.Document) string {
 	kind := document.Object.GroupKind
+	if own := closestOwnKind(kind); own != "" {
+		return fmt.Sprintf("there is no kind %s in %s; did you mean %s of %s?", kind.Kind, document.APIVersion, own, v1alpha1.GroupVersion)
+	}
 	text := fmt.Sprintf("Kubernetes has no kind %s in %s", kind.Kind, document.APIVersion)
 	known := builtInKinds(kind.Group)
 	var names []string

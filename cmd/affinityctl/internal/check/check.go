@@ -32,9 +32,12 @@ type Input struct {
 	Rules   state.Options // how namespaces and Tenants are read
 	Creator string        // the user who creates the Pods; empty if unknown
 	Now     time.Time     // for exemptions that expire
-	Strict  bool          // misspelled fields are errors
+	Strict  bool          // misspelled fields are errors, and a release whose chart is not rendered is Unknown
+	Inject  bool          // injection is on in every namespace
 	// Deliveries is the server's configuration of how classes reach charts.
 	Deliveries delivery.Config
+
+	repeated bool // an earlier run has reported on the Context
 }
 
 // Run evaluates the input. An error means invalid input, and gives the position of the object.
@@ -47,22 +50,24 @@ func Run(ctx context.Context, in Input) (*Report, error) {
 	for i := range in.Items {
 		in.Items[i].document = known[len(in.Context)+i]
 	}
-	results, err := evaluateAll(ctx, in.Items, c.evaluate)
+	c.installed = installedReleases(in.Items)
+	report, err := evaluateAll(ctx, in.Items, c.evaluate)
 	if err != nil {
 		return nil, err
 	}
-	report := newReport(results)
 	for i := range in.Items {
 		loader.Findings = append(loader.Findings, in.Items[i].findings...)
 	}
-	report.addWarnings(loader.Findings)
-	return report, nil
-}
-
-func (r *Report) addWarnings(findings []files.LocatedFinding) {
-	for i := range findings {
-		r.Warnings = append(r.Warnings, findings[i].String())
+	for i := range loader.Findings {
+		report.Warn(loader.Findings[i].String())
 	}
+	c.checkNamespaces(ctx, report, known)
+	if in.Class != "" && slices.ContainsFunc(report.Results, func(r Result) bool { return r.isPod }) {
+		for _, class := range c.state.Policy().Exclusive() {
+			report.addGap(gapExclusive, "AffinityClass "+class.Name())
+		}
+	}
+	return report, nil
 }
 
 // newChecker loads the documents and applies the admission mutations to the releases among them.
@@ -73,22 +78,22 @@ func (in *Input) newChecker(ctx context.Context, known []manifest.Document) (*ch
 	}
 	options := audit.Options{Creator: in.Creator, Now: in.Now}
 	options.Class, options.Releases, options.State, options.Deliveries = in.Class, read.Releases(), review.NotAsked{}, in.Deliveries
-	options.Deployers = state.Fixed{State: read}
+	options.Inject, options.Deployers = in.Inject, state.Fixed{State: read}
 	options.Values = newValuesSources(known)
 	if read.Held(state.Node)+read.Held(state.Pod) > 0 { // the input looks like a cluster snapshot
 		loader.Lacking(state.Node, state.Pod)
 		options.State = state.Neighbours{Fixed: state.Fixed{State: read}}
 	}
-	meet := audit.LackTenants(read)
-	c := &checker{audit.NewEvaluator(read, review.Files(manifest.NewIndex(known...)), &in.Kinds.Kinds, options), read, in.Kinds, meet}
+	c := &checker{in: in, state: read, noteNamespace: audit.LackTenants(read)}
+	c.Evaluator = audit.NewEvaluator(read, review.Files(manifest.NewIndex(known...)), &in.Kinds.Kinds, options)
 	if in.Class != "" { // --class overrides Tenant restrictions
 		c.Evaluator = c.WithoutTenants()
 	}
 	return c, loader, c.mutateReleases(ctx, known)
 }
 
-// loadState builds a State from the classes, exemptions, Tenants, namespaces, releases and nodes
-// among the documents.
+// loadState builds a State from the classes, exemptions, Tenants, namespaces, releases, nodes
+// and RuntimeClasses among the documents.
 func (in *Input) loadState(known []manifest.Document) (*state.State, *files.Loader, error) {
 	in.Rules.Whole, in.Rules.Tentative = []schema.GroupKind{state.Namespace}, true
 	read := state.New(in.Rules)
@@ -115,36 +120,6 @@ func (in *Input) allDocuments() []manifest.Document {
 	return known
 }
 
-// checker evaluates items. It is safe for concurrent use, because all documents are loaded before
-// the first evaluation.
-type checker struct {
-	*audit.Evaluator
-	state         *state.State
-	kinds         *Kinds
-	noteNamespace func(namespace string) // marks the namespace's Tenants as unread if the input lacks them; call before evaluating
-}
-
-func (c *checker) evaluate(ctx context.Context, item *Item) ([]Result, error) {
-	c.noteNamespace(item.document.Object.Namespace)
-	verdict, ok, err := c.evaluateResource(ctx, &item.document)
-	switch {
-	case err != nil:
-		return nil, err
-	case item.uncheckedReason != "" && (!ok || verdict.Admits()):
-		return []Result{item.notChecked("", item.uncheckedReason)}, nil
-	case ok:
-		return []Result{item.result(nil, verdict)}, nil
-	case item.podField != "":
-		return []Result{item.notChecked(item.podField, item.unknownWorkloadMessage())}, nil
-	}
-	var results []Result
-	for _, request := range item.requests {
-		verdict := c.Verdict(ctx, request)
-		results = append(results, item.result(request.Template, &verdict))
-	}
-	return results, nil
-}
-
 func errorAt(document *manifest.Document, err error) error { return document.WrapError(err) }
 
 // chunkSize is how many items a worker takes at once, since one verdict takes only microseconds.
@@ -152,17 +127,21 @@ const chunkSize = 64
 
 // evaluateAll evaluates the items on all CPUs and returns the results in input order. If several items
 // fail, it returns the error of the first.
-func evaluateAll(ctx context.Context, items []Item, evaluate func(context.Context, *Item) ([]Result, error)) ([]Result, error) {
-	found, errs := make([][]Result, len(items)), make([]error, len(items))
+func evaluateAll(ctx context.Context, items []Item, evaluate func(context.Context, *Item) (*Report, error)) (*Report, error) {
+	found, errs := make([]*Report, len(items)), make([]error, len(items))
 	workqueue.ParallelizeUntil(ctx, runtime.GOMAXPROCS(0), len(items), func(i int) {
 		found[i], errs[i] = evaluate(ctx, &items[i])
 	}, workqueue.WithChunkSize(chunkSize))
-	var results []Result
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	report := NewReport()
 	for i := range items {
 		if errs[i] != nil {
 			return nil, errs[i]
 		}
-		results = append(results, found[i]...)
+		report.Append(found[i])
+		found[i] = nil
 	}
-	return results, ctx.Err()
+	return report, nil
 }

@@ -17,7 +17,7 @@ var (
 	propertyEscaper = strings.NewReplacer("%", "%25", "\r", "%0D", "\n", "%0A", ":", "%3A", ",", "%2C")
 )
 
-// GitHub writes a GitHub Actions annotation for each finding and for each warning about the input.
+// GitHub writes a GitHub Actions annotation for each finding and for each warning and note about the input.
 func GitHub(w io.Writer, report *Report) error {
 	var b strings.Builder
 	for i := range report.Results {
@@ -35,6 +35,9 @@ func GitHub(w io.Writer, report *Report) error {
 	}
 	for _, warning := range report.Warnings {
 		fmt.Fprintf(&b, "::warning::%s\n", messageEscaper.Replace(warning))
+	}
+	for _, note := range report.Notes {
+		fmt.Fprintf(&b, "::notice::%s\n", messageEscaper.Replace(note))
 	}
 	_, err := io.WriteString(w, output.Visible(b.String()))
 	return err

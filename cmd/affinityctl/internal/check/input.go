@@ -4,12 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -56,9 +60,49 @@ func (in *Input) Admit(ctx context.Context, release *manifest.Document) (review.
 	return evaluateRelease(ctx, c.Able(req.Namespace), req), nil
 }
 
+// Injects reports whether injection is on in the namespace.
+func (in *Input) Injects(namespace string) bool {
+	injects := false
+	for _, document := range in.allDocuments() {
+		if object := document.Object; object.GroupKind == state.Namespace && object.Name == namespace {
+			settings, governed := in.Rules.Scope.Read(namespace, object.Labels)
+			injects = governed && settings.Inject
+		}
+	}
+	return injects || in.Inject
+}
+
+// TakeReleases moves the HelmReleases and applications from the items to the context, and returns
+// them. If Class is set, it becomes the class of each HelmRelease that has no class annotation.
+func (in *Input) TakeReleases() ([]manifest.Document, error) {
+	var releases []manifest.Document
+	var rest []Item
+	for _, item := range in.Items {
+		if !item.InstallsChart() {
+			rest = append(rest, item)
+			continue
+		}
+		release := item.document
+		release.Object = new(*release.Object)
+		if in.Class != "" && release.Object.GroupKind == lineage.HelmRelease && release.Object.Annotations[policy.ClassAnnotation] == "" {
+			annotations := map[string]string{}
+			maps.Copy(annotations, release.Object.Annotations)
+			annotations[policy.ClassAnnotation] = in.Class
+			patched, err := audit.Patched(release.JSON, []review.PatchOp{{Op: "add", Path: "/metadata/annotations", Value: annotations}})
+			if err != nil {
+				return nil, errorAt(&release, err)
+			}
+			release.JSON, release.Object.Annotations = patched, annotations
+		}
+		releases = append(releases, release)
+	}
+	in.Items, in.Context = rest, slices.Concat(in.Context, releases)
+	return releases, nil
+}
+
 // AsContext returns a copy of the input in which the items have become context.
 func (in *Input) AsContext() Input {
 	result := *in
-	result.Context, result.Items, result.Class = in.allDocuments(), nil, ""
+	result.Context, result.Items, result.Class, result.repeated = in.allDocuments(), nil, "", true
 	return result
 }

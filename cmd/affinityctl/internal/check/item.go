@@ -1,9 +1,11 @@
 package check
 
 import (
-	"errors"
+	"github.com/go-json-experiment/json"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/affinityclass/workload"
@@ -15,30 +17,35 @@ import (
 // Item is a document reduced to its metadata and its admission requests. The rest of the text is
 // dropped, so that thousands of items fit in memory.
 type Item struct {
-	document        manifest.Document // JSON is kept only if it is needed later
-	requests        []*review.Request
-	podField        string // path of a field that suggests that this unknown kind creates Pods
-	uncheckedReason string // why the Pods that the object causes were not checked
-	findings        []files.LocatedFinding
+	document         manifest.Document // JSON is kept only if it is needed later
+	requests         []*review.Request
+	unknownKind      bool     // it is a custom resource whose Pod templates are unknown
+	podField         podField // a field that suggests that the unknown kind creates Pods
+	rendered         bool     // the chart that the object installs is checked too
+	jobTemplateClass string   // the class annotation in a CronJob's jobTemplate, where it has no effect
+	uncheckedReason  string   // why the Pods that the object causes were not checked
+	findings         []files.LocatedFinding
 }
 
 // Kinds converts documents to Items, using a table of workload kinds. It is safe for concurrent use.
 type Kinds struct {
 	audit.Kinds
-	strict bool
+	// KeepValues keeps all ConfigMaps, which HelmReleases may need to render their charts.
+	KeepValues bool
+	strict     bool
 }
 
 // NewKinds returns Kinds for the built-in workloads and the custom resources in the table. If strict
 // is set, a misspelled or duplicate field is an error.
 func NewKinds(custom *workload.Table, strict bool) *Kinds {
-	return &Kinds{audit.Kinds{Custom: custom}, strict}
+	return &Kinds{Kinds: audit.Kinds{Custom: custom}, strict: strict}
 }
 
 // Item reduces a document to an Item. An error gives the position of the invalid object.
 func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 	item := Item{document: *document}
 	switch document.Object.GroupKind {
-	case state.AffinityClass, state.AffinityExemption, state.Tenant, state.Namespace, lineage.HelmRelease, ApplicationDefinition:
+	case state.AffinityClass, state.AffinityExemption, state.Tenant, state.Namespace, state.RuntimeClass, lineage.HelmRelease, ApplicationDefinition:
 		return item, nil // the JSON is needed later, to build the State or to find an application's chart
 	}
 	err := state.Refusal(document.Object.GroupKind, document.JSON)
@@ -51,33 +58,69 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 	if IsApplication(document.Object.GroupKind) {
 		return item, nil
 	}
-	if !mayNameAClass(document) {
+	if !mayNameAClass(document) && (!k.KeepValues || document.Object.Kind != "ConfigMap") {
 		item.document = manifest.Document{
 			File: document.File, Index: document.Index, Line: document.Line, End: document.End,
 			APIVersion: document.APIVersion, Object: document.Object, Defaulted: document.Defaulted,
 		}
 	}
-	var where *manifest.Error
-	if item.requests, err = k.Requests(document); err != nil && !errors.As(err, &where) {
-		err = errorAt(document, err)
+	if item.requests, err = k.Requests(document); err != nil {
+		return Item{}, errorAt(document, err)
 	}
-	if err != nil {
-		return Item{}, err
-	}
+	item.readWorkload(document)
 	switch kind := document.Object.GroupKind; {
 	case item.requests != nil:
 	case k.Custom.Bare(kind):
 		item.Unchecked("its CustomResourceDefinition has Pod scheduling fields, but the object sets none")
 	case k.Custom.Described(kind) || isBuiltIn(kind):
-	case isBuiltInGroup(kind.Group):
+	case isBuiltInGroup(kind.Group) || closestOwnKind(kind) != "":
 		item.Unchecked(unknownKindMessage(document))
+	case kind.Group == kustomizeGroup:
+		item.Unchecked("a kustomization must be built; pass its directory with -k")
 	default:
-		if item.podField = findPodField(document.JSON); item.podField == "" && k.Custom.Operates(kind.Group) && !k.Custom.Has(kind) {
+		item.podField = findPodField(document.JSON)
+		item.unknownKind = item.podField.certain || !k.Custom.Has(kind)
+		if !item.podField.certain && k.Custom.Operates(kind.Group) && !k.Custom.Has(kind) {
 			item.Unchecked("could not determine whether kind " + kind.String() + " creates Pods, as other kinds of its operator do; describe the kind in a --paths file, or pass its CRD with --crds")
 		}
 	}
 	return item, nil
 }
+
+const kustomizeGroup = "kustomize.config.k8s.io"
+
+// readWorkload reads the fields of ReplicaSets and CronJobs that their Pod template does not show.
+func (i *Item) readWorkload(document *manifest.Document) {
+	var workload struct {
+		Spec struct {
+			Replicas    *int `json:"replicas"`
+			JobTemplate struct {
+				Metadata struct {
+					Annotations map[string]string `json:"annotations"`
+				} `json:"metadata"`
+			} `json:"jobTemplate"`
+		} `json:"spec"`
+	}
+	switch document.Object.GroupKind {
+	case schema.GroupKind{Group: "apps", Kind: "ReplicaSet"}:
+		// An earlier revision creates no Pods. Its owner's template is evaluated instead.
+		if json.Unmarshal(document.JSON, &workload) == nil && len(document.Object.Owners) > 0 && workload.Spec.Replicas != nil && *workload.Spec.Replicas == 0 {
+			i.requests = nil
+		}
+	case schema.GroupKind{Group: "batch", Kind: "CronJob"}:
+		if json.Unmarshal(document.JSON, &workload) == nil {
+			i.jobTemplateClass = workload.Spec.JobTemplate.Metadata.Annotations[policy.ClassAnnotation]
+		}
+	}
+}
+
+// InstallsChart reports whether the item is a HelmRelease or a Cozystack application.
+func (i *Item) InstallsChart() bool {
+	return i.document.Object.GroupKind == lineage.HelmRelease || IsApplication(i.document.Object.GroupKind)
+}
+
+// MarkRendered records that the objects of the item's chart are checked too.
+func (i *Item) MarkRendered() { i.rendered = true }
 
 // MakesPods reports whether an object may create Pods, based on its kind or on its fields.
 func MakesPods(document *manifest.Document) bool {
@@ -85,7 +128,7 @@ func MakesPods(document *manifest.Document) bool {
 		return true
 	}
 	item, err := NewKinds(workload.Operators(), false).Item(document)
-	return err != nil || len(item.requests) > 0 || item.podField+item.uncheckedReason != ""
+	return err != nil || len(item.requests) > 0 || item.podField.certain || item.uncheckedReason != ""
 }
 
 // Number makes the item's index relative to its file, given the number of objects before its document.

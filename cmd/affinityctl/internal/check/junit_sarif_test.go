@@ -142,7 +142,7 @@ func TestSARIF_HasOnlyExpectedFields(t *testing.T) {
 	text, uri := form("string", ".+"), form("string", `^[A-Za-z0-9._~:/?#%@!$&'()*+,;=-]+$`)
 	line := form("number", `^[1-9]\d*$`)
 	message := object(members{"text": text}, "text")
-	rules := list(object(members{"id": text, "shortDescription": message, "helpUri": uri}, "id"))
+	rules := list(object(members{"id": text, "shortDescription": message, "fullDescription": message, "help": message, "helpUri": uri}, "id", "fullDescription", "help"))
 	region := object(members{"startLine": line, "endLine": line}, "startLine")
 	location := object(members{
 		"physicalLocation": object(members{"artifactLocation": object(members{"uri": uri}), "region": region}),

@@ -10,9 +10,13 @@ import (
 type Report struct {
 	Results []Result       `json:"results"`
 	Summary audit.Verdicts `json:"summary"`
-	Notes   []string       `json:"notes,omitempty"` // parts of the input that were not applied
-	// Warnings report misspelled and duplicate fields in the input.
+	Notes   []string       `json:"notes,omitempty"` // what the check did not cover
+	// Warnings report likely mistakes in the input, such as misspelled fields and class annotations that
+	// have no effect.
 	Warnings []string `json:"warnings,omitempty"`
+
+	warned map[string]bool         // the Warnings, as a set
+	gaps   map[gap]map[string]bool // the subjects of each note; see Finish
 }
 
 // Result is the verdict on one Pod or Pod template.
@@ -28,10 +32,19 @@ type Result struct {
 	Warnings   []string                  `json:"warnings,omitempty"` // the admission warnings that the server would return
 	Violations []affinityclass.Violation `json:"violations"`
 	Source     Source                    `json:"source"`
+	// ClassSources says where each class comes from, for the classes that are not a release's.
+	ClassSources map[string]string `json:"classSources,omitempty"`
+	// Patch is the JSON patch that injection applies to the Pod.
+	Patch []review.PatchOp `json:"patch,omitempty"`
 	// FixHint says how to fix the chart, if one is known.
 	FixHint string `json:"mend,omitempty"`
 	// Place locates the template within the object. It is nil for a Pod.
 	Place *Place `json:"-"`
+	// Pinned is true for a Pod that is never injected: a DaemonSet's, or one with spec.nodeName.
+	Pinned bool `json:"-"`
+
+	isPod, installsChart bool
+	details              []string // lines for the text format, which do not repeat Message
 }
 
 // Source is the position of an object in a file or, for a chart, in its template.
@@ -52,16 +65,8 @@ type Place struct {
 // OK reports whether no result is Denied or Unknown.
 func (r *Report) OK() bool { return r.Summary.Denied == 0 && r.Summary.Unknown == 0 }
 
-func newReport(results []Result) *Report {
-	r := &Report{Results: results}
-	if r.Results == nil {
-		r.Results = []Result{}
-	}
-	for i := range results {
-		r.Summary.Count(results[i].Verdict)
-	}
-	return r
-}
+// NewReport returns an empty report.
+func NewReport() *Report { return &Report{Results: []Result{}} }
 
 // result builds the Result for the item or, if template is set, for one of its Pod templates.
 func (i *Item) result(template *review.Template, v *review.Verdict) Result {
@@ -69,6 +74,7 @@ func (i *Item) result(template *review.Template, v *review.Verdict) Result {
 		Object: audit.Object{APIVersion: i.document.APIVersion, Kind: i.document.Object.Kind, Namespace: v.Facts.Subject.Namespace, Name: v.Facts.Subject.Name},
 		Class:  v.Facts.Class(), Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Message: v.Message,
 		Release: audit.ReleaseOf(v), Warnings: v.Warnings, Violations: audit.ViolationsOf(template, v), Source: i.source(),
+		ClassSources: v.Facts.Sources, Patch: v.Facts.InjectionPatch, installsChart: i.InstallsChart(), details: detailsOf(v),
 	}
 	if template != nil {
 		result.Path = template.Path

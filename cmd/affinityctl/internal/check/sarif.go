@@ -3,6 +3,7 @@ package check
 import (
 	"fmt"
 	"io"
+	"net/http"
 	"net/url"
 	"path/filepath"
 	"strings"
@@ -36,6 +37,8 @@ type (
 	sarifRule struct {
 		ID               string    `json:"id"`
 		ShortDescription sarifText `json:"shortDescription"`
+		FullDescription  sarifText `json:"fullDescription"`
+		Help             sarifText `json:"help"`
 		HelpURI          string    `json:"helpUri"`
 	}
 	sarifText struct {
@@ -122,28 +125,49 @@ func (r *sarifRun) ruleIndex(f *finding) int {
 			return i
 		}
 	}
-	*rules = append(*rules, sarifRule{ID: id, ShortDescription: sarifText{ruleDescription(f.result.Reason)}, HelpURI: helpURL(f.result)})
+	summary, detail, fix := describeRule(f.result.Reason)
+	url := helpURL(f.result)
+	*rules = append(*rules, sarifRule{
+		ID: id, ShortDescription: sarifText{summary}, FullDescription: sarifText{summary + " " + detail},
+		Help: sarifText{fix + " See " + url}, HelpURI: url,
+	})
 	return len(*rules) - 1
 }
 
 // helpURL returns the documentation link for a result's reason.
 func helpURL(r *Result) string {
 	if r.Reason == NotChecked {
-		return projectURL + "/blob/main/docs/guides/ci.md#unknown-kinds"
+		return projectURL + "/blob/main/docs/guides/ci.md#what-is-not-checked"
+	}
+	if r.Code == 0 || r.Code == http.StatusUnprocessableEntity {
+		return projectURL + "/blob/main/docs/reference/messages.md"
 	}
 	return fmt.Sprintf("%s/blob/main/docs/reference/messages.md#%d-%s", projectURL, r.Code, strings.ToLower(string(r.Reason)))
 }
 
-func ruleDescription(reason review.Reason) string {
+// describeRule returns the summary, the explanation and the fix of the rules for a reason.
+func describeRule(reason review.Reason) (summary, detail, fix string) {
 	switch reason {
 	case review.ContractBroken:
-		return "A Pod may be placed on a node outside its AffinityClass."
+		return "A Pod may be placed on a node outside its AffinityClass.",
+			"Its nodeSelector and required node affinity must allow only nodes of the class, or the server denies the Pod.",
+			"Set the field that the result names, or turn on injection for the namespace or the release."
 	case review.FenceBroken:
-		return "A Pod may be placed on a node outside the AffinityClasses of its tenant."
+		return "A Pod may be placed on a node outside the AffinityClasses of its tenant.",
+			"The namespace allows only some classes, and every Pod in it must stay on their nodes.",
+			"Name one of the allowed classes, or add its nodeSelector to the Pod."
+	case review.ClassReserved:
+		return "A Pod may be placed on the nodes of an exclusive AffinityClass.",
+			"It tolerates the taints of the class or names one of its nodes, and the namespace's allow-list does not name the class.",
+			"Remove the toleration or nodeName, or ask an administrator to allow the class in the namespace."
 	case NotChecked:
-		return "A kind appears to create Pods, but the location of their scheduling fields is unknown."
+		return "The input may create Pods that were not checked.",
+			"A chart was not rendered, a kustomization was not built, or the Pod templates of a kind are unknown.",
+			"Supply the missing input with the flag that the result names."
 	default:
-		return "The admission server would deny the object, or the verdict could not be determined: " + string(reason) + "."
+		return "The admission server would deny the object, or the verdict could not be determined: " + string(reason) + ".",
+			"affinityctl check evaluates files with the same rules as the server.",
+			"The message of the result names the field to change or the input that is missing."
 	}
 }
 

@@ -3,10 +3,14 @@ package check
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/labels"
+
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // This file writes check results as a text table.
@@ -19,14 +23,46 @@ func (r *Report) Text(width int) string {
 	if len(r.Results) > 0 {
 		b.WriteString(output.Table(width, tableHeader, tableRows(r.Results)))
 	}
-	for _, warning := range r.Warnings {
-		b.WriteString(output.Wrap("warning: "+warning, width, 2))
-	}
-	b.WriteString(output.Notes(r.Notes, width))
+	b.WriteString(r.Remarks(width))
 	s := r.Summary
 	b.WriteString(output.Wrap(fmt.Sprintf("%d allowed, %d denied, %d warned, %d not governed, %d unknown",
 		s.Allowed, s.Denied, s.Warned, s.NotGoverned, s.Unknown), width, 2))
 	return b.String()
+}
+
+// Remarks formats the warnings and notes of the report.
+func (r *Report) Remarks(width int) string {
+	var b strings.Builder
+	for _, warning := range r.Warnings {
+		b.WriteString(output.Wrap("warning: "+warning, width, 2))
+	}
+	return b.String() + output.Notes(r.Notes, width)
+}
+
+// detailsOf returns what injection adds to the Pod, and the warnings that are not shown elsewhere.
+func detailsOf(v *review.Verdict) (details []string) {
+	if injection := v.Facts.Injection; injection != nil {
+		var added []string
+		add := func(text string, present bool) {
+			if present {
+				added = append(added, text)
+			}
+		}
+		add("nodeSelector "+labels.Set(injection.NodeSelector).String(), len(injection.NodeSelector) > 0)
+		add("required node affinity", injection.NodeAffinity != nil)
+		add("preferred node affinity", len(injection.Preferred) > 0)
+		add("tolerations", len(injection.Tolerations) > 0)
+		add("topology spread", len(injection.TopologySpread) > 0)
+		if len(added) > 0 {
+			details = append(details, "injected: "+strings.Join(added, ", "))
+		}
+	}
+	for _, warning := range v.Warnings[:max(0, len(v.Warnings)-v.Repeated)] {
+		if warning != v.Message && !slices.Contains(v.Facts.Ignored, warning) {
+			details = append(details, "warning: "+warning)
+		}
+	}
+	return details
 }
 
 func tableRows(results []Result) []output.Row {
@@ -50,10 +86,11 @@ func (r *Result) row() output.Row {
 	if r.FixHint != "" {
 		note += fmt.Sprintf("\n  %s:%d-%d: %s", r.Source.File, r.Source.Line, r.Source.End, r.FixHint)
 	}
-	for _, warning := range r.Warnings {
-		if warning != r.Message {
-			note = strings.TrimPrefix(note+"\nwarning: "+warning, "\n")
+	for _, line := range r.details {
+		if note != "" {
+			note += "\n  "
 		}
+		note += line
 	}
 	return output.Row{Cells: []string{string(r.Verdict), code, object, cmp.Or(r.Class, "-"), cmp.Or(r.Release, "-")}, Note: note}
 }

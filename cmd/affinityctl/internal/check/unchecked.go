@@ -1,7 +1,6 @@
 package check
 
 import (
-	"bytes"
 	"fmt"
 	"maps"
 	"slices"
@@ -28,38 +27,65 @@ func PodFields() []string {
 	}
 }
 
-// findPodField returns the path of one of the PodFields in the object, or "". It ignores metadata and
-// status.
-func findPodField(object []byte) string {
-	mentioned := func(field string) bool { return bytes.Contains(object, []byte(`"`+field+`"`)) }
-	if !slices.ContainsFunc(PodFields(), mentioned) {
-		return ""
-	}
+// podField is a field which suggests that an object creates Pods.
+type podField struct {
+	path         string // empty if there is none
+	certain      bool   // it is one of the PodFields, not merely typical of a workload
+	selectsNodes bool   // the object has a node selector or node affinity, which injection cannot override
+}
+
+// findPodField searches an object for the PodFields, and then for other signs of a workload. It ignores
+// metadata and status.
+func findPodField(object []byte) podField {
 	var fields map[string]any
 	if json.Unmarshal(object, &fields) != nil {
-		return ""
+		return podField{}
 	}
 	delete(fields, "metadata")
 	delete(fields, "status")
-	return findField(fields, "")
+	names := PodFields()
+	if path := findField(fields, "", func(name string, value any) bool { return slices.Contains(names, name) && isObjectOrList(value) }); path != "" {
+		return podField{path: path, certain: true, selectsNodes: findField(fields, "", selectsNodes) != ""}
+	}
+	return podField{path: findField(fields, "", suggestsWorkload)}
 }
 
-// findField returns the first path, in sorted order, that ends in one of the PodFields.
-func findField(value any, path string) string {
+func selectsNodes(name string, value any) bool {
+	settings, _ := value.(map[string]any)
+	return (name == "nodeSelector" || name == "nodeAffinity") && len(settings) > 0
+}
+
+// suggestsWorkload reports whether a field is an image, a number of replicas, or compute resources.
+func suggestsWorkload(name string, value any) bool {
+	switch name {
+	case "image", "imageName":
+		return value != nil
+	case "replicas", "instances":
+		_, isNumber := value.(float64)
+		return isNumber
+	case "requests", "limits":
+		amounts, _ := value.(map[string]any)
+		return amounts["cpu"] != nil || amounts["memory"] != nil
+	}
+	return false
+}
+
+// findField returns the first path, in sorted order, of a field that matches.
+func findField(value any, path string, matches func(name string, value any) bool) string {
 	switch value := value.(type) {
 	case map[string]any:
 		for _, name := range slices.Sorted(maps.Keys(value)) {
 			below := strings.TrimPrefix(path+"."+name, ".")
-			if slices.Contains(PodFields(), name) && isObjectOrList(value[name]) {
+			if matches(name, value[name]) {
 				return below
 			}
-			if found := findField(value[name], below); found != "" {
+			if found := findField(value[name], below, matches); found != "" {
 				return found
 			}
 		}
 	case []any:
 		for i, element := range value {
-			if found := findField(element, fmt.Sprintf("%s[%d]", path, i)); found != "" {
+			if found := findField(element, fmt.Sprintf("%s[%d]", path, i), matches); found != "" {
 				return found
 			}
 		}
@@ -79,7 +105,7 @@ func isObjectOrList(value any) bool {
 // unknownWorkloadMessage explains why an object of an unknown kind is assumed to create Pods.
 func (i *Item) unknownWorkloadMessage() string {
 	return fmt.Sprintf("%s looks like a Pod field, but the Pod templates of kind %s are unknown; describe the kind in a --paths file",
-		i.podField, i.document.Object.GroupKind)
+		i.podField.path, i.document.Object.GroupKind)
 }
 
 func (i *Item) notChecked(path, why string) Result {

@@ -1,11 +1,12 @@
 package check
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
+	"strings"
 
 	"helm.sh/helm/v4/pkg/engine"
 	"sigs.k8s.io/yaml"
@@ -16,28 +17,28 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/deliver"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
-	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
-// checkChart evaluates the input files, and then renders the chart and evaluates its objects.
-func (o *Options) checkChart(ctx context.Context, src *source.Source, in check.Input) (*check.Report, error) {
-	o.Chart.Namespace = *src.Namespace
-	loaded, err := chart.Load(o.Chart)
+// checkChart renders the chart of --chart and evaluates its objects.
+func (r *run) checkChart(ctx context.Context, in check.Input) (*check.Report, error) {
+	loaded, err := chart.Load(r.Chart)
 	if err != nil {
 		return nil, err
 	}
-	tenantDefault, err := in.Default(o.Chart.Namespace)
+	namespaceDefault, err := in.Default(r.Chart.Namespace)
 	if err != nil {
 		return nil, err
 	}
-	class, err := chooseClass(loaded, in.Class, tenantDefault)
+	class, err := chooseClass(loaded, in.Class, namespaceDefault)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := in.Compiled(class); err != nil {
-		return nil, fmt.Errorf("%w; pass its file with --classes", err)
+	if class != "" {
+		if _, err := in.Compiled(class); err != nil {
+			return nil, fmt.Errorf("%w; pass its file with --classes", err)
+		}
 	}
-	annotations, err := deliveryAnnotations(loaded, o.Delivery)
+	annotations, err := deliveryAnnotations(loaded, r.Delivery)
 	if err != nil {
 		return nil, err
 	}
@@ -45,82 +46,80 @@ func (o *Options) checkChart(ctx context.Context, src *source.Source, in check.I
 	if err != nil {
 		return nil, err
 	}
-	report, err := check.Run(ctx, in)
-	if err != nil {
-		return nil, err
+	report, err := r.onPlatform(in.AsContext(), func(p *chart.Platform) (*check.Report, error) { return p.Check(ctx, loaded, release) })
+	const noClass = "specify the class of the release with --class, or set affinityClass in its values"
+	switch {
+	case class == "" && err != nil: // the chart may fail only for lack of a class
+		return nil, fmt.Errorf("%w; %s", err, noClass)
+	case class == "" && !report.HasGovernedObject():
+		return nil, errors.New(noClass)
 	}
-	platform, err := o.newPlatform(src, in.AsContext())
-	if err != nil {
-		return nil, err
+	return report, err
+}
+
+// checkReleases renders and evaluates the charts of the HelmReleases and applications among the items.
+// Those items become context in the input.
+func (r *run) checkReleases(ctx context.Context, in *check.Input) (*check.Report, error) {
+	releases, err := in.TakeReleases()
+	if err != nil || len(releases) == 0 {
+		return check.NewReport(), err
 	}
-	rendered, err := platform.Check(ctx, loaded, release)
-	if err != nil && platform.Lookup.Failed != nil {
-		return nil, exit.Unavailable(err)
-	}
-	if err != nil {
-		return nil, err
-	}
-	report.Add(rendered.Results...)
-	report.Warnings = append(report.Warnings, rendered.Warnings...)
-	return report, nil
+	return r.onPlatform(in.AsContext(), func(p *chart.Platform) (*check.Report, error) { return p.CheckReleases(ctx, releases, in.Class) })
 }
 
 // chooseClass returns the class that the release would get: the one from --class or the chart's
-// values, which must agree, or else the namespace's default.
-func chooseClass(c *chart.Chart, requested, tenantDefault string) (string, error) {
+// values, which must agree, or else the namespace's default. It is empty if there is none.
+func chooseClass(c *chart.Chart, requested, namespaceDefault string) (string, error) {
 	named, err := c.ClassNamed()
-	switch {
-	case err != nil:
-		return "", err
-	case requested != "" && named != "" && requested != named:
-		return "", fmt.Errorf("--class %s conflicts with affinityClass %s in the chart's values, which the platform would use", requested, named)
-	case requested == "" && named == "" && tenantDefault != "":
-		return tenantDefault, nil
-	case requested == "" && named == "":
-		return "", errors.New("specify the class of the release with --class, or set affinityClass in its values")
-	case requested == "":
-		return named, nil
-	default:
-		return requested, nil
+	if err == nil && requested != "" && named != "" && requested != named {
+		err = fmt.Errorf("--class %s conflicts with affinityClass %s in the chart's values, which the platform would use", requested, named)
 	}
+	return cmp.Or(requested, named, namespaceDefault), err
 }
 
-// newPlatform returns the simulated platform that renders the chart, with its lookup source and
-// platform values.
-func (o *Options) newPlatform(src *source.Source, in check.Input) (*chart.Platform, error) {
-	if o.Live && len(o.LookupFiles) > 0 {
-		return nil, errors.New("--lookup and --live cannot be used together")
+// onPlatform calls install with a new simulated platform, which has the lookup source and the platform
+// values of the options.
+func (r *run) onPlatform(in check.Input, install func(*chart.Platform) (*check.Report, error)) (report *check.Report, err error) {
+	p := &chart.Platform{
+		Charts: r.ChartDirs, Input: in, Lookup: &chart.Lookup{Known: len(r.LookupFiles) > 0},
+		KubeVersion: r.Chart.KubeVersion, APIVersions: r.Chart.APIVersions,
 	}
-	objects, err := files.Source{Stdin: src.Stdin, Namespace: o.Chart.Namespace}.Read(o.LookupFiles)
-	if err != nil {
-		return nil, err
-	}
-	p := &chart.Platform{Charts: o.ChartDirs, Input: in, Lookup: &chart.Lookup{Known: len(o.LookupFiles) > 0}}
-	p.Lookup.Give(objects)
-	p.Input.Context = append(p.Input.Context, objects...)
-	if o.Live {
-		cluster, err := src.Connect()
+	p.Lookup.Give(r.inputs.lookups)
+	p.Input.Context = append(p.Input.Context, r.inputs.lookups...)
+	if r.Live {
+		cluster, err := r.source.Connect()
 		if err != nil {
 			return nil, err
 		}
 		p.Lookup.Cluster = engine.NewLookupFunction(cluster.Config)
 	}
-	if len(o.PlatformValues) > 0 || o.Live {
-		p.Values, err = p.Lookup.PlatformValues(o.PlatformValues, o.Chart.Namespace)
+	if len(r.PlatformValues) > 0 || r.Live {
+		p.Values, err = p.Lookup.PlatformValues(r.PlatformValues, r.Chart.Namespace)
 	}
-	if p.Lookup.Failed != nil {
+	if err == nil {
+		report, err = install(p)
+	}
+	if err != nil && p.Lookup.Failed != nil {
 		return nil, exit.Unavailable(err)
 	}
-	return p, err
+	r.renderedCharts = append(r.renderedCharts, p.RenderedCharts()...)
+	return report, err
 }
+
+var deliveryForms = []delivery.Form{delivery.Pod, delivery.Scheduling, delivery.Values, delivery.PostRenderer, delivery.None}
 
 // deliveryAnnotations converts the value of --delivery to HelmRelease annotations. The value is a
 // delivery form, or a file written by the deliver command.
 func deliveryAnnotations(c *chart.Chart, requested string) (map[string]string, error) {
+	for _, form := range deliveryForms {
+		if strings.EqualFold(requested, string(form)) {
+			requested = string(form)
+		}
+	}
 	switch delivery.Form(requested) {
 	case "":
 		return nil, nil
-	case delivery.Scheduling, delivery.PostRenderer, delivery.None:
+	case delivery.Pod, delivery.Scheduling, delivery.PostRenderer, delivery.None:
 		return map[string]string{delivery.FormAnnotation: requested}, nil
 	case delivery.Values:
 		proposal, _, err := c.Propose()
@@ -132,9 +131,9 @@ func deliveryAnnotations(c *chart.Chart, requested string) (map[string]string, e
 		}
 		return deliver.Annotations(proposal)
 	}
-	text, err := os.ReadFile(requested)
+	text, err := files.ReadText(requested)
 	if err != nil {
-		return nil, fmt.Errorf("--delivery must be scheduling, values, postRenderer, none or a readable file: %w", err)
+		return nil, fmt.Errorf("--delivery must be pod, scheduling, values, postRenderer, none or a readable file: %w", err)
 	}
 	var release deliver.ReleaseMetadata
 	if err := yaml.Unmarshal(text, &release); err != nil {

@@ -107,6 +107,8 @@ func tracedResults(t *testing.T, dir, out string) []tracedResult {
 
 const include = `make cozy-lib a dependency of the chart; then, in spec.template.spec, {{- include "cozy-lib.scheduling.podSpec" $ | nindent %d }}`
 
+const inject = "set affinity.cozystack.io/delivery: pod on the HelmRelease (check it with --delivery pod)"
+
 func TestChart_ResultsPointToTemplates(t *testing.T) {
 	t.Parallel()
 	dir := writeChart(t, map[string]string{
@@ -124,12 +126,12 @@ func TestChart_ResultsPointToTemplates(t *testing.T) {
 		t.Fatalf("exit code %d, %s", code, errs)
 	}
 	want := []tracedResult{
-		{"sub", "charts/cache/templates/deploy.yaml", "Denied", 6, 6, "a subchart does not receive the class: deploy it with its own HelmRelease, or pass the class in its values"},
+		{"sub", "charts/cache/templates/deploy.yaml", "Denied", 6, 6, "a subchart does not receive the class: " + inject + ", or pass the class in the subchart's values"},
 		{"migrate", "templates/hook.yaml", "Denied", 8, 8, fmt.Sprintf(include, 24)},
 		{"good", "templates/pair.yaml", "Allowed", 4, 18, ""},
 		{"bad", "templates/pair.yaml", "Denied", 16, 18, `make cozy-lib a dependency of the chart; then, in spec.template.spec, in place of nodeSelector, affinity and tolerations, ` +
-			`{{- include "cozy-lib.scheduling.merge" (list $ $.Values.placement) | nindent 6 }}, and move the chart's own settings to the placement value; ` +
-			"or keep the templates and deliver the class to the chart's own values: affinityctl deliver --chart " + dir},
+			`{{- include "cozy-lib.scheduling.merge" (list $ $.Values.placement) | nindent 6 }}, and move the chart's own settings to the placement value, or they are lost; ` +
+			"or keep the templates and " + inject},
 		{"random", "templates/random.yaml", "Denied", 7, 7, fmt.Sprintf(include, 24)},
 	}
 	if diff := cmp.Diff(want, tracedResults(t, dir, out)); diff != "" {
@@ -157,13 +159,13 @@ func TestChart_FixHintForOwnSelector(t *testing.T) {
 	dir := writeChart(t, map[string]string{"values.yaml": "nodeSelector: {}\n", "templates/a.yaml": fmt.Sprintf(ownSelector, "")})
 	deliver := "affinityctl deliver --chart " + dir
 	for _, tt := range []struct{ name, delivery, has, hasNot string }{
-		{"suggests merging or another delivery", "scheduling", `"cozy-lib.scheduling.merge" (list $ $.Values.placement) | nindent 6`, "scheduling.podSpec"},
+		{"suggests merging or another delivery", "scheduling", `"cozy-lib.scheduling.merge" (list $ (dict "nodeSelector" $.Values.nodeSelector)) | nindent 6`, "scheduling.podSpec"},
 		{"does not suggest cozy-lib without a delivery", "none", deliver, "cozy-lib"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			code, out, errs := checkChart(t, dir, "--class", "dc1", "--delivery", tt.delivery, "-o", "json")
 			hint := tracedResults(t, dir, out)[0].FixHint
-			if code != 1 || !strings.Contains(hint, tt.has) || !strings.Contains(hint, deliver) || strings.Contains(hint, tt.hasNot) {
+			if code != 1 || !strings.Contains(hint, tt.has) || !strings.Contains(hint, inject) || strings.Contains(hint, tt.hasNot) {
 				t.Errorf("exit code %d, %s: %s", code, errs, hint)
 			}
 		})

@@ -4,15 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
-	"strings"
+	"slices"
 	"time"
 
-	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
-	"github.com/cozystack/affinityclass/affinityclass/state/files"
-	"github.com/cozystack/affinityclass/affinityclass/workload"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/chart"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
@@ -22,107 +17,93 @@ import (
 
 // Options are the inputs of a check, apart from the manifests, which the source names.
 type Options struct {
-	ClassFiles   []string // files of AffinityClasses and other context, which is not evaluated
-	Class        string   // evaluate every Pod against this class, whatever its release
-	Creator      string   // the user who creates the Pods, for AffinityExemptions
-	PathFiles    []string // files that locate the Pod constraints of custom kinds
-	CRDFiles     []string // files of CustomResourceDefinitions
-	ServerConfig string   // the server's configuration file
-	Strict       bool     // treat unknown and duplicate fields as errors
+	Kustomizations []string // directories to build and check
+	ClassFiles     []string // files of AffinityClasses and other context, which is not evaluated
+	Classes        []string // evaluate every Pod against each of these classes, whatever its release
+	Inject         bool     // evaluate as if injection were on in every namespace
+	Creator        string   // the user who creates the Pods, for AffinityExemptions
+	PathFiles      []string // files that locate the Pod constraints of custom kinds
+	CRDFiles       []string // files of CustomResourceDefinitions
+	ServerConfig   string   // the server's configuration file
+	Strict         bool     // treat unknown and duplicate fields as errors, and fail if nothing is proved
 
 	Chart          chart.Options // no chart is rendered if Dir is empty
-	ChartDirs      []string      // directories of the charts that the chart's HelmReleases deploy
+	ChartDirs      []string      // directories of the charts that HelmReleases deploy
 	Delivery       string        // a delivery form, or a file written by the deliver command
 	PlatformValues []string      // files of values that the platform passes to every chart
 	LookupFiles    []string      // files of objects that templates can look up
 	Live           bool          // let templates look up objects in the cluster
 }
 
-// Run evaluates the files of the source, and the chart if there is one, as the server would.
+// run holds the state of one check.
+type run struct {
+	Options
+	source         *source.Source
+	inputs         *inputs
+	renderedCharts []string
+}
+
+// Run evaluates the files of the source, the kustomizations and the chart, as the server would.
 func Run(ctx context.Context, src *source.Source, o Options) (*check.Report, error) {
-	reader := src.FileReader(*src.Namespace)
-	table, err := loadCustomKinds(o.PathFiles)
+	if o.Live && len(o.LookupFiles) > 0 {
+		return nil, errors.New("--lookup and --live cannot be used together")
+	}
+	o.Chart.Namespace = *src.Namespace
+	in, err := o.readInputs(src)
 	if err != nil {
 		return nil, err
 	}
-	kinds := check.NewKinds(table, o.Strict)
-	definitions, err := reader.Read(o.CRDFiles)
-	if err == nil {
-		err = kinds.Define(definitions)
+	if len(in.Items) == 0 && o.Chart.Dir == "" && !in.hasUnbuilt() { // as after a failed render in a pipeline
+		return nil, errors.New("nothing to check: the files contain no objects")
 	}
-	if err != nil {
-		return nil, err
+	in.Now = time.Now()
+	r, report := &run{Options: o, source: src, inputs: in}, check.NewReport()
+	classes := o.Classes
+	if len(classes) == 0 {
+		classes = []string{""}
 	}
-	in := check.Input{Class: o.Class, Kinds: kinds, Rules: src.Rules, Creator: o.Creator, Now: time.Now(), Strict: o.Strict}
-	if in.Deliveries, err = files.ReadDeliveryConfig(o.ServerConfig); err != nil {
-		return nil, err
-	}
-	if in.Context, err = reader.Read(o.ClassFiles); err != nil {
-		return nil, err
-	}
-	if err := rejectChartDirectories(src.Files); err != nil {
-		return nil, err
-	}
-	in.Items, err = files.Parallel(reader, src.Files, files.Work[check.Item]{Reduce: in.Kinds.Item, Number: (*check.Item).Number})
-	if err != nil {
-		return nil, suggestValuesFlag(err)
-	}
-	if o.Chart.Dir != "" {
-		return o.checkChart(ctx, src, in)
-	}
-	if err := validateInput(&in); err != nil {
-		return nil, err
-	}
-	return check.Run(ctx, in)
-}
-
-// rejectChartDirectories returns an error if the user passed a chart with -f.
-func rejectChartDirectories(paths []string) error {
-	for _, file := range paths {
-		if _, missing := os.Stat(filepath.Join(file, "Chart.yaml")); missing == nil {
-			return fmt.Errorf("%s is a chart: use --chart %s", file, file)
-		}
-	}
-	return nil
-}
-
-// suggestValuesFlag improves a read error if the user passed a values file with -f.
-func suggestValuesFlag(err error) error {
-	var where *manifest.Error
-	if errors.Is(err, manifest.ErrNoAPIVersion) && errors.As(err, &where) && strings.Contains(filepath.Base(where.File), "values") {
-		return fmt.Errorf("%w; if it is a values file, use --chart DIR --values %s", err, where.File)
-	}
-	return err
-}
-
-// validateInput rejects input that would pass only because nothing was checked: no objects, as after
-// a failed render, or a --class that no file defines.
-func validateInput(in *check.Input) error {
-	if len(in.Items) == 0 {
-		return errors.New("nothing to check: the files contain no objects")
-	}
-	if in.Class == "" {
-		return nil
-	}
-	if _, err := in.Compiled(in.Class); errors.Is(err, policy.ErrClassNotFound) {
-		return fmt.Errorf("%w; pass its file with --classes", err)
-	}
-	return nil
-}
-
-// loadCustomKinds returns the table of known operator kinds, extended by the --paths files.
-func loadCustomKinds(paths []string) (*workload.Table, error) {
-	table := workload.Operators()
-	for _, file := range paths {
-		text, err := os.ReadFile(file)
+	for _, class := range classes {
+		part, err := r.checkClass(ctx, class)
 		if err != nil {
 			return nil, err
 		}
-		entries, err := check.ReadPaths(text)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", file, err)
-		}
-		table = table.With(entries...)
+		report.Merge(part)
 	}
-	return table, nil
+	in.reportSkipped(report, r.renderedCharts)
+	paths := append(slices.Concat(src.Files, o.Kustomizations), o.Chart.Dir)
+	report.Finish(paths[0], len(o.Classes) > 0 || o.Chart.Dir != "", o.Strict)
+	return report, nil
+}
+
+// checkClass evaluates the input against a class or, if it is empty, against the classes that the
+// objects name.
+func (r *run) checkClass(ctx context.Context, class string) (*check.Report, error) {
+	in := r.inputs.Input
+	in.Class, in.Items = class, slices.Clone(in.Items)
+	if class != "" {
+		if _, err := in.Compiled(class); errors.Is(err, policy.ErrClassNotFound) {
+			return nil, fmt.Errorf("%w; pass its file with --classes", err)
+		}
+	}
+	report, releases := check.NewReport(), check.NewReport()
+	if len(r.ChartDirs) > 0 {
+		var err error
+		if releases, err = r.checkReleases(ctx, &in); err != nil {
+			return nil, err
+		}
+	}
+	manifests, err := check.Run(ctx, in)
+	if err != nil {
+		return nil, err
+	}
+	report.Append(manifests)
+	report.Append(releases)
+	if r.Chart.Dir != "" {
+		rendered, err := r.checkChart(ctx, in)
+		if err != nil {
+			return nil, err
+		}
+		report.Append(rendered)
+	}
+	return report, nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/pflag"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/check"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
@@ -35,30 +36,31 @@ type command struct {
 func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags(junitFormat, sarifFormat, githubFormat)}
 	cmd := &cobra.Command{
-		Use:   "check (-f FILE | --chart DIR)...",
-		Short: "Check manifests or a Helm chart against AffinityClasses",
-		Long: `Evaluate every Pod and Pod template in manifests or in a rendered Helm chart, as the
-admission server would.
+		Use:   "check (-f FILE | -k DIR | --chart DIR)...",
+		Short: "Check manifests, a kustomization or a Helm chart against AffinityClasses",
+		Long: `Evaluate every Pod and Pod template in manifests, in a kustomization or in a rendered
+Helm chart, as the admission server would. No cluster is needed.
 
-The AffinityClasses, Tenants, HelmReleases and Namespaces in the input apply to all
-other objects, in any order. AffinityClasses, Tenants and HelmReleases are also
-evaluated as their webhooks would evaluate them. AffinityClasses, AffinityExemptions and
-Tenants are validated against their CRDs, with the API server's error messages.
+The AffinityClasses, Tenants, HelmReleases, Namespaces and RuntimeClasses in the input
+apply to all other objects, in any order. AffinityClasses, AffinityExemptions, Tenants,
+HelmReleases and Namespaces are also validated as the cluster would validate them.
 
-A HelmRelease receives its class as it would from the server, and a tenant's Pods must
-stay within the tenant's allowed classes. Without --class, a Pod has the class of the
-HelmRelease that its owner references or Flux labels lead to. A namespace is evaluated
-in deny mode unless the input sets another mode for it.
+Without --class, a Pod has the classes that its HelmRelease, its annotation, its
+top-level owner or its Namespace names. A namespace is evaluated in deny mode unless the
+input sets another mode for it. If the Namespace turns on injection, or with --inject,
+Pods are evaluated as they would be after injection; -o yaml shows the patch.
 
 For the custom resources of known operators, the fields that become the Pods' scheduling
 constraints are evaluated. Use --paths to add kinds. An unknown kind that appears to
 create Pods is reported as not checked, and counts as unknown.
 
-A chart is rendered as the platform would install it in the class, including hooks and
-subcharts. --delivery selects how the class is passed to the chart. If the chart
-contains HelmReleases, their charts are checked too when they are next to it or in
---charts. Missing charts, and template lookups that have no data source, are reported as
-not checked. Results point to lines in the templates.
+A chart is rendered as Flux would install it in the class, including hooks and
+subcharts. Results point to lines in the templates. A chart that knows nothing about
+classes needs --inject, or a --delivery that matches its HelmRelease. The charts of
+HelmReleases are rendered if they are in --charts or next to the parent chart.
+
+Missing charts, kustomizations passed with -f, remote bases, and template lookups that
+have no data source are reported as not checked, and count as unknown.
 
 Exit codes: 0 if everything is admitted; 1 if something is denied or could not be
 determined; 2 if the usage or input is invalid. The input is invalid if a part of it
@@ -66,11 +68,18 @@ cannot be read, if it has no objects, or if no file defines the class named by -
 		Example: `  # Check a Deployment against class dc1
   affinityctl check -f deployment.yaml --classes classes/ --class dc1
 
-  # Check the output of kustomize in a pipeline
-  kustomize build . | affinityctl check -f - --classes classes.yaml -o json
+  # Gate any chart in CI, for namespaces with injection: save the classes once, then check
+  kubectl get affinityclasses -o yaml > classes.yaml
+  affinityctl check --chart . --classes classes.yaml --class dc1 --inject --strict
 
-  # Check a chart as a release in class dc1
+  # Check a chart that renders the class itself
   affinityctl check --chart . --values values-ci.yaml --classes classes/ --class dc1
+
+  # Build and check a kustomization
+  affinityctl check -k overlays/prod --classes classes/ --class dc1
+
+  # Check the output of another program in a pipeline
+  kustomize build . | affinityctl check -f - --classes classes.yaml -o json
 
   # Write the results as SARIF, to annotate the lines of the templates
   affinityctl check --chart . --classes classes/ --class dc1 -o sarif > affinity.sarif
@@ -87,12 +96,14 @@ cannot be read, if it has no objects, or if no file defines the class named by -
 func (o *command) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
 	o.AddFileFlags(cmd, "filename", "f", "file or directory to check, - for standard input; may be repeated")
+	f.StringArrayVarP(&o.Kustomizations, "kustomize", "k", nil, "directory of a kustomization to build and check, without remote bases; may be repeated")
 	f.StringArrayVar(&o.ClassFiles, "classes", nil, "file or directory of AffinityClasses and other objects that are used but not checked; may be repeated")
-	f.StringVar(&o.Class, "class", "", "check every Pod against this AffinityClass, instead of the class of its release")
+	f.StringArrayVar(&o.Classes, "class", nil, "check every Pod against this AffinityClass, instead of the class of its release; may be repeated, to check against each")
+	f.BoolVar(&o.Inject, "inject", false, "evaluate Pods as if their namespace had the label "+policy.InjectLabel+"=true")
 	f.StringArrayVar(&o.PathFiles, "paths", nil, "file that locates the Pod scheduling fields of custom resources; may be repeated")
 	f.StringArrayVar(&o.CRDFiles, "crds", nil, "file or directory of CustomResourceDefinitions, whose schemas are searched for Pod scheduling fields; may be repeated")
 	f.StringVar(&o.ServerConfig, "server-config", "", "the server's configuration file, which sets how classes are delivered to charts")
-	f.BoolVar(&o.Strict, "strict", false, "treat misspelled, unknown and duplicate fields as errors")
+	f.BoolVar(&o.Strict, "strict", false, "treat misspelled, unknown and duplicate fields as errors, and fail if no Pod was checked against a class")
 	f.StringVar(&o.Creator, "creator", "", "user who creates the Pods, for matching AffinityExemptions, such as system:serviceaccount:kube-system:job-controller")
 	o.Rules.AddRules(f)
 	o.addChartFlags(cmd)
@@ -109,8 +120,8 @@ func (o *command) addChartFlags(cmd *cobra.Command) {
 	f.StringVar(&o.Chart.Release, "release-name", "", "name of the release (default: the name of the chart)")
 	f.StringVar(&o.Chart.KubeVersion, "kube-version", "", "Kubernetes version for Capabilities.KubeVersion")
 	f.StringArrayVar(&o.Chart.APIVersions, "api-versions", nil, "additional API version for Capabilities.APIVersions, such as monitoring.coreos.com/v1; may be repeated")
-	f.StringVar(&o.Delivery, "delivery", "", "how the class is passed to the chart: scheduling, values, postRenderer, none, or a file written by the deliver command")
-	f.StringArrayVar(&o.ChartDirs, "charts", nil, "directory of the charts that the chart's HelmReleases deploy, or NAME=DIR for a single chart; may be repeated")
+	f.StringVar(&o.Delivery, "delivery", "", "how the class is passed to the chart: pod, scheduling, values, postRenderer, none, or a file written by the deliver command")
+	f.StringArrayVar(&o.ChartDirs, "charts", nil, "directory of the charts that HelmReleases deploy, or NAME=DIR for a single chart; may be repeated")
 	f.StringArrayVar(&o.PlatformValues, "platform-values", nil, "file of values that the platform passes to every chart, such as _cluster and _namespace; may be repeated")
 	f.StringArrayVar(&o.LookupFiles, "lookup", nil, "file or directory of all objects that the lookup template function can find; may be repeated")
 	f.BoolVar(&o.Live, "live", false, "let the lookup template function read the cluster with your credentials")
@@ -118,7 +129,8 @@ func (o *command) addChartFlags(cmd *cobra.Command) {
 
 // validateFlags rejects chart flags without --chart, and connection flags without --live.
 func (o *command) validateFlags(cmd *cobra.Command) (err error) {
-	chartFlags := []string{"values", "set", "release-name", "kube-version", "api-versions", "delivery", "charts", "platform-values", "lookup", "live"}
+	chartFlags := []string{"values", "set", "release-name", "delivery"}
+	renderFlags := []string{"kube-version", "api-versions", "platform-values", "lookup", "live"}
 	cmd.Flags().Visit(func(flag *pflag.Flag) {
 		if _, connects := flag.Annotations[cmdutil.ConnectionAnnotation]; connects && !o.Live {
 			err = fmt.Errorf("--%s requires --live", flag.Name)
@@ -126,13 +138,19 @@ func (o *command) validateFlags(cmd *cobra.Command) (err error) {
 		if slices.Contains(chartFlags, flag.Name) && o.Chart.Dir == "" {
 			err = fmt.Errorf("--%s requires --chart", flag.Name)
 		}
+		if slices.Contains(renderFlags, flag.Name) && o.Chart.Dir == "" && len(o.ChartDirs) == 0 {
+			err = fmt.Errorf("--%s requires --chart or --charts", flag.Name)
+		}
 	})
 	return err
 }
 
 func (o *command) run(cmd *cobra.Command) error {
-	if len(o.Files) == 0 && o.Chart.Dir == "" {
-		return fmt.Errorf("specify what to check with -f FILE, -f DIR, -f - or --chart DIR")
+	if len(o.Files)+len(o.Kustomizations) == 0 && o.Chart.Dir == "" {
+		return fmt.Errorf("specify what to check with -f FILE, -f DIR, -f -, -k DIR or --chart DIR")
+	}
+	if len(o.Classes) > 1 && slices.Contains(o.Classes, "") {
+		return fmt.Errorf("--class is empty; give it the name of an AffinityClass")
 	}
 	if err := o.validateFlags(cmd); err != nil {
 		return err
@@ -141,7 +159,7 @@ func (o *command) run(cmd *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	if err := o.print(cmd.OutOrStdout(), report); err != nil {
+	if err := o.print(cmd.OutOrStdout(), cmd.ErrOrStderr(), report); err != nil {
 		return err
 	}
 	if !report.OK() {
@@ -150,7 +168,10 @@ func (o *command) run(cmd *cobra.Command) error {
 	return nil
 }
 
-func (o *command) print(w io.Writer, report *check.Report) error {
+func (o *command) print(w, stderr io.Writer, report *check.Report) error {
+	if o.Format.Format == junitFormat || o.Format.Format == sarifFormat { // these formats have no place for them
+		fmt.Fprint(stderr, output.Visible(report.Remarks(output.Width(stderr))))
+	}
 	switch o.Format.Format {
 	case junitFormat:
 		return check.JUnit(w, report, time.Now())

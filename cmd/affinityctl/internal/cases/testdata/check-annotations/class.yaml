@@ -1,0 +1,11 @@
+apiVersion: cozystack.io/v1alpha1
+kind: AffinityClass
+metadata: {name: dc1}
+spec:
+  nodeSelector: {topology.kubernetes.io/zone: dc1}
+---
+apiVersion: cozystack.io/v1alpha1
+kind: AffinityClass
+metadata: {name: dc2}
+spec:
+  nodeSelector: {topology.kubernetes.io/zone: dc2}

@@ -1,0 +1,6 @@
+apiVersion: cozystack.io/v1alpha1
+kind: AffinityClass
+metadata: {name: dc1}
+spec:
+  nodeSelector:
+    gpu: yes

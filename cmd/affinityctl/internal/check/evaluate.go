@@ -1,0 +1,151 @@
+package check
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file evaluates one item, and decides what to report if its Pods cannot be evaluated.
+
+// checker evaluates items. It is safe for concurrent use, because all documents are loaded before
+// the first evaluation.
+type checker struct {
+	*audit.Evaluator
+	in            *Input
+	state         *state.State
+	noteNamespace func(namespace string)        // marks the namespace's Tenants as unread if the input lacks them; call before evaluating
+	installed     map[types.NamespacedName]bool // the releases whose objects are in the input
+}
+
+// evaluate returns the results of an item, and what else the user should know about it.
+func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
+	object, report := item.document.Object, &Report{}
+	c.noteNamespace(object.Namespace)
+	verdict, ok, err := c.evaluateResource(ctx, &item.document)
+	switch {
+	case err != nil:
+		return nil, err
+	case item.uncheckedReason != "" && (!ok || verdict.Admits()):
+		report.Add(item.notChecked("", item.uncheckedReason))
+	case ok && verdict.Admits() && c.isUnrendered(item):
+		c.addUnrendered(report, item, verdict)
+	case ok:
+		report.Add(item.result(nil, verdict))
+	case item.unknownKind:
+		c.addUnknownKind(ctx, report, item)
+	}
+	for _, request := range item.requests {
+		if len(report.Results) > 0 && !report.Results[0].isPod {
+			break // the object is reported as a whole
+		}
+		c.addPod(ctx, report, item, request)
+	}
+	return report, nil
+}
+
+// addPod adds the verdict on one Pod or Pod template.
+func (c *checker) addPod(ctx context.Context, report *Report, item *Item, request *review.Request) {
+	verdict := c.Verdict(ctx, request)
+	result := item.result(request.Template, &verdict)
+	result.isPod, result.Pinned = true, item.document.Object.Kind == "DaemonSet" || request.Pod.Spec.NodeName != ""
+	report.Add(result)
+
+	ignored := slices.Clone(verdict.Facts.Ignored)
+	if name := item.jobTemplateClass; name != "" && !slices.Contains(verdict.Facts.Classes, name) {
+		ignored = append(ignored, fmt.Sprintf("annotation %s=%s in spec.jobTemplate.metadata has no effect; set it on the CronJob", policy.ClassAnnotation, name))
+	}
+	for _, text := range ignored {
+		report.Warn(objectTitle(&result) + ": " + text)
+	}
+	_, inInput := state.Object[*corev1.Namespace](c.state, state.Namespace, types.NamespacedName{Name: request.Namespace})
+	if _, governed := c.state.Policy().Namespace(request.Namespace); inInput && !governed && len(verdict.Facts.Sources) > 0 {
+		report.Warn(ungovernedWarning(request.Namespace))
+	}
+	if c.lacksSoftConstraints(request, &verdict) {
+		report.addGap(gapSoftConstraints, objectTitle(&result))
+	}
+}
+
+// lacksSoftConstraints reports whether an admitted Pod goes without the preferences or the topology
+// spread of its classes, which the server does not enforce.
+func (c *checker) lacksSoftConstraints(request *review.Request, verdict *review.Verdict) bool {
+	if verdict.Reason != review.ContractKept || verdict.Facts.Injection != nil || request.Template == nil ||
+		request.Template.Fields != nil || request.Template.Owner.Kind == "DaemonSet" {
+		return false
+	}
+	pod := &corev1.Pod{Spec: request.Pod.Spec.PodSpec()}
+	pod.Spec.TopologySpreadConstraints = request.Pod.Spec.TopologySpreadConstraints
+	pod.OwnerReferences = []metav1.OwnerReference{{Kind: request.Template.Owner.Kind, Name: request.Template.Owner.Name, Controller: new(true)}}
+	return slices.ContainsFunc(verdict.Facts.Classes, func(name string) bool {
+		class, err := c.state.Policy().Class(name)
+		if err != nil {
+			return false
+		}
+		missing, err := affinityclass.Inject(pod, class)
+		return err == nil && missing != nil && len(missing.Preferred)+len(missing.TopologySpread) > 0
+	})
+}
+
+// isUnrendered reports whether the item is a release or an application whose objects are not in the
+// input. A release that deploys to another cluster has none here.
+func (c *checker) isUnrendered(item *Item) bool {
+	object := item.document.Object
+	return item.InstallsChart() && !item.rendered && !object.Release.Remote && !c.installed[types.NamespacedName{Namespace: object.Namespace, Name: object.Name}]
+}
+
+// addUnrendered adds the result of an admitted release whose chart was not rendered. It is Unknown if
+// the user asked about the Pods of a class, or for strictness.
+func (c *checker) addUnrendered(report *Report, item *Item, verdict *review.Verdict) {
+	result := item.result(nil, verdict)
+	governed := result.Class != "" || c.state.Policy().Tenancy(item.document.Object.Namespace).Restricted
+	switch {
+	case c.in.Class != "" || governed && c.in.Strict:
+		result = item.notChecked("", "its chart was not rendered; pass the directory that contains the chart with --charts DIR")
+	case governed:
+		report.addGap(gapUnrendered, objectTitle(&result))
+	}
+	report.Add(result)
+}
+
+// addUnknownKind reports a custom resource whose Pod templates are unknown. It is Unknown if it appears
+// to create Pods that could be denied. A Pod without constraints stands in for them.
+func (c *checker) addUnknownKind(ctx context.Context, report *Report, item *Item) {
+	object := item.document.Object
+	if field := item.podField; field.path != "" {
+		blank := c.Verdict(ctx, &review.Request{Namespace: object.Namespace, Template: &review.Template{Owner: object, Path: "spec"}})
+		injected := blank.Admits() && blank.Facts.Injection != nil
+		if field.selectsNodes || !injected && (field.certain || blank.Wrong() || !blank.Admits()) {
+			report.Add(item.notChecked(field.path, item.unknownWorkloadMessage()))
+			return
+		}
+		if injected {
+			report.addGap(gapInjectedKinds, object.GroupKind.String())
+			return
+		}
+	}
+	report.addGap(gapUnknownKinds, object.GroupKind.String())
+}
+
+// installedReleases returns the releases that the Flux labels of the items name.
+func installedReleases(items []Item) map[types.NamespacedName]bool {
+	releases := map[types.NamespacedName]bool{}
+	for i := range items {
+		labels := items[i].document.Object.Labels
+		if name := labels[lineage.LabelFluxName]; name != "" && len(items[i].requests) > 0 {
+			releases[types.NamespacedName{Namespace: labels[lineage.LabelFluxNamespace], Name: name}] = true
+		}
+	}
+	return releases
+}

@@ -1,0 +1,82 @@
+package check
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/util/validation/field"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// This file validates a Namespace as the admission policies of the server's chart do.
+
+// NamespaceMalformed is the reason for a Namespace in a file with an invalid value in one of this
+// project's labels or annotations. In a cluster, an admission policy rejects it instead.
+const NamespaceMalformed review.Reason = "NamespaceMalformed"
+
+// maxAllowedClasses is the limit that the admission policy sets for the allowed-classes annotation.
+const maxAllowedClasses = 256
+
+// validateNamespace returns the denial of an invalid Namespace, or nil if it is valid.
+func validateNamespace(object *lineage.Object) *review.Verdict {
+	var broken field.ErrorList
+	labels, annotations := field.NewPath("metadata", "labels"), field.NewPath("metadata", "annotations")
+	if mode, set := object.Labels[policy.EnforceLabel]; set && !slices.Contains(policy.Modes(), policy.Mode(mode)) {
+		broken = append(broken, field.Invalid(labels.Key(policy.EnforceLabel), mode, "it must be audit, deny or warn"))
+	}
+	if inject, set := object.Labels[policy.InjectLabel]; set && inject != "true" && inject != "false" {
+		broken = append(broken, field.Invalid(labels.Key(policy.InjectLabel), inject, "it must be true or false"))
+	}
+	settings, _ := policy.Scope{}.ReadMetadata(object.Name, object.Labels, object.Annotations)
+	allowed := settings.Allowed()
+	switch at, name := annotations.Key(policy.DefaultClassAnnotation), settings.DefaultClass; {
+	case name == "":
+	case policy.MalformedName(name) != "":
+		broken = append(broken, field.Invalid(at, name, "it must be the name of one AffinityClass, such as dc1"))
+	case settings.Restricted && !slices.Contains(allowed, name):
+		broken = append(broken, field.Invalid(at, name, "it must be in "+policy.AllowedClassesAnnotation))
+	}
+	at := annotations.Key(policy.AllowedClassesAnnotation)
+	if len(allowed) > maxAllowedClasses {
+		broken = append(broken, field.TooMany(at, len(allowed), maxAllowedClasses))
+	} else if bad := slices.IndexFunc(allowed, func(name string) bool { return policy.MalformedName(name) != "" }); bad >= 0 {
+		broken = append(broken, field.Invalid(at, allowed[bad], "it is not a class name; list names separated by commas, such as dc1,dc2"))
+	}
+	if len(broken) == 0 {
+		return nil
+	}
+	return new(review.Malformed(review.Subject{Kind: object.Kind, Name: object.Name}, NamespaceMalformed, broken))
+}
+
+// ungovernedWarning describes a namespace in which class annotations have no effect.
+func ungovernedWarning(namespace string) string {
+	return fmt.Sprintf("annotation %s has no effect in namespace %s, which is not governed; label the Namespace %s=deny, warn or audit",
+		policy.ClassAnnotation, namespace, policy.EnforceLabel)
+}
+
+// checkNamespaces warns about the settings of Namespaces that will not work as written. An invalid
+// Namespace among the items is denied instead.
+func (c *checker) checkNamespaces(ctx context.Context, report *Report, documents []manifest.Document) {
+	for i := range documents {
+		object := documents[i].Object
+		if object.GroupKind != state.Namespace {
+			continue
+		}
+		if invalid := validateNamespace(object); invalid != nil {
+			if i < len(c.in.Context) && !c.in.repeated {
+				report.Warn(invalid.Message)
+			}
+			continue
+		}
+		namespace := &review.Namespace{Metadata: review.Metadata{Name: object.Name, Labels: object.Labels, Annotations: object.Annotations}}
+		for _, text := range c.Able(object.Name).NamespaceWarnings(ctx, c.in.Rules.Scope, namespace) {
+			report.Warn(text)
+		}
+	}
+}
