@@ -3,10 +3,12 @@ package main
 import (
 	"context"
 	"crypto/tls"
+	"encoding/base64"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"path/filepath"
 	"strconv"
 	"time"
@@ -25,6 +27,10 @@ const (
 	stock      = "stock"
 	bare       = "bare"
 	reviewPath = "/validate-pod"
+	// patchPath is followed by the name of a file in the certificate directory. The bare server
+	// responds with the JSON patch in that file.
+	patchPath   = "/patch/"
+	patchSuffix = ".patch"
 )
 
 // serve runs the server that -serve names until ctx is cancelled.
@@ -58,20 +64,36 @@ func serveStock(ctx context.Context, o options) error {
 
 func serveBare(ctx context.Context, o options) error {
 	mux := http.NewServeMux()
-	mux.HandleFunc(reviewPath, serveAllow)
+	mux.HandleFunc(reviewPath, allowWith(""))
+	patches, err := filepath.Glob(filepath.Join(o.certs, "*"+patchSuffix))
+	if err != nil {
+		return err
+	}
+	for _, file := range patches {
+		patch, err := os.ReadFile(file)
+		if err != nil {
+			return err
+		}
+		mux.HandleFunc(patchPath+filepath.Base(file), allowWith(`,"patchType":"JSONPatch","patch":"`+base64.StdEncoding.EncodeToString(patch)+`"`))
+	}
 	server := &http.Server{
 		Addr: o.address, Handler: mux, ReadHeaderTimeout: 10 * time.Second,
 		TLSConfig: &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"h2"}},
 	}
 	context.AfterFunc(ctx, func() { server.Close() })
-	err := server.ListenAndServeTLS(filepath.Join(o.certs, "tls.crt"), filepath.Join(o.certs, "tls.key"))
+	err = server.ListenAndServeTLS(filepath.Join(o.certs, "tls.crt"), filepath.Join(o.certs, "tls.key"))
 	if ctx.Err() != nil {
 		return nil
 	}
 	return err
 }
 
-func serveAllow(w http.ResponseWriter, r *http.Request) {
+// allowWith returns a handler that allows every request, with extra members in its response.
+func allowWith(members string) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) { serveAllow(w, r, members) }
+}
+
+func serveAllow(w http.ResponseWriter, r *http.Request, members string) {
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusBadRequest)
@@ -87,5 +109,5 @@ func serveAllow(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	fmt.Fprintf(w, `{"apiVersion":"admission.k8s.io/v1","kind":"AdmissionReview","response":{"uid":%q,"allowed":true}}`, in.Request.UID)
+	fmt.Fprintf(w, `{"apiVersion":"admission.k8s.io/v1","kind":"AdmissionReview","response":{"uid":%q,"allowed":true%s}}`, in.Request.UID, members)
 }

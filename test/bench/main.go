@@ -6,6 +6,9 @@
 // everything, and (b) a bare HTTPS handler that only reads the UID and allows the request. Each
 // server is a separate process. They are loaded in alternation, so that background load affects all
 // of them equally.
+//
+// It also measures how long the API server takes to create a Pod with the server, with empty
+// webhooks and with CEL policies. -create runs only that comparison, in about a minute.
 package main
 
 import (
@@ -28,6 +31,8 @@ type options struct {
 	each    time.Duration
 	clients int
 	alone   bool
+	create  bool
+	pods    int
 	baseline,
 	address, certs, profile, before string
 }
@@ -39,14 +44,22 @@ func main() {
 	flag.IntVar(&o.clients, "clients", 0, "number of concurrent clients, each with its own connection; 0 runs all predefined setups")
 	flag.StringVar(&o.before, "before", "", "path of an affinity-webhook binary from another commit to include in the comparison")
 	flag.BoolVar(&o.alone, "alone", false, "compare only the handlers, without a control plane")
+	flag.BoolVar(&o.create, "create", false, "measure only the time that the API server takes to create a Pod")
+	flag.IntVar(&o.pods, "pods", 300, "number of Pods to create for each setup and cluster size")
 	flag.StringVar(&o.profile, "profile", "", "with -alone: write a CPU profile of each server to PROFILE.SERVER")
 	flag.StringVar(&o.baseline, "serve", "", "run as a server: stock, bare or memory")
 	flag.StringVar(&o.address, "address", "", "with -serve: address to listen on")
 	flag.StringVar(&o.certs, "certs", "", "with -serve: directory that contains tls.crt and tls.key")
 	flag.Parse()
+	log.SetLogger(logr.Discard())
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
-	run := measure
+	run := func(ctx context.Context, o options) error {
+		if err := measurePodCreation(ctx, o); err != nil {
+			return err
+		}
+		return measure(ctx, o)
+	}
 	switch {
 	case o.baseline != "":
 		run = func(ctx context.Context, o options) error {
@@ -54,6 +67,8 @@ func main() {
 		}
 	case o.alone:
 		run = compareStandalone
+	case o.create:
+		run = measurePodCreation
 	}
 	if err := run(ctx, o); err != nil {
 		fmt.Fprintln(os.Stderr, "bench:", err)
@@ -63,7 +78,6 @@ func main() {
 
 // measure starts the control plane and the servers, runs all measurements and prints the results.
 func measure(ctx context.Context, o options) (err error) {
-	log.SetLogger(logr.Discard())
 	cp, err := controlplane.Start(ctx, controlplane.Options{Log: os.Stderr})
 	if err != nil {
 		return err

@@ -34,10 +34,7 @@ func createWorkload(ctx context.Context, p *platform.Platform) ([]byte, error) {
 	if err := p.ControlPlane.CreateNamespace(ctx, namespace, map[string]string{"affinity.cozystack.io/enforce": "deny"}); err != nil {
 		return nil, err
 	}
-	class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: "dc1"}}
-	class.Spec.NodeSelector = map[string]string{"topology.kubernetes.io/zone": "dc1"}
-	deployment := deployment()
-	for _, object := range []client.Object{class, release(), deployment} {
+	for _, object := range []client.Object{classOfZone("dc1"), release(), deployment()} {
 		if err := p.Client.Create(ctx, object); err != nil {
 			return nil, fmt.Errorf("create %s: %w", object.GetName(), err)
 		}
@@ -51,6 +48,12 @@ func createWorkload(ctx context.Context, p *platform.Platform) ([]byte, error) {
 		return nil, err
 	}
 	return reviewOf(pod(&sets.Items[0]))
+}
+
+func classOfZone(zone string) *v1alpha1.AffinityClass {
+	class := &v1alpha1.AffinityClass{ObjectMeta: metav1.ObjectMeta{Name: zone}}
+	class.Spec.NodeSelector = map[string]string{corev1.LabelTopologyZone: zone}
+	return class
 }
 
 func release() *unstructured.Unstructured {
@@ -93,10 +96,11 @@ func pod(set *appsv1.ReplicaSet) *corev1.Pod {
 		LivenessProbe: probe, ReadinessProbe: probe, TerminationMessagePath: "/dev/termination-log", ImagePullPolicy: corev1.PullIfNotPresent,
 	}
 	second, third := container, container
-	second.Name, third.Name = "metrics", "proxy"
+	second.Name, second.Ports = "metrics", []corev1.ContainerPort{{Name: "metrics", ContainerPort: 9090}}
+	third.Name, third.Ports = "proxy", []corev1.ContainerPort{{Name: "https", ContainerPort: 8443}}
 	return &corev1.Pod{
 		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"},
-		ObjectMeta: metav1.ObjectMeta{GenerateName: set.Name + "-", Name: set.Name + "-x2x4z", Namespace: namespace,
+		ObjectMeta: metav1.ObjectMeta{GenerateName: set.Name + "-", Name: set.Name + "-x2x4z", Namespace: set.Namespace,
 			Labels:          map[string]string{"app": "web", "pod-template-hash": "7c9"},
 			OwnerReferences: []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "ReplicaSet", Name: set.Name, UID: set.UID, Controller: &isController}}},
 		Spec: corev1.PodSpec{
@@ -115,7 +119,7 @@ func reviewOf(pod *corev1.Pod) ([]byte, error) {
 	return json.Marshal(admissionv1.AdmissionReview{
 		TypeMeta: metav1.TypeMeta{APIVersion: "admission.k8s.io/v1", Kind: "AdmissionReview"},
 		Request: &admissionv1.AdmissionRequest{
-			UID: "705ab4f5-6393-11e8-b7cc-42010a800002", Namespace: namespace, Name: pod.Name, Operation: admissionv1.Create,
+			UID: "705ab4f5-6393-11e8-b7cc-42010a800002", Namespace: pod.Namespace, Name: pod.Name, Operation: admissionv1.Create,
 			Kind:     metav1.GroupVersionKind{Version: "v1", Kind: "Pod"},
 			Resource: metav1.GroupVersionResource{Version: "v1", Resource: "pods"},
 			UserInfo: authenticationv1.UserInfo{Username: "system:serviceaccount:kube-system:replicaset-controller",
