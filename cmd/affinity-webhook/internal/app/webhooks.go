@@ -73,6 +73,7 @@ func (s *server) setUpWebhooks() error {
 		Deliveries:                s.deliveries,
 		Values:                    valuesReader{s.live, s.owners.Enter},
 		ReadNode:                  s.policies.ReadNode,
+		Admission:                 s.state,
 		Nodes:                     func() []*corev1.Node { return state.Objects[*corev1.Node](s.state, state.Node) },
 	})
 	config.Reviewer = s.reviewer
