@@ -42,7 +42,7 @@ func isCordonTaint(taint v1.Taint) bool { return taint.Key == v1.TaintNodeUnsche
 
 // candidateAt returns node i with the Pods that it has when its step starts.
 func (r *simulation) candidateAt(i int, now *stepResult) *surge.Candidate {
-	c := &surge.Candidate{Node: r.Nodes[i].Node}
+	c := &surge.Candidate{Node: r.Nodes[i].Node, Replacements: r.replacements}
 	leaving := r.Nodes[i].Reschedulable()
 	for _, pod := range r.Nodes[i].Pods {
 		if !slices.Contains(leaving, pod) {
@@ -71,11 +71,12 @@ func (r *simulation) totalReservation(group []int, now *stepResult) placement.Am
 // addPlaceholders adds the placeholders to a step.
 func (t *planBuilder) addPlaceholders(g int, step *Step) error {
 	now := &t.results[g]
-	others := slices.Concat(t.Waiting, t.evictedRequests(t.left[:len(t.left)-len(now.leaving)]))
+	others := slices.Concat(t.competingRequests(), t.evictedRequests(t.left[:len(t.left)-len(now.leaving)]))
 	for _, i := range t.groups[g] {
 		candidate := t.candidateAt(i, now)
 		pod, err := surge.Reserving(&surge.Question{
 			Snapshot: t.Snapshot, Survey: t.newSurvey(candidate), Mode: t.Mode(candidate.Node), Placeholder: t.Placeholder, ClassOf: t.ClassOf,
+			Replacements: t.replacements,
 		})
 		if err != nil {
 			return err
@@ -83,16 +84,17 @@ func (t *planBuilder) addPlaceholders(g int, step *Step) error {
 		if pod == nil {
 			continue
 		}
-		request, err := placement.FromPod(pod)
+		request, err := t.Placeholder.Request(pod)
 		if err != nil {
 			return err
 		}
 		p := Placeholder{
 			For: candidate.Node.Name, Pod: pod, Hosts: t.now.Possible(request, others), Sure: t.now.Assured(request, others),
 			OverQuota: t.now.OverQuota(request), Yields: t.canBePreempted(request, candidate.Node.Name, now), Stands: t.Standing[t.Placeholder.Key(candidate.Node.Name)],
+			Denied: request.Admission.Rejected, Unread: request.Admission.Unread,
 		}
 		others = append(others, request)
-		if p.Sure || slices.ContainsFunc(step.Places, func(place Place) bool { return place.From == p.For && !place.Sure }) {
+		if p.Sure || p.Denied != "" || slices.ContainsFunc(step.Places, func(place Place) bool { return place.From == p.For && !place.Sure }) {
 			step.Placeholders = append(step.Placeholders, p)
 		}
 	}

@@ -16,9 +16,9 @@ type Question struct {
 	// Snapshot must contain the same objects as the other fields. Make modifies it temporarily, so
 	// it must not be used concurrently.
 	Snapshot *placement.Snapshot
-	// Nodes lists the nodes to maintain, with their Pods, in the user's order.
+	// Nodes lists the nodes to maintain, with their Pods and those Pods' replacements, in the user's order.
 	Nodes    []*surge.Candidate
-	Machines []*placement.Request // Machines on those nodes
+	Machines []*placement.Request // Machines on those nodes; stopped ones do not move
 	Waiting  []*placement.Request // pending Pods, which may take capacity before the evicted Pods do
 	Budgets  map[types.NamespacedName]*policyv1.PodDisruptionBudget
 	Parallel int // number of nodes per step, at least 1
@@ -43,6 +43,9 @@ type Plan struct {
 	// Given is the cost of draining the nodes in the user's order and cordoning each only when it
 	// is drained.
 	Given Cost
+	// Competing is the number of pending Pods that could take capacity during the plan. The other
+	// pending Pods fit on no node.
+	Competing int
 }
 
 // Step describes the nodes that are maintained at the same time.
@@ -73,6 +76,10 @@ type Placeholder struct {
 	Sure  bool // the placeholder is certain to fit on one of Hosts
 	// OverQuota is the reason why a quota rejects the placeholder, or nil.
 	OverQuota *placement.Reason
+	// Denied is the reason why admission would reject the placeholder, or "". Unread lists what
+	// could not be read to find that out.
+	Denied string
+	Unread []string
 	// Yields is true if every evicted Pod can preempt the placeholder. Otherwise it must be deleted
 	// before the drain.
 	Yields bool
@@ -93,11 +100,13 @@ type Place struct {
 	Hosts []string
 	// Sure is true if some node fits wherever the others go.
 	Sure      bool
-	Returns   bool // it tolerates the cordon, so it may return to a node of the plan
+	Returns   bool // it may return to a node of the plan; see surge.Returns
 	Unmanaged bool // it has no controller to recreate it
 	EmptyDir  bool // it has an emptyDir volume, whose data is lost
 	// Preview is the preview that chose Node, or that explains why there is none.
 	Preview *placement.Preview
+	// Request is the Pod or Machine that replaces the evicted one.
+	Request *placement.Request
 }
 
 // Cost measures the disruption caused by one drain order.

@@ -1,6 +1,7 @@
 package maintenance
 
 import (
+	"maps"
 	"slices"
 	"sort"
 
@@ -17,8 +18,10 @@ import (
 type planner struct {
 	*Question
 	evicted         []evicted
-	allocatable     placement.Amounts // total allocatable of the nodes to maintain
-	drainsSimulated int               // drains simulated so far
+	names           []string           // of the nodes to maintain
+	replacements    surge.Replacements // of the Pods on all of those nodes
+	allocatable     placement.Amounts  // total allocatable of the nodes to maintain
+	drainsSimulated int                // drains simulated so far
 }
 
 // evicted is a Pod or Machine on one of the nodes to maintain.
@@ -66,21 +69,26 @@ func (p *planner) findRollingPlan(order [][]int) *simulation {
 func newPlanner(q *Question) (*planner, error) {
 	marked := *q
 	marked.Placeholder.Maintenance = slices.Concat(q.Placeholder.Maintenance, q.maintenanceTaints())
-	p := &planner{Question: &marked, allocatable: placement.Amounts{}}
+	p := &planner{Question: &marked, replacements: surge.Replacements{}, allocatable: placement.Amounts{}}
 	for _, node := range q.Nodes {
+		p.names = append(p.names, node.Node.Name)
+		maps.Copy(p.replacements, node.Replacements)
 		for _, pod := range node.Reschedulable() {
-			request, err := placement.FromPod(pod)
+			request, err := node.Replacements.Request(pod)
 			if err != nil {
 				return nil, err
 			}
 			key := types.NamespacedName{Namespace: pod.Namespace, Name: pod.Name}
 			if _, stands := q.Standing[key]; !stands {
-				p.evicted = append(p.evicted, evicted{key, pod, request.Anew(), node.Node.Name})
+				p.evicted = append(p.evicted, evicted{key, pod, request, node.Node.Name})
 			}
 		}
 		p.allocatable.Add(placement.Allocatable(node.Node))
 	}
 	for _, machine := range q.Machines {
+		if machine.Stopped {
+			continue
+		}
 		key := types.NamespacedName{Namespace: machine.Object.Namespace, Name: machine.Object.Name}
 		p.evicted = append(p.evicted, evicted{key, nil, machine.Anew(), machine.NodeName})
 	}

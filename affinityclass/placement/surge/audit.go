@@ -27,6 +27,8 @@ type Question struct {
 	// ClassOf returns the node selector of a Pod's AffinityClass, or nil if the Pod has none. The
 	// field may be nil.
 	ClassOf func(*v1.Pod) *v1.NodeSelector
+	// Replacements holds the Pods that replace the evicted ones. The field may be nil.
+	Replacements Replacements
 }
 
 // Report describes the placeholder for a drain and how well it protects the evicted Pods.
@@ -144,16 +146,17 @@ func newAuditor(q *Question) (*auditor, error) {
 	if err != nil {
 		return nil, err
 	}
+	candidate.Replacements = q.Replacements
 	a := &auditor{Question: q, candidate: candidate}
 	a.report = &Report{Candidate: candidate.Node.Name, Mode: q.Mode}
 	a.excludeExistingPlaceholder()
 	a.leaving = candidate.Reschedulable()
 	for _, pod := range a.leaving {
-		request, err := placement.FromPod(pod)
+		request, err := q.Replacements.Request(pod)
 		if err != nil {
 			return nil, err
 		}
-		a.requests = append(a.requests, request.Anew())
+		a.requests = append(a.requests, request)
 		a.report.Leaving = append(a.report.Leaving, keyOf(pod))
 	}
 	a.machines = sortKeys(slices.Collect(maps.Keys(q.Survey.machines)))
@@ -219,7 +222,7 @@ func (a *auditor) placeholderRequest(r *Reservation, placeholder *Placeholder) (
 	if err != nil {
 		return nil, nil, err
 	}
-	request, err := placement.FromPod(pod)
+	request, err := placeholder.Request(pod)
 	if err != nil {
 		return nil, nil, fmt.Errorf("read placeholder: %w", err)
 	}

@@ -1,6 +1,7 @@
 package surge
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -28,7 +29,7 @@ func (a *auditor) constrainPlaceholder() {
 	hosts := append(a.otherNodes(), a.newNodeLike(a.candidate.Node))
 	shared := func(key string) bool { return key != v1.LabelHostname && !identifiesNode(a.candidate.Node, key) }
 	for i, pod := range a.leaving {
-		for _, wanted := range a.requiredSelectors(pod, a.requests[i]) {
+		for _, wanted := range a.requiredSelectors(a.Replacements.pod(pod), a.requests[i]) {
 			terms := filterTerms(wanted.NodeSelectorTerms, shared)
 			both := intersectTerms(a.placeholder.derivedTerms, terms)
 			if len(both) > maxPlaceholderTerms || !slices.ContainsFunc(hosts, func(n *v1.Node) bool { return matchesAnyTerm(n, both) }) {
@@ -39,6 +40,31 @@ func (a *auditor) constrainPlaceholder() {
 				if _, known := a.report.Bound[key]; !known {
 					a.report.Bound[key] = keyOf(pod)
 				}
+			}
+		}
+	}
+	a.tolerateDestinations()
+}
+
+// tolerateDestinations handles replacements that require other nodes than the candidate's kind, as
+// they do after a class change. The placeholder then also tolerates the taints of each such node
+// that accepts every replacement.
+func (a *auditor) tolerateDestinations() {
+	p := &a.placeholder
+	if matchesAnyTerm(a.candidate.Node, p.derivedTerms) || len(p.derivedTerms) == 0 {
+		return
+	}
+	nodes := a.otherNodes()
+	slices.SortFunc(nodes, func(a, b *v1.Node) int { return cmp.Compare(a.Name, b.Name) })
+	for _, node := range nodes {
+		taints := p.Lasting(node.Spec.Taints)
+		if !matchesAnyTerm(node, p.derivedTerms) || slices.ContainsFunc(a.requests, func(r *placement.Request) bool { return !r.Admits(taints) }) {
+			continue
+		}
+		for _, taint := range taints {
+			same := func(t v1.Taint) bool { return t.MatchTaint(&taint) && t.Value == taint.Value }
+			if !slices.ContainsFunc(p.derivedTaints, same) && !slices.ContainsFunc(a.candidate.Node.Spec.Taints, same) {
+				p.derivedTaints = append(p.derivedTaints, taint)
 			}
 		}
 	}

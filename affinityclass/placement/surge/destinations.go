@@ -19,6 +19,10 @@ type Place struct {
 	// placed differently. It is empty if no node can fit or a quota rejects the Pod.
 	Possible []string
 	Preview  *placement.Preview
+	// Request is the Pod or Machine that replaces the evicted one.
+	Request *placement.Request
+	// Returns is true if the replacement can end up on the drained node. See the function Returns.
+	Returns bool
 }
 
 // Nowhere reports whether no node fits the Pod, wherever the other Pods go.
@@ -55,7 +59,8 @@ func (a *auditor) placeEvicted() {
 	names, all := a.allEvicted()
 	places := make([]Place, len(all))
 	for _, preview := range a.drained.Rank(all, placement.Options{}) {
-		place := Place{Pod: names[preview.Index], Node: preview.Assumed(), Preview: preview}
+		place := Place{Pod: names[preview.Index], Node: preview.Assumed(), Preview: preview, Request: all[preview.Index]}
+		place.Returns = Returns(place.Request, a.candidate.Node.Name)
 		if place.Node == "" && place.OverQuota() == nil {
 			others := slices.Delete(slices.Clone(all), preview.Index, preview.Index+1)
 			place.Possible = a.drained.Possible(all[preview.Index], others)

@@ -62,11 +62,11 @@ func (s *Survey) AddPod(pod *v1.Pod) {
 	s.pods[keyOf(pod)] = r
 }
 
-// AddMachine records a Machine.
+// AddMachine records a Machine. A stopped Machine needs no capacity and is ignored.
 func (s *Survey) AddMachine(machine *placement.Request) {
 	key := types.NamespacedName{Namespace: machine.Object.Namespace, Name: machine.Object.Name}
 	delete(s.machines, key)
-	if machine.NodeName == s.name {
+	if machine.NodeName == s.name && !machine.Stopped {
 		s.machines[key] = machine.Anew()
 	}
 }

@@ -14,6 +14,8 @@ import (
 type Candidate struct {
 	Node *v1.Node
 	Pods []*v1.Pod
+	// Replacements determine the size of the placeholder. The field may be nil.
+	Replacements Replacements
 }
 
 // Reschedulable returns the Pods that must move, sorted by namespace and name. It excludes
@@ -29,11 +31,11 @@ func (c *Candidate) Reschedulable() []*v1.Pod {
 	return leaving
 }
 
-// drainRequests returns the total requests of the reschedulable Pods.
+// drainRequests returns the total requests of the Pods that replace the reschedulable ones.
 func (c *Candidate) drainRequests() placement.Amounts {
 	sum := placement.Amounts{}
 	for _, pod := range c.Reschedulable() {
-		sum.Add(placement.Requests(pod))
+		sum.Add(placement.Requests(c.Replacements.pod(pod)))
 	}
 	return sum
 }

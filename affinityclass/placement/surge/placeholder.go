@@ -29,8 +29,12 @@ type Placeholder struct {
 	// Maintenance lists the keys of taints that mark a node for maintenance. The placeholder does
 	// not tolerate them, so it cannot be scheduled on the next node to drain.
 	Maintenance []string
+	// Admit, if not nil, returns the placeholder as admission will store it. It may modify the
+	// placeholder so that it is admitted, for example by naming an AffinityClass.
+	Admit func(placeholder *v1.Pod) (*placement.Request, error)
 
-	derivedTerms []v1.NodeSelectorTerm // constraints derived from the evicted Pods; nil allows all nodes
+	derivedTerms  []v1.NodeSelectorTerm // constraints derived from the evicted Pods; nil allows all nodes
+	derivedTaints []v1.Taint            // taints of other nodes that the replacements require
 }
 
 // NoLabelError is returned if the candidate lacks a label listed in Placeholder.Same.
@@ -59,7 +63,7 @@ func (p *Placeholder) Pod(c *Candidate, r *Reservation) (*v1.Pod, error) {
 		},
 	}
 	pod.Spec = v1.PodSpec{
-		Affinity: required, Tolerations: tolerationsFor(p.Lasting(c.Node.Spec.Taints)), PriorityClassName: p.PriorityClass,
+		Affinity: required, Tolerations: tolerationsFor(p.Lasting(slices.Concat(c.Node.Spec.Taints, p.derivedTaints))), PriorityClassName: p.PriorityClass,
 		AutomountServiceAccountToken: new(false), EnableServiceLinks: new(false), TerminationGracePeriodSeconds: new(int64(0)),
 		SecurityContext: &v1.PodSecurityContext{
 			RunAsNonRoot: new(true), RunAsUser: new(int64(65535)), SeccompProfile: &v1.SeccompProfile{Type: v1.SeccompProfileTypeRuntimeDefault},
@@ -70,6 +74,15 @@ func (p *Placeholder) Pod(c *Candidate, r *Reservation) (*v1.Pod, error) {
 		}},
 	}
 	return pod, nil
+}
+
+// Request returns the placement request for a Pod that the method Pod returned. Call it before the
+// Pod is printed, because Admit may modify the Pod.
+func (p *Placeholder) Request(pod *v1.Pod) (*placement.Request, error) {
+	if p.Admit == nil {
+		return placement.FromPod(pod)
+	}
+	return p.Admit(pod)
 }
 
 // placeholderName returns the placeholder's name for a node, truncated to the maximum name length.

@@ -24,6 +24,10 @@ type Size struct {
 	// OverQuota is the reason why a quota rejects the placeholder, or nil. A new node would not
 	// help.
 	OverQuota *placement.Reason
+	// Denied is the reason why admission would reject the placeholder, or "". Unread lists what
+	// could not be read to find that out.
+	Denied string
+	Unread []string
 	// Unplaced lists, sorted, the Pods that some node in Absorb rejects. A placeholder on that node
 	// reserves nothing for them.
 	Unplaced []types.NamespacedName
@@ -53,6 +57,7 @@ func (a *auditor) evaluateSize(mode Mode) (*Size, error) {
 	if a.Budget != nil {
 		size.Headroom, size.Short = a.Budget.Check(size.Reservation)
 	}
+	size.Denied, size.Unread = request.Admission.Rejected, request.Admission.Unread
 	size.OverQuota = a.cordoned.OverQuota(request)
 	preview := a.cordoned.Preview(request, placement.Options{})
 	size.Absorb, size.Why, size.Priority = sortedCandidateNames(preview), preview.Reasons(), preview.Priority

@@ -146,6 +146,9 @@ func formatQuantity(name v1.ResourceName, amount int64) string {
 // Budget is a resource limit set by the user, such as a node pool's, and its current usage.
 type Budget struct{ Limit, InUse placement.Amounts }
 
+// Nodes is the resource by which a Budget limits the number of nodes. A reservation counts as one.
+const Nodes v1.ResourceName = "nodes"
+
 // Headroom is the result of checking a reservation against a Budget.
 type Headroom string
 
@@ -159,9 +162,10 @@ const (
 // Check compares a reservation with the budget and returns the excess for each resource. The result
 // is advisory, because usage can change before the placeholder is created.
 func (b *Budget) Check(r *Reservation) (Headroom, placement.Amounts) {
-	short := placement.Amounts{}
+	needed, short := placement.Amounts{Nodes: 1}, placement.Amounts{}
+	needed.Add(r.Requests)
 	for name, limit := range b.Limit {
-		if amount := r.Requests[name] + b.InUse[name] - limit; r.Requests[name] > 0 && amount > 0 {
+		if amount := needed[name] + b.InUse[name] - limit; needed[name] > 0 && amount > 0 {
 			short[name] = amount
 		}
 	}

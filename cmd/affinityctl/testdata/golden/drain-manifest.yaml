@@ -4,6 +4,9 @@
 #   shop/db currently allows no evictions: shop/db-1
 # note: the snapshot lacks PriorityClass low: priority 0 is assumed
 # note: the snapshot has no ResourceQuotas: quotas are not checked
+# note: the snapshot has no PriorityClasses: add priorityclasses to it
+# note: these controllers were not found, so their Pods are assumed to be recreated as they run now: ReplicaSet shop/log, StatefulSet shop/db
+# note: admission may change or deny the placeholder; not read: PriorityClass low
 # note: delete the placeholder before you evict these Pods, or give it a lower priority with --priority-class, because they cannot preempt it: shop/db-1, shop/log-1
 apiVersion: v1
 kind: Pod

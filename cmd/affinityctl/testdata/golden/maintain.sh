@@ -8,6 +8,7 @@
 case $- in *i*) ;; *) set -e ;; esac
 : "${MAINTAIN:?must be set to the command that maintains a node}"
 # note: the snapshot has no ResourceQuotas: quotas are not checked
+# note: these controllers were not found, so their Pods are assumed to be recreated as they run now: ReplicaSet shop/web, StatefulSet shop/db, StatefulSet shop/mq
 # note: each placeholder is deleted just before its drain, because the evicted Pods cannot preempt it; give it a lower priority with --priority-class to hold the capacity until they arrive
 
 # 1. n3, n1: 3 Pods need to move
@@ -26,6 +27,7 @@ kubectl delete --namespace=surge pod/surge-n1 --ignore-not-found
 # shop/web-2 goes to n5 or 1 other node
 # shop/mq-0 goes to n4 or 1 other node
 # PodDisruptionBudget shop/web allows 1 of 2 evictions at once, so it takes 2 rounds: shop/web-1, shop/web-2
+# WARNING: shop/mq-0 loses the data in its emptyDir volumes
 kubectl drain node/n3 node/n1 --ignore-daemonsets --delete-emptydir-data
 $MAINTAIN n3
 $MAINTAIN n1

@@ -37,6 +37,10 @@ nodes, and describes a placeholder: an idle Pod that you create before the drain
 reserve capacity for them. It lists the nodes that fit the placeholder, and whether
 the evicted Pods could really run on each.
 
+Each evicted Pod is replaced by the Pod that its controller would create now: from the
+controller's template, after admission and injection. A replacement that would be
+denied, or that would return to the node, blocks the drain.
+
 Nothing is changed or evicted. -o manifest prints the placeholder; apply it after you
 cordon the node. You must choose its image with --image. The images in node status
 are never used, because anyone who can run a Pod can add to them.
@@ -50,17 +54,14 @@ spec.surge.wholeNodeReservation.
 
 The command reads the cluster or, with --snapshot, the output of:
 
-  kubectl get -A -o yaml nodes,pods,namespaces,resourcequotas,priorityclasses,poddisruptionbudgets,affinityclasses
-
-Add machines.kairon.zyvor.dev if the cluster has Machines. Missing kinds are reported
-in notes, and a snapshot without Pods is an error. Admission is not evaluated: run
-"affinityctl audit -A" to find Pods that would be denied when they are recreated.
+` + SnapshotHelp + `
+Missing kinds are reported in notes, and a snapshot without Pods is an error.
 
 Exit codes: 0 if the drain was simulated, whatever the result; 2 if the usage or input
 is invalid; 4 if the cluster could not be read. With -o manifest, 1 if no placeholder
-can be made. With --require-absorb, 1 if a Pod may not fit, if nothing can be reserved,
-or if PodDisruptionBudgets, Machines, Namespaces that an affinity term selects or the
-node's NodePool were not read; -o manifest then prints nothing.`,
+can be made. With --require-absorb, 1 if the drain is blocked, a Pod may not fit,
+nothing can be reserved, or PodDisruptionBudgets, Machines, Namespaces that an affinity
+term selects or the node's NodePool were not read; -o manifest then prints nothing.`,
 		Example: `  # Show what would happen to the Pods of node n1
   affinityctl drain n1
 
@@ -73,11 +74,13 @@ node's NodePool were not read; -o manifest then prints nothing.`,
 	}
 	f := cmd.Flags()
 	o.AddPlaceholderFlags(f)
-	f.StringVar(&o.Limit, "limit", "", "resource limit to check the placeholder against, such as cpu=64,memory=256Gi; checked once, not enforced (default: the limit of the node's NodePool)")
+	f.StringVar(&o.Limit, "limit", "", "resource limit to check the placeholder against, such as cpu=64,memory=256Gi,nodes=10; checked once, not enforced (default: the limit of the node's NodePool)")
 	f.StringVar(&o.InUse, "in-use", "", "amount of --limit that is already in use, in the same format (default: none)")
 	f.BoolVar(&o.requireAbsorb, "require-absorb", false, "exit with status 1 unless every evicted Pod is certain to fit")
 	cmdutil.AddSchedulerFlag(f, &o.SchedulerConfig)
-	o.AddFileFlags(cmd, "snapshot", "", "file or directory to read instead of a cluster, - for standard input; may be repeated")
+	o.Rules.AddRules(f)
+	o.AddSnapshotFlags(cmd)
+	cmdutil.AddFilenameAlias(cmd)
 	o.AddFlags(cmd, "namespace of the placeholder")
 	return cmd
 }
@@ -114,6 +117,8 @@ func (o *command) print(cmd *cobra.Command, report *Report) error {
 	switch {
 	case o.Format.Format != manifestFormat:
 		return o.Format.Write(cmd.OutOrStdout(), report)
+	case report.audit.Size().Denied != "":
+		return exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("no placeholder for %s: %s", report.Candidate, PlaceholderBlocker("", report.audit.Size().Denied).Message)}
 	case report.HasManifest():
 		return report.WriteManifest(cmd.OutOrStdout())
 	case len(report.Refused) > 0:

@@ -36,6 +36,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		return nil, err
 	}
 	node := source.TrimKind(o.Node, "node", "nodes", "no")
+	owners := src.CollectOwners()
 	loaded, err := loadState(ctx, src, node)
 	if err != nil {
 		return nil, err
@@ -57,18 +58,24 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	complete := loaded.complete()
 	if budget == nil {
 		complete = complete && (candidate.Node.Labels[surge.PoolLabel] == "" || loaded.Unread("", state.NodePool) == nil)
-		if budget, notes, err = poolLimit(loaded.State, candidate.Node); err != nil {
+		if budget, notes, err = PoolLimit(loaded.State, candidate.Node); err != nil {
 			return nil, err
 		}
 		inputNotes = append(inputNotes, notes...)
 	}
+	predictor, err := NewPredictor(ctx, src, loaded.State, owners, candidate)
+	if err != nil {
+		return nil, err
+	}
+	placeholder.Admit = predictor.AdmitPlaceholder
 	audit, err := surge.Audit(&surge.Question{
 		Snapshot: loaded.Placement(), Survey: loaded.Survey, Mode: mode, Budget: budget, Scheduler: scheduler, ClassOf: ClassSelectors(loaded.State), Placeholder: placeholder,
+		Replacements: predictor.Replacements,
 	})
 	if err != nil {
 		return nil, err
 	}
-	report := newReport(audit, reportContext{Notes: inputNotes, Classes: classes})
+	report := newReport(audit, reportContext{Notes: append(inputNotes, predictor.Notes()...), Classes: classes})
 	report.Certain = report.Covered() && complete
 	return report, nil
 }
@@ -80,11 +87,10 @@ func loadState(ctx context.Context, src *source.Source, node string) (*drainStat
 		seen = source.NewCoverage()
 	}
 	w := newDrainState(node, seen)
-	options := state.Options{Whole: append(source.CoverageKinds(), state.AffinityClass, state.NodePool), Observe: state.Observer{Object: w.observe}}
-	kinds := append(state.Placing(), state.DisruptionBudget, state.AffinityClass)
-	read, err := src.LoadPartial(ctx, options, append(kinds, state.NodePool)...)
+	options := state.Options{Whole: append(source.CoverageKinds(), state.AffinityClass, state.Node, state.NodePool), Observe: state.Observer{Object: w.observe}}
+	read, err := Load(ctx, src, options)
 	if err == nil && len(src.Files) == 0 {
-		err = source.RequireKinds(read, "", kinds...)
+		err = source.RequireKinds(read, "", append(state.Placing(), state.DisruptionBudget, state.AffinityClass)...)
 	}
 	w.State = read
 	return w, err

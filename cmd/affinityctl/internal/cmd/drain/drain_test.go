@@ -2,10 +2,14 @@ package drain_test
 
 import (
 	"os"
+	"slices"
 	"strings"
 	"testing"
+	"unicode"
 
+	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
 )
 
@@ -370,6 +374,27 @@ func TestDrain_OnlyMachines(t *testing.T) {
 	code, out, errs = clitest.Invoke(t, onlyMachine, "drain", "n1", "--snapshot", "-", "-o", "manifest", "--image", "pause")
 	if code != 1 || out != "" || !strings.Contains(errs, "it has only Machines to move") {
 		t.Errorf("exit code %d, stderr %q:\n%s", code, errs, out)
+	}
+}
+
+func TestDrain_StoppedMachineDoesNotMove(t *testing.T) {
+	t.Parallel()
+	snapshot := strings.Replace(onlyMachine, "resources: {cpu: 2}", "powerState: Stopped, resources: {cpu: 8}", 1)
+	for _, command := range []string{"drain", "maintain"} {
+		if code, out, errs := clitest.Invoke(t, snapshot, command, "n1", "--snapshot", "-", "--require-absorb"); code != 0 || strings.Contains(out, "shop/vm") {
+			t.Errorf("%s: exit code %d: %s%s", command, code, out, errs)
+		}
+	}
+}
+
+// The snapshot command in the help must name every kind that the simulation can depend on.
+func TestSnapshotHelp_ListsEveryKind(t *testing.T) {
+	t.Parallel()
+	words := strings.FieldsFunc(drain.SnapshotHelp, func(r rune) bool { return !unicode.IsLetter(r) })
+	for _, kind := range state.Kinds(state.New(state.Options{}).Options()) {
+		if !slices.Contains(words, kind.Resource) {
+			t.Errorf("the help does not list %s", kind.Resource)
+		}
 	}
 }
 

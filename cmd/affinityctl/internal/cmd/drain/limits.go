@@ -53,7 +53,7 @@ func parseAmounts(flag, text string) (placement.Amounts, error) {
 		}
 		list[corev1.ResourceName(name)] = quantity
 	}
-	counted := placement.Counted(list)
+	counted := limitAmounts(list)
 	for name := range list {
 		if _, ok := counted[name]; !ok {
 			return nil, fmt.Errorf("%s: %s is not a resource that a placeholder can request", flag, name)
@@ -62,9 +62,18 @@ func parseAmounts(flag, text string) (placement.Amounts, error) {
 	return counted, nil
 }
 
-// poolLimit returns the limit and current usage of the node's NodePool, or nil if there is no limit.
+// limitAmounts returns the resources in list that can limit a placeholder.
+func limitAmounts(list corev1.ResourceList) placement.Amounts {
+	amounts := placement.Counted(list)
+	if nodes, ok := list[surge.Nodes]; ok {
+		amounts[surge.Nodes] = nodes.Value()
+	}
+	return amounts
+}
+
+// PoolLimit returns the limit and current usage of the node's NodePool, or nil if there is no limit.
 // The notes name the NodePool or explain why it could not be used.
-func poolLimit(read *state.State, node *corev1.Node) (*surge.Budget, []string, error) {
+func PoolLimit(read *state.State, node *corev1.Node) (*surge.Budget, []string, error) {
 	name := node.Labels[surge.PoolLabel]
 	if name == "" {
 		return nil, nil, nil
@@ -81,6 +90,13 @@ func poolLimit(read *state.State, node *corev1.Node) (*surge.Budget, []string, e
 		return nil, nil, err
 	}
 	inUse, err := readAmounts(pool, "status", "resources")
+	if _, reported := inUse[surge.Nodes]; err == nil && !reported {
+		for _, other := range state.Objects[*corev1.Node](read, state.Node) {
+			if other.Labels[surge.PoolLabel] == name {
+				inUse[surge.Nodes]++
+			}
+		}
+	}
 	return &surge.Budget{Limit: limit, InUse: inUse}, []string{"headroom is calculated from NodePool " + name + " (spec.limits and status.resources)"}, err
 }
 
@@ -98,5 +114,5 @@ func readAmounts(object *unstructured.Unstructured, path ...string) (placement.A
 		}
 		list[corev1.ResourceName(name)] = quantity
 	}
-	return placement.Counted(list), nil
+	return limitAmounts(list), nil
 }

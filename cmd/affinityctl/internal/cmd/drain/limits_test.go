@@ -43,11 +43,25 @@ func TestDrain_NodePoolLimit(t *testing.T) {
 		{"there is none", with(`"8"`), []string{"--require-absorb"}, 1, short, ""},
 		{"the flag wins", with("8"), []string{"--limit", "cpu=16"}, 0, "Sufficient", of},
 		{"a pool without limits", strings.Replace(with("1"), "{limits: {cpu: 1, memory: 100Gi}}", "{}", 1), nil, 0, "Drain of n1", "eadroom is"},
+		{"the node limit is reached", with("10, nodes: 2"), []string{"--require-absorb"}, 1, "provisioned for it: nodes 1 short", ""},
+		{"one more node is allowed", with("10, nodes: 3"), nil, 0, of, "exceeds the limit"},
+		{"the status has no node count", strings.Replace(with("10, nodes: 1"), `, nodes: "2"`, "", 1), nil, 0, "provisioned for it: nodes 1 short", ""},
+		{"a node limit in the flag", with("10"), []string{"--limit", "nodes=4", "--in-use", "nodes=4"}, 0, "provisioned for it: nodes 1 short", of},
 		{"invalid limit", with("much"), nil, 2, "NodePool general: limits.cpu much", ""},
 	} {
 		code, out, errs := clitest.Invoke(t, tt.snapshot, append([]string{"drain", "n1", "--snapshot", "-"}, tt.args...)...)
 		if code != tt.code || !strings.Contains(out+errs, tt.want) || tt.not != "" && strings.Contains(out, tt.not) {
 			t.Errorf("%s: exit code %d, stderr %q, want %q and not %q in\n%s", tt.name, code, errs, tt.want, tt.not, out)
+		}
+	}
+}
+
+func TestMaintain_NodePoolLimit(t *testing.T) {
+	t.Parallel()
+	for limit, exceeded := range map[string]bool{"10, nodes: 2": true, "10, nodes: 3": false} {
+		_, out, errs := clitest.Invoke(t, strings.Replace(pooled, "LIMIT", limit, 1), "maintain", "n1", "--snapshot", "-")
+		if errs != "" || strings.Contains(out, "surge-n1 exceeds the limit of NodePool general") != exceeded {
+			t.Errorf("%s: %s%s", limit, out, errs)
 		}
 	}
 }

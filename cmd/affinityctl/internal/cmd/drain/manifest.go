@@ -16,7 +16,7 @@ import (
 // drain evicts.
 
 // HasManifest reports whether there is a placeholder to print.
-func (r *Report) HasManifest() bool { return r.audit.Placeholder != nil }
+func (r *Report) HasManifest() bool { return r.audit.Placeholder != nil && r.audit.Size().Denied == "" }
 
 // WriteManifest writes the placeholder as YAML. Call it only if HasManifest returns true.
 func (r *Report) WriteManifest(w io.Writer) error {

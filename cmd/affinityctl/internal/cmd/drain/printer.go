@@ -15,19 +15,30 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 )
 
-// Text formats the report as sentences. It does not wrap lines.
-func (r *Report) Text(int) string {
-	var b strings.Builder
-	r.printSummary(&b)
+// Text formats the report as sentences and a table, wrapped to width.
+func (r *Report) Text(width int) string {
+	var head, tail strings.Builder
+	table := ""
+	r.printSummary(&head)
 	if len(r.Reschedulable) > 0 {
-		r.printHosts(&b)
-		r.printElsewhere(&b)
-		r.printComparison(&b)
-		r.printCaveats(&b)
+		r.printHosts(&head)
+		r.printElsewhere(&head)
+		table = r.comparison(width)
+		r.printCaveats(&tail)
 	}
-	r.printMachines(&b)
+	r.printMachines(&tail)
 	if len(r.Notes) > 0 {
-		b.WriteString("\n" + output.Notes(r.Notes, 0))
+		tail.WriteString("\n")
+	}
+	return wrapLines(head.String(), width) + table + wrapLines(tail.String(), width) + output.Notes(r.Notes, width)
+}
+
+// wrapLines wraps each line to width, and indents its continuation further than the line itself.
+func wrapLines(text string, width int) string {
+	var b strings.Builder
+	for line := range strings.Lines(text) {
+		indent := len(line) - len(strings.TrimLeft(line, " "))
+		b.WriteString(output.Wrap(strings.TrimSuffix(line, "\n"), width, indent+2))
 	}
 	return b.String()
 }
@@ -70,7 +81,7 @@ func (r *Report) modeReason() string {
 // printHosts lists the nodes that fit the placeholder, and the evicted Pods that do not fit there.
 func (r *Report) printHosts(b *strings.Builder) {
 	size := r.audit.Size()
-	if !size.Reserves() {
+	if !size.Reserves() || size.Denied != "" {
 		return
 	}
 	if size.OverQuota != nil {
@@ -94,7 +105,7 @@ func (r *Report) printHosts(b *strings.Builder) {
 		}
 	}
 	if len(whole) > 0 {
-		fmt.Fprintf(b, "%s on %s.\n", podsFit(len(r.Reschedulable), len(r.Reschedulable)), output.JoinShort(whole))
+		fmt.Fprintf(b, "%s on %s.\n", r.podsFit(len(r.Reschedulable)), output.JoinShort(whole))
 	}
 	for _, host := range partly[:min(output.MaxListed, len(partly))] {
 		r.printHost(b, &host)
@@ -112,8 +123,7 @@ func printExcluded(b *strings.Builder, size *surge.Size) {
 }
 
 func (r *Report) printHost(b *strings.Builder, host *surge.Host) {
-	all := len(r.Reschedulable)
-	fmt.Fprintf(b, "%s on %s;", podsFit(all-len(host.Refused), all), host.Node)
+	fmt.Fprintf(b, "%s on %s;", r.podsFit(len(r.Reschedulable)-len(host.Refused)), host.Node)
 	none := func(refused surge.Refused) string {
 		return fmt.Sprintf("%s does not: %s (%s)", refused.Pod, describeReason(refused.Reason), r.audit.Remedy(&refused))
 	}
@@ -164,16 +174,16 @@ func shortTopologyKey(key string) string {
 func (r *Report) printElsewhere(b *strings.Builder) {
 	var without []Elsewhere
 	for _, e := range r.Elsewhere {
-		if e.Verdict != VerdictPlaced {
+		if e.Node == "" {
 			without = append(without, e)
 		}
 	}
 	all := len(r.Elsewhere)
 	if len(without) == 0 {
-		fmt.Fprintf(b, "Scheduled one at a time, %s on the existing nodes.\n", podsFit(all, all))
+		fmt.Fprintf(b, "Scheduled one at a time, %s on the existing nodes.\n", r.podsFit(all))
 		return
 	}
-	fmt.Fprintf(b, "Scheduled one at a time, %s on the existing nodes;\n", podsFit(all-len(without), all))
+	fmt.Fprintf(b, "Scheduled one at a time, %s on the existing nodes;\n", r.podsFit(all-len(without)))
 	printFirst(b, without, func(e Elsewhere) string {
 		return fmt.Sprintf("%s fits on no node%s: %s", e.Pod, DescribeAlternatives(e.Possible), strings.Join(e.Reasons, "; "))
 	})
@@ -221,15 +231,21 @@ func FormatQuantities(quantities map[string]string, none string) string {
 	return strings.Join(parts, ", ")
 }
 
-func podsFit(pods, all int) string {
-	if pods == 1 {
-		return fmt.Sprintf("1 of %d Pods fits", all)
+// podsFit says that some of the evicted Pods fit, or that they may fit if any has unchecked
+// constraints.
+func (r *Report) podsFit(pods int) string {
+	verb := "fit"
+	switch {
+	case pods > 0 && slices.ContainsFunc(r.audit.Elsewhere, func(p surge.Place) bool { return p.Preview.Doubtful() && !p.Nowhere() }):
+		verb = "may fit"
+	case pods == 1:
+		verb = "fits"
 	}
-	return fmt.Sprintf("%d of %d Pods fit", pods, all)
+	return fmt.Sprintf("%d of %d Pods %s", pods, len(r.Reschedulable), verb)
 }
 
-// printComparison prints a table that compares a drain-sized with a whole-node placeholder.
-func (r *Report) printComparison(b *strings.Builder) {
+// comparison returns a table that compares a drain-sized with a whole-node placeholder.
+func (r *Report) comparison(width int) string {
 	var rows []output.Row
 	for _, size := range []struct {
 		mode surge.Mode
@@ -246,11 +262,11 @@ func (r *Report) printComparison(b *strings.Builder) {
 		rows = append(rows, output.Row{Cells: []string{
 			"  " + string(size.mode), asks, absorb, excluded, strconv.Itoa(len(size.Unplaced)), FormatQuantities(size.Extra, "-"), headroom}})
 	}
-	fmt.Fprintln(b)
+	text := "\n"
 	if r.Compare.DrainSized.Headroom != nil || r.Compare.WholeNode.Headroom != nil {
-		fmt.Fprintln(b, "HEADROOM is based on current usage, which may change before the placeholder is created.")
+		text += output.Wrap("HEADROOM is based on current usage, which may change before the placeholder is created.", width, 2)
 	}
-	b.WriteString(output.Table(0, []string{"  SIZE", "REQUESTS", "NODES", "EXCLUDED", "UNPLACED", "EXTRA", "HEADROOM"}, rows))
+	return text + output.Table(width, []string{"  SIZE", "REQUESTS", "NODES", "EXCLUDED", "UNPLACED", "EXTRA", "HEADROOM"}, rows)
 }
 
 // printMachines reports where the node's Machines fit.
@@ -365,10 +381,17 @@ func (r *Report) printNarrowing(b *strings.Builder) {
 
 // printBlockers lists the Pods, Machines and budgets that prevent the drain from finishing.
 func (r *Report) printBlockers(b *strings.Builder) {
-	if len(r.Stranded) > 0 {
+	if len(r.Blockers) > 0 {
+		fmt.Fprintln(b, "The drain is blocked by these Pods:")
+	}
+	printFirst(b, r.Blockers, func(p Blocker) string { return p.Pod + ": " + output.Line(p.Message) })
+	stranded := slices.DeleteFunc(slices.Clone(r.Stranded), func(p Pod) bool {
+		return slices.ContainsFunc(r.Blockers, func(blocker Blocker) bool { return blocker.Pod == p.Pod })
+	})
+	if len(stranded) > 0 {
 		fmt.Fprintf(b, "These fit on no existing node, and not on a new node like %s either:\n", r.Candidate)
 	}
-	printFirst(b, r.Stranded, func(p Pod) string { return p.Pod + ": " + p.Reason })
+	printFirst(b, stranded, func(p Pod) string { return p.Pod + ": " + p.Reason })
 	r.printBudgets(b, "The drain is blocked by PodDisruptionBudgets:", true)
 }
 

@@ -20,6 +20,7 @@ type Report struct {
 	Placeholder   *Placeholder      `json:"placeholder"`   // null when nothing is reserved
 	Clamped       map[string]string `json:"clamped"`       // requests that exceed the node's capacity and are not reserved
 	Refused       []Refused         `json:"refused"`
+	Blockers      []Blocker         `json:"blockers"` // Pods that would be denied, or that return to the node
 	// nodes that fit the placeholder
 	Absorb []Host `json:"absorb"`
 	// nodes that do not
@@ -85,7 +86,7 @@ type Excluded struct {
 // Elsewhere is the result of scheduling an evicted Pod or Machine on the existing nodes.
 type Elsewhere struct {
 	Pod     string `json:"pod"`
-	Verdict string `json:"verdict"` // Placed, MayBePlaced (some constraints were not checked), Contended or Nowhere
+	Verdict string `json:"verdict"` // Placed, MayBePlaced (some constraints were not checked, or it may return), Contended or Nowhere
 	Node    string `json:"node,omitempty"`
 	// Possible lists the nodes that could fit a Contended Pod if the other Pods were placed
 	// differently.
@@ -195,6 +196,7 @@ func newReport(a *surge.Report, inputs reportContext) *Report {
 	r := &Report{
 		Candidate: a.Candidate, WholeNode: a.Mode == surge.WholeNode, Reschedulable: keyStrings(a.Leaving), Clamped: Quantities(size.Clamped),
 		Refused:   output.MapSlice(size.Refused, newRefused),
+		Blockers:  findBlockers(a),
 		Excluded:  output.MapSlice(size.Excluded, func(e surge.Exclusion) Excluded { return Excluded{e.Node, e.Reason.String()} }),
 		Elsewhere: output.MapSlice(a.Elsewhere, newElsewhere),
 		Machines:  output.MapSlice(a.Machines, newElsewhere),
@@ -290,7 +292,7 @@ func refusedPod(r surge.Refused) Pod {
 
 func newElsewhere(p surge.Place) Elsewhere {
 	e := Elsewhere{Pod: p.Pod.String(), Verdict: VerdictPlaced, Node: p.Node}
-	if p.Preview.Verdict == placement.MayFit {
+	if p.Preview.Verdict == placement.MayFit || p.Returns {
 		e.Verdict = VerdictMayBePlaced
 	}
 	if p.Node != "" {
@@ -348,10 +350,13 @@ func unmodelled(a *surge.Report) []Unmodelled {
 
 // Covered reports whether every Pod and Machine can be evicted and is certain to fit. A Pod must fit
 // on each node that fits the placeholder or, if there is no such node, on some existing node. No
-// quota may reject the Pod or the placeholder. A Pod with unchecked constraints does not count as
-// fitting.
+// quota may reject the Pod or the placeholder, and there may be no Blocker. A Pod with unchecked
+// constraints does not count as fitting.
 func (r *Report) Covered() bool {
 	size := r.audit.Size()
+	if len(r.Blockers) > 0 {
+		return false
+	}
 	if slices.ContainsFunc(r.Budgets, func(b Budget) bool { return b.Stops }) || slices.ContainsFunc(r.Machines, func(e Elsewhere) bool { return e.Verdict != VerdictPlaced }) {
 		return false
 	}
@@ -396,6 +401,9 @@ func assumptions(a *surge.Report) (notes []string) {
 	}
 	if over := a.Size().OverQuota; over != nil {
 		notes = append(notes, fmt.Sprintf("the placeholder exceeds a ResourceQuota of its namespace: %s", over))
+	}
+	if unread := a.Size().Unread; len(unread) > 0 {
+		notes = append(notes, PlaceholderUnreadNote(unread))
 	}
 	if size := a.Size(); size.Headroom == surge.InsufficientHeadroom {
 		notes = append(notes, "the placeholder exceeds the limit, so no node would be provisioned for it: "+FormatQuantities(Quantities(size.Short), "")+" short")

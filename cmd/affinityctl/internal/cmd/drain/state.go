@@ -1,6 +1,7 @@
 package drain
 
 import (
+	"context"
 	"errors"
 
 	corev1 "k8s.io/api/core/v1"
@@ -13,6 +14,26 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
+
+// SnapshotHelp is the part of the help that says how to take a snapshot.
+const SnapshotHelp = `  kubectl get -A -o yaml nodes,pods,namespaces,resourcequotas,limitranges,priorityclasses,\
+runtimeclasses,poddisruptionbudgets,deployments,replicasets,statefulsets,jobs,cronjobs,\
+replicationcontrollers,persistentvolumeclaims,persistentvolumes,storageclasses,csinodes,\
+csidrivers,csistoragecapacities,volumeattachments,affinityclasses,affinityexemptions
+
+Add the kinds that your cluster uses: helmreleases, tenants, operators' resources that own
+Pods, nodepools.karpenter.sh, machines and machinequotas of kairon.zyvor.dev, and for devices
+resourceclaims, resourceclaimtemplates, resourceslices, deviceclasses and devicetaintrules.`
+
+// Load reads the kinds that a simulated drain needs. Those that cannot be read are recorded in the
+// State. NewPredictor adds the owners and the policy.
+func Load(ctx context.Context, src *source.Source, options state.Options) (*state.State, error) {
+	kinds := append(state.Placing(), state.DisruptionBudget, state.AffinityClass, state.NodePool)
+	if len(src.Files) > 0 {
+		kinds = append(kinds, state.HelmRelease) // from a cluster, releases are read when they are needed
+	}
+	return src.LoadPartial(ctx, options, kinds...)
+}
 
 // drainState holds the cluster objects that a drain simulation needs.
 type drainState struct {

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/drain"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
@@ -38,14 +39,14 @@ All selected nodes are cordoned at the start, so that no Pod moves twice. For
 comparison, the plan also shows the cost of draining the nodes in the order given and
 cordoning each only just before its drain.
 
+Each evicted Pod is replaced by the Pod that its controller would create now: from the
+controller's template, after admission and injection.
+
 Nothing is changed: -o script prints the kubectl commands for you to run. The command
 reads the cluster with your credentials or, with --snapshot, the output of:
 
-  kubectl get -A -o yaml nodes,pods,namespaces,resourcequotas,priorityclasses,poddisruptionbudgets,affinityclasses
-
+` + drain.SnapshotHelp + `
 Kinds that could not be read are reported in notes, and make the plan uncertain.
-Admission is not evaluated: run "affinityctl audit -A" to find Pods that would be
-denied when they are recreated.
 
 Exit codes: 0 if a plan was made, even a blocked one; 1 with --require-absorb if the plan
 is blocked or uncertain (-o script then prints nothing); 2 if the usage or input is
@@ -72,7 +73,9 @@ invalid; 4 if the cluster could not be read.`,
 	f.BoolVar(&o.requireAbsorb, "require-absorb", false, "exit with status 1 unless every Pod and Machine is certain to fit and nothing blocks the plan")
 	o.AddPlaceholderFlags(f)
 	cmdutil.AddSchedulerFlag(f, &o.SchedulerConfig)
-	o.AddFileFlags(cmd, "snapshot", "f", "file or directory to read instead of a cluster, - for standard input; may be repeated")
+	o.Rules.AddRules(f)
+	o.AddSnapshotFlags(cmd)
+	cmdutil.AddFilenameAlias(cmd)
 	o.AddFlags(cmd, "namespace of the placeholders")
 	return cmd
 }

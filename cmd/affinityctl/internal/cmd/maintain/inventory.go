@@ -75,7 +75,7 @@ func (s *inventory) observePod(key types.NamespacedName, pod *corev1.Pod) {
 	delete(s.waiting, key)
 	switch on := pod.Spec.NodeName; {
 	case on == "" && pod.Status.Phase != corev1.PodSucceeded && pod.Status.Phase != corev1.PodFailed:
-		if request, err := placement.FromPod(pod); err == nil { // the scheduler would not place an invalid Pod either
+		if request, err := placement.FromPod(pod); err == nil && pod.DeletionTimestamp == nil { // the scheduler skips invalid and deleted Pods
 			s.waiting[key] = request
 		}
 		return
@@ -124,12 +124,15 @@ func (s *inventory) fillQuestion(q *maintenance.Question, read *state.State, nam
 	}
 }
 
-// pendingNotes returns a note if there are Pods without a node.
-func (s *inventory) pendingNotes() []string {
-	if len(s.waiting) == 0 {
-		return nil
+// pendingNotes describes the Pods without a node, of which competing could take capacity.
+func (s *inventory) pendingNotes(competing int) (notes []string) {
+	if competing > 0 {
+		notes = append(notes, output.Plural(competing, "Pod")+" without a node may use free capacity first: a placement counts as certain only if there is enough for both")
 	}
-	return []string{output.Plural(len(s.waiting), "Pod") + " without a node may use free capacity first: a placement counts as certain only if there is enough for both"}
+	if stuck := len(s.waiting) - competing; stuck > 0 {
+		notes = append(notes, "the plan ignores "+output.Plural(stuck, "pending Pod")+" that no node accepts")
+	}
+	return notes
 }
 
 // unreadNotes returns notes about missing input. Those in unread make the plan uncertain, and those

@@ -8,7 +8,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/cozystack/affinityclass/affinityclass/placement"
 	"github.com/cozystack/affinityclass/affinityclass/placement/maintenance"
 	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -46,6 +48,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	}
 	line := output.NewProgress(src.Stderr)
 	defer line.End()
+	owners := src.CollectOwners()
 	objects, read, err := o.load(ctx, src, line)
 	if err != nil {
 		return nil, err
@@ -63,17 +66,50 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 		Told: func(drains int) { line.Say("%d drains simulated", drains) },
 	}
 	objects.fillQuestion(q, read, nodes.names)
+	predictor, err := drain.NewPredictor(ctx, src, read, owners, q.Nodes...)
+	if err != nil {
+		return nil, err
+	}
+	q.Placeholder.Admit = predictor.AdmitPlaceholder
 	plan, err := maintenance.Make(q)
 	if err != nil {
 		return nil, err
 	}
 	line.End()
 	unread, notes := objects.unreadNotes(read)
-	notes = slices.Concat(notes, objects.pendingNotes(), emptiedClassNotes(read, nodes.names))
+	limits, err := poolLimitNotes(read, plan)
+	if err != nil {
+		return nil, err
+	}
+	notes = slices.Concat(notes, predictor.Notes(), limits, objects.pendingNotes(plan.Competing), emptiedClassNotes(read, nodes.names))
 	if !o.Rolling && plan.Cost.Unplaced > plan.Given.Unplaced {
 		notes = append(notes, "more Pods would fit with --rolling, which lets nodes accept Pods while they wait for maintenance")
 	}
 	return newReport(plan, o.Parallel, nodes.done, unread, notes), nil
+}
+
+// poolLimitNotes returns a note for each placeholder that needs a new node which its NodePool may
+// not provision.
+func poolLimitNotes(read *state.State, plan *maintenance.Plan) (notes []string, err error) {
+	for i := range plan.Steps {
+		for _, p := range plan.Steps[i].Placeholders {
+			if len(p.Hosts) > 0 || p.Denied != "" {
+				continue
+			}
+			node, _ := state.Object[*corev1.Node](read, state.Node, types.NamespacedName{Name: p.For})
+			limit, unknown, err := drain.PoolLimit(read, node)
+			if err != nil {
+				return nil, err
+			}
+			if limit == nil {
+				notes = append(notes, unknown...)
+			} else if _, short := limit.Check(&surge.Reservation{Requests: placement.Requests(p.Pod)}); len(short) > 0 {
+				notes = append(notes, fmt.Sprintf("placeholder %s exceeds the limit of NodePool %s, so no node would be provisioned for it: %s short",
+					p.Pod.Name, node.Labels[surge.PoolLabel], drain.FormatQuantities(drain.Quantities(short), "")))
+			}
+		}
+	}
+	return slices.Compact(notes), nil
 }
 
 // validate rejects missing and conflicting options.
@@ -98,7 +134,7 @@ func (o *Options) validate() error {
 // load reads the objects that a plan needs. From a live cluster it reads the nodes first, so that a
 // misspelled name fails early and only the Pods of the selected nodes are kept in full.
 func (o *Options) load(ctx context.Context, src *source.Source, line *output.Progress) (*inventory, *state.State, error) {
-	whole := []schema.GroupKind{state.Node, state.DisruptionBudget, state.AffinityClass, state.PriorityClass, state.Namespace}
+	whole := []schema.GroupKind{state.Node, state.DisruptionBudget, state.AffinityClass, state.PriorityClass, state.Namespace, state.NodePool}
 	includes, seen := func(string) bool { return true }, source.NewCoverage()
 	if len(src.Files) == 0 {
 		read, err := src.LoadPartial(ctx, state.Options{Extent: state.PoliciesOnly, Whole: whole[:1]}, state.Node, state.AffinityClass)
@@ -116,7 +152,7 @@ func (o *Options) load(ctx context.Context, src *source.Source, line *output.Pro
 	}
 	objects := newInventory(includes, func(n int) { line.Say("%d objects read", n) }, seen)
 	options := state.Options{Whole: whole, Observe: state.Observer{Object: objects.observe}}
-	read, err := src.LoadPartial(ctx, options, append(state.Placing(), state.DisruptionBudget, state.AffinityClass)...)
+	read, err := drain.Load(ctx, src, options)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -68,10 +68,23 @@ func (s *Step) print(number int, line func(int, string, ...any)) {
 	if more := len(moves) - output.MaxListed; more > 0 {
 		line(3, "and %d more", more)
 	}
+	if pods := s.emptyDirPods(); len(pods) > 0 {
+		line(3, "emptyDir data is deleted: %s", output.JoinShort(pods))
+	}
 	for i := range s.Budgets {
 		budget := &s.Budgets[i]
 		line(3, "PodDisruptionBudget %s%s", budget.Budget, budget.Describe())
 	}
+}
+
+// emptyDirPods returns the names of the evicted Pods that have an emptyDir volume.
+func (s *Step) emptyDirPods() (names []string) {
+	for i := range s.Pods {
+		if s.Pods[i].EmptyDir {
+			names = append(names, s.Pods[i].Name)
+		}
+	}
+	return names
 }
 
 func (s *Step) summary() string {
@@ -80,6 +93,8 @@ func (s *Step) summary() string {
 
 func (p *Reservation) describeHosts() string {
 	switch {
+	case p.Denied != "":
+		return ", which would be denied"
 	case p.Refused != "":
 		return ", which exceeds a quota: " + p.Refused
 	case p.Stands != "":

@@ -45,6 +45,7 @@ type Reservation struct {
 	// the drain.
 	Yields  bool   `json:"yields"`
 	Refused string `json:"refused,omitempty"` // the quota that the placeholder exceeds
+	Denied  string `json:"denied,omitempty"`  // why admission would reject the placeholder
 	Stands  string `json:"stands,omitempty"`  // the node of an existing placeholder from an earlier run
 }
 
@@ -60,6 +61,8 @@ type Move struct {
 	Others  []string `json:"others,omitempty"`
 	Reasons []string `json:"reasons,omitempty"` // why it fits on no node
 	Unknown []string `json:"unknown,omitempty"` // constraints that were not checked, and kinds that were not read
+	// EmptyDir is true if the Pod has an emptyDir volume, whose data the eviction deletes.
+	EmptyDir bool `json:"emptyDir,omitempty"`
 }
 
 // Cost measures the disruption of maintaining the nodes in one order.
@@ -76,7 +79,7 @@ type Cost struct {
 func newReport(plan *maintenance.Plan, parallel int, done, unread, notes []string) *Report {
 	m := &Report{
 		Done: output.NonNil(done), Parallel: parallel, Steps: output.MapSlice(plan.Steps, newStep), Stops: findStops(plan),
-		Cost: newCost(plan.Cost), Given: newCost(plan.Given), Notes: slices.Concat([]string{}, unread, notes, preemptionNotes(plan)), plan: plan,
+		Cost: newCost(plan.Cost), Given: newCost(plan.Given), Notes: slices.Concat([]string{}, unread, notes, preemptionNotes(plan), admissionNotes(plan)), plan: plan,
 	}
 	m.Works = len(m.Stops)+len(unread) == 0 && !slices.ContainsFunc(plan.Steps, func(s maintenance.Step) bool {
 		return slices.ContainsFunc(s.Places, func(p maintenance.Place) bool { return !p.Sure })
@@ -109,6 +112,7 @@ func newReservation(p maintenance.Placeholder) Reservation {
 	if p.OverQuota != nil {
 		r.Refused = p.OverQuota.String()
 	}
+	r.Denied = p.Denied
 	return r
 }
 
@@ -118,7 +122,7 @@ const maxOtherHosts = 10
 func newMove(p maintenance.Place) Move {
 	others := slices.DeleteFunc(slices.Clone(p.Hosts), func(host string) bool { return host == p.Node })
 	m := Move{Name: p.Object.String(), From: p.From, Verdict: verdictOf(&p), Node: p.Node, Hosts: len(p.Hosts),
-		Others: others[:min(maxOtherHosts, len(others))], Unknown: p.Preview.Unknown()}
+		Others: others[:min(maxOtherHosts, len(others))], Unknown: p.Preview.Unknown(), EmptyDir: p.EmptyDir}
 	if p.Node == "" {
 		m.Reasons = p.Preview.Reasons()
 	}
@@ -147,12 +151,24 @@ func preemptionNotes(plan *maintenance.Plan) []string {
 	return nil
 }
 
+// admissionNotes returns a note if the admission of some placeholder could not be evaluated.
+func admissionNotes(plan *maintenance.Plan) []string {
+	for i := range plan.Steps {
+		for _, p := range plan.Steps[i].Placeholders {
+			if len(p.Unread) > 0 {
+				return []string{drain.PlaceholderUnreadNote(p.Unread)}
+			}
+		}
+	}
+	return nil
+}
+
 // Stop is an object that blocks the plan.
 type Stop struct {
 	Kind    string `json:"kind"`           // Pod, Machine or PodDisruptionBudget
 	Name    string `json:"name"`           // namespace/name
 	Node    string `json:"node,omitempty"` // current node of the Pod or Machine
-	Reason  string `json:"reason"`         // NoPlace, Unmanaged, Returns or Budget
+	Reason  string `json:"reason"`         // NoPlace, Unmanaged, Returns, Denied, PlaceholderDenied or Budget
 	Message string `json:"message"`
 }
 
@@ -162,6 +178,12 @@ func findStops(plan *maintenance.Plan) []Stop {
 	for i := range plan.Steps {
 		for _, place := range plan.Steps[i].Places {
 			found = append(found, placeStops(&place)...)
+		}
+		for _, p := range plan.Steps[i].Placeholders {
+			if p.Denied != "" {
+				blocker := drain.PlaceholderBlocker(p.Pod.Namespace+"/"+p.Pod.Name, p.Denied)
+				found = append(found, Stop{Kind: "Pod", Name: blocker.Pod, Reason: blocker.Reason, Message: blocker.Message})
+			}
 		}
 		for _, hold := range plan.Steps[i].Holds {
 			if budget := drain.NewBudget(hold); budget.Stops {
@@ -176,14 +198,16 @@ func placeStops(p *maintenance.Place) (found []Stop) {
 	add := func(reason, message string) {
 		found = append(found, Stop{kindOf(p), p.Object.String(), p.From, reason, message})
 	}
-	if p.Node == "" {
+	blocker := drain.ReplacementBlocker(p.Object.String(), p.Request, p.Returns)
+	// A denial or a spec.nodeName on a drained node already explains why no node fits.
+	if explained := blocker != nil && (blocker.Reason == drain.ReasonDenied || p.Request.NodeName != ""); p.Node == "" && !explained {
 		add("NoPlace", "fits on no node"+drain.DescribeAlternatives(p.Hosts)+": "+cmp.Or(p.Preview.Aggregate(), "every node is selected for maintenance"))
 	}
 	if p.Unmanaged {
 		add("Unmanaged", "it has no controller to recreate it, so kubectl drain refuses to evict it")
 	}
-	if p.Returns {
-		add("Returns", "it tolerates the cordon taint, so it may be scheduled again on a node under maintenance")
+	if blocker != nil {
+		add(blocker.Reason, blocker.Message)
 	}
 	return found
 }

@@ -88,6 +88,9 @@ func (s *script) step(number int, report *Step, plan *maintenance.Step) error {
 		budget := &report.Budgets[i]
 		s.note("PodDisruptionBudget %s%s", budget.Budget, budget.Describe())
 	}
+	for _, pod := range report.emptyDirPods() {
+		s.note("WARNING: %s loses the data in its emptyDir volumes", pod)
+	}
 	s.run(append(append([]string{"drain"}, nodeArgs(plan.Nodes)...), drainFlags(plan)...)...)
 	for _, machine := range report.Machines {
 		s.note("Machine %s %s: move it yourself before you continue, because kubectl drain does not move Machines", machine.Name, machine.destination())

@@ -1,0 +1,53 @@
+package maintenance
+
+import (
+	"slices"
+
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+)
+
+// This file finds the pending Pods that can take capacity from the evicted Pods. A Pod that fits on
+// no node stays pending throughout the plan, and must not make the plan uncertain.
+
+// findPendingHosts adds the nodes that could take each pending Pod during the current step.
+func (t *planBuilder) findPendingHosts() {
+	others := slices.Concat(t.evictedRequests(t.left), t.Waiting)
+	for i, pending := range t.Waiting {
+		if t.pendingHosts[i] == nil {
+			t.pendingHosts[i] = sets.New[string]()
+		}
+		var helpers []*placement.Request // other Pods can only help a Pod that has such constraints
+		if len(pending.RequiredAffinity)+len(pending.Spread) > 0 || pending.Binary.Requires() {
+			helpers = others
+		}
+		t.pendingHosts[i].Insert(t.now.Possible(pending, helpers)...)
+	}
+}
+
+// competingRequests returns the pending Pods that some node could have taken so far.
+func (t *planBuilder) competingRequests() []*placement.Request {
+	var competing []*placement.Request
+	for i, pending := range t.Waiting {
+		if t.pendingHosts[i].Len() > 0 {
+			competing = append(competing, pending)
+		}
+	}
+	return competing
+}
+
+// rivalsOf returns the pending Pods that could keep a replacement off one of its hosts: by running
+// there, or through a constraint that covers several nodes.
+func (t *planBuilder) rivalsOf(replacement *placement.Request, hosts []string) []*placement.Request {
+	crossesNodes := len(replacement.RequiredAffinity)+len(replacement.RequiredAntiAffinity)+len(replacement.Spread)+
+		len(replacement.Volumes)+len(replacement.Claims) > 0
+	var rivals []*placement.Request
+	for i, pending := range t.Waiting {
+		possible := t.pendingHosts[i]
+		if possible.HasAny(hosts...) || possible.Len() > 0 && (crossesNodes || len(pending.RequiredAntiAffinity) > 0) {
+			rivals = append(rivals, pending)
+		}
+	}
+	return rivals
+}

@@ -1,0 +1,204 @@
+package drain
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	kjson "sigs.k8s.io/json"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+)
+
+// This file reads the workloads whose templates produce the replacements of evicted Pods.
+
+var (
+	deploymentKind  = schema.GroupKind{Group: "apps", Kind: "Deployment"}
+	replicaSetKind  = schema.GroupKind{Group: "apps", Kind: "ReplicaSet"}
+	statefulSetKind = schema.GroupKind{Group: "apps", Kind: "StatefulSet"}
+
+	// templateKinds are the controllers that create a Pod from their spec.template.
+	templateKinds = []schema.GroupKind{replicaSetKind, statefulSetKind, {Group: "batch", Kind: "Job"}, {Kind: "ReplicationController"}}
+)
+
+// errOwnerAbsent means that the snapshot or the cluster does not have a Pod's controller.
+var errOwnerAbsent = errors.New("the controller was not found")
+
+// maxOwnerGets is the number of owners of one kind that are read one by one. Beyond it, one list of
+// the kind is faster.
+const maxOwnerGets = 200
+
+type ownerKey struct {
+	schema.GroupKind
+	types.NamespacedName
+}
+
+// controllerKey identifies the Pod's controller. It returns false unless that is one of the
+// templateKinds.
+func controllerKey(pod *corev1.Pod) (ownerKey, bool) {
+	ref := metav1.GetControllerOfNoCopy(pod)
+	if ref == nil {
+		return ownerKey{}, false
+	}
+	kind := schema.FromAPIVersionAndKind(ref.APIVersion, ref.Kind).GroupKind()
+	return ownerKey{kind, types.NamespacedName{Namespace: pod.Namespace, Name: ref.Name}}, slices.Contains(templateKinds, kind)
+}
+
+// ownerSet holds the workloads that control evicted Pods.
+type ownerSet struct {
+	objects map[ownerKey][]byte // JSON
+	failed  map[ownerKey]error
+}
+
+func documentKey(d *manifest.Document) ownerKey {
+	return ownerKey{d.Object.GroupKind, types.NamespacedName{Namespace: d.Object.Namespace, Name: d.Object.Name}}
+}
+
+// readOwners reads the controllers of the Pods from the snapshot or the cluster. A controller that
+// cannot be read is not an error here; get reports it.
+func readOwners(ctx context.Context, src *source.Source, snapshot *source.SnapshotOwners, pods []*corev1.Pod) (*ownerSet, error) {
+	o := &ownerSet{objects: map[ownerKey][]byte{}, failed: map[ownerKey]error{}}
+	if len(src.Files) == 0 {
+		return o, o.readCluster(ctx, src, pods)
+	}
+	documents, err := snapshot.Documents()
+	for i := range documents {
+		o.objects[documentKey(&documents[i])] = documents[i].JSON
+	}
+	for _, pod := range pods {
+		if key, ok := controllerKey(pod); ok && err != nil {
+			o.failed[key] = err
+		}
+	}
+	return o, nil
+}
+
+func (o *ownerSet) readCluster(ctx context.Context, src *source.Source, pods []*corev1.Pod) error {
+	cluster, err := src.Connect()
+	if err != nil {
+		return err
+	}
+	wanted := map[schema.GroupKind]map[ownerKey]bool{}
+	for _, pod := range pods {
+		if key, ok := controllerKey(pod); ok {
+			if wanted[key.GroupKind] == nil {
+				wanted[key.GroupKind] = map[ownerKey]bool{}
+			}
+			wanted[key.GroupKind][key] = true
+		}
+	}
+	for kind, keys := range wanted {
+		if len(keys) > maxOwnerGets && o.list(ctx, cluster, kind, keys) == nil {
+			continue
+		}
+		for key := range keys {
+			o.fetch(ctx, cluster, key)
+		}
+	}
+	return ctx.Err()
+}
+
+func (o *ownerSet) list(ctx context.Context, cluster *source.Cluster, kind schema.GroupKind, wanted map[ownerKey]bool) error {
+	resource := feed.Resource{GroupVersionKind: kind.WithVersion("v1"), Resource: state.Resource(kind)}
+	return feed.Documents(ctx, cluster.Config, resource, "", func(d *manifest.Document) error {
+		if key := documentKey(d); wanted[key] {
+			o.objects[key] = slices.Clone(d.JSON)
+		}
+		return nil
+	})
+}
+
+func (o *ownerSet) fetch(ctx context.Context, cluster *source.Cluster, key ownerKey) {
+	object := &unstructured.Unstructured{}
+	object.SetGroupVersionKind(key.WithVersion("v1"))
+	err := cluster.Reader.Get(ctx, key.NamespacedName, object)
+	if err == nil {
+		o.objects[key], err = object.MarshalJSON()
+	}
+	if err != nil && !apierrors.IsNotFound(err) && !meta.IsNoMatchError(err) {
+		o.failed[key] = err
+	}
+}
+
+// owner holds the fields of a workload that determine its next Pod.
+type owner struct {
+	Spec struct {
+		Template             corev1.PodTemplateSpec         `json:"template"`
+		VolumeClaimTemplates []corev1.PersistentVolumeClaim `json:"volumeClaimTemplates"`
+		Ordinals             struct {
+			Start int `json:"start"`
+		} `json:"ordinals"`
+		UpdateStrategy struct {
+			RollingUpdate struct {
+				Partition int `json:"partition"`
+			} `json:"rollingUpdate"`
+		} `json:"updateStrategy"`
+		Paused bool `json:"paused"`
+	} `json:"spec"`
+	Status struct {
+		CurrentRevision string `json:"currentRevision"`
+		UpdateRevision  string `json:"updateRevision"`
+		Replicas        int    `json:"replicas"`
+		UpdatedReplicas int    `json:"updatedReplicas"`
+	} `json:"status"`
+}
+
+// get returns the controller of a Pod, or errOwnerAbsent. If a snapshot has a Deployment but not its
+// ReplicaSet, it returns the Deployment, provided that all of its Pods have its current template.
+func (o *ownerSet) get(key ownerKey, pod *corev1.Pod) (*owner, error) {
+	found, err := o.decode(key)
+	name, hashed := strings.CutSuffix(key.Name, "-"+pod.Labels[appsv1.DefaultDeploymentUniqueLabelKey])
+	if !errors.Is(err, errOwnerAbsent) || key.GroupKind != replicaSetKind || !hashed {
+		return found, err
+	}
+	key.GroupKind, key.Name = deploymentKind, name
+	if found, err = o.decode(key); err == nil && (found.Spec.Paused || found.Status.UpdatedReplicas != found.Status.Replicas) {
+		return nil, errOwnerAbsent
+	}
+	return found, err
+}
+
+func (o *ownerSet) decode(key ownerKey) (*owner, error) {
+	if err := o.failed[key]; err != nil {
+		return nil, err
+	}
+	text, ok := o.objects[key]
+	if !ok {
+		return nil, errOwnerAbsent
+	}
+	var found owner
+	if err := kjson.UnmarshalCaseSensitivePreserveInts(text, &found); err != nil {
+		return nil, fmt.Errorf("read %s %s: %w", key.Kind, key.NamespacedName, err)
+	}
+	if len(found.Spec.Template.Spec.Containers) == 0 { // a snapshot with only the metadata of workloads
+		return nil, errOwnerAbsent
+	}
+	return &found, nil
+}
+
+// keepsOldRevision reports whether a StatefulSet recreates the Pod from the revision that it runs
+// now, because the Pod is below the partition of an unfinished rollout.
+func (w *owner) keepsOldRevision(pod *corev1.Pod) bool {
+	ordinal, err := strconv.Atoi(pod.Name[strings.LastIndex(pod.Name, "-")+1:])
+	finished := w.Status.UpdateRevision != "" && w.Status.UpdateRevision == w.Status.CurrentRevision
+	return err == nil && !finished && ordinal < w.Spec.Ordinals.Start+w.Spec.UpdateStrategy.RollingUpdate.Partition
+}
+
+// hasNewRevision reports whether a StatefulSet's template changed since the Pod was created.
+func (w *owner) hasNewRevision(pod *corev1.Pod) bool {
+	return w.Status.UpdateRevision != "" && w.Status.UpdateRevision != pod.Labels[appsv1.ControllerRevisionHashLabelKey]
+}

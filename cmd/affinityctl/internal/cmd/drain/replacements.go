@@ -1,0 +1,161 @@
+package drain
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/cozystack/affinityclass/affinityclass/placement"
+	"github.com/cozystack/affinityclass/affinityclass/placement/surge"
+	"github.com/cozystack/affinityclass/affinityclass/podmodel"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+)
+
+// Predictor predicts the Pods that are created because of a drain: the replacements of the evicted
+// Pods, and the placeholders.
+type Predictor struct {
+	// Replacements has an entry for each evicted Pod that has a controller.
+	Replacements surge.Replacements
+
+	state  *state.State
+	model  *source.PodModel
+	owners *ownerSet
+	absent sets.Set[string] // controllers that were not found
+	errors sets.Set[string]
+	// doubts and changes hold the notes of admission, for replacements with and without unread input.
+	doubts, changes []string
+}
+
+// NewPredictor predicts the replacements of the Pods on the given nodes, and sets the nodes'
+// Replacements. snapshot is the result of src.CollectOwners.
+func NewPredictor(ctx context.Context, src *source.Source, read *state.State, snapshot *source.SnapshotOwners, nodes ...*surge.Candidate) (*Predictor, error) {
+	var evicted []*corev1.Pod
+	for _, node := range nodes {
+		evicted = append(evicted, node.Reschedulable()...)
+	}
+	owners, err := readOwners(ctx, src, snapshot, evicted)
+	if err != nil {
+		return nil, err
+	}
+	p := &Predictor{Replacements: surge.Replacements{}, state: read, model: src.NewPodModel(ctx, read), owners: owners, absent: sets.New[string](), errors: sets.New[string]()}
+	p.model.Owners = snapshot
+	for _, pod := range evicted {
+		if metav1.GetControllerOfNoCopy(pod) == nil {
+			continue
+		}
+		request, err := p.replace(pod)
+		if err != nil {
+			return nil, err
+		}
+		p.Replacements[client.ObjectKeyFromObject(pod)] = request
+	}
+	for _, node := range nodes {
+		node.Replacements = p.Replacements
+	}
+	return p, ctx.Err()
+}
+
+// replace returns the replacement of an evicted Pod, as admission will store it.
+func (p *Predictor) replace(evicted *corev1.Pod) (*placement.Request, error) {
+	pod, unread := p.newPod(evicted)
+	request, err := p.model.Request(pod)
+	if err != nil { // one tenant's invalid template must not fail the whole report
+		p.errors.Insert(err.Error())
+		unread = "the replacement of the Pod"
+		if request, err = placement.FromPod(evicted); err != nil {
+			return nil, err
+		}
+		pod.Spec.NodeName = ""
+	}
+	request = request.Anew()
+	request.NodeName, request.Admission.Unread = pod.Spec.NodeName, slices.Clone(request.Admission.Unread)
+	if name := pod.Spec.PriorityClassName; name == evicted.Spec.PriorityClassName { // it affects only the order of the Pods
+		request.Admission.Unread = slices.DeleteFunc(request.Admission.Unread, func(what string) bool { return what == "PriorityClass "+name })
+	}
+	if unread != "" {
+		request.Admission.Unread = append(request.Admission.Unread, unread)
+	}
+	if len(request.Admission.Unread) > 0 {
+		p.doubts = append(p.doubts, request.Admission.Notes...)
+	} else {
+		p.changes = append(p.changes, request.Admission.Notes...)
+	}
+	return request, nil
+}
+
+// newPod returns the Pod that the controller of an evicted Pod sends to the API server. Without a
+// template, that is a copy of the evicted Pod, and unread names the controller if the copy is
+// in doubt.
+func (p *Predictor) newPod(evicted *corev1.Pod) (pod *corev1.Pod, unread string) {
+	original := unscheduledCopy(evicted)
+	if _, governed := p.state.Policy().Namespace(evicted.Namespace); governed { // otherwise nothing is known to replace the classes
+		revertInjection(original)
+	}
+	// The generation counts changes of the spec, such as a resize, and the start of deletion.
+	modified := evicted.Generation > 2 || evicted.Generation == 2 && evicted.DeletionTimestamp == nil
+	ref := metav1.GetControllerOfNoCopy(evicted)
+	name := fmt.Sprintf("%s %s/%s", ref.Kind, evicted.Namespace, ref.Name)
+	if key, ok := controllerKey(evicted); ok {
+		workload, err := p.owners.get(key, evicted)
+		switch {
+		case errors.Is(err, errOwnerAbsent):
+			p.absent.Insert(name)
+		case err != nil:
+			p.errors.Insert(err.Error())
+			return original, "the template of " + name
+		case !workload.keepsOldRevision(evicted):
+			return p.fromTemplate(workload, evicted, original), ""
+		}
+	}
+	if modified {
+		return original, "the template of " + name + " (the Pod was modified after its creation)"
+	}
+	return original, ""
+}
+
+// fromTemplate returns the workload's next Pod, with what other admission plugins added to the
+// evicted one. original is the evicted Pod without the injected classes.
+func (p *Predictor) fromTemplate(workload *owner, evicted, original *corev1.Pod) *corev1.Pod {
+	pod := workload.newPod(original)
+	state.ClampQuantities(pod)
+	podmodel.Admit(pod, p.state)                                                                   // today's defaults take precedence over the evicted Pod's; the PodModel reports the result
+	if pod.Spec.Priority == nil && pod.Spec.PriorityClassName == original.Spec.PriorityClassName { // PriorityClasses were not read
+		pod.Spec.Priority = original.Spec.Priority
+	}
+
+	sameTemplate := !workload.hasNewRevision(evicted)
+	asAdmitted := sameTemplate && evicted.Generation == 1
+	autoscaled := metav1.HasAnnotation(evicted.ObjectMeta, "vpaObservedContainers") // the Vertical Pod Autoscaler sets the requests
+	keepSidecars(&pod.Spec, &original.Spec)
+	keepRequests(&pod.Spec, &original.Spec, asAdmitted || autoscaled)
+	keepTolerations(pod, original, asAdmitted)
+	if sameTemplate {
+		keepConstraints(&pod.Spec, &original.Spec)
+	}
+	return pod
+}
+
+// Notes describes the missing input and the assumptions behind the predictions so far.
+func (p *Predictor) Notes() []string {
+	doubts := sets.New(p.doubts...)
+	notes := append(sets.List(doubts), sets.List(sets.New(p.changes...).Difference(doubts))...)
+	if more := len(notes) - output.MaxListed; more > 0 {
+		notes = append(notes[:output.MaxListed], "and "+output.Plural(more, "more note")+" about the admission of the replacements")
+	}
+	notes = append(notes, p.model.Notes()...)
+	if len(p.absent) > 0 {
+		notes = append(notes, "these controllers were not found, so their Pods are assumed to be recreated as they run now: "+output.JoinShort(sets.List(p.absent)))
+	}
+	if len(p.errors) > 0 {
+		notes = append(notes, "some replacements could not be predicted: "+output.Some(sets.List(p.errors), 2))
+	}
+	return notes
+}
