@@ -37,7 +37,7 @@ func readerKubeconfig(t *testing.T) string {
 	}
 	role := &rbacv1.ClusterRole{ObjectMeta: metav1.ObjectMeta{Name: "ctl-reader"}, Rules: []rbacv1.PolicyRule{
 		read("", "pods", "nodes", "namespaces", "replicationcontrollers", "resourcequotas"), read("apps", "*"), read("batch", "*"),
-		read("scheduling.k8s.io", "priorityclasses"), read("resource.k8s.io", "resourceclaims", "resourceslices"),
+		read("node.k8s.io", "runtimeclasses"), read("scheduling.k8s.io", "priorityclasses"), read("resource.k8s.io", "resourceclaims", "resourceslices"),
 		read("cozystack.io", "*"), read("postgresql.cnpg.io", "clusters"), read("apps.cozystack.io", "tenants"), read("helm.toolkit.fluxcd.io", "helmreleases"),
 	}}
 	binding := &rbacv1.ClusterRoleBinding{ObjectMeta: metav1.ObjectMeta{Name: "ctl-reader"},

@@ -4,8 +4,6 @@ import (
 	"context"
 	"errors"
 
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/util/workqueue"
 
@@ -26,18 +24,25 @@ type Audit struct {
 	Adopting            bool
 	deferred            []Pod             // Pods with required binary affinity, evaluated after all pages
 	deniedOwners        map[ownerKey]bool // top-level owners of Pods that were not admitted
-	fixedOwners         map[ownerKey]bool // denied owners whose current template would be admitted
+	templates           templateVerdicts
+	rolling             bool // some Deployment has Pods of an older template
+	diagnosis           *Diagnosis
 	notes               []string
 	maxBytes, usedBytes int            // memory limit (0 for none) and use, as estimated by estimateSize
 	exempt              map[string]int // number of admitted Pods per exemption
 }
 
-type groupKey struct{ namespace, release, class string }
+// groupKey identifies an entry of a Report.
+type groupKey struct{ namespace, release, class, source string }
+
+func groupOf(namespace string, v *review.Verdict) groupKey {
+	return groupKey{namespace, ReleaseOf(v), v.Facts.Class(), SourceOf(v)}
+}
 
 // New returns an Audit. The State must keep complete Node objects and the Pods that have binary
 // affinity tags.
 func New(evaluator *Evaluator, s *state.State) *Audit {
-	return &Audit{evaluator: evaluator, state: s, groups: map[groupKey]*Release{}, findingsByMessage: map[string]Finding{}, deniedOwners: map[ownerKey]bool{}, fixedOwners: map[ownerKey]bool{}, exempt: map[string]int{}}
+	return &Audit{evaluator: evaluator, state: s, groups: map[groupKey]*Release{}, findingsByMessage: map[string]Finding{}, deniedOwners: map[ownerKey]bool{}, diagnosis: evaluator.NewDiagnosis(), exempt: map[string]int{}}
 }
 
 // Note adds a note to the report.
@@ -72,7 +77,7 @@ func (a *Audit) evaluatePods(ctx context.Context, page []Pod) error {
 		return ctx.Err()
 	}
 	for i := range page {
-		a.recordVerdict(&page[i], &verdicts[i])
+		a.recordVerdict(ctx, &page[i], &verdicts[i])
 	}
 	return nil
 }
@@ -85,15 +90,16 @@ func (a *Audit) evaluatePod(ctx context.Context, pod *Pod) review.Verdict {
 	if pod.unread != nil {
 		return review.Verdict{Kind: review.Unknown, Reason: Unread, Message: pod.unread.Error()}
 	}
-	completed, err := Completed(pod.Pod)
+	request, err := pod.request()
 	if err != nil {
 		return review.Verdict{Kind: review.Unknown, Reason: review.BinaryLost, Message: err.Error()}
 	}
-	return a.evaluator.Verdict(ctx, &review.Request{Namespace: pod.Namespace, Pod: completed, Creator: pod.creator()})
+	return a.evaluator.Verdict(ctx, request)
 }
 
 // recordVerdict counts a verdict in the summary and adds a Finding if the Pod has a problem.
-func (a *Audit) recordVerdict(pod *Pod, v *review.Verdict) {
+func (a *Audit) recordVerdict(ctx context.Context, pod *Pod, v *review.Verdict) {
+	stranded := a.diagnosis.AddPod(ctx, pod, v)
 	outside := outsideChecker(a.state, pod.Namespace, v)(pod.Node)
 	a.summary.Pods++
 	a.summary.Count(v.Kind)
@@ -103,14 +109,14 @@ func (a *Audit) recordVerdict(pod *Pod, v *review.Verdict) {
 	if v.Reason == review.Exempt {
 		a.exempt[v.Facts.Exempt]++
 	}
-	group := a.groupFor(pod.Namespace, v)
+	group := a.groupFor(groupOf(pod.Namespace, v))
 	group.Pods++
 	if !hasProblem(v) && !outside {
 		return
 	}
 	var of ownerKey
-	if top := v.Facts.Top; top != nil && !v.Admits() {
-		of = ownerKey{top.Object.GroupKind, top.Object.Namespace, top.Object.Name}
+	if !v.Admits() {
+		of = topKey(v)
 		a.deniedOwners[of] = true
 	}
 	f, known := a.findingsByMessage[v.Message]
@@ -118,20 +124,24 @@ func (a *Audit) recordVerdict(pod *Pod, v *review.Verdict) {
 		f = Finding{Message: v.Message, Violations: ViolationsOf(nil, v)}
 		a.findingsByMessage[v.Message] = f
 	}
-	f.Pod, f.Node, f.Outside = pod.Metadata.Name, pod.Node, outside
+	f.Pod, f.Node, f.Outside, f.Stranded = pod.Metadata.Name, pod.Node, outside, stranded
 	f.owner, f.Controller = of, formatKind(controllerKind(&review.Request{Pod: pod.Pod}))
-	f.Verdict, f.Reason, f.Code = v.Kind, v.Reason, v.Code
+	f.Verdict, f.Reason, f.Code, f.Outdated = v.Kind, v.Reason, v.Code, a.evaluator.PredatesInjection(&pod.Pod, v)
 	group.Findings = append(group.Findings, f)
 }
 
-// groupFor returns the report entry for the verdict's release and class, creating it if needed.
-func (a *Audit) groupFor(namespace string, v *review.Verdict) *Release {
-	k := groupKey{namespace, ReleaseOf(v), v.Facts.Class()}
+// groupFor returns an entry of the report, creating it if needed.
+func (a *Audit) groupFor(k groupKey) *Release {
 	if a.groups[k] == nil {
-		labels, _ := a.state.Policy().Namespace(namespace)
-		a.groups[k] = &Release{Namespace: namespace, Release: k.release, Class: k.class, Mode: labels.Mode}
+		settings, _ := a.state.Policy().Namespace(k.namespace)
+		a.groups[k] = &Release{Namespace: k.namespace, Release: k.release, Class: k.class, ClassSource: k.source, Mode: settings.Mode}
 	}
 	return a.groups[k]
+}
+
+// Outside reports whether a node is outside the class or fence of a Pod with this verdict.
+func (e *Evaluator) Outside(namespace, node string, v *review.Verdict) bool {
+	return outsideChecker(e.state, namespace, v)(node)
 }
 
 // outsideChecker returns a function that reports whether a node is outside the verdict's class. For
@@ -141,10 +151,7 @@ func outsideChecker(s *state.State, namespace string, v *review.Verdict) func(no
 		v = &review.Verdict{Facts: v.Facts} // the allowed nodes are known even though the verdict is not
 	}
 	beyond := v.Outside(s.Policy(), namespace)
-	return func(on string) bool {
-		node, _ := state.Object[*corev1.Node](s, state.Node, types.NamespacedName{Name: on})
-		return beyond(node)
-	}
+	return func(node string) bool { return beyond(nodeNamed(s, node)) }
 }
 
 // Unread is the verdict reason, and the PolicyReport rule, for something that could not be read.
@@ -154,13 +161,23 @@ const Unread review.Reason = "Unread"
 // namespaces if it is empty. After each page it calls progress with the number of Pods evaluated so
 // far.
 func (a *Audit) Run(ctx context.Context, config *rest.Config, operatorResources []feed.Resource, namespace string, progress func(pods int)) (*Report, error) {
+	return a.RunOn(ctx, ClusterObjects{Config: config, Custom: operatorResources}, namespace, progress)
+}
+
+// RunOn is like Run for any source of objects, such as a snapshot.
+func (a *Audit) RunOn(ctx context.Context, objects Objects, namespace string, progress func(pods int)) (*Report, error) {
+	a.diagnosis.Adopting = a.Adopting
+	if a.evaluator.options.Objects == nil {
+		reading := *a.evaluator
+		reading.options.Objects, a.diagnosis.evaluator = objects, &reading
+	}
 	var page []Pod
 	flush := func() error {
 		defer func() { page = page[:0]; progress(a.summary.Pods) }()
 		return a.evaluatePage(ctx, page)
 	}
-	err := Pods(ctx, config, namespace, func(pod Pod) error {
-		if err := a.reserveMemory(&pod.Pod); err != nil {
+	err := objects.Pods(ctx, namespace, func(pod Pod) error {
+		if err := a.reserveMemory(&pod.Pod, pod.claims); err != nil {
 			return err
 		}
 		if page = append(page, pod); len(page) < feed.Page {
@@ -172,12 +189,12 @@ func (a *Audit) Run(ctx context.Context, config *rest.Config, operatorResources 
 		err = flush()
 	}
 	if err == nil {
-		err = a.evaluateWorkloads(ctx, config, operatorResources, namespace)
+		err = a.evaluateWorkloads(ctx, objects, namespace)
 	}
 	if err != nil {
 		return nil, err
 	}
-	a.finish(namespace)
+	a.finish(ctx, namespace)
 	return a.buildReport(namespace), nil
 }
 
@@ -185,11 +202,11 @@ var errMemoryLimit = errors.New("the Pods exceed the server's memory limit for o
 
 // reserveMemory counts a Pod against the memory limit, because parts of it may be kept until the
 // audit ends.
-func (a *Audit) reserveMemory(pod *review.Pod) error {
+func (a *Audit) reserveMemory(pod *review.Pod, claims []string) error {
 	if a.maxBytes == 0 {
 		return nil
 	}
-	if a.usedBytes += estimateSize(pod); a.usedBytes > a.maxBytes {
+	if a.usedBytes += estimateSize(pod, claims); a.usedBytes > a.maxBytes {
 		return errMemoryLimit
 	}
 	return nil

@@ -81,6 +81,18 @@ func addReleaseResults(r *policyreport.Report, release *Release, result policyre
 		found.Rule, found.Result, found.Message = workload.Reason, resultOf(workload.Verdict), workload.Lacks()+": "+workload.Message
 		addResult(r, release, found, "", workload.Kind, workload.Name, "")
 	}
+	for i := range release.Problems {
+		problem, found := &release.Problems[i], result
+		found.Rule, found.Result, found.Message = problem.Reason, "fail", problem.Message
+		if problem.Reason == ClassChangeRunning {
+			found.Result = "warn"
+		}
+		for _, object := range problem.Objects {
+			if object.Namespace == release.Namespace { // a release can deploy into another namespace
+				addResult(r, release, found, object.APIVersion, object.Kind, object.Name, "")
+			}
+		}
+	}
 	if release.Underived == "" {
 		return
 	}
@@ -130,6 +142,11 @@ func (r *Report) redact() {
 		for i := range release.Findings {
 			if f := &release.Findings[i]; f.Verdict == review.Unknown {
 				f.Message = redactedMessage
+			}
+		}
+		for i := range release.Problems {
+			if p := &release.Problems[i]; p.private {
+				p.Message = "run affinityctl audit for details"
 			}
 		}
 		for i := range release.Workloads {

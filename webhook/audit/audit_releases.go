@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -26,7 +27,7 @@ var NamespaceAffinity = schema.GroupKind{Group: state.AffinityClass.Group, Kind:
 
 // finish adds the results that need the complete input: notes about unread kinds, exemptions and
 // unknown modes, and the releases that name a class but have not received it.
-func (a *Audit) finish(namespace string) {
+func (a *Audit) finish(ctx context.Context, namespace string) {
 	if missing := a.state.Unread(namespace, state.HelmRelease); missing != nil {
 		a.NoteUnread(namespace, "cannot determine which releases have not received their class: "+missing.Error())
 	}
@@ -40,17 +41,16 @@ func (a *Audit) finish(namespace string) {
 		a.Note(fmt.Sprintf("%d Pods violate their class or tenant fence and are admitted only if created by a user named in AffinityExemption %s", a.exempt[exemption], exemption))
 	}
 	for _, release := range releasesIn(a.state, namespace) {
-		governed, _ := a.state.Policy().Namespace(release.Namespace)
-		if governed.Mode == "" && !a.Adopting || !policy.Underived(release) || a.evaluator.Never(release.Namespace) {
+		a.diagnosis.AddRelease(ctx, release, namespace == "" || namespace == targetNamespace(release))
+		if !policy.Underived(release) || !a.diagnosis.isGoverned(release.Namespace) {
 			continue
 		}
-		class := policy.OfRelease(release).Class
-		k := groupKey{namespace: release.Namespace, release: release.Namespace + "/" + release.Name, class: class}
-		if a.groups[k] == nil {
-			a.groups[k] = &Release{Namespace: k.namespace, Release: k.release, Class: class, Mode: governed.Mode}
-		}
+		group := a.groupFor(groupKey{namespace: release.Namespace, release: releaseName(release), class: policy.OfRelease(release).Class})
+		group.Underived, group.Lost = Underived(a.state, release)
 		a.summary.Underived++
-		a.groups[k].Underived, a.groups[k].Lost = Underived(a.state, release)
+	}
+	for _, note := range a.diagnosis.Unread() {
+		a.NoteUnread(namespace, note)
 	}
 	for _, name := range a.state.Policy().UnknownModes() {
 		if namespace == "" || namespace == name {
@@ -86,6 +86,8 @@ func classProblem(s *state.State, release *lineage.Object) (why string, lost boo
 		return fmt.Sprintf("AffinityClass %q is invalid: %v", class, err), true
 	case unreadTenants(s, release.Namespace) != nil:
 		return "cannot determine whether its tenant allows its class: " + unreadTenants(s, release.Namespace).Error(), false
+	case !policies.Tenancy(release.Namespace).Allows(class) && policies.Tenancy(release.Namespace).RestrictedByNamespace:
+		return fmt.Sprintf("AffinityClass %q is not allowed in its namespace", class), false
 	case !policies.Tenancy(release.Namespace).Allows(class):
 		return fmt.Sprintf("AffinityClass %q is not allowed by its tenant", class), false
 	case found.Terminating():

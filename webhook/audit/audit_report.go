@@ -30,6 +30,8 @@ type Summary struct {
 	Outside   int `json:"outside"`   // Pods on a node outside their class, whatever the verdict
 	Missing   int `json:"missing"`   // missing Pods that would be denied; future Pods count as one per template
 	Underived int `json:"underived"` // releases (not Pods) that name a class but have not received it
+	// Problems counts the problems of each reason.
+	Problems map[review.Reason]int `json:"problems,omitempty"`
 
 	unread []string // namespaces that could not be read completely; "" means all
 }
@@ -46,6 +48,10 @@ type Release struct {
 	Mode      policy.Mode `json:"mode"` // current mode of the namespace; empty if it is not governed
 	Pods      int         `json:"pods"`
 	Findings  []Finding   `json:"findings"`
+	// ClassSource says where the classes come from that are not the release's own.
+	ClassSource string `json:"classSource,omitempty"`
+	// Problems lists the faults that verdicts do not show.
+	Problems []Problem `json:"problems,omitempty"`
 	// Workloads lists the workloads whose missing or future Pods would be denied.
 	Workloads []Workload `json:"workloads,omitempty"`
 	// Underived explains why the release has not received the class that it names.
@@ -77,6 +83,11 @@ type Finding struct {
 	Outside    bool                      `json:"outside"`
 	Message    string                    `json:"message"`
 	Violations []affinityclass.Violation `json:"violations"`
+	// Outdated is true if the Pod violates its class, but a replacement would not: its owner's
+	// template has changed, or the class would be injected.
+	Outdated bool `json:"outdated,omitempty"`
+	// Stranded is true if a volume of the Pod is outside its class.
+	Stranded bool `json:"stranded,omitempty"`
 
 	owner ownerKey // the top-level owner, usually the workload
 }
@@ -84,6 +95,14 @@ type Finding struct {
 // buildReport returns the sorted findings.
 func (a *Audit) buildReport(namespace string) *Report {
 	a.dropOutdatedFindings()
+	for _, problem := range a.diagnosis.Problems() {
+		if a.summary.Problems == nil {
+			a.summary.Problems = map[review.Reason]int{}
+		}
+		group := a.groupFor(problem.group)
+		group.Problems = append(group.Problems, problem)
+		a.summary.Problems[problem.Reason]++
+	}
 	r := &Report{Summary: a.summary, Namespace: namespace, Releases: []Release{}, Notes: a.notes}
 	if namespace == "" {
 		for _, namespace := range state.Objects[*corev1.Namespace](a.state, state.Namespace) {
@@ -91,7 +110,7 @@ func (a *Audit) buildReport(namespace string) *Report {
 		}
 	}
 	for _, group := range a.groups {
-		if len(group.Findings)+len(group.Workloads) == 0 && group.Underived == "" {
+		if len(group.Findings)+len(group.Workloads)+len(group.Problems) == 0 && group.Underived == "" {
 			continue
 		}
 		if group.Findings == nil {
@@ -101,7 +120,7 @@ func (a *Audit) buildReport(namespace string) *Report {
 		r.Releases = append(r.Releases, *group)
 	}
 	slices.SortFunc(r.Releases, func(a, b Release) int {
-		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Release, b.Release), cmp.Compare(a.Class, b.Class))
+		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Release, b.Release), cmp.Compare(a.Class, b.Class), cmp.Compare(a.ClassSource, b.ClassSource))
 	})
 	return r
 }
@@ -125,6 +144,10 @@ func (f *Finding) Sentence() string {
 		return "verdict unknown: " + f.Message
 	case f.Message != "":
 		return f.Message
+	case f.Stranded:
+		return "do not delete it: its volume is outside the class, so a replacement would stay Pending"
+	case f.Outdated:
+		return "it was created before its class applied; a replacement will be inside the class, so restart the workload or delete the Pod"
 	default:
 		return "its constraints satisfy the class, but its node is outside the class: move the Pod or label the node"
 	}

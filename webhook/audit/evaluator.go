@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -26,6 +27,10 @@ import (
 // exemption that could not be read might name any user.
 const CreatorUnknown review.Reason = "CreatorUnknown"
 
+// InvalidLabel is the reason for a Pod whose nodeSelector or node affinity has a key or value that is
+// not a valid label, such as an unsubstituted variable. The API server would reject the Pod.
+const InvalidLabel review.Reason = "InvalidLabel"
+
 // Evaluator runs the admission logic of package review on objects from files or from a cluster,
 // outside an admission request. It is safe for concurrent use.
 type Evaluator struct {
@@ -36,6 +41,8 @@ type Evaluator struct {
 	state             *state.State
 	options           Options
 	begin             review.Begin
+	volumes           *volumeCache
+	nodes             func() []*corev1.Node // the State's nodes at the time of the first call
 }
 
 // Options configures an Evaluator.
@@ -48,6 +55,9 @@ type Options struct {
 	// inferred from its controller where possible.
 	Running bool
 	Owners  *Owners // owners listed in advance; may be nil
+	// Objects reads what the State does not keep: claims, volumes, workloads and the conditions of
+	// releases. If it is nil, they count as unread.
+	Objects Objects
 	// Refusal returns why the server may not read owners of a kind, or nil if it may. Such owners
 	// count as unreadable even if the caller can read them. A nil Refusal refuses nothing.
 	Refusal func(schema.GroupKind) error
@@ -60,10 +70,34 @@ type Options struct {
 func NewEvaluator(s *state.State, begin review.Begin, kinds *Kinds, options Options) *Evaluator {
 	known := state.Fixed{State: s}
 	options.Binary, begin = s.Options().Binary, withServerPermissions(begin, options.Refusal)
+	volumes, nodes := &volumeCache{}, sync.OnceValue(func() []*corev1.Node { return state.Objects[*corev1.Node](s, state.Node) })
+	reviewing := options.Options
+	if reviewing.Nodes == nil {
+		reviewing.Nodes = nodes
+	}
+	if reviewing.Admission == nil {
+		reviewing.Admission = s
+	}
 	build := func(policies review.Policies, without *Evaluator) *Evaluator {
-		return &Evaluator{kinds, review.New(begin, policies, options.Options), review.New(begin, exemptAllPolicies{policies}, options.Options), without, s, options, begin}
+		return &Evaluator{
+			Kinds: kinds, reviewer: review.New(begin, policies, reviewing), exemptAllReviewer: review.New(begin, exemptAllPolicies{policies}, reviewing),
+			tenantless: without, state: s, options: options, begin: begin, volumes: volumes, nodes: nodes,
+		}
 	}
 	return build(known, build(tenantlessPolicies{known}, nil))
+}
+
+// Objects returns the source of complete objects.
+func (e *Evaluator) Objects() Objects {
+	if e.options.Objects == nil {
+		return FileObjects{}
+	}
+	return e.options.Objects
+}
+
+// Lineage walks the owners of an object.
+func (e *Evaluator) Lineage(ctx context.Context, from *lineage.Object) lineage.Outcome {
+	return lineage.Trace(ctx, from, e.begin(from.Namespace))
 }
 
 // Mode returns the mode in which a namespace is evaluated, and whether the namespace is governed. An
@@ -97,8 +131,34 @@ func (e *Evaluator) Never(namespace string) bool {
 // Verdict returns the verdict that admission would give in the namespace's mode. If a read fails,
 // the verdict is Unknown and its message is the API server's error, because the cause is usually the
 // caller's own RBAC permissions.
+//
+// The Pod is evaluated as it would be after injection. An existing Pod is evaluated like its
+// replacement, which does not inherit what was injected earlier.
 func (e *Evaluator) Verdict(ctx context.Context, request *review.Request) review.Verdict {
-	if v, ok := e.verdictWithoutTenants(request.Namespace, func(tenantless *Evaluator) review.Verdict { return tenantless.Verdict(ctx, request) }); ok {
+	v := e.evaluate(ctx, request)
+	if v.Admits() && v.Kind != review.NotGoverned && v.Reason != review.Exempt && !request.Stored {
+		if invalid := request.Pod.Spec.InvalidLabel(); invalid != nil {
+			field, subject := invalid.Field, v.Facts.Subject
+			if request.Template != nil {
+				field = request.Template.Field(field)
+			}
+			message := fmt.Sprintf("%s %s/%s: %s: %s", subject.Kind, subject.Namespace, subject.Name, field, invalid.Message)
+			return review.Verdict{Kind: review.Unknown, Reason: InvalidLabel, Message: message, Facts: v.Facts}
+		}
+	}
+	if v.Facts.Injection != nil {
+		return e.checkInjectionExemptions(ctx, request, v)
+	}
+	if original := withoutPastInjection(request); original != nil && v.Admits() {
+		if again := e.evaluate(ctx, original); review.RankOf(again.Kind, again.Message) > review.RankOf(v.Kind, v.Message) {
+			return again
+		}
+	}
+	return v
+}
+
+func (e *Evaluator) evaluate(ctx context.Context, request *review.Request) review.Verdict {
+	if v, ok := e.verdictWithoutTenants(request.Namespace, func(tenantless *Evaluator) review.Verdict { return tenantless.evaluate(ctx, request) }); ok {
 		return v
 	}
 	request.Mode, _ = e.Mode(request.Namespace)

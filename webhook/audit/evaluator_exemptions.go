@@ -42,6 +42,49 @@ func (e *Evaluator) checkExemptions(ctx context.Context, request *review.Request
 	return v
 }
 
+// checkInjectionExemptions revises the verdict on a Pod that would be injected, if an exemption covers
+// the creator of a running workload. The server does not inject exempt Pods.
+func (e *Evaluator) checkInjectionExemptions(ctx context.Context, request *review.Request, v review.Verdict) review.Verdict {
+	if !e.options.Running || e.options.Creator != "" || len(e.state.Policy().Exemptions()) == 0 {
+		return v
+	}
+	created := *request
+	if created.Template != nil {
+		created.Maker = controllerKind(request)
+	}
+	var tried []string
+	for _, exemption := range e.state.Policy().Exemptions() {
+		accounts, _ := possibleCreators(request, exemption)
+		for _, account := range accounts {
+			if slices.Contains(tried, account) {
+				continue
+			}
+			tried = append(tried, account)
+			if exempt := e.withCreator(exampleUsername(account)).evaluate(ctx, &created); exempt.Reason == review.Exempt {
+				return exempt
+			}
+		}
+	}
+	return v
+}
+
+// possibleCreators returns the accounts that may create the Pods of a running workload.
+//
+// For a built-in controller the creator is known. For other Pods, the creator is assumed to be one of
+// the exemption's users, provided that the exemption selects its Pods by ownerKind or podSelector.
+func possibleCreators(request *review.Request, exemption *affinityclass.Exemption) (accounts []string, known bool) {
+	if controller := controllerKind(request); controller != nil {
+		accounts = review.Creators(*controller)
+	}
+	if accounts != nil || exemption == nil {
+		return accounts, accounts != nil
+	}
+	if spec := exemption.Spec(); spec.OwnerKind != nil || spec.PodSelector != nil {
+		accounts = exemption.Usernames()
+	}
+	return accounts, false
+}
+
 // exemptsCreator reports whether an exemption would admit the Pod if account created it.
 func exemptsCreator(ctx context.Context, reviewer *review.Reviewer, request *review.Request, account string) bool {
 	copied := *request
@@ -59,23 +102,13 @@ func exampleUsername(username string) string {
 	return username
 }
 
-// findExemption returns the exemption that covers the Pods of a running workload, or nil.
-//
-// For a built-in controller the creator is known, and creatorKnown is true. For other Pods, the
-// creator is assumed to be one of the exemption's users, provided that the exemption selects its
-// Pods by ownerKind or podSelector.
+// findExemption returns the exemption that covers the Pods of a running workload, or nil. creatorKnown
+// is true for the Pods of a built-in controller.
 func (e *Evaluator) findExemption(request *review.Request, labels map[string]string) (found *affinityclass.Exemption, creatorKnown bool) {
 	creation := affinityclass.Creation{Namespace: request.Namespace, Controller: controllerKind(request), Labels: labels}
-	var accounts []string
-	if creation.Controller != nil {
-		accounts = review.Creators(*creation.Controller)
-	}
-	creatorKnown = accounts != nil
+	_, creatorKnown = possibleCreators(request, nil)
 	for _, exemption := range e.state.Policy().Exemptions() {
-		spec, possible := exemption.Spec(), accounts
-		if !creatorKnown && (spec.OwnerKind != nil || spec.PodSelector != nil) {
-			possible = exemption.Usernames()
-		}
+		possible, _ := possibleCreators(request, exemption)
 		covers := func(account string) bool {
 			creation.Username = exampleUsername(account)
 			_, counts := e.state.Policy().Exempt(creation, e.options.Now)
@@ -92,7 +125,7 @@ func (e *Evaluator) findExemption(request *review.Request, labels map[string]str
 // the workload. The second result reports whether the question of exemptions is settled. It is false
 // if the answer depends on an unknown creator, or if the verdict is not such a violation.
 func (e *Evaluator) applyRunningExemption(request *review.Request, v review.Verdict) (review.Verdict, bool) {
-	violationReasons := []review.Reason{review.ContractBroken, review.FenceBroken, review.ClassesConflict}
+	violationReasons := []review.Reason{review.ContractBroken, review.FenceBroken, review.ClassesConflict, review.ClassReserved}
 	if !e.options.Running || !slices.Contains(violationReasons, v.Reason) {
 		return v, false
 	}

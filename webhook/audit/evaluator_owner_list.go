@@ -31,7 +31,7 @@ type ownerKey struct {
 
 const maxOwners = 200_000 // about 400 bytes each; further owners are read on demand
 
-var errOwnerLimit = errors.New("owner limit affected")
+var errOwnerLimit = errors.New("owner limit reached")
 
 // ListOwners lists the workloads in a namespace, or in all namespaces if it is empty. It skips kinds
 // that the user may not list; those owners are read one at a time later, if that is allowed.
@@ -89,17 +89,20 @@ func (o *Owners) addListed(of schema.GroupKind, object client.Object) error {
 	return nil
 }
 
-// mayHaveStandalone reports whether an object of the kind without a controller may exist.
-func (o *Owners) mayHaveStandalone(kind schema.GroupKind) bool {
+// allControlledBy reports whether every object of a kind is known to have a controller of another.
+func (o *Owners) allControlledBy(kind, controller schema.GroupKind) bool {
 	if o == nil || o.partial {
-		return true
+		return false
+	}
+	controls := func(r metav1.OwnerReference) bool {
+		return r.Controller != nil && *r.Controller && schema.FromAPIVersionAndKind(r.APIVersion, r.Kind).GroupKind() == controller
 	}
 	for of, object := range o.known {
-		if of.GroupKind == kind && !slices.ContainsFunc(object.Owners, func(r metav1.OwnerReference) bool { return r.Controller != nil && *r.Controller }) {
-			return true
+		if of.GroupKind == kind && !slices.ContainsFunc(object.Owners, controls) {
+			return false
 		}
 	}
-	return false
+	return true
 }
 
 // Owner returns the object that ref names. It returns false if the object was not listed or has a

@@ -4,11 +4,11 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -27,6 +27,12 @@ type Impact struct {
 	kin      *feed.Kin // group of the last subject, if similar Pods may share its request
 	notes    []string
 	only     string // the namespace to report on; empty for all
+	problems []Problem
+
+	applied  []appliedObject
+	rejected []string
+	caveats  []string
+	mu       sync.Mutex // guards notes while subjects are evaluated in parallel
 }
 
 // NewImpact returns an Impact. The State must keep complete objects for namespaces, nodes and every
@@ -34,7 +40,16 @@ type Impact struct {
 func NewImpact(s *state.State, kinds *Kinds) *Impact { return &Impact{state: s, kinds: kinds} }
 
 // Note records something that could not be read, which makes the report incomplete.
-func (i *Impact) Note(unread string) { i.notes = append(i.notes, unread) }
+func (i *Impact) Note(unread string) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if !slices.Contains(i.notes, unread) {
+		i.notes = append(i.notes, unread)
+	}
+}
+
+// Reject records that the API server would reject a part of the change.
+func (i *Impact) Reject(why string) { i.rejected = append(i.rejected, why) }
 
 // Unread adds a note for each of the kinds that could not be read in the namespace. "" means all
 // namespaces.
@@ -49,28 +64,21 @@ func (i *Impact) Unread(namespace string, kinds ...schema.GroupKind) {
 // Foretell applies the changes to the State and reports the verdicts that differ afterwards. It
 // fails if ctx ends or a change is invalid.
 func (i *Impact) Foretell(ctx context.Context, evaluator *Evaluator, changes ...Change) (*ImpactReport, error) {
-	for _, release := range i.Releases() {
-		if !release.Release.Remote && !release.Release.Terminating && policy.OfRelease(release).Class != "" {
-			object := Object{APIVersion: state.Lookup(state.HelmRelease).GroupVersion().String(), Kind: state.HelmRelease.Kind, Namespace: release.Namespace, Name: release.Name}
-			i.subjects = append(i.subjects, &subject{object: object, release: release})
-		}
-	}
+	i.selectSubjects(ctx, evaluator)
 	accounts, affected := i.candidateCreators(changes), affectedBy(i.state, changes)
-	evaluators := make([]*Evaluator, len(accounts))
-	for n, account := range accounts {
-		evaluators[n] = evaluator.withCreator(exampleUsername(account))
+	if len(i.applied) > 0 {
+		affected = i.orApplied(affected)
 	}
+	evaluators := evaluator.forCreators(accounts)
 	before, again := make([][]Stand, len(i.subjects)), make([]bool, len(i.subjects))
 	i.forEachGroup(ctx, func(from, to int) {
 		again[from] = i.evaluateGroup(ctx, evaluators, i.subjects[from:to], before[from:to], affected)
 	})
-	for _, change := range changes {
-		if change.Gone {
-			i.state.Gone(change.Kind, client.ObjectKeyFromObject(change.Object))
-		} else if err := i.state.Set(change.Kind, change.Object); err != nil {
-			return nil, err
-		}
+	changed, err := i.applyChanges(ctx, evaluator, changes)
+	if err != nil {
+		return nil, err
 	}
+	evaluators = changed.forCreators(accounts)
 	after := slices.Clone(before)
 	i.forEachGroup(ctx, func(from, to int) {
 		if again[from] {
@@ -81,6 +89,41 @@ func (i *Impact) Foretell(ctx context.Context, evaluator *Evaluator, changes ...
 		return nil, ctx.Err() // the evaluation is incomplete
 	}
 	return i.buildReport(accounts, before, after), nil
+}
+
+// selectSubjects drops the templates that a controller's template stands for, and adds the releases
+// and the applied workloads. Each claim is left on one kind of subject: its Pods, or else its template.
+func (i *Impact) selectSubjects(ctx context.Context, evaluator *Evaluator) {
+	i.subjects = slices.DeleteFunc(i.subjects, func(s *subject) bool { return s.templates != nil && s.templates.controlled })
+	for _, release := range i.Releases() {
+		if !release.Release.Remote && !release.Release.Terminating && policy.OfRelease(release).Class != "" {
+			i.subjects = append(i.subjects, &subject{object: releaseObject(release), release: release})
+		}
+	}
+	i.addAppliedSubjects(ctx, evaluator)
+	claimed := map[types.NamespacedName]bool{}
+	for _, s := range i.subjects {
+		for _, claim := range s.claims {
+			key := types.NamespacedName{Namespace: s.object.Namespace, Name: claim}
+			claimed[key] = claimed[key] || s.templates == nil
+		}
+	}
+	for _, s := range i.subjects {
+		if s.templates != nil && len(s.claims) > 0 {
+			s.claims = slices.DeleteFunc(slices.Clone(s.claims), func(claim string) bool {
+				return claimed[types.NamespacedName{Namespace: s.object.Namespace, Name: claim}]
+			})
+		}
+	}
+}
+
+// forCreators returns one Evaluator for each account that may create the Pods.
+func (e *Evaluator) forCreators(accounts []string) []*Evaluator {
+	evaluators := make([]*Evaluator, len(accounts))
+	for n, account := range accounts {
+		evaluators[n] = e.withCreator(exampleUsername(account))
+	}
+	return evaluators
 }
 
 // candidateCreators returns the creators that can lead to different verdicts: anyUser, followed by
@@ -105,13 +148,17 @@ func (i *Impact) candidateCreators(changes []Change) []string {
 // To save work, it tries the exempt creators only if the first verdict has a problem, and checks
 // nodes only for a group that can appear in the report.
 func (i *Impact) evaluateGroup(ctx context.Context, evaluators []*Evaluator, group []*subject, found [][]Stand, affected affectedFunc) bool {
-	standOn := i.standsByNode(group[0], i.evaluateSubject(ctx, evaluators[0], group[0]))
-	anywhere := standOn("")
+	v := i.evaluateSubject(ctx, evaluators[0], group[0])
+	anywhere := standOf(&v)
 	again, clean := affected(group, &anywhere), anywhere.rank() == review.Clean
+	var standFor func(*subject) Stand
+	if again || !clean {
+		standFor = i.standsBySubject(ctx, evaluators[0], group[0], &v, again)
+	}
 	for at, s := range group {
 		stand := anywhere
-		if again || !clean {
-			stand = standOn(s.node)
+		if standFor != nil {
+			stand = standFor(s)
 		}
 		if at > 0 && stand == found[at-1][0] {
 			found[at] = found[at-1] // most Pods of one template have the same result
@@ -119,13 +166,13 @@ func (i *Impact) evaluateGroup(ctx context.Context, evaluators []*Evaluator, gro
 			found[at] = []Stand{stand}
 		}
 	}
-	if clean || group[0].release != nil {
+	if clean && (!again || !anywhere.Injected) || group[0].release != nil { // exempt Pods are not injected
 		return again
 	}
 	for _, evaluator := range evaluators[1:] {
-		standOn := i.standsByNode(group[0], i.evaluateSubject(ctx, evaluator, group[0]))
+		standFor := i.standsBySubject(ctx, evaluator, group[0], new(i.evaluateSubject(ctx, evaluator, group[0])), again)
 		for at, s := range group {
-			found[at] = append(slices.Clip(found[at]), standOn(s.node))
+			found[at] = append(slices.Clip(found[at]), standFor(s))
 		}
 	}
 	return again
@@ -134,6 +181,9 @@ func (i *Impact) evaluateGroup(ctx context.Context, evaluators []*Evaluator, gro
 func (i *Impact) evaluateSubject(ctx context.Context, evaluator *Evaluator, s *subject) review.Verdict {
 	if v, ungoverned := i.ungovernedVerdict(evaluator, s.object.Namespace); ungoverned {
 		return v
+	}
+	if s.absent {
+		return review.Verdict{Kind: review.NotGoverned}
 	}
 	if s.release != nil {
 		return evaluator.Anew(ctx, s.release)
@@ -154,16 +204,42 @@ func (i *Impact) ungovernedVerdict(evaluator *Evaluator, namespace string) (revi
 	return review.Verdict{Kind: review.NotGoverned}, !governed
 }
 
-// standsByNode converts a verdict into a function that returns the Stand of a subject on a given
-// node. The function serves all subjects that share the request of s.
-func (i *Impact) standsByNode(s *subject, v review.Verdict) func(node string) Stand {
-	stand := Stand{Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Class: v.Facts.Class(), Message: v.Message, Release: v.Facts.Release}
-	beyond := func(string) bool { return false }
-	if v.Reason != "" && s.request != nil && s.request.Template == nil {
-		beyond = outsideChecker(i.state, s.object.Namespace, &v)
+func standOf(v *review.Verdict) Stand {
+	return Stand{Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Class: v.Facts.Class(), Message: v.Message, Injected: v.Facts.Injection != nil, Release: v.Facts.Release}
+}
+
+// standsBySubject converts a verdict into a function that returns the Stand of any subject that shares
+// the request of first. Volumes are read only if the change may affect those subjects.
+func (i *Impact) standsBySubject(ctx context.Context, evaluator *Evaluator, first *subject, v *review.Verdict, affected bool) func(*subject) Stand {
+	shared := standOf(v)
+	if shared.absent = first.absent; v.Reason == "" {
+		return func(*subject) Stand { return shared }
 	}
-	return func(node string) Stand {
-		stand.Outside = node != "" && beyond(node)
+	limit := evaluator.limitOf(first.object.Namespace, v)
+	if shared.hints = limit.hints(); first.request == nil {
+		return func(*subject) Stand { return shared }
+	}
+	outside := outsideChecker(i.state, first.object.Namespace, v)
+	if affected = affected && !limit.isEmpty(); affected {
+		shared.Pending = evaluator.whyNoNode(limit)
+	}
+	return func(s *subject) Stand {
+		stand := shared
+		if s.node != "" && s.request.Template == nil { // a new template replaces the Pod
+			stand.Outside, stand.Reserved = outside(s.node), evaluator.reservedFor(s.object.Namespace, s.node, v)
+		}
+		if !affected || len(s.claims) == 0 {
+			return stand
+		}
+		if node := nodeNamed(i.state, s.node); node == nil || !limit.has(node) {
+			stranded, err := evaluator.strandedVolumes(ctx, s.object.Namespace, s.claims, limit)
+			if err != nil {
+				i.Note(err.Error())
+			}
+			if len(stranded) > 0 {
+				stand.Pending = stranded[0]
+			}
+		}
 		return stand
 	}
 }

@@ -15,12 +15,16 @@ type ImpactReport struct {
 	Namespace string         `json:"namespace,omitempty"` // the namespace that was read; empty for all
 	Changes   []ImpactChange `json:"changes"`             // sorted by release and object
 	Notes     []string       `json:"notes,omitempty"`     // what could not be read
+	// Rejected explains why the API server would reject parts of the change.
+	Rejected []string `json:"rejected,omitempty"`
+	// Caveats lists what the prediction assumes.
+	Caveats []string `json:"caveats,omitempty"`
 }
 
 // ImpactSummary counts Pods, Pod templates and releases.
 type ImpactSummary struct {
 	Judged  int `json:"judged"`
-	Worse   int `json:"worse"`   // denied, warned about or outside their class because of the change
+	Worse   int `json:"worse"`   // denied, warned about, Pending or outside their class because of the change
 	Other   int `json:"other"`   // changed in another way, usually for the better
 	Unknown int `json:"unknown"` // could not be evaluated
 }
@@ -36,6 +40,8 @@ type ImpactChange struct {
 	Unless []string `json:"unless,omitempty"`
 	Before Stand    `json:"before"`
 	After  Stand    `json:"after"`
+	// Effect describes a change to what the class adds to new Pods, which no verdict depends on.
+	Effect string `json:"effect,omitempty"`
 }
 
 // Stand is the result of evaluating one object against the policy.
@@ -46,8 +52,17 @@ type Stand struct {
 	Class   string        `json:"class"`
 	Outside bool          `json:"outside"` // the Pod runs on a node outside its class
 	Message string        `json:"message,omitempty"`
+	// Injected is true if injection adds the class to a new Pod.
+	Injected bool `json:"injected,omitempty"`
+	// Pending explains why a new Pod could not be scheduled inside its class. Only Foretell sets it.
+	Pending string `json:"pending,omitempty"`
+	// Reserved names the exclusive class on whose node the Pod runs without being allowed to. Only
+	// Foretell sets it.
+	Reserved string `json:"reserved,omitempty"`
 
 	Release *lineage.Object `json:"-"` // the release that the object belongs to, or nil
+	hints   classHints
+	absent  bool // the object is new, or is a release without a class
 }
 
 func (s *Stand) rank() review.Rank { return review.RankOf(s.Verdict, s.Message) }
@@ -55,12 +70,26 @@ func (s *Stand) rank() review.Rank { return review.RankOf(s.Verdict, s.Message) 
 // equivalent reports whether two results have the same effect. Reasons are ignored for objects that
 // are admitted without a message.
 func (s *Stand) equivalent(after *Stand) bool {
-	return s.rank() == after.rank() && s.Outside == after.Outside && (s.rank() == review.Clean || s.Reason == after.Reason)
+	return s.rank() == after.rank() && s.Outside == after.Outside && (s.rank() == review.Clean || s.Reason == after.Reason) &&
+		s.Injected == after.Injected && s.Reserved == after.Reserved && (s.Pending == "") == (after.Pending == "") && !s.changesClass(after) && s.changedHints(after) == ""
+}
+
+// changesClass reports whether an object gets another class, other than by becoming governed.
+func (s *Stand) changesClass(after *Stand) bool {
+	return after.Reason != "" && (s.Reason != "" || s.absent) && s.Class != after.Class
+}
+
+// changedHints names the settings outside the contract that change in an object's class.
+func (s *Stand) changedHints(after *Stand) string {
+	if s.Class == "" || s.Class != after.Class || s.hints == (classHints{}) || after.hints == (classHints{}) {
+		return ""
+	}
+	return s.hints.diff(after.hints)
 }
 
 // isWorse reports whether the change makes the object's result worse.
 func (c *ImpactChange) isWorse() bool {
-	return c.After.rank() > c.Before.rank() || c.After.Outside && !c.Before.Outside
+	return c.After.rank() > c.Before.rank() || c.After.Outside && !c.Before.Outside || c.newlyPending() != "" || c.After.Reserved != "" && c.Before.Reserved == ""
 }
 
 func (c *ImpactChange) isUnknown() bool {
@@ -68,7 +97,7 @@ func (c *ImpactChange) isUnknown() bool {
 }
 
 func (i *Impact) buildReport(accounts []string, before, after [][]Stand) *ImpactReport {
-	r := &ImpactReport{Changes: []ImpactChange{}, Notes: i.notes}
+	r := &ImpactReport{Changes: []ImpactChange{}, Notes: i.notes, Rejected: i.rejected, Caveats: i.caveats}
 	r.Summary.Judged = len(i.subjects)
 	var changes []*ImpactChange // pointers, because the structs are expensive to move while sorting
 	for at, s := range i.subjects {
@@ -77,8 +106,14 @@ func (i *Impact) buildReport(accounts []string, before, after [][]Stand) *Impact
 		}
 		for _, change := range changesByCreator(accounts, before[at], after[at]) {
 			change.Object, change.Release = s.object, releaseName(cmp.Or(change.After.Release, change.Before.Release))
-			if s.request != nil && s.request.Template != nil {
+			if s.templates != nil {
 				change.Path = s.request.Template.Path
+			}
+			if changed := change.Before.changedHints(&change.After); changed != "" {
+				change.Effect = "the class changes its " + changed + "; running Pods stay where they are"
+				if s.release != nil {
+					change.Effect = "the class changes its " + changed + "; Flux upgrades the release if its chart receives the class"
+				}
 			}
 			changes = append(changes, &change)
 		}
@@ -134,8 +169,10 @@ func (r *ImpactReport) add(change ImpactChange) {
 	r.Changes = append(r.Changes, change)
 }
 
-// OK reports whether everything was evaluated and nothing gets worse.
-func (r *ImpactReport) OK() bool { return r.Summary.Worse+r.Summary.Unknown+len(r.Notes) == 0 }
+// OK reports whether everything was evaluated, the change is accepted and nothing gets worse.
+func (r *ImpactReport) OK() bool {
+	return r.Summary.Worse+r.Summary.Unknown+len(r.Notes)+len(r.Rejected) == 0
+}
 
 // Shown is the maximum number of names that a message lists before it is truncated.
 const Shown = 8
@@ -143,14 +180,24 @@ const Shown = 8
 // Sentence describes the change. It ends with the message of the new verdict, or of the old one if
 // the new verdict has none.
 func (c *ImpactChange) Sentence() string {
-	if why := cmp.Or(c.After.Message, c.Before.Message); why != "" {
+	if why := cmp.Or(c.newlyPending(), c.After.Message, c.Before.Message, c.Effect); why != "" {
 		return c.headline() + ": " + why
 	}
 	return c.headline()
 }
 
+func (c *ImpactChange) newlyPending() string {
+	if c.Before.Pending != "" {
+		return ""
+	}
+	return c.After.Pending
+}
+
 func (c *ImpactChange) headline() string {
 	text := c.Before.text() + " -> " + c.After.text()
+	if c.Before.changesClass(&c.After) {
+		text += ", class " + cmp.Or(c.Before.Class, "none") + " -> " + cmp.Or(c.After.Class, "none")
+	}
 	if c.Creator != "" {
 		text += " if " + c.Creator + " creates it"
 	}
@@ -165,8 +212,17 @@ func (s *Stand) text() string {
 	if s.Reason != "" {
 		text += " (" + string(s.Reason) + ")"
 	}
+	if s.Injected {
+		text += ", injected"
+	}
 	if s.Outside {
 		text += ", outside its class"
+	}
+	if s.Reserved != "" {
+		text += ", on a node reserved for " + s.Reserved
+	}
+	if s.Pending != "" {
+		text += ", Pending if recreated"
 	}
 	return text
 }

@@ -26,25 +26,11 @@ type subject struct {
 	node    string
 	uid     types.UID // set for a Pod
 	release *lineage.Object
-}
+	podDetails
+	templates *Templates // set for a Pod template
 
-// Templates is the compact form of a workload: its Pod templates and the fields that the owner walk
-// needs. A cache can store it to serve many evaluations.
-type Templates struct {
-	Owner    manifest.Document // without its JSON
-	requests []*review.Request
-	err      error
-}
-
-// Templates reduces a document to its compact form. It omits the templates of an object that another
-// known workload controls, because they are evaluated through that workload.
-func (k *Kinds) Templates(d *manifest.Document) *Templates {
-	t := &Templates{Owner: *d}
-	if !k.hasWorkloadController(d.Object) {
-		t.requests, t.err = k.Requests(d)
-	}
-	t.Owner.JSON, t.Owner.Object.Annotations = nil, review.RelevantAnnotations(d.Object.Annotations)
-	return t
+	absent bool            // it does not exist before the change
+	next   *review.Request // replaces request after the change, if set
 }
 
 // Add adds an unfinished Pod, or the Pod templates of a workload, to the objects to evaluate.
@@ -54,11 +40,10 @@ func (i *Impact) Add(d *manifest.Document) error {
 		i.addTemplates(i.kinds.Templates(d))
 		return nil
 	}
-	pod, finished, err := readPod(d.JSON)
+	pod, finished, err := ReadPod(d)
 	if err != nil || finished {
 		return err
 	}
-	pod.Namespace = d.Object.Namespace
 	return i.addPod(pod)
 }
 
@@ -75,6 +60,7 @@ func (i *Impact) AddHeld(held *feed.CachedObject) error {
 	if held.Kin == i.kin {
 		sibling := *i.subjects[len(i.subjects)-1]
 		sibling.object.Name, sibling.node, sibling.uid = pod.Name, pod.Spec.NodeName, pod.UID
+		sibling.readStatus(&pod.Status)
 		i.subjects = append(i.subjects, &sibling)
 		return nil
 	}
@@ -87,12 +73,17 @@ func (i *Impact) AddHeld(held *feed.CachedObject) error {
 }
 
 func (i *Impact) addTemplates(t *Templates) {
-	for _, request := range t.requests {
-		i.subjects = append(i.subjects, &subject{object: ObjectOf(&t.Owner), request: new(*request)}) // copied, because the Evaluator writes to it
+	requests, err := t.Requests()
+	for _, request := range requests {
+		i.subjects = append(i.subjects, templateSubject(t, request))
 	}
-	if t.err != nil { // one bad object must not stop the evaluation of the others
-		i.Note(fmt.Sprintf("%s: %v", t.Owner.Object, t.err))
+	if err != nil { // one bad object must not stop the evaluation of the others
+		i.Note(fmt.Sprintf("%s: %v", t.Owner.Object, err))
 	}
+}
+
+func templateSubject(t *Templates, request *review.Request) *subject {
+	return &subject{object: ObjectOf(&t.Owner), request: request, templates: t, podDetails: podDetails{claims: t.claims}}
 }
 
 // addPod adds a Pod. If it is equivalent to the previous Pod, as the Pods of one template are, the
@@ -105,13 +96,12 @@ func (i *Impact) addPod(pod Pod) (err error) {
 	if err := recordTaggedPod(i.state, &pod); err != nil {
 		return err
 	}
-	s := &subject{object: Object{"v1", state.Pod.Kind, pod.Namespace, pod.Metadata.Name}, node: pod.Node, uid: pod.Metadata.UID}
+	s := &subject{object: pod.object(), node: pod.Node, uid: pod.Metadata.UID, podDetails: pod.podDetails}
 	i.last = pod
 	if last := len(i.subjects) - 1; last >= 0 && i.last.canShareRequest(i.subjects[last].request) {
 		s.request = i.subjects[last].request
 	} else {
-		s.request = &review.Request{Namespace: pod.Namespace, Creator: pod.creator()}
-		s.request.Pod, err = Completed(pod.Pod)
+		s.request, err = pod.request()
 	}
 	i.subjects = append(i.subjects, s)
 	return err

@@ -15,6 +15,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/binaryaffinity"
 	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/lineage"
@@ -27,6 +28,56 @@ type Pod struct {
 	Namespace, Node string
 	Ends            time.Time // the deletionTimestamp; zero unless the Pod is being deleted
 	unread          error     // set if only the name, namespace and node could be decoded
+	podDetails
+}
+
+// podDetails holds the fields of a Pod that only a Diagnosis needs.
+type podDetails struct {
+	claims        []string // names of its PersistentVolumeClaims
+	unschedulable string   // the scheduler's message, if it found no node
+	hook          bool     // the Pod is a Helm hook
+}
+
+type podCondition struct {
+	Type    corev1.PodConditionType `json:"type"`
+	Reason  string                  `json:"reason"`
+	Message string                  `json:"message"`
+}
+
+func (d *podDetails) readCondition(c podCondition) {
+	if c.Type == corev1.PodScheduled && c.Reason == corev1.PodReasonUnschedulable {
+		d.unschedulable = bounded.Shorten(c.Message, 512)
+	}
+}
+
+func (d *podDetails) readStatus(status *corev1.PodStatus) {
+	d.unschedulable = ""
+	for i := range status.Conditions {
+		c := &status.Conditions[i]
+		d.readCondition(podCondition{c.Type, c.Reason, c.Message})
+	}
+}
+
+func (p *Pod) object() Object { return Object{"v1", state.Pod.Kind, p.Namespace, p.Metadata.Name} }
+
+// runsOnEveryNode reports whether a DaemonSet controls the Pod.
+func (p *Pod) runsOnEveryNode() bool {
+	controller := controllerKind(&review.Request{Pod: p.Pod})
+	return controller != nil && *controller == daemonSetKind
+}
+
+// request returns the request that evaluates the Pod as if it were created again.
+func (p *Pod) request() (request *review.Request, err error) {
+	request = &review.Request{Namespace: p.Namespace, Creator: p.creator(), Stored: true}
+	request.Pod, err = Completed(p.Pod)
+	return request, err
+}
+
+// ReadPod decodes the document of an existing Pod, and reports whether the Pod has finished.
+func ReadPod(d *manifest.Document) (pod Pod, finished bool, err error) {
+	pod, finished, err = readPod(d.JSON)
+	pod.Namespace = d.Object.Namespace
+	return pod, finished, err
 }
 
 type podItem struct {
@@ -37,10 +88,12 @@ type podItem struct {
 	} `json:"metadata"`
 	Spec struct {
 		review.Spec
-		NodeName string `json:"nodeName"`
+		NodeName string      `json:"nodeName"`
+		Volumes  []podVolume `json:"volumes"`
 	} `json:"spec"`
 	Status struct {
-		Phase corev1.PodPhase `json:"phase"`
+		Phase      corev1.PodPhase `json:"phase"`
+		Conditions []podCondition  `json:"conditions"`
 	} `json:"status"`
 }
 
@@ -51,7 +104,13 @@ func (p *Pod) endsSoon(now time.Time) bool {
 }
 
 func (i *podItem) pod() Pod {
-	return Pod{Pod: review.Pod{Metadata: i.Metadata.Metadata, Spec: i.Spec.Spec}, Namespace: i.Metadata.Namespace, Node: i.Spec.NodeName, Ends: i.Metadata.DeletionTimestamp}
+	pod := Pod{Pod: review.Pod{Metadata: i.Metadata.Metadata, Spec: i.Spec.Spec}, Namespace: i.Metadata.Namespace, Node: i.Spec.NodeName, Ends: i.Metadata.DeletionTimestamp}
+	_, pod.hook = pod.Metadata.Annotations[helmHookAnnotation]
+	pod.Metadata.Annotations, pod.claims = review.RelevantAnnotations(pod.Metadata.Annotations), claimNames(i.Spec.Volumes)
+	for _, c := range i.Status.Conditions {
+		pod.readCondition(c)
+	}
+	return pod
 }
 
 // readPod decodes a Pod from JSON and reports whether it has finished. A Pod that admission could
@@ -60,7 +119,6 @@ func readPod(text []byte) (Pod, bool, error) {
 	var item podItem
 	unread := bounded.Unmarshal(text, &item, 0)
 	if unread == nil {
-		item.Metadata.Annotations = review.RelevantAnnotations(item.Metadata.Annotations)
 		return item.pod(), finished(item.Status.Phase), nil
 	}
 	var head struct {
@@ -75,10 +133,14 @@ func readPod(text []byte) (Pod, bool, error) {
 
 // estimateSize returns the approximate memory use of a Pod and its verdict in bytes. A typical Pod
 // takes 4 KiB.
-func estimateSize(pod *review.Pod) int {
+func estimateSize(pod *review.Pod, claims []string) int {
 	const each, value = 1 << 10, 96
 	text, _ := json.Marshal(pod) // cannot fail: the Pod was decoded from JSON
-	return each + len(text) + value*bounded.Values(text)
+	size := each + len(text) + value*bounded.Values(text)
+	for _, claim := range claims {
+		size += value + len(claim)
+	}
+	return size
 }
 
 func finished(phase corev1.PodPhase) bool {
@@ -91,6 +153,14 @@ func podFromObject(whole *corev1.Pod) Pod {
 	pod.Metadata = review.Metadata{Name: whole.Name, GenerateName: whole.GenerateName, UID: whole.UID,
 		Labels: whole.Labels, Annotations: review.RelevantAnnotations(whole.Annotations), OwnerReferences: whole.OwnerReferences}
 	pod.Spec.NodeSelector, pod.Spec.Tolerations, pod.Spec.SchedulingGates = whole.Spec.NodeSelector, whole.Spec.Tolerations, whole.Spec.SchedulingGates
+	pod.Spec.TopologySpreadConstraints = whole.Spec.TopologySpreadConstraints
+	_, pod.hook = whole.Annotations[helmHookAnnotation]
+	pod.readStatus(&whole.Status)
+	for i := range whole.Spec.Volumes {
+		if claim := whole.Spec.Volumes[i].PersistentVolumeClaim; claim != nil {
+			pod.claims = append(pod.claims, claim.ClaimName)
+		}
+	}
 	if a := whole.Spec.Affinity; a != nil {
 		pod.Spec.Affinity = &affinityclass.Affinity{PodAffinity: a.PodAffinity, PodAntiAffinity: a.PodAntiAffinity}
 		if n := a.NodeAffinity; n != nil {

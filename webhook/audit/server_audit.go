@@ -43,7 +43,7 @@ const (
 
 // newEvaluator returns an Evaluator for a fork of the State.
 func (r *Replica) newEvaluator(known *state.State) *Evaluator {
-	options := Options{Now: time.Now(), Running: true, serverCredentials: true}
+	options := Options{Now: time.Now(), Running: true, Objects: ClusterObjects{Config: r.Config, Mapper: r.Mapper}, serverCredentials: true}
 	options.Deployers = state.Fixed{State: known}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: known}}
 	return NewEvaluator(known, Once(r.Lineage, &Owners{}), KnownKinds(), options)

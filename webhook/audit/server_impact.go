@@ -60,7 +60,7 @@ func (r *Replica) predictImpact(ctx context.Context, change Change) (*ImpactRepo
 		if _, governed := evaluator.Mode(pod.Namespace); !governed && pod.Namespace != labelled {
 			return nil
 		}
-		before, size := bytesByNamespace[pod.Namespace], estimateSize(&pod.Pod)
+		before, size := bytesByNamespace[pod.Namespace], estimateSize(&pod.Pod, pod.claims)
 		if bytesByNamespace[pod.Namespace] += size; before+size > maxPodBytes/2 { // leave memory for the other namespaces
 			if before <= maxPodBytes/2 {
 				impact.Note(fmt.Sprintf("namespace %s was only partly evaluated: %v", pod.Namespace, errMemoryLimit))

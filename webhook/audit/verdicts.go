@@ -1,6 +1,8 @@
 package audit
 
 import (
+	"strings"
+
 	"github.com/cozystack/affinityclass/affinityclass"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/lineage"
@@ -50,6 +52,18 @@ func (s *Verdicts) Count(kind review.Kind) {
 
 // ReleaseOf returns the verdict's release as namespace/name, or "" if it has none.
 func ReleaseOf(v *review.Verdict) string { return releaseName(v.Facts.Release) }
+
+// SourceOf says where the verdict's classes come from, apart from those of its release. It returns ""
+// if there are no others.
+func SourceOf(v *review.Verdict) string {
+	var sources []string
+	for _, class := range v.Facts.Classes {
+		if source := v.Facts.Sources[class]; source != "" {
+			sources = append(sources, source)
+		}
+	}
+	return strings.Join(sources, ", ")
+}
 
 func releaseName(release *lineage.Object) string {
 	if release != nil {

@@ -3,6 +3,7 @@ package check
 import (
 	"cmp"
 	"context"
+	stdjson "encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -16,9 +17,11 @@ import (
 	"k8s.io/apimachinery/pkg/util/jsonmergepatch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/config/crd"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
@@ -33,7 +36,7 @@ func Deciding(change []manifest.Document, tenants state.TenantSource) ([]schema.
 	for i := range change {
 		kind := change[i].Object.GroupKind
 		if !slices.Contains(all, kind) {
-			return nil, errorAt(&change[i], fmt.Errorf("%s cannot affect other objects; a change may contain only %v", change[i].Object, all))
+			return nil, errorAt(&change[i], fmt.Errorf("%s cannot affect other objects; a change may contain only HelmReleases, workloads and %v", change[i].Object, all))
 		}
 		if change[i].Defaulted && !state.Lookup(kind).Cluster { // kubectl would use the namespace of its current context
 			return nil, errorAt(&change[i], fmt.Errorf("%s %s has no namespace; set metadata.namespace", kind.Kind, change[i].Object.Name))
@@ -75,6 +78,33 @@ func Changes(ctx context.Context, s *state.State, documents []manifest.Document,
 	return changes, warnings, nil
 }
 
+// Rejections returns the reasons for which the API server would reject the changes as updates of the
+// State's objects, such as a change to an immutable field.
+func Rejections(ctx context.Context, s *state.State, changes []audit.Change) (rejected []string, err error) {
+	for _, change := range changes {
+		before, stored := state.Object[client.Object](s, change.Kind, client.ObjectKeyFromObject(change.Object))
+		if !stored || change.Gone || change.Kind.Group != state.AffinityClass.Group {
+			continue
+		}
+		var texts [2][]byte
+		for n, object := range []client.Object{change.Object, before} {
+			typed := object.DeepCopyObject()
+			typed.GetObjectKind().SetGroupVersionKind(state.Lookup(change.Kind).GroupVersionKind) // list items have none
+			if texts[n], err = stdjson.Marshal(typed); err != nil {
+				return nil, err
+			}
+		}
+		invalid, err := crd.Validate(ctx, texts[0], texts[1])
+		if err != nil {
+			return nil, err
+		}
+		for _, each := range invalid {
+			rejected = append(rejected, fmt.Sprintf("%s %s: %s: %s", change.Kind.Kind, before.GetName(), each.Field, each.Detail))
+		}
+	}
+	return rejected, nil
+}
+
 // existingObject returns the State's object with the document's name, or nil.
 func existingObject(s *state.State, d *manifest.Document) client.Object {
 	name := types.NamespacedName{Namespace: d.Object.Namespace, Name: d.Object.Name}
@@ -88,7 +118,7 @@ func existingObject(s *state.State, d *manifest.Document) client.Object {
 // applyDocument merges a document into the existing object, validates the result and loads it.
 func applyDocument(ctx context.Context, loader *files.Loader, before client.Object, d *manifest.Document) (err error) {
 	if before != nil {
-		if d.JSON, err = mergeApplied(before, d); err != nil {
+		if d.JSON, err = MergeApplied(before, d); err != nil {
 			return errorAt(d, err)
 		}
 	}
@@ -101,9 +131,10 @@ func applyDocument(ctx context.Context, loader *files.Loader, before client.Obje
 	return loader.Add(d)
 }
 
-// mergeApplied approximates kubectl apply. Metadata is merged, as is all of a Node or Namespace. For
-// other kinds the spec is replaced. A document with a UID was exported from a cluster and is used as is.
-func mergeApplied(before client.Object, d *manifest.Document) ([]byte, error) {
+// MergeApplied approximates kubectl apply. Metadata is merged, as is all of a Node or Namespace. For
+// other kinds the spec is replaced, except that a release or workload without one keeps its own.
+// A document with a UID was exported from a cluster and is used as is.
+func MergeApplied(before client.Object, d *manifest.Document) ([]byte, error) {
 	if d.Object.UID != "" {
 		return d.JSON, nil
 	}
@@ -122,7 +153,9 @@ func mergeApplied(before client.Object, d *manifest.Document) ([]byte, error) {
 		if err := json.Unmarshal(text, &fields); err != nil {
 			return nil, err
 		}
-		delete(fields, "spec")
+		if applied, _ := bounded.Fields(d.JSON); applied["spec"] != nil || kind.Group == state.AffinityClass.Group || kind == state.Tenant {
+			delete(fields, "spec")
+		}
 		if text, err = json.Marshal(fields); err != nil {
 			return nil, err
 		}

@@ -26,7 +26,7 @@ func (s *Source) LoadPolicies(ctx context.Context, cluster *Cluster, namespace s
 	rules.Observe.Object = valuesFrom.Observe
 	st := state.New(rules)
 	tenants := st.Options().Tenants.Kind().GroupKind()
-	kinds := []schema.GroupKind{state.AffinityClass, state.AffinityExemption, state.Node}
+	kinds := []schema.GroupKind{state.AffinityClass, state.AffinityExemption, state.Node, state.RuntimeClass}
 	if namespace == "" {
 		kinds = append(kinds, state.Namespace)
 	}
@@ -61,8 +61,14 @@ func (c *Cluster) NewEvaluator(ctx context.Context, st *state.State, namespace s
 	if err != nil {
 		return nil, err
 	}
-	options := audit.Options{Mode: mode, Now: time.Now(), Running: true, Owners: owners, Refusal: c.OwnerKindChecker(ctx)}
+	options := audit.Options{Mode: mode, Now: time.Now(), Running: true, Owners: owners, Objects: c.Objects(), Refusal: c.OwnerKindChecker(ctx)}
 	options.State = state.Neighbours{Fixed: state.Fixed{State: st}}
+	options.Values = &ValuesFromResolver{Cluster: c}
 	options.Deployers = audit.ListDeployers(c.Cluster)
 	return audit.NewEvaluator(st, audit.Once(reader, owners), audit.KnownKinds(), options), nil
+}
+
+// Objects returns a reader for the cluster's complete objects.
+func (c *Cluster) Objects() audit.Objects {
+	return audit.ClusterObjects{Config: c.Config, Mapper: c.Kinds}
 }

@@ -58,5 +58,5 @@ status: {phase: Running}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {name: shrinking, namespace: shop, uid: s-shrinking, labels: {helm.toolkit.fluxcd.io/name: web}}
-spec: {replicas: 1, template: {spec: {containers: [{name: c, image: c}]}}}
+spec: {replicas: 1, template: {spec: {nodeSelector: {topology.kubernetes.io/zone: dc1}, containers: [{name: c, image: c}]}}}
 status: {replicas: 2}

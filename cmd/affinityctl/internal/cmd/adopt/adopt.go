@@ -25,6 +25,7 @@ import (
 type Options struct {
 	Namespace string
 	Apply     bool          // make the changes; otherwise nothing is written
+	Inject    bool          // also turn on injection; for Undo, turn off only injection
 	Timeout   time.Duration // how long to wait while no release makes progress
 }
 
@@ -33,17 +34,17 @@ type Options struct {
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	namespace := o.Namespace
 	*src.Namespace = namespace
-	found, err := assess(ctx, src, namespace)
-	for err == nil && o.Apply && (found.Next != "" || len(found.Awaited) > 0) {
-		if found.Next != "" {
-			err = setMode(ctx, src, namespace, found.Next)
+	found, err := o.assess(ctx, src)
+	for err == nil && o.Apply && (len(found.nextLabels()) > 0 || len(found.Awaited) > 0) {
+		if labels := found.nextLabels(); len(labels) > 0 {
+			err = takeStep(ctx, src, found, labels)
 		}
 		progressing := false
 		if err == nil {
 			progressing, err = o.waitForReleases(ctx, src, namespace)
 		}
 		if err == nil {
-			found, err = assess(ctx, src, namespace)
+			found, err = o.assess(ctx, src)
 		}
 		if !progressing {
 			break
@@ -56,8 +57,9 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 }
 
 // assess evaluates the namespace as if it were in deny mode, and determines the next mode.
-func assess(ctx context.Context, src *source.Source, namespace string) (*Report, error) {
-	report, read, err := auditcmd.Evaluate(ctx, src, auditcmd.Options{Mode: policy.Deny, Adopting: true})
+func (o *Options) assess(ctx context.Context, src *source.Source) (*Report, error) {
+	namespace := o.Namespace
+	report, read, err := auditcmd.Evaluate(ctx, src, o.auditOptions(policy.Deny))
 	if err != nil {
 		return nil, err
 	}
@@ -70,22 +72,36 @@ func assess(ctx context.Context, src *source.Source, namespace string) (*Report,
 		return nil, exit.Unavailable(fmt.Errorf("read namespace %s: %w", namespace, err))
 	}
 	a := &Report{Audit: report, Exempt: exemptionCandidates(report)}
-	if mode, governed := src.Rules.Scope.ModeOf(namespace, object.Labels); governed {
-		a.Mode = mode
+	if settings, governed := src.Rules.Scope.Read(namespace, object.Labels); governed {
+		a.Mode, a.Injecting = settings.Mode, settings.Inject
 		a.Awaited, _ = pendingReleases(read, namespace)
 	}
 	switch steps := []policy.Mode{policy.Audit, policy.Warn, policy.Deny}; {
 	case a.Mode == "":
-		return a, assessUngoverned(ctx, src, a, read, object)
+		err = o.assessUngoverned(ctx, src, a, read, object)
 	case a.Mode != policy.Deny && !a.blocked():
 		a.Next = steps[slices.Index(steps, a.Mode)+1]
 	}
-	return a, nil
+	if o.Inject && !a.Injecting {
+		// Injection moves Pods in every mode, but rejects none before deny mode.
+		a.InjectNext = a.Next != "" || a.Mode != "" && !a.mayStrandPods() && (a.Mode != policy.Deny || !hasDenials(&report.Summary))
+		a.injectBlocked = !a.InjectNext
+	}
+	return a, err
 }
 
-// assessUngoverned sets audit as the next mode, unless even that would reject something: a Pod with
-// invalid binary affinity, or Pods elsewhere that rely on an exemption for this namespace's accounts.
-func assessUngoverned(ctx context.Context, src *source.Source, a *Report, read *state.State, namespace *corev1.Namespace) error {
+func (o *Options) auditOptions(mode policy.Mode) auditcmd.Options {
+	options := auditcmd.Options{Mode: mode, Adopting: true}
+	if o.Inject {
+		options.Inject = new(true)
+	}
+	return options
+}
+
+// assessUngoverned sets audit as the next mode, unless even that would do harm. It would reject a Pod
+// with invalid binary affinity, and Pods elsewhere that rely on an exemption for this namespace's
+// accounts. It also delivers the classes, which separates a Pod from a volume outside its class.
+func (o *Options) assessUngoverned(ctx context.Context, src *source.Source, a *Report, read *state.State, namespace *corev1.Namespace) error {
 	metav1.SetMetaDataLabel(&namespace.ObjectMeta, policy.EnforceLabel, string(policy.Audit))
 	if _, could := src.Rules.Scope.ModeOf(namespace.Name, namespace.Labels); !could {
 		return fmt.Errorf("namespace %s is never governed: it is excluded by name or labelled cozystack.io/system", namespace.Name)
@@ -93,11 +109,11 @@ func assessUngoverned(ctx context.Context, src *source.Source, a *Report, read *
 	if err := source.RequireKinds(read, "", state.AffinityExemption); err != nil {
 		return err
 	}
-	report, _, err := auditcmd.Evaluate(ctx, src, auditcmd.Options{Mode: policy.Audit, Adopting: true})
+	report, _, err := auditcmd.Evaluate(ctx, src, o.auditOptions(policy.Audit))
 	if err != nil {
 		return err
 	}
-	if a.Ends = audit.ExemptionsOf(read.Policy(), namespace.Name); len(a.Ends) == 0 && !hasDenials(&report.Summary) {
+	if a.Ends = audit.ExemptionsOf(read.Policy(), namespace.Name); len(a.Ends) == 0 && !hasDenials(&report.Summary) && !a.mayStrandPods() {
 		a.Next = policy.Audit
 	}
 	return nil

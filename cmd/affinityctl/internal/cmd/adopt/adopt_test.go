@@ -5,7 +5,9 @@ import (
 	"testing"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/clitest"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/adopt"
 	"github.com/cozystack/affinityclass/test/harness/apiserver"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 func TestAdopt_NextStep(t *testing.T) {
@@ -102,5 +104,68 @@ func TestAdopt_RunningReleases(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// The stand-in API server rejects writes, so --apply would fail if it took a step.
+func TestAdopt_StopsBeforeStrandingVolume(t *testing.T) {
+	t.Parallel()
+	database := clitest.StatefulSet("annotations: {affinity.cozystack.io/class: dc1}", "", clitest.MountsData, "n2")
+	for _, tt := range []struct{ name, labels, forbidden string }{
+		{"not governed", "", ""},
+		{"volumes cannot be read", "", "persistentvolumes"},
+		{"in audit mode", "affinity.cozystack.io/enforce: audit", ""},
+		{"in deny mode", clitest.Injecting, ""},
+	} {
+		cluster := clitest.ServeWithStorage(t, clitest.TwoZones(tt.labels, "", database, clitest.VolumeIn("dc2")))
+		cluster.Forbid(tt.forbidden)
+		var report adopt.Report
+		code := clitest.InvokeJSON(t, "", &report, "adopt", "shop", "--inject", "--apply", "--kubeconfig", cluster.Kubeconfig(t, ""))
+		if found := report.Audit.Summary.Problems[audit.VolumeOutsideClass] == 1; code != 1 || report.Next != "" || report.InjectNext || found != (tt.forbidden == "") {
+			t.Errorf("%s: exit code %d: %+v, %+v", tt.name, code, report, report.Audit)
+		}
+	}
+}
+
+func TestAdopt_Inject(t *testing.T) {
+	t.Parallel()
+	workload := clitest.StatefulSet("annotations: {affinity.cozystack.io/class: dc1}", "", "", "n2")
+	for _, tt := range []struct {
+		labels, flag string
+		code         int
+		want         string
+	}{
+		{"", "--inject", 0, "kubectl label namespace shop affinity.cozystack.io/enforce=audit affinity.cozystack.io/inject=true --overwrite"},
+		{"affinity.cozystack.io/enforce: warn", "--inject=false", 1, "With --inject"},
+		{"affinity.cozystack.io/enforce: warn", "--inject", 0, "enforce=deny affinity.cozystack.io/inject=true"},
+		{clitest.Denying, "--inject", 0, "shop affinity.cozystack.io/inject=true --overwrite"},
+		{clitest.Injecting, "--inject", 0, "restart the workloads"},
+	} {
+		cluster := apiserver.New(t, clitest.TwoZones(tt.labels, "", workload))
+		code, out, errs := clitest.Invoke(t, "", "adopt", "-n", "shop", tt.flag, "--kubeconfig", cluster.Kubeconfig(t, ""))
+		if code != tt.code || !strings.Contains(out, tt.want) {
+			t.Errorf("%+v: exit code %d: %s%s", tt, code, out, errs)
+		}
+	}
+}
+
+func TestAdopt_UndoInjection(t *testing.T) {
+	t.Parallel()
+	const pinned = "nodeSelector: {zone: dc1}"
+	for _, tt := range []struct {
+		labels, template string
+		stops, blocked   bool
+	}{
+		{clitest.Injecting, "", false, true},
+		{clitest.Injecting, pinned, true, false},
+		{strings.Replace(clitest.Injecting, "deny", "warn", 1), "", true, false},
+		{clitest.Denying, "", false, false},
+	} {
+		cluster := apiserver.New(t, clitest.TwoZones(tt.labels, "affinity.cozystack.io/default-class: dc1", clitest.StatefulSet("", tt.template, pinned, "n1")))
+		var report adopt.UndoReport
+		code := clitest.InvokeJSON(t, "", &report, "adopt", "shop", "--undo", "--inject", "--kubeconfig", cluster.Kubeconfig(t, ""))
+		if report.StopsInjection != tt.stops || (report.Blocking != nil) != tt.blocked || (code == 1) != tt.blocked || report.RemovesLabel || report.Applied {
+			t.Errorf("%+v: exit code %d: %+v", tt, code, report)
+		}
 	}
 }

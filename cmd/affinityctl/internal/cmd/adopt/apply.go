@@ -4,6 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -20,8 +23,8 @@ import (
 
 // This file makes the cluster changes that turn on enforcement in a namespace.
 
-// setMode sets the enforce label of the namespace, and reports that on standard error.
-func setMode(ctx context.Context, src *source.Source, namespace string, mode policy.Mode) error {
+// takeStep sets the labels of the next step, and reports that on standard error.
+func takeStep(ctx context.Context, src *source.Source, step *Report, labels map[string]*string) error {
 	cluster, err := src.Connect()
 	if err != nil {
 		return err
@@ -30,23 +33,29 @@ func setMode(ctx context.Context, src *source.Source, namespace string, mode pol
 	if err != nil {
 		return exit.Unavailable(err)
 	}
-	if err := setEnforceLabel(ctx, writer, namespace, new(string(mode))); err != nil {
+	namespace := step.Audit.Namespace
+	if err := setLabels(ctx, writer, namespace, labels); err != nil {
 		return err
 	}
-	fmt.Fprintf(src.Stderr, "namespace %s is in mode %s\n", namespace, mode)
+	if step.InjectNext {
+		fmt.Fprintf(src.Stderr, "injection is on in namespace %s\n", namespace)
+	}
+	if step.Next != "" {
+		fmt.Fprintf(src.Stderr, "namespace %s is in mode %s\n", namespace, step.Next)
+	}
 	return nil
 }
 
-// setEnforceLabel sets the label to value, or removes it if value is nil.
-func setEnforceLabel(ctx context.Context, c client.Client, namespace string, value *string) error {
+// setLabels sets labels of a namespace in one request. A nil value removes a label.
+func setLabels(ctx context.Context, c client.Client, namespace string, labels map[string]*string) error {
 	object := &corev1.Namespace{}
 	object.Name = namespace
-	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"labels": map[string]*string{policy.EnforceLabel: value}}})
+	patch, err := json.Marshal(map[string]any{"metadata": map[string]any{"labels": labels}})
 	if err == nil {
 		err = c.Patch(ctx, object, client.RawPatch(types.MergePatchType, patch))
 	}
 	if err != nil {
-		return exit.Unavailable(fmt.Errorf("change label %s of namespace %s: %w", policy.EnforceLabel, namespace, err))
+		return exit.Unavailable(fmt.Errorf("change label %s of namespace %s: %w", strings.Join(slices.Sorted(maps.Keys(labels)), " and "), namespace, err))
 	}
 	return nil
 }

@@ -3,11 +3,11 @@
 package adopt
 
 import (
+	"errors"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
 )
 
@@ -15,7 +15,7 @@ import (
 type command struct {
 	cmdutil.Flags
 	Options
-	undo bool
+	undo, allNamespaces bool
 }
 
 // New returns the adopt command.
@@ -31,11 +31,17 @@ Neither audit nor warn rejects a Pod for its placement.
 
 With --apply, the command sets the label affinity.cozystack.io/enforce to each mode in turn.
 After each step it waits for the releases to be upgraded and evaluates the namespace again.
-It stops if something would be denied; fix that and run it again.
+It stops if something would be denied or a Pod is Pending because of its class; fix that and
+run it again. It takes no step while a bound volume is outside its Pod's class, because the
+recreated Pod would stay Pending.
+
+With --inject, Pods are evaluated as they would be after injection, and the first step also
+sets the label affinity.cozystack.io/inject. Running Pods move only when they are recreated.
 
 Removing the label does not remove the values that the server added to HelmReleases, so
-their Pods stay pinned. --undo lists those values, and --undo --apply removes the label and
+their Pods stay pinned. --undo lists those values, and --undo --apply removes both labels and
 then the values. Flux then upgrades the affected releases, which restarts their Pods.
+--undo --inject turns off only injection, unless deny mode would then reject Pods.
 
 Without --apply, nothing is written.
 
@@ -47,19 +53,35 @@ something must be fixed first; 2 for invalid usage; 4 if the cluster could not b
   # Advance the mode as far as is safe
   affinityctl adopt shop --apply
 
+  # Do the same, and have the server add the class to every new Pod
+  affinityctl adopt shop --inject --apply
+
   # Stop governing the namespace and remove the derived values
   affinityctl adopt shop --undo --apply`,
-		Args: cmdutil.RequireArgs("the namespace to adopt", cobra.ExactArgs(1)),
+		Args: func(cmd *cobra.Command, args []string) error {
+			switch {
+			case o.allNamespaces:
+				return errors.New("adopt changes one namespace at a time; run affinityctl audit -A to assess all of them")
+			case len(args) == 0 && *o.Source.Namespace != "":
+				return nil
+			}
+			return cmdutil.RequireArgs("the namespace to adopt", cobra.ExactArgs(1))(cmd, args)
+		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return o.run(cmd, *o.Source.Namespace)
+			}
 			return o.run(cmd, cmdutil.NameArg(args, "ns", "namespace", "namespaces"))
 		},
 	}
 	f := cmd.Flags()
 	f.BoolVar(&o.Apply, "apply", false, "make the changes instead of only reporting them")
 	f.BoolVar(&o.undo, "undo", false, "stop governing the namespace and remove what the server derived on its HelmReleases")
+	f.BoolVar(&o.Inject, "inject", false, "also turn on injection, which adds the class to new Pods; with --undo, turn off only injection")
 	f.DurationVar(&o.Timeout, "timeout", o.Timeout, "how long to wait while no release makes progress")
 	o.Rules.AddRules(f)
-	o.AddFlags(cmd, "ignored; pass the namespace as an argument instead")
+	o.AddFlags(cmd, "namespace to adopt, if there is no argument")
+	f.BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "not supported: namespaces are adopted one at a time")
 	return cmd
 }
 
@@ -70,11 +92,11 @@ func (o *command) run(cmd *cobra.Command, namespace string) error {
 		if err != nil {
 			return err
 		}
-		return o.Print(cmd, report, false)
+		return o.Print(cmd, report, report.Blocking != nil)
 	}
 	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)
 	if err != nil {
 		return err
 	}
-	return o.Print(cmd, report, report.Next == "" && (report.Mode != policy.Deny || report.blocked()))
+	return o.Print(cmd, report, report.failed())
 }

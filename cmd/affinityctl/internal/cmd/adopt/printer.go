@@ -3,11 +3,14 @@ package adopt
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	auditcmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/audit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 func (e *ExemptionCandidate) String() string {
@@ -26,8 +29,14 @@ func (a *Report) Text(width int) string {
 	if a.Mode != "" {
 		now = "in mode " + string(a.Mode)
 	}
+	if a.Injecting {
+		now += ", with injection"
+	}
 	b.WriteString(output.Wrap(fmt.Sprintf("Namespace %s is %s. %s", a.Audit.Namespace, now, a.nextStep()), width, 2))
 	if len(a.Awaited) == 0 && len(a.Exempt) > 0 {
+		if !a.Injecting && !a.InjectNext && !a.injectBlocked {
+			b.WriteString(output.Wrap("With --inject, the server adds the class to Pods that lack it.", width, 2))
+		}
 		b.WriteString(output.Wrap("For Pods that cannot be fixed, add an AffinityExemption for their creator, limited by ownerKind or podSelector:", width, 2))
 		for i := range a.Exempt {
 			b.WriteString(output.Wrap("  "+a.Exempt[i].String(), width, 4))
@@ -38,9 +47,16 @@ func (a *Report) Text(width int) string {
 
 // nextStep tells the user what to do next.
 func (a *Report) nextStep() string {
+	labels, summary := a.nextLabels(), &a.Audit.Summary
 	switch lost := a.releasesWithLostClass(); {
-	case a.Next != "":
-		return fmt.Sprintf("Next: kubectl label namespace %s %s=%s --overwrite, or this command with --apply", a.Audit.Namespace, policy.EnforceLabel, a.Next)
+	case len(labels) > 0:
+		var pairs []string
+		for _, key := range slices.Sorted(maps.Keys(labels)) {
+			pairs = append(pairs, key+"="+*labels[key])
+		}
+		return fmt.Sprintf("Next: kubectl label namespace %s %s --overwrite, or this command with --apply", a.Audit.Namespace, strings.Join(pairs, " "))
+	case summary.Problems[audit.VolumeOutsideClass] > 0:
+		return "First move the volumes listed above, or name classes that contain them; their Pods would stay Pending in any mode"
 	case len(a.Ends) > 0:
 		return "Exemptions do not apply to the service accounts of a governed namespace. First remove them from AffinityExemption " + output.Some(a.Ends, 5) + ", and check the effect with affinityctl impact"
 	case a.Mode == "":
@@ -49,8 +65,12 @@ func (a *Report) nextStep() string {
 		return "First fix these releases, whose class is missing or not allowed: " + output.Some(lost, 5)
 	case len(a.Awaited) > 0:
 		return "These releases are getting their class or being upgraded; run this again when they are ready: " + output.Some(a.Awaited, 5)
-	case a.blocked():
+	case a.blocked() || a.injectBlocked:
 		return "First fix the problems listed above"
+	case summary.Outside > 0:
+		return output.Plural(summary.Outside, "Pod") + " listed above can run outside the class until recreated; restart the workloads to move them"
+	case len(summary.Problems) > 0:
+		return "No Pod is rejected, but the problems listed above remain"
 	default:
 		return "Nothing is left to do"
 	}
@@ -58,7 +78,13 @@ func (a *Report) nextStep() string {
 
 // Text formats the report for a terminal.
 func (r *UndoReport) Text(width int) string {
-	if !r.RemovesLabel && len(r.Releases) == 0 {
+	switch {
+	case r.Blocking != nil:
+		return auditcmd.Report{Report: r.Blocking}.Text(width) + output.Wrap(fmt.Sprintf(
+			"Injection stays on in namespace %s: without it, deny mode would reject the Pods listed above. Fix them, or switch to warn mode first.", r.Namespace), width, 2)
+	case r.injectionOnly && !r.StopsInjection:
+		return output.Wrap(fmt.Sprintf("Injection is not on in namespace %s. Nothing to undo.", r.Namespace), width, 2)
+	case !r.RemovesLabel && !r.StopsInjection && len(r.Releases) == 0:
 		return output.Wrap(fmt.Sprintf("Namespace %s has no %s label and no derived fields. Nothing to undo.", r.Namespace, policy.EnforceLabel), width, 2)
 	}
 	var b strings.Builder
@@ -68,6 +94,9 @@ func (r *UndoReport) Text(width int) string {
 	}
 	if r.RemovesLabel {
 		b.WriteString(output.Wrap(fmt.Sprintf("%s from Namespace %s: label %s", verb, r.Namespace, policy.EnforceLabel), width, 2))
+	}
+	if r.StopsInjection {
+		b.WriteString(output.Wrap(fmt.Sprintf("%s from Namespace %s: injection (label %s). Running Pods keep their injected constraints until they are recreated.", verb, r.Namespace, policy.InjectLabel), width, 2))
 	}
 	for _, release := range r.Releases {
 		b.WriteString(output.Wrap(fmt.Sprintf("%s from HelmRelease %s/%s: %s", verb, r.Namespace, release.Name, strings.Join(release.Fields, ", ")), width, 2))

@@ -26,6 +26,28 @@ type Report struct {
 	// Ends lists the AffinityExemptions that name a service account of the namespace. They stop
 	// applying to that account once the namespace is governed.
 	Ends []string `json:"ends,omitempty"`
+	// Injecting is true if injection is on now. InjectNext is true if the next step turns it on.
+	Injecting  bool `json:"injecting,omitempty"`
+	InjectNext bool `json:"injectNext,omitempty"`
+
+	injectBlocked bool // injection was asked for, but something must be fixed first
+}
+
+// nextLabels returns the labels that the next step sets on the namespace.
+func (a *Report) nextLabels() map[string]*string {
+	labels := map[string]*string{}
+	if a.Next != "" {
+		labels[policy.EnforceLabel] = new(string(a.Next))
+	}
+	if a.InjectNext {
+		labels[policy.InjectLabel] = new("true")
+	}
+	return labels
+}
+
+// failed reports whether something must be fixed before adoption can go on or count as finished.
+func (a *Report) failed() bool {
+	return len(a.nextLabels()) == 0 && (a.Mode != policy.Deny || a.blocked() || a.injectBlocked)
 }
 
 // UndoReport lists what --undo removes from a namespace.
@@ -36,6 +58,12 @@ type UndoReport struct {
 	// RemovesLabel is true if the namespace had the enforce label.
 	RemovesLabel bool            `json:"removesLabel"`
 	Releases     []UndoneRelease `json:"releases"`
+	// StopsInjection is true if the inject label is removed, or set to false in a platform namespace.
+	StopsInjection bool `json:"stopsInjection,omitempty"`
+	// Blocking is set if injection stays on, because deny mode would reject Pods without it.
+	Blocking *audit.Report `json:"blocking,omitempty"`
+
+	injectionOnly bool
 }
 
 // UndoneRelease is a HelmRelease that has derived fields.
@@ -50,10 +78,16 @@ type UndoneRelease struct {
 // hasDenials reports whether anything is denied or could not be evaluated.
 func hasDenials(s *audit.Summary) bool { return s.Denied+s.Unknown+s.Missing > 0 || s.Unread() }
 
-// blocked reports whether deny mode might reject something, now or while releases are upgraded.
+// blocked reports whether deny mode might reject something, now or while releases are upgraded, or
+// whether a class keeps a Pod from running.
 func (a *Report) blocked() bool {
 	s := &a.Audit.Summary
-	return len(a.Awaited) > 0 || hasDenials(s) || a.Mode != "" && s.Underived > 0
+	return len(a.Awaited) > 0 || hasDenials(s) || a.Mode != "" && s.Underived > 0 || a.mayStrandPods() || s.Problems[audit.PendingInClass] > 0
+}
+
+// mayStrandPods reports whether a bound volume is outside its Pod's class, or might be.
+func (a *Report) mayStrandPods() bool {
+	return a.Audit.Summary.Problems[audit.VolumeOutsideClass] > 0 || a.Audit.Summary.Unread()
 }
 
 // releasesWithLostClass returns the releases whose class is missing or not allowed.

@@ -25,6 +25,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/delivery"
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
+	auditcmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/audit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
@@ -42,8 +43,10 @@ const platformAdvice = "add it to the chart value excludedNamespaces, or uninsta
 const platformWebhook = "mutate-pod-platform.affinity.cozystack.io"
 
 // Undo reports the fields that the server derived in a namespace. With Apply it removes the
-// namespace's enforce label, and then those fields. It needs no running server.
+// namespace's enforce and inject labels, and then those fields. With Inject it only turns off
+// injection. It needs no running server.
 func Undo(ctx context.Context, src *source.Source, o Options) (*UndoReport, error) {
+	*src.Namespace = o.Namespace
 	cluster, err := src.Connect()
 	if err != nil {
 		return nil, err
@@ -59,6 +62,9 @@ func Undo(ctx context.Context, src *source.Source, o Options) (*UndoReport, erro
 	case err != nil:
 		return nil, exit.Unavailable(fmt.Errorf("read namespace %s: %w", o.Namespace, err))
 	}
+	if o.Inject {
+		return o.undoInjection(ctx, src, c, namespace)
+	}
 	others := maps.Clone(namespace.Labels)
 	delete(others, policy.EnforceLabel)
 	if _, governed := src.Rules.Scope.ModeOf(o.Namespace, others); governed {
@@ -68,8 +74,14 @@ func Undo(ctx context.Context, src *source.Source, o Options) (*UndoReport, erro
 		return nil, err
 	}
 
-	mode, labelled := namespace.Labels[policy.EnforceLabel]
-	report := &UndoReport{Namespace: o.Namespace, RemovesLabel: labelled, Applied: o.Apply}
+	removed, restored := map[string]*string{}, map[string]*string{}
+	for _, key := range []string{policy.EnforceLabel, policy.InjectLabel} {
+		if value, ok := namespace.Labels[key]; ok {
+			removed[key], restored[key] = nil, &value
+		}
+	}
+	labelled := len(removed) > 0
+	report := &UndoReport{Namespace: o.Namespace, RemovesLabel: restored[policy.EnforceLabel] != nil, StopsInjection: restored[policy.InjectLabel] != nil, Applied: o.Apply}
 	if report.Releases, err = planUndo(ctx, c, o.Namespace); err != nil {
 		return nil, exit.Unavailable(err)
 	}
@@ -77,7 +89,7 @@ func Undo(ctx context.Context, src *source.Source, o Options) (*UndoReport, erro
 		return report, nil
 	}
 	if labelled {
-		if err := setEnforceLabel(ctx, c, o.Namespace, nil); err != nil {
+		if err := setLabels(ctx, c, o.Namespace, removed); err != nil {
 			return nil, err
 		}
 		// Plan again, since a release may have been derived in the meantime.
@@ -89,13 +101,43 @@ func Undo(ctx context.Context, src *source.Source, o Options) (*UndoReport, erro
 		err := undoRelease(ctx, c, client.ObjectKey{Namespace: o.Namespace, Name: release.Name})
 		if errors.Is(err, errStillGoverned) && labelled && i == 0 {
 			// Without its label the namespace has the platform's mode, which may be stricter.
-			err = errors.Join(err, setEnforceLabel(ctx, c, o.Namespace, &mode))
+			err = errors.Join(err, setLabels(ctx, c, o.Namespace, restored))
 		}
 		if err != nil {
 			return nil, exit.Unavailable(fmt.Errorf("undo HelmRelease %s/%s, after %d of %d releases: %w", o.Namespace, release.Name, i, len(report.Releases), err))
 		}
 	}
 	return report, nil
+}
+
+// undoInjection turns off injection and leaves the namespace governed, unless deny mode would then
+// reject Pods.
+func (o *Options) undoInjection(ctx context.Context, src *source.Source, c client.Client, namespace *corev1.Namespace) (*UndoReport, error) {
+	settings, governed := src.Rules.Scope.Read(namespace.Name, namespace.Labels)
+	report := &UndoReport{Namespace: o.Namespace, Releases: []UndoneRelease{}, injectionOnly: true}
+	if !settings.Inject {
+		return report, nil
+	}
+	if governed && settings.Mode == policy.Deny {
+		without, _, err := auditcmd.Evaluate(ctx, src, auditcmd.Options{Mode: policy.Deny, Inject: new(false)})
+		if err != nil {
+			return nil, err
+		}
+		if hasDenials(&without.Summary) {
+			report.Blocking = without
+			return report, nil
+		}
+	}
+	if report.StopsInjection, report.Applied = true, o.Apply; !o.Apply {
+		return report, nil
+	}
+	var value *string
+	others := maps.Clone(namespace.Labels)
+	delete(others, policy.InjectLabel)
+	if platform, _ := src.Rules.Scope.Read(namespace.Name, others); platform.Inject {
+		value = new("false") // overrides platformNamespaces.inject
+	}
+	return report, setLabels(ctx, c, o.Namespace, map[string]*string{policy.InjectLabel: value})
 }
 
 // checkNoWebhookSelects returns an error if the server's Pod webhook selects a namespace with these

@@ -26,22 +26,29 @@ type command struct {
 
 // New returns the audit command.
 func New() *cobra.Command {
-	o := &command{Flags: cmdutil.NewFlags(policyReportFormat), Options: Options{Mode: policy.Deny}, failOn: failOn{"denied", "missing", "underived", "unknown"}}
+	o := &command{Flags: cmdutil.NewListFlags(policyReportFormat), Options: Options{Mode: policy.Deny}, failOn: failOn{"denied", "missing", "underived", "unknown", "pending", "stuck", "ineffective"}}
 	cmd := &cobra.Command{
 		Use:   "audit",
 		Short: "List running Pods that would be denied, or are outside their class",
 		Long: `Evaluate every unfinished Pod as if it were created now. Pods are evaluated in deny
-mode, whatever the labels of their namespace, unless you set --mode. Run this command
-before you switch a namespace or a class to deny.
+mode, whatever the labels of their namespace, unless you set --mode. Where injection is
+on, they are evaluated as they would be after injection. Run this command before you
+switch a namespace or a class to deny.
 
 The report is grouped by release. It lists Pods that would be denied or get a warning,
 Pods whose verdict could not be determined, and Pods on a node outside their class, for
 example because the node was relabelled. A Pod with required binary affinity is checked
 for whether it could be recreated.
 
-The report also lists workloads whose missing Pods would be denied, CronJobs and
-operator resources whose next Pod would be denied, and releases that name a class but
-have not received it.
+The report also lists workloads whose missing or future Pods would be denied, releases
+that name a class but have not received it, and these problems (by --fail-on value):
+
+  pending      Pods that are Pending because of their class, and bound volumes that
+               their Pod's class cannot reach
+  stuck        failed or suspended class changes, and Jobs whose Pods are denied
+  ineffective  class annotations without effect, releases with a class to which no Pod
+               leads, and Helm hooks without a Flux label
+  foreign      Pods on the nodes of an exclusive class that their namespace may not use
 
 Two kinds of Pods are skipped: those that are due to terminate within ten minutes, and
 those from an older revision of a workload that is rolling out a valid template.
@@ -53,7 +60,10 @@ counts these Pods. If an exemption sets neither field, a violating Pod that it m
 cover is reported as unknown.
 
 The command reads with your credentials, lists Pods and releases in pages, and changes
-nothing.
+nothing. With --snapshot it reads files instead, such as the output of
+"kubectl get -A -o yaml" for affinityclasses, affinityexemptions, tenants, namespaces,
+nodes, helmreleases, pods, workloads, pvc and pv. It then covers all namespaces unless
+you set -n.
 
 Exit codes: 0 if nothing in --fail-on was found; 1 if something was; 2 if the usage is
 invalid; 4 if the cluster could not be read.`,
@@ -71,8 +81,9 @@ invalid; 4 if the cluster could not be read.`,
 	f := cmd.Flags()
 	f.BoolVarP(&o.AllNamespaces, "all-namespaces", "A", false, "audit all namespaces")
 	f.BoolVar(&o.misplaced, "placed", false, "instead, list Pods and Machines that no longer fit their node because of changed labels, a NoExecute taint or their class")
-	f.Var(&o.failOn, "fail-on", "comma-separated findings that cause exit code 1: denied, missing (Pods), outside (their class), underived (class not received), unknown, warned; or none")
+	f.Var(&o.failOn, "fail-on", "comma-separated findings that cause exit code 1: denied, missing (Pods), outside (their class), underived (class not received), unknown, warned, pending, stuck, ineffective, foreign; or none")
 	f.Var(&o.Mode, "mode", "evaluate as if the namespace had this mode: deny, warn or audit")
+	o.AddSnapshotFlags(cmd)
 	o.Rules.AddRules(f)
 	o.AddFlags(cmd, "namespace of the Pods (default: the namespace of the current context)")
 	return cmd

@@ -7,14 +7,23 @@ import (
 	"strings"
 
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // failOn is the value of --fail-on: the kinds of findings that cause exit status 1.
 type failOn []string
 
+// problemReasons maps the values that stand for problems to their reasons.
+var problemReasons = map[string][]review.Reason{
+	"pending":     {audit.PendingInClass, audit.VolumeOutsideClass},
+	"stuck":       {audit.ClassChangeStuck, audit.JobBlocked},
+	"ineffective": {audit.ClassIgnored, audit.NoPodInRelease, audit.HookWithoutRelease},
+	"foreign":     {audit.ForeignPod},
+}
+
 // Values returns the allowed values.
 func (f *failOn) Values() []string {
-	return []string{"denied", "missing", "outside", "underived", "unknown", "warned", "none"}
+	return []string{"denied", "missing", "outside", "underived", "unknown", "warned", "pending", "stuck", "ineffective", "foreign", "none"}
 }
 
 // Set implements pflag.Value.
@@ -40,5 +49,10 @@ func (f *failOn) Type() string { return "list" }
 func (f *failOn) matches(s *audit.Summary) bool {
 	counts := map[string]int{"denied": s.Denied, "warned": s.Warned, "outside": s.Outside, "unknown": s.Unknown,
 		"missing": s.Missing, "underived": s.Underived}
+	for what, reasons := range problemReasons {
+		for _, reason := range reasons {
+			counts[what] += s.Problems[reason]
+		}
+	}
 	return slices.ContainsFunc(*f, func(what string) bool { return counts[what] > 0 || what == "unknown" && s.Unread() })
 }

@@ -30,18 +30,14 @@ type scheduledObject struct {
 
 // FindMisplaced lists the Pods and Machines that could not be scheduled onto their current node today.
 func FindMisplaced(ctx context.Context, src *source.Source, o Options) (*MisplacedReport, error) {
-	cluster, err := src.Connect()
-	if err != nil {
-		return nil, err
-	}
-	namespace, err := cluster.TargetNamespace(ctx, o.AllNamespaces)
+	in, err := o.load(ctx, src)
 	if err != nil {
 		return nil, err
 	}
 	var all []scheduledObject
 	var convertErr error
-	st := state.New(state.Options{Observe: state.Observer{Object: func(kind schema.GroupKind, object client.Object) {
-		if kind != state.Pod && kind != state.Machine || source.NodeName(object) == "" {
+	options := state.Options{Observe: state.Observer{Object: func(kind schema.GroupKind, object client.Object) {
+		if kind != state.Pod && kind != state.Machine || source.NodeName(object) == "" || in.namespace != "" && object.GetNamespace() != in.namespace {
 			return
 		}
 		request, err := source.PlacementRequest(object)
@@ -50,26 +46,38 @@ func FindMisplaced(ctx context.Context, src *source.Source, o Options) (*Misplac
 			return
 		}
 		all = append(all, scheduledObject{request, ownerName(object)})
-	}}})
-	err = cluster.List(ctx, st, "", state.Node)
-	if err == nil {
-		err = cluster.List(ctx, st, namespace, state.Pod, state.Machine)
-	}
-	if err = cmp.Or(err, convertErr); err != nil {
-		return nil, exit.Unavailable(err)
-	}
-	if err := source.RequireKinds(st, namespace, state.Node, state.Pod, state.Machine); err != nil {
+	}}}
+	st, err := in.loadPlacement(ctx, options)
+	if err != nil {
 		return nil, err
 	}
-	report, policies, err := Evaluate(ctx, src, o) // a Pod's class comes from its lineage, not from its labels
+	if convertErr != nil {
+		return nil, exit.Unavailable(convertErr)
+	}
+	report, err := o.evaluate(ctx, src, in) // a Pod's class comes from its lineage, not from its labels
 	if err != nil {
 		return nil, err
 	}
 	found := selectMisplaced(st, all, report)
-	if mismatch := source.RulesMismatch(policies, namespace); mismatch != nil {
+	if mismatch := source.RulesMismatch(in.state, in.namespace); mismatch != nil {
 		found.Notes = append(found.Notes, mismatch.Error())
 	}
 	return found, nil
+}
+
+// loadPlacement reads the nodes, Pods and Machines into a new State.
+func (in *input) loadPlacement(ctx context.Context, options state.Options) (*state.State, error) {
+	if in.snapshot != nil {
+		if missing := in.state.Unread("", state.Node, state.Pod); missing != nil {
+			return nil, missing
+		}
+		return in.snapshot.NewState(options)
+	}
+	st := state.New(options)
+	if err := cmp.Or(in.cluster.List(ctx, st, "", state.Node), in.cluster.List(ctx, st, in.namespace, state.Pod, state.Machine)); err != nil {
+		return nil, exit.Unavailable(err)
+	}
+	return st, source.RequireKinds(st, in.namespace, state.Node, state.Pod, state.Machine)
 }
 
 func selectMisplaced(st *state.State, all []scheduledObject, report *audit.Report) *MisplacedReport {

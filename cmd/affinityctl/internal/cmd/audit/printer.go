@@ -4,11 +4,15 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
+	"path"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
 	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
 )
 
 // Text formats the report for a terminal.
@@ -24,8 +28,50 @@ func (r Report) Text(width int) string {
 	if s.Missing+s.Underived > 0 {
 		b.WriteString(output.Wrap(fmt.Sprintf("Missing Pods that would be denied: %d. Releases that have not received their class: %d", s.Missing, s.Underived), width, 2))
 	}
+	if len(s.Problems) > 0 {
+		var counts []string
+		for _, reason := range slices.Sorted(maps.Keys(s.Problems)) {
+			counts = append(counts, fmt.Sprintf("%d %s", s.Problems[reason], reason))
+		}
+		b.WriteString(output.Wrap("Other problems: "+strings.Join(counts, ", "), width, 2))
+	}
 	b.WriteString(output.Wrap(r.scope(), width, 2))
 	return b.String()
+}
+
+// Listing implements output.List. It has a row for each object with a finding or problem.
+func (r Report) Listing() output.Listing {
+	listing := output.Listing{
+		Header: []string{"NAMESPACE", "OBJECT", "VERDICT", "REASON", "CLASS", "RELEASE", "NODE"},
+		Empty:  "No problems found.", Summary: r.scope(), Notes: r.Notes,
+	}
+	named := map[[3]string]bool{}
+	for i := range r.Releases {
+		release := &r.Releases[i]
+		add := func(namespace, kind, name string, verdict review.Kind, reason review.Reason, node, note string) {
+			row := output.Row{Note: note, Cells: []string{namespace, strings.ToLower(kind) + "/" + name, cmp.Or(string(verdict), "-"), string(reason),
+				cmp.Or(release.Class, "-"), cmp.Or(release.Release, "-"), cmp.Or(node, "-")}}
+			if key := [3]string{namespace, kind, name}; !named[key] {
+				named[key], row.Names = true, output.Names("", kind, name)
+			}
+			listing.Rows = append(listing.Rows, row)
+		}
+		for _, f := range release.Findings {
+			add(release.Namespace, "Pod", f.Pod, f.Verdict, f.Reason, f.Node, f.Sentence())
+		}
+		for _, w := range release.Workloads {
+			add(release.Namespace, w.Kind, w.Name, w.Verdict, w.Reason, "", w.Lacks()+": "+w.Message)
+		}
+		if release.Underived != "" {
+			add(release.Namespace, "HelmRelease", path.Base(release.Release), "", review.ClassUnderived, "", release.Underived)
+		}
+		for _, p := range release.Problems {
+			for _, object := range p.Objects {
+				add(object.Namespace, object.Kind, object.Name, "", p.Reason, "", p.Message)
+			}
+		}
+	}
+	return listing
 }
 
 // scope names the namespaces that were read, so that an empty report is not mistaken for a clean
@@ -45,7 +91,11 @@ func printRelease(b *strings.Builder, r *audit.Release, width int) {
 			head += ", namespace " + r.Namespace
 		}
 	}
-	head += fmt.Sprintf(" (class %s, mode %s): %d of %d Pods", cmp.Or(r.Class, "none"), cmp.Or(string(r.Mode), "none"), len(r.Findings), r.Pods)
+	class := cmp.Or(r.Class, "none")
+	if r.ClassSource != "" {
+		class += " from " + r.ClassSource
+	}
+	head += fmt.Sprintf(" (class %s, mode %s): %d of %d Pods", class, cmp.Or(string(r.Mode), "none"), len(r.Findings), r.Pods)
 	b.WriteString(output.Wrap(head, width, 2))
 	for _, group := range groupFindings(r.Findings) {
 		first := group[0]
@@ -58,6 +108,23 @@ func printRelease(b *strings.Builder, r *audit.Release, width int) {
 	for _, w := range r.Workloads {
 		b.WriteString(output.Wrap(fmt.Sprintf("  %s %s %s: %s", w.Kind, w.Name, w.Lacks(), w.Message), width, 4))
 	}
+	b.WriteString(FormatProblems(r.Problems, "  ", width))
+}
+
+// FormatProblems formats each problem, with the affected objects on a line below it.
+func FormatProblems(problems []audit.Problem, indent string, width int) string {
+	var b strings.Builder
+	for i := range problems {
+		p := &problems[i]
+		b.WriteString(output.Wrap(fmt.Sprintf("%s%s: %s", indent, p.Reason, p.Message), width, len(indent)+2))
+		b.WriteString(output.Wrap(indent+"  "+ObjectNames(p), width, len(indent)+2))
+	}
+	return b.String()
+}
+
+// ObjectNames lists the first objects that a problem affects.
+func ObjectNames(p *audit.Problem) string {
+	return output.Some(output.MapSlice(p.Objects, func(o audit.Object) string { return o.Kind + " " + o.Name }), audit.Shown)
 }
 
 // groupFindings groups findings with the same headline and message, in order of first appearance.
@@ -65,7 +132,7 @@ func groupFindings(all []audit.Finding) [][]audit.Finding {
 	at := map[string]int{}
 	var groups [][]audit.Finding
 	for _, f := range all {
-		key := headline(&f) + f.Message
+		key := headline(&f) + f.Sentence()
 		i, ok := at[key]
 		if !ok {
 			i = len(groups)
@@ -107,13 +174,18 @@ func (r Report) writePolicyReports(w io.Writer) error {
 }
 
 // Text formats the report as a table.
-func (s *MisplacedReport) Text(width int) string {
-	if len(s.Placed) == 0 {
-		return cmp.Or(output.Notes(s.Notes, width), "Every Pod and Machine could still be scheduled on its current node.\n")
+func (s *MisplacedReport) Text(width int) string { return s.Listing().Text(width) }
+
+// Listing implements output.List.
+func (s *MisplacedReport) Listing() output.Listing {
+	listing := output.Listing{Header: []string{"NAMESPACE", "OWNER", "PLACED", "NODE"}, Notes: s.Notes}
+	if len(s.Notes) == 0 {
+		listing.Empty = "Every Pod and Machine could still be scheduled on its current node."
 	}
-	rows := make([]output.Row, 0, len(s.Placed))
 	for _, p := range s.Placed {
-		rows = append(rows, output.Row{Cells: []string{p.Namespace, cmp.Or(p.Owner, "-"), p.Kind + " " + p.Name, p.Node}, Note: strings.Join(p.Why, "; ")})
+		listing.Rows = append(listing.Rows, output.Row{
+			Cells: []string{p.Namespace, cmp.Or(p.Owner, "-"), p.Kind + " " + p.Name, p.Node}, Note: strings.Join(p.Why, "; "), Names: output.Names("", p.Kind, p.Name),
+		})
 	}
-	return output.Table(width, []string{"NAMESPACE", "OWNER", "PLACED", "NODE"}, rows) + output.Notes(s.Notes, width)
+	return listing
 }

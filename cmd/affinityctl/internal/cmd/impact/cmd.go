@@ -12,6 +12,7 @@ import (
 type command struct {
 	cmdutil.Flags
 	Options
+	allNamespaces bool
 }
 
 // New returns the impact command.
@@ -19,28 +20,35 @@ func New() *cobra.Command {
 	o := &command{Flags: cmdutil.NewFlags()}
 	cmd := &cobra.Command{
 		Use:   "impact -f FILE...",
-		Short: "Show the verdicts that a change to policies or node labels would alter",
-		Long: `Show the Pods, workloads and releases whose verdict would change if you applied the
-given AffinityClasses, AffinityExemptions, Tenants, Namespaces or Nodes. Each object is
-evaluated twice as if it were created now, with and without the change, in the mode of
-its namespace.
+		Short: "Predict the effect of a change to policies, nodes, releases or workloads",
+		Long: `Show the Pods, workloads and releases that would be affected if you applied the given
+AffinityClasses, AffinityExemptions, Tenants, Namespaces, Nodes, HelmReleases or
+workloads. Each object is evaluated twice as if it were created now, with and without
+the change, in the mode of its namespace and after injection.
 
-The command changes nothing, and does not check whether the API server would accept the
-change itself. Use "kubectl apply --dry-run=server" for that.
+Besides verdicts, the report shows Pods that get another class, end up outside their
+class, or would stay Pending when recreated, for example because their volume is bound
+to another zone. It also says if the API server would reject the change because a field
+is immutable, or if the webhook would deny a HelmRelease. Charts are not rendered.
 
-Files are merged as by "kubectl apply": labels are added, a null value removes a label,
-and the spec of an AffinityClass, AffinityExemption or Tenant replaces the current spec.
-An object that has a uid, as printed by "kubectl get -o yaml", replaces the current
-object completely.
+The command changes nothing. For the API server's other checks, use
+"kubectl apply --dry-run=server". Do not use that for a Tenant on Cozystack: its API
+server ignores dryRun and applies the change.
+
+Files are merged as by "kubectl apply": labels and annotations are added, a null value
+removes one, and a spec replaces the current spec, except in a Node or Namespace. An
+object that has a uid, as printed by "kubectl get -o yaml", replaces the current object
+completely.
 
 The command reads all namespaces with your credentials, or one namespace with -n. With
 --snapshot it reads files instead, such as the output of "kubectl get -A -o yaml" for
-affinityclasses, affinityexemptions, tenants, namespaces, nodes, helmreleases, pods and
-workloads. Notes list anything that was not read.
+affinityclasses, affinityexemptions, tenants, namespaces, nodes, helmreleases, pods,
+workloads, pvc and pv. Notes list anything that was not read.
 
-Exit codes: 0 if no verdict gets worse; 1 if one does or could not be determined; 2 if
-the usage or input is invalid; 4 if the cluster could not be read.`,
-		Example: `  # Change the selector of a class
+Exit codes: 0 if nothing gets worse; 1 if something does or could not be determined, or
+the change would be rejected; 2 if the usage or input is invalid; 4 if the cluster could
+not be read.`,
+		Example: `  # Apply changed classes or releases
   affinityctl impact -f classes.yaml
 
   # Switch a namespace to deny mode
@@ -54,13 +62,17 @@ the usage or input is invalid; 4 if the cluster could not be read.`,
 	f := cmd.Flags()
 	f.StringArrayVarP(&o.Changes, "filename", "f", nil, "file or directory of the changed objects, - for standard input; may be repeated")
 	f.BoolVar(&o.Delete, "delete", false, "evaluate deleting the objects instead of applying them")
-	o.AddFileFlags(cmd, "snapshot", "", "file or directory to read instead of a cluster, - for standard input; may be repeated")
+	o.AddSnapshotFlags(cmd)
 	o.Rules.AddRules(f)
 	o.AddFlags(cmd, "namespace to read (default: all namespaces)")
+	f.BoolVarP(&o.allNamespaces, "all-namespaces", "A", false, "read all namespaces, even if -n is set")
 	return cmd
 }
 
 func (o *command) run(cmd *cobra.Command) error {
+	if o.allNamespaces {
+		*o.Namespace = ""
+	}
 	report, err := Run(cmd.Context(), o.SourceFor(cmd), o.Options)
 	if err != nil {
 		return err

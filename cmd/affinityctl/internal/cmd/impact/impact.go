@@ -1,13 +1,13 @@
 package impact
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -30,13 +30,20 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err := files.CheckStdinOnce(slices.Concat(o.Changes, src.Files)...); err != nil {
 		return nil, err
 	}
-	change, err := src.FileReader(metav1.NamespaceDefault).Read(o.Changes)
-	if err == nil && len(change) == 0 {
-		err = errors.New("no objects to change: specify them with -f")
+	change, err := src.FileReader(cmp.Or(*src.Namespace, metav1.NamespaceDefault)).Read(o.Changes)
+	if err != nil {
+		return nil, err
 	}
-	var kinds []schema.GroupKind
-	if err == nil {
-		kinds, err = check.Deciding(change, src.Rules.Tenants)
+	if len(change) == 0 {
+		return nil, errors.New("no objects to change: specify them with -f")
+	}
+	if slices.ContainsFunc(change, func(d manifest.Document) bool { return d.Object.GroupKind == state.Tenant }) {
+		src.Rules.Tenants = state.FromTenants // a cluster in which a Tenant can be applied serves them, whatever the server reads
+	}
+	policies, applications := splitChange(change, src.Rules.Tenants)
+	kinds, err := check.Deciding(policies, src.Rules.Tenants)
+	for i := range applications {
+		err = cmp.Or(err, o.checkApplication(&applications[i], *src.Namespace))
 	}
 	if err != nil {
 		return nil, err
@@ -46,9 +53,25 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	changes, warnings, err := check.Changes(ctx, impact.State(), change, o.Delete)
+	changes, warnings, err := check.Changes(ctx, impact.State(), policies, o.Delete)
 	if err != nil {
 		return nil, err
+	}
+	rejected, err := check.Rejections(ctx, impact.State(), changes)
+	if err != nil {
+		return nil, err
+	}
+	for _, why := range rejected {
+		impact.Reject(why)
+	}
+	for i := range applications {
+		isNew, err := addApplication(ctx, impact, evaluator.Objects(), &applications[i])
+		if err != nil {
+			return nil, err
+		}
+		if isNew {
+			warnings = append(warnings, applications[i].Object.String()+" does not exist and is treated as new")
+		}
 	}
 	for _, warning := range warnings {
 		fmt.Fprintln(src.Stderr, "warning:", output.Line(warning))

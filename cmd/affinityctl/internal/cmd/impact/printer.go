@@ -3,6 +3,7 @@ package impact
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
@@ -35,7 +36,10 @@ func (r Report) Text(width int) string {
 		names = append(names, strings.TrimSuffix(c.Object.Kind+" "+c.Object.Name+" "+c.Path, " "))
 	}
 	flushNames()
-	b.WriteString(output.Notes(r.Notes, width))
+	b.WriteString(output.Notes(slices.Concat(r.Notes, r.Caveats), width))
+	for _, why := range r.Rejected {
+		b.WriteString(output.Wrap("The API server would reject this change: "+why, width, 2))
+	}
 	s := r.Summary
 	text := fmt.Sprintf("Evaluated %d Pods, templates and releases: %d get worse, %d change in other ways, %d could not be determined", s.Judged, s.Worse, s.Other, s.Unknown)
 	if r.Namespace != "" {

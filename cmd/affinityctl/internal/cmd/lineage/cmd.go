@@ -26,10 +26,11 @@ func New() *cobra.Command {
 		Short: "Show the chain of owners from an object to its HelmRelease",
 		Long: `Show the chain of owners from an object to the HelmRelease that deployed it. Each step
 shows how the owner was found. The last line names the release, or explains why there is
-none.
+none. A Pod or top-level owner that names a class in an annotation is marked; use
+"affinityctl why" to see which classes apply, including the namespace's default.
 
-The command reads the cluster and changes nothing. With -f it reads files instead, such
-as the output of
+The command reads the cluster and changes nothing. With --snapshot it reads files
+instead, such as the output of
 
   kubectl get pods,replicasets,deployments,statefulsets,daemonsets,jobs,cronjobs,helmreleases -A -o yaml
 
@@ -42,11 +43,12 @@ cluster could not be read.`,
   affinityctl lineage pod/web-0 -n shop
 
   # Show the owners of a Pod in a snapshot
-  affinityctl lineage pod/web-0 -n shop -f dump.yaml`,
+  affinityctl lineage pod/web-0 -n shop --snapshot dump.yaml`,
 		ValidArgsFunction: o.CompleteObjects(),
 		RunE:              cmdutil.RunWithObject(o.run),
 	}
-	o.AddFileFlags(cmd, "filename", "f", "file or directory to read instead of a cluster, - for standard input; may be repeated")
+	o.AddSnapshotFlags(cmd)
+	cmdutil.AddFilenameAlias(cmd)
 	o.AddFlags(cmd, "namespace of the object")
 	return cmd
 }

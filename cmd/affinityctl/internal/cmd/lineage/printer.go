@@ -95,6 +95,9 @@ func (t *treePrinter) printHop(branch []Hop, depth int, prefix string) {
 	if how := describeVia(hop.Via); how != "" {
 		text += "  (" + how + ")"
 	}
+	if hop.Class != "" {
+		text += "  names class " + hop.Class
+	}
 	if !hop.Found {
 		text += "  not found or not read"
 	}

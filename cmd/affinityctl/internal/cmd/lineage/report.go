@@ -1,7 +1,10 @@
 package lineage
 
 import (
+	"slices"
+
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/lineage"
 )
 
@@ -34,6 +37,9 @@ type Hop struct {
 	ObjectName
 	Via   string `json:"via"`   // how the object was found: controller, owner or flux-label; empty for the first hop
 	Found bool   `json:"found"` // false if the object does not exist or could not be read
+	// Class is the class annotation of a Pod or top-level owner. Owners in between have none here,
+	// because theirs has no effect.
+	Class string `json:"class,omitempty"`
 	// Application is the application that a HelmRelease implements. It is zero for other objects.
 	Application ObjectName `json:"-"`
 }
@@ -52,13 +58,13 @@ func NewReport(object *lineage.Object, outcome lineage.Outcome) *Report {
 		}
 	case lineage.Unmanaged:
 		r.Outcome, r.Why = "Unmanaged", o.Top.String()+": "+string(o.Why)
-		r.Branches = append(r.Branches, Branch{Hops: newHops(o.Chain)})
+		r.Branches = append(r.Branches, Branch{Hops: newHops(o.Chain, true)})
 	case lineage.Broken:
 		r.Outcome, r.Why = "Broken", string(o.Why)
-		r.Branches = append(r.Branches, Branch{Hops: append(newHops(o.Chain), unreadHop(o.Hop))})
+		r.Branches = append(r.Branches, Branch{Hops: append(newHops(o.Chain, false), unreadHop(o.Hop))})
 	case lineage.Unknown:
 		r.Outcome, r.Why = "Unknown", o.Err.Error()
-		r.Branches = append(r.Branches, Branch{Hops: append(newHops(o.Chain), unreadHop(o.Hop))})
+		r.Branches = append(r.Branches, Branch{Hops: append(newHops(o.Chain, false), unreadHop(o.Hop))})
 	}
 	return r
 }
@@ -67,7 +73,7 @@ func (r *Report) addResolved(found lineage.Resolved) {
 	name := found.Release.Namespace + "/" + found.Release.Name
 	r.Releases = append(r.Releases, name)
 	r.Classes = append(r.Classes, inheritedClass(found))
-	r.Branches = append(r.Branches, Branch{Release: name, Hops: newHops(found.Chain)})
+	r.Branches = append(r.Branches, Branch{Release: name, Hops: newHops(found.Chain, true)})
 }
 
 // inheritedClass returns the class of the topmost release that names one, which its child releases
@@ -82,10 +88,18 @@ func inheritedClass(found lineage.Resolved) string {
 	return class
 }
 
-func newHops(chain []lineage.Hop) []Hop {
+// newHops converts a chain. complete is false if it ends at an owner that was not read.
+func newHops(chain []lineage.Hop, complete bool) []Hop {
 	found := make([]Hop, 0, len(chain)+1)
-	for _, hop := range chain {
+	top := slices.IndexFunc(chain, func(hop lineage.Hop) bool { return hop.Object.Release != nil }) - 1
+	if top < -1 && complete {
+		top = len(chain) - 1
+	}
+	for i, hop := range chain {
 		next := Hop{ObjectName: NameOf(hop.Object), Via: string(hop.Via), Found: true}
+		if i == top || i == 0 && hop.Object.GroupKind == state.Pod {
+			next.Class = lineage.ClassName(hop.Object.Annotations[policy.ClassAnnotation])
+		}
 		if hop.Object.Release != nil && lineage.IsApplication(hop.Object) {
 			labels := hop.Object.Labels
 			next.Application = ObjectName{labels[lineage.LabelApplicationGroup], labels[lineage.LabelApplicationKind], hop.Object.Namespace, labels[lineage.LabelApplicationName]}

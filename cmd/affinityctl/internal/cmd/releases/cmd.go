@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmdutil"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
 // command holds the parsed flags.
@@ -16,19 +17,21 @@ type command struct {
 
 // New returns the releases command.
 func New() *cobra.Command {
-	o := &command{Flags: cmdutil.NewFlags()}
+	o := &command{Flags: cmdutil.NewListFlags()}
 	cmd := &cobra.Command{
 		Use:   "releases [NAME]",
 		Short: "Show HelmReleases with their class and the verdict on their Pods",
 		Long: `Show each HelmRelease with its AffinityClass, the source of that class, and the worst
 verdict on its Pods and Pod templates. These are evaluated as if they were created now,
 in the mode of their namespace. Those that belong to no release are listed under "-".
-With a NAME, also list each Pod and template with its lineage. Nothing is changed.
+Lines below a release show the classes that annotations add, and the problems that
+"affinityctl audit" reports. With a NAME, which may be "-", also list each Pod and
+template with its lineage. Nothing is changed.
 
 The command reads all namespaces with your credentials, or only the one from -n. With
 --snapshot, it reads files such as the output of "kubectl get -A -o yaml" for
-affinityclasses, affinityexemptions, tenants, namespaces, nodes, helmreleases, pods and
-workloads. Kinds that were not read are reported in notes.
+affinityclasses, affinityexemptions, tenants, namespaces, nodes, helmreleases, pods,
+workloads, pvc and pv. Kinds that were not read are reported in notes.
 
 Exit codes: 0 on success; 1 if some data could not be read or a verdict could not be
 determined; 2 if the usage or input is invalid or the release does not exist; 4 if the
@@ -48,9 +51,15 @@ cluster could not be read.`,
 	f.StringVar(&o.Filter.Class, "class", "", "only releases of this AffinityClass")
 	f.StringVar(&o.Filter.Verdict, "verdict", "", "only releases with this verdict: NotGoverned, Allowed, Warned, Denied or Unknown")
 	f.StringVar(&o.Filter.Node, "node", "", "only releases with Pods on this node; also lists those Pods")
-	o.AddFileFlags(cmd, "snapshot", "", "file or directory to read instead of a cluster, - for standard input; may be repeated")
+	o.AddSnapshotFlags(cmd)
 	o.Rules.AddRules(f)
 	o.AddFlags(cmd, "namespace to read (default: all namespaces, or \"default\" with a NAME)")
+	o.AddObjectSearchFlag(cmd, func(args []string) (source.ObjectRef, bool) {
+		if len(args) == 0 {
+			return source.ObjectRef{}, false
+		}
+		return source.ObjectRef{Kind: "helmrelease", Name: releaseName(args[0])}, true
+	})
 	return cmd
 }
 

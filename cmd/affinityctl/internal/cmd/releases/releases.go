@@ -3,6 +3,7 @@ package releases
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -11,10 +12,14 @@ import (
 	lineagecmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/lineage"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/lineage"
 	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file runs "affinityctl releases", which lists HelmReleases with their AffinityClass.
+
+// NoRelease is the name that selects the Pods and workloads of a namespace that belong to no release.
+const NoRelease = "-"
 
 // Options select the releases to list.
 type Options struct {
@@ -27,7 +32,7 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if err := files.CheckStdinOnce(src.Files...); err != nil {
 		return nil, err
 	}
-	name := source.TrimKind(o.Name, "helmrelease", "helmreleases", "hr")
+	name := releaseName(o.Name)
 	if name != "" && *src.Namespace == "" {
 		*src.Namespace = metav1.NamespaceDefault
 	}
@@ -44,11 +49,19 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if name == "" {
 		return all.Filter(o.Filter)
 	}
-	found, ok := all.detail(all.Namespace, name, func(s *audit.Standing) *lineagecmd.Report {
+	found, ok := all.detail(all.Namespace, strings.TrimPrefix(name, NoRelease), func(s *audit.Standing) *lineagecmd.Report {
 		return lineagecmd.NewReport(loaded.Lineage(ctx, evaluator, s))
 	})
+	if !ok && name == NoRelease {
+		return nil, fmt.Errorf("namespace %s has no Pods or workloads without a HelmRelease", all.Namespace)
+	}
 	if !ok {
 		return nil, fmt.Errorf("HelmRelease %s not found in namespace %s", name, all.Namespace)
 	}
 	return found, nil
+}
+
+// releaseName removes the kind from an argument, as printed by -o name or typed for kubectl.
+func releaseName(arg string) string {
+	return source.TrimKind(arg, "helmrelease", "helmreleases", "hr", "helmrelease."+lineage.HelmRelease.Group)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
@@ -39,8 +40,19 @@ type Release struct {
 	Unknown     int           `json:"unknown"` // Pods and templates whose verdict could not be determined
 	Outside     int           `json:"outside"` // Pods on a node outside their class
 	Parts       []Part        `json:"parts,omitempty"`
+	// OtherClasses lists the classes that its Pods and templates get from annotations or a default.
+	OtherClasses []OtherClass `json:"otherClasses,omitempty"`
+	// Problems lists the faults that the verdicts do not show.
+	Problems []audit.Problem `json:"problems,omitempty"`
 
 	standings []*audit.Standing
+}
+
+// OtherClass describes the Pods that get a class from somewhere other than their release.
+type OtherClass struct {
+	Class  string `json:"class"` // all their classes, separated by commas
+	Source string `json:"source"`
+	Pods   int    `json:"pods"`
 }
 
 // Part is a Pod or a Pod template of a release.
@@ -54,6 +66,13 @@ type Part struct {
 	Outside bool               `json:"outside"`
 	Message string             `json:"message,omitempty"`
 	Lineage *lineagecmd.Report `json:"lineage,omitempty"` // set only if one release is named
+
+	// ClassSource says where the classes come from that are not the release's own.
+	ClassSource string `json:"classSource,omitempty"`
+	// Injected is true if injection adds the class to a new Pod.
+	Injected bool `json:"injected,omitempty"`
+	// Outdated is true if a Pod violates its class, but its replacement would not.
+	Outdated bool `json:"outdated,omitempty"`
 }
 
 // newReport groups the evaluated Pods and templates by release.
@@ -76,6 +95,13 @@ func newReport(impact *audit.Impact, standings []audit.Standing) *Report {
 			k = key{one.Release.Namespace, one.Release.Name}
 		}
 		entry(k).add(one)
+	}
+	for _, problem := range impact.Problems() {
+		k := key{namespace: problem.Objects[0].Namespace}
+		if namespace, name, ok := strings.Cut(problem.Release(), "/"); ok {
+			k = key{namespace, name}
+		}
+		entry(k).Problems = append(entry(k).Problems, problem)
 	}
 	r := &Report{Releases: []Release{}, Notes: impact.Notes()}
 	for _, release := range found {
@@ -105,6 +131,15 @@ func (r *Release) add(s *audit.Standing) {
 	if s.Path == "" {
 		r.Pods++
 	}
+	if s.Source != "" {
+		at := slices.IndexFunc(r.OtherClasses, func(c OtherClass) bool { return c.Class == s.Class && c.Source == s.Source })
+		if at < 0 {
+			at, r.OtherClasses = len(r.OtherClasses), append(r.OtherClasses, OtherClass{Class: s.Class, Source: s.Source})
+		}
+		if s.Path == "" {
+			r.OtherClasses[at].Pods++
+		}
+	}
 	switch s.Verdict {
 	case review.Denied:
 		r.Denied++
@@ -130,7 +165,13 @@ func (r *Report) complete() bool {
 }
 
 func newPart(s *audit.Standing) Part {
-	return Part{Object: s.Object, Path: s.Path, Node: s.Node, Class: s.Class, Verdict: s.Verdict, Reason: s.Reason, Outside: s.Outside, Message: s.Message}
+	return Part{Object: s.Object, Path: s.Path, Node: s.Node, Class: s.Class, Verdict: s.Verdict, Reason: s.Reason, Outside: s.Outside, Message: s.Message,
+		ClassSource: s.Source, Injected: s.Injected, Outdated: s.Outdated}
+}
+
+// usesClass reports whether the release, or one of its Pods or templates, has a class.
+func (r *Release) usesClass(class string) bool {
+	return r.Class == class || slices.ContainsFunc(r.OtherClasses, func(c OtherClass) bool { return slices.Contains(strings.Split(c.Class, ","), class) })
 }
 
 // Filter selects releases. An empty field matches all.
@@ -149,7 +190,7 @@ func (r *Report) Filter(f Filter) (*Report, error) {
 	chosen := *r
 	chosen.Releases = make([]Release, 0, len(r.Releases))
 	for _, release := range r.Releases { // release is a copy, so appending parts does not modify r
-		if class != "" && release.Class != class || verdict != "" && release.Verdict != verdict {
+		if class != "" && !release.usesClass(class) || verdict != "" && release.Verdict != verdict {
 			continue
 		}
 		if node != "" {

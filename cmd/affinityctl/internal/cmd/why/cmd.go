@@ -26,18 +26,24 @@ func New() *cobra.Command {
 		Use:   "why KIND/NAME | KIND NAME | -f FILE...",
 		Short: "Explain why a Pod is admitted or denied, and how to fix it",
 		Long: `Explain the admission server's verdict on a Pod, or on the Pod template of a workload.
-The output shows the lineage, the class and its requirements, each violation with its
-fix, and the labels that admission would set. For a pending Pod it also shows where the
-Pod can be scheduled.
+The output shows the lineage, the class and where it is named, each violation with its
+fix, and the labels that admission would set. Where injection is on, it shows the patch,
+and the verdict is that on the patched Pod. For a pending Pod it also shows where the Pod
+can be scheduled.
+
+It also lists the problems that "affinityctl audit" reports for the object, such as a
+volume outside the class, a stuck class change or an annotation that has no effect. They
+do not change the exit code.
 
 For an object without a Pod template, such as a HelmRelease or an application, the
 command explains every workload and Pod that belongs to it. With -f it evaluates the
 Pods and workloads in files as if they were created in the cluster now.
 
-The command reads with your credentials and changes nothing. If you may not read
-something that the verdict depends on, the verdict is Unknown. AffinityExemptions depend
-on the user who creates a Pod, and the cluster does not record that user. If an
-exemption might cover a violating Pod, the verdict is Unknown unless you set --creator.
+The command reads the cluster with your credentials, or the files from --snapshot, and
+changes nothing. If you may not read something that the verdict depends on, the verdict
+is Unknown. AffinityExemptions depend on the user who creates a Pod. For an existing
+object that user is inferred as in "affinityctl audit". If it cannot be, and an exemption
+might cover a violating Pod, the verdict is Unknown unless you set --creator.
 
 Exit codes: 0 if the Pod is admitted; 1 if it is denied or the object does not exist; 2
 if the usage or input is invalid; 4 if the verdict could not be determined.`,
@@ -56,10 +62,11 @@ if the usage or input is invalid; 4 if the verdict could not be determined.`,
 		RunE:              func(cmd *cobra.Command, args []string) error { return o.run(cmd, args) },
 	}
 	f := cmd.Flags()
-	o.AddFileFlags(cmd, "filename", "f", "file or directory of objects to evaluate as if they were created now, - for standard input; may be repeated")
+	f.StringArrayVarP(&o.Planned, "filename", "f", nil, "file or directory of objects to evaluate as if they were created now, - for standard input; may be repeated")
 	f.BoolVar(&o.Strict, "strict", false, "treat misspelled, unknown and duplicate fields as errors")
 	f.StringVar(&o.Creator, "creator", "", "user who creates the Pods, for matching AffinityExemptions, such as system:serviceaccount:kube-system:job-controller")
 	f.Var(&o.Mode, "mode", "evaluate as if the namespace had this mode: deny, warn or audit")
+	o.AddSnapshotFlags(cmd)
 	o.Rules.AddRules(f)
 	o.AddFlags(cmd, "namespace of the object, and of objects in files that do not set one")
 	return cmd
@@ -70,9 +77,9 @@ func (o *command) run(cmd *cobra.Command, args []string) error {
 	switch {
 	case err != nil:
 		return err
-	case object == "" && len(o.Files) == 0:
+	case object == "" && len(o.Planned) == 0:
 		return errors.New("specify an object as KIND/NAME, such as pod/web-0, or files with -f")
-	case object != "" && len(o.Files) > 0:
+	case object != "" && len(o.Planned) > 0:
 		return fmt.Errorf("specify either %s or -f, not both", object)
 	}
 	o.Object = object

@@ -5,16 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
-	"time"
-
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
-	"github.com/cozystack/affinityclass/affinityclass/placement"
-	"github.com/cozystack/affinityclass/affinityclass/policy"
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/affinityclass/v1alpha1"
@@ -23,150 +18,179 @@ import (
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 	"github.com/cozystack/affinityclass/lineage"
-	lineagecluster "github.com/cozystack/affinityclass/lineage/cluster"
 	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
-// explainer evaluates objects against the policy of a live cluster, and builds the report items.
+// explainer evaluates objects against the policy of a cluster or snapshot, and builds the report items.
 type explainer struct {
-	ctx        context.Context
-	cluster    *source.Cluster
-	lineage    *lineagecluster.Reader
-	state      *state.State
-	valuesFrom *source.ValuesFromResolver // set with --mode, which treats namespaces as governed
-	unread     []string                   // failures of valuesFrom that are not in the report yet
-	loaded     map[string]error           // the result of loading each namespace
-	// planned evaluates new Pods and templates, and checks their binary affinity against scheduled
-	// Pods. stored evaluates existing Pods, which passed that check when they were created.
+	ctx       context.Context
+	inventory inventory
+	// planned evaluates objects in files. stored evaluates existing objects, whose controllers reveal
+	// who creates their Pods.
 	planned, stored *audit.Evaluator
+	loaded          map[string]error // the result of loading each namespace
+	nodesLoaded     bool
+
+	diagnosis *audit.Diagnosis
+	// workloads and releases are diagnosed last, because a Diagnosis needs the Pods first.
+	workloads []checkedWorkload
+	releases  map[string]checkedRelease
+	strays    map[audit.Object]bool // objects that were evaluated only because they have no release
 }
 
-func (o *Options) newExplainer(ctx context.Context, src *source.Source) (*explainer, error) {
-	found, err := src.Connect()
+type checkedWorkload struct {
+	templates *audit.Templates
+	verdict   *review.Verdict
+}
+
+type checkedRelease struct {
+	object   *lineage.Object
+	complete bool // all its Pods were evaluated
+}
+
+func (o *Options) newExplainer(ctx context.Context, src *source.Source) (e *explainer, err error) {
+	e = &explainer{ctx: ctx, loaded: map[string]error{}, releases: map[string]checkedRelease{}, strays: map[audit.Object]bool{}}
+	if len(src.Files) > 0 {
+		e.inventory, err = openSnapshot(src)
+	} else {
+		e.inventory, err = o.openCluster(ctx, src)
+	}
 	if err != nil {
 		return nil, err
 	}
-	e := &explainer{ctx: ctx, cluster: found, loaded: map[string]error{}}
-	rules := src.Rules
-	rules.Extent, rules.Tentative = state.PoliciesOnly, true
-	rules.Whole = []schema.GroupKind{state.Namespace, state.AffinityClass}
-	if o.Mode != "" {
-		e.valuesFrom = &source.ValuesFromResolver{Cluster: found}
-		rules.Observe.Object = e.valuesFrom.Observe
+	options := audit.Options{Mode: o.Mode, Creator: o.Creator}
+	e.planned = e.inventory.newEvaluator(options)
+	options.Running = true
+	e.stored = e.inventory.newEvaluator(options)
+	e.diagnosis = e.stored.NewDiagnosis()
+	if len(e.inventory.policies().Policy().Exclusive()) > 0 { // verdicts then depend on nodes
+		e.nodesLoaded, err = true, e.inventory.loadNodes(ctx)
 	}
-	e.state = state.New(rules)
-	if e.lineage, err = found.NewLineageReader(e.state.Releases()); err != nil {
-		return nil, err
-	}
-	if err := found.List(e.ctx, e.state, "", state.AffinityClass, state.AffinityExemption); err != nil {
-		return nil, err
-	}
-	source.IgnoreUnserved(e.state, state.AffinityExemption)
-	begin := audit.Once(e.lineage, &audit.Owners{})
-	options := audit.Options{Mode: policy.Mode(o.Mode), Creator: o.Creator, Now: time.Now(), Refusal: found.OwnerKindChecker(e.ctx)}
-	options.State = review.NotAsked{}
-	options.Deployers = audit.ListDeployers(found.Cluster)
-	kinds := audit.KnownKinds()
-	e.stored = audit.NewEvaluator(e.state, begin, kinds, options)
-	options.State = liveNeighbours{found}
-	e.planned = audit.NewEvaluator(e.state, begin, kinds, options)
-	return e, nil
-}
-
-// liveNeighbours lists the nodes and scheduled Pods that are needed to check the binary affinity of
-// a new Pod. It has no cache.
-type liveNeighbours struct{ cluster *source.Cluster }
-
-// Read returns false, because there is no cached snapshot.
-func (liveNeighbours) Read(func(*placement.Snapshot)) bool { return false }
-
-// Live lists the nodes, and the scheduled Pods in the namespace that have tags.
-func (n liveNeighbours) Live(ctx context.Context, namespace string) (*placement.Snapshot, error) {
-	now := state.New(state.Options{Extent: state.TagsOnly})
-	err := n.cluster.List(ctx, now, "", state.Node)
-	if err == nil {
-		err = n.cluster.List(ctx, now, namespace, state.Pod)
-	}
-	if missing := now.Unread(namespace, state.Node, state.Pod); err == nil && missing != nil {
-		err = missing
-	}
-	return now.Placement(), err
+	return e, err
 }
 
 // loadNamespace loads the Namespace and its Tenants on first use.
-func (e *explainer) loadNamespace(namespace string) error {
+func (e *explainer) loadNamespace(report *Report, namespace string) error {
 	if _, read := e.loaded[namespace]; !read {
-		err := e.cluster.LoadNamespace(e.ctx, e.state, namespace)
-		if missing := e.state.Unread(namespace, state.AffinityClass, state.Namespace); err == nil && missing != nil {
-			err = missing
+		var unread []string
+		unread, e.loaded[namespace] = e.inventory.loadNamespace(e.ctx, namespace)
+		for _, what := range unread {
+			report.noteUnevaluated(what)
 		}
-		if missing := e.state.Unread(namespace, e.state.Options().Tenants.Kind().GroupKind()); err == nil && missing != nil && !apierrors.IsForbidden(missing) {
-			err = missing // if forbidden, the verdict reports it
-		}
-		if err == nil {
-			err = e.resolveValuesFrom(namespace)
-		}
-		if err != nil {
-			err = exit.Unavailable(fmt.Errorf("could not determine the verdict: %w", err))
-		}
-		e.loaded[namespace] = err
 	}
 	return e.loaded[namespace]
 }
 
-// resolveValuesFrom finds the classes that releases name through valuesFrom, in a namespace that
-// only --mode treats as governed. The webhook has not labelled those releases. It does nothing if
-// HelmReleases are already unread, so that a failure to read Tenants from them is not cleared.
-func (e *explainer) resolveValuesFrom(namespace string) error {
-	governed, _ := e.state.Policy().Namespace(namespace)
-	if e.valuesFrom == nil || governed.Mode != "" || e.state.Unread(namespace, state.HelmRelease) != nil {
+// loadNodes loads the nodes when the first existing object has a class or a fence.
+func (e *explainer) loadNodes(namespace string, v *review.Verdict) error {
+	if e.nodesLoaded || len(v.Facts.Classes) == 0 && !e.inventory.policies().Policy().Tenancy(namespace).Restricted {
 		return nil
 	}
-	e.valuesFrom.AssumeGoverned = []string{namespace}
-	err := cmp.Or(e.cluster.List(e.ctx, e.state, namespace, state.HelmRelease), e.valuesFrom.Resolve(e.ctx, e.state, namespace))
-	if missing := e.state.Unread(namespace, state.HelmRelease, audit.ConfigMap); missing != nil {
-		e.unread = append(e.unread, "the classes named by releases: "+missing.Error())
-	}
-	e.state.SetUnread(state.HelmRelease, namespace, nil)
-	return err
+	e.nodesLoaded = true
+	return e.inventory.loadNodes(e.ctx)
 }
 
-// explainObject adds the verdicts for an object in the cluster, given as KIND/NAME.
+// explainObject adds the verdicts for an existing object, given as KIND/NAME.
 func (e *explainer) explainObject(report *Report, arg string) error {
 	ref, err := source.ParseObjectRef(arg)
 	if err != nil {
 		return err
 	}
-	found, err := e.cluster.GetObject(e.ctx, ref)
+	found, err := e.inventory.getObject(e.ctx, ref)
 	if err != nil {
 		return err
 	}
 	if found.Object.GroupKind == state.Machine {
 		return e.explainMachine(report, ref, found.JSON)
 	}
-	err = e.evaluate(report, found, true)
+	_, err = e.stored.Asked(found)
 	if errors.Is(err, audit.ErrNoPod) && found.Object.Namespace != "" {
+		if found.Object.GroupKind == lineage.HelmRelease {
+			e.diagnosis.Releases = append(e.diagnosis.Releases, found.Object)
+		}
 		return e.explainDescendants(report, found.Object)
+	}
+	if err == nil {
+		report.Items, err = e.explainStored(report, found, true)
 	}
 	if err != nil {
 		return wrapObjectError(err, ref.String())
 	}
-	if found.Object.GroupKind == state.Pod {
-		last := &report.Items[len(report.Items)-1]
-		if last.Scheduling, last.Next = e.describeScheduling(found.JSON); last.Scheduling == "" {
-			last.Placed, last.Next = e.describePlacement(found.Object)
+	if item := &report.Items[0]; found.Object.GroupKind == state.Pod {
+		if item.Scheduling, item.Next = e.describeScheduling(found.JSON); item.Scheduling == "" {
+			item.Placed, item.Next = e.describePlacement(found.Object)
 		}
+		return nil
 	}
+	e.explainControlled(report, found.Object)
 	return nil
 }
 
-// explainFiles adds the verdicts for the objects in the source's files.
-func (e *explainer) explainFiles(report *Report, src *source.Source, strict bool) error {
-	if err := files.CheckStdinOnce(src.Files...); err != nil {
-		return err
+// explainStored returns the items for an existing Pod or workload, and passes it to the diagnosis.
+// Unless it was asked for by name, it skips a finished Pod, and a workload that its controller stands for.
+func (e *explainer) explainStored(report *Report, d *manifest.Document, named bool) (items []Item, err error) {
+	templates := e.stored.Templates(d)
+	requests, err := templates.Requests()
+	var pod audit.Pod
+	isPod, finished := d.Object.GroupKind == state.Pod, false
+	if isPod {
+		if pod, finished, err = audit.ReadPod(d); finished && !named {
+			return nil, nil
+		}
 	}
-	documents, err := src.FileReader(e.cluster.Namespace).Read(src.Files)
+	if err == nil && named {
+		requests, err = e.stored.Requests(d)
+	}
+	if err == nil {
+		err = e.loadNamespace(report, d.Object.Namespace)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, request := range requests {
+		request.Stored = isPod
+		v := e.stored.Verdict(e.ctx, request)
+		if err := e.loadNodes(request.Namespace, &v); err != nil {
+			return nil, err
+		}
+		if release := v.Facts.Release; release != nil {
+			e.releases[release.String()] = checkedRelease{object: release}
+		}
+		if !isPod {
+			e.workloads = append(e.workloads, checkedWorkload{templates, &v})
+			items = append(items, e.newItem(e.stored, d.Object, request, &v))
+			continue
+		}
+		stranded := !finished && e.diagnosis.AddPod(e.ctx, &pod, &v)
+		outdated := e.stored.Supersede(e.ctx, &pod, &v) || e.stored.PredatesInjection(&pod.Pod, &v)
+		item := e.newItem(e.stored, d.Object, request, &v)
+		item.Node, item.Outdated, item.Outside = pod.Node, outdated, e.stored.Outside(pod.Namespace, pod.Node, &v)
+		item.stranded, item.nodeUnread = stranded, e.nodesLoaded && e.inventory.policies().Unread("", state.Node) != nil
+		items = append(items, item)
+	}
+	return items, nil
+}
+
+// addProblems finishes the diagnosis, and adds the problems of the explained objects to the report.
+func (e *explainer) addProblems(report *Report) {
+	for _, w := range e.workloads {
+		e.diagnosis.AddTemplate(e.ctx, w.templates, w.verdict)
+	}
+	for _, name := range slices.Sorted(maps.Keys(e.releases)) {
+		if release := e.releases[name]; e.loadNamespace(report, release.object.Namespace) == nil {
+			e.diagnosis.AddRelease(e.ctx, release.object, release.complete)
+		}
+	}
+	report.Problems = slices.DeleteFunc(e.diagnosis.Problems(), func(p audit.Problem) bool {
+		return e.strays[p.Objects[0]] && p.Reason != audit.HookWithoutRelease
+	})
+	report.Notes = append(report.Notes, e.diagnosis.Unread()...)
+}
+
+// explainFiles adds the verdicts for the objects in files, as if they were created now.
+func (e *explainer) explainFiles(report *Report, src *source.Source, names []string, strict bool) error {
+	documents, err := src.FileReader(e.inventory.namespace()).Read(names)
 	if err != nil {
 		return err
 	}
@@ -179,7 +203,7 @@ func (e *explainer) explainFiles(report *Report, src *source.Source, strict bool
 		if err := source.PrintWarnings(src.Stderr, findings); err != nil {
 			return err
 		}
-		err = e.evaluate(report, d, false)
+		err = e.explainPlanned(report, d)
 		switch {
 		case errors.Is(err, audit.ErrNoPod) && check.MakesPods(d):
 			report.noteUnevaluated(fmt.Sprintf("%s, which may create Pods; use affinityctl check", d.Object))
@@ -188,7 +212,7 @@ func (e *explainer) explainFiles(report *Report, src *source.Source, strict bool
 		case exit.HasCode(err):
 			return err
 		case err != nil:
-			return &manifest.Error{File: d.File, Index: d.Index, Line: d.Line, Err: err}
+			return d.WrapError(err)
 		}
 	}
 	if len(report.Items) == 0 {
@@ -197,49 +221,40 @@ func (e *explainer) explainFiles(report *Report, src *source.Source, strict bool
 	return nil
 }
 
-// evaluate adds a report item for each Pod or Pod template in d. stored is true if d exists in the
-// cluster.
-func (e *explainer) evaluate(report *Report, d *manifest.Document, stored bool) error {
-	decision := e.planned
-	if stored && d.Object.GroupKind == state.Pod {
-		decision = e.stored
-	}
-	requests, err := decision.Asked(d)
+// explainPlanned adds a report item for each Pod or Pod template of an object that is not created yet.
+func (e *explainer) explainPlanned(report *Report, d *manifest.Document) error {
+	requests, err := e.planned.Asked(d)
 	if err == nil {
-		err = e.loadNamespace(d.Object.Namespace)
+		err = e.loadNamespace(report, d.Object.Namespace)
 	}
 	if err != nil {
 		return err
 	}
-	for _, what := range e.unread {
-		report.noteUnevaluated(what)
-	}
-	e.unread = nil
-	name := lineagecmd.NameOf(d.Object)
 	for _, request := range requests {
-		request.Stored = request.Stored && stored // a uid in a file does not prove that the object exists
-		report.Items = append(report.Items, e.newItem(decision, name, request))
+		request.Stored = false // a uid in a file does not prove that the object exists
+		v := e.planned.Verdict(e.ctx, request)
+		e.diagnosis.AddIgnored(audit.ObjectOf(d), &v, d.Object.Annotations)
+		report.Items = append(report.Items, e.newItem(e.planned, d.Object, request, &v))
 	}
 	return nil
 }
 
-func (e *explainer) newItem(decision *audit.Evaluator, name lineagecmd.ObjectName, request *review.Request) Item {
-	v := decision.Verdict(e.ctx, request)
-	item := itemFromVerdict(name, request, &v)
-	_, item.Governed = decision.Mode(name.Namespace)
+func (e *explainer) newItem(evaluator *audit.Evaluator, object *lineage.Object, request *review.Request, v *review.Verdict) Item {
+	item := itemFromVerdict(lineagecmd.NameOf(object), request, v)
+	_, item.Governed = evaluator.Mode(object.Namespace)
 	item.Selector = e.describeSelectors(v.Facts.Classes)
-	item.Object.Name = cmp.Or(name.Name, v.Facts.Subject.Name)
+	item.Object.Name = cmp.Or(object.Name, v.Facts.Subject.Name)
 	if request.Template == nil {
-		item.setLabelChanges(decision.Labels(e.ctx, request))
+		item.setLabelChanges(evaluator.Labels(e.ctx, request))
 	}
-	item.Lineage = lineagecmd.Trace(e.ctx, e.lineage, subjectOf(request))
+	item.Lineage = e.inventory.trace(e.ctx, subjectOf(request))
 	return item
 }
 
 // describeSelectors returns the node selectors of the named classes as text.
 func (e *explainer) describeSelectors(names []string) string {
 	var all []string
-	for _, class := range state.Objects[*v1alpha1.AffinityClass](e.state, state.AffinityClass) {
+	for _, class := range state.Objects[*v1alpha1.AffinityClass](e.inventory.policies(), state.AffinityClass) {
 		text := class.Spec.Text()
 		if text != "" && slices.Contains(names, class.Name) {
 			all = append(all, text)

@@ -1,10 +1,15 @@
 package why
 
 import (
+	"cmp"
+	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
+	auditcmd "github.com/cozystack/affinityclass/cmd/affinityctl/internal/cmd/audit"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/output"
+	"github.com/cozystack/affinityclass/webhook/audit"
 	"github.com/cozystack/affinityclass/webhook/review"
 )
 
@@ -12,13 +17,23 @@ import (
 func (r *Report) Text(width int) string {
 	var b strings.Builder
 	for n := range r.Items {
+		if item := &r.Items[n]; n > 0 && item.controlled && item.repeats(&r.Items[n-1]) {
+			b.WriteString(output.Wrap(fmt.Sprintf("The same applies to Pod %s on %s", item.Object.Name, cmp.Or(item.Node, "no node")), width, 2))
+			continue
+		}
 		if n > 0 {
 			b.WriteString("\n")
 		}
 		r.Items[n].text(&b, width)
 	}
+	b.WriteString(auditcmd.FormatProblems(r.Problems, "", width))
 	b.WriteString(output.Notes(r.Notes, width))
 	return b.String()
+}
+
+// repeats reports whether two Pods have the same result.
+func (i *Item) repeats(other *Item) bool {
+	return i.Path == "" && other.Path == "" && i.Verdict == other.Verdict && i.Class == other.Class && i.Outside == other.Outside && i.summary() == other.summary()
 }
 
 func (i *Item) text(b *strings.Builder, width int) {
@@ -28,7 +43,10 @@ func (i *Item) text(b *strings.Builder, width int) {
 	if i.Code != 0 {
 		head += fmt.Sprintf(", %d", i.Code)
 	}
-	line(head+")", 2)
+	if head += ")"; i.Outside {
+		head += ", outside its class"
+	}
+	line(head, 2)
 	if i.Governed {
 		line("  "+i.summary(), 4)
 	} else {
@@ -36,10 +54,15 @@ func (i *Item) text(b *strings.Builder, width int) {
 		line("  "+i.summary(), 4)
 	}
 	for _, violation := range i.Violations {
-		line(fmt.Sprintf("  - %s: %s", violation.Field, violation.Message), 6)
+		inMessage := strings.Contains(i.Message, violation.Message) || violation.Key != "" && strings.Contains(i.Message, violation.Key+"="+violation.Want)
+		if !inMessage {
+			line(fmt.Sprintf("  - %s: %s", violation.Field, violation.Message), 6)
+		}
 	}
 	for _, warning := range i.Warnings[:len(i.Warnings)-i.repeated] {
-		line("  warning: "+warning, 4)
+		if !slices.Contains(i.ignored, warning) {
+			line("  warning: "+warning, 4)
+		}
 	}
 	for _, row := range i.rows() {
 		const column = 11
@@ -63,7 +86,15 @@ func (i *Item) summary() string {
 	case i.Message != "":
 		return i.Message
 	case i.Verdict == review.NotGoverned:
-		return "no requirements apply: no release in its lineage names an AffinityClass, and no tenant restricts its namespace"
+		return "no requirements apply: no release or annotation names an AffinityClass for it, and its namespace has no list of allowed classes"
+	case i.Reason == review.Exempt:
+		return "it violates its class or fence, and is admitted only if created by a user named in AffinityExemption " + i.exemption
+	case i.Outside || i.Outdated:
+		return (&audit.Finding{Reason: i.Reason, Outdated: i.Outdated, Stranded: i.stranded}).Sentence()
+	case i.Reason == review.ClassChanging:
+		return "it satisfies a previous class of its release, which is accepted until the release is Ready"
+	case len(i.Patch) > 0:
+		return "it satisfies all requirements after injection"
 	default:
 		return "it satisfies all requirements"
 	}
@@ -81,6 +112,21 @@ func (i *Item) rows() [][2]string {
 		class += " (" + i.Selector + ")"
 	}
 	add("class", class)
+	add("named by", i.ClassSource)
+	name := "patch"
+	for _, op := range i.Patch {
+		if strings.HasPrefix(op.Path, "/spec/") { // the rest only records these operations in an annotation
+			value, _ := json.Marshal(op.Value) // plain data
+			add(name, fmt.Sprintf("%s %s %s", op.Op, op.Path, value))
+			name = ""
+		}
+	}
+	switch {
+	case i.Outside:
+		add("node", i.Node+" (outside its class)")
+	case i.nodeUnread && i.Node != "":
+		add("node", i.Node+" (nodes were not read, so it may be outside its class)")
+	}
 	add("release", i.Release)
 	add("mode", string(i.Mode))
 	add("labels", strings.Join(i.Labels, ", "))

@@ -14,6 +14,8 @@ import (
 type Report struct {
 	Items []Item   `json:"items"`
 	Notes []string `json:"notes,omitempty"` // what was not evaluated, and other remarks
+	// Problems lists the faults that the verdicts do not show.
+	Problems []audit.Problem `json:"problems,omitempty"`
 
 	partial bool // something that may create Pods was not evaluated
 }
@@ -44,12 +46,30 @@ type Item struct {
 	Scheduling string                    `json:"scheduling,omitempty"` // why a pending Pod has no node
 	Placed     string                    `json:"placed,omitempty"`     // how the Pod was placed, if the server recorded it
 	Next       string                    `json:"next,omitempty"`       // a command that shows more detail
+
+	// ClassSource says where the classes come from that are not the release's own.
+	ClassSource string `json:"classSource,omitempty"`
+	// Patch is the JSON patch with which the server would inject the class into a new Pod.
+	Patch []review.PatchOp `json:"patch,omitempty"`
+	// Node is the node of an existing Pod, and Outside is true if that node is outside the Pod's class.
+	Node    string `json:"node,omitempty"`
+	Outside bool   `json:"outside,omitempty"`
+	// Outdated is true if an existing Pod violates its class, but its replacement would not.
+	Outdated bool `json:"outdated,omitempty"`
+
+	exemption  string // name and reason of the exemption that admits it
+	nodeUnread bool
+	stranded   bool     // a volume of the Pod is outside its class
+	controlled bool     // it is listed below its controller
+	ignored    []string // the Warnings that are also Problems
 }
 
 // itemFromVerdict converts a verdict to a report item.
 func itemFromVerdict(object lineagecmd.ObjectName, request *review.Request, v *review.Verdict) Item {
 	i := Item{Object: object, Verdict: v.Kind, Reason: v.Reason, Code: v.Code, Mode: request.Mode, Class: v.Facts.Class(),
 		Release: audit.ReleaseOf(v), Message: v.Message, Violations: audit.ViolationsOf(request.Template, v), Warnings: append([]string{}, v.Warnings...), repeated: v.Repeated, Labels: []string{}}
+	i.ClassSource, i.Patch, i.ignored = audit.SourceOf(v), v.Facts.InjectionPatch, v.Facts.Ignored
+	i.exemption = v.Facts.Exempt
 	if request.Template != nil {
 		i.Path = request.Template.Path
 	}

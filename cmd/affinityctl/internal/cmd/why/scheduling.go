@@ -52,11 +52,7 @@ func (e *explainer) describePending(request *placement.Request) string {
 
 // preview loads the cluster's placement state and previews a request.
 func (e *explainer) preview(request *placement.Request) (*placement.Preview, error) {
-	st := state.New(state.Options{})
-	err := e.cluster.List(e.ctx, st, "", append(state.Placing(), state.Storage(st.Options())...)...)
-	if missing := st.Unread("", state.Placing()...); err == nil && missing != nil {
-		err = missing
-	}
+	st, err := e.inventory.placementState(e.ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -81,7 +77,7 @@ func (e *explainer) explainMachine(report *Report, ref source.ObjectRef, object 
 // describePlacement summarizes the placement record of a Pod, if there is one, and returns a command
 // that shows more detail.
 func (e *explainer) describePlacement(pod *lineage.Object) (summary, next string) {
-	records, err := e.cluster.PlacementRecords(e.ctx, pod.Namespace)
+	records, err := e.inventory.placementRecords(e.ctx, pod.Namespace)
 	at := slices.IndexFunc(records, func(r placement.Record) bool { return r.UID == string(pod.UID) })
 	if err != nil || at < 0 {
 		return "", ""

@@ -2,8 +2,10 @@ package why
 
 import (
 	"context"
+	"slices"
 
 	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
 )
 
@@ -11,15 +13,19 @@ import (
 
 // Options select what to explain.
 type Options struct {
-	Object  string      // KIND/NAME in the cluster; if empty, the files of the source are evaluated
+	Object  string      // KIND/NAME of an existing object
+	Planned []string    // files of objects to evaluate as if they were created now; used if Object is empty
 	Strict  bool        // treat unknown and duplicate fields as errors
 	Creator string      // the user who creates the Pods, for AffinityExemptions
 	Mode    policy.Mode // evaluate as if the namespace had this mode; optional
 }
 
-// Run explains the server's verdict on an object of the cluster, or on files as if they were
-// created in the cluster now.
+// Run explains the server's verdict on an existing object, or on files as if they were created now.
+// The files of the source, if any, are a snapshot to read instead of the cluster.
 func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
+	if err := files.CheckStdinOnce(slices.Concat(o.Planned, src.Files)...); err != nil {
+		return nil, err
+	}
 	e, err := o.newExplainer(ctx, src)
 	if err != nil {
 		return nil, err
@@ -28,10 +34,11 @@ func Run(ctx context.Context, src *source.Source, o Options) (*Report, error) {
 	if o.Object != "" {
 		err = e.explainObject(report, o.Object)
 	} else {
-		err = e.explainFiles(report, src, o.Strict)
+		err = e.explainFiles(report, src, o.Planned, o.Strict)
 	}
 	if err != nil {
 		return nil, err
 	}
+	e.addProblems(report)
 	return report, nil
 }

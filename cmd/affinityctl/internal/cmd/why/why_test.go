@@ -116,7 +116,7 @@ func TestWhy_InvalidInput(t *testing.T) {
 		{"missing object", "", []string{"pod/none"}, 1, "pod/none not found"},
 		{"an object without Pods", "", []string{"node/node-a"}, 2, "has no Pod template"},
 		{"files without Pods", "{apiVersion: v1, kind: ConfigMap, metadata: {name: a}}", []string{"-f", "-"}, 2, "nothing to evaluate"},
-		{"files that cannot be read", "apiVersion: v1\nkind: Pod\nspec: {nodeSelector: [a]}\n", []string{"-f", "-"}, 2, "standard input: document 1, line 1"},
+		{"files that cannot be read", "apiVersion: v1\nkind: Pod\nspec: {nodeSelector: [a]}\n", []string{"-f", "-"}, 2, "standard input: document 1, line 3"},
 		{"unknown mode", "", []string{"pod/a", "--mode", "strict"}, 2, "must be one of"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -132,7 +132,12 @@ func TestWhy_ExemptionNeedsCreator(t *testing.T) {
 	t.Parallel()
 	cluster := clitest.Serve(t, clitest.ShopSnapshot)
 	cluster.Add(t, []byte(`{"apiVersion":"cozystack.io/v1alpha1","kind":"AffinityExemption","metadata":{"name":"a"},"spec":{"usernames":["jane"],"reason":"x"}}`))
+	cluster.Add(t, []byte(`{"apiVersion":"v1","kind":"Pod","metadata":{"name":"bare","namespace":"shop","labels":{"helm.toolkit.fluxcd.io/name":"web"}}}`))
 	asked := []string{"why", "pod/web-7c-1", "--mode", "deny", "--kubeconfig", cluster.Kubeconfig(t, "shop")}
+	if code, out, _ := clitest.Invoke(t, "", asked...); code != 1 || !strings.Contains(out, "Denied (ContractBroken, 403)") {
+		t.Errorf("the Pod of a ReplicaSet is not created by jane: exit code %d: %s", code, out)
+	}
+	asked[1] = "pod/bare"
 	if code, out, _ := clitest.Invoke(t, "", asked...); code != 4 || !strings.Contains(out, "only if jane creates it") {
 		t.Errorf("exit code %d: %s", code, out)
 	}

@@ -1,0 +1,174 @@
+package source
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/go-json-experiment/json"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/state/feed"
+	"github.com/cozystack/affinityclass/affinityclass/state/files"
+	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/exit"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/audit"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// Snapshot holds the files of a source, for evaluating the Pods and workloads in them.
+type Snapshot struct {
+	State *state.State
+	// Objects holds the documents. If the files were already cached, as in the web UI, it holds only
+	// claims and volumes, and Cached holds everything.
+	Objects audit.FileObjects
+	Cached  []*feed.CachedObject
+	// Kinds lists the kinds that verdicts depend on. The State marks those that the files lack as
+	// unread.
+	Kinds []schema.GroupKind
+
+	owners *manifest.Index
+}
+
+// LoadSnapshot reads the source's files. It fails if they have Namespaces, but not the selected one.
+func (s *Source) LoadSnapshot(needed ...schema.GroupKind) (*Snapshot, error) {
+	rules := s.Rules
+	rules.Extent, rules.Tentative = state.TagsOnly, true
+	rules.Whole = append(slices.Clip(rules.Whole), state.Namespace, state.Node, state.AffinityClass)
+	st := state.New(rules)
+	snapshot, loader := &Snapshot{State: st, Objects: audit.FileObjects{}}, files.NewLoader(st)
+	loader.Existing = true
+	var known []manifest.Document
+	var serverRules ServerRules
+	err := s.VisitFiles(func(d *manifest.Document) error {
+		if err := loader.Add(d); err != nil {
+			return err
+		}
+		snapshot.Objects.Add(d)
+		known = append(known, manifest.Document{Object: d.Object, Defaulted: d.Defaulted})
+		return serverRules.Add(d)
+	}, func(cached []*feed.CachedObject) error {
+		snapshot.Cached = cached
+		return errors.Join(feed.Set(st, cached), VisitAll(cached, serverRules.AddCached), VisitAll(cached, snapshot.addCachedStorage))
+	})
+	if err != nil {
+		return nil, err
+	}
+	if err := snapshot.CheckNamespace(*s.Namespace); err != nil {
+		return nil, err
+	}
+	snapshot.Kinds = []schema.GroupKind{state.AffinityClass, state.Namespace, state.HelmRelease, state.Node, state.Pod}
+	if slices.ContainsFunc(state.Objects[*corev1.Namespace](st, state.Namespace), audit.OfTenant) {
+		snapshot.Kinds = append(snapshot.Kinds, st.Options().Tenants.Kind().GroupKind())
+	}
+	if !snapshot.mayUseFlux() {
+		snapshot.Kinds = slices.Delete(snapshot.Kinds, 2, 3)
+	}
+	snapshot.Kinds = append(snapshot.Kinds, needed...)
+	loader.Lacking(append(slices.Clip(snapshot.Kinds), state.RuntimeClass)...) // few templates need a RuntimeClass, and their verdicts report it
+	serverRules.Compare(st)
+	snapshot.owners = cmp.Or(s.Cache.Owners, manifest.NewIndex(known...))
+	return snapshot, PrintWarnings(s.Stderr, loader.Findings)
+}
+
+// mayUseFlux reports whether the absence of HelmReleases could be an omission: some object refers to
+// a release, or there are no Pods to tell from. A cluster without Flux has none to include.
+func (s *Snapshot) mayUseFlux() bool {
+	for _, documents := range s.Objects {
+		for _, d := range documents {
+			if _, labelled := lineage.FluxRelease(d.Object); labelled {
+				return true
+			}
+			for _, owner := range d.Object.Owners {
+				if owner.Kind == state.HelmRelease.Kind {
+					return true
+				}
+			}
+		}
+	}
+	return len(s.Objects[state.Pod]) == 0
+}
+
+func (s *Snapshot) addCachedStorage(cached *feed.CachedObject) error {
+	if cached.Kind != state.PersistentVolumeClaim && cached.Kind != state.PersistentVolume {
+		return nil
+	}
+	text, err := json.Marshal(cached.Object)
+	s.Objects.Add(&manifest.Document{JSON: text, Object: lineage.FromMeta(cached.Kind, cached.Object)})
+	return err
+}
+
+// CheckNamespace fails if the files have Namespaces, but not this one. "" always passes.
+func (s *Snapshot) CheckNamespace(namespace string) error {
+	if _, has := state.Object[*corev1.Namespace](s.State, state.Namespace, types.NamespacedName{Name: namespace}); namespace != "" && !has && s.State.Held(state.Namespace) > 0 {
+		return fmt.Errorf("namespace %s not found in the files", namespace)
+	}
+	return nil
+}
+
+// NewEvaluator returns an evaluator that reads owners, nodes and volumes from the snapshot.
+func (s *Snapshot) NewEvaluator(options audit.Options) *audit.Evaluator {
+	options.Now, options.Objects = time.Now(), s.Objects
+	options.State = state.Neighbours{Fixed: state.Fixed{State: s.State}}
+	options.Deployers = state.Fixed{State: s.State}
+	return audit.NewEvaluator(s.State, review.Files(s), audit.KnownKinds(), options)
+}
+
+// Get implements lineage.Getter. It reads HelmReleases from the State, so that they reflect a change,
+// and other owners from the files. If the files contain no HelmReleases at all, a release is reported
+// as unread instead of not found.
+func (s *Snapshot) Get(ctx context.Context, ref lineage.Ref) (*lineage.Object, error) {
+	if ref.GroupKind != state.HelmRelease {
+		return s.owners.Get(ctx, ref)
+	}
+	if missing := s.State.Unread(ref.Namespace, ref.GroupKind); missing != nil {
+		return nil, missing
+	}
+	if release, ok := s.State.Releases().Release(ref.Namespace, ref.Name); ok && (ref.UID == "" || ref.UID == release.UID) {
+		return release, nil
+	}
+	return nil, lineage.ErrNotFound
+}
+
+// GetObject returns the object with the given kind and name in a namespace.
+func (s *Snapshot) GetObject(ref ObjectRef, namespace string) (*manifest.Document, error) {
+	var found *manifest.Document
+	for _, documents := range s.Objects {
+		for _, d := range documents {
+			if !ref.Matches(d.Object) || d.Object.Namespace != namespace && d.Object.Namespace != "" {
+				continue
+			}
+			if found != nil && found.Object.Group != d.Object.Group {
+				return nil, fmt.Errorf("%s is ambiguous in the snapshot; add the API group, as in %s.%s/%s", ref, ref.Kind, max(found.Object.Group, d.Object.Group), ref.Name)
+			}
+			found = d
+		}
+	}
+	if found == nil {
+		return nil, exit.Error{Code: exit.CodeNegative, Err: fmt.Errorf("the snapshot contains no %s in namespace %s", ref, namespace)}
+	}
+	return found, nil
+}
+
+// NewState loads the snapshot into another State, such as one that keeps placement data. Each of the
+// needed kinds and storage kinds that the files lack is marked as unread.
+func (s *Snapshot) NewState(options state.Options, needed ...schema.GroupKind) (*state.State, error) {
+	st := state.New(options)
+	loader := files.NewLoader(st)
+	for _, kind := range state.Kinds(st.Options()) {
+		for _, d := range s.Objects[kind.GroupKind()] {
+			if err := loader.Add(d); err != nil {
+				return nil, err
+			}
+		}
+	}
+	loader.Lacking(slices.Concat(needed, state.Storage(st.Options()))...)
+	return st, nil
+}

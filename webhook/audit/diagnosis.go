@@ -1,0 +1,325 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/lineage"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// The reasons of a Problem.
+const (
+	// VolumeOutsideClass means that no node of the class can reach a bound volume.
+	VolumeOutsideClass review.Reason = "VolumeOutsideClass"
+	// PendingInClass means that the scheduler finds no node for a Pod inside its class.
+	PendingInClass review.Reason = "PendingInClass"
+	// ClassChangeRunning means that a release is being upgraded to a new class. It needs only time.
+	ClassChangeRunning review.Reason = "ClassChangeRunning"
+	// ClassChangeStuck means that the upgrade to a new class failed, was rolled back or is suspended.
+	ClassChangeStuck review.Reason = "ClassChangeStuck"
+	// JobBlocked means that a Job's Pods are denied, and that its template cannot be changed.
+	JobBlocked review.Reason = "JobBlocked"
+	// ClassIgnored means that a class annotation or label has no effect.
+	ClassIgnored review.Reason = "ClassIgnored"
+	// NoPodInRelease means that a release has a class, but no Pod leads to the release.
+	NoPodInRelease review.Reason = "NoPodInRelease"
+	// HookWithoutRelease means that a Helm hook has no Flux label, so its release's class does not apply.
+	HookWithoutRelease review.Reason = "HookWithoutRelease"
+	// ForeignPod means that a Pod runs on a node of an exclusive class that its namespace may not use.
+	ForeignPod review.Reason = "ForeignPod"
+)
+
+// Problem is a fault that a verdict does not show, such as a Pod that is admitted but cannot be
+// scheduled.
+type Problem struct {
+	Reason  review.Reason `json:"reason"`
+	Message string        `json:"message"` // the fault and its fix
+	Objects []Object      `json:"objects"` // the affected objects
+	// PreviousClasses lists the classes that a release had before a class change; "-" means none.
+	PreviousClasses []string `json:"previousClasses,omitempty"`
+
+	group   groupKey
+	private bool // the message names objects of another namespace
+}
+
+// Release returns the release that the problem belongs to as namespace/name, or "".
+func (p *Problem) Release() string { return p.group.release }
+
+// Diagnosis collects the Problems of Pods, workloads and releases. The commands audit, why and
+// releases all use it, so that they report the same problems. Add Pods first, then workloads, then
+// releases. It is not safe for concurrent use.
+type Diagnosis struct {
+	// Adopting treats namespaces as governed, so that their annotations count as effective.
+	Adopting bool
+	// Releases lists releases that deploy into the diagnosed namespaces, if the State does not hold them.
+	Releases []*lineage.Object
+
+	evaluator *Evaluator
+	state     *state.State
+	problems  []*Problem
+	byMessage map[problemKey]*Problem
+	unread    []string
+	partial   bool // some workloads were not listed
+
+	claimed   map[types.NamespacedName]bool // claims that were checked through a Pod
+	reached   map[string]bool               // releases to which a Pod or built-in workload leads
+	strays    map[string]*strayPods         // by namespace
+	unchanged map[string][]Object           // by release: Pods outside the class that it is changing to
+}
+
+type problemKey struct {
+	group   groupKey
+	reason  review.Reason
+	message string
+}
+
+// strayPods describes the Pods of one namespace that lead to no release.
+type strayPods struct {
+	classless []Object
+	classes   map[string]bool // the classes that the others have
+	unknown   bool            // the owners of some Pod could not be read
+}
+
+// NewDiagnosis returns an empty Diagnosis.
+func (e *Evaluator) NewDiagnosis() *Diagnosis {
+	return &Diagnosis{
+		evaluator: e, state: e.state, byMessage: map[problemKey]*Problem{}, claimed: map[types.NamespacedName]bool{},
+		reached: map[string]bool{}, strays: map[string]*strayPods{}, unchanged: map[string][]Object{},
+	}
+}
+
+// Problems returns the problems that were found, sorted by reason and message.
+func (d *Diagnosis) Problems() []Problem {
+	found := make([]Problem, len(d.problems))
+	for i, problem := range d.problems {
+		found[i] = *problem
+	}
+	slices.SortStableFunc(found, func(a, b Problem) int {
+		return cmp.Or(cmp.Compare(a.Reason, b.Reason), cmp.Compare(a.Message, b.Message))
+	})
+	return found
+}
+
+// Unread describes what could not be read, so that a problem may have been missed.
+func (d *Diagnosis) Unread() []string { return d.unread }
+
+func (d *Diagnosis) noteUnread(note string) {
+	if !slices.Contains(d.unread, note) {
+		d.unread = append(d.unread, note)
+	}
+}
+
+// add records a problem. Objects with the same message share one Problem.
+func (d *Diagnosis) add(group groupKey, reason review.Reason, message string, objects ...Object) *Problem {
+	key := problemKey{group, reason, message}
+	if d.byMessage[key] == nil {
+		d.byMessage[key] = &Problem{Reason: reason, Message: message, group: group}
+		d.problems = append(d.problems, d.byMessage[key])
+	}
+	problem := d.byMessage[key]
+	if last := len(problem.Objects) - 1; last < 0 || problem.Objects[last] != objects[0] { // the roles of one resource are added in a row
+		problem.Objects = append(problem.Objects, objects...)
+	}
+	return problem
+}
+
+// AddPod looks for the problems of an existing Pod with the given verdict. It reports whether one of
+// its volumes is outside its class, so that the Pod must not be recreated.
+func (d *Diagnosis) AddPod(ctx context.Context, pod *Pod, v *review.Verdict) (stranded bool) {
+	object := pod.object()
+	d.AddIgnored(object, v, pod.Metadata.Annotations)
+	if d.evaluator.Never(pod.Namespace) {
+		return false
+	}
+	d.countPod(pod, v)
+	if class := d.evaluator.reservedFor(pod.Namespace, pod.Node, v); class != "" && (d.isGoverned(pod.Namespace) || !pod.runsOnEveryNode()) {
+		d.add(groupOf(pod.Namespace, v), ForeignPod, fmt.Sprintf(
+			"node %s is reserved by exclusive AffinityClass %q, which namespace %s is not allowed; make sure that the node has the class's taints and that the namespace is governed, then delete the Pod",
+			pod.Node, class, pod.Namespace), object)
+	}
+	for _, claim := range pod.claims {
+		d.claimed[types.NamespacedName{Namespace: pod.Namespace, Name: claim}] = true
+	}
+	limit := d.evaluator.limitOf(pod.Namespace, v)
+	node := nodeNamed(d.state, pod.Node)
+	if limit.isEmpty() || node != nil && limit.has(node) {
+		return false
+	}
+	if release := v.Facts.Release; node != nil && release != nil && isChangingClass(release) {
+		d.unchanged[releaseName(release)] = append(d.unchanged[releaseName(release)], object)
+	}
+	stranded = d.addStranded(ctx, object, v, limit, pod.claims)
+	if !stranded && pod.Node == "" && pod.unschedulable != "" && v.Admits() {
+		d.addPending(pod, v, limit)
+	}
+	return stranded
+}
+
+// countPod records whether a Pod leads to a release.
+func (d *Diagnosis) countPod(pod *Pod, v *review.Verdict) {
+	if v.Facts.Release != nil {
+		d.reached[ReleaseOf(v)] = true
+		return
+	}
+	strays := d.straysOf(pod.Namespace)
+	switch {
+	case v.Facts.Err != nil || v.Reason == Unread:
+		strays.unknown = true
+	case len(v.Facts.Classes) > 0:
+		for _, class := range v.Facts.Classes {
+			strays.classes[class] = true
+		}
+	case pod.hook:
+		d.addHook(pod.object(), v)
+	case v.Reason != review.MirrorPod && v.Reason != review.Exempt:
+		strays.classless = append(strays.classless, pod.object())
+	}
+}
+
+func (d *Diagnosis) straysOf(namespace string) *strayPods {
+	if d.strays[namespace] == nil {
+		d.strays[namespace] = &strayPods{classes: map[string]bool{}}
+	}
+	return d.strays[namespace]
+}
+
+// AddTemplate looks for the problems of a workload, given the verdict on one of its templates.
+func (d *Diagnosis) AddTemplate(ctx context.Context, t *Templates, v *review.Verdict) {
+	object, owner := ObjectOf(&t.Owner), t.Owner.Object
+	if !t.controlled {
+		d.AddIgnored(object, v, owner.Annotations)
+	}
+	if d.evaluator.Never(owner.Namespace) {
+		return
+	}
+	switch {
+	case v.Facts.Release != nil && (workload.Path(owner.GroupKind) != "" || !v.Admits()): // an operator may not link its Pods to its resource
+		d.reached[ReleaseOf(v)] = true
+	case v.Facts.Release == nil && t.hook && len(v.Facts.Classes) == 0 && v.Facts.Err == nil:
+		d.addHook(object, v)
+	}
+	if owner.GroupKind == jobKind && t.missing > 0 && violatesClass(v.Kind, v.Reason) {
+		fix := "fix its manifest, delete it and create it again"
+		if len(owner.Owners) > 0 {
+			fix = fmt.Sprintf("%s %s does not replace a Job that still exists, so fix that owner and then delete the Job", owner.Owners[0].Kind, owner.Owners[0].Name)
+		}
+		d.add(groupOf(owner.Namespace, v), JobBlocked, fmt.Sprintf("the Pods of Job %s are denied, and its template cannot be changed; %s: kubectl delete job %s -n %s",
+			owner.Name, fix, owner.Name, owner.Namespace), object)
+	}
+	if limit := d.evaluator.limitOf(owner.Namespace, v); !limit.isEmpty() && !t.controlled {
+		d.addStranded(ctx, object, v, limit, slices.DeleteFunc(slices.Clone(t.claims), func(claim string) bool {
+			return d.claimed[types.NamespacedName{Namespace: owner.Namespace, Name: claim}]
+		}))
+	}
+}
+
+// AddIgnored reports the class annotations and labels that have no effect on an object. AddPod and
+// AddTemplate include this, which is all that applies to an object that does not exist yet.
+func (d *Diagnosis) AddIgnored(object Object, v *review.Verdict, annotations map[string]string) {
+	for _, message := range v.Facts.Ignored {
+		d.add(groupOf(object.Namespace, v), ClassIgnored, message, object)
+	}
+	if len(v.Facts.Sources) == 0 && annotations[policy.ClassAnnotation] == "" || d.isGoverned(object.Namespace) {
+		return
+	}
+	if d.evaluator.Never(object.Namespace) {
+		d.add(groupOf(object.Namespace, v), ClassIgnored, fmt.Sprintf("annotation %s has no effect, because namespace %s is excluded from the webhook", policy.ClassAnnotation, object.Namespace), object)
+		return
+	}
+	for _, class := range slices.Sorted(maps.Keys(v.Facts.Sources)) {
+		d.add(groupOf(object.Namespace, v), ClassIgnored, notGovernedMessage(v.Facts.Sources[class], object.Namespace), object)
+	}
+}
+
+func notGovernedMessage(source, namespace string) string {
+	return fmt.Sprintf("%s has no effect, because namespace %s is not governed; run affinityctl adopt %s", source, namespace, namespace)
+}
+
+func (d *Diagnosis) isGoverned(namespace string) bool {
+	settings, _ := d.state.Policy().Namespace(namespace)
+	return settings.Mode != "" || d.Adopting && !d.evaluator.Never(namespace)
+}
+
+// addHook reports a Helm hook without a release or class, if a release with a class deploys into its
+// namespace.
+func (d *Diagnosis) addHook(object Object, v *review.Verdict) {
+	hasClass := func(release *lineage.Object) bool { return policy.OfRelease(release).Class != "" }
+	if d.isGoverned(object.Namespace) && slices.ContainsFunc(append(d.state.Releases().Deploying(object.Namespace), d.Releases...), hasClass) {
+		d.add(groupOf(object.Namespace, v), HookWithoutRelease, fmt.Sprintf(
+			"a Helm hook has no Flux label, so the class of its release does not apply to it; add the label %s to the hook in the chart, or %s",
+			lineage.LabelFluxName, defaultClassAdvice("CLASS")), object)
+	}
+}
+
+func defaultClassAdvice(class string) string {
+	return fmt.Sprintf("give the namespace the annotation %s=%s and the label %s=true", policy.DefaultClassAnnotation, class, policy.InjectLabel)
+}
+
+// addStranded reports the claims whose volumes cannot be reached from the allowed nodes, and returns
+// whether there are any.
+func (d *Diagnosis) addStranded(ctx context.Context, object Object, v *review.Verdict, limit nodeLimit, claims []string) bool {
+	messages, err := d.evaluator.strandedVolumes(ctx, object.Namespace, claims, limit)
+	if err != nil {
+		d.noteUnread(err.Error())
+	}
+	for _, message := range messages {
+		d.add(groupOf(object.Namespace, v), VolumeOutsideClass, message, object)
+	}
+	return len(messages) > 0
+}
+
+// addPending reports an unschedulable Pod if its class is a cause: the class has no nodes, or the
+// scheduler ruled out nodes by affinity while there are nodes outside the class.
+func (d *Diagnosis) addPending(pod *Pod, v *review.Verdict, limit nodeLimit) {
+	if missing := d.state.Unread("", state.Node); missing != nil {
+		d.noteUnread("cannot determine whether Pods are Pending because of their class: " + missing.Error())
+		return
+	}
+	nodes, inside := d.evaluator.nodes(), 0
+	for _, node := range nodes {
+		if limit.has(node) {
+			inside++
+		}
+	}
+	reasons, _, _ := strings.Cut(pod.unschedulable, " preemption:")
+	switch {
+	case inside == 0:
+		d.add(groupOf(pod.Namespace, v), PendingInClass, fmt.Sprintf("Pending, because there is no node in %s; add or label a node, or name another class", limit), pod.object())
+	case inside < len(nodes) && strings.Contains(reasons, "node affinity"):
+		d.add(groupOf(pod.Namespace, v), PendingInClass, fmt.Sprintf("Pending, because it is limited to the %d of %d nodes in %s and none of them fits; make room there, or name another class. The scheduler reports: %s",
+			inside, len(nodes), limit, reasons), pod.object())
+	}
+}
+
+// reservedFor returns the exclusive class that a node belongs to, if a Pod with this verdict may not
+// use that class. Otherwise it returns "".
+func (e *Evaluator) reservedFor(namespace, node string, v *review.Verdict) string {
+	policies := e.state.Policy()
+	if len(policies.Exclusive()) == 0 || v.Reason == review.Exempt || v.Reason == review.MirrorPod || unreadTenants(e.state, namespace) != nil {
+		return ""
+	}
+	object := nodeNamed(e.state, node)
+	for _, class := range policies.Exclusive() {
+		if object != nil && class.Has(object) && !policies.Tenancy(namespace).Entitles(class.Name()) {
+			return class.Name()
+		}
+	}
+	return ""
+}
+
+// nodeNamed returns a node of the State, or nil.
+func nodeNamed(s *state.State, name string) *corev1.Node {
+	node, _ := state.Object[*corev1.Node](s, state.Node, types.NamespacedName{Name: name})
+	return node
+}

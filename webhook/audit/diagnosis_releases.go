@@ -1,0 +1,123 @@
+package audit
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"github.com/cozystack/affinityclass/affinityclass/bounded"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/lineage"
+)
+
+// AddRelease looks for the problems of a release. complete is true if all Pods and workloads of its
+// target namespace were added before.
+func (d *Diagnosis) AddRelease(ctx context.Context, release *lineage.Object, complete bool) {
+	derived := policy.OfRelease(release)
+	if derived.Class == "" || release.Release.Remote || release.Release.Terminating {
+		return
+	}
+	target := targetNamespace(release)
+	group := groupKey{namespace: release.Namespace, release: releaseName(release), class: derived.Class}
+	switch {
+	case !d.isGoverned(release.Namespace) && !d.isGoverned(target):
+		if release.Annotations[policy.ClassAnnotation] != "" {
+			d.add(group, ClassIgnored, notGovernedMessage("annotation "+policy.ClassAnnotation+" of HelmRelease "+release.Name, target), releaseObject(release))
+		}
+	case isChangingClass(release):
+		d.addClassChange(ctx, group, release)
+	case complete && !d.partial && !d.reached[group.release] && !policy.Underived(release):
+		d.addUnreached(ctx, group, release)
+	}
+}
+
+func targetNamespace(release *lineage.Object) string {
+	return cmp.Or(release.Release.TargetNamespace, release.Namespace)
+}
+
+func releaseObject(release *lineage.Object) Object {
+	return Object{state.Lookup(state.HelmRelease).GroupVersion().String(), state.HelmRelease.Kind, release.Namespace, release.Name}
+}
+
+// isChangingClass reports whether a release has had another class since it was last ready.
+func isChangingClass(release *lineage.Object) bool {
+	return !release.Release.Settled() && release.Annotations[policy.PreviousAnnotation] != "" && len(policy.OfRelease(release).Previous) > 0
+}
+
+// addClassChange reports an unfinished class change. Pods that satisfy a previous class are admitted
+// meanwhile, so their verdicts do not show it.
+func (d *Diagnosis) addClassChange(ctx context.Context, group groupKey, release *lineage.Object) {
+	previous := policy.OfRelease(release).Previous
+	names := slices.Clone(previous)
+	if at := slices.Index(names, policy.NoneBefore); at >= 0 {
+		names[at] = "no class"
+	}
+	change := fmt.Sprintf("the change from %s to %s", strings.Join(names, ", "), group.class)
+	outside := d.unchanged[group.release]
+	pods := fmt.Sprintf("Pods outside %s: %d", group.class, len(outside))
+	reason, message := ClassChangeRunning, fmt.Sprintf("%s is in progress until the release is Ready. %s", change, pods)
+	if failure := d.upgradeFailure(ctx, release); failure != "" {
+		reason, message = ClassChangeStuck, fmt.Sprintf("%s is stuck, and Pods of the previous class are still admitted; fix the upgrade, or restore the previous class. %s. %s", change, pods, failure)
+	}
+	d.add(group, reason, message, append([]Object{releaseObject(release)}, outside...)...).PreviousClasses = previous
+}
+
+// upgradeFailure returns why a release that is not ready makes no progress, or "". The State keeps
+// neither the conditions of a release nor spec.suspend, so it reads the whole object.
+func (d *Diagnosis) upgradeFailure(ctx context.Context, release *lineage.Object) string {
+	var whole struct {
+		Spec   struct{ Suspend bool }
+		Status struct {
+			Conditions []struct{ Type, Status, Reason, Message string }
+		}
+	}
+	document, err := d.evaluator.Objects().Get(ctx, state.HelmRelease, release.Namespace, release.Name)
+	if document == nil || err != nil || json.Unmarshal(document.JSON, &whole, json.MatchCaseInsensitiveNames(true), jsontext.AllowDuplicateNames(true)) != nil {
+		if r := release.Release; !r.Ready && r.ObservedGeneration == r.Generation {
+			return "The release is not Ready"
+		}
+		return ""
+	}
+	if whole.Spec.Suspend {
+		return "The release is suspended"
+	}
+	for _, c := range whole.Status.Conditions {
+		if (c.Type == "Ready" || c.Type == "Released") && c.Status == "False" {
+			return bounded.Shorten(fmt.Sprintf("Flux reports %s: %s", c.Reason, strings.Join(strings.Fields(c.Message), " ")), 400)
+		}
+	}
+	return ""
+}
+
+// addUnreached reports a release to which no Pod leads. Many charts have no Pods, so a release that
+// merely took a default class is reported only if its namespace has Pods that might be its own.
+func (d *Diagnosis) addUnreached(ctx context.Context, group groupKey, release *lineage.Object) {
+	strays := d.straysOf(targetNamespace(release))
+	if strays.unknown || !release.Release.Ready {
+		return
+	}
+	if len(strays.classless) == 0 && (strays.classes[group.class] || policy.OfRelease(release).Source == policy.Default) {
+		return
+	}
+	if found, ok := d.evaluator.Lineage(ctx, release).(lineage.Resolved); ok && releaseName(found.Release) != group.release {
+		return // its Pods count for its parent release
+	}
+	message := fmt.Sprintf("no Pod leads to this release, so AffinityClass %q places nothing. If its operator sets no owner references, annotate the Pods with %s=%s, or %s",
+		group.class, policy.ClassAnnotation, group.class, defaultClassAdvice(group.class))
+	if len(strays.classless) == 0 {
+		message += ". If the chart has no Pods, remove the class"
+	} else {
+		var names []string
+		for _, pod := range strays.classless[:min(len(strays.classless), Shown)] {
+			names = append(names, pod.Name)
+		}
+		message += ". Pods without a release or class: " + bounded.JoinTruncated(names, Shown, len(strays.classless))
+	}
+	d.add(group, NoPodInRelease, message, releaseObject(release)).private = targetNamespace(release) != release.Namespace
+}

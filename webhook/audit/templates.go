@@ -1,0 +1,162 @@
+package audit
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/workload"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+var (
+	deploymentKind = schema.GroupKind{Group: "apps", Kind: "Deployment"}
+	replicaSetKind = schema.GroupKind{Group: "apps", Kind: "ReplicaSet"}
+	daemonSetKind  = schema.GroupKind{Group: "apps", Kind: "DaemonSet"}
+	jobKind        = schema.GroupKind{Group: "batch", Kind: "Job"}
+)
+
+// helmHookAnnotation marks an object that Helm creates as a hook.
+const helmHookAnnotation = "helm.sh/hook"
+
+// Templates is the compact form of a workload: its Pod templates, the progress of its controller and
+// the fields that the owner walk needs. A cache can store it to serve many evaluations.
+type Templates struct {
+	Owner    manifest.Document // without its JSON
+	requests []*review.Request
+	err      error
+
+	controlled bool     // another known workload controls it
+	missing    int      // Pods that its controller wants and does not have
+	idle       bool     // it wants no Pods now: it is suspended, finished or scaled to zero
+	halted     bool     // a deleted Pod may be recreated from an older template
+	rolling    bool     // it has Pods of an older template
+	hook       bool     // it is a Helm hook
+	claims     []string // PersistentVolumeClaims that its Pods use
+}
+
+// Templates reduces a document to its compact form. An object that another known workload controls
+// is evaluated through that workload, so its templates are omitted unless it is missing Pods. Those
+// Pods come from its own template, which may be older than that of its controller.
+func (k *Kinds) Templates(d *manifest.Document) *Templates {
+	owner := *d.Object
+	t := &Templates{Owner: *d, controlled: k.hasWorkloadController(&owner)}
+	_, t.hook = owner.Annotations[helmHookAnnotation]
+	owner.Annotations = review.RelevantAnnotations(owner.Annotations)
+	t.Owner.Object = &owner
+	if builtIn := workload.Path(owner.GroupKind) != ""; builtIn || k.Custom.Has(owner.GroupKind) {
+		var w workloadStatus
+		err := json.Unmarshal(d.JSON, &w, json.MatchCaseInsensitiveNames(true), jsontext.AllowDuplicateNames(true))
+		switch {
+		case err == nil:
+			t.setStatus(&w, builtIn)
+		case builtIn: // an operator may use the same field names with other types
+			t.err = err
+		}
+	}
+	if t.err == nil && (!t.controlled || t.missing > 0 || workload.Path(owner.GroupKind) == "") {
+		t.requests, t.err = k.Requests(&t.Owner)
+	}
+	t.Owner.JSON = nil
+	return t
+}
+
+// Requests returns a copy of the admission request for each Pod template.
+func (t *Templates) Requests() ([]*review.Request, error) {
+	if t.err != nil {
+		return nil, t.err
+	}
+	requests := make([]*review.Request, len(t.requests))
+	for i, request := range t.requests {
+		requests[i] = new(*request) // the Evaluator writes to it
+	}
+	return requests, nil
+}
+
+// Controlled reports whether another known workload controls this one.
+func (t *Templates) Controlled() bool { return t.controlled }
+
+func (t *Templates) key() ownerKey { return keyOf(t.Owner.Object) }
+
+// workloadStatus holds the fields of a workload that show which Pods it wants and has.
+type workloadStatus struct {
+	Spec struct {
+		Replicas, Parallelism, Completions *int
+		Suspend, Paused                    bool
+		UpdateStrategy                     struct{ RollingUpdate struct{ Partition int } }
+
+		Template    templateVolumes
+		JobTemplate struct {
+			Spec struct{ Template templateVolumes }
+		}
+		VolumeClaimTemplates []struct{ Metadata struct{ Name string } }
+		Ordinals             struct{ Start int }
+	}
+	Status struct {
+		Replicas, UpdatedReplicas                      int
+		DesiredNumberScheduled, CurrentNumberScheduled int
+		Active, Succeeded                              int
+		Conditions                                     []condition
+
+		StableRS, CurrentPodHash string // the revisions of an Argo Rollout
+	}
+}
+
+type templateVolumes struct {
+	Spec struct{ Volumes []podVolume }
+}
+
+type condition struct{ Type, Status string }
+
+// maxClaims limits the claim names that are derived for one StatefulSet, because a tenant chooses its
+// replica count. The claims of existing Pods are always checked.
+const maxClaims = 256
+
+func (t *Templates) setStatus(w *workloadStatus, builtIn bool) {
+	spec, status := &w.Spec, &w.Status
+	has := func(kind, value string) bool { return slices.Contains(status.Conditions, condition{kind, value}) }
+	t.idle = spec.Suspend
+	t.halted = spec.Paused || spec.UpdateStrategy.RollingUpdate.Partition > 0 || has("Progressing", "False") || status.StableRS != status.CurrentPodHash
+	if !builtIn {
+		return
+	}
+	replicas := valueOrOne(spec.Replicas)
+	t.idle = t.idle || replicas == 0 || has("Complete", "True") || has("Failed", "True")
+	switch kind := t.Owner.Object.GroupKind; {
+	case t.idle, kind.Kind == "CronJob":
+	case kind == deploymentKind:
+		t.missing = replicas - min(status.Replicas, status.UpdatedReplicas)
+		t.rolling = status.UpdatedReplicas < status.Replicas || t.halted
+	case kind == daemonSetKind:
+		t.missing = status.DesiredNumberScheduled - status.CurrentNumberScheduled
+	case kind == jobKind:
+		wanted := valueOrOne(spec.Parallelism)
+		if spec.Completions != nil {
+			wanted = min(wanted, *spec.Completions-status.Succeeded)
+		}
+		t.missing = wanted - status.Active
+	case spec.Replicas != nil || !t.controlled:
+		t.missing = replicas - status.Replicas
+	}
+	t.missing = max(0, t.missing)
+	if t.idle && t.Owner.Object.GroupKind == jobKind && !spec.Suspend {
+		return // a finished Job creates no more Pods
+	}
+	t.claims = claimNames(slices.Concat(spec.Template.Spec.Volumes, spec.JobTemplate.Spec.Template.Spec.Volumes))
+	for _, claim := range spec.VolumeClaimTemplates {
+		for ordinal := 0; ordinal < max(1, replicas) && len(t.claims) < maxClaims; ordinal++ { // the claims outlive a scale to zero
+			t.claims = append(t.claims, fmt.Sprintf("%.253s-%s-%d", claim.Metadata.Name, t.Owner.Object.Name, spec.Ordinals.Start+ordinal))
+		}
+	}
+}
+
+func valueOrOne(number *int) int {
+	if number == nil {
+		return 1
+	}
+	return *number
+}

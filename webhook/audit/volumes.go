@@ -1,0 +1,182 @@
+package audit
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/cozystack/affinityclass/affinityclass"
+	"github.com/cozystack/affinityclass/affinityclass/manifest"
+	"github.com/cozystack/affinityclass/affinityclass/policy"
+	"github.com/cozystack/affinityclass/affinityclass/state"
+	"github.com/cozystack/affinityclass/affinityclass/volume"
+	"github.com/cozystack/affinityclass/webhook/review"
+)
+
+// podVolume holds the field of a Pod's volume that names a claim. Ephemeral volumes are left out,
+// because their claims are recreated with the Pod.
+type podVolume struct {
+	Claim struct {
+		Name string `json:"claimName"`
+	} `json:"persistentVolumeClaim"`
+}
+
+func claimNames(volumes []podVolume) (names []string) {
+	for _, each := range volumes {
+		if each.Claim.Name != "" {
+			names = append(names, each.Claim.Name)
+		}
+	}
+	return names
+}
+
+// nodeLimit is the set of nodes to which the policy limits a Pod: those in all of its classes or, if
+// it has none, those in any class of its fence. The zero value is no limit.
+type nodeLimit struct {
+	classes []*affinityclass.Class
+	fence   bool
+}
+
+// limitOf returns the nodes that a Pod with this verdict may use once any class change has finished.
+func (e *Evaluator) limitOf(namespace string, v *review.Verdict) (limit nodeLimit) {
+	if v.Reason == review.Exempt && (v.Facts.Release == nil || !policy.Underived(v.Facts.Release)) || v.Reason == review.MirrorPod {
+		return limit // the chart of an underived release is yet to receive the class, and may apply it
+	}
+	policies, names := e.state.Policy(), v.Facts.Classes
+	if len(names) == 0 {
+		if tenancy := policies.Tenancy(namespace); tenancy.Restricted {
+			names, limit.fence = tenancy.Allowed, true
+		}
+	}
+	for _, name := range names {
+		if class, err := policies.Class(name); err == nil {
+			limit.classes = append(limit.classes, class)
+		}
+	}
+	return limit
+}
+
+func (l nodeLimit) isEmpty() bool { return len(l.classes) == 0 }
+
+func (l nodeLimit) has(node *corev1.Node) bool {
+	if l.fence {
+		return slices.ContainsFunc(l.classes, func(class *affinityclass.Class) bool { return class.Has(node) })
+	}
+	return !slices.ContainsFunc(l.classes, func(class *affinityclass.Class) bool { return !class.Has(node) })
+}
+
+// conflict reports whether none of the nodes can mount a volume.
+func (l nodeLimit) conflict(claim string, bound *corev1.PersistentVolume, nodes []*corev1.Node) (conflict volume.Conflict, found bool) {
+	if !l.fence {
+		return volume.Check(claim, bound, nodes, l.classes...)
+	}
+	var names []string
+	for _, class := range l.classes {
+		if conflict, found = volume.Check(claim, bound, nodes, class); !found {
+			break
+		}
+		names = append(names, class.Name())
+	}
+	conflict.Classes = names
+	return conflict, found
+}
+
+func (l nodeLimit) String() string {
+	names := make([]string, len(l.classes))
+	for i, class := range l.classes {
+		names[i] = fmt.Sprintf("%q", class.Name())
+	}
+	if l.fence {
+		return "the allowed AffinityClass " + strings.Join(names, " or ")
+	}
+	return "AffinityClass " + strings.Join(names, " and ")
+}
+
+// volumeCache holds the claims and volumes that an Evaluator has listed. It lists them on first use,
+// so nothing is read while every Pod with a claim runs inside its class.
+type volumeCache struct {
+	mu         sync.Mutex
+	claims     map[string]*listedClaims // by namespace
+	volumes    map[string]*corev1.PersistentVolume
+	volumesErr error
+}
+
+type listedClaims struct {
+	volumeNames map[string]string // by claim; empty if the claim is not bound
+	err         error
+}
+
+// boundVolume returns the volume that a claim is bound to, or nil if there is none.
+func (c *volumeCache) boundVolume(ctx context.Context, objects Objects, namespace, claim string) (*corev1.PersistentVolume, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.claims == nil {
+		c.claims = map[string]*listedClaims{}
+	}
+	if c.claims[namespace] == nil {
+		c.claims[namespace] = listClaims(ctx, objects, namespace)
+	}
+	name := c.claims[namespace].volumeNames[claim]
+	if name == "" {
+		return nil, c.claims[namespace].err
+	}
+	if c.volumes == nil {
+		c.volumes = map[string]*corev1.PersistentVolume{}
+		c.volumesErr = objects.List(ctx, state.PersistentVolume, "", func(d *manifest.Document) error {
+			pv := &corev1.PersistentVolume{}
+			if _, err := state.Decode(d.JSON, pv); err != nil {
+				return err
+			}
+			state.Lookup(state.PersistentVolume).Cut(state.Options{}, pv)
+			c.volumes[pv.Name] = pv
+			return nil
+		})
+	}
+	if c.volumes[name] == nil && c.volumesErr == nil {
+		return nil, fmt.Errorf("PersistentVolume %.253s was not found", name)
+	}
+	return c.volumes[name], c.volumesErr
+}
+
+func listClaims(ctx context.Context, objects Objects, namespace string) *listedClaims {
+	listed := &listedClaims{volumeNames: map[string]string{}}
+	if files, ok := objects.(FileObjects); ok && len(files[state.PersistentVolumeClaim]) == 0 {
+		listed.err = fmt.Errorf("%s: %w", state.Resource(state.PersistentVolumeClaim), state.ErrNotInFiles)
+		return listed
+	}
+	listed.err = objects.List(ctx, state.PersistentVolumeClaim, namespace, func(d *manifest.Document) error {
+		var claim struct {
+			Spec struct {
+				VolumeName string `json:"volumeName"`
+			} `json:"spec"`
+		}
+		err := json.Unmarshal(d.JSON, &claim, jsontext.AllowDuplicateNames(true))
+		listed.volumeNames[d.Object.Name] = claim.Spec.VolumeName
+		return err
+	})
+	return listed
+}
+
+// strandedVolumes returns a message for each claim whose bound volume cannot be reached from the
+// allowed nodes.
+func (e *Evaluator) strandedVolumes(ctx context.Context, namespace string, claims []string, limit nodeLimit) (messages []string, err error) {
+	for _, claim := range claims {
+		bound, readErr := e.volumes.boundVolume(ctx, e.Objects(), namespace, claim)
+		if readErr != nil {
+			err = fmt.Errorf("cannot determine whether bound volumes are outside their class: %w", readErr)
+		}
+		if bound == nil {
+			continue
+		}
+		if conflict, found := limit.conflict(claim, bound, e.nodes()); found {
+			messages = append(messages, conflict.String()+", so a Pod in the class stays Pending; move the data, or name a class that contains the volume")
+		}
+	}
+	return messages, err
+}
