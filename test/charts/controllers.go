@@ -29,6 +29,11 @@ func Run(ctx context.Context, cp *controlplane.ControlPlane, folder string) erro
 	if err := run(ctx, cp, ReleaseController, "--charts", filepath.Join(root, folder)); err != nil {
 		return err
 	}
+	return RunOperator(ctx, cp)
+}
+
+// RunOperator starts only the database operator.
+func RunOperator(ctx context.Context, cp *controlplane.ControlPlane) error {
 	return run(ctx, cp, DatabaseOperator)
 }
 

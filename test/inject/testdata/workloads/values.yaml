@@ -1,0 +1,5 @@
+# Metadata of every top-level object.
+labels: {}
+annotations: {}
+podAnnotations: {}
+database: true
