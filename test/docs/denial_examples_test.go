@@ -140,6 +140,14 @@ func otherDenials() map[review.Reason]func() review.Verdict {
 		review.RequireUnsatisfied:   firstPodOfGroup(nil),
 		review.NeighboursForbidden:  firstPodOfGroup(apierrors.NewForbidden(schema.GroupResource{Resource: "pods"}, "", nil)),
 		review.NeighboursUnreadable: firstPodOfGroup(errors.New("timeout")),
+		review.ClassReserved: func() review.Verdict {
+			gpu := &v1alpha1.AffinityClass{}
+			gpu.Name, gpu.Spec.NodeSelector = "gpu", map[string]string{"gpu": "true"}
+			gpu.Spec.Exclusive = &v1alpha1.Exclusive{Taints: []v1alpha1.ExclusiveTaint{{Key: "gpu", Effect: corev1.TaintEffectNoSchedule}}}
+			request := &review.Request{Namespace: "shop"}
+			request.Pod.Spec.Tolerations = []corev1.Toleration{{Operator: corev1.TolerationOpExists}}
+			return review.New(review.Files(nil), fakePolicies{policy.New(gpu), nil}, review.Options{}).Pod(context.Background(), request)
+		},
 		review.FenceBroken: func() review.Verdict {
 			return tenantReviewer().Pod(context.Background(), &review.Request{Namespace: "tenant-acme",
 				Pod: review.Pod{Metadata: review.Metadata{Name: "web-1"}}})
