@@ -120,7 +120,6 @@ rules:
       - "batch"
     resources:
       - cronjobs
-      - jobs
     verbs:
       - list
   # A RuntimeClass adds a node selector and tolerations to the Pods of a template.

@@ -101,7 +101,6 @@ var requirements = []requirement{
 	{permission{"list", "replicasets.apps", ""}, "the leader checks the templates of a ready HelmRelease"},
 	{permission{"list", "statefulsets.apps", ""}, "the leader checks the templates of a ready HelmRelease"},
 	{permission{"list", "cronjobs.batch", ""}, "the leader checks the templates of a ready HelmRelease"},
-	{permission{"list", "jobs.batch", ""}, "the leader checks the templates of a ready HelmRelease"},
 	{permission{"get", "configmaps", "affinity-webhook-settings"}, "the leader compares the published settings with its own"},
 	{permission{"patch", "configmaps", "affinity-webhook-settings"}, "the leader publishes its settings for affinityctl"},
 	{permission{"create", "selfsubjectrulesreviews.authorization.k8s.io", ""}, "the leader publishes which kinds it may read as owners"},

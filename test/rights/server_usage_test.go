@@ -1,6 +1,7 @@
 package rights_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"slices"
 	"testing"
@@ -47,6 +48,7 @@ func TestServer_UsesEveryPermissionAndNoOther(t *testing.T) {
 	dryRunPods(t, world)
 	changeNamespacePolicy(t, world)
 	checkPolicyTypes(t, world)
+	checkPublishedSettings(t, world)
 	startStreamingReplica(t, world)
 	var ownerPermissions []permission
 	for _, rule := range chartRoles(t)[knownOwnersRole] {
@@ -100,6 +102,54 @@ func deployApplications(t *testing.T, world *platform.Platform) {
 		return nil
 	})
 	changeClass(t, world)
+	markReady(t, world)
+}
+
+// markReady sets the status that Flux would, so that the leader checks the release's templates.
+func markReady(t *testing.T, world *platform.Platform) {
+	t.Helper()
+	harness.Eventually(t, func() error {
+		ready := release()
+		if err := world.Client.Get(t.Context(), client.ObjectKeyFromObject(ready), ready); err != nil {
+			return err
+		}
+		ready.Object["status"] = map[string]any{"observedGeneration": ready.GetGeneration(), "conditions": []any{map[string]any{
+			"type": "Ready", "status": "True", "reason": "UpgradeSucceeded", "message": "", "lastTransitionTime": "2026-01-01T00:00:00Z",
+		}}}
+		return world.Client.Status().Update(t.Context(), ready)
+	})
+}
+
+// checkPublishedSettings checks that a user without any role can read the settings but not change
+// them, and that they list the owner kinds that the chart grants.
+func checkPublishedSettings(t *testing.T, world *platform.Platform) {
+	t.Helper()
+	config, err := world.ControlPlane.ConfigFor("anybody")
+	if err != nil {
+		t.Fatal(err)
+	}
+	anybody, err := client.New(config, client.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	stored := &corev1.ConfigMap{}
+	harness.Eventually(t, func() error {
+		if err := anybody.Get(t.Context(), client.ObjectKey{Namespace: metav1.NamespacePublic, Name: "affinity-webhook-settings"}, stored); err != nil {
+			return err
+		}
+		var published struct {
+			Namespace     string
+			ReadableKinds map[string][]string
+		}
+		err := json.Unmarshal([]byte(stored.Data["settings.json"]), &published)
+		if err == nil && (published.Namespace != platform.Namespace || !slices.Contains(published.ReadableKinds["postgresql.cnpg.io"], "poolers")) {
+			err = fmt.Errorf("the published settings are %+v", published)
+		}
+		return err
+	})
+	if err := anybody.Update(t.Context(), stored); !apierrors.IsForbidden(err) {
+		t.Errorf("an update of the settings by any user: got %v, want Forbidden", err)
+	}
 }
 
 // dryRunPods requests a preview of one Pod, and a dry run of another whose binary affinity no node

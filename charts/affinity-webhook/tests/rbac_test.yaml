@@ -45,7 +45,7 @@ tests:
             - {apiGroups: [""], resources: [events], verbs: [create, patch]}
             - {apiGroups: [""], resources: [replicationcontrollers], verbs: [list]}
             - {apiGroups: [apps], resources: [daemonsets, deployments, replicasets, statefulsets], verbs: [list]}
-            - {apiGroups: [batch], resources: [cronjobs, jobs], verbs: [list]}
+            - {apiGroups: [batch], resources: [cronjobs], verbs: [list]}
             - {apiGroups: [node.k8s.io], resources: [runtimeclasses], verbs: [list, watch]}
             - {apiGroups: [authorization.k8s.io], resources: [selfsubjectrulesreviews], verbs: [create]}
             - {apiGroups: [""], resources: [limitranges], verbs: [list, watch]}

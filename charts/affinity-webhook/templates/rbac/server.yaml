@@ -107,7 +107,7 @@ rules:
   - apiGroups:
       - {{ .group | quote }}
     resources:
-      {{- toYaml .resources | nindent 6 }}
+      {{- without .resources "jobs" | toYaml | nindent 6 }}
     verbs:
       - list
   {{- end }}

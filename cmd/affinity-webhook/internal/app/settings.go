@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -12,6 +13,8 @@ import (
 
 	authorizationv1 "k8s.io/api/authorization/v1"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	authorizationclient "k8s.io/client-go/kubernetes/typed/authorization/v1"
 	configv1 "k8s.io/kube-scheduler/config/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -39,17 +42,21 @@ func (s *server) publishSettings(ctx context.Context) {
 	}
 	published, failing := s.configuredSettings(), false
 	log := s.manager.GetLogger().WithName("settings")
-	var err error
+	authorization, err := authorizationclient.NewForConfigAndClient(s.config, s.manager.GetHTTPClient())
+	if err != nil {
+		log.Error(err, "cannot publish the settings")
+		return
+	}
 	if published.SchedulerConfig, err = readPublicSchedulerConfig(s.options.schedulerConfigFile); err != nil {
 		log.Error(err, "publishing the settings without the scheduler configuration")
 	}
 	for ctx.Err() == nil {
 		published.CertificateNotAfter, _ = telemetry.CertificateExpiry(s.options.https.CertDir) // zero means unknown
-		published.ReadableKinds, published.ReadableKindsComplete = readableKinds(ctx, s.manager.GetClient())
+		published.ReadableKinds, published.ReadableKindsComplete, err = readableKinds(ctx, authorization.SelfSubjectRulesReviews())
+		err = errors.Join(err, storeSettings(ctx, s.live, s.manager.GetClient(), &published))
 		wait := settingsInterval
-		err := storeSettings(ctx, s.live, s.manager.GetClient(), &published)
 		if err != nil && !failing && ctx.Err() == nil {
-			log.Info("could not publish the settings; will retry", "error", err.Error())
+			log.Info("could not publish all settings; will retry", "error", err.Error())
 			wait = settingsRetryInterval
 		}
 		failing = err != nil
@@ -99,10 +106,10 @@ func storeSettings(ctx context.Context, reader client.Reader, writer client.Writ
 
 // readableKinds returns the resources that the server may get, by API group. A review needs a
 // namespace. In that of the settings, the server has only cluster-wide rules and rules for one name.
-func readableKinds(ctx context.Context, writer client.Writer) (kinds map[string][]string, complete bool) {
+func readableKinds(ctx context.Context, reviews authorizationclient.SelfSubjectRulesReviewInterface) (kinds map[string][]string, complete bool, err error) {
 	review := &authorizationv1.SelfSubjectRulesReview{Spec: authorizationv1.SelfSubjectRulesReviewSpec{Namespace: settings.Namespace}}
-	if err := writer.Create(ctx, review); err != nil {
-		return nil, false
+	if review, err = reviews.Create(ctx, review, metav1.CreateOptions{}); err != nil {
+		return nil, false, fmt.Errorf("list the server's permissions: %w", err)
 	}
 	kinds = map[string][]string{}
 	for _, rule := range review.Status.ResourceRules {
@@ -113,7 +120,7 @@ func readableKinds(ctx context.Context, writer client.Writer) (kinds map[string]
 			kinds[group] = slices.Compact(slices.Sorted(slices.Values(slices.Concat(kinds[group], rule.Resources))))
 		}
 	}
-	return kinds, !review.Status.Incomplete
+	return kinds, !review.Status.Incomplete, nil
 }
 
 // readPublicSchedulerConfig returns the parts of a KubeSchedulerConfiguration that previews use. It
