@@ -21,7 +21,8 @@ func incorrectChartStep() step {
 		observe("This is the full message:",
 			"kubectl get events -n shop -o jsonpath='{.items[0].message}' \\\n"+
 				"  --field-selector reason=ContractBroken,involvedObject.kind=HelmRelease",
-			exactly("Pod shop/proxy-* (TCPBalancer proxy): "+needsZone+"; set it in spec.nodeSelector of the Pods of Deployment proxy")),
+			exactly("Pod shop/proxy-* (TCPBalancer proxy): "+needsZone+
+				"; annotate its HelmRelease with affinity.cozystack.io/delivery: pod, or set it in spec.nodeSelector of the Pods of Deployment proxy")),
 		observe("The Deployment has no Pods. The first application is not affected.",
 			"kubectl get deployments -n shop", rows(2), shows("web     3/3", "proxy   0/2")),
 	}}

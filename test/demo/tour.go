@@ -2,37 +2,54 @@ package main
 
 // story returns the steps of the tour. Each step depends on those before it.
 //
-// The steps create classes and HelmReleases. Stand-ins for Flux and for a database operator
-// create the workloads.
+// The first steps need only kubectl. Later ones create HelmReleases, and stand-ins for Flux and for
+// a database operator create their workloads.
 func story() []step {
 	return []step{
-		nodesStep(), classStep(), releaseStep(), correctChartStep(), incorrectChartStep(),
-		missingClassStep(), retryStep(), operatorStep(), failedReleaseStep(),
+		injectionStep(), nodesStep(), releaseStep(), correctChartStep(), incorrectChartStep(),
+		missingClassStep(), retryStep(), ownerClassStep(), operatorStep(), failedReleaseStep(),
 		tenantStep(), classChoiceStep(), fenceStep(), twoZoneClassStep(), classChangeStep(), classInUseStep(),
 		binaryAffinityStep(), checkStep(), inspectStep(),
 	}
 }
 
-func nodesStep() step {
-	return step{"Nodes", []action{
-		observe("There are two datacenters with three nodes each. One node has a GPU, and one has a taint.",
-			"kubectl get nodes -o custom-columns-file=nodes.columns",
-			rows(6, "dc"), shows("dc1-c   dc1    1", "dedicated")),
+func injectionStep() step {
+	return step{"Three commands from nothing to a placed Deployment", []action{
+		change("An AffinityClass gives a name to a set of nodes. This one selects the datacenter dc1.",
+			"kubectl apply -f class-dc1.yaml", shows("affinityclass.cozystack.io/dc1 created")),
+		change("This namespace has two labels, which turn on validation and injection, and an annotation that makes dc1 its default class.",
+			"kubectl apply -f team.yaml", shows("namespace/team created")),
+		change("The Deployment says nothing about nodes.",
+			"kubectl create deployment hello -n team --image=nginx --replicas=4", shows("deployment.apps/hello created")),
+		observe("The webhook added the class to each Pod, and the real scheduler placed them all in dc1.",
+			"kubectl get pods -n team -o custom-columns-file=where.columns", rows(4, "hello-", "Running", " dc1-")),
 	}}
 }
 
-func classStep() step {
-	return step{"The platform admin defines the class dc1", []action{
-		change("An AffinityClass gives a name to a set of nodes.",
-			"kubectl apply -f class-dc1.yaml", shows("affinityclass.cozystack.io/dc1 created")),
+func ownerClassStep() step {
+	return step{"A workload names its own class", []action{
+		change("An annotation on the first Deployment replaces the default of its namespace.",
+			"kubectl annotate deployment hello -n team affinity.cozystack.io/class=dc2", shows("annotated")),
+		change("Running Pods never move by themselves, so replace them.",
+			"kubectl rollout restart deployment hello -n team", shows("restarted")),
+		observe("The new Pods run in dc2.",
+			"kubectl get pods -n team -o custom-columns-file=where.columns", rows(4, "hello-", "Running", " dc2-")),
+	}}
+}
+
+func nodesStep() step {
+	return step{"Nodes and classes", []action{
+		observe("There are two datacenters with three nodes each. One node has a GPU, and one has a taint.",
+			"kubectl get nodes -o custom-columns-file=nodes.columns",
+			rows(6, "dc"), shows("dc1-c   dc1    1", "dedicated")),
 		observe("Users choose a class by name, like a StorageClass.",
 			"kubectl get affinityclasses", rows(1, "dc1", "topology.kubernetes.io/zone=dc1", "Deny")),
 	}}
 }
 
 func releaseStep() step {
-	return step{"A user deploys an application in dc1", []action{
-		change("The webhook validates every new Pod in a namespace that has the label affinity.cozystack.io/enforce=deny.",
+	return step{"Without injection, a Flux release passes the class to its chart", []action{
+		change("This namespace has only the label affinity.cozystack.io/enforce=deny. The webhook validates its Pods, but does not add a class to them.",
 			"kubectl apply -f shop.yaml", shows("namespace/shop created")),
 		observe("A new namespace accepts Pods once its default ServiceAccount exists.",
 			"kubectl wait --for=create serviceaccount/default -n shop", shows("condition met")),

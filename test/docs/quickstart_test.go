@@ -18,7 +18,7 @@ import (
 
 var fencedBlock = regexp.MustCompile("(?s)```(\\w*)\n(.*?)```")
 
-// Follows the quickstart, the README's example and the uninstall page on a real control
+// Follows the quickstart, the README's examples and the uninstall page on a real control
 // plane. fluxlike stands in for Flux, and testdata/charts/podinfo for the public chart.
 func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 	cp := controlplane.ForTest(t, controlplane.Options{})
@@ -37,8 +37,11 @@ func TestQuickstart_WorksOnControlPlane(t *testing.T) {
 	// test/install covers step 1.
 	shell.follow(textFrom(t, "docs/quickstart.md", "## 2. "))
 
+	shell.succeed(fencedBlock.FindStringSubmatch(textFrom(t, "README.md", "Three commands"))[2])
+	shell.expect("kubectl get pods -n team -o 'jsonpath={.items[*].spec.nodeSelector}'", strings.TrimSpace(strings.Repeat(`{"`+corev1.LabelTopologyZone+`":"dc1"} `, 4)))
+
 	shell.succeed("kubectl create namespace shop && kubectl label namespace shop affinity.cozystack.io/enforce=deny")
-	example := fencedBlock.FindStringSubmatch(textFrom(t, "README.md", "Define a class"))[2]
+	example := fencedBlock.FindStringSubmatch(textFrom(t, "README.md", "## Validation without injection"))[2]
 	shell.succeed("kubectl apply -f - <<END\n" + example + "END")
 	shell.expect("kubectl get pods -n shop -o 'jsonpath={.items[*].spec.nodeName}'", node.Name)
 	shell.succeed(`test -n "$(kubectl get affinityclass dc1 -o 'jsonpath={.metadata.finalizers}')"`)

@@ -21,3 +21,5 @@ spec:
       containers:
         - name: sessions
           image: none
+          resources:
+            requests: {cpu: "1", memory: 2Gi}

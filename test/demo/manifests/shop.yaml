@@ -5,3 +5,14 @@ metadata:
   name: shop
   labels:
     affinity.cozystack.io/enforce: deny
+---
+# Resource requests for containers that set none.
+apiVersion: v1
+kind: LimitRange
+metadata:
+  name: defaults
+  namespace: shop
+spec:
+  limits:
+    - type: Container
+      defaultRequest: {cpu: 500m, memory: 512Mi}

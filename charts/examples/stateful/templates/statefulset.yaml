@@ -25,3 +25,5 @@ spec:
           ports:
             - name: redis
               containerPort: 6379
+          resources:
+            requests: {cpu: "1", memory: 2Gi}

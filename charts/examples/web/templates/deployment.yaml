@@ -19,3 +19,5 @@ spec:
           ports:
             - name: http
               containerPort: 8080
+          resources:
+            requests: {cpu: 500m, memory: 512Mi}
