@@ -48,8 +48,13 @@ func diagnoseYAML(text []byte, parseErr error) (int, error) {
 		err = errors.New("the file has an unresolved merge conflict")
 	case bytes.Contains(line, []byte("{{")):
 		err = errors.New("the line contains a template expression ({{); render the template first")
-	case bytes.HasPrefix(bytes.TrimLeft(line, " "), []byte("\u00a0")):
-		err = errors.New("the line is indented with a no-break space (U+00A0); use ordinary spaces")
+	case bytes.HasPrefix(line, []byte("```")):
+		err = errors.New("the line is a Markdown code fence; remove it")
+	}
+	for i := max(0, at-1); i <= at; i++ { // a key followed by one fails only at the next key
+		if bytes.ContainsRune(lines[i], '\u00a0') {
+			return i, errors.New("the line contains a no-break space (U+00A0); use ordinary spaces")
+		}
 	}
 	return at, err
 }

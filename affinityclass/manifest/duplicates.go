@@ -15,9 +15,16 @@ import (
 
 // This file detects duplicate keys in manifests.
 
+// maxYAMLValues limits the memory for parsing a dense document, which needs hundreds of bytes for each
+// value. It is one value for each byte of the largest request that the API server accepts.
+const maxYAMLValues = 3 << 20
+
 // convertYAML converts YAML to JSON and returns the paths of duplicate keys. As in kubectl, the last
 // occurrence wins. A key that overrides one merged with "<<" is not a duplicate.
 func convertYAML(text []byte) (unique []byte, duplicates []string, err error) {
+	if len(text) > maxYAMLValues && bounded.YAMLValues(text) > maxYAMLValues {
+		return nil, nil, explainedError{fmt.Sprintf("the object has more than %d values; the API server accepts at most 3 MiB", maxYAMLValues), ErrTooLarge}
+	}
 	if unique, err = bounded.YAMLToJSONStrict(text); err == nil {
 		return unique, nil, nil
 	}

@@ -81,6 +81,13 @@ func TestRead_RefusesLargeObjectEarly(t *testing.T) {
 	}
 }
 
+func TestRead_RefusesDenseObject(t *testing.T) {
+	text := "apiVersion: v1\nkind: ConfigMap\ndata: [" + strings.Repeat("a,", manifest.MaxObjectBytes/4) + "]\n"
+	if _, err := manifest.Read("f", strings.NewReader(text)); !errors.Is(err, manifest.ErrTooLarge) {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestRead_LimitAppliesToEachJSONValue(t *testing.T) {
 	object := `{"apiVersion":"v1","kind":"ConfigMap","data":{"a":"` + strings.Repeat("a", 100_000) + `"}}` + "\n"
 	count := manifest.MaxObjectBytes/len(object) + 10

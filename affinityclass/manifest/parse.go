@@ -45,6 +45,9 @@ func parseValues(text []byte, line int) (found []rawValue, at int, err error) {
 		}
 	}
 	converted, duplicates, err := convertYAML(text)
+	if errors.Is(err, ErrTooLarge) {
+		return nil, line, err
+	}
 	if err == nil && mayHaveTrailingContent(text, converted) {
 		err = checkTrailingContent(text)
 	}

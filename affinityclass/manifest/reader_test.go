@@ -226,6 +226,16 @@ func TestRead_ErrorPosition(t *testing.T) {
 			want:  "f.yaml: document 1, line 3: the line contains a template expression ({{); render the template first",
 		},
 		{
+			name:  "a Markdown code fence",
+			input: "```yaml\nkind: Pod\n```\n",
+			want:  "f.yaml: document 1, line 1: the line is a Markdown code fence; remove it",
+		},
+		{
+			name:  "a no-break space from a web page",
+			input: "apiVersion:\u00a0v1\nkind: Pod\n",
+			want:  "f.yaml: document 1, line 1: the line contains a no-break space (U+00A0); use ordinary spaces",
+		},
+		{
 			name:  "JSON without a comma",
 			input: "{\n\"apiVersion\": \"v1\",\n\"kind\": \"Pod\"\n\"spec\": {}\n}\n",
 			want:  `f.yaml: document 1, line 4: invalid character '"' after object key:value pair`,

@@ -95,3 +95,12 @@ func TestLoader_MisspelledKind(t *testing.T) {
 		}
 	}
 }
+
+func TestLoader_UnknownKindInKubernetesGroup(t *testing.T) {
+	const object = "{apiVersion: v1, kind: Server, metadata: {name: a}}\n---\n"
+	loader := files.NewLoader(state.New(state.Options{}))
+	err := files.Source{Stdin: strings.NewReader(object + object)}.Each([]string{"-"}, loader.Add)
+	if err != nil || len(loader.Findings) != 1 || loader.Findings[0].Problem != state.UnknownValue {
+		t.Errorf("got %v, %v", loader.Findings, err)
+	}
+}

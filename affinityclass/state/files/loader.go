@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/kubernetes/scheme"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
@@ -82,7 +84,7 @@ func (l *Loader) load(d *manifest.Document) (client.Object, error) {
 	}
 	entry := state.Lookup(kind)
 	if entry == nil {
-		return nil, l.checkIgnoredKind(kind)
+		return nil, l.checkIgnoredKind(d)
 	}
 	if entry.Version != versionOf(d) && !entry.Preferred && kind != state.HelmRelease {
 		return nil, fmt.Errorf("%s in %s is not supported; use %s", kind.Kind, d.APIVersion, entry.GroupVersion())
@@ -103,13 +105,21 @@ func (l *Loader) load(d *manifest.Document) (client.Object, error) {
 	return object, err
 }
 
-func (l *Loader) checkIgnoredKind(kind schema.GroupKind) error {
+// checkIgnoredKind returns an error for a misspelled kind. It records a finding for the first object of
+// any other kind that is unknown in an API group of Kubernetes.
+func (l *Loader) checkIgnoredKind(d *manifest.Document) error {
+	kind := d.Object.GroupKind
 	if l.ignored[kind] {
 		return nil
 	}
-	err := checkKindSpelling(kind)
-	l.ignored[kind] = err == nil
-	return err
+	if err := checkKindSpelling(kind); err != nil {
+		return err
+	}
+	l.ignored[kind] = true
+	if scheme.Scheme.IsGroupRegistered(kind.Group) && !slices.Contains(knownKinds(), kind) {
+		return l.recordFindings(d, []state.Finding{{Path: "kind: " + kind.Kind, Problem: state.UnknownValue}})
+	}
+	return nil
 }
 
 func versionOf(d *manifest.Document) string {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -43,6 +44,8 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 		c.addUnrendered(report, item, verdict)
 	case ok:
 		report.Add(item.result(nil, verdict))
+	case appliesManifests(object.GroupKind):
+		report.addGap(gapDeployers, objectTitle(&Result{Object: audit.ObjectOf(&item.document)}))
 	case item.unknownKind:
 		c.addUnknownKind(ctx, report, item)
 	}
@@ -59,6 +62,9 @@ func (c *checker) evaluate(ctx context.Context, item *Item) (*Report, error) {
 func (c *checker) addPod(ctx context.Context, report *Report, item *Item, request *review.Request) {
 	verdict := c.Verdict(ctx, request)
 	result := item.result(request.Template, &verdict)
+	if c.in.Class == "" && verdict.Admits() && strings.ContainsAny(request.Namespace, "${") {
+		result = item.notChecked("metadata.namespace", "metadata.namespace is a placeholder, so the rules of its namespace are unknown; substitute variables first")
+	}
 	result.isPod, result.Pinned = true, item.document.Object.Kind == "DaemonSet" || request.Pod.Spec.NodeName != ""
 	report.Add(result)
 

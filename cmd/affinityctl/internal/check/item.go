@@ -72,7 +72,7 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 	case item.requests != nil:
 	case k.Custom.Bare(kind):
 		item.Unchecked("its CustomResourceDefinition has Pod scheduling fields, but the object sets none")
-	case k.Custom.Described(kind) || isBuiltIn(kind):
+	case k.Custom.Described(kind) || isBuiltIn(kind) || appliesManifests(kind):
 	case isBuiltInGroup(kind.Group) || closestOwnKind(kind) != "":
 		item.Unchecked(unknownKindMessage(document))
 	case kind.Group == kustomizeGroup:
@@ -88,6 +88,12 @@ func (k *Kinds) Item(document *manifest.Document) (Item, error) {
 }
 
 const kustomizeGroup = "kustomize.config.k8s.io"
+
+// appliesManifests reports whether a kind makes Flux or Argo CD apply manifests from elsewhere.
+func appliesManifests(kind schema.GroupKind) bool {
+	return kind == schema.GroupKind{Group: "kustomize.toolkit.fluxcd.io", Kind: "Kustomization"} ||
+		kind.Group == "argoproj.io" && (kind.Kind == "Application" || kind.Kind == "ApplicationSet")
+}
 
 // readWorkload reads the fields of ReplicaSets and CronJobs that their Pod template does not show.
 func (i *Item) readWorkload(document *manifest.Document) {

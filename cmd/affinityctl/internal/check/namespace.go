@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 
 	"github.com/cozystack/affinityclass/affinityclass/manifest"
@@ -16,8 +17,8 @@ import (
 
 // This file validates a Namespace as the admission policies of the server's chart do.
 
-// NamespaceMalformed is the reason for a Namespace in a file with an invalid value in one of this
-// project's labels or annotations. In a cluster, an admission policy rejects it instead.
+// NamespaceMalformed is the reason for a Namespace in a file with an invalid name, or an invalid value
+// in one of this project's labels or annotations. In a cluster, the API server rejects it instead.
 const NamespaceMalformed review.Reason = "NamespaceMalformed"
 
 // maxAllowedClasses is the limit that the admission policy sets for the allowed-classes annotation.
@@ -26,6 +27,9 @@ const maxAllowedClasses = 256
 // validateNamespace returns the denial of an invalid Namespace, or nil if it is valid.
 func validateNamespace(object *lineage.Object) *review.Verdict {
 	var broken field.ErrorList
+	if problems := validation.IsDNS1123Label(object.Name); len(problems) > 0 {
+		broken = append(broken, field.Invalid(field.NewPath("metadata", "name"), object.Name, problems[0]))
+	}
 	labels, annotations := field.NewPath("metadata", "labels"), field.NewPath("metadata", "annotations")
 	if mode, set := object.Labels[policy.EnforceLabel]; set && !slices.Contains(policy.Modes(), policy.Mode(mode)) {
 		broken = append(broken, field.Invalid(labels.Key(policy.EnforceLabel), mode, "it must be audit, deny or warn"))
