@@ -45,7 +45,7 @@ func (p *podReview) namesNodeOf(class *affinityclass.Class) string {
 	switch {
 	case p.node != nil && class.Has(p.node):
 		return fmt.Sprintf("%s %s is one of them", nodeNameField, name)
-	case p.node == nil && (mirror || !p.constraints.Avoids(class)):
+	case p.node == nil && (p.nodeErr != nil || mirror || !p.constraints.Avoids(class)):
 		return fmt.Sprintf("%s %s is not a known node, so it may be one of them", nodeNameField, name)
 	}
 	return ""
@@ -87,7 +87,7 @@ var errNoNodes = errors.New("no Nodes were read")
 func (p *podReview) exclusiveVerdict(intrusions []affinityclass.Violation) Verdict {
 	first := intrusions[0]
 	if first.Field == nodeNameField && p.nodeErr != nil {
-		return p.policyUnread(&policy.Unread{What: "the node in " + nodeNameField + ", which may be reserved by an exclusive AffinityClass", Reason: p.nodeErr})
+		return p.policyUnread(&policy.Unread{What: "the node in " + nodeNameField + " (it may be reserved by an exclusive AffinityClass)", Reason: p.nodeErr})
 	}
 	d := &denial{kind: Denied, reason: ClassReserved, code: http.StatusForbidden, problem: violationText(first)}
 	if more := len(intrusions) - 1; more > 0 {

@@ -45,7 +45,13 @@ func (c *exclusiveCase) reviewer() *review.Reviewer {
 		"c1": {ObjectMeta: metav1.ObjectMeta{Name: "c1"}},
 	}
 	return review.New(review.RecordReads(c.begin), c.world, review.Options{Deployers: c.world, State: review.NotAsked{},
-		ReadNode: func(_ context.Context, _, name string) (*corev1.Node, error) { return nodes[name], c.readErr }})
+		Nodes: func() []*corev1.Node { return []*corev1.Node{nodes["g1"]} },
+		ReadNode: func(_ context.Context, _, name string) (*corev1.Node, error) {
+			if c.readErr != nil {
+				return nil, c.readErr
+			}
+			return nodes[name], nil
+		}})
 }
 
 func (c *exclusiveCase) tolerateAll() {
@@ -95,6 +101,9 @@ func TestExclusive_Create(t *testing.T) {
 		"another node":    {func(c *exclusiveCase) { c.req.Pod.Spec.NodeName = "c1" }, review.NotGoverned, review.NoRelease},
 		"future node":     {func(c *exclusiveCase) { c.req.Pod.Spec.NodeName = "g2" }, review.Denied, review.ClassReserved},
 		"unreadable node": {func(c *exclusiveCase) { c.req.Pod.Spec.NodeName, c.readErr = "g2", errors.New("timeout") }, review.Unknown, review.ClassUnreadable},
+		"unreadable node that the selector avoids": {func(c *exclusiveCase) {
+			c.req.Pod.Spec.NodeName, c.req.Pod.Spec.NodeSelector, c.readErr = "g1", map[string]string{"gpu": "false"}, errors.New("timeout")
+		}, review.Unknown, review.ClassUnreadable},
 		"mirror Pod on a future node": {func(c *exclusiveCase) {
 			c.req.Pod.Spec.NodeName, c.req.Pod.Spec.NodeSelector = "g2", map[string]string{"gpu": "false"}
 			c.req.Pod.Metadata.Annotations = map[string]string{lineage.AnnotationMirrorPod: "x"}

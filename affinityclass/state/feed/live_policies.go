@@ -187,12 +187,12 @@ func (p *Policies) ReadNode(ctx context.Context, namespace, name string) (*corev
 		return nil, nil
 	}
 	return lineagecluster.Within(p.nodeLimits, namespace, func(ctx context.Context) (*corev1.Node, error) {
-		node := &metav1.PartialObjectMetadata{}
-		node.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("Node"))
-		if err := p.reader.Get(ctx, client.ObjectKey{Name: name}, node); err != nil {
-			return nil, client.IgnoreNotFound(err)
+		list := &metav1.PartialObjectMetadataList{} // the server may list nodes, but not get them
+		list.SetGroupVersionKind(corev1.SchemeGroupVersion.WithKind("NodeList"))
+		if err := p.reader.List(ctx, list, client.MatchingFields{metav1.ObjectNameField: name}); err != nil || len(list.Items) == 0 {
+			return nil, err
 		}
-		return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: node.Name, Labels: node.Labels}}, nil
+		return &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: list.Items[0].Labels}}, nil
 	})(ctx)
 }
 
