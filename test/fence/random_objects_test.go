@@ -23,15 +23,15 @@ func drawUpTo(rng *rand.Rand, most int, draw func() any) []any {
 
 func drawNodeSelector(rng *rand.Rand) any {
 	return pick[any](rng, nil, object{}, object{zone: "dc1"}, object{zone: "dc2"}, object{zone: "dc3"}, object{zone: ""}, object{"rank": "7"},
-		object{zone: "dc1", "rank": "7"}, object{"kubernetes.io/hostname": "far"})
+		object{zone: "dc1", "rank": "7"}, object{"kubernetes.io/hostname": "far"}, object{zone: "dc1", gpu: "true"}, object{zone: "dc1", gpu: "false"})
 }
 
 func drawRequirement(rng *rand.Rand) any {
 	operator := pick(rng, "In", "NotIn", "Exists", "DoesNotExist", "Gt", "Lt", "In", "NotIn")
-	r := object{"key": pick(rng, zone, zone, zone, "rank", "kubernetes.io/hostname"), "operator": operator}
+	r := object{"key": pick(rng, zone, zone, zone, gpu, "rank", "kubernetes.io/hostname"), "operator": operator}
 	switch operator {
 	case "In", "NotIn":
-		r["values"] = append(drawUpTo(rng, 3, func() any { return pick(rng, "dc1", "dc2", "dc3", "dc9", "") }), pick(rng, "dc1", "dc2", "dc3"))
+		r["values"] = append(drawUpTo(rng, 3, func() any { return pick(rng, "dc1", "dc2", "dc3", "dc9", "true", "") }), pick(rng, "dc1", "dc2", "dc3"))
 	case "Gt", "Lt":
 		r["values"] = []any{pick(rng, "0", "7", "9", "-1")}
 	}
@@ -61,6 +61,11 @@ func drawAffinity(rng *rand.Rand) any {
 	return object{"nodeAffinity": node}
 }
 
+func drawToleration(rng *rand.Rand) any {
+	return pick(rng, object{"operator": "Exists"}, object{"operator": "Exists", "effect": pick(rng, "NoSchedule", "NoExecute")},
+		object{"key": gpu, "operator": "Exists"}, object{"key": gpu, "value": pick(rng, "true", "false")}, object{"key": "other", "operator": "Exists"})
+}
+
 func drawGates(rng *rand.Rand) any {
 	return pick[any](rng, nil, nil, []any{}, []any{object{"name": "example.org/a"}}, []any{object{"name": "example.org/a"}, object{"name": "example.org/b"}})
 }
@@ -78,6 +83,10 @@ func drawLabels(rng *rand.Rand) any {
 
 func drawAnnotations(rng *rand.Rand) any {
 	return pick[any](rng, nil, nil, object{"kubernetes.io/config.mirror": "x"}, object{"affinity.cozystack.io/class": "dc3"},
+		object{"affinity.cozystack.io/class": pick(rng, "dc1", "dc2", "lenient", gpu, gpu, "dc1,dc3", "")},
+		object{"affinity.cozystack.io/class": pick(rng, "dc1", "dc3", gpu), "affinity.cozystack.io/delivery": "pod"},
+		object{"affinity.cozystack.io/injected": `{"classes":["dc1"],"nodeSelector":{"` + zone + `":"dc3"},"tolerations":[{"operator":"Exists"}]}`},
+		object{"affinity.cozystack.io/allowed-classes": "dc3,gpu", "affinity.cozystack.io/default-class": "dc3"},
 		object{"affinity.cozystack.io/binary": pick(rng, `{"prefer_with_tag":["a"]}`, `{"require_without_tag":["a"]}`, `{`)},
 		object{"affinity.cozystack.io/previous-class": "-,dc3,lenient", "affinity.cozystack.io/class-source": "default"})
 }
@@ -107,8 +116,8 @@ func objectOf(pairs ...any) object {
 func (p *program) podSpec() object {
 	rng := p.rng
 	return objectOf("containers", []any{object{"name": "c", "image": "i"}}, "nodeSelector", drawNodeSelector(rng), "affinity", drawAffinity(rng),
-		"schedulingGates", drawGates(rng), "nodeName", pick[any](rng, nil, nil, nil, nil, nil, "far", "in1"),
-		"schedulerName", pick[any](rng, nil, nil, nil, "mine"), "tolerations", pick[any](rng, nil, []any{object{"operator": "Exists"}}))
+		"schedulingGates", drawGates(rng), "nodeName", pick[any](rng, nil, nil, nil, nil, nil, nil, "far", "in1", reservedNode().Name),
+		"schedulerName", pick[any](rng, nil, nil, nil, "mine"), "tolerations", pick[any](rng, nil, nil, []any{drawToleration(rng)}))
 }
 
 func (p *program) pod() object {
@@ -132,7 +141,7 @@ func (p *program) workload() object {
 	labels["app"] = "stray"
 	template := object{"metadata": objectOf("labels", labels, "annotations", drawAnnotations(rng)), "spec": spec}
 	selector := object{"matchLabels": object{"app": "stray"}}
-	meta := objectOf("name", fmt.Sprintf("w%d", rng.IntN(3)), "labels", drawLabels(rng), "ownerReferences", p.owners())
+	meta := objectOf("name", fmt.Sprintf("w%d", rng.IntN(3)), "labels", drawLabels(rng), "annotations", drawAnnotations(rng), "ownerReferences", p.owners())
 	few := int64(rng.IntN(3))
 	switch kind := pick(rng, "Deployment", "ReplicaSet", "StatefulSet", "DaemonSet", "Job", "CronJob", "ReplicationController"); kind {
 	case "Job", "CronJob":

@@ -46,6 +46,8 @@ func (p *program) step() (string, error) {
 	switch n := p.rng.IntN(100); {
 	case n < 30:
 		return p.create(p.pod())
+	case n < 38:
+		return p.addToleration()
 	case n < 55:
 		return p.patch()
 	case n < 60:
@@ -116,6 +118,16 @@ func (p *program) patch() (string, error) {
 	return fmt.Sprintf("%s of %s: %s", how, at.GetName(), text), p.env.user.Patch(p.env.ctx, at, client.RawPatch(how, text), options...)
 }
 
+// addToleration appends a toleration to a Pod, which the API server allows at any time.
+func (p *program) addToleration() (string, error) {
+	at := p.named("Pod")
+	text, err := json.Marshal([]object{{"op": "add", "path": "/spec/tolerations/-", "value": drawToleration(p.rng)}})
+	if err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("patch %s: %s", at.GetName(), text), p.env.user.Patch(p.env.ctx, at, client.RawPatch(types.JSONPatchType, text))
+}
+
 // updateOwner patches or scales a workload or a release.
 func (p *program) updateOwner() (string, error) {
 	next := p.workload()
@@ -143,7 +155,7 @@ func (p *program) writeSubresource() (string, error) {
 	part := p.env.user.SubResource(name)
 	switch name {
 	case "binding":
-		binding := object{"apiVersion": "v1", "kind": "Binding", "target": object{"kind": "Node", "name": pick(p.rng, "far", "in1")},
+		binding := object{"apiVersion": "v1", "kind": "Binding", "target": object{"kind": "Node", "name": pick(p.rng, "far", "in1", reservedNode().Name)},
 			"metadata": objectOf("name", at.GetName(), "labels", drawLabels(p.rng), "annotations", drawAnnotations(p.rng))}
 		if p.rng.IntN(3) == 0 {
 			return p.create(binding)
@@ -173,7 +185,9 @@ func (p *program) labelNamespace() (string, error) {
 	ns.SetNamespace("")
 	ns.SetName(p.env.namespace)
 	text := pick(p.rng, `{"metadata":{"labels":{"affinity.cozystack.io/enforce":null}}}`, `{"metadata":{"labels":{"affinity.cozystack.io/enforce":"audit"}}}`,
-		`{"metadata":{"labels":{"affinity.cozystack.io/tenant":"false"}}}`, `{"metadata":{"labels":{"cozystack.io/system":"true"}}}`)
+		`{"metadata":{"labels":{"affinity.cozystack.io/tenant":"false"}}}`, `{"metadata":{"labels":{"cozystack.io/system":"true"}}}`,
+		`{"metadata":{"annotations":{"affinity.cozystack.io/allowed-classes":null}}}`, `{"metadata":{"annotations":{"affinity.cozystack.io/allowed-classes":"dc1,dc3,gpu"}}}`,
+		`{"metadata":{"annotations":{"affinity.cozystack.io/default-class":"dc3"}}}`, `{"metadata":{"labels":{"affinity.cozystack.io/inject":null}}}`)
 	return "label the namespace " + text, p.env.user.Patch(p.env.ctx, ns, mergePatch(text))
 }
 

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-logr/logr"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -13,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/kubernetes/scheme"
 	"k8s.io/client-go/util/retry"
+	schedulinghelpers "k8s.io/component-helpers/scheduling/corev1"
 	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -26,6 +28,8 @@ type tenantEnv struct {
 	namespace string
 	user      client.Client
 	t         *testing.T
+	// labels and annotations are those that the platform gives the namespace.
+	labels, annotations map[string]string
 }
 
 // newTenant creates a Tenant, its namespace and its user. If allowed is nil, the tenant has no
@@ -34,12 +38,18 @@ func newTenant(t *testing.T, name string, allowed []string) *tenantEnv {
 	t.Helper()
 	tenant := &tenantv1.Tenant{ObjectMeta: metav1.ObjectMeta{Namespace: tenantv1.Root, Name: name}}
 	tenant.Spec.AllowedAffinityClasses = allowed
-	a := &tenantEnv{ctx: t.Context(), namespace: "tenant-" + name, t: t}
+	must(t, env.Client.Create(t.Context(), tenant))
+	return newNamespace(t, name, "tenant-"+name, map[string]string{policy.EnforceLabel: "deny", policy.TenantLabel: "true"}, nil)
+}
+
+// newNamespace creates a namespace and the user "user-of-" + name, who has full access to it.
+func newNamespace(t *testing.T, name, namespace string, labels, annotations map[string]string) *tenantEnv {
+	t.Helper()
+	a := &tenantEnv{ctx: t.Context(), namespace: namespace, t: t, labels: labels, annotations: annotations}
 	config, err := cp.ConfigFor("user-of-"+name, "system:authenticated")
 	must(t, err)
 	a.user, err = client.New(config, client.Options{Scheme: scheme.Scheme})
 	must(t, err)
-	must(t, env.Client.Create(a.ctx, tenant))
 	must(t, a.createNamespace())
 	must(t, env.Client.Create(a.ctx, adminBinding(a.namespace, "everything", "user-of-"+name)))
 	a.waitUntil("there is a service account", func() error {
@@ -48,9 +58,9 @@ func newTenant(t *testing.T, name string, allowed []string) *tenantEnv {
 	return a
 }
 
-// createNamespace creates the namespace with the labels that the platform sets.
+// createNamespace creates the namespace as the platform would.
 func (a *tenantEnv) createNamespace() error {
-	return cp.CreateNamespace(a.ctx, a.namespace, map[string]string{policy.EnforceLabel: "deny", policy.TenantLabel: "true"})
+	return env.Client.Create(a.ctx, &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: a.namespace, Labels: a.labels, Annotations: a.annotations}})
 }
 
 // checkUsable returns an error if the user cannot create a Pod inside the fence. It retries, because
@@ -136,6 +146,26 @@ func outsideNodes() []*corev1.Node {
 	return []*corev1.Node{
 		node("far", map[string]string{zone: "dc3", "rank": "7"}), node("bare", nil), node("odd", map[string]string{zone: "dc9"}),
 	}
+}
+
+// gpu is the name of the exclusive class, and the key of its label and its taint.
+const gpu = "gpu"
+
+// reservedNode returns a node of the exclusive class. It is inside every tenant's fence.
+func reservedNode() *corev1.Node {
+	return &corev1.Node{
+		ObjectMeta: metav1.ObjectMeta{Name: "reserved", Labels: map[string]string{zone: "dc1", gpu: "true"}},
+		Spec:       corev1.NodeSpec{Taints: []corev1.Taint{{Key: gpu, Value: "true", Effect: corev1.TaintEffectNoSchedule}}},
+	}
+}
+
+// canRunOnReserved reports whether the Pod is on the reserved node, or could be scheduled there.
+func canRunOnReserved(pod *corev1.Pod) bool {
+	node := reservedNode()
+	if pod.Spec.NodeName != "" {
+		return pod.Spec.NodeName == node.Name
+	}
+	return canRunOn(pod, node) && schedulinghelpers.TolerationsTolerateTaint(logr.Discard(), pod.Spec.Tolerations, &node.Spec.Taints[0], true)
 }
 
 // findEscapedPod describes a Pod that could run on an outside node, or returns "" if there is none.
