@@ -22,6 +22,7 @@ import (
 	"github.com/cozystack/affinityclass/affinityclass/state"
 	"github.com/cozystack/affinityclass/affinityclass/state/feed"
 	"github.com/cozystack/affinityclass/cmd/affinityctl/internal/source"
+	"github.com/cozystack/affinityclass/webhook/audit"
 )
 
 // This file reads the workloads whose templates produce the replacements of evicted Pods.
@@ -74,6 +75,14 @@ func readOwners(ctx context.Context, src *source.Source, snapshot *source.Snapsh
 	o := &ownerSet{objects: map[ownerKey][]byte{}, failed: map[ownerKey]error{}}
 	if len(src.Files) == 0 {
 		return o, o.readCluster(ctx, src, pods)
+	}
+	if cache := src.Cache.Mirror; cache != nil { // the web UI reads its files only once
+		for _, cached := range cache.Files() {
+			if workload, ok := cached.Reduced.(*audit.Templates); ok {
+				o.objects[documentKey(&workload.Owner)] = workload.Owner.JSON
+			}
+		}
+		return o, nil
 	}
 	documents, err := snapshot.Documents()
 	for i := range documents {
@@ -179,6 +188,9 @@ func (o *ownerSet) decode(key ownerKey) (*owner, error) {
 	text, ok := o.objects[key]
 	if !ok {
 		return nil, errOwnerAbsent
+	}
+	if text == nil {
+		return nil, fmt.Errorf("the template of %s %s is not cached", key.Kind, key.NamespacedName)
 	}
 	var found owner
 	if err := kjson.UnmarshalCaseSensitivePreserveInts(text, &found); err != nil {
